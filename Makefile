@@ -53,6 +53,7 @@ demo:
 test:
 	@tools/setup test
 	@tools/blst try
+	@tools/npm try
 	@if [ -f build/build.ninja ]; then tools/build build -j $(JOBS) $(JUDGE); \
 	    else mkdir -p build/$(dir $(JUDGE)) && ln -sf ../../../build-asan/$(JUDGE) build/$(JUDGE); fi
 	@tools/run-tests
@@ -61,6 +62,7 @@ test:
 nightly:
 	@tools/setup test format nightly package
 	@tools/blst try
+	@tools/npm try
 	@SIM_SEEDS=$${SIM_SEEDS:-1000} TXN_SEEDS=$${TXN_SEEDS:-200} LIVE_KILLS=$${LIVE_KILLS:-20} LEASE_ROUNDS=$${LEASE_ROUNDS:-30} \
 	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long asan tsan valgrind swarm soak writes package fuzz
 

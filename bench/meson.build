@@ -9,3 +9,6 @@ executable('link_bench', 'link_bench.c', dependencies: [mosaik_dep])
 executable('fan', 'fan.c', dependencies: [mosaik_dep])
 executable('quote_bench', 'quote_bench.c', include_directories: inc, dependencies: [mosaik_dep, ssl_dep])
 executable('wake', 'wake.c', dependencies: [mosaik_dep, thread_dep])
+foreach name, sources : organisms_bench
+  executable(name + '_bench', sources, dependencies: organisms_dep)
+endforeach

@@ -1,11 +1,9 @@
 # The package finds libmosaik_ffi.so in the folders above it (mosaik/_library.py).
 python_installation = import('python').find_installation('python3')
-python_installation.install_sources('coalition/__init__.py', 'coalition/py.typed', subdir: 'coalition')
-python_installation.install_sources(
-  'mosaik/__init__.py', 'mosaik/_checked.py', 'mosaik/_library.py', 'mosaik/admission.py',
-  'mosaik/agent.py', 'mosaik/layout.py', 'mosaik/leases.py', 'mosaik/proofs.py', 'mosaik/transactions.py',
-  'mosaik/codec.py', 'mosaik/collections.py', 'mosaik/py.typed', 'mosaik/streams.py',
-  'mosaik/values.py', 'mosaik/when.py', subdir: 'mosaik')
+foreach package : ['coalition', 'mosaik']
+  install_subdir(package, install_dir: python_installation.get_install_dir(),
+                 exclude_directories: '__pycache__')
+endforeach
 
 # The Python package, against real members; under the sanitizers the interpreter must load theirs.
 python_env = ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'COALITION=' + coalition_exe.full_path(),

@@ -28,10 +28,10 @@ organisms_live += {'examples': files('live_examples.py')}
 organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 'test/live',
                                            root / 'test/wire', root / 'test/program', root / 'python'])
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
-  foreach name, script : organisms_live
+  foreach name, script : organisms_live + organisms_long
     test('live_' + name, python, args: [apart, script, coalition_exe], depends: [mosaik_ffi],
-         env: organisms_env + python_env + [organisms_path], protocol: 'tap', suite: 'live',
-         timeout: 600)
+         env: organisms_env + python_env + [organisms_path], protocol: 'tap',
+         suite: name in organisms_long ? ['live', 'nightly'] : 'live', timeout: 600)
   endforeach
 endif
 foreach name, args : {
