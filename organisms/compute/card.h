@@ -1,0 +1,74 @@
+/* card.h - the ProviderCard: what a provider offers, signed by its operator. Compute and Randomness
+ * both keep these on a map `providers` (spec/services.md). Everything here is pure. */
+#ifndef ORGANISMS_COMPUTE_CARD_H
+#define ORGANISMS_COMPUTE_CARD_H
+
+#include <mosaik/datum.h>
+#include <mosaik/key.h>
+
+#define COMPUTE_LIST_MAX 16u              /* regions, rates or schemes of a card */
+#define COMPUTE_TEXT_MAX 512u             /* bytes of a region, a backend or a scheme */
+#define COMPUTE_QUOTE_MAX (32u << 10)     /* bytes of a card's quote */
+#define COMPUTE_SIZE_MAX (1ull << 32)     /* millicores, and MiB */
+#define COMPUTE_MICROUSD_MAX (1ull << 40) /* of an hourly rate */
+
+MK_TEXT_DECLARE(compute_text)
+MK_SEQ_DECLARE(compute_texts, compute_text)
+MK_BLOB_DECLARE(compute_quote)
+MK_OPTION_DECLARE(compute_opt_quote, compute_quote)
+
+#define COMPUTE_CAPABILITIES_TABLE(F, S)                          \
+    F(S, compute_texts, regions)                                  \
+    F(S, mk_bool, tdx_capable)                                    \
+    F(S, mk_u64, max_cpu_millicores) /* of all grants together */ \
+    F(S, mk_u64, max_ram_mib)
+MK_STRUCT_DECLARE(compute_capabilities, COMPUTE_CAPABILITIES_TABLE)
+
+#define COMPUTE_RATE_TABLE(F, S)     \
+    F(S, compute_text, backend)      \
+    F(S, mk_u64, core_hour_microusd) \
+    F(S, mk_u64, gib_hour_microusd)
+MK_STRUCT_DECLARE(compute_rate, COMPUTE_RATE_TABLE)
+MK_SEQ_DECLARE(compute_rates, compute_rate)
+
+#define COMPUTE_CARD_TABLE(F, S)                                            \
+    F(S, mk_id, provider_id) /* H(operator) */                              \
+    F(S, mk_peer, operator)                                                 \
+    F(S, compute_capabilities, capabilities)                                \
+    F(S, compute_rates, declared_rates) /* none: nothing is for sale */     \
+    F(S, compute_opt_quote, quote)      /* readers judge it */              \
+    F(S, mk_id, reply)                  /* X25519 key for sealed letters */ \
+    F(S, mk_u64, refreshed_at)          /* by the module's clock */         \
+    F(S, compute_texts, schemes)                                            \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(compute_card, COMPUTE_CARD_TABLE)
+
+/** H(key), and its first 20 bytes, by which grants, logs and requests name a party. */
+struct mk_id compute_provider_id(const struct mk_peer *operator_);
+struct mk_member_id compute_party_id(const struct mk_peer *key);
+
+/** Fills in provider_id, operator and the signature (tag "compute.card.v1"). */
+void compute_card_sign(struct compute_card *card, const struct mk_id *module_id,
+                       const struct mk_key *operator_);
+/** The rules for a card that a machine has decoded.
+ *
+ *  stored_at  refreshed_at of the provider's previous card; NULL: it had none.
+ *  now        the module's clock.
+ *
+ * MK_ESTALE: refreshed_at is not above *stored_at, or is after now. MK_EREFUSED: another rule.
+ * reterr names the rule in at most MK_RULE_MAX bytes. */
+int compute_card_check(const struct compute_card *card, const struct mk_id *module_id,
+                       const uint64_t *stored_at, uint64_t now, struct mk_fault *reterr);
+/** The report_data that the card's quote must show. Its nonce is the card's `reply`, so the quote
+ * also vouches for the key that letters are sealed to. */
+void compute_card_report_data(uint8_t ret[64], const struct compute_card *card,
+                              const struct mk_id *module_id);
+
+/** For a struct whose last field is a signature over tag || module_id || the encoding of the other
+ * fields: fills that field in, or checks it (0 or MK_ESIGNATURE). */
+void compute_sign(const struct mk_type *type, void *value, const char *tag,
+                  const struct mk_id *module_id, const struct mk_key *key);
+int compute_verify(const struct mk_type *type, const void *value, const char *tag,
+                   const struct mk_id *module_id, const struct mk_peer *signer);
+
+#endif /* ORGANISMS_COMPUTE_CARD_H */

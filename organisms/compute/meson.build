@@ -1,0 +1,2 @@
+organisms_src += files('card.c')
+organisms_headers += 'compute/card.h'
