@@ -10,7 +10,7 @@
 
 /* --- opening --------------------------------------------------------------------------- */
 
-static size_t count_hints(const struct agent *a)
+static size_t agent_count_hints(const struct agent *a)
 {
     size_t n = a->file.peers.n;
 
@@ -19,10 +19,10 @@ static size_t count_hints(const struct agent *a)
     return n;
 }
 
-static int open_network(struct agent *a, const struct mk_bytes *tickets, size_t n_tickets,
-                        struct mk_fault *fault)
+static int agent_open_network(struct agent *a, const struct mk_bytes *tickets, size_t n_tickets,
+                              struct mk_fault *fault)
 {
-    struct mk_str *hints = mk_arena_take(&a->arena, (count_hints(a) + 1) * sizeof *hints);
+    struct mk_str *hints = mk_arena_take(&a->arena, (agent_count_hints(a) + 1) * sizeof *hints);
     struct mk_network_options o = {.key = a->has_key ? &a->key : NULL,
                                    .hints = hints,
                                    .tickets = tickets,
@@ -146,7 +146,7 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
     if (rv == 0 && !a->borrows_loop)
         rv = mk_loop_open(&a->loop, NULL, &fault);
     if (rv == 0)
-        rv = open_network(a, shown, r->n_tickets, &fault);
+        rv = agent_open_network(a, shown, r->n_tickets, &fault);
     if (rv == 0)
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
     return rv != 0 ? complain_of(rv, &fault) : 0;
@@ -166,7 +166,7 @@ void agent_close(struct agent *a)
 /* --- components ---------------------------------------------------------------------------- */
 
 /** What follows from its content, and what its file declares: all by their texts. */
-static void put_surfaces(struct agent *a, struct component *c, struct coa_surfaces s)
+static void agent_put_surfaces(struct agent *a, struct component *c, struct coa_surfaces s)
 {
     struct mk_surface_spec *specs = mk_arena_take(&a->arena, (s.n + 1) * sizeof *specs);
 
@@ -186,13 +186,13 @@ size_t agent_components(struct agent *a, struct component **ret)
                                   .is_module = named[i].is_module,
                                   .kind = named[i].kind,
                                   .organism = named[i].organism};
-        put_surfaces(a, &v[i], named[i].surfaces);
+        agent_put_surfaces(a, &v[i], named[i].surfaces);
     }
     *ret = v;
     return n;
 }
 
-static bool is_named(const struct component *c, const char *name)
+static bool agent_is_named(const struct component *c, const char *name)
 {
     char hex[MK_ID_HEX];
 
@@ -209,7 +209,7 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
     int rv;
 
     for (size_t i = 0; i < n; i++) {
-        if (is_named(&v[i], name)) {
+        if (agent_is_named(&v[i], name)) {
             *ret = v[i];
             mk_buf_done(&known);
             return 0;
@@ -242,7 +242,7 @@ int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 
-static bool known(const struct mk_status_answer *v, size_t n, struct mk_str address)
+static bool agent_is_known(const struct mk_status_answer *v, size_t n, struct mk_str address)
 {
     for (size_t i = 0; i < n; i++) {
         if (mk_str_eq(v[i].address, address))
@@ -261,7 +261,7 @@ size_t agent_members(struct agent *a, struct mk_status_answer **ret)
     *ret = mk_arena_take(&a->arena, (most + 1) * sizeof **ret);
     for (size_t i = 0; i < n_components; i++) {
         for (size_t k = 0; k < v[i].reference.n_addresses; k++) {
-            if (!known(*ret, n, v[i].reference.addresses[k]))
+            if (!agent_is_known(*ret, n, v[i].reference.addresses[k]))
                 (*ret)[n++] = (struct mk_status_answer){.address = v[i].reference.addresses[k]};
         }
     }

@@ -19,14 +19,14 @@
 /* --- collateral ------------------------------------------------------------------------- */
 
 /* A pipe would keep us waiting for ever, and a folder keep what is sorted behind it from us. */
-static int is_document(const struct dirent *e)
+static int attest_is_document(const struct dirent *e)
 {
     return e->d_name[0] != '.' &&
            (e->d_type == DT_REG || e->d_type == DT_LNK || e->d_type == DT_UNKNOWN);
 }
 
-static int put_file(struct mk_collateral_put *p, const char *dir, const char *name,
-                    struct mk_fault *reterr)
+static int attest_put_file(struct mk_collateral_put *p, const char *dir, const char *name,
+                           struct mk_fault *reterr)
 {
     struct mk_buf path = {0}, doc = {0};
     int rv;
@@ -40,10 +40,11 @@ static int put_file(struct mk_collateral_put *p, const char *dir, const char *na
     return rv;
 }
 
-static int put_directory(const char *dir, struct mk_collateral_put *p, struct mk_fault *reterr)
+static int attest_put_directory(const char *dir, struct mk_collateral_put *p,
+                                struct mk_fault *reterr)
 {
     struct dirent **v = NULL;
-    int n = scandir(dir, &v, is_document, alphasort), rv = 0;
+    int n = scandir(dir, &v, attest_is_document, alphasort), rv = 0;
 
     if (n < 0)
         return mk_fault(reterr, MK_ENOTFOUND, "%s: the directory cannot be read", dir);
@@ -51,7 +52,7 @@ static int put_directory(const char *dir, struct mk_collateral_put *p, struct mk
         rv = mk_fault(reterr, MK_ELIMIT, "%s: more than %u files", dir, FILES_MAX);
     for (int i = 0; i < n; i++) {
         if (rv == 0)
-            rv = put_file(p, dir, v[i]->d_name, reterr);
+            rv = attest_put_file(p, dir, v[i]->d_name, reterr);
         free(v[i]); /* tidy: ok, the C library made them */
     }
     free(v); /* tidy: ok, the C library made it */
@@ -60,9 +61,9 @@ static int put_directory(const char *dir, struct mk_collateral_put *p, struct mk
 
 /* --- published measurements --------------------------------------------------------------- */
 
-static int load_published(const struct coa_attest *from, const char *file,
-                          struct mk_measurements **ret, size_t *ret_n, struct mk_arena *arena,
-                          struct mk_fault *reterr)
+static int attest_load_published(const struct coa_attest *from, const char *file,
+                                 struct mk_measurements **ret, size_t *ret_n,
+                                 struct mk_arena *arena, struct mk_fault *reterr)
 {
     int rv = 0;
 
@@ -89,20 +90,22 @@ static int load_published(const struct coa_attest *from, const char *file,
 /* --- read again while it is used ---------------------------------------------------------- */
 
 /* [attest] as the file has it now; nothing but policy and published counts of it. */
-static int put_policy(const struct attest *a, const struct coa_attest *from,
-                      struct mk_collateral_put *p, struct mk_arena *arena, struct mk_fault *reterr)
+static int attest_put_policy(const struct attest *a, const struct coa_attest *from,
+                             struct mk_collateral_put *p, struct mk_arena *arena,
+                             struct mk_fault *reterr)
 {
     struct mk_quote_policy policy = {.statuses = from->statuses};
     struct mk_measurements *published;
     size_t n;
-    int rv = load_published(from, a->file, &published, &n, arena, reterr);
+    int rv = attest_load_published(from, a->file, &published, &n, arena, reterr);
 
     if (rv == 0)
         p->policy(p, &policy, published, n);
     return rv;
 }
 
-static int read_policy(const struct attest *a, struct mk_collateral_put *p, struct mk_fault *reterr)
+static int attest_read_policy(const struct attest *a, struct mk_collateral_put *p,
+                              struct mk_fault *reterr)
 {
     struct coa_node_file node = {0};
     struct mk_arena arena = {0};
@@ -118,7 +121,7 @@ static int read_policy(const struct attest *a, struct mk_collateral_put *p, stru
         rv = mk_fault(reterr, MK_EINVALID, "%s: [attest] is gone; that counts from the next start",
                       a->file);
     if (rv == 0)
-        rv = put_policy(a, a->of_node ? node.attest : &from, p, &arena, reterr);
+        rv = attest_put_policy(a, a->of_node ? node.attest : &from, p, &arena, reterr);
     if (a->of_node)
         coa_node_file_done(&node);
     mk_buf_done(&b);
@@ -126,33 +129,33 @@ static int read_policy(const struct attest *a, struct mk_collateral_put *p, stru
     return rv;
 }
 
-static int reload(void *arg, struct mk_collateral_put *p, struct mk_fault *reterr)
+static int attest_reload(void *arg, struct mk_collateral_put *p, struct mk_fault *reterr)
 {
     const struct attest *a = arg;
-    int rv = read_policy(a, p, reterr);
+    int rv = attest_read_policy(a, p, reterr);
 
     if (a->collateral.p != NULL && rv == 0)
-        rv = put_directory(a->collateral.p, p, reterr);
+        rv = attest_put_directory(a->collateral.p, p, reterr);
     else if (a->collateral.p != NULL)
-        put_directory(a->collateral.p, p, NULL); /* the first fault is told */
+        attest_put_directory(a->collateral.p, p, NULL); /* the first fault is told */
     return rv;
 }
 
 /* --- the emulator's directory ----------------------------------------------------------------- */
 
-static int make_directory(const char *path, struct mk_fault *reterr)
+static int attest_make_directory(const char *path, struct mk_fault *reterr)
 {
     if (mkdir_durably(path, 0700) == 0 || errno == EEXIST)
         return 0;
     return mk_fault(reterr, MK_EIO, "%s: %s", path, strerror(errno));
 }
 
-static bool file_exists(const char *path)
+static bool attest_file_exists(const char *path)
 {
     return access(path, F_OK) == 0;
 }
 
-static const char *in_dir(struct mk_arena *arena, const char *dir, const char *name)
+static const char *attest_path_in(struct mk_arena *arena, const char *dir, const char *name)
 {
     struct mk_buf b = {0};
     const char *path;
@@ -164,7 +167,8 @@ static const char *in_dir(struct mk_arena *arena, const char *dir, const char *n
 }
 
 /* The one TD that measured.json speaks of. */
-static int load_measured(const char *path, struct mk_measurements *ret, struct mk_fault *reterr)
+static int attest_load_measured(const char *path, struct mk_measurements *ret,
+                                struct mk_fault *reterr)
 {
     struct mk_published *v = NULL;
     struct mk_arena arena = {0};
@@ -185,15 +189,15 @@ static int load_measured(const char *path, struct mk_measurements *ret, struct m
 }
 
 /* The seed is a secret like a peer's key, and kept like one. */
-static int load_emulator(struct mk_emulator **ret, const char *dir,
-                         struct mk_measurements *measured, struct mk_fault *reterr)
+static int attest_load_emulator(struct mk_emulator **ret, const char *dir,
+                                struct mk_measurements *measured, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     struct mk_key key = {0};
-    int rv = load_key(&key, in_dir(&arena, dir, "emulator.key"), reterr);
+    int rv = load_key(&key, attest_path_in(&arena, dir, "emulator.key"), reterr);
 
     if (rv == 0)
-        rv = load_measured(in_dir(&arena, dir, "measured.json"), measured, reterr);
+        rv = attest_load_measured(attest_path_in(&arena, dir, "measured.json"), measured, reterr);
     if (rv == 0)
         rv = mk_emulator_new(ret, key.secret, measured, reterr);
     mk_key_done(&key);
@@ -201,7 +205,7 @@ static int load_emulator(struct mk_emulator **ret, const char *dir,
     return rv;
 }
 
-static void put_register(struct mk_buf *out, unsigned i, const uint8_t value[48])
+static void attest_put_register(struct mk_buf *out, unsigned i, const uint8_t value[48])
 {
     char hex[97];
 
@@ -209,22 +213,22 @@ static void put_register(struct mk_buf *out, unsigned i, const uint8_t value[48]
     mk_buf_printf(out, "%s\n      \"%u\": { \"expected\": \"%s\" }", i > 0 ? "," : "", i, hex);
 }
 
-static void put_measured(struct mk_buf *out, const struct mk_measurements *m)
+static void attest_put_measured(struct mk_buf *out, const struct mk_measurements *m)
 {
     const struct mk_opt_b48 *rtmrs[] = {&m->rtmr0, &m->rtmr1, &m->rtmr2, &m->rtmr3};
 
     mk_buf_put_str(out, "[\n  {\n    \"measurement_id\": \"tdx-emulator\",\n    "
                         "\"attestation_type\": \"dcap-tdx\",\n    \"measurements\": {");
-    put_register(out, 0, m->mr_td.b);
+    attest_put_register(out, 0, m->mr_td.b);
     for (unsigned i = 0; i < 4; i++) {
         if (rtmrs[i]->some)
-            put_register(out, i + 1, rtmrs[i]->v.b);
+            attest_put_register(out, i + 1, rtmrs[i]->v.b);
     }
     mk_buf_put_str(out, "\n    }\n  }\n]\n");
 }
 
 /* What an emulator measures when nobody says: no real image has it. */
-static void default_measured(struct mk_measurements *ret)
+static void attest_default_measured(struct mk_measurements *ret)
 {
     struct mk_id h = mk_hash(MK_BYTES(MK_EMULATOR_NAME, sizeof MK_EMULATOR_NAME - 1));
 
@@ -233,35 +237,37 @@ static void default_measured(struct mk_measurements *ret)
     memcpy(ret->mr_td.b + 16, h.b, 32);
 }
 
-static int put(const char *dir, const char *name, const struct mk_buf *b, struct mk_fault *reterr)
+static int attest_put_document(const char *dir, const char *name, const struct mk_buf *b,
+                               struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
-    int rv = write_file(in_dir(&arena, dir, name), mk_buf_bytes(b), 0644, reterr);
+    int rv = write_file(attest_path_in(&arena, dir, name), mk_buf_bytes(b), 0644, reterr);
 
     mk_arena_done(&arena);
     return rv;
 }
 
-static int put_all(const char *dir, struct mk_emulator *e, const struct mk_measurements *m,
-                   uint64_t collateral_s, struct mk_fault *reterr)
+static int attest_put_documents(const char *dir, struct mk_emulator *e,
+                                const struct mk_measurements *m, uint64_t collateral_s,
+                                struct mk_fault *reterr)
 {
     uint64_t now = (uint64_t)time(NULL);
     struct mk_buf root = {0}, collateral = {0}, measured = {0}, toml = {0};
     int rv = mk_emulator_collateral(e, now - 60, now + collateral_s, &collateral, reterr);
 
     mk_emulator_root(e, &root);
-    put_measured(&measured, m);
+    attest_put_measured(&measured, m);
     mk_buf_put_str(&toml,
                    "# The TDX emulator: it proves nothing.\nsource = \"emulator\"\nemulator = "
                    "\".\"\nroot = \"root.pem\"\ncollateral = \"collateral\"\n");
     if (rv == 0)
-        rv = put(dir, "root.pem", &root, reterr);
+        rv = attest_put_document(dir, "root.pem", &root, reterr);
     if (rv == 0)
-        rv = put(dir, "collateral/emulator.json", &collateral, reterr);
+        rv = attest_put_document(dir, "collateral/emulator.json", &collateral, reterr);
     if (rv == 0)
-        rv = put(dir, "measured.json", &measured, reterr);
+        rv = attest_put_document(dir, "measured.json", &measured, reterr);
     if (rv == 0)
-        rv = put(dir, "attest.toml", &toml, reterr);
+        rv = attest_put_document(dir, "attest.toml", &toml, reterr);
     mk_buf_done(&root);
     mk_buf_done(&collateral);
     mk_buf_done(&measured);
@@ -272,7 +278,7 @@ static int put_all(const char *dir, struct mk_emulator *e, const struct mk_measu
 bool emulator_is_there(const char *dir)
 {
     struct mk_arena arena = {0};
-    bool there = file_exists(in_dir(&arena, dir, "attest.toml"));
+    bool there = attest_file_exists(attest_path_in(&arena, dir, "attest.toml"));
 
     mk_arena_done(&arena);
     return there;
@@ -282,27 +288,28 @@ int emulator_lay_out(const char *dir, const struct mk_measurements *measured, ui
                      struct mk_measurements *ret_measured, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
-    const char *key_path = in_dir(&arena, dir, "emulator.key");
+    const char *key_path = attest_path_in(&arena, dir, "emulator.key");
     struct mk_emulator *e = NULL;
     struct mk_key key = {0};
-    int rv = make_directory(dir, reterr);
+    int rv = attest_make_directory(dir, reterr);
 
     if (rv == 0)
-        rv = make_directory(in_dir(&arena, dir, "collateral"), reterr);
-    if (rv == 0 && !file_exists(key_path))
+        rv = attest_make_directory(attest_path_in(&arena, dir, "collateral"), reterr);
+    if (rv == 0 && !attest_file_exists(key_path))
         rv = make_key(&key, key_path, reterr);
     else if (rv == 0)
         rv = load_key(&key, key_path, reterr);
     if (measured != NULL)
         *ret_measured = *measured;
-    else if (rv == 0 && !file_exists(in_dir(&arena, dir, "measured.json")))
-        default_measured(ret_measured);
+    else if (rv == 0 && !attest_file_exists(attest_path_in(&arena, dir, "measured.json")))
+        attest_default_measured(ret_measured);
     else if (rv == 0)
-        rv = load_measured(in_dir(&arena, dir, "measured.json"), ret_measured, reterr);
+        rv = attest_load_measured(attest_path_in(&arena, dir, "measured.json"), ret_measured,
+                                  reterr);
     if (rv == 0)
         rv = mk_emulator_new(&e, key.secret, ret_measured, reterr);
     if (rv == 0)
-        rv = put_all(dir, e, ret_measured, collateral_s, reterr);
+        rv = attest_put_documents(dir, e, ret_measured, collateral_s, reterr);
     mk_emulator_free(e);
     mk_key_done(&key);
     mk_arena_done(&arena);
@@ -312,8 +319,8 @@ int emulator_lay_out(const char *dir, const struct mk_measurements *measured, ui
 /* --- all of it
  * ------------------------------------------------------------------------------------ */
 
-static int open_source(struct attest *a, const struct coa_attest *from, const char *file,
-                       struct mk_fault *reterr)
+static int attest_open_source(struct attest *a, const struct coa_attest *from, const char *file,
+                              struct mk_fault *reterr)
 {
     struct mk_measurements measured;
 
@@ -325,8 +332,8 @@ static int open_source(struct attest *a, const struct coa_attest *from, const ch
         return 0;
     }
     a->options.source = MK_SOURCE_EMULATOR;
-    return load_emulator(&a->options.emulator, path_beside(&a->arena, file, from->emulator),
-                         &measured, reterr);
+    return attest_load_emulator(&a->options.emulator, path_beside(&a->arena, file, from->emulator),
+                                &measured, reterr);
 }
 
 int attest_open(struct attest *a, const struct coa_attest *from, const char *file, bool of_node,
@@ -337,7 +344,7 @@ int attest_open(struct attest *a, const struct coa_attest *from, const char *fil
 
     *a = (struct attest){.options = {.verifies = true,
                                      .policy = {.statuses = from->statuses},
-                                     .load = reload,
+                                     .load = attest_reload,
                                      .load_arg = a,
                                      .reload_ms = from->reload_s * 1000},
                          .of_node = of_node};
@@ -350,10 +357,11 @@ int attest_open(struct attest *a, const struct coa_attest *from, const char *fil
     if (from->fetch.p != NULL)
         a->options.fetch = mk_arena_str(&a->arena, from->fetch).p;
     if (rv == 0)
-        rv = load_published(from, file, &published, &a->options.n_published, &a->arena, reterr);
+        rv = attest_load_published(from, file, &published, &a->options.n_published, &a->arena,
+                                   reterr);
     a->options.published = published;
     if (rv == 0)
-        rv = open_source(a, from, file, reterr);
+        rv = attest_open_source(a, from, file, reterr);
     if (rv != 0)
         attest_done(a);
     return rv;

@@ -20,7 +20,7 @@ static const struct argp_option options[] = {
     {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t eventlog_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -46,8 +46,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 }
 
 /* 0 when the log gives the quote's registers. */
-static int compare(struct mk_eventlog_result *r, struct mk_bytes log, struct mk_bytes quote,
-                   struct mk_fault *reterr)
+static int eventlog_compare(struct mk_eventlog_result *r, struct mk_bytes log,
+                            struct mk_bytes quote, struct mk_fault *reterr)
 {
     struct mk_quote q;
     int rv = mk_eventlog_replay(r, log, reterr);
@@ -65,7 +65,7 @@ static int compare(struct mk_eventlog_result *r, struct mk_bytes log, struct mk_
     return 0;
 }
 
-static json_t *registers(const struct mk_eventlog_result *r)
+static json_t *eventlog_registers(const struct mk_eventlog_result *r)
 {
     json_t *list = json_array();
 
@@ -78,7 +78,7 @@ int check_eventlog(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        eventlog_parse,
         "LOG --quote QUOTE",
         "Replay an event log (CCEL, TCG2; SHA-384) to the RTMRs and compare them with a quote's.",
         NULL,
@@ -95,10 +95,10 @@ int check_eventlog(int argc, char **argv)
     if (status == STATUS_DONE)
         status = read_raw_or_hex(in.quote, &quote);
     if (status == STATUS_DONE) {
-        rv = compare(&r, mk_buf_bytes(&log), mk_buf_bytes(&quote), &fault);
+        rv = eventlog_compare(&r, mk_buf_bytes(&log), mk_buf_bytes(&quote), &fault);
         print_item(json_pack("{s:s, s:o, s:o, s:i}", "verdict", rv == 0 ? "ok" : "refused",
                              "reason", rv == 0 ? json_null() : json_string(fault.text), "rtmr",
-                             registers(&r), "events", (int)r.n_events),
+                             eventlog_registers(&r), "events", (int)r.n_events),
                    in.json);
         status = rv == 0 ? STATUS_DONE : STATUS_CHECK;
     }

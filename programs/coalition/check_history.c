@@ -21,7 +21,7 @@ struct input {
 static const char *const verdicts[] = {
     [MK_LINEAR_OK] = "ok", [MK_LINEAR_REFUSED] = "refused", [MK_LINEAR_UNKNOWN] = "unknown"};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t history_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -56,7 +56,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 }
 
-static double now_s(void)
+static double history_now_s(void)
 {
     struct timespec t;
 
@@ -64,13 +64,13 @@ static double now_s(void)
     return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-static bool expired(void *arg)
+static bool history_expired(void *arg)
 {
-    return now_s() > *(double *)arg;
+    return history_now_s() > *(double *)arg;
 }
 
-static void print(const struct input *in, const char *file, const struct mk_linear_result *r,
-                  double seconds)
+static void history_print(const struct input *in, const char *file,
+                          const struct mk_linear_result *r, double seconds)
 {
     if (in->json) {
         print_json(json_pack("{s:s, s:s, s:I, s:f, s:o, s:o}", "file", file, "verdict",
@@ -88,13 +88,13 @@ static void print(const struct input *in, const char *file, const struct mk_line
         printf("  %s\n", r->why);
 }
 
-static int judge(const struct input *in, const char *file)
+static int history_judge(const struct input *in, const char *file)
 {
     struct mk_linear *h = mk_linear_new(in->model);
     struct mk_buf text = {0};
     struct mk_fault fault = {{0}};
     struct mk_linear_result r;
-    double from = now_s(), until = from + in->timeout_ms / 1e3;
+    double from = history_now_s(), until = from + in->timeout_ms / 1e3;
     int rv = read_named(file, &text, &fault), status;
 
     if (rv == 0) {
@@ -106,9 +106,9 @@ static int judge(const struct input *in, const char *file)
     }
     if (rv == 0) {
         mk_linear_check(h, &r,
-                        &(struct mk_linear_limits){.expired = in->timeout_ms > 0 ? expired : NULL,
-                                                   .arg = &until});
-        print(in, file, &r, now_s() - from);
+                        &(struct mk_linear_limits){
+                            .expired = in->timeout_ms > 0 ? history_expired : NULL, .arg = &until});
+        history_print(in, file, &r, history_now_s() - from);
         status = r.verdict == MK_LINEAR_OK        ? STATUS_DONE
                  : r.verdict == MK_LINEAR_REFUSED ? STATUS_CHECK
                                                   : STATUS_TIMEOUT;
@@ -119,7 +119,7 @@ static int judge(const struct input *in, const char *file)
 }
 
 /* Of several files the worst counts: a bad file, then a refusal, then one not known. */
-static int worse(int a, int b)
+static int history_worse(int a, int b)
 {
     static const int rank[] = {
         [STATUS_DONE] = 0, [STATUS_TIMEOUT] = 1, [STATUS_CHECK] = 2, [STATUS_USAGE] = 3};
@@ -137,7 +137,7 @@ int check_history(int argc, char **argv)
         {0}};
     static const struct argp argp = {
         options,
-        parse,
+        history_parse,
         "FILE...",
         "Is the history in each FILE (- for standard input) linearizable: can each operation be "
         "given a moment between its invocation and its answer, such that all answers are "
@@ -152,6 +152,6 @@ int check_history(int argc, char **argv)
 
     parse_options(&argp, argc, argv, &in);
     for (unsigned i = 0; i < in.n; i++)
-        status = worse(status, judge(&in, in.files[i]));
+        status = history_worse(status, history_judge(&in, in.files[i]));
     return status;
 }

@@ -52,7 +52,7 @@ static const struct argp_option options[] = {
     {"json", OPT_JSON, NULL, 0, "Print one JSON object a token", 0},
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t jwt_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -102,7 +102,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 }
 
 /** Three parts of base64url: an argument like that is meant as a token. */
-static bool is_token(const char *arg)
+static bool jwt_is_token(const char *arg)
 {
     unsigned dots = 0;
 
@@ -112,7 +112,7 @@ static bool is_token(const char *arg)
 }
 
 /** A token's first part is the base64 of an object, so it begins with none of these. */
-static bool is_path(const char *arg)
+static bool jwt_is_path(const char *arg)
 {
     return arg[0] == '/' || arg[0] == '~' || strncmp(arg, "./", 2) == 0 ||
            strncmp(arg, "../", 3) == 0;
@@ -120,12 +120,12 @@ static bool is_path(const char *arg)
 
 /* What is meant by the argument: a file's content without the white space around it, or the
  * argument itself. A status. */
-static int read_argument(struct mk_buf *ret, const char *arg)
+static int jwt_read_argument(struct mk_buf *ret, const char *arg)
 {
     struct mk_fault fault = {{0}};
 
     if (strcmp(arg, "-") != 0 && access(arg, F_OK) != 0) {
-        if (is_path(arg))
+        if (jwt_is_path(arg))
             return complain(STATUS_USAGE, "%s: %s", arg, strerror(errno));
         mk_buf_put_str(ret, arg);
         return STATUS_DONE;
@@ -137,7 +137,7 @@ static int read_argument(struct mk_buf *ret, const char *arg)
     return STATUS_DONE;
 }
 
-static int allow_all(struct mk_jwt_keys *keys, const char *algs)
+static int jwt_allow_all(struct mk_jwt_keys *keys, const char *algs)
 {
     struct mk_fault fault = {{0}};
 
@@ -152,7 +152,7 @@ static int allow_all(struct mk_jwt_keys *keys, const char *algs)
     return STATUS_DONE;
 }
 
-static int load_keys(struct mk_jwt_keys *keys, const struct input *in)
+static int jwt_load_keys(struct mk_jwt_keys *keys, const struct input *in)
 {
     struct mk_buf json = {0};
     struct mk_fault fault = {{0}};
@@ -161,7 +161,7 @@ static int load_keys(struct mk_jwt_keys *keys, const struct input *in)
     if (strcmp(in->key, "-") != 0 && in->key[strspn(in->key, " \t\r\n")] != '{' &&
         access(in->key, F_OK) != 0)
         return complain(STATUS_USAGE, "--key: %s: %s, and it is no JSON", in->key, strerror(errno));
-    status = read_argument(&json, in->key);
+    status = jwt_read_argument(&json, in->key);
 
     if (status == STATUS_DONE) {
         int rv = mk_jwt_keys_add_jwk(keys, mk_buf_bytes(&json), &fault);
@@ -174,11 +174,11 @@ static int load_keys(struct mk_jwt_keys *keys, const struct input *in)
     }
     mk_wipe(json.p, json.n);
     mk_buf_done(&json);
-    return status == STATUS_DONE ? allow_all(keys, in->algs) : status;
+    return status == STATUS_DONE ? jwt_allow_all(keys, in->algs) : status;
 }
 
 /* The payload as claims; NULL, with the rule that it broke. */
-static json_t *claims_of(struct mk_bytes payload, struct mk_fault *why)
+static json_t *jwt_claims_of(struct mk_bytes payload, struct mk_fault *why)
 {
     json_error_t at;
     json_t *claims = json_loadb((const char *)payload.p, payload.n,
@@ -197,8 +197,8 @@ static json_t *claims_of(struct mk_bytes payload, struct mk_fault *why)
 }
 
 /* 0, or the error with the reason; *claims is given, or NULL. */
-static int judge(const struct mk_jwt_keys *keys, const struct input *in, struct mk_bytes token,
-                 json_t **claims, struct mk_fault *why)
+static int jwt_judge(const struct mk_jwt_keys *keys, const struct input *in, struct mk_bytes token,
+                     json_t **claims, struct mk_fault *why)
 {
     struct mk_str audience = in->audience != NULL ? mk_str_of(in->audience) : MK_STR("");
     struct mk_jwt_policy policy = {.keys = keys,
@@ -210,7 +210,7 @@ static int judge(const struct mk_jwt_keys *keys, const struct input *in, struct 
     int rv = mk_jwt_verify(keys, &payload, token, why);
 
     if (rv == 0)
-        *claims = claims_of(mk_buf_bytes(&payload), why);
+        *claims = jwt_claims_of(mk_buf_bytes(&payload), why);
     mk_buf_done(&payload);
     if (rv != 0)
         return rv;
@@ -222,20 +222,20 @@ static int judge(const struct mk_jwt_keys *keys, const struct input *in, struct 
                            : mk_jwt_judge(&policy, token, in->at * 1000, &expires, NULL, why);
 }
 
-static int check_one(const struct mk_jwt_keys *keys, const struct input *in, const char *arg)
+static int jwt_check_one(const struct mk_jwt_keys *keys, const struct input *in, const char *arg)
 {
     struct mk_fault why = {{0}};
     struct mk_buf token = {0};
     json_t *claims = NULL;
     bool is_file = strcmp(arg, "-") == 0 || access(arg, F_OK) == 0;
-    int status = read_argument(&token, arg), rv;
+    int status = jwt_read_argument(&token, arg), rv;
 
     if (status != STATUS_DONE) {
         mk_buf_done(&token);
         return status;
     }
-    rv = judge(keys, in, mk_buf_bytes(&token), &claims, &why);
-    if (rv != 0 && !is_file && !is_token(arg)) {
+    rv = jwt_judge(keys, in, mk_buf_bytes(&token), &claims, &why);
+    if (rv != 0 && !is_file && !jwt_is_token(arg)) {
         struct mk_fault as_token = why;
 
         mk_fault(&why, rv, "there is no file of that name, and as a token: %s", as_token.text);
@@ -252,7 +252,7 @@ int check_jwt(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        jwt_parse,
         "TOKEN...",
         "Verify compact JSON Web Signatures as tickets would be: each TOKEN is a file, - or the "
         "token itself.\vHS256, HS384, HS512 (a shared secret; not for an ACL), ES256, ES256K, "
@@ -266,9 +266,9 @@ int check_jwt(int argc, char **argv)
     int status, worst = STATUS_DONE;
 
     parse_options(&argp, argc, argv, &in);
-    status = load_keys(keys, &in);
+    status = jwt_load_keys(keys, &in);
     for (unsigned i = 0; i < in.n && status != STATUS_USAGE; i++) {
-        status = check_one(keys, &in, in.tokens[i]);
+        status = jwt_check_one(keys, &in, in.tokens[i]);
         worst = status > worst ? status : worst;
     }
     mk_jwt_keys_free(keys);

@@ -19,8 +19,8 @@ struct taken {
     char hash[MK_ID_HEX];
 };
 
-static void take(struct taken *ret, const struct mk_status_answer *a, const char *deployment,
-                 const char *nonce)
+static void states_take(struct taken *ret, const struct mk_status_answer *a, const char *deployment,
+                        const char *nonce)
 {
     json_t *o = a->status == 0 ? json_loadb((const char *)a->json.p, a->json.n, 0, NULL) : NULL;
     const json_t *c;
@@ -48,8 +48,8 @@ static void take(struct taken *ret, const struct mk_status_answer *a, const char
 
 /** Asks those that have not said it, each at most wait_ms; how many have said it now. A member that
  * is silent must not keep the others' word back, nor use up the time. */
-static size_t ask_rest(const struct checking *k, struct taken *v, const char *nonce,
-                       uint32_t wait_ms)
+static size_t states_ask_rest(const struct checking *k, struct taken *v, const char *nonce,
+                              uint32_t wait_ms)
 {
     size_t n = k->roster->n, asked = 0, have = 0;
     struct mk_status_answer *answers = mk_alloc((n + 1) * sizeof *answers);
@@ -69,7 +69,7 @@ static size_t ask_rest(const struct checking *k, struct taken *v, const char *no
     }
     mk_node_ask_all(k->agent->net, answers, asked, wait_ms);
     for (size_t i = 0; i < asked; i++) {
-        take(of[i], &answers[i], deployment, nonce);
+        states_take(of[i], &answers[i], deployment, nonce);
         mk_buf_done(&answers[i].json);
     }
     for (size_t i = 0; i < n; i++)
@@ -80,7 +80,7 @@ static size_t ask_rest(const struct checking *k, struct taken *v, const char *no
 }
 
 /** Again and again, with more patience each time; how many have said it by the deadline. */
-static size_t gather(const struct checking *k, struct taken *v, const char *nonce)
+static size_t states_gather(const struct checking *k, struct taken *v, const char *nonce)
 {
     size_t n = k->roster->n, have;
     uint32_t wait_ms = WAIT_MIN_MS;
@@ -88,7 +88,7 @@ static size_t gather(const struct checking *k, struct taken *v, const char *nonc
     do {
         uint32_t left = left_until(k->deadline);
 
-        have = ask_rest(k, v, nonce, left < wait_ms ? left : wait_ms);
+        have = states_ask_rest(k, v, nonce, left < wait_ms ? left : wait_ms);
         wait_ms = wait_ms < WAIT_MAX_MS ? 2 * wait_ms : wait_ms;
         if (have < n)
             mk_loop_turn(k->agent->loop, AGAIN_MS);
@@ -96,7 +96,7 @@ static size_t gather(const struct checking *k, struct taken *v, const char *nonc
     return have;
 }
 
-static bool all_equal(const struct taken *v, size_t n)
+static bool states_all_equal(const struct taken *v, size_t n)
 {
     const struct taken *first = NULL;
 
@@ -110,7 +110,7 @@ static bool all_equal(const struct taken *v, size_t n)
     return true;
 }
 
-static void print(const struct checking *k, const struct taken *v, size_t have)
+static void states_print(const struct checking *k, const struct taken *v, size_t have)
 {
     size_t n = k->roster->n;
     json_t *list = json_array();
@@ -129,7 +129,7 @@ static void print(const struct checking *k, const struct taken *v, size_t have)
                             v[i].index != 0 ? "" : v[i].why.text));
     }
     if (k->json)
-        print_json(json_pack("{s:b, s:I, s:o}", "equal", (int)all_equal(v, n), "answered",
+        print_json(json_pack("{s:b, s:I, s:o}", "equal", (int)states_all_equal(v, n), "answered",
                              (json_int_t)have, "members", list));
     else
         json_decref(list);
@@ -159,9 +159,9 @@ int check_states(const struct checking *k, struct mk_str address)
         mk_free(v);
         return complain_of(rv, &fault);
     }
-    have = gather(k, v, text);
-    print(k, v, have);
-    if (!all_equal(v, n))
+    have = states_gather(k, v, text);
+    states_print(k, v, have);
+    if (!states_all_equal(v, n))
         rv = complain(STATUS_CHECK, "the members have different states at one entry");
     else if (have < n)
         rv = complain(STATUS_TIMEOUT, "%zu of %zu members answered", have, n);

@@ -35,7 +35,7 @@ static const struct argp_option options[] = {
     {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t tdx_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -71,7 +71,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 
 /* --- root and collateral ----------------------------------------------------------------- */
 
-static int load_root(struct mk_quote_root **ret, const char *path)
+static int tdx_load_root(struct mk_quote_root **ret, const char *path)
 {
     struct mk_buf pem = {0};
     struct mk_fault fault = {{0}};
@@ -101,7 +101,7 @@ struct docs {
     unsigned n;
 };
 
-static int docs_read(struct docs *d, const char *path)
+static int tdx_docs_read(struct docs *d, const char *path)
 {
     struct mk_fault fault = {{0}};
 
@@ -114,7 +114,7 @@ static int docs_read(struct docs *d, const char *path)
 }
 
 /* A file, or all plain files of a directory. */
-static int docs_take(struct docs *d, const char *path)
+static int tdx_docs_take(struct docs *d, const char *path)
 {
     struct dirent *e;
     struct stat st;
@@ -122,7 +122,7 @@ static int docs_take(struct docs *d, const char *path)
     DIR *dir;
 
     if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)) {
-        status = docs_read(d, path);
+        status = tdx_docs_read(d, path);
         if (status == STATUS_DONE)
             d->named[d->n - 1] = true;
         return status;
@@ -135,7 +135,7 @@ static int docs_take(struct docs *d, const char *path)
 
         snprintf(full, sizeof full, "%s/%s", path, e->d_name);
         if (stat(full, &st) == 0 && S_ISREG(st.st_mode) && e->d_name[0] != '.')
-            status = docs_read(d, full);
+            status = tdx_docs_read(d, full);
     }
     closedir(dir);
     return status;
@@ -144,8 +144,8 @@ static int docs_take(struct docs *d, const char *path)
 /* A file that is no collateral at all is a bad file; whatever else is wrong with a document, the
  * verdict says when it was needed. Files of a directory may be anything: such a one is named and
  * left out, so that it is never taken for the reason of a refusal. */
-static int docs_check(struct mk_collateral *c, const struct docs *d, struct mk_bytes *ret,
-                      size_t *ret_n)
+static int tdx_docs_check(struct mk_collateral *c, const struct docs *d, struct mk_bytes *ret,
+                          size_t *ret_n)
 {
     for (unsigned i = 0; i < d->n; i++) {
         struct mk_bytes doc = mk_buf_bytes(&d->v[i]);
@@ -162,7 +162,8 @@ static int docs_check(struct mk_collateral *c, const struct docs *d, struct mk_b
     return STATUS_DONE;
 }
 
-static int load_collateral(struct mk_collateral *c, const struct input *in, struct mk_fault *why)
+static int tdx_load_collateral(struct mk_collateral *c, const struct input *in,
+                               struct mk_fault *why)
 {
     struct mk_bytes slices[FILES_MAX];
     struct docs d = {0};
@@ -170,9 +171,9 @@ static int load_collateral(struct mk_collateral *c, const struct input *in, stru
     int status = STATUS_DONE;
 
     for (unsigned i = 0; status == STATUS_DONE && i < in->n_collateral; i++)
-        status = docs_take(&d, in->collateral[i]);
+        status = tdx_docs_take(&d, in->collateral[i]);
     if (status == STATUS_DONE)
-        status = docs_check(c, &d, slices, &n);
+        status = tdx_docs_check(c, &d, slices, &n);
     /* Together, since one may sign what stands in another. A superseded one explains nothing. */
     if (status == STATUS_DONE && mk_collateral_add(c, slices, n, why) == MK_ESTALE)
         why->text[0] = '\0';
@@ -184,7 +185,7 @@ static int load_collateral(struct mk_collateral *c, const struct input *in, stru
 
 /* --- the item --------------------------------------------------------------------------- */
 
-static const char *chain_name(enum mk_quote_chain c)
+static const char *tdx_chain_name(enum mk_quote_chain c)
 {
     switch (c) {
     case MK_QUOTE_CHAIN_OK:
@@ -197,7 +198,7 @@ static const char *chain_name(enum mk_quote_chain c)
     return "absent";
 }
 
-static json_t *advisories(const struct mk_quote_verdict *v)
+static json_t *tdx_advisories(const struct mk_quote_verdict *v)
 {
     json_t *list = json_array();
 
@@ -207,7 +208,7 @@ static json_t *advisories(const struct mk_quote_verdict *v)
 }
 
 /* The registers of a TDX quote; of an SGX quote they are null. */
-static void set_measurements(json_t *o, const struct mk_quote *q)
+static void tdx_set_measurements(json_t *o, const struct mk_quote *q)
 {
     static const char *const names[] = {"rtmr0", "rtmr1", "rtmr2", "rtmr3"};
     bool td = q != NULL && q->tee == MK_TEE_TDX;
@@ -228,7 +229,7 @@ static void set_measurements(json_t *o, const struct mk_quote *q)
                         q != NULL ? json_hex(mk_quote_report_data(q), 64) : json_null());
 }
 
-static json_t *item(const struct mk_quote *q, const struct mk_quote_verdict *v)
+static json_t *tdx_item(const struct mk_quote *q, const struct mk_quote_verdict *v)
 {
     json_t *o = json_object();
 
@@ -236,24 +237,24 @@ static json_t *item(const struct mk_quote *q, const struct mk_quote_verdict *v)
     json_object_set_new(o, "reason", v->ok ? json_null() : json_string(v->reason));
     json_object_set_new(o, "version", q != NULL ? json_integer(q->version) : json_null());
     json_object_set_new(o, "tee", q != NULL ? json_string(mk_tee_name(q->tee)) : json_null());
-    json_object_set_new(o, "chain", json_string(chain_name(v->chain)));
+    json_object_set_new(o, "chain", json_string(tdx_chain_name(v->chain)));
     json_object_set_new(o, "tcb_status",
                         v->has_status ? json_string(mk_tcb_status_name(v->status)) : json_null());
-    json_object_set_new(o, "advisories", advisories(v));
-    set_measurements(o, q);
+    json_object_set_new(o, "advisories", tdx_advisories(v));
+    tdx_set_measurements(o, q);
     return o;
 }
 
 /* Collateral that was refused is the likelier reason than that it is missing. */
-static void blame_collateral(struct mk_quote_verdict *v, const struct mk_fault *why)
+static void tdx_blame_collateral(struct mk_quote_verdict *v, const struct mk_fault *why)
 {
     if (!v->ok && !v->has_status && why->text[0] != '\0' &&
         strncmp(v->reason, "collateral", 10) == 0)
         memcpy(v->reason, why->text, sizeof v->reason);
 }
 
-static int judge(const struct input *in, const char *path, struct mk_quote_root *root,
-                 struct mk_collateral *c, const struct mk_fault *why)
+static int tdx_judge(const struct input *in, const char *path, struct mk_quote_root *root,
+                     struct mk_collateral *c, const struct mk_fault *why)
 {
     struct mk_buf bytes = {0};
     struct mk_fault fault = {{0}};
@@ -271,8 +272,8 @@ static int judge(const struct input *in, const char *path, struct mk_quote_root 
         mk_quote_verify(root, c, &q, NULL, in->at, &v);
     else
         memcpy(v.reason, fault.text, sizeof v.reason);
-    blame_collateral(&v, why);
-    print_item(item(parsed ? &q : NULL, &v), in->json);
+    tdx_blame_collateral(&v, why);
+    print_item(tdx_item(parsed ? &q : NULL, &v), in->json);
     mk_buf_done(&bytes);
     return v.ok ? STATUS_DONE : STATUS_CHECK;
 }
@@ -281,7 +282,7 @@ int check_tdx(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        tdx_parse,
         "QUOTE...",
         "Verify a TDX (version 4, 5) or SGX (version 3) quote, binary or hex, and show what it "
         "measures. Without --collateral nothing is said about the platform's TCB status.",
@@ -295,13 +296,13 @@ int check_tdx(int argc, char **argv)
     int status;
 
     parse_options(&argp, argc, argv, &in);
-    status = load_root(&root, in.root);
+    status = tdx_load_root(&root, in.root);
     if (status == STATUS_DONE && in.n_collateral > 0) {
         c = mk_collateral_new(root);
-        status = load_collateral(c, &in, &why);
+        status = tdx_load_collateral(c, &in, &why);
     }
     for (unsigned i = 0; status != STATUS_USAGE && i < in.n_quotes; i++) {
-        int one = judge(&in, in.quotes[i], root, c, &why);
+        int one = tdx_judge(&in, in.quotes[i], root, c, &why);
 
         status = one > status ? one : status;
     }

@@ -31,7 +31,7 @@ static const struct argp_option options[] = {
     OPTION_JSON("Print one JSON object"),
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t bind_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -63,7 +63,7 @@ struct tried {
     char text[420];
 };
 
-static void stream_item(struct mk_feed *f, uint64_t index, struct mk_bytes item)
+static void bind_stream_item(struct mk_feed *f, uint64_t index, struct mk_bytes item)
 {
     struct tried *t = mk_feed_owner(f);
 
@@ -72,7 +72,7 @@ static void stream_item(struct mk_feed *f, uint64_t index, struct mk_bytes item)
     t->done = true;
 }
 
-static void stream_ended(struct mk_feed *f, int status, const struct mk_fault *fault)
+static void bind_stream_ended(struct mk_feed *f, int status, const struct mk_fault *fault)
 {
     struct tried *t = mk_feed_owner(f);
 
@@ -80,16 +80,16 @@ static void stream_ended(struct mk_feed *f, int status, const struct mk_fault *f
     t->done = true;
 }
 
-static bool tried_done(void *arg)
+static bool bind_tried_done(void *arg)
 {
     return ((struct tried *)arg)->done;
 }
 
 /** "admitted", or which rule refused. */
-static void try_read(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-                     struct tried *t)
+static void bind_try_read(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
+                          struct tried *t)
 {
-    static const struct mk_feed_cbs cbs = {.item = stream_item, .ended = stream_ended};
+    static const struct mk_feed_cbs cbs = {.item = bind_stream_item, .ended = bind_stream_ended};
     struct mk_fault fault = {{0}};
     struct mk_str said;
     struct mk_feed *f;
@@ -103,7 +103,7 @@ static void try_read(struct agent *a, struct mk_bond *bond, const struct mk_surf
     } else {
         mk_feed_open(bond, &f, spec, &(struct mk_feed_options){.from = MK_FEED_OLDEST}, &cbs, t);
         /* No item within the time is no refusal: the stream may be silent. */
-        mk_loop_run_until(a->loop, tried_done, t, READ_MS);
+        mk_loop_run_until(a->loop, bind_tried_done, t, READ_MS);
         if (!t->done && mk_bond_said(bond, 0, &said))
             snprintf(t->text, sizeof t->text, "%.*s", (int)said.n, said.p);
         mk_feed_close(f);
@@ -113,7 +113,7 @@ static void try_read(struct agent *a, struct mk_bond *bond, const struct mk_surf
 }
 
 /** By an empty command; a query would not tell, for who may not write may still ask. */
-static void try_write(struct mk_bond *bond, struct tried *t)
+static void bind_try_write(struct mk_bond *bond, struct tried *t)
 {
     struct mk_arena arena = {0};
     struct mk_outcome outcome;
@@ -136,7 +136,7 @@ static void try_write(struct mk_bond *bond, struct tried *t)
 static const char *const state_names[] = {"resolving", "connecting", "ready", "failed"};
 
 /** What the member that reaches back furthest promises and still has; null when none says. */
-static json_t *retention_json(struct mk_bond *bond, const struct mk_surface_spec *spec)
+static json_t *bind_retention_json(struct mk_bond *bond, const struct mk_surface_spec *spec)
 {
     struct mk_retained v[MK_ROSTER_MAX];
     size_t n = 0;
@@ -148,8 +148,8 @@ static json_t *retention_json(struct mk_bond *bond, const struct mk_surface_spec
                      (json_int_t)v[0].promised.bytes, "members", (int)n);
 }
 
-static json_t *surfaces_json(struct agent *a, struct mk_bond *bond, const struct component *c,
-                             const struct input *in)
+static json_t *bind_surfaces_json(struct agent *a, struct mk_bond *bond, const struct component *c,
+                                  const struct input *in)
 {
     json_t *list = json_array();
 
@@ -158,14 +158,14 @@ static json_t *surfaces_json(struct agent *a, struct mk_bond *bond, const struct
         struct tried t = {0}, w = {0};
         json_t *s = json_object();
 
-        try_read(a, bond, &c->surfaces[i], &t);
+        bind_try_read(a, bond, &c->surfaces[i], &t);
         json_object_set_new(s, "name", json_string(c->surfaces[i].name));
         json_object_set_new(s, "kind", json_string(mk_surface_kind_name(c->surfaces[i].kind)));
         json_object_set_new(s, "surface", json_id(&id));
-        json_object_set_new(s, "retention", retention_json(bond, &c->surfaces[i]));
+        json_object_set_new(s, "retention", bind_retention_json(bond, &c->surfaces[i]));
         json_object_set_new(s, "read", json_string(t.text));
         if (in->write)
-            try_write(bond, &w);
+            bind_try_write(bond, &w);
         json_object_set_new(s, "write", in->write ? json_string(w.text) : json_null());
         json_array_append_new(list, s);
     }
@@ -173,7 +173,7 @@ static json_t *surfaces_json(struct agent *a, struct mk_bond *bond, const struct
 }
 
 /** Why a component that is bound shows no surface; empty where it does. */
-static const char *no_surface(const struct component *c)
+static const char *bind_no_surface(const struct component *c)
 {
     if (c->n_surfaces > 0)
         return "";
@@ -183,7 +183,7 @@ static const char *no_surface(const struct component *c)
 }
 
 /** Was a write asked for and not admitted? */
-static bool write_refused(const json_t *surfaces)
+static bool bind_write_refused(const json_t *surfaces)
 {
     for (size_t i = 0; i < json_array_size(surfaces); i++) {
         const char *said = json_string_value(json_object_get(json_array_get(surfaces, i), "write"));
@@ -195,8 +195,8 @@ static bool write_refused(const json_t *surfaces)
 }
 
 /** *ret_status: 0, or the exit status that it deserves. */
-static json_t *component_json(struct agent *a, const struct component *c, const struct input *in,
-                              int *ret_status)
+static json_t *bind_component_json(struct agent *a, const struct component *c,
+                                   const struct input *in, int *ret_status)
 {
     struct mk_fault fault = {{0}};
     struct mk_bond_status st = {0};
@@ -209,8 +209,8 @@ static json_t *component_json(struct agent *a, const struct component *c, const 
     if (rv == 0)
         rv = mk_bond_wait(bond, in->reach.timeout_ms, &fault);
     if (rv == 0) {
-        json_object_set_new(o, "surfaces", surfaces_json(a, bond, c, in));
-        snprintf(fault.text, sizeof fault.text, "%s", no_surface(c));
+        json_object_set_new(o, "surfaces", bind_surfaces_json(a, bond, c, in));
+        snprintf(fault.text, sizeof fault.text, "%s", bind_no_surface(c));
     } else
         json_object_set_new(o, "surfaces", json_array());
     if (bond != NULL)
@@ -228,11 +228,11 @@ static json_t *component_json(struct agent *a, const struct component *c, const 
     json_object_set_new(o, "members", json_integer(st.members));
     json_object_set_new(o, "linked", json_integer(st.linked));
     mk_bond_close(bond);
-    *ret_status = write_refused(json_object_get(o, "surfaces")) ? STATUS_CHECK : status_of(rv);
+    *ret_status = bind_write_refused(json_object_get(o, "surfaces")) ? STATUS_CHECK : status_of(rv);
     return o;
 }
 
-static const char *text_of(const json_t *o, const char *key)
+static const char *bind_text_of(const json_t *o, const char *key)
 {
     const char *s = json_string_value(json_object_get(o, key));
 
@@ -247,30 +247,30 @@ static const char *bind_state(const json_t *o)
 
     json_array_foreach(json_object_get(o, "surfaces"), i, s)
     {
-        if (strncmp(text_of(s, "read"), "retired", strlen("retired")) == 0)
+        if (strncmp(bind_text_of(s, "read"), "retired", strlen("retired")) == 0)
             return "retired";
     }
-    return text_of(o, "state");
+    return bind_text_of(o, "state");
 }
 
-static void print_component(const json_t *o)
+static void bind_print_component(const json_t *o)
 {
     const json_t *s;
     size_t i;
 
     printf("  %-14s %-10s version %lld, epoch %lld, %lld of %lld members linked%s%s\n",
-           text_of(o, "component"), bind_state(o),
+           bind_text_of(o, "component"), bind_state(o),
            (long long)json_integer_value(json_object_get(o, "version")),
            (long long)json_integer_value(json_object_get(o, "epoch")),
            (long long)json_integer_value(json_object_get(o, "linked")),
            (long long)json_integer_value(json_object_get(o, "members")),
-           text_of(o, "text")[0] != '\0' ? "\n    " : "", text_of(o, "text"));
+           bind_text_of(o, "text")[0] != '\0' ? "\n    " : "", bind_text_of(o, "text"));
     json_array_foreach(json_object_get(o, "surfaces"), i, s)
     {
-        printf("    %-6s %-16s read: %s", text_of(s, "kind"), text_of(s, "name"),
-               text_of(s, "read"));
+        printf("    %-6s %-16s read: %s", bind_text_of(s, "kind"), bind_text_of(s, "name"),
+               bind_text_of(s, "read"));
         if (json_is_string(json_object_get(s, "write")))
-            printf("; write: %s", text_of(s, "write"));
+            printf("; write: %s", bind_text_of(s, "write"));
         if (json_is_object(json_object_get(s, "retention")))
             printf("; kept from commit %lld on", (long long)json_integer_value(json_object_get(
                                                      json_object_get(s, "retention"), "oldest")));
@@ -279,7 +279,7 @@ static void print_component(const json_t *o)
 }
 
 /** What members showed us, when we judge quotes: null without --attest. */
-static json_t *quotes_of(const struct agent *a)
+static json_t *bind_quotes_of(const struct agent *a)
 {
     const struct mk_evidence *e;
     json_t *list = json_array();
@@ -295,7 +295,7 @@ static json_t *quotes_of(const struct agent *a)
     return list;
 }
 
-static void print_quotes(const struct agent *a, const json_t *quotes)
+static void bind_print_quotes(const struct agent *a, const json_t *quotes)
 {
     struct mk_witness_status st;
     const json_t *q;
@@ -308,13 +308,13 @@ static void print_quotes(const struct agent *a, const json_t *quotes)
         puts("  !!! THE ROOT OF --attest IS NOT INTEL'S: QUOTES HERE PROVE NOTHING !!!");
     json_array_foreach(quotes, i, q)
     {
-        printf("  quote of %.16s: %s%s%s\n", text_of(q, "peer"), text_of(q, "quote"),
-               text_of(q, "reason")[0] != '\0' ? ": " : "", text_of(q, "reason"));
+        printf("  quote of %.16s: %s%s%s\n", bind_text_of(q, "peer"), bind_text_of(q, "quote"),
+               bind_text_of(q, "reason")[0] != '\0' ? ": " : "", bind_text_of(q, "reason"));
     }
 }
 
 /* A component that refused or cannot be bound at all outweighs one that was not reached. */
-static int worse_of(int a, int b)
+static int bind_worse_of(int a, int b)
 {
     if (a == STATUS_DONE || b == STATUS_DONE)
         return a == STATUS_DONE ? b : a;
@@ -351,17 +351,17 @@ static int bind_file(struct agent *a, const char *path, const struct input *in, 
                     "the file states neither its config nor its operator: it cannot be bound"));
             json_object_set_new(c, "surfaces", json_array());
         } else {
-            c = component_json(a, &v[i], in, &status);
+            c = bind_component_json(a, &v[i], in, &status);
         }
-        all = worse_of(all, status);
+        all = bind_worse_of(all, status);
         if (!in->json)
-            print_component(c);
+            bind_print_component(c);
         json_array_append_new(components, c);
     }
     json_object_set_new(o, "components", components);
-    quotes = quotes_of(a);
+    quotes = bind_quotes_of(a);
     if (!in->json)
-        print_quotes(a, quotes);
+        bind_print_quotes(a, quotes);
     json_object_set_new(o, "quotes", quotes);
     json_array_append_new(coalitions, o);
     return all;
@@ -371,7 +371,7 @@ int cmd_bind(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        bind_parse,
         "FILE...",
         "Bind every component that the coalition files name, as an integrator would, and "
         "say what was admitted. Ends with 1 when a component could not be bound or --write was not "
@@ -392,7 +392,7 @@ int cmd_bind(int argc, char **argv)
 
         rv = agent_open(&a, in.files[i], &in.reach);
         if (rv == 0) {
-            all = worse_of(all, bind_file(&a, in.files[i], &in, coalitions));
+            all = bind_worse_of(all, bind_file(&a, in.files[i], &in, coalitions));
             json_object_set_new(o, "peer", json_string(mk_peer_hex(mk_network_peer(a.net), hex)));
         }
         agent_close(&a);

@@ -15,7 +15,7 @@ static const struct command checks[] = {
 };
 #define N_CHECKS (sizeof checks / sizeof checks[0])
 
-static void print_help(FILE *out)
+static void check_print_help(FILE *out)
 {
     fprintf(out, "Usage: coalition check WHAT [ARGUMENT...]\n"
                  "Judge foreign data: no network, no coalition.\n\nWHAT is one of:\n");
@@ -34,7 +34,7 @@ int cmd_check(int argc, char **argv)
         return complain(STATUS_USAGE,
                         "coalition check: a check is missing; `coalition check --help` lists them");
     if (strcmp(argv[1], "--help") == 0) {
-        print_help(stdout);
+        check_print_help(stdout);
         return STATUS_DONE;
     }
     for (size_t i = 0; i < N_CHECKS; i++) {
@@ -52,7 +52,7 @@ int cmd_check(int argc, char **argv)
 /* --- what checks share --------------------------------------------------------------------- */
 
 /* Is it hex as tools print it: in lines or groups, perhaps after a byte order mark and 0x? */
-static bool hex_digits(struct mk_buf *digits, struct mk_bytes text)
+static bool check_hex_digits(struct mk_buf *digits, struct mk_bytes text)
 {
     size_t i = text.n >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
 
@@ -79,7 +79,7 @@ int read_raw_or_hex(const char *path, struct mk_buf *ret)
         status = complain(STATUS_USAGE, "%s: it is UTF-16; save it as UTF-8", path);
     else if (raw.n > 10 && memcmp(raw.p, "00000000: ", 10) == 0)
         status = complain(STATUS_USAGE, "%s: it is a hex dump with offsets; use `xxd -p`", path);
-    else if (!hex_digits(&hex, mk_buf_bytes(&raw)))
+    else if (!check_hex_digits(&hex, mk_buf_bytes(&raw)))
         mk_buf_put(ret, raw.p, raw.n);
     else if (hex.n % 2 != 0)
         status = complain(STATUS_USAGE, "%s: an odd number of hex digits; was it cut?", path);
@@ -90,7 +90,7 @@ int read_raw_or_hex(const char *path, struct mk_buf *ret)
     return status;
 }
 
-static void print_value(const char *key, const json_t *v)
+static void check_print_value(const char *key, const json_t *v)
 {
     size_t i;
     const json_t *item;
@@ -117,7 +117,7 @@ void print_item(json_t *taken, bool json)
     }
     json_object_foreach(taken, key, v)
     {
-        print_value(key, v);
+        check_print_value(key, v);
     }
     json_decref(taken);
 }

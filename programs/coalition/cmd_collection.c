@@ -46,7 +46,7 @@ static const struct argp_option options[] = {
 static const char *const verbs[] = {"get", "list", "watch", "write", "txn", "lease", "lock", NULL};
 
 /* These have options of their own. */
-static const struct command *subcommand_named(const char *name)
+static const struct command *collection_subcommand_named(const char *name)
 {
     static const struct command subcommands[] = {{.name = "txn", .run = cmd_collection_txn},
                                                  {.name = "lease", .run = cmd_collection_lease},
@@ -58,7 +58,7 @@ static const struct command *subcommand_named(const char *name)
     return NULL;
 }
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t collection_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -79,7 +79,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         if (parse_reach(key, arg, state, &in->reach) == 0 ||
             parse_surface(key, arg, state, &in->surface) == 0)
             return 0;
-        if (key == ARGP_KEY_ARG && in->words.n == 0 && subcommand_named(arg) != NULL)
+        if (key == ARGP_KEY_ARG && in->words.n == 0 && collection_subcommand_named(arg) != NULL)
             wrong_usage(state, "options stand behind `%s`", arg);
         if (key == ARGP_KEY_END)
             check_verb(state, &in->words, verbs);
@@ -88,16 +88,17 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 }
 
-static bool is(const struct input *in, const char *verb)
+static bool collection_verb_is(const struct input *in, const char *verb)
 {
     return strcmp(in->words.v[0], verb) == 0;
 }
 
-static int declare(const struct input *in, const struct component *c, struct mk_surface_spec *ret)
+static int collection_declare(const struct input *in, const struct component *c,
+                              struct mk_surface_spec *ret)
 {
     int status = surface_declare(ret, c, in->words.v + WORD_SHAPE, &in->surface);
 
-    if (status == 0 && ret->kind == MK_SURFACE_STREAM && !is(in, "write"))
+    if (status == 0 && ret->kind == MK_SURFACE_STREAM && !collection_verb_is(in, "write"))
         return complain(STATUS_USAGE, "a stream is read with `coalition stream tail`");
     return status;
 }
@@ -105,7 +106,7 @@ static int declare(const struct input *in, const struct component *c, struct mk_
 /* --- entries ----------------------------------------------------------------------------- */
 
 /** One line, or one object: of an entry of a list when `into` is given. */
-static void print_entry(json_t *taken, bool json, json_t *into)
+static void collection_print_entry(json_t *taken, bool json, json_t *into)
 {
     const char *key;
     json_t *value;
@@ -133,7 +134,7 @@ static void print_entry(json_t *taken, bool json, json_t *into)
     flush_output();
 }
 
-static json_t *value_entry(const struct mk_surface_spec *spec, struct mk_bytes value)
+static json_t *collection_value_entry(const struct mk_surface_spec *spec, struct mk_bytes value)
 {
     json_t *o = json_object();
 
@@ -141,7 +142,8 @@ static json_t *value_entry(const struct mk_surface_spec *spec, struct mk_bytes v
     return o;
 }
 
-static json_t *vec_entry(const struct mk_surface_spec *spec, uint64_t index, struct mk_bytes value)
+static json_t *collection_vec_entry(const struct mk_surface_spec *spec, uint64_t index,
+                                    struct mk_bytes value)
 {
     json_t *o = json_object();
 
@@ -150,8 +152,8 @@ static json_t *vec_entry(const struct mk_surface_spec *spec, uint64_t index, str
     return o;
 }
 
-static json_t *queue_entry(const struct mk_surface_spec *spec, uint64_t priority,
-                           struct mk_bytes key, struct mk_bytes value)
+static json_t *collection_queue_entry(const struct mk_surface_spec *spec, uint64_t priority,
+                                      struct mk_bytes key, struct mk_bytes value)
 {
     json_t *o = json_object();
 
@@ -161,8 +163,8 @@ static json_t *queue_entry(const struct mk_surface_spec *spec, uint64_t priority
     return o;
 }
 
-static json_t *map_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
-                         struct mk_bytes value)
+static json_t *collection_map_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
+                                    struct mk_bytes value)
 {
     json_t *o = json_object();
 
@@ -172,28 +174,30 @@ static json_t *map_entry(const struct mk_surface_spec *spec, struct mk_bytes key
 }
 
 /** All of a view in its own order: a vec's by index, a queue's by priority. */
-static void print_view(const struct mk_surface_spec *spec, const struct mk_view *v, bool json,
-                       json_t *into)
+static void collection_print_view(const struct mk_surface_spec *spec, const struct mk_view *v,
+                                  bool json, json_t *into)
 {
     struct mk_id cursor = {{0}};
     struct mk_bytes key, value;
     uint64_t priority;
 
     for (uint64_t i = 0; spec->kind == MK_SURFACE_VEC && mk_vec_at(v, i, &value) == 0; i++)
-        print_entry(vec_entry(spec, i, value), json, into);
+        collection_print_entry(collection_vec_entry(spec, i, value), json, into);
     for (uint64_t i = 0;
          spec->kind == MK_SURFACE_QUEUE && mk_queue_at(v, i, &priority, &key, &value) == 0; i++)
-        print_entry(queue_entry(spec, priority, key, value), json, into);
+        collection_print_entry(collection_queue_entry(spec, priority, key, value), json, into);
     if (spec->kind == MK_SURFACE_VEC || spec->kind == MK_SURFACE_QUEUE)
         return;
     while (mk_view_next(v, &cursor, &key, &value))
-        print_entry(spec->key != NULL ? map_entry(spec, key, value) : value_entry(spec, value),
-                    json, into);
+        collection_print_entry(spec->key != NULL ? collection_map_entry(spec, key, value)
+                                                 : collection_value_entry(spec, value),
+                               json, into);
 }
 
 /* --- get ----------------------------------------------------------------------------------- */
 
-static int get_at(struct mk_bond *bond, const struct mk_surface_spec *spec, const struct input *in)
+static int collection_get_at(struct mk_bond *bond, const struct mk_surface_spec *spec,
+                             const struct input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_collection *c;
@@ -208,7 +212,7 @@ static int get_at(struct mk_bond *bond, const struct mk_surface_spec *spec, cons
     if (rv == 0) {
         rv = mk_vec_at(mk_collection_view(c), index, &value);
         if (rv == 0)
-            print_entry(vec_entry(spec, index, value), in->words.json, NULL);
+            collection_print_entry(collection_vec_entry(spec, index, value), in->words.json, NULL);
         else
             mk_fault(&fault, rv, "%" PRIu64 ": not there; the vec has %zu elements", index,
                      mk_view_count(mk_collection_view(c)));
@@ -217,22 +221,22 @@ static int get_at(struct mk_bond *bond, const struct mk_surface_spec *spec, cons
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 
-static json_t *proven_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
-                            struct mk_bytes value)
+static json_t *collection_proven_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
+                                       struct mk_bytes value)
 {
     struct mk_reader r = {.p = value.p, .n = value.n};
     uint64_t priority;
 
     if (spec->kind == MK_SURFACE_MAP)
-        return map_entry(spec, key, value);
+        return collection_map_entry(spec, key, value);
     if (spec->kind != MK_SURFACE_QUEUE)
-        return value_entry(spec, value);
+        return collection_value_entry(spec, value);
     priority = mk_read_varint(&r);
-    return queue_entry(spec, priority, key, MK_BYTES(r.p, r.n));
+    return collection_queue_entry(spec, priority, key, MK_BYTES(r.p, r.n));
 }
 
-static int get_proven(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-                      const struct input *in)
+static int collection_get_proven(struct agent *a, struct mk_bond *bond,
+                                 const struct mk_surface_spec *spec, const struct input *in)
 {
     struct mk_bytes key = {NULL, 0}, value;
     struct mk_fault fault = {{0}};
@@ -255,13 +259,14 @@ static int get_proven(struct agent *a, struct mk_bond *bond, const struct mk_sur
                         keyless ? spec->name : in->words.v[WORD_REST]);
     if (rv != 0)
         return complain_of(rv, &fault);
-    print_entry(proven_entry(spec, key, value), in->words.json, NULL);
+    collection_print_entry(collection_proven_entry(spec, key, value), in->words.json, NULL);
     return 0;
 }
 
 /* --- list and watch -------------------------------------------------------------------------- */
 
-static int list(struct mk_bond *bond, const struct mk_surface_spec *spec, const struct input *in)
+static int collection_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
+                           const struct input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_collection *c;
@@ -271,7 +276,7 @@ static int list(struct mk_bond *bond, const struct mk_surface_spec *spec, const 
     mk_collection_open(bond, &c, spec, NULL, NULL);
     rv = mk_collection_wait(c, in->reaches, left_until(in->deadline), &fault);
     if (rv == 0)
-        print_view(spec, mk_collection_view(c), in->words.json, entries);
+        collection_print_view(spec, mk_collection_view(c), in->words.json, entries);
     if (rv == 0 && entries != NULL) {
         o = json_object();
         json_object_set(o, "entries", entries);
@@ -294,7 +299,7 @@ struct watch {
 };
 
 /** The whole at each version that a certificate covers: of a small collection, by a person. */
-static void show(struct watch *w, struct mk_collection *c)
+static void collection_show(struct watch *w, struct mk_collection *c)
 {
     json_t *entries = json_array(), *o = json_object();
     uint64_t version = mk_collection_version(c);
@@ -304,7 +309,7 @@ static void show(struct watch *w, struct mk_collection *c)
         json_decref(o);
         return;
     }
-    print_view(w->spec, mk_collection_view(c), true, entries);
+    collection_print_view(w->spec, mk_collection_view(c), true, entries);
     json_object_set_new(o, "version", json_integer((json_int_t)version));
     if (w->in->words.json) {
         json_object_set_new(o, "entries", entries);
@@ -314,25 +319,25 @@ static void show(struct watch *w, struct mk_collection *c)
         json_decref(entries);
         json_decref(o);
         printf("version %" PRIu64 ", %zu entries\n", version, mk_view_count(mk_collection_view(c)));
-        print_view(w->spec, mk_collection_view(c), false, NULL);
+        collection_print_view(w->spec, mk_collection_view(c), false, NULL);
         flush_output();
     }
     if (++w->n == w->in->count)
         mk_loop_stop(w->loop);
 }
 
-static void synced(struct mk_collection *c)
+static void collection_synced(struct mk_collection *c)
 {
-    show(mk_collection_owner(c), c);
+    collection_show(mk_collection_owner(c), c);
 }
 
-static void updated(struct mk_collection *c, uint64_t version)
+static void collection_updated(struct mk_collection *c, uint64_t version)
 {
     (void)version;
-    show(mk_collection_owner(c), c);
+    collection_show(mk_collection_owner(c), c);
 }
 
-static void ended(struct mk_collection *c, int status, const struct mk_fault *fault)
+static void collection_ended(struct mk_collection *c, int status, const struct mk_fault *fault)
 {
     struct watch *w = mk_collection_owner(c);
 
@@ -342,22 +347,22 @@ static void ended(struct mk_collection *c, int status, const struct mk_fault *fa
     mk_loop_stop(w->loop);
 }
 
-static void stop_cb(void *arg, int signo)
+static void collection_stop_cb(void *arg, int signo)
 {
     (void)signo;
     mk_loop_stop(arg);
 }
 
-static int watch(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-                 const struct input *in)
+static int collection_watch(struct agent *a, struct mk_bond *bond,
+                            const struct mk_surface_spec *spec, const struct input *in)
 {
     static const struct mk_collection_cbs cbs = {
-        .synced = synced, .updated = updated, .ended = ended};
+        .synced = collection_synced, .updated = collection_updated, .ended = collection_ended};
     struct watch w = {.in = in, .spec = spec, .loop = a->loop};
     struct mk_collection *c;
 
     mk_collection_open(bond, &c, spec, &cbs, &w);
-    mk_loop_on_signal(a->loop, stop_cb, a->loop);
+    mk_loop_on_signal(a->loop, collection_stop_cb, a->loop);
     mk_loop_run(a->loop);
     if (w.status == 0)
         mk_collection_close(c);
@@ -366,8 +371,8 @@ static int watch(struct agent *a, struct mk_bond *bond, const struct mk_surface_
 
 /* --- write ----------------------------------------------------------------------------------- */
 
-static int write_one(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-                     const struct input *in)
+static int collection_write_one(struct agent *a, struct mk_bond *bond,
+                                const struct mk_surface_spec *spec, const struct input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_written written;
@@ -399,14 +404,14 @@ static int write_one(struct agent *a, struct mk_bond *bond, const struct mk_surf
 }
 
 /** Words that get takes beside the name. */
-static int check_words(const struct input *in, const struct mk_surface_spec *spec)
+static int collection_check_words(const struct input *in, const struct mk_surface_spec *spec)
 {
     bool keyless = spec->kind == MK_SURFACE_CELL || spec->kind == MK_SURFACE_ONCE;
-    unsigned wanted = is(in, "get") && !keyless ? WORD_REST + 1 : WORD_REST;
+    unsigned wanted = collection_verb_is(in, "get") && !keyless ? WORD_REST + 1 : WORD_REST;
 
-    if (in->surface.lease != 0 && !is(in, "write"))
+    if (in->surface.lease != 0 && !collection_verb_is(in, "write"))
         return complain(STATUS_USAGE, "--lease is an option of write");
-    if (is(in, "write") || in->words.n == wanted)
+    if (collection_verb_is(in, "write") || in->words.n == wanted)
         return 0;
     return complain(STATUS_USAGE, "%s of a %s takes %s", in->words.v[0],
                     mk_surface_kind_name(spec->kind),
@@ -419,7 +424,7 @@ static int check_words(const struct input *in, const struct mk_surface_spec *spe
 static int collection_main(int argc, char **argv)
 {
     struct argp argp = {options,
-                        parse,
+                        collection_parse,
                         "get FILE COMPONENT SHAPE NAME [KEY|INDEX|ELEMENT]\n"
                         "list FILE COMPONENT SHAPE NAME\nwatch FILE COMPONENT SHAPE NAME\n"
                         "write FILE COMPONENT SHAPE NAME WRITE...\n"
@@ -453,27 +458,27 @@ static int collection_main(int argc, char **argv)
     if (rv == 0)
         rv = agent_find(&a, in.words.v[2], &c);
     if (rv == 0)
-        rv = declare(&in, &c, &spec);
+        rv = collection_declare(&in, &c, &spec);
     if (rv == 0)
-        rv = check_words(&in, &spec);
+        rv = collection_check_words(&in, &spec);
     if (rv == 0)
         rv = agent_bond(&a, in.words.v[2], left_until(in.deadline), &c, &bond);
-    if (rv == 0 && is(&in, "get"))
-        rv = spec.kind == MK_SURFACE_VEC ? get_at(bond, &spec, &in)
-                                         : get_proven(&a, bond, &spec, &in);
-    else if (rv == 0 && is(&in, "list"))
-        rv = list(bond, &spec, &in);
-    else if (rv == 0 && is(&in, "watch"))
-        rv = watch(&a, bond, &spec, &in);
+    if (rv == 0 && collection_verb_is(&in, "get"))
+        rv = spec.kind == MK_SURFACE_VEC ? collection_get_at(bond, &spec, &in)
+                                         : collection_get_proven(&a, bond, &spec, &in);
+    else if (rv == 0 && collection_verb_is(&in, "list"))
+        rv = collection_list(bond, &spec, &in);
+    else if (rv == 0 && collection_verb_is(&in, "watch"))
+        rv = collection_watch(&a, bond, &spec, &in);
     else if (rv == 0)
-        rv = write_one(&a, bond, &spec, &in);
+        rv = collection_write_one(&a, bond, &spec, &in);
     agent_close(&a);
     return rv;
 }
 
 int cmd_collection(int argc, char **argv)
 {
-    const struct command *sub = argc > 1 ? subcommand_named(argv[1]) : NULL;
+    const struct command *sub = argc > 1 ? collection_subcommand_named(argv[1]) : NULL;
     char name[64];
 
     if (sub == NULL)

@@ -58,7 +58,7 @@ static const struct argp_option options[] = {
     {"json", 'j', NULL, 0, "Print one JSON object", 0},
     {0}};
 
-static void take_peer(struct argp_state *state, struct mk_peer *ret, const char *arg)
+static void committee_take_peer(struct argp_state *state, struct mk_peer *ret, const char *arg)
 {
     size_t n = strcspn(arg, "@");
 
@@ -66,11 +66,12 @@ static void take_peer(struct argp_state *state, struct mk_peer *ret, const char 
         wrong_usage(state, "\"%s\" is no peer: 64 hex digits are wanted", arg);
 }
 
-static void take_one_of(struct argp_state *state, struct mk_peer *v, unsigned *n, const char *arg)
+static void committee_take_one_of(struct argp_state *state, struct mk_peer *v, unsigned *n,
+                                  const char *arg)
 {
     if (*n == MK_ROSTER_MAX)
         wrong_usage(state, "at most %u peers", MK_ROSTER_MAX);
-    take_peer(state, &v[(*n)++], arg);
+    committee_take_peer(state, &v[(*n)++], arg);
 }
 
 static void committee_check_signers(const struct argp_state *state, const struct input *in)
@@ -84,7 +85,7 @@ static void committee_check_signers(const struct argp_state *state, const struct
         wrong_usage(state, "--key is missing: the operator's");
 }
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t committee_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -93,10 +94,10 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         in->component = arg;
         return 0;
     case 'a':
-        take_one_of(state, in->add, &in->n_add, arg);
+        committee_take_one_of(state, in->add, &in->n_add, arg);
         return 0;
     case 'r':
-        take_one_of(state, in->remove, &in->n_remove, arg);
+        committee_take_one_of(state, in->remove, &in->n_remove, arg);
         return 0;
     case 'l':
         in->transfer = true;
@@ -105,7 +106,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
             arg = state->argv[state->next++]; /* argp wants "=" before an optional value */
         if (arg != NULL) {
             in->to_given = true;
-            take_peer(state, &in->to, arg);
+            committee_take_peer(state, &in->to, arg);
         }
         return 0;
     case 'x':
@@ -167,14 +168,14 @@ struct view {
     struct mk_str address;   /* of that member */
 };
 
-static void view_done(struct view *v)
+static void committee_view_done(struct view *v)
 {
     health_done(&v->health);
     json_decref(v->course);
     *v = (struct view){.survey = v->survey, .recovery = v->recovery};
 }
 
-static void add_course(json_t *all, const json_t *status, const json_t *component)
+static void committee_add_course(json_t *all, const json_t *status, const json_t *component)
 {
     json_t *step;
     size_t i;
@@ -186,9 +187,9 @@ static void add_course(json_t *all, const json_t *status, const json_t *componen
     }
 }
 
-static bool look(const struct component *c, struct view *v, uint32_t timeout_ms)
+static bool committee_survey(const struct component *c, struct view *v, uint32_t timeout_ms)
 {
-    view_done(v);
+    committee_view_done(v);
     mk_survey_ask(v->survey, timeout_ms < LOOK_MS ? timeout_ms : LOOK_MS);
     health_read(&v->health, v->survey, 0, &c->reference, /* any_deployment= */ false);
     if (v->health.best == NULL)
@@ -197,18 +198,18 @@ static bool look(const struct component *c, struct view *v, uint32_t timeout_ms)
     v->address = v->health.best->address;
     v->course = json_array();
     for (unsigned i = 0; i < v->health.n; i++)
-        add_course(v->course, v->health.members[i].node, v->health.members[i].component);
+        committee_add_course(v->course, v->health.members[i].node, v->health.members[i].component);
     return true;
 }
 
 /* --- the next roster ---------------------------------------------------------------------- */
 
-static int cmp_peers(const void *a, const void *b)
+static int committee_cmp_peers(const void *a, const void *b)
 {
     return mk_peer_cmp(a, b);
 }
 
-static bool among(const struct mk_peer *v, size_t n, const struct mk_peer *p)
+static bool committee_is_among(const struct mk_peer *v, size_t n, const struct mk_peer *p)
 {
     for (size_t i = 0; i < n; i++)
         if (mk_peer_eq(&v[i], p))
@@ -216,8 +217,9 @@ static bool among(const struct mk_peer *v, size_t n, const struct mk_peer *p)
     return false;
 }
 
-static int next_roster(const struct input *in, const struct component *c, const struct view *v,
-                       struct mk_roster *ret, struct mk_peer peers[2 * MK_ROSTER_MAX])
+static int committee_next_roster(const struct input *in, const struct component *c,
+                                 const struct view *v, struct mk_roster *ret,
+                                 struct mk_peer peers[2 * MK_ROSTER_MAX])
 {
     const json_t *x;
     size_t i, n = 0;
@@ -234,20 +236,20 @@ static int next_roster(const struct input *in, const struct component *c, const 
         if (n == MK_ROSTER_MAX || hex == NULL || mk_peer_unhex(&peers[n], mk_str_of(hex)) != 0)
             return complain(STATUS_CHECK, "the member at %.*s says a malformed roster",
                             (int)v->address.n, v->address.p);
-        n += !among(in->remove, in->n_remove, &peers[n]);
+        n += !committee_is_among(in->remove, in->n_remove, &peers[n]);
     }
     for (i = 0; i < in->n_add; i++)
-        if (!among(peers, n, &in->add[i]))
+        if (!committee_is_among(peers, n, &in->add[i]))
             peers[n++] = in->add[i];
     if (n == 0 || n > MK_ROSTER_MAX)
         return complain(STATUS_USAGE, "a roster has 1 to %u peers, this would have %zu",
                         MK_ROSTER_MAX, n);
-    qsort(peers, n, sizeof *peers, cmp_peers);
+    qsort(peers, n, sizeof *peers, committee_cmp_peers);
     ret->peers = (struct mk_peers){peers, n};
     return 0;
 }
 
-static bool done(const struct view *v, uint64_t epoch, const struct input *in)
+static bool committee_is_done(const struct view *v, uint64_t epoch, const struct input *in)
 {
     char hex[MK_ID_HEX];
 
@@ -262,7 +264,7 @@ static bool done(const struct view *v, uint64_t epoch, const struct input *in)
 }
 
 /* A turn of the loop ends with whatever comes; members are not asked all the time. */
-static void pause_before_asking(struct agent *a)
+static void committee_pause_before_asking(struct agent *a)
 {
     uint64_t until = deadline_in(AGAIN_MS);
 
@@ -270,14 +272,14 @@ static void pause_before_asking(struct agent *a)
         mk_loop_turn(a->loop, left_until(until));
 }
 
-static int wait_done(struct agent *a, const struct component *c, struct view *v,
-                     const struct input *in, uint64_t epoch, uint64_t deadline)
+static int committee_wait_done(struct agent *a, const struct component *c, struct view *v,
+                               const struct input *in, uint64_t epoch, uint64_t deadline)
 {
-    while (!look(c, v, LOOK_MS) || !done(v, epoch, in)) {
+    while (!committee_survey(c, v, LOOK_MS) || !committee_is_done(v, epoch, in)) {
         if (left_until(deadline) <= 1)
             return complain(STATUS_TIMEOUT, "it is on its way, but not done within %u ms: %s",
                             in->timeout_ms, v->health.why);
-        pause_before_asking(a);
+        committee_pause_before_asking(a);
     }
     return 0;
 }
@@ -301,21 +303,22 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
             return true;
         if ((!well && !patient) || left_until(deadline) <= 1)
             return false;
-        pause_before_asking(a);
-        look(c, v, LOOK_MS);
+        committee_pause_before_asking(a);
+        committee_survey(c, v, LOOK_MS);
     }
 }
 
 /* A refusal that passes by itself is asked again: no leader now, a replacement under way. */
-static bool is_passing(int rv)
+static bool committee_is_passing(int rv)
 {
     return rv == MK_ENOTLEADER;
 }
 
 /* asker is for a transfer alone. */
-static int ask_once(struct agent *a, struct mk_network *asker, const struct component *c,
-                    const struct view *v, const struct input *in, const struct mk_roster *next,
-                    uint64_t deadline, struct mk_fault *reterr)
+static int committee_ask_once(struct agent *a, struct mk_network *asker, const struct component *c,
+                              const struct view *v, const struct input *in,
+                              const struct mk_roster *next, uint64_t deadline,
+                              struct mk_fault *reterr)
 {
     if (in->transfer)
         return mk_node_transfer(asker, v->address, &c->reference.deployment,
@@ -325,12 +328,12 @@ static int ask_once(struct agent *a, struct mk_network *asker, const struct comp
 }
 
 /* Looks on until the epoch has begun, or it is time to ask again. */
-static bool begins(struct agent *a, const struct component *c, struct view *v, uint64_t epoch,
-                   uint64_t again, uint64_t deadline)
+static bool committee_has_prefix(struct agent *a, const struct component *c, struct view *v,
+                                 uint64_t epoch, uint64_t again, uint64_t deadline)
 {
     do {
-        pause_before_asking(a);
-        if (!look(c, v, left_until(deadline)))
+        committee_pause_before_asking(a);
+        if (!committee_survey(c, v, left_until(deadline)))
             return true; /* nobody is there to be asked */
         if ((uint64_t)number_of(v->component, "epoch") >= epoch)
             return true;
@@ -341,34 +344,34 @@ static bool begins(struct agent *a, const struct component *c, struct view *v, u
 /* A member that does not lead passes a proposal on, and the leader may refuse it for what passes (a
  * peer is not linked yet, a replacement is under way) without anybody's hearing of it: so it is
  * asked again until the epoch begins. Asking twice does no harm. */
-static int ask_for_it(struct agent *a, struct mk_network *asker, const struct component *c,
-                      struct view *v, const struct input *in, uint64_t deadline)
+static int committee_request(struct agent *a, struct mk_network *asker, const struct component *c,
+                             struct view *v, const struct input *in, uint64_t deadline)
 {
     struct mk_peer peers[2 * MK_ROSTER_MAX];
     struct mk_fault fault = {{0}};
     struct mk_roster next = {0};
     bool asked = false;
-    int rv, status = in->transfer ? 0 : next_roster(in, c, v, &next, peers);
+    int rv, status = in->transfer ? 0 : committee_next_roster(in, c, v, &next, peers);
 
     if (status != 0)
         return status;
     do {
-        rv = ask_once(a, asker, c, v, in, &next, deadline, &fault);
-        if (rv != 0 && !is_passing(rv))
+        rv = committee_ask_once(a, asker, c, v, in, &next, deadline, &fault);
+        if (rv != 0 && !committee_is_passing(rv))
             break;
         asked = asked || rv == 0;
     } while (!(in->transfer && asked) &&
-             !begins(a, c, v, in->transfer ? UINT64_MAX : next.epoch,
-                     deadline_in(rv == 0 ? ASK_AGAIN_MS : AGAIN_MS), deadline));
+             !committee_has_prefix(a, c, v, in->transfer ? UINT64_MAX : next.epoch,
+                                   deadline_in(rv == 0 ? ASK_AGAIN_MS : AGAIN_MS), deadline));
     if (!asked)
         return complain_of(rv, &fault);
-    return wait_done(a, c, v, in, next.epoch, deadline);
+    return committee_wait_done(a, c, v, in, next.epoch, deadline);
 }
 
 /* --- as whom ------------------------------------------------------------------------------- */
 
 /* Does the file name this peer as a member, or the present roster? */
-static bool is_member(struct agent *a, const struct view *v, const struct mk_peer *peer)
+static bool committee_is_member(struct agent *a, const struct view *v, const struct mk_peer *peer)
 {
     char hex[MK_ID_HEX];
     struct mk_status_answer *named;
@@ -387,13 +390,13 @@ static bool is_member(struct agent *a, const struct view *v, const struct mk_pee
     return false;
 }
 
-static int open_asker(const struct input *in, struct agent *a, const struct view *v,
-                      const struct mk_key *key, struct mk_network **ret)
+static int committee_open_asker(const struct input *in, struct agent *a, const struct view *v,
+                                const struct mk_key *key, struct mk_network **ret)
 {
     struct mk_fault fault = {{0}};
     int rv;
 
-    if (is_member(a, v, &key->peer))
+    if (committee_is_member(a, v, &key->peer))
         return complain(STATUS_USAGE,
                         "%s: a running member's key must not be used from a second process, its "
                         "links would be lost to it; give the operator's key",
@@ -404,7 +407,7 @@ static int open_asker(const struct input *in, struct agent *a, const struct view
 
 /* --- telling ------------------------------------------------------------------------------- */
 
-static int by_time(const void *a, const void *b)
+static int committee_cmp_time(const void *a, const void *b)
 {
     const json_t *x = *(const json_t *const *)a, *y = *(const json_t *const *)b;
 
@@ -413,14 +416,14 @@ static int by_time(const void *a, const void *b)
 }
 
 /* In the order of the members' clocks. */
-static void print_course(const json_t *course)
+static void committee_print_course(const json_t *course)
 {
     size_t n = json_array_size(course);
     const json_t **v = mk_alloc((n + 1) * sizeof *v);
 
     for (size_t i = 0; i < n; i++)
         v[i] = json_array_get(course, i);
-    qsort(v, n, sizeof *v, by_time);
+    qsort(v, n, sizeof *v, committee_cmp_time);
     for (size_t i = 0; i < n; i++) {
         const char *of = text_at(v[i], "of");
 
@@ -432,7 +435,7 @@ static void print_course(const json_t *course)
     mk_free(v);
 }
 
-static void print_view(const struct input *in, const struct view *v)
+static void committee_print_view(const struct input *in, const struct view *v)
 {
     const struct health *h = &v->health;
     const json_t *c = v->component, *m;
@@ -472,7 +475,7 @@ static void print_view(const struct input *in, const struct view *v)
                text_at(m, "detail"));
     }
     if (in->trace)
-        print_course(v->course);
+        committee_print_course(v->course);
 }
 
 static int committee_print_message(const struct input *in, const struct component *c,
@@ -481,7 +484,7 @@ static int committee_print_message(const struct input *in, const struct componen
     struct mk_peer peers[2 * MK_ROSTER_MAX];
     struct mk_buf message = {0};
     struct mk_roster next;
-    int status = next_roster(in, c, v, &next, peers);
+    int status = committee_next_roster(in, c, v, &next, peers);
 
     if (status != 0)
         return status;
@@ -511,12 +514,12 @@ static int committee_recover(const struct input *in, struct agent *a, struct mk_
     while ((rv = mk_node_recover(asker, survivor->address, &c->reference.deployment,
                                  LOOK_MS + left_until(deadline), &fault)) == MK_ENOMAJORITY &&
            left_until(deadline) > 1)
-        pause_before_asking(a);
+        committee_pause_before_asking(a);
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 
-static int act(const struct input *in, struct agent *a, const struct component *c, struct view *v,
-               uint64_t deadline)
+static int committee_act(const struct input *in, struct agent *a, const struct component *c,
+                         struct view *v, uint64_t deadline)
 {
     struct mk_network *asker = NULL;
     int status = 0;
@@ -524,7 +527,7 @@ static int act(const struct input *in, struct agent *a, const struct component *
     if (in->signing.message)
         return committee_print_message(in, c, v);
     if (in->check || in->transfer || in->accept_loss)
-        status = open_asker(in, a, v, &in->signing.keys[0], &asker);
+        status = committee_open_asker(in, a, v, &in->signing.keys[0], &asker);
     if (status != 0)
         return status;
     if (in->check)
@@ -534,7 +537,7 @@ static int act(const struct input *in, struct agent *a, const struct component *
     else if (in->recover)
         status = committee_recover(in, a, asker, c, v, deadline);
     else if (in->transfer || in->n_add + in->n_remove > 0)
-        status = ask_for_it(a, asker, c, v, in, deadline);
+        status = committee_request(a, asker, c, v, in, deadline);
     mk_network_close(asker);
     return status;
 }
@@ -549,7 +552,7 @@ static int committee_report(const struct input *in, struct agent *a, const struc
 
     if (v->component == NULL)
         return complain(STATUS_TIMEOUT, "no member answers any more");
-    print_view(in, v);
+    committee_print_view(in, v);
     if (healthy || (changed && !in->wait))
         return STATUS_DONE;
     if (in->wait)
@@ -562,18 +565,18 @@ static int committee_report(const struct input *in, struct agent *a, const struc
 static int committee_reach(const struct input *in, struct agent *a, const struct component *c,
                            struct view *v, uint64_t deadline)
 {
-    while (!look(c, v, left_until(deadline))) {
+    while (!committee_survey(c, v, left_until(deadline))) {
         if (!(in->wait || in->timeout_given) || left_until(deadline) <= 1)
             return complain(STATUS_TIMEOUT,
                             "no member of %s answers; if all first members were replaced, name a "
                             "present one in `peers` of %s",
                             in->component, in->file);
-        pause_before_asking(a);
+        committee_pause_before_asking(a);
     }
     return 0;
 }
 
-static int run(const struct input *in, struct agent *a)
+static int committee_run(const struct input *in, struct agent *a)
 {
     uint64_t deadline = deadline_in(in->timeout_ms);
     struct component c;
@@ -588,10 +591,10 @@ static int run(const struct input *in, struct agent *a)
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);
     if (status == 0)
-        status = act(in, a, &c, &v, deadline);
+        status = committee_act(in, a, &c, &v, deadline);
     if (status == 0 && !in->check && !in->signing.message)
         status = committee_report(in, a, &c, &v, deadline);
-    view_done(&v);
+    committee_view_done(&v);
     mk_survey_free(v.survey);
     json_decref(v.recovery);
     return status;
@@ -601,7 +604,7 @@ int cmd_committee(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        committee_parse,
         "FILE",
         "Who is of a component's committee, and which of them vote; status 1 unless all do. With "
         "--add and --remove: "
@@ -620,7 +623,7 @@ int cmd_committee(int argc, char **argv)
     if (status == 0) {
         status = agent_open(&a, in.file, NULL);
         if (status == 0)
-            status = run(&in, &a);
+            status = committee_run(&in, &a);
         agent_close(&a);
     }
     signing_done(&in.signing);

@@ -42,7 +42,7 @@ static const struct argp_option options[] = {
     {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
     {0}};
 
-static void check_input(struct argp_state *state, const struct input *in)
+static void deploy_check_input(struct argp_state *state, const struct input *in)
 {
     if (in->file == NULL)
         wrong_usage(state, "FILE is missing");
@@ -56,7 +56,7 @@ static void check_input(struct argp_state *state, const struct input *in)
         wrong_usage(state, "-o OUT is missing");
 }
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t deploy_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -80,7 +80,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         in->file = arg;
         return 0;
     case ARGP_KEY_END:
-        check_input(state, in);
+        deploy_check_input(state, in);
         return 0;
     default:
         return signing_parse(key, arg, state, &in->signing, /* peer_known= */ true);
@@ -89,14 +89,15 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 
 /* --- the component ------------------------------------------------------------------- */
 
-static int no_committee(const struct input *in)
+static int deploy_no_committee(const struct input *in)
 {
     return complain(STATUS_USAGE, "%s: %s has no committee; its first roster must be stated",
                     in->file, in->component);
 }
 
-static int target_issuer(struct target *t, const struct input *in,
-                         const struct coa_coalition_file *f, const struct coa_coalition_ids *ids)
+static int deploy_target_issuer(struct target *t, const struct input *in,
+                                const struct coa_coalition_file *f,
+                                const struct coa_coalition_ids *ids)
 {
     if (f->config.ticket_issuer == NULL)
         return complain(STATUS_CHECK, "%s: it ships no ticket issuer", in->file);
@@ -108,9 +109,9 @@ static int target_issuer(struct target *t, const struct input *in,
     return 0;
 }
 
-static int target_module(struct target *t, const struct input *in,
-                         const struct coa_coalition_file *f, const struct coa_coalition_ids *ids,
-                         enum coa_module_kind kind)
+static int deploy_target_module(struct target *t, const struct input *in,
+                                const struct coa_coalition_file *f,
+                                const struct coa_coalition_ids *ids, enum coa_module_kind kind)
 {
     const struct coa_module_ids *m = &ids->modules[kind];
 
@@ -124,8 +125,8 @@ static int target_module(struct target *t, const struct input *in,
     return 0;
 }
 
-static int target_of_coalition(struct target *t, const struct input *in,
-                               const struct coa_coalition_file *f, struct mk_arena *arena)
+static int deploy_target_of_coalition(struct target *t, const struct input *in,
+                                      const struct coa_coalition_file *f, struct mk_arena *arena)
 {
     struct coa_coalition_ids ids;
     enum coa_module_kind kind;
@@ -137,10 +138,10 @@ static int target_of_coalition(struct target *t, const struct input *in,
                         in->file);
     coa_coalition_derive(&f->config, &ids, NULL);
     if (strcmp(in->component, "ticket_issuer") == 0) {
-        status = target_issuer(t, in, f, &ids);
+        status = deploy_target_issuer(t, in, f, &ids);
     } else if (coa_module_kind_of(&kind, mk_str_of(in->component)) == 0) {
         component = kind;
-        status = target_module(t, in, f, &ids, kind);
+        status = deploy_target_module(t, in, f, &ids, kind);
     } else {
         return complain(STATUS_USAGE,
                         "--component is \"%s\"; it must be atlas, almanac, chronicle, compute, "
@@ -151,11 +152,11 @@ static int target_of_coalition(struct target *t, const struct input *in,
         return status;
     if (!t->owner.some)
         t->owner = f->operator;
-    return coa_first_roster(f, &ids, component, &t->roster, arena) ? 0 : no_committee(in);
+    return coa_first_roster(f, &ids, component, &t->roster, arena) ? 0 : deploy_no_committee(in);
 }
 
-static int target_of_organism(struct target *t, const struct input *in,
-                              const struct coa_organism_file *f, struct mk_arena *arena)
+static int deploy_target_of_organism(struct target *t, const struct input *in,
+                                     const struct coa_organism_file *f, struct mk_arena *arena)
 {
     struct coa_organism_ids ids;
 
@@ -168,7 +169,9 @@ static int target_of_organism(struct target *t, const struct input *in,
     t->content_hash = ids.content_hash;
     t->owner = f->notes.operator;
     t->committee = f->notes.committee;
-    return coa_organism_first_roster(f, &ids.organism_id, &t->roster, arena) ? 0 : no_committee(in);
+    return coa_organism_first_roster(f, &ids.organism_id, &t->roster, arena)
+               ? 0
+               : deploy_no_committee(in);
 }
 
 /* --- the record ---------------------------------------------------------------------- */
@@ -193,8 +196,8 @@ static struct mk_deployment deploy_unsigned(const struct target *t, uint64_t ver
 }
 
 /* Is there, at OUT, what this record must not replace? */
-static int check_earlier(const struct input *in, const struct target *t, uint64_t version,
-                         struct mk_bytes record)
+static int deploy_check_earlier(const struct input *in, const struct target *t, uint64_t version,
+                                struct mk_bytes record)
 {
     struct mk_deployment old;
     struct mk_arena arena = {0};
@@ -214,7 +217,7 @@ static int check_earlier(const struct input *in, const struct target *t, uint64_
     return status;
 }
 
-static int check_owner(const struct input *in, const struct target *t)
+static int deploy_check_owner(const struct input *in, const struct target *t)
 {
     const struct mk_key *key = &in->signing.keys[0];
     char stated[MK_ID_HEX], given[MK_ID_HEX];
@@ -249,7 +252,7 @@ static int deploy_sign(const struct signing *s, struct mk_deployment *d, struct 
     return STATUS_DONE;
 }
 
-static int deploy(struct input *in, const struct target *t, struct mk_arena *arena)
+static int deploy_run(struct input *in, const struct target *t, struct mk_arena *arena)
 {
     uint64_t version = in->version != 0 ? in->version : 1;
     struct mk_deployment d = deploy_unsigned(t, version, arena);
@@ -259,7 +262,7 @@ static int deploy(struct input *in, const struct target *t, struct mk_arena *are
     int status = signing_load(&in->signing), rv;
 
     if (status == 0)
-        status = check_owner(in, t);
+        status = deploy_check_owner(in, t);
     if (status != 0)
         return status;
     if (in->signing.message) {
@@ -268,7 +271,7 @@ static int deploy(struct input *in, const struct target *t, struct mk_arena *are
     }
     status = deploy_sign(&in->signing, &d, &record);
     if (status == 0)
-        status = check_earlier(in, t, version, mk_buf_bytes(&record));
+        status = deploy_check_earlier(in, t, version, mk_buf_bytes(&record));
     if (status == 0) {
         rv = write_file(in->out, mk_buf_bytes(&record), 0644, &fault);
         status = rv == 0 ? STATUS_DONE : complain_of(rv, &fault);
@@ -286,7 +289,7 @@ static int deploy(struct input *in, const struct target *t, struct mk_arena *are
     return STATUS_DONE;
 }
 
-static int of_coalition(struct input *in, struct mk_arena *arena)
+static int deploy_of_coalition(struct input *in, struct mk_arena *arena)
 {
     struct coa_coalition_file f;
     struct target t = {0};
@@ -294,14 +297,14 @@ static int of_coalition(struct input *in, struct mk_arena *arena)
 
     if (status != 0)
         return status;
-    status = target_of_coalition(&t, in, &f, arena);
+    status = deploy_target_of_coalition(&t, in, &f, arena);
     if (status == 0)
-        status = deploy(in, &t, arena);
+        status = deploy_run(in, &t, arena);
     coa_coalition_file_done(&f);
     return status;
 }
 
-static int of_organism(struct input *in, struct mk_arena *arena)
+static int deploy_of_organism(struct input *in, struct mk_arena *arena)
 {
     struct coa_organism_file f;
     struct target t = {0};
@@ -309,9 +312,9 @@ static int of_organism(struct input *in, struct mk_arena *arena)
 
     if (status != 0)
         return status;
-    status = target_of_organism(&t, in, &f, arena);
+    status = deploy_target_of_organism(&t, in, &f, arena);
     if (status == 0)
-        status = deploy(in, &t, arena);
+        status = deploy_run(in, &t, arena);
     coa_organism_file_done(&f);
     return status;
 }
@@ -320,7 +323,7 @@ int cmd_deploy(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        deploy_parse,
         "FILE",
         "Sign where a component runs: its ids, its first roster, its addresses.\v"
         "FILE is a coalition file or an organism file; it states the component's committee and "
@@ -336,9 +339,9 @@ int cmd_deploy(int argc, char **argv)
     parse_options(&argp, argc, argv, &in);
     status = load_kind(&kind, in.file);
     if (status == 0 && kind == COA_FILE_COALITION)
-        status = of_coalition(&in, &arena);
+        status = deploy_of_coalition(&in, &arena);
     else if (status == 0 && kind == COA_FILE_ORGANISM)
-        status = of_organism(&in, &arena);
+        status = deploy_of_organism(&in, &arena);
     else if (status == 0)
         status =
             complain(STATUS_USAGE,

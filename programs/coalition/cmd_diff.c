@@ -5,13 +5,13 @@
 
 static const struct argp_option options[] = {OPTION_JSON("Print one JSON object"), {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t diff_parse(int key, char *arg, struct argp_state *state)
 {
     return parse_words(key, arg, state, state->input, 2, 2, "OLD and NEW are");
 }
 
 /* A conservative coalition republishes for any member's content change. */
-static const char *republish(const struct diff *d)
+static const char *diff_republish(const struct diff *d)
 {
     if (d->folded)
         return "required";
@@ -20,7 +20,7 @@ static const char *republish(const struct diff *d)
     return d->anchors ? "optional" : "no";
 }
 
-static void print_list(const char *title, const json_t *list)
+static void diff_print_list(const char *title, const json_t *list)
 {
     size_t i;
     json_t *text;
@@ -30,14 +30,14 @@ static void print_list(const char *title, const json_t *list)
     json_array_foreach(list, i, text) printf("  %zu. %s\n", i + 1, json_string_value(text));
 }
 
-static void print_text(const struct diff *d)
+static void diff_print_text(const struct diff *d)
 {
     size_t i;
     json_t *o;
 
     if (d->stop)
         printf("stop: %s\n", DIFF_STOP);
-    printf("fingerprint: %s\nrepublish: %s\n", d->folded ? "changes" : "stands", republish(d));
+    printf("fingerprint: %s\nrepublish: %s\n", d->folded ? "changes" : "stands", diff_republish(d));
     json_array_foreach(d->rotations, i, o)
         printf("  %s: %s\n", json_string_value(json_object_get(o, "kind")),
                json_string_value(json_object_get(o, "component")));
@@ -49,15 +49,15 @@ static void print_text(const struct diff *d)
         printf("%s\n  - %s\n  + %s\n", json_string_value(json_object_get(o, "id")),
                old != NULL ? old : "none", new != NULL ? new : "none");
     }
-    print_list("note", d->advise);
-    print_list("steps", d->steps);
+    diff_print_list("note", d->advise);
+    diff_print_list("steps", d->steps);
 }
 
 int cmd_diff(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        diff_parse,
         "OLD NEW",
         "Say which rotation lies between two coalition files: whether the fingerprint changes, "
         "every id that moves, and what to do in which order.",
@@ -84,11 +84,11 @@ int cmd_diff(int argc, char **argv)
         diff_advise(&d);
         if (in.json)
             print_json(json_pack("{s:b, s:s, s:O, s:O, s:O, s:O, s:s?}", "fingerprint_changes",
-                                 d.folded, "republish", republish(&d), "rotations", d.rotations,
-                                 "moves", d.moves, "advise", d.advise, "steps", d.steps, "stop",
-                                 d.stop ? DIFF_STOP : NULL));
+                                 d.folded, "republish", diff_republish(&d), "rotations",
+                                 d.rotations, "moves", d.moves, "advise", d.advise, "steps",
+                                 d.steps, "stop", d.stop ? DIFF_STOP : NULL));
         else
-            print_text(&d);
+            diff_print_text(&d);
         status = d.stop ? STATUS_CHECK : STATUS_DONE;
         json_decref(d.rotations);
         json_decref(d.moves);

@@ -23,13 +23,13 @@ static const struct argp_option options[] = {
     OPTION_JSON("Print one JSON object"),
     {0}};
 
-static void take_register(struct argp_state *state, const char *arg, uint8_t ret[48])
+static void emulator_take_register(struct argp_state *state, const char *arg, uint8_t ret[48])
 {
     if (mk_unhex(ret, 48, arg, strlen(arg)) != 0)
         wrong_usage(state, "a register is 96 hex digits");
 }
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t emulator_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
     struct mk_opt_b48 *rtmrs[] = {&in->measured.rtmr0, &in->measured.rtmr1, &in->measured.rtmr2,
@@ -38,7 +38,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 
     switch (key) {
     case 'm':
-        take_register(state, arg, in->measured.mr_td.b);
+        emulator_take_register(state, arg, in->measured.mr_td.b);
         in->has_mr_td = true;
         return 0;
     case OPTION_RTMR0:
@@ -46,7 +46,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case OPTION_RTMR2:
     case OPTION_RTMR3:
         rtmrs[key - OPTION_RTMR0]->some = in->has_rtmr = true;
-        take_register(state, arg, rtmrs[key - OPTION_RTMR0]->v.b);
+        emulator_take_register(state, arg, rtmrs[key - OPTION_RTMR0]->v.b);
         return 0;
     case 'v':
         if (parse_u64(&v, arg, 366 * 86400u) != 0 || v == 0)
@@ -66,7 +66,7 @@ int cmd_emulator(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        emulator_parse,
         "DIR",
         "Make a TDX emulator in DIR, or renew its collateral. It is for development: its quotes "
         "pass "

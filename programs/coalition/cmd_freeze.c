@@ -20,7 +20,7 @@ static const struct argp_option options[] = {
     {"explain", OPT_EXPLAIN, NULL, 0, "Print every preimage beside the id it gives", 0},
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t freeze_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -43,7 +43,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 
 /* --- JSON ------------------------------------------------------------------------- */
 
-static json_t *json_lattices(const struct coa_lattice_refs *l)
+static json_t *freeze_json_lattices(const struct coa_lattice_refs *l)
 {
     json_t *list = json_array();
 
@@ -57,7 +57,7 @@ static json_t *json_lattices(const struct coa_lattice_refs *l)
     return list;
 }
 
-static json_t *json_organisms(const struct coa_organism_refs *o)
+static json_t *freeze_json_organisms(const struct coa_organism_refs *o)
 {
     json_t *list = json_array();
 
@@ -75,8 +75,8 @@ static json_t *json_organisms(const struct coa_organism_refs *o)
     return list;
 }
 
-static json_t *json_modules(const struct coa_coalition_config *c,
-                            const struct coa_coalition_ids *ids)
+static json_t *freeze_json_modules(const struct coa_coalition_config *c,
+                                   const struct coa_coalition_ids *ids)
 {
     json_t *all = json_object();
 
@@ -98,7 +98,7 @@ static json_t *json_modules(const struct coa_coalition_config *c,
     return all;
 }
 
-static json_t *json_freeze(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids)
+static json_t *freeze_json(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids)
 {
     const struct coa_coalition_config *c = &f->config;
     struct mk_id anchors = coa_file_anchors_digest(f, ids, NULL);
@@ -106,71 +106,71 @@ static json_t *json_freeze(const struct coa_coalition_file *f, const struct coa_
     json_t *all;
 
     coa_coalition_encode(c, &serial);
-    all = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "coalition_id",
-                    json_id(&ids->coalition_id), "anchors_digest",
-                    f->serialised ? json_null() : json_id(&anchors), "hex",
-                    json_hex(serial.p, serial.n), "lattices", json_lattices(&c->lattices),
-                    "organisms", json_organisms(&c->organisms), "modules", json_modules(c, ids),
-                    "tickets_root", json_id(&ids->tickets_root), "ticket_issuer_fp",
-                    c->ticket_issuer != NULL ? json_id(&ids->ticket_issuer_fp) : json_null());
+    all = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "coalition_id", json_id(&ids->coalition_id),
+        "anchors_digest", f->serialised ? json_null() : json_id(&anchors), "hex",
+        json_hex(serial.p, serial.n), "lattices", freeze_json_lattices(&c->lattices), "organisms",
+        freeze_json_organisms(&c->organisms), "modules", freeze_json_modules(c, ids),
+        "tickets_root", json_id(&ids->tickets_root), "ticket_issuer_fp",
+        c->ticket_issuer != NULL ? json_id(&ids->ticket_issuer_fp) : json_null());
     mk_buf_done(&serial);
     return all;
 }
 
 /* --- text --------------------------------------------------------------------------- */
 
-static void print_id(const char *what, struct mk_str of, const struct mk_id *id)
+static void freeze_print_id(const char *what, struct mk_str of, const struct mk_id *id)
 {
     char hex[MK_ID_HEX];
 
     printf("%-16s %s%s%.*s\n", what, mk_id_hex(id, hex), of.n > 0 ? "  " : "", (int)of.n, of.p);
 }
 
-static void print_module(enum coa_module_kind kind, const struct coa_module_ids *m)
+static void freeze_print_module(enum coa_module_kind kind, const struct coa_module_ids *m)
 {
     struct coa_surfaces surfaces = coa_module_surfaces(kind);
 
     printf("%s\n", coa_module_name(kind));
-    print_id("  module_fp", MK_STR(""), &m->module_fp);
-    print_id("  module_root", MK_STR(""), &m->module_root);
-    print_id("  module_id", MK_STR(""), &m->module_id);
-    print_id("  content_hash", MK_STR(""), &m->content_hash);
-    print_id("  committee", MK_STR(""), &m->committee);
+    freeze_print_id("  module_fp", MK_STR(""), &m->module_fp);
+    freeze_print_id("  module_root", MK_STR(""), &m->module_root);
+    freeze_print_id("  module_id", MK_STR(""), &m->module_id);
+    freeze_print_id("  content_hash", MK_STR(""), &m->content_hash);
+    freeze_print_id("  committee", MK_STR(""), &m->committee);
     for (size_t i = 0; i < surfaces.n; i++) {
         struct mk_id id = coa_surface_id_of(&surfaces.v[i], &m->module_root);
 
-        print_id("  surface", surfaces.v[i].name, &id);
+        freeze_print_id("  surface", surfaces.v[i].name, &id);
     }
 }
 
-static void print_freeze(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids)
+static void freeze_print(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids)
 {
     const struct coa_coalition_config *c = &f->config;
     struct mk_id anchors = coa_file_anchors_digest(f, ids, NULL);
 
-    print_id("coalition_id", c->instance_name, &ids->coalition_id);
+    freeze_print_id("coalition_id", c->instance_name, &ids->coalition_id);
     if (!f->serialised)
-        print_id("anchors_digest", MK_STR(""), &anchors);
+        freeze_print_id("anchors_digest", MK_STR(""), &anchors);
     for (size_t i = 0; i < c->lattices.n; i++)
-        print_id("lattice", c->lattices.v[i].name, &c->lattices.v[i].stable_id);
+        freeze_print_id("lattice", c->lattices.v[i].name, &c->lattices.v[i].stable_id);
     for (size_t i = 0; i < c->organisms.n; i++)
-        print_id("organism", c->organisms.v[i].role, &c->organisms.v[i].stable_id);
+        freeze_print_id("organism", c->organisms.v[i].role, &c->organisms.v[i].stable_id);
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++) {
         if (ids->modules[i].shipped)
-            print_module((enum coa_module_kind)i, &ids->modules[i]);
+            freeze_print_module((enum coa_module_kind)i, &ids->modules[i]);
         else
             printf("%s: not shipped\n", coa_module_name((enum coa_module_kind)i));
     }
-    print_id("tickets_root", MK_STR(""), &ids->tickets_root);
+    freeze_print_id("tickets_root", MK_STR(""), &ids->tickets_root);
     if (c->ticket_issuer != NULL)
-        print_id("ticket_issuer_fp", c->ticket_issuer->name, &ids->ticket_issuer_fp);
+        freeze_print_id("ticket_issuer_fp", c->ticket_issuer->name, &ids->ticket_issuer_fp);
     else
         puts("ticket_issuer: none");
 }
 
 /* One block an id: what it is, its preimage in hex, the id. */
-static void print_derived(struct coa_explain *x, const char *what, struct mk_bytes preimage,
-                          const struct mk_id *id)
+static void freeze_print_derived(struct coa_explain *x, const char *what, struct mk_bytes preimage,
+                                 const struct mk_id *id)
 {
     char *digits = mk_alloc(2 * preimage.n + 1);
     char hex[MK_ID_HEX];
@@ -181,9 +181,9 @@ static void print_derived(struct coa_explain *x, const char *what, struct mk_byt
     mk_free(digits);
 }
 
-static void print_explained(const struct coa_coalition_file *f)
+static void freeze_print_explained(const struct coa_coalition_file *f)
 {
-    struct coa_explain x = {.derived = print_derived};
+    struct coa_explain x = {.derived = freeze_print_derived};
     struct coa_coalition_ids ids;
 
     coa_coalition_derive(&f->config, &ids, &x);
@@ -191,13 +191,13 @@ static void print_explained(const struct coa_coalition_file *f)
         coa_file_anchors_digest(f, &ids, &x);
 }
 
-static void print_buf(struct mk_buf *out)
+static void freeze_print_buf(struct mk_buf *out)
 {
     fwrite(out->p, 1, out->n, stdout);
     mk_buf_done(out);
 }
 
-static void print_serialised(const struct coa_coalition_config *c)
+static void freeze_print_serialised(const struct coa_coalition_config *c)
 {
     struct mk_buf serial = {0};
     char *digits;
@@ -214,7 +214,7 @@ int cmd_freeze(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        freeze_parse,
         "FILE",
         "Print every id of a coalition file (TOML, or the hex of --hex).\v"
         "The fingerprint covers schema_version, instance_name, stable ids, roles, pins, "
@@ -235,16 +235,16 @@ int cmd_freeze(int argc, char **argv)
         return status;
     coa_coalition_derive(&f.config, &ids, NULL);
     if (in.words.json) {
-        print_json(json_freeze(&f, &ids));
+        print_json(freeze_json(&f, &ids));
     } else if (in.c) {
         print_c(&out, &f.config);
-        print_buf(&out);
+        freeze_print_buf(&out);
     } else if (in.hex) {
-        print_serialised(&f.config);
+        freeze_print_serialised(&f.config);
     } else if (in.explain) {
-        print_explained(&f);
+        freeze_print_explained(&f);
     } else {
-        print_freeze(&f, &ids);
+        freeze_print(&f, &ids);
     }
     coa_coalition_file_done(&f);
     return STATUS_DONE;

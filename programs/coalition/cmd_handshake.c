@@ -23,7 +23,7 @@ static const struct argp_option options[] = {
     OPTION_JSON("Print one JSON object"),
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t handshake_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -39,7 +39,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 }
 
-static int of_coalition(struct handshake *ret, const char *path)
+static int handshake_of_coalition(struct handshake *ret, const char *path)
 {
     struct coa_coalition_file f;
     int status = load_coalition(&f, path);
@@ -51,7 +51,7 @@ static int of_coalition(struct handshake *ret, const char *path)
     return 0;
 }
 
-static int of_organism(struct handshake *ret, const char *path)
+static int handshake_of_organism(struct handshake *ret, const char *path)
 {
     struct coa_organism_file f;
     int status = load_organism(&f, path);
@@ -63,7 +63,7 @@ static int of_organism(struct handshake *ret, const char *path)
     return 0;
 }
 
-static int of_lattice(struct handshake *ret, const char *path)
+static int handshake_of_lattice(struct handshake *ret, const char *path)
 {
     struct coa_lattice_file f;
     int status = load_lattice(&f, path);
@@ -75,7 +75,7 @@ static int of_lattice(struct handshake *ret, const char *path)
     return 0;
 }
 
-static int read_handshake(struct handshake *ret, const char *path)
+static int handshake_read(struct handshake *ret, const char *path)
 {
     enum coa_file_kind kind;
     int status = load_kind(&kind, path);
@@ -84,11 +84,11 @@ static int read_handshake(struct handshake *ret, const char *path)
         return status;
     switch (kind) {
     case COA_FILE_COALITION:
-        return of_coalition(ret, path);
+        return handshake_of_coalition(ret, path);
     case COA_FILE_ORGANISM:
-        return of_organism(ret, path);
+        return handshake_of_organism(ret, path);
     case COA_FILE_LATTICE:
-        return of_lattice(ret, path);
+        return handshake_of_lattice(ret, path);
     }
     return STATUS_USAGE;
 }
@@ -97,7 +97,7 @@ static int read_handshake(struct handshake *ret, const char *path)
 
 /* A file name out of a name. An ASCII character that is no letter, digit, dot, dash or underscore
  * becomes a dash, as does a dot in front; then a hash of the name follows, to keep names apart. */
-static void file_name(char out[FILE_NAME_BYTES], const char *name)
+static void handshake_file_name(char out[FILE_NAME_BYTES], const char *name)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
     struct mk_id hash = mk_hash(MK_BYTES(name, strlen(name)));
@@ -112,7 +112,8 @@ static void file_name(char out[FILE_NAME_BYTES], const char *name)
         snprintf(out + strlen(out), FILE_NAME_BYTES - MK_NAME_MAX, "-%.16s", mk_id_hex(&hash, hex));
 }
 
-static int put_file(const char *dir, const char *name, const struct mk_buf *content, json_t *files)
+static int handshake_put_file(const char *dir, const char *name, const struct mk_buf *content,
+                              json_t *files)
 {
     struct mk_fault fault = {{0}};
     char path[PATH_BYTES];
@@ -127,23 +128,23 @@ static int put_file(const char *dir, const char *name, const struct mk_buf *cont
     return 0;
 }
 
-static int dump_json(const char *bytes, size_t n, void *out)
+static int handshake_dump_json(const char *bytes, size_t n, void *out)
 {
     mk_buf_put(out, bytes, n);
     return 0;
 }
 
-static void put_json(struct mk_buf *out, const struct handshake *h)
+static void handshake_put_json(struct mk_buf *out, const struct handshake *h)
 {
     json_t *all = json_copy(h->facts);
 
     json_object_set(all, "missing", h->missing);
-    json_dump_callback(all, dump_json, out, JSON_INDENT(2));
+    json_dump_callback(all, handshake_dump_json, out, JSON_INDENT(2));
     mk_buf_put_u8(out, '\n');
     json_decref(all);
 }
 
-static int write_both(const struct input *in, const struct handshake *h, json_t *files)
+static int handshake_write_both(const struct input *in, const struct handshake *h, json_t *files)
 {
     const char *dir = in->dir != NULL ? in->dir : ".";
     char base[FILE_NAME_BYTES], page_name[FILE_NAME_BYTES + 5], json_name[FILE_NAME_BYTES + 5];
@@ -153,20 +154,20 @@ static int write_both(const struct input *in, const struct handshake *h, json_t 
     if (mkdir_durably(dir, 0755) != 0 && errno != EEXIST)
         return complain(errno == ENOENT || errno == ENOTDIR ? STATUS_USAGE : STATUS_CHECK, "%s: %s",
                         dir, strerror(errno));
-    file_name(base, json_string_value(json_object_get(h->facts, "name")));
+    handshake_file_name(base, json_string_value(json_object_get(h->facts, "name")));
     snprintf(page_name, sizeof page_name, "%s.html", base);
     snprintf(json_name, sizeof json_name, "%s.json", base);
     handshake_page(&page, h, json_name);
-    put_json(&text, h);
-    status = put_file(dir, page_name, &page, files);
+    handshake_put_json(&text, h);
+    status = handshake_put_file(dir, page_name, &page, files);
     if (status == 0)
-        status = put_file(dir, json_name, &text, files);
+        status = handshake_put_file(dir, json_name, &text, files);
     mk_buf_done(&page);
     mk_buf_done(&text);
     return status;
 }
 
-static void print_text(const json_t *files, const json_t *missing)
+static void handshake_print_text(const json_t *files, const json_t *missing)
 {
     size_t i;
     json_t *v;
@@ -185,7 +186,7 @@ int cmd_handshake(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        handshake_parse,
         "FILE",
         "Write the handshake of a coalition, an organism or a lattice: one page and one JSON file, "
         "named after it.\vWhat integrators need and the file does not say is written as \"not "
@@ -200,16 +201,16 @@ int cmd_handshake(int argc, char **argv)
     int status;
 
     parse_options(&argp, argc, argv, &in);
-    status = read_handshake(&h, in.words.v[0]);
+    status = handshake_read(&h, in.words.v[0]);
     if (status != 0)
         return status;
     files = json_array();
-    status = write_both(&in, &h, files);
+    status = handshake_write_both(&in, &h, files);
     n = json_array_size(h.missing);
     if (status == 0 && in.words.json)
         print_json(json_pack("{s:O, s:O}", "files", files, "missing", h.missing));
     else if (status == 0)
-        print_text(files, h.missing);
+        handshake_print_text(files, h.missing);
     if (status == 0 && in.strict && n > 0)
         status = complain(STATUS_CHECK, "%s: %zu facts of the handshake are not stated, first %s",
                           in.words.v[0], n, json_string_value(json_array_get(h.missing, 0)));

@@ -17,7 +17,7 @@ struct input {
 
 enum { OPT_JSON = 'j', OPT_NETWORK = 'n' };
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t id_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -50,7 +50,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 static const struct argp_option plain_options[] = {JSON_OPTION, {0}};
 
-static void print_hex(const void *p, size_t n)
+static void id_print_hex(const void *p, size_t n)
 {
     char hex[2 * 32 + 1];
 
@@ -62,7 +62,7 @@ int cmd_id(int argc, char **argv)
 {
     static const struct argp argp = {
         plain_options,
-        parse,
+        id_parse,
         "TEXT...",
         "Print the id of each text: exactly 64 hex digits stand for themselves, anything else is "
         "hashed.",
@@ -78,7 +78,7 @@ int cmd_id(int argc, char **argv)
 
         json_array_append_new(ids, json_id(&id));
         if (!in.json)
-            print_hex(id.b, sizeof id.b);
+            id_print_hex(id.b, sizeof id.b);
     }
     if (in.json)
         print_json(json_pack("{s:O}", "ids", ids));
@@ -90,7 +90,7 @@ int cmd_derive(int argc, char **argv)
 {
     static const struct argp argp = {
         plain_options,
-        parse,
+        id_parse,
         "ID SEGMENT...",
         "Derive an id along a path. ID is 64 hex digits or a text, which is hashed; segments are "
         "taken as they are.",
@@ -109,7 +109,7 @@ int cmd_derive(int argc, char **argv)
         print_json(json_pack("{s:o, s:o}", "id", json_id(&id), "hashed",
                              hashed ? json_string(in.texts[0]) : json_null()));
     else
-        print_hex(id.b, sizeof id.b);
+        id_print_hex(id.b, sizeof id.b);
     return STATUS_DONE;
 }
 
@@ -121,8 +121,8 @@ int cmd_stable_id(int argc, char **argv)
         JSON_OPTION,
         {0}};
     static const struct argp argp = {
-        options, parse, "NAME", "Print the stable id of a name, and its member id.",
-        NULL,    NULL,  NULL};
+        options, id_parse, "NAME", "Print the stable id of a name, and its member id.",
+        NULL,    NULL,     NULL};
     struct input in = {.least = 1, .most = 1};
     struct mk_id network = MK_UNIVERSE, id;
     struct mk_member_id member;
@@ -144,8 +144,8 @@ int cmd_stable_id(int argc, char **argv)
                              json_id(&member), "network", json_id(&network), "hashed",
                              hashed ? json_string(in.network) : json_null()));
     } else {
-        print_hex(id.b, sizeof id.b);
-        print_hex(member.b, sizeof member.b);
+        id_print_hex(id.b, sizeof id.b);
+        id_print_hex(member.b, sizeof member.b);
     }
     return STATUS_DONE;
 }

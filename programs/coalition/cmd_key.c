@@ -6,7 +6,7 @@
 
 static const struct argp_option options[] = {OPTION_JSON("Print one JSON object"), {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t key_parse(int key, char *arg, struct argp_state *state)
 {
     struct words *w = state->input;
 
@@ -20,7 +20,7 @@ int cmd_key(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        key_parse,
         "new FILE\nshow FILE",
         "Make a peer key (a file of mode 0600, never over another one), or show its peer id.",
         NULL,

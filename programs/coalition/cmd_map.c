@@ -28,7 +28,7 @@ static const struct argp_option options[] = {
 
 static const char *const verbs[] = {"get", "list", "watch", NULL};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t map_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -48,8 +48,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
                        "get, list or watch, FILE, COMPONENT and MAP are");
 }
 
-static json_t *entry_json(const struct mk_surface_spec *spec, struct mk_bytes key,
-                          struct mk_bytes value)
+static json_t *map_entry_json(const struct mk_surface_spec *spec, struct mk_bytes key,
+                              struct mk_bytes value)
 {
     json_t *o = json_object();
 
@@ -58,10 +58,10 @@ static json_t *entry_json(const struct mk_surface_spec *spec, struct mk_bytes ke
     return o;
 }
 
-static void print_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
-                        struct mk_bytes value, bool json)
+static void map_print_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
+                            struct mk_bytes value, bool json)
 {
-    json_t *o = entry_json(spec, key, value);
+    json_t *o = map_entry_json(spec, key, value);
     char *text;
 
     if (json) {
@@ -90,7 +90,7 @@ static void map_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes v
     struct watch *w = mk_map_owner(m);
 
     (void)version;
-    print_entry(w->spec, key, value, w->in->words.json);
+    map_print_entry(w->spec, key, value, w->in->words.json);
     if (++w->n == w->in->count)
         mk_loop_stop(w->loop);
 }
@@ -105,28 +105,29 @@ static void map_ended(struct mk_map *m, int status, const struct mk_fault *fault
     mk_loop_stop(w->loop);
 }
 
-static void stop_cb(void *arg, int signo)
+static void map_stop_cb(void *arg, int signo)
 {
     (void)signo;
     mk_loop_stop(arg);
 }
 
-static int watch(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-                 const struct input *in)
+static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
+                     const struct input *in)
 {
     static const struct mk_map_cbs cbs = {.changed = map_changed, .ended = map_ended};
     struct watch w = {.in = in, .spec = spec, .loop = a->loop};
     struct mk_map *m;
 
     mk_map_open(bond, &m, spec, &cbs, &w);
-    mk_loop_on_signal(a->loop, stop_cb, a->loop);
+    mk_loop_on_signal(a->loop, map_stop_cb, a->loop);
     mk_loop_run(a->loop);
     if (w.status == 0)
         mk_map_close(m);
     return w.status != 0 ? complain_of(w.status, &w.fault) : 0;
 }
 
-static int list(struct mk_bond *bond, const struct mk_surface_spec *spec, const struct input *in)
+static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
+                    const struct input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_id cursor = {{0}};
@@ -139,9 +140,9 @@ static int list(struct mk_bond *bond, const struct mk_surface_spec *spec, const 
     rv = mk_map_wait(m, in->reach.max_age_ms, in->reach.timeout_ms, &fault);
     while (rv == 0 && mk_map_each(m, &cursor, &key, &value)) {
         if (in->words.json)
-            json_array_append_new(entries, entry_json(spec, key, value));
+            json_array_append_new(entries, map_entry_json(spec, key, value));
         else
-            print_entry(spec, key, value, false);
+            map_print_entry(spec, key, value, false);
     }
     if (rv == 0 && in->words.json) {
         o = json_object();
@@ -154,8 +155,8 @@ static int list(struct mk_bond *bond, const struct mk_surface_spec *spec, const 
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 
-static int get(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-               const struct input *in)
+static int map_get(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
+                   const struct input *in)
 {
     uint8_t key[MK_KEY_MAX];
     struct mk_bytes value;
@@ -172,7 +173,7 @@ static int get(struct agent *a, struct mk_bond *bond, const struct mk_surface_sp
         return complain(STATUS_CHECK, "%s: not there, and the committee proved it", in->words.v[4]);
     if (rv != 0)
         return complain_of(rv, &fault);
-    print_entry(spec, MK_BYTES(key, n), value, in->words.json);
+    map_print_entry(spec, MK_BYTES(key, n), value, in->words.json);
     return 0;
 }
 
@@ -180,7 +181,7 @@ int cmd_map(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        map_parse,
         "get FILE COMPONENT MAP KEY\nlist FILE COMPONENT MAP\nwatch FILE COMPONENT MAP",
         "Read a committee's map: with proofs (get), a verified copy (list), changes as they "
         "are certified (watch).",
@@ -206,11 +207,11 @@ int cmd_map(int argc, char **argv)
         rv = agent_bond(&a, in.words.v[2], in.reach.timeout_ms, &c, &bond);
     in.reach.timeout_ms = left_until(deadline);
     if (rv == 0 && strcmp(in.words.v[0], "get") == 0)
-        rv = get(&a, bond, spec, &in);
+        rv = map_get(&a, bond, spec, &in);
     else if (rv == 0 && strcmp(in.words.v[0], "list") == 0)
-        rv = list(bond, spec, &in);
+        rv = map_list(bond, spec, &in);
     else if (rv == 0)
-        rv = watch(&a, bond, spec, &in);
+        rv = map_watch(&a, bond, spec, &in);
     agent_close(&a);
     return rv;
 }

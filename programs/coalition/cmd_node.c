@@ -35,7 +35,7 @@ struct running {
     bool stop;
 };
 
-static void log_json(const struct mk_log_line *line)
+static void node_log_json(const struct mk_log_line *line)
 {
     struct timespec now;
     json_t *o, *text = json_string(line->text);
@@ -62,13 +62,13 @@ static void log_json(const struct mk_log_line *line)
     json_decref(o);
 }
 
-static void log_complaint(const char *event, const char *text)
+static void node_log_complaint(const char *event, const char *text)
 {
-    log_json(&(struct mk_log_line){.event = event, .warning = true, .text = text});
+    node_log_json(&(struct mk_log_line){.event = event, .warning = true, .text = text});
 }
 
 /** For people and for machines: `time component: text`, or one JSON object. */
-static void log_line(void *arg, const struct mk_log_line *line)
+static void node_log_line(void *arg, const struct mk_log_line *line)
 {
     const struct running *r = arg;
     struct timespec now;
@@ -76,7 +76,7 @@ static void log_line(void *arg, const struct mk_log_line *line)
     char when[32];
 
     if (r->log_json) {
-        log_json(line);
+        node_log_json(line);
         return;
     }
     clock_gettime(CLOCK_REALTIME, &now);
@@ -85,10 +85,10 @@ static void log_line(void *arg, const struct mk_log_line *line)
             line->component.p, line->component.n > 0 ? ": " : "", line->text);
 }
 
-static void say(struct running *r, const char *event, const char *fmt, ...)
+static void node_say(struct running *r, const char *event, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void say(struct running *r, const char *event, const char *fmt, ...)
+static void node_say(struct running *r, const char *event, const char *fmt, ...)
 {
     struct mk_log_line line = {.event = event};
     char text[512];
@@ -98,20 +98,20 @@ static void say(struct running *r, const char *event, const char *fmt, ...)
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
     line.text = text;
-    log_line(r, &line);
+    node_log_line(r, &line);
 }
 
-static void warn(struct running *r, const char *event, const char *what, const char *why)
+static void node_warn(struct running *r, const char *event, const char *what, const char *why)
 {
     struct mk_log_line line = {.event = event, .warning = true};
     char text[512];
 
     snprintf(text, sizeof text, "%s: %.400s", what, why);
     line.text = text;
-    log_line(r, &line);
+    node_log_line(r, &line);
 }
 
-static void stop_cb(void *arg, int signo)
+static void node_stop_cb(void *arg, int signo)
 {
     struct running *r = arg;
 
@@ -119,7 +119,7 @@ static void stop_cb(void *arg, int signo)
     r->stop = true;
 }
 
-static void failed_cb(void *arg, const char *why)
+static void node_failed_cb(void *arg, const char *why)
 {
     struct running *r = arg;
 
@@ -127,7 +127,7 @@ static void failed_cb(void *arg, const char *why)
     r->stop = true;
 }
 
-static bool is_stopped(void *arg)
+static bool node_is_stopped(void *arg)
 {
     return ((struct running *)arg)->stop;
 }
@@ -136,8 +136,8 @@ static bool is_stopped(void *arg)
 
 #define TICKETS_LOOK_MS 2000u
 
-static int read_tickets(struct running *r, const struct mk_bytes **ret, struct mk_arena *arena,
-                        struct mk_fault *fault)
+static int node_read_tickets(struct running *r, const struct mk_bytes **ret, struct mk_arena *arena,
+                             struct mk_fault *fault)
 {
     struct mk_bytes *v = mk_arena_take(arena, (r->file.n_tickets + 1) * sizeof *v);
     int rv = 0;
@@ -151,7 +151,7 @@ static int read_tickets(struct running *r, const struct mk_bytes **ret, struct m
     return rv;
 }
 
-static bool tickets_changed(struct running *r)
+static bool node_tickets_changed(struct running *r)
 {
     for (size_t i = 0; i < r->file.n_tickets; i++) {
         const struct stat *was = &r->tickets[i];
@@ -167,33 +167,33 @@ static bool tickets_changed(struct running *r)
 }
 
 /** All of the new ones or none of them: with a file that is no ticket, what was shown is. */
-static void renew_tickets(struct running *r)
+static void node_renew_tickets(struct running *r)
 {
     struct mk_arena arena = {0};
     struct mk_fault fault = {{0}};
     const struct mk_bytes *tickets;
-    int rv = read_tickets(r, &tickets, &arena, &fault);
+    int rv = node_read_tickets(r, &tickets, &arena, &fault);
 
     if (rv == 0)
         rv = mk_network_renew(mk_node_network(r->node), tickets, r->file.n_tickets, &fault);
     if (rv == 0)
-        say(r, "tickets", "the tickets' files changed: the new ones are shown");
+        node_say(r, "tickets", "the tickets' files changed: the new ones are shown");
     else
-        warn(r, "tickets", "the tickets' files changed, and the old ones go on", fault.text);
+        node_warn(r, "tickets", "the tickets' files changed, and the old ones go on", fault.text);
     mk_arena_done(&arena);
 }
 
-static void run_until_stopped(struct running *r)
+static void node_run_until_stopped(struct running *r)
 {
-    while (!mk_loop_run_until(r->loop, is_stopped, r, TICKETS_LOOK_MS)) {
-        if (tickets_changed(r))
-            renew_tickets(r);
+    while (!mk_loop_run_until(r->loop, node_is_stopped, r, TICKETS_LOOK_MS)) {
+        if (node_tickets_changed(r))
+            node_renew_tickets(r);
     }
 }
 
 /* --- the node --------------------------------------------------------------------------------- */
 
-static int add_to_node(void *arg, struct mk_component_options *o, struct mk_fault *fault)
+static int node_add_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct running *r = arg;
 
@@ -202,7 +202,7 @@ static int add_to_node(void *arg, struct mk_component_options *o, struct mk_faul
     return mk_node_add(r->node, o, fault);
 }
 
-static int open_node(struct running *r, struct mk_fault *fault)
+static int node_open(struct running *r, struct mk_fault *fault)
 {
     const struct mk_bytes *tickets;
     struct mk_str *hints = mk_arena_take(&r->arena, (r->file.peers.n + 1) * sizeof *hints);
@@ -216,15 +216,15 @@ static int open_node(struct running *r, struct mk_fault *fault)
                                 .n_tags = r->file.n_tags,
                                 .n_tickets = r->file.n_tickets,
                                 .http = r->file.http.p,
-                                .log = log_line,
+                                .log = node_log_line,
                                 .log_arg = r,
-                                .failed = failed_cb,
+                                .failed = node_failed_cb,
                                 .failed_arg = r};
     int rv;
 
     for (size_t i = 0; i < r->file.peers.n; i++)
         hints[i] = r->file.peers.v[i].address;
-    rv = read_tickets(r, &tickets, &r->arena, fault);
+    rv = node_read_tickets(r, &tickets, &r->arena, fault);
     if (rv != 0)
         return rv;
     o.tickets = tickets;
@@ -247,7 +247,7 @@ static int open_node(struct running *r, struct mk_fault *fault)
     return rv;
 }
 
-static void close_all(struct running *r)
+static void node_close_all(struct running *r)
 {
     mk_node_close(r->node);
     if (r->loop != NULL)
@@ -259,10 +259,10 @@ static void close_all(struct running *r)
     r->loop = NULL;
 }
 
-static int open_all(struct running *r, struct mk_fault *fault)
+static int node_open_all(struct running *r, struct mk_fault *fault)
 {
-    struct component_use use = {.use = add_to_node, .arg = r, .drives = true};
-    int rv = open_node(r, fault);
+    struct component_use use = {.use = node_add_component, .arg = r, .drives = true};
+    int rv = node_open(r, fault);
 
     if (rv != 0)
         return rv;
@@ -271,42 +271,42 @@ static int open_all(struct running *r, struct mk_fault *fault)
 }
 
 /* The log or a snapshot is damaged, and we are told to begin anew in that case. */
-static int open_anew(struct running *r, struct mk_fault *fault)
+static int node_reopen(struct running *r, struct mk_fault *fault)
 {
     struct mk_fault why = *fault;
     int rv;
 
-    close_all(r);
+    node_close_all(r);
     rv = mk_loop_open(&r->loop, path_beside(&r->arena, r->config, r->file.dir), fault);
     if (rv == 0)
         rv = mk_node_set_aside(r->loop, why.text, fault);
     mk_loop_free(r->loop);
     r->loop = NULL;
-    return rv == 0 ? open_all(r, fault) : rv;
+    return rv == 0 ? node_open_all(r, fault) : rv;
 }
 
-static int run_node(struct running *r)
+static int node_run(struct running *r)
 {
     struct mk_fault fault = {{0}};
     char hex[MK_ID_HEX];
     int rv;
 
-    rv = open_all(r, &fault);
+    rv = node_open_all(r, &fault);
     if (rv == MK_ECORRUPT && r->set_aside)
-        rv = open_anew(r, &fault);
+        rv = node_reopen(r, &fault);
     if (rv == 0) {
-        mk_loop_on_signal(r->loop, stop_cb, r);
-        say(r, "listening", "node %s listens on %.*s:%u", mk_peer_hex(&r->key.peer, hex),
-            (int)(strrchr(r->file.listen.p, ':') - r->file.listen.p), r->file.listen.p,
-            mk_node_port(r->node));
+        mk_loop_on_signal(r->loop, node_stop_cb, r);
+        node_say(r, "listening", "node %s listens on %.*s:%u", mk_peer_hex(&r->key.peer, hex),
+                 (int)(strrchr(r->file.listen.p, ':') - r->file.listen.p), r->file.listen.p,
+                 mk_node_port(r->node));
         if (r->file.http.p != NULL)
-            say(r, "http", "operators' HTTP on port %u", mk_node_http_port(r->node));
-        run_until_stopped(r);
-        say(r, "stopping", "node %s stops", hex);
+            node_say(r, "http", "operators' HTTP on port %u", mk_node_http_port(r->node));
+        node_run_until_stopped(r);
+        node_say(r, "stopping", "node %s stops", hex);
         if (r->failed.text[0] == '\0')
             mk_node_yield(r->node, YIELD_MS);
     }
-    close_all(r);
+    node_close_all(r);
     if (rv == 0 && r->failed.text[0] != '\0')
         return complain(STATUS_CHECK, "%s", r->failed.text);
     if (rv == 0)
@@ -320,7 +320,7 @@ static int run_node(struct running *r)
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t node_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -357,7 +357,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 }
 
 /* A shell's usual 1,024 are fewer than the links that a node may have (MK_NET_LINKS_MAX). */
-static void use_all_descriptors(void)
+static void node_use_all_descriptors(void)
 {
     struct rlimit l;
 
@@ -384,7 +384,7 @@ int cmd_node(int argc, char **argv)
         {0}};
     static const struct argp argp = {
         options,
-        parse,
+        node_parse,
         "CONFIG",
         "Run one node in the foreground: its key, its listen address, the components "
         "whose committees it is on. Ends on SIGINT or SIGTERM.",
@@ -399,8 +399,8 @@ int cmd_node(int argc, char **argv)
 
     parse_options(&argp, argc, argv, &in);
     if (in.log_json)
-        complain_through(log_complaint);
-    use_all_descriptors();
+        complain_through(node_log_complaint);
+    node_use_all_descriptors();
     r.config = in.config;
     r.found = in.found;
     r.join = in.join;
@@ -414,7 +414,7 @@ int cmd_node(int argc, char **argv)
         return complain(STATUS_USAGE, "%s", fault.text);
     if (in.http != NULL)
         r.file.http = mk_str_of(in.http);
-    rv = run_node(&r);
+    rv = node_run(&r);
     coa_node_file_done(&r.file);
     mk_arena_done(&r.arena);
     return rv;

@@ -5,12 +5,13 @@
 
 static const struct argp_option options[] = {OPTION_JSON("Print one JSON object"), {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t organism_parse(int key, char *arg, struct argp_state *state)
 {
     return parse_words(key, arg, state, state->input, 1, 1, "FILE is");
 }
 
-static void print_text(const struct coa_organism_file *f, const struct coa_organism_ids *ids)
+static void organism_print_text(const struct coa_organism_file *f,
+                                const struct coa_organism_ids *ids)
 {
     char hex[MK_ID_HEX];
 
@@ -30,8 +31,8 @@ static void print_text(const struct coa_organism_file *f, const struct coa_organ
 
 int cmd_organism(int argc, char **argv)
 {
-    static const struct argp argp = {options, parse, "FILE", "Print the ids of an organism file.",
-                                     NULL,    NULL,  NULL};
+    static const struct argp argp = {
+        options, organism_parse, "FILE", "Print the ids of an organism file.", NULL, NULL, NULL};
     struct words in = {0};
     struct coa_organism_file f;
     struct coa_organism_ids ids;
@@ -48,7 +49,7 @@ int cmd_organism(int argc, char **argv)
                              json_id(&ids.content_hash), "committee", json_id(&ids.committee),
                              "surfaces", json_surfaces(f.surfaces, &ids.stable_id)));
     else
-        print_text(&f, &ids);
+        organism_print_text(&f, &ids);
     coa_organism_file_done(&f);
     return STATUS_DONE;
 }

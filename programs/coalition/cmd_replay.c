@@ -58,8 +58,8 @@ struct replaying {
     unsigned n_loops;
 };
 
-static void note_unread(struct replaying *all, const struct mk_component_options *o, bool empty,
-                        const struct mk_fault *why)
+static void replay_note_unread(struct replaying *all, const struct mk_component_options *o,
+                               bool empty, const struct mk_fault *why)
 {
     struct unread *u = &all->unread[all->n_unread++];
 
@@ -89,7 +89,7 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
         return mk_fault(fault, MK_ELIMIT, "%s: more than %u components", all->member, REPLAYS_MAX);
     rv = mk_replay_open(all->loop, &x->r, &ro, &why);
     if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND) {
-        note_unread(all, o, rv == MK_ENOTFOUND, &why);
+        replay_note_unread(all, o, rv == MK_ENOTFOUND, &why);
         return 0;
     }
     if (rv != 0)
@@ -134,7 +134,8 @@ static int replay_restless(void *arg, struct mk_component_options *o, struct mk_
 }
 
 /** Where the node file says the log is. */
-static int open_state(struct replaying *all, const struct coa_node_file *f, struct mk_fault *fault)
+static int replay_open_state(struct replaying *all, const struct coa_node_file *f,
+                             struct mk_fault *fault)
 {
     char path[PATH_MAX];
     int n = f->dir.p[0] == '/'
@@ -165,7 +166,7 @@ static int replay_member(struct replaying *all, const char *member, struct mk_fa
     mk_buf_done(&b);
     if (rv != 0)
         return rv;
-    rv = open_state(all, &f, fault);
+    rv = replay_open_state(all, &f, fault);
     if (rv == 0) {
         all->loops[all->n_loops++] = all->loop;
         rv = each_component(config, &f, (struct component_use){.use = replay_one, .arg = all},
@@ -182,7 +183,7 @@ static int replay_member(struct replaying *all, const char *member, struct mk_fa
 
 /* --- which members ------------------------------------------------------------------------- */
 
-static bool has_config(const char *dir)
+static bool replay_has_config(const char *dir)
 {
     char path[PATH_MAX];
 
@@ -196,7 +197,7 @@ static int replay_all(struct replaying *all, const char *dir, struct mk_fault *f
     unsigned members = 0;
     int n, rv = 0;
 
-    if (has_config(dir))
+    if (replay_has_config(dir))
         return replay_member(all, dir, fault);
     n = scandir(dir, &names, NULL, alphasort);
     if (n < 0)
@@ -206,7 +207,7 @@ static int replay_all(struct replaying *all, const char *dir, struct mk_fault *f
 
         if (rv == 0 && names[i]->d_name[0] != '.' && members < REPLAYS_MAX &&
             snprintf(path, sizeof path, "%s/%s", dir, names[i]->d_name) < (int)sizeof path &&
-            has_config(path)) {
+            replay_has_config(path)) {
             members++;
             rv = replay_member(all, path, fault);
         }
@@ -223,7 +224,7 @@ static int replay_all(struct replaying *all, const char *dir, struct mk_fault *f
 
 /* --- saying it ------------------------------------------------------------------------------- */
 
-static json_t *surface_json(struct replayed *x, unsigned i)
+static json_t *replay_surface_json(struct replayed *x, unsigned i)
 {
     struct mk_replay_surface s;
 
@@ -232,21 +233,21 @@ static json_t *surface_json(struct replayed *x, unsigned i)
                      (json_int_t)s.index, "commit", json_id(&s.commit), "state", json_id(&s.state));
 }
 
-static json_t *replayed_json(struct replayed *x)
+static json_t *replay_result_json(struct replayed *x)
 {
     const struct mk_replay_step *v;
     size_t n = mk_replay_steps(x->r, &v);
     json_t *surfaces = json_array();
 
     for (unsigned i = 0; i < mk_replay_surfaces(x->r); i++)
-        json_array_append_new(surfaces, surface_json(x, i));
+        json_array_append_new(surfaces, replay_surface_json(x, i));
     return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "member", x->member, "component", x->label,
                      "snapshot", (json_int_t)mk_replay_snapshot(x->r), "entries", (json_int_t)n,
                      "last", (json_int_t)(n > 0 ? v[n - 1].index : mk_replay_snapshot(x->r)),
                      "surfaces", surfaces);
 }
 
-static void print_replayed(struct replayed *x)
+static void replay_print_result(struct replayed *x)
 {
     const struct mk_replay_step *v;
     size_t n = mk_replay_steps(x->r, &v);
@@ -268,7 +269,7 @@ static void print_replayed(struct replayed *x)
 }
 
 /** A log that is empty beside one that is not: how many entries each has. */
-static void count_beside(const struct replaying *all, struct unread *u)
+static void replay_count_beside(const struct replaying *all, struct unread *u)
 {
     for (unsigned i = 0; i < all->n && u->empty; i++) {
         const struct replayed *x = &all->v[i];
@@ -284,14 +285,14 @@ static void count_beside(const struct replaying *all, struct unread *u)
     }
 }
 
-static json_t *unread_json(struct replaying *all, bool json)
+static json_t *replay_unread_json(struct replaying *all, bool json)
 {
     json_t *v = json_array();
 
     for (unsigned i = 0; i < all->n_unread; i++) {
         struct unread *u = &all->unread[i];
 
-        count_beside(all, u);
+        replay_count_beside(all, u);
         json_array_append_new(v, json_pack("{s:s, s:s, s:b, s:s}", "member", u->member, "component",
                                            u->label, "empty", u->empty, "reason", u->why));
         if (!json)
@@ -301,8 +302,10 @@ static json_t *unread_json(struct replaying *all, bool json)
 }
 
 /** The first pair of members that differ; NULL: none. */
-static const struct replayed *divergence(const struct replaying *all, const struct replayed **ret,
-                                         struct mk_replay_step *ret_step, const char **ret_what)
+static const struct replayed *replay_divergence(const struct replaying *all,
+                                                const struct replayed **ret,
+                                                struct mk_replay_step *ret_step,
+                                                const char **ret_what)
 {
     for (unsigned i = 0; i < all->n; i++)
         for (unsigned k = i + 1; k < all->n; k++) {
@@ -318,22 +321,22 @@ static const struct replayed *divergence(const struct replaying *all, const stru
     return NULL;
 }
 
-static int say(struct replaying *all, const struct followed *f, bool json)
+static int replay_report(struct replaying *all, const struct followed *f, bool json)
 {
     const struct replayed *b = NULL;
     struct mk_replay_step at;
     const char *what = NULL;
-    const struct replayed *a = divergence(all, &b, &at, &what);
+    const struct replayed *a = replay_divergence(all, &b, &at, &what);
     json_t *v = json_array(), *o;
 
     for (unsigned i = 0; i < all->n; i++) {
-        json_array_append_new(v, replayed_json(&all->v[i]));
+        json_array_append_new(v, replay_result_json(&all->v[i]));
         if (!json)
-            print_replayed(&all->v[i]);
+            replay_print_result(&all->v[i]);
     }
     o = json_pack("{s:b, s:o, s:o, s:n, s:o}", "ok",
                   a == NULL && !f->has_broken && all->n_unread == 0, "replays", v, "unread",
-                  unread_json(all, json), "divergence", "evidence", followed_json(f));
+                  replay_unread_json(all, json), "divergence", "evidence", followed_json(f));
     if (a != NULL)
         json_object_set_new(o, "divergence",
                             json_pack("{s:s, s:I, s:[s,s], s:s}", "component", a->label, "entry",
@@ -362,7 +365,7 @@ static int say(struct replaying *all, const struct followed *f, bool json)
 
 enum { OPTION_LIVE = 2048, OPTION_SNAPSHOTS };
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t replay_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -416,7 +419,7 @@ int cmd_replay(int argc, char **argv)
         {0}};
     static const struct argp argp = {
         options,
-        parse,
+        replay_parse,
         "DIR",
         "Apply the log of every component of a member (or of all members below DIR) again, "
         "from the beginning, or from the oldest snapshot where the log is cut, and compare what "
@@ -440,7 +443,7 @@ int cmd_replay(int argc, char **argv)
     else
         rv = follow_evidence(&f, all->v, all->n, in.live, &in.reach);
     if (rv == 0)
-        rv = say(all, &f, in.words.json);
+        rv = replay_report(all, &f, in.words.json);
     for (unsigned i = 0; i < all->n; i++)
         mk_replay_close(all->v[i].r);
     for (unsigned i = 0; i < all->n_loops; i++)

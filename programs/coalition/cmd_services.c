@@ -30,7 +30,7 @@ static error_t services_parse(int key, char *arg, struct argp_state *state)
     return parse_words(key, arg, state, &in->words, in->example, 1, "one TYPE is");
 }
 
-static json_t *describe_keys(const struct coa_form *form)
+static json_t *services_describe_keys(const struct coa_form *form)
 {
     struct mk_arena a = {0};
     json_t *keys = json_array();
@@ -42,7 +42,7 @@ static json_t *describe_keys(const struct coa_form *form)
     return keys;
 }
 
-static json_t *describe_surfaces(const struct coa_service *s)
+static json_t *services_describe_surfaces(const struct coa_service *s)
 {
     json_t *surfaces = json_array();
     struct coa_example e = {0};
@@ -58,7 +58,7 @@ static json_t *describe_surfaces(const struct coa_service *s)
     return surfaces;
 }
 
-static json_t *describe_service(const struct coa_service *s)
+static json_t *services_describe_service(const struct coa_service *s)
 {
     json_t *commands = json_array(), *metrics = json_array();
 
@@ -70,8 +70,9 @@ static json_t *describe_service(const struct coa_service *s)
                               json_pack("{s:s, s:s?, s:s?, s:b}", "name", m->name, "labels",
                                         m->labels, "help", m->help, "counter", m->counter));
     return json_pack("{s:s?, s:s?, s:o, s:o, s:o, s:o, s:o}", "type", s->type, "about", s->about,
-                     "content", describe_keys(&s->content), "settings", describe_keys(&s->settings),
-                     "surfaces", describe_surfaces(s), "commands", commands, "metrics", metrics);
+                     "content", services_describe_keys(&s->content), "settings",
+                     services_describe_keys(&s->settings), "surfaces",
+                     services_describe_surfaces(s), "commands", commands, "metrics", metrics);
 }
 
 /** A list of the description: each row has its name, one more member, and a third after `lead`. */
@@ -107,7 +108,7 @@ static void services_print_section(const json_t *service, const struct section *
 
 static int services_show(const struct coa_service *s, bool json)
 {
-    json_t *o = describe_service(s);
+    json_t *o = services_describe_service(s);
 
     if (json) {
         print_json(o);
@@ -141,7 +142,7 @@ static int services_list(bool json)
 
     for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
         if (json)
-            json_array_append_new(all, describe_service(*s));
+            json_array_append_new(all, services_describe_service(*s));
         else if ((*s)->type != NULL)
             printf("%-14s %s\n", (*s)->type, (*s)->about);
     }

@@ -26,7 +26,7 @@ static const struct argp_option options[] = {
     {"json", 'j', NULL, 0, "Print one JSON object", 0},
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t status_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -55,45 +55,45 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 }
 
-static const char *text_of(const json_t *o, const char *key)
+static const char *status_text_of(const json_t *o, const char *key)
 {
     const char *s = json_string_value(json_object_get(o, key));
 
     return s != NULL ? s : "-";
 }
 
-static const char *and_why(const json_t *c)
+static const char *status_print_reason(const json_t *c)
 {
-    return text_of(c, "why")[0] != '\0' ? "; " : "";
+    return status_text_of(c, "why")[0] != '\0' ? "; " : "";
 }
 
-static void print_refused(const json_t *refused)
+static void status_print_refused(const json_t *refused)
 {
     const json_t *r;
     size_t i;
 
     json_array_foreach(refused, i, r)
-        printf("    refused (%lld): %s\n", number_of(r, "count"), text_of(r, "reason"));
+        printf("    refused (%lld): %s\n", number_of(r, "count"), status_text_of(r, "reason"));
 }
 
-static void print_bonds(const json_t *c)
+static void status_print_bonds(const json_t *c)
 {
     const json_t *bonds = json_object_get(c, "bonds"), *m;
     size_t i;
 
     printf("    %lld members, %lld clients, %lld readers bound\n", number_of(bonds, "members"),
            number_of(bonds, "clients"), number_of(bonds, "readers"));
-    print_refused(json_object_get(bonds, "refused"));
+    status_print_refused(json_object_get(bonds, "refused"));
     json_array_foreach(json_object_get(c, "members"), i, m)
     {
         if (number_of(m, "lag") > 0)
-            printf("    member %.16s is %lld entries behind\n", text_of(m, "peer"),
+            printf("    member %.16s is %lld entries behind\n", status_text_of(m, "peer"),
                    number_of(m, "lag"));
     }
 }
 
 /** What is still there, and what is promised. */
-static void print_retention(const json_t *s)
+static void status_print_retention(const json_t *s)
 {
     const json_t *r = json_object_get(s, "retention");
 
@@ -108,116 +108,117 @@ static void print_retention(const json_t *s)
 }
 
 /** What the disk turned, and whether the others have given it again. */
-static void print_damage(const json_t *c)
+static void status_print_damage(const json_t *c)
 {
     if (number_of(c, "damages") > 0)
         printf("    damaged (%lld), filled again from the others (%lld): %s\n",
-               number_of(c, "damages"), number_of(c, "mended"), text_of(c, "damage"));
+               number_of(c, "damages"), number_of(c, "mended"), status_text_of(c, "damage"));
 }
 
-static void print_component(const json_t *c)
+static void status_print_component(const json_t *c)
 {
     const json_t *s;
     size_t i;
 
     printf("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
-           text_of(c, "component"), text_of(c, "state"), number_of(c, "term"),
-           number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"), and_why(c),
-           text_of(c, "why"));
+           status_text_of(c, "component"), status_text_of(c, "state"), number_of(c, "term"),
+           number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
+           status_print_reason(c), status_text_of(c, "why"));
     json_array_foreach(json_object_get(c, "surfaces"), i, s)
     {
         printf("    %-6s %-14s %lld commits, certified to %lld by %lld members\n",
-               text_of(s, "kind"), text_of(s, "name"), number_of(s, "index"),
+               status_text_of(s, "kind"), status_text_of(s, "name"), number_of(s, "index"),
                number_of(s, "certified_index"), number_of(s, "signatures"));
-        print_retention(s);
+        status_print_retention(s);
     }
     status_print_driver(json_object_get(c, "driver"));
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
-    print_damage(c);
-    print_bonds(c);
+    status_print_damage(c);
+    status_print_bonds(c);
 }
 
-static const char *short_of(const json_t *o, const char *key, char out[17])
+static const char *status_short_of(const json_t *o, const char *key, char out[17])
 {
-    snprintf(out, 17, "%.16s", text_of(o, key));
+    snprintf(out, 17, "%.16s", status_text_of(o, key));
     return out;
 }
 
-static void print_producer(const json_t *p)
+static void status_print_producer(const json_t *p)
 {
     const json_t *s;
     char hex[17];
     size_t i;
 
     printf("  produces %s: %lld items, %lld subscribers%s, %lld retained\n",
-           short_of(p, "surface", hex), number_of(p, "sent"), number_of(p, "subscribed"),
+           status_short_of(p, "surface", hex), number_of(p, "sent"), number_of(p, "subscribed"),
            json_is_true(json_object_get(p, "online")) ? "" : " (offline)",
            number_of(p, "retained_items"));
     json_array_foreach(json_object_get(p, "subscribers"), i, s)
     {
         if (number_of(s, "lag_items") > 0)
-            printf("    subscriber %s is %lld items behind (%lld ms)%s\n", short_of(s, "peer", hex),
-                   number_of(s, "lag_items"), number_of(s, "lag_ms"),
+            printf("    subscriber %s is %lld items behind (%lld ms)%s\n",
+                   status_short_of(s, "peer", hex), number_of(s, "lag_items"),
+                   number_of(s, "lag_ms"),
                    json_is_true(json_object_get(s, "stalled")) ? ", and does not read" : "");
     }
     if (number_of(p, "dropped") + number_of(p, "closed_slow") > 0)
         printf("    slow subscribers: %lld items dropped, %lld closed\n", number_of(p, "dropped"),
                number_of(p, "closed_slow"));
-    print_refused(json_object_get(p, "refused"));
+    status_print_refused(json_object_get(p, "refused"));
 }
 
-static void print_consumer(const json_t *c)
+static void status_print_consumer(const json_t *c)
 {
     char surface[17], producer[17];
 
-    printf("  consumes %s of %s: ", short_of(c, "surface", surface),
-           short_of(c, "producer", producer));
+    printf("  consumes %s of %s: ", status_short_of(c, "surface", surface),
+           status_short_of(c, "producer", producer));
     if (json_is_true(json_object_get(c, "subscribed")))
         printf("%lld items, %lld behind, %lld lost\n", number_of(c, "items"),
                number_of(c, "lag_items"), number_of(c, "lost"));
     else
-        printf("not subscribed: %s\n", text_of(c, "why"));
+        printf("not subscribed: %s\n", status_text_of(c, "why"));
 }
 
-static void print_bond(const json_t *b)
+static void status_print_bond(const json_t *b)
 {
-    printf("  bound to %-12s %s, %lld of %lld members linked", text_of(b, "component"),
-           text_of(b, "state"), number_of(b, "linked"), number_of(b, "members"));
+    printf("  bound to %-12s %s, %lld of %lld members linked", status_text_of(b, "component"),
+           status_text_of(b, "state"), number_of(b, "linked"), number_of(b, "members"));
     if (json_is_integer(json_object_get(b, "lag_ms")))
         printf(", newest certificate read is %.1f s old", (double)number_of(b, "lag_ms") / 1000);
-    printf("%s%s\n", text_of(b, "why")[0] != '\0' ? "; " : "", text_of(b, "why"));
+    printf("%s%s\n", status_text_of(b, "why")[0] != '\0' ? "; " : "", status_text_of(b, "why"));
 }
 
-static void print_replica(const json_t *r)
+static void status_print_replica(const json_t *r)
 {
-    printf("  replica of %-9s ", text_of(r, "component"));
+    printf("  replica of %-9s ", status_text_of(r, "component"));
     if (json_is_integer(json_object_get(r, "age_ms")))
         printf("what it serves is %.1f s old", (double)number_of(r, "age_ms") / 1000);
     else
         printf("nothing certified yet");
     printf(", %lld readers", number_of(r, "readers"));
     if (number_of(r, "refused") > 0)
-        printf(", %lld refused (%s)", number_of(r, "refused"), text_of(r, "reason"));
-    printf("%s%s\n", text_of(r, "why")[0] != '\0' ? "; " : "", text_of(r, "why"));
+        printf(", %lld refused (%s)", number_of(r, "refused"), status_text_of(r, "reason"));
+    printf("%s%s\n", status_text_of(r, "why")[0] != '\0' ? "; " : "", status_text_of(r, "why"));
     status_print_driver(json_object_get(r, "driver"));
 }
 
-static void print_streams(const json_t *node)
+static void status_print_streams(const json_t *node)
 {
     const json_t *o;
     size_t i;
 
-    json_array_foreach(json_object_get(node, "replicas"), i, o) print_replica(o);
-    json_array_foreach(json_object_get(node, "bonds"), i, o) print_bond(o);
-    json_array_foreach(json_object_get(node, "producers"), i, o) print_producer(o);
-    json_array_foreach(json_object_get(node, "consumers"), i, o) print_consumer(o);
+    json_array_foreach(json_object_get(node, "replicas"), i, o) status_print_replica(o);
+    json_array_foreach(json_object_get(node, "bonds"), i, o) status_print_bond(o);
+    json_array_foreach(json_object_get(node, "producers"), i, o) status_print_producer(o);
+    json_array_foreach(json_object_get(node, "consumers"), i, o) status_print_consumer(o);
     if (number_of(node, "not_shown") > 0)
         printf("  and %lld more\n", number_of(node, "not_shown"));
 }
 
 /** In the largest unit that it has two of. */
-static void print_left(const char *jti, long long s)
+static void status_print_left(const char *jti, long long s)
 {
     long long n = s >= 7200 ? s / 3600 : s >= 120 ? s / 60 : s;
 
@@ -229,7 +230,7 @@ static void print_left(const char *jti, long long s)
 }
 
 /** What will refuse somebody soon, or does not refuse whom it should. */
-static void print_admission(const json_t *node)
+static void status_print_admission(const json_t *node)
 {
     const json_t *o;
     size_t i;
@@ -237,26 +238,26 @@ static void print_admission(const json_t *node)
     json_array_foreach(json_object_get(node, "issuers"), i, o)
     {
         if (json_is_true(json_object_get(o, "fresh")))
-            printf("  issuer %.16s: tickets revoked: %lld\n", text_of(o, "root"),
+            printf("  issuer %.16s: tickets revoked: %lld\n", status_text_of(o, "root"),
                    number_of(o, "revoked"));
         else
             printf("  issuer %.16s: no fresh revocation list, so each ticket counts until it "
                    "expires\n",
-                   text_of(o, "root"));
+                   status_text_of(o, "root"));
     }
     json_array_foreach(json_object_get(node, "tickets"), i, o)
     {
         long long left = number_of(o, "expires_ms") - number_of(node, "unix_ms");
 
         if (number_of(o, "expires_ms") > 0 && left <= 0)
-            printf("  ticket %s has expired\n", text_of(o, "jti"));
+            printf("  ticket %s has expired\n", status_text_of(o, "jti"));
         else if (number_of(o, "expires_ms") > 0 && left < NEAR_MS)
-            print_left(text_of(o, "jti"), left / 1000);
+            status_print_left(status_text_of(o, "jti"), left / 1000);
     }
 }
 
 /* What an emulator proves is nothing, and nobody shall overlook that it is on. */
-static void print_attestation(const json_t *a)
+static void status_print_attestation(const json_t *a)
 {
     const json_t *p;
     size_t i;
@@ -267,37 +268,39 @@ static void print_attestation(const json_t *a)
         printf(
             "  !!! TDX IS EMULATED OR UNDER A ROOT THAT IS NOT INTEL'S: QUOTES HERE PROVE NOTHING "
             "!!!\n");
-    printf("  quotes           source %s, root %s%s%s\n", text_of(a, "source"), text_of(a, "root"),
-           text_of(a, "fault")[0] != '\0' ? "; " : "", text_of(a, "fault"));
+    printf("  quotes           source %s, root %s%s%s\n", status_text_of(a, "source"),
+           status_text_of(a, "root"), status_text_of(a, "fault")[0] != '\0' ? "; " : "",
+           status_text_of(a, "fault"));
     json_array_foreach(json_object_get(a, "peers"), i, p)
     {
-        printf("    %.16s %s%s%s\n", text_of(p, "peer"), text_of(p, "quote"),
-               text_of(p, "reason")[0] != '\0' ? ": " : "", text_of(p, "reason"));
+        printf("    %.16s %s%s%s\n", status_text_of(p, "peer"), status_text_of(p, "quote"),
+               status_text_of(p, "reason")[0] != '\0' ? ": " : "", status_text_of(p, "reason"));
     }
 }
 
-static void print_node(const json_t *o)
+static void status_print_node(const json_t *o)
 {
     const json_t *c;
     size_t i;
 
-    printf("node %.16s at %s%s%s\n", text_of(o, "peer"),
-           strchr(text_of(o, "address"), '@') != NULL ? strchr(text_of(o, "address"), '@') + 1
-                                                      : "an unknown address",
+    printf("node %.16s at %s%s%s\n", status_text_of(o, "peer"),
+           strchr(status_text_of(o, "address"), '@') != NULL
+               ? strchr(status_text_of(o, "address"), '@') + 1
+               : "an unknown address",
            json_object_get(o, "error") != NULL ? ": " : "",
-           json_object_get(o, "error") != NULL ? text_of(o, "error") : "");
+           json_object_get(o, "error") != NULL ? status_text_of(o, "error") : "");
     if (json_is_string(json_object_get(o, "build")))
-        printf("  build %s\n", text_of(o, "build"));
+        printf("  build %s\n", status_text_of(o, "build"));
     if (json_is_string(json_object_get(o, "damaged")))
-        printf("  a log was put away: %s\n", text_of(o, "damaged"));
-    print_attestation(json_object_get(o, "attestation"));
-    json_array_foreach(json_object_get(o, "components"), i, c) print_component(c);
-    print_streams(o);
-    print_admission(o);
+        printf("  a log was put away: %s\n", status_text_of(o, "damaged"));
+    status_print_attestation(json_object_get(o, "attestation"));
+    json_array_foreach(json_object_get(o, "components"), i, c) status_print_component(c);
+    status_print_streams(o);
+    status_print_admission(o);
 }
 
-static void ask(struct mk_network *net, struct mk_status_answer *v, size_t n, uint32_t timeout_ms,
-                json_t *nodes)
+static void status_ask(struct mk_network *net, struct mk_status_answer *v, size_t n,
+                       uint32_t timeout_ms, json_t *nodes)
 {
     mk_node_ask_all(net, v, n, timeout_ms);
     for (size_t i = 0; i < n; i++) {
@@ -317,7 +320,8 @@ struct seen {
 };
 
 /** How far any of them shows a certificate of that surface. */
-static long long certified_to(const json_t *nodes, const char *stable_id, const char *surface)
+static long long status_certified_to(const json_t *nodes, const char *stable_id,
+                                     const char *surface)
 {
     const json_t *node, *c, *x;
     size_t i, k, m;
@@ -327,11 +331,11 @@ static long long certified_to(const json_t *nodes, const char *stable_id, const 
     {
         json_array_foreach(json_object_get(node, "components"), k, c)
         {
-            if (strcmp(text_of(c, "stable_id"), stable_id) != 0)
+            if (strcmp(status_text_of(c, "stable_id"), stable_id) != 0)
                 continue;
             json_array_foreach(json_object_get(c, "surfaces"), m, x)
             {
-                if (strcmp(text_of(x, "surface"), surface) == 0 &&
+                if (strcmp(status_text_of(x, "surface"), surface) == 0 &&
                     number_of(x, "certified_index") > to)
                     to = number_of(x, "certified_index");
             }
@@ -340,7 +344,7 @@ static long long certified_to(const json_t *nodes, const char *stable_id, const 
     return to;
 }
 
-static void look_at(struct seen *s, const json_t *nodes, const json_t *c)
+static void status_look_at(struct seen *s, const json_t *nodes, const json_t *c)
 {
     long long commit = number_of(c, "commit");
     const json_t *surface;
@@ -350,9 +354,9 @@ static void look_at(struct seen *s, const json_t *nodes, const json_t *c)
     s->commit = commit > s->commit ? commit : s->commit;
     s->answered++;
     if (json_is_string(json_object_get(c, "leader")))
-        s->leader = text_of(c, "leader");
-    if (text_of(c, "why")[0] != '\0')
-        s->why = text_of(c, "why");
+        s->leader = status_text_of(c, "leader");
+    if (status_text_of(c, "why")[0] != '\0')
+        s->why = status_text_of(c, "why");
     json_array_foreach(json_object_get(c, "surfaces"), i, surface)
     {
         long long waits = number_of(surface, "uncertified_ms");
@@ -360,8 +364,8 @@ static void look_at(struct seen *s, const json_t *nodes, const json_t *c)
         if (number_of(surface, "certified_time_ms") > s->certified_ms)
             s->certified_ms = number_of(surface, "certified_time_ms");
         if (waits > s->uncertified_ms &&
-            number_of(surface, "index") >
-                certified_to(nodes, text_of(c, "stable_id"), text_of(surface, "surface")))
+            number_of(surface, "index") > status_certified_to(nodes, status_text_of(c, "stable_id"),
+                                                              status_text_of(surface, "surface")))
             s->uncertified_ms = waits;
     }
 }
@@ -372,7 +376,7 @@ static bool status_any_deployment(const struct component *c)
     return !c->reference.has_version0 || c->reference.operator_.some;
 }
 
-static struct seen look(const json_t *nodes, const struct health *h, const char *stable_id)
+static struct seen status_survey(const json_t *nodes, const struct health *h, const char *stable_id)
 {
     struct seen s = {0};
     const json_t *c;
@@ -383,15 +387,15 @@ static struct seen look(const json_t *nodes, const struct health *h, const char 
         json_array_foreach(json_object_get(m->node, "components"), k, c)
         {
             if (c == m->component)
-                look_at(&s, nodes, c);
-            else if (strcmp(text_of(c, "stable_id"), stable_id) == 0)
-                s.other = text_of(c, "deployment");
+                status_look_at(&s, nodes, c);
+            else if (strcmp(status_text_of(c, "stable_id"), stable_id) == 0)
+                s.other = status_text_of(c, "deployment");
         }
     }
     return s;
 }
 
-static json_t *why_of(const struct health *h, const struct seen *s)
+static json_t *status_reason_of(const struct health *h, const struct seen *s)
 {
     const char *why = h->n == 0         ? "the file names none of its members"
                       : s->answered > 0 ? h->why
@@ -406,10 +410,11 @@ static json_t *why_of(const struct health *h, const struct seen *s)
                         more != NULL ? more : "");
 }
 
-static json_t *spanned_one(const struct component *c, const struct health *h, const json_t *nodes)
+static json_t *status_spanned_one(const struct component *c, const struct health *h,
+                                  const json_t *nodes)
 {
     char hex[MK_ID_HEX];
-    struct seen s = look(nodes, h, mk_id_hex(&c->reference.stable_id, hex));
+    struct seen s = status_survey(nodes, h, mk_id_hex(&c->reference.stable_id, hex));
     json_t *o = json_object();
 
     json_object_set_new(o, "component", json_text(c->reference.label));
@@ -425,7 +430,7 @@ static json_t *spanned_one(const struct component *c, const struct health *h, co
     json_object_set_new(o, "certified_ms",
                         s.certified_ms > 0 ? json_integer(s.certified_ms) : json_null());
     json_object_set_new(o, "lag_ms", s.answered > 0 ? json_integer(s.uncertified_ms) : json_null());
-    json_object_set_new(o, "why", why_of(h, &s));
+    json_object_set_new(o, "why", status_reason_of(h, &s));
     if (health_retired(h))
         json_object_set_new(o, "retired", json_true());
     return o;
@@ -439,14 +444,14 @@ static void status_list_node(json_t *nodes, const struct health_member *m)
 
     json_array_foreach(nodes, i, node)
     {
-        if (mk_str_is(m->address, text_of(node, "address")))
+        if (mk_str_is(m->address, status_text_of(node, "address")))
             return;
     }
     json_array_append(nodes, m->node);
 }
 
 /** Asks the present members of every component, and appends them to nodes. */
-static json_t *spanned_of(struct agent *a, uint32_t timeout_ms, json_t *nodes)
+static json_t *status_spanned_of(struct agent *a, uint32_t timeout_ms, json_t *nodes)
 {
     struct component *v;
     size_t n = agent_components(a, &v);
@@ -462,18 +467,18 @@ static json_t *spanned_of(struct agent *a, uint32_t timeout_ms, json_t *nodes)
         health_read(&h, survey, i, &v[i].reference, status_any_deployment(&v[i]));
         for (unsigned k = 0; k < h.n; k++)
             status_list_node(nodes, &h.members[k]);
-        json_array_append_new(list, spanned_one(&v[i], &h, nodes));
+        json_array_append_new(list, status_spanned_one(&v[i], &h, nodes));
         health_done(&h);
     }
     mk_survey_free(survey);
     return list;
 }
 
-static void print_spanned(const json_t *s)
+static void status_print_spanned(const json_t *s)
 {
     printf("%s %-12s %lld of %lld members answered",
            json_is_true(json_object_get(s, "module")) ? "module  " : "organism",
-           text_of(s, "component"), number_of(s, "answered"), number_of(s, "members"));
+           status_text_of(s, "component"), number_of(s, "answered"), number_of(s, "members"));
     if (json_is_true(json_object_get(s, "retired")))
         printf(", retired");
     if (number_of(s, "answered") > 0)
@@ -483,11 +488,11 @@ static void print_spanned(const json_t *s)
         printf(", a commit of %.1f s ago is not certified", (double)number_of(s, "lag_ms") / 1000);
     else if (number_of(s, "answered") > 0)
         printf(", nothing waits for a certificate");
-    printf("%s%s\n", text_of(s, "why")[0] != '\0' ? "; " : "", text_of(s, "why"));
+    printf("%s%s\n", status_text_of(s, "why")[0] != '\0' ? "; " : "", status_text_of(s, "why"));
 }
 
 /** Every member of what the file spans; or one of them alone. */
-static int ask_of_file(const struct input *in, json_t *nodes, json_t **ret_spanned)
+static int status_ask_of_file(const struct input *in, json_t *nodes, json_t **ret_spanned)
 {
     struct mk_status_answer one = {0};
     struct agent a;
@@ -496,15 +501,15 @@ static int ask_of_file(const struct input *in, json_t *nodes, json_t **ret_spann
     if (rv == 0 && in->node != NULL) {
         rv = node_address(&a, in->file, in->node, &a.arena, &one.address);
         if (rv == 0)
-            ask(a.net, &one, 1, in->timeout_ms, nodes);
+            status_ask(a.net, &one, 1, in->timeout_ms, nodes);
     } else if (rv == 0) {
-        *ret_spanned = spanned_of(&a, in->timeout_ms, nodes);
+        *ret_spanned = status_spanned_of(&a, in->timeout_ms, nodes);
     }
     agent_close(&a);
     return rv;
 }
 
-static int ask_one(const struct input *in, json_t *nodes)
+static int status_ask_one(const struct input *in, json_t *nodes)
 {
     struct mk_status_answer answer = {0};
     struct mk_arena arena = {0};
@@ -521,7 +526,7 @@ static int ask_one(const struct input *in, json_t *nodes)
     if (rv == 0)
         rv = mk_network_open(loop, &net, &(struct mk_network_options){0}, &fault);
     if (rv == 0)
-        ask(net, &answer, 1, in->timeout_ms, nodes);
+        status_ask(net, &answer, 1, in->timeout_ms, nodes);
     mk_network_close(net);
     mk_loop_free(loop);
     mk_arena_done(&arena);
@@ -546,15 +551,15 @@ static int status_verdict(const struct input *in, const json_t *spanned)
         return failed == NULL ? STATUS_DONE : STATUS_CHECK;
     if (answered == 0)
         return complain(STATUS_CHECK, "no node that answered runs a component of %s", in->file);
-    return complain(STATUS_CHECK, "%s is not available: %s", text_of(failed, "component"),
-                    text_of(failed, "why"));
+    return complain(STATUS_CHECK, "%s is not available: %s", status_text_of(failed, "component"),
+                    status_text_of(failed, "why"));
 }
 
 int cmd_status(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        status_parse,
         "[FILE]",
         "What nodes say of themselves: components, roles, terms, "
         "indices, certificates, links; what is bound, whom which "
@@ -569,7 +574,7 @@ int cmd_status(int argc, char **argv)
     int rv;
 
     parse_options(&argp, argc, argv, &in);
-    rv = in.file != NULL ? ask_of_file(&in, nodes, &spanned) : ask_one(&in, nodes);
+    rv = in.file != NULL ? status_ask_of_file(&in, nodes, &spanned) : status_ask_one(&in, nodes);
     json_array_foreach(nodes, i, node) silent += json_object_get(node, "error") != NULL;
     if (rv == 0 && in.json) {
         o = json_object();
@@ -578,8 +583,8 @@ int cmd_status(int argc, char **argv)
             json_object_set(o, "spanned", spanned);
         print_json(o);
     } else if (rv == 0) {
-        json_array_foreach(spanned, i, node) print_spanned(node);
-        json_array_foreach(nodes, i, node) print_node(node);
+        json_array_foreach(spanned, i, node) status_print_spanned(node);
+        json_array_foreach(nodes, i, node) status_print_node(node);
     }
     if (rv == 0 && silent == json_array_size(nodes))
         rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered");

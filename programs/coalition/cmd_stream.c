@@ -44,7 +44,7 @@ static const struct argp_option options[] = {
 
 static const char *const verbs[] = {"tail", "publish", NULL};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t stream_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -83,7 +83,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 /* --- a committee's -------------------------------------------------------------------------- */
 
 /** Lets the service that lists this type print the item; false where none does. */
-static bool print_by_service(const struct mk_type *type, struct mk_bytes item, bool json)
+static bool stream_print_by_service(const struct mk_type *type, struct mk_bytes item, bool json)
 {
     struct mk_arena arena = {0};
     struct mk_buf line = {0};
@@ -108,13 +108,13 @@ static bool print_by_service(const struct mk_type *type, struct mk_bytes item, b
     return shown;
 }
 
-static void print_item(const struct mk_surface_spec *spec, uint64_t index, struct mk_bytes item,
-                       bool json)
+static void stream_print_item(const struct mk_surface_spec *spec, uint64_t index,
+                              struct mk_bytes item, bool json)
 {
     json_t *value;
     char *text;
 
-    if (print_by_service(spec->value, item, json))
+    if (stream_print_by_service(spec->value, item, json))
         return;
     value = datum_json(spec->value, item);
     if (json) {
@@ -128,8 +128,8 @@ static void print_item(const struct mk_surface_spec *spec, uint64_t index, struc
 }
 
 /** One item, or none in time: *ret_n counts it. */
-static int tail_one(const struct input *in, struct mk_feed *feed,
-                    const struct mk_surface_spec *spec, uint64_t *ret_n)
+static int stream_tail_one(const struct input *in, struct mk_feed *feed,
+                           const struct mk_surface_spec *spec, uint64_t *ret_n)
 {
     struct mk_arena arena = {0};
     struct mk_fault fault = {{0}};
@@ -140,7 +140,7 @@ static int tail_one(const struct input *in, struct mk_feed *feed,
     if (rv == 0 && mk_feed_lost(feed) > 0)
         fprintf(stderr, "lost: %" PRIu64 " items before %" PRIu64 "\n", mk_feed_lost(feed), index);
     if (rv == 0) {
-        print_item(spec, index, item, in->words.json);
+        stream_print_item(spec, index, item, in->words.json);
         flush_output();
         ++*ret_n;
     }
@@ -151,8 +151,8 @@ static int tail_one(const struct input *in, struct mk_feed *feed,
 }
 
 /** Binds the component that was named, or the only one of the file. */
-static int tail_bond(const struct input *in, struct agent *a, struct component *c,
-                     struct mk_bond **ret)
+static int stream_tail_bond(const struct input *in, struct agent *a, struct component *c,
+                            struct mk_bond **ret)
 {
     const char *name = in->words.v[2];
     struct component *all;
@@ -167,7 +167,7 @@ static int tail_bond(const struct input *in, struct agent *a, struct component *
     return agent_bond(a, name, in->reach.timeout_ms, c, ret);
 }
 
-static int tail_committee(const struct input *in)
+static int stream_tail_committee(const struct input *in)
 {
     const struct mk_surface_spec *spec = NULL;
     struct mk_feed_options o = {.from = in->oldest ? MK_FEED_OLDEST : MK_FEED_NEWEST};
@@ -179,13 +179,13 @@ static int tail_committee(const struct input *in)
     int rv = agent_open(&a, in->words.v[1], &in->reach);
 
     if (rv == 0)
-        rv = tail_bond(in, &a, &c, &bond);
+        rv = stream_tail_bond(in, &a, &c, &bond);
     if (rv == 0)
         rv = agent_surface(&c, in->words.v[in->words.n - 1], MK_SURFACE_STREAM, &spec);
     if (rv == 0)
         mk_feed_open(bond, &feed, spec, &o, NULL, NULL);
     while (rv == 0 && (in->count == 0 || n < in->count))
-        rv = tail_one(in, feed, spec, &n);
+        rv = stream_tail_one(in, feed, spec, &n);
     mk_feed_close(feed);
     agent_close(&a);
     return rv;
@@ -210,13 +210,13 @@ struct direct {
 };
 
 /** Why nothing came: what was said last of the subscription, or why there is no link. */
-static const char *trouble(const struct direct *d, char room[MK_FAULT_MAX])
+static const char *stream_trouble(const struct direct *d, char room[MK_FAULT_MAX])
 {
     mk_network_why_not(d->net, &d->from, room);
     return room[0] != '\0' ? room : d->why;
 }
 
-static int open_direct(struct direct *d, const char *listen, struct mk_fault *fault)
+static int stream_open_direct(struct direct *d, const char *listen, struct mk_fault *fault)
 {
     struct mk_network_options o = {.listen = listen, .n_tickets = d->in->reach.n_tickets};
     bool hashed;
@@ -241,7 +241,7 @@ static int open_direct(struct direct *d, const char *listen, struct mk_fault *fa
     return rv != 0 ? rv : mk_network_open(d->loop, &d->net, &o, fault);
 }
 
-static void close_direct(struct direct *d)
+static void stream_close_direct(struct direct *d)
 {
     mk_network_close(d->net);
     mk_loop_free(d->loop);
@@ -250,7 +250,7 @@ static void close_direct(struct direct *d)
     mk_arena_done(&d->arena);
 }
 
-static void consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
+static void stream_consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
 {
     struct direct *d = mk_consumer_owner(c);
     json_t *o;
@@ -269,20 +269,20 @@ static void consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes i
     flush_output();
 }
 
-static void consumer_lost(struct mk_consumer *c, uint64_t first, uint64_t last)
+static void stream_consumer_lost(struct mk_consumer *c, uint64_t first, uint64_t last)
 {
     (void)c;
     fprintf(stderr, "lost: items %" PRIu64 " to %" PRIu64 "\n", first, last);
 }
 
-static void consumer_restarted(struct mk_consumer *c)
+static void stream_consumer_restarted(struct mk_consumer *c)
 {
     (void)c;
     fprintf(stderr, "the producer began anew: its numbers start over\n");
 }
 
-static void consumer_state(struct mk_consumer *c, bool subscribed, unsigned close,
-                           const char *detail)
+static void stream_consumer_state(struct mk_consumer *c, bool subscribed, unsigned close,
+                                  const char *detail)
 {
     struct direct *d = mk_consumer_owner(c);
 
@@ -292,13 +292,13 @@ static void consumer_state(struct mk_consumer *c, bool subscribed, unsigned clos
         fprintf(stderr, "not subscribed: %s; trying again\n", detail);
 }
 
-static void stop_cb(void *arg, int signo)
+static void stream_stop_cb(void *arg, int signo)
 {
     (void)signo;
     mk_loop_stop(arg);
 }
 
-static void tail_stop(void *arg, int signo)
+static void stream_tail_stop(void *arg, int signo)
 {
     struct direct *d = arg;
 
@@ -306,7 +306,7 @@ static void tail_stop(void *arg, int signo)
     d->stop = true;
 }
 
-static bool tail_moved(void *arg)
+static bool stream_tail_moved(void *arg)
 {
     const struct direct *d = arg;
 
@@ -315,16 +315,16 @@ static bool tail_moved(void *arg)
 
 /** Until the count is reached, a signal, or no item within the timeout (when a count was asked for,
  * or none ever came). */
-static int follow_direct(struct direct *d)
+static int stream_follow_direct(struct direct *d)
 {
     char room[MK_FAULT_MAX];
     const char *why;
 
     while (!d->stop && (d->in->count == 0 || d->n < d->in->count)) {
         d->seen = d->n;
-        if (!mk_loop_run_until(d->loop, tail_moved, d, d->in->reach.timeout_ms) &&
+        if (!mk_loop_run_until(d->loop, stream_tail_moved, d, d->in->reach.timeout_ms) &&
             (d->in->count > 0 || d->n == 0)) {
-            why = trouble(d, room);
+            why = stream_trouble(d, room);
             return complain(STATUS_TIMEOUT, "no item within %u ms%s%s", d->in->reach.timeout_ms,
                             why[0] != '\0' ? ": " : "", why);
         }
@@ -332,12 +332,12 @@ static int follow_direct(struct direct *d)
     return 0;
 }
 
-static int tail_direct(const struct input *in)
+static int stream_tail_direct(const struct input *in)
 {
-    static const struct mk_consumer_cbs cbs = {.item = consumer_item,
-                                               .lost = consumer_lost,
-                                               .state = consumer_state,
-                                               .restarted = consumer_restarted};
+    static const struct mk_consumer_cbs cbs = {.item = stream_consumer_item,
+                                               .lost = stream_consumer_lost,
+                                               .state = stream_consumer_state,
+                                               .restarted = stream_consumer_restarted};
     struct direct d = {.in = in};
     struct mk_consumer_options o = {.from_newest = !in->oldest};
     struct mk_consumer *c;
@@ -346,7 +346,7 @@ static int tail_direct(const struct input *in)
     int rv = coa_contact_parse(&contact, mk_str_of(in->from), &fault), status = 0;
 
     if (rv == 0)
-        rv = open_direct(&d, NULL, &fault);
+        rv = stream_open_direct(&d, NULL, &fault);
     if (rv == 0) {
         o.surface = d.surface;
         o.producer = d.from = contact.peer;
@@ -354,11 +354,11 @@ static int tail_direct(const struct input *in)
         rv = mk_consumer_open(d.net, &c, &o, &cbs, &d);
     }
     if (rv == 0) {
-        mk_loop_on_signal(d.loop, tail_stop, &d);
-        status = follow_direct(&d);
+        mk_loop_on_signal(d.loop, stream_tail_stop, &d);
+        status = stream_follow_direct(&d);
         mk_consumer_close(c);
     }
-    close_direct(&d);
+    stream_close_direct(&d);
     return rv != 0 ? complain_of(rv, &fault) : status;
 }
 
@@ -368,7 +368,7 @@ struct publishing {
     struct mk_producer *producer;
 };
 
-static void publish_line(struct mk_input *input, struct mk_str line, int status)
+static void stream_publish_line(struct mk_input *input, struct mk_str line, int status)
 {
     struct publishing *p = mk_container_of(input, struct publishing, input);
 
@@ -378,19 +378,20 @@ static void publish_line(struct mk_input *input, struct mk_str line, int status)
         fprintf(stderr, "a line over %u bytes was skipped\n", MK_INPUT_LINE_MAX);
 }
 
-static void publish_end(struct mk_input *input, int status)
+static void stream_publish_end(struct mk_input *input, int status)
 {
     (void)input;
     (void)status; /* subscribers may still be reading: Ctrl-C ends us */
 }
 
-static int publish(const struct input *in)
+static int stream_publish(const struct input *in)
 {
-    struct publishing p = {.d = {.in = in}, .input = {.line = publish_line, .end = publish_end}};
+    struct publishing p = {.d = {.in = in},
+                           .input = {.line = stream_publish_line, .end = stream_publish_end}};
     struct mk_producer_options o = {.slow = MK_SLOW_DROP};
     struct mk_fault fault = {{0}};
     char hex[MK_ID_HEX];
-    int rv = open_direct(&p.d, in->listen != NULL ? in->listen : "127.0.0.1:0", &fault);
+    int rv = stream_open_direct(&p.d, in->listen != NULL ? in->listen : "127.0.0.1:0", &fault);
 
     o.surface = p.d.surface;
     if (rv == 0)
@@ -402,12 +403,12 @@ static int publish(const struct input *in)
         printf("%s@127.0.0.1:%u\n", mk_peer_hex(mk_network_peer(p.d.net), hex),
                mk_network_port(p.d.net));
         flush_output();
-        mk_loop_on_signal(p.d.loop, stop_cb, p.d.loop);
+        mk_loop_on_signal(p.d.loop, stream_stop_cb, p.d.loop);
         mk_loop_run(p.d.loop);
         mk_input_close(&p.input);
         mk_producer_close(p.producer);
     }
-    close_direct(&p.d);
+    stream_close_direct(&p.d);
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 
@@ -415,7 +416,7 @@ int cmd_stream(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        stream_parse,
         "tail FILE [COMPONENT] SURFACE\ntail --from ADDR --surface NAME\n"
         "publish --surface NAME",
         "Follow a committee's stream (each item covered by a certificate), or a producer's own "
@@ -428,6 +429,6 @@ int cmd_stream(int argc, char **argv)
 
     parse_options(&argp, argc, argv, &in);
     if (strcmp(in.words.v[0], "tail") == 0)
-        return in.from != NULL ? tail_direct(&in) : tail_committee(&in);
-    return publish(&in);
+        return in.from != NULL ? stream_tail_direct(&in) : stream_tail_committee(&in);
+    return stream_publish(&in);
 }

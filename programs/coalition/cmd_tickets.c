@@ -72,39 +72,40 @@ static const struct argp_option options[] = {
     {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
     {0}};
 
-static bool is_issue(const struct input *in)
+static bool tickets_is_issue(const struct input *in)
 {
     return strcmp(in->verb, "issue") == 0;
 }
 
-static bool is_revoke(const struct input *in)
+static bool tickets_is_revoke(const struct input *in)
 {
     return strcmp(in->verb, "revoke") == 0;
 }
 
-static void check_input(struct argp_state *state, const struct input *in)
+static void tickets_check_input(struct argp_state *state, const struct input *in)
 {
-    if (in->verb == NULL || (!is_issue(in) && !is_revoke(in) && strcmp(in->verb, "show") != 0))
+    if (in->verb == NULL ||
+        (!tickets_is_issue(in) && !tickets_is_revoke(in) && strcmp(in->verb, "show") != 0))
         wrong_usage(state, "`issue FILE`, `revoke FILE` or `show TICKET` is expected");
     if (in->file == NULL)
         wrong_usage(state, "FILE is missing");
-    if (!is_issue(in) && !is_revoke(in))
+    if (!tickets_is_issue(in) && !tickets_is_revoke(in))
         return;
     if (in->n_keys == 0)
         wrong_usage(state, "--key is missing");
-    if (is_revoke(in) && in->revoke.n_jti == 0 && in->revoke.list == NULL)
+    if (tickets_is_revoke(in) && in->revoke.n_jti == 0 && in->revoke.list == NULL)
         wrong_usage(state, "--jti is missing");
-    if (is_revoke(in) && in->revoke.offline && in->out == NULL)
+    if (tickets_is_revoke(in) && in->revoke.offline && in->out == NULL)
         wrong_usage(state, "--offline wants --output: where else would the list go?");
-    if (is_issue(in) && in->sub == NULL)
+    if (tickets_is_issue(in) && in->sub == NULL)
         wrong_usage(state, "--sub is missing");
     if (in->days != 0 && in->life_s != 0)
         wrong_usage(state, "--days and --seconds: one of them says when it ends");
-    if (is_issue(in) && in->aud == NULL)
+    if (tickets_is_issue(in) && in->aud == NULL)
         wrong_usage(state, "--aud is missing");
 }
 
-static error_t parse_number(int key, const char *arg, struct argp_state *state)
+static error_t tickets_parse_number(int key, const char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -121,7 +122,7 @@ static error_t parse_number(int key, const char *arg, struct argp_state *state)
     return 0;
 }
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t tickets_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -152,7 +153,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case OPT_DAYS:
     case OPT_SECONDS:
     case OPT_FROM:
-        return parse_number(key, arg, state);
+        return tickets_parse_number(key, arg, state);
     case OPT_JTI:
         if (in->revoke.n_jti == REVOKE_MAX || strlen(arg) != 32 ||
             mk_unhex(in->revoke.jti[in->revoke.n_jti].b, 16, arg, 32) != 0)
@@ -182,7 +183,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
             wrong_usage(state, "one FILE is expected");
         return 0;
     case ARGP_KEY_END:
-        check_input(state, in);
+        tickets_check_input(state, in);
         return 0;
     default:
         return ARGP_ERR_UNKNOWN;
@@ -190,8 +191,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 }
 
 /* As a component would: the roster, the signatures, the times. */
-static int judge(const struct issuer *i, struct mk_bytes ticket, const struct mk_claims *c,
-                 uint64_t now_s, struct mk_fault *reterr)
+static int tickets_judge(const struct issuer *i, struct mk_bytes ticket, const struct mk_claims *c,
+                         uint64_t now_s, struct mk_fault *reterr)
 {
     struct mk_issuer_book *book = mk_issuer_book_new();
     struct mk_claims again;
@@ -207,7 +208,7 @@ static int judge(const struct issuer *i, struct mk_bytes ticket, const struct mk
 
 /* --- issue ------------------------------------------------------------------------------- */
 
-static int take_scope(struct mk_claims *c, const char *scope)
+static int tickets_take_scope(struct mk_claims *c, const char *scope)
 {
     if (scope == NULL)
         scope = "read write";
@@ -219,7 +220,7 @@ static int take_scope(struct mk_claims *c, const char *scope)
                     scope);
 }
 
-static int take_audience(struct mk_claims *c, const struct issuer *i, const char *aud)
+static int tickets_take_audience(struct mk_claims *c, const struct issuer *i, const char *aud)
 {
     enum coa_module_kind kind;
 
@@ -236,13 +237,14 @@ static int take_audience(struct mk_claims *c, const struct issuer *i, const char
     return 0;
 }
 
-static int take_claims(struct mk_claims *ret, const struct input *in, const struct issuer *i)
+static int tickets_take_claims(struct mk_claims *ret, const struct input *in,
+                               const struct issuer *i)
 {
     struct mk_claims c = {.iss = i->ids.tickets_root, .iat = (uint64_t)time(NULL)};
-    int status = take_scope(&c, in->scope);
+    int status = tickets_take_scope(&c, in->scope);
 
     if (status == 0)
-        status = take_audience(&c, i, in->aud);
+        status = tickets_take_audience(&c, i, in->aud);
     if (status != 0)
         return status;
     if (mk_peer_unhex(&c.sub, mk_str_of(in->sub)) != 0)
@@ -259,7 +261,7 @@ static int take_claims(struct mk_claims *ret, const struct input *in, const stru
     return 0;
 }
 
-static json_t *json_claims(const struct mk_claims *c)
+static json_t *tickets_json_claims(const struct mk_claims *c)
 {
     struct mk_buf text = {0};
     json_t *o;
@@ -270,7 +272,7 @@ static json_t *json_claims(const struct mk_claims *c)
     return o;
 }
 
-static void print_claims(const struct mk_claims *c)
+static void tickets_print_claims(const struct mk_claims *c)
 {
     char hex[MK_ID_HEX];
 
@@ -285,7 +287,7 @@ static void print_claims(const struct mk_claims *c)
     printf("jti    %s\n", hex);
 }
 
-static void print_hex(struct mk_bytes b)
+static void tickets_print_hex(struct mk_bytes b)
 {
     char *digits = mk_alloc(2 * b.n + 1);
 
@@ -294,7 +296,8 @@ static void print_hex(struct mk_bytes b)
     mk_free(digits);
 }
 
-static int hand_out(const struct input *in, const struct mk_claims *c, struct mk_bytes ticket)
+static int tickets_hand_out(const struct input *in, const struct mk_claims *c,
+                            struct mk_bytes ticket)
 {
     struct mk_fault fault = {{0}};
     int rv = in->out != NULL ? write_file(in->out, ticket, 0600, &fault) : 0;
@@ -303,52 +306,53 @@ static int hand_out(const struct input *in, const struct mk_claims *c, struct mk
         return complain_of(rv, &fault);
     if (in->json) {
         print_json(json_pack("{s:o, s:o}", "ticket", json_hex(ticket.p, ticket.n), "claims",
-                             json_claims(c)));
+                             tickets_json_claims(c)));
     } else {
-        print_claims(c);
-        print_hex(ticket);
+        tickets_print_claims(c);
+        tickets_print_hex(ticket);
     }
     return STATUS_DONE;
 }
 
-static void sign_ticket(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,
-                        struct mk_signature *ret)
+static void tickets_sign(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,
+                         struct mk_signature *ret)
 {
     mk_ticket_sign(key, &i->ids.tickets_root, i->roster.epoch, claims, ret);
 }
 
-static int issue_by(const struct input *in, const struct issuer *i)
+static int tickets_issue_by(const struct input *in, const struct issuer *i)
 {
     struct mk_peer_signature shares[MK_ROSTER_MAX];
     struct mk_buf claims = {0}, ticket = {0};
     struct mk_fault fault = {{0}};
     struct mk_claims c;
-    int status = take_claims(&c, in, i), rv = 0;
+    int status = tickets_take_claims(&c, in, i), rv = 0;
 
     if (status != 0)
         return status;
     mk_claims_format(&c, &claims);
-    status = issuer_sign(i, shares, in->keys, in->n_keys, sign_ticket, mk_buf_bytes(&claims));
+    status = issuer_sign(i, shares, in->keys, in->n_keys, tickets_sign, mk_buf_bytes(&claims));
     if (status == 0) {
         rv = mk_ticket_build(&ticket, &i->ids.tickets_root, i->roster.epoch, mk_buf_bytes(&claims),
                              shares, in->n_keys, &fault);
         if (rv == 0)
-            rv = judge(i, mk_buf_bytes(&ticket), &c, c.nbf, &fault);
-        status = rv == 0 ? hand_out(in, &c, mk_buf_bytes(&ticket)) : complain_of(rv, &fault);
+            rv = tickets_judge(i, mk_buf_bytes(&ticket), &c, c.nbf, &fault);
+        status =
+            rv == 0 ? tickets_hand_out(in, &c, mk_buf_bytes(&ticket)) : complain_of(rv, &fault);
     }
     mk_buf_done(&claims);
     mk_buf_done(&ticket);
     return status;
 }
 
-static int issue(const struct input *in)
+static int tickets_issue(const struct input *in)
 {
     struct issuer i;
     int status = issuer_open(&i, in->file);
 
     if (status != 0)
         return status;
-    status = issue_by(in, &i);
+    status = tickets_issue_by(in, &i);
     issuer_done(&i);
     return status;
 }
@@ -360,8 +364,8 @@ struct shown {
     struct mk_signed_ticket signed_;
 };
 
-static int read_ticket(struct shown *ret, struct mk_bytes bytes, struct mk_arena *arena,
-                       struct mk_fault *reterr)
+static int tickets_read(struct shown *ret, struct mk_bytes bytes, struct mk_arena *arena,
+                        struct mk_fault *reterr)
 {
     struct mk_ticket t;
     int rv = bytes.n > MK_TICKET_MAX
@@ -378,25 +382,25 @@ static int read_ticket(struct shown *ret, struct mk_bytes bytes, struct mk_arena
 }
 
 /* why: empty when it holds, else the reason. */
-static int judged(const struct input *in, const struct shown *s, struct mk_bytes ticket,
-                  struct mk_fault *why)
+static int tickets_judged(const struct input *in, const struct shown *s, struct mk_bytes ticket,
+                          struct mk_fault *why)
 {
     struct issuer i;
     int status = issuer_open(&i, in->issuer);
 
     if (status != 0)
         return status;
-    if (judge(&i, ticket, &s->claims, (uint64_t)time(NULL), why) == 0)
+    if (tickets_judge(&i, ticket, &s->claims, (uint64_t)time(NULL), why) == 0)
         why->text[0] = '\0';
     issuer_done(&i);
     return 0;
 }
 
-static void show_text(const struct shown *s, const struct mk_fault *why)
+static void tickets_show_text(const struct shown *s, const struct mk_fault *why)
 {
     char hex[MK_ID_HEX];
 
-    print_claims(&s->claims);
+    tickets_print_claims(&s->claims);
     printf("epoch  %llu\n", (unsigned long long)s->signed_.epoch);
     for (size_t i = 0; i < s->signed_.signatures.n; i++)
         printf("signed %s\n", mk_peer_hex(&s->signed_.signatures.v[i].peer, hex));
@@ -406,15 +410,16 @@ static void show_text(const struct shown *s, const struct mk_fault *why)
         printf("%s%s\n", why->text[0] == '\0' ? "it holds" : "refused: ", why->text);
 }
 
-static json_t *show_json(const struct shown *s, struct mk_bytes ticket, const struct mk_fault *why)
+static json_t *tickets_show_json(const struct shown *s, struct mk_bytes ticket,
+                                 const struct mk_fault *why)
 {
     json_t *signers = json_array();
 
     for (size_t i = 0; i < s->signed_.signatures.n; i++)
         json_array_append_new(signers, json_id(&s->signed_.signatures.v[i].peer));
     return json_pack("{s:o, s:o, s:I, s:o, s:s, s:o}", "ticket", json_hex(ticket.p, ticket.n),
-                     "claims", json_claims(&s->claims), "epoch", (json_int_t)s->signed_.epoch,
-                     "signers", signers, "verdict",
+                     "claims", tickets_json_claims(&s->claims), "epoch",
+                     (json_int_t)s->signed_.epoch, "signers", signers, "verdict",
                      why == NULL            ? "unchecked"
                      : why->text[0] == '\0' ? "ok"
                                             : "refused",
@@ -422,22 +427,22 @@ static json_t *show_json(const struct shown *s, struct mk_bytes ticket, const st
                      why != NULL && why->text[0] != '\0' ? json_string(why->text) : json_null());
 }
 
-static int show_bytes(const struct input *in, struct mk_bytes ticket)
+static int tickets_show_bytes(const struct input *in, struct mk_bytes ticket)
 {
     struct mk_fault fault = {{0}};
     struct mk_arena arena = {0};
     struct shown s;
     bool judging = in->issuer != NULL;
-    int status, rv = read_ticket(&s, ticket, &arena, &fault);
+    int status, rv = tickets_read(&s, ticket, &arena, &fault);
 
     if (rv != 0) {
         status = complain(STATUS_USAGE, "%s: not a ticket of an issuer: %s", in->file, fault.text);
     } else {
-        status = judging ? judged(in, &s, ticket, &fault) : 0;
+        status = judging ? tickets_judged(in, &s, ticket, &fault) : 0;
         if (status == 0 && in->json)
-            print_json(show_json(&s, ticket, judging ? &fault : NULL));
+            print_json(tickets_show_json(&s, ticket, judging ? &fault : NULL));
         else if (status == 0)
-            show_text(&s, judging ? &fault : NULL);
+            tickets_show_text(&s, judging ? &fault : NULL);
         if (status == 0 && fault.text[0] != '\0')
             status = STATUS_CHECK;
     }
@@ -445,13 +450,13 @@ static int show_bytes(const struct input *in, struct mk_bytes ticket)
     return status;
 }
 
-static int show(const struct input *in)
+static int tickets_show(const struct input *in)
 {
     struct mk_buf b = {0};
     struct mk_fault fault = {{0}};
     int rv = read_named(in->file, &b, &fault);
 
-    rv = rv != 0 ? complain_of(rv, &fault) : show_bytes(in, mk_buf_bytes(&b));
+    rv = rv != 0 ? complain_of(rv, &fault) : tickets_show_bytes(in, mk_buf_bytes(&b));
     mk_buf_done(&b);
     return rv;
 }
@@ -459,7 +464,7 @@ static int show(const struct input *in)
 int cmd_tickets(int argc, char **argv)
 {
     static const struct argp argp = {options,
-                                     parse,
+                                     tickets_parse,
                                      "issue FILE\nrevoke FILE\nshow TICKET",
                                      "Issue a ticket with the key files of a majority of the "
                                      "issuer's roster, revoke some, or show "
@@ -472,10 +477,10 @@ int cmd_tickets(int argc, char **argv)
     struct input in = {.revoke.timeout_ms = TIMEOUT_MS_DEFAULT};
 
     parse_options(&argp, argc, argv, &in);
-    if (is_issue(&in))
-        return issue(&in);
-    if (!is_revoke(&in))
-        return show(&in);
+    if (tickets_is_issue(&in))
+        return tickets_issue(&in);
+    if (!tickets_is_revoke(&in))
+        return tickets_show(&in);
     in.revoke.file = in.file;
     in.revoke.keys = in.keys;
     in.revoke.n_keys = in.n_keys;

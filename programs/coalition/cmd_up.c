@@ -15,7 +15,7 @@
 
 static volatile sig_atomic_t stopping;
 
-static void on_signal(int signo)
+static void up_on_signal(int signo)
 {
     (void)signo;
     stopping = 1;
@@ -25,7 +25,7 @@ static void on_signal(int signo)
  * ------------------------------------------------------------------------------------------------------------
  */
 
-static struct atlas_card card_of(struct up *u, const struct coa_atlas_member *m)
+static struct atlas_card up_card_of(struct up *u, const struct coa_atlas_member *m)
 {
     const struct part *p = up_part_of(u, &m->stable_id);
     struct atlas_card c = {.member_id = mk_member_id_of(&m->stable_id),
@@ -46,7 +46,7 @@ static struct atlas_card card_of(struct up *u, const struct coa_atlas_member *m)
 
 /** Waits in slices, so that meanwhile members are tended and Ctrl-C is heard. 0: ready, or told to
  * stop. */
-static int wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *reterr)
+static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *reterr)
 {
     uint64_t deadline = deadline_in(PUBLISH_MS);
     struct mk_fault slice = {{0}};
@@ -65,7 +65,7 @@ static int wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *reterr
 }
 
 /** One card for each catalogue entry; a newer one that is there already stays. */
-static int publish_cards(struct up *u, struct agent *a)
+static int up_publish_cards(struct up *u, struct agent *a)
 {
     struct coa_atlas_members m =
         coa_atlas_catalogue(&u->file.config.lattices, &u->file.config.organisms, &u->arena);
@@ -79,10 +79,10 @@ static int publish_cards(struct up *u, struct agent *a)
     rv = agent_find(a, "atlas", &atlas);
     if (rv == 0 && mk_bond_open(a->net, &bond, &atlas.reference, &fault) != 0)
         rv = complain(STATUS_CHECK, "%s", fault.text);
-    if (rv == 0 && wait_bond(u, bond, &fault) != 0)
+    if (rv == 0 && up_wait_bond(u, bond, &fault) != 0)
         rv = complain(STATUS_TIMEOUT, "atlas: %s", fault.text);
     for (size_t i = 0; rv == 0 && i < m.n && !stopping; i++) {
-        struct atlas_card c = card_of(u, &m.v[i]);
+        struct atlas_card c = up_card_of(u, &m.v[i]);
         int err = atlas_publish_wait(bond, &c, PUBLISH_MS, &fault);
 
         up_tend(u);
@@ -100,7 +100,7 @@ static int publish_cards(struct up *u, struct agent *a)
  */
 
 /** An organism may run beside a coalition that does not name it, so its own ids bind it. */
-static struct mk_reference reference_of(const struct part *p)
+static struct mk_reference up_reference_of(const struct part *p)
 {
     return (struct mk_reference){
         .label = mk_str_of(p->name),
@@ -128,7 +128,7 @@ static bool up_is_retired(struct up *u, const struct part *p, struct mk_bond *bo
 }
 
 /** Waits until the committee of each part answers: by a bond that is ready. */
-static int wait_ready(struct up *u, struct agent *a)
+static int up_wait_ready(struct up *u, struct agent *a)
 {
     for (unsigned i = 0; i < u->n_parts && !stopping; i++) {
         struct component c;
@@ -136,11 +136,11 @@ static int wait_ready(struct up *u, struct agent *a)
         struct mk_fault fault = {{0}};
 
         if (u->parts[i].organism != NULL)
-            c.reference = reference_of(&u->parts[i]);
+            c.reference = up_reference_of(&u->parts[i]);
         else if (agent_find(a, u->parts[i].name, &c) != 0)
             return STATUS_CHECK;
         if (mk_bond_open(a->net, &bond, &c.reference, &fault) != 0 ||
-            wait_bond(u, bond, &fault) != 0)
+            up_wait_bond(u, bond, &fault) != 0)
             return complain(STATUS_TIMEOUT, "%s: %s", u->parts[i].name, fault.text);
         u->parts[i].retired = up_is_retired(u, &u->parts[i], bond);
         mk_bond_close(bond);
@@ -148,7 +148,7 @@ static int wait_ready(struct up *u, struct agent *a)
     return 0;
 }
 
-static int run(struct up *u)
+static int up_run(struct up *u)
 {
     struct agent a;
     struct reach r = {0};
@@ -166,9 +166,9 @@ static int run(struct up *u)
     if (rv == 0)
         rv = agent_open(&a, up_below(u, "local.toml"), &r);
     if (rv == 0) {
-        rv = publish_cards(u, &a);
+        rv = up_publish_cards(u, &a);
         if (rv == 0)
-            rv = wait_ready(u, &a);
+            rv = up_wait_ready(u, &a);
         if (rv != 0)
             up_complain_ends(u);
         if (rv == 0 && !stopping)
@@ -204,7 +204,7 @@ static const struct argp_option options[] = {
     {"json", 'j', NULL, 0, "Print one JSON object an event", 0},
     {0}};
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t up_parse(int key, char *arg, struct argp_state *state)
 {
     struct up_input *in = state->input;
 
@@ -245,7 +245,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 }
 
-static int choose_dir(struct up *u)
+static int up_choose_dir(struct up *u)
 {
     char name[COA_UP_DIRECTORY_MAX];
 
@@ -260,7 +260,7 @@ int cmd_up(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        up_parse,
         "FILE",
         "Run every committee that the coalition file ships, or the one of an organism file, "
         "on this machine, as real "
@@ -269,7 +269,7 @@ int cmd_up(int argc, char **argv)
         NULL,
         NULL,
         NULL};
-    struct sigaction sa = {.sa_handler = on_signal};
+    struct sigaction sa = {.sa_handler = up_on_signal};
     struct up *u = mk_alloc(sizeof *u);
     char hex[MK_ID_HEX];
     json_t *e;
@@ -282,7 +282,7 @@ int cmd_up(int argc, char **argv)
     rv = load_bindable(&u->file, u->in.file);
     if (rv == 0) {
         coa_coalition_derive(&u->file.config, &u->ids, NULL);
-        rv = choose_dir(u);
+        rv = up_choose_dir(u);
     }
     if (rv == 0)
         rv = up_collect_parts(u);
@@ -294,7 +294,7 @@ int cmd_up(int argc, char **argv)
         json_object_set_new(e, "dir", json_string(u->dir));
         up_say(u, e, "coalition  %s  %.*s\ndirectory  %s", hex, (int)u->file.config.instance_name.n,
                u->file.config.instance_name.p, u->dir);
-        rv = run(u);
+        rv = up_run(u);
     }
     for (unsigned i = 0; i < u->n_parts; i++) {
         if (u->parts[i].organism != NULL)

@@ -36,20 +36,21 @@ static const struct argp_option options[] = {
     {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
     {0}};
 
-static void take_id(struct argp_state *state, struct mk_id *ret, const char *what, const char *arg)
+static void verify_take_id(struct argp_state *state, struct mk_id *ret, const char *what,
+                           const char *arg)
 {
     if (mk_id_unhex(ret, mk_str_of(arg)) != 0)
         wrong_usage(state, "%s is \"%s\"; it must be exactly 64 hex digits, without 0x", what, arg);
 }
 
-static void take_member(struct argp_state *state, struct input *in, const char *arg)
+static void verify_take_member(struct argp_state *state, struct input *in, const char *arg)
 {
     if (in->n_members == MEMBER_FILES_MAX)
         wrong_usage(state, "at most %u member files are read", MEMBER_FILES_MAX);
     in->members[in->n_members++] = arg;
 }
 
-static error_t parse(int key, char *arg, struct argp_state *state)
+static error_t verify_parse(int key, char *arg, struct argp_state *state)
 {
     struct input *in = state->input;
 
@@ -58,20 +59,20 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         in->json = true;
         return 0;
     case OPT_ANCHORS:
-        take_id(state, &in->anchors, "--anchors", arg);
+        verify_take_id(state, &in->anchors, "--anchors", arg);
         in->has_anchors = true;
         return 0;
     case OPT_MEMBER:
-        take_member(state, in, arg);
+        verify_take_member(state, in, arg);
         return 0;
     case ARGP_KEY_ARG:
         if (in->file == NULL) {
             in->file = arg;
         } else if (!in->has_published) {
-            take_id(state, &in->published, "HEX", arg);
+            verify_take_id(state, &in->published, "HEX", arg);
             in->has_published = true;
         } else if (in->n_members > 0) {
-            take_member(state, in, arg);
+            verify_take_member(state, in, arg);
         } else {
             wrong_usage(state, "FILE and HEX are expected, no more");
         }
@@ -85,7 +86,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     }
 }
 
-static void differ(struct check *c, const char *path, json_t *published, json_t *computed)
+static void verify_differ(struct check *c, const char *path, json_t *published, json_t *computed)
 {
     json_t *where = json_string(path);
 
@@ -95,12 +96,12 @@ static void differ(struct check *c, const char *path, json_t *published, json_t 
                                                     published, "computed", computed));
 }
 
-static bool compare(struct check *c, const char *path, const struct mk_id *published,
-                    const struct mk_id *computed)
+static bool verify_compare(struct check *c, const char *path, const struct mk_id *published,
+                           const struct mk_id *computed)
 {
     if (mk_id_eq(published, computed))
         return true;
-    differ(c, path, json_id(published), json_id(computed));
+    verify_differ(c, path, json_id(published), json_id(computed));
     return false;
 }
 
@@ -114,7 +115,7 @@ struct statement {
     char name[MK_NAME_MAX + 1]; /* "" when not stated */
 };
 
-static int take_hex(struct mk_id *ret, const json_t *object, const char *key)
+static int verify_take_hex(struct mk_id *ret, const json_t *object, const char *key)
 {
     const char *digits = json_string_value(json_object_get(object, key));
 
@@ -123,7 +124,7 @@ static int take_hex(struct mk_id *ret, const json_t *object, const char *key)
     return mk_id_unhex(ret, mk_str_of(digits));
 }
 
-static int read_handshake(struct statement *ret, const char *path, struct mk_bytes bytes)
+static int verify_read_handshake(struct statement *ret, const char *path, struct mk_bytes bytes)
 {
     json_error_t where;
     json_t *o = json_loadb((const char *)bytes.p, bytes.n, JSON_REJECT_DUPLICATES, &where);
@@ -136,13 +137,13 @@ static int read_handshake(struct statement *ret, const char *path, struct mk_byt
                           "%s:%d:%d: not JSON: %s; a member's handshake is JSON or "
                           "an organism file",
                           path, where.line, where.column, where.text);
-    } else if (take_hex(&ret->stable_id, o, "stable_id") != 0) {
+    } else if (verify_take_hex(&ret->stable_id, o, "stable_id") != 0) {
         status = complain(STATUS_USAGE,
                           "%s:1:1: no stable_id of 64 hex digits; a handshake states "
                           "its stable_id",
                           path);
     } else {
-        ret->content_hash.some = take_hex(&ret->content_hash.v, o, "content_hash") == 0;
+        ret->content_hash.some = verify_take_hex(&ret->content_hash.v, o, "content_hash") == 0;
         ret->lattice = kind != NULL && strcmp(kind, "lattice") == 0;
         snprintf(ret->name, sizeof ret->name, "%s", name != NULL ? name : "");
     }
@@ -150,7 +151,7 @@ static int read_handshake(struct statement *ret, const char *path, struct mk_byt
     return status;
 }
 
-static int read_organism(struct statement *ret, const char *path, struct mk_bytes bytes)
+static int verify_read_organism(struct statement *ret, const char *path, struct mk_bytes bytes)
 {
     struct coa_organism_file f;
     struct coa_organism_ids ids;
@@ -166,7 +167,7 @@ static int read_organism(struct statement *ret, const char *path, struct mk_byte
     return 0;
 }
 
-static int read_statement(struct statement *ret, const char *path)
+static int verify_read_statement(struct statement *ret, const char *path)
 {
     struct mk_buf bytes = {0};
     struct mk_fault fault;
@@ -181,26 +182,26 @@ static int read_statement(struct statement *ret, const char *path)
     while (i < bytes.n && strchr(" \t\r\n", bytes.p[i]) != NULL && bytes.p[i] != 0)
         i++;
     if (i < bytes.n && bytes.p[i] == '{')
-        status = read_handshake(ret, path, mk_buf_bytes(&bytes));
+        status = verify_read_handshake(ret, path, mk_buf_bytes(&bytes));
     else
-        status = read_organism(ret, path, mk_buf_bytes(&bytes));
+        status = verify_read_organism(ret, path, mk_buf_bytes(&bytes));
     mk_buf_done(&bytes);
     return status;
 }
 
-static void check_pin(struct check *c, const char *list, size_t i, const struct statement *s,
-                      const struct mk_opt_id *pin)
+static void verify_check_pin(struct check *c, const char *list, size_t i, const struct statement *s,
+                             const struct mk_opt_id *pin)
 {
     char path[64];
 
     if (!pin->some || !s->content_hash.some)
         return;
     snprintf(path, sizeof path, "%s[%zu].content_hash", list, i);
-    compare(c, path, &s->content_hash.v, &pin->v);
+    verify_compare(c, path, &s->content_hash.v, &pin->v);
 }
 
 /* The member that the statement is about: by its stable id, else a lattice by its name. */
-static void check_member(struct check *c, const char *file, const struct statement *s)
+static void verify_check_member(struct check *c, const char *file, const struct statement *s)
 {
     const struct coa_coalition_config *config = &c->f->config;
     char path[512];
@@ -209,7 +210,7 @@ static void check_member(struct check *c, const char *file, const struct stateme
         const struct coa_lattice_ref *l = &config->lattices.v[i];
 
         if (mk_id_eq(&l->stable_id, &s->stable_id)) {
-            check_pin(c, "lattices", i, s, &l->content_hash);
+            verify_check_pin(c, "lattices", i, s, &l->content_hash);
             return;
         }
     }
@@ -217,35 +218,36 @@ static void check_member(struct check *c, const char *file, const struct stateme
         const struct coa_organism_ref *o = &config->organisms.v[i];
 
         if (mk_id_eq(&o->stable_id, &s->stable_id)) {
-            check_pin(c, "organisms", i, s, &o->content_hash);
+            verify_check_pin(c, "organisms", i, s, &o->content_hash);
             return;
         }
     }
     for (size_t i = 0; i < config->lattices.n; i++) {
         if (s->lattice && mk_str_is(config->lattices.v[i].name, s->name)) {
             snprintf(path, sizeof path, "lattices[%zu].stable_id", i);
-            differ(c, path, json_id(&s->stable_id), json_id(&config->lattices.v[i].stable_id));
+            verify_differ(c, path, json_id(&s->stable_id),
+                          json_id(&config->lattices.v[i].stable_id));
             return;
         }
     }
     snprintf(path, sizeof path, "member %s", file);
-    differ(c, path, json_id(&s->stable_id), json_null());
+    verify_differ(c, path, json_id(&s->stable_id), json_null());
 }
 
 /* --- all of it --------------------------------------------------------------------------- */
 
-static const char *check_anchors(struct check *c, const struct input *in,
-                                 const struct coa_coalition_ids *ids)
+static const char *verify_check_anchors(struct check *c, const struct input *in,
+                                        const struct coa_coalition_ids *ids)
 {
     struct mk_id computed;
 
     if (!in->has_anchors || c->f->serialised)
         return "unchecked";
     computed = coa_file_anchors_digest(c->f, ids, NULL);
-    return compare(c, "anchors_digest", &in->anchors, &computed) ? "ok" : "differ";
+    return verify_compare(c, "anchors_digest", &in->anchors, &computed) ? "ok" : "differ";
 }
 
-static void print_text(const struct check *c, const char *anchors)
+static void verify_print_text(const struct check *c, const char *anchors)
 {
     size_t others = strcmp(anchors, "differ") == 0 ? 1 : 0; /* the anchors are said beside */
     size_t i;
@@ -268,7 +270,7 @@ int cmd_verify(int argc, char **argv)
 {
     static const struct argp argp = {
         options,
-        parse,
+        verify_parse,
         "FILE HEX",
         "Compare a coalition file with what was published: its fingerprint, its anchors, and what "
         "each member's own operator says. FILE may be the serialised config; then its anchors are "
@@ -291,21 +293,21 @@ int cmd_verify(int argc, char **argv)
         return status;
     }
     coa_coalition_derive(&f.config, &ids, NULL);
-    compare(&c, "coalition_id", &in.published, &ids.coalition_id);
-    anchors = check_anchors(&c, &in, &ids);
+    verify_compare(&c, "coalition_id", &in.published, &ids.coalition_id);
+    anchors = verify_check_anchors(&c, &in, &ids);
     for (unsigned i = 0; i < in.n_members && status == 0; i++) {
         struct statement s;
 
-        status = read_statement(&s, in.members[i]);
+        status = verify_read_statement(&s, in.members[i]);
         if (status == 0)
-            check_member(&c, in.members[i], &s);
+            verify_check_member(&c, in.members[i], &s);
     }
     ok = json_array_size(c.differences) == 0;
     if (status == 0 && in.json)
         print_json(json_pack("{s:b, s:s, s:O}", "ok", ok, "anchors", anchors, "differences",
                              c.differences));
     else if (status == 0)
-        print_text(&c, anchors);
+        verify_print_text(&c, anchors);
     json_decref(c.differences);
     coa_coalition_file_done(&f);
     return status != 0 ? status : ok ? STATUS_DONE : STATUS_CHECK;

@@ -6,79 +6,79 @@
 #include <ctype.h>
 #include <string.h>
 
-static int bad(const char *what, const char *text, const char *wanted)
+static int text_refuse(const char *what, const char *text, const char *wanted)
 {
     return complain(STATUS_USAGE, "%s: \"%.80s\" is no %s", what, text, wanted);
 }
 
 /** Hex of the encoding, which is checked. */
-static int parse_hex(struct mk_bytes *ret, const struct mk_type *t, const char *text,
-                     const char *what, struct mk_arena *arena)
+static int text_parse_hex(struct mk_bytes *ret, const struct mk_type *t, const char *text,
+                          const char *what, struct mk_arena *arena)
 {
     size_t n = strlen(text) / 2;
     uint8_t *p = mk_arena_take(arena, n + 1);
     struct mk_fault fault = {{0}};
 
     if (mk_unhex(p, n, text, strlen(text)) != 0)
-        return bad(what, text, "hex, two digits a byte");
+        return text_refuse(what, text, "hex, two digits a byte");
     *ret = MK_BYTES(p, n);
     if (mk_decode(mk_arena_take(arena, t->size), t, *ret, arena, &fault) != 0)
         return complain(STATUS_USAGE, "%s: %s", what, fault.text);
     return 0;
 }
 
-static int parse_blob(struct mk_bytes *ret, const char *text, const char *what,
-                      struct mk_arena *arena)
+static int text_parse_blob(struct mk_bytes *ret, const char *text, const char *what,
+                           struct mk_arena *arena)
 {
     size_t n = strlen(text) / 2;
     uint8_t *p = mk_arena_take(arena, n + 1);
 
     if (mk_unhex(p, n, text, strlen(text)) != 0)
-        return bad(what, text, "hex, two digits a byte");
+        return text_refuse(what, text, "hex, two digits a byte");
     *ret = MK_BYTES(p, n);
     return 0;
 }
 
-static int parse_i64(int64_t *ret, const char *text, const char *what)
+static int text_parse_i64(int64_t *ret, const char *text, const char *what)
 {
     bool minus = text[0] == '-';
     uint64_t n, most = (uint64_t)INT64_MAX + (minus ? 1 : 0);
 
     if (parse_u64(&n, text + minus, most) != 0)
-        return bad(what, text, "integer of 64 bits");
+        return text_refuse(what, text, "integer of 64 bits");
     *ret = minus ? (int64_t)(0 - n) : (int64_t)n;
     return 0;
 }
 
 /** As JSON has numbers. */
-static int parse_f64(double *ret, const char *text, const char *what)
+static int text_parse_f64(double *ret, const char *text, const char *what)
 {
     json_t *o = json_loads(text, JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, NULL);
 
     if (!json_is_real(o)) {
         json_decref(o);
-        return bad(what, text, "number");
+        return text_refuse(what, text, "number");
     }
     *ret = json_real_value(o);
     json_decref(o);
     return 0;
 }
 
-static int parse_bool(bool *ret, const char *text, const char *what)
+static int text_parse_bool(bool *ret, const char *text, const char *what)
 {
     *ret = strcmp(text, "true") == 0;
-    return *ret || strcmp(text, "false") == 0 ? 0 : bad(what, text, "true or false");
+    return *ret || strcmp(text, "false") == 0 ? 0 : text_refuse(what, text, "true or false");
 }
 
-static bool is_hex_form(const struct mk_type *t, const char *text)
+static bool text_is_hex_form(const struct mk_type *t, const char *text)
 {
     if (t->kind == MK_KIND_STRUCT)
         return text[strspn(text, "0123456789abcdefABCDEF")] == '\0';
     return t->kind == MK_KIND_ID || t->kind == MK_KIND_PEER || t->kind == MK_KIND_ARRAY;
 }
 
-static int parse_json(struct mk_bytes *ret, const struct mk_type *t, const char *text,
-                      const char *what, struct mk_arena *arena)
+static int text_parse_json(struct mk_bytes *ret, const struct mk_type *t, const char *text,
+                           const char *what, struct mk_arena *arena)
 {
     bool bare = t->kind == MK_KIND_ENUM && (isalpha((unsigned char)text[0]) || text[0] == '_');
     void *value = mk_arena_take(arena, t->size);
@@ -115,25 +115,25 @@ int datum_parse(struct mk_bytes *ret, const struct mk_type *t, const char *text,
     int status = 0;
 
     if (t == &mk_u64_type)
-        status = parse_u64(&value.u, text, UINT64_MAX) != 0 ? bad(what, text, "u64") : 0;
+        status = parse_u64(&value.u, text, UINT64_MAX) != 0 ? text_refuse(what, text, "u64") : 0;
     else if (t == &mk_i64_type)
-        status = parse_i64(&value.i, text, what);
+        status = text_parse_i64(&value.i, text, what);
     else if (t == &mk_f64_type)
-        status = parse_f64(&value.f, text, what);
+        status = text_parse_f64(&value.f, text, what);
     else if (t == &mk_bool_type)
-        status = parse_bool(&value.b, text, what);
+        status = text_parse_bool(&value.b, text, what);
     else if (t == &mk_text_type)
         value.s = mk_str_of(text);
     else if (t == &mk_blob_type)
-        status = parse_blob(&value.p, text, what, arena);
-    else if (is_hex_form(t, text))
-        return parse_hex(ret, t, text, what, arena);
+        status = text_parse_blob(&value.p, text, what, arena);
+    else if (text_is_hex_form(t, text))
+        return text_parse_hex(ret, t, text, what, arena);
     else
-        return parse_json(ret, t, text, what, arena);
+        return text_parse_json(ret, t, text, what, arena);
     if (status != 0)
         return status;
     if (t == &mk_text_type && !mk_utf8_valid(text, strlen(text)))
-        return bad(what, text, "UTF-8");
+        return text_refuse(what, text, "UTF-8");
     mk_encode(&b, t, &value);
     *ret = MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n);
     mk_buf_done(&b);

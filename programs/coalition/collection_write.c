@@ -52,8 +52,8 @@ struct taken {
     unsigned n_keys, n_values, n_numbers;
 };
 
-static int take_value(struct taken *t, const struct mk_surface_spec *spec, const char *word,
-                      bool optional, struct mk_arena *arena)
+static int write_take_value(struct taken *t, const struct mk_surface_spec *spec, const char *word,
+                            bool optional, struct mk_arena *arena)
 {
     unsigned i = t->n_values++;
 
@@ -61,7 +61,7 @@ static int take_value(struct taken *t, const struct mk_surface_spec *spec, const
     return t->some[i] ? datum_parse(&t->values[i], spec->value, word, "VALUE", arena) : 0;
 }
 
-static int take_number(struct taken *t, const char *word, bool optional)
+static int write_take_number(struct taken *t, const char *word, bool optional)
 {
     unsigned i = t->n_numbers++;
 
@@ -71,8 +71,8 @@ static int take_number(struct taken *t, const char *word, bool optional)
     return 0;
 }
 
-static int take(struct taken *t, const struct mk_surface_spec *spec, char kind, const char *word,
-                struct mk_arena *arena)
+static int write_take(struct taken *t, const struct mk_surface_spec *spec, char kind,
+                      const char *word, struct mk_arena *arena)
 {
     switch (kind) {
     case 'K':
@@ -82,15 +82,15 @@ static int take(struct taken *t, const struct mk_surface_spec *spec, char kind, 
                            "KEY", arena);
     case 'N':
     case 'n':
-        return take_number(t, word, false);
+        return write_take_number(t, word, false);
     case 'B':
-        return take_number(t, word, true);
+        return write_take_number(t, word, true);
     default:
-        return take_value(t, spec, word, kind == 'O', arena);
+        return write_take_value(t, spec, word, kind == 'O', arena);
     }
 }
 
-static struct mk_op_bound bound(const struct taken *t, unsigned i)
+static struct mk_op_bound write_bound(const struct taken *t, unsigned i)
 {
     if (!t->bounded[i])
         return (struct mk_op_bound){.tag = mk_op_bound_Unbounded};
@@ -98,7 +98,7 @@ static struct mk_op_bound bound(const struct taken *t, unsigned i)
                                 .u.included = {.priority = t->numbers[i]}};
 }
 
-static struct mk_op_entries entries(const struct taken *t, struct mk_arena *arena)
+static struct mk_op_entries write_entries(const struct taken *t, struct mk_arena *arena)
 {
     struct mk_op_entry *v = mk_arena_take(arena, (t->n_keys + 1) * sizeof *v);
 
@@ -107,7 +107,7 @@ static struct mk_op_entries entries(const struct taken *t, struct mk_arena *aren
     return (struct mk_op_entries){v, t->n_keys};
 }
 
-static struct mk_op_ranked_list ranked(const struct taken *t, struct mk_arena *arena)
+static struct mk_op_ranked_list write_ranked(const struct taken *t, struct mk_arena *arena)
 {
     struct mk_op_ranked *v = mk_arena_take(arena, (t->n_keys + 1) * sizeof *v);
 
@@ -116,7 +116,7 @@ static struct mk_op_ranked_list ranked(const struct taken *t, struct mk_arena *a
     return (struct mk_op_ranked_list){v, t->n_keys};
 }
 
-static void fill(struct mk_op *op, const struct taken *t, struct mk_arena *arena)
+static void write_fill(struct mk_op *op, const struct taken *t, struct mk_arena *arena)
 {
     struct mk_op_items items = {.items = {t->values, t->n_values}};
 
@@ -126,7 +126,7 @@ static void fill(struct mk_op *op, const struct taken *t, struct mk_arena *arena
     case mk_op_PopFront:
         break;
     case mk_op_Extend:
-        op->u.extend.entries = entries(t, arena);
+        op->u.extend.entries = write_entries(t, arena);
         break;
     case mk_op_Remove:
         op->u.remove.keys = (struct mk_op_keys){t->keys, t->n_keys};
@@ -164,7 +164,7 @@ static void fill(struct mk_op *op, const struct taken *t, struct mk_arena *arena
         op->u.swap = (struct mk_op_swap){t->numbers[0], t->numbers[1]};
         break;
     case mk_op_Enqueue:
-        op->u.enqueue.entries = ranked(t, arena);
+        op->u.enqueue.entries = write_ranked(t, arena);
         break;
     case mk_op_Reprioritise:
         op->u.reprioritise = (struct mk_op_priority){t->keys[0], t->numbers[0]};
@@ -173,7 +173,7 @@ static void fill(struct mk_op *op, const struct taken *t, struct mk_arena *arena
         op->u.update = (struct mk_op_entry){t->keys[0], t->values[0]};
         break;
     case mk_op_RemoveRange:
-        op->u.remove_range = (struct mk_op_range){bound(t, 0), bound(t, 1)};
+        op->u.remove_range = (struct mk_op_range){write_bound(t, 0), write_bound(t, 1)};
         break;
     case mk_op_Append:
         op->u.append = items;
@@ -181,7 +181,7 @@ static void fill(struct mk_op *op, const struct taken *t, struct mk_arena *arena
     }
 }
 
-static bool is_shape(const struct verb *v, enum mk_surface_kind kind)
+static bool write_is_shape(const struct verb *v, enum mk_surface_kind kind)
 {
     struct mk_op op = {.tag = v->tag};
 
@@ -189,17 +189,17 @@ static bool is_shape(const struct verb *v, enum mk_surface_kind kind)
            (v->shapes == NULL || strstr(v->shapes, mk_surface_kind_name(kind)) != NULL);
 }
 
-static const struct verb *find(const char *name, enum mk_surface_kind kind)
+static const struct verb *write_find_verb(const char *name, enum mk_surface_kind kind)
 {
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-        if (strcmp(verbs[i].name, name) == 0 && is_shape(&verbs[i], kind))
+        if (strcmp(verbs[i].name, name) == 0 && write_is_shape(&verbs[i], kind))
             return &verbs[i];
     }
     return NULL;
 }
 
 /** n words fit: exactly, or so many times over. */
-static bool fits(const char *takes, unsigned n)
+static bool write_fits(const char *takes, unsigned n)
 {
     unsigned each = (unsigned)strlen(takes);
     bool repeats = each > 0 && takes[0] >= 'a';
@@ -210,7 +210,7 @@ static bool fits(const char *takes, unsigned n)
 int op_parse(struct mk_op *ret, const struct mk_surface_spec *spec, const char *const *words,
              unsigned n, struct mk_arena *arena)
 {
-    const struct verb *v = n > 0 ? find(words[0], spec->kind) : NULL;
+    const struct verb *v = n > 0 ? write_find_verb(words[0], spec->kind) : NULL;
     struct taken t = {.keys = mk_arena_take(arena, (n + 2) * sizeof *t.keys),
                       .values = mk_arena_take(arena, (n + 2) * sizeof *t.values),
                       .some = mk_arena_take(arena, (n + 2) * sizeof *t.some),
@@ -221,18 +221,18 @@ int op_parse(struct mk_op *ret, const struct mk_surface_spec *spec, const char *
         return complain(STATUS_USAGE,
                         "%s: no write of a %s; `coalition collection --help` has them",
                         n > 0 ? words[0] : "nothing", mk_surface_kind_name(spec->kind));
-    if (!fits(v->takes, n - 1))
+    if (!write_fits(v->takes, n - 1))
         return complain(STATUS_USAGE,
                         "%s: %u words do not fit; `coalition collection --help` "
                         "says which it takes",
                         v->name, n - 1);
     for (unsigned i = 1; i < n; i++) {
-        int status = take(&t, spec, v->takes[(i - 1) % strlen(v->takes)], words[i], arena);
+        int status = write_take(&t, spec, v->takes[(i - 1) % strlen(v->takes)], words[i], arena);
 
         if (status != 0)
             return status;
     }
     *ret = (struct mk_op){.tag = v->tag};
-    fill(ret, &t, arena);
+    write_fill(ret, &t, arena);
     return 0;
 }

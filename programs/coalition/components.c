@@ -21,8 +21,8 @@ struct adding {
     struct coa_coalition_file *coalition; /* that ships it, or that the node file names; or NULL */
 };
 
-static void put_addresses(struct adding *a, struct mk_component_options *o,
-                          const struct coa_contacts *c)
+static void components_put_addresses(struct adding *a, struct mk_component_options *o,
+                                     const struct coa_contacts *c)
 {
     struct mk_str *v = mk_arena_take(a->arena, (c->n + 1) * sizeof *v);
 
@@ -34,8 +34,8 @@ static void put_addresses(struct adding *a, struct mk_component_options *o,
 
 /** What the node file says, else what is published beside the component where that can be kept to
  * the letter; a text for people ("a week of routes") promises nothing here. */
-static void put_retention(struct adding *a, const struct coa_notes *notes,
-                          struct mk_component_options *o)
+static void components_put_retention(struct adding *a, const struct coa_notes *notes,
+                                     struct mk_component_options *o)
 {
     struct mk_str text = a->c->retention.p != NULL ? a->c->retention : notes->retention;
     struct mk_retention *kept = mk_arena_take(a->arena, sizeof *kept);
@@ -46,8 +46,9 @@ static void put_retention(struct adding *a, const struct coa_notes *notes,
 
 /* --- what coalition files say besides ----------------------------------------------------- */
 
-static int load_beside(struct adding *a, struct mk_str path, struct coa_coalition_file **ret,
-                       struct coa_coalition_ids *ret_ids, struct mk_fault *fault)
+static int components_load_beside(struct adding *a, struct mk_str path,
+                                  struct coa_coalition_file **ret,
+                                  struct coa_coalition_ids *ret_ids, struct mk_fault *fault)
 {
     struct coa_coalition_file *f = mk_arena_take(a->arena, sizeof *f);
     int rv = load_coalition(f, path_beside(a->arena, a->config, path));
@@ -65,8 +66,8 @@ static int load_beside(struct adding *a, struct mk_str path, struct coa_coalitio
 
 /** Organisms whose cards a component may judge by: those that the coalition file says how to bind.
  */
-static int follow_organisms(struct adding *a, const struct coa_coalition_file *f,
-                            const struct mk_acl_composition *acl, struct mk_fault *fault)
+static int components_follow_organisms(struct adding *a, const struct coa_coalition_file *f,
+                                       const struct mk_acl_composition *acl, struct mk_fault *fault)
 {
     int rv = 0;
 
@@ -90,7 +91,7 @@ static int follow_organisms(struct adding *a, const struct coa_coalition_file *f
 }
 
 /** First contacts for a driver: the committees of what its organism spans. */
-static void hint_spanned(struct adding *a, const struct coa_organism_refs *span)
+static void components_hint_spanned(struct adding *a, const struct coa_organism_refs *span)
 {
     const struct coa_coalition_file *f = a->coalition;
 
@@ -107,8 +108,8 @@ static void hint_spanned(struct adding *a, const struct coa_organism_refs *span)
 }
 
 /** Tells the network whom an organism's ACL and span name. */
-static int know_others(struct adding *a, const struct coa_organism_file *own,
-                       struct mk_fault *fault)
+static int components_know_others(struct adding *a, const struct coa_organism_file *own,
+                                  struct mk_fault *fault)
 {
     const struct coa_coalition_file issuers = {.foreign = own->foreign};
     struct coa_coalition_ids ids = {0};
@@ -119,14 +120,14 @@ static int know_others(struct adding *a, const struct coa_organism_file *own,
     rv = coa_know_issuers(&issuers, &ids, mk_network_issuers(a->use.net), fault);
     if (rv != 0 || a->c->coalition.p == NULL)
         return rv;
-    rv = load_beside(a, a->c->coalition, &a->coalition, &ids, fault);
+    rv = components_load_beside(a, a->c->coalition, &a->coalition, &ids, fault);
     if (rv != 0)
         return rv;
-    hint_spanned(a, &own->config.organisms);
-    return follow_organisms(a, a->coalition, &own->config.acl, fault);
+    components_hint_spanned(a, &own->config.organisms);
+    return components_follow_organisms(a, a->coalition, &own->config.acl, fault);
 }
 
-static int compare_operators(const void *x, const void *y)
+static int components_compare_operators(const void *x, const void *y)
 {
     const struct mk_member_operator *a = x, *b = y;
 
@@ -134,7 +135,8 @@ static int compare_operators(const void *x, const void *y)
 }
 
 /** The operators that the file states of its members. */
-static struct mk_member_operators operators_of(struct adding *a, const struct coa_coalition_file *f)
+static struct mk_member_operators components_operators_of(struct adding *a,
+                                                          const struct coa_coalition_file *f)
 {
     const struct coa_coalition_config *c = &f->config;
     struct mk_member_operator *v =
@@ -153,7 +155,7 @@ static struct mk_member_operators operators_of(struct adding *a, const struct co
         if (o->operator.some)
             v[n++] = (struct mk_member_operator){c->organisms.v[i].stable_id, o->operator.v };
     }
-    qsort(v, n, sizeof *v, compare_operators);
+    qsort(v, n, sizeof *v, components_compare_operators);
     return (struct mk_member_operators){v, n};
 }
 
@@ -190,8 +192,9 @@ int load_settings(struct coa_start *io, const struct coa_service *service, const
                     service->type, rule.text + strspn(rule.text, ":1 "));
 }
 
-static int open_driver(struct adding *a, const struct coa_service *service, struct coa_start s,
-                       struct mk_component_options *o, struct mk_fault *fault)
+static int components_open_driver(struct adding *a, const struct coa_service *service,
+                                  struct coa_start s, struct mk_component_options *o,
+                                  struct mk_fault *fault)
 {
     int rv = load_settings(&s, service, a->config, a->c, a->arena, fault);
 
@@ -209,9 +212,9 @@ static int open_driver(struct adding *a, const struct coa_service *service, stru
 }
 
 /** Its machine, its driver where one is wanted, and what it is founded with. */
-static int open_service(struct adding *a, const struct coa_service *service, struct coa_start *s,
-                        struct mk_founding *founding, struct mk_component_options *o,
-                        struct mk_fault *fault)
+static int components_open_service(struct adding *a, const struct coa_service *service,
+                                   struct coa_start *s, struct mk_founding *founding,
+                                   struct mk_component_options *o, struct mk_fault *fault)
 {
     int rv;
 
@@ -230,17 +233,17 @@ static int open_service(struct adding *a, const struct coa_service *service, str
     else
         founding->operators = (struct mk_member_operators){0};
     if (a->use.drives)
-        rv = open_driver(a, service, *s, o, fault);
+        rv = components_open_driver(a, service, *s, o, fault);
     if (rv != 0)
         o->machine->ops->free(o->machine);
     return rv;
 }
 
 /** Gives the component to whoever uses it. roster: its first. */
-static int use_component(struct adding *a, const struct coa_service *service, struct coa_start *s,
-                         const struct mk_roster *roster, struct mk_founding *founding,
-                         const struct coa_notes *notes, struct mk_component_options *o,
-                         struct mk_fault *fault)
+static int components_use(struct adding *a, const struct coa_service *service, struct coa_start *s,
+                          const struct mk_roster *roster, struct mk_founding *founding,
+                          const struct coa_notes *notes, struct mk_component_options *o,
+                          struct mk_fault *fault)
 {
     int rv;
 
@@ -250,13 +253,14 @@ static int use_component(struct adding *a, const struct coa_service *service, st
     o->founding = founding;
     if (a->c->private_)
         o->inner = mk_derive(&s->deployment, MK_STR("private"));
-    put_addresses(a, o, &notes->committee);
-    put_retention(a, notes, o);
-    rv = open_service(a, service, s, founding, o, fault);
+    components_put_addresses(a, o, &notes->committee);
+    components_put_retention(a, notes, o);
+    rv = components_open_service(a, service, s, founding, o, fault);
     return rv == 0 ? a->use.use(a->use.arg, o, fault) : rv;
 }
 
-static int add_module(struct adding *a, struct mk_component_options *o, struct mk_fault *fault)
+static int components_add_module(struct adding *a, struct mk_component_options *o,
+                                 struct mk_fault *fault)
 {
     const struct coa_service *service = coa_service_of(coa_services, a->c->component);
     const struct coa_module_config *body;
@@ -265,7 +269,7 @@ static int add_module(struct adding *a, struct mk_component_options *o, struct m
     struct mk_roster roster;
     struct coa_start s = {0};
     enum coa_module_kind kind;
-    int rv = load_beside(a, a->c->file, &a->coalition, &ids, fault);
+    int rv = components_load_beside(a, a->c->file, &a->coalition, &ids, fault);
     const struct coa_coalition_file *f = a->coalition;
 
     if (rv != 0)
@@ -279,20 +283,21 @@ static int add_module(struct adding *a, struct mk_component_options *o, struct m
                         "%s: the coalition file ships no %s, or states no committee for it",
                         a->config, coa_module_name(kind));
     rv = coa_module_start(&s, &f->config, kind, a->arena, fault);
-    founding =
-        (struct mk_founding){.operators = operators_of(a, f), .default_operator = f->operator};
+    founding = (struct mk_founding){.operators = components_operators_of(a, f),
+                                    .default_operator = f->operator};
     o->label = a->c->component;
     o->content_hash = ids.modules[kind].content_hash;
     o->acl = &body->acl;
     o->own_issuer = f->config.ticket_issuer != NULL ? ids.tickets_root : MK_ZERO_ID;
     if (rv == 0)
-        rv = follow_organisms(a, f, o->acl, fault);
+        rv = components_follow_organisms(a, f, o->acl, fault);
     if (rv == 0)
-        rv = use_component(a, service, &s, &roster, &founding, &f->modules[kind], o, fault);
+        rv = components_use(a, service, &s, &roster, &founding, &f->modules[kind], o, fault);
     return rv;
 }
 
-static int add_organism(struct adding *a, struct mk_component_options *o, struct mk_fault *fault)
+static int components_add_organism(struct adding *a, struct mk_component_options *o,
+                                   struct mk_fault *fault)
 {
     struct coa_organism_file *f = mk_arena_take(a->arena, sizeof *f);
     struct coa_organism_ids ids;
@@ -318,9 +323,9 @@ static int add_organism(struct adding *a, struct mk_component_options *o, struct
         o->label = f->config.name;
         o->content_hash = ids.content_hash;
         o->acl = &f->config.acl;
-        rv = know_others(a, f, fault);
+        rv = components_know_others(a, f, fault);
         if (rv == 0)
-            rv = use_component(a, f->service, &s, &roster, &founding, &f->notes, o, fault);
+            rv = components_use(a, f->service, &s, &roster, &founding, &f->notes, o, fault);
     }
     coa_organism_file_done(f);
     return rv;
@@ -338,7 +343,8 @@ int each_component(const char *config, const struct coa_node_file *file, struct 
         if (a.c->deployment.p != NULL)
             rv = load_kept(arena, path_beside(arena, config, a.c->deployment), &o.record, fault);
         if (rv == 0)
-            rv = a.c->component.p != NULL ? add_module(&a, &o, fault) : add_organism(&a, &o, fault);
+            rv = a.c->component.p != NULL ? components_add_module(&a, &o, fault)
+                                          : components_add_organism(&a, &o, fault);
         if (a.coalition != NULL)
             coa_coalition_file_done(a.coalition);
     }

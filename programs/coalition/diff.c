@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void rotation(struct diff *d, const char *kind, const char *what, struct mk_str name)
+static void diff_rotation(struct diff *d, const char *kind, const char *what, struct mk_str name)
 {
     char component[MK_NAME_MAX + 32];
 
@@ -19,7 +19,8 @@ static void rotation(struct diff *d, const char *kind, const char *what, struct 
                           json_pack("{s:s, s:s}", "kind", kind, "component", component));
 }
 
-static void move(struct diff *d, const char *id, const struct mk_id *old, const struct mk_id *new)
+static void diff_move(struct diff *d, const char *id, const struct mk_id *old,
+                      const struct mk_id *new)
 {
     if (old != NULL && new != NULL && mk_id_eq(old, new))
         return;
@@ -48,7 +49,7 @@ struct members {
     bool pins_folded;
 };
 
-static struct members lattices_of(const struct side *s)
+static struct members diff_lattices_of(const struct side *s)
 {
     const struct coa_lattice_refs *l = &s->f.config.lattices;
     struct members m = {mk_alloc(l->n * sizeof *m.v), l->n, "lattice", false};
@@ -62,7 +63,7 @@ static struct members lattices_of(const struct side *s)
     return m;
 }
 
-static struct members organisms_of(const struct side *s)
+static struct members diff_organisms_of(const struct side *s)
 {
     const struct coa_organism_refs *o = &s->f.config.organisms;
     struct members m = {mk_alloc(o->n * sizeof *m.v), o->n, "organism", true};
@@ -81,12 +82,12 @@ static struct members organisms_of(const struct side *s)
     return m;
 }
 
-static bool same_opt_id(const struct mk_opt_id *a, const struct mk_opt_id *b)
+static bool diff_same_opt_id(const struct mk_opt_id *a, const struct mk_opt_id *b)
 {
     return a->some == b->some && (!a->some || mk_id_eq(&a->v, &b->v));
 }
 
-static bool same_peers(const struct coa_contacts *a, const struct coa_contacts *b)
+static bool diff_same_peers(const struct coa_contacts *a, const struct coa_contacts *b)
 {
     if (a->n != b->n)
         return false;
@@ -104,17 +105,18 @@ static bool same_peers(const struct coa_contacts *a, const struct coa_contacts *
 /* Stating a committee for the first time, or no longer, edits none. */
 static bool diff_roster_edited(const struct coa_notes *a, const struct coa_notes *b)
 {
-    return a->committee.n > 0 && b->committee.n > 0 && !same_peers(&a->committee, &b->committee);
+    return a->committee.n > 0 && b->committee.n > 0 &&
+           !diff_same_peers(&a->committee, &b->committee);
 }
 
-static bool same_operator(const struct mk_opt_peer *a, const struct mk_opt_peer *b)
+static bool diff_same_operator(const struct mk_opt_peer *a, const struct mk_opt_peer *b)
 {
     return a->some == b->some && (!a->some || mk_peer_eq(&a->v, &b->v));
 }
 
 /* An organism's fingerprint moves with its role, stable id and pin. */
-static void move_fingerprint(struct diff *d, const struct members *of, const struct member *a,
-                             const struct member *b)
+static void diff_move_fingerprint(struct diff *d, const struct members *of, const struct member *a,
+                                  const struct member *b)
 {
     const struct member *const sides[2] = {a, b};
     const struct member *named = b != NULL ? b : a;
@@ -132,7 +134,7 @@ static void move_fingerprint(struct diff *d, const struct members *of, const str
         fp[i] = coa_organism_ref_fp(&ref);
     }
     snprintf(id, sizeof id, "%s.%.*s.fingerprint", of->what, (int)named->name.n, named->name.p);
-    move(d, id, a != NULL ? &fp[0] : NULL, b != NULL ? &fp[1] : NULL);
+    diff_move(d, id, a != NULL ? &fp[0] : NULL, b != NULL ? &fp[1] : NULL);
 }
 
 /* The coalition file's committee of an organism comes before that of the organism's own file. */
@@ -142,48 +144,48 @@ static const struct coa_notes *diff_roster_notes(const struct coa_notes *n)
 }
 
 /* Beside a member: not folded, and not in the anchors either. */
-static void compare_member_notes(struct diff *d, const char *what, const struct member *a,
-                                 const struct member *b)
+static void diff_member_notes(struct diff *d, const char *what, const struct member *a,
+                              const struct member *b)
 {
     bool edited = false;
 
     if (a->notes == NULL || b->notes == NULL)
         return;
-    if (!same_operator(&a->notes->operator, & b->notes->operator))
-        rotation(d, "member-operator-changed", what, b->name);
+    if (!diff_same_operator(&a->notes->operator, & b->notes->operator))
+        diff_rotation(d, "member-operator-changed", what, b->name);
     if (a->notes->organism != NULL && b->notes->organism != NULL)
-        edited = same_opt_id(&a->content, &b->content) &&
+        edited = diff_same_opt_id(&a->content, &b->content) &&
                  diff_roster_edited(diff_roster_notes(a->notes), diff_roster_notes(b->notes));
-    if (edited || !same_peers(&a->notes->committee, &b->notes->committee))
-        rotation(d, "member-committee-changed", what, b->name);
+    if (edited || !diff_same_peers(&a->notes->committee, &b->notes->committee))
+        diff_rotation(d, "member-committee-changed", what, b->name);
     d->stop |= edited;
 }
 
-static void compare_pinned(struct diff *d, const char *what, const struct member *a,
-                           const struct member *b)
+static void diff_pinned(struct diff *d, const char *what, const struct member *a,
+                        const struct member *b)
 {
     char id[MK_NAME_MAX + 48];
 
-    if (!same_opt_id(&a->pin, &b->pin)) {
-        rotation(d,
-                 !a->pin.some   ? "pin-added"
-                 : !b->pin.some ? "pin-removed"
-                                : "pinned-content-changed",
-                 what, b->name);
+    if (!diff_same_opt_id(&a->pin, &b->pin)) {
+        diff_rotation(d,
+                      !a->pin.some   ? "pin-added"
+                      : !b->pin.some ? "pin-removed"
+                                     : "pinned-content-changed",
+                      what, b->name);
         snprintf(id, sizeof id, "%s.%.*s.content_hash", what, (int)b->name.n, b->name.p);
-        move(d, id, a->pin.some ? &a->pin.v : NULL, b->pin.some ? &b->pin.v : NULL);
+        diff_move(d, id, a->pin.some ? &a->pin.v : NULL, b->pin.some ? &b->pin.v : NULL);
         d->folded = true;
         return;
     }
     if (a->content.some && b->content.some && !mk_id_eq(&a->content.v, &b->content.v)) {
-        rotation(d, "member-content-changed", what, b->name);
+        diff_rotation(d, "member-content-changed", what, b->name);
         snprintf(id, sizeof id, "%s.%.*s.content_hash", what, (int)b->name.n, b->name.p);
-        move(d, id, &a->content.v, &b->content.v);
+        diff_move(d, id, &a->content.v, &b->content.v);
         d->content = true;
     }
 }
 
-static int member_cmp(const void *a, const void *b)
+static int diff_member_cmp(const void *a, const void *b)
 {
     const struct member *const *x = a, *const *y = b;
 
@@ -191,7 +193,7 @@ static int member_cmp(const void *a, const void *b)
 }
 
 /* Pairs those with equal stable ids: O(n log n). */
-static void match_by_id(struct diff *d, struct members *old, struct members *new)
+static void diff_match_by_id(struct diff *d, struct members *old, struct members *new)
 {
     struct member **index = mk_alloc(old->n * sizeof(struct member *));
     size_t last = 0;
@@ -199,10 +201,11 @@ static void match_by_id(struct diff *d, struct members *old, struct members *new
 
     for (size_t i = 0; i < old->n; i++)
         index[i] = &old->v[i];
-    qsort(index, old->n, sizeof(struct member *), member_cmp);
+    qsort(index, old->n, sizeof(struct member *), diff_member_cmp);
     for (size_t i = 0; i < new->n; i++) {
         struct member *b = &new->v[i];
-        struct member **found = bsearch(&b, index, old->n, sizeof(struct member *), member_cmp);
+        struct member **found =
+            bsearch(&b, index, old->n, sizeof(struct member *), diff_member_cmp);
         struct member *a;
 
         if (found == NULL)
@@ -212,22 +215,23 @@ static void match_by_id(struct diff *d, struct members *old, struct members *new
         reordered |= (size_t)(a - old->v) < last;
         last = (size_t)(a - old->v);
         if (!mk_str_eq(a->name, b->name)) {
-            rotation(d, new->pins_folded ? "role-changed" : "label-changed", new->what, b->name);
+            diff_rotation(d, new->pins_folded ? "role-changed" : "label-changed", new->what,
+                          b->name);
             d->folded |= new->pins_folded;
         }
-        compare_pinned(d, new->what, a, b);
-        move_fingerprint(d, new, a, b);
-        compare_member_notes(d, new->what, a, b);
+        diff_pinned(d, new->what, a, b);
+        diff_move_fingerprint(d, new, a, b);
+        diff_member_notes(d, new->what, a, b);
     }
     if (reordered) {
-        rotation(d, "reordered", new->what, (struct mk_str){0});
+        diff_rotation(d, "reordered", new->what, (struct mk_str){0});
         d->folded = true;
     }
     mk_free(index);
 }
 
 /* What is left: the same name is a retirement with a replacement. */
-static void match_rest(struct diff *d, struct members *old, struct members *new)
+static void diff_match_rest(struct diff *d, struct members *old, struct members *new)
 {
     char id[MK_NAME_MAX + 48];
 
@@ -242,9 +246,9 @@ static void match_rest(struct diff *d, struct members *old, struct members *new)
                 b = &new->v[k];
         }
         snprintf(id, sizeof id, "%s.%.*s.stable_id", old->what, (int)a->name.n, a->name.p);
-        move(d, id, &a->stable_id, b != NULL ? &b->stable_id : NULL);
-        move_fingerprint(d, old, a, b);
-        rotation(d, b != NULL ? "member-retired" : "member-removed", old->what, a->name);
+        diff_move(d, id, &a->stable_id, b != NULL ? &b->stable_id : NULL);
+        diff_move_fingerprint(d, old, a, b);
+        diff_rotation(d, b != NULL ? "member-retired" : "member-removed", old->what, a->name);
         d->retired |= b != NULL;
         if (b != NULL)
             b->matched = true;
@@ -255,38 +259,38 @@ static void match_rest(struct diff *d, struct members *old, struct members *new)
         d->folded = true;
         snprintf(id, sizeof id, "%s.%.*s.stable_id", new->what, (int)new->v[i].name.n,
                  new->v[i].name.p);
-        move(d, id, NULL, &new->v[i].stable_id);
-        move_fingerprint(d, new, NULL, &new->v[i]);
-        rotation(d, "member-added", new->what, new->v[i].name);
+        diff_move(d, id, NULL, &new->v[i].stable_id);
+        diff_move_fingerprint(d, new, NULL, &new->v[i]);
+        diff_rotation(d, "member-added", new->what, new->v[i].name);
     }
 }
 
-static void compare_members(struct diff *d, struct members old, struct members new)
+static void diff_members(struct diff *d, struct members old, struct members new)
 {
-    match_by_id(d, &old, &new);
-    match_rest(d, &old, &new);
+    diff_match_by_id(d, &old, &new);
+    diff_match_rest(d, &old, &new);
     mk_free(old.v);
     mk_free(new.v);
 }
 
 /* --- modules and issuer --------------------------------------------------------------------- */
 
-static void compare_anchors(struct diff *d, const char *what, const struct coa_notes *a,
-                            const struct coa_notes *b)
+static void diff_anchors(struct diff *d, const char *what, const struct coa_notes *a,
+                         const struct coa_notes *b)
 {
     if (d->old->f.serialised || d->new->f.serialised)
         return;
-    if (!same_operator(&a->operator, & b->operator))
-        rotation(d, "operator-changed", what, (struct mk_str){0});
-    if (!same_peers(&a->committee, &b->committee)) {
-        rotation(d, "first-roster-changed", what, (struct mk_str){0});
+    if (!diff_same_operator(&a->operator, & b->operator))
+        diff_rotation(d, "operator-changed", what, (struct mk_str){0});
+    if (!diff_same_peers(&a->committee, &b->committee)) {
+        diff_rotation(d, "first-roster-changed", what, (struct mk_str){0});
         d->anchors = true;
         d->stop |= diff_roster_edited(a, b) &&
                    mk_id_eq(&d->old->ids.coalition_id, &d->new->ids.coalition_id);
     }
 }
 
-static void move_module(struct diff *d, enum coa_module_kind kind)
+static void diff_move_module(struct diff *d, enum coa_module_kind kind)
 {
     const struct coa_module_ids *a = &d->old->ids.modules[kind], *b = &d->new->ids.modules[kind];
     const struct {
@@ -302,7 +306,7 @@ static void move_module(struct diff *d, enum coa_module_kind kind)
 
     for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
         snprintf(id, sizeof id, "%s.%s", coa_module_name(kind), ids[i].name);
-        move(d, id, a->shipped ? ids[i].old : NULL, b->shipped ? ids[i].new : NULL);
+        diff_move(d, id, a->shipped ? ids[i].old : NULL, b->shipped ? ids[i].new : NULL);
     }
     for (size_t i = 0; i < surfaces.n; i++) {
         struct mk_id old = coa_surface_id_of(&surfaces.v[i], &a->module_root);
@@ -310,102 +314,102 @@ static void move_module(struct diff *d, enum coa_module_kind kind)
 
         snprintf(id, sizeof id, "%s.surfaces.%.*s", coa_module_name(kind),
                  (int)surfaces.v[i].name.n, surfaces.v[i].name.p);
-        move(d, id, a->shipped ? &old : NULL, b->shipped ? &new : NULL);
+        diff_move(d, id, a->shipped ? &old : NULL, b->shipped ? &new : NULL);
     }
 }
 
-static void compare_module(struct diff *d, enum coa_module_kind kind)
+static void diff_module(struct diff *d, enum coa_module_kind kind)
 {
     const struct coa_module_ids *a = &d->old->ids.modules[kind], *b = &d->new->ids.modules[kind];
     const char *name = coa_module_name(kind);
 
     if (a->shipped != b->shipped) {
-        rotation(d, b->shipped ? "module-added" : "module-removed", name, (struct mk_str){0});
+        diff_rotation(d, b->shipped ? "module-added" : "module-removed", name, (struct mk_str){0});
         d->folded = true;
     } else if (a->shipped && !mk_id_eq(&a->module_fp, &b->module_fp)) {
-        rotation(d, "module-changed", name, (struct mk_str){0});
+        diff_rotation(d, "module-changed", name, (struct mk_str){0});
         d->folded = true;
     }
     if (a->shipped && b->shipped)
-        compare_anchors(d, name, &d->old->f.modules[kind], &d->new->f.modules[kind]);
-    move_module(d, kind);
+        diff_anchors(d, name, &d->old->f.modules[kind], &d->new->f.modules[kind]);
+    diff_move_module(d, kind);
 }
 
-static void compare_issuer(struct diff *d)
+static void diff_issuer(struct diff *d)
 {
     const struct coa_coalition_ids *a = &d->old->ids, *b = &d->new->ids;
     bool had = d->old->f.config.ticket_issuer != NULL;
     bool has = d->new->f.config.ticket_issuer != NULL;
 
     if (had != has) {
-        rotation(d, has ? "ticket-issuer-added" : "ticket-issuer-removed", "ticket_issuer",
-                 (struct mk_str){0});
+        diff_rotation(d, has ? "ticket-issuer-added" : "ticket-issuer-removed", "ticket_issuer",
+                      (struct mk_str){0});
         d->folded = true;
     } else if (had && !mk_id_eq(&a->ticket_issuer_fp, &b->ticket_issuer_fp)) {
-        rotation(d, "ticket-issuer-rotated", "ticket_issuer", (struct mk_str){0});
+        diff_rotation(d, "ticket-issuer-rotated", "ticket_issuer", (struct mk_str){0});
         d->folded = true;
     }
     if (had && has)
-        compare_anchors(d, "ticket_issuer", &d->old->f.issuer, &d->new->f.issuer);
-    move(d, "tickets_root", &a->tickets_root, &b->tickets_root);
-    move(d, "ticket_issuer_fp", had ? &a->ticket_issuer_fp : NULL,
-         has ? &b->ticket_issuer_fp : NULL);
-    move(d, "ticket_issuer.deployment", had ? &a->issuer_deployment : NULL,
-         has ? &b->issuer_deployment : NULL);
+        diff_anchors(d, "ticket_issuer", &d->old->f.issuer, &d->new->f.issuer);
+    diff_move(d, "tickets_root", &a->tickets_root, &b->tickets_root);
+    diff_move(d, "ticket_issuer_fp", had ? &a->ticket_issuer_fp : NULL,
+              has ? &b->ticket_issuer_fp : NULL);
+    diff_move(d, "ticket_issuer.deployment", had ? &a->issuer_deployment : NULL,
+              has ? &b->issuer_deployment : NULL);
 }
 
-static void compare_rest(struct diff *d)
+static void diff_rest(struct diff *d)
 {
     const struct coa_coalition_file *a = &d->old->f, *b = &d->new->f;
 
     if (a->config.retirement_policy != b->config.retirement_policy)
-        rotation(d, "policy-changed", "coalition", (struct mk_str){0});
+        diff_rotation(d, "policy-changed", "coalition", (struct mk_str){0});
     if (a->serialised || b->serialised)
         return;
-    if (!same_operator(&a->operator, & b->operator)) {
-        rotation(d, "operator-changed", "coalition", (struct mk_str){0});
+    if (!diff_same_operator(&a->operator, & b->operator)) {
+        diff_rotation(d, "operator-changed", "coalition", (struct mk_str){0});
         d->anchors = true;
     }
     if (!mk_str_eq(a->publish.change_channel, b->publish.change_channel) ||
         !mk_str_eq(a->publish.contact, b->publish.contact) ||
-        !mk_str_eq(a->publish.notes, b->publish.notes) || !same_peers(&a->peers, &b->peers))
-        rotation(d, "links-changed", "coalition", (struct mk_str){0});
+        !mk_str_eq(a->publish.notes, b->publish.notes) || !diff_same_peers(&a->peers, &b->peers))
+        diff_rotation(d, "links-changed", "coalition", (struct mk_str){0});
 }
 
 void diff_find(struct diff *d)
 {
     if (!mk_str_eq(d->old->f.config.instance_name, d->new->f.config.instance_name)) {
-        rotation(d, "coalition-renamed", "coalition", d->new->f.config.instance_name);
+        diff_rotation(d, "coalition-renamed", "coalition", d->new->f.config.instance_name);
         d->folded = d->renamed = true;
     }
-    move(d, "coalition_id", &d->old->ids.coalition_id, &d->new->ids.coalition_id);
+    diff_move(d, "coalition_id", &d->old->ids.coalition_id, &d->new->ids.coalition_id);
     if (!d->old->f.serialised && !d->new->f.serialised) {
         struct mk_id old = coa_file_anchors_digest(&d->old->f, &d->old->ids, NULL);
         struct mk_id new = coa_file_anchors_digest(&d->new->f, &d->new->ids, NULL);
 
-        move(d, "anchors_digest", &old, &new);
+        diff_move(d, "anchors_digest", &old, &new);
     }
-    compare_members(d, lattices_of(d->old), lattices_of(d->new));
-    compare_members(d, organisms_of(d->old), organisms_of(d->new));
+    diff_members(d, diff_lattices_of(d->old), diff_lattices_of(d->new));
+    diff_members(d, diff_organisms_of(d->old), diff_organisms_of(d->new));
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++)
-        compare_module(d, (enum coa_module_kind)i);
-    compare_issuer(d);
-    compare_rest(d);
+        diff_module(d, (enum coa_module_kind)i);
+    diff_issuer(d);
+    diff_rest(d);
 }
 
 /* --- what to do ------------------------------------------------------------------------------ */
 
-static void say(json_t *list, const char *text)
+static void diff_add_step(json_t *list, const char *text)
 {
     json_array_append_new(list, json_string(text));
 }
 
-static bool both_ship(const struct diff *d, enum coa_module_kind kind)
+static bool diff_both_ship(const struct diff *d, enum coa_module_kind kind)
 {
     return d->old->ids.modules[kind].shipped && d->new->ids.modules[kind].shipped;
 }
 
-static bool ships_any(const struct side *s)
+static bool diff_ships_any(const struct side *s)
 {
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++) {
         if (s->ids.modules[i].shipped)
@@ -414,48 +418,58 @@ static bool ships_any(const struct side *s)
     return false;
 }
 
-static void advise_folded(struct diff *d)
+static void diff_advise_folded(struct diff *d)
 {
-    say(d->advise, "the fingerprint changes: integrators compiled against the old one time out on "
-                   "every module until they recompile");
-    if (ships_any(d->new))
-        say(d->advise, "every module re-derives, also those whose own config stands; their logs "
-                       "start anew under new ids");
-    if (both_ship(d, COA_CHRONICLE))
-        say(d->advise, "the Chronicle continues only through `continues`: seal the old log first "
-                       "and put its checkpoint into the new file");
-    if (both_ship(d, COA_ATLAS))
-        say(d->advise, "each operator signs his card again: a card is tied to its module id");
+    diff_add_step(d->advise,
+                  "the fingerprint changes: integrators compiled against the old one time out on "
+                  "every module until they recompile");
+    if (diff_ships_any(d->new))
+        diff_add_step(d->advise,
+                      "every module re-derives, also those whose own config stands; their logs "
+                      "start anew under new ids");
+    if (diff_both_ship(d, COA_CHRONICLE))
+        diff_add_step(d->advise,
+                      "the Chronicle continues only through `continues`: seal the old log first "
+                      "and put its checkpoint into the new file");
+    if (diff_both_ship(d, COA_ATLAS))
+        diff_add_step(d->advise,
+                      "each operator signs his card again: a card is tied to its module id");
     if (d->old->f.config.ticket_issuer != NULL)
-        say(d->advise, "TICKETS_ROOT moves: tickets of the old root are refused by the new "
-                       "deployments");
+        diff_add_step(d->advise,
+                      "TICKETS_ROOT moves: tickets of the old root are refused by the new "
+                      "deployments");
     if (d->retired)
-        say(d->advise, "organisms that span a retired member re-derive too; ask their operators");
+        diff_add_step(d->advise,
+                      "organisms that span a retired member re-derive too; ask their operators");
     if (d->renamed)
-        say(d->advise, "the old instance name is spent: never use it for another composition");
+        diff_add_step(d->advise,
+                      "the old instance name is spent: never use it for another composition");
 }
 
-static void steps_folded(struct diff *d)
+static void diff_steps_folded(struct diff *d)
 {
     bool issuer = d->new->f.config.ticket_issuer != NULL;
 
-    if (both_ship(d, COA_CHRONICLE))
-        say(d->steps, "seal the old Chronicle with an entry Published that names the new "
-                      "coalition, and put its checkpoint into `continues`; freeze again");
-    say(d->steps, "freeze the new file and record its fingerprint and anchors digest");
+    if (diff_both_ship(d, COA_CHRONICLE))
+        diff_add_step(d->steps, "seal the old Chronicle with an entry Published that names the new "
+                                "coalition, and put its checkpoint into `continues`; freeze again");
+    diff_add_step(d->steps, "freeze the new file and record its fingerprint and anchors digest");
     if (issuer)
-        say(d->steps, "start the ticket issuer under its new root and re-issue every ticket, "
+        diff_add_step(d->steps,
+                      "start the ticket issuer under its new root and re-issue every ticket, "
                       "before any cutover");
-    if (ships_any(d->new))
-        say(d->steps, "sign a Deployment for each component and bring up the new committees "
+    if (diff_ships_any(d->new))
+        diff_add_step(d->steps,
+                      "sign a Deployment for each component and bring up the new committees "
                       "beside the old ones");
     if (d->new->ids.modules[COA_ATLAS].shipped)
-        say(d->steps, "publish the members' cards in the new Atlas");
-    say(d->steps, "publish the new handshake and announce it on the change channel, with the old "
+        diff_add_step(d->steps, "publish the members' cards in the new Atlas");
+    diff_add_step(d->steps,
+                  "publish the new handshake and announce it on the change channel, with the old "
                   "and the new ids and the cutover time");
-    say(d->steps, "wait until the integrators that matter have recompiled");
-    if (ships_any(d->old))
-        say(d->steps, "retire the old deployments, each marker naming its replacement");
+    diff_add_step(d->steps, "wait until the integrators that matter have recompiled");
+    if (diff_ships_any(d->old))
+        diff_add_step(d->steps, "retire the old deployments, each marker naming its replacement");
 }
 
 void diff_advise(struct diff *d)
@@ -463,28 +477,33 @@ void diff_advise(struct diff *d)
     bool lenient = d->new->f.config.retirement_policy == COA_LENIENT;
 
     if (d->stop)
-        say(d->steps, "go on only if that committee was never founded");
+        diff_add_step(d->steps, "go on only if that committee was never founded");
     if (d->folded) {
-        advise_folded(d);
-        steps_folded(d);
+        diff_advise_folded(d);
+        diff_steps_folded(d);
         return;
     }
     if (d->content) {
-        say(d->advise, lenient ? "a member's content changed: the lenient policy leaves the "
-                                 "fingerprint's publication to you"
-                               : "a member's content changed: the conservative policy republishes "
-                                 "the handshake, although the fingerprint stands");
-        say(d->advise, "readers that pinned the old content hash refuse the new deployment, by "
-                       "name");
-        say(d->steps, "check the member's new content hash against its operator's handshake");
-        say(d->steps, "publish the handshake again and announce it on the change channel");
+        diff_add_step(d->advise,
+                      lenient ? "a member's content changed: the lenient policy leaves the "
+                                "fingerprint's publication to you"
+                              : "a member's content changed: the conservative policy republishes "
+                                "the handshake, although the fingerprint stands");
+        diff_add_step(d->advise,
+                      "readers that pinned the old content hash refuse the new deployment, by "
+                      "name");
+        diff_add_step(d->steps,
+                      "check the member's new content hash against its operator's handshake");
+        diff_add_step(d->steps,
+                      "publish the handshake again and announce it on the change channel");
     }
     if (d->anchors) {
-        say(d->advise, "the anchors digest changes: integrators that compare it must be told; a "
-                       "first roster in a file is never edited for a running deployment, later "
-                       "rosters come from its chain");
-        say(d->steps, "publish the new anchors digest beside the standing fingerprint");
+        diff_add_step(d->advise,
+                      "the anchors digest changes: integrators that compare it must be told; a "
+                      "first roster in a file is never edited for a running deployment, later "
+                      "rosters come from its chain");
+        diff_add_step(d->steps, "publish the new anchors digest beside the standing fingerprint");
     }
     if (!d->content && !d->anchors && json_array_size(d->rotations) > 0)
-        say(d->advise, "nothing that integrators compiled in changes");
+        diff_add_step(d->advise, "nothing that integrators compiled in changes");
 }

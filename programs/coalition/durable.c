@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static int write_all(int fd, struct mk_bytes b)
+static int durable_write_all(int fd, struct mk_bytes b)
 {
     while (b.n > 0) {
         ssize_t n = write(fd, b.p, b.n);
@@ -30,7 +30,7 @@ static int write_all(int fd, struct mk_bytes b)
 }
 
 /** May PATH be replaced? Not a device or a link, which rename would put away, and not a key. */
-static int check_replaceable(const char *path, struct mk_fault *reterr)
+static int durable_check_replaceable(const char *path, struct mk_fault *reterr)
 {
     static const char magic[] = "mosaik-ed25519-key-";
     char head[sizeof magic - 1];
@@ -91,7 +91,7 @@ static int durable_publish(int fd, const char *temporary, const char *path, stru
     if (fd < 0)
         return mk_fault(reterr, errno == ENOENT || errno == ENOTDIR ? MK_EINVALID : MK_EIO,
                         "%s: %s", path, strerror(errno));
-    rv = write_all(fd, content);
+    rv = durable_write_all(fd, content);
     if (close(fd) == 0 && rv == 0 && move(temporary, path) == 0 && durable_sync_parent(path) == 0)
         return 0;
     rv = mk_fault(reterr, errno == EEXIST ? MK_EEXISTS : MK_EIO, "%s: %s", path, strerror(errno));
@@ -102,7 +102,7 @@ static int durable_publish(int fd, const char *temporary, const char *path, stru
 int write_file(const char *path, struct mk_bytes content, unsigned mode, struct mk_fault *reterr)
 {
     char temporary[PATH_MAX];
-    int rv = check_replaceable(path, reterr);
+    int rv = durable_check_replaceable(path, reterr);
 
     if (rv != 0)
         return rv;

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-static void put_text(struct mk_buf *out, struct mk_str s)
+static void emit_text(struct mk_buf *out, struct mk_str s)
 {
     mk_buf_put_u8(out, '"');
     for (size_t i = 0; i < s.n; i++) {
@@ -17,7 +17,7 @@ static void put_text(struct mk_buf *out, struct mk_str s)
     mk_buf_put_u8(out, '"');
 }
 
-static void put_hex(struct mk_buf *out, const void *p, size_t n)
+static void emit_hex(struct mk_buf *out, const void *p, size_t n)
 {
     char *hex = mk_alloc(2 * n + 1);
 
@@ -26,137 +26,137 @@ static void put_hex(struct mk_buf *out, const void *p, size_t n)
     mk_free(hex);
 }
 
-static void put_key_text(struct mk_buf *out, const char *key, struct mk_str s)
+static void emit_key_text(struct mk_buf *out, const char *key, struct mk_str s)
 {
     mk_buf_printf(out, "%s = ", key);
-    put_text(out, s);
+    emit_text(out, s);
     mk_buf_put_str(out, "\n");
 }
 
-static void put_key_id(struct mk_buf *out, const char *key, const struct mk_id *id)
+static void emit_key_id(struct mk_buf *out, const char *key, const struct mk_id *id)
 {
     mk_buf_printf(out, "%s = ", key);
-    put_hex(out, id->b, sizeof id->b);
+    emit_hex(out, id->b, sizeof id->b);
     mk_buf_put_str(out, "\n");
 }
 
-static void put_list(struct mk_buf *out, const char *key, const struct mk_str *v, size_t n)
+static void emit_list(struct mk_buf *out, const char *key, const struct mk_str *v, size_t n)
 {
     mk_buf_printf(out, "%s = [", key);
     for (size_t i = 0; i < n; i++) {
         mk_buf_put_str(out, i > 0 ? ", " : "");
-        put_text(out, v[i]);
+        emit_text(out, v[i]);
     }
     mk_buf_put_str(out, "]\n");
 }
 
 /* --- clauses ---------------------------------------------------------------------------- */
 
-static void put_register(struct mk_buf *out, const char *key, const struct mk_opt_b48 *r)
+static void emit_register(struct mk_buf *out, const char *key, const struct mk_opt_b48 *r)
 {
     if (!r->some)
         return;
     mk_buf_printf(out, ", %s = ", key);
-    put_hex(out, r->v.b, sizeof r->v.b);
+    emit_hex(out, r->v.b, sizeof r->v.b);
 }
 
 /** "mr_td = ..., rtmr0 = ...", without braces. */
-static void put_measurements(struct mk_buf *out, const struct mk_measurements *m)
+static void emit_measurements(struct mk_buf *out, const struct mk_measurements *m)
 {
     mk_buf_put_str(out, "mr_td = ");
-    put_hex(out, m->mr_td.b, sizeof m->mr_td.b);
-    put_register(out, "mr_config_id", &m->mr_config_id);
-    put_register(out, "mr_owner", &m->mr_owner);
-    put_register(out, "mr_owner_config", &m->mr_owner_config);
-    put_register(out, "rtmr0", &m->rtmr0);
-    put_register(out, "rtmr1", &m->rtmr1);
-    put_register(out, "rtmr2", &m->rtmr2);
-    put_register(out, "rtmr3", &m->rtmr3);
+    emit_hex(out, m->mr_td.b, sizeof m->mr_td.b);
+    emit_register(out, "mr_config_id", &m->mr_config_id);
+    emit_register(out, "mr_owner", &m->mr_owner);
+    emit_register(out, "mr_owner_config", &m->mr_owner_config);
+    emit_register(out, "rtmr0", &m->rtmr0);
+    emit_register(out, "rtmr1", &m->rtmr1);
+    emit_register(out, "rtmr2", &m->rtmr2);
+    emit_register(out, "rtmr3", &m->rtmr3);
 }
 
-static void put_one_id(struct mk_buf *out, const char *require, const char *key,
-                       const struct mk_id *id)
+static void emit_one_id(struct mk_buf *out, const char *require, const char *key,
+                        const struct mk_id *id)
 {
     mk_buf_printf(out, "require = \"%s\", %s = ", require, key);
-    put_hex(out, id->b, sizeof id->b);
+    emit_hex(out, id->b, sizeof id->b);
 }
 
-static void put_hex_list(struct mk_buf *out, const char *key, const void *first, size_t n)
+static void emit_hex_list(struct mk_buf *out, const char *key, const void *first, size_t n)
 {
     const uint8_t *p = first;
 
     mk_buf_printf(out, "%s = [", key);
     for (size_t i = 0; i < n; i++) {
         mk_buf_put_str(out, i > 0 ? ", " : "");
-        put_hex(out, p + 32 * i, 32);
+        emit_hex(out, p + 32 * i, 32);
     }
     mk_buf_put_str(out, "]");
 }
 
-static void put_set(struct mk_buf *out, const char *word, const struct mk_measurements_set *set)
+static void emit_set(struct mk_buf *out, const char *word, const struct mk_measurements_set *set)
 {
     mk_buf_printf(out, "require = \"%s\", set = [", word);
     for (size_t i = 0; i < set->n; i++) {
         mk_buf_put_str(out, i > 0 ? ", { " : "{ ");
-        put_measurements(out, &set->v[i]);
+        emit_measurements(out, &set->v[i]);
         mk_buf_put_str(out, " }");
     }
     mk_buf_put_str(out, "]");
 }
 
-static void put_jwt(struct mk_buf *out, const struct mk_clause_jwt *j)
+static void emit_jwt(struct mk_buf *out, const struct mk_clause_jwt *j)
 {
     mk_buf_put_str(out, "require = \"jwt\", issuer = ");
-    put_text(out, j->issuer);
+    emit_text(out, j->issuer);
     mk_buf_put_str(out, ", algorithm = ");
-    put_text(out, j->algorithm);
+    emit_text(out, j->algorithm);
     mk_buf_put_str(out, ", key = ");
-    put_hex(out, j->key.p, j->key.n);
+    emit_hex(out, j->key.p, j->key.n);
 }
 
-static void put_clause(struct mk_buf *out, const struct mk_acl_clause *c)
+static void emit_clause(struct mk_buf *out, const struct mk_acl_clause *c)
 {
     switch ((enum mk_acl_clause_tag)c->tag) {
     case mk_acl_clause_RecogniseIssuer:
-        put_one_id(out, "issuer", "root", &c->u.recognise_issuer.root);
+        emit_one_id(out, "issuer", "root", &c->u.recognise_issuer.root);
         return;
     case mk_acl_clause_RequireTdx:
         mk_buf_put_str(out, "require = \"tdx\", ");
-        put_measurements(out, &c->u.require_tdx.measurements);
+        emit_measurements(out, &c->u.require_tdx.measurements);
         return;
     case mk_acl_clause_VerifyPeerTdx:
         mk_buf_put_str(out, "require = \"peer-tdx\", ");
-        put_measurements(out, &c->u.verify_peer_tdx.measurements);
+        emit_measurements(out, &c->u.verify_peer_tdx.measurements);
         return;
     case mk_acl_clause_TdxInSet:
-        put_set(out, "tdx-in", &c->u.tdx_in_set.set);
+        emit_set(out, "tdx-in", &c->u.tdx_in_set.set);
         return;
     case mk_acl_clause_PeerTdxInSet:
-        put_set(out, "peer-tdx-in", &c->u.peer_tdx_in_set.set);
+        emit_set(out, "peer-tdx-in", &c->u.peer_tdx_in_set.set);
         return;
     case mk_acl_clause_RequireJwt:
-        put_jwt(out, &c->u.require_jwt);
+        emit_jwt(out, &c->u.require_jwt);
         return;
     case mk_acl_clause_ReputationFloor:
-        put_one_id(out, "reputation", "organism", &c->u.reputation_floor.organism);
+        emit_one_id(out, "reputation", "organism", &c->u.reputation_floor.organism);
         mk_buf_printf(out, ", floor = %u.%04u", c->u.reputation_floor.floor_bps / 10000,
                       c->u.reputation_floor.floor_bps % 10000);
         return;
     case mk_acl_clause_MarketSettlement:
-        put_one_id(out, "settlement", "organism", &c->u.market_settlement.organism);
+        emit_one_id(out, "settlement", "organism", &c->u.market_settlement.organism);
         return;
     case mk_acl_clause_ComputeModulePin:
-        put_one_id(out, "compute-module", "module", &c->u.compute_module_pin.module);
+        emit_one_id(out, "compute-module", "module", &c->u.compute_module_pin.module);
         return;
     case mk_acl_clause_RequesterAcl:
-        put_one_id(out, "requester-acl", "module", &c->u.requester_acl.module);
+        emit_one_id(out, "requester-acl", "module", &c->u.requester_acl.module);
         return;
     case mk_acl_clause_AttestationFloor:
         mk_buf_printf(out, "require = \"attestation\", level = %u", c->u.attestation_floor.level);
         return;
     case mk_acl_clause_PeerList:
         mk_buf_put_str(out, "require = \"peers\", ");
-        put_hex_list(out, "peers", c->u.peer_list.peers.v, c->u.peer_list.peers.n);
+        emit_hex_list(out, "peers", c->u.peer_list.peers.v, c->u.peer_list.peers.n);
         return;
     case mk_acl_clause_RecogniseOwnIssuer:
         mk_buf_put_str(out, "require = \"own-issuer\"");
@@ -172,18 +172,18 @@ static void put_clause(struct mk_buf *out, const struct mk_acl_clause *c)
         return;
     case mk_acl_clause_RecogniseAnyIssuer:
         mk_buf_put_str(out, "require = \"any-issuer\", ");
-        put_hex_list(out, "roots", c->u.recognise_any_issuer.roots.v,
-                     c->u.recognise_any_issuer.roots.n);
+        emit_hex_list(out, "roots", c->u.recognise_any_issuer.roots.v,
+                      c->u.recognise_any_issuer.roots.n);
         return;
     }
 }
 
-static void put_acl(struct mk_buf *out, const struct mk_acl_composition *acl)
+static void emit_acl(struct mk_buf *out, const struct mk_acl_composition *acl)
 {
     mk_buf_put_str(out, "acl = [");
     for (size_t i = 0; i < acl->clauses.n; i++) {
         mk_buf_put_str(out, i > 0 ? ", { " : "{ ");
-        put_clause(out, &acl->clauses.v[i]);
+        emit_clause(out, &acl->clauses.v[i]);
         mk_buf_put_str(out, " }");
     }
     mk_buf_put_str(out, "]\n");
@@ -191,20 +191,20 @@ static void put_acl(struct mk_buf *out, const struct mk_acl_composition *acl)
 
 /* --- files --------------------------------------------------------------------------------- */
 
-static void put_anchors(struct mk_buf *out, const struct emit_component *c)
+static void emit_anchors(struct mk_buf *out, const struct emit_component *c)
 {
     if (c == NULL)
         return;
     if (c->config != NULL)
-        put_key_text(out, "config", mk_str_of(c->config));
+        emit_key_text(out, "config", mk_str_of(c->config));
     if (c->operator_ != NULL)
-        put_key_text(out, "operator", mk_str_of(c->operator_));
+        emit_key_text(out, "operator", mk_str_of(c->operator_));
     if (c->n_committee > 0)
-        put_list(out, "committee", c->committee, c->n_committee);
+        emit_list(out, "committee", c->committee, c->n_committee);
 }
 
 /** A module's table has the fields of its content, but for these three (read_module.c). */
-static void put_module_field(struct mk_buf *out, struct mk_field f, const uint8_t *content)
+static void emit_module_field(struct mk_buf *out, struct mk_field f, const uint8_t *content)
 {
     const struct mk_type one = {.kind = MK_KIND_STRUCT, .fields = &f, .n_fields = 1};
     const void *value = content + f.offset;
@@ -224,8 +224,8 @@ static void put_module_field(struct mk_buf *out, struct mk_field f, const uint8_
     coa_print_toml(out, &(struct coa_form){.type = &one}, content);
 }
 
-static void put_module(struct mk_buf *out, const struct emit_coalition *e,
-                       enum coa_module_kind kind)
+static void emit_module(struct mk_buf *out, const struct emit_coalition *e,
+                        enum coa_module_kind kind)
 {
     const struct coa_module_config *body = coa_module_body(e->config, kind);
     const struct mk_type *type = coa_module_content_type(kind);
@@ -234,24 +234,24 @@ static void put_module(struct mk_buf *out, const struct emit_coalition *e,
 
     if (coa_module_start(&s, e->config, kind, &arena, NULL) == 0) {
         mk_buf_printf(out, "\n[%s]\n", coa_module_name(kind));
-        put_key_text(out, "instance", body->instance);
+        emit_key_text(out, "instance", body->instance);
         for (size_t i = 0; i < type->n_fields; i++)
-            put_module_field(out, type->fields[i], s.content);
-        put_acl(out, &body->acl);
-        put_anchors(out, &e->modules[kind]);
+            emit_module_field(out, type->fields[i], s.content);
+        emit_acl(out, &body->acl);
+        emit_anchors(out, &e->modules[kind]);
     }
     mk_arena_done(&arena);
 }
 
-static void put_organism_ref(struct mk_buf *out, const struct coa_organism_ref *o,
-                             const struct emit_component *e)
+static void emit_organism_ref(struct mk_buf *out, const struct coa_organism_ref *o,
+                              const struct emit_component *e)
 {
     mk_buf_put_str(out, "\n[[organism]]\n");
-    put_key_text(out, "role", o->role);
-    put_key_id(out, "stable_id", &o->stable_id);
+    emit_key_text(out, "role", o->role);
+    emit_key_id(out, "stable_id", &o->stable_id);
     if (o->content_hash.some)
-        put_key_id(out, "content_hash", &o->content_hash.v);
-    put_anchors(out, e);
+        emit_key_id(out, "content_hash", &o->content_hash.v);
+    emit_anchors(out, e);
 }
 
 void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
@@ -259,75 +259,75 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
     const struct coa_coalition_config *c = e->config;
 
     mk_buf_printf(out, "schema_version = %u\n", c->schema_version);
-    put_key_text(out, "instance_name", c->instance_name);
-    put_key_text(out, "retirement_policy",
-                 c->retirement_policy == COA_LENIENT ? MK_STR("lenient") : MK_STR("conservative"));
+    emit_key_text(out, "instance_name", c->instance_name);
+    emit_key_text(out, "retirement_policy",
+                  c->retirement_policy == COA_LENIENT ? MK_STR("lenient") : MK_STR("conservative"));
     if (e->operator_ != NULL)
-        put_key_text(out, "operator", mk_str_of(e->operator_));
-    put_list(out, "peers", e->peers, e->n_peers);
+        emit_key_text(out, "operator", mk_str_of(e->operator_));
+    emit_list(out, "peers", e->peers, e->n_peers);
     for (size_t i = 0; i < c->lattices.n; i++) {
         mk_buf_put_str(out, "\n[[lattice]]\n");
-        put_key_text(out, "name", c->lattices.v[i].name);
-        put_key_id(out, "stable_id", &c->lattices.v[i].stable_id);
+        emit_key_text(out, "name", c->lattices.v[i].name);
+        emit_key_id(out, "stable_id", &c->lattices.v[i].stable_id);
         if (c->lattices.v[i].content_hash.some)
-            put_key_id(out, "content_hash", &c->lattices.v[i].content_hash.v);
+            emit_key_id(out, "content_hash", &c->lattices.v[i].content_hash.v);
         if (e->operator_ != NULL)
-            put_key_text(out, "operator", mk_str_of(e->operator_));
+            emit_key_text(out, "operator", mk_str_of(e->operator_));
     }
     for (size_t i = 0; i < c->organisms.n; i++)
-        put_organism_ref(out, &c->organisms.v[i], e->organisms != NULL ? &e->organisms[i] : NULL);
+        emit_organism_ref(out, &c->organisms.v[i], e->organisms != NULL ? &e->organisms[i] : NULL);
     for (unsigned k = 0; k < COA_MODULE_KINDS; k++)
-        put_module(out, e, k);
+        emit_module(out, e, k);
     if (c->ticket_issuer != NULL) {
         mk_buf_put_str(out, "\n[ticket_issuer]\n");
-        put_key_text(out, "name", c->ticket_issuer->name);
-        put_acl(out, &c->ticket_issuer->acl);
-        put_anchors(out, &e->issuer);
+        emit_key_text(out, "name", c->ticket_issuer->name);
+        emit_acl(out, &c->ticket_issuer->acl);
+        emit_anchors(out, &e->issuer);
     }
 }
 
-static void put_span(struct mk_buf *out, const struct coa_organism_config *o)
+static void emit_span(struct mk_buf *out, const struct coa_organism_config *o)
 {
     for (size_t i = 0; i < o->lattices.n; i++) {
         mk_buf_put_str(out, "\n[[span.lattice]]\n");
         if (o->lattices.v[i].name.n > 0)
-            put_key_text(out, "name", o->lattices.v[i].name);
-        put_key_id(out, "stable_id", &o->lattices.v[i].stable_id);
+            emit_key_text(out, "name", o->lattices.v[i].name);
+        emit_key_id(out, "stable_id", &o->lattices.v[i].stable_id);
         if (o->lattices.v[i].content_hash.some)
-            put_key_id(out, "content_hash", &o->lattices.v[i].content_hash.v);
+            emit_key_id(out, "content_hash", &o->lattices.v[i].content_hash.v);
     }
     for (size_t i = 0; i < o->organisms.n; i++) {
         mk_buf_put_str(out, "\n[[span.organism]]\n");
-        put_key_text(out, "role", o->organisms.v[i].role);
-        put_key_id(out, "stable_id", &o->organisms.v[i].stable_id);
+        emit_key_text(out, "role", o->organisms.v[i].role);
+        emit_key_id(out, "stable_id", &o->organisms.v[i].stable_id);
         if (o->organisms.v[i].content_hash.some)
-            put_key_id(out, "content_hash", &o->organisms.v[i].content_hash.v);
+            emit_key_id(out, "content_hash", &o->organisms.v[i].content_hash.v);
     }
 }
 
 /** Its fields where a service knows them, else the bytes. */
-static void put_content(struct mk_buf *out, const struct coa_organism_file *f)
+static void emit_content(struct mk_buf *out, const struct coa_organism_file *f)
 {
     mk_buf_put_str(out, "\n[content]\n");
     if (f->content != NULL) {
-        put_key_text(out, "type", mk_str_of(f->service->type));
+        emit_key_text(out, "type", mk_str_of(f->service->type));
         coa_print_toml(out, &f->service->content, f->content);
     } else {
         mk_buf_put_str(out, "hex = ");
-        put_hex(out, f->config.content.p, f->config.content.n);
+        emit_hex(out, f->config.content.p, f->config.content.n);
         mk_buf_put_str(out, "\n");
     }
 }
 
-static void put_declared(struct mk_buf *out, const struct coa_organism_file *f)
+static void emit_declared(struct mk_buf *out, const struct coa_organism_file *f)
 {
     for (unsigned i = 0; i < f->n_declared; i++) {
         const struct coa_surface *s = &f->surfaces.v[f->surfaces.n - f->n_declared + i];
 
         mk_buf_put_str(out, "\n[[surface]]\n");
-        put_key_text(out, "kind", s->kind);
-        put_key_text(out, "name", s->name);
-        put_key_text(out, "layout", s->layout);
+        emit_key_text(out, "kind", s->kind);
+        emit_key_text(out, "name", s->name);
+        emit_key_text(out, "layout", s->layout);
         if (f->declared[i].capacity > 0)
             mk_buf_printf(out, "capacity = %llu\n", (unsigned long long)f->declared[i].capacity);
     }
@@ -340,15 +340,15 @@ void emit_organism(struct mk_buf *out, const struct coa_organism_file *f,
     struct mk_retention kept;
 
     mk_buf_printf(out, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
-    put_key_text(out, "name", o->name);
+    emit_key_text(out, "name", o->name);
     if (o->network != NULL)
-        put_key_id(out, "network", o->network);
-    put_anchors(out, anchors);
+        emit_key_id(out, "network", o->network);
+    emit_anchors(out, anchors);
     if (f->notes.retention.p != NULL && mk_retention_parse(&kept, f->notes.retention, NULL) == 0)
-        put_key_text(out, "retention", f->notes.retention);
-    put_acl(out, &o->acl);
+        emit_key_text(out, "retention", f->notes.retention);
+    emit_acl(out, &o->acl);
     if (f->config.content.n > 0 || f->content != NULL)
-        put_content(out, f);
-    put_span(out, o);
-    put_declared(out, f);
+        emit_content(out, f);
+    emit_span(out, o);
+    emit_declared(out, f);
 }

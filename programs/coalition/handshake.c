@@ -41,7 +41,7 @@ struct part {
 
 static const struct coa_notes no_notes;
 
-static void lack(struct handshake *h, const char *where, const char *key)
+static void handshake_note_missing(struct handshake *h, const char *where, const char *key)
 {
     char path[WHERE_MAX + 64];
 
@@ -50,27 +50,27 @@ static void lack(struct handshake *h, const char *where, const char *key)
 }
 
 /* value is given, NULL when it is not stated. */
-static void state(struct part *p, const char *key, json_t *value, bool needed)
+static void handshake_state(struct part *p, const char *key, json_t *value, bool needed)
 {
     if (value == NULL && needed)
-        lack(p->h, p->where, key);
+        handshake_note_missing(p->h, p->where, key);
     if (value != NULL || needed)
         json_object_set_new(p->o, key, value != NULL ? value : json_null());
 }
 
-static json_t *text_or_none(struct mk_str a, struct mk_str b)
+static json_t *handshake_text_or_none(struct mk_str a, struct mk_str b)
 {
     struct mk_str s = a.p != NULL ? a : b;
 
     return s.p != NULL ? json_stringn(s.p, s.n) : NULL;
 }
 
-static void set_id(json_t *o, const char *key, const struct mk_id *id)
+static void handshake_set_id(json_t *o, const char *key, const struct mk_id *id)
 {
     json_object_set_new(o, key, json_id(id));
 }
 
-static json_t *json_datum(const struct mk_type *t, const void *value)
+static json_t *handshake_json_datum(const struct mk_type *t, const void *value)
 {
     struct mk_buf text = {0};
     json_t *o;
@@ -81,7 +81,7 @@ static json_t *json_datum(const struct mk_type *t, const void *value)
     return o;
 }
 
-static json_t *json_contacts(const struct coa_contacts *c)
+static json_t *handshake_json_contacts(const struct coa_contacts *c)
 {
     json_t *list = json_array();
 
@@ -90,7 +90,8 @@ static json_t *json_contacts(const struct coa_contacts *c)
     return list;
 }
 
-static json_t *json_surface_list(const struct coa_surfaces *s, const struct mk_id *stable_id)
+static json_t *handshake_json_surface_list(const struct coa_surfaces *s,
+                                           const struct mk_id *stable_id)
 {
     json_t *list = json_array();
 
@@ -107,7 +108,7 @@ static json_t *json_surface_list(const struct coa_surfaces *s, const struct mk_i
 
 /* --- the roll call ---------------------------------------------------------------------- */
 
-static json_t *roll_entry(json_t *roll, const struct mk_peer *peer)
+static json_t *handshake_roll_entry(json_t *roll, const struct mk_peer *peer)
 {
     json_t *wanted = peer != NULL ? json_id(peer) : json_null(), *entry;
     size_t i;
@@ -124,9 +125,10 @@ static json_t *roll_entry(json_t *roll, const struct mk_peer *peer)
     return entry;
 }
 
-static void enlist(struct handshake *h, const struct mk_peer *peer, json_t *name, const char *role)
+static void handshake_enlist(struct handshake *h, const struct mk_peer *peer, json_t *name,
+                             const char *role)
 {
-    json_t *entry = roll_entry(json_object_get(h->facts, "operators"), peer);
+    json_t *entry = handshake_roll_entry(json_object_get(h->facts, "operators"), peer);
 
     if (name != NULL && peer != NULL)
         json_object_set(entry, "name", name);
@@ -135,29 +137,29 @@ static void enlist(struct handshake *h, const struct mk_peer *peer, json_t *name
 
 /* --- what stands beside a component ------------------------------------------------------- */
 
-static bool gated_by_tdx(const struct mk_acl_clause *c)
+static bool handshake_gated_by_tdx(const struct mk_acl_clause *c)
 {
     return c->tag == mk_acl_clause_RequireTdx || c->tag == mk_acl_clause_VerifyPeerTdx ||
            c->tag == mk_acl_clause_TdxInSet || c->tag == mk_acl_clause_PeerTdxInSet ||
            (c->tag == mk_acl_clause_AttestationFloor && c->u.attestation_floor.level > 0);
 }
 
-static void add_measurements(json_t *list, const struct mk_acl_clause *c)
+static void handshake_add_measurements(json_t *list, const struct mk_acl_clause *c)
 {
     const struct mk_type *t = &mk_measurements_type;
 
     if (c->tag == mk_acl_clause_RequireTdx)
-        json_array_append_new(list, json_datum(t, &c->u.require_tdx.measurements));
+        json_array_append_new(list, handshake_json_datum(t, &c->u.require_tdx.measurements));
     if (c->tag == mk_acl_clause_VerifyPeerTdx)
-        json_array_append_new(list, json_datum(t, &c->u.verify_peer_tdx.measurements));
+        json_array_append_new(list, handshake_json_datum(t, &c->u.verify_peer_tdx.measurements));
     for (size_t i = 0; c->tag == mk_acl_clause_TdxInSet && i < c->u.tdx_in_set.set.n; i++)
-        json_array_append_new(list, json_datum(t, &c->u.tdx_in_set.set.v[i]));
+        json_array_append_new(list, handshake_json_datum(t, &c->u.tdx_in_set.set.v[i]));
     for (size_t i = 0; c->tag == mk_acl_clause_PeerTdxInSet && i < c->u.peer_tdx_in_set.set.n; i++)
-        json_array_append_new(list, json_datum(t, &c->u.peer_tdx_in_set.set.v[i]));
+        json_array_append_new(list, handshake_json_datum(t, &c->u.peer_tdx_in_set.set.v[i]));
 }
 
 /* A gate whose measurements stand in no clause needs them stated beside it. */
-static void describe_tdx(struct part *p)
+static void handshake_describe_tdx(struct part *p)
 {
     const struct mk_opt_measurements *m =
         p->notes->measurements.some ? &p->notes->measurements : &p->other->measurements;
@@ -165,68 +167,75 @@ static void describe_tdx(struct part *p)
     bool gated = m->some;
 
     if (m->some)
-        json_array_append_new(list, json_datum(&mk_measurements_type, &m->v));
+        json_array_append_new(list, handshake_json_datum(&mk_measurements_type, &m->v));
     for (size_t i = 0; p->acl != NULL && i < p->acl->clauses.n; i++) {
-        gated |= gated_by_tdx(&p->acl->clauses.v[i]);
+        gated |= handshake_gated_by_tdx(&p->acl->clauses.v[i]);
         if (!m->some)
-            add_measurements(list, &p->acl->clauses.v[i]);
+            handshake_add_measurements(list, &p->acl->clauses.v[i]);
     }
     if (p->acl != NULL || gated)
         json_object_set_new(p->o, "tdx_gated", json_boolean(gated));
     if (gated)
-        state(p, "measurements", json_array_size(list) > 0 ? json_incref(list) : NULL, true);
+        handshake_state(p, "measurements", json_array_size(list) > 0 ? json_incref(list) : NULL,
+                        true);
     json_decref(list);
 }
 
-static void describe_operator(struct part *p)
+static void handshake_describe_operator(struct part *p)
 {
     const struct mk_peer *owner =
         p->notes->operator.some ? &p->notes->operator.v : p->other->operator.some
         ? &p->other->operator.v : p->owner;
-    json_t *name = text_or_none(p->notes->operator_name, p->other->operator_name);
+    json_t *name = handshake_text_or_none(p->notes->operator_name, p->other->operator_name);
 
-    state(p, "operator", owner != NULL ? json_id(owner) : NULL, p->needs & NEED_OPERATOR);
+    handshake_state(p, "operator", owner != NULL ? json_id(owner) : NULL, p->needs & NEED_OPERATOR);
     if (p->role[0] != '\0')
-        enlist(p->h, owner, name, p->role);
-    state(p, "operator_name", name, false);
+        handshake_enlist(p->h, owner, name, p->role);
+    handshake_state(p, "operator_name", name, false);
 }
 
-static void describe(struct part *p)
+static void handshake_describe(struct part *p)
 {
     const struct coa_notes *n = p->notes, *m = p->other;
     const struct coa_contacts *committee = n->committee.n > 0 ? &n->committee : &m->committee;
     const struct mk_opt_id *root = n->ticket_root.some ? &n->ticket_root : &m->ticket_root;
 
-    state(p, "description", text_or_none(n->description, m->description),
-          p->needs & NEED_DESCRIPTION);
-    describe_operator(p);
-    state(p, "handshake", text_or_none(n->handshake, m->handshake), p->needs & NEED_HANDSHAKE);
-    state(p, "ticket_root", root->some ? json_id(&root->v) : NULL, p->needs & NEED_TICKET_ROOT);
+    handshake_state(p, "description", handshake_text_or_none(n->description, m->description),
+                    p->needs & NEED_DESCRIPTION);
+    handshake_describe_operator(p);
+    handshake_state(p, "handshake", handshake_text_or_none(n->handshake, m->handshake),
+                    p->needs & NEED_HANDSHAKE);
+    handshake_state(p, "ticket_root", root->some ? json_id(&root->v) : NULL,
+                    p->needs & NEED_TICKET_ROOT);
     if (p->acl != NULL)
-        json_object_set_new(p->o, "acl", json_datum(&mk_acl_clauses_type, &p->acl->clauses));
-    describe_tdx(p);
-    state(p, "committee", committee->n > 0 ? json_contacts(committee) : NULL,
-          p->needs & NEED_COMMITTEE);
-    state(p, "state_machine", text_or_none(n->state_machine, m->state_machine),
-          p->needs & NEED_STATE_MACHINE);
-    state(p, "failure_policy", text_or_none(n->failure_policy, m->failure_policy),
-          p->needs & NEED_FAILURE_POLICY);
-    state(p, "retention", text_or_none(n->retention, m->retention), p->needs & NEED_RETENTION);
+        json_object_set_new(p->o, "acl",
+                            handshake_json_datum(&mk_acl_clauses_type, &p->acl->clauses));
+    handshake_describe_tdx(p);
+    handshake_state(p, "committee", committee->n > 0 ? handshake_json_contacts(committee) : NULL,
+                    p->needs & NEED_COMMITTEE);
+    handshake_state(p, "state_machine", handshake_text_or_none(n->state_machine, m->state_machine),
+                    p->needs & NEED_STATE_MACHINE);
+    handshake_state(p, "failure_policy",
+                    handshake_text_or_none(n->failure_policy, m->failure_policy),
+                    p->needs & NEED_FAILURE_POLICY);
+    handshake_state(p, "retention", handshake_text_or_none(n->retention, m->retention),
+                    p->needs & NEED_RETENTION);
 }
 
-static void publish(struct handshake *h, const struct coa_publish *p)
+static void handshake_publish(struct handshake *h, const struct coa_publish *p)
 {
     struct part whole = {.h = h, .o = h->facts, .where = "publish"};
     struct mk_str none = {0};
 
-    state(&whole, "change_channel", text_or_none(p->change_channel, none), true);
-    state(&whole, "contact", text_or_none(p->contact, none), false);
-    state(&whole, "notes", text_or_none(p->notes, none), false);
+    handshake_state(&whole, "change_channel", handshake_text_or_none(p->change_channel, none),
+                    true);
+    handshake_state(&whole, "contact", handshake_text_or_none(p->contact, none), false);
+    handshake_state(&whole, "notes", handshake_text_or_none(p->notes, none), false);
 }
 
 /* --- organisms and lattices ------------------------------------------------------------------ */
 
-static json_t *json_spanned_lattices(const struct coa_lattice_refs *l)
+static json_t *handshake_json_spanned_lattices(const struct coa_lattice_refs *l)
 {
     json_t *list = json_array();
 
@@ -236,7 +245,7 @@ static json_t *json_spanned_lattices(const struct coa_lattice_refs *l)
     return list;
 }
 
-static json_t *json_spanned_organisms(const struct coa_organism_refs *o)
+static json_t *handshake_json_spanned_organisms(const struct coa_organism_refs *o)
 {
     json_t *list = json_array();
 
@@ -246,37 +255,39 @@ static json_t *json_spanned_organisms(const struct coa_organism_refs *o)
     return list;
 }
 
-static bool is_composite(const struct coa_organism_file *f)
+static bool handshake_is_composite(const struct coa_organism_file *f)
 {
     return f->config.lattices.n + f->config.organisms.n > 0;
 }
 
-static void organism_ids(json_t *o, const struct coa_organism_file *f)
+static void handshake_organism_ids(json_t *o, const struct coa_organism_file *f)
 {
     struct coa_organism_ids ids;
 
     coa_organism_file_ids(f, &ids);
-    set_id(o, "stable_id", &ids.stable_id);
+    handshake_set_id(o, "stable_id", &ids.stable_id);
     json_object_set_new(o, "member_id", json_id(&ids.member_id));
-    set_id(o, "content_hash", &ids.content_hash);
-    set_id(o, "organism_id", &ids.organism_id);
-    set_id(o, "committee_id", &ids.committee);
-    json_object_set_new(o, "surfaces", json_surface_list(&f->surfaces, &ids.stable_id));
-    json_object_set_new(o, "composite", json_boolean(is_composite(f)));
+    handshake_set_id(o, "content_hash", &ids.content_hash);
+    handshake_set_id(o, "organism_id", &ids.organism_id);
+    handshake_set_id(o, "committee_id", &ids.committee);
+    json_object_set_new(o, "surfaces", handshake_json_surface_list(&f->surfaces, &ids.stable_id));
+    json_object_set_new(o, "composite", json_boolean(handshake_is_composite(f)));
     if (f->config.lattices.n > 0)
-        json_object_set_new(o, "spanned_lattices", json_spanned_lattices(&f->config.lattices));
+        json_object_set_new(o, "spanned_lattices",
+                            handshake_json_spanned_lattices(&f->config.lattices));
     if (f->config.organisms.n > 0)
-        json_object_set_new(o, "spanned_organisms", json_spanned_organisms(&f->config.organisms));
+        json_object_set_new(o, "spanned_organisms",
+                            handshake_json_spanned_organisms(&f->config.organisms));
 }
 
-static void begin(struct handshake *ret, const char *kind, struct mk_str name)
+static void handshake_begin(struct handshake *ret, const char *kind, struct mk_str name)
 {
     ret->facts = json_pack("{s:s, s:s, s:o, s:i}", "format", "mosaik.handshake.v1", "kind", kind,
                            "name", json_text(name), "schema_version", (int)COA_SCHEMA_VERSION);
     ret->missing = json_array();
 }
 
-static unsigned organism_needs(const struct coa_organism_file *f)
+static unsigned handshake_organism_needs(const struct coa_organism_file *f)
 {
     unsigned needs = NEED_OPERATOR | NEED_COMMITTEE | NEED_DESCRIPTION | NEED_STATE_MACHINE |
                      NEED_FAILURE_POLICY | NEED_RETENTION;
@@ -290,19 +301,21 @@ void handshake_organism(struct handshake *ret, const struct coa_organism_file *f
                      .notes = &f->notes,
                      .other = &no_notes,
                      .acl = &f->config.acl,
-                     .needs = organism_needs(f)};
+                     .needs = handshake_organism_needs(f)};
 
-    begin(ret, "organism", f->config.name);
+    handshake_begin(ret, "organism", f->config.name);
     p.o = ret->facts;
-    organism_ids(p.o, f);
-    set_id(p.o, "network", &f->network);
-    state(&p, "content_type", text_or_none(f->content_type, (struct mk_str){0}), false);
+    handshake_organism_ids(p.o, f);
+    handshake_set_id(p.o, "network", &f->network);
+    handshake_state(&p, "content_type", handshake_text_or_none(f->content_type, (struct mk_str){0}),
+                    false);
     json_object_set_new(p.o, "content", json_hex(f->config.content.p, f->config.content.n));
-    describe(&p);
-    publish(ret, &f->publish);
+    handshake_describe(&p);
+    handshake_publish(ret, &f->publish);
 }
 
-static void lattice_organism(struct handshake *h, const struct coa_lattice_file *f, unsigned i)
+static void handshake_lattice_organism(struct handshake *h, const struct coa_lattice_file *f,
+                                       unsigned i)
 {
     const struct coa_organism_file *organism = f->organisms[i];
     struct part p = {.h = h,
@@ -316,8 +329,8 @@ static void lattice_organism(struct handshake *h, const struct coa_lattice_file 
     snprintf(p.role, sizeof p.role, "%s", COA_LATTICE_ORGANISM_NAMES[i]);
     json_object_set_new(p.o, "role", json_string(COA_LATTICE_ORGANISM_NAMES[i]));
     json_object_set_new(p.o, "organism", json_text(organism->config.name));
-    organism_ids(p.o, organism);
-    describe(&p);
+    handshake_organism_ids(p.o, organism);
+    handshake_describe(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
 }
 
@@ -333,25 +346,26 @@ void handshake_lattice(struct handshake *ret, const struct coa_lattice_file *f)
     struct mk_member_id member = mk_member_id_of(&stable_id);
     json_t *operators;
 
-    begin(ret, "lattice", f->config.name);
+    handshake_begin(ret, "lattice", f->config.name);
     p.o = ret->facts;
     json_object_set_new(p.o, "chain_id", json_integer((json_int_t)f->config.chain_id));
-    set_id(p.o, "stable_id", &stable_id);
+    handshake_set_id(p.o, "stable_id", &stable_id);
     json_object_set_new(p.o, "member_id", json_id(&member));
-    set_id(p.o, "content_hash", &id);
+    handshake_set_id(p.o, "content_hash", &id);
     operators = json_array();
     json_object_set_new(p.o, "operators", operators);
-    describe(&p);
-    publish(ret, &f->publish);
+    handshake_describe(&p);
+    handshake_publish(ret, &f->publish);
     json_object_set_new(p.o, "organisms", json_array());
     for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
-        lattice_organism(ret, f, i);
+        handshake_lattice_organism(ret, f, i);
 }
 
 /* --- coalitions ---------------------------------------------------------------------------------
  */
 
-static void coalition_lattice(struct handshake *h, const struct coa_coalition_file *f, size_t i)
+static void handshake_coalition_lattice(struct handshake *h, const struct coa_coalition_file *f,
+                                        size_t i)
 {
     const struct coa_lattice_ref *l = &f->config.lattices.v[i];
     struct mk_member_id member = mk_member_id_of(&l->stable_id);
@@ -364,15 +378,16 @@ static void coalition_lattice(struct handshake *h, const struct coa_coalition_fi
     snprintf(p.where, sizeof p.where, "lattice[%zu]", i);
     snprintf(p.role, sizeof p.role, "lattice %.*s", (int)l->name.n, l->name.p);
     json_object_set_new(p.o, "name", json_text(l->name));
-    set_id(p.o, "stable_id", &l->stable_id);
+    handshake_set_id(p.o, "stable_id", &l->stable_id);
     json_object_set_new(p.o, "member_id", json_id(&member));
     if (l->content_hash.some)
-        set_id(p.o, "content_hash", &l->content_hash.v);
-    describe(&p);
+        handshake_set_id(p.o, "content_hash", &l->content_hash.v);
+    handshake_describe(&p);
     json_array_append_new(json_object_get(h->facts, "lattices"), p.o);
 }
 
-static void coalition_organism(struct handshake *h, const struct coa_coalition_file *f, size_t i)
+static void handshake_coalition_organism(struct handshake *h, const struct coa_coalition_file *f,
+                                         size_t i)
 {
     const struct coa_organism_ref *r = &f->config.organisms.v[i];
     const struct coa_notes *notes = f->organisms != NULL ? &f->organisms[i] : &no_notes;
@@ -388,32 +403,33 @@ static void coalition_organism(struct handshake *h, const struct coa_coalition_f
 
     if (own == NULL || own->config.acl.clauses.n > 0)
         p.needs |= NEED_TICKET_ROOT; /* an open one needs no ticket */
-    if (own != NULL && is_composite(own))
+    if (own != NULL && handshake_is_composite(own))
         p.needs |= NEED_STATE_MACHINE;
     snprintf(p.where, sizeof p.where, "organism[%zu]", i);
     snprintf(p.role, sizeof p.role, "organism %.*s", (int)r->role.n, r->role.p);
     json_object_set_new(p.o, "role", json_text(r->role));
-    set_id(p.o, "stable_id", &r->stable_id);
+    handshake_set_id(p.o, "stable_id", &r->stable_id);
     json_object_set_new(p.o, "member_id", json_id(&member));
     json_object_set_new(p.o, "pinned", json_boolean(r->content_hash.some));
     if (r->content_hash.some)
-        set_id(p.o, "content_hash", &r->content_hash.v);
-    set_id(p.o, "fingerprint", &fp);
+        handshake_set_id(p.o, "content_hash", &r->content_hash.v);
+    handshake_set_id(p.o, "fingerprint", &fp);
     if (own != NULL)
-        organism_ids(p.o, own);
-    describe(&p);
+        handshake_organism_ids(p.o, own);
+    handshake_describe(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
 }
 
 /* The catalogue is all that Atlas's content says, and it stands above. */
-static void module_parameters(json_t *o, enum coa_module_kind kind, struct mk_bytes content)
+static void handshake_module_parameters(json_t *o, enum coa_module_kind kind,
+                                        struct mk_bytes content)
 {
     struct mk_arena arena = {0};
     const struct mk_type *t = coa_module_content_type(kind);
     void *value = mk_arena_take(&arena, t->size);
 
     if (kind != COA_ATLAS && mk_decode(value, t, content, &arena, NULL) == 0)
-        json_object_set_new(o, "parameters", json_datum(t, value));
+        json_object_set_new(o, "parameters", handshake_json_datum(t, value));
     if (kind == COA_CHRONICLE) {
         const struct coa_chronicle_content *c = value;
 
@@ -422,20 +438,22 @@ static void module_parameters(json_t *o, enum coa_module_kind kind, struct mk_by
     mk_arena_done(&arena);
 }
 
-static void module_ids(json_t *o, enum coa_module_kind kind, const struct coa_module_ids *ids)
+static void handshake_module_ids(json_t *o, enum coa_module_kind kind,
+                                 const struct coa_module_ids *ids)
 {
     struct coa_surfaces surfaces = coa_module_surfaces(kind);
 
-    set_id(o, "module_root", &ids->module_root);
-    set_id(o, "module_id", &ids->module_id);
-    set_id(o, "module_fp", &ids->module_fp);
-    set_id(o, "content_hash", &ids->content_hash);
-    set_id(o, "committee_id", &ids->committee);
-    json_object_set_new(o, "surfaces", json_surface_list(&surfaces, &ids->module_root));
+    handshake_set_id(o, "module_root", &ids->module_root);
+    handshake_set_id(o, "module_id", &ids->module_id);
+    handshake_set_id(o, "module_fp", &ids->module_fp);
+    handshake_set_id(o, "content_hash", &ids->content_hash);
+    handshake_set_id(o, "committee_id", &ids->committee);
+    json_object_set_new(o, "surfaces", handshake_json_surface_list(&surfaces, &ids->module_root));
 }
 
-static void coalition_module(struct handshake *h, const struct coa_coalition_file *f,
-                             const struct coa_coalition_ids *ids, enum coa_module_kind kind)
+static void handshake_coalition_module(struct handshake *h, const struct coa_coalition_file *f,
+                                       const struct coa_coalition_ids *ids,
+                                       enum coa_module_kind kind)
 {
     const struct coa_module_config *body = coa_module_body(&f->config, kind);
     const char *name = coa_module_name(kind);
@@ -454,13 +472,13 @@ static void coalition_module(struct handshake *h, const struct coa_coalition_fil
     snprintf(p.role, sizeof p.role, "module %s", name);
     p.acl = &body->acl;
     json_object_set_new(p.o, "instance", json_text(body->instance));
-    module_ids(p.o, kind, &ids->modules[kind]);
-    module_parameters(p.o, kind, body->content);
-    describe(&p);
+    handshake_module_ids(p.o, kind, &ids->modules[kind]);
+    handshake_module_parameters(p.o, kind, body->content);
+    handshake_describe(&p);
 }
 
-static void coalition_issuer(struct handshake *h, const struct coa_coalition_file *f,
-                             const struct coa_coalition_ids *ids)
+static void handshake_coalition_issuer(struct handshake *h, const struct coa_coalition_file *f,
+                                       const struct coa_coalition_ids *ids)
 {
     const struct coa_ticket_issuer_config *t = f->config.ticket_issuer;
     struct part p = {.h = h,
@@ -477,13 +495,13 @@ static void coalition_issuer(struct handshake *h, const struct coa_coalition_fil
         return;
     p.acl = &t->acl;
     json_object_set_new(p.o, "name", json_text(t->name));
-    set_id(p.o, "root", &ids->tickets_root);
-    set_id(p.o, "fingerprint", &ids->ticket_issuer_fp);
-    describe(&p);
+    handshake_set_id(p.o, "root", &ids->tickets_root);
+    handshake_set_id(p.o, "fingerprint", &ids->ticket_issuer_fp);
+    handshake_describe(&p);
 }
 
 /* The definition itself, both ways of writing it. */
-static void definition(json_t *facts, const struct coa_coalition_config *c)
+static void handshake_definition(json_t *facts, const struct coa_coalition_config *c)
 {
     struct mk_buf header = {0}, serial = {0};
 
@@ -495,29 +513,30 @@ static void definition(json_t *facts, const struct coa_coalition_config *c)
     mk_buf_done(&serial);
 }
 
-static void coalition_head(struct handshake *h, const struct coa_coalition_file *f,
-                           const struct coa_coalition_ids *ids)
+static void handshake_coalition_head(struct handshake *h, const struct coa_coalition_file *f,
+                                     const struct coa_coalition_ids *ids)
 {
     struct part whole = {.h = h, .o = h->facts, .where = ""};
 
-    set_id(whole.o, "coalition_id", &ids->coalition_id);
+    handshake_set_id(whole.o, "coalition_id", &ids->coalition_id);
     if (!f->serialised) {
         struct mk_id anchors = coa_file_anchors_digest(f, ids, NULL);
 
-        set_id(whole.o, "anchors_digest", &anchors);
+        handshake_set_id(whole.o, "anchors_digest", &anchors);
     }
     json_object_set_new(
         whole.o, "retirement_policy",
         json_string(f->config.retirement_policy == COA_LENIENT ? "lenient" : "conservative"));
-    state(&whole, "operator", f->operator.some ? json_id(&f->operator.v) : NULL, true);
-    publish(h, &f->publish);
-    state(&whole, "peers", f->peers.n > 0 ? json_contacts(&f->peers) : NULL, true);
+    handshake_state(&whole, "operator", f->operator.some ? json_id(&f->operator.v) : NULL, true);
+    handshake_publish(h, &f->publish);
+    handshake_state(&whole, "peers", f->peers.n > 0 ? handshake_json_contacts(&f->peers) : NULL,
+                    true);
     for (size_t i = 0; i < 4; i++) {
         static const char *const lists[] = {"lattices", "organisms", "modules", "operators"};
 
         json_object_set_new(whole.o, lists[i], json_array());
     }
-    enlist(h, f->operator.some ? &f->operator.v : NULL, NULL, "coalition");
+    handshake_enlist(h, f->operator.some ? &f->operator.v : NULL, NULL, "coalition");
 }
 
 void handshake_coalition(struct handshake *ret, const struct coa_coalition_file *f)
@@ -525,16 +544,16 @@ void handshake_coalition(struct handshake *ret, const struct coa_coalition_file 
     struct coa_coalition_ids ids;
 
     coa_coalition_derive(&f->config, &ids, NULL);
-    begin(ret, "coalition", f->config.instance_name);
-    coalition_head(ret, f, &ids);
+    handshake_begin(ret, "coalition", f->config.instance_name);
+    handshake_coalition_head(ret, f, &ids);
     for (size_t i = 0; i < f->config.lattices.n; i++)
-        coalition_lattice(ret, f, i);
+        handshake_coalition_lattice(ret, f, i);
     for (size_t i = 0; i < f->config.organisms.n; i++)
-        coalition_organism(ret, f, i);
+        handshake_coalition_organism(ret, f, i);
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++)
-        coalition_module(ret, f, &ids, (enum coa_module_kind)i);
-    coalition_issuer(ret, f, &ids);
-    definition(ret->facts, &f->config);
+        handshake_coalition_module(ret, f, &ids, (enum coa_module_kind)i);
+    handshake_coalition_issuer(ret, f, &ids);
+    handshake_definition(ret->facts, &f->config);
 }
 
 void handshake_done(struct handshake *h)

@@ -49,7 +49,7 @@ static const char style[] =
     "p{margin:1pt 0}a{color:inherit}}\n"
     "</style>\n";
 
-static void put_escaped(struct mk_buf *out, const char *s, size_t n)
+static void page_put_escaped(struct mk_buf *out, const char *s, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         switch (s[i]) {
@@ -71,53 +71,53 @@ static void put_escaped(struct mk_buf *out, const char *s, size_t n)
     }
 }
 
-static void put_string(struct mk_buf *out, const json_t *s)
+static void page_put_string(struct mk_buf *out, const json_t *s)
 {
-    put_escaped(out, json_string_value(s), json_string_length(s));
+    page_put_escaped(out, json_string_value(s), json_string_length(s));
 }
 
-static bool is_id(const char *s, size_t n)
+static bool page_is_id(const char *s, size_t n)
 {
     return n >= 32 && strspn(s, "0123456789abcdef") == n;
 }
 
-static bool is_link(const char *s, size_t n)
+static bool page_is_link(const char *s, size_t n)
 {
     return strlen(s) == n && (strncmp(s, "https://", 8) == 0 || strncmp(s, "http://", 7) == 0) &&
            strcspn(s, " \t\r\n\"'<>\\") == n;
 }
 
-static void put_text(struct mk_buf *out, const json_t *s)
+static void page_put_text(struct mk_buf *out, const json_t *s)
 {
     const char *text = json_string_value(s);
     size_t n = json_string_length(s);
 
-    if (is_id(text, n) || (n > 65 && text[64] == '@')) {
+    if (page_is_id(text, n) || (n > 65 && text[64] == '@')) {
         mk_buf_put_str(out, "<code>");
-        put_string(out, s);
+        page_put_string(out, s);
         mk_buf_put_str(out, "</code>");
-    } else if (is_link(text, n)) {
+    } else if (page_is_link(text, n)) {
         mk_buf_put_str(out, "<a rel=\"noopener noreferrer\" href=\"");
-        put_string(out, s);
+        page_put_string(out, s);
         mk_buf_put_str(out, "\">");
-        put_string(out, s);
+        page_put_string(out, s);
         mk_buf_put_str(out, "</a>");
     } else {
-        put_string(out, s);
+        page_put_string(out, s);
     }
 }
 
 /* "stable_id" -> "stable id". */
-static void put_label(struct mk_buf *out, const char *key)
+static void page_put_label(struct mk_buf *out, const char *key)
 {
     for (; *key != '\0'; key++)
         mk_buf_put_u8(out, *key == '_' ? ' ' : (uint8_t)*key);
 }
 
-static void put_value(struct mk_buf *out, const json_t *v);
+static void page_put_value(struct mk_buf *out, const json_t *v);
 
 /* An object within a row, on as few lines as it takes; what is null there does not apply. */
-static void put_inner(struct mk_buf *out, const json_t *o)
+static void page_put_inner(struct mk_buf *out, const json_t *o)
 {
     const char *key, *separator = "";
     json_t *v;
@@ -128,15 +128,15 @@ static void put_inner(struct mk_buf *out, const json_t *o)
             continue;
         mk_buf_printf(out, "<span%s>%s<span class=\"k\">",
                       strcmp(key, "layout") == 0 ? " class=\"layout\"" : "", separator);
-        put_label(out, key);
+        page_put_label(out, key);
         mk_buf_put_str(out, "</span> ");
-        put_value(out, v);
+        page_put_value(out, v);
         mk_buf_put_str(out, "</span>");
         separator = " ";
     }
 }
 
-static void put_list(struct mk_buf *out, const json_t *list)
+static void page_put_list(struct mk_buf *out, const json_t *list)
 {
     size_t i;
     json_t *v;
@@ -146,12 +146,12 @@ static void put_list(struct mk_buf *out, const json_t *list)
     json_array_foreach(list, i, v)
     {
         mk_buf_put_str(out, "<div>");
-        put_value(out, v);
+        page_put_value(out, v);
         mk_buf_put_str(out, "</div>");
     }
 }
 
-static void put_value(struct mk_buf *out, const json_t *v)
+static void page_put_value(struct mk_buf *out, const json_t *v)
 {
     if (json_is_null(v))
         mk_buf_put_str(out, "<span class=\"not\">not stated</span>");
@@ -160,35 +160,35 @@ static void put_value(struct mk_buf *out, const json_t *v)
     else if (json_is_integer(v))
         mk_buf_printf(out, "%lld", (long long)json_integer_value(v));
     else if (json_is_string(v))
-        put_text(out, v);
+        page_put_text(out, v);
     else if (json_is_array(v))
-        put_list(out, v);
+        page_put_list(out, v);
     else
-        put_inner(out, v);
+        page_put_inner(out, v);
 }
 
 /* In print, short rows share a line. */
-static bool is_short(const json_t *v)
+static bool page_is_short(const json_t *v)
 {
     return json_is_boolean(v) || json_is_integer(v) || json_is_null(v) ||
            (json_is_array(v) && json_array_size(v) == 0) ||
            (json_is_string(v) && json_string_length(v) <= 40);
 }
 
-static void put_row(struct mk_buf *out, const char *key, const json_t *v)
+static void page_put_row(struct mk_buf *out, const char *key, const json_t *v)
 {
-    mk_buf_put_str(out, is_short(v) ? "<div class=\"s\"><dt>" : "<div><dt>");
-    put_label(out, key);
+    mk_buf_put_str(out, page_is_short(v) ? "<div class=\"s\"><dt>" : "<div><dt>");
+    page_put_label(out, key);
     mk_buf_put_str(out, "</dt><dd>");
     if (strcmp(key, "acl") == 0 && json_array_size(v) == 0)
         mk_buf_put_str(out, "open to everyone");
     else
-        put_value(out, v);
+        page_put_value(out, v);
     mk_buf_put_str(out, "</dd></div>\n");
 }
 
 /* The key that names a card. */
-static const char *title_key(const json_t *card)
+static const char *page_title_key(const json_t *card)
 {
     static const char *const keys[] = {"name", "role", "kind", "operator"};
 
@@ -199,16 +199,16 @@ static const char *title_key(const json_t *card)
     return NULL;
 }
 
-static void put_card(struct mk_buf *out, const json_t *card)
+static void page_put_card(struct mk_buf *out, const json_t *card)
 {
-    const char *title = title_key(card), *key;
+    const char *title = page_title_key(card), *key;
     bool off = json_is_false(json_object_get(card, "shipped"));
     json_t *v;
 
     mk_buf_put_str(out, off ? "<article class=\"off\">" : "<article>");
     if (title != NULL) {
         mk_buf_put_str(out, "<h3>");
-        put_text(out, json_object_get(card, title));
+        page_put_text(out, json_object_get(card, title));
         mk_buf_put_str(out, "</h3>\n");
     }
     if (off) {
@@ -220,13 +220,13 @@ static void put_card(struct mk_buf *out, const json_t *card)
     json_object_foreach((json_t *)card, key, v)
     {
         if (title == NULL || strcmp(key, title) != 0)
-            put_row(out, key, v);
+            page_put_row(out, key, v);
     }
     mk_buf_put_str(out, "</dl></article>\n");
 }
 
-static void put_section(struct mk_buf *out, const json_t *facts, const char *key,
-                        const char *heading)
+static void page_put_section(struct mk_buf *out, const json_t *facts, const char *key,
+                             const char *heading)
 {
     json_t *v = json_object_get(facts, key), *card;
     size_t i;
@@ -235,12 +235,12 @@ static void put_section(struct mk_buf *out, const json_t *facts, const char *key
         return;
     mk_buf_printf(out, "<section id=\"%s\"><h2>%s</h2>\n", key, heading);
     if (json_is_object(v))
-        put_card(out, v);
+        page_put_card(out, v);
     else if (json_array_size(v) == 0)
         mk_buf_put_str(out, "<p>none</p>\n");
     json_array_foreach(v, i, card)
     {
-        put_card(out, card);
+        page_put_card(out, card);
     }
     mk_buf_put_str(out, "</section>\n");
 }
@@ -253,7 +253,7 @@ static const struct {
                 {"ticket_issuer", "Ticket issuer"},
                 {"operators", "Operator roll call"}};
 
-static bool is_apart(const char *key)
+static bool page_is_apart(const char *key)
 {
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
         if (strcmp(sections[i].key, key) == 0)
@@ -263,19 +263,19 @@ static bool is_apart(const char *key)
            strcmp(key, "config_hex") == 0;
 }
 
-static void put_definition(struct mk_buf *out, const json_t *facts, const char *key,
-                           const char *summary)
+static void page_put_definition(struct mk_buf *out, const json_t *facts, const char *key,
+                                const char *summary)
 {
     const json_t *v = json_object_get(facts, key);
 
     if (v == NULL)
         return;
     mk_buf_printf(out, "<details><summary>%s</summary><pre>", summary);
-    put_string(out, v);
+    page_put_string(out, v);
     mk_buf_put_str(out, "</pre></details>\n");
 }
 
-static void put_missing(struct mk_buf *out, const json_t *missing)
+static void page_put_missing(struct mk_buf *out, const json_t *missing)
 {
     size_t i;
     json_t *v;
@@ -286,12 +286,12 @@ static void put_missing(struct mk_buf *out, const json_t *missing)
     json_array_foreach(missing, i, v)
     {
         mk_buf_put_str(out, i > 0 ? ", " : "");
-        put_string(out, v);
+        page_put_string(out, v);
     }
     mk_buf_put_str(out, "</p></section>\n");
 }
 
-static void put_head(struct mk_buf *out, const struct handshake *h, const char *json_name)
+static void page_put_head(struct mk_buf *out, const struct handshake *h, const char *json_name)
 {
     const json_t *name = json_object_get(h->facts, "name");
     const char *key;
@@ -300,33 +300,33 @@ static void put_head(struct mk_buf *out, const struct handshake *h, const char *
     mk_buf_put_str(out, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n");
     mk_buf_put_str(out, head);
     mk_buf_put_str(out, "<title>");
-    put_string(out, name);
+    page_put_string(out, name);
     mk_buf_put_str(out, ": handshake</title>\n");
     mk_buf_put_str(out, style);
     mk_buf_put_str(out, "</head>\n<body>\n<main>\n<h1>");
-    put_string(out, name);
+    page_put_string(out, name);
     mk_buf_put_str(out, "</h1>\n<p>A fingerprint names what is written here; it does not sign it. "
                         "Compare every id with what its own operator publishes. The same facts "
                         "for programs: <a href=\"");
-    put_escaped(out, json_name, strlen(json_name));
+    page_put_escaped(out, json_name, strlen(json_name));
     mk_buf_put_str(out, "\">");
-    put_escaped(out, json_name, strlen(json_name));
+    page_put_escaped(out, json_name, strlen(json_name));
     mk_buf_put_str(out, "</a></p>\n<section id=\"facts\"><dl>\n");
     json_object_foreach(h->facts, key, v)
     {
-        if (!is_apart(key))
-            put_row(out, key, v);
+        if (!page_is_apart(key))
+            page_put_row(out, key, v);
     }
     mk_buf_put_str(out, "</dl></section>\n");
 }
 
 void handshake_page(struct mk_buf *out, const struct handshake *h, const char *name)
 {
-    put_head(out, h, name);
+    page_put_head(out, h, name);
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++)
-        put_section(out, h->facts, sections[i].key, sections[i].heading);
-    put_missing(out, h->missing);
-    put_definition(out, h->facts, "config_c", "The config as a C header");
-    put_definition(out, h->facts, "config_hex", "The serialised config");
+        page_put_section(out, h->facts, sections[i].key, sections[i].heading);
+    page_put_missing(out, h->missing);
+    page_put_definition(out, h->facts, "config_c", "The config as a C header");
+    page_put_definition(out, h->facts, "config_hex", "The serialised config");
     mk_buf_put_str(out, "</main>\n</body>\n</html>\n");
 }

@@ -27,7 +27,7 @@ void issuer_done(struct issuer *i)
     coa_coalition_file_done(&i->f);
 }
 
-static bool in_roster(const struct mk_roster *r, const struct mk_peer *peer)
+static bool issuer_in_roster(const struct mk_roster *r, const struct mk_peer *peer)
 {
     for (size_t i = 0; i < r->peers.n; i++) {
         if (mk_peer_eq(&r->peers.v[i], peer))
@@ -55,7 +55,7 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
         shares[k].peer = key.peer;
         sign(&key, i, what, &shares[k].signature);
         mk_key_done(&key);
-        if (!in_roster(&i->roster, &shares[k].peer))
+        if (!issuer_in_roster(&i->roster, &shares[k].peer))
             return complain(STATUS_CHECK, "%s: %s is not on the issuer's roster", keys[k],
                             mk_peer_hex(&shares[k].peer, hex));
         for (unsigned j = 0; j < k; j++) {

@@ -45,7 +45,7 @@ int make_key(struct mk_key *ret, const char *path, struct mk_fault *reterr)
 }
 
 /** A file of keys is for its owner alone. */
-static int check_mode(const char *path, struct mk_fault *reterr)
+static int keyfile_check_mode(const char *path, struct mk_fault *reterr)
 {
     struct stat st;
 
@@ -67,7 +67,7 @@ int load_key(struct mk_key *ret, const char *path, struct mk_fault *reterr)
     mk_wipe(b.p, b.cap);
     mk_buf_done(&b);
     if (rv == 0)
-        rv = check_mode(path, reterr);
+        rv = keyfile_check_mode(path, reterr);
     if (rv != 0)
         mk_key_done(ret);
     return rv;

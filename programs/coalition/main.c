@@ -40,7 +40,7 @@ static const struct command commands[] = {
     {"new", "begin a service of your own", cmd_new},
 };
 
-static void print_help(void)
+static void main_print_help(void)
 {
     printf("Usage: coalition COMMAND [ARGUMENT...]\n"
            "Coordination of agents without a central authority.\n\nCommands:\n");
@@ -52,7 +52,7 @@ static void print_help(void)
            "thing is not there, 2 wrong usage or a bad file, 3 not reachable in time.\n");
 }
 
-static int run(const struct command *c, int argc, char **argv)
+static int main_run(const struct command *c, int argc, char **argv)
 {
     char name[64];
     int status;
@@ -104,7 +104,7 @@ int main(int argc, char **argv)
     matched = service_commands_match(argc - 1, argv + 1);
     if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 ||
         strcmp(argv[1], "help") == 0) {
-        print_help();
+        main_print_help();
         flush_output();
         return STATUS_DONE;
     }
@@ -117,7 +117,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
         /* A service may add a verb to one of ours, such as `check`. */
         if (matched < 2 && strcmp(argv[1], commands[i].name) == 0)
-            return run(&commands[i], argc - 1, argv + 1);
+            return main_run(&commands[i], argc - 1, argv + 1);
     }
     if (matched > 0)
         return service_commands_run(argc - 1, argv + 1);

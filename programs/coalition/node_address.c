@@ -14,7 +14,7 @@
 /* --- a node file ----------------------------------------------------------------------------- */
 
 /** word, or word/node.toml, when there is such a file; else NULL. */
-static const char *config_at(struct mk_arena *arena, const char *word)
+static const char *address_config_at(struct mk_arena *arena, const char *word)
 {
     size_t n = strlen(word) + sizeof "/" CONFIG;
     char *path = mk_arena_take(arena, n);
@@ -25,8 +25,8 @@ static const char *config_at(struct mk_arena *arena, const char *word)
     return access(word, F_OK) == 0 ? mk_arena_str(arena, mk_str_of(word)).p : NULL;
 }
 
-static int of_file(struct mk_arena *arena, const char *config, struct mk_str *ret,
-                   struct mk_fault *fault)
+static int address_of_file(struct mk_arena *arena, const char *config, struct mk_str *ret,
+                           struct mk_fault *fault)
 {
     struct coa_node_file f = {0};
     struct mk_buf b = {0};
@@ -54,13 +54,13 @@ static int of_file(struct mk_arena *arena, const char *config, struct mk_str *re
 
 /* --- a peer's beginning ---------------------------------------------------------------------- */
 
-static bool is_hex(const char *s)
+static bool address_is_hex(const char *s)
 {
     return s[strspn(s, "0123456789abcdef")] == '\0';
 }
 
 /** How many members begin so; *ret: the last of them. */
-static unsigned begins(struct agent *a, const char *word, struct mk_str *ret)
+static unsigned address_has_prefix(struct agent *a, const char *word, struct mk_str *ret)
 {
     struct mk_status_answer *v;
     size_t n = agent_members(a, &v), len = strlen(word);
@@ -90,15 +90,15 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
         *ret = mk_arena_str(arena, mk_str_of(word));
         return 0;
     }
-    config = config_at(arena, word);
+    config = address_config_at(arena, word);
     if (config == NULL && a != NULL)
-        config = config_at(arena, path_beside(arena, file, mk_str_of(word)));
+        config = address_config_at(arena, path_beside(arena, file, mk_str_of(word)));
     if (config != NULL) {
-        rv = of_file(arena, config, ret, &fault);
+        rv = address_of_file(arena, config, ret, &fault);
         return rv != 0 ? complain_of(rv, &fault) : 0;
     }
-    if (a != NULL && strlen(word) >= PREFIX_MIN && is_hex(word))
-        n = begins(a, word, ret);
+    if (a != NULL && strlen(word) >= PREFIX_MIN && address_is_hex(word))
+        n = address_has_prefix(a, word, ret);
     if (n == 1)
         return 0;
     if (n > 1)

@@ -27,7 +27,7 @@ static const struct argp_option *option_named(const struct argp *a, const char *
 }
 
 /** What getopt would not take: the last word that it looked at. */
-static void wrong_option(const struct argp *a, const struct argp_state *state)
+static void options_refuse_unknown(const struct argp *a, const struct argp_state *state)
 {
     const char *word = state->argv[state->next > 1 ? state->next - 1 : 1];
     const struct argp_option *o;
@@ -91,10 +91,10 @@ static char *options_with_sign(char *word)
     return word;
 }
 
-static error_t parse_shim(int key, char *arg, struct argp_state *state)
+static error_t options_parse_shim(int key, char *arg, struct argp_state *state)
 {
     if (key == ARGP_KEY_ERROR)
-        wrong_option(parsing, state);
+        options_refuse_unknown(parsing, state);
     for (int i = 1; key == ARGP_KEY_ARGS && i < state->argc; i++)
         state->argv[i] = options_with_sign(state->argv[i]);
     return parsing->parser(key, options_with_sign(arg), state);
@@ -108,7 +108,7 @@ void parse_options_with(const struct argp *a, int argc, char **argv, unsigned fl
 
     option_aliases(a, argc, argv);
     parsing = a;
-    shim.parser = parse_shim;
+    shim.parser = options_parse_shim;
     for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "--usage") == 0 ||
             strcmp(argv[i], "-?") == 0)

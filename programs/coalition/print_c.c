@@ -6,7 +6,7 @@
 #include <ctype.h>
 
 /* A value's initialiser, as deep as what stands around it. */
-static void put_value(struct mk_buf *out, const struct mk_type *t, const void *value, int depth)
+static void print_value(struct mk_buf *out, const struct mk_type *t, const void *value, int depth)
 {
     struct mk_buf text = {0};
 
@@ -19,24 +19,24 @@ static void put_value(struct mk_buf *out, const struct mk_type *t, const void *v
     mk_buf_done(&text);
 }
 
-static void put_module(struct mk_buf *out, enum coa_module_kind kind,
-                       const struct coa_module_config *m)
+static void print_module(struct mk_buf *out, enum coa_module_kind kind,
+                         const struct coa_module_config *m)
 {
     const char *name = coa_module_name(kind);
 
     mk_buf_printf(out, "    .%s = &(const struct coa_%s_config){.body = {\n", name, name);
     mk_buf_put_str(out, "        .instance = ");
-    put_value(out, &mk_name_type, &m->instance, 2);
+    print_value(out, &mk_name_type, &m->instance, 2);
     mk_buf_put_str(out, ",\n        .content = ");
-    put_value(out, &coa_content_type, &m->content, 2);
+    print_value(out, &coa_content_type, &m->content, 2);
     mk_buf_put_str(out, ",\n        .acl = ");
-    put_value(out, &mk_acl_composition_type, &m->acl, 2);
+    print_value(out, &mk_acl_composition_type, &m->acl, 2);
     mk_buf_put_str(out, ",\n    }},\n");
 }
 
 /* A C identifier in capitals; out is empty. Of a name without an ASCII letter or digit nothing
  * would be left to tell it from another, so its bytes follow in hex. */
-static void put_identifier(struct mk_buf *out, struct mk_str name)
+static void print_identifier(struct mk_buf *out, struct mk_str name)
 {
     bool spelled = false;
 
@@ -61,7 +61,7 @@ void print_c(struct mk_buf *out, const struct coa_coalition_config *c)
     struct mk_buf name = {0};
     char hex[MK_ID_HEX];
 
-    put_identifier(&name, c->instance_name);
+    print_identifier(&name, c->instance_name);
     mk_buf_put_u8(&name, 0);
     mk_buf_printf(out,
                   "/* Printed by `coalition freeze --c`. Fingerprint (coalition_id):\n * %s */\n"
@@ -71,21 +71,21 @@ void print_c(struct mk_buf *out, const struct coa_coalition_config *c)
                   mk_id_hex(&id, hex), (char *)name.p, (char *)name.p, (char *)name.p);
     mk_buf_put_str(out, "    .schema_version = COA_SCHEMA_VERSION,\n"
                         "    .seed = COA_ROOT_SEED_INIT,\n    .instance_name = ");
-    put_value(out, &mk_name_type, &c->instance_name, 1);
+    print_value(out, &mk_name_type, &c->instance_name, 1);
     mk_buf_put_str(out, ",\n    .lattices = ");
-    put_value(out, &coa_lattice_refs_type, &c->lattices, 1);
+    print_value(out, &coa_lattice_refs_type, &c->lattices, 1);
     mk_buf_put_str(out, ",\n    .organisms = ");
-    put_value(out, &coa_organism_refs_type, &c->organisms, 1);
+    print_value(out, &coa_organism_refs_type, &c->organisms, 1);
     mk_buf_put_str(out, ",\n");
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++) {
         const struct coa_module_config *m = coa_module_body(c, (enum coa_module_kind)i);
 
         if (m != NULL)
-            put_module(out, (enum coa_module_kind)i, m);
+            print_module(out, (enum coa_module_kind)i, m);
     }
     if (c->ticket_issuer != NULL) {
         mk_buf_put_str(out, "    .ticket_issuer = &(const struct coa_ticket_issuer_config)");
-        put_value(out, &coa_ticket_issuer_config_type, c->ticket_issuer, 1);
+        print_value(out, &coa_ticket_issuer_config_type, c->ticket_issuer, 1);
         mk_buf_put_str(out, ",\n");
     }
     mk_buf_printf(out, "    .retirement_policy = %s,\n};\n\n#endif\n",

@@ -19,7 +19,7 @@
 
 static int output_lost; /* the first errno of a flush; the next one may not know it any more */
 
-static void flush_quietly(void)
+static void program_flush_quietly(void)
 {
     if (fflush(stdout) != 0 && output_lost == 0)
         output_lost = errno;
@@ -28,7 +28,7 @@ static void flush_quietly(void)
 /* An open loop ignores SIGPIPE, for its sockets: a reader that went shows in the flush alone. */
 void flush_output(void)
 {
-    flush_quietly();
+    program_flush_quietly();
     if (output_lost == 0 && ferror(stdout))
         output_lost = EIO; /* a write before the flush failed, and its reason is gone */
     if (output_lost == 0)
@@ -58,7 +58,7 @@ int complain(enum status status, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    flush_quietly();
+    program_flush_quietly();
     if (complaint_printer != NULL)
         complaint_printer(status != STATUS_DONE ? "error" : "file", text);
     else
@@ -129,7 +129,7 @@ struct mk_id id_of_word(const char *what, const char *word, bool *ret_hashed)
 #define PIPE_WAIT_MS 10000 /* for each piece of what is named and no regular file */
 
 /** Nobody may ever write to a named pipe; a file always has what it has. */
-static int wait_readable(int fd, const char *path, struct mk_fault *reterr)
+static int program_wait_readable(int fd, const char *path, struct mk_fault *reterr)
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
     int n;
@@ -144,14 +144,14 @@ static int wait_readable(int fd, const char *path, struct mk_fault *reterr)
 }
 
 /** patient: a read may wait for as long as it takes. */
-static int read_all(int fd, const char *path, bool patient, struct mk_buf *ret,
-                    struct mk_fault *reterr)
+static int program_read_all(int fd, const char *path, bool patient, struct mk_buf *ret,
+                            struct mk_fault *reterr)
 {
     for (;;) {
         uint8_t *p;
         ssize_t n;
 
-        if (!patient && wait_readable(fd, path, reterr) != 0)
+        if (!patient && program_wait_readable(fd, path, reterr) != 0)
             return MK_EIO;
         mk_buf_reserve(ret, 65536);
         p = ret->p + ret->n;
@@ -175,13 +175,13 @@ int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr)
     int fd, rv;
 
     if (strcmp(path, "-") == 0)
-        return read_all(0, "standard input", /* patient= */ true, ret, reterr);
+        return program_read_all(0, "standard input", /* patient= */ true, ret, reterr);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe without a writer opens too */
     if (fd < 0 || fstat(fd, &st) != 0)
         rv = mk_fault(reterr, errno == ENOENT ? MK_ENOTFOUND : MK_EIO, "%s: %s", path,
                       strerror(errno));
     else
-        rv = read_all(fd, path, S_ISREG(st.st_mode), ret, reterr);
+        rv = program_read_all(fd, path, S_ISREG(st.st_mode), ret, reterr);
     if (fd < 0)
         return rv;
     close(fd);
@@ -219,8 +219,8 @@ int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
     return rv;
 }
 
-static int loader_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
-                       struct mk_fault *reterr)
+static int program_loader_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                               struct mk_fault *reterr)
 {
     (void)l;
     return read_file(path, ret, reterr);
@@ -228,12 +228,12 @@ static int loader_load(struct coa_loader *l, const char *path, struct mk_buf *re
 
 struct coa_loader *disk_loader(void)
 {
-    static struct coa_service_loader disk = COA_SERVICE_LOADER(loader_load, coa_services);
+    static struct coa_service_loader disk = COA_SERVICE_LOADER(program_loader_load, coa_services);
 
     return &disk.loader;
 }
 
-static void print_warnings(const struct coa_warnings *w)
+static void program_print_warnings(const struct coa_warnings *w)
 {
     for (size_t i = 0; i < w->n; i++)
         complain(STATUS_DONE, "warning: %.*s", (int)w->v[i].n, w->v[i].p);
@@ -250,7 +250,7 @@ int load_coalition(struct coa_coalition_file *ret, const char *path)
     mk_buf_done(&b);
     if (rv != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
+    program_print_warnings(&ret->warnings);
     return 0;
 }
 
@@ -260,7 +260,7 @@ int load_bindable(struct coa_coalition_file *ret, const char *path)
 
     if (coa_file_open(ret, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
+    program_print_warnings(&ret->warnings);
     return 0;
 }
 
@@ -275,7 +275,7 @@ int load_organism(struct coa_organism_file *ret, const char *path)
     mk_buf_done(&b);
     if (rv != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
+    program_print_warnings(&ret->warnings);
     return 0;
 }
 
@@ -290,12 +290,12 @@ int load_lattice(struct coa_lattice_file *ret, const char *path)
     mk_buf_done(&b);
     if (rv != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
+    program_print_warnings(&ret->warnings);
     return 0;
 }
 
 /* A serialised config, which is no TOML, is hex digits alone. */
-static bool is_hex(const struct mk_buf *b)
+static bool program_is_hex(const struct mk_buf *b)
 {
     for (size_t i = 0; i < b->n; i++) {
         if (b->p[i] == 0 || strchr("0123456789abcdefABCDEF \t\r\n", b->p[i]) == NULL)
@@ -313,7 +313,7 @@ int load_kind(enum coa_file_kind *ret, const char *path)
     if (strcmp(path, "-") == 0)
         return complain(STATUS_USAGE, "FILE is -; this command reads it from a path");
     rv = read_file(path, &b, &fault);
-    if (rv == 0 && is_hex(&b))
+    if (rv == 0 && program_is_hex(&b))
         *ret = COA_FILE_COALITION;
     else if (rv == 0)
         rv = coa_file_kind(ret, path, mk_buf_bytes(&b), &fault);
@@ -335,7 +335,7 @@ void print_json(json_t *taken)
 {
     json_dumpf(taken, stdout, JSON_COMPACT);
     putchar('\n');
-    flush_quietly();
+    program_flush_quietly();
     json_decref(taken);
 }
 

@@ -17,19 +17,20 @@
 
 #define SURFACES_LIVE_MAX 256u
 
-static bool is_of(const struct mk_replay *r, const struct mk_member_id *member)
+static bool evidence_is_of(const struct mk_replay *r, const struct mk_member_id *member)
 {
     struct mk_member_id id = mk_member_id_of(mk_replay_stable_id(r));
 
     return memcmp(id.b, member->b, sizeof id.b) == 0;
 }
 
-static void broken(struct followed *f, const struct replayed *x, const struct mk_replay_cite *c,
-                   const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+static void evidence_broken(struct followed *f, const struct replayed *x,
+                            const struct mk_replay_cite *c, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
 
 /** Only the first one is told. */
-static void broken(struct followed *f, const struct replayed *x, const struct mk_replay_cite *c,
-                   const char *fmt, ...)
+static void evidence_broken(struct followed *f, const struct replayed *x,
+                            const struct mk_replay_cite *c, const char *fmt, ...)
 {
     va_list ap;
 
@@ -49,8 +50,8 @@ static void broken(struct followed *f, const struct replayed *x, const struct mk
 enum place { PLACE_FOUND, PLACE_NOT_THERE, PLACE_CUT, PLACE_NO_LOG };
 
 /** Looks in every log of the component that is named: members may have cut theirs differently. */
-static enum place look(const struct replayed *v, size_t n, const struct mk_replay_cite *c,
-                       const struct replayed **ret, uint64_t *ret_index)
+static enum place evidence_look(const struct replayed *v, size_t n, const struct mk_replay_cite *c,
+                                const struct replayed **ret, uint64_t *ret_index)
 {
     enum place best = PLACE_NO_LOG;
 
@@ -58,7 +59,7 @@ static enum place look(const struct replayed *v, size_t n, const struct mk_repla
         uint64_t index = 0;
         int rv;
 
-        if (!is_of(v[i].r, &c->pointer.member))
+        if (!evidence_is_of(v[i].r, &c->pointer.member))
             continue;
         rv = mk_replay_find(v[i].r, &c->pointer.surface, &c->pointer.commit, &index);
         if (rv == 0) {
@@ -98,7 +99,7 @@ struct live {
     struct mk_fault ended;
 };
 
-static void live_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+static void evidence_live_item(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
 {
     struct live *l = mk_evidence_feed_owner(feed);
 
@@ -111,7 +112,8 @@ static void live_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit
     l->done = e->index == e->certificate.head.index;
 }
 
-static void live_ended(struct mk_evidence_feed *feed, int status, const struct mk_fault *fault)
+static void evidence_live_ended(struct mk_evidence_feed *feed, int status,
+                                const struct mk_fault *fault)
 {
     struct live *l = mk_evidence_feed_owner(feed);
 
@@ -122,13 +124,13 @@ static void live_ended(struct mk_evidence_feed *feed, int status, const struct m
     l->done = true;
 }
 
-static bool live_done(void *arg)
+static bool evidence_live_done(void *arg)
 {
     return ((const struct live *)arg)->done;
 }
 
 /** The clock of a surface that this build knows. */
-static const char *clock_of(const struct mk_surface_spec *spec)
+static const char *evidence_clock_of(const struct mk_surface_spec *spec)
 {
     static const char *const names[] = {"seq", "version", "round"};
 
@@ -140,8 +142,8 @@ static const char *clock_of(const struct mk_surface_spec *spec)
 }
 
 /** The component and surface that a pointer names. */
-static const struct mk_surface_spec *find_live(struct live *l, const struct mk_evidence_pointer *p,
-                                               struct mk_reference *ret)
+static const struct mk_surface_spec *
+evidence_find_live(struct live *l, const struct mk_evidence_pointer *p, struct mk_reference *ret)
 {
     struct component *v;
     size_t n = agent_components(&l->agent, &v);
@@ -163,23 +165,24 @@ static const struct mk_surface_spec *find_live(struct live *l, const struct mk_e
 }
 
 /** Reads what the component retains of one surface; the sought of it are found or not. */
-static int read_live(struct live *l, const struct mk_evidence_pointer *p, uint32_t timeout_ms,
-                     struct mk_fault *fault)
+static int evidence_read_live(struct live *l, const struct mk_evidence_pointer *p,
+                              uint32_t timeout_ms, struct mk_fault *fault)
 {
-    static const struct mk_evidence_feed_cbs cbs = {.evidence = live_evidence, .ended = live_ended};
+    static const struct mk_evidence_feed_cbs cbs = {.evidence = evidence_live_item,
+                                                    .ended = evidence_live_ended};
     struct mk_evidence_feed *feed = NULL;
     struct mk_evidence_surface surface;
     struct mk_bond *bond = NULL;
     struct mk_reference r;
     int rv = 0;
 
-    surface.spec = find_live(l, p, &r);
+    surface.spec = evidence_find_live(l, p, &r);
     if (surface.spec == NULL)
         return mk_fault(fault, MK_ENOTFOUND, "the file names no component with that surface");
     if (mk_surface_keyed(surface.spec->kind))
         return mk_fault(fault, MK_ENOTSUP, "a %s is not read back from outside: give --with",
                         mk_surface_kind_name(surface.spec->kind));
-    surface.clock = clock_of(surface.spec);
+    surface.clock = evidence_clock_of(surface.spec);
     l->surface = &p->surface;
     l->first = 0;
     l->done = false;
@@ -187,7 +190,7 @@ static int read_live(struct live *l, const struct mk_evidence_pointer *p, uint32
     rv = mk_bond_open(l->agent.net, &bond, &r, fault);
     if (rv == 0)
         rv = mk_evidence_feed_open(bond, &feed, &surface, 0, NULL, &cbs, l);
-    if (rv == 0 && !mk_loop_run_until(l->agent.loop, live_done, l, timeout_ms)) {
+    if (rv == 0 && !mk_loop_run_until(l->agent.loop, evidence_live_done, l, timeout_ms)) {
         struct mk_bond_status s;
 
         mk_bond_status(bond, &s);
@@ -201,23 +204,23 @@ static int read_live(struct live *l, const struct mk_evidence_pointer *p, uint32
 }
 
 /** What is left is told: without a log, not followed; otherwise broken. */
-static void conclude(struct followed *f, const struct sought *s, bool asked, uint64_t first,
-                     const char *why)
+static void evidence_conclude(struct followed *f, const struct sought *s, bool asked,
+                              uint64_t first, const char *why)
 {
     if (s->found) {
         f->live++;
     } else if (asked && first > 1) {
-        broken(f, s->x, s->cite,
-               "the component serves its commits from %" PRIu64 " on, and it is "
-               "not among them: its retention is shorter than what is cited here",
-               first);
+        evidence_broken(f, s->x, s->cite,
+                        "the component serves its commits from %" PRIu64 " on, and it is "
+                        "not among them: its retention is shorter than what is cited here",
+                        first);
     } else if (asked) {
-        broken(f, s->x, s->cite, "the component never made that commit");
+        evidence_broken(f, s->x, s->cite, "the component never made that commit");
     } else if (s->cut != NULL) {
-        broken(f, s->x, s->cite,
-               "%.150s holds that surface from commit %" PRIu64 " on, and it is "
-               "not among them",
-               s->cut->member, s->cut_index);
+        evidence_broken(f, s->x, s->cite,
+                        "%.150s holds that surface from commit %" PRIu64 " on, and it is "
+                        "not among them",
+                        s->cut->member, s->cut_index);
     } else {
         f->not_followed++;
         if (why != NULL)
@@ -225,8 +228,8 @@ static void conclude(struct followed *f, const struct sought *s, bool asked, uin
     }
 }
 
-static int follow_live(struct followed *f, struct sought *v, size_t n, const char *file,
-                       const struct reach *reach)
+static int evidence_follow_live(struct followed *f, struct sought *v, size_t n, const char *file,
+                                const struct reach *reach)
 {
     struct live l = {.f = f, .v = v, .n = n};
     const struct mk_id *seen[SURFACES_LIVE_MAX];
@@ -243,10 +246,10 @@ static int follow_live(struct followed *f, struct sought *v, size_t n, const cha
         if (known || n_seen == SURFACES_LIVE_MAX)
             continue;
         seen[n_seen++] = &p->surface;
-        asked = read_live(&l, p, reach->timeout_ms, &fault) == 0;
+        asked = evidence_read_live(&l, p, reach->timeout_ms, &fault) == 0;
         for (size_t k = i; k < n; k++)
             if (mk_id_eq(&v[k].cite->pointer.surface, &p->surface))
-                conclude(f, &v[k], asked, l.first, fault.text);
+                evidence_conclude(f, &v[k], asked, l.first, fault.text);
     }
     agent_close(&l.agent);
     return rv;
@@ -255,7 +258,7 @@ static int follow_live(struct followed *f, struct sought *v, size_t n, const cha
 /* --- all of it
  * -------------------------------------------------------------------------------------- */
 
-static uint64_t last_entry(const struct replayed *x)
+static uint64_t evidence_last_entry(const struct replayed *x)
 {
     const struct mk_replay_step *v;
     size_t n = mk_replay_steps(x->r, &v);
@@ -264,21 +267,21 @@ static uint64_t last_entry(const struct replayed *x)
 }
 
 /** Members of one committee have the same log: the pointers of the one that is furthest count. */
-static bool is_repeated(const struct replayed *v, size_t n, size_t i)
+static bool evidence_is_repeated(const struct replayed *v, size_t n, size_t i)
 {
     for (size_t k = 0; k < n; k++) {
         if (k == i || v[k].beside || !mk_id_eq(&v[k].deployment, &v[i].deployment))
             continue;
-        if (last_entry(&v[k]) > last_entry(&v[i]) ||
-            (last_entry(&v[k]) == last_entry(&v[i]) && k < i))
+        if (evidence_last_entry(&v[k]) > evidence_last_entry(&v[i]) ||
+            (evidence_last_entry(&v[k]) == evidence_last_entry(&v[i]) && k < i))
             return true;
     }
     return v[i].beside;
 }
 
-static void follow_one(struct followed *f, const struct replayed *v, size_t n,
-                       const struct replayed *x, const struct mk_replay_cite *c,
-                       struct sought *sought, size_t *n_sought)
+static void evidence_follow_one(struct followed *f, const struct replayed *v, size_t n,
+                                const struct replayed *x, const struct mk_replay_cite *c,
+                                struct sought *sought, size_t *n_sought)
 {
     const struct replayed *in = NULL;
     uint64_t index = 0;
@@ -293,12 +296,12 @@ static void follow_one(struct followed *f, const struct replayed *v, size_t n,
         }
         return;
     }
-    switch (look(v, n, c, &in, &index)) {
+    switch (evidence_look(v, n, c, &in, &index)) {
     case PLACE_FOUND:
         f->in_logs++;
         return;
     case PLACE_NOT_THERE:
-        broken(f, x, c, "%.150s never made that commit", in->member);
+        evidence_broken(f, x, c, "%.150s never made that commit", in->member);
         return;
     case PLACE_CUT:
     case PLACE_NO_LOG:
@@ -316,17 +319,17 @@ int follow_evidence(struct followed *ret, const struct replayed *v, size_t n, co
     memset(ret, 0, sizeof *ret);
     for (size_t i = 0; i < n; i++) {
         const struct mk_replay_cite *c;
-        size_t n_cites = is_repeated(v, n, i) ? 0 : mk_replay_cites(v[i].r, &c);
+        size_t n_cites = evidence_is_repeated(v, n, i) ? 0 : mk_replay_cites(v[i].r, &c);
 
         room += n_cites;
         sought = mk_realloc(sought, (room + 1) * sizeof *sought);
         for (size_t k = 0; k < n_cites; k++)
-            follow_one(ret, v, n, &v[i], &c[k], sought, &n_sought);
+            evidence_follow_one(ret, v, n, &v[i], &c[k], sought, &n_sought);
     }
     if (live != NULL && n_sought > 0)
-        rv = follow_live(ret, sought, n_sought, live, reach);
+        rv = evidence_follow_live(ret, sought, n_sought, live, reach);
     for (size_t i = 0; live == NULL && i < n_sought; i++)
-        conclude(ret, &sought[i], /* asked= */ false, 0, NULL);
+        evidence_conclude(ret, &sought[i], /* asked= */ false, 0, NULL);
     mk_free(sought);
     return rv;
 }
@@ -334,7 +337,8 @@ int follow_evidence(struct followed *ret, const struct replayed *v, size_t n, co
 /* --- saying it
  * ---------------------------------------------------------------------------------------- */
 
-static json_t *cite_json(const struct replayed *x, const struct mk_replay_cite *c, const char *why)
+static json_t *evidence_cite_json(const struct replayed *x, const struct mk_replay_cite *c,
+                                  const char *why)
 {
     const struct mk_evidence_pointer *p = &c->pointer;
 
@@ -350,8 +354,8 @@ json_t *followed_json(const struct followed *f)
         "{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "pointers", (json_int_t)f->pointers, "in_logs",
         (json_int_t)f->in_logs, "live", (json_int_t)f->live, "not_followed",
         (json_int_t)f->not_followed, "refused", (json_int_t)f->refused, "unresolved",
-        f->has_broken ? cite_json(f->at, &f->cite, f->why) : json_null(), "first_refused",
-        f->has_refused ? cite_json(f->refused_at, &f->refused_cite, f->refused_cite.why)
+        f->has_broken ? evidence_cite_json(f->at, &f->cite, f->why) : json_null(), "first_refused",
+        f->has_refused ? evidence_cite_json(f->refused_at, &f->refused_cite, f->refused_cite.why)
                        : json_null());
 }
 

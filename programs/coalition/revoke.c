@@ -30,7 +30,7 @@ struct list {
     struct mk_arena arena;
 };
 
-static int compare(const void *a, const void *b)
+static int revoke_compare(const void *a, const void *b)
 {
     return memcmp(a, b, sizeof(struct mk_b16));
 }
@@ -174,7 +174,7 @@ static int revoke_merge_newest(struct list *l, struct members *m, const struct i
 
 /* --- the new list ---------------------------------------------------------------------- */
 
-static int gather(struct list *l, const struct revoke *r)
+static int revoke_gather(struct list *l, const struct revoke *r)
 {
     struct timespec now;
     uint64_t now_ms;
@@ -182,9 +182,9 @@ static int gather(struct list *l, const struct revoke *r)
 
     memcpy(l->jti + l->n, r->jti, r->n_jti * sizeof *l->jti);
     l->n += r->n_jti;
-    qsort(l->jti, l->n, sizeof *l->jti, compare);
+    qsort(l->jti, l->n, sizeof *l->jti, revoke_compare);
     for (size_t k = 0; k < l->n; k++) {
-        if (kept == 0 || compare(&l->jti[kept - 1], &l->jti[k]) != 0)
+        if (kept == 0 || revoke_compare(&l->jti[kept - 1], &l->jti[k]) != 0)
             l->jti[kept++] = l->jti[k];
     }
     l->n = kept;
@@ -196,13 +196,13 @@ static int gather(struct list *l, const struct revoke *r)
     return 0;
 }
 
-static void sign_list(const struct mk_key *key, const struct issuer *i, struct mk_bytes list,
-                      struct mk_signature *ret)
+static void revoke_sign_list(const struct mk_key *key, const struct issuer *i, struct mk_bytes list,
+                             struct mk_signature *ret)
 {
     mk_revocations_sign(key, &i->ids.tickets_root, i->roster.epoch, list, ret);
 }
 
-static int build(struct list *l, const struct revoke *r, const struct issuer *i)
+static int revoke_build(struct list *l, const struct revoke *r, const struct issuer *i)
 {
     struct mk_ticket_revocations list = {.root = i->ids.tickets_root,
                                          .epoch = i->roster.epoch,
@@ -214,7 +214,7 @@ static int build(struct list *l, const struct revoke *r, const struct issuer *i)
     int status, rv;
 
     mk_encode(&body, &mk_ticket_revocations_type, &list);
-    status = issuer_sign(i, shares, r->keys, r->n_keys, sign_list, mk_buf_bytes(&body));
+    status = issuer_sign(i, shares, r->keys, r->n_keys, revoke_sign_list, mk_buf_bytes(&body));
     if (status == 0) {
         rv = mk_revocations_build(&l->bytes, mk_buf_bytes(&body), shares, r->n_keys, &fault);
         if (rv == 0 && l->bytes.n > MK_REVOCATIONS_BYTES_MAX)
@@ -228,7 +228,7 @@ static int build(struct list *l, const struct revoke *r, const struct issuer *i)
 
 /* --- spreading ------------------------------------------------------------------------- */
 
-static int spread(struct members *m, const struct list *l, uint64_t deadline)
+static int revoke_spread(struct members *m, const struct list *l, uint64_t deadline)
 {
     struct mk_fault fault = {{0}};
     int rv = mk_network_revoke(m->agent.net, mk_buf_bytes(&l->bytes), &fault);
@@ -246,7 +246,7 @@ static int spread(struct members *m, const struct list *l, uint64_t deadline)
 
 /* --- the command ----------------------------------------------------------------------- */
 
-static void tell(const struct revoke *r, const struct list *l, unsigned having)
+static void revoke_report(const struct revoke *r, const struct list *l, unsigned having)
 {
     if (r->json)
         print_json(json_pack("{s:I, s:I, s:s?, s:i}", "version", (json_int_t)l->version, "revoked",
@@ -276,17 +276,17 @@ int revoke(const struct revoke *r)
     if (status == 0 && !r->offline && !r->replace)
         status = revoke_merge_newest(&l, &m, &i, deadline);
     if (status == 0)
-        status = gather(&l, r);
+        status = revoke_gather(&l, r);
     if (status == 0)
-        status = build(&l, r, &i);
+        status = revoke_build(&l, r, &i);
     if (status == 0 && r->out != NULL) {
         rv = write_file(r->out, mk_buf_bytes(&l.bytes), 0644, &fault);
         status = rv != 0 ? complain_of(rv, &fault) : 0;
     }
     if (status == 0 && !r->offline)
-        status = spread(&m, &l, deadline);
+        status = revoke_spread(&m, &l, deadline);
     if (status == 0)
-        tell(r, &l, m.having);
+        revoke_report(r, &l, m.having);
     mk_survey_free(m.survey);
     agent_close(&m.agent);
     mk_buf_done(&l.bytes);

@@ -70,7 +70,7 @@ static const struct coa_command **commands_all(struct mk_arena *a)
 }
 
 /** A name without its first n words. */
-static const char *name_after(const char *name, unsigned n)
+static const char *commands_name_after(const char *name, unsigned n)
 {
     for (; n > 0; n--) {
         name += strcspn(name, " ");
@@ -79,17 +79,17 @@ static const char *name_after(const char *name, unsigned n)
     return name;
 }
 
-static struct mk_str name_first(const char *name)
+static struct mk_str commands_name_first(const char *name)
 {
     return (struct mk_str){name, strcspn(name, " ")};
 }
 
-static unsigned name_match(const char *name, const char *const *words, unsigned n)
+static unsigned commands_name_match(const char *name, const char *const *words, unsigned n)
 {
     unsigned i = 0;
 
-    for (; i < n && *name != '\0' && mk_str_is(name_first(name), words[i]); i++)
-        name = name_after(name, 1);
+    for (; i < n && *name != '\0' && mk_str_is(commands_name_first(name), words[i]); i++)
+        name = commands_name_after(name, 1);
     return i;
 }
 
@@ -99,7 +99,7 @@ static unsigned commands_narrow(const struct coa_command **v, const char *const 
     unsigned best = 0, kept = 0;
 
     for (unsigned i = 0; v[i] != NULL; i++) {
-        unsigned m = name_match(v[i]->name, words, n);
+        unsigned m = commands_name_match(v[i]->name, words, n);
 
         if (m > best) {
             best = m;
@@ -236,7 +236,7 @@ static unsigned parser_choose(struct parser *p, const struct argp_state *state)
 
     for (unsigned i = 0; v[i] != NULL; i++) {
         p->call.command = v[i];
-        if (*name_after(v[i]->name, n) == '\0')
+        if (*commands_name_after(v[i]->name, n) == '\0')
             return n;
     }
     for (unsigned i = 0; v[i] != NULL; i++)
@@ -244,7 +244,7 @@ static unsigned parser_choose(struct parser *p, const struct argp_state *state)
                       i == 0             ? ""
                       : v[i + 1] != NULL ? ", "
                                          : " or ",
-                      name_after(v[i]->name, n));
+                      commands_name_after(v[i]->name, n));
     text = text_kept(&p->arena, &verbs);
     if (n < p->n_words)
         wrong_usage(state, "no command \"%s\"; %s is wanted", p->words[n], text);
@@ -309,7 +309,7 @@ static struct argp parser_argp(struct parser *p)
 
     for (const struct coa_command **v = p->candidates; *v != NULL; v++) {
         const struct coa_command *c = *v;
-        const char *verb = name_after(c->name, 1), *next = v[1] != NULL ? "\n" : "";
+        const char *verb = commands_name_after(c->name, 1), *next = v[1] != NULL ? "\n" : "";
 
         mk_buf_printf(&lines, "%s%s%s%s", verb, *verb != '\0' ? " " : "", c->usage, next);
         mk_buf_printf(&about, "\n%s: %s", c->name, c->about);

@@ -56,7 +56,7 @@ struct child *children_add(struct children *c, const char *name, const char *log
     return ch;
 }
 
-static void run_child(const struct child *c, int log, pid_t parent)
+static void supervise_run_child(const struct child *c, int log, pid_t parent)
 {
     int null = open("/dev/null", O_RDONLY);
 
@@ -87,7 +87,7 @@ int child_start(struct child *c, struct mk_fault *reterr)
     c->started_ms = monotonic_ms();
     pid = fork();
     if (pid == 0)
-        run_child(c, log, parent);
+        supervise_run_child(c, log, parent);
     close(log);
     if (pid < 0)
         return mk_fault(reterr, MK_EIO, "cannot start %s: %s", c->name, strerror(errno));
@@ -96,7 +96,7 @@ int child_start(struct child *c, struct mk_fault *reterr)
     return 0;
 }
 
-static uint64_t restart_pause(const struct child *c)
+static uint64_t supervise_restart_pause(const struct child *c)
 {
     unsigned doublings = c->starts > 6 ? 5 : c->starts > 0 ? c->starts - 1 : 0;
     uint64_t ms = (uint64_t)RESTART_MS_MIN << doublings;
@@ -117,7 +117,7 @@ uint64_t child_pause_ms(const struct child *c)
 }
 
 /* The last line that this run of it wrote; "" when it wrote none. */
-static void last_line(const struct child *c, char *out, size_t room)
+static void supervise_last_line(const struct child *c, char *out, size_t room)
 {
     char text[TAIL_BYTES + 1], *line;
     int log = open(c->log_path, O_RDONLY | O_CLOEXEC);
@@ -142,7 +142,7 @@ static void last_line(const struct child *c, char *out, size_t room)
 }
 
 /** Notes why it ended; text is lent. */
-static void note_reason(struct child *c, const char *text, bool by_itself)
+static void supervise_note_reason(struct child *c, const char *text, bool by_itself)
 {
     bool soon = monotonic_ms() - c->started_ms < SOON_MS;
 
@@ -150,12 +150,12 @@ static void note_reason(struct child *c, const char *text, bool by_itself)
     snprintf(c->reason, sizeof c->reason, "%s", text);
 }
 
-static void note_end(struct child *c)
+static void supervise_note_end(struct child *c)
 {
     char line[300], text[400];
     int status = c->last_status;
 
-    last_line(c, line, sizeof line);
+    supervise_last_line(c, line, sizeof line);
     if (WIFSIGNALED(status))
         snprintf(text, sizeof text, "killed by signal %d (%s)", WTERMSIG(status),
                  strsignal(WTERMSIG(status)));
@@ -163,7 +163,7 @@ static void note_end(struct child *c)
         snprintf(text, sizeof text, "%s", line);
     else
         snprintf(text, sizeof text, "status %d, and not a word in its log", WEXITSTATUS(status));
-    note_reason(c, text, !WIFSIGNALED(status));
+    supervise_note_reason(c, text, !WIFSIGNALED(status));
 }
 
 void children_tend(struct children *c, void (*ended)(void *arg, struct child *c),
@@ -177,8 +177,8 @@ void children_tend(struct children *c, void (*ended)(void *arg, struct child *c)
 
         if (ch->pid != 0 && waitpid(ch->pid, &ch->last_status, WNOHANG) == ch->pid) {
             ch->pid = 0;
-            note_end(ch);
-            ch->start_at_ms = now + restart_pause(ch);
+            supervise_note_end(ch);
+            ch->start_at_ms = now + supervise_restart_pause(ch);
             ended(arg, ch);
         }
         if (ch->pid != 0 || ch->starts == 0 || now < ch->start_at_ms)
@@ -188,13 +188,13 @@ void children_tend(struct children *c, void (*ended)(void *arg, struct child *c)
             continue;
         }
         ch->started_ms = now;
-        note_reason(ch, fault.text, true);
-        ch->start_at_ms = now + restart_pause(ch);
+        supervise_note_reason(ch, fault.text, true);
+        ch->start_at_ms = now + supervise_restart_pause(ch);
         ended(arg, ch);
     }
 }
 
-static bool any_running(struct children *c)
+static bool supervise_any_running(struct children *c)
 {
     bool running = false;
 
@@ -208,7 +208,7 @@ static bool any_running(struct children *c)
     return running;
 }
 
-static void signal_all(struct children *c, int signo)
+static void supervise_signal_all(struct children *c, int signo)
 {
     for (unsigned i = 0; i < c->n; i++) {
         if (c->v[i].pid != 0)
@@ -221,11 +221,11 @@ void children_stop(struct children *c, unsigned grace_ms)
     const struct timespec pause = {.tv_nsec = 5000000};
     uint64_t deadline = monotonic_ms() + grace_ms;
 
-    signal_all(c, SIGTERM);
-    while (any_running(c) && monotonic_ms() < deadline)
+    supervise_signal_all(c, SIGTERM);
+    while (supervise_any_running(c) && monotonic_ms() < deadline)
         nanosleep(&pause, NULL); /* tidy: ok, polls for the end of children */
-    signal_all(c, SIGKILL);
-    while (any_running(c))
+    supervise_signal_all(c, SIGKILL);
+    while (supervise_any_running(c))
         nanosleep(&pause, NULL); /* tidy: ok, as above */
 }
 
@@ -239,7 +239,7 @@ void children_free(struct children *c)
     *c = (struct children){0};
 }
 
-static bool is_free(uint16_t port)
+static bool supervise_is_free(uint16_t port)
 {
     struct sockaddr_in a = {
         .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK), .sin_port = htons(port)};
@@ -252,7 +252,7 @@ static bool is_free(uint16_t port)
 }
 
 /** The least port that the kernel gives to a connection. */
-static unsigned first_ephemeral(void)
+static unsigned supervise_first_ephemeral(void)
 {
     FILE *f = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
     char line[64] = "";
@@ -269,7 +269,7 @@ static unsigned first_ephemeral(void)
 
 uint16_t free_port(uint16_t before)
 {
-    unsigned end = first_ephemeral(), n = end - PORT_MIN;
+    unsigned end = supervise_first_ephemeral(), n = end - PORT_MIN;
     uint16_t at = 0;
 
     if (before != 0)
@@ -279,7 +279,7 @@ uint16_t free_port(uint16_t before)
     for (unsigned i = 0; i < n; i++) {
         uint16_t port = (uint16_t)(PORT_MIN + (at + i) % n);
 
-        if (port != before && is_free(port))
+        if (port != before && supervise_is_free(port))
             return port;
     }
     return 0;

@@ -34,7 +34,7 @@ struct line {
     const char *peer, *step;
 };
 
-static int compare(const void *a, const void *b)
+static int trace_compare(const void *a, const void *b)
 {
     const struct line *x = a, *y = b;
 
@@ -62,7 +62,7 @@ void trace_print(const json_t *nodes)
                 lines[n++] = (struct line){json_integer_value(at), peer, step};
         }
     }
-    qsort(lines, n, sizeof *lines, compare);
+    qsort(lines, n, sizeof *lines, trace_compare);
     for (i = 0; i < n; i++)
         printf("  +%9.3f ms  %.16s  %s\n", (double)(lines[i].at_us - lines[0].at_us) / 1000,
                lines[i].peer, lines[i].step);

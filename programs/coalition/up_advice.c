@@ -112,7 +112,7 @@ static void advice_parts(struct up *u, struct mk_buf *out)
 }
 
 /** Roles of the file's organisms that nobody runs here: whole, as a list and as a text. */
-static json_t *absent_of(const struct up *u, struct mk_buf *text)
+static json_t *advice_absent_of(const struct up *u, struct mk_buf *text)
 {
     const struct coa_organism_refs *organisms = &u->file.config.organisms;
     json_t *roles = json_array();
@@ -136,7 +136,7 @@ void up_say_ready(struct up *u)
     uint64_t ms = monotonic_ms() - u->started_ms;
 
     mk_id_hex(&u->ids.coalition_id, hex);
-    roles = absent_of(u, &absent);
+    roles = advice_absent_of(u, &absent);
     if (up_issues(u))
         mk_buf_printf(&as, " --key %s --ticket %s", up_below(u, "operator.key"),
                       up_below(u, "operator.ticket"));

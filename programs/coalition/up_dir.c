@@ -33,7 +33,7 @@ int up_make_dir(const char *path)
     return complain(STATUS_CHECK, "%s: %s", path, strerror(errno));
 }
 
-static int take_members(struct up *u, struct part *p, const struct coa_contacts *c)
+static int dir_take_members(struct up *u, struct part *p, const struct coa_contacts *c)
 {
     if (c->n == 0 || c->n > MK_ROSTER_MAX)
         return complain(STATUS_CHECK, "%s: it was not made for %s; use another --dir", u->dir,
@@ -49,7 +49,8 @@ static int take_members(struct up *u, struct part *p, const struct coa_contacts 
 }
 
 /** Members run the directory's copy of a file, so an edit of the original would be ignored. */
-static int check_unchanged(struct up *u, const struct part *p, const struct coa_organism_file *kept)
+static int dir_check_unchanged(struct up *u, const struct part *p,
+                               const struct coa_organism_file *kept)
 {
     bool same = agent_same_surfaces(p->organism, kept);
     struct coa_organism_ids ids;
@@ -66,7 +67,7 @@ static int check_unchanged(struct up *u, const struct part *p, const struct coa_
                     up_below(u, p->file_name));
 }
 
-static int take_over(struct up *u)
+static int dir_take_over(struct up *u)
 {
     struct coa_coalition_file local;
     int rv = load_coalition(&local, up_below(u, "local.toml"));
@@ -78,7 +79,7 @@ static int take_over(struct up *u)
         struct coa_organism_file o;
 
         if (p->organism == NULL) {
-            rv = take_members(u, p, &local.modules[p->kind].committee);
+            rv = dir_take_members(u, p, &local.modules[p->kind].committee);
             continue;
         }
         if (access(up_below(u, p->file_name), F_OK) != 0) {
@@ -88,9 +89,9 @@ static int take_over(struct up *u)
         }
         rv = load_organism(&o, up_below(u, p->file_name));
         if (rv == 0) {
-            rv = check_unchanged(u, p, &o);
+            rv = dir_check_unchanged(u, p, &o);
             if (rv == 0)
-                rv = take_members(u, p, &o.notes.committee);
+                rv = dir_take_members(u, p, &o.notes.committee);
             coa_organism_file_done(&o);
         }
     }
@@ -102,7 +103,7 @@ static int take_over(struct up *u)
 
 /** Which emulator the members use: for a new directory the one of --tdx-emulator, made when it is
  * not there; else what the directory was laid out with. */
-static int find_emulator(struct up *u)
+static int dir_find_emulator(struct up *u)
 {
     struct mk_buf b = {0};
     struct mk_fault fault = {{0}};
@@ -135,7 +136,7 @@ static int find_emulator(struct up *u)
 }
 
 /** One `up` a directory: a second one would start the same members over and over. */
-static int hold_directory(struct up *u)
+static int dir_lock(struct up *u)
 {
     u->dir_fd = open(u->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (u->dir_fd < 0)
@@ -155,7 +156,7 @@ int up_open_directory(struct up *u)
     int rv = up_make_dir(u->dir);
 
     if (rv == 0)
-        rv = hold_directory(u);
+        rv = dir_lock(u);
     if (rv != 0)
         return rv;
     u->fresh = read_file(up_below(u, "coalition.id"), &b, NULL) != 0;
@@ -169,9 +170,9 @@ int up_open_directory(struct up *u)
     if (rv == 0)
         rv = up_choose_operators(u);
     if (rv == 0)
-        rv = find_emulator(u);
+        rv = dir_find_emulator(u);
     if (rv != 0)
         return rv;
-    rv = u->fresh ? up_lay_out(u) : take_over(u);
+    rv = u->fresh ? up_lay_out(u) : dir_take_over(u);
     return rv != 0 ? rv : up_issue_tickets(u);
 }

@@ -21,18 +21,18 @@ int up_put_file(const char *path, struct mk_buf *taken)
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 
-static const char *hex_of(struct up *u, const struct mk_key *key)
+static const char *layout_hex_of(struct up *u, const struct mk_key *key)
 {
     return mk_peer_hex(&key->peer, mk_arena_take(&u->arena, MK_ID_HEX));
 }
 
-static struct emit_component anchors_of(struct up *u, const struct part *p)
+static struct emit_component layout_anchors_of(struct up *u, const struct part *p)
 {
     return (struct emit_component){
-        .operator_ = hex_of(u, &p->operator_), .committee = p->list, .n_committee = p->n};
+        .operator_ = layout_hex_of(u, &p->operator_), .committee = p->list, .n_committee = p->n};
 }
 
-static int write_deployment(struct up *u, const struct part *p)
+static int layout_write_deployment(struct up *u, const struct part *p)
 {
     struct mk_deployment d = {
         .stable_id = p->ids.stable_id,
@@ -49,9 +49,9 @@ static int write_deployment(struct up *u, const struct part *p)
     return up_put_file(up_below(u, p->record), &b);
 }
 
-static int write_organism(struct up *u, const struct part *p)
+static int layout_write_organism(struct up *u, const struct part *p)
 {
-    struct emit_component anchors = anchors_of(u, p);
+    struct emit_component anchors = layout_anchors_of(u, p);
     struct mk_buf b = {0};
 
     emit_organism(&b, p->organism, &anchors);
@@ -59,13 +59,13 @@ static int write_organism(struct up *u, const struct part *p)
 }
 
 /** The file an integrator binds through; read back and compared by its fingerprint. */
-static int write_local(struct up *u)
+static int layout_write_local(struct up *u)
 {
     const struct coa_coalition_config *c = &u->file.config;
     struct emit_component *organisms =
         mk_arena_take(&u->arena, (c->organisms.n + 1) * sizeof *organisms);
     struct emit_coalition e = {
-        .config = c, .operator_ = hex_of(u, &u->operator_), .organisms = organisms};
+        .config = c, .operator_ = layout_hex_of(u, &u->operator_), .organisms = organisms};
     struct coa_coalition_file back;
     struct mk_id id;
     struct mk_buf b = {0};
@@ -76,14 +76,14 @@ static int write_local(struct up *u)
 
         organisms[i].operator_ = e.operator_;
         if (p != NULL) {
-            organisms[i] = anchors_of(u, p);
+            organisms[i] = layout_anchors_of(u, p);
             organisms[i].config = p->file_name;
         }
     }
     e.peers = u->parts[0].list;
     e.n_peers = u->parts[0].n;
     for (const struct part *p = u->parts; p < u->parts + u->n_parts && p->organism == NULL; p++)
-        e.modules[p->kind] = anchors_of(u, p);
+        e.modules[p->kind] = layout_anchors_of(u, p);
     e.issuer = e.modules[COA_ATLAS];
     emit_coalition(&b, &e);
     rv = up_put_file(up_below(u, "local.toml"), &b);
@@ -111,12 +111,12 @@ int up_lay_out(struct up *u)
         rv = up_write_nodes(u);
     up_forget_plan(u);
     for (unsigned i = 0; rv == 0 && i < u->n_parts; i++) {
-        rv = write_deployment(u, &u->parts[i]);
+        rv = layout_write_deployment(u, &u->parts[i]);
         if (rv == 0 && u->parts[i].organism != NULL)
-            rv = write_organism(u, &u->parts[i]);
+            rv = layout_write_organism(u, &u->parts[i]);
     }
     if (rv == 0)
-        rv = write_local(u);
+        rv = layout_write_local(u);
     mk_buf_printf(&b, "%s\n", mk_id_hex(&u->ids.coalition_id, hex));
     if (rv == 0)
         rv = up_put_file(up_below(u, "coalition.id"), &b); /* last: the directory is whole */

@@ -57,7 +57,7 @@ static bool member_address(const struct up *u, const char *node, char *ret, size
     return found;
 }
 
-static void said_started(void *arg, struct child *c)
+static void member_report_start(void *arg, struct child *c)
 {
     struct up *u = arg;
     json_t *e = up_event("started");
@@ -86,7 +86,7 @@ static void said_started(void *arg, struct child *c)
 }
 
 /* What helps against an end that comes again and again. */
-static const char *remedy(struct up *u, const struct child *c)
+static const char *member_remedy(struct up *u, const struct child *c)
 {
     struct statvfs disk;
     char name[96];
@@ -99,10 +99,10 @@ static const char *remedy(struct up *u, const struct child *c)
     return "it ends each time for this; the others go on while they are a majority";
 }
 
-static void said_ended(void *arg, struct child *c)
+static void member_report_end(void *arg, struct child *c)
 {
     struct up *u = arg;
-    const char *helps = c->same >= AGAIN ? remedy(u, c) : "";
+    const char *helps = c->same >= AGAIN ? member_remedy(u, c) : "";
     uint64_t again_ms = child_pause_ms(c);
     json_t *e = up_event("ended");
 
@@ -126,7 +126,7 @@ void up_complain_ends(struct up *u)
     }
 }
 
-static int check_node(struct up *u, const char *node, const struct part *p)
+static int member_check_node(struct up *u, const char *node, const struct part *p)
 {
     const char *files[] = {up_node_file(u, node, "node.key"), up_node_file(u, node, "node.toml")};
 
@@ -140,7 +140,7 @@ static int check_node(struct up *u, const char *node, const struct part *p)
 
 int up_check_members(struct up *u)
 {
-    return up_each_node(u, check_node);
+    return up_each_node(u, member_check_node);
 }
 
 static int member_has_port(struct up *u, const char *node, const struct part *p)
@@ -166,7 +166,7 @@ static int member_choose_http(struct up *u, char *ret, size_t size)
     return complain(STATUS_CHECK, "--http: no port is free on loopback");
 }
 
-static int add_child(struct up *u, const char *node, const struct part *p)
+static int member_add_child(struct up *u, const char *node, const struct part *p)
 {
     const char *config = up_node_file(u, node, "node.toml");
     char self[PATH_MAX] = "", http[32] = "";
@@ -191,17 +191,17 @@ static int add_child(struct up *u, const char *node, const struct part *p)
 int up_start_members(struct up *u)
 {
     struct mk_fault fault = {{0}};
-    int status = up_each_node(u, add_child);
+    int status = up_each_node(u, member_add_child);
 
     for (unsigned i = 0; status == 0 && i < u->children.n; i++) {
         if (child_start(&u->children.v[i], &fault) != 0)
             return complain(STATUS_CHECK, "%s", fault.text);
-        said_started(u, &u->children.v[i]);
+        member_report_start(u, &u->children.v[i]);
     }
     return status;
 }
 
 void up_tend(struct up *u)
 {
-    children_tend(&u->children, said_ended, said_started, u);
+    children_tend(&u->children, member_report_end, member_report_start, u);
 }

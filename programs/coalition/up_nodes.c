@@ -36,7 +36,8 @@ const char *up_node_file(struct up *u, const char *node, const char *file)
  */
 
 /** Appends a place, with the key of that seat or a new one. */
-static int place_add(struct up *u, struct part *p, const char *role, unsigned i, const char *seat)
+static int nodes_place_add(struct up *u, struct part *p, const char *role, unsigned i,
+                           const char *seat)
 {
     struct place *x = mk_arena_take(&u->arena, sizeof *x), **end = &u->places;
     char hex[MK_ID_HEX];
@@ -64,17 +65,17 @@ static int place_add(struct up *u, struct part *p, const char *role, unsigned i,
 }
 
 /** A peer's bytes and the hex at the head of its address sort alike. */
-static int plan_peer_order(const void *a, const void *b)
+static int nodes_plan_peer_order(const void *a, const void *b)
 {
     return mk_peer_cmp(a, b);
 }
 
-static int plan_address_order(const void *a, const void *b)
+static int nodes_plan_address_order(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
 
-static int plan_part(struct up *u, struct part *p)
+static int nodes_plan_part(struct up *u, struct part *p)
 {
     const char *const *role = p->service->beside;
     int status = 0;
@@ -85,15 +86,15 @@ static int plan_part(struct up *u, struct part *p)
         if (i < p->notes->committee.n)
             status = up_find_seat(u, p, &p->notes->committee.v[i].peer, &seat);
         if (status == 0)
-            status = place_add(u, p, NULL, i, seat);
+            status = nodes_place_add(u, p, NULL, i, seat);
     }
-    qsort(p->peers, p->n, sizeof p->peers[0], plan_peer_order);
-    qsort(p->addresses, p->n, sizeof p->addresses[0], plan_address_order);
+    qsort(p->peers, p->n, sizeof p->peers[0], nodes_plan_peer_order);
+    qsort(p->addresses, p->n, sizeof p->addresses[0], nodes_plan_address_order);
     for (unsigned i = 0; i < p->n; i++)
         p->list[i] = mk_str_of(p->addresses[i]);
     for (; role != NULL && *role != NULL; role++) {
         for (unsigned i = 0; status == 0 && (i == 0 || up_role_seat(u, p, *role, i) != NULL); i++)
-            status = place_add(u, p, *role, i, up_role_seat(u, p, *role, i));
+            status = nodes_place_add(u, p, *role, i, up_role_seat(u, p, *role, i));
     }
     return status;
 }
@@ -103,7 +104,7 @@ int up_plan_nodes(struct up *u)
     int status = 0;
 
     for (unsigned i = 0; status == 0 && i < u->n_parts; i++)
-        status = plan_part(u, &u->parts[i]);
+        status = nodes_plan_part(u, &u->parts[i]);
     return status;
 }
 
@@ -207,7 +208,7 @@ int up_write_nodes(struct up *u)
  */
 
 /** The node in which a place runs. */
-static const char *place_home(struct up *u, const char *name)
+static const char *nodes_place_home(struct up *u, const char *name)
 {
     struct mk_bytes text;
     struct stat st;
@@ -224,14 +225,14 @@ int up_each_node(struct up *u, int (*visit)(struct up *u, const char *node, cons
 
     for (const struct part *p = u->parts; p < u->parts + u->n_parts; p++) {
         for (unsigned i = 0; status == 0 && i < p->n; i++)
-            status = visit(u, place_home(u, up_place_name(u, p, NULL, i)), p);
+            status = visit(u, nodes_place_home(u, up_place_name(u, p, NULL, i)), p);
         for (const char *const *role = p->service->beside; role != NULL && *role != NULL; role++) {
             for (unsigned i = 0; status == 0; i++) {
                 const char *name = up_place_name(u, p, *role, i);
 
                 if (access(up_below(u, name), F_OK) != 0)
                     break;
-                status = visit(u, place_home(u, name), NULL);
+                status = visit(u, nodes_place_home(u, name), NULL);
             }
         }
     }

@@ -16,8 +16,8 @@ struct mention {
     struct mk_id *deployment; /* NULL: it names none */
 };
 
-static void *mention_field(const struct mk_type *t, uint8_t *value, const char *name,
-                           enum mk_kind kind)
+static void *operator_mention_field(const struct mk_type *t, uint8_t *value, const char *name,
+                                    enum mk_kind kind)
 {
     for (size_t i = 0; i < t->n_fields; i++) {
         if (t->fields[i].type->kind == kind && strcmp(t->fields[i].name, name) == 0)
@@ -26,14 +26,14 @@ static void *mention_field(const struct mk_type *t, uint8_t *value, const char *
     return NULL;
 }
 
-static void mention_add(struct up *u, struct part *by, const struct mk_type *t, uint8_t *value,
-                        struct mk_buf *found)
+static void operator_mention_add(struct up *u, struct part *by, const struct mk_type *t,
+                                 uint8_t *value, struct mk_buf *found)
 {
-    const struct mk_id *stable_id = mention_field(t, value, "stable_id", MK_KIND_ID);
+    const struct mk_id *stable_id = operator_mention_field(t, value, "stable_id", MK_KIND_ID);
     const struct part *of = stable_id != NULL ? up_part_of(u, stable_id) : NULL;
     struct mention m = {.by = by,
-                        .operator_ = mention_field(t, value, "operator", MK_KIND_PEER),
-                        .deployment = mention_field(t, value, "deployment", MK_KIND_ID)};
+                        .operator_ = operator_mention_field(t, value, "operator", MK_KIND_PEER),
+                        .deployment = operator_mention_field(t, value, "deployment", MK_KIND_ID)};
 
     if (stable_id == NULL || m.operator_ == NULL)
         return;
@@ -46,22 +46,23 @@ static void mention_add(struct up *u, struct part *by, const struct mk_type *t, 
     mk_buf_put(found, &m, sizeof m);
 }
 
-static void mentions_find(struct up *u, struct part *by, const struct mk_type *t, uint8_t *value,
-                          struct mk_buf *found)
+static void operator_mentions_find(struct up *u, struct part *by, const struct mk_type *t,
+                                   uint8_t *value, struct mk_buf *found)
 {
     if (t->kind == MK_KIND_OPTION && *(bool *)value) {
-        mentions_find(u, by, t->inner, value + t->offset, found);
+        operator_mentions_find(u, by, t->inner, value + t->offset, found);
     } else if (t->kind == MK_KIND_SEQ) {
         const struct mk_ids *seq = (void *)value;
 
         for (size_t i = 0; i < seq->n; i++)
-            mentions_find(u, by, t->inner, (uint8_t *)seq->v + i * t->inner->size, found);
+            operator_mentions_find(u, by, t->inner, (uint8_t *)seq->v + i * t->inner->size, found);
     } else if (t->kind == MK_KIND_STRUCT || t->kind == MK_KIND_ENUM) {
         if (t->kind == MK_KIND_STRUCT)
-            mention_add(u, by, t, value, found);
+            operator_mention_add(u, by, t, value, found);
         for (size_t i = 0; i < t->n_fields; i++) {
             if (t->kind == MK_KIND_STRUCT || t->fields[i].tag == *(uint32_t *)(void *)value)
-                mentions_find(u, by, t->fields[i].type, value + t->fields[i].offset, found);
+                operator_mentions_find(u, by, t->fields[i].type, value + t->fields[i].offset,
+                                       found);
         }
     }
 }
@@ -107,7 +108,7 @@ int up_save_operators(struct up *u)
  */
 
 /** Takes the changed content through its text, which sorts and checks it again. */
-static int content_renew(struct part *p)
+static int operator_content_renew(struct part *p)
 {
     const struct coa_form *form = &p->service->content;
     struct coa_organism_file *f = p->organism;
@@ -130,8 +131,8 @@ static int content_renew(struct part *p)
 }
 
 /** Depth first, since a deployment follows from its content. trail: the names that led here. */
-static int content_settle(struct up *u, struct part *p, const struct mk_buf *mentions,
-                          const char *trail)
+static int operator_content_settle(struct up *u, struct part *p, const struct mk_buf *mentions,
+                                   const char *trail)
 {
     const struct mention *v = (const void *)mentions->p;
     bool touched = false;
@@ -152,15 +153,16 @@ static int content_settle(struct up *u, struct part *p, const struct mk_buf *men
         *v[i].operator_ = v[i].of->operator_.peer;
         if (v[i].deployment == NULL)
             continue;
-        status = content_settle(u, v[i].of, mentions,
-                                text_of_format(&u->arena, "%s -> %s", trail, v[i].of->name));
+        status = operator_content_settle(
+            u, v[i].of, mentions, text_of_format(&u->arena, "%s -> %s", trail, v[i].of->name));
         *v[i].deployment = v[i].of->ids.organism_id;
     }
     p->progress = PART_SETTLED;
-    return status == 0 && touched ? content_renew(p) : status;
+    return status == 0 && touched ? operator_content_renew(p) : status;
 }
 
-static int content_check_pins(struct up *u, const char *file, const struct coa_organism_refs *refs)
+static int operator_content_check_pins(struct up *u, const char *file,
+                                       const struct coa_organism_refs *refs)
 {
     for (size_t i = 0; i < refs->n; i++) {
         const struct part *p = up_part_of(u, &refs->v[i].stable_id);
@@ -193,17 +195,18 @@ int up_choose_operators(struct up *u)
         copy = mk_arena_take(&f->arena, type->size);
         if (f->content != NULL && mk_decode(copy, type, f->config.content, &f->arena, NULL) == 0) {
             f->content = copy;
-            mentions_find(u, p, type, copy, &mentions);
+            operator_mentions_find(u, p, type, copy, &mentions);
         }
     }
     for (struct part *p = u->parts; status == 0 && p < end; p++)
         status = operator_choose(u, p);
     for (struct part *p = u->parts; status == 0 && p < end; p++)
-        status = content_settle(u, p, &mentions, p->name);
+        status = operator_content_settle(u, p, &mentions, p->name);
     for (struct part *p = u->parts; status == 0 && p < end; p++) {
         if (p->organism != NULL)
-            status = content_check_pins(u, p->path, &p->organism->config.organisms);
+            status = operator_content_check_pins(u, p->path, &p->organism->config.organisms);
     }
     mk_buf_done(&mentions);
-    return status != 0 ? status : content_check_pins(u, u->in.file, &u->file.config.organisms);
+    return status != 0 ? status
+                       : operator_content_check_pins(u, u->in.file, &u->file.config.organisms);
 }

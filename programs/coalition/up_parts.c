@@ -15,14 +15,14 @@ const struct part *up_part_of(const struct up *u, const struct mk_id *stable_id)
 }
 
 /** Only one member can have standard input, so a service that reads a source gets one. */
-static unsigned members_of(const struct part *p)
+static unsigned parts_members_of(const struct part *p)
 {
     if (p->notes->committee.n > 0)
         return (unsigned)p->notes->committee.n;
     return p->service->reads_source ? 1 : MEMBERS_DEFAULT;
 }
 
-static int add_module(struct up *u, enum coa_module_kind kind)
+static int parts_add_module(struct up *u, enum coa_module_kind kind)
 {
     const struct coa_module_ids *ids = &u->ids.modules[kind];
     struct part *p = &u->parts[u->n_parts++];
@@ -38,11 +38,11 @@ static int add_module(struct up *u, enum coa_module_kind kind)
     p->ids = (struct coa_organism_ids){.stable_id = ids->module_root,
                                        .content_hash = ids->content_hash,
                                        .organism_id = ids->module_id};
-    p->n = members_of(p);
+    p->n = parts_members_of(p);
     return 0;
 }
 
-static int add_organism(struct up *u, const char *path)
+static int parts_add_organism(struct up *u, const char *path)
 {
     struct part *p = &u->parts[u->n_parts++];
     int rv;
@@ -72,13 +72,13 @@ static int add_organism(struct up *u, const char *path)
             return complain(STATUS_USAGE, "%s: %s brings a component named %s already", path,
                             other->path, p->name);
     }
-    p->n = members_of(p);
+    p->n = parts_members_of(p);
     p->source = p->service->reads_source ? "-" : NULL;
     return 0;
 }
 
 /** A source that nobody reads is a mistaken name. */
-static int give_source(struct up *u, const char *option)
+static int parts_give_source(struct up *u, const char *option)
 {
     struct mk_str name = {option, strcspn(option, "=")};
 
@@ -96,7 +96,7 @@ static int give_source(struct up *u, const char *option)
                     name.p);
 }
 
-static void name_files(struct up *u)
+static void parts_name_files(struct up *u)
 {
     for (unsigned i = 0; i < u->n_parts; i++) {
         struct part *p = &u->parts[i];
@@ -116,18 +116,18 @@ int up_collect_parts(struct up *u)
 
     for (unsigned k = 0; rv == 0 && k < COA_MODULE_KINDS; k++) {
         if (u->ids.modules[k].shipped)
-            rv = add_module(u, k);
+            rv = parts_add_module(u, k);
     }
     if (rv == 0 && u->file.alone != NULL)
-        rv = add_organism(u, u->in.file);
+        rv = parts_add_organism(u, u->in.file);
     for (unsigned i = 0; rv == 0 && i < u->in.n_with; i++)
-        rv = add_organism(u, u->in.with[i]);
+        rv = parts_add_organism(u, u->in.with[i]);
     for (unsigned i = 0; rv == 0 && i < u->in.n_sources; i++)
-        rv = give_source(u, u->in.sources[i]);
+        rv = parts_give_source(u, u->in.sources[i]);
     if (rv == 0 && u->n_parts == 0)
         rv = complain(STATUS_USAGE,
                       "%s: it ships no module that could be run; name an organism with --with",
                       u->in.file);
-    name_files(u);
+    parts_name_files(u);
     return rv;
 }

@@ -20,14 +20,14 @@ bool up_issues(const struct up *u)
     return u->file.config.ticket_issuer != NULL && u->file.config.atlas != NULL;
 }
 
-static void sign_ticket(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,
-                        struct mk_signature *ret)
+static void tickets_sign(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,
+                         struct mk_signature *ret)
 {
     mk_ticket_sign(key, &i->ids.tickets_root, i->roster.epoch, claims, ret);
 }
 
-static int issue_to(struct up *u, const struct issuer *i, const char *const *keys, unsigned n,
-                    const struct mk_peer *sub, const char *path)
+static int tickets_issue_to(struct up *u, const struct issuer *i, const char *const *keys,
+                            unsigned n, const struct mk_peer *sub, const char *path)
 {
     struct mk_peer_signature shares[MK_ROSTER_MAX];
     struct mk_claims c = {.iss = i->ids.tickets_root,
@@ -45,7 +45,7 @@ static int issue_to(struct up *u, const struct issuer *i, const char *const *key
     if (getrandom(c.jti, sizeof c.jti, 0) != (ssize_t)sizeof c.jti)
         return complain(STATUS_CHECK, "no randomness");
     mk_claims_format(&c, &claims);
-    status = issuer_sign(i, shares, keys, n, sign_ticket, mk_buf_bytes(&claims));
+    status = issuer_sign(i, shares, keys, n, tickets_sign, mk_buf_bytes(&claims));
     if (status == 0) {
         rv = mk_ticket_build(&ticket, &i->ids.tickets_root, i->roster.epoch, mk_buf_bytes(&claims),
                              shares, n, &fault);
@@ -58,7 +58,7 @@ static int issue_to(struct up *u, const struct issuer *i, const char *const *key
     return status;
 }
 
-static int issue_all(struct up *u, const struct issuer *i)
+static int tickets_issue_all(struct up *u, const struct issuer *i)
 {
     const struct part *p = &u->parts[0];
     const char *keys[MK_ROSTER_MAX];
@@ -73,12 +73,13 @@ static int issue_all(struct up *u, const struct issuer *i)
 
         if (rv != 0)
             return complain_of(rv, &fault);
-        status = issue_to(u, i, keys, p->n, &key.peer,
-                          up_node_file(u, up_place_name(u, p, NULL, k), "ticket"));
+        status = tickets_issue_to(u, i, keys, p->n, &key.peer,
+                                  up_node_file(u, up_place_name(u, p, NULL, k), "ticket"));
         mk_key_done(&key);
     }
     if (status == 0)
-        status = issue_to(u, i, keys, p->n, &u->operator_.peer, up_below(u, "operator.ticket"));
+        status =
+            tickets_issue_to(u, i, keys, p->n, &u->operator_.peer, up_below(u, "operator.ticket"));
     return status;
 }
 
@@ -92,7 +93,7 @@ int up_issue_tickets(struct up *u)
     status = issuer_open(&i, up_below(u, "local.toml"));
     if (status != 0)
         return status;
-    status = issue_all(u, &i);
+    status = tickets_issue_all(u, &i);
     issuer_done(&i);
     return status;
 }

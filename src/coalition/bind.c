@@ -2,8 +2,8 @@
 #include <coalition/bind.h>
 #include <mosaik/issuers.h>
 
-static void put_addresses(struct mk_reference *ret, const struct coa_contacts *c,
-                          struct mk_arena *arena)
+static void bind_put_addresses(struct mk_reference *ret, const struct coa_contacts *c,
+                               struct mk_arena *arena)
 {
     struct mk_str *v = mk_arena_take(arena, (c->n + 1) * sizeof *v);
 
@@ -28,14 +28,14 @@ int coa_module_reference(const struct coa_coalition_file *f, const struct coa_co
     r.deployment = m->module_id;
     r.deployed_content = m->content_hash;
     r.has_version0 = coa_first_roster(f, ids, kind, &r.roster, arena);
-    put_addresses(&r, &f->modules[kind].committee, arena);
+    bind_put_addresses(&r, &f->modules[kind].committee, arena);
     r.acl = &coa_module_body(&f->config, kind)->acl;
     *ret = r;
     return 0;
 }
 
-static struct mk_roster roster_of(const struct coa_contacts *c, const struct mk_id *deployment,
-                                  struct mk_arena *arena)
+static struct mk_roster bind_roster_of(const struct coa_contacts *c, const struct mk_id *deployment,
+                                       struct mk_arena *arena)
 {
     struct mk_peer *peers = mk_arena_take(arena, c->n * sizeof *peers);
 
@@ -67,9 +67,9 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
         r.deployment = ids.organism_id;
         r.deployed_content = ids.content_hash;
         r.acl = &own->config.acl;
-        r.roster = roster_of(committee, &ids.organism_id, arena);
+        r.roster = bind_roster_of(committee, &ids.organism_id, arena);
     }
-    put_addresses(&r, committee, arena);
+    bind_put_addresses(&r, committee, arena);
     *ret = r;
 }
 
@@ -88,7 +88,7 @@ int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalit
 
         if (x->committee.n == 0)
             continue;
-        roster = roster_of(&x->committee, &MK_ZERO_ID, &arena);
+        roster = bind_roster_of(&x->committee, &MK_ZERO_ID, &arena);
         rv = mk_issuer_book_add(book, &x->root, &roster, reterr);
     }
     mk_arena_done(&arena);

@@ -8,7 +8,8 @@
 #include "coalition/duplicates.h"
 
 /* A fault of a part, with the part's name before it. */
-static int within(struct mk_fault *reterr, int rv, const char *part, const struct mk_fault *inner)
+static int check_within(struct mk_fault *reterr, int rv, const char *part,
+                        const struct mk_fault *inner)
 {
     return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", part, inner->text);
 }
@@ -43,7 +44,7 @@ int coa_acl_check(const struct mk_acl_composition *acl, enum coa_own own, struct
 }
 
 /* No zero id; no stable id or member id twice. */
-static int ids_check(const struct mk_id *ids, size_t n, struct mk_fault *reterr)
+static int check_ids(const struct mk_id *ids, size_t n, struct mk_fault *reterr)
 {
     size_t earlier, later;
     char hex[MK_ID_HEX];
@@ -61,7 +62,7 @@ static int ids_check(const struct mk_id *ids, size_t n, struct mk_fault *reterr)
         mk_id_hex(&ids[later], hex));
 }
 
-static int members_check(const struct coa_lattice_refs *lattices,
+static int check_members(const struct coa_lattice_refs *lattices,
                          const struct coa_organism_refs *organisms, struct mk_fault *reterr)
 {
     size_t n = lattices->n + organisms->n;
@@ -78,7 +79,7 @@ static int members_check(const struct coa_lattice_refs *lattices,
         ids[i] = lattices->v[i].stable_id;
     for (size_t i = 0; i < organisms->n; i++)
         ids[lattices->n + i] = organisms->v[i].stable_id;
-    rv = ids_check(ids, n, reterr);
+    rv = check_ids(ids, n, reterr);
     mk_free(ids);
     return rv;
 }
@@ -88,18 +89,18 @@ int coa_organism_check(const struct coa_organism_config *o, struct mk_fault *ret
     struct mk_fault inner;
     int rv;
 
-    rv = within(reterr, coa_name_check(o->name, &inner), "name", &inner);
+    rv = check_within(reterr, coa_name_check(o->name, &inner), "name", &inner);
     if (rv == 0)
-        rv = members_check(&o->lattices, &o->organisms, reterr);
+        rv = check_members(&o->lattices, &o->organisms, reterr);
     if (rv == 0 && o->content.n > COA_CONTENT_MAX)
         rv = mk_fault(reterr, MK_ELIMIT, "content: at most %u bytes", COA_CONTENT_MAX);
     if (rv == 0)
-        rv = within(reterr, coa_acl_check(&o->acl, COA_OWN_FORBIDDEN, &inner), "acl", &inner);
+        rv = check_within(reterr, coa_acl_check(&o->acl, COA_OWN_FORBIDDEN, &inner), "acl", &inner);
     return rv;
 }
 
 /* The catalogue must be this coalition's: its entries are who may publish cards. */
-static int catalogue_check(const struct coa_coalition_config *c, struct mk_fault *reterr)
+static int check_catalogue(const struct coa_coalition_config *c, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     struct coa_atlas_content content;
@@ -127,7 +128,7 @@ static int catalogue_check(const struct coa_coalition_config *c, struct mk_fault
     return rv;
 }
 
-static int module_check(const struct coa_coalition_config *c, enum coa_module_kind kind,
+static int check_module(const struct coa_coalition_config *c, enum coa_module_kind kind,
                         struct mk_fault *reterr)
 {
     const struct coa_module_config *m = coa_module_body(c, kind);
@@ -140,13 +141,13 @@ static int module_check(const struct coa_coalition_config *c, enum coa_module_ki
     if (rv == 0)
         rv = coa_module_content_check(kind, m->content, &inner);
     if (rv == 0 && kind == COA_ATLAS)
-        rv = catalogue_check(c, &inner);
+        rv = check_catalogue(c, &inner);
     if (rv == 0)
         rv = coa_acl_check(&m->acl, COA_OWN_ALLOWED, &inner);
-    return within(reterr, rv, coa_module_name(kind), &inner);
+    return check_within(reterr, rv, coa_module_name(kind), &inner);
 }
 
-static int issuer_check(const struct coa_ticket_issuer_config *t, struct mk_fault *reterr)
+static int check_issuer(const struct coa_ticket_issuer_config *t, struct mk_fault *reterr)
 {
     struct mk_fault inner;
     int rv;
@@ -156,7 +157,7 @@ static int issuer_check(const struct coa_ticket_issuer_config *t, struct mk_faul
     rv = coa_name_check(t->name, &inner);
     if (rv == 0)
         rv = coa_acl_check(&t->acl, COA_OWN_ISSUER, &inner);
-    return within(reterr, rv, "ticket_issuer", &inner);
+    return check_within(reterr, rv, "ticket_issuer", &inner);
 }
 
 int coa_coalition_check(const struct coa_coalition_config *c, struct mk_fault *reterr)
@@ -171,12 +172,12 @@ int coa_coalition_check(const struct coa_coalition_config *c, struct mk_fault *r
         return mk_fault(reterr, MK_EMALFORMED, "the seed is id(\"coalition.root.v1\")");
     if ((unsigned)c->retirement_policy > COA_LENIENT)
         return mk_fault(reterr, MK_EMALFORMED, "a retirement policy is 0 or 1");
-    rv = within(reterr, coa_name_check(c->instance_name, &inner), "instance_name", &inner);
+    rv = check_within(reterr, coa_name_check(c->instance_name, &inner), "instance_name", &inner);
     if (rv == 0)
-        rv = members_check(&c->lattices, &c->organisms, reterr);
+        rv = check_members(&c->lattices, &c->organisms, reterr);
     for (unsigned i = 0; i < COA_MODULE_KINDS && rv == 0; i++)
-        rv = module_check(c, (enum coa_module_kind)i, reterr);
+        rv = check_module(c, (enum coa_module_kind)i, reterr);
     if (rv == 0)
-        rv = issuer_check(c->ticket_issuer, reterr);
+        rv = check_issuer(c->ticket_issuer, reterr);
     return rv;
 }

@@ -15,8 +15,8 @@ MK_SEQ_DEFINE(coa_organism_refs, coa_organism_ref, COA_MEMBERS_MAX, 0)
 
 /* --- organisms ------------------------------------------------------------------------ */
 
-static struct mk_id composite_stable_id(const struct coa_organism_config *o,
-                                        const struct mk_id *named, struct coa_explain *x)
+static struct mk_id config_composite_stable_id(const struct coa_organism_config *o,
+                                               const struct mk_id *named, struct coa_explain *x)
 {
     struct preimage p;
 
@@ -33,18 +33,19 @@ static struct mk_id composite_stable_id(const struct coa_organism_config *o,
     return coa_pre_end(&p, "composite stable_id", o->name);
 }
 
-static struct mk_id organism_stable_id(const struct coa_organism_config *o, struct coa_explain *x)
+static struct mk_id config_organism_stable_id(const struct coa_organism_config *o,
+                                              struct coa_explain *x)
 {
     const struct mk_id *network = o->network != NULL ? o->network : &MK_UNIVERSE;
     struct mk_id named = coa_stable_id_x(o->name, network, x);
 
     if (o->lattices.n == 0 && o->organisms.n == 0)
         return named;
-    return composite_stable_id(o, &named, x);
+    return config_composite_stable_id(o, &named, x);
 }
 
 /* hash_many's part list(organism_ref_fp...). */
-static void put_organism_list(struct preimage *p, const struct coa_organism_refs *refs)
+static void config_put_organism_list(struct preimage *p, const struct coa_organism_refs *refs)
 {
     coa_pre_u64le(p, 4 + 32 * (uint64_t)refs->n);
     coa_pre_u32le(p, (uint32_t)refs->n);
@@ -55,8 +56,9 @@ static void put_organism_list(struct preimage *p, const struct coa_organism_refs
     }
 }
 
-static struct mk_id organism_id(const struct coa_organism_config *o, const struct mk_id *content_fp,
-                                const struct mk_id *acl_fp, struct coa_explain *x)
+static struct mk_id config_organism_id(const struct coa_organism_config *o,
+                                       const struct mk_id *content_fp, const struct mk_id *acl_fp,
+                                       struct coa_explain *x)
 {
     struct preimage p;
 
@@ -69,7 +71,7 @@ static struct mk_id organism_id(const struct coa_organism_config *o, const struc
 
         coa_pre_put(&p, fp.b, sizeof fp.b);
     }
-    put_organism_list(&p, &o->organisms);
+    config_put_organism_list(&p, &o->organisms);
     coa_pre_part_id(&p, content_fp);
     coa_pre_part_id(&p, acl_fp);
     return coa_pre_end(&p, "organism_id", o->name);
@@ -78,12 +80,12 @@ static struct mk_id organism_id(const struct coa_organism_config *o, const struc
 void coa_organism_derive(const struct coa_organism_config *o, struct coa_organism_ids *ret,
                          struct coa_explain *x)
 {
-    ret->stable_id = organism_stable_id(o, x);
+    ret->stable_id = config_organism_stable_id(o, x);
     ret->member_id = mk_member_id_of(&ret->stable_id);
     ret->content_fp = coa_content_fp_x(o->content, o->name, x);
     ret->acl_fp = coa_acl_fp_x(&o->acl, o->name, x);
     ret->content_hash = coa_content_hash_x(&ret->content_fp, &ret->acl_fp, o->name, x);
-    ret->organism_id = organism_id(o, &ret->content_fp, &ret->acl_fp, x);
+    ret->organism_id = config_organism_id(o, &ret->content_fp, &ret->acl_fp, x);
     ret->committee = coa_derive_x(&ret->organism_id, MK_STR("committee"), "committee", o->name, x);
     ret->private_network =
         coa_derive_x(&ret->organism_id, MK_STR("private"), "private network", o->name, x);
@@ -91,7 +93,7 @@ void coa_organism_derive(const struct coa_organism_config *o, struct coa_organis
 
 struct mk_id coa_organism_stable_id(const struct coa_organism_config *o)
 {
-    return organism_stable_id(o, NULL);
+    return config_organism_stable_id(o, NULL);
 }
 
 struct mk_id coa_organism_id(const struct coa_organism_config *o)
@@ -172,8 +174,9 @@ const struct coa_module_config *coa_module_body(const struct coa_coalition_confi
 }
 
 /* What a module's root does not enter: its fingerprint and content hash. */
-static void module_fingerprint(const struct coa_coalition_config *c, enum coa_module_kind kind,
-                               struct coa_module_ids *ret, struct coa_explain *x)
+static void config_module_fingerprint(const struct coa_coalition_config *c,
+                                      enum coa_module_kind kind, struct coa_module_ids *ret,
+                                      struct coa_explain *x)
 {
     const struct coa_module_config *m = coa_module_body(c, kind);
     struct mk_str name = mk_str_of(coa_module_name(kind));
@@ -193,8 +196,9 @@ static void module_fingerprint(const struct coa_coalition_config *c, enum coa_mo
     ret->module_fp = coa_pre_end(&p, "module_fp", name);
 }
 
-static struct mk_id coalition_root(const struct coa_coalition_config *c,
-                                   const struct coa_coalition_ids *ids, struct coa_explain *x)
+static struct mk_id config_coalition_root(const struct coa_coalition_config *c,
+                                          const struct coa_coalition_ids *ids,
+                                          struct coa_explain *x)
 {
     struct preimage p;
     struct mk_id named;
@@ -213,7 +217,7 @@ static struct mk_id coalition_root(const struct coa_coalition_config *c,
     coa_pre_u32le(&p, (uint32_t)c->lattices.n);
     for (size_t i = 0; i < c->lattices.n; i++)
         coa_pre_put(&p, c->lattices.v[i].stable_id.b, 32);
-    put_organism_list(&p, &c->organisms);
+    config_put_organism_list(&p, &c->organisms);
     coa_pre_u64le(&p, 32 * COA_MODULE_KINDS);
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++)
         coa_pre_put(&p, ids->modules[i].module_fp.b, 32);
@@ -221,8 +225,9 @@ static struct mk_id coalition_root(const struct coa_coalition_config *c,
     return coa_pre_end(&p, "COALITION_ROOT", NONE);
 }
 
-static void module_ids(const struct coa_coalition_config *c, enum coa_module_kind kind,
-                       const struct mk_id *under, struct coa_module_ids *m, struct coa_explain *x)
+static void config_module_ids(const struct coa_coalition_config *c, enum coa_module_kind kind,
+                              const struct mk_id *under, struct coa_module_ids *m,
+                              struct coa_explain *x)
 {
     const struct coa_module_config *body = coa_module_body(c, kind);
     struct mk_str name = mk_str_of(coa_module_name(kind));
@@ -249,11 +254,11 @@ void coa_coalition_derive(const struct coa_coalition_config *c, struct coa_coali
     if (c->ticket_issuer != NULL)
         ret->ticket_issuer_fp = coa_ticket_issuer_fp_x(c->ticket_issuer, x);
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++)
-        module_fingerprint(c, (enum coa_module_kind)i, &ret->modules[i], x);
-    ret->coalition_id = coalition_root(c, ret, x);
+        config_module_fingerprint(c, (enum coa_module_kind)i, &ret->modules[i], x);
+    ret->coalition_id = config_coalition_root(c, ret, x);
     under = coa_derive_x(&ret->coalition_id, MK_STR("module"), "root of the modules", NONE, x);
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++)
-        module_ids(c, (enum coa_module_kind)i, &under, &ret->modules[i], x);
+        config_module_ids(c, (enum coa_module_kind)i, &under, &ret->modules[i], x);
     ret->tickets_root =
         coa_derive_x(&ret->coalition_id, MK_STR("tickets"), "TICKETS_ROOT", NONE, x);
     coa_pre_begin(&p, c->ticket_issuer != NULL ? x : NULL);

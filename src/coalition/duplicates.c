@@ -10,7 +10,7 @@ struct slot {
     size_t index;
 };
 
-static int slot_cmp(const void *a, const void *b)
+static int duplicates_slot_cmp(const void *a, const void *b)
 {
     const struct slot *x = a, *y = b;
     int order;
@@ -33,7 +33,7 @@ bool coa_duplicates_find(const struct mk_id *ids, size_t n, size_t *ret_earlier,
         slots[i].id = &ids[i];
         slots[i].index = i;
     }
-    qsort(slots, n, sizeof *slots, slot_cmp);
+    qsort(slots, n, sizeof *slots, duplicates_slot_cmp);
     for (size_t i = 1; i < n; i++) {
         if (memcmp(slots[i - 1].id->b, slots[i].id->b, sizeof(struct mk_member_id)) != 0)
             continue;

@@ -85,16 +85,16 @@ static unsigned feeds_pairs(const struct coa_pairs *pairs, struct mk_surface_spe
     return (unsigned)pairs->n;
 }
 
-static unsigned price_feed_surfaces(const void *content, struct mk_surface_spec *ret,
-                                    struct mk_arena *a)
+static unsigned feeds_price_feed_surfaces(const void *content, struct mk_surface_spec *ret,
+                                          struct mk_arena *a)
 {
     const struct coa_price_feed_content *c = content;
 
     return feeds_pairs(&c->pairs, ret, a);
 }
 
-static unsigned oracle_surfaces(const void *content, struct mk_surface_spec *ret,
-                                struct mk_arena *a)
+static unsigned feeds_oracle_surfaces(const void *content, struct mk_surface_spec *ret,
+                                      struct mk_arena *a)
 {
     const struct coa_oracle_content *c = content;
     unsigned n = feeds_pairs(&c->pairs, ret, a);
@@ -105,9 +105,9 @@ static unsigned oracle_surfaces(const void *content, struct mk_surface_spec *ret
 }
 
 static const struct coa_service price_feed = {
-    .type = "price-feed", .content = COA_PRICE_FEED_FORM, .surfaces = price_feed_surfaces};
+    .type = "price-feed", .content = COA_PRICE_FEED_FORM, .surfaces = feeds_price_feed_surfaces};
 static const struct coa_service oracle = {
-    .type = "oracle", .content = COA_ORACLE_FORM, .surfaces = oracle_surfaces};
+    .type = "oracle", .content = COA_ORACLE_FORM, .surfaces = feeds_oracle_surfaces};
 /* Collections have an empty content, so reading their files takes no service either. */
 static const struct coa_service collections = {.type = "collections",
                                                .content = {.type = &mk_unit_type}};

@@ -28,7 +28,7 @@ enum form_unit coa_form_unit_of(const char *field, size_t *ret_stem)
 }
 
 /* Digits from *s on; false: none, or more than 128 bits. */
-static bool take_digits(struct mk_str *s, mk_u128_d *ret)
+static bool number_take_digits(struct mk_str *s, mk_u128_d *ret)
 {
     mk_u128_d v = 0;
     size_t i = 0;
@@ -51,7 +51,7 @@ bool coa_form_decimal(struct mk_str text, bool *ret_negative, mk_u128_d *ret)
     *ret_negative = text.n > 0 && text.p[0] == '-';
     if (*ret_negative)
         text = (struct mk_str){text.p + 1, text.n - 1};
-    return take_digits(&text, ret) && text.n == 0;
+    return number_take_digits(&text, ret) && text.n == 0;
 }
 
 /* "1h30m" in ms. */
@@ -67,7 +67,7 @@ bool coa_form_duration(struct mk_str text, mk_u128_d *ret_ms)
         mk_u128_d n;
         size_t letters = 0, i;
 
-        if (!take_digits(&text, &n))
+        if (!number_take_digits(&text, &n))
             return false;
         while (letters < text.n && text.p[letters] >= 'a' && text.p[letters] <= 'z')
             letters++;
@@ -89,14 +89,14 @@ bool coa_form_dollars(struct mk_str text, mk_u128_d *ret)
     mk_u128_d whole, part = 0;
     size_t decimals;
 
-    if (!take_digits(&text, &whole) || whole > UINT64_MAX)
+    if (!number_take_digits(&text, &whole) || whole > UINT64_MAX)
         return false;
     if (text.n > 0) {
         if (text.p[0] != '.')
             return false;
         text = (struct mk_str){text.p + 1, text.n - 1};
         decimals = text.n;
-        if (decimals > 6 || !take_digits(&text, &part) || text.n > 0)
+        if (decimals > 6 || !number_take_digits(&text, &part) || text.n > 0)
             return false;
         for (; decimals < 6; decimals++)
             part *= 10;

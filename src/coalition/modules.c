@@ -84,12 +84,12 @@ const struct mk_type *coa_module_content_type(enum coa_module_kind kind)
 
 /* --- each kind's rules --------------------------------------------------------------- */
 
-static bool is_cadence(uint32_t ms)
+static bool modules_is_cadence(uint32_t ms)
 {
     return ms >= COA_CADENCE_MS_MIN && ms <= COA_CADENCE_MS_MAX;
 }
 
-static const char *atlas_rule(const struct coa_atlas_content *c)
+static const char *modules_atlas_rule(const struct coa_atlas_content *c)
 {
     for (size_t i = 0; i < c->members.n; i++) {
         if (c->members.v[i].kind > 1)
@@ -98,13 +98,13 @@ static const char *atlas_rule(const struct coa_atlas_content *c)
     return NULL;
 }
 
-static const char *almanac_rule(const struct coa_almanac_content *c)
+static const char *modules_almanac_rule(const struct coa_almanac_content *c)
 {
-    return is_cadence(c->cadence_ms) ? NULL : "cadence_ms is 10 to 3600000";
+    return modules_is_cadence(c->cadence_ms) ? NULL : "cadence_ms is 10 to 3600000";
 }
 
 /* "evm:<chain id>:<contract>": decimal without leading zeros, 40 hex digits after 0x. */
-static bool is_evm_anchor(struct mk_str a)
+static bool modules_is_evm_anchor(struct mk_str a)
 {
     size_t i = 4, start;
     uint8_t address[20];
@@ -122,40 +122,41 @@ static bool is_evm_anchor(struct mk_str a)
     return a.n - i == 40 && mk_unhex(address, sizeof address, a.p + i, 40) == 0;
 }
 
-static const char *chronicle_rule(const struct coa_chronicle_content *c)
+static const char *modules_chronicle_rule(const struct coa_chronicle_content *c)
 {
-    if (!mk_str_is(c->anchor, "none") && !mk_str_is(c->anchor, "file") && !is_evm_anchor(c->anchor))
+    if (!mk_str_is(c->anchor, "none") && !mk_str_is(c->anchor, "file") &&
+        !modules_is_evm_anchor(c->anchor))
         return "anchor is \"none\", \"file\" or \"evm:<chain id>:<contract address>\"";
     if (c->anchor_every == 0)
         return "anchor_every is at least 1";
     return NULL;
 }
 
-static const char *compute_rule(const struct coa_compute_content *c)
+static const char *modules_compute_rule(const struct coa_compute_content *c)
 {
     if (c->reputation_floor_bps > 10000)
         return "a reputation floor is at most 1.0";
     if (c->reputation_floor_bps > 0 && !c->provider_reputation.some)
         return "a reputation floor needs provider_reputation";
-    if (c->clock.tag == coa_clock_Tick && !is_cadence(c->clock.u.tick.cadence_ms))
+    if (c->clock.tag == coa_clock_Tick && !modules_is_cadence(c->clock.u.tick.cadence_ms))
         return "cadence_ms is 10 to 3600000";
     return NULL;
 }
 
-static bool is_scheme(struct mk_str scheme)
+static bool modules_is_scheme(struct mk_str scheme)
 {
     return mk_str_is(scheme, "threshold-bls") || mk_str_is(scheme, "vrf") ||
            mk_str_is(scheme, "tdx-attested") || mk_str_is(scheme, "external");
 }
 
-static const char *randomness_rule(const struct coa_randomness_content *c)
+static const char *modules_randomness_rule(const struct coa_randomness_content *c)
 {
     if (c->period_ms == 0)
         return "period_ms is at least 1";
     for (size_t i = 0; i < c->sources.n; i++) {
         const struct coa_source *s = &c->sources.v[i];
 
-        if (!is_scheme(s->scheme))
+        if (!modules_is_scheme(s->scheme))
             return "a source's scheme is threshold-bls, vrf, tdx-attested or external";
         if (mk_str_is(s->scheme, "vrf") && s->params.n != 32)
             return "the params of a vrf source are its 32-byte key";
@@ -163,19 +164,19 @@ static const char *randomness_rule(const struct coa_randomness_content *c)
     return NULL;
 }
 
-static const char *content_rule(enum coa_module_kind kind, const void *content)
+static const char *modules_content_rule(enum coa_module_kind kind, const void *content)
 {
     switch (kind) {
     case COA_ATLAS:
-        return atlas_rule(content);
+        return modules_atlas_rule(content);
     case COA_ALMANAC:
-        return almanac_rule(content);
+        return modules_almanac_rule(content);
     case COA_CHRONICLE:
-        return chronicle_rule(content);
+        return modules_chronicle_rule(content);
     case COA_COMPUTE:
-        return compute_rule(content);
+        return modules_compute_rule(content);
     case COA_RANDOMNESS:
-        return randomness_rule(content);
+        return modules_randomness_rule(content);
     default:
         return "no such module";
     }
@@ -197,7 +198,7 @@ int coa_module_content_check(enum coa_module_kind kind, struct mk_bytes content,
 
     rv = mk_decode(&value, coa_module_content_type(kind), content, &arena, reterr);
     if (rv == 0) {
-        rule = content_rule(kind, &value);
+        rule = modules_content_rule(kind, &value);
         if (rule != NULL)
             rv = mk_fault(reterr, MK_EMALFORMED, "%s", rule);
     }
@@ -207,8 +208,8 @@ int coa_module_content_check(enum coa_module_kind kind, struct mk_bytes content,
 
 /* --- feeds ------------------------------------------------------------------------------ */
 
-static int pair_check(struct mk_buf *name, const struct coa_pairs *pairs, size_t i,
-                      struct mk_fault *reterr)
+static int modules_pair_check(struct mk_buf *name, const struct coa_pairs *pairs, size_t i,
+                              struct mk_fault *reterr)
 {
     const struct coa_pair *pair = &pairs->v[i];
     struct mk_fault rule;
@@ -235,7 +236,7 @@ int coa_price_feed_check(const struct coa_price_feed_content *c, struct mk_fault
     if (c->pairs.n > COA_PAIRS_MAX)
         rv = mk_fault(reterr, MK_ELIMIT, "a feed has at most %u pairs", COA_PAIRS_MAX);
     for (size_t i = 0; i < c->pairs.n && rv == 0; i++) {
-        rv = pair_check(&name[i % 2], &c->pairs, i, reterr);
+        rv = modules_pair_check(&name[i % 2], &c->pairs, i, reterr);
         if (rv != 0 || i == 0)
             continue;
         order = mk_bytes_cmp(mk_buf_bytes(&name[(i + 1) % 2]), mk_buf_bytes(&name[i % 2]));

@@ -5,7 +5,7 @@
  * name may not be NFC), and letters of several scripts. */
 #include "coalition/reader.h"
 
-static uint32_t next_character(struct mk_str *s)
+static uint32_t names_next_character(struct mk_str *s)
 {
     const unsigned char *p = (const unsigned char *)s->p;
     size_t len = p[0] < 0x80 ? 1 : p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
@@ -18,13 +18,13 @@ static uint32_t next_character(struct mk_str *s)
     return c;
 }
 
-static bool is_not_nfc(uint32_t c)
+static bool names_is_not_nfc(uint32_t c)
 {
     return (c >= 0x300 && c <= 0x36f) || c == 0x212a || c == 0x212b || c == 0x2126 ||
            (c >= 0xf900 && c <= 0xfaff) || (c >= 0x1100 && c <= 0x11ff);
 }
 
-static unsigned script_bit(uint32_t c)
+static unsigned names_script_bit(uint32_t c)
 {
     static const struct {
         uint32_t from, to;
@@ -48,11 +48,11 @@ const char *coa_name_warning(struct mk_str name)
     unsigned scripts = 0;
 
     while (name.n > 0) {
-        uint32_t c = next_character(&name);
+        uint32_t c = names_next_character(&name);
 
-        if (is_not_nfc(c))
+        if (names_is_not_nfc(c))
             return "may not be in the normal form NFC; names are folded byte by byte";
-        scripts |= script_bit(c);
+        scripts |= names_script_bit(c);
     }
     if ((scripts & (scripts - 1)) != 0)
         return "mixes scripts; another name may look the same";

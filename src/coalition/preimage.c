@@ -11,14 +11,14 @@ void coa_pre_begin(struct preimage *p, struct coa_explain *x)
     p->n = 0;
 }
 
-static void flush(struct preimage *p)
+static void preimage_flush(struct preimage *p)
 {
     mk_hasher_put(&p->h, p->stage, p->n);
     p->n = 0;
 }
 
 /* What does not fit the stage, or must be kept. */
-static void put_slow(struct preimage *p, const void *bytes, size_t n)
+static void preimage_put_slow(struct preimage *p, const void *bytes, size_t n)
 {
     if (p->x != NULL)
         mk_buf_put(&p->copy, bytes, n);
@@ -35,7 +35,7 @@ static void put_slow(struct preimage *p, const void *bytes, size_t n)
         bytes = (const uint8_t *)bytes + part;
         n -= part;
         if (p->n == sizeof p->stage)
-            flush(p); /* whole, so that the hash works on many chunks at once */
+            preimage_flush(p); /* whole, so that the hash works on many chunks at once */
     }
 }
 
@@ -44,7 +44,7 @@ static inline __attribute__((always_inline)) void put(struct preimage *p, const 
                                                       size_t n)
 {
     if (p->x != NULL || n == 0 || n > sizeof p->stage - p->n) {
-        put_slow(p, bytes, n);
+        preimage_put_slow(p, bytes, n);
         return;
     }
     memcpy(p->stage + p->n, bytes, n);
@@ -116,7 +116,7 @@ struct mk_id coa_pre_end(struct preimage *p, const char *what, struct mk_str sub
     struct mk_id id;
     struct mk_buf label = {0};
 
-    flush(p);
+    preimage_flush(p);
     id = mk_hasher_end(&p->h);
     if (p->x == NULL)
         return id;

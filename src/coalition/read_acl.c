@@ -25,7 +25,7 @@ struct input {
         REGISTER(of, mr_config_id), REGISTER(of, mr_owner), REGISTER(of, mr_owner_config), \
         REGISTER(of, rtmr0), REGISTER(of, rtmr1), REGISTER(of, rtmr2), REGISTER(of, rtmr3)
 
-static int measurements_cmp(const void *a, const void *b)
+static int acl_measurements_cmp(const void *a, const void *b)
 {
     struct mk_buf x = {0}, y = {0};
     int order;
@@ -38,7 +38,8 @@ static int measurements_cmp(const void *a, const void *b)
     return order;
 }
 
-static int read_set(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int acl_read_set(struct reader *r, const struct coa_tree *n, const struct field *f,
+                        void *ret)
 {
     struct mk_measurements_set *set = ret;
     void *items;
@@ -51,16 +52,17 @@ static int read_set(struct reader *r, const struct coa_tree *n, const struct fie
         return rv;
     if (set->n == 0)
         return coa_reader_fail(r, n->at, "set is empty; it must have an item");
-    qsort(items, set->n, sizeof(struct mk_measurements), measurements_cmp);
+    qsort(items, set->n, sizeof(struct mk_measurements), acl_measurements_cmp);
     set->v = items;
     for (size_t i = 1; i < set->n; i++) {
-        if (measurements_cmp(&set->v[i - 1], &set->v[i]) == 0)
+        if (acl_measurements_cmp(&set->v[i - 1], &set->v[i]) == 0)
             return coa_reader_fail(r, n->at, "set holds an item twice; items must be distinct");
     }
     return 0;
 }
 
-static int read_roots(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int acl_read_roots(struct reader *r, const struct coa_tree *n, const struct field *f,
+                          void *ret)
 {
     struct mk_issuer_roots *roots = ret;
     struct mk_id *ids = NULL;
@@ -71,7 +73,8 @@ static int read_roots(struct reader *r, const struct coa_tree *n, const struct f
     return rv;
 }
 
-static int read_peers(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int acl_read_peers(struct reader *r, const struct coa_tree *n, const struct field *f,
+                          void *ret)
 {
     struct mk_peer_list *peers = ret;
     struct mk_id *ids = NULL;
@@ -93,9 +96,9 @@ static const struct field issuer_fields[] = {
 static const struct field tdx_fields[] = {TDX(require_tdx)};
 static const struct field peer_tdx_fields[] = {TDX(verify_peer_tdx)};
 static const struct field tdx_in_fields[] = {REQUIRE,
-                                             {"set", read_set, AT(tdx_in_set.set), true, 0, 0}};
+                                             {"set", acl_read_set, AT(tdx_in_set.set), true, 0, 0}};
 static const struct field peer_tdx_in_fields[] = {
-    REQUIRE, {"set", read_set, AT(peer_tdx_in_set.set), true, 0, 0}};
+    REQUIRE, {"set", acl_read_set, AT(peer_tdx_in_set.set), true, 0, 0}};
 static const struct field jwt_fields[] = {
     REQUIRE,
     {"issuer", coa_read_text, AT(require_jwt.issuer), true, 1, MK_JWT_ISSUER_MAX},
@@ -115,10 +118,10 @@ static const struct field requester_fields[] = {
     REQUIRE, {"module", coa_read_id, AT(requester_acl.module), true, 0, 0}};
 static const struct field attestation_fields[] = {
     REQUIRE, {"level", coa_read_u8, AT(attestation_floor.level), true, 0, 4}};
-static const struct field peers_fields[] = {REQUIRE,
-                                            {"peers", read_peers, AT(peer_list.peers), true, 0, 0}};
+static const struct field peers_fields[] = {
+    REQUIRE, {"peers", acl_read_peers, AT(peer_list.peers), true, 0, 0}};
 static const struct field any_fields[] = {
-    REQUIRE, {"roots", read_roots, AT(recognise_any_issuer.roots), true, 0, 0}};
+    REQUIRE, {"roots", acl_read_roots, AT(recognise_any_issuer.roots), true, 0, 0}};
 
 static const struct clause_kind {
     const char *name;
@@ -145,7 +148,7 @@ static const struct clause_kind {
     {"any-issuer", mk_acl_clause_RecogniseAnyIssuer, FIELDS(any_fields)},
 };
 
-static int find_kind(struct reader *r, const struct coa_tree *n, const struct clause_kind **ret)
+static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struct clause_kind **ret)
 {
     const struct coa_tree *require = NULL;
     int rv;
@@ -174,7 +177,7 @@ static int find_kind(struct reader *r, const struct coa_tree *n, const struct cl
         require->text.p);
 }
 
-static int read_clause(struct reader *r, const struct coa_tree *n, struct mk_acl_clause *ret)
+static int acl_read_clause(struct reader *r, const struct coa_tree *n, struct mk_acl_clause *ret)
 {
     struct input in = {0};
     struct mk_acl_composition alone = {{&in.clause, 1}};
@@ -186,7 +189,7 @@ static int read_clause(struct reader *r, const struct coa_tree *n, struct mk_acl
 
     rv = coa_read_expect(r, n, TOML_TABLE);
     if (rv == 0)
-        rv = find_kind(r, n, &kind);
+        rv = acl_find_kind(r, n, &kind);
     if (rv != 0)
         return rv;
     in.clause.tag = kind->tag;
@@ -222,7 +225,7 @@ int coa_read_acl(struct reader *r, const struct coa_tree *n, const struct field 
                                "an acl has at most %u clauses", MK_ACL_CLAUSES_MAX);
     clauses = mk_arena_take(r->arena, n->n * sizeof *clauses);
     for (size_t i = 0; i < n->n; i++) {
-        rv = read_clause(r, &n->children[i], &clauses[i]);
+        rv = acl_read_clause(r, &n->children[i], &clauses[i]);
         if (rv != 0)
             return rv;
     }

@@ -11,8 +11,8 @@
         name, coa_read_text, offsetof(struct coa_attest, member), false, 1, 4096 \
     }
 
-static int read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
-                      struct mk_str **ret, size_t *ret_n)
+static int attest_read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             struct mk_str **ret, size_t *ret_n)
 {
     int rv = coa_read_expect(r, n, TOML_ARRAY);
 
@@ -27,25 +27,25 @@ static int read_texts(struct reader *r, const struct coa_tree *n, const struct f
     return rv;
 }
 
-static int read_published(struct reader *r, const struct coa_tree *n, const struct field *f,
-                          void *ret)
+static int attest_read_published(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 void *ret)
 {
     struct coa_attest *a = ret;
     struct mk_str *v = NULL;
-    int rv = read_texts(r, n, f, &v, &a->n_published);
+    int rv = attest_read_texts(r, n, f, &v, &a->n_published);
 
     a->published = v;
     return rv;
 }
 
 /* Names of TCB statuses into bits; Revoked is never accepted. */
-static int read_statuses(struct reader *r, const struct coa_tree *n, const struct field *f,
-                         void *ret)
+static int attest_read_statuses(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                void *ret)
 {
     struct coa_attest *a = ret;
     struct mk_str *v = NULL;
     size_t count = 0;
-    int rv = read_texts(r, n, f, &v, &count);
+    int rv = attest_read_texts(r, n, f, &v, &count);
 
     for (size_t i = 0; rv == 0 && i < count; i++) {
         unsigned s = MK_TCB_UpToDate;
@@ -76,11 +76,11 @@ static const struct field attest_fields[] = {
     TEXT("collateral", collateral),
     TEXT("fetch", fetch),
     {"reload_s", coa_read_u32, offsetof(struct coa_attest, reload_s), false, 1, 86400},
-    {"tcb", read_statuses, 0, false, 1, 64},
-    {"published", read_published, 0, false, 1, 4096},
+    {"tcb", attest_read_statuses, 0, false, 1, 64},
+    {"published", attest_read_published, 0, false, 1, 4096},
 };
 
-static int check(struct reader *r, const struct coa_tree *n, const struct coa_attest *a)
+static int attest_check(struct reader *r, const struct coa_tree *n, const struct coa_attest *a)
 {
     bool emulator = a->source.p != NULL && mk_str_is(a->source, "emulator");
 
@@ -103,7 +103,7 @@ int coa_read_attest(struct reader *r, const struct coa_tree *n, const struct fie
 
     (void)f;
     file->attest = a;
-    return rv == 0 ? check(r, n, a) : rv;
+    return rv == 0 ? attest_check(r, n, a) : rv;
 }
 
 int coa_attest_file_parse(struct coa_attest *ret, const char *name, struct mk_bytes bytes,
@@ -118,7 +118,7 @@ int coa_attest_file_parse(struct coa_attest *ret, const char *name, struct mk_by
     if (rv == 0)
         rv = coa_read_table(&r, &root, "the attest file", FIELDS(attest_fields), ret);
     if (rv == 0)
-        rv = check(&r, &root, ret);
+        rv = attest_check(&r, &root, ret);
     coa_reader_done(&r, &warnings, NULL);
     return rv;
 }

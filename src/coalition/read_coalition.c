@@ -61,8 +61,8 @@ struct input {
 
 /* --- reading --------------------------------------------------------------------- */
 
-static int read_placed_id(struct reader *r, const struct coa_tree *n, const struct field *f,
-                          void *ret)
+static int coalition_read_placed_id(struct reader *r, const struct coa_tree *n,
+                                    const struct field *f, void *ret)
 {
     struct placed_id *id = ret;
 
@@ -70,7 +70,8 @@ static int read_placed_id(struct reader *r, const struct coa_tree *n, const stru
     return coa_read_id(r, n, f, &id->id);
 }
 
-static int read_config(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int coalition_read_config(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 void *ret)
 {
     static const struct field path = {.min = 1, .max = 4096};
     struct organism_input *o = ret;
@@ -80,12 +81,13 @@ static int read_config(struct reader *r, const struct coa_tree *n, const struct 
     return coa_read_text(r, n, &path, &o->notes.config);
 }
 
-static int read_lattices(struct reader *r, const struct coa_tree *n, const struct field *f,
-                         void *ret)
+static int coalition_read_lattices(struct reader *r, const struct coa_tree *n,
+                                   const struct field *f, void *ret)
 {
     static const struct field fields[] = {
         {"name", coa_read_name, offsetof(struct lattice_input, name), true, 0, 0},
-        {"stable_id", read_placed_id, offsetof(struct lattice_input, stable_id), true, 0, 0},
+        {"stable_id", coalition_read_placed_id, offsetof(struct lattice_input, stable_id), true, 0,
+         0},
         {"content_hash", coa_read_opt_id, offsetof(struct lattice_input, content_hash), false, 0,
          0},
         NOTES_FIELDS(struct lattice_input),
@@ -101,15 +103,16 @@ static int read_lattices(struct reader *r, const struct coa_tree *n, const struc
     return rv;
 }
 
-static int read_organisms(struct reader *r, const struct coa_tree *n, const struct field *f,
-                          void *ret)
+static int coalition_read_organisms(struct reader *r, const struct coa_tree *n,
+                                    const struct field *f, void *ret)
 {
     static const struct field fields[] = {
         {"role", coa_read_name, offsetof(struct organism_input, role), true, 0, 0},
-        {"stable_id", read_placed_id, offsetof(struct organism_input, stable_id), true, 0, 0},
+        {"stable_id", coalition_read_placed_id, offsetof(struct organism_input, stable_id), true, 0,
+         0},
         {"content_hash", coa_read_opt_id, offsetof(struct organism_input, content_hash), false, 0,
          0},
-        {"config", read_config, 0, false, 0, 0},
+        {"config", coalition_read_config, 0, false, 0, 0},
         NOTES_FIELDS(struct organism_input),
     };
     struct organism_inputs *o = ret;
@@ -123,13 +126,14 @@ static int read_organisms(struct reader *r, const struct coa_tree *n, const stru
     return rv;
 }
 
-static int read_one_module(struct reader *r, const struct coa_tree *n, const struct field *f,
-                           void *ret)
+static int coalition_read_one_module(struct reader *r, const struct coa_tree *n,
+                                     const struct field *f, void *ret)
 {
     return coa_read_module(r, n, (enum coa_module_kind)f->min, ret);
 }
 
-static int read_issuer(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int coalition_read_issuer(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 void *ret)
 {
     static const struct field fields[] = {
         {"name", coa_read_name, offsetof(struct issuer_input, name), true, 0, 0},
@@ -144,7 +148,8 @@ static int read_issuer(struct reader *r, const struct coa_tree *n, const struct 
     return coa_read_table(r, n, "[ticket_issuer]", FIELDS(fields), issuer);
 }
 
-static int read_policy(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int coalition_read_policy(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 void *ret)
 {
     int rv = coa_read_expect(r, n, TOML_TEXT);
 
@@ -163,7 +168,8 @@ static int read_policy(struct reader *r, const struct coa_tree *n, const struct 
     return 0;
 }
 
-static int read_kind(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int coalition_read_kind(struct reader *r, const struct coa_tree *n, const struct field *f,
+                               void *ret)
 {
     int rv = coa_read_expect(r, n, TOML_TEXT);
 
@@ -178,32 +184,32 @@ static int read_kind(struct reader *r, const struct coa_tree *n, const struct fi
     return rv;
 }
 
-#define MODULE(kind, name)                                                              \
-    {                                                                                   \
-        name, read_one_module, offsetof(struct input, modules[kind]), false, kind, kind \
+#define MODULE(kind, name)                                                                        \
+    {                                                                                             \
+        name, coalition_read_one_module, offsetof(struct input, modules[kind]), false, kind, kind \
     }
 
 static const struct field top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, true, 0, 0},
-    {"kind", read_kind, 0, false, 0, 0},
+    {"kind", coalition_read_kind, 0, false, 0, 0},
     {"instance_name", coa_read_name, offsetof(struct input, instance_name), true, 0, 0},
-    {"retirement_policy", read_policy, offsetof(struct input, policy), false, 0, 0},
+    {"retirement_policy", coalition_read_policy, offsetof(struct input, policy), false, 0, 0},
     {"operator", coa_read_opt_peer, offsetof(struct input, operator), false, 0, 0},
     {"peers", coa_read_contacts, offsetof(struct input, peers), false, 0, 0},
-    {"lattice", read_lattices, offsetof(struct input, lattices), false, 0, 0},
-    {"organism", read_organisms, offsetof(struct input, organisms), false, 0, 0},
+    {"lattice", coalition_read_lattices, offsetof(struct input, lattices), false, 0, 0},
+    {"organism", coalition_read_organisms, offsetof(struct input, organisms), false, 0, 0},
     MODULE(COA_ATLAS, "atlas"),
     MODULE(COA_ALMANAC, "almanac"),
     MODULE(COA_CHRONICLE, "chronicle"),
     MODULE(COA_COMPUTE, "compute"),
     MODULE(COA_RANDOMNESS, "randomness"),
-    {"ticket_issuer", read_issuer, offsetof(struct input, issuer), false, 0, 0},
+    {"ticket_issuer", coalition_read_issuer, offsetof(struct input, issuer), false, 0, 0},
     {"publish", coa_read_publish, offsetof(struct input, publish), false, 0, 0},
 };
 
 /* --- from tables to the config ------------------------------------------------------ */
 
-static int check_duplicates(struct reader *r, const struct input *in)
+static int coalition_check_duplicates(struct reader *r, const struct input *in)
 {
     size_t n_lattices = in->lattices.n, n = n_lattices + in->organisms.n;
     struct placed_id *all = mk_alloc(n * sizeof *all);
@@ -234,7 +240,8 @@ static int check_duplicates(struct reader *r, const struct input *in)
     return rv;
 }
 
-static int take_members(struct reader *r, const struct input *in, struct coa_coalition_file *f)
+static int coalition_take_members(struct reader *r, const struct input *in,
+                                  struct coa_coalition_file *f)
 {
     size_t n_lattices = in->lattices.n, n_organisms = in->organisms.n;
     struct coa_lattice_ref *lattices = mk_arena_take(r->arena, n_lattices * sizeof *lattices);
@@ -268,8 +275,8 @@ static int take_members(struct reader *r, const struct input *in, struct coa_coa
     return 0;
 }
 
-static void set_module(struct coa_coalition_config *c, enum coa_module_kind kind,
-                       struct coa_module_config *body)
+static void coalition_set_module(struct coa_coalition_config *c, enum coa_module_kind kind,
+                                 struct coa_module_config *body)
 {
     switch (kind) { /* each config type is its body alone */
     case COA_ATLAS:
@@ -292,7 +299,8 @@ static void set_module(struct coa_coalition_config *c, enum coa_module_kind kind
     }
 }
 
-static int take_modules(struct reader *r, const struct input *in, struct coa_coalition_file *f)
+static int coalition_take_modules(struct reader *r, const struct input *in,
+                                  struct coa_coalition_file *f)
 {
     struct coa_atlas_members members = {0};
     int rv;
@@ -308,13 +316,14 @@ static int take_modules(struct reader *r, const struct input *in, struct coa_coa
         rv = coa_module_encode(r, &in->modules[i], (enum coa_module_kind)i, members, body);
         if (rv != 0)
             return rv;
-        set_module(&f->config, (enum coa_module_kind)i, body);
+        coalition_set_module(&f->config, (enum coa_module_kind)i, body);
         f->modules[i] = in->modules[i].notes;
     }
     return 0;
 }
 
-static int take_all(struct reader *r, const struct input *in, struct coa_coalition_file *f)
+static int coalition_take_all(struct reader *r, const struct input *in,
+                              struct coa_coalition_file *f)
 {
     int rv;
 
@@ -325,11 +334,11 @@ static int take_all(struct reader *r, const struct input *in, struct coa_coaliti
     f->operator= in->operator;
     f->peers = in->peers;
     f->publish = in->publish;
-    rv = check_duplicates(r, in);
+    rv = coalition_check_duplicates(r, in);
     if (rv == 0)
-        rv = take_members(r, in, f);
+        rv = coalition_take_members(r, in, f);
     if (rv == 0)
-        rv = take_modules(r, in, f);
+        rv = coalition_take_modules(r, in, f);
     if (rv == 0 && in->issuer.shipped) {
         struct coa_ticket_issuer_config issuer = {in->issuer.name, in->issuer.acl};
 
@@ -341,8 +350,9 @@ static int take_all(struct reader *r, const struct input *in, struct coa_coaliti
 
 /* --- the two forms --------------------------------------------------------------------- */
 
-static int parse_toml(struct coa_coalition_file *f, const char *name, struct mk_bytes bytes,
-                      struct coa_loader *loader, struct mk_fault *reterr)
+static int coalition_parse_toml(struct coa_coalition_file *f, const char *name,
+                                struct mk_bytes bytes, struct coa_loader *loader,
+                                struct mk_fault *reterr)
 {
     struct reader r = {.file = name, .arena = &f->arena, .loader = loader, .reterr = reterr};
     struct input *in = mk_arena_take(&f->arena, sizeof *in);
@@ -353,22 +363,22 @@ static int parse_toml(struct coa_coalition_file *f, const char *name, struct mk_
     if (rv == 0)
         rv = coa_read_table(&r, &root, "the coalition file", FIELDS(top_fields), in);
     if (rv == 0)
-        rv = take_all(&r, in, f);
+        rv = coalition_take_all(&r, in, f);
     coa_reader_done(&r, &f->warnings, &f->foreign);
     return rv;
 }
 
-static bool is_space(uint8_t c)
+static bool coalition_is_space(uint8_t c)
 {
     return c == ' ' || c == '\n' || c == '\r' || c == '\t';
 }
 
 /* The bytes without white space around, when they are hex digits alone. */
-static bool hex_only(struct mk_bytes bytes, struct mk_str *ret)
+static bool coalition_hex_only(struct mk_bytes bytes, struct mk_str *ret)
 {
-    while (bytes.n > 0 && is_space(bytes.p[0]))
+    while (bytes.n > 0 && coalition_is_space(bytes.p[0]))
         bytes = (struct mk_bytes){bytes.p + 1, bytes.n - 1};
-    while (bytes.n > 0 && is_space(bytes.p[bytes.n - 1]))
+    while (bytes.n > 0 && coalition_is_space(bytes.p[bytes.n - 1]))
         bytes.n--;
     for (size_t i = 0; i < bytes.n; i++) {
         if (strchr("0123456789abcdefABCDEF", bytes.p[i]) == NULL || bytes.p[i] == 0)
@@ -378,8 +388,8 @@ static bool hex_only(struct mk_bytes bytes, struct mk_str *ret)
     return bytes.n > 0;
 }
 
-static int parse_hex(struct coa_coalition_file *f, const char *name, struct mk_str digits,
-                     struct mk_fault *reterr)
+static int coalition_parse_hex(struct coa_coalition_file *f, const char *name, struct mk_str digits,
+                               struct mk_fault *reterr)
 {
     uint8_t *raw = mk_arena_take(&f->arena, digits.n / 2);
     struct mk_fault inner;
@@ -404,16 +414,16 @@ int coa_coalition_file_parse(struct coa_coalition_file *ret, const char *name,
     int rv;
 
     *ret = (struct coa_coalition_file){0};
-    if (bytes.n <= COA_SERIALISED_MAX && hex_only(bytes, &digits))
-        rv = parse_hex(ret, name, digits, reterr);
+    if (bytes.n <= COA_SERIALISED_MAX && coalition_hex_only(bytes, &digits))
+        rv = coalition_parse_hex(ret, name, digits, reterr);
     else
-        rv = parse_toml(ret, name, bytes, loader, reterr);
+        rv = coalition_parse_toml(ret, name, bytes, loader, reterr);
     if (rv != 0)
         coa_coalition_file_done(ret);
     return rv;
 }
 
-static void done_notes(const struct coa_notes *notes, size_t n)
+static void coalition_done_notes(const struct coa_notes *notes, size_t n)
 {
     for (size_t i = 0; notes != NULL && i < n; i++)
         coa_referenced_done(notes[i].organism);
@@ -421,7 +431,7 @@ static void done_notes(const struct coa_notes *notes, size_t n)
 
 void coa_coalition_file_done(struct coa_coalition_file *f)
 {
-    done_notes(f->organisms, f->organisms == NULL ? 0 : f->config.organisms.n);
+    coalition_done_notes(f->organisms, f->organisms == NULL ? 0 : f->config.organisms.n);
     mk_arena_done(&f->arena);
     *f = (struct coa_coalition_file){0};
 }

@@ -18,7 +18,8 @@ struct input {
     struct coa_publish publish;
 };
 
-static int read_kind(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int lattice_read_kind(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             void *ret)
 {
     int rv = coa_read_expect(r, n, TOML_TEXT);
 
@@ -30,7 +31,8 @@ static int read_kind(struct reader *r, const struct coa_tree *n, const struct fi
     return rv;
 }
 
-static int read_path(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int lattice_read_path(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             void *ret)
 {
     struct path_input *p = ret;
 
@@ -38,14 +40,14 @@ static int read_path(struct reader *r, const struct coa_tree *n, const struct fi
     return coa_read_text(r, n, f, &p->path);
 }
 
-#define ORGANISM(i, name)                                                \
-    {                                                                    \
-        name, read_path, offsetof(struct input, paths[i]), true, 1, 4096 \
+#define ORGANISM(i, name)                                                        \
+    {                                                                            \
+        name, lattice_read_path, offsetof(struct input, paths[i]), true, 1, 4096 \
     }
 
 static const struct field top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, true, 0, 0},
-    {"kind", read_kind, 0, true, 0, 0},
+    {"kind", lattice_read_kind, 0, true, 0, 0},
     {"name", coa_read_name, offsetof(struct input, name), true, 0, 0},
     {"chain_id", coa_read_u64, offsetof(struct input, chain_id), true, 0, INT64_MAX},
     ORGANISM(0, "zipnet"),
@@ -58,7 +60,7 @@ static const struct field top_fields[] = {
     NOTES_FIELDS(struct input),
 };
 
-static int take_all(struct reader *r, const struct input *in, struct coa_lattice_file *f)
+static int lattice_take_all(struct reader *r, const struct input *in, struct coa_lattice_file *f)
 {
     struct mk_id *ids[COA_LATTICE_ORGANISMS] = {&f->config.zipnet, &f->config.unseal,
                                                 &f->config.offer,  &f->config.atelier,
@@ -98,7 +100,7 @@ int coa_lattice_file_parse(struct coa_lattice_file *ret, const char *name, struc
     if (rv == 0)
         rv = coa_read_table(&r, &root, "the lattice file", FIELDS(top_fields), in);
     if (rv == 0)
-        rv = take_all(&r, in, ret);
+        rv = lattice_take_all(&r, in, ret);
     coa_reader_done(&r, &ret->warnings, NULL);
     if (rv != 0)
         coa_lattice_file_done(ret);

@@ -12,8 +12,8 @@
         {"acl", coa_read_acl, AT(acl), false, 0, 0},       \
         {"stance", coa_read_opt_id, AT(stance), false, 0, 0}, NOTES_FIELDS(struct module_input)
 
-static int read_continues(struct reader *r, const struct coa_tree *n, const struct field *f,
-                          void *ret)
+static int module_read_continues(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 void *ret)
 {
     static const struct field fields[] = {
         {"module", coa_read_id, offsetof(struct coa_continuation, module), true, 0, 0},
@@ -29,7 +29,8 @@ static int read_continues(struct reader *r, const struct coa_tree *n, const stru
 }
 
 /* "millis", or { almanac, cadence_ms }. */
-static int read_clock(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int module_read_clock(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             void *ret)
 {
     static const struct field fields[] = {
         {"almanac", coa_read_id, offsetof(struct coa_clock_tick, almanac), true, 0, 0},
@@ -49,8 +50,8 @@ static int read_clock(struct reader *r, const struct coa_tree *n, const struct f
     return coa_read_table(r, n, "clock", FIELDS(fields), &clock->u.tick);
 }
 
-static int read_clearing(struct reader *r, const struct coa_tree *n, const struct field *f,
-                         void *ret)
+static int module_read_clearing(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                void *ret)
 {
     static const char *const names[] = {"lowest-rate", "first-fit", "reputation-weighted"};
     int rv = coa_read_expect(r, n, TOML_TEXT);
@@ -70,8 +71,8 @@ static int read_clearing(struct reader *r, const struct coa_tree *n, const struc
                            n->text.p);
 }
 
-static int read_sources(struct reader *r, const struct coa_tree *n, const struct field *f,
-                        void *ret)
+static int module_read_sources(struct reader *r, const struct coa_tree *n, const struct field *f,
+                               void *ret)
 {
     static const struct field fields[] = {
         {"scheme", coa_read_name, offsetof(struct coa_source, scheme), true, 0, 0},
@@ -102,19 +103,19 @@ static const struct field chronicle_fields[] = {
     {"schema", coa_read_u16, AT(chronicle.schema), false, 1, UINT16_MAX},
     {"anchor", coa_read_name, AT(chronicle.anchor), false, 0, 0},
     {"anchor_every", coa_read_u32, AT(chronicle.anchor_every), false, 1, UINT32_MAX},
-    {"continues", read_continues, AT(chronicle.continues), false, 0, 0},
+    {"continues", module_read_continues, AT(chronicle.continues), false, 0, 0},
 };
 static const struct field compute_fields[] = {
     COMMON,
-    {"clock", read_clock, AT(compute.clock), false, 0, 0},
+    {"clock", module_read_clock, AT(compute.clock), false, 0, 0},
     {"provider_reputation", coa_read_opt_id, AT(compute.provider_reputation), false, 0, 0},
     {"reputation_floor", coa_read_bps, AT(compute.reputation_floor_bps), false, 0, 0},
     {"card_max_age", coa_read_u64, AT(compute.card_max_age), false, 0, INT64_MAX},
-    {"clearing", read_clearing, AT(compute.clearing), false, 0, 0},
+    {"clearing", module_read_clearing, AT(compute.clearing), false, 0, 0},
 };
 static const struct field randomness_fields[] = {
     COMMON,
-    {"sources", read_sources, AT(randomness.sources), false, 0, 0},
+    {"sources", module_read_sources, AT(randomness.sources), false, 0, 0},
     {"period_ms", coa_read_u32, AT(randomness.period_ms), false, 1, UINT32_MAX},
     {"first_round", coa_read_u64, AT(randomness.first_round), false, 0, INT64_MAX},
 };
@@ -147,7 +148,7 @@ int coa_read_module(struct reader *r, const struct coa_tree *n, enum coa_module_
 }
 
 /* A lone vrf provider can withhold a round that he does not like. */
-static void warn_lone_vrf(struct reader *r, const struct module_input *in)
+static void module_warn_lone_vrf(struct reader *r, const struct module_input *in)
 {
     for (size_t i = 0; i < in->randomness.sources.n; i++) {
         if (!mk_str_is(in->randomness.sources.v[i].scheme, "vrf"))
@@ -174,7 +175,7 @@ int coa_module_encode(struct reader *r, const struct module_input *in, enum coa_
 
     almanac.stance = chronicle.stance = compute.stance = randomness.stance = in->stance;
     if (kind == COA_RANDOMNESS)
-        warn_lone_vrf(r, in);
+        module_warn_lone_vrf(r, in);
     mk_encode(&bytes, coa_module_content_type(kind), contents[kind]);
     rv = coa_module_content_check(kind, mk_buf_bytes(&bytes), &rule);
     if (rv != 0)

@@ -9,7 +9,8 @@
         name, coa_read_text, offsetof(S, member), required, 1, 4096 \
     }
 
-static int read_flag(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int node_read_flag(struct reader *r, const struct coa_tree *n, const struct field *f,
+                          void *ret)
 {
     int rv = coa_read_expect(r, n, TOML_BOOL);
 
@@ -20,8 +21,8 @@ static int read_flag(struct reader *r, const struct coa_tree *n, const struct fi
 }
 
 /* Only the service knows its settings, and which one that is stands in another file. */
-static int read_settings(struct reader *r, const struct coa_tree *n, const struct field *f,
-                         void *ret)
+static int node_read_settings(struct reader *r, const struct coa_tree *n, const struct field *f,
+                              void *ret)
 {
     struct coa_node_component *c = ret;
 
@@ -34,8 +35,8 @@ static int read_settings(struct reader *r, const struct coa_tree *n, const struc
 }
 
 /* What one component's keys say together, and what the others before it have said. */
-static int check_component(struct reader *r, const struct coa_node_component *v, size_t i,
-                           struct toml_place at)
+static int node_check_component(struct reader *r, const struct coa_node_component *v, size_t i,
+                                struct toml_place at)
 {
     const struct coa_node_component *c = &v[i];
     const char *other = c->read_leases        ? "read_leases"
@@ -61,8 +62,8 @@ static int check_component(struct reader *r, const struct coa_node_component *v,
     return 0;
 }
 
-static int read_components(struct reader *r, const struct coa_tree *n, const struct field *f,
-                           void *ret)
+static int node_read_components(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                void *ret)
 {
     static const struct field fields[] = {
         TEXT(struct coa_node_component, "file", file, true),
@@ -70,10 +71,11 @@ static int read_components(struct reader *r, const struct coa_tree *n, const str
         TEXT(struct coa_node_component, "deployment", deployment, false),
         TEXT(struct coa_node_component, "source", source, false),
         TEXT(struct coa_node_component, "retention", retention, false),
-        {"replica", read_flag, offsetof(struct coa_node_component, replica), false, 0, 0},
-        {"read_leases", read_flag, offsetof(struct coa_node_component, read_leases), false, 0, 0},
-        {"private", read_flag, offsetof(struct coa_node_component, private_), false, 0, 0},
-        {"settings", read_settings, 0, false, 1, 4096},
+        {"replica", node_read_flag, offsetof(struct coa_node_component, replica), false, 0, 0},
+        {"read_leases", node_read_flag, offsetof(struct coa_node_component, read_leases), false, 0,
+         0},
+        {"private", node_read_flag, offsetof(struct coa_node_component, private_), false, 0, 0},
+        {"settings", node_read_settings, 0, false, 1, 4096},
         TEXT(struct coa_node_component, "coalition", coalition, false),
         TEXT(struct coa_node_component, "role", role, false),
     };
@@ -109,14 +111,15 @@ static int read_components(struct reader *r, const struct coa_tree *n, const str
                 "compute, randomness or ticket_issuer, and left out for an organism "
                 "file",
                 component.p);
-        rv = check_component(r, file->components, i, n->children[i].at);
+        rv = node_check_component(r, file->components, i, n->children[i].at);
         if (rv != 0)
             return rv;
     }
     return 0;
 }
 
-static int read_anchor(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int node_read_anchor(struct reader *r, const struct coa_tree *n, const struct field *f,
+                            void *ret)
 {
     static const struct field fields[] = {
         TEXT(struct coa_node_file, "path", anchor_path, false),
@@ -128,8 +131,8 @@ static int read_anchor(struct reader *r, const struct coa_tree *n, const struct 
     return coa_read_table(r, n, "[anchor]", FIELDS(fields), ret);
 }
 
-static int read_tickets(struct reader *r, const struct coa_tree *n, const struct field *f,
-                        void *ret)
+static int node_read_tickets(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             void *ret)
 {
     struct coa_node_file *file = ret;
     struct mk_str *v;
@@ -149,7 +152,8 @@ static int read_tickets(struct reader *r, const struct coa_tree *n, const struct
     return 0;
 }
 
-static int read_tags(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int node_read_tags(struct reader *r, const struct coa_tree *n, const struct field *f,
+                          void *ret)
 {
     struct coa_node_file *file = ret;
     struct mk_str *v;
@@ -177,19 +181,19 @@ static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "dir", dir, true),
     TEXT(struct coa_node_file, "http", http, false),
     TEXT(struct coa_node_file, "advertise", advertise, false),
-    {"tickets", read_tickets, 0, false, 1, 4096},
+    {"tickets", node_read_tickets, 0, false, 1, 4096},
     TEXT(struct coa_node_file, "lan", lan, false),
-    {"tags", read_tags, 0, false, 1, 128},
+    {"tags", node_read_tags, 0, false, 1, 128},
     {"peers", coa_read_contacts, offsetof(struct coa_node_file, peers), false, 0, 0},
-    {"components", read_components, 0, true, 0, 0},
-    {"anchor", read_anchor, 0, false, 0, 0},
+    {"components", node_read_components, 0, true, 0, 0},
+    {"anchor", node_read_anchor, 0, false, 0, 0},
     {"attest", coa_read_attest, 0, false, 0, 0},
     {"coalition", coa_read_ignore, 0, false, 0, 0},
 };
 
 /* The file's own `coalition` goes to each component that has none. */
-static int share_coalition(struct reader *r, const struct coa_tree *root,
-                           struct coa_node_file *file)
+static int node_share_coalition(struct reader *r, const struct coa_tree *root,
+                                struct coa_node_file *file)
 {
     const struct coa_tree *n = coa_tree_key(root, MK_STR("coalition"));
     struct coa_node_component *v = (struct coa_node_component *)file->components;
@@ -216,7 +220,7 @@ int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_b
     if (rv == 0)
         rv = coa_read_table(&r, &root, "the node file", FIELDS(node_fields), ret);
     if (rv == 0)
-        rv = share_coalition(&r, &root, ret);
+        rv = node_share_coalition(&r, &root, ret);
     coa_reader_done(&r, &ret->warnings, NULL);
     if (rv != 0)
         coa_node_file_done(ret);
@@ -242,7 +246,7 @@ int coa_reader_no_coalition(struct reader *r, const struct coa_tree *root, const
     return 0;
 }
 
-static int kind_of(struct reader *r, const struct coa_tree *root, enum coa_file_kind *ret)
+static int node_kind_of(struct reader *r, const struct coa_tree *root, enum coa_file_kind *ret)
 {
     /* Who forgot the kind is better helped by the complaint of the organism's parser. */
     bool organism = coa_tree_key(root, MK_STR("instance_name")) == NULL &&
@@ -277,7 +281,7 @@ int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes byt
 
     rv = coa_toml_parse(&root, name, bytes, &arena, reterr);
     if (rv == 0)
-        rv = kind_of(&r, &root, ret);
+        rv = node_kind_of(&r, &root, ret);
     mk_arena_done(&arena);
     return rv;
 }

@@ -59,7 +59,8 @@ struct input {
 
 /* --- values ---------------------------------------------------------------------- */
 
-static int read_kind(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int organism_read_kind(struct reader *r, const struct coa_tree *n, const struct field *f,
+                              void *ret)
 {
     int rv = coa_read_expect(r, n, TOML_TEXT);
 
@@ -71,8 +72,8 @@ static int read_kind(struct reader *r, const struct coa_tree *n, const struct fi
     return rv;
 }
 
-static int read_span_id(struct reader *r, const struct coa_tree *n, const struct field *f,
-                        void *ret)
+static int organism_read_span_id(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 void *ret)
 {
     struct span_input *s = ret;
 
@@ -80,13 +81,13 @@ static int read_span_id(struct reader *r, const struct coa_tree *n, const struct
     return coa_read_id(r, n, f, &s->stable_id);
 }
 
-static int read_span_lattices(struct reader *r, const struct coa_tree *n, const struct field *f,
-                              void *ret)
+static int organism_read_span_lattices(struct reader *r, const struct coa_tree *n,
+                                       const struct field *f, void *ret)
 {
     static const struct field fields[] = {
         {"name", coa_read_name, offsetof(struct span_input, name), false, 0, 0},
         {"role", coa_read_name, offsetof(struct span_input, role), false, 0, 0},
-        {"stable_id", read_span_id, 0, true, 0, 0},
+        {"stable_id", organism_read_span_id, 0, true, 0, 0},
         {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false, 0, 0},
     };
     struct spans *s = ret;
@@ -100,12 +101,12 @@ static int read_span_lattices(struct reader *r, const struct coa_tree *n, const 
     return rv;
 }
 
-static int read_span_organisms(struct reader *r, const struct coa_tree *n, const struct field *f,
-                               void *ret)
+static int organism_read_span_organisms(struct reader *r, const struct coa_tree *n,
+                                        const struct field *f, void *ret)
 {
     static const struct field fields[] = {
         {"role", coa_read_name, offsetof(struct span_input, role), true, 0, 0},
-        {"stable_id", read_span_id, 0, true, 0, 0},
+        {"stable_id", organism_read_span_id, 0, true, 0, 0},
         {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false, 0, 0},
     };
     struct spans *s = ret;
@@ -119,11 +120,12 @@ static int read_span_organisms(struct reader *r, const struct coa_tree *n, const
     return rv;
 }
 
-static int read_span(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+static int organism_read_span(struct reader *r, const struct coa_tree *n, const struct field *f,
+                              void *ret)
 {
     static const struct field fields[] = {
-        {"lattice", read_span_lattices, offsetof(struct span, lattices), false, 0, 0},
-        {"organism", read_span_organisms, offsetof(struct span, organisms), false, 0, 0},
+        {"lattice", organism_read_span_lattices, offsetof(struct span, lattices), false, 0, 0},
+        {"organism", organism_read_span_organisms, offsetof(struct span, organisms), false, 0, 0},
     };
 
     (void)f;
@@ -133,7 +135,7 @@ static int read_span(struct reader *r, const struct coa_tree *n, const struct fi
 /* --- content ------------------------------------------------------------------------ */
 
 /* A key's value, which then leaves the table: what remains are the fields of the content. */
-static bool take_key(struct coa_tree *table, const char *key, struct coa_tree *ret)
+static bool organism_take_key(struct coa_tree *table, const char *key, struct coa_tree *ret)
 {
     struct coa_tree *n = coa_tree_key(table, mk_str_of(key));
 
@@ -144,8 +146,8 @@ static bool take_key(struct coa_tree *table, const char *key, struct coa_tree *r
     return true;
 }
 
-static int read_content(struct reader *r, const struct coa_tree *n, const struct field *f,
-                        void *ret)
+static int organism_read_content(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 void *ret)
 {
     static const struct field hex = {.max = COA_CONTENT_MAX};
     struct content_input *c = ret;
@@ -157,8 +159,8 @@ static int read_content(struct reader *r, const struct coa_tree *n, const struct
     if (rv != 0)
         return rv;
     c->table = mk_arena_copy(r->arena, n, sizeof *n);
-    has_type = take_key(c->table, "type", &type);
-    has_hex = take_key(c->table, "hex", &bytes);
+    has_type = organism_take_key(c->table, "type", &type);
+    has_hex = organism_take_key(c->table, "hex", &bytes);
     if (has_hex && (has_type || c->table->n > 0))
         return coa_reader_fail(r, n->at,
                                "[content] has hex beside type or fields; it is one or the other");
@@ -172,8 +174,8 @@ static int read_content(struct reader *r, const struct coa_tree *n, const struct
 }
 
 /* Whom a content observes, its file spans. */
-static int check_spanned(struct reader *r, const struct mk_buf *spanned,
-                         const struct coa_organism_refs *span)
+static int organism_check_spanned(struct reader *r, const struct mk_buf *spanned,
+                                  const struct coa_organism_refs *span)
 {
     const struct reader_spanned *v = (const struct reader_spanned *)(const void *)spanned->p;
     char hex[MK_ID_HEX];
@@ -191,7 +193,7 @@ static int check_spanned(struct reader *r, const struct mk_buf *spanned,
 }
 
 /* A module's content stands in the coalition file. */
-static bool is_organism(const struct coa_service *s)
+static bool organism_kind_matches(const struct coa_service *s)
 {
     enum coa_module_kind kind;
 
@@ -199,14 +201,14 @@ static bool is_organism(const struct coa_service *s)
            coa_module_kind_of(&kind, mk_str_of(s->type)) != 0;
 }
 
-static int unknown_type(struct reader *r, const struct content_input *in,
-                        const struct coa_service *const *services)
+static int organism_unknown_type(struct reader *r, const struct content_input *in,
+                                 const struct coa_service *const *services)
 {
     struct mk_buf known = {0};
     int rv;
 
     for (; *services != NULL; services++) {
-        if (is_organism(*services))
+        if (organism_kind_matches(*services))
             mk_buf_printf(&known, "%s\"%s\"", known.n > 0 ? ", " : "", (*services)->type);
     }
     rv = coa_reader_fail(
@@ -217,17 +219,17 @@ static int unknown_type(struct reader *r, const struct content_input *in,
     return rv;
 }
 
-static const struct coa_service *const *services_of(const struct reader *r)
+static const struct coa_service *const *organism_services_of(const struct reader *r)
 {
     if (r->loader == NULL || r->loader->load != coa_service_load)
         return coa_feeds;
     return mk_container_of(r->loader, struct coa_service_loader, loader)->services;
 }
 
-static int take_content(struct reader *r, const struct content_input *in,
-                        struct coa_organism_file *f)
+static int organism_take_content(struct reader *r, const struct content_input *in,
+                                 struct coa_organism_file *f)
 {
-    const struct coa_service *const *services = services_of(r);
+    const struct coa_service *const *services = organism_services_of(r);
     struct mk_buf bytes = {0}, spanned = {0};
     struct mk_fault rule;
     void *value;
@@ -238,13 +240,13 @@ static int take_content(struct reader *r, const struct content_input *in,
     if (in->type.p == NULL)
         return 0;
     f->service = coa_service_of(services, in->type);
-    if (!is_organism(f->service))
-        return unknown_type(r, in, services);
+    if (!organism_kind_matches(f->service))
+        return organism_unknown_type(r, in, services);
     value = mk_arena_take(r->arena, f->service->content.type->size);
     r->spanned = &spanned;
     rv = coa_form_read(r, in->table, &f->service->content, "[content]", value);
     if (rv == 0)
-        rv = check_spanned(r, &spanned, &f->config.organisms);
+        rv = organism_check_spanned(r, &spanned, &f->config.organisms);
     if (rv == 0 && f->service->check_span != NULL &&
         f->service->check_span(value, &f->config, &rule) != 0)
         rv = coa_reader_fail(r, in->table->at, "%s", rule.text);
@@ -263,8 +265,8 @@ static int take_content(struct reader *r, const struct content_input *in,
 
 /* --- surfaces ------------------------------------------------------------------------- */
 
-static int read_surfaces(struct reader *r, const struct coa_tree *n, const struct field *f,
-                         void *ret)
+static int organism_read_surfaces(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                  void *ret)
 {
     static const struct field fields[] = {
         {"kind", coa_read_name, offsetof(struct surface_input, surface.kind), true, 0, 0},
@@ -292,8 +294,8 @@ static int read_surfaces(struct reader *r, const struct coa_tree *n, const struc
     return rv;
 }
 
-static int check_surface(struct reader *r, const struct surface_input *in,
-                         struct mk_surface_spec *ret)
+static int organism_check_surface(struct reader *r, const struct surface_input *in,
+                                  struct mk_surface_spec *ret)
 {
     const struct coa_surface *s = &in->surface;
     bool wants_two = mk_str_is(s->kind, "map") || mk_str_is(s->kind, "queue");
@@ -326,8 +328,8 @@ static int check_surface(struct reader *r, const struct surface_input *in,
 }
 
 /* What follows from the content, as texts. */
-static size_t put_surfaces(struct reader *r, const struct coa_organism_file *f,
-                           struct coa_surface *ret)
+static size_t organism_put_surfaces(struct reader *r, const struct coa_organism_file *f,
+                                    struct coa_surface *ret)
 {
     struct mk_surface_spec *specs = mk_arena_take(r->arena, MK_SURFACES_MAX * sizeof *specs);
     size_t n = 0;
@@ -350,15 +352,15 @@ static size_t put_surfaces(struct reader *r, const struct coa_organism_file *f,
     return n;
 }
 
-static int take_surfaces(struct reader *r, const struct surface_inputs *in,
-                         struct coa_organism_file *f)
+static int organism_take_surfaces(struct reader *r, const struct surface_inputs *in,
+                                  struct coa_organism_file *f)
 {
     struct coa_surface *v = mk_arena_take(r->arena, (MK_SURFACES_MAX + in->n) * sizeof *v);
     struct mk_surface_spec *declared = mk_arena_take(r->arena, in->n * sizeof *declared);
-    size_t n = put_surfaces(r, f, v);
+    size_t n = organism_put_surfaces(r, f, v);
 
     for (size_t i = 0; i < in->n; i++) {
-        int rv = check_surface(r, &in->v[i], &declared[i]);
+        int rv = organism_check_surface(r, &in->v[i], &declared[i]);
 
         if (rv != 0)
             return rv;
@@ -377,11 +379,11 @@ static int take_surfaces(struct reader *r, const struct surface_inputs *in,
 }
 
 /* Surfaces without a content are collections, and collections need a surface. */
-static int take_collections(struct reader *r, const struct content_input *in,
-                            struct coa_organism_file *f)
+static int organism_take_collections(struct reader *r, const struct content_input *in,
+                                     struct coa_organism_file *f)
 {
     if (in->table == NULL && f->n_declared > 0)
-        f->service = coa_service_of(services_of(r), MK_STR("collections"));
+        f->service = coa_service_of(organism_services_of(r), MK_STR("collections"));
     if (in->type.p == NULL || !mk_str_is(in->type, "collections") || f->n_declared > 0)
         return 0;
     return coa_reader_fail(r, in->table->at,
@@ -393,19 +395,19 @@ static int take_collections(struct reader *r, const struct content_input *in,
 
 static const struct field top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, false, 0, 0},
-    {"kind", read_kind, 0, false, 0, 0},
+    {"kind", organism_read_kind, 0, false, 0, 0},
     {"name", coa_read_name, offsetof(struct input, name), true, 0, 0},
     {"network", coa_read_network, offsetof(struct input, network), false, 0, 0},
     {"acl", coa_read_acl, offsetof(struct input, acl), false, 0, 0},
-    {"content", read_content, offsetof(struct input, content), false, 0, 0},
-    {"span", read_span, offsetof(struct input, span), false, 0, 0},
-    {"surface", read_surfaces, offsetof(struct input, surfaces), false, 0, 0},
+    {"content", organism_read_content, offsetof(struct input, content), false, 0, 0},
+    {"span", organism_read_span, offsetof(struct input, span), false, 0, 0},
+    {"surface", organism_read_surfaces, offsetof(struct input, surfaces), false, 0, 0},
     {"publish", coa_read_publish, offsetof(struct input, publish), false, 0, 0},
     NOTES_FIELDS(struct input),
 };
 
 /* These two keys have one possible value, so the complaint can give the whole line. */
-static int check_heading(struct reader *r, const struct coa_tree *root)
+static int organism_check_heading(struct reader *r, const struct coa_tree *root)
 {
     static const char *const lines[][2] = {{"schema_version", "1"}, {"kind", "\"organism\""}};
 
@@ -419,7 +421,8 @@ static int check_heading(struct reader *r, const struct coa_tree *root)
     return 0;
 }
 
-static int take_span(struct reader *r, const struct span *in, struct coa_organism_config *c)
+static int organism_take_span(struct reader *r, const struct span *in,
+                              struct coa_organism_config *c)
 {
     size_t n = in->lattices.n + in->organisms.n, earlier, later;
     struct coa_lattice_ref *l = mk_arena_take(r->arena, in->lattices.n * sizeof *l);
@@ -452,7 +455,7 @@ static int take_span(struct reader *r, const struct span *in, struct coa_organis
     return 0;
 }
 
-static int take_all(struct reader *r, const struct input *in, struct coa_organism_file *f)
+static int organism_take_all(struct reader *r, const struct input *in, struct coa_organism_file *f)
 {
     int rv;
 
@@ -462,13 +465,13 @@ static int take_all(struct reader *r, const struct input *in, struct coa_organis
     f->config.acl = in->acl;
     f->notes = in->notes;
     f->publish = in->publish;
-    rv = take_span(r, &in->span, &f->config);
+    rv = organism_take_span(r, &in->span, &f->config);
     if (rv == 0)
-        rv = take_content(r, &in->content, f);
+        rv = organism_take_content(r, &in->content, f);
     if (rv == 0)
-        rv = take_surfaces(r, &in->surfaces, f);
+        rv = organism_take_surfaces(r, &in->surfaces, f);
     if (rv == 0)
-        rv = take_collections(r, &in->content, f);
+        rv = organism_take_collections(r, &in->content, f);
     return rv;
 }
 
@@ -495,9 +498,9 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     if (rv == 0)
         rv = coa_read_table(&r, &root, "the organism file", FIELDS(top_fields), in);
     if (rv == 0)
-        rv = check_heading(&r, &root);
+        rv = organism_check_heading(&r, &root);
     if (rv == 0)
-        rv = take_all(&r, in, ret);
+        rv = organism_take_all(&r, in, ret);
     coa_reader_done(&r, &ret->warnings, &ret->foreign);
     if (rv != 0)
         coa_organism_file_done(ret);

@@ -51,7 +51,7 @@ void coa_reader_done(struct reader *r, struct coa_warnings *ret_warnings,
 
 /* --- tables --------------------------------------------------------------------- */
 
-static const char *kind_name(enum toml_kind kind)
+static const char *reader_kind_name(enum toml_kind kind)
 {
     static const char *const names[] = {"a table",  "an array",  "a string", "an integer",
                                         "a number", "a boolean", "a date",   "null"};
@@ -64,14 +64,14 @@ int coa_read_expect(struct reader *r, const struct coa_tree *n, enum toml_kind k
     if (n->kind == kind)
         return 0;
     if (n->key.n == 0)
-        return coa_reader_fail(r, n->at, "an item is %s; it must be %s", kind_name(n->kind),
-                               kind_name(kind));
-    return coa_reader_fail(r, n->at, "%s is %s; it must be %s", n->key.p, kind_name(n->kind),
-                           kind_name(kind));
+        return coa_reader_fail(r, n->at, "an item is %s; it must be %s", reader_kind_name(n->kind),
+                               reader_kind_name(kind));
+    return coa_reader_fail(r, n->at, "%s is %s; it must be %s", n->key.p, reader_kind_name(n->kind),
+                           reader_kind_name(kind));
 }
 
-static const struct field *find_field(const struct field *fields, size_t n_fields,
-                                      struct mk_str key)
+static const struct field *reader_find_field(const struct field *fields, size_t n_fields,
+                                             struct mk_str key)
 {
     for (size_t i = 0; i < n_fields; i++) {
         if (mk_str_is(key, fields[i].key))
@@ -92,8 +92,8 @@ static bool reader_is_near(const char *a, const char *b)
     return strcmp(a + 1, b) == 0 || strcmp(a, b + 1) == 0 || strcmp(a + 1, b + 1) == 0;
 }
 
-static int unknown_key(struct reader *r, const struct coa_tree *n, const char *what,
-                       const struct field *fields, size_t n_fields)
+static int reader_unknown_key(struct reader *r, const struct coa_tree *n, const char *what,
+                              const struct field *fields, size_t n_fields)
 {
     char known[MK_FAULT_MAX] = "";
     size_t at = 0;
@@ -124,10 +124,10 @@ int coa_read_table(struct reader *r, const struct coa_tree *n, const char *what,
         return rv;
     for (size_t i = 0; i < n->n; i++) {
         const struct coa_tree *child = &n->children[i];
-        const struct field *f = find_field(fields, n_fields, child->key);
+        const struct field *f = reader_find_field(fields, n_fields, child->key);
 
         if (f == NULL)
-            return unknown_key(r, child, what, fields, n_fields);
+            return reader_unknown_key(r, child, what, fields, n_fields);
         rv = f->read(r, child, f, (char *)ret + f->offset);
         if (rv != 0)
             return rv;
@@ -236,8 +236,8 @@ int coa_read_text(struct reader *r, const struct coa_tree *n, const struct field
     return 0;
 }
 
-static int read_integer(struct reader *r, const struct coa_tree *n, const struct field *f,
-                        uint64_t *ret)
+static int reader_read_integer(struct reader *r, const struct coa_tree *n, const struct field *f,
+                               uint64_t *ret)
 {
     int rv = coa_read_expect(r, n, TOML_INTEGER);
 
@@ -255,7 +255,7 @@ static int read_integer(struct reader *r, const struct coa_tree *n, const struct
     int name(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret) \
     {                                                                                      \
         uint64_t v = 0;                                                                    \
-        int rv = read_integer(r, n, f, &v);                                                \
+        int rv = reader_read_integer(r, n, f, &v);                                         \
                                                                                            \
         if (rv == 0)                                                                       \
             *(T *)ret = (T)v;                                                              \
@@ -312,8 +312,8 @@ int coa_read_digits(struct reader *r, const struct coa_tree *n, const char *what
     return 0;
 }
 
-static int read_nonzero(struct reader *r, const struct coa_tree *n, const char *what,
-                        uint8_t out[32])
+static int reader_read_nonzero(struct reader *r, const struct coa_tree *n, const char *what,
+                               uint8_t out[32])
 {
     int rv = coa_read_digits(r, n, what, out, 32);
 
@@ -328,7 +328,7 @@ static int read_nonzero(struct reader *r, const struct coa_tree *n, const char *
 int coa_read_id(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
 {
     (void)f;
-    return read_nonzero(r, n, "an id", ((struct mk_id *)ret)->b);
+    return reader_read_nonzero(r, n, "an id", ((struct mk_id *)ret)->b);
 }
 
 int coa_read_opt_id(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
@@ -337,7 +337,7 @@ int coa_read_opt_id(struct reader *r, const struct coa_tree *n, const struct fie
 
     (void)f;
     id->some = true;
-    return read_nonzero(r, n, "an id", id->v.b);
+    return reader_read_nonzero(r, n, "an id", id->v.b);
 }
 
 int coa_read_network(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
@@ -366,13 +366,13 @@ int coa_read_opt_peer(struct reader *r, const struct coa_tree *n, const struct f
 
     (void)f;
     peer->some = true;
-    return read_nonzero(r, n, "a peer", peer->v.b);
+    return reader_read_nonzero(r, n, "a peer", peer->v.b);
 }
 
 int coa_read_peer(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
 {
     (void)f;
-    return read_nonzero(r, n, "a peer", ((struct mk_peer *)ret)->b);
+    return reader_read_nonzero(r, n, "a peer", ((struct mk_peer *)ret)->b);
 }
 
 int coa_read_hex(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
@@ -452,7 +452,7 @@ int coa_read_measurements(struct reader *r, const struct coa_tree *n, const stru
     return coa_read_table(r, n, "measurements", FIELDS(coa_measurements_fields), &m->v);
 }
 
-static int id_cmp(const void *a, const void *b)
+static int reader_id_cmp(const void *a, const void *b)
 {
     return mk_id_cmp(a, b);
 }
@@ -475,7 +475,7 @@ int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, st
         if (rv != 0)
             return rv;
     }
-    qsort(ids, n->n, sizeof *ids, id_cmp);
+    qsort(ids, n->n, sizeof *ids, reader_id_cmp);
     for (size_t i = 1; i < n->n; i++) {
         if (mk_id_eq(&ids[i - 1], &ids[i]))
             return coa_reader_fail(r, n->at, "%s holds an item twice; items must be distinct",
@@ -488,7 +488,7 @@ int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, st
 
 /* --- contacts ------------------------------------------------------------------------- */
 
-static const char *port_rule(struct mk_str port)
+static const char *reader_port_rule(struct mk_str port)
 {
     unsigned long v = 0;
 
@@ -502,7 +502,7 @@ static const char *port_rule(struct mk_str port)
     return v > 65535 ? "the port must be 1 to 65535" : NULL;
 }
 
-static const char *host_rule(struct mk_str host)
+static const char *reader_host_rule(struct mk_str host)
 {
     bool bracketed = host.n > 2 && host.p[0] == '[' && host.p[host.n - 1] == ']';
 
@@ -536,17 +536,17 @@ int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fau
     colon = memrchr(text.p + 65, ':', text.n - 65);
     if (colon == NULL)
         return mk_fault(reterr, MK_EMALFORMED, "the port is missing; %s", form);
-    rule = host_rule((struct mk_str){text.p + 65, (size_t)(colon - text.p) - 65});
+    rule = reader_host_rule((struct mk_str){text.p + 65, (size_t)(colon - text.p) - 65});
     if (rule == NULL)
-        rule = port_rule((struct mk_str){colon + 1, text.n - (size_t)(colon + 1 - text.p)});
+        rule = reader_port_rule((struct mk_str){colon + 1, text.n - (size_t)(colon + 1 - text.p)});
     if (rule != NULL)
         return mk_fault(reterr, MK_EMALFORMED, "%s; %s", rule, form);
     *ret = (struct coa_contact){peer, text};
     return 0;
 }
 
-static int read_contact_list(struct reader *r, const struct coa_tree *n, size_t limit,
-                             struct coa_contact **ret)
+static int reader_read_contact_list(struct reader *r, const struct coa_tree *n, size_t limit,
+                                    struct coa_contact **ret)
 {
     struct coa_contact *v;
     struct mk_fault rule;
@@ -573,7 +573,7 @@ static int read_contact_list(struct reader *r, const struct coa_tree *n, size_t 
 int coa_read_contacts(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
 {
     struct coa_contact *v;
-    int rv = read_contact_list(r, n, MK_PEER_LIST_MAX, &v);
+    int rv = reader_read_contact_list(r, n, MK_PEER_LIST_MAX, &v);
 
     (void)f;
     if (rv == 0)
@@ -581,7 +581,7 @@ int coa_read_contacts(struct reader *r, const struct coa_tree *n, const struct f
     return rv;
 }
 
-static int contact_cmp(const void *a, const void *b)
+static int reader_contact_cmp(const void *a, const void *b)
 {
     const struct coa_contact *x = a, *y = b;
 
@@ -594,7 +594,7 @@ int coa_read_committee(struct reader *r, const struct coa_tree *n, const struct 
     int rv;
 
     (void)f;
-    rv = read_contact_list(r, n, MK_ROSTER_MAX, &v);
+    rv = reader_read_contact_list(r, n, MK_ROSTER_MAX, &v);
     if (rv != 0)
         return rv;
     if (n->n == 0)
@@ -614,7 +614,7 @@ int coa_read_committee(struct reader *r, const struct coa_tree *n, const struct 
                         "%s has %zu peers; an even number tolerates no more failures than "
                         "one less",
                         n->key.p, n->n);
-    qsort(v, n->n, sizeof *v, contact_cmp);
+    qsort(v, n->n, sizeof *v, reader_contact_cmp);
     *(struct coa_contacts *)ret = (struct coa_contacts){v, n->n};
     return 0;
 }

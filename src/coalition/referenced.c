@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static const char *join(struct reader *r, struct mk_str path)
+static const char *referenced_join(struct reader *r, struct mk_str path)
 {
     const char *slash = strrchr(r->file, '/');
     struct mk_buf out = {0};
@@ -20,7 +20,7 @@ static const char *join(struct reader *r, struct mk_str path)
 int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
                         const struct coa_organism_file **ret)
 {
-    const char *full = join(r, path);
+    const char *full = referenced_join(r, path);
     struct coa_organism_file *f;
     struct mk_buf bytes = {0};
     struct mk_fault why = {{0}};

@@ -32,8 +32,8 @@ void coa_coalition_encode(const struct coa_coalition_config *c, struct mk_buf *o
     mk_encode(out, &coa_serial_coalition_type, &s);
 }
 
-static int set_module(struct coa_coalition_config *c, const struct coa_serial_module *m,
-                      struct mk_arena *arena, struct mk_fault *reterr)
+static int serialise_set_module(struct coa_coalition_config *c, const struct coa_serial_module *m,
+                                struct mk_arena *arena, struct mk_fault *reterr)
 {
     struct coa_module_config body = {m->instance, m->content, m->acl};
     struct coa_module_config *copy = mk_arena_copy(arena, &body, sizeof body);
@@ -78,7 +78,7 @@ int coa_coalition_decode(struct coa_coalition_config *ret, struct mk_bytes in,
         .retirement_policy = (enum coa_retirement_policy)s.retirement_policy,
     };
     for (size_t i = 0; i < s.modules.n && rv == 0; i++)
-        rv = set_module(&c, &s.modules.v[i], arena, reterr);
+        rv = serialise_set_module(&c, &s.modules.v[i], arena, reterr);
     if (rv == 0 && s.ticket_issuer.some)
         c.ticket_issuer = mk_arena_copy(arena, &s.ticket_issuer.v, sizeof s.ticket_issuer.v);
     if (rv == 0)

@@ -19,12 +19,12 @@ struct scan {
     struct mk_fault *reterr;
 };
 
-static int fail(const struct scan *s, int err, const char *rule)
+static int scan_fail(const struct scan *s, int err, const char *rule)
 {
     return mk_fault(s->reterr, err, "%s:%u:%u: %s", s->file, s->at.line, s->at.column, rule);
 }
 
-static void step(struct scan *s)
+static void scan_step(struct scan *s)
 {
     if (*s->p == '\n') {
         s->at.line++;
@@ -36,36 +36,36 @@ static void step(struct scan *s)
     s->p++;
 }
 
-static bool sees(const struct scan *s, const char *what)
+static bool scan_sees(const struct scan *s, const char *what)
 {
     size_t n = strlen(what);
 
     return (size_t)(s->end - s->p) >= n && memcmp(s->p, what, n) == 0;
 }
 
-static void skip_n(struct scan *s, size_t n)
+static void scan_skip_n(struct scan *s, size_t n)
 {
     while (n-- > 0 && s->p < s->end)
-        step(s);
+        scan_step(s);
 }
 
 /* From behind the opening quotes to behind the closing ones (or the end). */
-static void skip_string(struct scan *s, const char *close, bool escapes, bool lines)
+static void scan_skip_string(struct scan *s, const char *close, bool escapes, bool lines)
 {
-    while (s->p < s->end && !sees(s, close)) {
+    while (s->p < s->end && !scan_sees(s, close)) {
         if (!lines && *s->p == '\n')
             return;
         if (escapes && *s->p == '\\')
-            step(s);
+            scan_step(s);
         if (s->p < s->end)
-            step(s);
+            scan_step(s);
     }
-    skip_n(s, strlen(close));
+    scan_skip_n(s, strlen(close));
     while (lines && s->p < s->end && *s->p == (uint8_t)close[0])
-        step(s); /* up to two more quotes belong to the text */
+        scan_step(s); /* up to two more quotes belong to the text */
 }
 
-static bool skip_quoted(struct scan *s)
+static bool scan_skip_quoted(struct scan *s)
 {
     static const struct {
         const char *quotes;
@@ -74,10 +74,10 @@ static bool skip_quoted(struct scan *s)
         {"\"\"\"", true, true}, {"'''", false, true}, {"\"", true, false}, {"'", false, false}};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        if (!sees(s, kinds[i].quotes))
+        if (!scan_sees(s, kinds[i].quotes))
             continue;
-        skip_n(s, strlen(kinds[i].quotes));
-        skip_string(s, kinds[i].quotes, kinds[i].escapes, kinds[i].lines);
+        scan_skip_n(s, strlen(kinds[i].quotes));
+        scan_skip_string(s, kinds[i].quotes, kinds[i].escapes, kinds[i].lines);
         return true;
     }
     return false;
@@ -86,20 +86,22 @@ static bool skip_quoted(struct scan *s)
 static int scan_plain(struct scan *s)
 {
     if (*s->p >= 0x80) /* toml++ relies on some of them not to come where it looks for blanks */
-        return fail(s, MK_EMALFORMED, "a character that only strings and comments may hold");
+        return scan_fail(s, MK_EMALFORMED, "a character that only strings and comments may hold");
     switch (*s->p) {
     case '#':
         while (s->p < s->end && *s->p != '\n')
-            step(s);
+            scan_step(s);
         return 0;
     case '.':
         if (++s->dots > TOML_DOTS_MAX)
-            return fail(s, MK_ELIMIT, "too many dots on a line; keys here need at most two parts");
+            return scan_fail(s, MK_ELIMIT,
+                             "too many dots on a line; keys here need at most two parts");
         break;
     case '[':
     case '{':
         if (++s->nesting > TOML_NESTING_MAX)
-            return fail(s, MK_ELIMIT, "nested too deeply; no value here needs more than 16 levels");
+            return scan_fail(s, MK_ELIMIT,
+                             "nested too deeply; no value here needs more than 16 levels");
         break;
     case ']':
     case '}':
@@ -108,12 +110,12 @@ static int scan_plain(struct scan *s)
     default:
         break;
     }
-    step(s);
+    scan_step(s);
     return 0;
 }
 
 /* The place of the first byte that is not UTF-8. */
-static int utf8_fail(struct scan *s)
+static int scan_utf8_fail(struct scan *s)
 {
     while (s->p < s->end) {
         size_t len = 1;
@@ -122,21 +124,21 @@ static int utf8_fail(struct scan *s)
             len++;
         if (!mk_utf8_valid(s->p, len))
             break;
-        skip_n(s, len);
+        scan_skip_n(s, len);
     }
-    return fail(s, MK_EMALFORMED, "the bytes are not UTF-8; a TOML file is UTF-8 text");
+    return scan_fail(s, MK_EMALFORMED, "the bytes are not UTF-8; a TOML file is UTF-8 text");
 }
 
 /* TOML has no control characters but tab and line ends; toml++ asserts on some. */
-static int controls_fail(struct scan *s)
+static int scan_controls_fail(struct scan *s)
 {
     while (s->p < s->end) {
-        bool line_end = *s->p == '\n' || sees(s, "\r\n");
+        bool line_end = *s->p == '\n' || scan_sees(s, "\r\n");
 
         if ((*s->p < ' ' && *s->p != '\t' && !line_end) || *s->p == 0x7f)
-            return fail(s, MK_EMALFORMED,
-                        "a control character; in a string write \\u and four digits");
-        step(s);
+            return scan_fail(s, MK_EMALFORMED,
+                             "a control character; in a string write \\u and four digits");
+        scan_step(s);
     }
     return 0;
 }
@@ -151,18 +153,18 @@ int coa_toml_scan(const char *file, struct mk_bytes bytes, struct mk_fault *rete
     int rv;
 
     if (bytes.n > COA_FILE_MAX)
-        return fail(&s, MK_ELIMIT, "the file is too big; at most 4 MiB are read");
+        return scan_fail(&s, MK_ELIMIT, "the file is too big; at most 4 MiB are read");
     if (!mk_utf8_valid(bytes.p, bytes.n))
-        return utf8_fail(&s);
-    rv = controls_fail(&s);
+        return scan_utf8_fail(&s);
+    rv = scan_controls_fail(&s);
     if (rv != 0)
         return rv;
     s.p = bytes.p;
     s.at = (struct toml_place){1, 1};
-    if (sees(&s, "\xef\xbb\xbf"))
+    if (scan_sees(&s, "\xef\xbb\xbf"))
         s.p += 3; /* a byte order mark */
     while (s.p < s.end) {
-        if (skip_quoted(&s))
+        if (scan_skip_quoted(&s))
             continue;
         rv = scan_plain(&s);
         if (rv != 0)

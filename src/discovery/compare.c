@@ -16,13 +16,13 @@
 
 #include <string.h>
 
-static unsigned range_of(const struct mk_record_key *key)
+static unsigned compare_range_of(const struct mk_record_key *key)
 {
     return key->b[0] * 256u + key->b[1];
 }
 
 /* The last key of a range. */
-static struct mk_record_key range_end(unsigned range)
+static struct mk_record_key compare_range_end(unsigned range)
 {
     struct mk_record_key k;
 
@@ -32,7 +32,7 @@ static struct mk_record_key range_end(unsigned range)
     return k;
 }
 
-static bool is_same(const struct mk_compare *c, unsigned range)
+static bool compare_is_same(const struct mk_compare *c, unsigned range)
 {
     return (c->same[range / 8] >> (range % 8)) & 1;
 }
@@ -55,7 +55,7 @@ bool mk_compare_over(const struct mk_gossip *g)
     return c->digest_acked && c->chunk_last && !c->chunk_held && !c->done_due;
 }
 
-static void round_over(struct mk_gossip *g)
+static void compare_round_over(struct mk_gossip *g)
 {
     if (!mk_compare_over(g))
         return;
@@ -67,14 +67,14 @@ static void round_over(struct mk_gossip *g)
 /* --- summaries --------------------------------------------------------------------------- */
 
 /* Of the records from *i on that lie in the same range as the first of them. */
-static uint64_t range_hash(const struct mk_catalog *t, size_t *i)
+static uint64_t compare_range_hash(const struct mk_catalog *t, size_t *i)
 {
-    unsigned range = range_of(&t->v[*i]->head.key);
+    unsigned range = compare_range_of(&t->v[*i]->head.key);
     struct mk_hasher h;
     struct mk_id hash;
 
     mk_hasher_init(&h);
-    for (; *i < t->n && range_of(&t->v[*i]->head.key) == range; (*i)++) {
+    for (; *i < t->n && compare_range_of(&t->v[*i]->head.key) == range; (*i)++) {
         const struct mk_record *r = t->v[*i];
 
         mk_hasher_put(&h, r->head.key.b, sizeof r->head.key.b);
@@ -85,7 +85,7 @@ static uint64_t range_hash(const struct mk_catalog *t, size_t *i)
     return mk_record_short(&hash);
 }
 
-static void send_summary(struct mk_gossip *g)
+static void compare_send_summary(struct mk_gossip *g)
 {
     const struct mk_catalog *t = &g->d->table;
     struct mk_buf m = {0};
@@ -93,8 +93,8 @@ static void send_summary(struct mk_gossip *g)
     mk_buf_put_u8(&m, GOSSIP_SUMMARY);
     mk_buf_put_u32le(&m, g->compare.round);
     for (size_t i = 0; i < t->n;) {
-        unsigned range = range_of(&t->v[i]->head.key);
-        uint64_t hash = range_hash(t, &i);
+        unsigned range = compare_range_of(&t->v[i]->head.key);
+        uint64_t hash = compare_range_hash(t, &i);
 
         mk_buf_put_u8(&m, (uint8_t)range);
         mk_buf_put_u8(&m, (uint8_t)(range / 256));
@@ -106,7 +106,7 @@ static void send_summary(struct mk_gossip *g)
 }
 
 /* Reads the ranges of a summary; false when it is none. */
-static bool read_summary(uint64_t hashes[GOSSIP_RANGES], struct mk_reader *r)
+static bool compare_read_summary(uint64_t hashes[GOSSIP_RANGES], struct mk_reader *r)
 {
     int before = -1;
 
@@ -134,14 +134,14 @@ void mk_compare_summary(struct mk_gossip *g, struct mk_reader *r)
     if (!r->failed && round == g->compare.round + 1 && mk_compare_over(g))
         mk_compare_begin(g, round);
     if (r->failed || round != g->compare.round || g->compare.summary_seen ||
-        !read_summary(theirs, r)) {
+        !compare_read_summary(theirs, r)) {
         mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a summary that is none, or out of turn");
         return;
     }
     for (size_t i = 0; i < t->n;) {
-        unsigned range = range_of(&t->v[i]->head.key);
+        unsigned range = compare_range_of(&t->v[i]->head.key);
 
-        ours[range] = range_hash(t, &i);
+        ours[range] = compare_range_hash(t, &i);
     }
     for (unsigned i = 0; i < GOSSIP_RANGES; i++)
         g->compare.same[i / 8] |= (uint8_t)((ours[i] == theirs[i]) << (i % 8));
@@ -160,7 +160,7 @@ struct item {
     uint8_t hash[8];
 };
 
-static void item_read_skip(struct item *ret, struct mk_reader *r)
+static void compare_item_read_skip(struct item *ret, struct mk_reader *r)
 {
     unsigned first = mk_read_u8(r), last;
 
@@ -170,11 +170,11 @@ static void item_read_skip(struct item *ret, struct mk_reader *r)
     if (first > last || last >= GOSSIP_RANGES)
         r->failed = true;
     else
-        *ret = (struct item){.skip = true, .first = first, .key = range_end(last)};
+        *ret = (struct item){.skip = true, .first = first, .key = compare_range_end(last)};
 }
 
 /* False at the end, or (r->failed) when it is malformed. */
-static bool item_read(struct item *ret, struct mk_reader *r)
+static bool compare_item_read(struct item *ret, struct mk_reader *r)
 {
     struct mk_bytes key, hash;
     uint8_t kind;
@@ -183,7 +183,7 @@ static bool item_read(struct item *ret, struct mk_reader *r)
         return false;
     kind = mk_read_u8(r);
     if (kind == GOSSIP_SKIP) {
-        item_read_skip(ret, r);
+        compare_item_read_skip(ret, r);
         return !r->failed;
     }
     if (kind >= MK_RECORD_KINDS)
@@ -199,7 +199,7 @@ static bool item_read(struct item *ret, struct mk_reader *r)
     return true;
 }
 
-static void put_skip(struct mk_buf *m, unsigned first, unsigned last)
+static void compare_put_skip(struct mk_buf *m, unsigned first, unsigned last)
 {
     mk_buf_put_u8(m, GOSSIP_SKIP);
     mk_buf_put_u8(m, (uint8_t)first);
@@ -208,7 +208,7 @@ static void put_skip(struct mk_buf *m, unsigned first, unsigned last)
     mk_buf_put_u8(m, (uint8_t)(last / 256));
 }
 
-static void put_item(struct mk_buf *m, const struct mk_record *r)
+static void compare_put_item(struct mk_buf *m, const struct mk_record *r)
 {
     mk_buf_put(m, r->head.key.b, r->head.kind == MK_RECORD_PEER ? 33 : MK_RECORD_KEY);
     mk_buf_put_u64le(m, r->head.version);
@@ -218,7 +218,7 @@ static void put_item(struct mk_buf *m, const struct mk_record *r)
 /* --- our digest --------------------------------------------------------------------------- */
 
 /* The next part of it, from range and key on: what it ends with. */
-static unsigned digest_fill(struct mk_gossip *g, struct mk_buf *m, struct mk_record_key *at)
+static unsigned compare_digest_fill(struct mk_gossip *g, struct mk_buf *m, struct mk_record_key *at)
 {
     const struct mk_catalog *t = &g->d->table;
     const struct mk_compare *c = &g->compare;
@@ -228,29 +228,29 @@ static unsigned digest_fill(struct mk_gossip *g, struct mk_buf *m, struct mk_rec
     while (range < GOSSIP_RANGES && n < GOSSIP_ITEMS_MAX) {
         unsigned first = range;
 
-        while (range < GOSSIP_RANGES && is_same(c, range))
+        while (range < GOSSIP_RANGES && compare_is_same(c, range))
             range++;
         if (range > first) {
-            put_skip(m, first, range - 1);
-            *at = range_end(range - 1);
+            compare_put_skip(m, first, range - 1);
+            *at = compare_range_end(range - 1);
             n++;
             continue;
         }
-        while (i < t->n && range_of(&t->v[i]->head.key) < range)
+        while (i < t->n && compare_range_of(&t->v[i]->head.key) < range)
             i++;
-        for (; i < t->n && n < GOSSIP_ITEMS_MAX && range_of(&t->v[i]->head.key) == range;
+        for (; i < t->n && n < GOSSIP_ITEMS_MAX && compare_range_of(&t->v[i]->head.key) == range;
              i++, n++) {
-            put_item(m, t->v[i]);
+            compare_put_item(m, t->v[i]);
             *at = t->v[i]->head.key;
         }
-        if (i < t->n && range_of(&t->v[i]->head.key) == range)
+        if (i < t->n && compare_range_of(&t->v[i]->head.key) == range)
             break; /* full */
         range++;
     }
     return range;
 }
 
-static void send_digest(struct mk_gossip *g)
+static void compare_send_digest(struct mk_gossip *g)
 {
     struct mk_compare *c = &g->compare;
     struct mk_record_key at = c->digest_at;
@@ -259,7 +259,7 @@ static void send_digest(struct mk_gossip *g)
 
     mk_buf_put_u8(&m, GOSSIP_DIGEST);
     mk_buf_put_u8(&m, 0);
-    range = digest_fill(g, &m, &at);
+    range = compare_digest_fill(g, &m, &at);
     m.p[1] = range == GOSSIP_RANGES;
     if (mk_gossip_send(g, mk_buf_bytes(&m))) {
         c->digest_over = range == GOSSIP_RANGES;
@@ -284,7 +284,7 @@ void mk_compare_acked(struct mk_gossip *g)
         c->digest_acked = true;
     else
         c->digest_due = true;
-    round_over(g);
+    compare_round_over(g);
 }
 
 /* --- theirs ------------------------------------------------------------------------------- */
@@ -303,7 +303,7 @@ void mk_compare_digest(struct mk_gossip *g, struct mk_reader *r)
         mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a digest before the one before was answered");
         return;
     }
-    while (item_read(&item, r)) {
+    while (compare_item_read(&item, r)) {
         if (any && mk_record_key_cmp(&before, &item.key) >= 0)
             r->failed = true;
         before = item.key;
@@ -323,14 +323,15 @@ void mk_compare_digest(struct mk_gossip *g, struct mk_reader *r)
 }
 
 /* Does the other side lack r? Reads on in its items to where r would be. */
-static bool lacks(const struct mk_record *r, struct item *item, bool *is_item, struct mk_reader *at)
+static bool compare_lacks(const struct mk_record *r, struct item *item, bool *is_item,
+                          struct mk_reader *at)
 {
     while (*is_item && mk_record_key_cmp(&item->key, &r->head.key) < 0)
-        *is_item = item_read(item, at);
+        *is_item = compare_item_read(item, at);
     if (!*is_item)
         return true;
     if (item->skip)
-        return item->first > range_of(&r->head.key);
+        return item->first > compare_range_of(&r->head.key);
     if (mk_record_key_cmp(&item->key, &r->head.key) != 0 || item->version < r->head.version)
         return true;
     return item->version == r->head.version && memcmp(item->hash, r->hash.b, 8) != 0;
@@ -338,7 +339,7 @@ static bool lacks(const struct mk_record *r, struct item *item, bool *is_item, s
 
 /* Answers the part of a digest that is held, from where it stopped last time.
  * False when there is no room. */
-static bool answer(struct mk_gossip *g)
+static bool compare_answer(struct mk_gossip *g)
 {
     const struct mk_catalog *t = &g->d->table;
     struct mk_compare *c = &g->compare;
@@ -347,7 +348,7 @@ static bool answer(struct mk_gossip *g)
                                        : c->chunk_any ? &c->chunk_from
                                                       : NULL;
     struct item item;
-    bool is_item = item_read(&item, &at), room = true;
+    bool is_item = compare_item_read(&item, &at), room = true;
     struct mk_buf batch = {0};
 
     for (size_t i = mk_catalog_after(t, from); i < t->n && room; i++) {
@@ -355,7 +356,7 @@ static bool answer(struct mk_gossip *g)
 
         if (!c->chunk_last && mk_record_key_cmp(&r->head.key, &c->chunk_to) > 0)
             break;
-        if (lacks(r, &item, &is_item, &at))
+        if (compare_lacks(r, &item, &is_item, &at))
             mk_gossip_put(g->d, &batch, r);
         if (batch.n >= GOSSIP_BATCH_MAX) {
             room = mk_gossip_send(g, mk_buf_bytes(&batch));
@@ -372,13 +373,13 @@ static bool answer(struct mk_gossip *g)
     return room;
 }
 
-static void answer_chunk(struct mk_gossip *g)
+static void compare_answer_chunk(struct mk_gossip *g)
 {
     const uint8_t done = GOSSIP_DONE;
     struct mk_compare *c = &g->compare;
 
     if (!c->done_due) {
-        if (!answer(g))
+        if (!compare_answer(g))
             return;
         c->done_due = true;
         c->answering = false;
@@ -390,7 +391,7 @@ static void answer_chunk(struct mk_gossip *g)
     c->chunk_any = true;
     c->chunk_from = c->chunk_to;
     mk_buf_done(&c->chunk);
-    round_over(g);
+    compare_round_over(g);
 }
 
 void mk_compare_advance(struct mk_gossip *g)
@@ -398,11 +399,11 @@ void mk_compare_advance(struct mk_gossip *g)
     struct mk_compare *c = &g->compare;
 
     if (c->summary_due)
-        send_summary(g);
+        compare_send_summary(g);
     if (c->summary_due)
         return;
     if (c->chunk_held)
-        answer_chunk(g);
+        compare_answer_chunk(g);
     if (c->digest_due)
-        send_digest(g);
+        compare_send_digest(g);
 }

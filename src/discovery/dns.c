@@ -42,7 +42,7 @@ struct mk_dns_name mk_dns_name_of(const char *dotted)
 
 /* --- reading ------------------------------------------------------------------------------- */
 
-static unsigned u16_at(struct mk_bytes all, size_t at)
+static unsigned dns_u16_at(struct mk_bytes all, size_t at)
 {
     return 256u * all.p[at] + all.p[at + 1];
 }
@@ -53,22 +53,23 @@ int mk_dns_open(struct mk_dns_reader *r, struct mk_bytes bytes)
 
     if (bytes.n > MK_DNS_MESSAGE_MAX)
         return MK_ELIMIT;
-    if (bytes.n < HEADER || (u16_at(bytes, 2) & FLAGS_ERROR) != 0)
+    if (bytes.n < HEADER || (dns_u16_at(bytes, 2) & FLAGS_ERROR) != 0)
         return MK_EMALFORMED;
-    *r = (struct mk_dns_reader){.all = bytes, .at = HEADER, .flags = (uint16_t)u16_at(bytes, 2)};
-    r->questions = u16_at(bytes, 4);
-    records = u16_at(bytes, 6) + u16_at(bytes, 8) + u16_at(bytes, 10);
+    *r =
+        (struct mk_dns_reader){.all = bytes, .at = HEADER, .flags = (uint16_t)dns_u16_at(bytes, 2)};
+    r->questions = dns_u16_at(bytes, 4);
+    records = dns_u16_at(bytes, 6) + dns_u16_at(bytes, 8) + dns_u16_at(bytes, 10);
     r->records = records;
     return r->questions + records > MK_DNS_RECORDS_MAX ? MK_ELIMIT : 0;
 }
 
-static uint8_t lower(uint8_t c)
+static uint8_t dns_lower(uint8_t c)
 {
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
 }
 
 /* One label at `from`, appended; false when it does not fit. */
-static bool take_label(const struct mk_dns_reader *r, size_t from, struct mk_dns_name *ret)
+static bool dns_take_label(const struct mk_dns_reader *r, size_t from, struct mk_dns_name *ret)
 {
     size_t n = r->all.p[from];
 
@@ -76,7 +77,7 @@ static bool take_label(const struct mk_dns_reader *r, size_t from, struct mk_dns
         return false;
     ret->b[ret->n++] = (uint8_t)n;
     for (size_t i = 0; i < n; i++)
-        ret->b[ret->n++] = lower(r->all.p[from + 1 + i]);
+        ret->b[ret->n++] = dns_lower(r->all.p[from + 1 + i]);
     return true;
 }
 
@@ -94,7 +95,7 @@ int mk_dns_read_name(const struct mk_dns_reader *r, size_t *at, struct mk_dns_na
         if (c == 0)
             break;
         if (c <= LABEL_MAX) {
-            if (!take_label(r, from, ret))
+            if (!dns_take_label(r, from, ret))
                 return MK_EMALFORMED;
             from += 1u + c;
             continue;
@@ -102,7 +103,7 @@ int mk_dns_read_name(const struct mk_dns_reader *r, size_t *at, struct mk_dns_na
         if (c < 0xc0 || from + 1 >= r->all.n)
             return MK_EMALFORMED;
         end = end == 0 ? from + 2 : end;
-        from = u16_at(r->all, from) & 0x3fff;
+        from = dns_u16_at(r->all, from) & 0x3fff;
         if (from >= least || from < HEADER)
             return MK_EMALFORMED;
         least = from;
@@ -120,8 +121,8 @@ bool mk_dns_question(struct mk_dns_reader *r, struct mk_dns_question *ret)
         r->failed = true;
         return false;
     }
-    ret->type = u16_at(r->all, r->at);
-    ret->class = u16_at(r->all, r->at + 2) & ~MK_DNS_FLUSH;
+    ret->type = dns_u16_at(r->all, r->at);
+    ret->class = dns_u16_at(r->all, r->at + 2) & ~MK_DNS_FLUSH;
     r->at += 4;
     r->questions--;
     return true;
@@ -136,10 +137,10 @@ bool mk_dns_record(struct mk_dns_reader *r, struct mk_dns_record *ret)
     r->failed = true;
     if (mk_dns_read_name(r, &r->at, &ret->name) != 0 || r->all.n - r->at < 10)
         return false;
-    ret->type = u16_at(r->all, r->at);
-    ret->class = u16_at(r->all, r->at + 2) & ~MK_DNS_FLUSH;
-    ret->ttl = (uint32_t)u16_at(r->all, r->at + 4) << 16 | u16_at(r->all, r->at + 6);
-    n = u16_at(r->all, r->at + 8);
+    ret->type = dns_u16_at(r->all, r->at);
+    ret->class = dns_u16_at(r->all, r->at + 2) & ~MK_DNS_FLUSH;
+    ret->ttl = (uint32_t)dns_u16_at(r->all, r->at + 4) << 16 | dns_u16_at(r->all, r->at + 6);
+    n = dns_u16_at(r->all, r->at + 8);
     r->at += 10;
     if (n > r->all.n - r->at)
         return false;

@@ -28,7 +28,7 @@ struct gathered {
     unsigned n;
 };
 
-static void peer_label(char out[NAME_HEX + 1], const struct mk_peer *peer)
+static void wire_peer_label(char out[NAME_HEX + 1], const struct mk_peer *peer)
 {
     char hex[MK_ID_HEX];
 
@@ -37,20 +37,20 @@ static void peer_label(char out[NAME_HEX + 1], const struct mk_peer *peer)
     out[NAME_HEX] = 0;
 }
 
-static struct mk_dns_name instance_name(const struct mk_peer *peer)
+static struct mk_dns_name wire_instance_name(const struct mk_peer *peer)
 {
     char label[NAME_HEX + 1], text[NAME_HEX + sizeof SERVICE + 1];
 
-    peer_label(label, peer);
+    wire_peer_label(label, peer);
     snprintf(text, sizeof text, "%s.%s", label, SERVICE);
     return mk_dns_name_of(text);
 }
 
-static struct mk_dns_name host_name(const struct mk_peer *peer)
+static struct mk_dns_name wire_host_name(const struct mk_peer *peer)
 {
     char label[NAME_HEX + 1], text[NAME_HEX + 8];
 
-    peer_label(label, peer);
+    wire_peer_label(label, peer);
     snprintf(text, sizeof text, "%s.local", label);
     return mk_dns_name_of(text);
 }
@@ -58,7 +58,7 @@ static struct mk_dns_name host_name(const struct mk_peer *peer)
 /* --- reading ------------------------------------------------------------------------------- */
 
 /* Is it <one label>.<service>? */
-static bool is_instance(const struct gathered *g, const struct mk_dns_name *name)
+static bool wire_is_instance(const struct gathered *g, const struct mk_dns_name *name)
 {
     size_t label = 1u + name->b[0];
 
@@ -66,20 +66,20 @@ static bool is_instance(const struct gathered *g, const struct mk_dns_name *name
            memcmp(name->b + label, g->service.b, g->service.n) == 0;
 }
 
-static struct instance *instance_get(struct gathered *g, const struct mk_dns_name *name)
+static struct instance *wire_instance_get(struct gathered *g, const struct mk_dns_name *name)
 {
     for (unsigned i = 0; i < g->n; i++) {
         if (mk_dns_name_eq(&g->v[i].name, name))
             return &g->v[i];
     }
-    if (g->n == MK_LAN_PEERS_MAX || !is_instance(g, name))
+    if (g->n == MK_LAN_PEERS_MAX || !wire_is_instance(g, name))
         return NULL;
     g->v[g->n].name = *name;
     return &g->v[g->n++];
 }
 
 /* "key=<64 hex>" among the strings of a TXT; the first counts (RFC 6763 section 6.4). */
-static bool txt_id(struct mk_id *ret, struct mk_bytes txt, const char *key)
+static bool wire_txt_id(struct mk_id *ret, struct mk_bytes txt, const char *key)
 {
     size_t n = strlen(key);
 
@@ -94,21 +94,22 @@ static bool txt_id(struct mk_id *ret, struct mk_bytes txt, const char *key)
     return false;
 }
 
-static void take_txt(struct instance *i, const struct mk_dns_record *rec)
+static void wire_take_txt(struct instance *i, const struct mk_dns_record *rec)
 {
     struct mk_dns_name named;
     struct mk_id peer;
 
-    if (!txt_id(&peer, rec->data, "peer=") || !txt_id(&i->peer.universe, rec->data, "universe="))
+    if (!wire_txt_id(&peer, rec->data, "peer=") ||
+        !wire_txt_id(&i->peer.universe, rec->data, "universe="))
         return;
     memcpy(i->peer.peer.b, peer.b, sizeof i->peer.peer.b);
-    named = instance_name(&i->peer.peer);
+    named = wire_instance_name(&i->peer.peer);
     i->has_txt = mk_dns_name_eq(&named, &i->name);
     i->peer.ttl_s = rec->ttl;
 }
 
-static void take_srv(const struct mk_dns_reader *r, struct instance *i,
-                     const struct mk_dns_record *rec)
+static void wire_take_srv(const struct mk_dns_reader *r, struct instance *i,
+                          const struct mk_dns_record *rec)
 {
     size_t at = rec->data_at + 6;
 
@@ -119,20 +120,21 @@ static void take_srv(const struct mk_dns_reader *r, struct instance *i,
     i->has_srv = i->peer.port != 0;
 }
 
-static void take_record(const struct mk_dns_reader *r, struct gathered *g,
-                        const struct mk_dns_record *rec)
+static void wire_take_record(const struct mk_dns_reader *r, struct gathered *g,
+                             const struct mk_dns_record *rec)
 {
-    struct instance *i =
-        rec->type == MK_DNS_SRV || rec->type == MK_DNS_TXT ? instance_get(g, &rec->name) : NULL;
+    struct instance *i = rec->type == MK_DNS_SRV || rec->type == MK_DNS_TXT
+                             ? wire_instance_get(g, &rec->name)
+                             : NULL;
 
     if (i != NULL && rec->type == MK_DNS_TXT)
-        take_txt(i, rec);
+        wire_take_txt(i, rec);
     else if (i != NULL)
-        take_srv(r, i, rec);
+        wire_take_srv(r, i, rec);
 }
 
 /* Addresses are looked for when the hosts are known. */
-static void take_addresses(struct gathered *g, struct mk_dns_reader r)
+static void wire_take_addresses(struct gathered *g, struct mk_dns_reader r)
 {
     struct mk_dns_record rec;
 
@@ -149,8 +151,8 @@ static void take_addresses(struct gathered *g, struct mk_dns_reader r)
 }
 
 /* Known answers of a question name instances alone. */
-static void take_known(struct mk_lan_said *ret, const struct mk_dns_reader *r,
-                       const struct gathered *g, const struct mk_dns_record *rec)
+static void wire_take_known(struct mk_lan_said *ret, const struct mk_dns_reader *r,
+                            const struct gathered *g, const struct mk_dns_record *rec)
 {
     char hex[MK_ID_HEX];
     struct mk_dns_name name;
@@ -159,7 +161,7 @@ static void take_known(struct mk_lan_said *ret, const struct mk_dns_reader *r,
 
     if (rec->type != MK_DNS_PTR || !mk_dns_name_eq(&rec->name, &g->service) ||
         ret->n_known == MK_LAN_PEERS_MAX || mk_dns_read_name(r, &at, &name) != 0 ||
-        !is_instance(g, &name) || name.b[0] != NAME_HEX)
+        !wire_is_instance(g, &name) || name.b[0] != NAME_HEX)
         return;
     memset(hex, '0', sizeof hex);
     memcpy(hex, name.b + 1, NAME_HEX);
@@ -186,13 +188,13 @@ int mk_lan_read(struct mk_lan_said *ret, struct mk_bytes message)
         if (rec.class != MK_DNS_IN)
             continue;
         if ((r.flags & 0x8000) == 0)
-            take_known(ret, &r, &g, &rec);
+            wire_take_known(ret, &r, &g, &rec);
         else
-            take_record(&r, &g, &rec);
+            wire_take_record(&r, &g, &rec);
     }
     if (r.failed || r.at != message.n)
         return MK_EMALFORMED;
-    take_addresses(&g, records);
+    wire_take_addresses(&g, records);
     for (unsigned i = 0; i < g.n; i++) {
         if (g.v[i].has_srv && g.v[i].has_txt)
             ret->peers[ret->n_peers++] = g.v[i].peer;
@@ -209,14 +211,14 @@ void mk_lan_put_question(struct mk_buf *out, const struct mk_peer *known, unsign
     mk_dns_put_header(out, 0, 1, n_known, 0);
     mk_dns_put_question(out, &service, MK_DNS_PTR);
     for (unsigned i = 0; i < n_known; i++) {
-        struct mk_dns_name name = instance_name(&known[i]);
+        struct mk_dns_name name = wire_instance_name(&known[i]);
 
         mk_dns_put_record(out, &service, MK_DNS_PTR, MK_DNS_IN, MK_LAN_TTL_S,
                           MK_BYTES(name.b, name.n));
     }
 }
 
-static void put_string(struct mk_buf *out, const char *key, const char *hex)
+static void wire_put_string(struct mk_buf *out, const char *key, const char *hex)
 {
     mk_buf_put_u8(out, (uint8_t)(strlen(key) + strlen(hex)));
     mk_buf_put(out, key, strlen(key));
@@ -225,8 +227,8 @@ static void put_string(struct mk_buf *out, const char *key, const char *hex)
 
 void mk_lan_put_answer(struct mk_buf *out, const struct mk_lan_peer *p)
 {
-    const struct mk_dns_name service = mk_dns_name_of(SERVICE), name = instance_name(&p->peer),
-                             host = host_name(&p->peer);
+    const struct mk_dns_name service = mk_dns_name_of(SERVICE), name = wire_instance_name(&p->peer),
+                             host = wire_host_name(&p->peer);
     struct mk_buf srv = {0}, txt = {0};
     char hex[MK_ID_HEX];
 
@@ -238,8 +240,8 @@ void mk_lan_put_answer(struct mk_buf *out, const struct mk_lan_peer *p)
     mk_buf_put(&srv, host.b, host.n);
     mk_dns_put_record(out, &name, MK_DNS_SRV, MK_DNS_IN | MK_DNS_FLUSH, p->ttl_s,
                       mk_buf_bytes(&srv));
-    put_string(&txt, "peer=", mk_peer_hex(&p->peer, hex));
-    put_string(&txt, "universe=", mk_id_hex(&p->universe, hex));
+    wire_put_string(&txt, "peer=", mk_peer_hex(&p->peer, hex));
+    wire_put_string(&txt, "universe=", mk_id_hex(&p->universe, hex));
     mk_dns_put_record(out, &name, MK_DNS_TXT, MK_DNS_IN | MK_DNS_FLUSH, p->ttl_s,
                       mk_buf_bytes(&txt));
     if (p->has_address)
@@ -250,7 +252,7 @@ void mk_lan_put_answer(struct mk_buf *out, const struct mk_lan_peer *p)
 }
 
 /* "a.b.c.d", and nothing else. */
-static bool ipv4(uint8_t ret[4], const char *host)
+static bool wire_ipv4(uint8_t ret[4], const char *host)
 {
     for (unsigned i = 0; i < 4; i++) {
         unsigned v = 0, digits = 0;
@@ -270,5 +272,5 @@ void mk_lan_place(struct mk_lan_peer *p, const char *address)
 
     if (mk_address_split(address, host, &p->port) != 0)
         return;
-    p->has_address = ipv4(p->address, host) && p->address[0] != 0 && p->address[0] != 127;
+    p->has_address = wire_ipv4(p->address, host) && p->address[0] != 0 && p->address[0] != 127;
 }

@@ -11,7 +11,7 @@
 #include <string.h>
 
 /* The first n parts of s, each ended by c; 0 when there are not so many. */
-static size_t parts(struct mk_str s, char c, unsigned n)
+static size_t prefix_parts(struct mk_str s, char c, unsigned n)
 {
     for (size_t i = 0; i < s.n; i++) {
         if (s.p[i] == c && --n == 0)
@@ -20,7 +20,7 @@ static size_t parts(struct mk_str s, char c, unsigned n)
     return 0;
 }
 
-static bool only(struct mk_str s, const char *chars)
+static bool prefix_only(struct mk_str s, const char *chars)
 {
     for (size_t i = 0; i < s.n; i++) {
         if (strchr(chars, s.p[i]) == NULL)
@@ -30,7 +30,7 @@ static bool only(struct mk_str s, const char *chars)
 }
 
 /* The last two labels of a name. */
-static struct mk_str domain(struct mk_str name)
+static struct mk_str prefix_domain(struct mk_str name)
 {
     unsigned dots = 0;
 
@@ -42,7 +42,7 @@ static struct mk_str domain(struct mk_str name)
 }
 
 /* A listener on [::] sees an IPv4 peer as [::ffff:a.b.c.d] (RFC 4291, 2.5.5.2). */
-static struct mk_str unmapped(struct mk_str host)
+static struct mk_str prefix_unmapped(struct mk_str host)
 {
     static const char mapped[] = "[::ffff:";
     const size_t n = sizeof mapped - 1;
@@ -51,7 +51,7 @@ static struct mk_str unmapped(struct mk_str host)
     if (host.n <= n || strncasecmp(host.p, mapped, n) != 0)
         return host;
     v4 = (struct mk_str){host.p + n, host.n - n - 1};
-    return only(v4, "0123456789.") && parts(v4, '.', 3) > 0 ? v4 : host;
+    return prefix_only(v4, "0123456789.") && prefix_parts(v4, '.', 3) > 0 ? v4 : host;
 }
 
 uint32_t mk_address_group(struct mk_str address)
@@ -66,17 +66,17 @@ uint32_t mk_address_group(struct mk_str address)
     host.n -= host.n > 0;
     if (host.n == 0)
         host = address;
-    host = unmapped(host);
+    host = prefix_unmapped(host);
     if (host.n > 0 && host.p[0] == '[') {
         host.p++;
         host.n--;
-        n = parts(host, ':', 2);
+        n = prefix_parts(host, ':', 2);
         host.n = n > 0 ? n : host.n;
-    } else if (only(host, "0123456789.")) {
-        n = parts(host, '.', 2);
+    } else if (prefix_only(host, "0123456789.")) {
+        n = prefix_parts(host, '.', 2);
         host.n = n > 0 ? n : host.n;
     } else {
-        host = domain(host);
+        host = prefix_domain(host);
     }
     hash = mk_hash(MK_BYTES(host.p, host.n));
     memcpy(&group, hash.b, sizeof group);

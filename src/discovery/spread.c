@@ -17,7 +17,7 @@
 
 /* --- declined ------------------------------------------------------------------------------ */
 
-static void decline(struct mk_discovery *d, uint64_t hash)
+static void spread_decline(struct mk_discovery *d, uint64_t hash)
 {
     if (d->declined == NULL)
         d->declined = mk_alloc(SPREAD_DECLINED_MAX * sizeof *d->declined);
@@ -25,7 +25,7 @@ static void decline(struct mk_discovery *d, uint64_t hash)
         (struct mk_declined){hash, mk_now(d->env) + SPREAD_DECLINED_NS};
 }
 
-static bool is_declined(const struct mk_discovery *d, uint64_t hash, uint64_t now)
+static bool spread_is_declined(const struct mk_discovery *d, uint64_t hash, uint64_t now)
 {
     for (unsigned i = 0; d->declined != NULL && i < SPREAD_DECLINED_MAX; i++) {
         if (d->declined[i].hash == hash && now < d->declined[i].until_ns)
@@ -36,16 +36,16 @@ static bool is_declined(const struct mk_discovery *d, uint64_t hash, uint64_t no
 
 /* --- wishes ---------------------------------------------------------------------------------- */
 
-static struct mk_list *wish_chain(struct mk_discovery *d, uint64_t hash)
+static struct mk_list *spread_wish_chain(struct mk_discovery *d, uint64_t hash)
 {
     return &d->chains[hash % SPREAD_CHAINS];
 }
 
-static struct mk_wish *wish_find(struct mk_discovery *d, uint64_t hash)
+static struct mk_wish *spread_wish_find(struct mk_discovery *d, uint64_t hash)
 {
     if (d->chains == NULL)
         return NULL;
-    mk_list_each(n, wish_chain(d, hash))
+    mk_list_each(n, spread_wish_chain(d, hash))
     {
         struct mk_wish *w = mk_container_of(n, struct mk_wish, chain);
 
@@ -55,7 +55,7 @@ static struct mk_wish *wish_find(struct mk_discovery *d, uint64_t hash)
     return NULL;
 }
 
-static void wish_ask(struct mk_wish *w, struct mk_gossip *g)
+static void spread_wish_ask(struct mk_wish *w, struct mk_gossip *g)
 {
     struct mk_discovery *d = g->d;
 
@@ -67,7 +67,7 @@ static void wish_ask(struct mk_wish *w, struct mk_gossip *g)
     mk_list_add_tail(&d->wishes, &w->node);
 }
 
-static void wish_new(struct mk_gossip *g, uint64_t hash)
+static void spread_wish_new(struct mk_gossip *g, uint64_t hash)
 {
     struct mk_discovery *d = g->d;
     struct mk_wish *w;
@@ -82,12 +82,12 @@ static void wish_new(struct mk_gossip *g, uint64_t hash)
     w = mk_alloc(sizeof *w);
     w->hash = hash;
     mk_list_init(&w->node);
-    mk_list_add_tail(wish_chain(d, hash), &w->chain);
+    mk_list_add_tail(spread_wish_chain(d, hash), &w->chain);
     d->n_wishes++;
-    wish_ask(w, g);
+    spread_wish_ask(w, g);
 }
 
-static void wish_free(struct mk_discovery *d, struct mk_wish *w)
+static void spread_wish_free(struct mk_discovery *d, struct mk_wish *w)
 {
     mk_list_del(&w->node);
     mk_list_del(&w->chain);
@@ -95,7 +95,7 @@ static void wish_free(struct mk_discovery *d, struct mk_wish *w)
     mk_free(w);
 }
 
-static void wish_also(struct mk_wish *w, uint32_t id)
+static void spread_wish_also(struct mk_wish *w, uint32_t id)
 {
     for (unsigned i = 0; i < w->n_others; i++) {
         if (w->others[i] == id)
@@ -120,23 +120,23 @@ void mk_spread_announced(struct mk_gossip *g, struct mk_reader *r)
 
         memcpy(&hash, mk_read_bytes(r, 8).p, sizeof hash);
         d->stats.announced_in++;
-        if (mk_catalog_by_hash(&d->table, hash) != NULL || is_declined(d, hash, now))
+        if (mk_catalog_by_hash(&d->table, hash) != NULL || spread_is_declined(d, hash, now))
             continue;
-        w = wish_find(d, hash);
+        w = spread_wish_find(d, hash);
         if (w != NULL)
-            wish_also(w, g->id);
+            spread_wish_also(w, g->id);
         else
-            wish_new(g, hash);
+            spread_wish_new(g, hash);
     }
 }
 
 void mk_spread_came(struct mk_discovery *d, uint64_t hash, bool taken)
 {
-    struct mk_wish *w = wish_find(d, hash);
+    struct mk_wish *w = spread_wish_find(d, hash);
     struct mk_gossip *g;
 
     if (!taken)
-        decline(d, hash);
+        spread_decline(d, hash);
     if (w == NULL)
         return;
     g = mk_gossip_by_id(d, w->asked);
@@ -144,11 +144,11 @@ void mk_spread_came(struct mk_discovery *d, uint64_t hash, bool taken)
         g->n_wishes--;
         g->lapses = 0;
     }
-    wish_free(d, w);
+    spread_wish_free(d, w);
 }
 
 /* One that was not given in time. */
-static void wish_lapse(struct mk_discovery *d, struct mk_wish *w)
+static void spread_wish_lapse(struct mk_discovery *d, struct mk_wish *w)
 {
     struct mk_gossip *g = mk_gossip_by_id(d, w->asked);
 
@@ -161,11 +161,11 @@ static void wish_lapse(struct mk_discovery *d, struct mk_wish *w)
     while (w->n_others > 0) {
         g = mk_gossip_by_id(d, w->others[--w->n_others]);
         if (g != NULL && g->doomed == 0) {
-            wish_ask(w, g);
+            spread_wish_ask(w, g);
             return;
         }
     }
-    wish_free(d, w);
+    spread_wish_free(d, w);
 }
 
 uint64_t mk_spread_expire(struct mk_discovery *d)
@@ -181,14 +181,14 @@ uint64_t mk_spread_expire(struct mk_discovery *d)
         if (mk_catalog_by_hash(&d->table, w->hash) != NULL)
             mk_spread_came(d, w->hash, /* taken= */ true);
         else
-            wish_lapse(d, w);
+            spread_wish_lapse(d, w);
     }
     return UINT64_MAX;
 }
 
 void mk_spread_close(struct mk_discovery *d)
 {
-    mk_list_each(n, &d->wishes) wish_free(d, mk_container_of(n, struct mk_wish, node));
+    mk_list_each(n, &d->wishes) spread_wish_free(d, mk_container_of(n, struct mk_wish, node));
     mk_free(d->chains);
     mk_free(d->declined);
     d->chains = NULL;
@@ -208,7 +208,7 @@ void mk_spread_asked(struct mk_gossip *g, struct mk_reader *r)
         mk_buf_put(&g->asked, r->p, r->n);
 }
 
-static void give(struct mk_gossip *g)
+static void spread_give(struct mk_gossip *g)
 {
     struct mk_buf batch = {0};
     size_t at = 0;
@@ -237,7 +237,7 @@ static void give(struct mk_gossip *g)
     mk_buf_done(&batch);
 }
 
-static void ask(struct mk_gossip *g)
+static void spread_ask(struct mk_gossip *g)
 {
     struct mk_buf m = {0};
 
@@ -251,7 +251,7 @@ static void ask(struct mk_gossip *g)
 /* --- announcing ------------------------------------------------------------------------------ */
 
 /* The first record, in the order of changes, that was not passed on there. */
-static struct mk_list *unspread(struct mk_gossip *g)
+static struct mk_list *spread_withdraw(struct mk_gossip *g)
 {
     struct mk_catalog *t = &g->d->table;
     struct mk_list *n = t->recent.prev;
@@ -262,11 +262,11 @@ static struct mk_list *unspread(struct mk_gossip *g)
 }
 
 /* What is ours goes whole, the rest by name, never back to who brought it. False: no room. */
-static bool announce(struct mk_gossip *g)
+static bool spread_announce(struct mk_gossip *g)
 {
     struct mk_catalog *t = &g->d->table;
     struct mk_buf batch = {0}, names = {0};
-    struct mk_list *n = unspread(g);
+    struct mk_list *n = spread_withdraw(g);
     uint64_t seq = g->sent_seq;
     bool room = true;
 
@@ -300,16 +300,16 @@ uint64_t mk_spread_advance(struct mk_gossip *g)
     uint64_t now = mk_now(d->env);
 
     if (g->asked.n > 0)
-        give(g);
+        spread_give(g);
     if (g->asking.n > 0)
-        ask(g);
+        spread_ask(g);
     if (g->sent_seq == d->table.seq)
         return UINT64_MAX;
     if (now < g->announce_ns && !d->closing)
         return g->announce_ns;
     g->announce_ns = now + MK_DISCOVERY_PERIOD_MS * MK_MS;
     while (g->sent_seq != d->table.seq) {
-        if (!announce(g))
+        if (!spread_announce(g))
             break; /* writable() comes */
     }
     return UINT64_MAX;

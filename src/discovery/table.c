@@ -43,25 +43,25 @@ const void *mk_record_value(struct mk_record *r)
     return r->value;
 }
 
-static void record_forget_value(struct mk_record *r)
+static void table_record_forget_value(struct mk_record *r)
 {
     mk_arena_done(&r->arena);
     r->value = NULL;
 }
 
-static void record_free(struct mk_record *r)
+static void table_record_free(struct mk_record *r)
 {
     mk_list_del(&r->recent);
     mk_buf_done(&r->bytes);
     mk_buf_done(&r->rival);
-    record_forget_value(r);
+    table_record_forget_value(r);
     mk_free(r);
 }
 
 void mk_catalog_done(struct mk_catalog *t)
 {
     for (size_t i = 0; i < t->n; i++)
-        record_free(t->v[i]);
+        table_record_free(t->v[i]);
     mk_free(t->v);
     mk_free(t->sources);
     mk_free(t->chains);
@@ -102,22 +102,22 @@ struct mk_record *mk_catalog_find(const struct mk_catalog *t, const struct mk_re
 
 /* --- by hash ------------------------------------------------------------------------- */
 
-static struct mk_record **chain_of(const struct mk_catalog *t, uint64_t hash)
+static struct mk_record **table_chain_of(const struct mk_catalog *t, uint64_t hash)
 {
     return &t->chains[hash & (t->n_chains - 1)];
 }
 
-static void chain_add(struct mk_catalog *t, struct mk_record *r)
+static void table_chain_add(struct mk_catalog *t, struct mk_record *r)
 {
-    struct mk_record **chain = chain_of(t, mk_record_short(&r->hash));
+    struct mk_record **chain = table_chain_of(t, mk_record_short(&r->hash));
 
     r->next_hash = *chain;
     *chain = r;
 }
 
-static void chain_remove(struct mk_catalog *t, struct mk_record *r)
+static void table_chain_remove(struct mk_catalog *t, struct mk_record *r)
 {
-    struct mk_record **at = chain_of(t, mk_record_short(&r->hash));
+    struct mk_record **at = table_chain_of(t, mk_record_short(&r->hash));
 
     while (*at != r)
         at = &(*at)->next_hash;
@@ -125,7 +125,7 @@ static void chain_remove(struct mk_catalog *t, struct mk_record *r)
 }
 
 /* As many chains as there are records, about; true: all are in their chains now. */
-static bool chains_grow(struct mk_catalog *t)
+static bool table_chains_grow(struct mk_catalog *t)
 {
     if (t->n < t->n_chains)
         return false;
@@ -133,13 +133,13 @@ static bool chains_grow(struct mk_catalog *t)
     mk_free(t->chains);
     t->chains = mk_alloc(t->n_chains * sizeof(struct mk_record *));
     for (size_t i = 0; i < t->n; i++)
-        chain_add(t, t->v[i]);
+        table_chain_add(t, t->v[i]);
     return true;
 }
 
 struct mk_record *mk_catalog_by_hash(const struct mk_catalog *t, uint64_t hash)
 {
-    struct mk_record *r = t->n_chains > 0 ? *chain_of(t, hash) : NULL;
+    struct mk_record *r = t->n_chains > 0 ? *table_chain_of(t, hash) : NULL;
 
     while (r != NULL && mk_record_short(&r->hash) != hash)
         r = r->next_hash;
@@ -148,41 +148,42 @@ struct mk_record *mk_catalog_by_hash(const struct mk_catalog *t, uint64_t hash)
 
 /* --- shares --------------------------------------------------------------------------- */
 
-static int share_cmp(const struct mk_source *a, const struct mk_source *b)
+static int table_share_cmp(const struct mk_source *a, const struct mk_source *b)
 {
     if (a->group != b->group)
         return a->group < b->group ? -1 : 1;
     return mk_peer_cmp(&a->peer, &b->peer);
 }
 
-static size_t share_place(const struct mk_catalog *t, const struct mk_source *who, bool *ret_is)
+static size_t table_share_place(const struct mk_catalog *t, const struct mk_source *who,
+                                bool *ret_is)
 {
     size_t lo = 0, hi = t->n_sources;
 
     while (lo < hi) {
         size_t mid = lo + (hi - lo) / 2;
 
-        if (share_cmp(&t->sources[mid].who, who) < 0)
+        if (table_share_cmp(&t->sources[mid].who, who) < 0)
             lo = mid + 1;
         else
             hi = mid;
     }
-    *ret_is = lo < t->n_sources && share_cmp(&t->sources[lo].who, who) == 0;
+    *ret_is = lo < t->n_sources && table_share_cmp(&t->sources[lo].who, who) == 0;
     return lo;
 }
 
-static size_t share_count(const struct mk_catalog *t, const struct mk_source *who)
+static size_t table_share_count(const struct mk_catalog *t, const struct mk_source *who)
 {
     bool is;
-    size_t i = share_place(t, who, &is);
+    size_t i = table_share_place(t, who, &is);
 
     return is ? t->sources[i].n : 0;
 }
 
-static void share_add(struct mk_catalog *t, const struct mk_source *who)
+static void table_share_add(struct mk_catalog *t, const struct mk_source *who)
 {
     bool is;
-    size_t i = share_place(t, who, &is);
+    size_t i = table_share_place(t, who, &is);
 
     if (!is) {
         if (t->n_sources == t->cap_sources) {
@@ -196,10 +197,10 @@ static void share_add(struct mk_catalog *t, const struct mk_source *who)
     t->sources[i].n++;
 }
 
-static void share_remove(struct mk_catalog *t, const struct mk_source *who)
+static void table_share_remove(struct mk_catalog *t, const struct mk_source *who)
 {
     bool is;
-    size_t i = share_place(t, who, &is);
+    size_t i = table_share_place(t, who, &is);
 
     MK_ASSERT(is && t->sources[i].n > 0);
     if (--t->sources[i].n > 0)
@@ -210,7 +211,8 @@ static void share_remove(struct mk_catalog *t, const struct mk_source *who)
 
 /* Of the group that begins at i: how many records; *ret_best: its biggest source; *ret_next:
  * where the next group begins. */
-static size_t share_group(const struct mk_catalog *t, size_t i, size_t *ret_best, size_t *ret_next)
+static size_t table_share_group(const struct mk_catalog *t, size_t i, size_t *ret_best,
+                                size_t *ret_next)
 {
     size_t n = 0, best = i, from = i;
 
@@ -225,13 +227,13 @@ static size_t share_group(const struct mk_catalog *t, size_t i, size_t *ret_best
 
 /* Whoever holds most and more than `than` (NULL: than nobody). NULL: nobody does. What we say
  * ourselves (group 0) is nobody's share. */
-static const struct mk_source *share_biggest(const struct mk_catalog *t,
-                                             const struct mk_source *than)
+static const struct mk_source *table_share_biggest(const struct mk_catalog *t,
+                                                   const struct mk_source *than)
 {
     size_t most = 0, at = t->n_sources, own = 0, best, next;
 
     for (size_t i = 0; i < t->n_sources; i = next) {
-        size_t n = share_group(t, i, &best, &next);
+        size_t n = table_share_group(t, i, &best, &next);
 
         if (than != NULL && t->sources[i].who.group == than->group)
             own = n;
@@ -246,7 +248,7 @@ static const struct mk_source *share_biggest(const struct mk_catalog *t,
         return &t->sources[at].who;
     if (t->sources[at].who.group != than->group)
         return most > own + 1 ? &t->sources[at].who : NULL;
-    return t->sources[at].n > share_count(t, than) + 1 ? &t->sources[at].who : NULL;
+    return t->sources[at].n > table_share_count(t, than) + 1 ? &t->sources[at].who : NULL;
 }
 
 /* --- putting ------------------------------------------------------------------------ */
@@ -286,7 +288,7 @@ static size_t table_victim(const struct mk_catalog *t, enum mk_record_kind kind,
     for (size_t i = 0; from != NULL && i < t->n; i++) {
         const struct mk_record *r = t->v[i];
 
-        if (r->head.kind != kind || share_cmp(&r->source, from) != 0)
+        if (r->head.kind != kind || table_share_cmp(&r->source, from) != 0)
             continue;
         if (!needed && (mk_peer_eq(&r->head.signer, &from->peer) ||
                         now_ns - r->since_ns >= MK_DISCOVERY_SETTLED_MS * UINT64_C(1000000)))
@@ -306,10 +308,10 @@ int mk_catalog_judge(const struct mk_catalog *t, const struct mk_record_head *he
         return table_judge_known(r, head);
     if (needed)
         return 0;
-    if (share_count(t, source) >= t->max_kind[head->kind] / 2)
+    if (table_share_count(t, source) >= t->max_kind[head->kind] / 2)
         return MK_EFULL;
     if (table_full(t, head->kind) &&
-        table_victim(t, head->kind, share_biggest(t, source), now_ns, false) == t->n)
+        table_victim(t, head->kind, table_share_biggest(t, source), now_ns, false) == t->n)
         return MK_EFULL;
     return 0;
 }
@@ -325,13 +327,13 @@ static void table_remove(struct mk_catalog *t, size_t i)
 {
     struct mk_record *r = t->v[i];
 
-    chain_remove(t, r);
-    share_remove(t, &r->source);
+    table_chain_remove(t, r);
+    table_share_remove(t, &r->source);
     t->bytes -= r->bytes.n + r->rival.n;
     t->n_kind[r->head.kind]--;
     t->n--;
     memmove(&t->v[i], &t->v[i + 1], (t->n - i) * sizeof t->v[0]);
-    record_free(r);
+    table_record_free(r);
 }
 
 void mk_catalog_forget(struct mk_catalog *t, const struct mk_record_key *key)
@@ -347,7 +349,7 @@ void mk_catalog_forget(struct mk_catalog *t, const struct mk_record_key *key)
 static void table_make_room(struct mk_catalog *t, enum mk_record_kind kind,
                             const struct mk_source *source, uint64_t now_ns, bool needed)
 {
-    const struct mk_source *from = share_biggest(t, needed ? NULL : source);
+    const struct mk_source *from = table_share_biggest(t, needed ? NULL : source);
     size_t i = table_victim(t, kind, from, now_ns, needed);
 
     if (i == t->n)
@@ -375,30 +377,30 @@ static struct mk_record *table_insert(struct mk_catalog *t, const struct mk_reco
     r->hash = head->hash;
     r->source = *source;
     r->since_ns = now_ns;
-    share_add(t, source);
+    table_share_add(t, source);
     mk_list_init(&r->recent);
-    if (!chains_grow(t))
-        chain_add(t, r);
+    if (!table_chains_grow(t))
+        table_chain_add(t, r);
     return r;
 }
 
 static void table_rehash(struct mk_catalog *t, struct mk_record *r, const struct mk_id *hash)
 {
-    chain_remove(t, r);
+    table_chain_remove(t, r);
     r->hash = *hash;
-    chain_add(t, r);
+    table_chain_add(t, r);
 }
 
 static void table_fill(struct mk_catalog *t, struct mk_record *r, const struct mk_record_head *head,
                        struct mk_bytes bytes, const struct mk_source *source)
 {
-    share_remove(t, &r->source);
-    share_add(t, source);
+    table_share_remove(t, &r->source);
+    table_share_add(t, source);
     r->source = *source;
     t->bytes -= r->bytes.n + r->rival.n;
     mk_buf_done(&r->bytes);
     mk_buf_done(&r->rival);
-    record_forget_value(r);
+    table_record_forget_value(r);
     mk_buf_put(&r->bytes, bytes.p, bytes.n);
     t->bytes += bytes.n;
     r->head = *head;

@@ -20,7 +20,7 @@ const char *mk_rumour_name(enum mk_rumour r)
 }
 
 /* Counts a refusal; returns rv. */
-static int refused(struct mk_discovery *d, enum mk_rumour why, int rv)
+static int take_refused(struct mk_discovery *d, enum mk_rumour why, int rv)
 {
     d->stats.refused++;
     d->stats.refused_by[why]++;
@@ -58,7 +58,7 @@ static int take_echo(struct mk_discovery *d, const struct mk_record_head *head,
         return MK_EEXISTS;
     rv = mk_record_verify(head, bytes);
     if (rv != 0)
-        return refused(d, MK_RUMOUR_FORGED, rv);
+        return take_refused(d, MK_RUMOUR_FORGED, rv);
     if (d->echoed_ns != 0 && now - d->echoed_ns < MK_S)
         return MK_EEXISTS; /* two that run with one key would chase each other */
     d->echoed_ns = now;
@@ -71,11 +71,11 @@ static int take_echo(struct mk_discovery *d, const struct mk_record_head *head,
 /* A record that cannot be read is its sender's doing. */
 static int take_unreadable(struct mk_discovery *d, int rv)
 {
-    return refused(d,
-                   rv == MK_ELIMIT     ? MK_RUMOUR_TOO_LONG
-                   : rv == MK_EINVALID ? MK_RUMOUR_OTHER_NETWORK
-                                       : MK_RUMOUR_MALFORMED,
-                   rv);
+    return take_refused(d,
+                        rv == MK_ELIMIT     ? MK_RUMOUR_TOO_LONG
+                        : rv == MK_EINVALID ? MK_RUMOUR_OTHER_NETWORK
+                                            : MK_RUMOUR_MALFORMED,
+                        rv);
 }
 
 /* Is it alive, by our clock? Clocks differ among honest nodes: nobody's fault. */
@@ -87,17 +87,17 @@ static int take_life(struct mk_discovery *d, const struct mk_record_head *head,
     if (head->kind == MK_RECORD_DEPLOYMENT)
         return 0;
     if (wall_ms >= head->expires_ms)
-        return refused(d, MK_RUMOUR_EXPIRED,
-                       mk_fault(reterr, MK_EREFUSED, "a record that has expired"));
+        return take_refused(d, MK_RUMOUR_EXPIRED,
+                            mk_fault(reterr, MK_EREFUSED, "a record that has expired"));
     if (head->kind == MK_RECORD_REVOCATIONS)
         return 0; /* the book judges the rest */
     if (head->version > wall_ms + MK_DISCOVERY_DRIFT_MS)
-        return refused(d, MK_RUMOUR_FUTURE,
-                       mk_fault(reterr, MK_EREFUSED, "an entry from %llu s in the future",
-                                (unsigned long long)(head->version - wall_ms) / 1000));
+        return take_refused(d, MK_RUMOUR_FUTURE,
+                            mk_fault(reterr, MK_EREFUSED, "an entry from %llu s in the future",
+                                     (unsigned long long)(head->version - wall_ms) / 1000));
     if (head->expires_ms - wall_ms > MK_DISCOVERY_LIFE_MAX_MS)
-        return refused(d, MK_RUMOUR_LONG_LIVED,
-                       mk_fault(reterr, MK_EREFUSED, "an entry that wants to live too long"));
+        return take_refused(d, MK_RUMOUR_LONG_LIVED,
+                            mk_fault(reterr, MK_EREFUSED, "an entry that wants to live too long"));
     return 0;
 }
 
@@ -105,12 +105,12 @@ static int take_life(struct mk_discovery *d, const struct mk_record_head *head,
 static int take_judged(struct mk_discovery *d, int rv, struct mk_fault *reterr)
 {
     if (rv == MK_ESTALE)
-        return refused(d, MK_RUMOUR_OLDER, MK_EEXISTS);
+        return take_refused(d, MK_RUMOUR_OLDER, MK_EEXISTS);
     if (rv == MK_EFULL)
-        return refused(d, MK_RUMOUR_NO_ROOM, mk_fault(reterr, MK_EREFUSED, "no place for it"));
+        return take_refused(d, MK_RUMOUR_NO_ROOM, mk_fault(reterr, MK_EREFUSED, "no place for it"));
     if (rv == MK_ELIMIT)
-        return refused(d, MK_RUMOUR_VERSION_JUMP,
-                       mk_fault(reterr, MK_EREFUSED, "a version that jumps too far"));
+        return take_refused(d, MK_RUMOUR_VERSION_JUMP,
+                            mk_fault(reterr, MK_EREFUSED, "a version that jumps too far"));
     return rv;
 }
 
@@ -122,7 +122,7 @@ static int take_list(struct mk_discovery *d, const struct mk_record_head *head,
     int rv;
 
     if (d->issuers == NULL || !mk_issuer_book_knows(d->issuers, &head->root))
-        return refused(
+        return take_refused(
             d, MK_RUMOUR_UNKNOWN_ISSUER,
             mk_fault(reterr, MK_EREFUSED, "revocations of an issuer that is not known here"));
     rv = mk_catalog_judge(&d->table, head, source, now, true);
@@ -134,7 +134,7 @@ static int take_list(struct mk_discovery *d, const struct mk_record_head *head,
     if (rv == MK_ECONFLICT)
         rv = MK_EREFUSED; /* the issuer's doing, not the sender's */
     if (rv != 0 && rv != MK_EEXISTS)
-        return refused(d, rv == MK_ESIGNATURE ? MK_RUMOUR_FORGED : MK_RUMOUR_REVOCATIONS, rv);
+        return take_refused(d, rv == MK_ESIGNATURE ? MK_RUMOUR_FORGED : MK_RUMOUR_REVOCATIONS, rv);
     rv = mk_catalog_put(&d->table, head, bytes, source, now, true);
     MK_ASSERT(rv == 0); /* as it was judged */
     mk_discovery_note(d);
@@ -206,8 +206,9 @@ int mk_discovery_take(struct mk_discovery *d, enum mk_record_kind kind, struct m
     if (rv != 0 && rv != MK_ECONFLICT && !went_back)
         return take_judged(d, rv, reterr);
     if (mk_record_verify(&head, bytes) != 0)
-        return refused(d, MK_RUMOUR_FORGED,
-                       mk_fault(reterr, MK_ESIGNATURE, "a record whose signature does not verify"));
+        return take_refused(
+            d, MK_RUMOUR_FORGED,
+            mk_fault(reterr, MK_ESIGNATURE, "a record whose signature does not verify"));
     if (went_back)
         mk_catalog_forget(&d->table, &head.key);
     take_put(d, &head, bytes, source, /* needed= */ needed || went_back);

@@ -22,13 +22,13 @@
 
 /* --- telling ------------------------------------------------------------------------- */
 
-static void wait_due(struct mk_store *s)
+static void append_wait_due(struct mk_store *s)
 {
     if (!mk_list_empty(&s->told))
         mk_later(s->env, &s->ready_task);
 }
 
-static void move_all(struct mk_list *to, struct mk_list *from)
+static void append_move_all(struct mk_list *to, struct mk_list *from)
 {
     struct mk_list *n;
 
@@ -37,7 +37,7 @@ static void move_all(struct mk_list *to, struct mk_list *from)
 }
 
 /* Takes those off the list first: a callback may wait again. */
-static void ready_cb(struct mk_task *t)
+static void append_ready_cb(struct mk_task *t)
 {
     struct mk_store *s = mk_container_of(t, struct mk_store, ready_task);
 
@@ -56,9 +56,9 @@ void mk_store_die(struct mk_store *s, int status)
     MK_ASSERT(status != 0);
     if (s->status == 0)
         s->status = status;
-    move_all(&s->told, &s->flying);
-    move_all(&s->told, &s->later);
-    wait_due(s);
+    append_move_all(&s->told, &s->flying);
+    append_move_all(&s->told, &s->later);
+    append_wait_due(s);
 }
 
 void mk_store_wait(struct mk_store *s, struct mk_store_wait *w, uint64_t lsn)
@@ -67,7 +67,7 @@ void mk_store_wait(struct mk_store *s, struct mk_store_wait *w, uint64_t lsn)
 
     w->lsn = lsn;
     mk_list_add_tail(told ? &s->told : lsn <= s->flight_lsn ? &s->flying : &s->later, &w->node);
-    wait_due(s);
+    append_wait_due(s);
 }
 
 void mk_store_wait_cancel(struct mk_store_wait *w)
@@ -78,7 +78,7 @@ void mk_store_wait_cancel(struct mk_store_wait *w)
 
 /* --- batches ----------------------------------------------------------------------------- */
 
-static void gather_reset(struct mk_store *s)
+static void append_gather_reset(struct mk_store *s)
 {
     s->batch++;
     mk_buf_clear(&s->gather);
@@ -86,14 +86,14 @@ static void gather_reset(struct mk_store *s)
     s->gather_run = 0;
 }
 
-static bool gathered(const struct mk_store *s)
+static bool append_gathered(const struct mk_store *s)
 {
     return s->gather.n > MK_FRAME_HEADER;
 }
 
 /* The slots that are needed, and a mark on them: the others are free once this is
  * durable, even if more become free meanwhile. */
-static void put_slots(struct mk_store *s, struct mk_buf *out, size_t *at_run)
+static void append_put_slots(struct mk_store *s, struct mk_buf *out, size_t *at_run)
 {
     for (size_t i = 0; i < s->n_slots; i++) {
         struct mk_slot *slot = &s->slots[i];
@@ -113,15 +113,15 @@ void mk_append_checkpoint(struct mk_store *s, struct mk_buf *out)
 
     memset(mk_buf_grow(out, MK_FRAME_HEADER), 0, MK_FRAME_HEADER);
     mk_frame_add(out, &at_run, &r);
-    put_slots(s, out, &at_run);
+    append_put_slots(s, out, &at_run);
     mk_stored_write(&s->state, out, &at_run, s->batch);
     r.kind = MK_REC_END;
     mk_frame_add(out, &at_run, &r);
-    put_slots(s, out, &at_run);
+    append_put_slots(s, out, &at_run);
     mk_frame_add_runs(out, &at_run, &s->gather);
 }
 
-static void sweep_due(struct mk_store *s)
+static void append_sweep_due(struct mk_store *s)
 {
     mk_list_each(n, &s->sweeps)
     {
@@ -136,7 +136,7 @@ static void sweep_due(struct mk_store *s)
 }
 
 /* The new slot stands: what its checkpoint did not name is free. */
-static void rotated(struct mk_store *s)
+static void append_rotated(struct mk_store *s)
 {
     s->rotating = false;
     mk_file_close(s->old_file);
@@ -155,13 +155,13 @@ static void rotated(struct mk_store *s)
 
 /* The last frame stays without one behind it for a moment only: see store.h. Each write does not
  * move the timer; the timer looks when the last was. */
-static void seal_later(struct mk_store *s)
+static void append_seal_later(struct mk_store *s)
 {
     if (!s->sealed && !s->seal_timer.armed && s->status == 0 && !s->closing)
         mk_timer_start(s->env, &s->seal_timer, s->write_ns + SEAL_NS);
 }
 
-static void note_write(struct mk_store *s)
+static void append_note_write(struct mk_store *s)
 {
     uint64_t ns = mk_now(s->env) - s->write_ns;
     unsigned i = 0;
@@ -174,7 +174,7 @@ static void note_write(struct mk_store *s)
     s->stats.sync_buckets[i]++;
 }
 
-static void written(struct mk_store *s, int status)
+static void append_written(struct mk_store *s, int status)
 {
     s->writing = false;
     if (s->closing) {
@@ -188,33 +188,33 @@ static void written(struct mk_store *s, int status)
     if (s->status != 0)
         return;
     s->durable = s->flight_lsn;
-    move_all(&s->told, &s->flying);
+    append_move_all(&s->told, &s->flying);
     if (s->rotating)
-        rotated(s);
-    sweep_due(s);
-    wait_due(s);
-    seal_later(s);
-    if (gathered(s))
+        append_rotated(s);
+    append_sweep_due(s);
+    append_wait_due(s);
+    append_seal_later(s);
+    if (append_gathered(s))
         mk_later(s->env, &s->flush_task);
 }
 
-static void top_cb(struct mk_write_sync *w, int status)
+static void append_top_cb(struct mk_write_sync *w, int status)
 {
-    written(mk_container_of(w, struct mk_store, top_write), status);
+    append_written(mk_container_of(w, struct mk_store, top_write), status);
 }
 
-static void write_cb(struct mk_write_sync *w, int status)
+static void append_write_cb(struct mk_write_sync *w, int status)
 {
     struct mk_store *s = mk_container_of(w, struct mk_store, write);
 
-    note_write(s);
+    append_note_write(s);
     if (s->rotating && status == 0 && s->status == 0 && !s->closing)
-        mk_top_write(s, top_cb);
+        mk_top_write(s, append_top_cb);
     else
-        written(s, status);
+        append_written(s, status);
 }
 
-static void write_start(struct mk_store *s, struct mk_slot *slot)
+static void append_write_start(struct mk_store *s, struct mk_slot *slot)
 {
     uint64_t off = slot->end;
 
@@ -224,16 +224,16 @@ static void write_start(struct mk_store *s, struct mk_slot *slot)
     s->flight_lsn = s->lsn;
     s->sealed = s->sealing;
     s->sealing = false;
-    move_all(&s->flying, &s->later);
+    append_move_all(&s->flying, &s->later);
     s->writing = true;
     s->write_ns = mk_now(s->env);
-    s->write.cb = write_cb;
-    gather_reset(s);
+    s->write.cb = append_write_cb;
+    append_gather_reset(s);
     mk_write_sync(s->file, &s->write, s->flight.p, s->flight.n, off);
 }
 
 /* The groups that have entries in the batch have them in the new slot. */
-static void note_gathered(struct mk_store *s, struct mk_slot *slot)
+static void append_note_gathered(struct mk_store *s, struct mk_slot *slot)
 {
     struct mk_bytes left = MK_BYTES(s->gather.p + MK_FRAME_HEADER, s->gather.n - MK_FRAME_HEADER);
     struct mk_bytes now = {0};
@@ -245,7 +245,7 @@ static void note_gathered(struct mk_store *s, struct mk_slot *slot)
 }
 
 /* Begins the next slot with what is gathered. */
-static void rotate(struct mk_store *s)
+static void append_rotate(struct mk_store *s)
 {
     struct mk_slot *old = mk_slot_current(s), *slot;
     char path[32];
@@ -276,38 +276,38 @@ static void rotate(struct mk_store *s)
     slot->n_extents = 0;
     s->rotating = true;
     s->rotate_now = false;
-    note_gathered(s, slot);
-    write_start(s, slot);
+    append_note_gathered(s, slot);
+    append_write_start(s, slot);
 }
 
-static void flush(struct mk_store *s)
+static void append_flush(struct mk_store *s)
 {
     struct mk_slot *slot = mk_slot_current(s);
     struct mk_buf t = s->flight;
 
-    if (s->writing || s->status != 0 || !gathered(s))
+    if (s->writing || s->status != 0 || !append_gathered(s))
         return;
     if (s->rotate_now || slot->end + mk_frame_bound(&s->gather) > slot->size) {
-        rotate(s);
+        append_rotate(s);
         return;
     }
     s->flight = s->gather;
     s->gather = t;
-    write_start(s, slot);
+    append_write_start(s, slot);
     if (2 * slot->end > slot->size)
         mk_slot_prepare(s, MK_SLOT_FIRST);
 }
 
-static void seal_cb(struct mk_timer *t)
+static void append_seal_cb(struct mk_timer *t)
 {
     struct mk_store *s = mk_container_of(t, struct mk_store, seal_timer);
     struct mk_slot *slot = mk_slot_current(s);
     struct mk_buf b = s->flight;
 
-    if (s->writing || s->sealed || s->status != 0 || gathered(s))
+    if (s->writing || s->sealed || s->status != 0 || append_gathered(s))
         return; /* the next write asks again */
     if (mk_now(s->env) < s->write_ns + SEAL_NS) {
-        seal_later(s);
+        append_seal_later(s);
         return;
     }
     if (slot->end + mk_frame_bound(&s->gather) > slot->size)
@@ -315,23 +315,23 @@ static void seal_cb(struct mk_timer *t)
     s->sealing = true;
     s->flight = s->gather;
     s->gather = b;
-    write_start(s, slot);
+    append_write_start(s, slot);
 }
 
 void mk_append_opened(struct mk_store *s)
 {
     s->write_ns = mk_now(s->env);
-    seal_later(s);
+    append_seal_later(s);
 }
 
-static void flush_cb(struct mk_task *t)
+static void append_flush_cb(struct mk_task *t)
 {
-    flush(mk_container_of(t, struct mk_store, flush_task));
+    append_flush(mk_container_of(t, struct mk_store, flush_task));
 }
 
 void mk_append_wake(struct mk_store *s)
 {
-    if (gathered(s) && !s->writing)
+    if (append_gathered(s) && !s->writing)
         mk_later(s->env, &s->flush_task);
 }
 
@@ -351,18 +351,18 @@ void mk_append_init(struct mk_store *s)
     mk_list_init(&s->flying);
     mk_list_init(&s->later);
     mk_list_init(&s->sweeps);
-    s->flush_task.cb = flush_cb;
-    s->ready_task.cb = ready_cb;
-    s->seal_timer.cb = seal_cb;
-    gather_reset(s);
+    s->flush_task.cb = append_flush_cb;
+    s->ready_task.cb = append_ready_cb;
+    s->seal_timer.cb = append_seal_cb;
+    append_gather_reset(s);
 }
 
 void mk_append_done(struct mk_store *s)
 {
     struct mk_list *n;
 
-    move_all(&s->told, &s->flying);
-    move_all(&s->told, &s->later);
+    append_move_all(&s->told, &s->flying);
+    append_move_all(&s->told, &s->later);
     while ((n = mk_list_pop(&s->told)) != NULL)
         ; /* theirs; they are not called */
     while ((n = mk_list_pop(&s->sweeps)) != NULL)
@@ -376,14 +376,14 @@ void mk_append_done(struct mk_store *s)
 
 /* --- the calls ---------------------------------------------------------------------------- */
 
-static int may_append(const struct mk_store *s)
+static int append_is_allowed(const struct mk_store *s)
 {
     if (s->read_only)
         return MK_EINVALID;
     return s->status != 0 ? MK_EIO : 0;
 }
 
-static int add(struct mk_store_group *g, uint64_t *ret_lsn, struct mk_record *r)
+static int append_add(struct mk_store_group *g, uint64_t *ret_lsn, struct mk_record *r)
 {
     struct mk_store *s = g->store;
     int rv;
@@ -422,7 +422,7 @@ int mk_store_append(struct mk_store_group *g, uint64_t *ret_lsn, const struct mk
                           .type = e->type,
                           .bytes = e->bytes};
     bool empty = g->first == g->last + 1;
-    int rv = may_append(g->store);
+    int rv = append_is_allowed(g->store);
 
     if (rv != 0)
         return rv;
@@ -431,15 +431,15 @@ int mk_store_append(struct mk_store_group *g, uint64_t *ret_lsn, const struct mk
     if (e->index == 0 || e->type == 0 || (!empty && e->index < g->first) ||
         (!empty && e->index > g->last + 1))
         return MK_EINVALID;
-    return add(g, ret_lsn, &r);
+    return append_add(g, ret_lsn, &r);
 }
 
 int mk_store_set_term(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t term, uint64_t vote)
 {
     struct mk_record r = {.kind = MK_REC_TERM, .term = term, .vote = vote};
-    int rv = may_append(g->store);
+    int rv = append_is_allowed(g->store);
 
-    return rv != 0 ? rv : add(g, ret_lsn, &r);
+    return rv != 0 ? rv : append_add(g, ret_lsn, &r);
 }
 
 int mk_store_put(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
@@ -447,7 +447,7 @@ int mk_store_put(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
 {
     size_t n = strlen(key);
     struct mk_record r = {.kind = MK_REC_FACT, .key = MK_BYTES(key, n), .bytes = value};
-    int rv = may_append(g->store);
+    int rv = append_is_allowed(g->store);
 
     if (rv != 0)
         return rv;
@@ -455,10 +455,10 @@ int mk_store_put(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
         return MK_ELIMIT;
     if (g->n_facts >= MK_STORE_FACTS_MAX && mk_stored_fact(g, key, n) == NULL)
         return MK_ELIMIT;
-    return add(g, ret_lsn, &r);
+    return append_add(g, ret_lsn, &r);
 }
 
-static void sweep_later(struct mk_store_group *g, uint64_t below)
+static void append_sweep_later(struct mk_store_group *g, uint64_t below)
 {
     struct mk_sweep *sw = mk_alloc(sizeof *sw);
 
@@ -476,7 +476,7 @@ int mk_store_set_snapshot(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t 
                           .first = first_index,
                           .type = void_log,
                           .bytes = description};
-    int rv = may_append(g->store);
+    int rv = append_is_allowed(g->store);
 
     if (rv != 0)
         return rv;
@@ -484,21 +484,21 @@ int mk_store_set_snapshot(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t 
         return MK_EINVALID;
     if (description.n > MK_STORE_VALUE_MAX)
         return MK_ELIMIT;
-    rv = add(g, ret_lsn, &r);
+    rv = append_add(g, ret_lsn, &r);
     if (rv == 0)
-        sweep_later(g, index);
+        append_sweep_later(g, index);
     return rv;
 }
 
 int mk_store_remove(struct mk_store_group *g, uint64_t *ret_lsn)
 {
     struct mk_record r = {.kind = MK_REC_REMOVE};
-    int rv = may_append(g->store);
+    int rv = append_is_allowed(g->store);
 
     if (rv != 0)
         return rv;
-    rv = add(g, ret_lsn, &r);
+    rv = append_add(g, ret_lsn, &r);
     if (rv == 0)
-        sweep_later(g, UINT64_MAX);
+        append_sweep_later(g, UINT64_MAX);
     return rv;
 }

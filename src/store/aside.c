@@ -20,7 +20,7 @@ struct names {
     size_t n, cap;
 };
 
-static void names_cb(void *arg, const char *name)
+static void aside_names_cb(void *arg, const char *name)
 {
     struct names *ns = arg;
 
@@ -32,18 +32,18 @@ static void names_cb(void *arg, const char *name)
 }
 
 /* Collected first: what is listed is about to move. */
-static int list(struct mk_env *e, struct names *ns, const char *dir)
+static int aside_list(struct mk_env *e, struct names *ns, const char *dir)
 {
-    int rv = mk_dir_list(e, dir, names_cb, ns);
+    int rv = mk_dir_list(e, dir, aside_names_cb, ns);
 
     return rv == MK_ENOTFOUND ? 0 : rv;
 }
 
-static int move_log(struct mk_env *e, bool key)
+static int aside_move_log(struct mk_env *e, bool key)
 {
     struct names ns = {0};
     char from[256], to[256];
-    int rv = list(e, &ns, "log");
+    int rv = aside_list(e, &ns, "log");
 
     for (size_t i = 0; i < ns.n && rv == 0; i++) {
         if ((strcmp(ns.v[i], "key") == 0) != key)
@@ -58,14 +58,14 @@ static int move_log(struct mk_env *e, bool key)
     return rv == 0 ? mk_dir_sync(e, "log") : rv;
 }
 
-static int move_snapshots_of(struct mk_env *e, const char *group)
+static int aside_move_snapshots_of(struct mk_env *e, const char *group)
 {
     struct names ns = {0};
     char dir[160], from[300], to[300];
     int rv;
 
     snprintf(dir, sizeof dir, "snap/%s", group);
-    rv = list(e, &ns, dir);
+    rv = aside_list(e, &ns, dir);
     for (size_t i = 0; i < ns.n && rv == 0; i++) {
         snprintf(from, sizeof from, "%s/%s", dir, ns.v[i]);
         snprintf(to, sizeof to, FOLDER "/%s-%s", group, ns.v[i]);
@@ -79,13 +79,13 @@ static int move_snapshots_of(struct mk_env *e, const char *group)
     return rv == 0 ? mk_unlink(e, dir) : rv;
 }
 
-static int move_snapshots(struct mk_env *e)
+static int aside_move_snapshots(struct mk_env *e)
 {
     struct names ns = {0};
-    int rv = list(e, &ns, "snap");
+    int rv = aside_list(e, &ns, "snap");
 
     for (size_t i = 0; i < ns.n && rv == 0; i++)
-        rv = move_snapshots_of(e, ns.v[i]);
+        rv = aside_move_snapshots_of(e, ns.v[i]);
     mk_free(ns.v);
     return rv == 0 ? mk_dir_sync(e, "snap") : rv;
 }
@@ -102,11 +102,11 @@ int mk_store_set_aside(struct mk_env *e, const char *why, struct mk_fault *reter
     if (rv == 0)
         rv = mk_dir_sync(e, "");
     if (rv == 0)
-        rv = move_snapshots(e);
+        rv = aside_move_snapshots(e);
     if (rv == 0)
-        rv = move_log(e, /* key= */ false);
+        rv = aside_move_log(e, /* key= */ false);
     if (rv == 0)
-        rv = move_log(e, /* key= */ true);
+        rv = aside_move_log(e, /* key= */ true);
     return rv == 0 ? 0 : mk_fault(reterr, rv, FOLDER ": %s", mk_strerror(rv));
 }
 

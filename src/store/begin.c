@@ -13,13 +13,14 @@
 #define FIRST 1u
 
 /* A slot's first frame, of a store that holds nothing. */
-static void first_frame(struct mk_store *s, struct mk_buf *out, uint64_t segment, uint64_t seq)
+static void begin_first_frame(struct mk_store *s, struct mk_buf *out, uint64_t segment,
+                              uint64_t seq)
 {
     mk_append_checkpoint(s, out);
     mk_frame_seal(out, s->key, segment, seq);
 }
 
-static int make_first_slot(struct mk_store *s)
+static int begin_make_first_slot(struct mk_store *s)
 {
     struct mk_slot *slot;
     struct mk_buf b = {0};
@@ -37,7 +38,7 @@ static int make_first_slot(struct mk_store *s)
     if (rv != 0)
         return rv;
     s->segment = s->frame = 1;
-    first_frame(s, &b, s->segment, s->frame++);
+    begin_first_frame(s, &b, s->segment, s->frame++);
     rv = mk_file_write(s->file, b.p, b.n, 0);
     if (rv == 0)
         rv = mk_file_sync(s->file);
@@ -57,7 +58,7 @@ struct seen {
     bool slot, other;
 };
 
-static void log_cb(void *arg, const char *name)
+static void begin_log_cb(void *arg, const char *name)
 {
     struct seen *x = arg;
 
@@ -67,7 +68,7 @@ static void log_cb(void *arg, const char *name)
         x->other = true;
 }
 
-static void snap_cb(void *arg, const char *name)
+static void begin_snap_cb(void *arg, const char *name)
 {
     struct seen *x = arg;
 
@@ -76,7 +77,7 @@ static void snap_cb(void *arg, const char *name)
 }
 
 /* Does slot 1 hold anything but its first frame? */
-static int look_into_slot(struct mk_store *s, bool *ret_used)
+static int begin_look_into_slot(struct mk_store *s, bool *ret_used)
 {
     struct mk_buf first = {0}, content = {0};
     char path[32];
@@ -87,7 +88,7 @@ static int look_into_slot(struct mk_store *s, bool *ret_used)
     *ret_used = rv == MK_ELIMIT;
     if (rv == MK_ELIMIT)
         rv = 0;
-    first_frame(s, &first, 1, 1);
+    begin_first_frame(s, &first, 1, 1);
     for (size_t i = first.n; i < content.n; i++)
         *ret_used = *ret_used || content.p[i] != 0;
     mk_buf_done(&first);
@@ -95,15 +96,15 @@ static int look_into_slot(struct mk_store *s, bool *ret_used)
     return rv;
 }
 
-static int look(struct mk_store *s, bool *ret_used)
+static int begin_look(struct mk_store *s, bool *ret_used)
 {
     struct seen x = {0};
-    int rv = mk_dir_list(s->env, "log", log_cb, &x);
+    int rv = mk_dir_list(s->env, "log", begin_log_cb, &x);
 
     if (rv == 0)
-        rv = mk_dir_list(s->env, "snap", snap_cb, &x);
+        rv = mk_dir_list(s->env, "snap", begin_snap_cb, &x);
     *ret_used = x.other;
-    return rv != 0 || x.other || !x.slot ? rv : look_into_slot(s, ret_used);
+    return rv != 0 || x.other || !x.slot ? rv : begin_look_into_slot(s, ret_used);
 }
 
 int mk_begin(struct mk_store *s, struct mk_fault *reterr)
@@ -116,14 +117,14 @@ int mk_begin(struct mk_store *s, struct mk_fault *reterr)
     if (rv == 0)
         rv = mk_dir_sync(s->env, "");
     if (rv == 0)
-        rv = look(s, &used);
+        rv = begin_look(s, &used);
     if (rv != 0)
         return mk_fault(reterr, rv, "log: %s", mk_strerror(rv));
     if (used)
         return mk_fault(reterr, MK_ECORRUPT,
                         MK_STORE_KEY_PATH ": it is missing, and the log is not new");
     mk_entropy(s->env, s->key, sizeof s->key);
-    rv = make_first_slot(s);
+    rv = begin_make_first_slot(s);
     if (rv == 0)
         rv = mk_file_store(s->env, MK_STORE_KEY_PATH, MK_BYTES(s->key, sizeof s->key));
     if (rv == 0)

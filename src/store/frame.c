@@ -13,7 +13,7 @@
 #define INDEX_ENTRY_MAX 53u
 #define INDEX_FRONT 16u
 
-static uint64_t le(const uint8_t *p, unsigned n)
+static uint64_t frame_get_le(const uint8_t *p, unsigned n)
 {
     uint64_t v = 0;
 
@@ -22,18 +22,18 @@ static uint64_t le(const uint8_t *p, unsigned n)
     return v;
 }
 
-static void put_le(uint8_t *p, unsigned n, uint64_t v)
+static void frame_put_le(uint8_t *p, unsigned n, uint64_t v)
 {
     for (unsigned i = 0; i < n; i++)
         p[i] = (uint8_t)(v >> (8 * i));
 }
 
-static uint64_t padded(uint64_t n)
+static uint64_t frame_padded(uint64_t n)
 {
     return (n + 7) & ~7ull;
 }
 
-static void pad(struct mk_buf *b)
+static void frame_pad(struct mk_buf *b)
 {
     while (b->n % 8 != 0)
         mk_buf_put_u8(b, 0);
@@ -41,7 +41,7 @@ static void pad(struct mk_buf *b)
 
 /* --- checks -------------------------------------------------------------------------------- */
 
-static struct mk_id header_sum(const uint8_t key[MK_FRAME_KEY], const uint8_t *header)
+static struct mk_id frame_header_sum(const uint8_t key[MK_FRAME_KEY], const uint8_t *header)
 {
     uint8_t x[MK_FRAME_KEY + 32];
 
@@ -51,15 +51,15 @@ static struct mk_id header_sum(const uint8_t key[MK_FRAME_KEY], const uint8_t *h
     return mk_hash(MK_BYTES(x, sizeof x));
 }
 
-static struct mk_id run_sum(const uint8_t key[MK_FRAME_KEY], uint64_t segment, uint64_t seq,
-                            const uint8_t *run, size_t n)
+static struct mk_id frame_run_sum(const uint8_t key[MK_FRAME_KEY], uint64_t segment, uint64_t seq,
+                                  const uint8_t *run, size_t n)
 {
     uint8_t x[MK_FRAME_KEY + 32];
     struct mk_hasher h;
 
     memcpy(x, key, MK_FRAME_KEY);
-    put_le(x + MK_FRAME_KEY, 8, segment);
-    put_le(x + MK_FRAME_KEY + 8, 8, seq);
+    frame_put_le(x + MK_FRAME_KEY, 8, segment);
+    frame_put_le(x + MK_FRAME_KEY + 8, 8, seq);
     memcpy(x + MK_FRAME_KEY + 16, run, 16);
     mk_hasher_init(&h);
     mk_hasher_put(&h, x, sizeof x);
@@ -67,65 +67,66 @@ static struct mk_id run_sum(const uint8_t key[MK_FRAME_KEY], uint64_t segment, u
     return mk_hasher_end(&h);
 }
 
-static bool header_is(const uint8_t *p, size_t n, const uint8_t key[MK_FRAME_KEY])
+static bool frame_header_is_valid(const uint8_t *p, size_t n, const uint8_t key[MK_FRAME_KEY])
 {
     struct mk_id sum;
 
-    if (n < MK_FRAME_HEADER || le(p, 4) != MAGIC)
+    if (n < MK_FRAME_HEADER || frame_get_le(p, 4) != MAGIC)
         return false;
-    sum = header_sum(key, p);
+    sum = frame_header_sum(key, p);
     return memcmp(sum.b, p + 24, 16) == 0;
 }
 
 /* A run (or index) of that frame begins at p, and is what its check says. */
-static bool run_is(const uint8_t *p, size_t n, const uint8_t key[MK_FRAME_KEY], uint32_t magic,
-                   uint64_t segment, uint64_t seq)
+static bool frame_run_is_valid(const uint8_t *p, size_t n, const uint8_t key[MK_FRAME_KEY],
+                               uint32_t magic, uint64_t segment, uint64_t seq)
 {
     struct mk_id sum;
 
-    if (n < MK_RUN_HEADER || le(p, 4) != magic || le(p + 4, 4) > n - MK_RUN_HEADER)
+    if (n < MK_RUN_HEADER || frame_get_le(p, 4) != magic ||
+        frame_get_le(p + 4, 4) > n - MK_RUN_HEADER)
         return false;
-    sum = run_sum(key, segment, seq, p, le(p + 4, 4));
+    sum = frame_run_sum(key, segment, seq, p, frame_get_le(p + 4, 4));
     return memcmp(sum.b, p + 16, 16) == 0;
 }
 
 /* --- writing ------------------------------------------------------------------------------- */
 
-static void run_begin(struct mk_buf *b, size_t *at_run, uint32_t group)
+static void frame_run_begin(struct mk_buf *b, size_t *at_run, uint32_t group)
 {
-    uint32_t number = *at_run == 0 ? 0 : (uint32_t)le(b->p + *at_run + 12, 4) + 1;
+    uint32_t number = *at_run == 0 ? 0 : (uint32_t)frame_get_le(b->p + *at_run + 12, 4) + 1;
     uint8_t *p;
 
-    pad(b);
+    frame_pad(b);
     *at_run = b->n;
     p = mk_buf_grow(b, MK_RUN_HEADER);
     memset(p, 0, MK_RUN_HEADER);
-    put_le(p, 4, RUN_MAGIC);
-    put_le(p + 8, 4, group);
-    put_le(p + 12, 4, number);
+    frame_put_le(p, 4, RUN_MAGIC);
+    frame_put_le(p + 8, 4, group);
+    frame_put_le(p + 12, 4, number);
 }
 
 void mk_frame_add(struct mk_buf *b, size_t *at_run, const struct mk_record *r)
 {
-    if (*at_run == 0 || le(b->p + *at_run + 8, 4) != r->group)
-        run_begin(b, at_run, r->group);
+    if (*at_run == 0 || frame_get_le(b->p + *at_run + 8, 4) != r->group)
+        frame_run_begin(b, at_run, r->group);
     mk_record_put(b, r);
-    put_le(b->p + *at_run + 4, 4, b->n - *at_run - MK_RUN_HEADER);
+    frame_put_le(b->p + *at_run + 4, 4, b->n - *at_run - MK_RUN_HEADER);
 }
 
 /* The next run at the front of *left, unproven. */
-static bool run_take(struct mk_bytes *left, const uint8_t **ret, size_t *ret_n)
+static bool frame_run_take(struct mk_bytes *left, const uint8_t **ret, size_t *ret_n)
 {
     uint64_t n;
 
-    if (left->n < MK_RUN_HEADER || le(left->p, 4) != RUN_MAGIC)
+    if (left->n < MK_RUN_HEADER || frame_get_le(left->p, 4) != RUN_MAGIC)
         return false;
-    n = le(left->p + 4, 4);
+    n = frame_get_le(left->p + 4, 4);
     if (n > left->n - MK_RUN_HEADER)
         return false;
     *ret = left->p;
     *ret_n = n;
-    n = padded(MK_RUN_HEADER + n);
+    n = frame_padded(MK_RUN_HEADER + n);
     n = n < left->n ? n : left->n; /* the last one of what is not sealed has no padding yet */
     *left = MK_BYTES(left->p + n, left->n - n);
     return true;
@@ -137,10 +138,10 @@ void mk_frame_add_runs(struct mk_buf *b, size_t *at_run, const struct mk_buf *ot
     const uint8_t *run;
     size_t n;
 
-    while (run_take(&left, &run, &n)) {
-        run_begin(b, at_run, (uint32_t)le(run + 8, 4));
+    while (frame_run_take(&left, &run, &n)) {
+        frame_run_begin(b, at_run, (uint32_t)frame_get_le(run + 8, 4));
         mk_buf_put(b, run + MK_RUN_HEADER, n);
-        put_le(b->p + *at_run + 4, 4, n);
+        frame_put_le(b->p + *at_run + 4, 4, n);
     }
 }
 
@@ -151,12 +152,12 @@ uint64_t mk_frame_bound(const struct mk_buf *b)
     uint64_t runs = 0;
     size_t n;
 
-    while (run_take(&left, &run, &n))
+    while (frame_run_take(&left, &run, &n))
         runs++;
-    return padded(b->n) + MK_RUN_HEADER + padded(INDEX_FRONT + runs * INDEX_ENTRY_MAX);
+    return frame_padded(b->n) + MK_RUN_HEADER + frame_padded(INDEX_FRONT + runs * INDEX_ENTRY_MAX);
 }
 
-static void put_index_entry(struct mk_buf *out, const uint8_t *run, size_t n)
+static void frame_put_index_entry(struct mk_buf *out, const uint8_t *run, size_t n)
 {
     struct mk_bytes b = MK_BYTES(run + MK_RUN_HEADER, n);
     struct mk_id id = MK_ZERO_ID;
@@ -171,7 +172,7 @@ static void put_index_entry(struct mk_buf *out, const uint8_t *run, size_t n)
         least = least == 0 || r.index < least ? r.index : least;
         greatest = r.index > greatest ? r.index : greatest;
     }
-    mk_buf_put_u32le(out, (uint32_t)le(run + 8, 4));
+    mk_buf_put_u32le(out, (uint32_t)frame_get_le(run + 8, 4));
     mk_buf_put_u64le(out, least);
     mk_buf_put_u64le(out, greatest);
     mk_buf_put_u8(out, !mk_id_eq(&id, &MK_ZERO_ID));
@@ -179,7 +180,7 @@ static void put_index_entry(struct mk_buf *out, const uint8_t *run, size_t n)
         mk_buf_put(out, id.b, sizeof id.b);
 }
 
-static unsigned put_index(struct mk_buf *b, uint64_t segment, uint64_t seq)
+static unsigned frame_put_index(struct mk_buf *b, uint64_t segment, uint64_t seq)
 {
     struct mk_bytes left = MK_BYTES(b->p + MK_FRAME_HEADER, b->n - MK_FRAME_HEADER);
     struct mk_buf index = {0};
@@ -190,15 +191,15 @@ static unsigned put_index(struct mk_buf *b, uint64_t segment, uint64_t seq)
 
     mk_buf_put_u64le(&index, segment);
     mk_buf_put_u64le(&index, seq);
-    for (; run_take(&left, &run, &n); runs++)
-        put_index_entry(&index, run, n);
+    for (; frame_run_take(&left, &run, &n); runs++)
+        frame_put_index_entry(&index, run, n);
     p = mk_buf_grow(b, MK_RUN_HEADER);
     memset(p, 0, MK_RUN_HEADER);
-    put_le(p, 4, INDEX_MAGIC);
-    put_le(p + 4, 4, index.n);
-    put_le(p + 12, 4, runs);
+    frame_put_le(p, 4, INDEX_MAGIC);
+    frame_put_le(p + 4, 4, index.n);
+    frame_put_le(p + 12, 4, runs);
     mk_buf_put(b, index.p, index.n);
-    pad(b);
+    frame_pad(b);
     mk_buf_done(&index);
     return runs;
 }
@@ -211,40 +212,42 @@ void mk_frame_seal(struct mk_buf *b, const uint8_t key[MK_FRAME_KEY], uint64_t s
     unsigned runs;
 
     MK_ASSERT(b->n >= MK_FRAME_HEADER && b->n <= UINT32_MAX / 2);
-    pad(b);
-    runs = put_index(b, segment, seq);
+    frame_pad(b);
+    runs = frame_put_index(b, segment, seq);
     for (unsigned i = 0; i <= runs; i++) {
-        uint64_t n = le(b->p + at + 4, 4);
+        uint64_t n = frame_get_le(b->p + at + 4, 4);
 
-        sum = run_sum(key, segment, seq, b->p + at, n);
+        sum = frame_run_sum(key, segment, seq, b->p + at, n);
         memcpy(b->p + at + 16, sum.b, 16);
-        at += padded(MK_RUN_HEADER + n);
+        at += frame_padded(MK_RUN_HEADER + n);
     }
     MK_ASSERT(at == b->n);
     memset(b->p, 0, MK_FRAME_HEADER);
-    put_le(b->p, 4, MAGIC);
-    put_le(b->p + 4, 4, b->n - MK_FRAME_HEADER);
-    put_le(b->p + 8, 8, segment);
-    put_le(b->p + 16, 8, seq);
-    put_le(b->p + 40, 4, runs);
-    sum = header_sum(key, b->p);
+    frame_put_le(b->p, 4, MAGIC);
+    frame_put_le(b->p + 4, 4, b->n - MK_FRAME_HEADER);
+    frame_put_le(b->p + 8, 8, segment);
+    frame_put_le(b->p + 16, 8, seq);
+    frame_put_le(b->p + 40, 4, runs);
+    sum = frame_header_sum(key, b->p);
     memcpy(b->p + 24, sum.b, 16);
 }
 
 /* --- reading ------------------------------------------------------------------------------- */
 
 /* All runs and the index of a frame whose header is whole. */
-static bool runs_are(const struct mk_frame *f, const uint8_t *end, const uint8_t key[MK_FRAME_KEY])
+static bool frame_runs_are_valid(const struct mk_frame *f, const uint8_t *end,
+                                 const uint8_t key[MK_FRAME_KEY])
 {
     const uint8_t *p = f->runs.p;
 
     for (unsigned i = 0; i <= f->n_runs; i++) {
         size_t n = (size_t)(end - p);
 
-        if (!run_is(p, n, key, i < f->n_runs ? RUN_MAGIC : INDEX_MAGIC, f->segment, f->seq) ||
-            le(p + 12, 4) != i)
+        if (!frame_run_is_valid(p, n, key, i < f->n_runs ? RUN_MAGIC : INDEX_MAGIC, f->segment,
+                                f->seq) ||
+            frame_get_le(p + 12, 4) != i)
             return false;
-        p += padded(MK_RUN_HEADER + le(p + 4, 4));
+        p += frame_padded(MK_RUN_HEADER + frame_get_le(p + 4, 4));
         if (p > end)
             return false;
     }
@@ -265,17 +268,17 @@ bool mk_frame_at(struct mk_frame *ret, struct mk_bytes file, uint64_t off,
     struct mk_frame f;
     uint64_t n;
 
-    if (off > file.n || !header_is(p, file.n - off, key))
+    if (off > file.n || !frame_header_is_valid(p, file.n - off, key))
         return false;
-    n = le(p + 4, 4);
+    n = frame_get_le(p + 4, 4);
     if (n > file.n - off - MK_FRAME_HEADER)
         return false;
-    f.segment = le(p + 8, 8);
-    f.seq = le(p + 16, 8);
-    f.n_runs = (unsigned)le(p + 40, 4);
+    f.segment = frame_get_le(p + 8, 8);
+    f.seq = frame_get_le(p + 16, 8);
+    f.n_runs = (unsigned)frame_get_le(p + 40, 4);
     f.runs = MK_BYTES(p + MK_FRAME_HEADER, n);
     f.size = MK_FRAME_HEADER + n;
-    if (!runs_are(&f, p + f.size, key))
+    if (!frame_runs_are_valid(&f, p + f.size, key))
         return false;
     *ret = f;
     return true;
@@ -283,9 +286,10 @@ bool mk_frame_at(struct mk_frame *ret, struct mk_bytes file, uint64_t off,
 
 bool mk_frame_peek(struct mk_bytes *ret, struct mk_bytes b)
 {
-    if (b.n < MK_FRAME_HEADER || le(b.p, 4) != MAGIC || le(b.p + 4, 4) > b.n - MK_FRAME_HEADER)
+    if (b.n < MK_FRAME_HEADER || frame_get_le(b.p, 4) != MAGIC ||
+        frame_get_le(b.p + 4, 4) > b.n - MK_FRAME_HEADER)
         return false;
-    *ret = MK_BYTES(b.p + MK_FRAME_HEADER, le(b.p + 4, 4));
+    *ret = MK_BYTES(b.p + MK_FRAME_HEADER, frame_get_le(b.p + 4, 4));
     return true;
 }
 
@@ -295,9 +299,9 @@ bool mk_frame_record(struct mk_record *ret, struct mk_bytes *left, struct mk_byt
     size_t n;
 
     while (now->n == 0) {
-        if (left->n >= MK_RUN_HEADER && le(left->p, 4) == INDEX_MAGIC)
+        if (left->n >= MK_RUN_HEADER && frame_get_le(left->p, 4) == INDEX_MAGIC)
             *left = MK_BYTES(NULL, 0);
-        if (left->n == 0 || !run_take(left, &run, &n))
+        if (left->n == 0 || !frame_run_take(left, &run, &n))
             return false;
         *now = MK_BYTES(run + MK_RUN_HEADER, n);
     }
@@ -307,10 +311,11 @@ bool mk_frame_record(struct mk_record *ret, struct mk_bytes *left, struct mk_byt
 bool mk_frame_scan(struct mk_frame *ret, uint64_t *ret_off, struct mk_bytes file, uint64_t off,
                    const uint8_t key[MK_FRAME_KEY], uint64_t segment, uint64_t seq)
 {
-    for (off = padded(off); off + MK_FRAME_HEADER <= file.n; off += 8) {
+    for (off = frame_padded(off); off + MK_FRAME_HEADER <= file.n; off += 8) {
         const uint8_t *p = file.p + off;
 
-        if (le(p, 4) != MAGIC || le(p + 8, 8) < segment || le(p + 16, 8) < seq)
+        if (frame_get_le(p, 4) != MAGIC || frame_get_le(p + 8, 8) < segment ||
+            frame_get_le(p + 16, 8) < seq)
             continue;
         if (mk_frame_at(ret, file, off, key)) {
             *ret_off = off;
@@ -323,40 +328,42 @@ bool mk_frame_scan(struct mk_frame *ret, uint64_t *ret_off, struct mk_bytes file
 /* --- what is left of a damaged one --------------------------------------------------------- */
 
 /* Its index, somewhere behind off; with segment 0 whatever frame it is of. */
-static const uint8_t *find_index(struct mk_bytes file, uint64_t off,
-                                 const uint8_t key[MK_FRAME_KEY], uint64_t segment, uint64_t seq)
+static const uint8_t *frame_find_index(struct mk_bytes file, uint64_t off,
+                                       const uint8_t key[MK_FRAME_KEY], uint64_t segment,
+                                       uint64_t seq)
 {
-    for (off = padded(off); off + MK_RUN_HEADER + INDEX_FRONT <= file.n; off += 8) {
+    for (off = frame_padded(off); off + MK_RUN_HEADER + INDEX_FRONT <= file.n; off += 8) {
         const uint8_t *p = file.p + off;
-        uint64_t of = le(p + MK_RUN_HEADER, 8), number = le(p + MK_RUN_HEADER + 8, 8);
+        uint64_t of = frame_get_le(p + MK_RUN_HEADER, 8),
+                 number = frame_get_le(p + MK_RUN_HEADER + 8, 8);
 
-        if (le(p, 4) != INDEX_MAGIC || (segment != 0 && (of != segment || number != seq)))
+        if (frame_get_le(p, 4) != INDEX_MAGIC || (segment != 0 && (of != segment || number != seq)))
             continue;
-        if (run_is(p, file.n - off, key, INDEX_MAGIC, of, number))
+        if (frame_run_is_valid(p, file.n - off, key, INDEX_MAGIC, of, number))
             return p;
     }
     return NULL;
 }
 
 /* Good runs to their places. */
-static void take_good(struct mk_salvage *s, struct mk_bytes file, uint64_t off,
-                      const uint8_t key[MK_FRAME_KEY])
+static void frame_take_good(struct mk_salvage *s, struct mk_bytes file, uint64_t off,
+                            const uint8_t key[MK_FRAME_KEY])
 {
     for (uint64_t at = off; at + MK_RUN_HEADER <= off + s->size; at += 8) {
         const uint8_t *p = file.p + at;
-        uint64_t number = le(p + 12, 4);
+        uint64_t number = frame_get_le(p + 12, 4);
 
-        if (le(p, 4) != RUN_MAGIC || number >= s->n_runs || s->runs[number].good ||
-            !run_is(p, off + s->size - at, key, RUN_MAGIC, s->segment, s->seq))
+        if (frame_get_le(p, 4) != RUN_MAGIC || number >= s->n_runs || s->runs[number].good ||
+            !frame_run_is_valid(p, off + s->size - at, key, RUN_MAGIC, s->segment, s->seq))
             continue;
         s->runs[number].good = true;
-        s->runs[number].group = (uint32_t)le(p + 8, 4);
+        s->runs[number].group = (uint32_t)frame_get_le(p + 8, 4);
         s->runs[number].at = at;
-        s->runs[number].records = MK_BYTES(p + MK_RUN_HEADER, le(p + 4, 4));
+        s->runs[number].records = MK_BYTES(p + MK_RUN_HEADER, frame_get_le(p + 4, 4));
     }
 }
 
-static bool all_good(const struct mk_salvage *s)
+static bool frame_all_good(const struct mk_salvage *s)
 {
     for (unsigned i = 0; i < s->n_runs; i++)
         if (!s->runs[i].good)
@@ -364,9 +371,9 @@ static bool all_good(const struct mk_salvage *s)
     return true;
 }
 
-static bool take_index(struct mk_salvage *s, const uint8_t *index, uint64_t off)
+static bool frame_take_index(struct mk_salvage *s, const uint8_t *index, uint64_t off)
 {
-    struct mk_reader r = {index + MK_RUN_HEADER, le(index + 4, 4), false};
+    struct mk_reader r = {index + MK_RUN_HEADER, frame_get_le(index + 4, 4), false};
 
     mk_read_bytes(&r, INDEX_FRONT);
     for (unsigned i = 0; i < s->n_runs; i++) {
@@ -391,34 +398,34 @@ bool mk_frame_salvage(struct mk_salvage *ret, struct mk_bytes file, uint64_t off
 {
     struct mk_salvage s = {.segment = segment, .seq = seq};
     const uint8_t *p = file.p + off, *index;
-    bool header = off < file.n && header_is(p, file.n - off, key) &&
-                  le(p + 4, 4) <= file.n - off - MK_FRAME_HEADER;
+    bool header = off < file.n && frame_header_is_valid(p, file.n - off, key) &&
+                  frame_get_le(p + 4, 4) <= file.n - off - MK_FRAME_HEADER;
 
     if (header) {
-        s.segment = le(p + 8, 8);
-        s.seq = le(p + 16, 8);
-        s.n_runs = (unsigned)le(p + 40, 4);
-        s.size = MK_FRAME_HEADER + le(p + 4, 4);
+        s.segment = frame_get_le(p + 8, 8);
+        s.seq = frame_get_le(p + 16, 8);
+        s.n_runs = (unsigned)frame_get_le(p + 40, 4);
+        s.size = MK_FRAME_HEADER + frame_get_le(p + 4, 4);
         file.n = off + s.size;
     }
-    index = find_index(file, off, key, s.segment, s.seq);
+    index = frame_find_index(file, off, key, s.segment, s.seq);
     if ((!header && index == NULL) || (segment != 0 && (s.segment != segment || s.seq != seq)))
         return false;
     if (!header) {
-        s.segment = le(index + MK_RUN_HEADER, 8);
-        s.seq = le(index + MK_RUN_HEADER + 8, 8);
-        s.n_runs = (unsigned)le(index + 12, 4);
-        s.size = (uint64_t)(index - p) + padded(MK_RUN_HEADER + le(index + 4, 4));
+        s.segment = frame_get_le(index + MK_RUN_HEADER, 8);
+        s.seq = frame_get_le(index + MK_RUN_HEADER + 8, 8);
+        s.n_runs = (unsigned)frame_get_le(index + 12, 4);
+        s.size = (uint64_t)(index - p) + frame_padded(MK_RUN_HEADER + frame_get_le(index + 4, 4));
     }
     if (s.n_runs > s.size / MK_RUN_HEADER)
         return false;
     s.runs = mk_alloc((s.n_runs + 1) * sizeof *s.runs);
-    if (index != NULL && !take_index(&s, index, off)) {
+    if (index != NULL && !frame_take_index(&s, index, off)) {
         mk_free(s.runs);
         return false;
     }
-    take_good(&s, file, off, key);
-    if (index == NULL && !all_good(&s)) {
+    frame_take_good(&s, file, off, key);
+    if (index == NULL && !frame_all_good(&s)) {
         mk_free(s.runs);
         return false;
     }

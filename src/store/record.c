@@ -53,7 +53,7 @@ struct rd {
     bool bad;
 };
 
-static struct mk_bytes rd_take(struct rd *r, uint64_t n)
+static struct mk_bytes record_read_bytes(struct rd *r, uint64_t n)
 {
     struct mk_bytes got = MK_BYTES(r->b.p, n);
 
@@ -66,9 +66,9 @@ static struct mk_bytes rd_take(struct rd *r, uint64_t n)
     return got;
 }
 
-static uint64_t rd_le(struct rd *r, unsigned n)
+static uint64_t record_read_le(struct rd *r, unsigned n)
 {
-    struct mk_bytes b = rd_take(r, n);
+    struct mk_bytes b = record_read_bytes(r, n);
     uint64_t v = 0;
 
     for (size_t i = b.n; i > 0; i--)
@@ -76,40 +76,40 @@ static uint64_t rd_le(struct rd *r, unsigned n)
     return v;
 }
 
-static void rd_body(struct rd *r, struct mk_record *ret)
+static void record_read_body(struct rd *r, struct mk_record *ret)
 {
     struct mk_bytes id;
 
     switch (ret->kind) {
     case MK_REC_GROUP:
-        id = rd_take(r, sizeof ret->id.b);
+        id = record_read_bytes(r, sizeof ret->id.b);
         if (!r->bad)
             memcpy(ret->id.b, id.p, sizeof ret->id.b);
         break;
     case MK_REC_TERM:
-        ret->term = rd_le(r, 8);
-        ret->vote = rd_le(r, 8);
+        ret->term = record_read_le(r, 8);
+        ret->vote = record_read_le(r, 8);
         break;
     case MK_REC_ENTRY:
-        ret->index = rd_le(r, 8);
-        ret->term = rd_le(r, 8);
-        ret->type = (uint8_t)rd_le(r, 1);
-        ret->bytes = rd_take(r, rd_le(r, 4));
+        ret->index = record_read_le(r, 8);
+        ret->term = record_read_le(r, 8);
+        ret->type = (uint8_t)record_read_le(r, 1);
+        ret->bytes = record_read_bytes(r, record_read_le(r, 4));
         break;
     case MK_REC_FACT:
-        ret->key = rd_take(r, rd_le(r, 1));
-        ret->bytes = rd_take(r, rd_le(r, 4));
+        ret->key = record_read_bytes(r, record_read_le(r, 1));
+        ret->bytes = record_read_bytes(r, record_read_le(r, 4));
         break;
     case MK_REC_SNAPSHOT:
-        ret->index = rd_le(r, 8);
-        ret->first = rd_le(r, 8);
-        ret->type = (uint8_t)rd_le(r, 1);
-        ret->bytes = rd_take(r, rd_le(r, 4));
+        ret->index = record_read_le(r, 8);
+        ret->first = record_read_le(r, 8);
+        ret->type = (uint8_t)record_read_le(r, 1);
+        ret->bytes = record_read_bytes(r, record_read_le(r, 4));
         break;
     case MK_REC_EXTENT:
     case MK_REC_SLOT:
-        ret->first = rd_le(r, 8);
-        ret->index = rd_le(r, 8);
+        ret->first = record_read_le(r, 8);
+        ret->index = record_read_le(r, 8);
         break;
     case MK_REC_REMOVE:
     case MK_REC_BEGIN:
@@ -121,16 +121,16 @@ static void rd_body(struct rd *r, struct mk_record *ret)
 bool mk_record_take(struct mk_record *ret, struct mk_bytes *b)
 {
     struct rd r = {*b, false};
-    uint64_t kind = rd_le(&r, 1);
+    uint64_t kind = record_read_le(&r, 1);
 
     memset(ret, 0, sizeof *ret);
-    ret->group = (uint32_t)rd_le(&r, 4);
+    ret->group = (uint32_t)record_read_le(&r, 4);
     if (kind < MK_REC_GROUP || kind > MK_REC_END)
         r.bad = true;
     if (r.bad)
         return false;
     ret->kind = (enum mk_record_kind)kind;
-    rd_body(&r, ret);
+    record_read_body(&r, ret);
     if (r.bad)
         return false;
     *b = r.b;

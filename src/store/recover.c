@@ -54,7 +54,7 @@ struct recovery {
     struct mk_fault *reterr;
 };
 
-static int damage(struct recovery *r, uint32_t file, uint64_t off, const char *what)
+static int recover_damage(struct recovery *r, uint32_t file, uint64_t off, const char *what)
 {
     char path[32];
 
@@ -64,7 +64,7 @@ static int damage(struct recovery *r, uint32_t file, uint64_t off, const char *w
 
 /* --- reading files --------------------------------------------------------------------- */
 
-static void list_cb(void *arg, const char *name)
+static void recover_list_cb(void *arg, const char *name)
 {
     struct recovery *r = arg;
     uint32_t file = 0;
@@ -82,14 +82,14 @@ static void list_cb(void *arg, const char *name)
 }
 
 /* Only a checkpoint, which is the first frame of each slot, begins with a run of no group. */
-static bool is_checkpoint(const struct mk_salvage *left)
+static bool recover_is_checkpoint(const struct mk_salvage *left)
 {
     return left->n_runs > 0 && left->runs[0].group == 0;
 }
 
 /* Whose slot is it? A first frame that is damaged counts when a newer one stands behind it; what is
  * left of a later one is no first frame, and says that all before it are gone. */
-static void read_first(struct mk_store *s, struct found *f)
+static void recover_read_first(struct mk_store *s, struct found *f)
 {
     struct mk_bytes file = mk_buf_bytes(&f->content);
     struct mk_salvage left;
@@ -103,7 +103,7 @@ static void read_first(struct mk_store *s, struct found *f)
     }
     if (!mk_frame_salvage(&left, file, 0, s->key, 0, 0))
         return;
-    if (is_checkpoint(&left) &&
+    if (recover_is_checkpoint(&left) &&
         mk_frame_scan(&frame, &off, file, left.size, s->key, left.segment, left.seq + 1) &&
         frame.segment == left.segment) {
         f->segment = left.segment;
@@ -112,7 +112,7 @@ static void read_first(struct mk_store *s, struct found *f)
     mk_free(left.runs);
 }
 
-static int read_file(struct mk_store *s, struct found *f)
+static int recover_read_file(struct mk_store *s, struct found *f)
 {
     struct mk_file *file;
     uint64_t size;
@@ -130,16 +130,16 @@ static int read_file(struct mk_store *s, struct found *f)
     f->content.n = got;
     mk_file_close(file);
     if (rv == 0)
-        read_first(s, f);
+        recover_read_first(s, f);
     return rv;
 }
 
-static int read_all(struct recovery *r)
+static int recover_read_all(struct recovery *r)
 {
-    int rv = mk_dir_list(r->s->env, "log", list_cb, r);
+    int rv = mk_dir_list(r->s->env, "log", recover_list_cb, r);
 
     for (size_t i = 0; i < r->n && rv == 0; i++) {
-        rv = read_file(r->s, &r->a[i]);
+        rv = recover_read_file(r->s, &r->a[i]);
         if (rv != 0)
             r->unread = r->a[i].file;
     }
@@ -151,7 +151,7 @@ static int read_all(struct recovery *r)
 
 /* --- the tail's checkpoint ------------------------------------------------------------------ */
 
-static int list_segment(struct recovery *r, uint64_t segment, uint64_t end)
+static int recover_list_segment(struct recovery *r, uint64_t segment, uint64_t end)
 {
     for (size_t i = 0; i < r->n; i++) {
         struct found *f = &r->a[i];
@@ -160,7 +160,9 @@ static int list_segment(struct recovery *r, uint64_t segment, uint64_t end)
             continue;
         f->listed = true;
         f->end = end;
-        return end <= f->content.n ? 0 : damage(r, f->file, f->content.n, "the file is too short");
+        return end <= f->content.n
+                   ? 0
+                   : recover_damage(r, f->file, f->content.n, "the file is too short");
     }
     for (size_t i = 0; i < r->n; i++) {
         struct mk_frame frame;
@@ -169,12 +171,12 @@ static int list_segment(struct recovery *r, uint64_t segment, uint64_t end)
         if (r->a[i].segment == 0 &&
             mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0, r->s->key, segment, 0) &&
             frame.segment == segment)
-            return damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
+            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
     }
     return mk_fault(r->reterr, MK_ECORRUPT, "log: segment %" PRIu64 " is missing", segment);
 }
 
-static void floor_set(struct mk_stored *st, uint32_t group, uint64_t first)
+static void recover_floor_set(struct mk_stored *st, uint32_t group, uint64_t first)
 {
     if (group >= st->n_floor) {
         size_t n = group + 1;
@@ -186,7 +188,7 @@ static void floor_set(struct mk_stored *st, uint32_t group, uint64_t first)
     st->floor[group] = first;
 }
 
-static int read_run(struct recovery *r, const struct mk_run *run)
+static int recover_read_run(struct recovery *r, const struct mk_run *run)
 {
     struct mk_bytes b = run->records;
     struct mk_record rec;
@@ -194,14 +196,14 @@ static int read_run(struct recovery *r, const struct mk_run *run)
 
     while (rv == 0 && mk_record_take(&rec, &b)) {
         if (rec.kind == MK_REC_SLOT)
-            rv = list_segment(r, rec.index, rec.first);
+            rv = recover_list_segment(r, rec.index, rec.first);
         else if (rec.kind == MK_REC_EXTENT)
-            floor_set(&r->s->state, rec.group, rec.first);
+            recover_floor_set(&r->s->state, rec.group, rec.first);
     }
     return rv;
 }
 
-static int read_checkpoint(struct recovery *r)
+static int recover_read_checkpoint(struct recovery *r)
 {
     struct mk_salvage left;
     bool slots = false;
@@ -209,21 +211,22 @@ static int read_checkpoint(struct recovery *r)
 
     if (!mk_frame_salvage(&left, mk_buf_bytes(&r->tail->content), 0, r->s->key, r->tail->segment,
                           r->tail->seq))
-        return damage(r, r->tail->file, 0, "a damaged checkpoint");
+        return recover_damage(r, r->tail->file, 0, "a damaged checkpoint");
     for (unsigned i = 0; i < left.n_runs && rv == 0; i++) {
         slots = slots || (left.runs[i].good && left.runs[i].group == 0);
         if (left.runs[i].good)
-            rv = read_run(r, &left.runs[i]);
+            rv = recover_read_run(r, &left.runs[i]);
     }
     mk_free(left.runs);
     if (r->tail->segment == 1) /* begin.c made it: of nothing */
         slots = true;
-    return rv == 0 && !slots ? damage(r, r->tail->file, 0, "a damaged checkpoint") : rv;
+    return rv == 0 && !slots ? recover_damage(r, r->tail->file, 0, "a damaged checkpoint") : rv;
 }
 
 /* --- replaying ------------------------------------------------------------------------------- */
 
-static int replay_record(struct recovery *r, struct mk_slot *slot, const struct mk_record *rec)
+static int recover_replay_record(struct recovery *r, struct mk_slot *slot,
+                                 const struct mk_record *rec)
 {
     struct mk_stored *st = &r->s->state;
     int rv = mk_stored_apply(st, rec, /* keep= */ true);
@@ -234,68 +237,70 @@ static int replay_record(struct recovery *r, struct mk_slot *slot, const struct 
     return rv;
 }
 
-static int replay_frame(struct recovery *r, struct found *f, struct mk_slot *slot, uint64_t off,
-                        const struct mk_frame *frame)
+static int recover_replay_frame(struct recovery *r, struct found *f, struct mk_slot *slot,
+                                uint64_t off, const struct mk_frame *frame)
 {
     struct mk_bytes left = frame->runs, now = {0};
     struct mk_record rec;
     int rv = 0;
 
     while (rv == 0 && mk_frame_record(&rec, &left, &now))
-        rv = replay_record(r, slot, &rec);
+        rv = recover_replay_record(r, slot, &rec);
     return rv == 0 && left.n == 0 && now.n == 0
                ? 0
-               : damage(r, f->file, off, "a record that makes no sense");
+               : recover_damage(r, f->file, off, "a record that makes no sense");
 }
 
-static void note_loss(struct recovery *r, const struct found *f, const struct mk_run *run)
+static void recover_note_loss(struct recovery *r, const struct found *f, const struct mk_run *run)
 {
     r->losses = mk_realloc(r->losses, (r->n_losses + 1) * sizeof *r->losses);
     r->losses[r->n_losses++] = (struct loss){f, *run};
 }
 
 /* A lost run of a checkpoint that is no group's had its beginning, or its end. */
-static int replay_lost(struct recovery *r, struct found *f, const struct mk_run *run, bool first)
+static int recover_replay_lost(struct recovery *r, struct found *f, const struct mk_run *run,
+                               bool first)
 {
     struct mk_record rec = {.kind = first ? MK_REC_BEGIN : MK_REC_END};
 
     if (run->group == 0)
         return mk_stored_apply(&r->s->state, &rec, true);
-    note_loss(r, f, run);
+    recover_note_loss(r, f, run);
     rec = (struct mk_record){.kind = MK_REC_GROUP, .group = run->group, .id = run->id};
     return run->named ? mk_stored_apply(&r->s->state, &rec, true) : 0;
 }
 
-static int replay_run(struct recovery *r, struct mk_slot *slot, const struct mk_run *run)
+static int recover_replay_run(struct recovery *r, struct mk_slot *slot, const struct mk_run *run)
 {
     struct mk_bytes b = run->records;
     struct mk_record rec;
     int rv = 0;
 
     while (rv == 0 && b.n > 0)
-        rv = mk_record_take(&rec, &b) ? replay_record(r, slot, &rec) : MK_ECORRUPT;
+        rv = mk_record_take(&rec, &b) ? recover_replay_record(r, slot, &rec) : MK_ECORRUPT;
     return rv;
 }
 
 /* What is left of the frame at off. */
-static int replay_damaged(struct recovery *r, struct found *f, struct mk_slot *slot, uint64_t off,
-                          uint64_t seq, uint64_t *ret_size)
+static int recover_replay_damaged(struct recovery *r, struct found *f, struct mk_slot *slot,
+                                  uint64_t off, uint64_t seq, uint64_t *ret_size)
 {
     struct mk_salvage left;
     int rv = 0;
 
     if (!mk_frame_salvage(&left, mk_buf_bytes(&f->content), off, r->s->key, slot->segment, seq))
-        return damage(r, f->file, off, "a damaged frame");
+        return recover_damage(r, f->file, off, "a damaged frame");
     for (unsigned i = 0; i < left.n_runs && rv == 0; i++)
-        rv = left.runs[i].good ? replay_run(r, slot, &left.runs[i])
-                               : replay_lost(r, f, &left.runs[i], i == 0);
+        rv = left.runs[i].good ? recover_replay_run(r, slot, &left.runs[i])
+                               : recover_replay_lost(r, f, &left.runs[i], i == 0);
     mk_free(left.runs);
     *ret_size = left.size;
-    return rv == 0 ? 0 : damage(r, f->file, off, "a record that makes no sense");
+    return rv == 0 ? 0 : recover_damage(r, f->file, off, "a record that makes no sense");
 }
 
 /* Was what stands at off durable once, so that a crash did not tear it? */
-static bool was_durable(struct recovery *r, const struct found *f, uint64_t off, uint64_t seq)
+static bool recover_was_durable(struct recovery *r, const struct found *f, uint64_t off,
+                                uint64_t seq)
 {
     struct mk_frame frame;
     uint64_t at;
@@ -304,7 +309,7 @@ static bool was_durable(struct recovery *r, const struct found *f, uint64_t off,
            mk_frame_scan(&frame, &at, mk_buf_bytes(&f->content), off, r->s->key, f->segment, seq);
 }
 
-static int replay_slot(struct recovery *r, struct found *f)
+static int recover_replay_slot(struct recovery *r, struct found *f)
 {
     struct mk_slot *slot = mk_slot_add(r->s, f->file, f->content.n);
     struct mk_bytes file = mk_buf_bytes(&f->content);
@@ -318,11 +323,11 @@ static int replay_slot(struct recovery *r, struct found *f)
     while (rv == 0 && (f == r->tail || off < f->end)) {
         if (mk_frame_at(&frame, file, off, r->s->key) && frame.segment == slot->segment &&
             frame.seq == seq) {
-            rv = replay_frame(r, f, slot, off, &frame);
+            rv = recover_replay_frame(r, f, slot, off, &frame);
             size = frame.size;
             r->s->sealed = frame.n_runs == 0;
-        } else if (was_durable(r, f, off, seq)) {
-            rv = replay_damaged(r, f, slot, off, seq, &size);
+        } else if (recover_was_durable(r, f, off, seq)) {
+            rv = recover_replay_damaged(r, f, slot, off, seq, &size);
         } else {
             break;
         }
@@ -331,13 +336,13 @@ static int replay_slot(struct recovery *r, struct found *f)
     }
     slot->end = off;
     if (rv == 0 && f != r->tail && off != f->end)
-        return damage(r, f->file, off, "a damaged frame");
+        return recover_damage(r, f->file, off, "a damaged frame");
     if (f == r->tail)
         r->s->frame = seq;
     return rv;
 }
 
-static int found_cmp(const void *a, const void *b)
+static int recover_found_cmp(const void *a, const void *b)
 {
     const struct found *x = a, *y = b;
 
@@ -345,7 +350,7 @@ static int found_cmp(const void *a, const void *b)
 }
 
 /* Nothing newer may be in a slot whose first frame is bad. */
-static int look_for_damage(struct recovery *r)
+static int recover_look_for_damage(struct recovery *r)
 {
     struct mk_frame frame;
     uint64_t off;
@@ -353,13 +358,13 @@ static int look_for_damage(struct recovery *r)
     for (size_t i = 0; i < r->n; i++)
         if (r->a[i].segment == 0 && mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0,
                                                   r->s->key, r->tail->segment + 1, r->s->frame))
-            return damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
+            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
     return 0;
 }
 
 /* Whose were they, and do they matter? What is not an entry stands in the tail's checkpoint, too.
  */
-static void judge_losses(struct recovery *r)
+static void recover_judge_losses(struct recovery *r)
 {
     struct mk_stored *st = &r->s->state;
 
@@ -379,7 +384,7 @@ static void judge_losses(struct recovery *r)
 }
 
 /* Every entry between first and last was found. */
-static int check_extents(struct recovery *r)
+static int recover_check_extents(struct recovery *r)
 {
     for (size_t i = 0; i < r->s->state.n; i++) {
         const struct mk_store_group *g = r->s->state.groups[i];
@@ -394,25 +399,25 @@ static int check_extents(struct recovery *r)
     return 0;
 }
 
-static int replay(struct recovery *r)
+static int recover_replay(struct recovery *r)
 {
-    int rv = read_checkpoint(r);
+    int rv = recover_read_checkpoint(r);
     uint64_t tail = r->tail->segment;
 
     if (rv != 0)
         return rv;
-    qsort(r->a, r->n, sizeof *r->a, found_cmp);
+    qsort(r->a, r->n, sizeof *r->a, recover_found_cmp);
     for (size_t i = 0; i < r->n; i++)
         if (r->a[i].segment == tail)
             r->tail = &r->a[i];
     for (size_t i = 0; i < r->n && rv == 0; i++)
         if (r->a[i].listed || &r->a[i] == r->tail)
-            rv = replay_slot(r, &r->a[i]);
+            rv = recover_replay_slot(r, &r->a[i]);
     if (rv == 0)
-        rv = look_for_damage(r);
+        rv = recover_look_for_damage(r);
     if (rv == 0) {
-        judge_losses(r);
-        rv = check_extents(r);
+        recover_judge_losses(r);
+        rv = recover_check_extents(r);
     }
     r->s->segment = tail;
     return rv;
@@ -421,7 +426,7 @@ static int replay(struct recovery *r)
 /* --- afterwards --------------------------------------------------------------------------------
  */
 
-static int keep_or_remove_spares(struct recovery *r)
+static int recover_keep_or_remove_spares(struct recovery *r)
 {
     int rv = 0;
 
@@ -447,7 +452,7 @@ static int keep_or_remove_spares(struct recovery *r)
  * acknowledged on the strength of such a read is gone when power fails, and a later frame that is
  * durable makes a damaged log of it. So the segment is written once more, and that is synced. Those
  * before it were durable before it was begun. */
-static int write_again(struct mk_store *s, uint64_t n)
+static int recover_write_again(struct mk_store *s, uint64_t n)
 {
     struct mk_buf b = {0};
     size_t got = 0;
@@ -461,7 +466,7 @@ static int write_again(struct mk_store *s, uint64_t n)
     return rv;
 }
 
-static int open_tail(struct mk_store *s)
+static int recover_open_tail(struct mk_store *s)
 {
     const struct mk_slot *slot = mk_slot_current(s);
     char path[32];
@@ -470,12 +475,12 @@ static int open_tail(struct mk_store *s)
     mk_slot_path(path, slot->file);
     rv = mk_file_open(s->env, &s->file, path, MK_OPEN_WRITE);
     if (rv == 0)
-        rv = write_again(s, slot->end);
+        rv = recover_write_again(s, slot->end);
     return rv != 0 ? rv : mk_file_sync(s->file);
 }
 
 /* A build of another age wrote it: nothing here is damaged. */
-static int other_format(struct recovery *r, uint64_t file, char format)
+static int recover_other_format(struct recovery *r, uint64_t file, char format)
 {
     char path[32];
 
@@ -488,7 +493,7 @@ static int other_format(struct recovery *r, uint64_t file, char format)
                     MK_FRAME_FORMAT);
 }
 
-static int no_tail(struct recovery *r)
+static int recover_no_tail(struct recovery *r)
 {
     struct mk_frame frame;
     uint64_t off;
@@ -497,15 +502,15 @@ static int no_tail(struct recovery *r)
         char format = mk_frame_format(mk_buf_bytes(&r->a[i].content));
 
         if (format >= '0' && format <= '9' && format != MK_FRAME_FORMAT)
-            return other_format(r, r->a[i].file, format);
+            return recover_other_format(r, r->a[i].file, format);
     }
     for (size_t i = 0; i < r->n; i++)
         if (mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0, r->s->key, 0, 0))
-            return damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
+            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
     return mk_fault(r->reterr, MK_ECORRUPT, "log: no valid segment");
 }
 
-static int recover(struct recovery *r)
+static int recover_run(struct recovery *r)
 {
     struct mk_top top = {0};
     char path[32];
@@ -513,7 +518,7 @@ static int recover(struct recovery *r)
 
     if (rv != 0)
         return rv;
-    rv = read_all(r);
+    rv = recover_read_all(r);
     if (r->unread != 0) {
         mk_slot_path(path, r->unread);
         return mk_fault(r->reterr, rv, "%s: it cannot be read (%s)", path, mk_strerror(rv));
@@ -521,15 +526,15 @@ static int recover(struct recovery *r)
     if (rv != 0)
         return mk_fault(r->reterr, rv, "log: %s", mk_strerror(rv));
     if (r->tail == NULL)
-        return no_tail(r);
-    rv = replay(r);
+        return recover_no_tail(r);
+    rv = recover_replay(r);
     if (rv == 0)
         rv = mk_top_check(r->s, &top, r->reterr);
     if (rv != 0 || r->s->read_only)
         return rv;
-    rv = keep_or_remove_spares(r);
+    rv = recover_keep_or_remove_spares(r);
     if (rv == 0)
-        rv = open_tail(r->s);
+        rv = recover_open_tail(r->s);
     if (rv == 0)
         rv = mk_top_open(r->s);
     return rv == 0 ? 0 : mk_fault(r->reterr, rv, "log: %s", mk_strerror(rv));
@@ -550,7 +555,7 @@ int mk_recover(struct mk_store *s, struct mk_fault *reterr)
     }
     memcpy(s->key, key.p, MK_FRAME_KEY);
     mk_buf_done(&key);
-    rv = recover(&r);
+    rv = recover_run(&r);
     for (size_t i = 0; i < r.n; i++)
         mk_buf_done(&r.a[i].content);
     mk_free(r.a);

@@ -48,7 +48,7 @@ struct mk_scrub {
 
 /* --- on the thread ------------------------------------------------------------------------- */
 
-static void note_losses(struct mk_scrub *x, const struct mk_salvage *left)
+static void scrub_note_losses(struct mk_scrub *x, const struct mk_salvage *left)
 {
     for (unsigned i = 0; i < left->n_runs; i++) {
         if (left->runs[i].good || left->runs[i].group == 0)
@@ -60,7 +60,7 @@ static void note_losses(struct mk_scrub *x, const struct mk_salvage *left)
     }
 }
 
-static void check_frames(struct mk_scrub *x, struct mk_bytes file)
+static void scrub_check_frames(struct mk_scrub *x, struct mk_bytes file)
 {
     uint64_t off = 0, segment = 0, seq = 0;
     struct mk_salvage left;
@@ -80,7 +80,7 @@ static void check_frames(struct mk_scrub *x, struct mk_bytes file)
             x->whole_slot = true;
             return;
         }
-        note_losses(x, &left);
+        scrub_note_losses(x, &left);
         segment = left.segment;
         seq = left.seq + 1;
         off += left.size;
@@ -88,7 +88,7 @@ static void check_frames(struct mk_scrub *x, struct mk_bytes file)
     }
 }
 
-static void slot_run(struct mk_work *w)
+static void scrub_slot_run(struct mk_work *w)
 {
     struct mk_scrub *x = mk_container_of(w, struct mk_scrub, work);
     struct mk_buf b = {0};
@@ -96,11 +96,11 @@ static void slot_run(struct mk_work *w)
 
     x->status = mk_file_read(x->file, mk_buf_grow(&b, x->end), x->end, 0, &got);
     if (x->status == 0)
-        check_frames(x, MK_BYTES(b.p, got));
+        scrub_check_frames(x, MK_BYTES(b.p, got));
     mk_buf_done(&b);
 }
 
-static void snap_run(struct mk_work *w)
+static void scrub_snap_run(struct mk_work *w)
 {
     struct mk_scrub *x = mk_container_of(w, struct mk_scrub, work);
     struct mk_buf b = {0};
@@ -115,13 +115,13 @@ static void snap_run(struct mk_work *w)
 
 /* --- on the loop --------------------------------------------------------------------------- */
 
-static void tell(struct mk_store_group *g, const char *why, bool in_log)
+static void scrub_report(struct mk_store_group *g, const char *why, bool in_log)
 {
     if (g->damaged != NULL)
         g->damaged(g->damaged_arg, why, in_log);
 }
 
-static void tell_slot(struct mk_scrub *x)
+static void scrub_report_slot(struct mk_scrub *x)
 {
     struct mk_stored *st = &x->s->state;
     char why[160], path[32];
@@ -131,18 +131,18 @@ static void tell_slot(struct mk_scrub *x)
     if (mk_slot_current(x->s)->file == x->number)
         x->s->rotate_now = true;
     for (size_t i = 0; i < st->n && x->whole_slot; i++)
-        tell(st->groups[i], why, true);
+        scrub_report(st->groups[i], why, true);
     for (unsigned i = 0; i < x->n_losses && !x->whole_slot; i++)
         if (x->losses[i] < st->n_numbers && st->by_number[x->losses[i]] != NULL)
-            tell(st->by_number[x->losses[i]], why, true);
+            scrub_report(st->by_number[x->losses[i]], why, true);
 }
 
-static void again(struct mk_scrub *x, uint64_t ns)
+static void scrub_again(struct mk_scrub *x, uint64_t ns)
 {
     mk_timer_start(x->s->env, &x->timer, mk_now(x->s->env) + ns);
 }
 
-static void slot_done(struct mk_work *w)
+static void scrub_slot_done(struct mk_work *w)
 {
     struct mk_scrub *x = mk_container_of(w, struct mk_scrub, work);
 
@@ -150,18 +150,18 @@ static void slot_done(struct mk_work *w)
     mk_file_close(x->file);
     x->file = NULL;
     if (x->status == MK_ECORRUPT)
-        tell_slot(x);
-    again(x, PIECE_NS * (1 + x->end / (PIECE_CHUNKS * MK_SNAP_CHUNK)));
+        scrub_report_slot(x);
+    scrub_again(x, PIECE_NS * (1 + x->end / (PIECE_CHUNKS * MK_SNAP_CHUNK)));
 }
 
-static void snap_forget(struct mk_scrub *x)
+static void scrub_snap_forget(struct mk_scrub *x)
 {
     mk_snap_close(x->reader);
     x->reader = NULL;
     x->group++;
 }
 
-static void snap_done(struct mk_work *w)
+static void scrub_snap_done(struct mk_work *w)
 {
     struct mk_scrub *x = mk_container_of(w, struct mk_scrub, work);
     struct mk_store_group *g = x->s->state.groups[x->group];
@@ -171,15 +171,15 @@ static void snap_done(struct mk_work *w)
     x->chunk += x->done;
     if (x->status == MK_ECORRUPT && g->snap_index == x->index) {
         (void)mk_snap_place(x->reader, x->chunk - 1, &why);
-        tell(g, why.text, false);
+        scrub_report(g, why.text, false);
     }
     if (x->status != 0) /* its end, damaged, or a disk that others will complain of */
-        snap_forget(x);
-    again(x, PIECE_NS);
+        scrub_snap_forget(x);
+    scrub_again(x, PIECE_NS);
 }
 
 /* The next slot of this pass: the one with the least segment above the last. */
-static struct mk_slot *next_slot(const struct mk_scrub *x)
+static struct mk_slot *scrub_next_slot(const struct mk_scrub *x)
 {
     struct mk_slot *best = NULL;
 
@@ -194,9 +194,9 @@ static struct mk_slot *next_slot(const struct mk_scrub *x)
 }
 
 /* What is written now is not looked at. */
-static bool slot_start(struct mk_scrub *x)
+static bool scrub_slot_start(struct mk_scrub *x)
 {
-    struct mk_slot *slot = next_slot(x);
+    struct mk_slot *slot = scrub_next_slot(x);
     char path[32];
 
     if (slot == NULL)
@@ -210,14 +210,14 @@ static bool slot_start(struct mk_scrub *x)
     x->whole_slot = false;
     mk_slot_path(path, slot->file);
     if (x->end == 0 || mk_file_open(x->s->env, &x->file, path, MK_OPEN_READ) != 0)
-        return slot_start(x);
-    x->work = (struct mk_work){.run = slot_run, .done = slot_done};
+        return scrub_slot_start(x);
+    x->work = (struct mk_work){.run = scrub_slot_run, .done = scrub_slot_done};
     x->working = true;
     mk_work_start(x->s->env, &x->work);
     return true;
 }
 
-static bool snap_open(struct mk_scrub *x)
+static bool scrub_snap_open(struct mk_scrub *x)
 {
     struct mk_stored *st = &x->s->state;
 
@@ -231,7 +231,7 @@ static bool snap_open(struct mk_scrub *x)
             continue;
         rv = mk_snap_open(g, &x->reader, &info, g->snap_index, &why);
         if (rv == MK_ECORRUPT)
-            tell(g, why.text, false);
+            scrub_report(g, why.text, false);
         if (rv != 0)
             continue;
         x->index = g->snap_index;
@@ -241,11 +241,11 @@ static bool snap_open(struct mk_scrub *x)
     return false;
 }
 
-static bool snap_start(struct mk_scrub *x)
+static bool scrub_snap_start(struct mk_scrub *x)
 {
-    if (x->reader == NULL && !snap_open(x))
+    if (x->reader == NULL && !scrub_snap_open(x))
         return false;
-    x->work = (struct mk_work){.run = snap_run, .done = snap_done};
+    x->work = (struct mk_work){.run = scrub_snap_run, .done = scrub_snap_done};
     x->working = true;
     mk_work_start(x->s->env, &x->work);
     return true;
@@ -257,15 +257,15 @@ static void scrub_cb(struct mk_timer *t)
 
     if (x->s->status != 0)
         return;
-    if (x->logs && slot_start(x))
+    if (x->logs && scrub_slot_start(x))
         return;
     x->logs = false;
-    if (snap_start(x))
+    if (scrub_snap_start(x))
         return;
     x->logs = true;
     x->segment = 0;
     x->group = 0;
-    again(x, PASS_NS);
+    scrub_again(x, PASS_NS);
 }
 
 void mk_scrub_open(struct mk_store *s)
@@ -276,7 +276,7 @@ void mk_scrub_open(struct mk_store *s)
     x->logs = true;
     x->timer.cb = scrub_cb;
     memcpy(x->key, s->key, sizeof x->key);
-    again(x, FIRST_NS);
+    scrub_again(x, FIRST_NS);
 }
 
 void mk_scrub_close(struct mk_store *s)

@@ -68,7 +68,7 @@ void mk_slot_note(struct mk_slot *slot, struct mk_store_group *g, uint64_t index
     slot->extents[slot->n_extents++] = (struct mk_extent){g->number, index};
 }
 
-static bool holds(const struct mk_store_group *g, const struct mk_extent *e)
+static bool slot_holds(const struct mk_store_group *g, const struct mk_extent *e)
 {
     return g != NULL && g->first <= g->last && e->last >= g->first;
 }
@@ -80,7 +80,7 @@ bool mk_slot_needed(const struct mk_store *s, const struct mk_slot *slot)
         const struct mk_store_group *g =
             number < s->state.n_numbers ? s->state.by_number[number] : NULL;
 
-        if (holds(g, &slot->extents[i]))
+        if (slot_holds(g, &slot->extents[i]))
             return true;
     }
     return false;
@@ -90,7 +90,7 @@ bool mk_slot_needed(const struct mk_store *s, const struct mk_slot *slot)
 #define PRESSED_MIN 8u  /* of those that write all the time so many, and */
 #define PRESSED_PART 8u /* of those that hold the slot such a part */
 
-static struct mk_slot *oldest_of(struct mk_store *s, unsigned *ret_live)
+static struct mk_slot *slot_oldest_of(struct mk_store *s, unsigned *ret_live)
 {
     struct mk_slot *oldest = NULL;
 
@@ -110,7 +110,7 @@ static struct mk_slot *oldest_of(struct mk_store *s, unsigned *ret_live)
 void mk_slot_tell_behind(struct mk_store *s)
 {
     unsigned live, told = 0, pressed = 0;
-    const struct mk_slot *oldest = oldest_of(s, &live);
+    const struct mk_slot *oldest = slot_oldest_of(s, &live);
 
     if (live <= MK_STORE_SLOTS_FEW)
         return;
@@ -120,7 +120,7 @@ void mk_slot_tell_behind(struct mk_store *s)
         uint32_t number = oldest->extents[i].group;
         struct mk_store_group *g = number < s->state.n_numbers ? s->state.by_number[number] : NULL;
 
-        if (!holds(g, &oldest->extents[i]) || g->behind == NULL)
+        if (!slot_holds(g, &oldest->extents[i]) || g->behind == NULL)
             continue;
         told += g->behind(g->behind_arg, told < pressed);
     }
@@ -155,9 +155,9 @@ uint64_t mk_slot_next_size(const struct mk_store *s, uint64_t size)
 
 /* --- making one ------------------------------------------------------------------------ */
 
-static void prep_next(struct mk_store *s);
+static void slot_prep_next(struct mk_store *s);
 
-static void prep_end(struct mk_store *s, int status)
+static void slot_prep_end(struct mk_store *s, int status)
 {
     mk_file_close(s->prep_file);
     mk_free(s->zeros);
@@ -178,22 +178,22 @@ static void prep_end(struct mk_store *s, int status)
     mk_append_wake(s);
 }
 
-static void prep_cb(struct mk_write_sync *w, int status)
+static void slot_prep_cb(struct mk_write_sync *w, int status)
 {
     struct mk_store *s = mk_container_of(w, struct mk_store, prep);
 
     s->prep_done += w->n;
     if (status != 0 || s->closing || s->prep_done == s->prep_size)
-        prep_end(s, status);
+        slot_prep_end(s, status);
     else
-        prep_next(s);
+        slot_prep_next(s);
 }
 
-static void prep_next(struct mk_store *s)
+static void slot_prep_next(struct mk_store *s)
 {
     uint64_t n = s->prep_size - s->prep_done;
 
-    s->prep.cb = prep_cb;
+    s->prep.cb = slot_prep_cb;
     mk_write_sync(s->prep_file, &s->prep, s->zeros, n < MK_SLOT_CHUNK ? n : MK_SLOT_CHUNK,
                   s->prep_done);
 }
@@ -216,7 +216,7 @@ void mk_slot_prepare(struct mk_store *s, uint64_t size)
     }
     s->zeros = mk_alloc(MK_SLOT_CHUNK);
     s->preparing = true;
-    prep_next(s);
+    slot_prep_next(s);
 }
 
 /* The smallest go first. Best effort: what stays behind is found at the next opening. */

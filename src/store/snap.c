@@ -85,7 +85,7 @@ void mk_snap_path(char out[128], const struct mk_id *group, uint64_t index, cons
         snprintf(out, 128, "snap/%s/%016" PRIx64 ".%s", hex, index, ext);
 }
 
-static void writer_free(struct mk_snap_writer *w)
+static void snap_writer_free(struct mk_snap_writer *w)
 {
     mk_later_cancel(&w->task);
     mk_file_close(w->file);
@@ -95,7 +95,7 @@ static void writer_free(struct mk_snap_writer *w)
     mk_free(w);
 }
 
-static int put_in_place(struct mk_snap_writer *w)
+static int snap_put_in_place(struct mk_snap_writer *w)
 {
     char from[128], to[128], dir[128];
     int rv;
@@ -107,7 +107,7 @@ static int put_in_place(struct mk_snap_writer *w)
     return rv != 0 ? rv : mk_dir_sync(w->env, dir);
 }
 
-static void discard(struct mk_snap_writer *w)
+static void snap_discard(struct mk_snap_writer *w)
 {
     char path[128];
 
@@ -115,7 +115,7 @@ static void discard(struct mk_snap_writer *w)
     (void)mk_unlink(w->env, path); /* else at the next opening, or by the next fetch */
 }
 
-static void writer_end(struct mk_snap_writer *w)
+static void snap_writer_end(struct mk_snap_writer *w)
 {
     void (*cb)(void *arg, int status, const struct mk_snap_info *info) = w->cb;
     void *arg = w->arg;
@@ -123,14 +123,14 @@ static void writer_end(struct mk_snap_writer *w)
     int status = w->status;
 
     if (status == 0)
-        status = put_in_place(w);
+        status = snap_put_in_place(w);
     if (status != 0)
-        discard(w);
-    writer_free(w);
+        snap_discard(w);
+    snap_writer_free(w);
     cb(arg, status, &info);
 }
 
-static void put_end(struct mk_snap_writer *w)
+static void snap_put_end(struct mk_snap_writer *w)
 {
     struct mk_buf end = {0};
     struct mk_id check;
@@ -151,7 +151,7 @@ static void put_end(struct mk_snap_writer *w)
     w->ended = true;
 }
 
-static void writer_step(struct mk_snap_writer *w);
+static void snap_writer_step(struct mk_snap_writer *w);
 
 static void snap_write_cb(struct mk_write_sync *req, int status)
 {
@@ -160,15 +160,15 @@ static void snap_write_cb(struct mk_write_sync *req, int status)
     w->writing = false;
     w->off += w->flight.n;
     if (w->canceled) {
-        writer_free(w);
+        snap_writer_free(w);
         return;
     }
     if (status != 0)
         w->status = status;
-    writer_step(w);
+    snap_writer_step(w);
 }
 
-static void block_start(struct mk_snap_writer *w)
+static void snap_block_start(struct mk_snap_writer *w)
 {
     struct mk_buf t = w->flight;
 
@@ -180,28 +180,28 @@ static void block_start(struct mk_snap_writer *w)
     mk_write_sync(w->file, &w->write, w->flight.p, w->flight.n, w->off);
 }
 
-static void writer_step(struct mk_snap_writer *w)
+static void snap_writer_step(struct mk_snap_writer *w)
 {
     if (w->writing)
         return;
     if (w->finishing && !w->ended && w->status == 0)
-        put_end(w);
+        snap_put_end(w);
     if (w->finishing && (w->status != 0 || w->fill.n == 0)) {
-        writer_end(w);
+        snap_writer_end(w);
         return;
     }
     if (w->status == 0 && (w->fill.n >= BLOCK || w->finishing))
-        block_start(w);
+        snap_block_start(w);
     if (!w->finishing && w->watch != NULL)
         w->watch(w->watch_arg);
 }
 
 static void snap_task_cb(struct mk_task *t)
 {
-    writer_step(mk_container_of(t, struct mk_snap_writer, task));
+    snap_writer_step(mk_container_of(t, struct mk_snap_writer, task));
 }
 
-static int make_dir(struct mk_store *s, const struct mk_id *group)
+static int snap_make_dir(struct mk_store *s, const struct mk_id *group)
 {
     char dir[128];
     int rv;
@@ -211,8 +211,8 @@ static int make_dir(struct mk_store *s, const struct mk_id *group)
     return rv != 0 ? rv : mk_dir_sync(s->env, "snap");
 }
 
-static struct mk_snap_writer *writer_new(struct mk_store_group *g, struct mk_file *file,
-                                         uint64_t index, const char *ext)
+static struct mk_snap_writer *snap_writer_new(struct mk_store_group *g, struct mk_file *file,
+                                              uint64_t index, const char *ext)
 {
     struct mk_snap_writer *w = mk_alloc(sizeof *w);
 
@@ -236,13 +236,13 @@ int mk_snap_create(struct mk_store_group *g, struct mk_snap_writer **ret, uint64
     if (s->read_only)
         return MK_EINVALID;
     mk_snap_path(path, &g->id, index, "tmp");
-    rv = make_dir(s, &g->id);
+    rv = snap_make_dir(s, &g->id);
     if (rv == 0)
         rv = mk_unlink(s->env, path);
     if (rv == 0 || rv == MK_ENOTFOUND)
         rv = mk_file_open(s->env, &file, path, MK_OPEN_CREATE);
     if (rv == 0)
-        *ret = writer_new(g, file, index, "tmp");
+        *ret = snap_writer_new(g, file, index, "tmp");
     return rv;
 }
 
@@ -258,7 +258,7 @@ int mk_snap_resume(struct mk_store_group *g, struct mk_snap_writer **ret, uint64
     if (s->read_only)
         return MK_EINVALID;
     mk_snap_path(path, &g->id, index, "part");
-    rv = make_dir(s, &g->id);
+    rv = snap_make_dir(s, &g->id);
     if (rv == 0)
         mk_snap_sweep_parts(s, &g->id, index);
     if (rv == 0)
@@ -278,7 +278,7 @@ int mk_snap_resume(struct mk_store_group *g, struct mk_snap_writer **ret, uint64
         return rv;
     }
     *ret_there = there == size ? mk_snap_chunks(size) : there / MK_SNAP_CHUNK;
-    *ret = writer_new(g, file, index, "part");
+    *ret = snap_writer_new(g, file, index, "part");
     return 0;
 }
 
@@ -294,7 +294,7 @@ int mk_snap_kept(struct mk_snap_writer *w, struct mk_buf *out, uint64_t i, size_
     return rv;
 }
 
-static void note_chunk(struct mk_snap_writer *w, size_t n, const struct mk_id *hash)
+static void snap_note_chunk(struct mk_snap_writer *w, size_t n, const struct mk_id *hash)
 {
     MK_ASSERT(!w->finishing && w->size % MK_SNAP_CHUNK == 0 && n > 0 && n <= MK_SNAP_CHUNK);
     if (w->n_table == w->cap_table) {
@@ -313,7 +313,7 @@ void mk_snap_put(struct mk_snap_writer *w, struct mk_bytes chunk, const struct m
         computed = mk_hash(chunk);
         hash = &computed;
     }
-    note_chunk(w, chunk.n, hash);
+    snap_note_chunk(w, chunk.n, hash);
     mk_buf_put(&w->fill, chunk.p, chunk.n);
     if (w->fill.n >= BLOCK)
         mk_later(w->env, &w->task);
@@ -354,9 +354,9 @@ void mk_snap_cancel(struct mk_snap_writer *w)
     bool dead = mk_env_is_dead(w->env);
 
     if (!dead && strcmp(w->ext, "tmp") == 0)
-        discard(w);
+        snap_discard(w);
     mk_later_cancel(&w->task);
     w->canceled = true;
     if (!w->writing || dead)
-        writer_free(w);
+        snap_writer_free(w);
 }

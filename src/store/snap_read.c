@@ -18,7 +18,7 @@ struct mk_snap_reader {
     char path[128];
 };
 
-static uint64_t le64(const uint8_t *p)
+static uint64_t snap_le64(const uint8_t *p)
 {
     uint64_t n = 0;
 
@@ -28,7 +28,7 @@ static uint64_t le64(const uint8_t *p)
 }
 
 /* MK_ECORRUPT: it is not an end. */
-static int read_end(struct mk_snap_reader *r, uint64_t file_size)
+static int snap_read_end(struct mk_snap_reader *r, uint64_t file_size)
 {
     uint8_t end[END_SIZE];
     struct mk_id check;
@@ -42,7 +42,7 @@ static int read_end(struct mk_snap_reader *r, uint64_t file_size)
     if (rv != 0)
         return rv;
     check = mk_hash(MK_BYTES(end, 48));
-    size = le64(end + 8);
+    size = snap_le64(end + 8);
     if (got != END_SIZE || memcmp(end, "MKSNAP02", 8) != 0 || memcmp(end + 48, check.b, 16) != 0 ||
         size > MK_SNAP_MAX ||
         file_size != size + mk_snap_chunks(size) * sizeof *r->table + END_SIZE)
@@ -52,7 +52,7 @@ static int read_end(struct mk_snap_reader *r, uint64_t file_size)
     return 0;
 }
 
-static int read_table(struct mk_snap_reader *r)
+static int snap_read_table(struct mk_snap_reader *r)
 {
     size_t n = mk_snap_chunks(r->info.size) * sizeof *r->table, got;
     struct mk_id root;
@@ -66,18 +66,18 @@ static int read_table(struct mk_snap_reader *r)
     return got == n && mk_id_eq(&root, &r->info.hash) ? 0 : MK_ECORRUPT;
 }
 
-static int read_ends(struct mk_snap_reader *r, struct mk_fault *reterr)
+static int snap_read_ends(struct mk_snap_reader *r, struct mk_fault *reterr)
 {
     uint64_t size = 0;
     int rv = mk_file_size(r->file, &size);
 
     if (rv == 0)
-        rv = read_end(r, size);
+        rv = snap_read_end(r, size);
     if (rv == MK_ECORRUPT)
         return mk_fault(reterr, rv, "%s: a damaged end, at offset %" PRIu64, r->path,
                         size < END_SIZE ? size : size - END_SIZE);
     if (rv == 0)
-        rv = read_table(r);
+        rv = snap_read_table(r);
     if (rv == MK_ECORRUPT)
         return mk_fault(reterr, rv, "%s: a damaged table, at offset %" PRIu64, r->path,
                         r->info.size);
@@ -98,7 +98,7 @@ int mk_snap_open(struct mk_store_group *g, struct mk_snap_reader **ret, struct m
         return rv;
     }
     mk_file_bulk(r->file);
-    rv = read_ends(r, reterr);
+    rv = snap_read_ends(r, reterr);
     if (rv != 0) {
         mk_snap_close(r);
         return rv;
@@ -147,9 +147,9 @@ void mk_snap_close(struct mk_snap_reader *r)
     mk_free(r);
 }
 
-static int each_chunk(struct mk_snap_reader *r,
-                      int (*cb)(void *arg, struct mk_bytes chunk, struct mk_fault *reterr),
-                      void *arg, struct mk_fault *reterr)
+static int snap_each_chunk(struct mk_snap_reader *r,
+                           int (*cb)(void *arg, struct mk_bytes chunk, struct mk_fault *reterr),
+                           void *arg, struct mk_fault *reterr)
 {
     struct mk_buf b = {0};
     int rv = 0;
@@ -179,12 +179,12 @@ int mk_snap_each(struct mk_store_group *g, uint64_t index, uint64_t max,
     if (rv != 0)
         return rv;
     rv = info.size > max ? mk_fault(reterr, MK_ELIMIT, "%s: it is too large", r->path)
-                         : each_chunk(r, cb, arg, reterr);
+                         : snap_each_chunk(r, cb, arg, reterr);
     mk_snap_close(r);
     return rv;
 }
 
-static int gather_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
+static int snap_gather_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
 {
     (void)reterr;
     mk_buf_put(arg, chunk.p, chunk.n);
@@ -194,7 +194,7 @@ static int gather_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *reter
 int mk_snap_load(struct mk_store_group *g, struct mk_buf *out, uint64_t max, uint64_t index)
 {
     size_t before = out->n;
-    int rv = mk_snap_each(g, index, max, gather_chunk, out, NULL);
+    int rv = mk_snap_each(g, index, max, snap_gather_chunk, out, NULL);
 
     if (rv != 0)
         out->n = before;
@@ -215,7 +215,7 @@ struct sweep {
 };
 
 /* "<16 hex digits>.<ext>" */
-static bool parse_name(const char *name, uint64_t *ret_index, enum snap_kind *ret_kind)
+static bool snap_parse_name(const char *name, uint64_t *ret_index, enum snap_kind *ret_kind)
 {
     uint64_t v = 0;
 
@@ -235,7 +235,7 @@ static bool parse_name(const char *name, uint64_t *ret_index, enum snap_kind *re
     return *ret_kind != SNAP_TAKEN || strcmp(name + 17, "tmp") == 0;
 }
 
-static bool goes(const struct sweep *sw, uint64_t index, enum snap_kind kind)
+static bool snap_is_obsolete(const struct sweep *sw, uint64_t index, enum snap_kind kind)
 {
     if (sw->parts)
         return kind == SNAP_FETCHED && index != sw->keep;
@@ -250,14 +250,14 @@ static bool goes(const struct sweep *sw, uint64_t index, enum snap_kind kind)
     return false;
 }
 
-static void sweep_cb(void *arg, const char *name)
+static void snap_sweep_cb(void *arg, const char *name)
 {
     struct sweep *sw = arg;
     char path[256];
     enum snap_kind kind;
     uint64_t index;
 
-    if (!parse_name(name, &index, &kind) || !goes(sw, index, kind))
+    if (!snap_parse_name(name, &index, &kind) || !snap_is_obsolete(sw, index, kind))
         return;
     snprintf(path, sizeof path, "%s/%s", sw->dir, name);
     (void)mk_unlink(sw->s->env, path); /* found again at the next opening */
@@ -269,7 +269,7 @@ void mk_snap_sweep(struct mk_store *s, const struct mk_id *group, uint64_t below
     struct sweep sw = {.s = s, .dir = dir, .below = below};
 
     mk_snap_path(dir, group, 0, NULL);
-    (void)mk_dir_list(s->env, dir, sweep_cb, &sw);
+    (void)mk_dir_list(s->env, dir, snap_sweep_cb, &sw);
 }
 
 void mk_snap_sweep_parts(struct mk_store *s, const struct mk_id *group, uint64_t keep)
@@ -278,10 +278,10 @@ void mk_snap_sweep_parts(struct mk_store *s, const struct mk_id *group, uint64_t
     struct sweep sw = {.s = s, .dir = dir, .parts = true, .keep = keep};
 
     mk_snap_path(dir, group, 0, NULL);
-    (void)mk_dir_list(s->env, dir, sweep_cb, &sw);
+    (void)mk_dir_list(s->env, dir, snap_sweep_cb, &sw);
 }
 
-static void clean_cb(void *arg, const char *name)
+static void snap_clean_cb(void *arg, const char *name)
 {
     struct mk_store *s = arg;
     const struct mk_store_group *g = NULL;
@@ -295,12 +295,12 @@ static void clean_cb(void *arg, const char *name)
     sw.keep = g == NULL ? 0 : g->snap_index;
     sw.below = g == NULL ? UINT64_MAX : g->snap_index;
     snprintf(dir, sizeof dir, "snap/%s", name);
-    (void)mk_dir_list(s->env, dir, sweep_cb, &sw);
+    (void)mk_dir_list(s->env, dir, snap_sweep_cb, &sw);
 }
 
 int mk_snap_clean(struct mk_store *s)
 {
-    int rv = mk_dir_list(s->env, "snap", clean_cb, s);
+    int rv = mk_dir_list(s->env, "snap", snap_clean_cb, s);
 
     return rv == MK_ENOTFOUND ? 0 : rv;
 }

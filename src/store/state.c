@@ -14,7 +14,7 @@
 
 /* Where id is in the table, or belongs: open addressing, at most half full. Ids are those of our
  * own components, so nobody chooses them to collide. */
-static size_t slot_of(const struct mk_stored *s, const struct mk_id *id)
+static size_t state_slot_of(const struct mk_stored *s, const struct mk_id *id)
 {
     uint64_t h;
     size_t at;
@@ -30,12 +30,12 @@ static size_t slot_of(const struct mk_stored *s, const struct mk_id *id)
 
 struct mk_store_group *mk_stored_find(struct mk_stored *s, const struct mk_id *id)
 {
-    size_t at = slot_of(s, id);
+    size_t at = state_slot_of(s, id);
 
     return s->n_slots == 0 || s->slots[at] == 0 ? NULL : s->groups[s->slots[at] - 1];
 }
 
-static void slots_grow(struct mk_stored *s)
+static void state_slots_grow(struct mk_stored *s)
 {
     size_t n = s->n_slots == 0 ? 16 : 2 * s->n_slots;
 
@@ -43,7 +43,7 @@ static void slots_grow(struct mk_stored *s)
     s->slots = mk_alloc(n * sizeof *s->slots);
     s->n_slots = n;
     for (size_t i = 0; i < s->n; i++)
-        s->slots[slot_of(s, &s->groups[i]->id)] = (uint32_t)i + 1;
+        s->slots[state_slot_of(s, &s->groups[i]->id)] = (uint32_t)i + 1;
 }
 
 struct mk_store_group *mk_stored_add(struct mk_stored *s, const struct mk_id *id)
@@ -58,13 +58,13 @@ struct mk_store_group *mk_stored_add(struct mk_stored *s, const struct mk_id *id
     }
     s->groups[s->n++] = g;
     if (2 * s->n > s->n_slots)
-        slots_grow(s);
+        state_slots_grow(s);
     else
-        s->slots[slot_of(s, id)] = (uint32_t)s->n;
+        s->slots[state_slot_of(s, id)] = (uint32_t)s->n;
     return g;
 }
 
-static void number_set(struct mk_stored *s, uint32_t number, struct mk_store_group *g)
+static void state_number_set(struct mk_stored *s, uint32_t number, struct mk_store_group *g)
 {
     while (number >= s->cap_numbers) {
         s->cap_numbers = s->cap_numbers == 0 ? 16 : 2 * s->cap_numbers;
@@ -82,27 +82,27 @@ uint32_t mk_stored_number(struct mk_stored *s, struct mk_store_group *g)
     uint32_t number = s->n_numbers == 0 ? 1 : (uint32_t)s->n_numbers;
 
     MK_ASSERT(g->number == 0 && s->n_numbers < UINT32_MAX);
-    number_set(s, number, g);
+    state_number_set(s, number, g);
     return number;
 }
 
-static void facts_clear(struct mk_store_group *g)
+static void state_facts_clear(struct mk_store_group *g)
 {
     for (size_t i = 0; i < g->n_facts; i++)
         mk_buf_done(&g->facts[i].value);
     g->n_facts = 0;
 }
 
-static void metadata_clear(struct mk_store_group *g)
+static void state_metadata_clear(struct mk_store_group *g)
 {
-    facts_clear(g);
+    state_facts_clear(g);
     g->term = g->vote = g->snap_index = 0;
     mk_buf_clear(&g->snap);
 }
 
-static void group_free(struct mk_store_group *g)
+static void state_group_free(struct mk_store_group *g)
 {
-    metadata_clear(g);
+    state_metadata_clear(g);
     mk_stored_forget(g);
     mk_free(g->facts);
     mk_buf_done(&g->snap);
@@ -112,7 +112,7 @@ static void group_free(struct mk_store_group *g)
 void mk_stored_done(struct mk_stored *s)
 {
     for (size_t i = 0; i < s->n; i++)
-        group_free(s->groups[i]);
+        state_group_free(s->groups[i]);
     mk_free(s->groups);
     mk_free(s->slots);
     mk_free(s->by_number);
@@ -123,7 +123,8 @@ void mk_stored_done(struct mk_stored *s)
 /* --- facts ---------------------------------------------------------------------------- */
 
 /* Where key is, or belongs. */
-static size_t fact_at(const struct mk_store_group *g, const char *key, size_t n, bool *ret_there)
+static size_t state_fact_at(const struct mk_store_group *g, const char *key, size_t n,
+                            bool *ret_there)
 {
     size_t lo = 0, hi = g->n_facts;
 
@@ -148,29 +149,29 @@ static size_t fact_at(const struct mk_store_group *g, const char *key, size_t n,
 const struct mk_fact *mk_stored_fact(const struct mk_store_group *g, const char *key, size_t n)
 {
     bool there;
-    size_t i = fact_at(g, key, n, &there);
+    size_t i = state_fact_at(g, key, n, &there);
 
     return there ? &g->facts[i] : NULL;
 }
 
-static void fact_remove(struct mk_store_group *g, size_t i)
+static void state_fact_remove(struct mk_store_group *g, size_t i)
 {
     mk_buf_done(&g->facts[i].value);
     g->n_facts--;
     memmove(&g->facts[i], &g->facts[i + 1], (g->n_facts - i) * sizeof g->facts[0]);
 }
 
-static int fact_put(struct mk_store_group *g, struct mk_bytes key, struct mk_bytes value)
+static int state_fact_put(struct mk_store_group *g, struct mk_bytes key, struct mk_bytes value)
 {
     bool there;
     size_t i;
 
     if (key.n == 0 || key.n > MK_STORE_KEY_MAX || memchr(key.p, 0, key.n) != NULL)
         return MK_ECORRUPT;
-    i = fact_at(g, (const char *)key.p, key.n, &there);
+    i = state_fact_at(g, (const char *)key.p, key.n, &there);
     if (value.n == 0) {
         if (there)
-            fact_remove(g, i);
+            state_fact_remove(g, i);
         return 0;
     }
     if (!there) {
@@ -190,7 +191,7 @@ static int fact_put(struct mk_store_group *g, struct mk_bytes key, struct mk_byt
 
 /* --- entries ---------------------------------------------------------------------------- */
 
-static void kept_truncate(struct mk_store_group *g, size_t n)
+static void state_kept_truncate(struct mk_store_group *g, size_t n)
 {
     while (g->n_kept > n)
         mk_free(g->kept[--g->n_kept].p);
@@ -198,13 +199,13 @@ static void kept_truncate(struct mk_store_group *g, size_t n)
 
 void mk_stored_forget(struct mk_store_group *g)
 {
-    kept_truncate(g, 0);
+    state_kept_truncate(g, 0);
     mk_free(g->kept);
     g->kept = NULL;
     g->cap_kept = 0;
 }
 
-static void kept_drop_before(struct mk_store_group *g, uint64_t first)
+static void state_kept_drop_before(struct mk_store_group *g, uint64_t first)
 {
     size_t k = 0;
 
@@ -217,12 +218,12 @@ static void kept_drop_before(struct mk_store_group *g, uint64_t first)
     memmove(g->kept, g->kept + k, g->n_kept * sizeof g->kept[0]);
 }
 
-static void kept_add(struct mk_store_group *g, const struct mk_record *r)
+static void state_kept_add(struct mk_store_group *g, const struct mk_record *r)
 {
     if (g->n_kept == 0)
         g->kept_first = r->index;
     MK_ASSERT(r->index >= g->kept_first && r->index - g->kept_first <= g->n_kept);
-    kept_truncate(g, r->index - g->kept_first);
+    state_kept_truncate(g, r->index - g->kept_first);
     if (g->n_kept == g->cap_kept) {
         g->cap_kept = g->cap_kept == 0 ? 64 : 2 * g->cap_kept;
         g->kept = mk_realloc(g->kept, g->cap_kept * sizeof g->kept[0]);
@@ -231,8 +232,8 @@ static void kept_add(struct mk_store_group *g, const struct mk_record *r)
         (struct mk_kept){r->term, mk_memdup(r->bytes.p, r->bytes.n), (uint32_t)r->bytes.n, r->type};
 }
 
-static void entry_apply(struct mk_stored *s, struct mk_store_group *g, const struct mk_record *r,
-                        bool keep)
+static void state_entry_apply(struct mk_stored *s, struct mk_store_group *g,
+                              const struct mk_record *r, bool keep)
 {
     bool empty = g->first == g->last + 1;
 
@@ -240,15 +241,15 @@ static void entry_apply(struct mk_stored *s, struct mk_store_group *g, const str
         return;
     if (empty || r->index < g->first || r->index > g->last + 1) {
         g->first = r->index;
-        kept_truncate(g, 0);
+        state_kept_truncate(g, 0);
     }
     g->last = r->index;
     if (keep)
-        kept_add(g, r);
+        state_kept_add(g, r);
 }
 
 /* Entries outside first..last are gone. */
-static void extent_apply(struct mk_store_group *g, uint64_t first, uint64_t last)
+static void state_extent_apply(struct mk_store_group *g, uint64_t first, uint64_t last)
 {
     if (g->dropped < first)
         g->dropped = first;
@@ -259,15 +260,15 @@ static void extent_apply(struct mk_store_group *g, uint64_t first, uint64_t last
     if (g->first > g->last) { /* none is left */
         g->first = first;
         g->last = first - 1;
-        kept_truncate(g, 0);
+        state_kept_truncate(g, 0);
         return;
     }
     if (g->n_kept > 0 && g->kept_first + g->n_kept - 1 > g->last)
-        kept_truncate(g, g->last >= g->kept_first ? g->last - g->kept_first + 1 : 0);
-    kept_drop_before(g, g->first);
+        state_kept_truncate(g, g->last >= g->kept_first ? g->last - g->kept_first + 1 : 0);
+    state_kept_drop_before(g, g->first);
 }
 
-static void snapshot_apply(struct mk_store_group *g, const struct mk_record *r)
+static void state_snapshot_apply(struct mk_store_group *g, const struct mk_record *r)
 {
     g->snap_index = r->index;
     mk_buf_clear(&g->snap);
@@ -275,15 +276,15 @@ static void snapshot_apply(struct mk_store_group *g, const struct mk_record *r)
     if (r->type == MK_REC_SNAPSHOT_KNOWN)
         return; /* the extent follows */
     if (r->type != 0 || g->last < r->index)
-        extent_apply(g, r->index + 1, r->index);
+        state_extent_apply(g, r->index + 1, r->index);
     else
-        extent_apply(g, r->first, g->last);
+        state_extent_apply(g, r->first, g->last);
 }
 
-static void remove_apply(struct mk_stored *s, struct mk_store_group *g)
+static void state_remove_apply(struct mk_stored *s, struct mk_store_group *g)
 {
-    metadata_clear(g);
-    kept_truncate(g, 0);
+    state_metadata_clear(g);
+    state_kept_truncate(g, 0);
     g->first = 1;
     g->last = g->dropped = 0;
     s->by_number[g->number] = NULL;
@@ -293,7 +294,7 @@ static void remove_apply(struct mk_stored *s, struct mk_store_group *g)
 
 /* --- records ----------------------------------------------------------------------------- */
 
-static int group_apply(struct mk_stored *s, const struct mk_record *r)
+static int state_group_apply(struct mk_stored *s, const struct mk_record *r)
 {
     struct mk_store_group *g = mk_stored_find(s, &r->id);
 
@@ -302,25 +303,25 @@ static int group_apply(struct mk_stored *s, const struct mk_record *r)
     if (g == NULL)
         g = mk_stored_add(s, &r->id);
     if (g->number != 0 && g->number != r->group)
-        remove_apply(s, g); /* removed and made again; the removal's slot is gone */
-    number_set(s, r->group, g);
+        state_remove_apply(s, g); /* removed and made again; the removal's slot is gone */
+    state_number_set(s, r->group, g);
     g->named = true;
     return 0;
 }
 
-static void begin_apply(struct mk_stored *s)
+static void state_begin_apply(struct mk_stored *s)
 {
     for (size_t i = 0; i < s->n; i++) {
-        metadata_clear(s->groups[i]);
+        state_metadata_clear(s->groups[i]);
         s->groups[i]->named = false;
     }
 }
 
-static void end_apply(struct mk_stored *s)
+static void state_end_apply(struct mk_stored *s)
 {
     for (size_t i = 0; i < s->n; i++)
         if (!s->groups[i]->named && s->groups[i]->number != 0)
-            remove_apply(s, s->groups[i]);
+            state_remove_apply(s, s->groups[i]);
 }
 
 int mk_stored_apply(struct mk_stored *s, const struct mk_record *r, bool keep)
@@ -329,12 +330,12 @@ int mk_stored_apply(struct mk_stored *s, const struct mk_record *r, bool keep)
 
     switch (r->kind) {
     case MK_REC_GROUP:
-        return group_apply(s, r);
+        return state_group_apply(s, r);
     case MK_REC_BEGIN:
-        begin_apply(s);
+        state_begin_apply(s);
         return 0;
     case MK_REC_END:
-        end_apply(s);
+        state_end_apply(s);
         return 0;
     case MK_REC_SLOT:
         return 0;
@@ -352,21 +353,21 @@ int mk_stored_apply(struct mk_stored *s, const struct mk_record *r, bool keep)
         g->term = r->term;
         g->vote = r->vote;
     } else if (r->kind == MK_REC_ENTRY) {
-        entry_apply(s, g, r, keep);
+        state_entry_apply(s, g, r, keep);
     } else if (r->kind == MK_REC_FACT) {
-        return fact_put(g, r->key, r->bytes);
+        return state_fact_put(g, r->key, r->bytes);
     } else if (r->kind == MK_REC_SNAPSHOT) {
-        snapshot_apply(g, r);
+        state_snapshot_apply(g, r);
     } else if (r->kind == MK_REC_EXTENT) {
-        extent_apply(g, r->first, r->index);
+        state_extent_apply(g, r->first, r->index);
     } else {
-        remove_apply(s, g);
+        state_remove_apply(s, g);
     }
     return 0;
 }
 
-static void group_write(const struct mk_store_group *g, struct mk_buf *out, size_t *at_run,
-                        uint64_t batch)
+static void state_group_write(const struct mk_store_group *g, struct mk_buf *out, size_t *at_run,
+                              uint64_t batch)
 {
     struct mk_record r = {.kind = MK_REC_GROUP, .group = g->number, .id = g->id};
 
@@ -405,5 +406,5 @@ void mk_stored_write(const struct mk_stored *s, struct mk_buf *out, size_t *at_r
 {
     for (size_t i = 0; i < s->n; i++)
         if (s->groups[i]->number != 0)
-            group_write(s->groups[i], out, at_run, batch);
+            state_group_write(s->groups[i], out, at_run, batch);
 }

@@ -41,7 +41,7 @@ int mk_store_set_damage(struct mk_store_group *g, uint64_t *ret_lsn, const char 
 }
 
 /* It was found now, or by an earlier opening. */
-static void note_damages(struct mk_store *s)
+static void store_note_damages(struct mk_store *s)
 {
     for (size_t i = 0; i < s->state.n; i++) {
         struct mk_store_group *g = s->state.groups[i];
@@ -84,7 +84,7 @@ int mk_store_open(struct mk_env *e, struct mk_store **ret, const struct mk_store
         store_free(s);
         return rv;
     }
-    note_damages(s);
+    store_note_damages(s);
     if (!s->read_only) {
         mk_append_opened(s);
         mk_top_opened(s);

@@ -37,8 +37,8 @@
 
 const struct mk_id mk_top_own = {"mosaik: the store's own facts"};
 
-static void record_make(const struct mk_store *s, uint8_t out[SECTOR], uint64_t segment,
-                        uint32_t file)
+static void top_record_make(const struct mk_store *s, uint8_t out[SECTOR], uint64_t segment,
+                            uint32_t file)
 {
     struct mk_buf b = {0};
     struct mk_hasher h;
@@ -58,7 +58,7 @@ static void record_make(const struct mk_store *s, uint8_t out[SECTOR], uint64_t 
     mk_buf_done(&b);
 }
 
-static bool record_take(const struct mk_store *s, struct mk_top *ret, const uint8_t *p)
+static bool top_record_take(const struct mk_store *s, struct mk_top *ret, const uint8_t *p)
 {
     struct mk_reader r = {p + 8, RECORD - 8, false};
     uint64_t segment = mk_read_u64le(&r), file = mk_read_u64le(&r);
@@ -66,7 +66,7 @@ static bool record_take(const struct mk_store *s, struct mk_top *ret, const uint
 
     if (file > UINT32_MAX)
         return false;
-    record_make(s, same, segment, (uint32_t)file);
+    top_record_make(s, same, segment, (uint32_t)file);
     if (memcmp(same, p, RECORD) != 0)
         return false;
     *ret = (struct mk_top){segment, (uint32_t)file};
@@ -80,7 +80,7 @@ int mk_top_read(struct mk_store *s, struct mk_top *ret, struct mk_fault *reterr)
     int rv = mk_file_load(s->env, PATH, MK_TOP_BYTES, &b);
 
     for (size_t at = 0; rv == 0 && at + SECTOR <= b.n; at += SECTOR)
-        if (record_take(s, &top, b.p + at) && top.segment > best.segment)
+        if (top_record_take(s, &top, b.p + at) && top.segment > best.segment)
             best = top;
     mk_buf_done(&b);
     if (rv == 0 && best.segment == 0)
@@ -91,7 +91,7 @@ int mk_top_read(struct mk_store *s, struct mk_top *ret, struct mk_fault *reterr)
     return 0;
 }
 
-static bool is_noted(struct mk_store *s)
+static bool top_is_noted(struct mk_store *s)
 {
     const struct mk_store_group *own = mk_store_find(s, &mk_top_own);
     struct mk_bytes v;
@@ -103,7 +103,7 @@ void mk_top_opened(struct mk_store *s)
 {
     const uint8_t yes = 1;
 
-    if (!is_noted(s)) /* a store that is dead says so to all */
+    if (!top_is_noted(s)) /* a store that is dead says so to all */
         (void)mk_store_put(mk_store_group(s, &mk_top_own), NULL, FACT_NOTED, MK_BYTES(&yes, 1));
 }
 
@@ -111,7 +111,7 @@ int mk_top_check(struct mk_store *s, const struct mk_top *top, struct mk_fault *
 {
     char path[32];
 
-    if (top->segment == 0 && is_noted(s))
+    if (top->segment == 0 && top_is_noted(s))
         return mk_fault(reterr, MK_ECORRUPT,
                         PATH ": it is missing, and the log had one: segments after %" PRIu64
                              ", the newest found, may be missing, too",
@@ -125,22 +125,22 @@ int mk_top_check(struct mk_store *s, const struct mk_top *top, struct mk_fault *
                     path, top->segment, s->segment);
 }
 
-static uint64_t place(const struct mk_store *s)
+static uint64_t top_place(const struct mk_store *s)
 {
     return s->segment % 2 * SECTOR;
 }
 
-static void current(struct mk_store *s, uint8_t out[SECTOR])
+static void top_current(struct mk_store *s, uint8_t out[SECTOR])
 {
-    record_make(s, out, s->segment, mk_slot_current(s)->file);
+    top_record_make(s, out, s->segment, mk_slot_current(s)->file);
 }
 
 /* Both records, so that one is whole whatever becomes of the next. */
-static int make(struct mk_store *s)
+static int top_make(struct mk_store *s)
 {
     uint8_t b[MK_TOP_BYTES];
 
-    current(s, b);
+    top_current(s, b);
     memcpy(b + SECTOR, b, SECTOR);
     return mk_file_store(s->env, PATH, MK_BYTES(b, sizeof b));
 }
@@ -150,19 +150,19 @@ int mk_top_open(struct mk_store *s)
     int rv = mk_file_open(s->env, &s->top_file, PATH, MK_OPEN_WRITE);
 
     if (rv == MK_ENOTFOUND) {
-        rv = make(s);
+        rv = top_make(s);
         return rv != 0 ? rv : mk_file_open(s->env, &s->top_file, PATH, MK_OPEN_WRITE);
     }
     if (rv != 0)
         return rv;
-    current(s, s->top); /* also where it stands there: see write_again() in recover.c */
-    rv = mk_file_write(s->top_file, s->top, SECTOR, place(s));
+    top_current(s, s->top); /* also where it stands there: see write_again() in recover.c */
+    rv = mk_file_write(s->top_file, s->top, SECTOR, top_place(s));
     return rv != 0 ? rv : mk_file_sync(s->top_file);
 }
 
 void mk_top_write(struct mk_store *s, void (*cb)(struct mk_write_sync *w, int status))
 {
-    current(s, s->top);
+    top_current(s, s->top);
     s->top_write.cb = cb;
-    mk_write_sync(s->top_file, &s->top_write, s->top, SECTOR, place(s));
+    mk_write_sync(s->top_file, &s->top_write, s->top, SECTOR, top_place(s));
 }

@@ -22,7 +22,7 @@
 
 enum { UNTRIED = 0, REFUSED = -1 }; /* else the descriptor and one */
 
-static int direct_fd(int fd, bool writes)
+static int bulk_direct_fd(int fd, bool writes)
 {
     char path[32];
 
@@ -31,10 +31,10 @@ static int direct_fd(int fd, bool writes)
 }
 
 /* False: by the usual way. */
-static bool ready(struct mk_uv_bulk *b, int fd, bool writes)
+static bool bulk_ready(struct mk_uv_bulk *b, int fd, bool writes)
 {
     if (b->fd1 == UNTRIED) {
-        int d = direct_fd(fd, writes);
+        int d = bulk_direct_fd(fd, writes);
 
         b->fd1 = d < 0 ? REFUSED : d + 1;
     }
@@ -46,16 +46,16 @@ static bool ready(struct mk_uv_bulk *b, int fd, bool writes)
 }
 
 /* How much of n bytes at off goes past the cache. */
-static size_t share(size_t n, uint64_t off)
+static size_t bulk_share(size_t n, uint64_t off)
 {
     return n < SMALL || off % ALIGN != 0 ? 0 : n - n % ALIGN;
 }
 
 size_t mk_uv_bulk_write(struct mk_uv_bulk *b, int fd, const uint8_t *p, size_t n, uint64_t off)
 {
-    size_t want = share(n, off), done = 0;
+    size_t want = bulk_share(n, off), done = 0;
 
-    if (want == 0 || !ready(b, fd, true))
+    if (want == 0 || !bulk_ready(b, fd, true))
         return 0;
     while (done < want) {
         size_t step = want - done < STEP ? want - done : STEP;
@@ -74,9 +74,9 @@ size_t mk_uv_bulk_write(struct mk_uv_bulk *b, int fd, const uint8_t *p, size_t n
 
 size_t mk_uv_bulk_read(struct mk_uv_bulk *b, int fd, uint8_t *out, size_t n, uint64_t off)
 {
-    size_t want = share(n, off), done = 0;
+    size_t want = bulk_share(n, off), done = 0;
 
-    if (want == 0 || !ready(b, fd, false))
+    if (want == 0 || !bulk_ready(b, fd, false))
         return 0;
     while (done < want) {
         size_t step = want - done < STEP ? want - done : STEP;

@@ -30,14 +30,14 @@ struct mk_uv_file {
     unsigned slow; /* of the last writes; see HERE_NS */
 };
 
-static struct mk_uv_file *file_of(struct mk_file *f)
+static struct mk_uv_file *disk_file_of(struct mk_file *f)
 {
     return mk_container_of(f, struct mk_uv_file, base);
 }
 
 /* A signal that interrupts a sync (SIGSTOP does, where a process is the file system) says nothing
  * about the disk. */
-static int sync_fd(int fd, bool data_only)
+static int disk_sync_fd(int fd, bool data_only)
 {
     int rv;
 
@@ -49,13 +49,13 @@ static int sync_fd(int fd, bool data_only)
 
 /* A directory that was made just now is durable once its parent is: else a power cut may leave
  * nothing of a member that has acknowledged writes, however well those were synced. */
-static int parent_sync(int dirfd)
+static int disk_parent_sync(int dirfd)
 {
     int fd = openat(dirfd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC), rv;
 
     if (fd < 0)
         return mk_uv_errno(errno);
-    rv = sync_fd(fd, /* data_only= */ false);
+    rv = disk_sync_fd(fd, /* data_only= */ false);
     close(fd);
     return rv;
 }
@@ -70,7 +70,7 @@ int mk_uv_disk_open_dir(struct mk_uv_env *e, const char *dir, struct mk_fault *r
     e->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (e->dirfd < 0)
         return mk_fault(reterr, mk_uv_errno(errno), "cannot open %s: %s", dir, strerror(errno));
-    rv = made ? parent_sync(e->dirfd) : 0;
+    rv = made ? disk_parent_sync(e->dirfd) : 0;
     if (rv == 0)
         return 0;
     close(e->dirfd);
@@ -110,7 +110,7 @@ int mk_uv_file_open(struct mk_env *base, struct mk_file **ret, const char *path,
 
 void mk_uv_file_close(struct mk_file *base)
 {
-    struct mk_uv_file *f = file_of(base);
+    struct mk_uv_file *f = disk_file_of(base);
 
     MK_ASSERT(f->req == NULL);
     mk_uv_bulk_done(&f->reads);
@@ -123,7 +123,7 @@ int mk_uv_file_size(struct mk_file *f, uint64_t *ret)
 {
     struct stat st;
 
-    if (fstat(file_of(f)->fd, &st) != 0)
+    if (fstat(disk_file_of(f)->fd, &st) != 0)
         return mk_uv_errno(errno);
     *ret = (uint64_t)st.st_size;
     return 0;
@@ -131,7 +131,7 @@ int mk_uv_file_size(struct mk_file *f, uint64_t *ret)
 
 int mk_uv_file_read(struct mk_file *f, void *out, size_t n, uint64_t off, size_t *ret_n)
 {
-    struct mk_uv_file *file = file_of(f);
+    struct mk_uv_file *file = disk_file_of(f);
     size_t done = f->bulk ? mk_uv_bulk_read(&file->reads, file->fd, out, n, off) : 0;
 
     while (done < n) {
@@ -149,7 +149,7 @@ int mk_uv_file_read(struct mk_file *f, void *out, size_t n, uint64_t off, size_t
     return 0;
 }
 
-static int fd_write(int fd, const uint8_t *p, size_t n, uint64_t off)
+static int disk_fd_write(int fd, const uint8_t *p, size_t n, uint64_t off)
 {
     while (n > 0) {
         ssize_t put = pwrite(fd, p, n, (off_t)off);
@@ -167,17 +167,17 @@ static int fd_write(int fd, const uint8_t *p, size_t n, uint64_t off)
 
 int mk_uv_file_write(struct mk_file *f, const void *p, size_t n, uint64_t off)
 {
-    return fd_write(file_of(f)->fd, p, n, off);
+    return disk_fd_write(disk_file_of(f)->fd, p, n, off);
 }
 
 int mk_uv_file_truncate(struct mk_file *f, uint64_t size)
 {
-    return ftruncate(file_of(f)->fd, (off_t)size) == 0 ? 0 : mk_uv_errno(errno);
+    return ftruncate(disk_file_of(f)->fd, (off_t)size) == 0 ? 0 : mk_uv_errno(errno);
 }
 
 int mk_uv_file_sync(struct mk_file *f)
 {
-    return sync_fd(file_of(f)->fd, /* data_only= */ true);
+    return disk_sync_fd(disk_file_of(f)->fd, /* data_only= */ true);
 }
 
 int mk_uv_disk_rename(struct mk_env *base, const char *from, const char *to)
@@ -216,7 +216,7 @@ int mk_uv_disk_mkdir(struct mk_env *base, const char *path)
     return fstatat(d, path, &st, 0) == 0 && S_ISDIR(st.st_mode) ? 0 : MK_EEXISTS;
 }
 
-static int dir_open(struct mk_env *base, const char *path, int *ret)
+static int disk_dir_open(struct mk_env *base, const char *path, int *ret)
 {
     int d = mk_uv_env_of(base)->dirfd;
 
@@ -231,23 +231,23 @@ static int dir_open(struct mk_env *base, const char *path, int *ret)
 
 int mk_uv_disk_dir_sync(struct mk_env *base, const char *path)
 {
-    int d = -1, rv = dir_open(base, path, &d);
+    int d = -1, rv = disk_dir_open(base, path, &d);
 
     if (rv != 0)
         return rv;
-    rv = sync_fd(d, /* data_only= */ false);
+    rv = disk_sync_fd(d, /* data_only= */ false);
     close(d);
     return rv;
 }
 
-static int name_cmp(const void *a, const void *b)
+static int disk_name_cmp(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* The names, sorted; each and the array are given (mk_free), also where *ret_status says that
  * they are not all. */
-static size_t dir_names(DIR *d, char ***ret, int *ret_status)
+static size_t disk_dir_names(DIR *d, char ***ret, int *ret_status)
 {
     char **names = NULL;
     size_t n = 0;
@@ -261,7 +261,7 @@ static size_t dir_names(DIR *d, char ***ret, int *ret_status)
     }
     *ret_status = errno == 0 ? 0 : MK_EIO;
     if (n > 0)
-        qsort(names, n, sizeof(*names), name_cmp);
+        qsort(names, n, sizeof(*names), disk_name_cmp);
     *ret = names;
     return n;
 }
@@ -269,7 +269,7 @@ static size_t dir_names(DIR *d, char ***ret, int *ret_status)
 int mk_uv_disk_dir_list(struct mk_env *base, const char *path,
                         void (*cb)(void *arg, const char *name), void *arg)
 {
-    int fd = -1, rv = dir_open(base, path, &fd);
+    int fd = -1, rv = disk_dir_open(base, path, &fd);
     char **names;
     size_t n;
     DIR *d;
@@ -281,7 +281,7 @@ int mk_uv_disk_dir_list(struct mk_env *base, const char *path,
         close(fd);
         return MK_EIO;
     }
-    n = dir_names(d, &names, &rv);
+    n = disk_dir_names(d, &names, &rv);
     closedir(d);
     for (size_t i = 0; i < n; i++) {
         if (rv == 0)
@@ -293,7 +293,7 @@ int mk_uv_disk_dir_list(struct mk_env *base, const char *path,
 }
 
 /* NFS passes an exclusive lock on to its server only for a file that is open for writing. */
-static int dir_lock_holder(struct mk_uv_env *e)
+static int disk_dir_lock_holder(struct mk_uv_env *e)
 {
     struct statfs fs;
 
@@ -310,7 +310,7 @@ int mk_uv_disk_dir_lock(struct mk_env *base)
 
     if (e->dirfd < 0)
         return MK_ENOTSUP;
-    if (flock(dir_lock_holder(e), LOCK_EX | LOCK_NB) == 0)
+    if (flock(disk_dir_lock_holder(e), LOCK_EX | LOCK_NB) == 0)
         return 0;
     return errno == EWOULDBLOCK ? MK_EINUSE : MK_EIO;
 }
@@ -329,7 +329,7 @@ int mk_uv_disk_dir_lock(struct mk_env *base)
 #define SLOW_LIMIT 16u
 #define SLOW_MAX 10000u
 
-static void write_sync_run(struct mk_uv_job *j)
+static void disk_write_sync_run(struct mk_uv_job *j)
 {
     struct mk_uv_file *f = mk_container_of(j, struct mk_uv_file, job);
     uint64_t begun = uv_hrtime();
@@ -338,15 +338,15 @@ static void write_sync_run(struct mk_uv_job *j)
 
     if (f->base.bulk)
         done = mk_uv_bulk_write(&f->writes, f->fd, p, n, f->req->off);
-    f->status = fd_write(f->fd, p + done, n - done, f->req->off + done);
+    f->status = disk_fd_write(f->fd, p + done, n - done, f->req->off + done);
     if (f->status == 0)
-        f->status = sync_fd(f->fd, /* data_only= */ true);
+        f->status = disk_sync_fd(f->fd, /* data_only= */ true);
     if (f->status != 0 && f->status != MK_ENOSPACE)
         f->status = MK_EIO;
     f->took_ns = uv_hrtime() - begun;
 }
 
-static void note_time(struct mk_uv_file *f)
+static void disk_note_time(struct mk_uv_file *f)
 {
     uint64_t cost = f->took_ns / HERE_NS;
 
@@ -359,38 +359,38 @@ static void note_time(struct mk_uv_file *f)
     f->slow = cost < SLOW_MAX - f->slow ? f->slow + (unsigned)cost : SLOW_MAX;
 }
 
-static void write_sync_done(struct mk_uv_job *j)
+static void disk_write_sync_done(struct mk_uv_job *j)
 {
     struct mk_uv_file *f = mk_container_of(j, struct mk_uv_file, job);
     struct mk_write_sync *w = f->req;
 
-    note_time(f);
+    disk_note_time(f);
     f->req = NULL;
     mk_uv_env_of(f->base.env)->n_writes--;
     w->cb(w, f->status);
 }
 
-static void write_sync_here(struct mk_uv_deferred *d)
+static void disk_write_sync_here(struct mk_uv_deferred *d)
 {
     struct mk_uv_file *f = mk_container_of(d, struct mk_uv_file, here);
 
-    write_sync_run(&f->job);
-    write_sync_done(&f->job);
+    disk_write_sync_run(&f->job);
+    disk_write_sync_done(&f->job);
 }
 
 void mk_uv_disk_write_sync(struct mk_file *base, struct mk_write_sync *w)
 {
-    struct mk_uv_file *f = file_of(base);
+    struct mk_uv_file *f = disk_file_of(base);
     struct mk_uv_env *e = mk_uv_env_of(base->env);
 
     MK_ASSERT(f->req == NULL);
     f->req = w;
     e->n_writes++;
     if (w->n <= HERE_BYTES && f->slow < SLOW_LIMIT) {
-        f->here.cb = write_sync_here;
+        f->here.cb = disk_write_sync_here;
         mk_list_add_tail(&e->writes, &f->here.node);
         return;
     }
-    f->job = (struct mk_uv_job){.run = write_sync_run, .done = write_sync_done};
+    f->job = (struct mk_uv_job){.run = disk_write_sync_run, .done = disk_write_sync_done};
     mk_uv_pool_add(&e->disk, &f->job);
 }

@@ -152,14 +152,14 @@ struct work_job {
     struct mk_work *work;
 };
 
-static void work_run(struct mk_uv_job *j)
+static void env_work_run(struct mk_uv_job *j)
 {
     struct mk_work *w = mk_container_of(j, struct work_job, job)->work;
 
     w->run(w);
 }
 
-static void work_done(struct mk_uv_job *j)
+static void env_work_done(struct mk_uv_job *j)
 {
     struct work_job *wj = mk_container_of(j, struct work_job, job);
     struct mk_work *w = wj->work;
@@ -173,7 +173,7 @@ static void env_work_start(struct mk_env *base, struct mk_work *w)
 {
     struct work_job *wj = mk_alloc(sizeof(*wj));
 
-    wj->job = (struct mk_uv_job){.run = work_run, .done = work_done};
+    wj->job = (struct mk_uv_job){.run = env_work_run, .done = env_work_done};
     wj->work = w;
     w->impl = wj;
     mk_uv_pool_add(&mk_uv_env_of(base)->work, &wj->job);
@@ -417,7 +417,7 @@ static const struct mk_env_ops mk_uv_ops = {
 
 /* One heap of malloc for all threads (each further one would cost a node memory), and no
  * SIGPIPE or SIGXFSZ: what cannot be written is an error. */
-static void process_settle(void)
+static void env_process_settle(void)
 {
     static bool settled;
 
@@ -434,7 +434,7 @@ int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
     struct mk_uv_env *e;
     int rv;
 
-    process_settle();
+    env_process_settle();
     e = mk_alloc(sizeof(*e));
     mk_env_base_init(&e->base, &mk_uv_ops);
     mk_list_init(&e->deferred);
@@ -482,7 +482,7 @@ static void env_drop_done(struct mk_uv_env *e)
     while ((n = mk_list_pop(&e->done)) != NULL) {
         struct mk_uv_job *j = mk_container_of(n, struct mk_uv_job, node);
 
-        if (j->done == work_done)
+        if (j->done == env_work_done)
             mk_free(mk_container_of(j, struct work_job, job));
     }
 }

@@ -110,7 +110,7 @@ static void input_check_end(struct mk_uv_input *u)
 
 /* A followed file may have been cut or replaced behind our back: then it begins anew.
  * Returns true when there is something to read again. */
-static bool follow_check(struct mk_uv_input *u)
+static bool input_follow_check(struct mk_uv_input *u)
 {
     struct stat now, ours;
     int fd;
@@ -145,7 +145,7 @@ static bool input_read(struct mk_uv_input *u)
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return false;
     if (u->kind == MK_INPUT_FILE)
-        return n == 0 && follow_check(u);
+        return n == 0 && input_follow_check(u);
     u->eof = true;
     if (n < 0)
         u->status = MK_EIO;

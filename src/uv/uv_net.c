@@ -140,7 +140,7 @@ static int listen_fd(const struct sockaddr_storage *a, const char *address, int 
     return 0;
 }
 
-static uint16_t fd_port(int fd)
+static uint16_t listener_fd_port(int fd)
 {
     struct sockaddr_storage a;
     socklen_t n = sizeof(a);
@@ -165,7 +165,7 @@ int mk_uv_net_listen(struct mk_env *base, struct mk_listener *l, const char *add
     ul->l = l;
     ul->env = mk_uv_env_of(base);
     ul->fd = fd;
-    ul->port = fd_port(fd);
+    ul->port = listener_fd_port(fd);
     ul->retry.cb = listener_retry_cb;
     MK_ASSERT(uv_poll_init(&ul->env->loop, &ul->poll, fd) == 0);
     uv_poll_start(&ul->poll, UV_READABLE, listener_poll_cb);
