@@ -67,7 +67,8 @@ blake3_dep = declare_dependency(
 inc = include_directories('include', 'src')
 mosaik_src = []
 foreach layer : ['base', 'codec', 'crypto', 'env', 'uv', 'net', 'attest', 'emulator', 'discovery',
-                 'tickets', 'witness', 'store', 'consensus', 'collections', 'group', 'streams',
+                 'tickets', 'witness', 'store', 'consensus', 'collections', 'state', 'reader',
+                 'group', 'streams',
                  'http', 'node', 'coalition', 'linear']
   subdir('src' / layer)
 endforeach

@@ -6,6 +6,10 @@
 #include <coalition/file.h>
 #include <mosaik/network.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** Reads what a user names to bind through: a coalition file; an organism file, as a coalition of
  * that one member under its own name; or a directory of `coalition up`, as its local.toml. Fails as
  * the loader and coa_coalition_file_parse() do. End with coa_coalition_file_done(). */
@@ -60,5 +64,9 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
  * runs. 0; MK_ECONFLICT, MK_ELIMIT, MK_EINVALID as mk_issuer_book_add. */
 int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids,
                      struct mk_issuer_book *book, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

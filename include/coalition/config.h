@@ -20,6 +20,10 @@
 #include <coalition/identity.h>
 #include <coalition/modules.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 MK_SEQ_DECLARE(coa_lattice_refs, coa_lattice_ref)
 MK_SEQ_DECLARE(coa_organism_refs, coa_organism_ref)
 
@@ -175,5 +179,9 @@ void coa_coalition_encode(const struct coa_coalition_config *c, struct mk_buf *o
 /** Back, checked (coa_coalition_check). Lent from in and arena. MK_EMALFORMED. */
 int coa_coalition_decode(struct coa_coalition_config *ret, struct mk_bytes in,
                          struct mk_arena *arena, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_CONFIG_H */

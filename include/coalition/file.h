@@ -8,6 +8,10 @@
 
 #include <coalition/config.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define COA_FILE_MAX (4u << 20)        /* bytes of a TOML file */
 #define COA_SERIALISED_MAX (16u << 20) /* bytes of the hex of a serialised config */
 
@@ -228,5 +232,9 @@ int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes byt
 
 /** A contact from text. MK_EMALFORMED with the rule. address is borrowed, not copied. */
 int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_FILE_H */

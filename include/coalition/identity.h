@@ -7,6 +7,10 @@
 
 #include <mosaik/records.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define COA_SCHEMA_VERSION 1u
 /** id("coalition.root.v1"), usable in a static initialiser. */
 #define COA_ROOT_SEED_INIT                                                                      \
@@ -110,5 +114,9 @@ struct mk_id coa_targeted_draw(const uint8_t beacon_value[32], struct mk_bytes d
 /** The same with our own domain: module_id || u64le round || label. */
 struct mk_id coa_draw(const uint8_t beacon_value[32], const struct mk_id *module_id, uint64_t round,
                       struct mk_str label);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_IDENTITY_H */

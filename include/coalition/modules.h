@@ -8,6 +8,10 @@
 
 #include <coalition/identity.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define COA_CONTENT_MAX (4u << 20)   /* bytes of a content */
 #define COA_MEMBERS_MAX 65536u       /* lattices, organisms, entries of a catalogue */
 #define COA_PAIRS_MAX 64u            /* pairs of a feed: one surface each */
@@ -191,5 +195,9 @@ struct coa_surfaces {
 struct coa_surfaces coa_module_surfaces(enum coa_module_kind kind);
 /** The id of a surface under a stable id (a module's is its module_root). */
 struct mk_id coa_surface_id_of(const struct coa_surface *s, const struct mk_id *stable_id);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_MODULES_H */

@@ -5,6 +5,10 @@
 
 #include <mosaik/records.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 static inline struct mk_retirement_instant coa_at_sequence(uint64_t seq)
 {
     return (struct mk_retirement_instant){.tag = mk_retirement_instant_AtSequence,
@@ -42,5 +46,9 @@ coa_operator_exit(struct mk_retirement_instant effective_at)
     return (struct mk_retirement_marker){.effective_at = effective_at,
                                          .reason = {.tag = mk_retirement_reason_OperatorExit}};
 }
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_RETIREMENT_H */

@@ -40,6 +40,10 @@
 #include <mosaik/machine.h>
 #include <mosaik/node.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct coa_tree; /* a TOML or JSON value with its place */
 struct mk_metric;
 
@@ -229,5 +233,9 @@ int coa_oracle_rule(const void *value, struct mk_fault *reterr);
         .type = &coa_oracle_content_type, .needs = "pairs sources", .shorten = coa_oracle_shorten, \
         .check = coa_oracle_rule                                                                   \
     }
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_SERVICE_H */

@@ -9,6 +9,10 @@
 
 #include <mosaik/records.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define COA_DELEGATIONS_MAX 256u
 
 /* The admission boundary: how a member comes to be bound. */
@@ -114,5 +118,9 @@ bool coa_sovereignty_is_substrate_enforced(const struct coa_sovereignty *s);    
 bool coa_sovereignty_is_substrate_consistent(const struct coa_sovereignty *s);  /* not Absolute */
 bool coa_revocability_is_substrate_enforced(const struct coa_revocability *r);  /* AtWill,
                                                                                    OnRotation */
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_STANCE_H */

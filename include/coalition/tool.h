@@ -19,6 +19,10 @@
 #include <coalition/file.h>
 #include <mosaik/network.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct coa_tool;
 
 /** A command. Its parser and its help are made from these texts. In `usage`:
@@ -110,5 +114,9 @@ int coa_tool_error(struct coa_tool *t, int err, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /** Complains of a wrong argument and points to --help; returns 2. */
 int coa_tool_misuse(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* COALITION_TOOL_H */

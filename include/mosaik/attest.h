@@ -20,6 +20,10 @@
 
 #include <assert.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_QUOTE_MAX 32768u            /* bytes, trailing ones too; what configfs-tsm can give */
 #define MK_COLLATERAL_DOC_MAX 2097152u /* bytes of one document of collateral */
 #define MK_COLLATERAL_MAX 256u         /* TCB infos, identities, lists and certificates, each */
@@ -297,5 +301,9 @@ struct mk_eventlog_result {
  * MK_ENOTSUP (no SHA-384 in it). */
 int mk_eventlog_replay(struct mk_eventlog_result *ret, struct mk_bytes log,
                        struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_ATTEST_H */

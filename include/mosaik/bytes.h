@@ -10,6 +10,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** Borrowed bytes. p may be NULL when n is 0. */
 struct mk_bytes {
     const uint8_t *p;
@@ -90,5 +94,9 @@ int mk_unhex(void *out, size_t n, const char *digits, size_t n_digits);
 bool mk_utf8_valid(const void *p, size_t n);
 
 #define mk_container_of(ptr, type, member) ((type *)(void *)((char *)(ptr)-offsetof(type, member)))
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_BYTES_H */

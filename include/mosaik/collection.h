@@ -35,6 +35,10 @@
 #include <mosaik/machine.h>
 #include <mosaik/network.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /* --- writes -------------------------------------------------------------------------- */
 
 MK_BLOB_DECLARE(mk_op_key)   /* pc(K), up to MK_KEY_MAX */
@@ -243,5 +247,9 @@ int mk_collection_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *s
                               struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms,
                               struct mk_bytes *ret, struct mk_arena *arena,
                               struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_COLLECTION_H */

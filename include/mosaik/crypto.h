@@ -12,6 +12,10 @@
 
 #include <mosaik/key.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** SHA-2 (FIPS 180-4), and Keccak-256 as Ethereum has it: the original padding, not SHA3-256's. */
 void mk_sha256(uint8_t ret[32], struct mk_bytes x);
 void mk_sha512(uint8_t ret[64], struct mk_bytes x);
@@ -139,5 +143,9 @@ int mk_evm_recover(uint8_t ret_address[20], const uint8_t digest[32], const uint
  * MK_EINVALID: it is no RSA key of 2048 to 8192 bits. */
 int mk_rs256_sign(struct mk_buf *out, struct mk_bytes pem, struct mk_bytes message,
                   struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_CRYPTO_H */

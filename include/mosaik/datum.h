@@ -37,6 +37,10 @@
 #include <mosaik/error.h>
 #include <mosaik/id.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 enum mk_kind {
     MK_KIND_U8,
     MK_KIND_U16,
@@ -319,5 +323,9 @@ uint64_t mk_read_u64le(struct mk_reader *r);
 uint64_t mk_read_varint(struct mk_reader *r);                 /* minimal LEB128, at most 64 bits */
 struct mk_bytes mk_read_bytes(struct mk_reader *r, size_t n); /* lent */
 void mk_put_varint(struct mk_buf *b, uint64_t v);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_DATUM_H */

@@ -11,6 +11,10 @@
 #include <mosaik/ticket.h>
 #include <mosaik/world.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /* --- who it is, and when ---------------------------------------------------------------------- */
 
 /** Unix ms, by the clock from which this member proposes machine time. It never goes back while the
@@ -99,5 +103,9 @@ void mk_took(struct mk_took *t, uint64_t ns);
 /** As mk_metric_put(), of a histogram. */
 void mk_metric_took(struct mk_metrics *m, const struct mk_metric *of, const char *const *labels,
                     const struct mk_took *t);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_DRIVER_H */

@@ -14,6 +14,10 @@
 #include <mosaik/error.h>
 #include <mosaik/records.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_emulator;
 
 /** Of every certificate of an emulator, so that nobody takes one for Intel's. */
@@ -38,5 +42,9 @@ int mk_emulator_collateral(const struct mk_emulator *e, uint64_t issued_s, uint6
 /** A quote of data, version 4, appended. MK_EIO. */
 int mk_emulator_quote(const struct mk_emulator *e, const uint8_t data[64], struct mk_buf *out,
                       struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_EMULATOR_H */

@@ -11,6 +11,10 @@
 #include <stdarg.h>
 #include <stddef.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_ERR_MAP(X)                                                           \
     X(NOMEM, -1, "out of memory")                                               \
     X(INVALID, -2, "invalid argument")                                          \
@@ -60,5 +64,9 @@ const char *mk_strerror(int err);
  * so that `return mk_fault(f, MK_EINVALID, "...")` reads well. */
 int mk_fault(struct mk_fault *f, int err, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_ERROR_H */

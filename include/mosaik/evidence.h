@@ -24,6 +24,10 @@
 #include <mosaik/network.h>
 #include <mosaik/records.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_EVIDENCE_MAX 16u                  /* pieces beside one command */
 #define MK_EVIDENCE_PAYLOAD_MAX (64u << 10)  /* bytes of a cited commit, but see payload_max */
 #define MK_EVIDENCE_CHAIN_MAX 64u            /* changes of the roster in one piece */
@@ -197,5 +201,9 @@ int mk_evidence_page_wait(struct mk_bond *b, const struct mk_evidence_surface *s
 /** The clock of a commit's payload; MK_ENOTFOUND: it has none of its own. */
 int mk_evidence_clock(const struct mk_evidence_surface *s, uint64_t index, bool marker,
                       struct mk_bytes payload, uint64_t *ret);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_EVIDENCE_H */

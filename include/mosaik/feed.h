@@ -7,6 +7,10 @@
 #include <mosaik/machine.h>
 #include <mosaik/network.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_feed;
 
 enum mk_feed_from {
@@ -61,5 +65,9 @@ uint64_t mk_feed_lost(const struct mk_feed *f);
  * it begins. Saved after an item was dealt with, nothing is missed and at most that item comes
  * twice. false: nothing is known yet, since no member has served it. */
 bool mk_feed_cursor(const struct mk_feed *f, struct mk_feed_cursor *ret);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_FEED_H */

@@ -16,6 +16,10 @@
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_env;
 
 #define MK_HTTP_HEAD_MAX (32u << 10) /* bytes of a received start line and its fields */
@@ -151,5 +155,9 @@ void mk_http_answer(struct mk_http_asked *a, const struct mk_http_message *m, bo
 void mk_http_part(struct mk_http_asked *a, struct mk_bytes part);
 /** Bytes that wait for the client: a long answer is paced by this. */
 size_t mk_http_unsent(const struct mk_http_asked *a);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_HTTP_H */

@@ -4,6 +4,10 @@
 
 #include <mosaik/bytes.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_id {
     uint8_t b[32];
 };
@@ -61,5 +65,9 @@ void mk_hasher_put_u64le(struct mk_hasher *h, uint64_t v);
 struct mk_id mk_hasher_end(const struct mk_hasher *h);
 
 #define MK_ID_BYTES(idp) MK_BYTES((idp)->b, sizeof(idp)->b)
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_ID_H */

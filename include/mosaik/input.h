@@ -9,6 +9,10 @@
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_env;
 
 enum mk_input_kind {
@@ -54,5 +58,9 @@ int mk_input_open(struct mk_env *e, struct mk_input *in, const struct mk_input_s
 void mk_input_pause(struct mk_input *in, bool paused);
 /** No callback follows. Safe on a zeroed or closed input. */
 void mk_input_close(struct mk_input *in);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_INPUT_H */

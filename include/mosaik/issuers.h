@@ -12,6 +12,10 @@
 
 #include <mosaik/ticket.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_ISSUER_ROOTS_MAX 256u        /* roots a book holds */
 #define MK_ISSUER_EPOCHS_MAX 64u        /* rosters of one root; the oldest goes */
 #define MK_REVOCATION_LIFE_MS 86400000u /* a list counts for 24 h after its version */
@@ -79,5 +83,9 @@ bool mk_issuer_book_state(const struct mk_issuer_book *b, size_t i, struct mk_is
  * it expires, which `status` says. */
 bool mk_issuer_book_is_fresh(const struct mk_issuer_book *b, const struct mk_id *root,
                              uint64_t now_ms);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_ISSUERS_H */

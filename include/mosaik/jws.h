@@ -9,6 +9,10 @@
 #include <mosaik/error.h>
 #include <mosaik/bytes.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_JWS_MAX 8192u /* bytes of a compact token */
 
 #define MK_JWS_ALG_MAP(X) \
@@ -43,5 +47,9 @@ size_t mk_jws_key_len(enum mk_jws_alg alg);
  * MK_EINVALID (the verifier's key is no key); MK_ESIGNATURE. */
 int mk_jws_verify(struct mk_buf *ret_payload, struct mk_bytes token, enum mk_jws_alg alg,
                   struct mk_bytes key, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_JWS_H */

@@ -15,6 +15,10 @@
 #include <mosaik/jws.h>
 #include <mosaik/key.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_JWT_KEYS_MAX 64u        /* of one set */
 #define MK_JWT_JWK_MAX (64u << 10) /* bytes of a JWK or a JWK set */
 #define MK_JWT_SECRET_MAX 1024u    /* bytes of a shared secret */
@@ -82,5 +86,9 @@ int mk_jwt_issue_secret(struct mk_buf *out, struct mk_str alg, struct mk_bytes s
                         struct mk_bytes claims, struct mk_fault *reterr);
 /** The same with EdDSA and a peer's key. */
 void mk_jwt_issue(struct mk_buf *out, const struct mk_key *key, struct mk_bytes claims);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_JWT_H */

@@ -6,6 +6,10 @@
 #include <mosaik/error.h>
 #include <mosaik/id.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** A secret key; wiped by mk_key_done(). Never copied by assignment. */
 struct mk_key {
     struct mk_peer peer; /* public */
@@ -30,5 +34,9 @@ void mk_key_format(const struct mk_key *k, struct mk_buf *out); /* wipe out afte
 void mk_wipe(void *p, size_t n);
 /** Constant time. */
 bool mk_secret_eq(const void *a, const void *b, size_t n);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_KEY_H */

@@ -15,6 +15,10 @@
 
 #include <mosaik/transaction.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_LEASE_TTL_MIN_MS 1000u
 #define MK_LEASE_TTL_MAX_MS (30u * 86400000u)
 #define MK_LEASES_MAX 65536u            /* of one component */
@@ -99,5 +103,9 @@ int mk_lock_wait(struct mk_lease *l, const struct mk_surface_spec *spec, struct 
 /** Removes the key if it is under l. Blocks. MK_ENOTFOUND: it was not. */
 int mk_unlock_wait(struct mk_lease *l, const struct mk_surface_spec *spec, struct mk_bytes key,
                    uint32_t timeout_ms, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_LEASE_H */

@@ -18,6 +18,10 @@
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_LINEAR_OPERATIONS_MAX (1u << 22)
 #define MK_LINEAR_BYTES_MAX (256u << 20) /* of a text */
 
@@ -81,5 +85,9 @@ struct mk_linear_result {
 /** Judges it; limits as above. */
 void mk_linear_check(struct mk_linear *h, struct mk_linear_result *ret,
                      const struct mk_linear_limits *limits);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

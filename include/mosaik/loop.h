@@ -16,6 +16,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_env;
 
 /** Opens a loop.
@@ -44,5 +48,9 @@ void mk_loop_on_signal(struct mk_env *e, void (*cb)(void *arg, int signo), void 
 /** Whoever opened something on e has closed it before: a node or a network that is still open is a
  * mistake of the program, which ends with what it is. NULL is fine. */
 void mk_loop_free(struct mk_env *e);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_LOOP_H */

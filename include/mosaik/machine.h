@@ -14,6 +14,10 @@
 #include <mosaik/datum.h>
 #include <mosaik/records.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_COMMAND_MAX (256u << 10) /* bytes of a command */
 #define MK_ANSWER_MAX (64u << 10)   /* bytes of an answer that is kept for retries */
 #define MK_KEY_MAX 1024u            /* bytes of pc(key) */
@@ -153,5 +157,9 @@ struct mk_machine {
  * all run machines of one signature, and go on running them: the log says which wrote it, and is
  * refused to another. A build that means the same by every command keeps the version. */
 struct mk_id mk_machine_signature(const struct mk_machine_ops *ops);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_MACHINE_H */

@@ -9,6 +9,10 @@
 #include <mosaik/machine.h>
 #include <mosaik/network.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_map;
 
 struct mk_map_cbs {
@@ -49,5 +53,9 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms,
 int mk_map_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *spec, struct mk_bytes key,
                        uint64_t max_age_ms, uint32_t timeout_ms, struct mk_bytes *ret,
                        struct mk_arena *arena, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_MAP_H */

@@ -20,6 +20,10 @@
 #include <mosaik/records.h>
 #include <mosaik/witness.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_network;
 struct mk_bond;
 struct mk_issuer_book;
@@ -223,5 +227,9 @@ void mk_bond_trace_begin(struct mk_bond *b, uint32_t timeout_ms);
  * `committed`, `applied`, `certified`} in microseconds of that member's own clock, those that it
  * reached; or `peer` and `error`. Blocks as above. */
 void mk_bond_trace_end(struct mk_bond *b, uint32_t timeout_ms, struct mk_buf *json);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_NETWORK_H */

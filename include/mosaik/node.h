@@ -12,6 +12,10 @@
 #include <mosaik/network.h>
 #include <mosaik/retention.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_node;
 struct mk_host; /* one component as it runs here; lent to its driver */
 
@@ -232,5 +236,9 @@ int mk_node_recover(struct mk_network *n, struct mk_str address, const struct mk
 /** Hands over every leadership that members of this node hold, for a restart that nobody notices:
  * runs the loop until that is done, or timeout_ms have passed. */
 void mk_node_yield(struct mk_node *n, uint32_t timeout_ms);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_NODE_H */

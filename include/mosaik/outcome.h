@@ -5,6 +5,10 @@
 
 #include <mosaik/datum.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** How new the answer of a query must be. */
 enum mk_read {
     MK_READ_WEAK = 0,   /* what the member that was asked has applied */
@@ -31,5 +35,9 @@ MK_SEQ_DECLARE(mk_commit_refs, mk_commit_ref)
     F(S, mk_commit_refs, commits) /* empty: unchanged */          \
     F(S, mk_blob, answer)         /* the machine's, up to MK_ANSWER_MAX */
 MK_STRUCT_DECLARE(mk_outcome, MK_OUTCOME_TABLE)
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_OUTCOME_H */

@@ -12,6 +12,10 @@
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_env;
 
 #define MK_PROCESS_TEXT_MAX 65536u      /* what a text_max of 0 means */
@@ -44,5 +48,9 @@ int mk_process_write(struct mk_process *p, struct mk_str text);
 /** Sends the group SIGTERM, and SIGKILL after two seconds or when the loop is freed. It does not
  * wait, and no callback follows. Safe on a zeroed or closed process. */
 void mk_process_close(struct mk_process *p);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_PROCESS_H */

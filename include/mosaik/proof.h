@@ -18,6 +18,10 @@
 #include <mosaik/collection.h>
 #include <mosaik/evidence.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_PROOF_MAGIC "mosaik.proof.v1\n" /* the bytes are this text, then pc(Proof) */
 #define MK_PROOF_MAX (8u << 20)            /* bytes, or hex digits */
 #define MK_PROOF_CHAIN_MAX 1024u           /* changes of the roster */
@@ -83,5 +87,9 @@ int mk_proof_decode(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena
                     struct mk_fault *reterr);
 /** Appends the bytes that mk_proof_decode() reads. */
 void mk_proof_encode(struct mk_buf *out, const struct mk_proof *p);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_PROOF_H */

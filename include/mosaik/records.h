@@ -13,6 +13,10 @@
 
 #include <mosaik/datum.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_ROSTER_MAX 15u                /* peers of a roster */
 #define MK_PEER_LIST_MAX 4096u           /* peers of a PeerList or a franchise */
 #define MK_ACL_CLAUSES_MAX 64u           /* clauses of a composition */
@@ -348,5 +352,9 @@ enum mk_attestation_level {
 
 /** The attestation level's name ("Software", ...), NULL when there is no such level. */
 const char *mk_attestation_level_name(uint8_t level);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_RECORDS_H */

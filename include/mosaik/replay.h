@@ -9,6 +9,10 @@
 #include <mosaik/evidence.h>
 #include <mosaik/machine.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_env;
 struct mk_replay;
 
@@ -71,5 +75,9 @@ const struct mk_id *mk_replay_stable_id(const struct mk_replay *r);
  * such surface. */
 int mk_replay_find(const struct mk_replay *r, const struct mk_id *surface,
                    const struct mk_id *commit, uint64_t *ret_index);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_REPLAY_H */

@@ -12,6 +12,10 @@
 #include <mosaik/machine.h>
 #include <mosaik/network.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_RETAIN_COMMITS_MAX (4u << 20) /* of one surface, whatever is promised */
 #define MK_RETAIN_BYTES_MAX (1u << 30)
 
@@ -42,5 +46,9 @@ struct mk_retained {
  * MK_EUNREACHABLE with what was said. */
 int mk_retention_wait(struct mk_bond *b, const struct mk_surface_spec *spec, uint32_t timeout_ms,
                       struct mk_retained *ret, size_t *ret_n, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_RETENTION_H */

@@ -19,6 +19,10 @@
 #include <mosaik/network.h>
 #include <mosaik/ticket.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_STANDING_AGAIN_MS 10000u
 
 #define MK_SCORE_TABLE(F, S)                                     \
@@ -43,5 +47,9 @@ int mk_network_follow(struct mk_network *n, const struct mk_reference *organism,
                       struct mk_fault *reterr);
 /** What a gate of one's own takes; lent until the network closes. */
 struct mk_standing *mk_network_standing(struct mk_network *n);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_STANDING_H */

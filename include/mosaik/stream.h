@@ -32,6 +32,10 @@
 #include <mosaik/network.h>
 #include <mosaik/ticket.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_STREAM_ITEM_MAX (256u << 10)
 #define MK_STREAM_PEER_MAX 16u /* subscriptions of one peer to one producer; above it BUSY */
 
@@ -255,5 +259,9 @@ int mk_gather_open(struct mk_network *n, struct mk_gather **ret, const struct mk
 void mk_gather_close(struct mk_gather *g);
 /** How many producers it is subscribed to now. */
 unsigned mk_gather_subscribed(const struct mk_gather *g);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_STREAM_H */

@@ -8,6 +8,10 @@
 
 #include <mosaik/node.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_survey;
 
 /** A survey of no committee yet; given. n is borrowed. */
@@ -23,5 +27,9 @@ void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms);
  * next mk_survey_ask(). Its address is the peer id alone when no host is known. */
 const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_t committee,
                                                 size_t i);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_SURVEY_H */

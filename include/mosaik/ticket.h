@@ -11,6 +11,10 @@
 #include <mosaik/key.h>
 #include <mosaik/records.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** What a peer shows: its tickets as it sent them. Lent for the call. */
 struct mk_bearer {
     struct mk_peer peer;
@@ -142,5 +146,9 @@ int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_iss
 int mk_jwt_check(struct mk_bytes token, struct mk_str issuer, struct mk_str algorithm,
                  struct mk_bytes key, const struct mk_id *aud, const struct mk_peer *sub,
                  uint64_t now_ms, uint64_t *ret_exp_ms, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_TICKET_H */

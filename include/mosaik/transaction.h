@@ -19,6 +19,10 @@
 
 #include <mosaik/collection.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_TXN_MAX 128u /* comparisons of a transaction, and steps of each branch */
 
 enum mk_txn_target {
@@ -99,5 +103,9 @@ int mk_txn_commit_wait(struct mk_bond *b, const struct mk_txn *t, enum mk_step s
 /** Without blocking: appends the command for mk_execute(). The outcome's answer is decoded with
  * mk_txn_result_type. MK_EINVALID, MK_ELIMIT as above. */
 int mk_txn_command_put(struct mk_buf *out, const struct mk_txn *t, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_TRANSACTION_H */

@@ -34,6 +34,10 @@
 #include <mosaik/node.h>
 #include <mosaik/stream.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_when; /* given by its maker; mk_when_free() */
 
 /* --- use ------------------------------------------------------------------------------- */
@@ -127,5 +131,9 @@ struct mk_when *mk_when_founded(struct mk_host *h); /* it leads, or follows a le
 struct mk_when *mk_when_leads(struct mk_host *h);
 /** This member's own surface is at that version or beyond. */
 struct mk_when *mk_when_applied(struct mk_host *h, unsigned surface, uint64_t version);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_WHEN_H */

@@ -15,6 +15,10 @@
 #include <mosaik/emulator.h>
 #include <mosaik/ticket.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define MK_TSM_DIR "/sys/kernel/config/tsm/report"
 
 enum mk_quote_source {
@@ -72,5 +76,9 @@ void mk_witness_status(const struct mk_witness *w, struct mk_witness_status *ret
 /** Evidence of a peer that was asked, by number; false past the last. Lent. */
 bool mk_witness_peer(const struct mk_witness *w, unsigned i, struct mk_peer *ret_peer,
                      const struct mk_evidence **ret);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_WITNESS_H */

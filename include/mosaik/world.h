@@ -25,6 +25,10 @@
 
 #include <mosaik/bytes.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct mk_env; /* a loop, and the world behind it */
 
 /* --- lists: for whoever has many of something, and for the requests below --------------------- */
@@ -131,5 +135,9 @@ void mk_work_start(struct mk_env *e, struct mk_work *w);
 /** done is not called any more; waits for a run that is under way. Safe on a zeroed one and
  * on one that is done. */
 void mk_work_cancel(struct mk_work *w);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_WORLD_H */

@@ -11,6 +11,10 @@
 #include <mosaik/machine.h>
 #include <mosaik/map.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define ATLAS_HINTS_MAX 16u /* endpoint hints of a card */
 #define ATLAS_HINT_MAX 256u /* bytes of one */
 #define ATLAS_VERSION_STEP_MAX (1ull << 32)
@@ -100,5 +104,9 @@ int atlas_successor(const struct mk_map *m, const struct mk_id *stable_id,
  * stored card's version is as high, read it again. */
 int atlas_publish_wait(struct mk_bond *b, const struct atlas_card *card, uint32_t timeout_ms,
                        struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_ATLAS_H */

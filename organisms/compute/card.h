@@ -6,6 +6,10 @@
 #include <mosaik/datum.h>
 #include <mosaik/key.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define COMPUTE_LIST_MAX 16u              /* regions, rates or schemes of a card */
 #define COMPUTE_TEXT_MAX 512u             /* bytes of a region, a backend or a scheme */
 #define COMPUTE_QUOTE_MAX (32u << 10)     /* bytes of a card's quote */
@@ -70,5 +74,9 @@ void compute_sign(const struct mk_type *type, void *value, const char *tag,
                   const struct mk_id *module_id, const struct mk_key *key);
 int compute_verify(const struct mk_type *type, const void *value, const char *tag,
                    const struct mk_id *module_id, const struct mk_peer *signer);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_COMPUTE_CARD_H */

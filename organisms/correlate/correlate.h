@@ -8,6 +8,10 @@
 
 #include "span/span.h"
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define CORRELATE_TABLE(F, S)                                   \
     F(S, span_frame, frame) /* its voices are price feeds */    \
     F(S, mk_name, base)     /* their surface is "base/quote" */ \
@@ -53,5 +57,9 @@ int correlate_check(const void *content, struct mk_fault *reterr);
 /** The machine for a content, which is copied; its driver is span_driver_new(). MK_EMALFORMED. */
 int correlate_machine_new(struct mk_machine **ret, const struct correlate *content,
                           struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_CORRELATE_H */

@@ -15,6 +15,10 @@
 #include "price-feed/price_feed.h"
 #include <mosaik/evidence.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** Whose price of which pair (by its number in the content). */
 #define ORACLE_SOURCE_TABLE(F, S) \
     F(S, mk_member_id, member)    \
@@ -45,5 +49,9 @@ const char *const *oracle_names(const struct coa_pairs *pairs, struct mk_arena *
 
 /** What its driver states; ends with a zero. */
 extern const struct mk_metric oracle_metrics[];
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_ORACLE_H */

@@ -15,6 +15,10 @@
 #include <mosaik/machine.h>
 #include <mosaik/driver.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define PRICE_FEED_BATCH_MAX 256u /* quotes of one command */
 
 /* --- shapes -------------------------------------------------------------------------- */
@@ -77,5 +81,9 @@ int price_feed_next_wait(struct mk_feed *f, struct price_tick *ret, uint32_t tim
 
 /** What its driver states; ends with a zero. */
 extern const struct mk_metric price_feed_metrics[];
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_PRICE_FEED_H */

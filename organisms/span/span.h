@@ -17,6 +17,10 @@
 #include <mosaik/driver.h>
 #include <mosaik/evidence.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define SPAN_CITED_MAX 3u         /* surfaces of one member */
 #define SPAN_MEMBERS_MAX 64u      /* members that a content names */
 #define SPAN_DEPLOYMENTS_MAX 240u /* ever enrolled, of all members together */
@@ -190,5 +194,9 @@ int span_service_driver(struct mk_driver **ret, const struct coa_start *s, struc
     {"span_data_total", "outcome", "Commits of members, by what became of them.", true},           \
     {"span_lost_total", "", "Commits of members that were never observed.", true}
 /* clang-format on */
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_SPAN_H */

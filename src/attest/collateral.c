@@ -59,7 +59,8 @@ uint64_t mk_collateral_expires_s(const struct mk_collateral *c)
 }
 
 /* Room for one more item of an array; MK_ELIMIT. */
-static int grow(void **array, size_t n, size_t size, const char *what, struct mk_fault *reterr)
+static int collateral_grow(void **array, size_t n, size_t size, const char *what,
+                           struct mk_fault *reterr)
 {
     if (n == MK_COLLATERAL_MAX)
         return mk_fault(reterr, MK_ELIMIT, "collateral: more than %u %s", MK_COLLATERAL_MAX, what);
@@ -70,7 +71,8 @@ static int grow(void **array, size_t n, size_t size, const char *what, struct mk
 
 /* --- certificates ---------------------------------------------------------------------------- */
 
-static int add_certificate(struct mk_collateral *c, struct mk_bytes der, struct mk_fault *reterr)
+static int collateral_add_certificate(struct mk_collateral *c, struct mk_bytes der,
+                                      struct mk_fault *reterr)
 {
     struct signer_item *item;
     struct x509_cert cert;
@@ -85,7 +87,8 @@ static int add_certificate(struct mk_collateral *c, struct mk_bytes der, struct 
     rv = cert.is_ca ? mk_root_check_ca(c->root, &cert, reterr)
                     : mk_root_signed(c->root, &cert, reterr);
     if (rv == 0)
-        rv = grow((void **)&c->signers, c->n_signers, sizeof *c->signers, "certificates", reterr);
+        rv = collateral_grow((void **)&c->signers, c->n_signers, sizeof *c->signers, "certificates",
+                             reterr);
     if (rv != 0)
         return rv;
     item = &c->signers[c->n_signers++];
@@ -96,8 +99,8 @@ static int add_certificate(struct mk_collateral *c, struct mk_bytes der, struct 
 /* --- revocation lists --------------------------------------------------------------------------
  */
 
-static bool signs(const struct x509_cert *s, struct mk_bytes message, struct mk_bytes der,
-                  const uint8_t *raw)
+static bool collateral_signs(const struct x509_cert *s, struct mk_bytes message,
+                             struct mk_bytes der, const uint8_t *raw)
 {
     struct evp_pkey_st *key = mk_p256_key(s->key);
     bool ok = key != NULL && (raw != NULL ? mk_p256_verify(key, message, raw)
@@ -108,7 +111,8 @@ static bool signs(const struct x509_cert *s, struct mk_bytes message, struct mk_
 }
 
 /* Who signed the list: the root or a CA of that name. */
-static const struct x509_cert *crl_signer(const struct mk_collateral *c, const struct x509_crl *crl)
+static const struct x509_cert *collateral_crl_signer(const struct mk_collateral *c,
+                                                     const struct x509_crl *crl)
 {
     if (mk_bytes_eq(crl->issuer, c->root->cert.subject) &&
         mk_p256_verify_der(c->root->key, crl->signed_part, crl->signature))
@@ -118,7 +122,7 @@ static const struct x509_cert *crl_signer(const struct mk_collateral *c, const s
 
         if (s->is_ca && (!s->has_usage || (s->usage & X509_CRL_SIGN) != 0) &&
             mk_bytes_eq(s->subject, crl->issuer) &&
-            signs(s, crl->signed_part, crl->signature, NULL))
+            collateral_signs(s, crl->signed_part, crl->signature, NULL))
             return s;
     }
     return NULL;
@@ -134,15 +138,15 @@ struct crl_item *mk_collateral_list(const struct mk_collateral *c, const uint8_t
 }
 
 /* Is the new one to replace the old? 0; MK_EEXISTS: the same age; MK_ESTALE. */
-static int newer(uint64_t fresh, uint64_t old, const char *what, struct mk_fault *reterr)
+static int collateral_newer(uint64_t fresh, uint64_t old, const char *what, struct mk_fault *reterr)
 {
     if (fresh < old)
         return mk_fault(reterr, MK_ESTALE, "%s: older than the one that is known", what);
     return fresh == old ? MK_EEXISTS : 0;
 }
 
-static int put_list(struct mk_collateral *c, const struct x509_crl *crl,
-                    const struct x509_cert *signer, struct mk_fault *reterr)
+static int collateral_put_list(struct mk_collateral *c, const struct x509_crl *crl,
+                               const struct x509_cert *signer, struct mk_fault *reterr)
 {
     struct seen_item seen = {.kind = SEEN_LIST, .issued = crl->this_update};
     struct crl_item *item;
@@ -156,9 +160,9 @@ static int put_list(struct mk_collateral *c, const struct x509_crl *crl,
         return rv;
     item = mk_collateral_list(c, id);
     if (item != NULL)
-        rv = newer(crl->this_update, item->crl.this_update, "revocation list", reterr);
+        rv = collateral_newer(crl->this_update, item->crl.this_update, "revocation list", reterr);
     else
-        rv = grow((void **)&c->lists, c->n_lists, sizeof *c->lists, "lists", reterr);
+        rv = collateral_grow((void **)&c->lists, c->n_lists, sizeof *c->lists, "lists", reterr);
     if (rv == 0)
         rv = mk_seen_note(c, &seen, reterr);
     if (rv != 0)
@@ -172,7 +176,8 @@ static int put_list(struct mk_collateral *c, const struct x509_crl *crl,
     return mk_x509_crl_parse(&item->crl, mk_buf_bytes(&item->der), reterr);
 }
 
-static int add_list(struct mk_collateral *c, struct mk_bytes der, struct mk_fault *reterr)
+static int collateral_add_list(struct mk_collateral *c, struct mk_bytes der,
+                               struct mk_fault *reterr)
 {
     const struct x509_cert *signer;
     struct x509_crl crl;
@@ -181,19 +186,20 @@ static int add_list(struct mk_collateral *c, struct mk_bytes der, struct mk_faul
 
     if (rv != 0)
         return rv;
-    signer = crl_signer(c, &crl);
+    signer = collateral_crl_signer(c, &crl);
     if (signer == NULL)
         return mk_fault(reterr, MK_ESIGNATURE,
                         "revocation list of \"%s\": not signed by a known certificate of that name",
                         mk_x509_common_name(crl.issuer, name));
-    return put_list(c, &crl, signer, reterr);
+    return collateral_put_list(c, &crl, signer, reterr);
 }
 
 /* --- signed JSON --------------------------------------------------------------------------------
  */
 
 /* The certificate that signed it: below the root, no CA, and named for this. */
-static const struct x509_cert *json_signer(const struct mk_collateral *c, const struct piece *p)
+static const struct x509_cert *collateral_json_signer(const struct mk_collateral *c,
+                                                      const struct piece *p)
 {
     char name[64];
 
@@ -203,15 +209,15 @@ static const struct x509_cert *json_signer(const struct mk_collateral *c, const 
         if (!s->is_ca && s->sgx.p == NULL &&
             strstr(mk_x509_common_name(s->subject, name), "TCB Signing") != NULL &&
             (!s->has_usage || (s->usage & X509_DIGITAL_SIGNATURE) != 0) &&
-            signs(s, p->bytes, MK_BYTES(NULL, 0), p->signature))
+            collateral_signs(s, p->bytes, MK_BYTES(NULL, 0), p->signature))
             return s;
     }
     return NULL;
 }
 
 /* What a document relies on besides itself. */
-static void head_signed_by(struct tcb_head *h, const struct x509_cert *signer,
-                           const struct mk_quote_root *root)
+static void collateral_head_signed_by(struct tcb_head *h, const struct x509_cert *signer,
+                                      const struct mk_quote_root *root)
 {
     mk_span_narrow(&h->span, signer->not_before, signer->not_after);
     mk_span_narrow(&h->span, root->cert.not_before, root->cert.not_after);
@@ -220,8 +226,8 @@ static void head_signed_by(struct tcb_head *h, const struct x509_cert *signer,
 }
 
 /* The head's date narrowed by its signer's is not its own. */
-static struct seen_item seen_of(const struct tcb_head *h, enum seen_kind kind,
-                                const uint8_t fmspc[6])
+static struct seen_item collateral_seen_of(const struct tcb_head *h, enum seen_kind kind,
+                                           const uint8_t fmspc[6])
 {
     struct seen_item s = {.kind = (uint8_t)kind, .issued = h->issued, .evaluation = h->evaluation};
 
@@ -231,7 +237,7 @@ static struct seen_item seen_of(const struct tcb_head *h, enum seen_kind kind,
     return s;
 }
 
-static int put_info(struct mk_collateral *c, struct tcb_info *t, struct mk_fault *reterr)
+static int collateral_put_info(struct mk_collateral *c, struct tcb_info *t, struct mk_fault *reterr)
 {
     int rv;
 
@@ -240,20 +246,21 @@ static int put_info(struct mk_collateral *c, struct tcb_info *t, struct mk_fault
 
         if (old->head.tee != t->head.tee || memcmp(old->fmspc, t->fmspc, sizeof t->fmspc) != 0)
             continue;
-        rv = newer(t->head.span.from, old->head.span.from, "TCB info", reterr);
+        rv = collateral_newer(t->head.span.from, old->head.span.from, "TCB info", reterr);
         if (rv == 0) {
             c->infos[i] = t;
             mk_tcb_info_free(old);
         }
         return rv;
     }
-    rv = grow((void **)&c->infos, c->n_infos, sizeof *c->infos, "TCB infos", reterr);
+    rv = collateral_grow((void **)&c->infos, c->n_infos, sizeof *c->infos, "TCB infos", reterr);
     if (rv == 0)
         c->infos[c->n_infos++] = t;
     return rv;
 }
 
-static int put_identity(struct mk_collateral *c, struct qe_identity *q, struct mk_fault *reterr)
+static int collateral_put_identity(struct mk_collateral *c, struct qe_identity *q,
+                                   struct mk_fault *reterr)
 {
     int rv;
 
@@ -262,22 +269,22 @@ static int put_identity(struct mk_collateral *c, struct qe_identity *q, struct m
 
         if (old->head.tee != q->head.tee)
             continue;
-        rv = newer(q->head.span.from, old->head.span.from, "QE identity", reterr);
+        rv = collateral_newer(q->head.span.from, old->head.span.from, "QE identity", reterr);
         if (rv == 0) {
             c->identities[i] = q;
             mk_qe_identity_free(old);
         }
         return rv;
     }
-    rv =
-        grow((void **)&c->identities, c->n_identities, sizeof *c->identities, "identities", reterr);
+    rv = collateral_grow((void **)&c->identities, c->n_identities, sizeof *c->identities,
+                         "identities", reterr);
     if (rv == 0)
         c->identities[c->n_identities++] = q;
     return rv;
 }
 
-static int add_info(struct mk_collateral *c, const struct piece *p, const struct x509_cert *signer,
-                    struct mk_fault *reterr)
+static int collateral_add_info(struct mk_collateral *c, const struct piece *p,
+                               const struct x509_cert *signer, struct mk_fault *reterr)
 {
     struct seen_item seen;
     struct tcb_info *t;
@@ -285,11 +292,11 @@ static int add_info(struct mk_collateral *c, const struct piece *p, const struct
 
     if (rv != 0)
         return rv;
-    seen = seen_of(&t->head, SEEN_INFO, t->fmspc);
-    head_signed_by(&t->head, signer, c->root);
+    seen = collateral_seen_of(&t->head, SEEN_INFO, t->fmspc);
+    collateral_head_signed_by(&t->head, signer, c->root);
     rv = mk_seen_check(c, &seen, "TCB info", reterr);
     if (rv == 0)
-        rv = put_info(c, t, reterr);
+        rv = collateral_put_info(c, t, reterr);
     if (rv != 0) {
         mk_tcb_info_free(t);
     } else {
@@ -299,8 +306,8 @@ static int add_info(struct mk_collateral *c, const struct piece *p, const struct
     return rv == MK_EEXISTS ? 0 : rv;
 }
 
-static int add_identity(struct mk_collateral *c, const struct piece *p,
-                        const struct x509_cert *signer, struct mk_fault *reterr)
+static int collateral_add_identity(struct mk_collateral *c, const struct piece *p,
+                                   const struct x509_cert *signer, struct mk_fault *reterr)
 {
     struct seen_item seen;
     struct qe_identity *q;
@@ -308,11 +315,11 @@ static int add_identity(struct mk_collateral *c, const struct piece *p,
 
     if (rv != 0)
         return rv;
-    seen = seen_of(&q->head, SEEN_IDENTITY, NULL);
-    head_signed_by(&q->head, signer, c->root);
+    seen = collateral_seen_of(&q->head, SEEN_IDENTITY, NULL);
+    collateral_head_signed_by(&q->head, signer, c->root);
     rv = mk_seen_check(c, &seen, "QE identity", reterr);
     if (rv == 0)
-        rv = put_identity(c, q, reterr);
+        rv = collateral_put_identity(c, q, reterr);
     if (rv != 0) {
         mk_qe_identity_free(q);
     } else {
@@ -322,51 +329,53 @@ static int add_identity(struct mk_collateral *c, const struct piece *p,
     return rv == MK_EEXISTS ? 0 : rv;
 }
 
-static int add_json(struct mk_collateral *c, const struct piece *p, struct mk_fault *reterr)
+static int collateral_add_json(struct mk_collateral *c, const struct piece *p,
+                               struct mk_fault *reterr)
 {
     const char *what = p->kind == PIECE_TCB_INFO ? "TCB info" : "QE identity";
-    const struct x509_cert *signer = json_signer(c, p);
+    const struct x509_cert *signer = collateral_json_signer(c, p);
 
     if (signer == NULL)
         return mk_fault(reterr, MK_ESIGNATURE,
                         "%s: not signed by a TCB signing certificate of this root", what);
-    return p->kind == PIECE_TCB_INFO ? add_info(c, p, signer, reterr)
-                                     : add_identity(c, p, signer, reterr);
+    return p->kind == PIECE_TCB_INFO ? collateral_add_info(c, p, signer, reterr)
+                                     : collateral_add_identity(c, p, signer, reterr);
 }
 
 /* --- documents ------------------------------------------------------------------------------- */
 
-static int add_piece(struct mk_collateral *c, const struct piece *p, struct mk_fault *reterr)
+static int collateral_add_piece(struct mk_collateral *c, const struct piece *p,
+                                struct mk_fault *reterr)
 {
     switch (p->kind) {
     case PIECE_CERTIFICATE:
-        return add_certificate(c, p->bytes, reterr);
+        return collateral_add_certificate(c, p->bytes, reterr);
     case PIECE_CRL:
-        return add_list(c, p->bytes, reterr);
+        return collateral_add_list(c, p->bytes, reterr);
     case PIECE_TCB_INFO:
     case PIECE_QE_IDENTITY:
         break;
     }
-    return add_json(c, p, reterr);
+    return collateral_add_json(c, p, reterr);
 }
 
 /* Keeps the first fault; that something is older than what is known is the least of them. */
-static void keep_fault(int *rv, int err, struct mk_fault *reterr, const char *text)
+static void collateral_keep_fault(int *rv, int err, struct mk_fault *reterr, const char *text)
 {
     if (err != 0 && (*rv == 0 || (*rv == MK_ESTALE && err != MK_ESTALE)))
         *rv = mk_fault(reterr, err, "%s", text);
 }
 
 /* All pieces of a kind, of all documents. */
-static void add_kind(struct mk_collateral *c, const struct pieces *docs, size_t n,
-                     enum piece_kind kind, int *rv, struct mk_fault *reterr)
+static void collateral_add_kind(struct mk_collateral *c, const struct pieces *docs, size_t n,
+                                enum piece_kind kind, int *rv, struct mk_fault *reterr)
 {
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; k < docs[i].n; k++) {
             struct mk_fault why = {{0}};
-            int err = docs[i].v[k].kind == kind ? add_piece(c, &docs[i].v[k], &why) : 0;
+            int err = docs[i].v[k].kind == kind ? collateral_add_piece(c, &docs[i].v[k], &why) : 0;
 
-            keep_fault(rv, err, reterr, why.text);
+            collateral_keep_fault(rv, err, reterr, why.text);
         }
     }
 }
@@ -392,8 +401,8 @@ int mk_collateral_add(struct mk_collateral *c, const struct mk_bytes *docs, size
                               why.text);
     }
     for (enum piece_kind k = PIECE_CERTIFICATE; k <= PIECE_QE_IDENTITY; k++)
-        add_kind(c, parts, n, k, &rv, reterr);
-    keep_fault(&rv, unread_rv, reterr, unread.text); /* last: it may be a stray README */
+        collateral_add_kind(c, parts, n, k, &rv, reterr);
+    collateral_keep_fault(&rv, unread_rv, reterr, unread.text); /* last: it may be a stray README */
     for (size_t i = 0; i < n; i++)
         mk_pieces_done(&parts[i]);
     mk_free(parts);

@@ -14,8 +14,8 @@ struct used {
     const struct qe_identity *qe;
 };
 
-static const struct tcb_info *find_info(const struct mk_collateral *c, enum mk_tee tee,
-                                        const uint8_t fmspc[6])
+static const struct tcb_info *collateral_find_info(const struct mk_collateral *c, enum mk_tee tee,
+                                                   const uint8_t fmspc[6])
 {
     for (size_t i = 0; i < c->n_infos; i++) {
         if (c->infos[i]->head.tee == tee && memcmp(c->infos[i]->fmspc, fmspc, 6) == 0)
@@ -24,7 +24,8 @@ static const struct tcb_info *find_info(const struct mk_collateral *c, enum mk_t
     return NULL;
 }
 
-static const struct qe_identity *find_identity(const struct mk_collateral *c, enum mk_tee tee)
+static const struct qe_identity *collateral_find_identity(const struct mk_collateral *c,
+                                                          enum mk_tee tee)
 {
     for (size_t i = 0; i < c->n_identities; i++) {
         if (c->identities[i]->head.tee == tee)
@@ -33,16 +34,16 @@ static const struct qe_identity *find_identity(const struct mk_collateral *c, en
     return NULL;
 }
 
-static int find_all(struct used *u, const struct mk_collateral *c, enum mk_tee tee,
-                    const struct pck *pck, struct mk_fault *reterr)
+static int collateral_find_all(struct used *u, const struct mk_collateral *c, enum mk_tee tee,
+                               const struct pck *pck, struct mk_fault *reterr)
 {
     const struct crl_item *root = mk_collateral_list(c, c->root->id);
     const struct crl_item *ca = mk_collateral_list(c, pck->ca);
     char fmspc[13];
 
     mk_hex(fmspc, pck->platform.fmspc, 6);
-    u->info = find_info(c, tee, pck->platform.fmspc);
-    u->qe = find_identity(c, tee);
+    u->info = collateral_find_info(c, tee, pck->platform.fmspc);
+    u->qe = collateral_find_identity(c, tee);
     if (root == NULL || ca == NULL)
         return mk_fault(reterr, MK_EREFUSED, "collateral: there is no revocation list of the %s",
                         root == NULL ? "root" : "PCK's CA");
@@ -58,8 +59,8 @@ static int find_all(struct used *u, const struct mk_collateral *c, enum mk_tee t
 }
 
 /* Every date; of several that have passed, the one that passed first is told. */
-static int check_dates(const struct used *u, uint64_t now_s, struct mk_quote_verdict *v,
-                       struct mk_fault *reterr)
+static int collateral_check_dates(const struct used *u, uint64_t now_s, struct mk_quote_verdict *v,
+                                  struct mk_fault *reterr)
 {
     const struct {
         struct span span;
@@ -87,7 +88,8 @@ static int check_dates(const struct used *u, uint64_t now_s, struct mk_quote_ver
     return 0;
 }
 
-static int check_revocation(const struct used *u, const struct pck *pck, struct mk_fault *reterr)
+static int collateral_check_revocation(const struct used *u, const struct pck *pck,
+                                       struct mk_fault *reterr)
 {
     const struct tcb_head *heads[] = {&u->info->head, &u->qe->head};
 
@@ -112,10 +114,10 @@ int mk_collateral_judge(const struct mk_collateral *c, const struct mk_quote_roo
 
     if (memcmp(c->root->id, root->id, sizeof root->id) != 0)
         return mk_fault(reterr, MK_EREFUSED, "collateral: of another root");
-    rv = find_all(&u, c, q->tee, pck, reterr);
+    rv = collateral_find_all(&u, c, q->tee, pck, reterr);
     if (rv == 0)
-        rv = check_dates(&u, now_s, v, reterr);
+        rv = collateral_check_dates(&u, now_s, v, reterr);
     if (rv == 0)
-        rv = check_revocation(&u, pck, reterr);
+        rv = collateral_check_revocation(&u, pck, reterr);
     return rv != 0 ? rv : mk_tcb_judge(u.info, u.qe, q, pck, v, reterr);
 }

@@ -7,7 +7,7 @@
 #define DAYS_TO_1970 719468u
 #define UNIX_END 253402300799u /* the last second of 9999 */
 
-static unsigned month_days(unsigned year, unsigned month)
+static unsigned dates_month_days(unsigned year, unsigned month)
 {
     static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
     bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
@@ -20,7 +20,8 @@ int mk_date_to_unix(uint64_t *ret, const struct date *d)
     uint64_t year, month, days;
 
     if (d->year < 1970 || d->year > 9999 || d->month < 1 || d->month > 12 || d->day < 1 ||
-        d->day > month_days(d->year, d->month) || d->hour > 23 || d->minute > 59 || d->second > 59)
+        d->day > dates_month_days(d->year, d->month) || d->hour > 23 || d->minute > 59 ||
+        d->second > 59)
         return MK_EMALFORMED;
     year = d->month > 2 ? d->year : d->year - 1;
     month = d->month > 2 ? d->month - 3 : d->month + 9;

@@ -121,7 +121,7 @@ bool mk_der_take_bool(struct der *d)
 }
 
 /* n digits as a number; *bad when one is none. */
-static unsigned digits(const uint8_t *p, unsigned n, bool *bad)
+static unsigned der_digits(const uint8_t *p, unsigned n, bool *bad)
 {
     unsigned v = 0;
 
@@ -144,11 +144,11 @@ uint64_t mk_der_take_time(struct der *d)
         d->bad = true;
         return 0;
     }
-    date.year = digits(b.p, years, &bad);
+    date.year = der_digits(b.p, years, &bad);
     if (utc)
         date.year += date.year < 50 ? 2000 : 1900;
     for (unsigned i = 0; i < 5; i++)
-        v[i] = digits(b.p + years + 2 * i, 2, &bad);
+        v[i] = der_digits(b.p + years + 2 * i, 2, &bad);
     date.month = v[0];
     date.day = v[1];
     date.hour = v[2];

@@ -25,7 +25,7 @@ void mk_measurements_of(const struct mk_td_report *r, struct mk_measurements *re
 #undef SET
 }
 
-static bool pinned_differs(const struct mk_opt_b48 *pin, const uint8_t got[48])
+static bool measure_pinned_differs(const struct mk_opt_b48 *pin, const uint8_t got[48])
 {
     return pin->some && memcmp(pin->v.b, got, 48) != 0;
 }
@@ -47,7 +47,7 @@ const char *mk_measurements_differ(const struct mk_measurements *pins, const str
     if (memcmp(pins->mr_td.b, r->mr_td, sizeof r->mr_td) != 0)
         return "mr_td";
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
-        if (pinned_differs(all[i].pin, all[i].got))
+        if (measure_pinned_differs(all[i].pin, all[i].got))
             return all[i].name;
     }
     return NULL;
@@ -64,8 +64,8 @@ int mk_measurements_in(const struct mk_measurements *set, size_t n, const struct
 
 /* --- published files ------------------------------------------------------------------------ */
 
-static int read_register(struct mk_published *p, const char *key, const json_t *v, bool *mr_td,
-                         struct mk_fault *reterr)
+static int measure_read_register(struct mk_published *p, const char *key, const json_t *v,
+                                 bool *mr_td, struct mk_fault *reterr)
 {
     struct mk_opt_b48 *rtmr[] = {&p->pins.rtmr0, &p->pins.rtmr1, &p->pins.rtmr2, &p->pins.rtmr3};
     const char *hex = json_string_value(json_object_get(v, "expected"));
@@ -85,7 +85,7 @@ static int read_register(struct mk_published *p, const char *key, const json_t *
     return 0;
 }
 
-static int read_entry(struct mk_published *p, json_t *o, struct mk_fault *reterr)
+static int measure_read_entry(struct mk_published *p, json_t *o, struct mk_fault *reterr)
 {
     json_t *registers = json_object_get(o, "measurements"), *v;
     const char *name = json_string_value(json_object_get(o, "measurement_id")), *key;
@@ -98,7 +98,7 @@ static int read_entry(struct mk_published *p, json_t *o, struct mk_fault *reterr
         return mk_fault(reterr, MK_EMALFORMED, "measurements is no object");
     json_object_foreach(registers, key, v)
     {
-        rv = read_register(p, key, v, &mr_td, reterr);
+        rv = measure_read_register(p, key, v, &mr_td, reterr);
         if (rv != 0)
             return rv;
     }
@@ -107,8 +107,8 @@ static int read_entry(struct mk_published *p, json_t *o, struct mk_fault *reterr
     return 0;
 }
 
-static int read_list(struct mk_published **ret, size_t *ret_n, struct mk_arena *arena,
-                     const json_t *list, struct mk_fault *reterr)
+static int measure_read_list(struct mk_published **ret, size_t *ret_n, struct mk_arena *arena,
+                             const json_t *list, struct mk_fault *reterr)
 {
     size_t size = json_array_size(list), n = 0;
     struct mk_published *out;
@@ -128,7 +128,7 @@ static int read_list(struct mk_published **ret, size_t *ret_n, struct mk_arena *
             return mk_fault(reterr, MK_EMALFORMED, "measurements[%zu]: no attestation_type", i);
         if (strcmp(type, "dcap-tdx") != 0)
             continue;
-        rv = read_entry(&out[n++], o, &why);
+        rv = measure_read_entry(&out[n++], o, &why);
         if (rv != 0)
             return mk_fault(reterr, rv, "measurements[%zu]: %s", i, why.text);
     }
@@ -147,7 +147,7 @@ int mk_published_parse(struct mk_published **ret, size_t *ret_n, struct mk_arena
     if (list == NULL)
         return mk_fault(reterr, MK_EMALFORMED, "measurements:%d:%d: not JSON: %s", where.line,
                         where.column, where.text);
-    rv = read_list(ret, ret_n, arena, list, reterr);
+    rv = measure_read_list(ret, ret_n, arena, list, reterr);
     json_decref(list);
     return rv;
 }

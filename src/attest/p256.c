@@ -19,7 +19,7 @@ static EVP_PKEY *template; /* NULL when OpenSSL has no P-256 */
 static CRYPTO_ONCE template_once =
     CRYPTO_ONCE_STATIC_INIT; /* verification runs on the pool's threads */
 
-static void template_make(void)
+static void p256_template_make(void)
 {
     OSSL_PARAM params[] = {OSSL_PARAM_construct_utf8_string(OSSL_PKEY_PARAM_GROUP_NAME,
                                                             (char *)(uintptr_t) "prime256v1", 0),
@@ -38,7 +38,7 @@ EVP_PKEY *mk_p256_key(const uint8_t xy[64])
     EVP_PKEY *k = EVP_PKEY_new();
 
     memcpy(point + 1, xy, 64);
-    if (CRYPTO_THREAD_run_once(&template_once, template_make) != 1 || template == NULL ||
+    if (CRYPTO_THREAD_run_once(&template_once, p256_template_make) != 1 || template == NULL ||
         k == NULL || EVP_PKEY_copy_parameters(k, template) != 1 ||
         EVP_PKEY_set1_encoded_public_key(k, point, sizeof point) != 1) {
         ERR_clear_error();
@@ -74,7 +74,7 @@ bool mk_p256_verify_der(EVP_PKEY *k, struct mk_bytes message, struct mk_bytes si
 }
 
 /* One number of 32 bytes, big-endian, as a DER INTEGER; its length. */
-static size_t der_integer(uint8_t *out, const uint8_t v[32])
+static size_t p256_der_integer(uint8_t *out, const uint8_t v[32])
 {
     size_t skip = 0, n;
 
@@ -91,9 +91,9 @@ static size_t der_integer(uint8_t *out, const uint8_t v[32])
 bool mk_p256_verify(EVP_PKEY *k, struct mk_bytes message, const uint8_t signature[64])
 {
     uint8_t der[2 + 2 * 35];
-    size_t n = der_integer(der + 2, signature);
+    size_t n = p256_der_integer(der + 2, signature);
 
-    n += der_integer(der + 2 + n, signature + 32);
+    n += p256_der_integer(der + 2 + n, signature + 32);
     der[0] = 0x30;
     der[1] = (uint8_t)n;
     return mk_p256_verify_der(k, message, MK_BYTES(der, 2 + n));

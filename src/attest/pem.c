@@ -17,7 +17,7 @@ struct text {
     size_t n;
 };
 
-static bool text_take(struct text *t, const char *word)
+static bool pem_text_take(struct text *t, const char *word)
 {
     size_t n = strlen(word);
 
@@ -28,15 +28,15 @@ static bool text_take(struct text *t, const char *word)
     return true;
 }
 
-static bool text_end_of_line(struct text *t)
+static bool pem_text_end_of_line(struct text *t)
 {
-    return text_take(t, "\n") || text_take(t, "\r\n");
+    return pem_text_take(t, "\n") || pem_text_take(t, "\r\n");
 }
 
 /* Ends of lines and zeros between blocks. */
-static void text_skip(struct text *t)
+static void pem_text_skip(struct text *t)
 {
-    while (t->n > 0 && (*t->p == '\0' || text_end_of_line(t))) {
+    while (t->n > 0 && (*t->p == '\0' || pem_text_end_of_line(t))) {
         if (t->n > 0 && *t->p == '\0') {
             t->p++;
             t->n--;
@@ -49,7 +49,7 @@ bool mk_pem_is(struct mk_bytes text)
     return text.n > 11 && memmem(text.p, text.n, "-----BEGIN", 10) != NULL;
 }
 
-static int base64_value(char c)
+static int pem_base64_value(char c)
 {
     if (c >= 'A' && c <= 'Z')
         return c - 'A';
@@ -67,7 +67,7 @@ static bool pem_body(struct text *t, struct mk_buf *out)
     unsigned n = 0, padding = 0;
 
     for (; t->n > 0 && *t->p != '-'; t->p++, t->n--) {
-        int v = base64_value(*t->p);
+        int v = pem_base64_value(*t->p);
 
         if (*t->p == '\n' || (*t->p == '\r' && t->n > 1 && t->p[1] == '\n'))
             continue;
@@ -102,13 +102,13 @@ static bool pem_block(struct text *t, enum pem_kind *ret, size_t *ret_n, struct 
     size_t before = into->n;
 
     for (size_t i = 0; i < sizeof frames / sizeof frames[0]; i++) {
-        if (!text_take(t, frames[i].begin))
+        if (!pem_text_take(t, frames[i].begin))
             continue;
         *ret = frames[i].kind;
-        if (!text_end_of_line(t) || !pem_body(t, into) || !text_take(t, frames[i].end))
+        if (!pem_text_end_of_line(t) || !pem_body(t, into) || !pem_text_take(t, frames[i].end))
             return false;
         *ret_n = into->n - before;
-        return t->n == 0 || *t->p == '\0' || text_end_of_line(t);
+        return t->n == 0 || *t->p == '\0' || pem_text_end_of_line(t);
     }
     return false;
 }
@@ -123,7 +123,7 @@ int mk_pem_read(struct pem_block *ret, size_t max, size_t *ret_n, struct mk_byte
         enum pem_kind kind;
         size_t len;
 
-        text_skip(&t);
+        pem_text_skip(&t);
         if (t.n == 0)
             break;
         if (n == max)
@@ -160,7 +160,7 @@ static void pem_percent_decode(struct mk_buf *out, struct mk_bytes text)
 static void pem_copy_to_dashes(struct mk_buf *out, struct text *t, const char *dropped)
 {
     for (; t->n > 0; t->p++, t->n--) {
-        if (text_take(t, "-----")) {
+        if (pem_text_take(t, "-----")) {
             mk_buf_put_str(out, "-----");
             return;
         }
@@ -172,7 +172,7 @@ static void pem_copy_to_dashes(struct mk_buf *out, struct text *t, const char *d
 static void pem_make_strict(struct mk_buf *out, struct text t)
 {
     while (t.n > 0) {
-        if (!text_take(&t, "-----BEGIN")) {
+        if (!pem_text_take(&t, "-----BEGIN")) {
             t.p++;
             t.n--;
             continue;

@@ -20,7 +20,7 @@ struct cursor {
 };
 
 /* The next n bytes, or NULL past the end. */
-static const uint8_t *cursor_take(struct cursor *c, size_t n)
+static const uint8_t *quote_cursor_take(struct cursor *c, size_t n)
 {
     const uint8_t *p = c->p;
 
@@ -33,39 +33,39 @@ static const uint8_t *cursor_take(struct cursor *c, size_t n)
     return p;
 }
 
-static void cursor_copy(struct cursor *c, void *ret, size_t n)
+static void quote_cursor_copy(struct cursor *c, void *ret, size_t n)
 {
-    const uint8_t *p = cursor_take(c, n);
+    const uint8_t *p = quote_cursor_take(c, n);
 
     if (p != NULL)
         memcpy(ret, p, n);
 }
 
-static uint16_t cursor_u16(struct cursor *c)
+static uint16_t quote_cursor_u16(struct cursor *c)
 {
-    const uint8_t *p = cursor_take(c, 2);
+    const uint8_t *p = quote_cursor_take(c, 2);
 
     return p != NULL ? le16(p) : 0;
 }
 
-static uint32_t cursor_u32(struct cursor *c)
+static uint32_t quote_cursor_u32(struct cursor *c)
 {
-    const uint8_t *p = cursor_take(c, 4);
+    const uint8_t *p = quote_cursor_take(c, 4);
 
     return p != NULL ? le32(p) : 0;
 }
 
 /* A part of n bytes; short when c is. */
-static struct cursor cursor_part(struct cursor *c, size_t n)
+static struct cursor quote_cursor_part(struct cursor *c, size_t n)
 {
-    const uint8_t *p = cursor_take(c, n);
+    const uint8_t *p = quote_cursor_take(c, n);
 
     return (struct cursor){p, p != NULL ? n : 0, p == NULL};
 }
 
-static struct mk_bytes cursor_slice(struct cursor *c, size_t n)
+static struct mk_bytes quote_cursor_slice(struct cursor *c, size_t n)
 {
-    const uint8_t *p = cursor_take(c, n);
+    const uint8_t *p = quote_cursor_take(c, n);
 
     return MK_BYTES(p, p != NULL ? n : 0);
 }
@@ -86,7 +86,7 @@ static int quote_header(struct mk_quote *q, struct cursor *c, struct mk_fault *r
 {
     uint32_t tee;
 
-    cursor_copy(c, &q->header, sizeof q->header);
+    quote_cursor_copy(c, &q->header, sizeof q->header);
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: shorter than its header of 48 bytes");
     q->version = le16(q->header.version);
@@ -105,7 +105,7 @@ static int quote_header(struct mk_quote *q, struct cursor *c, struct mk_fault *r
     return 0;
 }
 
-static size_t body_size(enum mk_quote_body body)
+static size_t quote_body_size(enum mk_quote_body body)
 {
     switch (body) {
     case MK_BODY_SGX:
@@ -126,8 +126,8 @@ static int quote_body_head(struct mk_quote *q, struct cursor *c, struct mk_fault
     q->body = q->tee == MK_TEE_TDX ? MK_BODY_TDX10 : MK_BODY_SGX;
     if (q->version < 5)
         return 0;
-    type = cursor_u16(c);
-    size = cursor_u32(c);
+    type = quote_cursor_u16(c);
+    size = quote_cursor_u32(c);
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: ends before its body's type and size");
     if (type < MK_BODY_SGX || type > MK_BODY_TDX15)
@@ -136,9 +136,9 @@ static int quote_body_head(struct mk_quote *q, struct cursor *c, struct mk_fault
     if ((q->body == MK_BODY_SGX) != (q->tee == MK_TEE_SGX))
         return mk_fault(reterr, MK_EMALFORMED, "quote: body type %u does not fit a quote of %s",
                         type, mk_tee_name(q->tee));
-    if (size != body_size(q->body))
+    if (size != quote_body_size(q->body))
         return mk_fault(reterr, MK_EMALFORMED, "quote: a body of type %u has %zu bytes, not %u",
-                        type, body_size(q->body), size);
+                        type, quote_body_size(q->body), size);
     return 0;
 }
 
@@ -149,12 +149,12 @@ static int quote_body(struct mk_quote *q, struct cursor *c, struct mk_fault *ret
     if (rv != 0)
         return rv;
     if (q->body == MK_BODY_SGX)
-        cursor_copy(c, &q->enclave, MK_SGX_REPORT);
+        quote_cursor_copy(c, &q->enclave, MK_SGX_REPORT);
     else
-        cursor_copy(c, &q->td, body_size(q->body));
+        quote_cursor_copy(c, &q->td, quote_body_size(q->body));
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: ends inside its body of %zu bytes",
-                        body_size(q->body));
+                        quote_body_size(q->body));
     return 0;
 }
 
@@ -163,11 +163,11 @@ static int quote_body(struct mk_quote *q, struct cursor *c, struct mk_fault *ret
 /* QE report .. the end: alike in all versions. */
 static int quote_qe(struct mk_quote *q, struct cursor *c, struct mk_fault *reterr)
 {
-    cursor_copy(c, &q->qe_report, sizeof q->qe_report);
-    cursor_copy(c, q->qe_signature, sizeof q->qe_signature);
-    q->qe_auth = cursor_slice(c, cursor_u16(c));
-    q->cert_type = cursor_u16(c);
-    q->cert_data = cursor_slice(c, cursor_u32(c));
+    quote_cursor_copy(c, &q->qe_report, sizeof q->qe_report);
+    quote_cursor_copy(c, q->qe_signature, sizeof q->qe_signature);
+    q->qe_auth = quote_cursor_slice(c, quote_cursor_u16(c));
+    q->cert_type = quote_cursor_u16(c);
+    q->cert_data = quote_cursor_slice(c, quote_cursor_u32(c));
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: its signature data end too early");
     if (c->n > 0)
@@ -179,8 +179,8 @@ static int quote_qe(struct mk_quote *q, struct cursor *c, struct mk_fault *reter
 /* Versions 4 and 5 wrap the QE's part as certification data of type 6. */
 static int quote_outer(struct mk_quote *q, struct cursor *c, struct mk_fault *reterr)
 {
-    uint16_t type = cursor_u16(c);
-    struct cursor inner = cursor_part(c, cursor_u32(c));
+    uint16_t type = quote_cursor_u16(c);
+    struct cursor inner = quote_cursor_part(c, quote_cursor_u32(c));
 
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: its certification data end too early");
@@ -196,12 +196,12 @@ static int quote_outer(struct mk_quote *q, struct cursor *c, struct mk_fault *re
 
 static int quote_signature_data(struct mk_quote *q, struct cursor *c, struct mk_fault *reterr)
 {
-    struct cursor part = cursor_part(c, cursor_u32(c));
+    struct cursor part = quote_cursor_part(c, quote_cursor_u32(c));
 
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: ends inside its signature data");
-    cursor_copy(&part, q->signature, sizeof q->signature);
-    cursor_copy(&part, q->attestation_key, sizeof q->attestation_key);
+    quote_cursor_copy(&part, q->signature, sizeof q->signature);
+    quote_cursor_copy(&part, q->attestation_key, sizeof q->attestation_key);
     return q->version == 3 ? quote_qe(q, &part, reterr) : quote_outer(q, &part, reterr);
 }
 

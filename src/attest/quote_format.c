@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 #include <string.h>
 
-static void put_u16(struct mk_buf *out, uint32_t v)
+static void format_put_u16(struct mk_buf *out, uint32_t v)
 {
     put_le16(mk_buf_grow(out, 2), v);
 }
@@ -28,7 +28,7 @@ void mk_quote_format_signed(const struct mk_quote *q, struct mk_buf *out)
     put_le32(h.tee_type, q->tee);
     mk_buf_put(out, &h, sizeof h);
     if (q->version == 5) {
-        put_u16(out, q->body);
+        format_put_u16(out, q->body);
         mk_buf_put_u32le(out, (uint32_t)n);
     }
     mk_buf_put(out, body, n);
@@ -38,9 +38,9 @@ static void format_qe(const struct mk_quote *q, struct mk_buf *out)
 {
     mk_buf_put(out, &q->qe_report, sizeof q->qe_report);
     mk_buf_put(out, q->qe_signature, sizeof q->qe_signature);
-    put_u16(out, (uint32_t)q->qe_auth.n);
+    format_put_u16(out, (uint32_t)q->qe_auth.n);
     mk_buf_put(out, q->qe_auth.p, q->qe_auth.n);
-    put_u16(out, q->cert_type);
+    format_put_u16(out, q->cert_type);
     mk_buf_put_u32le(out, (uint32_t)q->cert_data.n);
     mk_buf_put(out, q->cert_data.p, q->cert_data.n);
 }
@@ -58,7 +58,7 @@ void mk_quote_format(const struct mk_quote *q, struct mk_buf *out)
     mk_buf_put(out, q->signature, sizeof q->signature);
     mk_buf_put(out, q->attestation_key, sizeof q->attestation_key);
     if (outer > 0) {
-        put_u16(out, MK_CERT_QE_REPORT);
+        format_put_u16(out, MK_CERT_QE_REPORT);
         mk_buf_put_u32le(out, (uint32_t)qe);
     }
     format_qe(q, out);

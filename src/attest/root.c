@@ -156,8 +156,8 @@ struct chain {
 };
 
 /* One certificate after the other in DER, as Intel's own samples have it. */
-static int chain_split_der(struct pem_block *ret, size_t *ret_n, struct mk_bytes data,
-                           struct mk_fault *reterr)
+static int root_chain_split_der(struct pem_block *ret, size_t *ret_n, struct mk_bytes data,
+                                struct mk_fault *reterr)
 {
     size_t n = 0;
 
@@ -174,7 +174,7 @@ static int chain_split_der(struct pem_block *ret, size_t *ret_n, struct mk_bytes
 }
 
 /* Machines put the PCK first; Intel's own test chain has the root first. */
-static void chain_turn(struct chain *c)
+static void root_chain_turn(struct chain *c)
 {
     struct x509_cert first = c->cert[0];
 
@@ -184,11 +184,11 @@ static void chain_turn(struct chain *c)
     }
 }
 
-static int chain_read(struct chain *c, struct mk_bytes data, struct mk_fault *reterr)
+static int root_chain_read(struct chain *c, struct mk_bytes data, struct mk_fault *reterr)
 {
     struct pem_block blocks[CHAIN_MAX];
     int rv = data.n > 0 && data.p[0] == 0x30
-                 ? chain_split_der(blocks, &c->n, data, reterr)
+                 ? root_chain_split_der(blocks, &c->n, data, reterr)
                  : mk_pem_read(blocks, CHAIN_MAX, &c->n, data, &c->bytes, reterr);
 
     if (rv == 0 && c->n < 2)
@@ -200,12 +200,13 @@ static int chain_read(struct chain *c, struct mk_bytes data, struct mk_fault *re
         rv = mk_x509_cert_parse(&c->cert[i], blocks[i].der, reterr);
     }
     if (rv == 0)
-        chain_turn(c);
+        root_chain_turn(c);
     return rv;
 }
 
 /* The signatures, from the root down. */
-static int chain_verify(struct mk_quote_root *r, const struct chain *c, struct mk_fault *reterr)
+static int root_chain_verify(struct mk_quote_root *r, const struct chain *c,
+                             struct mk_fault *reterr)
 {
     const struct x509_cert *leaf = &c->cert[0], *ca = &c->cert[1];
     struct evp_pkey_st *key;
@@ -231,15 +232,15 @@ static int chain_verify(struct mk_quote_root *r, const struct chain *c, struct m
     return 0;
 }
 
-static void copy_serial(uint8_t *ret, uint8_t *ret_n, struct mk_bytes serial)
+static void root_copy_serial(uint8_t *ret, uint8_t *ret_n, struct mk_bytes serial)
 {
     MK_ASSERT(serial.n <= 21); /* the parser's limit */
     memcpy(ret, serial.p, serial.n);
     *ret_n = (uint8_t)serial.n;
 }
 
-static int pck_fill(struct pck *p, const struct mk_quote_root *r, const struct chain *c,
-                    struct mk_fault *reterr)
+static int root_pck_fill(struct pck *p, const struct mk_quote_root *r, const struct chain *c,
+                         struct mk_fault *reterr)
 {
     int rv = mk_x509_platform_parse(&p->platform, c->cert[0].sgx, reterr);
 
@@ -251,22 +252,22 @@ static int pck_fill(struct pck *p, const struct mk_quote_root *r, const struct c
     p->span = (struct span){r->cert.not_before, r->cert.not_after};
     for (size_t i = 0; i < c->n; i++)
         mk_span_narrow(&p->span, c->cert[i].not_before, c->cert[i].not_after);
-    copy_serial(p->serial, &p->n_serial, c->cert[0].serial);
-    copy_serial(p->ca_serial, &p->n_ca_serial, c->cert[1].serial);
+    root_copy_serial(p->serial, &p->n_serial, c->cert[0].serial);
+    root_copy_serial(p->ca_serial, &p->n_ca_serial, c->cert[1].serial);
     mk_signer_id(&c->cert[1], p->ca);
     return 0;
 }
 
-static int pck_read(struct pck *p, struct mk_quote_root *r, struct mk_bytes cert_data,
-                    struct mk_fault *reterr)
+static int root_pck_read(struct pck *p, struct mk_quote_root *r, struct mk_bytes cert_data,
+                         struct mk_fault *reterr)
 {
     struct chain c = {0};
-    int rv = chain_read(&c, cert_data, reterr);
+    int rv = root_chain_read(&c, cert_data, reterr);
 
     if (rv == 0)
-        rv = chain_verify(r, &c, reterr);
+        rv = root_chain_verify(r, &c, reterr);
     if (rv == 0)
-        rv = pck_fill(p, r, &c, reterr);
+        rv = root_pck_fill(p, r, &c, reterr);
     mk_buf_done(&c.bytes);
     return rv;
 }
@@ -284,7 +285,7 @@ int mk_root_pck(struct mk_quote_root *r, struct mk_bytes cert_data, const struct
             return 0;
         }
     }
-    rv = pck_read(&fresh, r, cert_data, reterr);
+    rv = root_pck_read(&fresh, r, cert_data, reterr);
     if (rv != 0)
         return rv;
     slot = &r->chains[r->next_chain++ % ROOT_CHAINS];

@@ -21,7 +21,7 @@ static int seen_cmp(const void *a, const void *b)
     return order != 0 ? order : memcmp(x->key, y->key, sizeof x->key);
 }
 
-static struct seen_item *find(const struct mk_collateral *c, const struct seen_item *of)
+static struct seen_item *seen_find(const struct mk_collateral *c, const struct seen_item *of)
 {
     return c->n_seen == 0 ? NULL : bsearch(of, c->seen, c->n_seen, sizeof *c->seen, seen_cmp);
 }
@@ -29,7 +29,7 @@ static struct seen_item *find(const struct mk_collateral *c, const struct seen_i
 int mk_seen_check(const struct mk_collateral *c, const struct seen_item *fresh, const char *what,
                   struct mk_fault *reterr)
 {
-    const struct seen_item *known = find(c, fresh);
+    const struct seen_item *known = seen_find(c, fresh);
     char date[DATE_MAX];
 
     if (known == NULL)
@@ -46,7 +46,7 @@ int mk_seen_check(const struct mk_collateral *c, const struct seen_item *fresh, 
 
 int mk_seen_note(struct mk_collateral *c, const struct seen_item *fresh, struct mk_fault *reterr)
 {
-    struct seen_item *known = find(c, fresh);
+    struct seen_item *known = seen_find(c, fresh);
 
     if (known == NULL && c->n_seen == SEEN_MAX)
         return mk_fault(reterr, MK_ELIMIT, "collateral: more than %u documents were seen",
@@ -77,7 +77,7 @@ void mk_collateral_seen(const struct mk_collateral *c, struct mk_buf *out)
     }
 }
 
-static int recall_item(struct mk_collateral *c, struct mk_reader *r)
+static int seen_recall_item(struct mk_collateral *c, struct mk_reader *r)
 {
     struct seen_item item = {.kind = mk_read_u8(r)};
     struct mk_bytes key = mk_read_bytes(r, sizeof item.key);
@@ -109,7 +109,7 @@ int mk_collateral_recall(struct mk_collateral *c, struct mk_bytes seen, struct m
     count =
         (uint32_t)n.p[0] | (uint32_t)n.p[1] << 8 | (uint32_t)n.p[2] << 16 | (uint32_t)n.p[3] << 24;
     for (uint32_t i = 0; i < count && rv == 0; i++)
-        rv = recall_item(c, &r);
+        rv = seen_recall_item(c, &r);
     if (rv == 0 && r.n == 0)
         return 0;
     mk_free(c->seen);

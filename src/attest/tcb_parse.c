@@ -13,7 +13,7 @@
 
 /* --- values ------------------------------------------------------------------------------- */
 
-static int get_text(const char **ret, const json_t *o, const char *key, struct mk_fault *reterr)
+static int tcb_get_text(const char **ret, const json_t *o, const char *key, struct mk_fault *reterr)
 {
     *ret = json_string_value(json_object_get(o, key));
     if (*ret == NULL)
@@ -21,18 +21,19 @@ static int get_text(const char **ret, const json_t *o, const char *key, struct m
     return 0;
 }
 
-static int get_hex(void *ret, size_t n, const json_t *o, const char *key, struct mk_fault *reterr)
+static int tcb_get_hex(void *ret, size_t n, const json_t *o, const char *key,
+                       struct mk_fault *reterr)
 {
     const char *text;
-    int rv = get_text(&text, o, key, reterr);
+    int rv = tcb_get_text(&text, o, key, reterr);
 
     if (rv == 0 && mk_unhex(ret, n, text, strlen(text)) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "%s is not of %zu hex digits", key, 2 * n);
     return rv;
 }
 
-static int get_number(uint32_t *ret, uint32_t max, const json_t *o, const char *key,
-                      struct mk_fault *reterr)
+static int tcb_get_number(uint32_t *ret, uint32_t max, const json_t *o, const char *key,
+                          struct mk_fault *reterr)
 {
     const json_t *v = json_object_get(o, key);
     json_int_t n = json_integer_value(v);
@@ -43,10 +44,10 @@ static int get_number(uint32_t *ret, uint32_t max, const json_t *o, const char *
     return 0;
 }
 
-static int get_date(uint64_t *ret, const json_t *o, const char *key, struct mk_fault *reterr)
+static int tcb_get_date(uint64_t *ret, const json_t *o, const char *key, struct mk_fault *reterr)
 {
     const char *text;
-    int rv = get_text(&text, o, key, reterr);
+    int rv = tcb_get_text(&text, o, key, reterr);
 
     if (rv == 0 && mk_date_parse(ret, mk_str_of(text)) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "%s is no date", key);
@@ -54,8 +55,8 @@ static int get_date(uint64_t *ret, const json_t *o, const char *key, struct mk_f
 }
 
 /* An array of at most max items; it may be left out when `optional`. */
-static int get_array(json_t **ret, size_t *ret_n, size_t max, const json_t *o, const char *key,
-                     bool optional, struct mk_fault *reterr)
+static int tcb_get_array(json_t **ret, size_t *ret_n, size_t max, const json_t *o, const char *key,
+                         bool optional, struct mk_fault *reterr)
 {
     json_t *a = json_object_get(o, key);
 
@@ -75,13 +76,13 @@ static int get_array(json_t **ret, size_t *ret_n, size_t max, const json_t *o, c
 
 /* --- levels ---------------------------------------------------------------------------------- */
 
-static int read_advisories(struct tcb_status *s, struct mk_arena *arena, const json_t *o,
-                           struct mk_fault *reterr)
+static int tcb_read_advisories(struct tcb_status *s, struct mk_arena *arena, const json_t *o,
+                               struct mk_fault *reterr)
 {
     char(*out)[MK_ADVISORY_MAX];
     json_t *list;
-    int rv = get_array(&list, &s->n_advisories, MK_ADVISORIES_MAX, o, "advisoryIDs",
-                       /* optional= */ true, reterr);
+    int rv = tcb_get_array(&list, &s->n_advisories, MK_ADVISORIES_MAX, o, "advisoryIDs",
+                           /* optional= */ true, reterr);
 
     if (rv != 0)
         return rv;
@@ -97,65 +98,66 @@ static int read_advisories(struct tcb_status *s, struct mk_arena *arena, const j
     return 0;
 }
 
-static int read_status(struct tcb_status *s, struct mk_arena *arena, const json_t *o,
-                       struct mk_fault *reterr)
+static int tcb_read_status(struct tcb_status *s, struct mk_arena *arena, const json_t *o,
+                           struct mk_fault *reterr)
 {
     const char *text;
     uint64_t date;
-    int rv = get_text(&text, o, "tcbStatus", reterr);
+    int rv = tcb_get_text(&text, o, "tcbStatus", reterr);
 
     if (rv == 0 && mk_tcb_status_parse(&s->status, mk_str_of(text)) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "tcbStatus \"%s\" is not known", text);
     if (rv == 0)
-        rv = get_date(&date, o, "tcbDate", reterr);
+        rv = tcb_get_date(&date, o, "tcbDate", reterr);
     if (rv != 0)
         return rv;
     mk_date_text(date, s->date);
-    return read_advisories(s, arena, o, reterr);
+    return tcb_read_advisories(s, arena, o, reterr);
 }
 
-static int read_components(uint8_t ret[16], const json_t *tcb, const char *key,
-                           struct mk_fault *reterr)
+static int tcb_read_components(uint8_t ret[16], const json_t *tcb, const char *key,
+                               struct mk_fault *reterr)
 {
     json_t *list;
     size_t n;
-    int rv = get_array(&list, &n, 16, tcb, key, /* optional= */ false, reterr);
+    int rv = tcb_get_array(&list, &n, 16, tcb, key, /* optional= */ false, reterr);
 
     if (rv == 0 && n != 16)
         rv = mk_fault(reterr, MK_EMALFORMED, "%s has %zu items, not 16", key, n);
     for (size_t i = 0; rv == 0 && i < 16; i++) {
         uint32_t v = 0;
 
-        rv = get_number(&v, UINT32_MAX, json_array_get(list, i), "svn", reterr);
+        rv = tcb_get_number(&v, UINT32_MAX, json_array_get(list, i), "svn", reterr);
         ret[i] = (uint8_t)v;
     }
     return rv;
 }
 
-static int read_level(struct tcb_level *l, struct tcb_info *t, const json_t *o,
-                      struct mk_fault *reterr)
+static int tcb_read_level(struct tcb_level *l, struct tcb_info *t, const json_t *o,
+                          struct mk_fault *reterr)
 {
     const json_t *tcb = json_object_get(o, "tcb");
     uint32_t pce_svn;
-    int rv = get_number(&pce_svn, UINT16_MAX, tcb, "pcesvn", reterr);
+    int rv = tcb_get_number(&pce_svn, UINT16_MAX, tcb, "pcesvn", reterr);
 
     if (rv == 0)
-        rv = read_components(l->sgx, tcb, "sgxtcbcomponents", reterr);
+        rv = tcb_read_components(l->sgx, tcb, "sgxtcbcomponents", reterr);
     if (rv == 0 && t->head.tee == MK_TEE_TDX)
-        rv = read_components(l->tdx, tcb, "tdxtcbcomponents", reterr);
+        rv = tcb_read_components(l->tdx, tcb, "tdxtcbcomponents", reterr);
     if (rv != 0)
         return rv;
     l->pce_svn = (uint16_t)pce_svn;
-    return read_status(&l->s, &t->arena, o, reterr);
+    return tcb_read_status(&l->s, &t->arena, o, reterr);
 }
 
-static int read_svn_levels(struct svn_level **ret, size_t *ret_n, struct mk_arena *arena,
-                           const json_t *o, struct mk_fault *reterr)
+static int tcb_read_svn_levels(struct svn_level **ret, size_t *ret_n, struct mk_arena *arena,
+                               const json_t *o, struct mk_fault *reterr)
 {
     struct svn_level *levels;
     json_t *list;
     size_t n;
-    int rv = get_array(&list, &n, TCB_LEVELS_MAX, o, "tcbLevels", /* optional= */ false, reterr);
+    int rv =
+        tcb_get_array(&list, &n, TCB_LEVELS_MAX, o, "tcbLevels", /* optional= */ false, reterr);
 
     if (rv != 0)
         return rv;
@@ -164,10 +166,10 @@ static int read_svn_levels(struct svn_level **ret, size_t *ret_n, struct mk_aren
         const json_t *item = json_array_get(list, i);
         uint32_t svn = 0;
 
-        rv = get_number(&svn, UINT16_MAX, json_object_get(item, "tcb"), "isvsvn", reterr);
+        rv = tcb_get_number(&svn, UINT16_MAX, json_object_get(item, "tcb"), "isvsvn", reterr);
         levels[i].isv_svn = (uint16_t)svn;
         if (rv == 0)
-            rv = read_status(&levels[i].s, arena, item, reterr);
+            rv = tcb_read_status(&levels[i].s, arena, item, reterr);
     }
     *ret = levels;
     *ret_n = n;
@@ -176,15 +178,15 @@ static int read_svn_levels(struct svn_level **ret, size_t *ret_n, struct mk_aren
 
 /* --- the head ------------------------------------------------------------------------------- */
 
-static int read_head(struct tcb_head *h, const json_t *o, uint32_t version, const char *sgx,
-                     const char *tdx, struct mk_fault *reterr)
+static int tcb_read_head(struct tcb_head *h, const json_t *o, uint32_t version, const char *sgx,
+                         const char *tdx, struct mk_fault *reterr)
 {
     const char *id;
     uint32_t v;
-    int rv = get_text(&id, o, "id", reterr);
+    int rv = tcb_get_text(&id, o, "id", reterr);
 
     if (rv == 0)
-        rv = get_number(&v, UINT16_MAX, o, "version", reterr);
+        rv = tcb_get_number(&v, UINT16_MAX, o, "version", reterr);
     if (rv != 0)
         return rv;
     if (v != version)
@@ -192,14 +194,14 @@ static int read_head(struct tcb_head *h, const json_t *o, uint32_t version, cons
     if (strcmp(id, sgx) != 0 && strcmp(id, tdx) != 0)
         return mk_fault(reterr, MK_ENOTSUP, "id \"%s\" is neither %s nor %s", id, sgx, tdx);
     h->tee = strcmp(id, tdx) == 0 ? MK_TEE_TDX : MK_TEE_SGX;
-    rv = get_number(&h->evaluation, UINT32_MAX, o, "tcbEvaluationDataNumber", reterr);
+    rv = tcb_get_number(&h->evaluation, UINT32_MAX, o, "tcbEvaluationDataNumber", reterr);
     if (rv == 0)
-        rv = get_date(&h->span.from, o, "issueDate", reterr);
+        rv = tcb_get_date(&h->span.from, o, "issueDate", reterr);
     h->issued = h->span.from;
-    return rv != 0 ? rv : get_date(&h->span.to, o, "nextUpdate", reterr);
+    return rv != 0 ? rv : tcb_get_date(&h->span.to, o, "nextUpdate", reterr);
 }
 
-static json_t *load(struct mk_bytes json, const char *what, struct mk_fault *reterr)
+static json_t *tcb_load(struct mk_bytes json, const char *what, struct mk_fault *reterr)
 {
     json_error_t where;
     json_t *o = json_loadb((const char *)json.p, json.n, JSON_REJECT_DUPLICATES, &where);
@@ -214,20 +216,20 @@ static json_t *load(struct mk_bytes json, const char *what, struct mk_fault *ret
 
 /* --- TCB info ------------------------------------------------------------------------------- */
 
-static int read_module(struct tdx_module *m, const json_t *o, struct mk_fault *reterr)
+static int tcb_read_module(struct tdx_module *m, const json_t *o, struct mk_fault *reterr)
 {
-    int rv = get_hex(m->mr_signer, sizeof m->mr_signer, o, "mrsigner", reterr);
+    int rv = tcb_get_hex(m->mr_signer, sizeof m->mr_signer, o, "mrsigner", reterr);
 
     if (rv == 0)
-        rv = get_hex(m->attributes, sizeof m->attributes, o, "attributes", reterr);
-    return rv != 0 ? rv : get_hex(m->mask, sizeof m->mask, o, "attributesMask", reterr);
+        rv = tcb_get_hex(m->attributes, sizeof m->attributes, o, "attributes", reterr);
+    return rv != 0 ? rv : tcb_get_hex(m->mask, sizeof m->mask, o, "attributesMask", reterr);
 }
 
 /* "TDX_03": the module's major version in hex. */
-static int read_module_id(struct tdx_module *m, const json_t *o, struct mk_fault *reterr)
+static int tcb_read_module_id(struct tdx_module *m, const json_t *o, struct mk_fault *reterr)
 {
     const char *id;
-    int rv = get_text(&id, o, "id", reterr);
+    int rv = tcb_get_text(&id, o, "id", reterr);
 
     if (rv == 0 &&
         (strncasecmp(id, "TDX_", 4) != 0 || mk_unhex(&m->version, 1, id + 4, strlen(id) - 4) != 0))
@@ -235,14 +237,14 @@ static int read_module_id(struct tdx_module *m, const json_t *o, struct mk_fault
     return rv;
 }
 
-static int read_modules(struct tcb_info *t, const json_t *o, struct mk_fault *reterr)
+static int tcb_read_modules(struct tcb_info *t, const json_t *o, struct mk_fault *reterr)
 {
     json_t *list;
-    int rv = read_module(&t->module, json_object_get(o, "tdxModule"), reterr);
+    int rv = tcb_read_module(&t->module, json_object_get(o, "tdxModule"), reterr);
 
     if (rv == 0)
-        rv = get_array(&list, &t->n_modules, TCB_MODULES_MAX, o, "tdxModuleIdentities",
-                       /* optional= */ true, reterr);
+        rv = tcb_get_array(&list, &t->n_modules, TCB_MODULES_MAX, o, "tdxModuleIdentities",
+                           /* optional= */ true, reterr);
     if (rv != 0)
         return rv;
     t->modules = mk_arena_take(&t->arena, (t->n_modules + 1) * sizeof *t->modules);
@@ -250,53 +252,53 @@ static int read_modules(struct tcb_info *t, const json_t *o, struct mk_fault *re
         const json_t *item = json_array_get(list, i);
         struct tdx_module *m = &t->modules[i];
 
-        rv = read_module_id(m, item, reterr);
+        rv = tcb_read_module_id(m, item, reterr);
         if (rv == 0)
-            rv = read_module(m, item, reterr);
+            rv = tcb_read_module(m, item, reterr);
         if (rv == 0)
-            rv = read_svn_levels(&m->levels, &m->n_levels, &t->arena, item, reterr);
+            rv = tcb_read_svn_levels(&m->levels, &m->n_levels, &t->arena, item, reterr);
     }
     return rv;
 }
 
-static int read_levels(struct tcb_info *t, const json_t *o, struct mk_fault *reterr)
+static int tcb_read_levels(struct tcb_info *t, const json_t *o, struct mk_fault *reterr)
 {
     json_t *list;
-    int rv = get_array(&list, &t->n_levels, TCB_LEVELS_MAX, o, "tcbLevels", /* optional= */ false,
-                       reterr);
+    int rv = tcb_get_array(&list, &t->n_levels, TCB_LEVELS_MAX, o, "tcbLevels",
+                           /* optional= */ false, reterr);
 
     if (rv != 0)
         return rv;
     t->levels = mk_arena_take(&t->arena, (t->n_levels + 1) * sizeof *t->levels);
     for (size_t i = 0; rv == 0 && i < t->n_levels; i++)
-        rv = read_level(&t->levels[i], t, json_array_get(list, i), reterr);
+        rv = tcb_read_level(&t->levels[i], t, json_array_get(list, i), reterr);
     return rv;
 }
 
-static int read_info(struct tcb_info *t, const json_t *o, struct mk_fault *reterr)
+static int tcb_read_info(struct tcb_info *t, const json_t *o, struct mk_fault *reterr)
 {
-    int rv = read_head(&t->head, o, 3, "SGX", "TDX", reterr);
+    int rv = tcb_read_head(&t->head, o, 3, "SGX", "TDX", reterr);
 
     if (rv == 0)
-        rv = get_hex(t->fmspc, sizeof t->fmspc, o, "fmspc", reterr);
+        rv = tcb_get_hex(t->fmspc, sizeof t->fmspc, o, "fmspc", reterr);
     if (rv == 0)
-        rv = get_hex(t->pce_id, sizeof t->pce_id, o, "pceId", reterr);
+        rv = tcb_get_hex(t->pce_id, sizeof t->pce_id, o, "pceId", reterr);
     if (rv == 0 && t->head.tee == MK_TEE_TDX)
-        rv = read_modules(t, o, reterr);
-    return rv != 0 ? rv : read_levels(t, o, reterr);
+        rv = tcb_read_modules(t, o, reterr);
+    return rv != 0 ? rv : tcb_read_levels(t, o, reterr);
 }
 
 int mk_tcb_info_parse(struct tcb_info **ret, struct mk_bytes json, struct mk_fault *reterr)
 {
     struct mk_fault why = {{0}};
     struct tcb_info *t;
-    json_t *o = load(json, "TCB info", reterr);
+    json_t *o = tcb_load(json, "TCB info", reterr);
     int rv;
 
     if (o == NULL)
         return MK_EMALFORMED;
     t = mk_alloc(sizeof *t);
-    rv = read_info(t, o, &why);
+    rv = tcb_read_info(t, o, &why);
     json_decref(o);
     if (rv != 0) {
         mk_tcb_info_free(t);
@@ -316,38 +318,38 @@ void mk_tcb_info_free(struct tcb_info *t)
 
 /* --- QE identity ---------------------------------------------------------------------------- */
 
-static int read_identity(struct qe_identity *q, const json_t *o, struct mk_fault *reterr)
+static int tcb_read_identity(struct qe_identity *q, const json_t *o, struct mk_fault *reterr)
 {
     uint32_t prod_id = 0;
-    int rv = read_head(&q->head, o, 2, "QE", "TD_QE", reterr);
+    int rv = tcb_read_head(&q->head, o, 2, "QE", "TD_QE", reterr);
 
     if (rv == 0)
-        rv = get_hex(q->misc_select, sizeof q->misc_select, o, "miscselect", reterr);
+        rv = tcb_get_hex(q->misc_select, sizeof q->misc_select, o, "miscselect", reterr);
     if (rv == 0)
-        rv = get_hex(q->misc_mask, sizeof q->misc_mask, o, "miscselectMask", reterr);
+        rv = tcb_get_hex(q->misc_mask, sizeof q->misc_mask, o, "miscselectMask", reterr);
     if (rv == 0)
-        rv = get_hex(q->attributes, sizeof q->attributes, o, "attributes", reterr);
+        rv = tcb_get_hex(q->attributes, sizeof q->attributes, o, "attributes", reterr);
     if (rv == 0)
-        rv = get_hex(q->mask, sizeof q->mask, o, "attributesMask", reterr);
+        rv = tcb_get_hex(q->mask, sizeof q->mask, o, "attributesMask", reterr);
     if (rv == 0)
-        rv = get_hex(q->mr_signer, sizeof q->mr_signer, o, "mrsigner", reterr);
+        rv = tcb_get_hex(q->mr_signer, sizeof q->mr_signer, o, "mrsigner", reterr);
     if (rv == 0)
-        rv = get_number(&prod_id, UINT16_MAX, o, "isvprodid", reterr);
+        rv = tcb_get_number(&prod_id, UINT16_MAX, o, "isvprodid", reterr);
     q->isv_prod_id = (uint16_t)prod_id;
-    return rv != 0 ? rv : read_svn_levels(&q->levels, &q->n_levels, &q->arena, o, reterr);
+    return rv != 0 ? rv : tcb_read_svn_levels(&q->levels, &q->n_levels, &q->arena, o, reterr);
 }
 
 int mk_qe_identity_parse(struct qe_identity **ret, struct mk_bytes json, struct mk_fault *reterr)
 {
     struct mk_fault why = {{0}};
     struct qe_identity *q;
-    json_t *o = load(json, "QE identity", reterr);
+    json_t *o = tcb_load(json, "QE identity", reterr);
     int rv;
 
     if (o == NULL)
         return MK_EMALFORMED;
     q = mk_alloc(sizeof *q);
-    rv = read_identity(q, o, &why);
+    rv = tcb_read_identity(q, o, &why);
     json_decref(o);
     if (rv != 0) {
         mk_qe_identity_free(q);

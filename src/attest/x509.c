@@ -50,7 +50,7 @@ static struct mk_bytes x509_serial(struct der *d)
 
 enum extension { EXT_SGX, EXT_USAGE, EXT_CONSTRAINTS, EXT_OTHER, N_EXTENSIONS };
 
-static enum extension extension_of(struct mk_bytes oid)
+static enum extension x509_extension_of(struct mk_bytes oid)
 {
     if (mk_bytes_eq(oid, OID(0x2a, 0x86, 0x48, 0x86, 0xf8, 0x4d, 1, 13, 1)))
         return EXT_SGX;
@@ -62,7 +62,7 @@ static enum extension extension_of(struct mk_bytes oid)
 }
 
 /* A bit string of at most 9 bits; bit 0 is the first. */
-static bool extension_usage(struct x509_cert *c, struct mk_bytes value)
+static bool x509_extension_usage(struct x509_cert *c, struct mk_bytes value)
 {
     struct der d = mk_der_of(value);
     struct mk_bytes b = mk_der_take(&d, DER_BIT_STRING);
@@ -77,7 +77,7 @@ static bool extension_usage(struct x509_cert *c, struct mk_bytes value)
     return true;
 }
 
-static bool extension_constraints(struct x509_cert *c, struct mk_bytes value)
+static bool x509_extension_constraints(struct x509_cert *c, struct mk_bytes value)
 {
     struct der d = mk_der_of(value), in = mk_der_enter(&d, DER_SEQUENCE);
 
@@ -88,17 +88,17 @@ static bool extension_constraints(struct x509_cert *c, struct mk_bytes value)
     return mk_der_done(&in) && mk_der_done(&d);
 }
 
-static bool extension_take(struct x509_cert *c, enum extension which, bool critical,
-                           struct mk_bytes value)
+static bool x509_extension_take(struct x509_cert *c, enum extension which, bool critical,
+                                struct mk_bytes value)
 {
     switch (which) {
     case EXT_SGX:
         c->sgx = value;
         return true;
     case EXT_USAGE:
-        return extension_usage(c, value);
+        return x509_extension_usage(c, value);
     case EXT_CONSTRAINTS:
-        return extension_constraints(c, value);
+        return x509_extension_constraints(c, value);
     case EXT_OTHER:
     case N_EXTENSIONS:
         break;
@@ -114,12 +114,12 @@ static void x509_extensions(struct der *d, struct x509_cert *c)
 
     while (mk_der_more(&list)) {
         struct der e = mk_der_enter(&list, DER_SEQUENCE);
-        enum extension which = extension_of(mk_der_take(&e, DER_OID));
+        enum extension which = x509_extension_of(mk_der_take(&e, DER_OID));
         bool critical = mk_der_peek(&e) == DER_BOOLEAN && mk_der_take_bool(&e);
         struct mk_bytes value = mk_der_take(&e, DER_OCTET_STRING);
 
         if (!mk_der_done(&e) || (which != EXT_OTHER && seen[which]) ||
-            !extension_take(c, which, critical, value))
+            !x509_extension_take(c, which, critical, value))
             list.bad = true;
         seen[which] = true;
     }
@@ -190,7 +190,7 @@ const char *mk_x509_common_name(struct mk_bytes name, char out[64])
 /* --- revocation lists ---------------------------------------------------------------------- */
 
 /* Each entry: serial, date, extensions of which none is read. */
-static bool crl_entry(struct der *list)
+static bool x509_crl_entry(struct der *list)
 {
     struct der e = mk_der_enter(list, DER_SEQUENCE);
 
@@ -202,7 +202,7 @@ static bool crl_entry(struct der *list)
 }
 
 /* CRL number and authority key alone are known; a critical one could limit the list's scope. */
-static bool crl_extensions(struct der *t)
+static bool x509_crl_extensions(struct der *t)
 {
     struct der outer = mk_der_enter(t, DER_CONTEXT_0), list = mk_der_enter(&outer, DER_SEQUENCE);
 
@@ -219,7 +219,7 @@ static bool crl_extensions(struct der *t)
     return mk_der_done(&list) && mk_der_done(&outer);
 }
 
-static bool crl_tbs(struct x509_crl *c)
+static bool x509_crl_tbs(struct x509_crl *c)
 {
     struct der d = mk_der_of(c->signed_part), t = mk_der_enter(&d, DER_SEQUENCE), list;
     bool ok = mk_der_take_u32(&t) == 1;
@@ -232,10 +232,11 @@ static bool crl_tbs(struct x509_crl *c)
         c->revoked = mk_der_take(&t, DER_SEQUENCE);
     list = mk_der_of(c->revoked);
     while (mk_der_more(&list)) {
-        if (!crl_entry(&list))
+        if (!x509_crl_entry(&list))
             return false;
     }
-    return ok && mk_der_done(&list) && crl_extensions(&t) && mk_der_done(&t) && mk_der_done(&d);
+    return ok && mk_der_done(&list) && x509_crl_extensions(&t) && mk_der_done(&t) &&
+           mk_der_done(&d);
 }
 
 int mk_x509_crl_parse(struct x509_crl *ret, struct mk_bytes der, struct mk_fault *reterr)
@@ -247,7 +248,7 @@ int mk_x509_crl_parse(struct x509_crl *ret, struct mk_bytes der, struct mk_fault
     c.signed_part = mk_der_take_whole(&in, DER_SEQUENCE);
     ok = x509_algorithm(&in);
     c.signature = mk_der_take_bits(&in);
-    if (!ok || !mk_der_done(&in) || !mk_der_done(&d) || !crl_tbs(&c))
+    if (!ok || !mk_der_done(&in) || !mk_der_done(&d) || !x509_crl_tbs(&c))
         return mk_fault(reterr, MK_EMALFORMED,
                         "revocation list: not of the shape of Intel's (X.509 v2, ECDSA P-256)");
     *ret = c;

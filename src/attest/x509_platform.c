@@ -12,7 +12,7 @@ static const uint8_t prefix[] = {0x2a, 0x86, 0x48, 0x86, 0xf8, 0x4d, 1, 13, 1};
 enum { ARC_TCB = 2, ARC_PCE_ID = 3, ARC_FMSPC = 4, TCB_PCE_SVN = 17, TCB_CPU_SVN = 18 };
 
 /* The item's arc below the prefix and `above` (0: none), or 0 when it is another oid. */
-static unsigned take_arc(struct der *d, unsigned above)
+static unsigned platform_take_arc(struct der *d, unsigned above)
 {
     struct mk_bytes oid = mk_der_take(d, DER_OID);
     size_t n = sizeof prefix + (above > 0);
@@ -23,7 +23,7 @@ static unsigned take_arc(struct der *d, unsigned above)
     return oid.p[n];
 }
 
-static void take_octets(struct der *d, uint8_t *ret, size_t n)
+static void platform_take_octets(struct der *d, uint8_t *ret, size_t n)
 {
     struct mk_bytes b = mk_der_take(d, DER_OCTET_STRING);
 
@@ -33,7 +33,7 @@ static void take_octets(struct der *d, uint8_t *ret, size_t n)
         memcpy(ret, b.p, n);
 }
 
-static void take_skip(struct der *d)
+static void platform_take_skip(struct der *d)
 {
     int tag = mk_der_peek(d);
 
@@ -44,13 +44,13 @@ static void take_skip(struct der *d)
 }
 
 /* One item of the TCB; its bit in *seen. */
-static void tcb_item(struct der *d, struct x509_platform *p, uint32_t *seen)
+static void platform_tcb_item(struct der *d, struct x509_platform *p, uint32_t *seen)
 {
-    unsigned arc = take_arc(d, ARC_TCB);
+    unsigned arc = platform_take_arc(d, ARC_TCB);
     uint32_t v;
 
     if (arc == TCB_CPU_SVN) {
-        take_octets(d, p->cpu_svn, sizeof p->cpu_svn);
+        platform_take_octets(d, p->cpu_svn, sizeof p->cpu_svn);
     } else if (arc >= 1 && arc <= TCB_PCE_SVN) {
         v = mk_der_take_u32(d);
         if (v > (arc == TCB_PCE_SVN ? UINT16_MAX : UINT8_MAX))
@@ -75,7 +75,7 @@ static void platform_tcb(struct der *d, struct x509_platform *p)
     while (mk_der_more(&list)) {
         struct der item = mk_der_enter(&list, DER_SEQUENCE);
 
-        tcb_item(&item, p, &seen);
+        platform_tcb_item(&item, p, &seen);
         if (!mk_der_done(&item))
             list.bad = true;
     }
@@ -91,16 +91,16 @@ int mk_x509_platform_parse(struct x509_platform *ret, struct mk_bytes sgx, struc
 
     while (mk_der_more(&list)) {
         struct der item = mk_der_enter(&list, DER_SEQUENCE);
-        unsigned arc = take_arc(&item, 0);
+        unsigned arc = platform_take_arc(&item, 0);
 
         if (arc == ARC_TCB)
             platform_tcb(&item, &p);
         else if (arc == ARC_PCE_ID)
-            take_octets(&item, p.pce_id, sizeof p.pce_id);
+            platform_take_octets(&item, p.pce_id, sizeof p.pce_id);
         else if (arc == ARC_FMSPC)
-            take_octets(&item, p.fmspc, sizeof p.fmspc);
+            platform_take_octets(&item, p.fmspc, sizeof p.fmspc);
         else
-            take_skip(&item);
+            platform_take_skip(&item);
         if (!mk_der_done(&item) || (arc > 0 && arc < 32 && (seen & 1u << arc) != 0))
             list.bad = true;
         seen |= arc < 32 ? 1u << arc : 0;

@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void out_of_memory(size_t n) __attribute__((noreturn));
+static void alloc_failed(size_t n) __attribute__((noreturn));
 
-static void out_of_memory(size_t n)
+static void alloc_failed(size_t n)
 {
     fprintf(stderr, "coalition: out of memory (%zu bytes wanted)\n", n);
     abort();
@@ -35,7 +35,7 @@ void *mk_alloc(size_t n)
     void *p = n > SMALL ? calloc(1, n) : malloc(n > 0 ? n : 1);
 
     if (p == NULL)
-        out_of_memory(n);
+        alloc_failed(n);
     if (n <= SMALL)
         memset(p, 0, n > 0 ? n : 1);
     return p;
@@ -45,7 +45,7 @@ void *mk_realloc(void *p, size_t n)
 {
     p = realloc(p, n > 0 ? n : 1);
     if (p == NULL)
-        out_of_memory(n);
+        alloc_failed(n);
     return p;
 }
 

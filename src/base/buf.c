@@ -54,7 +54,7 @@ void mk_buf_put_u8(struct mk_buf *b, uint8_t v)
     *mk_buf_grow(b, 1) = v;
 }
 
-static void put_le(uint8_t *p, uint64_t v, unsigned n)
+static void buf_put_le(uint8_t *p, uint64_t v, unsigned n)
 {
     for (unsigned i = 0; i < n; i++)
         p[i] = (uint8_t)(v >> (8 * i));
@@ -62,12 +62,12 @@ static void put_le(uint8_t *p, uint64_t v, unsigned n)
 
 void mk_buf_put_u32le(struct mk_buf *b, uint32_t v)
 {
-    put_le(mk_buf_grow(b, 4), v, 4);
+    buf_put_le(mk_buf_grow(b, 4), v, 4);
 }
 
 void mk_buf_put_u64le(struct mk_buf *b, uint64_t v)
 {
-    put_le(mk_buf_grow(b, 8), v, 8);
+    buf_put_le(mk_buf_grow(b, 8), v, 8);
 }
 
 void mk_buf_put_str(struct mk_buf *b, const char *terminated)

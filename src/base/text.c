@@ -47,7 +47,7 @@ void mk_hex(char *out, const void *p, size_t n)
     out[2 * n] = '\0';
 }
 
-static int hex_digit(char c)
+static int text_hex_digit(char c)
 {
     if (c >= '0' && c <= '9')
         return c - '0';
@@ -65,11 +65,11 @@ int mk_unhex(void *out, size_t n, const char *digits, size_t n_digits)
     if (n_digits % 2 != 0 || n_digits / 2 != n)
         return MK_EMALFORMED;
     for (size_t i = 0; i < n_digits; i++) {
-        if (hex_digit(digits[i]) < 0)
+        if (text_hex_digit(digits[i]) < 0)
             return MK_EMALFORMED;
     }
     for (size_t i = 0; i < n; i++)
-        b[i] = (uint8_t)(hex_digit(digits[2 * i]) << 4 | hex_digit(digits[2 * i + 1]));
+        b[i] = (uint8_t)(text_hex_digit(digits[2 * i]) << 4 | text_hex_digit(digits[2 * i + 1]));
     return 0;
 }
 

@@ -26,19 +26,19 @@ struct input {
 
 static int decode_value(struct input *in, const struct mk_type *t, void *ret);
 
-static int bad(struct input *in, int err, const char *rule)
+static int decode_fail(struct input *in, int err, const char *rule)
 {
     return mk_fault(in->reterr, err, "offset %zu, field %s: %s", (size_t)(in->p - in->start),
                     in->field, rule);
 }
 
 /* Takes n bytes; NULL and a fault when there are fewer. */
-static const uint8_t *take(struct input *in, size_t n)
+static const uint8_t *decode_take(struct input *in, size_t n)
 {
     const uint8_t *p = in->p;
 
     if (n > in->n) {
-        bad(in, MK_EMALFORMED, "the input ends too early");
+        decode_fail(in, MK_EMALFORMED, "the input ends too early");
         return NULL;
     }
     in->p += n;
@@ -51,21 +51,21 @@ static int decode_varint(struct input *in, unsigned bits, mk_u128_d *ret)
     mk_u128_d v = 0;
 
     for (unsigned shift = 0; shift < bits; shift += 7) {
-        const uint8_t *byte = take(in, 1);
+        const uint8_t *byte = decode_take(in, 1);
 
         if (byte == NULL)
             return MK_EMALFORMED;
         if (bits - shift < 7 && (*byte & 0x7f) >> (bits - shift) != 0)
-            return bad(in, MK_EMALFORMED, "the integer is too wide for its type");
+            return decode_fail(in, MK_EMALFORMED, "the integer is too wide for its type");
         if (shift > 0 && *byte == 0)
-            return bad(in, MK_EMALFORMED, "an integer must have its shortest form");
+            return decode_fail(in, MK_EMALFORMED, "an integer must have its shortest form");
         v |= (mk_u128_d)(*byte & 0x7f) << shift;
         if (*byte < 0x80) {
             *ret = v;
             return 0;
         }
     }
-    return bad(in, MK_EMALFORMED, "the integer is too wide for its type");
+    return decode_fail(in, MK_EMALFORMED, "the integer is too wide for its type");
 }
 
 void mk_scalar_store_unsigned(enum mk_kind kind, void *p, mk_u128_d v)
@@ -123,19 +123,19 @@ static int decode_integer(struct input *in, const struct mk_type *t, void *ret)
 
 static int decode_flag(struct input *in, const char *rule, bool *ret)
 {
-    const uint8_t *byte = take(in, 1);
+    const uint8_t *byte = decode_take(in, 1);
 
     if (byte == NULL)
         return MK_EMALFORMED;
     if (*byte > 1)
-        return bad(in, MK_EMALFORMED, rule);
+        return decode_fail(in, MK_EMALFORMED, rule);
     *ret = *byte == 1;
     return 0;
 }
 
 static int decode_float(struct input *in, const struct mk_type *t, void *ret)
 {
-    const uint8_t *p = take(in, t->size);
+    const uint8_t *p = decode_take(in, t->size);
     uint64_t bits = 0;
     uint32_t bits32;
 
@@ -161,20 +161,20 @@ static int decode_slice(struct input *in, const struct mk_type *t, struct mk_byt
     if (rv != 0)
         return rv;
     if (n > in->n)
-        return bad(in, MK_EMALFORMED, "the length exceeds the input");
+        return decode_fail(in, MK_EMALFORMED, "the length exceeds the input");
     if (n > t->limit)
-        return bad(in, MK_ELIMIT, "the length exceeds the limit of this field");
+        return decode_fail(in, MK_ELIMIT, "the length exceeds the limit of this field");
     if (t->kind == MK_KIND_STR) {
         rule = mk_text_rule(t, (struct mk_str){(const char *)in->p, (size_t)n});
         if (rule != NULL)
-            return bad(in, MK_EMALFORMED, rule);
+            return decode_fail(in, MK_EMALFORMED, rule);
     }
-    *ret = (struct mk_bytes){take(in, (size_t)n), (size_t)n};
+    *ret = (struct mk_bytes){decode_take(in, (size_t)n), (size_t)n};
     return 0;
 }
 
 /* The least number of bytes that a value of t can take. */
-static size_t len_min(const struct mk_type *t)
+static size_t decode_len_min(const struct mk_type *t)
 {
     size_t n = 0;
 
@@ -189,7 +189,7 @@ static size_t len_min(const struct mk_type *t)
         return t->size;
     case MK_KIND_STRUCT:
         for (size_t i = 0; i < t->n_fields; i++)
-            n += len_min(t->fields[i].type);
+            n += decode_len_min(t->fields[i].type);
         return n;
     default:
         return 1;
@@ -197,8 +197,8 @@ static size_t len_min(const struct mk_type *t)
 }
 
 /* The bytes of the item at p that order it: its first field's, or all. */
-static struct mk_bytes order_key(const struct mk_type *seq, const uint8_t *p, size_t first,
-                                 size_t n)
+static struct mk_bytes decode_order_key(const struct mk_type *seq, const uint8_t *p, size_t first,
+                                        size_t n)
 {
     return (struct mk_bytes){p, (seq->flags & MK_SEQ_KEYED) != 0 ? first : n};
 }
@@ -238,10 +238,10 @@ static int decode_items(struct input *in, const struct mk_type *t, uint8_t *item
             rv = decode_value(in, t->inner, items + i * t->inner->size);
         if (rv != 0)
             return rv;
-        key = order_key(t, start, first, (size_t)(in->p - start));
+        key = decode_order_key(t, start, first, (size_t)(in->p - start));
         rule = i == 0 ? NULL : mk_order_rule(t, before, key);
         if (rule != NULL)
-            return bad(in, MK_EMALFORMED, rule);
+            return decode_fail(in, MK_EMALFORMED, rule);
         before = key;
     }
     return 0;
@@ -249,7 +249,7 @@ static int decode_items(struct input *in, const struct mk_type *t, uint8_t *item
 
 static int decode_seq(struct input *in, const struct mk_type *t, struct mk_ids *ret)
 {
-    size_t least = len_min(t->inner);
+    size_t least = decode_len_min(t->inner);
     mk_u128_d n;
     uint8_t *items;
     int rv;
@@ -260,11 +260,11 @@ static int decode_seq(struct input *in, const struct mk_type *t, struct mk_ids *
     if (rv != 0)
         return rv;
     if (n > in->n / least)
-        return bad(in, MK_EMALFORMED, "the count exceeds the input");
+        return decode_fail(in, MK_EMALFORMED, "the count exceeds the input");
     if (n > t->limit)
-        return bad(in, MK_ELIMIT, "the count exceeds the limit of this field");
+        return decode_fail(in, MK_ELIMIT, "the count exceeds the limit of this field");
     if (n == 0 && (t->flags & MK_SEQ_NONEMPTY) != 0)
-        return bad(in, MK_EMALFORMED, "the list must not be empty");
+        return decode_fail(in, MK_EMALFORMED, "the list must not be empty");
     items = n == 0 ? NULL : mk_arena_take(in->arena, (size_t)n * t->inner->size);
     rv = decode_items(in, t, items, (size_t)n);
     if (rv != 0)
@@ -297,7 +297,7 @@ static int decode_enum(struct input *in, const struct mk_type *t, void *ret)
         return rv;
     variant = mk_variant_of(t, (uint64_t)tag);
     if (variant == NULL)
-        return bad(in, MK_EMALFORMED, "unknown variant");
+        return decode_fail(in, MK_EMALFORMED, "unknown variant");
     *(uint32_t *)ret = (uint32_t)tag;
     if (mk_variant_payload(variant) == NULL)
         return 0;
@@ -306,7 +306,7 @@ static int decode_enum(struct input *in, const struct mk_type *t, void *ret)
 
 static int decode_raw(struct input *in, const struct mk_type *t, void *ret)
 {
-    const uint8_t *p = take(in, t->size);
+    const uint8_t *p = decode_take(in, t->size);
 
     if (p == NULL)
         return MK_EMALFORMED;
@@ -364,7 +364,7 @@ int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes bytes, struct 
     in.p = in.start;
     rv = decode_value(&in, t, value);
     if (rv == 0 && in.n > 0)
-        rv = bad(&in, MK_EMALFORMED, "bytes after the end of the value");
+        rv = decode_fail(&in, MK_EMALFORMED, "bytes after the end of the value");
     if (rv == 0)
         memcpy(ret, value, t->size);
     mk_arena_done(&scratch);

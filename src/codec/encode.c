@@ -52,7 +52,7 @@ const struct mk_field *mk_variant_of(const struct mk_type *t, uint64_t tag)
     return NULL;
 }
 
-static void put_varint128(struct mk_buf *out, mk_u128_d v)
+static void encode_put_varint128(struct mk_buf *out, mk_u128_d v)
 {
     while (v >= 0x80) {
         mk_buf_put_u8(out, (uint8_t)v | 0x80);
@@ -71,7 +71,7 @@ static void encode_integer(struct mk_buf *out, const struct mk_type *t, const vo
     else if (v <= UINT64_MAX)
         mk_put_varint(out, (uint64_t)v);
     else
-        put_varint128(out, v);
+        encode_put_varint128(out, v);
 }
 
 static void encode_float(struct mk_buf *out, const struct mk_type *t, const void *value)
@@ -168,7 +168,7 @@ void mk_encode(struct mk_buf *out, const struct mk_type *t, const void *value)
     }
 }
 
-static size_t varint_len(mk_u128_d v)
+static size_t encode_varint_len(mk_u128_d v)
 {
     size_t n = 1;
 
@@ -177,21 +177,21 @@ static size_t varint_len(mk_u128_d v)
     return n;
 }
 
-static size_t seq_len(const struct mk_type *t, const struct mk_ids *seq)
+static size_t encode_seq_len(const struct mk_type *t, const struct mk_ids *seq)
 {
     const uint8_t *item = (const uint8_t *)seq->v;
-    size_t n = varint_len(seq->n);
+    size_t n = encode_varint_len(seq->n);
 
     for (size_t i = 0; i < seq->n; i++)
         n += mk_encoded_len(t->inner, item + i * t->inner->size);
     return n;
 }
 
-static size_t enum_len(const struct mk_type *t, const void *value)
+static size_t encode_enum_len(const struct mk_type *t, const void *value)
 {
     uint32_t tag = *(const uint32_t *)value;
     const struct mk_field *variant = mk_variant_of(t, tag);
-    size_t n = varint_len(tag);
+    size_t n = encode_varint_len(tag);
 
     MK_ASSERT(variant != NULL);
     if (mk_variant_payload(variant) != NULL)
@@ -216,7 +216,7 @@ size_t mk_encoded_len(const struct mk_type *t, const void *value)
     case MK_KIND_STR:
     case MK_KIND_BYTES:
         n = ((const struct mk_bytes *)value)->n;
-        return varint_len(n) + n;
+        return encode_varint_len(n) + n;
     case MK_KIND_ID:
     case MK_KIND_PEER:
     case MK_KIND_ARRAY:
@@ -224,16 +224,16 @@ size_t mk_encoded_len(const struct mk_type *t, const void *value)
     case MK_KIND_OPTION:
         return *(const bool *)value ? 1 + mk_encoded_len(t->inner, p + t->offset) : 1;
     case MK_KIND_SEQ:
-        return seq_len(t, value);
+        return encode_seq_len(t, value);
     case MK_KIND_STRUCT:
         for (size_t i = 0; i < t->n_fields; i++)
             n += mk_encoded_len(t->fields[i].type, p + t->fields[i].offset);
         return n;
     case MK_KIND_ENUM:
-        return enum_len(t, value);
+        return encode_enum_len(t, value);
     default:
-        return varint_len(mk_scalar_is_signed(t->kind)
-                              ? mk_zigzag(mk_scalar_load_signed(t->kind, value))
-                              : mk_scalar_load_unsigned(t->kind, value));
+        return encode_varint_len(mk_scalar_is_signed(t->kind)
+                                     ? mk_zigzag(mk_scalar_load_signed(t->kind, value))
+                                     : mk_scalar_load_unsigned(t->kind, value));
     }
 }

@@ -13,7 +13,7 @@
 
 #define JSON_EXACT ((mk_u128_d)1 << 53)
 
-static void put_hex(struct mk_buf *out, const void *p, size_t n)
+static void json_put_hex(struct mk_buf *out, const void *p, size_t n)
 {
     char *at;
 
@@ -44,7 +44,7 @@ void mk_print_json_str(struct mk_buf *out, struct mk_str s)
     mk_buf_put_u8(out, '"');
 }
 
-static void put_decimal(struct mk_buf *out, mk_u128_d v)
+static void json_put_decimal(struct mk_buf *out, mk_u128_d v)
 {
     char digits[40];
     size_t n = sizeof digits;
@@ -56,7 +56,7 @@ static void put_decimal(struct mk_buf *out, mk_u128_d v)
     mk_buf_put(out, digits + n, sizeof digits - n);
 }
 
-static void put_integer(struct mk_buf *out, const struct mk_type *t, const void *value)
+static void json_put_integer(struct mk_buf *out, const struct mk_type *t, const void *value)
 {
     bool is_signed = mk_scalar_is_signed(t->kind);
     mk_i128_d v = is_signed ? mk_scalar_load_signed(t->kind, value) : 0;
@@ -70,12 +70,12 @@ static void put_integer(struct mk_buf *out, const struct mk_type *t, const void 
         mk_buf_put_u8(out, '"');
     if (v < 0)
         mk_buf_put_u8(out, '-');
-    put_decimal(out, size);
+    json_put_decimal(out, size);
     if (quoted)
         mk_buf_put_u8(out, '"');
 }
 
-static void put_float(struct mk_buf *out, double v, int digits)
+static void json_put_float(struct mk_buf *out, double v, int digits)
 {
     if (isfinite(v))
         mk_buf_printf(out, "%.*g", digits, v);
@@ -83,7 +83,7 @@ static void put_float(struct mk_buf *out, double v, int digits)
         mk_buf_put_str(out, isnan(v) ? "\"nan\"" : v > 0 ? "\"inf\"" : "\"-inf\"");
 }
 
-static void put_seq(struct mk_buf *out, const struct mk_type *t, const struct mk_ids *seq)
+static void json_put_seq(struct mk_buf *out, const struct mk_type *t, const struct mk_ids *seq)
 {
     mk_buf_put_u8(out, '[');
     for (size_t i = 0; i < seq->n; i++) {
@@ -94,7 +94,7 @@ static void put_seq(struct mk_buf *out, const struct mk_type *t, const struct mk
     mk_buf_put_u8(out, ']');
 }
 
-static void put_struct(struct mk_buf *out, const struct mk_type *t, const uint8_t *p)
+static void json_put_struct(struct mk_buf *out, const struct mk_type *t, const uint8_t *p)
 {
     mk_buf_put_u8(out, '{');
     for (size_t i = 0; i < t->n_fields; i++) {
@@ -104,7 +104,7 @@ static void put_struct(struct mk_buf *out, const struct mk_type *t, const uint8_
     mk_buf_put_u8(out, '}');
 }
 
-static void put_enum(struct mk_buf *out, const struct mk_type *t, const uint8_t *p)
+static void json_put_enum(struct mk_buf *out, const struct mk_type *t, const uint8_t *p)
 {
     const struct mk_field *v = mk_variant_of(t, *(const uint32_t *)(const void *)p);
 
@@ -127,21 +127,21 @@ void mk_print_json(struct mk_buf *out, const struct mk_type *t, const void *valu
         mk_buf_put_str(out, *(const bool *)value ? "true" : "false");
         break;
     case MK_KIND_F32:
-        put_float(out, (double)*(const float *)value, 9);
+        json_put_float(out, (double)*(const float *)value, 9);
         break;
     case MK_KIND_F64:
-        put_float(out, *(const double *)value, 17);
+        json_put_float(out, *(const double *)value, 17);
         break;
     case MK_KIND_STR:
         mk_print_json_str(out, *(const struct mk_str *)value);
         break;
     case MK_KIND_BYTES:
-        put_hex(out, ((const struct mk_bytes *)value)->p, ((const struct mk_bytes *)value)->n);
+        json_put_hex(out, ((const struct mk_bytes *)value)->p, ((const struct mk_bytes *)value)->n);
         break;
     case MK_KIND_ID:
     case MK_KIND_PEER:
     case MK_KIND_ARRAY:
-        put_hex(out, p, t->size);
+        json_put_hex(out, p, t->size);
         break;
     case MK_KIND_OPTION:
         if (*(const bool *)value)
@@ -150,16 +150,16 @@ void mk_print_json(struct mk_buf *out, const struct mk_type *t, const void *valu
             mk_buf_put_str(out, "null");
         break;
     case MK_KIND_SEQ:
-        put_seq(out, t, value);
+        json_put_seq(out, t, value);
         break;
     case MK_KIND_STRUCT:
-        put_struct(out, t, p);
+        json_put_struct(out, t, p);
         break;
     case MK_KIND_ENUM:
-        put_enum(out, t, p);
+        json_put_enum(out, t, p);
         break;
     default:
-        put_integer(out, t, value);
+        json_put_integer(out, t, value);
         break;
     }
 }

@@ -4,9 +4,9 @@
 #include "base/assert.h"
 #include "codec/scalar.h"
 
-static void put_type(struct mk_buf *out, const struct mk_type *t, bool outermost);
+static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool outermost);
 
-static const char *plain_name(enum mk_kind kind)
+static const char *layout_plain_name(enum mk_kind kind)
 {
     static const char *const names[] = {
         [MK_KIND_U8] = "u8",     [MK_KIND_U16] = "u16",   [MK_KIND_U32] = "u32",
@@ -21,17 +21,17 @@ static const char *plain_name(enum mk_kind kind)
     return names[kind];
 }
 
-static void put_struct(struct mk_buf *out, const struct mk_type *t)
+static void layout_put_struct(struct mk_buf *out, const struct mk_type *t)
 {
     mk_buf_put_u8(out, '{');
     for (size_t i = 0; i < t->n_fields; i++) {
         mk_buf_printf(out, "%s%s:", i > 0 ? "," : "", t->fields[i].name);
-        put_type(out, t->fields[i].type, false);
+        layout_put_type(out, t->fields[i].type, false);
     }
     mk_buf_put_u8(out, '}');
 }
 
-static void put_enum(struct mk_buf *out, const struct mk_type *t)
+static void layout_put_enum(struct mk_buf *out, const struct mk_type *t)
 {
     mk_buf_put_u8(out, '(');
     for (size_t i = 0; i < t->n_fields; i++) {
@@ -40,13 +40,13 @@ static void put_enum(struct mk_buf *out, const struct mk_type *t)
         mk_buf_printf(out, "%s%s=%u", i > 0 ? "," : "", v->name, v->tag);
         if (mk_variant_payload(v) != NULL) {
             MK_ASSERT(v->type->kind == MK_KIND_STRUCT);
-            put_struct(out, v->type);
+            layout_put_struct(out, v->type);
         }
     }
     mk_buf_put_u8(out, ')');
 }
 
-static void put_type(struct mk_buf *out, const struct mk_type *t, bool outermost)
+static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool outermost)
 {
     if (outermost && t->name != NULL)
         mk_buf_put_str(out, t->name);
@@ -56,27 +56,27 @@ static void put_type(struct mk_buf *out, const struct mk_type *t, bool outermost
         break;
     case MK_KIND_OPTION:
         mk_buf_put_u8(out, '?');
-        put_type(out, t->inner, outermost);
+        layout_put_type(out, t->inner, outermost);
         break;
     case MK_KIND_SEQ:
         mk_buf_put_u8(out, '*');
-        put_type(out, t->inner, outermost);
+        layout_put_type(out, t->inner, outermost);
         break;
     case MK_KIND_STRUCT:
-        put_struct(out, t);
+        layout_put_struct(out, t);
         break;
     case MK_KIND_ENUM:
-        put_enum(out, t);
+        layout_put_enum(out, t);
         break;
     default:
-        mk_buf_put_str(out, plain_name(t->kind));
+        mk_buf_put_str(out, layout_plain_name(t->kind));
         break;
     }
 }
 
 void mk_layout(struct mk_buf *out, const struct mk_type *t)
 {
-    put_type(out, t, true);
+    layout_put_type(out, t, true);
 }
 
 struct mk_id mk_schema_digest(const struct mk_type *t)

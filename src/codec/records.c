@@ -111,7 +111,7 @@ const char *mk_attestation_level_name(uint8_t level)
 }
 
 /* The raw 32 bytes of EdDSA, or the SEC1 compressed point of a curve. */
-static const char *jwt_rule(const struct mk_clause_jwt *jwt)
+static const char *records_jwt_rule(const struct mk_clause_jwt *jwt)
 {
     static const struct {
         const char *algorithm;
@@ -133,11 +133,11 @@ static const char *jwt_rule(const struct mk_clause_jwt *jwt)
     return "the algorithm is ES256, ES256K, ES384, ES512 or EdDSA";
 }
 
-static const char *clause_rule(const struct mk_acl_clause *c)
+static const char *records_clause_rule(const struct mk_acl_clause *c)
 {
     switch (c->tag) {
     case mk_acl_clause_RequireJwt:
-        return jwt_rule(&c->u.require_jwt);
+        return records_jwt_rule(&c->u.require_jwt);
     case mk_acl_clause_ReputationFloor:
         return c->u.reputation_floor.floor_bps > 10000 ? "a floor is at most 10000 basis points"
                                                        : NULL;
@@ -153,7 +153,7 @@ static const char *clause_rule(const struct mk_acl_clause *c)
 int mk_acl_check(const struct mk_acl_composition *acl, struct mk_fault *reterr)
 {
     for (size_t i = 0; i < acl->clauses.n; i++) {
-        const char *rule = clause_rule(&acl->clauses.v[i]);
+        const char *rule = records_clause_rule(&acl->clauses.v[i]);
 
         if (rule != NULL)
             return mk_fault(reterr, MK_EMALFORMED, "clause %zu: %s", i + 1, rule);

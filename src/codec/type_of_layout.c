@@ -30,125 +30,125 @@ struct scan {
     const char *rule; /* broken; NULL while all is well */
 };
 
-static struct built scan_type(struct scan *s, bool outermost);
+static struct built layout_scan_type(struct scan *s, bool outermost);
 
-static bool fail(struct scan *s, const char *rule)
+static bool layout_fail(struct scan *s, const char *rule)
 {
     if (s->rule == NULL)
         s->rule = rule;
     return false;
 }
 
-static bool is_at(const struct scan *s, char c)
+static bool layout_is_at(const struct scan *s, char c)
 {
     return s->rule == NULL && s->p < s->end && *s->p == c;
 }
 
-static bool accept(struct scan *s, char c)
+static bool layout_accept(struct scan *s, char c)
 {
-    if (!is_at(s, c))
+    if (!layout_is_at(s, c))
         return false;
     s->p++;
     return true;
 }
 
-static bool is_word(char c)
+static bool layout_is_word(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
 }
 
-static struct mk_str scan_word(struct scan *s)
+static struct mk_str layout_scan_word(struct scan *s)
 {
     const char *start = s->p;
 
-    while (s->p < s->end && is_word(*s->p))
+    while (s->p < s->end && layout_is_word(*s->p))
         s->p++;
     return (struct mk_str){start, (size_t)(s->p - start)};
 }
 
-static bool is_identifier(struct mk_str word)
+static bool layout_is_identifier(struct mk_str word)
 {
     return word.n > 0 && (word.p[0] < '0' || word.p[0] > '9');
 }
 
 /* A decimal without leading zeros, up to 9 digits. */
-static uint32_t scan_number(struct scan *s)
+static uint32_t layout_scan_number(struct scan *s)
 {
-    struct mk_str digits = scan_word(s);
+    struct mk_str digits = layout_scan_word(s);
     uint32_t v = 0;
 
     if (digits.n == 0 || digits.n > 9 || (digits.n > 1 && digits.p[0] == '0')) {
-        fail(s, "a number without leading zeros is expected");
+        layout_fail(s, "a number without leading zeros is expected");
         return 0;
     }
     for (size_t i = 0; i < digits.n; i++) {
         if (digits.p[i] < '0' || digits.p[i] > '9')
-            fail(s, "a number is expected");
+            layout_fail(s, "a number is expected");
         v = v * 10 + (uint32_t)(digits.p[i] - '0');
     }
     return v;
 }
 
-static size_t align_up(size_t n, size_t align)
+static size_t layout_align_up(size_t n, size_t align)
 {
     return (n + align - 1) / align * align;
 }
 
 /* The type's own memory, once all is known of it. */
-static struct built finish(struct scan *s, struct mk_type t, struct built b)
+static struct built layout_finish(struct scan *s, struct mk_type t, struct built b)
 {
-    t.size = align_up(t.size, b.align);
+    t.size = layout_align_up(t.size, b.align);
     if (t.size > LAYOUT_SIZE_MAX)
-        fail(s, "a value of this type would take more than 1 MiB");
+        layout_fail(s, "a value of this type would take more than 1 MiB");
     b.type = mk_arena_copy(s->arena, &t, sizeof t);
     return b;
 }
 
-static const char *scan_name(struct scan *s, const char *rule)
+static const char *layout_scan_name(struct scan *s, const char *rule)
 {
-    struct mk_str name = scan_word(s);
+    struct mk_str name = layout_scan_word(s);
 
-    if (!is_identifier(name))
-        fail(s, rule);
+    if (!layout_is_identifier(name))
+        layout_fail(s, rule);
     return mk_arena_str(s->arena, name).p;
 }
 
 /* From behind '{' to behind '}'. */
-static struct built scan_fields(struct scan *s, const char *name)
+static struct built layout_scan_fields(struct scan *s, const char *name)
 {
     struct mk_type t = {.kind = MK_KIND_STRUCT, .name = name};
     struct built b = {.align = 1};
     struct mk_buf fields = {0};
 
     do {
-        struct mk_field f = {.name = scan_name(s, "a field's name is expected")};
+        struct mk_field f = {.name = layout_scan_name(s, "a field's name is expected")};
         struct built inner;
 
-        if (!accept(s, ':'))
-            fail(s, "':' and the field's type are expected");
-        inner = scan_type(s, false);
+        if (!layout_accept(s, ':'))
+            layout_fail(s, "':' and the field's type are expected");
+        inner = layout_scan_type(s, false);
         if (s->rule != NULL)
             break;
         f.type = inner.type;
-        f.offset = align_up(t.size, inner.align);
+        f.offset = layout_align_up(t.size, inner.align);
         t.size = f.offset + inner.type->size;
         b.align = inner.align > b.align ? inner.align : b.align;
         b.cost = inner.cost > b.cost ? inner.cost : b.cost;
         b.least += inner.least;
         mk_buf_put(&fields, &f, sizeof f);
         if (t.size > LAYOUT_SIZE_MAX)
-            fail(s, "a value of this type would take more than 1 MiB");
-    } while (accept(s, ','));
-    if (!accept(s, '}'))
-        fail(s, "',' or '}' is expected");
+            layout_fail(s, "a value of this type would take more than 1 MiB");
+    } while (layout_accept(s, ','));
+    if (!layout_accept(s, '}'))
+        layout_fail(s, "',' or '}' is expected");
     t.n_fields = fields.n / sizeof(struct mk_field);
     t.fields = mk_arena_copy(s->arena, fields.p, fields.n);
     mk_buf_done(&fields);
-    return finish(s, t, b);
+    return layout_finish(s, t, b);
 }
 
 /* From behind '(' to behind ')'. The payloads share what follows the tag. */
-static struct built scan_variants(struct scan *s, const char *name)
+static struct built layout_scan_variants(struct scan *s, const char *name)
 {
     struct mk_type t = {.kind = MK_KIND_ENUM, .name = name};
     struct built b = {.align = _Alignof(uint32_t), .least = 1};
@@ -157,14 +157,14 @@ static struct built scan_variants(struct scan *s, const char *name)
     size_t align = 1, size = 0;
 
     do {
-        struct mk_field f = {.name = scan_name(s, "a variant's name is expected"),
+        struct mk_field f = {.name = layout_scan_name(s, "a variant's name is expected"),
                              .type = &mk_unit_type};
 
-        if (!accept(s, '='))
-            fail(s, "'=' and the variant's number are expected");
-        f.tag = scan_number(s);
-        if (accept(s, '{')) {
-            struct built inner = scan_fields(s, "");
+        if (!layout_accept(s, '='))
+            layout_fail(s, "'=' and the variant's number are expected");
+        f.tag = layout_scan_number(s);
+        if (layout_accept(s, '{')) {
+            struct built inner = layout_scan_fields(s, "");
 
             if (s->rule != NULL)
                 break;
@@ -174,21 +174,21 @@ static struct built scan_variants(struct scan *s, const char *name)
         }
         size = f.type->size > size ? f.type->size : size;
         mk_buf_put(&variants, &f, sizeof f);
-    } while (accept(s, ','));
-    if (!accept(s, ')'))
-        fail(s, "',' or ')' is expected");
+    } while (layout_accept(s, ','));
+    if (!layout_accept(s, ')'))
+        layout_fail(s, "',' or ')' is expected");
     v = mk_arena_copy(s->arena, variants.p, variants.n);
     t.n_fields = variants.n / sizeof *v;
     t.fields = v;
     mk_buf_done(&variants);
     for (size_t i = 0; i < t.n_fields; i++)
-        v[i].offset = align_up(sizeof(uint32_t), align);
-    t.size = align_up(sizeof(uint32_t), align) + size;
+        v[i].offset = layout_align_up(sizeof(uint32_t), align);
+    t.size = layout_align_up(sizeof(uint32_t), align) + size;
     b.align = align > b.align ? align : b.align;
-    return finish(s, t, b);
+    return layout_finish(s, t, b);
 }
 
-static struct built plain(struct scan *s, struct mk_str word)
+static struct built layout_plain(struct scan *s, struct mk_str word)
 {
 #define PLAIN(text, T, least)                    \
     {                                            \
@@ -217,40 +217,40 @@ static struct built plain(struct scan *s, struct mk_str word)
 
         mk_fault(&unknown, MK_EMALFORMED, "unknown type \"%.*s\"", word.n < 32 ? (int)word.n : 32,
                  word.p);
-        fail(s, mk_arena_str(s->arena, mk_str_of(unknown.text)).p);
+        layout_fail(s, mk_arena_str(s->arena, mk_str_of(unknown.text)).p);
     } else {
-        fail(s, "a type is expected");
+        layout_fail(s, "a type is expected");
     }
     return (struct built){0};
 }
 
-static struct built scan_array(struct scan *s)
+static struct built layout_scan_array(struct scan *s)
 {
-    struct mk_type t = {.kind = MK_KIND_ARRAY, .size = scan_number(s)};
+    struct mk_type t = {.kind = MK_KIND_ARRAY, .size = layout_scan_number(s)};
     struct built b = {.align = 1, .least = t.size};
 
-    if (!accept(s, ']') || !mk_str_is(scan_word(s), "u8"))
-        fail(s, "an array is written [N]u8");
+    if (!layout_accept(s, ']') || !mk_str_is(layout_scan_word(s), "u8"))
+        layout_fail(s, "an array is written [N]u8");
     else if (t.size == 0 || t.size > LAYOUT_ARRAY_MAX)
-        fail(s, "an array has 1 to 131072 bytes");
-    return finish(s, t, b);
+        layout_fail(s, "an array has 1 to 131072 bytes");
+    return layout_finish(s, t, b);
 }
 
-static struct built scan_option(struct scan *s, bool outermost)
+static struct built layout_scan_option(struct scan *s, bool outermost)
 {
-    struct built inner = scan_type(s, outermost), b = inner;
+    struct built inner = layout_scan_type(s, outermost), b = inner;
     struct mk_type t = {.kind = MK_KIND_OPTION, .inner = inner.type, .offset = inner.align};
 
     if (s->rule != NULL)
         return b;
     b.least = 1;
     t.size = t.offset + inner.type->size;
-    return finish(s, t, b);
+    return layout_finish(s, t, b);
 }
 
-static struct built scan_seq(struct scan *s, bool outermost)
+static struct built layout_scan_seq(struct scan *s, bool outermost)
 {
-    struct built inner = scan_type(s, outermost);
+    struct built inner = layout_scan_type(s, outermost);
     struct built b = {.align = _Alignof(struct mk_ids), .least = 1};
     struct mk_type t = {.kind = MK_KIND_SEQ,
                         .size = sizeof(struct mk_ids),
@@ -261,44 +261,46 @@ static struct built scan_seq(struct scan *s, bool outermost)
         return b;
     b.cost = inner.cost + inner.type->size / inner.least;
     if (b.cost > LAYOUT_COST_MAX)
-        fail(s, "the items of this list would take a thousand times the memory of their bytes");
-    return finish(s, t, b);
+        layout_fail(s,
+                    "the items of this list would take a thousand times the memory of their bytes");
+    return layout_finish(s, t, b);
 }
 
-static struct built scan_named(struct scan *s, bool outermost)
+static struct built layout_scan_named(struct scan *s, bool outermost)
 {
-    struct mk_str word = scan_word(s);
-    bool opens = is_at(s, '{') || is_at(s, '(');
+    struct mk_str word = layout_scan_word(s);
+    bool opens = layout_is_at(s, '{') || layout_is_at(s, '(');
     const char *name = "";
 
     if (!opens)
-        return plain(s, word);
-    if (outermost && !is_identifier(word))
-        fail(s, "the outermost struct or enum has a name");
+        return layout_plain(s, word);
+    if (outermost && !layout_is_identifier(word))
+        layout_fail(s, "the outermost struct or enum has a name");
     if (!outermost && word.n > 0)
-        fail(s, "a nested struct or enum has no name");
+        layout_fail(s, "a nested struct or enum has no name");
     if (outermost)
         name = mk_arena_str(s->arena, word).p;
-    return accept(s, '{') ? scan_fields(s, name) : (accept(s, '('), scan_variants(s, name));
+    return layout_accept(s, '{') ? layout_scan_fields(s, name)
+                                 : (layout_accept(s, '('), layout_scan_variants(s, name));
 }
 
-static struct built scan_type(struct scan *s, bool outermost)
+static struct built layout_scan_type(struct scan *s, bool outermost)
 {
     struct built b = {0};
 
     if (s->rule == NULL && s->depth == LAYOUT_DEPTH_MAX)
-        fail(s, "the type is nested too deeply");
+        layout_fail(s, "the type is nested too deeply");
     if (s->rule != NULL)
         return b;
     s->depth++;
-    if (accept(s, '?'))
-        b = scan_option(s, outermost);
-    else if (accept(s, '*'))
-        b = scan_seq(s, outermost);
-    else if (accept(s, '['))
-        b = scan_array(s);
+    if (layout_accept(s, '?'))
+        b = layout_scan_option(s, outermost);
+    else if (layout_accept(s, '*'))
+        b = layout_scan_seq(s, outermost);
+    else if (layout_accept(s, '['))
+        b = layout_scan_array(s);
     else
-        b = scan_named(s, outermost);
+        b = layout_scan_named(s, outermost);
     s->depth--;
     return b;
 }
@@ -307,14 +309,14 @@ int mk_type_of_layout(const struct mk_type **ret_key, const struct mk_type **ret
                       struct mk_str layout, struct mk_arena *a, struct mk_fault *reterr)
 {
     struct scan s = {.start = layout.p, .p = layout.p, .end = layout.p + layout.n, .arena = a};
-    const struct mk_type *key = NULL, *value = scan_type(&s, true).type;
+    const struct mk_type *key = NULL, *value = layout_scan_type(&s, true).type;
 
-    if (accept(&s, '>')) {
+    if (layout_accept(&s, '>')) {
         key = value;
-        value = scan_type(&s, true).type;
+        value = layout_scan_type(&s, true).type;
     }
     if (s.rule == NULL && s.p != s.end)
-        fail(&s, "the layout ends here");
+        layout_fail(&s, "the layout ends here");
     if (s.rule != NULL)
         return mk_fault(reterr, MK_EMALFORMED, "at byte %zu: %s", (size_t)(s.p - s.start) + 1,
                         s.rule);

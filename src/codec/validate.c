@@ -36,7 +36,7 @@ const char *mk_order_rule(const struct mk_type *t, struct mk_bytes before, struc
 }
 
 /* What orders an item: its first field, or all of it. */
-static void encode_key(struct mk_buf *out, const struct mk_type *seq, const uint8_t *item)
+static void validate_encode_key(struct mk_buf *out, const struct mk_type *seq, const uint8_t *item)
 {
     const struct mk_type *t = seq->inner;
 
@@ -56,7 +56,7 @@ static int validate_order(const struct mk_type *t, const struct mk_ids *seq,
     size_t i;
 
     for (i = 0; i < seq->n && rule == NULL; i++) {
-        encode_key(&key[i % 2], t, items + i * t->inner->size);
+        validate_encode_key(&key[i % 2], t, items + i * t->inner->size);
         if (i > 0)
             rule = mk_order_rule(t, mk_buf_bytes(&key[(i + 1) % 2]), mk_buf_bytes(&key[i % 2]));
     }

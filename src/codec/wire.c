@@ -15,7 +15,7 @@ struct mk_bytes mk_read_bytes(struct mk_reader *r, size_t n)
     return got;
 }
 
-static uint64_t read_le(struct mk_reader *r, size_t n)
+static uint64_t wire_read_le(struct mk_reader *r, size_t n)
 {
     struct mk_bytes b = mk_read_bytes(r, n);
     uint64_t v = 0;
@@ -27,17 +27,17 @@ static uint64_t read_le(struct mk_reader *r, size_t n)
 
 uint8_t mk_read_u8(struct mk_reader *r)
 {
-    return (uint8_t)read_le(r, 1);
+    return (uint8_t)wire_read_le(r, 1);
 }
 
 uint32_t mk_read_u32le(struct mk_reader *r)
 {
-    return (uint32_t)read_le(r, 4);
+    return (uint32_t)wire_read_le(r, 4);
 }
 
 uint64_t mk_read_u64le(struct mk_reader *r)
 {
-    return read_le(r, 8);
+    return wire_read_le(r, 8);
 }
 
 uint64_t mk_read_varint(struct mk_reader *r)

@@ -29,7 +29,7 @@ void mk_cells_done(struct mk_cells *c)
     *c = (struct mk_cells){0};
 }
 
-static void grow(struct mk_cells *c)
+static void cells_grow(struct mk_cells *c)
 {
     uint8_t *chunk = mk_realloc(NULL, sizeof c->chunks + ALIGN + c->n_chunk);
     uintptr_t first = ((uintptr_t)(chunk + sizeof c->chunks) + ALIGN - 1) & ~(uintptr_t)(ALIGN - 1);
@@ -51,7 +51,7 @@ void *mk_cells_take(struct mk_cells *c)
         return cell;
     }
     if (c->at == c->end)
-        grow(c);
+        cells_grow(c);
     cell = c->at;
     c->at += c->size;
     return cell;

@@ -17,7 +17,7 @@
 #define HEAD_TAG "mosaik.head.v1"
 #define ROSTER_TAG "mosaik.roster.v1"
 
-static void head_message(struct mk_buf *out, const struct mk_head *head)
+static void certificate_head_message(struct mk_buf *out, const struct mk_head *head)
 {
     mk_buf_put_str(out, HEAD_TAG);
     mk_encode(out, &mk_head_type, head);
@@ -27,7 +27,7 @@ void mk_head_sign(const struct mk_key *key, const struct mk_head *head, struct m
 {
     struct mk_buf m = {0};
 
-    head_message(&m, head);
+    certificate_head_message(&m, head);
     mk_sign(key, mk_buf_bytes(&m), ret);
     mk_buf_done(&m);
 }
@@ -38,7 +38,7 @@ int mk_head_verify(const struct mk_head *head, const struct mk_peer *peer,
     struct mk_buf m = {0};
     int rv;
 
-    head_message(&m, head);
+    certificate_head_message(&m, head);
     rv = mk_verify(peer, mk_buf_bytes(&m), sig);
     mk_buf_done(&m);
     return rv;
@@ -74,8 +74,9 @@ size_t mk_roster_majority(const struct mk_roster *r)
 }
 
 /* Distinct, sorted peers of r, at least a majority, each with a good signature over m. */
-static int check_signatures(const struct mk_peer_signatures *s, const struct mk_roster *r,
-                            struct mk_bytes m, const char *what, struct mk_fault *reterr)
+static int certificate_check_signatures(const struct mk_peer_signatures *s,
+                                        const struct mk_roster *r, struct mk_bytes m,
+                                        const char *what, struct mk_fault *reterr)
 {
     char hex[MK_ID_HEX];
 
@@ -108,8 +109,9 @@ int mk_certificate_check(const struct mk_certificate *c, const struct mk_roster 
     if (c->head.epoch != roster->epoch)
         return mk_fault(reterr, MK_ESIGNATURE, "certificate: of epoch %llu, the roster is of %llu",
                         (unsigned long long)c->head.epoch, (unsigned long long)roster->epoch);
-    head_message(&m, &c->head);
-    rv = check_signatures(&c->signatures, roster, mk_buf_bytes(&m), "certificate", reterr);
+    certificate_head_message(&m, &c->head);
+    rv = certificate_check_signatures(&c->signatures, roster, mk_buf_bytes(&m), "certificate",
+                                      reterr);
     mk_buf_done(&m);
     return rv;
 }
@@ -130,8 +132,8 @@ void mk_roster_change_message(struct mk_buf *out, const struct mk_roster_change 
     mk_buf_put(out, h.b, sizeof h.b);
 }
 
-static int check_change_heads(const struct mk_roster_change *change, const struct mk_roster *old,
-                              struct mk_fault *reterr)
+static int certificate_check_change_heads(const struct mk_roster_change *change,
+                                          const struct mk_roster *old, struct mk_fault *reterr)
 {
     for (size_t i = 0; i < change->heads.n; i++) {
         const struct mk_head *h = &change->heads.v[i];
@@ -166,13 +168,15 @@ int mk_roster_change_check(const struct mk_roster_change *change, const struct m
                             : "");
     rv = mk_validate(&mk_roster_type, r, reterr);
     if (rv == 0)
-        rv = check_change_heads(change, old, reterr);
+        rv = certificate_check_change_heads(change, old, reterr);
     if (rv != 0)
         return rv;
     mk_roster_change_message(&m, change);
-    rv = check_signatures(&change->old, old, mk_buf_bytes(&m), "roster change, old", reterr);
+    rv = certificate_check_signatures(&change->old, old, mk_buf_bytes(&m), "roster change, old",
+                                      reterr);
     if (rv == 0)
-        rv = check_signatures(&change->new, r, mk_buf_bytes(&m), "roster change, new", reterr);
+        rv = certificate_check_signatures(&change->new, r, mk_buf_bytes(&m), "roster change, new",
+                                          reterr);
     mk_buf_done(&m);
     return rv;
 }
@@ -215,4 +219,12 @@ int mk_conflict_check(const struct mk_certificate *a, const struct mk_certificat
     mk_signed_both(a, b, ret_guilty, arena);
     MK_ASSERT(ret_guilty->n > 0); /* two majorities of one roster meet */
     return MK_ECONFLICT;
+}
+
+bool mk_head_eq(const struct mk_head *a, const struct mk_head *b)
+{
+    return mk_id_eq(&a->deployment, &b->deployment) && a->epoch == b->epoch &&
+           mk_id_eq(&a->surface, &b->surface) && a->index == b->index &&
+           mk_id_eq(&a->commit, &b->commit) && mk_id_eq(&a->state, &b->state) &&
+           a->time_ms == b->time_ms;
 }

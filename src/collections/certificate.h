@@ -9,6 +9,7 @@
 
 #define MK_FUTURE_MS 5000u /* a head further in the reader's future is not fresh */
 
+bool mk_head_eq(const struct mk_head *a, const struct mk_head *b);
 /** Signs "mosaik.head.v1" || pc(Head). */
 void mk_head_sign(const struct mk_key *key, const struct mk_head *head, struct mk_signature *ret);
 int mk_head_verify(const struct mk_head *head, const struct mk_peer *peer,
@@ -81,6 +82,10 @@ const struct mk_roster_change *mk_reader_change(const struct mk_reader_memory *m
  *   MK_ELIMIT     too many surfaces. */
 int mk_reader_accept(struct mk_reader_memory *m, const struct mk_certificate *c,
                      struct mk_fault *reterr);
+/** As mk_reader_accept(), without checking the signatures of a certificate that is the newest
+ * already; a lower one that is valid is 0 too. */
+int mk_reader_believes(struct mk_reader_memory *memory, const struct mk_certificate *c,
+                       struct mk_fault *reterr);
 /** The newest certificate of a surface; lent. MK_ENOTFOUND. */
 int mk_reader_newest(const struct mk_reader_memory *m, const struct mk_id *surface,
                      const struct mk_certificate **ret);

@@ -37,17 +37,17 @@ void mk_history_keep(struct mk_history *h, size_t commits, uint64_t ms, size_t b
     h->clock = clock;
 }
 
-static uint64_t clock_ms(const struct mk_history *h)
+static uint64_t history_clock_ms(const struct mk_history *h)
 {
     return h->clock != NULL ? *h->clock : 0;
 }
 
-static struct mk_past *slot(const struct mk_history *h, size_t i)
+static struct mk_past *history_slot(const struct mk_history *h, size_t i)
 {
     return &h->ring[(h->start + i) & (h->cap - 1)];
 }
 
-static void bury(struct mk_history *h, uint8_t *payload)
+static void history_bury(struct mk_history *h, uint8_t *payload)
 {
     if (h->frozen == 0) {
         mk_free(payload);
@@ -60,9 +60,9 @@ static void bury(struct mk_history *h, uint8_t *payload)
     h->grave[h->n_grave++] = payload;
 }
 
-static void drop_oldest(struct mk_history *h)
+static void history_drop_oldest(struct mk_history *h)
 {
-    struct mk_past *p = slot(h, 0);
+    struct mk_past *p = history_slot(h, 0);
 
     MK_ASSERT(h->n > 0);
     if (h->n_window == h->n) {
@@ -71,7 +71,7 @@ static void drop_oldest(struct mk_history *h)
     }
     h->before = p->hash;
     h->bytes -= p->n_payload;
-    bury(h, p->payload);
+    history_bury(h, p->payload);
     p->payload = NULL;
     h->start = (h->start + 1) & (h->cap - 1);
     h->n--;
@@ -80,7 +80,7 @@ static void drop_oldest(struct mk_history *h)
 void mk_history_reset(struct mk_history *h, const struct mk_id *before)
 {
     while (h->n > 0)
-        drop_oldest(h);
+        history_drop_oldest(h);
     h->before = *before;
     h->cut = false;
 }
@@ -95,13 +95,13 @@ void mk_history_free(struct mk_history *h)
     mk_free(h);
 }
 
-static void grow(struct mk_history *h)
+static void history_grow(struct mk_history *h)
 {
     size_t cap = h->cap == 0 ? 16 : h->cap * 2;
     struct mk_past *ring = mk_alloc(cap * sizeof *ring);
 
     for (size_t i = 0; i < h->n; i++)
-        ring[i] = *slot(h, i);
+        ring[i] = *history_slot(h, i);
     mk_free(h->ring);
     h->ring = ring;
     h->cap = cap;
@@ -109,11 +109,11 @@ static void grow(struct mk_history *h)
 }
 
 /* The declared window moves on as if nothing more were kept. */
-static void slide_window(struct mk_history *h, size_t payload)
+static void history_slide_window(struct mk_history *h, size_t payload)
 {
     while (h->n_window > 0 &&
            (h->n_window >= h->commits_max || h->window_bytes + payload > h->bytes_max)) {
-        h->window_bytes -= slot(h, h->n - h->n_window)->n_payload;
+        h->window_bytes -= history_slot(h, h->n - h->n_window)->n_payload;
         h->n_window--;
     }
     h->n_window++;
@@ -122,21 +122,21 @@ static void slide_window(struct mk_history *h, size_t payload)
 
 void mk_history_age(struct mk_history *h, uint64_t was_ms, uint64_t to_ms)
 {
-    for (size_t i = h->n; i > 0 && slot(h, i - 1)->at_ms == was_ms; i--)
-        slot(h, i - 1)->at_ms = to_ms;
+    for (size_t i = h->n; i > 0 && history_slot(h, i - 1)->at_ms == was_ms; i--)
+        history_slot(h, i - 1)->at_ms = to_ms;
 }
 
-static bool is_young(const struct mk_history *h)
+static bool history_is_young(const struct mk_history *h)
 {
-    uint64_t now = clock_ms(h), at = slot(h, 0)->at_ms;
+    uint64_t now = history_clock_ms(h), at = history_slot(h, 0)->at_ms;
 
     return h->keep_ms > 0 && (now < at || now - at <= h->keep_ms);
 }
 
 /* Is the oldest to go, before one more of so many bytes comes? */
-static bool is_over(struct mk_history *h, size_t payload)
+static bool history_is_over(struct mk_history *h, size_t payload)
 {
-    bool promised = h->n < h->keep_commits || is_young(h);
+    bool promised = h->n < h->keep_commits || history_is_young(h);
 
     if (h->n >= MK_RETAIN_COMMITS_MAX)
         return true;
@@ -151,16 +151,16 @@ static bool is_over(struct mk_history *h, size_t payload)
 void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_bytes payload,
                      bool marker)
 {
-    while (h->n > 0 && is_over(h, payload.n))
-        drop_oldest(h);
-    slide_window(h, payload.n);
+    while (h->n > 0 && history_is_over(h, payload.n))
+        history_drop_oldest(h);
+    history_slide_window(h, payload.n);
     if (h->n == h->cap)
-        grow(h);
-    *slot(h, h->n) = (struct mk_past){.hash = *hash,
-                                      .payload = mk_memdup(payload.p, payload.n),
-                                      .n_payload = (uint32_t)payload.n,
-                                      .marker = marker,
-                                      .at_ms = clock_ms(h)};
+        history_grow(h);
+    *history_slot(h, h->n) = (struct mk_past){.hash = *hash,
+                                              .payload = mk_memdup(payload.p, payload.n),
+                                              .n_payload = (uint32_t)payload.n,
+                                              .marker = marker,
+                                              .at_ms = history_clock_ms(h)};
     h->n++;
     h->bytes += payload.n;
 }
@@ -168,7 +168,7 @@ void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_b
 const struct mk_past *mk_history_at(const struct mk_history *h, size_t i)
 {
     MK_ASSERT(i < h->n);
-    return slot(h, i);
+    return history_slot(h, i);
 }
 
 void mk_history_freeze(struct mk_history *h, struct mk_history_copy *ret)
@@ -176,7 +176,7 @@ void mk_history_freeze(struct mk_history *h, struct mk_history_copy *ret)
     *ret = (struct mk_history_copy){.of = h, .before = h->before, .n = h->n};
     ret->v = mk_realloc(NULL, (h->n + 1) * sizeof *ret->v);
     for (size_t i = 0; i < h->n; i++)
-        ret->v[i] = *slot(h, i);
+        ret->v[i] = *history_slot(h, i);
     h->frozen++;
 }
 

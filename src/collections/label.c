@@ -12,7 +12,7 @@
 #define FIRST (UINT64_C(1) << 63)
 #define STEP (UINT64_C(1) << 36)
 
-static uint64_t level_at(const struct mk_bytes *b, size_t at)
+static uint64_t label_level_at(const struct mk_bytes *b, size_t at)
 {
     uint64_t v = 0;
 
@@ -21,7 +21,7 @@ static uint64_t level_at(const struct mk_bytes *b, size_t at)
     return v;
 }
 
-static bool push_level(struct mk_label *l, uint64_t v, size_t limit)
+static bool label_push_level(struct mk_label *l, uint64_t v, size_t limit)
 {
     if (l->n + LEVEL > limit)
         return false;
@@ -33,8 +33,8 @@ static bool push_level(struct mk_label *l, uint64_t v, size_t limit)
 
 /* The i-th of r->n values above lo and below hi, where each may be missing; false where they are
  * too close. Zero is never used, so that there is always something before a level's first value. */
-static bool value_at(uint64_t *ret, const uint64_t *lo, const uint64_t *hi, uint64_t i,
-                     const struct mk_label_room *r)
+static bool label_value_at(uint64_t *ret, const uint64_t *lo, const uint64_t *hi, uint64_t i,
+                           const struct mk_label_room *r)
 {
     uint64_t room = hi == NULL ? UINT64_MAX : *hi, step;
 
@@ -51,7 +51,7 @@ static bool value_at(uint64_t *ret, const uint64_t *lo, const uint64_t *hi, uint
     return step >= r->least;
 }
 
-static bool is_label(const struct mk_bytes *b)
+static bool label_is_valid(const struct mk_bytes *b)
 {
     return b == NULL || (b->n > 0 && b->n <= MK_LABEL_MAX && b->n % LEVEL == 0);
 }
@@ -61,19 +61,20 @@ bool mk_label_at(struct mk_label *ret, const struct mk_label_room *room, uint64_
     const struct mk_bytes *before = room->before, *after = room->after;
 
     ret->n = 0;
-    if (!is_label(before) || !is_label(after))
+    if (!label_is_valid(before) || !label_is_valid(after))
         return false;
     for (size_t at = 0; at < MK_LABEL_MAX; at += LEVEL) {
         bool has_lo = before != NULL && at < before->n, has_hi = after != NULL && at < after->n;
-        uint64_t lo = has_lo ? level_at(before, at) : 0, hi = has_hi ? level_at(after, at) : 0, v;
+        uint64_t lo = has_lo ? label_level_at(before, at) : 0,
+                 hi = has_hi ? label_level_at(after, at) : 0, v;
 
         if (after != NULL && !has_hi)
             return false; /* the greater one is a prefix of the smaller, or equal */
-        if (value_at(&v, has_lo ? &lo : NULL, has_hi ? &hi : NULL, i, room))
-            return push_level(ret, v, room->limit);
+        if (label_value_at(&v, has_lo ? &lo : NULL, has_hi ? &hi : NULL, i, room))
+            return label_push_level(ret, v, room->limit);
         /* No room here: go down under the smaller one, or along both while they are equal. */
         if (!has_lo || (has_hi && lo > hi) || (has_hi && lo < hi && !room->deeper) ||
-            !push_level(ret, lo, room->limit))
+            !label_push_level(ret, lo, room->limit))
             return false;
         if (!has_hi || lo < hi)
             after = NULL;

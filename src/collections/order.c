@@ -18,53 +18,53 @@ struct mk_order_node {
     uint8_t key[];
 };
 
-static size_t count_of(const struct mk_order_node *t)
+static size_t order_count_of(const struct mk_order_node *t)
 {
     return t != NULL ? t->count : 0;
 }
 
-static struct mk_bytes key_of(const struct mk_order_node *t)
+static struct mk_bytes order_key_of(const struct mk_order_node *t)
 {
     return MK_BYTES(t->key, t->n);
 }
 
-static struct mk_order_node *counted(struct mk_order_node *t)
+static struct mk_order_node *order_recount(struct mk_order_node *t)
 {
-    t->count = 1 + count_of(t->left) + count_of(t->right);
+    t->count = 1 + order_count_of(t->left) + order_count_of(t->right);
     return t;
 }
 
 /* Keys below `key` to *below, the others to *rest. */
-static void split(struct mk_order_node *t, struct mk_bytes key, struct mk_order_node **below,
-                  struct mk_order_node **rest)
+static void order_split(struct mk_order_node *t, struct mk_bytes key, struct mk_order_node **below,
+                        struct mk_order_node **rest)
 {
     if (t == NULL) {
         *below = *rest = NULL;
-    } else if (mk_bytes_cmp(key_of(t), key) < 0) {
-        split(t->right, key, &t->right, rest);
-        *below = counted(t);
+    } else if (mk_bytes_cmp(order_key_of(t), key) < 0) {
+        order_split(t->right, key, &t->right, rest);
+        *below = order_recount(t);
     } else {
-        split(t->left, key, below, &t->left);
-        *rest = counted(t);
+        order_split(t->left, key, below, &t->left);
+        *rest = order_recount(t);
     }
 }
 
 /* Every key of a is smaller than every key of b. */
-static struct mk_order_node *merge(struct mk_order_node *a, struct mk_order_node *b)
+static struct mk_order_node *order_merge(struct mk_order_node *a, struct mk_order_node *b)
 {
     if (a == NULL)
         return b;
     if (b == NULL)
         return a;
     if (a->dice > b->dice) {
-        a->right = merge(a->right, b);
-        return counted(a);
+        a->right = order_merge(a->right, b);
+        return order_recount(a);
     }
-    b->left = merge(a, b->left);
-    return counted(b);
+    b->left = order_merge(a, b->left);
+    return order_recount(b);
 }
 
-static uint32_t roll(struct mk_order *o)
+static uint32_t order_roll(struct mk_order *o)
 {
     uint64_t x = o->dice != 0 ? o->dice : 0x9e3779b97f4a7c15u;
 
@@ -75,12 +75,12 @@ static uint32_t roll(struct mk_order *o)
     return (uint32_t)(x >> 32);
 }
 
-static struct mk_order_node *find(const struct mk_order *o, struct mk_bytes key)
+static struct mk_order_node *order_find(const struct mk_order *o, struct mk_bytes key)
 {
     struct mk_order_node *t = o->root;
 
     while (t != NULL) {
-        int c = mk_bytes_cmp(key, key_of(t));
+        int c = mk_bytes_cmp(key, order_key_of(t));
 
         if (c == 0)
             return t;
@@ -89,29 +89,29 @@ static struct mk_order_node *find(const struct mk_order *o, struct mk_bytes key)
     return NULL;
 }
 
-static void free_all(struct mk_order_node *t)
+static void order_free_all(struct mk_order_node *t)
 {
     if (t == NULL)
         return;
-    free_all(t->left);
-    free_all(t->right);
+    order_free_all(t->left);
+    order_free_all(t->right);
     mk_free(t);
 }
 
 void mk_order_done(struct mk_order *o)
 {
-    free_all(o->root);
+    order_free_all(o->root);
     *o = (struct mk_order){.root = NULL};
 }
 
 size_t mk_order_count(const struct mk_order *o)
 {
-    return count_of(o->root);
+    return order_count_of(o->root);
 }
 
 void mk_order_put(struct mk_order *o, struct mk_bytes key, uint64_t note)
 {
-    struct mk_order_node *t = find(o, key), *below, *rest;
+    struct mk_order_node *t = order_find(o, key), *below, *rest;
 
     if (t != NULL) {
         t->note = note;
@@ -120,43 +120,43 @@ void mk_order_put(struct mk_order *o, struct mk_bytes key, uint64_t note)
     t = mk_alloc(sizeof *t + key.n);
     t->count = 1;
     t->note = note;
-    t->dice = roll(o);
+    t->dice = order_roll(o);
     t->n = (uint32_t)key.n;
     if (key.n > 0)
         memcpy(t->key, key.p, key.n);
-    split(o->root, key, &below, &rest);
-    o->root = merge(merge(below, t), rest);
+    order_split(o->root, key, &below, &rest);
+    o->root = order_merge(order_merge(below, t), rest);
 }
 
 /* t without the node of `key`, which is there. */
-static struct mk_order_node *without(struct mk_order_node *t, struct mk_bytes key)
+static struct mk_order_node *order_without(struct mk_order_node *t, struct mk_bytes key)
 {
-    int c = mk_bytes_cmp(key, key_of(t));
+    int c = mk_bytes_cmp(key, order_key_of(t));
 
     if (c == 0) {
-        struct mk_order_node *rest = merge(t->left, t->right);
+        struct mk_order_node *rest = order_merge(t->left, t->right);
 
         mk_free(t);
         return rest;
     }
     if (c < 0)
-        t->left = without(t->left, key);
+        t->left = order_without(t->left, key);
     else
-        t->right = without(t->right, key);
-    return counted(t);
+        t->right = order_without(t->right, key);
+    return order_recount(t);
 }
 
 bool mk_order_remove(struct mk_order *o, struct mk_bytes key)
 {
-    if (find(o, key) == NULL)
+    if (order_find(o, key) == NULL)
         return false;
-    o->root = without(o->root, key);
+    o->root = order_without(o->root, key);
     return true;
 }
 
 int mk_order_find(const struct mk_order *o, struct mk_bytes key, uint64_t *ret_note)
 {
-    const struct mk_order_node *t = find(o, key);
+    const struct mk_order_node *t = order_find(o, key);
 
     if (t == NULL)
         return MK_ENOTFOUND;
@@ -168,16 +168,16 @@ struct mk_bytes mk_order_at(const struct mk_order *o, size_t i)
 {
     const struct mk_order_node *t = o->root;
 
-    MK_ASSERT(i < count_of(t));
-    while (i != count_of(t->left)) {
-        if (i < count_of(t->left)) {
+    MK_ASSERT(i < order_count_of(t));
+    while (i != order_count_of(t->left)) {
+        if (i < order_count_of(t->left)) {
             t = t->left;
         } else {
-            i -= count_of(t->left) + 1;
+            i -= order_count_of(t->left) + 1;
             t = t->right;
         }
     }
-    return key_of(t);
+    return order_key_of(t);
 }
 
 size_t mk_order_rank(const struct mk_order *o, struct mk_bytes key)
@@ -186,8 +186,8 @@ size_t mk_order_rank(const struct mk_order *o, struct mk_bytes key)
     size_t n = 0;
 
     while (t != NULL) {
-        if (mk_bytes_cmp(key_of(t), key) < 0) {
-            n += count_of(t->left) + 1;
+        if (mk_bytes_cmp(order_key_of(t), key) < 0) {
+            n += order_count_of(t->left) + 1;
             t = t->right;
         } else {
             t = t->left;

@@ -41,7 +41,7 @@ struct mk_reader_memory {
     struct mk_peers guilty;
 };
 
-static struct mk_certificate certificate_copy(const struct mk_certificate *c)
+static struct mk_certificate reader_certificate_copy(const struct mk_certificate *c)
 {
     struct mk_certificate copy = *c;
 
@@ -49,13 +49,13 @@ static struct mk_certificate certificate_copy(const struct mk_certificate *c)
     return copy;
 }
 
-static void certificate_done(struct mk_certificate *c)
+static void reader_certificate_done(struct mk_certificate *c)
 {
     mk_free((void *)(uintptr_t)c->signatures.v);
     *c = (struct mk_certificate){.head = {.epoch = 0}};
 }
 
-static struct mk_roster *push_epoch(struct mk_reader_memory *m)
+static struct mk_roster *reader_push_epoch(struct mk_reader_memory *m)
 {
     struct epoch *e = mk_alloc(sizeof *e);
 
@@ -67,7 +67,7 @@ static struct mk_roster *push_epoch(struct mk_reader_memory *m)
 struct mk_reader_memory *mk_reader_memory_new(const struct mk_roster *first)
 {
     struct mk_reader_memory *m = mk_alloc(sizeof *m);
-    struct mk_roster *r = push_epoch(m);
+    struct mk_roster *r = reader_push_epoch(m);
 
     *r = *first;
     r->peers.v = mk_arena_copy(&m->epochs[0]->arena, first->peers.v,
@@ -86,10 +86,10 @@ void mk_reader_memory_free(struct mk_reader_memory *m)
         mk_free(m->epochs[i]);
     }
     for (size_t i = 0; i < m->n_newest; i++)
-        certificate_done(&m->newest[i]);
+        reader_certificate_done(&m->newest[i]);
     if (m->conflict) {
-        certificate_done(&m->a);
-        certificate_done(&m->b);
+        reader_certificate_done(&m->a);
+        reader_certificate_done(&m->b);
     }
     mk_arena_done(&m->guilty_arena);
     mk_free(m->epochs);
@@ -104,7 +104,7 @@ uint64_t mk_reader_epoch(const struct mk_reader_memory *m)
     return m->epochs[m->n_epochs - 1]->roster.epoch;
 }
 
-static struct epoch *epoch_at(const struct mk_reader_memory *m, uint64_t epoch)
+static struct epoch *reader_epoch_at(const struct mk_reader_memory *m, uint64_t epoch)
 {
     uint64_t first = m->epochs[0]->roster.epoch;
 
@@ -115,20 +115,20 @@ static struct epoch *epoch_at(const struct mk_reader_memory *m, uint64_t epoch)
 
 const struct mk_roster *mk_reader_roster(const struct mk_reader_memory *m, uint64_t epoch)
 {
-    struct epoch *e = epoch_at(m, epoch);
+    struct epoch *e = reader_epoch_at(m, epoch);
 
     return e == NULL ? NULL : &e->roster;
 }
 
 const struct mk_roster_change *mk_reader_change(const struct mk_reader_memory *m, uint64_t epoch)
 {
-    struct epoch *e = epoch_at(m, epoch);
+    struct epoch *e = reader_epoch_at(m, epoch);
 
     return e == NULL || e->bytes.n == 0 ? NULL : &e->change;
 }
 
-static int learn_known(const struct mk_roster *known, const struct mk_roster *told,
-                       struct mk_fault *reterr)
+static int reader_learn_known(const struct mk_roster *known, const struct mk_roster *told,
+                              struct mk_fault *reterr)
 {
     struct mk_id a = mk_roster_id(known), b = mk_roster_id(told);
 
@@ -141,13 +141,13 @@ static int learn_known(const struct mk_roster *known, const struct mk_roster *to
 int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *change,
                     struct mk_fault *reterr)
 {
-    const struct epoch *known = epoch_at(m, change->roster.epoch);
+    const struct epoch *known = reader_epoch_at(m, change->roster.epoch);
     struct mk_roster_change own;
     struct epoch *e;
     int rv;
 
     if (known != NULL)
-        return learn_known(&known->roster, &change->roster, reterr);
+        return reader_learn_known(&known->roster, &change->roster, reterr);
     if (change->roster.epoch < m->epochs[0]->roster.epoch)
         return 0; /* before our time: neither checked nor needed */
     if (change->roster.epoch > mk_reader_epoch(m) + 1)
@@ -159,7 +159,7 @@ int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *c
     rv = mk_roster_change_check(change, &m->epochs[m->n_epochs - 1]->roster, reterr);
     if (rv != 0)
         return rv;
-    push_epoch(m);
+    reader_push_epoch(m);
     e = m->epochs[m->n_epochs - 1];
     mk_encode(&e->bytes, &mk_roster_change_type, change);
     rv = mk_decode(&own, &mk_roster_change_type, mk_buf_bytes(&e->bytes), &e->arena, NULL);
@@ -177,10 +177,10 @@ void mk_reader_watch(struct mk_reader_memory *m, struct mk_watch *w)
 }
 
 /* An epoch that is over vouches for no more than the heads it ended with. */
-static int check_ended(const struct mk_reader_memory *m, const struct mk_head *h,
-                       struct mk_fault *reterr)
+static int reader_check_ended(const struct mk_reader_memory *m, const struct mk_head *h,
+                              struct mk_fault *reterr)
 {
-    const struct epoch *next = epoch_at(m, h->epoch + 1);
+    const struct epoch *next = reader_epoch_at(m, h->epoch + 1);
     const struct mk_head *last = NULL;
 
     if (next == NULL)
@@ -203,8 +203,8 @@ static int check_ended(const struct mk_reader_memory *m, const struct mk_head *h
 /* --- certificates ---------------------------------------------------------------------- */
 
 /* Where a surface is, or would be, in the sorted list. */
-static size_t place_of(const struct mk_reader_memory *m, const struct mk_id *surface,
-                       bool *ret_there)
+static size_t reader_place_of(const struct mk_reader_memory *m, const struct mk_id *surface,
+                              bool *ret_there)
 {
     size_t low = 0, high = m->n_newest;
 
@@ -225,17 +225,17 @@ static size_t place_of(const struct mk_reader_memory *m, const struct mk_id *sur
     return low;
 }
 
-static void set_conflict(struct mk_reader_memory *m, const struct mk_certificate *a,
-                         const struct mk_certificate *b)
+static void reader_set_conflict(struct mk_reader_memory *m, const struct mk_certificate *a,
+                                const struct mk_certificate *b)
 {
     MK_ASSERT(!m->conflict);
     m->conflict = true;
-    m->a = certificate_copy(a);
-    m->b = certificate_copy(b);
+    m->a = reader_certificate_copy(a);
+    m->b = reader_certificate_copy(b);
     mk_signed_both(&m->a, &m->b, &m->guilty, &m->guilty_arena);
 }
 
-static int conflict_fault(const struct mk_reader_memory *m, struct mk_fault *reterr)
+static int reader_conflict_fault(const struct mk_reader_memory *m, struct mk_fault *reterr)
 {
     char hex[MK_ID_HEX] = "nobody alone";
 
@@ -248,30 +248,31 @@ static int conflict_fault(const struct mk_reader_memory *m, struct mk_fault *ret
 }
 
 /* Both are valid. One index of one surface has one commit and one state, in whatever epoch. */
-static bool excludes(const struct mk_head *a, const struct mk_head *b)
+static bool reader_excludes(const struct mk_head *a, const struct mk_head *b)
 {
     return a->index == b->index &&
            (!mk_id_eq(&a->commit, &b->commit) || !mk_id_eq(&a->state, &b->state));
 }
 
-static void insert_newest(struct mk_reader_memory *m, size_t at, const struct mk_certificate *c)
+static void reader_insert_newest(struct mk_reader_memory *m, size_t at,
+                                 const struct mk_certificate *c)
 {
     m->newest = mk_realloc(m->newest, (m->n_newest + 1) * sizeof *m->newest);
     memmove(&m->newest[at + 1], &m->newest[at], (m->n_newest - at) * sizeof *m->newest);
-    m->newest[at] = certificate_copy(c);
+    m->newest[at] = reader_certificate_copy(c);
     m->n_newest++;
 }
 
 /* Is c older than what is known? Index, then time; an epoch never goes back. */
-static bool is_lower(const struct mk_head *c, const struct mk_head *known)
+static bool reader_is_lower(const struct mk_head *c, const struct mk_head *known)
 {
     if (c->epoch < known->epoch || c->index < known->index)
         return true;
     return c->index == known->index && c->time_ms < known->time_ms;
 }
 
-static int check_known_epoch(const struct mk_reader_memory *m, const struct mk_certificate *c,
-                             struct mk_fault *reterr)
+static int reader_check_known_epoch(const struct mk_reader_memory *m,
+                                    const struct mk_certificate *c, struct mk_fault *reterr)
 {
     const struct mk_roster *roster = mk_reader_roster(m, c->head.epoch);
     int rv;
@@ -284,7 +285,7 @@ static int check_known_epoch(const struct mk_reader_memory *m, const struct mk_c
                         "certificate: of epoch %llu, before the first that is known",
                         (unsigned long long)c->head.epoch);
     rv = mk_certificate_check(c, roster, reterr);
-    return rv != 0 ? rv : check_ended(m, &c->head, reterr);
+    return rv != 0 ? rv : reader_check_ended(m, &c->head, reterr);
 }
 
 int mk_reader_accept(struct mk_reader_memory *m, const struct mk_certificate *c,
@@ -296,35 +297,49 @@ int mk_reader_accept(struct mk_reader_memory *m, const struct mk_certificate *c,
     int rv;
 
     if (m->conflict)
-        return conflict_fault(m, reterr);
-    rv = check_known_epoch(m, c, reterr);
+        return reader_conflict_fault(m, reterr);
+    rv = reader_check_known_epoch(m, c, reterr);
     if (rv != 0)
         return rv;
-    at = place_of(m, &c->head.surface, &there);
+    at = reader_place_of(m, &c->head.surface, &there);
     if (!there) {
         if (m->n_newest >= MK_READER_SURFACES_MAX)
             return mk_fault(reterr, MK_ELIMIT, "more than %u surfaces", MK_READER_SURFACES_MAX);
-        insert_newest(m, at, c);
+        reader_insert_newest(m, at, c);
         return 0;
     }
     known = &m->newest[at];
-    if (excludes(&known->head, &c->head)) {
-        set_conflict(m, known, c);
-        return conflict_fault(m, reterr);
+    if (reader_excludes(&known->head, &c->head)) {
+        reader_set_conflict(m, known, c);
+        return reader_conflict_fault(m, reterr);
     }
-    if (is_lower(&c->head, &known->head))
+    if (reader_is_lower(&c->head, &known->head))
         return mk_fault(reterr, MK_ESTALE, "certificate: of index %llu, %llu is known",
                         (unsigned long long)c->head.index, (unsigned long long)known->head.index);
-    certificate_done(known);
-    *known = certificate_copy(c);
+    reader_certificate_done(known);
+    *known = reader_certificate_copy(c);
     return 0;
+}
+
+int mk_reader_believes(struct mk_reader_memory *memory, const struct mk_certificate *c,
+                       struct mk_fault *reterr)
+{
+    const struct mk_certificate *a, *b;
+    struct mk_peers guilty;
+    int rv;
+
+    if (!mk_reader_conflict(memory, &a, &b, &guilty) &&
+        mk_reader_newest(memory, &c->head.surface, &a) == 0 && mk_head_eq(&a->head, &c->head))
+        return 0;
+    rv = mk_reader_accept(memory, c, reterr);
+    return rv == MK_ESTALE ? 0 : rv;
 }
 
 int mk_reader_newest(const struct mk_reader_memory *m, const struct mk_id *surface,
                      const struct mk_certificate **ret)
 {
     bool there;
-    size_t at = place_of(m, surface, &there);
+    size_t at = reader_place_of(m, surface, &there);
 
     if (!there)
         return MK_ENOTFOUND;
@@ -369,7 +384,7 @@ bool mk_reader_conflict(const struct mk_reader_memory *m, const struct mk_certif
 
 /* --- through a restart ------------------------------------------------------------------- */
 
-static void put_item(struct mk_buf *out, const struct mk_type *t, const void *value)
+static void reader_put_item(struct mk_buf *out, const struct mk_type *t, const void *value)
 {
     mk_put_varint(out, mk_encoded_len(t, value));
     mk_encode(out, t, value);
@@ -378,7 +393,7 @@ static void put_item(struct mk_buf *out, const struct mk_type *t, const void *va
 void mk_reader_memory_encode(const struct mk_reader_memory *m, struct mk_buf *out)
 {
     mk_buf_put_u8(out, MEMORY_VERSION);
-    put_item(out, &mk_roster_type, &m->epochs[0]->roster);
+    reader_put_item(out, &mk_roster_type, &m->epochs[0]->roster);
     mk_put_varint(out, m->n_epochs - 1);
     for (size_t i = 1; i < m->n_epochs; i++) {
         mk_put_varint(out, m->epochs[i]->bytes.n);
@@ -386,17 +401,17 @@ void mk_reader_memory_encode(const struct mk_reader_memory *m, struct mk_buf *ou
     }
     mk_put_varint(out, m->n_newest);
     for (size_t i = 0; i < m->n_newest; i++)
-        put_item(out, &mk_certificate_type, &m->newest[i]);
+        reader_put_item(out, &mk_certificate_type, &m->newest[i]);
     mk_buf_put_u8(out, m->conflict);
     if (m->conflict) {
-        put_item(out, &mk_certificate_type, &m->a);
-        put_item(out, &mk_certificate_type, &m->b);
+        reader_put_item(out, &mk_certificate_type, &m->a);
+        reader_put_item(out, &mk_certificate_type, &m->b);
     }
 }
 
 /* One stored record; on failure *rv says so and stays. */
-static void take_item(struct mk_reader *r, const struct mk_type *t, void *ret,
-                      struct mk_arena *arena, int *rv)
+static void reader_take_item(struct mk_reader *r, const struct mk_type *t, void *ret,
+                             struct mk_arena *arena, int *rv)
 {
     uint64_t n = mk_read_varint(r);
 
@@ -406,28 +421,30 @@ static void take_item(struct mk_reader *r, const struct mk_type *t, void *ret,
         *rv = mk_decode(ret, t, mk_read_bytes(r, (size_t)n), arena, NULL);
 }
 
-static int decode_chain(struct mk_reader_memory *m, struct mk_reader *r, struct mk_arena *arena)
+static int reader_decode_chain(struct mk_reader_memory *m, struct mk_reader *r,
+                               struct mk_arena *arena)
 {
     struct mk_roster_change change;
     uint64_t n = mk_read_varint(r);
     int rv = r->failed || n >= MK_READER_EPOCHS_MAX ? MK_EMALFORMED : 0;
 
     for (uint64_t i = 0; i < n && rv == 0; i++) {
-        take_item(r, &mk_roster_change_type, &change, arena, &rv);
+        reader_take_item(r, &mk_roster_change_type, &change, arena, &rv);
         if (rv == 0)
             rv = mk_reader_learn(m, &change, NULL);
     }
     return rv == 0 && m->n_epochs != n + 1 ? MK_EMALFORMED : rv;
 }
 
-static int decode_newest(struct mk_reader_memory *m, struct mk_reader *r, struct mk_arena *arena)
+static int reader_decode_newest(struct mk_reader_memory *m, struct mk_reader *r,
+                                struct mk_arena *arena)
 {
     struct mk_certificate c;
     uint64_t n = mk_read_varint(r);
     int rv = r->failed || n > MK_READER_SURFACES_MAX ? MK_EMALFORMED : 0;
 
     for (uint64_t i = 0; i < n && rv == 0; i++) {
-        take_item(r, &mk_certificate_type, &c, arena, &rv);
+        reader_take_item(r, &mk_certificate_type, &c, arena, &rv);
         if (rv == 0 && i > 0 &&
             mk_id_cmp(&m->newest[m->n_newest - 1].head.surface, &c.head.surface) >= 0)
             rv = MK_EMALFORMED;
@@ -437,7 +454,8 @@ static int decode_newest(struct mk_reader_memory *m, struct mk_reader *r, struct
     return rv;
 }
 
-static int decode_conflict(struct mk_reader_memory *m, struct mk_reader *r, struct mk_arena *arena)
+static int reader_decode_conflict(struct mk_reader_memory *m, struct mk_reader *r,
+                                  struct mk_arena *arena)
 {
     struct mk_certificate a, b;
     uint8_t there = mk_read_u8(r);
@@ -445,16 +463,17 @@ static int decode_conflict(struct mk_reader_memory *m, struct mk_reader *r, stru
 
     if (rv != 0 || there == 0)
         return rv;
-    take_item(r, &mk_certificate_type, &a, arena, &rv);
-    take_item(r, &mk_certificate_type, &b, arena, &rv);
+    reader_take_item(r, &mk_certificate_type, &a, arena, &rv);
+    reader_take_item(r, &mk_certificate_type, &b, arena, &rv);
     if (rv == 0)
-        rv = check_known_epoch(m, &a, NULL);
+        rv = reader_check_known_epoch(m, &a, NULL);
     if (rv == 0)
-        rv = check_known_epoch(m, &b, NULL);
-    if (rv == 0 && (!mk_id_eq(&a.head.surface, &b.head.surface) || !excludes(&a.head, &b.head)))
+        rv = reader_check_known_epoch(m, &b, NULL);
+    if (rv == 0 &&
+        (!mk_id_eq(&a.head.surface, &b.head.surface) || !reader_excludes(&a.head, &b.head)))
         rv = MK_EMALFORMED;
     if (rv == 0)
-        set_conflict(m, &a, &b);
+        reader_set_conflict(m, &a, &b);
     return rv;
 }
 
@@ -467,15 +486,15 @@ int mk_reader_memory_decode(struct mk_reader_memory **ret, struct mk_bytes in,
     struct mk_roster first;
     int rv = mk_read_u8(&r) == MEMORY_VERSION ? 0 : MK_EMALFORMED;
 
-    take_item(&r, &mk_roster_type, &first, &arena, &rv);
+    reader_take_item(&r, &mk_roster_type, &first, &arena, &rv);
     if (rv != 0)
         goto out;
     m = mk_reader_memory_new(&first);
-    rv = decode_chain(m, &r, &arena);
+    rv = reader_decode_chain(m, &r, &arena);
     if (rv == 0)
-        rv = decode_newest(m, &r, &arena);
+        rv = reader_decode_newest(m, &r, &arena);
     if (rv == 0)
-        rv = decode_conflict(m, &r, &arena);
+        rv = reader_decode_conflict(m, &r, &arena);
     if (rv == 0 && (r.failed || r.n > 0))
         rv = MK_EMALFORMED;
 out:

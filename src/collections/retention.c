@@ -12,7 +12,7 @@ void mk_retention_declared(const struct mk_surface_spec *s, struct mk_retention 
                                  .bytes = s->retain_bytes > 0 ? s->retain_bytes : MK_RETAIN_BYTES};
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t retention_min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
@@ -22,8 +22,8 @@ void mk_retention_raise(struct mk_retention *r, const struct mk_retention *by)
     r->commits = by->commits > r->commits ? by->commits : r->commits;
     r->ms = by->ms > r->ms ? by->ms : r->ms;
     r->bytes = by->bytes > r->bytes ? by->bytes : r->bytes;
-    r->commits = least(r->commits, MK_RETAIN_COMMITS_MAX);
-    r->bytes = least(r->bytes, MK_RETAIN_BYTES_MAX);
+    r->commits = retention_min(r->commits, MK_RETAIN_COMMITS_MAX);
+    r->bytes = retention_min(r->bytes, MK_RETAIN_BYTES_MAX);
 }
 
 /* --- text ----------------------------------------------------------------------------------- */
@@ -43,7 +43,8 @@ static const struct unit {
     {"GiB", offsetof(struct mk_retention, bytes), 1u << 30},
 };
 
-static int parse_part(struct mk_retention *ret, const char *p, size_t n, struct mk_fault *reterr)
+static int retention_parse_part(struct mk_retention *ret, const char *p, size_t n,
+                                struct mk_fault *reterr)
 {
     uint64_t number = 0, *field;
     size_t i = 0;
@@ -86,7 +87,7 @@ int mk_retention_parse(struct mk_retention *ret, struct mk_str text, struct mk_f
             ;
         for (to = end; to > from && text.p[to - 1] == ' '; to--)
             ;
-        rv = parse_part(&r, text.p + from, to - from, reterr);
+        rv = retention_parse_part(&r, text.p + from, to - from, reterr);
         at = end + 1;
     } while (rv == 0 && at <= text.n);
     if (rv == 0 && (r.commits > MK_RETAIN_COMMITS_MAX || r.bytes > MK_RETAIN_BYTES_MAX))

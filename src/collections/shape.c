@@ -10,14 +10,14 @@
 
 /* --- map, set, cell, once --------------------------------------------------------------------- */
 
-static int do_extend(struct mk_stage *st, const struct mk_op_entries *e)
+static int shape_extend(struct mk_stage *st, const struct mk_op_entries *e)
 {
     for (size_t i = 0; i < e->n; i++)
         mk_stage_put(st, e->v[i].key, e->v[i].value);
     return 0;
 }
 
-static int do_remove(struct mk_stage *st, const struct mk_op_keys *keys)
+static int shape_remove(struct mk_stage *st, const struct mk_op_keys *keys)
 {
     struct mk_id id;
 
@@ -27,7 +27,7 @@ static int do_remove(struct mk_stage *st, const struct mk_op_keys *keys)
     return 0;
 }
 
-static int do_add(struct mk_stage *st, const struct mk_op_values *items)
+static int shape_add(struct mk_stage *st, const struct mk_op_values *items)
 {
     struct mk_id id;
 
@@ -36,15 +36,15 @@ static int do_add(struct mk_stage *st, const struct mk_op_values *items)
     return 0;
 }
 
-static int do_write(struct mk_stage *st, struct mk_bytes value)
+static int shape_write(struct mk_stage *st, struct mk_bytes value)
 {
     if (st->s->spec->kind == MK_SURFACE_CELL || st->s->map.count == 0)
         mk_stage_put(st, MK_BYTES(NULL, 0), value);
     return 0; /* a once that is set stays */
 }
 
-static int put_ranked(struct mk_stage *st, uint64_t priority, struct mk_bytes key,
-                      struct mk_bytes value)
+static int shape_put_ranked(struct mk_stage *st, uint64_t priority, struct mk_bytes key,
+                            struct mk_bytes value)
 {
     struct mk_buf stored = {0};
     int rv = 0;
@@ -58,7 +58,7 @@ static int put_ranked(struct mk_stage *st, uint64_t priority, struct mk_bytes ke
     return rv;
 }
 
-static int do_exchange(struct mk_stage *st, const struct mk_op_exchange *x)
+static int shape_exchange(struct mk_stage *st, const struct mk_op_exchange *x)
 {
     struct mk_bytes now = {0};
     uint64_t priority = 0;
@@ -80,13 +80,13 @@ static int do_exchange(struct mk_stage *st, const struct mk_op_exchange *x)
     if (!is)
         return mk_stage_refuse(st, "a queue's exchange needs an entry that is there");
     mk_queue_priority(&st->s->view, x->key, &priority);
-    return put_ranked(st, priority, x->key, x->replacement.v);
+    return shape_put_ranked(st, priority, x->key, x->replacement.v);
 }
 
 /* --- queue --------------------------------------------------------------------------------------
  */
 
-static void evict(struct mk_stage *st)
+static void shape_evict(struct mk_stage *st)
 {
     uint64_t capacity = st->s->spec->capacity;
     struct mk_bytes lowest;
@@ -96,37 +96,37 @@ static void evict(struct mk_stage *st)
         mk_stage_remove(st, lowest);
 }
 
-static int do_enqueue(struct mk_stage *st, const struct mk_op_ranked_list *e)
+static int shape_enqueue(struct mk_stage *st, const struct mk_op_ranked_list *e)
 {
     for (size_t i = 0; i < e->n; i++) {
-        int rv = put_ranked(st, e->v[i].priority, e->v[i].key, e->v[i].value);
+        int rv = shape_put_ranked(st, e->v[i].priority, e->v[i].key, e->v[i].value);
 
         if (rv != 0)
             return rv;
-        evict(st);
+        shape_evict(st);
     }
     return 0;
 }
 
-static int do_reprioritise(struct mk_stage *st, const struct mk_op_priority *p)
+static int shape_reprioritise(struct mk_stage *st, const struct mk_op_priority *p)
 {
     struct mk_bytes value;
 
     if (mk_view_get(&st->s->view, p->key, &value) != 0)
         return 0;
-    return put_ranked(st, p->priority, p->key, mk_stage_keep(st, value));
+    return shape_put_ranked(st, p->priority, p->key, mk_stage_keep(st, value));
 }
 
-static int do_update(struct mk_stage *st, const struct mk_op_entry *e)
+static int shape_update(struct mk_stage *st, const struct mk_op_entry *e)
 {
     uint64_t priority;
 
     if (mk_queue_priority(&st->s->view, e->key, &priority) != 0)
         return 0;
-    return put_ranked(st, priority, e->key, e->value);
+    return shape_put_ranked(st, priority, e->key, e->value);
 }
 
-static bool below_end(const struct mk_op_bound *end, uint64_t priority)
+static bool shape_below_end(const struct mk_op_bound *end, uint64_t priority)
 {
     switch ((enum mk_op_bound_tag)end->tag) {
     case mk_op_bound_Included:
@@ -140,7 +140,7 @@ static bool below_end(const struct mk_op_bound *end, uint64_t priority)
 }
 
 /* The rank of the first entry that is not below the start. */
-static uint64_t rank_of(const struct mk_view *v, const struct mk_op_bound *start)
+static uint64_t shape_rank_of(const struct mk_view *v, const struct mk_op_bound *start)
 {
     uint64_t least;
     uint8_t place[8];
@@ -158,13 +158,13 @@ static uint64_t rank_of(const struct mk_view *v, const struct mk_op_bound *start
     return mk_order_rank(&v->places, MK_BYTES(place, sizeof place));
 }
 
-static int do_remove_range(struct mk_stage *st, const struct mk_op_range *r)
+static int shape_remove_range(struct mk_stage *st, const struct mk_op_range *r)
 {
-    uint64_t rank = rank_of(&st->s->view, &r->start), priority;
+    uint64_t rank = shape_rank_of(&st->s->view, &r->start), priority;
     struct mk_bytes key;
 
     while (mk_queue_at(&st->s->view, rank, &priority, &key, NULL) == 0 &&
-           below_end(&r->end, priority)) {
+           shape_below_end(&r->end, priority)) {
         if (st->n > MK_MAP_CHANGES_MAX)
             break; /* the commit refuses it */
         mk_stage_remove(st, key);
@@ -177,36 +177,36 @@ static int do_remove_range(struct mk_stage *st, const struct mk_op_range *r)
 
 #define RELABEL_MAX 1024u /* elements, to either side */
 
-static size_t length(const struct mk_stage *st)
+static size_t shape_length(const struct mk_stage *st)
 {
     return mk_order_count(&st->s->view.places);
 }
 
-static struct mk_bytes label_at(struct mk_stage *st, size_t i)
+static struct mk_bytes shape_label_at(struct mk_stage *st, size_t i)
 {
     return mk_stage_keep(st, mk_order_at(&st->s->view.places, i));
 }
 
 /* The room between the elements before `from` and at `to`; before, after hold their labels. */
-static struct mk_label_room room_between(struct mk_stage *st, size_t from, size_t to,
-                                         struct mk_bytes *before, struct mk_bytes *after)
+static struct mk_label_room shape_room_between(struct mk_stage *st, size_t from, size_t to,
+                                               struct mk_bytes *before, struct mk_bytes *after)
 {
     struct mk_label_room room = {
         .n = 1 + to - from, .least = 1, .deeper = true, .limit = MK_LABEL_EASY};
 
     if (from > 0) {
-        *before = label_at(st, from - 1);
+        *before = shape_label_at(st, from - 1);
         room.before = before;
     }
-    if (to < length(st)) {
-        *after = label_at(st, to);
+    if (to < shape_length(st)) {
+        *after = shape_label_at(st, to);
         room.after = after;
     }
     return room;
 }
 
 /* What a commit of new labels for these elements has at most. */
-static size_t bytes_between(const struct mk_stage *st, size_t from, size_t to)
+static size_t shape_bytes_between(const struct mk_stage *st, size_t from, size_t to)
 {
     const size_t framing = 8;
     size_t n = 0;
@@ -221,8 +221,8 @@ static size_t bytes_between(const struct mk_stage *st, size_t from, size_t to)
 }
 
 /* Elements from `from` on, up to `to`, are spread over their room, with a hole before `at`. */
-static void relabel(struct mk_stage *st, const struct mk_label_room *room, size_t from, size_t to,
-                    size_t at)
+static void shape_relabel(struct mk_stage *st, const struct mk_label_room *room, size_t from,
+                          size_t to, size_t at)
 {
     struct mk_bytes *values = mk_arena_take(&st->arena, (to - from + 1) * sizeof *values);
     struct mk_label label;
@@ -232,56 +232,57 @@ static void relabel(struct mk_stage *st, const struct mk_label_room *room, size_
         values[i - from] = mk_stage_keep(st, values[i - from]);
     }
     for (size_t i = from; i < to; i++)
-        mk_stage_remove(st, label_at(st, from));
+        mk_stage_remove(st, shape_label_at(st, from));
     for (size_t i = from; i < to; i++)
         if (mk_label_at(&label, room, i - from + (i >= at)))
             mk_stage_put(st, MK_BYTES(label.b, label.n), values[i - from]);
 }
 
 /* Labels anew what stands up to `w` elements away. */
-static bool make_room_within(struct mk_stage *st, struct mk_label *ret, size_t at, size_t w,
-                             bool deeper)
+static bool shape_make_room_within(struct mk_stage *st, struct mk_label *ret, size_t at, size_t w,
+                                   bool deeper)
 {
-    size_t from = at > w ? at - w : 0, to = length(st) - at > w ? at + w : length(st);
+    size_t from = at > w ? at - w : 0, to = shape_length(st) - at > w ? at + w : shape_length(st);
     struct mk_bytes before, after;
-    struct mk_label_room room = room_between(st, from, to, &before, &after);
+    struct mk_label_room room = shape_room_between(st, from, to, &before, &after);
 
     room.limit = MK_LABEL_RELABELED;
     room.least = (uint64_t)w << 8;
     room.deeper = deeper;
     if (!mk_label_at(ret, &room, at - from))
         return false;
-    relabel(st, &room, from, to, at);
+    shape_relabel(st, &room, from, to, at);
     return true;
 }
 
 /* Makes room at `at` by giving its neighbourhood new labels: as few as have room enough together,
  * where a wider one must have more of it for each, or else all that one commit takes would shrink
  * into less and less; or as many as one commit takes, on a level of their own. */
-static bool make_room(struct mk_stage *st, struct mk_label *ret, size_t at, size_t bytes_max)
+static bool shape_make_room(struct mk_stage *st, struct mk_label *ret, size_t at, size_t bytes_max)
 {
     size_t widest = 0;
 
     for (size_t w = 32; w <= RELABEL_MAX; w *= 2) {
-        size_t from = at > w ? at - w : 0, to = length(st) - at > w ? at + w : length(st);
+        size_t from = at > w ? at - w : 0,
+               to = shape_length(st) - at > w ? at + w : shape_length(st);
 
-        if (bytes_between(st, from, to) > bytes_max)
+        if (shape_bytes_between(st, from, to) > bytes_max)
             break;
-        if (make_room_within(st, ret, at, w, /* deeper= */ false))
+        if (shape_make_room_within(st, ret, at, w, /* deeper= */ false))
             return true;
         widest = w;
     }
-    return widest > 0 && make_room_within(st, ret, at, widest, /* deeper= */ true);
+    return widest > 0 && shape_make_room_within(st, ret, at, widest, /* deeper= */ true);
 }
 
-static int insert_at(struct mk_stage *st, size_t at, struct mk_bytes item)
+static int shape_insert_element(struct mk_stage *st, size_t at, struct mk_bytes item)
 {
     struct mk_bytes before, after;
-    struct mk_label_room room = room_between(st, at, at, &before, &after);
+    struct mk_label_room room = shape_room_between(st, at, at, &before, &after);
     struct mk_label label;
 
     if (!mk_label_at(&label, &room, 0) &&
-        !make_room(st, &label, at, MK_PAYLOAD_MAX - MK_LABEL_MAX - item.n)) {
+        !shape_make_room(st, &label, at, MK_PAYLOAD_MAX - MK_LABEL_MAX - item.n)) {
         room.limit = MK_LABEL_MAX;
         if (!mk_label_at(&label, &room, 0))
             return mk_stage_refuse(st, "no more elements fit between these two");
@@ -290,37 +291,37 @@ static int insert_at(struct mk_stage *st, size_t at, struct mk_bytes item)
     return 0;
 }
 
-static int do_push(struct mk_stage *st, const struct mk_op_values *items, bool front)
+static int shape_push(struct mk_stage *st, const struct mk_op_values *items, bool front)
 {
     int rv = 0;
 
     for (size_t i = 0; i < items->n && rv == 0; i++)
-        rv = insert_at(st, front ? 0 : length(st), items->v[i]);
+        rv = shape_insert_element(st, front ? 0 : shape_length(st), items->v[i]);
     return rv;
 }
 
-static int do_insert_at(struct mk_stage *st, const struct mk_op_insert_at *i)
+static int shape_insert_at(struct mk_stage *st, const struct mk_op_insert_at *i)
 {
-    if (i->index > length(st))
+    if (i->index > shape_length(st))
         return mk_stage_refuse(st, "the index is past the end");
-    return insert_at(st, (size_t)i->index, i->item);
+    return shape_insert_element(st, (size_t)i->index, i->item);
 }
 
-static int do_set_at(struct mk_stage *st, const struct mk_op_insert_at *i)
+static int shape_set_at(struct mk_stage *st, const struct mk_op_insert_at *i)
 {
-    if (i->index < length(st))
-        mk_stage_put(st, label_at(st, (size_t)i->index), i->item);
+    if (i->index < shape_length(st))
+        mk_stage_put(st, shape_label_at(st, (size_t)i->index), i->item);
     return 0;
 }
 
-static int do_remove_at(struct mk_stage *st, uint64_t index)
+static int shape_remove_at(struct mk_stage *st, uint64_t index)
 {
-    if (index < length(st))
-        mk_stage_remove(st, label_at(st, (size_t)index));
+    if (index < shape_length(st))
+        mk_stage_remove(st, shape_label_at(st, (size_t)index));
     return 0;
 }
 
-static int do_swap(struct mk_stage *st, uint64_t a, uint64_t b)
+static int shape_swap(struct mk_stage *st, uint64_t a, uint64_t b)
 {
     struct mk_bytes va, vb;
 
@@ -328,15 +329,15 @@ static int do_swap(struct mk_stage *st, uint64_t a, uint64_t b)
         return 0;
     va = mk_stage_keep(st, va);
     vb = mk_stage_keep(st, vb);
-    mk_stage_put(st, label_at(st, (size_t)a), vb);
-    mk_stage_put(st, label_at(st, (size_t)b), va);
+    mk_stage_put(st, shape_label_at(st, (size_t)a), vb);
+    mk_stage_put(st, shape_label_at(st, (size_t)b), va);
     return 0;
 }
 
-static int do_truncate(struct mk_stage *st, uint64_t n)
+static int shape_truncate(struct mk_stage *st, uint64_t n)
 {
-    while (length(st) > n && st->n <= MK_MAP_CHANGES_MAX)
-        mk_stage_remove(st, label_at(st, length(st) - 1));
+    while (shape_length(st) > n && st->n <= MK_MAP_CHANGES_MAX)
+        mk_stage_remove(st, shape_label_at(st, shape_length(st) - 1));
     return 0;
 }
 
@@ -386,47 +387,47 @@ static int shape_do(struct mk_stage *st, const struct mk_op *op)
     case mk_op_Append:
         return 0; /* mk_shape_stage */
     case mk_op_Extend:
-        return do_extend(st, &op->u.extend.entries);
+        return shape_extend(st, &op->u.extend.entries);
     case mk_op_Remove:
-        return do_remove(st, &op->u.remove.keys);
+        return shape_remove(st, &op->u.remove.keys);
     case mk_op_Exchange:
-        return do_exchange(st, &op->u.exchange);
+        return shape_exchange(st, &op->u.exchange);
     case mk_op_Add:
-        return do_add(st, &op->u.add.items);
+        return shape_add(st, &op->u.add.items);
     case mk_op_Write:
-        return do_write(st, op->u.write.value);
+        return shape_write(st, op->u.write.value);
     case mk_op_PushBack:
-        return do_push(st, &op->u.push_back.items, /* front= */ false);
+        return shape_push(st, &op->u.push_back.items, /* front= */ false);
     case mk_op_PushFront:
-        return do_push(st, &op->u.push_front.items, /* front= */ true);
+        return shape_push(st, &op->u.push_front.items, /* front= */ true);
     case mk_op_InsertAt:
-        return do_insert_at(st, &op->u.insert_at);
+        return shape_insert_at(st, &op->u.insert_at);
     case mk_op_PopBack:
-        return length(st) > 0 ? do_remove_at(st, length(st) - 1) : 0;
+        return shape_length(st) > 0 ? shape_remove_at(st, shape_length(st) - 1) : 0;
     case mk_op_PopFront:
-        return do_remove_at(st, 0);
+        return shape_remove_at(st, 0);
     case mk_op_RemoveAt:
-        return do_remove_at(st, op->u.remove_at.index);
+        return shape_remove_at(st, op->u.remove_at.index);
     case mk_op_Swap:
-        return do_swap(st, op->u.swap.a, op->u.swap.b);
+        return shape_swap(st, op->u.swap.a, op->u.swap.b);
     case mk_op_Truncate:
-        return do_truncate(st, op->u.truncate.index);
+        return shape_truncate(st, op->u.truncate.index);
     case mk_op_Enqueue:
-        return do_enqueue(st, &op->u.enqueue.entries);
+        return shape_enqueue(st, &op->u.enqueue.entries);
     case mk_op_Reprioritise:
-        return do_reprioritise(st, &op->u.reprioritise);
+        return shape_reprioritise(st, &op->u.reprioritise);
     case mk_op_Update:
-        return do_update(st, &op->u.update);
+        return shape_update(st, &op->u.update);
     case mk_op_RemoveRange:
-        return do_remove_range(st, &op->u.remove_range);
+        return shape_remove_range(st, &op->u.remove_range);
     case mk_op_SetAt:
-        return do_set_at(st, &op->u.set_at);
+        return shape_set_at(st, &op->u.set_at);
     }
     return 0;
 }
 
 /* Does it empty the surface? Then it is a Clear. */
-static bool empties(const struct mk_op *op)
+static bool shape_empties(const struct mk_op *op)
 {
     return op->tag == mk_op_Clear || (op->tag == mk_op_Truncate && op->u.truncate.index == 0) ||
            (op->tag == mk_op_RemoveRange && op->u.remove_range.start.tag == mk_op_bound_Unbounded &&
@@ -447,7 +448,7 @@ int mk_shape_stage(struct mk_stage *st, const struct mk_op *op)
 {
     if (op->tag == mk_op_Append)
         return mk_stage_append(st, &op->u.append.items);
-    if (!empties(op))
+    if (!shape_empties(op))
         return shape_do(st, op);
     mk_stage_clear(st);
     return 0;

@@ -85,13 +85,13 @@ void mk_surfaces_thaw(struct mk_surfaces_frozen *f)
     mk_free(f);
 }
 
-static void put_slice(struct mk_buf *out, struct mk_bytes b)
+static void snapshot_put_slice(struct mk_buf *out, struct mk_bytes b)
 {
     mk_put_varint(out, b.n);
     mk_buf_put(out, b.p, b.n);
 }
 
-static void put_numbers(const struct frozen *z, struct mk_buf *out)
+static void snapshot_put_numbers(const struct frozen *z, struct mk_buf *out)
 {
     mk_buf_put(out, z->id.b, sizeof z->id.b);
     mk_put_varint(out, z->index);
@@ -102,20 +102,20 @@ static void put_numbers(const struct frozen *z, struct mk_buf *out)
 }
 
 /* The next item of the surface; false: it has no more. */
-static bool read_one(struct mk_surfaces_frozen *f, struct frozen *z, struct mk_buf *out)
+static bool snapshot_read_one(struct mk_surfaces_frozen *f, struct frozen *z, struct mk_buf *out)
 {
     struct mk_bytes key, value;
 
     switch (f->stage) {
     case FROZEN_NUMBERS:
-        put_numbers(z, out);
+        snapshot_put_numbers(z, out);
         mk_trie_walk_begin(&f->walk, &z->map);
         f->stage = FROZEN_MAP;
         return true;
     case FROZEN_MAP:
         if (mk_trie_walk_next(&f->walk, &key, &value)) {
-            put_slice(out, key);
-            put_slice(out, value);
+            snapshot_put_slice(out, key);
+            snapshot_put_slice(out, value);
             if (f->versioned)
                 mk_put_varint(out, mk_key_version(f->walk.version, z->versions_from));
             return true;
@@ -129,7 +129,8 @@ static bool read_one(struct mk_surfaces_frozen *f, struct frozen *z, struct mk_b
         if (f->past == z->history.n)
             return false;
         mk_buf_put_u8(out, z->history.v[f->past].marker);
-        put_slice(out, MK_BYTES(z->history.v[f->past].payload, z->history.v[f->past].n_payload));
+        snapshot_put_slice(
+            out, MK_BYTES(z->history.v[f->past].payload, z->history.v[f->past].n_payload));
         f->past++;
         return true;
     }
@@ -144,7 +145,7 @@ bool mk_surfaces_frozen_read(struct mk_surfaces_frozen *f, struct mk_buf *out, s
     while (f->i < f->n) {
         if (out->n >= full)
             return true;
-        if (read_one(f, &f->v[f->i], out))
+        if (snapshot_read_one(f, &f->v[f->i], out))
             continue;
         f->i++;
         f->stage = FROZEN_NUMBERS;
@@ -185,7 +186,7 @@ struct mk_surfaces_filler *mk_surfaces_fill(struct mk_surfaces *s)
     return f;
 }
 
-static struct mk_bytes read_slice(struct mk_reader *r, size_t limit, bool *ret_over)
+static struct mk_bytes snapshot_read_slice(struct mk_reader *r, size_t limit, bool *ret_over)
 {
     uint64_t n = mk_read_varint(r);
 
@@ -198,7 +199,7 @@ static struct mk_bytes read_slice(struct mk_reader *r, size_t limit, bool *ret_o
     return mk_read_bytes(r, (size_t)n);
 }
 
-static struct mk_id read_id(struct mk_reader *r)
+static struct mk_id snapshot_read_id(struct mk_reader *r)
 {
     struct mk_bytes b = mk_read_bytes(r, sizeof(struct mk_id));
     struct mk_id id = MK_ZERO_ID;
@@ -210,7 +211,7 @@ static struct mk_id read_id(struct mk_reader *r)
 
 /* Each eats one item, or leaves r->failed when it is not whole yet; a rule when it is broken. */
 
-static const char *fill_count(struct mk_surfaces_filler *f, struct mk_reader *r)
+static const char *snapshot_fill_count(struct mk_surfaces_filler *f, struct mk_reader *r)
 {
     uint64_t n = mk_read_varint(r);
 
@@ -221,13 +222,13 @@ static const char *fill_count(struct mk_surfaces_filler *f, struct mk_reader *r)
     return NULL;
 }
 
-static const char *fill_numbers(struct mk_surfaces_filler *f, struct mk_surface *s,
-                                struct mk_reader *r)
+static const char *snapshot_fill_numbers(struct mk_surfaces_filler *f, struct mk_surface *s,
+                                         struct mk_reader *r)
 {
-    struct mk_id id = read_id(r), commit;
+    struct mk_id id = snapshot_read_id(r), commit;
     uint64_t index = mk_read_varint(r), head_index, head_time_ms, count;
 
-    commit = read_id(r);
+    commit = snapshot_read_id(r);
     head_index = mk_read_varint(r);
     head_time_ms = mk_read_varint(r);
     count = mk_read_varint(r);
@@ -251,11 +252,12 @@ static const char *fill_numbers(struct mk_surfaces_filler *f, struct mk_surface 
     return NULL;
 }
 
-static const char *fill_map(struct mk_surfaces_filler *f, struct mk_surface *s, struct mk_reader *r)
+static const char *snapshot_fill_map(struct mk_surfaces_filler *f, struct mk_surface *s,
+                                     struct mk_reader *r)
 {
     bool over = false;
-    struct mk_bytes key = read_slice(r, MK_KEY_MAX, &over);
-    struct mk_bytes value = read_slice(r, MK_VALUE_MAX, &over);
+    struct mk_bytes key = snapshot_read_slice(r, MK_KEY_MAX, &over);
+    struct mk_bytes value = snapshot_read_slice(r, MK_VALUE_MAX, &over);
     uint64_t version = f->s->versioned ? mk_read_varint(r) : 0;
     struct mk_id path;
 
@@ -277,7 +279,7 @@ static const char *fill_map(struct mk_surfaces_filler *f, struct mk_surface *s, 
     return NULL;
 }
 
-static const char *surface_ends(struct mk_surfaces_filler *f, struct mk_surface *s)
+static const char *snapshot_surface_ends(struct mk_surfaces_filler *f, struct mk_surface *s)
 {
     if (!mk_id_eq(&f->hash, &s->commit))
         return "the retained commits do not end at the commit hash";
@@ -287,10 +289,10 @@ static const char *surface_ends(struct mk_surfaces_filler *f, struct mk_surface 
     return NULL;
 }
 
-static const char *fill_past(struct mk_surfaces_filler *f, struct mk_surface *s,
-                             struct mk_reader *r)
+static const char *snapshot_fill_past(struct mk_surfaces_filler *f, struct mk_surface *s,
+                                      struct mk_reader *r)
 {
-    struct mk_id hash = read_id(r);
+    struct mk_id hash = snapshot_read_id(r);
     uint64_t n = mk_read_varint(r);
 
     if (r->failed)
@@ -307,15 +309,15 @@ static const char *fill_past(struct mk_surfaces_filler *f, struct mk_surface *s,
     f->left = f->n = n;
     f->retired = false;
     f->stage = FILL_COMMITS;
-    return n == 0 ? surface_ends(f, s) : NULL;
+    return n == 0 ? snapshot_surface_ends(f, s) : NULL;
 }
 
-static const char *fill_commit(struct mk_surfaces_filler *f, struct mk_surface *s,
-                               struct mk_reader *r)
+static const char *snapshot_fill_commit(struct mk_surfaces_filler *f, struct mk_surface *s,
+                                        struct mk_reader *r)
 {
     uint8_t is_marker = mk_read_u8(r);
     bool over = false;
-    struct mk_bytes payload = read_slice(r, MK_PAYLOAD_MAX, &over);
+    struct mk_bytes payload = snapshot_read_slice(r, MK_PAYLOAD_MAX, &over);
     struct mk_id digest, payload_hash;
 
     if (over || (is_marker > 1 && !r->failed) || (f->retired && !r->failed))
@@ -327,29 +329,30 @@ static const char *fill_commit(struct mk_surfaces_filler *f, struct mk_surface *
     payload_hash = mk_hash(payload);
     f->hash = mk_commit_hash(&f->hash, s->index - f->left + 1, &digest, &payload_hash);
     mk_history_push(s->history, &f->hash, payload, f->retired);
-    return --f->left == 0 ? surface_ends(f, s) : NULL;
+    return --f->left == 0 ? snapshot_surface_ends(f, s) : NULL;
 }
 
-static const char *fill_item(struct mk_surfaces_filler *f, struct mk_reader *r)
+static const char *snapshot_fill_item(struct mk_surfaces_filler *f, struct mk_reader *r)
 {
     switch (f->stage) {
     case FILL_COUNT:
-        return fill_count(f, r);
+        return snapshot_fill_count(f, r);
     case FILL_NUMBERS:
-        return fill_numbers(f, &f->s->v[f->i], r);
+        return snapshot_fill_numbers(f, &f->s->v[f->i], r);
     case FILL_MAP:
-        return fill_map(f, &f->s->v[f->i], r);
+        return snapshot_fill_map(f, &f->s->v[f->i], r);
     case FILL_PAST:
-        return fill_past(f, &f->s->v[f->i], r);
+        return snapshot_fill_past(f, &f->s->v[f->i], r);
     case FILL_COMMITS:
-        return fill_commit(f, &f->s->v[f->i], r);
+        return snapshot_fill_commit(f, &f->s->v[f->i], r);
     case FILL_DONE:
         return "bytes after its end";
     }
     return NULL;
 }
 
-static int broken(const struct mk_surfaces_filler *f, const char *rule, struct mk_fault *reterr)
+static int snapshot_broken(const struct mk_surfaces_filler *f, const char *rule,
+                           struct mk_fault *reterr)
 {
     if (f->i < f->s->n && f->stage != FILL_COUNT)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot, surface %s: %s", f->s->v[f->i].spec->name,
@@ -358,16 +361,17 @@ static int broken(const struct mk_surfaces_filler *f, const char *rule, struct m
 }
 
 /* Eats whole items off the front of b. */
-static int fill_items(struct mk_surfaces_filler *f, struct mk_bytes *b, struct mk_fault *reterr)
+static int snapshot_fill_items(struct mk_surfaces_filler *f, struct mk_bytes *b,
+                               struct mk_fault *reterr)
 {
     while (b->n > 0) {
         struct mk_reader r = {.p = b->p, .n = b->n};
-        const char *rule = fill_item(f, &r);
+        const char *rule = snapshot_fill_item(f, &r);
 
         if (rule == NULL && r.failed && b->n >= ITEM_MAX)
             rule = "an item that is none";
         if (rule != NULL)
-            return broken(f, rule, reterr);
+            return snapshot_broken(f, rule, reterr);
         if (r.failed)
             return 0;
         *b = MK_BYTES(r.p, r.n);
@@ -382,12 +386,12 @@ int mk_surfaces_fill_put(struct mk_surfaces_filler *f, struct mk_bytes piece,
     int rv;
 
     if (f->carried.n == 0) {
-        rv = fill_items(f, &b, reterr);
+        rv = snapshot_fill_items(f, &b, reterr);
         mk_buf_put(&f->carried, b.p, b.n);
     } else {
         mk_buf_put(&f->carried, piece.p, piece.n);
         b = mk_buf_bytes(&f->carried);
-        rv = fill_items(f, &b, reterr);
+        rv = snapshot_fill_items(f, &b, reterr);
         mk_buf_drop_front(&f->carried, f->carried.n - b.n);
     }
     if (f->stage == FILL_MAP) /* else the whole map would be hashed at once, at the end */
@@ -397,7 +401,9 @@ int mk_surfaces_fill_put(struct mk_surfaces_filler *f, struct mk_bytes piece,
 
 int mk_surfaces_fill_end(struct mk_surfaces_filler *f, struct mk_fault *reterr)
 {
-    int rv = f->stage == FILL_DONE && f->carried.n == 0 ? 0 : broken(f, "it is cut off", reterr);
+    int rv = f->stage == FILL_DONE && f->carried.n == 0
+                 ? 0
+                 : snapshot_broken(f, "it is cut off", reterr);
 
     mk_surfaces_fill_free(f);
     return rv;

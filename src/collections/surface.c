@@ -40,7 +40,7 @@ bool mk_surface_keyed(enum mk_surface_kind k)
 }
 
 /* A compiled type is there for ever; one of a layout goes with the arena that it was built in. */
-static const struct mk_type *copy_type(const struct mk_type *t, struct mk_arena *a)
+static const struct mk_type *surface_copy_type(const struct mk_type *t, struct mk_arena *a)
 {
     const struct mk_type *copy = t;
     struct mk_buf layout = {0};
@@ -60,8 +60,8 @@ struct mk_surface_spec *mk_surfaces_copy(const struct mk_surface_spec *specs, un
 
     for (unsigned i = 0; i < n; i++) {
         copy[i].name = mk_arena_str(a, mk_str_of(specs[i].name)).p;
-        copy[i].key = copy_type(specs[i].key, a);
-        copy[i].value = copy_type(specs[i].value, a);
+        copy[i].key = surface_copy_type(specs[i].key, a);
+        copy[i].value = surface_copy_type(specs[i].value, a);
     }
     return copy;
 }
@@ -242,7 +242,7 @@ void mk_surface_commit(struct mk_surface *s, const struct mk_id *digest, struct 
     mk_history_push(s->history, &s->commit, payload, marker);
 }
 
-static bool apply_many(struct mk_trie *t, const struct mk_map_changes *changes)
+static bool surface_apply_many(struct mk_trie *t, const struct mk_map_changes *changes)
 {
     bool changed = false;
 
@@ -279,7 +279,7 @@ int mk_map_apply(struct mk_trie *t, const struct mk_map_op *op, bool *ret_change
         mk_trie_done(t);
         return 0;
     case mk_map_op_Many:
-        *ret_changed = apply_many(t, &op->u.many.changes);
+        *ret_changed = surface_apply_many(t, &op->u.many.changes);
         return 0;
     }
     MK_ASSERT(!"a map op that does not exist");

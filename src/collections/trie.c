@@ -31,7 +31,7 @@
 #include <string.h>
 
 /* The first bit in which two paths differ; DEPTH_MAX when they are equal. */
-static unsigned first_difference(const struct mk_id *a, const struct mk_id *b)
+static unsigned trie_first_difference(const struct mk_id *a, const struct mk_id *b)
 {
     for (unsigned i = 0; i < sizeof a->b; i++) {
         unsigned x = a->b[i] ^ b->b[i];
@@ -42,13 +42,13 @@ static unsigned first_difference(const struct mk_id *a, const struct mk_id *b)
     return DEPTH_MAX;
 }
 
-static struct mk_bytes leaf_key(const struct leaf *l)
+static struct mk_bytes trie_leaf_key(const struct leaf *l)
 {
     return MK_BYTES(l->bytes, l->n_key);
 }
 
-static struct mk_trie_node *leaf_new(const struct mk_id *path, struct mk_bytes key,
-                                     struct mk_bytes value, uint64_t version)
+static struct mk_trie_node *trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
+                                          struct mk_bytes value, uint64_t version)
 {
     struct leaf *l = mk_realloc(NULL, sizeof *l + key.n + value.n); /* all of it is set */
 
@@ -64,7 +64,7 @@ static struct mk_trie_node *leaf_new(const struct mk_id *path, struct mk_bytes k
     return &l->node;
 }
 
-static struct branch *branch_new(struct mk_trie_pool *p)
+static struct branch *trie_branch_new(struct mk_trie_pool *p)
 {
     struct branch *b = mk_cells_take(&p->branches);
 
@@ -73,13 +73,13 @@ static struct branch *branch_new(struct mk_trie_pool *p)
     return b;
 }
 
-static void branch_free(struct mk_trie_pool *p, struct branch *b)
+static void trie_branch_free(struct mk_trie_pool *p, struct branch *b)
 {
     mk_cells_give(&p->hashes, b->hash);
     mk_cells_give(&p->branches, b);
 }
 
-static void unref(struct mk_trie_pool *p, struct mk_trie_node *n)
+static void trie_unref(struct mk_trie_pool *p, struct mk_trie_node *n)
 {
     if (n == NULL || --n->refs > 0)
         return;
@@ -87,20 +87,20 @@ static void unref(struct mk_trie_pool *p, struct mk_trie_node *n)
         mk_free(as_leaf(n));
         return;
     }
-    unref(p, as_branch(n)->child[0]);
-    unref(p, as_branch(n)->child[1]);
-    branch_free(p, as_branch(n));
+    trie_unref(p, as_branch(n)->child[0]);
+    trie_unref(p, as_branch(n)->child[1]);
+    trie_branch_free(p, as_branch(n));
 }
 
 /* Makes the branch in *slot ours alone, to be changed. */
-static struct branch *own_branch(struct mk_trie_pool *p, struct mk_trie_node **slot)
+static struct branch *trie_own_branch(struct mk_trie_pool *p, struct mk_trie_node **slot)
 {
     struct branch *b = as_branch(*slot);
     struct branch *copy;
 
     if (b->node.refs == 1)
         return b;
-    copy = branch_new(p);
+    copy = trie_branch_new(p);
     copy->node.bit = b->node.bit;
     copy->node.hashed = b->node.hashed;
     copy->child[0] = b->child[0];
@@ -114,10 +114,10 @@ static struct branch *own_branch(struct mk_trie_pool *p, struct mk_trie_node **s
 }
 
 /* The place of the child that path takes, to be changed: its hash is void then. */
-static struct mk_trie_node **descend(struct mk_trie_pool *p, struct mk_trie_node **slot,
-                                     const struct mk_id *path)
+static struct mk_trie_node **trie_descend(struct mk_trie_pool *p, struct mk_trie_node **slot,
+                                          const struct mk_id *path)
 {
-    struct branch *b = own_branch(p, slot);
+    struct branch *b = trie_own_branch(p, slot);
     unsigned side = bit_at(path, b->node.bit);
 
     b->node.hashed &= (uint16_t) ~(1u << side);
@@ -126,7 +126,7 @@ static struct mk_trie_node **descend(struct mk_trie_pool *p, struct mk_trie_node
 }
 
 /* The leaf that shares the longest path with `path`, as far as branches can tell. */
-static struct leaf *nearest(const struct mk_trie *t, const struct mk_id *path)
+static struct leaf *trie_nearest(const struct mk_trie *t, const struct mk_id *path)
 {
     struct mk_trie_node *n = t->root;
 
@@ -140,7 +140,7 @@ void mk_trie_done(struct mk_trie *t)
 {
     struct mk_trie_pool *p = t->pool;
 
-    unref(p, t->root);
+    trie_unref(p, t->root);
     *t = (struct mk_trie){0};
     if (p == NULL || --p->refs > 0)
         return;
@@ -149,7 +149,7 @@ void mk_trie_done(struct mk_trie *t)
     mk_free(p);
 }
 
-static struct mk_trie_pool *pool_of(struct mk_trie *t)
+static struct mk_trie_pool *trie_pool_of(struct mk_trie *t)
 {
     if (t->pool != NULL)
         return t->pool;
@@ -171,7 +171,7 @@ void mk_trie_fork(struct mk_trie *dst, const struct mk_trie *src)
 
 bool mk_trie_find(const struct mk_trie *t, const struct mk_id *path, struct mk_trie_entry *ret)
 {
-    const struct leaf *l = t->root != NULL ? nearest(t, path) : NULL;
+    const struct leaf *l = t->root != NULL ? trie_nearest(t, path) : NULL;
 
     if (l == NULL || !mk_id_eq(&l->path, path))
         return false;
@@ -191,35 +191,35 @@ int mk_trie_get(const struct mk_trie *t, struct mk_bytes key, struct mk_bytes *r
 }
 
 /* Gives the leaf with this path another value: in place where nobody shares it. */
-static void replace(struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
-                    struct mk_bytes value, uint64_t version)
+static void trie_replace(struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
+                         struct mk_bytes value, uint64_t version)
 {
     struct mk_trie_node **slot = &t->root;
     struct leaf *l;
 
     while (!is_leaf(*slot))
-        slot = descend(t->pool, slot, path);
+        slot = trie_descend(t->pool, slot, path);
     l = as_leaf(*slot);
     if (l->node.refs == 1 && l->n_value == value.n) {
         memmove(l->bytes + l->n_key, value.p, value.n);
         l->version = version;
         return;
     }
-    *slot = leaf_new(path, key, value, version);
-    unref(t->pool, &l->node);
+    *slot = trie_leaf_new(path, key, value, version);
+    trie_unref(t->pool, &l->node);
 }
 
 /* Puts a leaf beside what stands where its path parts from all others, at bit d. */
-static void insert(struct mk_trie *t, const struct mk_id *path, unsigned d,
-                   struct mk_trie_node *fresh)
+static void trie_insert(struct mk_trie *t, const struct mk_id *path, unsigned d,
+                        struct mk_trie_node *fresh)
 {
     struct mk_trie_node **slot = &t->root;
     struct branch *b;
 
     while ((*slot)->bit < d)
-        slot = descend(t->pool, slot, path);
+        slot = trie_descend(t->pool, slot, path);
     MK_ASSERT((*slot)->bit > d);
-    b = branch_new(pool_of(t));
+    b = trie_branch_new(trie_pool_of(t));
     b->node.bit = (uint16_t)d;
     b->child[bit_at(path, d)] = fresh;
     b->child[!bit_at(path, d)] = *slot;
@@ -247,23 +247,23 @@ bool mk_trie_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes 
     unsigned d;
 
     if (t->root == NULL) {
-        t->root = leaf_new(path, key, value, e.version);
+        t->root = trie_leaf_new(path, key, value, e.version);
         t->count = 1;
         t->bytes = key.n + value.n;
         t->hashed = false;
         return true;
     }
-    l = nearest(t, path);
-    d = first_difference(&l->path, path);
+    l = trie_nearest(t, path);
+    d = trie_first_difference(&l->path, path);
     if (d == DEPTH_MAX && mk_bytes_eq(leaf_value(l), value))
         return false;
     t->hashed = false;
     if (d == DEPTH_MAX) {
         t->bytes = t->bytes - l->n_value + value.n;
-        replace(t, path, key, value, e.version);
+        trie_replace(t, path, key, value, e.version);
         return true;
     }
-    insert(t, path, d, leaf_new(path, key, value, e.version));
+    trie_insert(t, path, d, trie_leaf_new(path, key, value, e.version));
     t->count++;
     t->bytes += key.n + value.n;
     return true;
@@ -284,17 +284,17 @@ bool mk_trie_append(struct mk_trie *t, struct mk_trie_edge *e, const struct mk_i
         e->last = t->root;
         return true;
     }
-    d = first_difference(&as_leaf(e->last)->path, path);
+    d = trie_first_difference(&as_leaf(e->last)->path, path);
     if (d == DEPTH_MAX || bit_at(path, d) == 0)
         return false;
     while (e->n > 0 && e->spine[e->n - 1]->bit > d)
         e->n--;
     if (e->n > 0)
         slot = &as_branch(e->spine[e->n - 1])->child[1];
-    b = branch_new(pool_of(t));
+    b = trie_branch_new(trie_pool_of(t));
     b->node.bit = (uint16_t)d;
     b->child[0] = *slot;
-    b->child[1] = e->last = leaf_new(path, key, value, 0);
+    b->child[1] = e->last = trie_leaf_new(path, key, value, 0);
     *slot = e->spine[e->n++] = &b->node;
     t->hashed = false;
     t->count++;
@@ -316,7 +316,7 @@ bool mk_trie_remove(struct mk_trie *t, struct mk_bytes key)
 
     if (t->root == NULL)
         return false;
-    l = nearest(t, &path);
+    l = trie_nearest(t, &path);
     if (!mk_id_eq(&l->path, &path))
         return false;
     t->hashed = false;
@@ -324,18 +324,18 @@ bool mk_trie_remove(struct mk_trie *t, struct mk_bytes key)
     t->bytes -= (size_t)l->n_key + l->n_value;
     while (!is_leaf(*slot)) {
         parent = slot;
-        slot = descend(t->pool, slot, &path);
+        slot = trie_descend(t->pool, slot, &path);
     }
     if (parent == NULL) {
-        unref(t->pool, t->root);
+        trie_unref(t->pool, t->root);
         t->root = NULL;
         return true;
     }
     b = as_branch(*parent); /* ours alone, so its other child just moves up */
     rest = b->child[!bit_at(&path, b->node.bit)];
-    unref(t->pool, *slot);
+    trie_unref(t->pool, *slot);
     *parent = rest;
-    branch_free(t->pool, b);
+    trie_branch_free(t->pool, b);
     return true;
 }
 
@@ -350,7 +350,7 @@ bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes
 
     if (n == NULL)
         return false;
-    d = first_difference(&nearest(t, cursor)->path, cursor);
+    d = trie_first_difference(&trie_nearest(t, cursor)->path, cursor);
     while (n->bit < d) {
         unsigned side = bit_at(cursor, n->bit);
 
@@ -365,7 +365,7 @@ bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes
         return false;
     l = any_leaf(greater); /* leftmost */
     *cursor = l->path;
-    *ret_key = leaf_key(l);
+    *ret_key = trie_leaf_key(l);
     *ret_value = leaf_value(l);
     return true;
 }
@@ -391,7 +391,7 @@ bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key, struct 
     }
     l = as_leaf(n);
     w->version = l->version;
-    *ret_key = leaf_key(l);
+    *ret_key = trie_leaf_key(l);
     *ret_value = leaf_value(l);
     return true;
 }
@@ -403,7 +403,7 @@ struct siblings {
     size_t n;
 };
 
-static struct mk_id child_hash(struct branch *b, unsigned side)
+static struct mk_id trie_child_hash(struct branch *b, unsigned side)
 {
     if ((b->node.hashed >> side & 1) == 0) {
         b->hash->v[side] = mk_trie_hash_below(b->child[side], b->node.bit + 1u);
@@ -413,14 +413,14 @@ static struct mk_id child_hash(struct branch *b, unsigned side)
 }
 
 /* Walks to the place of path; returns the leaf that stands there, NULL for none. */
-static struct leaf *walk(struct mk_trie *t, const struct mk_id *path, struct siblings *s)
+static struct leaf *trie_walk(struct mk_trie *t, const struct mk_id *path, struct siblings *s)
 {
     struct mk_trie_node *n = t->root;
     unsigned d;
 
     if (n == NULL)
         return NULL;
-    d = first_difference(&nearest(t, path)->path, path);
+    d = trie_first_difference(&trie_nearest(t, path)->path, path);
     while (!is_leaf(n)) {
         struct branch *b = as_branch(n);
         unsigned side;
@@ -435,7 +435,7 @@ static struct leaf *walk(struct mk_trie *t, const struct mk_id *path, struct sib
         while (s->n < n->bit)
             s->v[s->n++] = MK_ZERO_ID;
         side = bit_at(path, n->bit);
-        s->v[s->n++] = child_hash(b, !side);
+        s->v[s->n++] = trie_child_hash(b, !side);
         n = b->child[side];
     }
     return as_leaf(n);
@@ -446,7 +446,7 @@ void mk_trie_prove(struct mk_trie *t, struct mk_map_proof *ret, struct mk_bytes 
 {
     struct mk_id path = mk_hash(key);
     struct siblings s = {.n = 0};
-    const struct leaf *l = walk(t, &path, &s);
+    const struct leaf *l = trie_walk(t, &path, &s);
 
     *ret = (struct mk_map_proof){0};
     ret->siblings.v = s.n == 0 ? NULL : mk_arena_copy(arena, s.v, s.n * sizeof s.v[0]);
@@ -458,7 +458,8 @@ void mk_trie_prove(struct mk_trie *t, struct mk_map_proof *ret, struct mk_bytes 
     }
 }
 
-static struct mk_id hash_tagged(const char tag[5], const struct mk_id *a, const struct mk_id *b)
+static struct mk_id trie_hash_tagged(const char tag[5], const struct mk_id *a,
+                                     const struct mk_id *b)
 {
     uint8_t x[5 + 2 * sizeof a->b];
 
@@ -468,16 +469,16 @@ static struct mk_id hash_tagged(const char tag[5], const struct mk_id *a, const 
     return mk_hash(MK_BYTES(x, sizeof x));
 }
 
-static struct mk_id hash_node(const struct mk_id *zero_side, const struct mk_id *one_side)
+static struct mk_id trie_hash_node(const struct mk_id *zero_side, const struct mk_id *one_side)
 {
-    return hash_tagged("node|", zero_side, one_side);
+    return trie_hash_tagged("node|", zero_side, one_side);
 }
 
 /* The root of the level above, when `below` stands on the side that `path` takes there. */
-static struct mk_id hash_up(const struct mk_id *path, unsigned depth, const struct mk_id *below,
-                            const struct mk_id *beside)
+static struct mk_id trie_hash_up(const struct mk_id *path, unsigned depth,
+                                 const struct mk_id *below, const struct mk_id *beside)
 {
-    return bit_at(path, depth) == 0 ? hash_node(below, beside) : hash_node(beside, below);
+    return bit_at(path, depth) == 0 ? trie_hash_node(below, beside) : trie_hash_node(beside, below);
 }
 
 int mk_map_proof_check(const struct mk_id *root, struct mk_bytes key, const struct mk_bytes *value,
@@ -492,17 +493,17 @@ int mk_map_proof_check(const struct mk_id *root, struct mk_bytes key, const stru
     if (value != NULL) {
         struct mk_id hv = mk_hash(*value);
 
-        h = hash_tagged("leaf|", &path, &hv);
+        h = trie_hash_tagged("leaf|", &path, &hv);
     } else if (proof->other.some) {
-        unsigned d = first_difference(&path, &proof->other.v.key);
+        unsigned d = trie_first_difference(&path, &proof->other.v.key);
 
         if (d == DEPTH_MAX || d < proof->siblings.n)
             return mk_fault(reterr, MK_ESIGNATURE,
                             "the proof shows a leaf that does not stand where the key would");
-        h = hash_tagged("leaf|", &proof->other.v.key, &proof->other.v.value);
+        h = trie_hash_tagged("leaf|", &proof->other.v.key, &proof->other.v.value);
     }
     for (size_t i = proof->siblings.n; i > 0; i--)
-        h = hash_up(&path, (unsigned)i - 1, &h, &proof->siblings.v[i - 1]);
+        h = trie_hash_up(&path, (unsigned)i - 1, &h, &proof->siblings.v[i - 1]);
     if (!mk_id_eq(&h, root))
         return mk_fault(reterr, MK_ESIGNATURE, "the proof does not add up to the certified root");
     return 0;

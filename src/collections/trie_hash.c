@@ -44,7 +44,7 @@ struct placed {
 
 /* --- running ---------------------------------------------------------------------------- */
 
-static void push(struct batch *b, unsigned rank, struct job *j)
+static void hash_push(struct batch *b, unsigned rank, struct job *j)
 {
     MK_ASSERT(rank < RANKS);
     j->next = b->rank[rank];
@@ -53,7 +53,7 @@ static void push(struct batch *b, unsigned rank, struct job *j)
         b->top = rank;
 }
 
-static unsigned take(struct batch *b, unsigned rank, struct job *lanes[LANES])
+static unsigned hash_take(struct batch *b, unsigned rank, struct job *lanes[LANES])
 {
     unsigned n = 0;
 
@@ -86,7 +86,7 @@ static void hash_values(struct job *const lanes[LANES], unsigned n)
 }
 
 /* What is hashed next for a job; *out has H(value), or what is to be lifted. */
-static void put_node(uint8_t *p, const struct job *j)
+static void hash_put_node(uint8_t *p, const struct job *j)
 {
     const struct mk_id *zero_side = j->out, *one_side = j->out;
 
@@ -105,14 +105,15 @@ static void put_node(uint8_t *p, const struct job *j)
     memcpy(p + 5 + sizeof zero_side->b, one_side->b, sizeof one_side->b);
 }
 
-static void run_lanes(struct batch *b, unsigned rank, struct job *const lanes[LANES], unsigned n)
+static void hash_run_lanes(struct batch *b, unsigned rank, struct job *const lanes[LANES],
+                           unsigned n)
 {
     uint8_t nodes[LANES][NODE_SIZE + MK_HASH_EACH_BEHIND];
     const uint8_t *inputs[LANES] = {0};
     struct mk_id h[LANES];
 
     for (unsigned i = 0; i < n; i++) {
-        put_node(nodes[i], lanes[i]);
+        hash_put_node(nodes[i], lanes[i]);
         inputs[i] = nodes[i];
     }
     mk_hash_each(h, inputs, n, NODE_SIZE);
@@ -121,20 +122,20 @@ static void run_lanes(struct batch *b, unsigned rank, struct job *const lanes[LA
 
         *j->out = h[i];
         if (!is_leaf(j->n) && --j->at > j->depth)
-            push(b, rank + 1, j);
+            hash_push(b, rank + 1, j);
     }
 }
 
-static void run(struct batch *b)
+static void hash_run(struct batch *b)
 {
     struct job *lanes[LANES];
     unsigned n;
 
     for (unsigned rank = 0; rank <= b->top; rank++) {
-        while ((n = take(b, rank, lanes)) > 0) {
+        while ((n = hash_take(b, rank, lanes)) > 0) {
             if (rank == 0) /* leaves are here, and nothing else */
                 hash_values(lanes, n);
-            run_lanes(b, rank, lanes, n);
+            hash_run_lanes(b, rank, lanes, n);
         }
     }
     b->n = b->top = 0;
@@ -142,14 +143,14 @@ static void run(struct batch *b)
 
 /* --- visiting --------------------------------------------------------------------------- */
 
-static struct placed add(struct batch *b, const struct mk_trie_node *n, unsigned depth,
-                         struct mk_id *out, struct placed below)
+static struct placed hash_add(struct batch *b, const struct mk_trie_node *n, unsigned depth,
+                              struct mk_id *out, struct placed below)
 {
     unsigned lifts = is_leaf(n) ? 0 : n->bit - depth;
     struct job *j;
 
     if (b->n == JOBS)
-        run(b);
+        hash_run(b);
     if (lifts > 0 && below.path == NULL)
         below.path = &any_leaf(n)->path;
     j = &b->jobs[b->n++];
@@ -158,31 +159,31 @@ static struct placed add(struct batch *b, const struct mk_trie_node *n, unsigned
                       .path = below.path,
                       .at = (uint16_t)(n->bit + 1u),
                       .depth = (uint16_t)depth};
-    push(b, below.rank, j);
+    hash_push(b, below.rank, j);
     return (struct placed){below.rank + 1 + lifts, below.path};
 }
 
 /* The hash of what lies below n goes to *out. */
-static struct placed visit(struct batch *b, const struct mk_trie_node *n, unsigned depth,
-                           struct mk_id *out)
+static struct placed hash_visit(struct batch *b, const struct mk_trie_node *n, unsigned depth,
+                                struct mk_id *out)
 {
     struct placed below = {1, NULL}, p;
     struct branch *x;
 
     if (is_leaf(n))
-        return add(b, n, depth, out, (struct placed){0, &as_leaf(n)->path});
+        return hash_add(b, n, depth, out, (struct placed){0, &as_leaf(n)->path});
     x = as_branch(n);
     MK_ASSERT(depth <= n->bit);
     for (unsigned side = 0; side < 2; side++) {
         if ((x->node.hashed >> side & 1) != 0)
             continue;
-        p = visit(b, x->child[side], n->bit + 1u, &x->hash->v[side]);
+        p = hash_visit(b, x->child[side], n->bit + 1u, &x->hash->v[side]);
         if (p.rank > below.rank)
             below.rank = p.rank;
         below.path = p.path;
     }
     x->node.hashed = 3; /* from here on who asks finds a job, which is run before we return */
-    return add(b, n, depth, out, below);
+    return hash_add(b, n, depth, out, below);
 }
 
 struct mk_id mk_trie_hash_below(struct mk_trie_node *n, unsigned depth)
@@ -192,8 +193,8 @@ struct mk_id mk_trie_hash_below(struct mk_trie_node *n, unsigned depth)
 
     b.n = b.top = 0;
     memset(b.rank, 0xff, sizeof b.rank);
-    visit(&b, n, depth, &h);
-    run(&b);
+    hash_visit(&b, n, depth, &h);
+    hash_run(&b);
     return h;
 }
 
@@ -222,7 +223,7 @@ void mk_trie_edge_hash(struct mk_trie_edge *e)
 
 /* --- parts ------------------------------------------------------------------------------ */
 
-static const struct mk_trie_node *below(const struct mk_trie_part *part)
+static const struct mk_trie_node *hash_below(const struct mk_trie_part *part)
 {
     return as_branch(part->parent)->child[part->side];
 }
@@ -237,7 +238,7 @@ size_t mk_trie_parts(struct mk_trie *t, struct mk_trie_part *parts, size_t max)
     for (unsigned side = 0; side < 2; side++)
         parts[n++] = (struct mk_trie_part){t->root, side};
     while (n < max && whole < n) {
-        const struct mk_trie_node *x = below(&parts[i]);
+        const struct mk_trie_node *x = hash_below(&parts[i]);
 
         if (is_leaf(x) || x->hashed != 0) {
             whole++;

@@ -58,7 +58,7 @@ struct place {
     size_t n;
 };
 
-static struct mk_bytes place_of(struct place *p, uint64_t priority, struct mk_bytes key)
+static struct mk_bytes view_place_of(struct place *p, uint64_t priority, struct mk_bytes key)
 {
     MK_ASSERT(key.n <= MK_KEY_MAX);
     for (unsigned i = 0; i < 8; i++)
@@ -69,25 +69,25 @@ static struct mk_bytes place_of(struct place *p, uint64_t priority, struct mk_by
     return MK_BYTES(p->b, p->n);
 }
 
-static void queue_remove(struct mk_view *v, struct mk_bytes key)
+static void view_queue_remove(struct mk_view *v, struct mk_bytes key)
 {
     struct place place;
     uint64_t priority;
 
     if (mk_order_find(&v->priorities, key, &priority) != 0)
         return;
-    mk_order_remove(&v->places, place_of(&place, priority, key));
+    mk_order_remove(&v->places, view_place_of(&place, priority, key));
     mk_order_remove(&v->priorities, key);
 }
 
-static void queue_put(struct mk_view *v, struct mk_bytes key, struct mk_bytes stored)
+static void view_queue_put(struct mk_view *v, struct mk_bytes key, struct mk_bytes stored)
 {
     struct place place;
     struct mk_bytes value;
     uint64_t priority = mk_ranked_read(stored, &value);
 
-    queue_remove(v, key);
-    mk_order_put(&v->places, place_of(&place, priority, key), 0);
+    view_queue_remove(v, key);
+    mk_order_put(&v->places, view_place_of(&place, priority, key), 0);
     mk_order_put(&v->priorities, key, priority);
 }
 
@@ -96,7 +96,7 @@ void mk_view_put(struct mk_view *v, struct mk_bytes key, struct mk_bytes value)
     if (v->kind == MK_SURFACE_VEC)
         mk_order_put(&v->places, key, 0);
     else if (v->kind == MK_SURFACE_QUEUE)
-        queue_put(v, key, value);
+        view_queue_put(v, key, value);
 }
 
 void mk_view_remove(struct mk_view *v, struct mk_bytes key)
@@ -104,7 +104,7 @@ void mk_view_remove(struct mk_view *v, struct mk_bytes key)
     if (v->kind == MK_SURFACE_VEC)
         mk_order_remove(&v->places, key);
     else if (v->kind == MK_SURFACE_QUEUE)
-        queue_remove(v, key);
+        view_queue_remove(v, key);
 }
 
 void mk_view_rebuild(struct mk_view *v)

@@ -70,7 +70,7 @@ int mk_consensus_submit(struct mk_consensus *c, uint64_t *ret_first, struct mk_b
 }
 
 /* Servers that are in one of the two and not, or not in the same role, in the other. */
-static unsigned distance(const struct mk_configuration *a, const struct mk_configuration *b)
+static unsigned change_distance(const struct mk_configuration *a, const struct mk_configuration *b)
 {
     unsigned d = 0;
 
@@ -94,7 +94,7 @@ void mk_core_lately(struct mk_consensus *c)
 }
 
 /* Does this server hold enough of the log to count in a change? */
-static bool is_near(const struct mk_consensus *c, uint64_t id, uint64_t match)
+static bool change_is_near(const struct mk_consensus *c, uint64_t id, uint64_t match)
 {
     const struct mk_server *now = mk_configuration_find(&c->conf, id);
 
@@ -111,7 +111,7 @@ void mk_consensus_gone(struct mk_consensus *c, uint64_t id)
         p->gone = true;
 }
 
-static bool is_gone(const struct mk_consensus *c, uint64_t id)
+static bool change_is_gone(const struct mk_consensus *c, uint64_t id)
 {
     for (unsigned i = 0; i < c->n_peers; i++)
         if (c->peers[i].id == id)
@@ -120,8 +120,8 @@ static bool is_gone(const struct mk_consensus *c, uint64_t id)
 }
 
 /* Fault 4's cure. */
-static bool voters_hold_the_last_one(const struct mk_consensus *c,
-                                     const struct mk_configuration *next)
+static bool change_voters_hold_the_last_one(const struct mk_consensus *c,
+                                            const struct mk_configuration *next)
 {
     uint64_t held = c->raft.configuration_committed_index;
     unsigned holders = 0;
@@ -132,9 +132,9 @@ static bool voters_hold_the_last_one(const struct mk_consensus *c,
         if (next->servers[i].role != MK_SERVER_VOTER)
             continue;
         match = mk_consensus_match(c, next->servers[i].id);
-        if (match != 0 && match >= held && is_near(c, next->servers[i].id, match))
+        if (match != 0 && match >= held && change_is_near(c, next->servers[i].id, match))
             holders++;
-        else if (!is_gone(c, next->servers[i].id))
+        else if (!change_is_gone(c, next->servers[i].id))
             return false;
     }
     return holders > mk_configuration_voters(next) / 2;
@@ -153,12 +153,12 @@ int mk_consensus_change(struct mk_consensus *c, uint64_t *ret_index,
     if (c->role != MK_ROLE_LEADER || raft_transferee(&c->raft) != 0)
         return MK_ENOTLEADER;
     mk_core_wake(c, /* tell_leader= */ false);
-    if (mk_configuration_check(&conf) != 0 || distance(&c->conf, &conf) != 1)
+    if (mk_configuration_check(&conf) != 0 || change_distance(&c->conf, &conf) != 1)
         return MK_EINVALID;
     if (c->raft.configuration_uncommitted_index != 0)
         return MK_EFULL;
     if (mk_core_cured(c, MK_CURE_CHANGE) &&
-        (!mk_consensus_ready(c) || !voters_hold_the_last_one(c, &conf)))
+        (!mk_consensus_ready(c) || !change_voters_hold_the_last_one(c, &conf)))
         return MK_EFULL;
     mk_configuration_encode(&conf, &buf);
     e = (struct mk_entry){c->term, MK_ENTRY_CHANGE, mk_blob_new(buf.p, buf.n)};
@@ -171,7 +171,7 @@ int mk_consensus_change(struct mk_consensus *c, uint64_t *ret_index,
 }
 
 /* The voter that is furthest; 0: none. */
-static uint64_t best_voter(const struct mk_consensus *c)
+static uint64_t change_best_voter(const struct mk_consensus *c)
 {
     uint64_t best = 0, best_match = 0;
 
@@ -199,7 +199,7 @@ int mk_consensus_transfer(struct mk_consensus *c, uint64_t id, uint64_t now_ms)
         return MK_ENOTLEADER;
     mk_core_wake(c, /* tell_leader= */ false);
     if (id == 0)
-        id = best_voter(c);
+        id = change_best_voter(c);
     s = mk_configuration_find(&c->conf, id);
     if (s == NULL || s->role != MK_SERVER_VOTER || id == c->o.id)
         return MK_ENOTFOUND;

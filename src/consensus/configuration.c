@@ -29,7 +29,7 @@ unsigned mk_configuration_voters(const struct mk_configuration *c)
     return n;
 }
 
-static int server_cmp(const void *a, const void *b)
+static int configuration_server_cmp(const void *a, const void *b)
 {
     uint64_t x = ((const struct mk_server *)a)->id, y = ((const struct mk_server *)b)->id;
 
@@ -40,7 +40,7 @@ int mk_configuration_check(struct mk_configuration *c)
 {
     if (c->n == 0 || c->n > MK_CONSENSUS_SERVERS_MAX || mk_configuration_voters(c) == 0)
         return MK_EINVALID;
-    qsort(c->servers, c->n, sizeof c->servers[0], server_cmp);
+    qsort(c->servers, c->n, sizeof c->servers[0], configuration_server_cmp);
     for (unsigned i = 0; i < c->n; i++) {
         if (c->servers[i].id == 0 || (i > 0 && c->servers[i].id == c->servers[i - 1].id))
             return MK_EINVALID;

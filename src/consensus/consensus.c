@@ -15,7 +15,8 @@
 #define HEARTBEAT_MS 100u
 #define INSTALL_MS 10000u
 
-static int options_fill(struct mk_consensus_options *ret, const struct mk_consensus_options *o)
+static int consensus_options_fill(struct mk_consensus_options *ret,
+                                  const struct mk_consensus_options *o)
 {
     *ret = *o;
     if (ret->election_ms == 0)
@@ -30,7 +31,7 @@ static int options_fill(struct mk_consensus_options *ret, const struct mk_consen
 }
 
 /* Terms, types, configurations; the entries themselves. */
-static bool entries_are_a_log(const struct mk_consensus_start *s)
+static bool consensus_entries_are_a_log(const struct mk_consensus_start *s)
 {
     uint64_t term = 1;
     struct mk_configuration conf;
@@ -51,8 +52,8 @@ static bool entries_are_a_log(const struct mk_consensus_start *s)
 }
 
 /* *ret_n: how many of the entries are to be used. */
-static int start_check(const struct mk_consensus *c, const struct mk_consensus_start *s,
-                       unsigned *ret_n)
+static int consensus_start_check(const struct mk_consensus *c, const struct mk_consensus_start *s,
+                                 unsigned *ret_n)
 {
     uint64_t last = s->first_index + s->n_entries - 1;
     const struct mk_snapshot_meta *snap = s->snapshot;
@@ -62,7 +63,7 @@ static int start_check(const struct mk_consensus *c, const struct mk_consensus_s
         return MK_ECORRUPT;
     if (s->n_entries == 0)
         return 0;
-    if (!entries_are_a_log(s) || s->first_index == 0)
+    if (!consensus_entries_are_a_log(s) || s->first_index == 0)
         return MK_ECORRUPT;
     if (snap == NULL)
         return s->first_index == 1 && s->entries[0].type == MK_ENTRY_CHANGE ? 0 : MK_ECORRUPT;
@@ -79,7 +80,7 @@ static int start_check(const struct mk_consensus *c, const struct mk_consensus_s
     return 0;
 }
 
-static void core_init(struct mk_consensus *c)
+static void consensus_core_init(struct mk_consensus *c)
 {
     char address[24];
     int rv;
@@ -96,7 +97,8 @@ static void core_init(struct mk_consensus *c)
     raft_set_max_inflight_entries(&c->raft, MK_CONSENSUS_INFLIGHT_MAX);
 }
 
-static int core_start(struct mk_consensus *c, const struct mk_consensus_start *s, unsigned n)
+static int consensus_core_start(struct mk_consensus *c, const struct mk_consensus_start *s,
+                                unsigned n)
 {
     struct raft_event ev = {.type = RAFT_START};
     struct raft_snapshot_metadata meta = {0};
@@ -131,10 +133,10 @@ int mk_consensus_open(struct mk_consensus **ret, const struct mk_consensus_optio
 {
     struct mk_consensus *c = mk_alloc(sizeof *c);
     unsigned n = 0;
-    int rv = options_fill(&c->o, o);
+    int rv = consensus_options_fill(&c->o, o);
 
     if (rv == 0)
-        rv = start_check(c, start, &n);
+        rv = consensus_start_check(c, start, &n);
     if (rv != 0) {
         mk_free(c);
         return rv;
@@ -154,8 +156,8 @@ int mk_consensus_open(struct mk_consensus **ret, const struct mk_consensus_optio
     c->commit = c->snap.index;
     c->committed_before = start->committed;
     mk_core_lease_start(c);
-    core_init(c);
-    rv = core_start(c, start, n);
+    consensus_core_init(c);
+    rv = consensus_core_start(c, start, n);
     if (rv != 0) {
         mk_consensus_free(c);
         return rv;

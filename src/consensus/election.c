@@ -48,7 +48,7 @@ struct mk_core_peer *mk_core_peer(struct mk_consensus *c, uint64_t id)
 }
 
 /* Our turn among the voters other than the lost leader. */
-static unsigned rank_of(const struct mk_consensus *c)
+static unsigned election_rank_of(const struct mk_consensus *c)
 {
     unsigned n = 0, ours = 0;
 
@@ -64,17 +64,18 @@ static unsigned rank_of(const struct mk_consensus *c)
     return n == 0 ? 0 : (unsigned)((ours + c->term) % n);
 }
 
-static bool is_voter(const struct mk_consensus *c)
+static bool election_is_voter(const struct mk_consensus *c)
 {
     const struct mk_server *s = mk_configuration_find(&c->conf, c->o.id);
 
     return s != NULL && s->role == MK_SERVER_VOTER;
 }
 
-static void hint_arm(struct mk_consensus *c, unsigned wait_ms)
+static void election_hint_arm(struct mk_consensus *c, unsigned wait_ms)
 {
-    if (is_voter(c) && c->role != MK_ROLE_LEADER && c->hint_at == 0 && c->hint_tries < TRIES_MAX)
-        c->hint_at = c->now + wait_ms + rank_of(c) * RANK_MS;
+    if (election_is_voter(c) && c->role != MK_ROLE_LEADER && c->hint_at == 0 &&
+        c->hint_tries < TRIES_MAX)
+        c->hint_at = c->now + wait_ms + election_rank_of(c) * RANK_MS;
 }
 
 void mk_core_heard_leader(struct mk_consensus *c)
@@ -92,7 +93,7 @@ bool mk_core_leader_is_lost(const struct mk_consensus *c)
     return c->role == MK_ROLE_FOLLOWER && (c->leader_lost || c->now >= c->heard + c->o.election_ms);
 }
 
-static bool majority_linked(const struct mk_consensus *c)
+static bool election_majority_linked(const struct mk_consensus *c)
 {
     unsigned n = 0;
 
@@ -122,13 +123,13 @@ void mk_consensus_link(struct mk_consensus *c, uint64_t id, bool up, uint64_t no
     mk_core_flow_link(c, id);
     if (!up && c->role == MK_ROLE_FOLLOWER && id == c->leader) {
         c->leader_lost = true;
-        hint_arm(c, FIRST_MS);
+        election_hint_arm(c, FIRST_MS);
     }
-    if (up && c->role != MK_ROLE_LEADER && c->leader == 0 && majority_linked(c))
-        hint_arm(c, FIRST_MS);
+    if (up && c->role != MK_ROLE_LEADER && c->leader == 0 && election_majority_linked(c))
+        election_hint_arm(c, FIRST_MS);
 }
 
-static int core_timeout(struct mk_consensus *c)
+static int election_core_timeout(struct mk_consensus *c)
 {
     struct raft_event ev = {.type = RAFT_TIMEOUT};
 
@@ -136,16 +137,16 @@ static int core_timeout(struct mk_consensus *c)
 }
 
 /* The core's timer ends now. */
-static int run_ahead(struct mk_consensus *c)
+static int election_run_ahead(struct mk_consensus *c)
 {
     raft_time end = raft_timeout(&c->raft);
 
     if (end > mk_core_time(c))
         c->ahead += (int64_t)(end - mk_core_time(c));
-    return core_timeout(c);
+    return election_core_timeout(c);
 }
 
-static int hint_fire(struct mk_consensus *c)
+static int election_hint_fire(struct mk_consensus *c)
 {
     bool waits = c->role == MK_ROLE_FOLLOWER && (c->leader_lost || c->leader == 0);
     bool asks = c->role == MK_ROLE_CANDIDATE && c->raft.candidate_state.in_pre_vote;
@@ -156,9 +157,9 @@ static int hint_fire(struct mk_consensus *c)
         return 0;
     c->hint_tries++;
     if (mk_consensus_stored(c) == mk_consensus_last(c)) /* else not electable yet: try again */
-        rv = run_ahead(c);
+        rv = election_run_ahead(c);
     if (rv == 0 && c->role != MK_ROLE_LEADER)
-        hint_arm(c, RETRY_MS);
+        election_hint_arm(c, RETRY_MS);
     return rv;
 }
 
@@ -171,9 +172,9 @@ int mk_consensus_timeout(struct mk_consensus *c, uint64_t now_ms)
     if (c->quiet || (mk_core_promised(c) && c->role != MK_ROLE_LEADER))
         return 0;
     if (c->hint_at != 0 && c->now >= c->hint_at)
-        rv = hint_fire(c);
+        rv = election_hint_fire(c);
     if (rv == 0 && mk_core_time(c) >= raft_timeout(&c->raft))
-        rv = core_timeout(c);
+        rv = election_core_timeout(c);
     if (rv == 0)
         mk_core_read_timeout(c);
     return rv;

@@ -49,13 +49,13 @@
 #define PROBE_PAUSE_MAX_MS 4000u
 #define SHORTS_MIN 3u
 
-static uint64_t term_at(const struct mk_consensus *c, uint64_t index)
+static uint64_t flow_term_at(const struct mk_consensus *c, uint64_t index)
 {
     return index == c->snap.index ? c->snap.term : mk_log_term(&c->log, index);
 }
 
 /* Bytes of the entries after `from`, up to `to`, as far as they are in memory. */
-static uint64_t bytes_of(const struct mk_consensus *c, uint64_t from, uint64_t to)
+static uint64_t flow_bytes_of(const struct mk_consensus *c, uint64_t from, uint64_t to)
 {
     uint64_t sum = 0;
 
@@ -76,7 +76,7 @@ static struct mk_core_flow *flow_find(struct mk_consensus *c, uint64_t id)
 }
 
 /* Who is of the configuration no more, is forgotten. */
-static void forget_others(struct mk_consensus *c)
+static void flow_forget_others(struct mk_consensus *c)
 {
     unsigned k = 0;
 
@@ -92,7 +92,7 @@ static struct mk_core_flow *flow_of(struct mk_consensus *c, uint64_t id)
 
     if (f != NULL)
         return f;
-    forget_others(c);
+    flow_forget_others(c);
     c->flows = mk_realloc(c->flows, (c->n_flows + 1) * sizeof *c->flows);
     f = &c->flows[c->n_flows++];
     *f = (struct mk_core_flow){
@@ -110,7 +110,7 @@ void mk_core_flow_role(struct mk_consensus *c)
 
 /* --- the window -------------------------------------------------------------------------- */
 
-static void shrink(struct mk_core_flow *f)
+static void flow_shrink(struct mk_core_flow *f)
 {
     f->window = f->window / 2 < f->least ? f->least : f->window / 2;
     f->least -= f->least / 4;
@@ -121,7 +121,7 @@ static void shrink(struct mk_core_flow *f)
 
 /* What this way has taken in a moment is no queue on it: an answer that comes late then is a
  * process's that had no processor, or a disk's. */
-static void carried(const struct mk_consensus *c, struct mk_core_flow *f, uint64_t ms)
+static void flow_carried(const struct mk_consensus *c, struct mk_core_flow *f, uint64_t ms)
 {
     uint64_t least = f->mark_bytes / (ms + 1) * (c->o.election_ms / 3);
 
@@ -134,17 +134,17 @@ static void carried(const struct mk_consensus *c, struct mk_core_flow *f, uint64
 }
 
 /* One round trip has ended. */
-static void measured(struct mk_consensus *c, struct mk_core_flow *f, uint64_t ms)
+static void flow_measured(struct mk_consensus *c, struct mk_core_flow *f, uint64_t ms)
 {
     uint64_t late;
 
-    carried(c, f, ms);
+    flow_carried(c, f, ms);
     if (f->quickest_ms == 0 || ms + 1 < f->quickest_ms)
         f->quickest_ms = ms + 1;
     late = ms + 1 - f->quickest_ms;
     f->quickest_ms += late / 32; /* the way may have changed */
     if (late > c->o.election_ms / 3)
-        shrink(f);
+        flow_shrink(f);
     else if (f->was_used)
         f->window += f->starts ? f->window : WINDOW_MIN;
     if (f->window > MK_CONSENSUS_WINDOW_MAX)
@@ -154,18 +154,18 @@ static void measured(struct mk_consensus *c, struct mk_core_flow *f, uint64_t ms
 }
 
 /* The question was answered: what it carried is under way, or there. */
-static void know_where(const struct mk_consensus *c, struct mk_core_flow *f)
+static void flow_know_where(const struct mk_consensus *c, struct mk_core_flow *f)
 {
     bool carried_more = f->probed <= f->match && f->match < f->probed_to;
 
     f->sent = f->wanted = carried_more ? f->probed_to : f->match;
-    f->sent_term = carried_more ? f->probed_term : term_at(c, f->match);
-    f->under_way = bytes_of(c, f->match, f->sent);
+    f->sent_term = carried_more ? f->probed_term : flow_term_at(c, f->match);
+    f->under_way = flow_bytes_of(c, f->match, f->sent);
     f->probing = false;
 }
 
 /* Takes into account what the core knows to match. */
-static void settle(struct mk_consensus *c, struct mk_core_flow *f)
+static void flow_settle(struct mk_consensus *c, struct mk_core_flow *f)
 {
     uint64_t match = mk_consensus_match(c, f->id), before = f->match, bytes;
 
@@ -173,26 +173,26 @@ static void settle(struct mk_consensus *c, struct mk_core_flow *f)
         return;
     f->match = match;
     if (f->probing) {
-        know_where(c, f);
+        flow_know_where(c, f);
     } else if (match > f->sent) {
         f->sent = match;
-        f->sent_term = term_at(c, match);
+        f->sent_term = flow_term_at(c, match);
         f->wanted = f->wanted < match ? match : f->wanted;
         f->under_way = 0;
     } else if (before + 1 < c->log.first) { /* what went from memory meanwhile had a length, too */
-        f->under_way = bytes_of(c, match, f->sent);
+        f->under_way = flow_bytes_of(c, match, f->sent);
     } else {
-        bytes = bytes_of(c, before, match);
+        bytes = flow_bytes_of(c, before, match);
         f->under_way -= bytes < f->under_way ? bytes : f->under_way;
     }
     if (f->mark != 0 && match >= f->mark)
-        measured(c, f, c->now - f->mark_ms);
+        flow_measured(c, f, c->now - f->mark_ms);
 }
 
 /* --- sending ------------------------------------------------------------------------------- */
 
-static struct mk_message *append_message(struct mk_consensus *c, const struct mk_core_flow *f,
-                                         uint64_t prev, uint64_t prev_term)
+static struct mk_message *flow_append_message(struct mk_consensus *c, const struct mk_core_flow *f,
+                                              uint64_t prev, uint64_t prev_term)
 {
     struct mk_message *m = mk_core_message(c, MK_MSG_APPEND, f->id);
 
@@ -204,8 +204,8 @@ static struct mk_message *append_message(struct mk_consensus *c, const struct mk
 
 /* Fills m with entries up to index `to`: one at least, then while they fit. Returns their bytes,
  * *ret_term is the last one's. */
-static uint64_t take_entries(const struct mk_consensus *c, struct mk_message *m, uint64_t to,
-                             uint64_t room, uint64_t *ret_term)
+static uint64_t flow_take_entries(const struct mk_consensus *c, struct mk_message *m, uint64_t to,
+                                  uint64_t room, uint64_t *ret_term)
 {
     uint64_t bytes = 0;
 
@@ -224,7 +224,7 @@ static uint64_t take_entries(const struct mk_consensus *c, struct mk_message *m,
     return bytes;
 }
 
-static uint64_t piece_room(const struct mk_core_flow *f)
+static uint64_t flow_piece_room(const struct mk_core_flow *f)
 {
     uint64_t piece = f->window / 4 < PIECE_MIN ? PIECE_MIN : f->window / 4;
     uint64_t room = f->window - f->under_way;
@@ -235,7 +235,7 @@ static uint64_t piece_room(const struct mk_core_flow *f)
 }
 
 /* Sends what is wanted as far as there is room. True: something was sent. */
-static bool pump(struct mk_consensus *c, struct mk_core_flow *f)
+static bool flow_pump(struct mk_consensus *c, struct mk_core_flow *f)
 {
     bool any = false;
 
@@ -245,14 +245,14 @@ static bool pump(struct mk_consensus *c, struct mk_core_flow *f)
 
         if (e == NULL || (f->sent_term == 0 && f->sent > 0)) {
             f->sent = f->wanted; /* cut here: the member will miss it, and say so */
-            f->sent_term = term_at(c, f->sent);
+            f->sent_term = flow_term_at(c, f->sent);
             f->under_way = 0;
             return any;
         }
         if (f->under_way > 0 && f->under_way + e->blob->n + ENTRY_OVERHEAD > f->window)
             return any;
-        m = append_message(c, f, f->sent, f->sent_term);
-        f->under_way += take_entries(c, m, f->wanted, piece_room(f), &f->sent_term);
+        m = flow_append_message(c, f, f->sent, f->sent_term);
+        f->under_way += flow_take_entries(c, m, f->wanted, flow_piece_room(f), &f->sent_term);
         f->sent += m->n;
         f->was_used = f->was_used || f->under_way > f->window / 4;
         if (f->mark == 0) {
@@ -266,10 +266,10 @@ static bool pump(struct mk_consensus *c, struct mk_core_flow *f)
 }
 
 /* Where do our logs agree? Entries make the answer quicker, and cost when it is no. */
-static void probe(struct mk_consensus *c, struct mk_core_flow *f,
-                  const struct raft_append_entries *a)
+static void flow_probe(struct mk_consensus *c, struct mk_core_flow *f,
+                       const struct raft_append_entries *a)
 {
-    struct mk_message *m = append_message(c, f, a->prev_log_index, a->prev_log_term);
+    struct mk_message *m = flow_append_message(c, f, a->prev_log_index, a->prev_log_term);
 
     if (f->probed != m->index)
         f->pause_ms = 0;
@@ -280,15 +280,15 @@ static void probe(struct mk_consensus *c, struct mk_core_flow *f,
     if (f->pause_ms > PROBE_PAUSE_MAX_MS)
         f->pause_ms = PROBE_PAUSE_MAX_MS;
     f->again_ms = c->now + f->pause_ms;
-    take_entries(c, m, m->index + a->n_entries, WINDOW_MIN, &f->probed_term);
+    flow_take_entries(c, m, m->index + a->n_entries, WINDOW_MIN, &f->probed_term);
     f->probed_to = m->index + m->n;
 }
 
 /* What was sent did not arrive, or it is given the snapshot. */
-static void fall_back(struct mk_core_flow *f)
+static void flow_fall_back(struct mk_core_flow *f)
 {
     if (!f->probing)
-        shrink(f);
+        flow_shrink(f);
     f->probing = true;
     f->probed = f->probed_to = 0;
     f->pause_ms = 0;
@@ -301,9 +301,9 @@ void mk_core_flow_append(struct mk_consensus *c, uint64_t id, const struct raft_
     struct mk_core_flow *f = flow_of(c, id);
     bool back;
 
-    settle(c, f);
+    flow_settle(c, f);
     if (f->probing) {
-        probe(c, f, a);
+        flow_probe(c, f, a);
         return;
     }
     if (a->prev_log_index > f->wanted) {
@@ -314,12 +314,12 @@ void mk_core_flow_append(struct mk_consensus *c, uint64_t id, const struct raft_
     back = a->prev_log_index < f->wanted;
     if (f->wanted < a->prev_log_index + a->n_entries)
         f->wanted = a->prev_log_index + a->n_entries;
-    if (pump(c, f) || (a->n_entries > 0 && !back))
+    if (flow_pump(c, f) || (a->n_entries > 0 && !back))
         return;
     if (f->sent == a->prev_log_index)
-        append_message(c, f, a->prev_log_index, a->prev_log_term);
+        flow_append_message(c, f, a->prev_log_index, a->prev_log_term);
     else
-        append_message(c, f, f->sent, f->sent_term);
+        flow_append_message(c, f, f->sent, f->sent_term);
 }
 
 void mk_core_flow_rejected(struct mk_consensus *c, uint64_t id, uint64_t index)
@@ -328,7 +328,7 @@ void mk_core_flow_rejected(struct mk_consensus *c, uint64_t id, uint64_t index)
 
     if (f == NULL || f->probing || index <= f->match || index > f->sent)
         return; /* an old one */
-    fall_back(f);
+    flow_fall_back(f);
 }
 
 void mk_core_flow_held(struct mk_consensus *c, uint64_t id, uint64_t match, uint64_t has, bool less)
@@ -360,7 +360,7 @@ bool mk_consensus_short(struct mk_consensus *c, struct mk_consensus_short *ret)
 
 void mk_core_flow_install(struct mk_consensus *c, uint64_t id)
 {
-    fall_back(flow_of(c, id));
+    flow_fall_back(flow_of(c, id));
 }
 
 /* The link broke, or is there again: a piece that was lost need not wait its pause. */
@@ -380,7 +380,7 @@ void mk_core_flow_link(struct mk_consensus *c, uint64_t id)
 
 /* --- handing over -------------------------------------------------------------------------- */
 
-static bool hand_over(struct mk_consensus *c, const struct mk_core_flow *f)
+static bool flow_hand_over(struct mk_consensus *c, const struct mk_core_flow *f)
 {
     struct mk_message *m;
 
@@ -396,8 +396,8 @@ void mk_core_flow_timeout_now(struct mk_consensus *c, uint64_t id)
 {
     struct mk_core_flow *f = flow_of(c, id);
 
-    settle(c, f);
-    f->goes = !hand_over(c, f);
+    flow_settle(c, f);
+    f->goes = !flow_hand_over(c, f);
 }
 
 void mk_core_flow_acked(struct mk_consensus *c, uint64_t id)
@@ -406,8 +406,8 @@ void mk_core_flow_acked(struct mk_consensus *c, uint64_t id)
 
     if (f == NULL || c->role != MK_ROLE_LEADER)
         return;
-    settle(c, f);
-    pump(c, f);
+    flow_settle(c, f);
+    flow_pump(c, f);
     if (f->goes)
-        f->goes = raft_transferee(&c->raft) == id && !hand_over(c, f);
+        f->goes = raft_transferee(&c->raft) == id && !flow_hand_over(c, f);
 }

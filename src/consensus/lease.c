@@ -69,7 +69,7 @@ void mk_core_released(struct mk_consensus *c)
 
 /* --- the leader ------------------------------------------------------------------------ */
 
-static bool may_lease(const struct mk_consensus *c)
+static bool lease_is_allowed(const struct mk_consensus *c)
 {
     return c->o.lease_ms > 0 && c->role == MK_ROLE_LEADER && mk_consensus_ready(c) &&
            c->no_lease_term != c->term;
@@ -77,14 +77,14 @@ static bool may_lease(const struct mk_consensus *c)
 
 void mk_core_lease_round(struct mk_consensus *c)
 {
-    bool ask = c->lease_wanted && may_lease(c);
+    bool ask = c->lease_wanted && lease_is_allowed(c);
 
     c->lease_wanted = false;
     c->round_sent_ms[c->read_round % MK_CORE_ROUNDS] = c->now;
     c->round_lease = ask ? c->o.lease_ms : 0;
 }
 
-static int newest_first(const void *a, const void *b)
+static int lease_newest_first(const void *a, const void *b)
 {
     uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
@@ -96,7 +96,7 @@ void mk_core_lease_tally(struct mk_consensus *c)
     uint64_t rounds[MK_CONSENSUS_SERVERS_MAX], round, end;
     unsigned n = 0;
 
-    if (!may_lease(c))
+    if (!lease_is_allowed(c))
         return;
     for (unsigned i = 0; i < c->conf.n; i++) {
         const struct mk_server *s = &c->conf.servers[i];
@@ -111,7 +111,7 @@ void mk_core_lease_tally(struct mk_consensus *c)
     }
     if (n == 0)
         return;
-    qsort(rounds, n, sizeof rounds[0], newest_first);
+    qsort(rounds, n, sizeof rounds[0], lease_newest_first);
     round = rounds[n / 2];
     if (round <= c->lease_after || round + MK_CORE_ROUNDS <= c->read_round)
         return;
@@ -141,7 +141,7 @@ int mk_consensus_read_leased(struct mk_consensus *c, uint64_t *ret_ticket, uint6
 
     if (rv != 0)
         return rv;
-    if (!may_lease(c) || c->now >= c->lease_until) {
+    if (!lease_is_allowed(c) || c->now >= c->lease_until) {
         c->lease_wanted = true;
         return mk_consensus_read(c, ret_ticket, now_ms);
     }

@@ -39,7 +39,7 @@ uint64_t mk_core_time(const struct mk_consensus *c)
     return (c->quiet ? c->quiet_at : c->now) + (uint64_t)c->ahead;
 }
 
-static void fall_quiet(struct mk_consensus *c)
+static void quiet_enter(struct mk_consensus *c)
 {
     c->quiet = true;
     c->quiet_at = c->beat = c->now;
@@ -82,7 +82,7 @@ void mk_consensus_heard(struct mk_consensus *c, uint64_t id, uint64_t at_ms)
 
 /* --- leader ------------------------------------------------------------------------------ */
 
-static bool is_linked(const struct mk_consensus *c, uint64_t id)
+static bool quiet_is_linked(const struct mk_consensus *c, uint64_t id)
 {
     for (unsigned k = 0; k < c->n_peers; k++)
         if (c->peers[k].id == id)
@@ -91,7 +91,7 @@ static bool is_linked(const struct mk_consensus *c, uint64_t id)
 }
 
 /* Nothing is under way, here or with anybody we have a link to. */
-static bool all_agree(const struct mk_consensus *c)
+static bool quiet_all_agree(const struct mk_consensus *c)
 {
     uint64_t last = mk_log_last(&c->log);
     unsigned voters = 0;
@@ -104,7 +104,7 @@ static bool all_agree(const struct mk_consensus *c)
         return false;
     for (unsigned i = 0; i < c->conf.n; i++) {
         const struct mk_server *s = &c->conf.servers[i];
-        bool linked = s->id == c->o.id || is_linked(c, s->id);
+        bool linked = s->id == c->o.id || quiet_is_linked(c, s->id);
 
         if (linked && s->id != c->o.id && mk_consensus_match(c, s->id) != last &&
             !MK_PLANTED(QUIET_BEHIND))
@@ -114,7 +114,7 @@ static bool all_agree(const struct mk_consensus *c)
     return voters > mk_configuration_voters(&c->conf) / 2;
 }
 
-static bool has_answered(struct mk_consensus *c, uint64_t id)
+static bool quiet_has_answered(struct mk_consensus *c, uint64_t id)
 {
     const struct mk_core_peer *p = mk_core_peer(c, id);
 
@@ -122,16 +122,16 @@ static bool has_answered(struct mk_consensus *c, uint64_t id)
 }
 
 /* Whom we asked, has it said so? */
-static void tally(struct mk_consensus *c)
+static void quiet_tally(struct mk_consensus *c)
 {
     for (unsigned i = 0; i < c->conf.n; i++) {
         uint64_t id = c->conf.servers[i].id;
 
-        if (id != c->o.id && is_linked(c, id) && !has_answered(c, id))
+        if (id != c->o.id && quiet_is_linked(c, id) && !quiet_has_answered(c, id))
             return;
     }
     c->quiet_asked = false;
-    fall_quiet(c);
+    quiet_enter(c);
 }
 
 int mk_consensus_rest(struct mk_consensus *c, uint64_t now_ms)
@@ -144,7 +144,7 @@ int mk_consensus_rest(struct mk_consensus *c, uint64_t now_ms)
         return MK_ENOTLEADER;
     if (c->quiet)
         return 0;
-    if (!all_agree(c))
+    if (!quiet_all_agree(c))
         return MK_EFULL;
     if (!c->quiet_asked)
         c->quiet_round++;
@@ -152,7 +152,7 @@ int mk_consensus_rest(struct mk_consensus *c, uint64_t now_ms)
         const struct mk_server *s = &c->conf.servers[i];
         struct mk_message *m;
 
-        if (s->id == c->o.id || !is_linked(c, s->id) || has_answered(c, s->id))
+        if (s->id == c->o.id || !quiet_is_linked(c, s->id) || quiet_has_answered(c, s->id))
             continue;
         m = mk_core_message(c, MK_MSG_QUIET, s->id);
         m->index = mk_log_last(&c->log);
@@ -160,7 +160,7 @@ int mk_consensus_rest(struct mk_consensus *c, uint64_t now_ms)
         m->round = c->quiet_round;
     }
     c->quiet_asked = c->quiet_ever = true;
-    tally(c);
+    quiet_tally(c);
     return 0;
 }
 
@@ -174,8 +174,8 @@ void mk_core_quiet_ack(struct mk_consensus *c, const struct mk_message *m)
     if (p == NULL)
         return;
     p->quiet_round = m->round;
-    if (c->quiet_asked && all_agree(c))
-        tally(c);
+    if (c->quiet_asked && quiet_all_agree(c))
+        quiet_tally(c);
 }
 
 /* We led, and whoever sleeps by our word must know that we do not any more. */
@@ -192,7 +192,7 @@ void mk_core_quiet_role(struct mk_consensus *c)
 
 /* --- follower ---------------------------------------------------------------------------- */
 
-static bool agrees(const struct mk_consensus *c, const struct mk_message *m)
+static bool quiet_agrees(const struct mk_consensus *c, const struct mk_message *m)
 {
     uint64_t last = mk_log_last(&c->log);
 
@@ -212,11 +212,11 @@ bool mk_core_is_heartbeat(const struct mk_consensus *c, const struct mk_message 
 
 void mk_core_quiet_asked(struct mk_consensus *c, const struct mk_message *m)
 {
-    if (!agrees(c, m))
+    if (!quiet_agrees(c, m))
         return;
     mk_core_heard_leader(c);
     mk_core_message(c, MK_MSG_QUIET_ACK, m->peer)->round = m->round;
-    fall_quiet(c);
+    quiet_enter(c);
 }
 
 void mk_core_woken(struct mk_consensus *c, const struct mk_message *m)

@@ -30,7 +30,7 @@ int mk_consensus_read(struct mk_consensus *c, uint64_t *ret_ticket, uint64_t now
     return 0;
 }
 
-static int round_cmp(const void *a, const void *b)
+static int read_round_cmp(const void *a, const void *b)
 {
     uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
@@ -38,7 +38,7 @@ static int round_cmp(const void *a, const void *b)
 }
 
 /* The highest round that a majority of voters answered. */
-static void tally(struct mk_consensus *c)
+static void read_tally(struct mk_consensus *c)
 {
     uint64_t rounds[MK_CONSENSUS_SERVERS_MAX];
     unsigned n = 0;
@@ -56,14 +56,14 @@ static void tally(struct mk_consensus *c)
     }
     if (n == 0)
         return;
-    qsort(rounds, n, sizeof rounds[0], round_cmp);
+    qsort(rounds, n, sizeof rounds[0], read_round_cmp);
     if (MK_PLANTED(STALE_READ))
         n = 1; /* our own answer */
     if (rounds[n / 2] > c->read_done)
         c->read_done = rounds[n / 2];
 }
 
-static void send_pings(struct mk_consensus *c)
+static void read_send_pings(struct mk_consensus *c)
 {
     for (unsigned i = 0; i < c->conf.n; i++) {
         const struct mk_server *s = &c->conf.servers[i];
@@ -85,8 +85,8 @@ void mk_core_read_flush(struct mk_consensus *c)
     c->read_wanted = false;
     c->read_round++;
     mk_core_lease_round(c);
-    send_pings(c);
-    tally(c);
+    read_send_pings(c);
+    read_tally(c);
     mk_core_lease_tally(c);
 }
 
@@ -100,7 +100,7 @@ void mk_core_read_pong(struct mk_consensus *c, uint64_t from, uint64_t round, bo
     if (p == NULL || round <= p->round)
         return;
     p->round = round;
-    tally(c);
+    read_tally(c);
     if (!promised)
         return;
     p->promised = round;
@@ -111,7 +111,7 @@ void mk_core_read_timeout(struct mk_consensus *c)
 {
     if (c->role == MK_ROLE_LEADER && c->read_done < c->read_round &&
         c->now >= c->read_sent_ms + c->o.heartbeat_ms)
-        send_pings(c);
+        read_send_pings(c);
 }
 
 void mk_core_read_role(struct mk_consensus *c)

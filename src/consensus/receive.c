@@ -30,7 +30,7 @@ struct address {
     char text[24];
 };
 
-static struct address address_of(uint64_t id)
+static struct address receive_address_of(uint64_t id)
 {
     struct address a;
 
@@ -38,10 +38,10 @@ static struct address address_of(uint64_t id)
     return a;
 }
 
-static int feed(struct mk_consensus *c, struct raft_message *rm, uint64_t from,
-                struct raft_entry *array, const struct mk_entry *entries, unsigned n)
+static int receive_feed(struct mk_consensus *c, struct raft_message *rm, uint64_t from,
+                        struct raft_entry *array, const struct mk_entry *entries, unsigned n)
 {
-    struct address a = address_of(from);
+    struct address a = receive_address_of(from);
     struct raft_event ev = {.type = RAFT_RECEIVE};
 
     rm->server_id = from;
@@ -89,7 +89,7 @@ static uint64_t receive_contradiction(const struct mk_consensus *c, const struct
 }
 
 /* Fault 1. */
-static void trim(const struct mk_consensus *c, struct piece *p)
+static void receive_trim(const struct mk_consensus *c, struct piece *p)
 {
     uint64_t k = c->snap.index - p->prev;
 
@@ -102,7 +102,7 @@ static void trim(const struct mk_consensus *c, struct piece *p)
     p->prev_term = c->snap.term;
 }
 
-static int settle_older_change(struct mk_consensus *c, const struct piece *p)
+static int receive_settle_older_change(struct mk_consensus *c, const struct piece *p)
 {
     uint64_t pending = c->raft.configuration_uncommitted_index;
 
@@ -114,13 +114,13 @@ static int settle_older_change(struct mk_consensus *c, const struct piece *p)
     return mk_core_configuration_committed(c, pending);
 }
 
-static int feed_piece(struct mk_consensus *c, const struct piece *p)
+static int receive_feed_piece(struct mk_consensus *c, const struct piece *p)
 {
     struct raft_message rm = {.type = RAFT_APPEND_ENTRIES};
     struct raft_append_entries *a = &rm.append_entries;
     uint64_t reach = p->prev + p->n;
     struct raft_entry *array;
-    int rv = settle_older_change(c, p);
+    int rv = receive_settle_older_change(c, p);
 
     if (rv != 0)
         return rv;
@@ -134,16 +134,17 @@ static int feed_piece(struct mk_consensus *c, const struct piece *p)
         a->leader_commit = 0;
     a->n_entries = p->n;
     if (p->n == 0)
-        return feed(c, &rm, p->from, NULL, NULL, 0);
+        return receive_feed(c, &rm, p->from, NULL, NULL, 0);
     array = mk_core_entries(p->e, p->n);
     a->entries = array;
-    rv = feed(c, &rm, p->from, array, p->e, p->n);
+    rv = receive_feed(c, &rm, p->from, array, p->e, p->n);
     mk_core_entries_done(array, p->n);
     return rv;
 }
 
 /* Fault 2: a configuration comes first in its piece. */
-static unsigned piece_length(const struct mk_consensus *c, const struct mk_entry *e, unsigned n)
+static unsigned receive_piece_length(const struct mk_consensus *c, const struct mk_entry *e,
+                                     unsigned n)
 {
     unsigned k = 1;
 
@@ -154,14 +155,14 @@ static unsigned piece_length(const struct mk_consensus *c, const struct mk_entry
     return k;
 }
 
-static int feed_pieces(struct mk_consensus *c, struct piece p)
+static int receive_feed_pieces(struct mk_consensus *c, struct piece p)
 {
     unsigned left = p.n;
     int rv;
 
     do {
-        p.n = piece_length(c, p.e, left);
-        rv = feed_piece(c, &p);
+        p.n = receive_piece_length(c, p.e, left);
+        rv = receive_feed_piece(c, &p);
         if (rv != 0 || p.n == left)
             return rv;
         left -= p.n;
@@ -172,7 +173,7 @@ static int feed_pieces(struct mk_consensus *c, struct piece p)
     return 0;
 }
 
-static int recv_append(struct mk_consensus *c, const struct mk_message *m)
+static int receive_append(struct mk_consensus *c, const struct mk_message *m)
 {
     struct piece p = {m->peer, m->term, m->index, m->index_term, m->commit, m->entries, m->n};
     int rv;
@@ -186,8 +187,8 @@ static int recv_append(struct mk_consensus *c, const struct mk_message *m)
     if (c->installing && p.n > 0)
         return 0; /* sent again once the snapshot stands */
     if (m->term >= c->term && p.prev < c->snap.index && mk_core_cured(c, MK_CURE_TRIM))
-        trim(c, &p);
-    rv = feed_pieces(c, p);
+        receive_trim(c, &p);
+    rv = receive_feed_pieces(c, p);
     if (rv == 0 && m->term == c->term) {
         mk_core_heard_leader(c);
         c->beat = c->now;
@@ -215,7 +216,7 @@ int mk_consensus_force(struct mk_consensus *c, uint64_t now_ms)
     mk_core_wake(c, /* tell_leader= */ false);
     mk_configuration_encode(&alone, &b);
     e.blob = mk_blob_new(b.p, b.n);
-    rv = feed_piece(c, &p);
+    rv = receive_feed_piece(c, &p);
     mk_blob_unref(e.blob);
     mk_buf_done(&b);
     return rv;
@@ -223,7 +224,7 @@ int mk_consensus_force(struct mk_consensus *c, uint64_t now_ms)
 
 /* --- the others --------------------------------------------------------------------- */
 
-static int recv_result(struct mk_consensus *c, const struct mk_message *m)
+static int receive_result(struct mk_consensus *c, const struct mk_message *m)
 {
     struct raft_message rm = {.type = RAFT_APPEND_ENTRIES_RESULT};
     uint64_t match = mk_consensus_match(c, m->peer);
@@ -242,13 +243,13 @@ static int recv_result(struct mk_consensus *c, const struct mk_message *m)
         mk_core_flow_held(c, m->peer, match, m->index,
                           m->rejected > 0 && m->rejected <= match && m->index < match);
     rm.append_entries_result.capacity = UINT16_MAX;
-    rv = feed(c, &rm, m->peer, NULL, NULL, 0);
+    rv = receive_feed(c, &rm, m->peer, NULL, NULL, 0);
     mk_core_flow_acked(c, m->peer);
     return rv;
 }
 
 /* Our own entry in the core's configuration, if we are a learner there. */
-static struct raft_server *own_learner(struct mk_consensus *c)
+static struct raft_server *receive_own_learner(struct mk_consensus *c)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         struct raft_server *s = &c->raft.configuration.servers[i];
@@ -260,22 +261,22 @@ static struct raft_server *own_learner(struct mk_consensus *c)
 }
 
 /* Fault 10. A vote changes no configuration, so the role can be put back. */
-static int feed_vote(struct mk_consensus *c, struct raft_message *rm, uint64_t from)
+static int receive_feed_vote(struct mk_consensus *c, struct raft_message *rm, uint64_t from)
 {
-    struct raft_server *self = mk_core_cured(c, MK_CURE_LEARNER) ? own_learner(c) : NULL;
+    struct raft_server *self = mk_core_cured(c, MK_CURE_LEARNER) ? receive_own_learner(c) : NULL;
     int role, rv;
 
     if (self == NULL)
-        return feed(c, rm, from, NULL, NULL, 0);
+        return receive_feed(c, rm, from, NULL, NULL, 0);
     role = self->role;
     self->role = RAFT_VOTER;
-    rv = feed(c, rm, from, NULL, NULL, 0);
+    rv = receive_feed(c, rm, from, NULL, NULL, 0);
     self->role = role;
     mk_core_configuration_back(&c->conf, &c->raft.configuration);
     return rv;
 }
 
-static int recv_vote(struct mk_consensus *c, const struct mk_message *m)
+static int receive_vote(struct mk_consensus *c, const struct mk_message *m)
 {
     struct raft_message rm = {.type = RAFT_REQUEST_VOTE};
     struct raft_request_vote *v = &rm.request_vote;
@@ -289,10 +290,10 @@ static int recv_vote(struct mk_consensus *c, const struct mk_message *m)
     v->last_log_term = m->index_term;
     v->disrupt_leader = m->disrupt || mk_core_leader_is_lost(c);
     v->pre_vote = m->pre_vote;
-    return feed_vote(c, &rm, m->peer);
+    return receive_feed_vote(c, &rm, m->peer);
 }
 
-static int recv_vote_result(struct mk_consensus *c, const struct mk_message *m)
+static int receive_vote_result(struct mk_consensus *c, const struct mk_message *m)
 {
     struct raft_message rm = {.type = RAFT_REQUEST_VOTE_RESULT};
     struct raft_request_vote_result *v = &rm.request_vote_result;
@@ -306,10 +307,10 @@ static int recv_vote_result(struct mk_consensus *c, const struct mk_message *m)
         return MK_EPROTOCOL; /* we asked for no vote in that term */
     if (c->raft.state != RAFT_CANDIDATE)
         return 0; /* libraft would look into the state of a candidacy that is over */
-    return feed(c, &rm, m->peer, NULL, NULL, 0);
+    return receive_feed(c, &rm, m->peer, NULL, NULL, 0);
 }
 
-static int recv_timeout_now(struct mk_consensus *c, const struct mk_message *m)
+static int receive_timeout_now(struct mk_consensus *c, const struct mk_message *m)
 {
     struct raft_message rm = {.type = RAFT_TIMEOUT_NOW};
 
@@ -320,12 +321,12 @@ static int recv_timeout_now(struct mk_consensus *c, const struct mk_message *m)
     rm.timeout_now.term = m->term;
     rm.timeout_now.last_log_index = m->index;
     rm.timeout_now.last_log_term = m->index_term;
-    return feed(c, &rm, m->peer, NULL, NULL, 0);
+    return receive_feed(c, &rm, m->peer, NULL, NULL, 0);
 }
 
 /* A PING asks whether we have gone on to another term; a leader's own term only grows
  * by AppendEntries and votes. */
-static int recv_ping(struct mk_consensus *c, const struct mk_message *m)
+static int receive_ping(struct mk_consensus *c, const struct mk_message *m)
 {
     struct mk_message *pong;
 
@@ -337,7 +338,7 @@ static int recv_ping(struct mk_consensus *c, const struct mk_message *m)
     return 0;
 }
 
-static int recv_pong(struct mk_consensus *c, const struct mk_message *m)
+static int receive_pong(struct mk_consensus *c, const struct mk_message *m)
 {
     if (m->term == c->term && c->role == MK_ROLE_LEADER)
         mk_core_read_pong(c, m->peer, m->round, m->promised);
@@ -345,7 +346,7 @@ static int recv_pong(struct mk_consensus *c, const struct mk_message *m)
 }
 
 /* What is about sleep itself, and late answers, need no clock. */
-static bool wakes(const struct mk_consensus *c, const struct mk_message *m)
+static bool receive_wakes(const struct mk_consensus *c, const struct mk_message *m)
 {
     if (mk_core_is_heartbeat(c, m))
         return false;
@@ -353,27 +354,27 @@ static bool wakes(const struct mk_consensus *c, const struct mk_message *m)
            m->kind != MK_MSG_APPEND_RESULT;
 }
 
-static int dispatch(struct mk_consensus *c, const struct mk_message *m)
+static int receive_dispatch(struct mk_consensus *c, const struct mk_message *m)
 {
-    if (wakes(c, m))
+    if (receive_wakes(c, m))
         mk_core_wake(c, /* tell_leader= */ m->peer != c->leader);
     switch (m->kind) {
     case MK_MSG_APPEND:
-        return recv_append(c, m);
+        return receive_append(c, m);
     case MK_MSG_APPEND_RESULT:
-        return recv_result(c, m);
+        return receive_result(c, m);
     case MK_MSG_VOTE:
-        return recv_vote(c, m);
+        return receive_vote(c, m);
     case MK_MSG_VOTE_RESULT:
-        return recv_vote_result(c, m);
+        return receive_vote_result(c, m);
     case MK_MSG_INSTALL:
         return mk_core_offered(c, m);
     case MK_MSG_TIMEOUT_NOW:
-        return recv_timeout_now(c, m);
+        return receive_timeout_now(c, m);
     case MK_MSG_PING:
-        return recv_ping(c, m);
+        return receive_ping(c, m);
     case MK_MSG_PONG:
-        return recv_pong(c, m);
+        return receive_pong(c, m);
     case MK_MSG_QUIET:
         mk_core_quiet_asked(c, m);
         return 0;
@@ -402,7 +403,7 @@ int mk_consensus_receive(struct mk_consensus *c, uint64_t from, struct mk_bytes 
     if (from == 0 || from == c->o.id || m.term > c->term + TERM_JUMP_MAX)
         rv = MK_EPROTOCOL;
     else
-        rv = dispatch(c, &m);
+        rv = receive_dispatch(c, &m);
     mk_message_done(&m);
     return rv;
 }

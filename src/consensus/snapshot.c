@@ -63,13 +63,13 @@ int mk_consensus_compact(struct mk_consensus *c, const struct mk_snapshot_meta *
 }
 
 /* Do we have everything that the snapshot stands for? */
-static bool covered(const struct mk_consensus *c, const struct mk_snapshot_meta *s)
+static bool snapshot_covered(const struct mk_consensus *c, const struct mk_snapshot_meta *s)
 {
     return s->index <= c->snap.index || mk_log_term(&c->log, s->index) >= s->term;
 }
 
-static int feed_install(struct mk_consensus *c, uint64_t from, uint64_t term,
-                        const struct mk_snapshot_meta *s)
+static int snapshot_feed_install(struct mk_consensus *c, uint64_t from, uint64_t term,
+                                 const struct mk_snapshot_meta *s)
 {
     struct raft_message rm = {.type = RAFT_INSTALL_SNAPSHOT};
     struct raft_install_snapshot *in = &rm.install_snapshot;
@@ -92,23 +92,23 @@ static int feed_install(struct mk_consensus *c, uint64_t from, uint64_t term,
     return mk_core_step(c, &ev, NULL, NULL, 0);
 }
 
-static bool same_snapshot(const struct mk_snapshot_meta *a, const struct mk_snapshot_meta *b)
+static bool snapshot_is_same(const struct mk_snapshot_meta *a, const struct mk_snapshot_meta *b)
 {
     return a->index == b->index && a->term == b->term && a->handle_n == b->handle_n &&
            memcmp(a->handle, b->handle, a->handle_n) == 0;
 }
 
-static int install_fetched(struct mk_consensus *c)
+static int snapshot_install_fetched(struct mk_consensus *c)
 {
     struct mk_snapshot_meta s = c->fetch_meta;
 
     c->fetch = FETCH_NONE;
-    return feed_install(c, c->fetch_from, c->fetch_term, &s);
+    return snapshot_feed_install(c, c->fetch_from, c->fetch_term, &s);
 }
 
 /* libraft answers an installation of an old term with `rejected` unset; ours says it. A leader
  * whose snapshot is refused stops waiting for it to be installed, and offers its newest. */
-static int refuse(struct mk_consensus *c, uint64_t to, const struct mk_snapshot_meta *s)
+static int snapshot_refuse(struct mk_consensus *c, uint64_t to, const struct mk_snapshot_meta *s)
 {
     struct mk_message *m = mk_core_message(c, MK_MSG_APPEND_RESULT, to);
 
@@ -128,17 +128,17 @@ int mk_core_offered(struct mk_consensus *c, const struct mk_message *m)
     if (c->installing && mk_core_cured(c, MK_CURE_INSTALL))
         return 0;
     if (m->term < c->term)
-        return refuse(c, m->peer, s);
-    if (covered(c, s))
-        return feed_install(c, m->peer, m->term, s); /* answered, not installed */
+        return snapshot_refuse(c, m->peer, s);
+    if (snapshot_covered(c, s))
+        return snapshot_feed_install(c, m->peer, m->term, s); /* answered, not installed */
     if (c->installing)
-        return feed_install(c, m->peer, m->term, s); /* uncured */
+        return snapshot_feed_install(c, m->peer, m->term, s); /* uncured */
     if (s->index <= c->commit)
         return MK_EPROTOCOL; /* another history than what is committed here */
-    if (c->fetch != FETCH_NONE && same_snapshot(s, &c->fetch_meta)) {
+    if (c->fetch != FETCH_NONE && snapshot_is_same(s, &c->fetch_meta)) {
         c->fetch_from = m->peer;
         c->fetch_term = m->term;
-        return c->fetch == FETCH_READY ? install_fetched(c) : 0;
+        return c->fetch == FETCH_READY ? snapshot_install_fetched(c) : 0;
     }
     if (c->fetch == FETCH_RUNNING)
         return 0; /* one at a time; the owner gives up when its source is gone */
@@ -158,14 +158,14 @@ int mk_consensus_fetched(struct mk_consensus *c, uint64_t index, uint64_t now_ms
         return rv;
     if (c->fetch != FETCH_RUNNING || c->fetch_meta.index != index)
         return 0;
-    if (covered(c, &c->fetch_meta)) {
+    if (snapshot_covered(c, &c->fetch_meta)) {
         c->fetch = FETCH_NONE; /* the log arrived first */
         return 0;
     }
     c->fetch = FETCH_READY;
     if (c->fetch_term < c->term || (c->fetch_term == c->term && c->role == MK_ROLE_LEADER))
         return 0; /* wait for a new offer */
-    return install_fetched(c);
+    return snapshot_install_fetched(c);
 }
 
 void mk_consensus_fetch_failed(struct mk_consensus *c, uint64_t index)
@@ -181,7 +181,7 @@ int mk_consensus_ask_again(struct mk_consensus *c, uint64_t now_ms)
     if (rv != 0 || c->fetch != FETCH_NONE || c->installing || c->fetch_meta.index == 0 ||
         c->role != MK_ROLE_FOLLOWER || mk_consensus_leader(c) == 0)
         return rv;
-    return refuse(c, mk_consensus_leader(c), &c->fetch_meta);
+    return snapshot_refuse(c, mk_consensus_leader(c), &c->fetch_meta);
 }
 
 int mk_consensus_installed(struct mk_consensus *c, uint64_t index, uint64_t now_ms)

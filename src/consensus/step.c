@@ -110,7 +110,7 @@ void mk_core_prune_messages(struct mk_consensus *c)
     c->n_out = k;
 }
 
-static void send_install(struct mk_consensus *c, const struct raft_message *rm)
+static void step_send_install(struct mk_consensus *c, const struct raft_message *rm)
 {
     const struct raft_install_snapshot *s = &rm->install_snapshot;
     struct mk_message *m;
@@ -123,7 +123,7 @@ static void send_install(struct mk_consensus *c, const struct raft_message *rm)
     m->snapshot = mk_memdup(&c->snap, sizeof c->snap);
 }
 
-static void send_vote_result(struct mk_consensus *c, const struct raft_message *rm)
+static void step_send_vote_result(struct mk_consensus *c, const struct raft_message *rm)
 {
     const struct raft_request_vote_result *v = &rm->request_vote_result;
     struct mk_message *m = mk_core_message(c, MK_MSG_VOTE_RESULT, rm->server_id);
@@ -138,7 +138,7 @@ static void send_vote_result(struct mk_consensus *c, const struct raft_message *
         m->term = c->term;
 }
 
-static void send_message(struct mk_consensus *c, const struct raft_message *rm)
+static void step_send_message(struct mk_consensus *c, const struct raft_message *rm)
 {
     struct mk_message *m;
 
@@ -164,10 +164,10 @@ static void send_message(struct mk_consensus *c, const struct raft_message *rm)
         m->pre_vote = rm->request_vote.pre_vote;
         break;
     case RAFT_REQUEST_VOTE_RESULT:
-        send_vote_result(c, rm);
+        step_send_vote_result(c, rm);
         break;
     case RAFT_INSTALL_SNAPSHOT:
-        send_install(c, rm);
+        step_send_install(c, rm);
         break;
     case RAFT_TIMEOUT_NOW:
         mk_core_flow_timeout_now(c, rm->server_id);
@@ -177,7 +177,7 @@ static void send_message(struct mk_consensus *c, const struct raft_message *rm)
 
 /* --- collecting ------------------------------------------------------------------- */
 
-static void log_replace_from(struct mk_consensus *c, uint64_t index)
+static void step_log_replace_from(struct mk_consensus *c, uint64_t index)
 {
     if (index > mk_log_last(&c->log))
         return;
@@ -189,15 +189,16 @@ static void log_replace_from(struct mk_consensus *c, uint64_t index)
 }
 
 /* New entries: out of the event's array, or the barrier that a new leader makes. */
-static void collect_entries(struct mk_consensus *c, const struct raft_update *u,
-                            struct raft_entry *array, const struct mk_entry *entries, unsigned n)
+static void step_collect_entries(struct mk_consensus *c, const struct raft_update *u,
+                                 struct raft_entry *array, const struct mk_entry *entries,
+                                 unsigned n)
 {
     uint64_t index = u->entries.index;
     bool ours = array != NULL && u->entries.batch >= array && u->entries.batch < array + n;
     size_t at = ours ? (size_t)(u->entries.batch - array) : 0;
 
     MK_ASSERT(u->entries.n > 0 && (!ours || at + u->entries.n <= n));
-    log_replace_from(c, index);
+    step_log_replace_from(c, index);
     if (c->log.n == 0)
         c->log.first = index;
     MK_ASSERT(index == mk_log_last(&c->log) + 1);
@@ -216,7 +217,7 @@ static void collect_entries(struct mk_consensus *c, const struct raft_update *u,
 }
 
 /* The core has voided its log for a snapshot whose bytes the owner already has. */
-static void collect_install(struct mk_consensus *c, const struct raft_update *u)
+static void step_collect_install(struct mk_consensus *c, const struct raft_update *u)
 {
     MK_ASSERT(!c->installing && u->snapshot.metadata.index == c->install_meta.index);
     raft_free(u->snapshot.chunk.base);
@@ -228,7 +229,7 @@ static void collect_install(struct mk_consensus *c, const struct raft_update *u)
     mk_core_prune_messages(c);
 }
 
-static void mirror(struct mk_consensus *c)
+static void step_mirror(struct mk_consensus *c)
 {
     enum mk_consensus_role role = MK_ROLE_FOLLOWER;
     const char *address;
@@ -272,7 +273,7 @@ static void mirror(struct mk_consensus *c)
 
 /* Tells the core about configurations that are committed now; it steps down by that
  * when it is the leader that went. */
-static int commit_configurations(struct mk_consensus *c, uint64_t from, uint64_t to)
+static int step_commit_configurations(struct mk_consensus *c, uint64_t from, uint64_t to)
 {
     for (uint64_t at = from; (at = mk_log_change_after(&c->log, at)) != 0 && at <= to;) {
         int rv = mk_core_configuration_committed(c, at);
@@ -283,7 +284,7 @@ static int commit_configurations(struct mk_consensus *c, uint64_t from, uint64_t
     return 0;
 }
 
-static int collect_commit(struct mk_consensus *c)
+static int step_collect_commit(struct mk_consensus *c)
 {
     uint64_t before = c->commit, now = raft_commit_index(&c->raft);
 
@@ -299,7 +300,7 @@ static int collect_commit(struct mk_consensus *c)
     }
     c->commit = now;
     c->fx_commit = true;
-    return commit_configurations(c, before, now);
+    return step_commit_configurations(c, before, now);
 }
 
 int mk_core_configuration_committed(struct mk_consensus *c, uint64_t index)
@@ -316,7 +317,7 @@ int mk_core_configuration_committed(struct mk_consensus *c, uint64_t index)
     return mk_core_step(c, &ev, NULL, NULL, 0);
 }
 
-static int refused(struct mk_consensus *c, int rv)
+static int step_refused(struct mk_consensus *c, int rv)
 {
     switch (rv) {
     case RAFT_NOTLEADER:
@@ -334,7 +335,7 @@ static int refused(struct mk_consensus *c, int rv)
 
 /* A new leader's first entry is a barrier: only with an entry of its own term can it
  * find out what is committed. The core makes one only when its log has a tail. */
-static int lead_with_barrier(struct mk_consensus *c)
+static int step_lead_with_barrier(struct mk_consensus *c)
 {
     struct mk_entry e = {c->term, MK_ENTRY_BARRIER, NULL};
     int rv;
@@ -358,17 +359,17 @@ int mk_core_step(struct mk_consensus *c, struct raft_event *ev, struct raft_entr
     ev->capacity = UINT16_MAX;
     rv = raft_step(&c->raft, ev, &u);
     if (rv != 0)
-        return refused(c, rv);
+        return step_refused(c, rv);
     if (u.flags & (RAFT_UPDATE_ENTRIES))
-        collect_entries(c, &u, array, entries, n);
+        step_collect_entries(c, &u, array, entries, n);
     if (u.flags & (RAFT_UPDATE_SNAPSHOT))
-        collect_install(c, &u);
-    mirror(c);
+        step_collect_install(c, &u);
+    step_mirror(c);
     if (u.flags & (RAFT_UPDATE_MESSAGES))
         for (unsigned i = 0; i < u.messages.n; i++)
-            send_message(c, &u.messages.batch[i]);
-    rv = collect_commit(c);
-    return rv == 0 ? lead_with_barrier(c) : rv;
+            step_send_message(c, &u.messages.batch[i]);
+    rv = step_collect_commit(c);
+    return rv == 0 ? step_lead_with_barrier(c) : rv;
 }
 
 int mk_core_submit(struct mk_consensus *c, const struct mk_entry *entries, unsigned n)

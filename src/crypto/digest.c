@@ -13,7 +13,8 @@
 
 #define DIGEST_TAG_MAX 64u
 
-static void digest(_Atomic(EVP_MD *) *kept, const char *name, uint8_t *ret, struct mk_bytes x)
+static void digest_compute(_Atomic(EVP_MD *) *kept, const char *name, uint8_t *ret,
+                           struct mk_bytes x)
 {
     EVP_MD *md = atomic_load_explicit(kept, memory_order_acquire), *other = NULL;
 
@@ -31,14 +32,14 @@ void mk_sha256(uint8_t ret[32], struct mk_bytes x)
 {
     static _Atomic(EVP_MD *) kept;
 
-    digest(&kept, "SHA256", ret, x);
+    digest_compute(&kept, "SHA256", ret, x);
 }
 
 void mk_sha512(uint8_t ret[64], struct mk_bytes x)
 {
     static _Atomic(EVP_MD *) kept;
 
-    digest(&kept, "SHA512", ret, x);
+    digest_compute(&kept, "SHA512", ret, x);
 }
 
 void mk_hmac_sha256(uint8_t ret[32], struct mk_bytes key, struct mk_bytes x)

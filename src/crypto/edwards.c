@@ -95,24 +95,26 @@ const struct mk_suite mk_ed25519 = {
 /* --- ristretto255 ---------------------------------------------------------------------------- */
 
 /* libsodium 1.0.18 ignores the top bit, which RFC 9496 refuses. */
-static bool ristretto_decode(struct mk_point *ret, const uint8_t *b)
+static bool edwards_ristretto_decode(struct mk_point *ret, const uint8_t *b)
 {
     memcpy(ret->opaque, b, 32);
     return b[31] < 0x80 && !sodium_is_zero(b, 32) && crypto_core_ristretto255_is_valid_point(b);
 }
 
-static void ristretto_encode(uint8_t *ret, const struct mk_point *p)
+static void edwards_ristretto_encode(uint8_t *ret, const struct mk_point *p)
 {
     memcpy(ret, p->opaque, 32);
 }
 
-static void ristretto_add(struct mk_point *ret, const struct mk_point *a, const struct mk_point *b)
+static void edwards_ristretto_add(struct mk_point *ret, const struct mk_point *a,
+                                  const struct mk_point *b)
 {
     MK_ASSERT(
         crypto_core_ristretto255_add(EDWARDS_BYTES(ret), EDWARDS_BYTES(a), EDWARDS_BYTES(b)) == 0);
 }
 
-static void ristretto_mul(struct mk_point *ret, const struct mk_scalar *k, const struct mk_point *p)
+static void edwards_ristretto_mul(struct mk_point *ret, const struct mk_scalar *k,
+                                  const struct mk_point *p)
 {
     if ((p == NULL
              ? crypto_scalarmult_ristretto255_base(EDWARDS_BYTES(ret), k->b)
@@ -120,7 +122,7 @@ static void ristretto_mul(struct mk_point *ret, const struct mk_scalar *k, const
         *ret = (struct mk_point){0};
 }
 
-static bool ristretto_of_hash(struct mk_point *ret, struct mk_bytes x, const char *dst)
+static bool edwards_ristretto_of_hash(struct mk_point *ret, struct mk_bytes x, const char *dst)
 {
     (void)dst;
     return x.n == crypto_core_ristretto255_HASHBYTES &&
@@ -130,9 +132,9 @@ static bool ristretto_of_hash(struct mk_point *ret, struct mk_bytes x, const cha
 const struct mk_suite mk_ristretto255 = {
     .point_len = 32,
     .scalars = &edwards_scalars,
-    .decode = ristretto_decode,
-    .encode = ristretto_encode,
-    .add = ristretto_add,
-    .mul = ristretto_mul,
-    .of_hash = ristretto_of_hash,
+    .decode = edwards_ristretto_decode,
+    .encode = edwards_ristretto_encode,
+    .add = edwards_ristretto_add,
+    .mul = edwards_ristretto_mul,
+    .of_hash = edwards_ristretto_of_hash,
 };

@@ -22,20 +22,20 @@ _Static_assert(sizeof(struct mk_id) == BLAKE3_OUT_LEN, "outputs lie side by side
 _Static_assert(sizeof(blake3_hasher) <= sizeof(struct mk_hasher), "the hasher must fit");
 _Static_assert(_Alignof(blake3_hasher) <= _Alignof(struct mk_hasher), "and be aligned");
 
-static blake3_hasher *inner(struct mk_hasher *h)
+static blake3_hasher *hash_inner(struct mk_hasher *h)
 {
     return (blake3_hasher *)(void *)h->opaque;
 }
 
 void mk_hasher_init(struct mk_hasher *h)
 {
-    blake3_hasher_init(inner(h));
+    blake3_hasher_init(hash_inner(h));
 }
 
 void mk_hasher_put(struct mk_hasher *h, const void *p, size_t n)
 {
     if (n > 0)
-        blake3_hasher_update(inner(h), p, n);
+        blake3_hasher_update(hash_inner(h), p, n);
 }
 
 void mk_hasher_put_str(struct mk_hasher *h, const char *terminated)

@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-static const EVP_MD *digest_of(enum mk_sha h)
+static const EVP_MD *hmac_digest(enum mk_sha h)
 {
     switch (h) {
     case MK_SHA256:
@@ -23,14 +23,14 @@ static const EVP_MD *digest_of(enum mk_sha h)
 
 size_t mk_sha_len(enum mk_sha h)
 {
-    return (size_t)EVP_MD_get_size(digest_of(h));
+    return (size_t)EVP_MD_get_size(hmac_digest(h));
 }
 
 void mk_hmac(enum mk_sha h, struct mk_bytes key, struct mk_bytes message,
              uint8_t out[MK_SHA_LEN_MAX])
 {
     unsigned n = 0;
-    const uint8_t *mac = HMAC(digest_of(h), key.p, (int)key.n, message.p, message.n, out, &n);
+    const uint8_t *mac = HMAC(hmac_digest(h), key.p, (int)key.n, message.p, message.n, out, &n);
 
     MK_ASSERT(mac != NULL && n == mk_sha_len(h));
 }

@@ -50,7 +50,7 @@ void mk_sign(const struct mk_key *k, struct mk_bytes message, struct mk_signatur
 }
 
 /* little-endian a < b */
-static bool below(const uint8_t a[32], const uint8_t b[32])
+static bool key_below(const uint8_t a[32], const uint8_t b[32])
 {
     for (int i = 31; i >= 0; i--) {
         if (a[i] != b[i])
@@ -60,7 +60,7 @@ static bool below(const uint8_t a[32], const uint8_t b[32])
 }
 
 /* A point's y, without the sign of x, is below p = 2^255 - 19. */
-static bool y_is_canonical(const uint8_t point[32])
+static bool key_y_is_canonical(const uint8_t point[32])
 {
     static const uint8_t p[32] = {0xed, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
                                   0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
@@ -69,12 +69,12 @@ static bool y_is_canonical(const uint8_t point[32])
 
     memcpy(y, point, sizeof y);
     y[31] &= 0x7f;
-    return below(y, p);
+    return key_below(y, p);
 }
 
 /* The canonical y of the eight points of small order: 0 (order 4), 1 (1),
  * -1 (2), and the two y of order 8. */
-static bool is_small_order(const uint8_t point[32])
+static bool key_is_small_order(const uint8_t point[32])
 {
     static const uint8_t ys[5][32] = {
         {0},
@@ -100,21 +100,22 @@ static bool is_small_order(const uint8_t point[32])
     return false;
 }
 
-static bool scalar_is_canonical(const uint8_t s[32])
+static bool key_scalar_is_canonical(const uint8_t s[32])
 {
     static const uint8_t l[32] = {0xed, 0xd3, 0xf5, 0x5c, 0x1a, 0x63, 0x12, 0x58, 0xd6, 0x9c, 0xf7,
                                   0xa2, 0xde, 0xf9, 0xde, 0x14, 0,    0,    0,    0,    0,    0,
                                   0,    0,    0,    0,    0,    0,    0,    0,    0,    0x10};
 
-    return below(s, l);
+    return key_below(s, l);
 }
 
 int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct mk_signature *sig)
 {
     mk_sodium_ready();
-    if (!y_is_canonical(peer->b) || is_small_order(peer->b))
+    if (!key_y_is_canonical(peer->b) || key_is_small_order(peer->b))
         return MK_ESIGNATURE;
-    if (!y_is_canonical(sig->b) || is_small_order(sig->b) || !scalar_is_canonical(sig->b + 32))
+    if (!key_y_is_canonical(sig->b) || key_is_small_order(sig->b) ||
+        !key_scalar_is_canonical(sig->b + 32))
         return MK_ESIGNATURE;
     if (crypto_sign_verify_detached(sig->b, message.p, message.n, peer->b) != 0)
         return MK_ESIGNATURE;

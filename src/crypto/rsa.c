@@ -14,7 +14,7 @@
 #include <openssl/param_build.h>
 #include <openssl/rsa.h>
 
-static unsigned mod_small(struct mk_bytes n, unsigned p)
+static unsigned rsa_mod_small(struct mk_bytes n, unsigned p)
 {
     unsigned r = 0;
 
@@ -23,7 +23,7 @@ static unsigned mod_small(struct mk_bytes n, unsigned p)
     return r;
 }
 
-static bool is_power_of_65537(unsigned v, unsigned p)
+static bool rsa_is_power_of_65537(unsigned v, unsigned p)
 {
     unsigned x = 1;
 
@@ -35,14 +35,14 @@ static bool is_power_of_65537(unsigned v, unsigned p)
     return false;
 }
 
-static bool has_the_pattern(struct mk_bytes n)
+static bool rsa_has_the_pattern(struct mk_bytes n)
 {
     static const uint8_t primes[] = {
         3,  5,  7,  11, 13, 17,  19,  23,  29,  31,  37,  41,  43,  47,  53,  59,  61,  67,  71,
         73, 79, 83, 89, 97, 101, 103, 107, 109, 113, 127, 131, 137, 139, 149, 151, 157, 163, 167};
 
     for (size_t i = 0; i < sizeof primes; i++)
-        if (!is_power_of_65537(mod_small(n, primes[i]), primes[i]))
+        if (!rsa_is_power_of_65537(rsa_mod_small(n, primes[i]), primes[i]))
             return false;
     return true;
 }
@@ -62,7 +62,7 @@ int mk_rsa_key_check(const struct mk_rsa *key, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EINVALID, "the RSA modulus is even");
     if (e[e_len - 1] % 2 == 0 || (e_len == 1 && e[0] == 1) || e_len > 8)
         return mk_fault(reterr, MK_EINVALID, "the RSA exponent is even, 1 or over 64 bits");
-    if (has_the_pattern(key->n))
+    if (rsa_has_the_pattern(key->n))
         return mk_fault(reterr, MK_EINVALID,
                         "the RSA key is of a generator whose keys can be factored");
     return 0;
@@ -93,12 +93,12 @@ static EVP_PKEY *rsa_key(const struct mk_rsa *key)
     return pkey;
 }
 
-static const char *sha_name(enum mk_sha h)
+static const char *rsa_sha_name(enum mk_sha h)
 {
     return h == MK_SHA256 ? "SHA256" : h == MK_SHA384 ? "SHA384" : "SHA512";
 }
 
-static bool set_padding(EVP_PKEY_CTX *ctx, bool pss)
+static bool rsa_set_padding(EVP_PKEY_CTX *ctx, bool pss)
 {
     if (!pss)
         return EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_PKCS1_PADDING) == 1;
@@ -115,8 +115,8 @@ int mk_rsa_verify(const struct mk_rsa *key, enum mk_sha h, bool pss, struct mk_b
     int rv = MK_ESIGNATURE;
 
     if (pkey != NULL && ctx != NULL && signature.n == key->n.n &&
-        EVP_DigestVerifyInit_ex(ctx, &how, sha_name(h), NULL, NULL, pkey, NULL) == 1 &&
-        set_padding(how, pss) &&
+        EVP_DigestVerifyInit_ex(ctx, &how, rsa_sha_name(h), NULL, NULL, pkey, NULL) == 1 &&
+        rsa_set_padding(how, pss) &&
         EVP_DigestVerify(ctx, signature.p, signature.n, message.p, message.n) == 1)
         rv = 0;
     EVP_MD_CTX_free(ctx);

@@ -33,7 +33,7 @@ struct mk_emulator {
 
 /* --- the platform ----------------------------------------------------------------------- */
 
-static int make_keys(struct mk_emulator *e, const uint8_t seed[32])
+static int emulator_make_keys(struct mk_emulator *e, const uint8_t seed[32])
 {
     e->root_key = mk_emu_key(seed, "root");
     e->ca_key = mk_emu_key(seed, "pck-ca");
@@ -54,13 +54,13 @@ static int make_keys(struct mk_emulator *e, const uint8_t seed[32])
     return 0;
 }
 
-static void put48(uint8_t ret[48], const struct mk_opt_b48 *v)
+static void emulator_put48(uint8_t ret[48], const struct mk_opt_b48 *v)
 {
     if (v->some)
         memcpy(ret, v->v.b, 48);
 }
 
-static void measure(struct mk_td_report *td, const struct mk_measurements *m)
+static void emulator_measure(struct mk_td_report *td, const struct mk_measurements *m)
 {
     td->tee_tcb_svn[0] = EMU_SVN; /* of module version 0: the TCB info's tdxModule */
     td->td_attributes[3] = 0x10;  /* as real guests have it: no #VE on pending pages */
@@ -68,16 +68,16 @@ static void measure(struct mk_td_report *td, const struct mk_measurements *m)
     td->xfam[1] = 0x02;
     td->xfam[2] = 0x06;
     memcpy(td->mr_td, m->mr_td.b, 48);
-    put48(td->mr_config_id, &m->mr_config_id);
-    put48(td->mr_owner, &m->mr_owner);
-    put48(td->mr_owner_config, &m->mr_owner_config);
-    put48(td->rtmr[0], &m->rtmr0);
-    put48(td->rtmr[1], &m->rtmr1);
-    put48(td->rtmr[2], &m->rtmr2);
-    put48(td->rtmr[3], &m->rtmr3);
+    emulator_put48(td->mr_config_id, &m->mr_config_id);
+    emulator_put48(td->mr_owner, &m->mr_owner);
+    emulator_put48(td->mr_owner_config, &m->mr_owner_config);
+    emulator_put48(td->rtmr[0], &m->rtmr0);
+    emulator_put48(td->rtmr[1], &m->rtmr1);
+    emulator_put48(td->rtmr[2], &m->rtmr2);
+    emulator_put48(td->rtmr[3], &m->rtmr3);
 }
 
-static void qe_signer(uint8_t ret[32])
+static void emulator_qe_signer(uint8_t ret[32])
 {
     struct mk_id h = mk_hash(MK_BYTES(MK_EMULATOR_NAME, sizeof MK_EMULATOR_NAME - 1));
 
@@ -85,7 +85,7 @@ static void qe_signer(uint8_t ret[32])
 }
 
 /* The quoting enclave's report, bound to the attestation key and signed by the PCK. */
-static int make_qe(struct mk_emulator *e)
+static int emulator_make_qe(struct mk_emulator *e)
 {
     struct mk_quote *q = &e->quote;
     struct mk_sgx_report *r = &q->qe_report;
@@ -95,7 +95,7 @@ static int make_qe(struct mk_emulator *e)
     q->qe_auth = MK_BYTES(e->qe_auth, sizeof e->qe_auth);
     memset(r->cpu_svn, EMU_SVN, sizeof r->cpu_svn);
     r->attributes[0] = QE_ATTRIBUTES;
-    qe_signer(r->mr_signer);
+    emulator_qe_signer(r->mr_signer);
     r->isv_prod_id[0] = QE_PROD;
     r->isv_svn[0] = QE_SVN;
     if (mk_emu_public(e->att_key, q->attestation_key) != 0)
@@ -117,8 +117,8 @@ int mk_emulator_new(struct mk_emulator **ret, const uint8_t seed[32],
     q->header.att_key_type[0] = 2;
     q->header.tee_type[0] = MK_TEE_TDX;
     memcpy(q->header.qe_vendor_id, intel_qe, sizeof intel_qe);
-    measure(&q->td, measured);
-    if (make_keys(e, seed) != 0 || make_qe(e) != 0) {
+    emulator_measure(&q->td, measured);
+    if (emulator_make_keys(e, seed) != 0 || emulator_make_qe(e) != 0) {
         mk_emulator_free(e);
         return mk_fault(reterr, MK_EIO, "the TDX emulator: OpenSSL failed");
     }
@@ -170,7 +170,7 @@ int mk_emulator_quote(const struct mk_emulator *e, const uint8_t data[64], struc
 /* --- collateral --------------------------------------------------------------------------------
  */
 
-static json_t *components(unsigned n_ones)
+static json_t *emulator_components(unsigned n_ones)
 {
     json_t *list = json_array();
 
@@ -179,7 +179,7 @@ static json_t *components(unsigned n_ones)
     return list;
 }
 
-static json_t *tcb_info(const char *issued, const char *until)
+static json_t *emulator_tcb_info(const char *issued, const char *until)
 {
     char zeros[97], fmspc[13];
 
@@ -194,17 +194,17 @@ static json_t *tcb_info(const char *issued, const char *until)
         "id", "TDX", "version", 3, "issueDate", issued, "nextUpdate", until, "fmspc", fmspc,
         "pceId", "0000", "tcbType", 0, "tcbEvaluationDataNumber", 1, "tdxModule", "mrsigner", zeros,
         "attributes", "0000000000000000", "attributesMask", "FFFFFFFFFFFFFFFF",
-        "tdxModuleIdentities", "tcbLevels", "tcb", "sgxtcbcomponents", components(16), "pcesvn",
-        (int)EMU_PCE_SVN, "tdxtcbcomponents", components(1), "tcbDate", "2020-01-01T00:00:00Z",
-        "tcbStatus", "UpToDate");
+        "tdxModuleIdentities", "tcbLevels", "tcb", "sgxtcbcomponents", emulator_components(16),
+        "pcesvn", (int)EMU_PCE_SVN, "tdxtcbcomponents", emulator_components(1), "tcbDate",
+        "2020-01-01T00:00:00Z", "tcbStatus", "UpToDate");
 }
 
-static json_t *qe_identity(const char *issued, const char *until)
+static json_t *emulator_qe_identity(const char *issued, const char *until)
 {
     uint8_t signer[32];
     char hex[65], attributes[33] = "11000000000000000000000000000000";
 
-    qe_signer(signer);
+    emulator_qe_signer(signer);
     mk_hex(hex, signer, sizeof signer);
     for (char *p = hex; *p != '\0'; p++)
         *p = *p >= 'a' ? (char)(*p - 'a' + 'A') : *p;
@@ -219,7 +219,7 @@ static json_t *qe_identity(const char *issued, const char *until)
 }
 
 /* Puts the text of doc (taken) and the TCB key's signature over it. */
-static int put_signed(const struct mk_emulator *e, json_t *o, const char *key, json_t *doc)
+static int emulator_put_signed(const struct mk_emulator *e, json_t *o, const char *key, json_t *doc)
 {
     char *text = doc != NULL ? json_dumps(doc, JSON_COMPACT) : NULL, name[40], hex[129];
     uint8_t sig[64];
@@ -237,7 +237,7 @@ static int put_signed(const struct mk_emulator *e, json_t *o, const char *key, j
     return rv;
 }
 
-static int put_chain(json_t *o, const char *key, X509 *leaf, X509 *root)
+static int emulator_put_chain(json_t *o, const char *key, X509 *leaf, X509 *root)
 {
     struct mk_buf pem = {0};
     int rv = mk_emu_pem(leaf, &pem) != 0 || mk_emu_pem(root, &pem) != 0 ? MK_EIO : 0;
@@ -248,8 +248,8 @@ static int put_chain(json_t *o, const char *key, X509 *leaf, X509 *root)
     return rv;
 }
 
-static int put_crl(json_t *o, const char *key, enum emu_cert of, EVP_PKEY *issuer, uint64_t issued,
-                   uint64_t until)
+static int emulator_put_crl(json_t *o, const char *key, enum emu_cert of, EVP_PKEY *issuer,
+                            uint64_t issued, uint64_t until)
 {
     struct mk_buf der = {0};
     char *hex;
@@ -265,7 +265,7 @@ static int put_crl(json_t *o, const char *key, enum emu_cert of, EVP_PKEY *issue
     return rv;
 }
 
-static int time_text(uint64_t s, char ret[32])
+static int emulator_time_text(uint64_t s, char ret[32])
 {
     ASN1_TIME *t = ASN1_TIME_set(NULL, (time_t)s);
     struct tm tm;
@@ -279,19 +279,19 @@ static int time_text(uint64_t s, char ret[32])
     return rv;
 }
 
-static int fill_collateral(const struct mk_emulator *e, json_t *o, uint64_t issued_s,
-                           uint64_t until_s)
+static int emulator_fill_collateral(const struct mk_emulator *e, json_t *o, uint64_t issued_s,
+                                    uint64_t until_s)
 {
     char issued[32], until[32];
 
-    if (time_text(issued_s, issued) != 0 || time_text(until_s, until) != 0 ||
-        put_chain(o, "pck_crl_issuer_chain", e->ca, e->root) != 0 ||
-        put_crl(o, "root_ca_crl", EMU_ROOT, e->root_key, issued_s, until_s) != 0 ||
-        put_crl(o, "pck_crl", EMU_PCK_CA, e->ca_key, issued_s, until_s) != 0 ||
-        put_chain(o, "tcb_info_issuer_chain", e->tcb, e->root) != 0 ||
-        put_signed(e, o, "tcb_info", tcb_info(issued, until)) != 0 ||
-        put_chain(o, "qe_identity_issuer_chain", e->tcb, e->root) != 0 ||
-        put_signed(e, o, "qe_identity", qe_identity(issued, until)) != 0)
+    if (emulator_time_text(issued_s, issued) != 0 || emulator_time_text(until_s, until) != 0 ||
+        emulator_put_chain(o, "pck_crl_issuer_chain", e->ca, e->root) != 0 ||
+        emulator_put_crl(o, "root_ca_crl", EMU_ROOT, e->root_key, issued_s, until_s) != 0 ||
+        emulator_put_crl(o, "pck_crl", EMU_PCK_CA, e->ca_key, issued_s, until_s) != 0 ||
+        emulator_put_chain(o, "tcb_info_issuer_chain", e->tcb, e->root) != 0 ||
+        emulator_put_signed(e, o, "tcb_info", emulator_tcb_info(issued, until)) != 0 ||
+        emulator_put_chain(o, "qe_identity_issuer_chain", e->tcb, e->root) != 0 ||
+        emulator_put_signed(e, o, "qe_identity", emulator_qe_identity(issued, until)) != 0)
         return MK_EIO;
     return 0;
 }
@@ -300,7 +300,7 @@ int mk_emulator_collateral(const struct mk_emulator *e, uint64_t issued_s, uint6
                            struct mk_buf *out, struct mk_fault *reterr)
 {
     json_t *o = json_pack("{s:s}", "emulator", MK_EMULATOR_NAME);
-    int rv = o != NULL ? fill_collateral(e, o, issued_s, until_s) : MK_EIO;
+    int rv = o != NULL ? emulator_fill_collateral(e, o, issued_s, until_s) : MK_EIO;
     char *text = rv == 0 ? json_dumps(o, JSON_INDENT(1)) : NULL;
 
     if (text != NULL)

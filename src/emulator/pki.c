@@ -22,7 +22,8 @@
 
 /* --- keys ------------------------------------------------------------------------------ */
 
-static bool scalar_of(const uint8_t seed[32], const char *label, const BIGNUM *order, BIGNUM *ret)
+static bool pki_scalar_of(const uint8_t seed[32], const char *label, const BIGNUM *order,
+                          BIGNUM *ret)
 {
     struct mk_buf b = {0};
     struct mk_id h;
@@ -43,7 +44,7 @@ static bool scalar_of(const uint8_t seed[32], const char *label, const BIGNUM *o
     return ok;
 }
 
-static EVP_PKEY *key_of(const BIGNUM *scalar, const uint8_t *point, size_t n)
+static EVP_PKEY *pki_key_of(const BIGNUM *scalar, const uint8_t *point, size_t n)
 {
     OSSL_PARAM_BLD *bld = OSSL_PARAM_BLD_new();
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
@@ -73,11 +74,11 @@ EVP_PKEY *mk_emu_key(const uint8_t seed[32], const char *label)
     EVP_PKEY *key = NULL;
 
     if (point != NULL && scalar != NULL &&
-        scalar_of(seed, label, EC_GROUP_get0_order(group), scalar) &&
+        pki_scalar_of(seed, label, EC_GROUP_get0_order(group), scalar) &&
         EC_POINT_mul(group, point, scalar, NULL, NULL, NULL) == 1 &&
         EC_POINT_point2oct(group, point, POINT_CONVERSION_UNCOMPRESSED, octets, sizeof octets,
                            NULL) == sizeof octets)
-        key = key_of(scalar, octets, sizeof octets);
+        key = pki_key_of(scalar, octets, sizeof octets);
     BN_clear_free(scalar);
     EC_POINT_free(point);
     EC_GROUP_free(group);
@@ -127,7 +128,7 @@ int mk_emu_sign(EVP_PKEY *key, struct mk_bytes message, uint8_t ret[64])
 #define DER_ENUM 0x0au
 #define DER_SEQUENCE 0x30u
 
-static void der_put(struct mk_buf *out, unsigned tag, const void *p, size_t n)
+static void pki_der_put(struct mk_buf *out, unsigned tag, const void *p, size_t n)
 {
     mk_buf_put_u8(out, (uint8_t)tag);
     if (n >= 256) {
@@ -141,20 +142,20 @@ static void der_put(struct mk_buf *out, unsigned tag, const void *p, size_t n)
 }
 
 /* SEQUENCE { OID 1.2.840.113741.1.13.1.a[.b], value } */
-static void sgx_put(struct mk_buf *out, unsigned a, unsigned b, unsigned tag, const void *p,
-                    size_t n)
+static void pki_sgx_put(struct mk_buf *out, unsigned a, unsigned b, unsigned tag, const void *p,
+                        size_t n)
 {
     const uint8_t oid[] = {0x2a, 0x86, 0x48, 0x86,       0xf8,      0x4d,
                            0x01, 0x0d, 0x01, (uint8_t)a, (uint8_t)b};
     struct mk_buf inner = {0};
 
-    der_put(&inner, DER_OID, oid, sizeof oid - (b == 0));
-    der_put(&inner, tag, p, n);
-    der_put(out, DER_SEQUENCE, inner.p, inner.n);
+    pki_der_put(&inner, DER_OID, oid, sizeof oid - (b == 0));
+    pki_der_put(&inner, tag, p, n);
+    pki_der_put(out, DER_SEQUENCE, inner.p, inner.n);
     mk_buf_done(&inner);
 }
 
-static void sgx_extension(struct mk_buf *out)
+static void pki_sgx_extension(struct mk_buf *out)
 {
     static const uint8_t ppid[16], pceid[2], standard = 0;
     const uint8_t svn = EMU_SVN, pce = EMU_PCE_SVN;
@@ -163,20 +164,20 @@ static void sgx_extension(struct mk_buf *out)
 
     memset(cpu_svn, EMU_SVN, sizeof cpu_svn);
     for (unsigned i = 1; i <= 16; i++)
-        sgx_put(&tcb, 2, i, DER_INTEGER, &svn, 1);
-    sgx_put(&tcb, 2, 17, DER_INTEGER, &pce, 1);
-    sgx_put(&tcb, 2, 18, DER_OCTETS, cpu_svn, sizeof cpu_svn);
-    sgx_put(&all, 1, 0, DER_OCTETS, ppid, sizeof ppid);
-    sgx_put(&all, 2, 0, DER_SEQUENCE, tcb.p, tcb.n);
-    sgx_put(&all, 3, 0, DER_OCTETS, pceid, sizeof pceid);
-    sgx_put(&all, 4, 0, DER_OCTETS, EMU_FMSPC, 6);
-    sgx_put(&all, 5, 0, DER_ENUM, &standard, 1);
-    der_put(out, DER_SEQUENCE, all.p, all.n);
+        pki_sgx_put(&tcb, 2, i, DER_INTEGER, &svn, 1);
+    pki_sgx_put(&tcb, 2, 17, DER_INTEGER, &pce, 1);
+    pki_sgx_put(&tcb, 2, 18, DER_OCTETS, cpu_svn, sizeof cpu_svn);
+    pki_sgx_put(&all, 1, 0, DER_OCTETS, ppid, sizeof ppid);
+    pki_sgx_put(&all, 2, 0, DER_SEQUENCE, tcb.p, tcb.n);
+    pki_sgx_put(&all, 3, 0, DER_OCTETS, pceid, sizeof pceid);
+    pki_sgx_put(&all, 4, 0, DER_OCTETS, EMU_FMSPC, 6);
+    pki_sgx_put(&all, 5, 0, DER_ENUM, &standard, 1);
+    pki_der_put(out, DER_SEQUENCE, all.p, all.n);
     mk_buf_done(&tcb);
     mk_buf_done(&all);
 }
 
-static bool add_sgx_extension(X509 *x)
+static bool pki_add_sgx_extension(X509 *x)
 {
     ASN1_OBJECT *oid = OBJ_txt2obj("1.2.840.113741.1.13.1", 1);
     ASN1_OCTET_STRING *octets = ASN1_OCTET_STRING_new();
@@ -184,7 +185,7 @@ static bool add_sgx_extension(X509 *x)
     struct mk_buf der = {0};
     bool ok;
 
-    sgx_extension(&der);
+    pki_sgx_extension(&der);
     ok = oid != NULL && octets != NULL && ASN1_OCTET_STRING_set(octets, der.p, (int)der.n) == 1 &&
          (ext = X509_EXTENSION_create_by_OBJ(NULL, oid, 0, octets)) != NULL &&
          X509_add_ext(x, ext, -1) == 1;
@@ -209,7 +210,7 @@ static const struct {
     [EMU_TCB_SIGNING] = {"Emulated SGX TCB Signing", EMU_ROOT, false},
 };
 
-static X509_NAME *name_of(enum emu_cert kind)
+static X509_NAME *pki_name_of(enum emu_cert kind)
 {
     X509_NAME *n = X509_NAME_new();
 
@@ -223,7 +224,7 @@ static X509_NAME *name_of(enum emu_cert kind)
     return NULL;
 }
 
-static bool add_extension(X509 *x, int nid, const char *value)
+static bool pki_add_extension(X509 *x, int nid, const char *value)
 {
     X509_EXTENSION *ext = X509V3_EXT_conf_nid(NULL, NULL, nid, value);
     bool ok = ext != NULL && X509_add_ext(x, ext, -1) == 1;
@@ -232,7 +233,8 @@ static bool add_extension(X509 *x, int nid, const char *value)
     return ok;
 }
 
-static bool fill(X509 *x, enum emu_cert kind, EVP_PKEY *key, X509_NAME *subject, X509_NAME *issuer)
+static bool pki_fill(X509 *x, enum emu_cert kind, EVP_PKEY *key, X509_NAME *subject,
+                     X509_NAME *issuer)
 {
     bool ca = certs[kind].ca;
 
@@ -242,19 +244,20 @@ static bool fill(X509 *x, enum emu_cert kind, EVP_PKEY *key, X509_NAME *subject,
            ASN1_TIME_set_string(X509_getm_notAfter(x), "491231235959Z") == 1 &&
            X509_set_subject_name(x, subject) == 1 && X509_set_issuer_name(x, issuer) == 1 &&
            X509_set_pubkey(x, key) == 1 &&
-           add_extension(x, NID_basic_constraints, ca ? "critical,CA:TRUE" : "critical,CA:FALSE") &&
-           add_extension(x, NID_key_usage,
-                         ca ? "critical,keyCertSign,cRLSign"
-                            : "critical,digitalSignature,nonRepudiation") &&
-           (kind != EMU_PCK || add_sgx_extension(x));
+           pki_add_extension(x, NID_basic_constraints,
+                             ca ? "critical,CA:TRUE" : "critical,CA:FALSE") &&
+           pki_add_extension(x, NID_key_usage,
+                             ca ? "critical,keyCertSign,cRLSign"
+                                : "critical,digitalSignature,nonRepudiation") &&
+           (kind != EMU_PCK || pki_add_sgx_extension(x));
 }
 
 X509 *mk_emu_certificate(enum emu_cert kind, EVP_PKEY *key, EVP_PKEY *issuer)
 {
-    X509_NAME *subject = name_of(kind), *by = name_of(certs[kind].issuer);
+    X509_NAME *subject = pki_name_of(kind), *by = pki_name_of(certs[kind].issuer);
     X509 *x = X509_new();
 
-    if (x == NULL || subject == NULL || by == NULL || !fill(x, kind, key, subject, by) ||
+    if (x == NULL || subject == NULL || by == NULL || !pki_fill(x, kind, key, subject, by) ||
         X509_sign(x, issuer, EVP_sha256()) <= 0) {
         X509_free(x);
         x = NULL;
@@ -265,9 +268,9 @@ X509 *mk_emu_certificate(enum emu_cert kind, EVP_PKEY *key, EVP_PKEY *issuer)
     return x;
 }
 
-static bool crl_fill(X509_CRL *c, enum emu_cert of, uint64_t issued_s, uint64_t until_s)
+static bool pki_crl_fill(X509_CRL *c, enum emu_cert of, uint64_t issued_s, uint64_t until_s)
 {
-    X509_NAME *issuer = name_of(of);
+    X509_NAME *issuer = pki_name_of(of);
     ASN1_TIME *from = ASN1_TIME_set(NULL, (time_t)issued_s),
               *to = ASN1_TIME_set(NULL, (time_t)until_s);
     ASN1_INTEGER *number = ASN1_INTEGER_new();
@@ -292,7 +295,7 @@ int mk_emu_crl(enum emu_cert of, EVP_PKEY *issuer, uint64_t issued_s, uint64_t u
     unsigned char *der = NULL;
     int n = -1;
 
-    if (c != NULL && crl_fill(c, of, issued_s, until_s) &&
+    if (c != NULL && pki_crl_fill(c, of, issued_s, until_s) &&
         X509_CRL_sign(c, issuer, EVP_sha256()) > 0)
         n = i2d_X509_CRL(c, &der);
     if (n > 0)

@@ -4,7 +4,7 @@
 #include <mosaik/error.h>
 #include <string.h>
 
-static int port_parse(const char *s, uint16_t *ret)
+static int address_port_parse(const char *s, uint16_t *ret)
 {
     uint32_t v = 0;
     size_t n = strlen(s);
@@ -42,7 +42,7 @@ int mk_address_split(const char *address, char ret_host[MK_HOST_MAX], uint16_t *
             return MK_EINVALID;
         n = (size_t)(colon - host);
     }
-    if (n == 0 || n >= MK_HOST_MAX || port_parse(colon + 1, &port) != 0)
+    if (n == 0 || n >= MK_HOST_MAX || address_port_parse(colon + 1, &port) != 0)
         return MK_EINVALID;
     memcpy(ret_host, host, n);
     ret_host[n] = 0;

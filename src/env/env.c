@@ -129,7 +129,7 @@ int mk_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uin
 
 /* --- disk ------------------------------------------------------------------- */
 
-static bool part_ok(const char *p, size_t n)
+static bool env_part_ok(const char *p, size_t n)
 {
     return n > 0 && !(n == 1 && p[0] == '.') && !(n == 2 && p[0] == '.' && p[1] == '.');
 }
@@ -145,7 +145,7 @@ bool mk_path_ok(const char *path)
     for (;;) {
         size_t n = strcspn(p, "/");
 
-        if (!part_ok(p, n))
+        if (!env_part_ok(p, n))
             return false;
         if (p[n] == 0)
             return true;
@@ -163,14 +163,14 @@ void mk_path_parent(char out[MK_PATH_MAX], const char *path)
     out[n] = 0;
 }
 
-static bool entry_ok(const char *path)
+static bool env_entry_ok(const char *path)
 {
     return *path != 0 && mk_path_ok(path);
 }
 
 int mk_file_open(struct mk_env *e, struct mk_file **ret, const char *path, enum mk_open_mode mode)
 {
-    return entry_ok(path) ? e->ops->file_open(e, ret, path, mode) : MK_EINVALID;
+    return env_entry_ok(path) ? e->ops->file_open(e, ret, path, mode) : MK_EINVALID;
 }
 
 void mk_file_close(struct mk_file *f)
@@ -211,17 +211,17 @@ void mk_file_bulk(struct mk_file *f)
 
 int mk_rename(struct mk_env *e, const char *from, const char *to)
 {
-    return entry_ok(from) && entry_ok(to) ? e->ops->rename(e, from, to) : MK_EINVALID;
+    return env_entry_ok(from) && env_entry_ok(to) ? e->ops->rename(e, from, to) : MK_EINVALID;
 }
 
 int mk_unlink(struct mk_env *e, const char *path)
 {
-    return entry_ok(path) ? e->ops->unlink(e, path) : MK_EINVALID;
+    return env_entry_ok(path) ? e->ops->unlink(e, path) : MK_EINVALID;
 }
 
 int mk_mkdir(struct mk_env *e, const char *path)
 {
-    return entry_ok(path) ? e->ops->mkdir(e, path) : MK_EINVALID;
+    return env_entry_ok(path) ? e->ops->mkdir(e, path) : MK_EINVALID;
 }
 
 int mk_dir_sync(struct mk_env *e, const char *path)
@@ -279,7 +279,7 @@ int mk_file_load(struct mk_env *e, const char *path, size_t max, struct mk_buf *
 }
 
 /* Writes the temporary file and makes its content durable. */
-static int store_content(struct mk_env *e, const char *tmp, struct mk_bytes content)
+static int env_store_content(struct mk_env *e, const char *tmp, struct mk_bytes content)
 {
     struct mk_file *f;
     int rv = mk_unlink(e, tmp);
@@ -301,11 +301,11 @@ int mk_file_store(struct mk_env *e, const char *path, struct mk_bytes content)
     char tmp[MK_PATH_MAX], dir[MK_PATH_MAX];
     int rv;
 
-    if (!entry_ok(path) || strlen(path) + sizeof(".tmp") > sizeof(tmp))
+    if (!env_entry_ok(path) || strlen(path) + sizeof(".tmp") > sizeof(tmp))
         return MK_EINVALID;
     snprintf(tmp, sizeof(tmp), "%s.tmp", path);
     mk_path_parent(dir, path);
-    rv = store_content(e, tmp, content);
+    rv = env_store_content(e, tmp, content);
     if (rv == 0)
         rv = mk_rename(e, tmp, path);
     return rv == 0 ? mk_dir_sync(e, dir) : rv;

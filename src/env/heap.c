@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 
-static bool slot_before(const struct mk_heap_slot *a, const struct mk_heap_slot *b)
+static bool heap_slot_before(const struct mk_heap_slot *a, const struct mk_heap_slot *b)
 {
     return a->at != b->at ? a->at < b->at : a->seq < b->seq;
 }
@@ -18,7 +18,7 @@ static void heap_set(struct mk_heap *h, size_t i, struct mk_heap_slot s)
 
 static void heap_up(struct mk_heap *h, size_t i, struct mk_heap_slot s)
 {
-    while (i > 0 && slot_before(&s, &h->slots[(i - 1) / 2])) {
+    while (i > 0 && heap_slot_before(&s, &h->slots[(i - 1) / 2])) {
         heap_set(h, i, h->slots[(i - 1) / 2]);
         i = (i - 1) / 2;
     }
@@ -32,9 +32,9 @@ static void heap_down(struct mk_heap *h, size_t i, struct mk_heap_slot s)
 
         if (child >= h->n)
             break;
-        if (child + 1 < h->n && slot_before(&h->slots[child + 1], &h->slots[child]))
+        if (child + 1 < h->n && heap_slot_before(&h->slots[child + 1], &h->slots[child]))
             child++;
-        if (!slot_before(&h->slots[child], &s))
+        if (!heap_slot_before(&h->slots[child], &s))
             break;
         heap_set(h, i, h->slots[child]);
         i = child;
@@ -45,7 +45,7 @@ static void heap_down(struct mk_heap *h, size_t i, struct mk_heap_slot s)
 /* Puts s where slot i is free, whichever way it has to go. */
 static void heap_place(struct mk_heap *h, size_t i, struct mk_heap_slot s)
 {
-    if (i > 0 && slot_before(&s, &h->slots[(i - 1) / 2]))
+    if (i > 0 && heap_slot_before(&s, &h->slots[(i - 1) / 2]))
         heap_up(h, i, s);
     else
         heap_down(h, i, s);

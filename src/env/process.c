@@ -139,21 +139,21 @@ struct command {
     struct mk_process process;
 };
 
-static void command_text(struct mk_process *p, struct mk_str text, int status)
+static void process_command_text(struct mk_process *p, struct mk_str text, int status)
 {
     struct mk_input *in = mk_container_of(p, struct command, process)->in;
 
     in->line(in, text, status);
 }
 
-static void command_end(struct mk_process *p, int status)
+static void process_command_end(struct mk_process *p, int status)
 {
     struct mk_input *in = mk_container_of(p, struct command, process)->in;
 
     in->end(in, status);
 }
 
-static void command_pause(struct mk_input *in, bool paused)
+static void process_command_pause(struct mk_input *in, bool paused)
 {
     struct command *c = in->impl;
     struct process *p = c->process.impl;
@@ -165,7 +165,7 @@ static void command_pause(struct mk_input *in, bool paused)
     mk_later(in->env, &p->deliver);
 }
 
-static void command_close(struct mk_input *in)
+static void process_command_close(struct mk_input *in)
 {
     struct command *c = in->impl;
 
@@ -179,7 +179,9 @@ int mk_input_command_open(struct mk_env *e, struct mk_input *in, const struct mk
     struct command *c = mk_alloc(sizeof *c);
     int rv;
 
-    *c = (struct command){{command_pause, command_close}, in, {command_text, command_end}};
+    *c = (struct command){{process_command_pause, process_command_close},
+                          in,
+                          {process_command_text, process_command_end}};
     rv = process_start(e, &c->process, spec->command, (struct mk_child){.separator = '\n'},
                        spec->line_max > 0 ? spec->line_max : MK_INPUT_LINE_MAX, reterr);
     if (rv == 0)

@@ -40,7 +40,7 @@ int mkf_parse_id(struct mk_id *ret, const char *what, const char *hex, char *err
 
 /* --- agents --------------------------------------------------------------------------------- */
 
-static void agent_failed(void *arg, const char *why)
+static void network_agent_failed(void *arg, const char *why)
 {
     struct mkf_agent *a = arg;
 
@@ -52,9 +52,10 @@ int mkf_agent_check(const struct mkf_agent *a, char *err)
     return a->failed.text[0] == '\0' ? 0 : mk_fault(mkf_fault(err), MK_EIO, "%s", a->failed.text);
 }
 
-static int agent_start(struct mkf_agent *a, const uint8_t *seed, const char *listen,
-                       const struct mk_str *hints, size_t n_hints, const struct mk_bytes *tickets,
-                       size_t n_tickets, bool components, struct mk_fault *fault)
+static int network_agent_start(struct mkf_agent *a, const uint8_t *seed, const char *listen,
+                               const struct mk_str *hints, size_t n_hints,
+                               const struct mk_bytes *tickets, size_t n_tickets, bool components,
+                               struct mk_fault *fault)
 {
     struct mk_network_options net = {.listen = listen,
                                      .hints = hints,
@@ -62,7 +63,7 @@ static int agent_start(struct mkf_agent *a, const uint8_t *seed, const char *lis
                                      .tickets = tickets,
                                      .n_tickets = n_tickets};
     struct mk_node_options node = {.listen = listen,
-                                   .failed = agent_failed,
+                                   .failed = network_agent_failed,
                                    .failed_arg = a,
                                    .hints = hints,
                                    .n_hints = n_hints,
@@ -100,7 +101,8 @@ int mkf_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *seed,
         t[i] = MK_BYTES(tickets[i].p, tickets[i].n);
     rv = mk_loop_open(&a->loop, dir, mkf_fault(err));
     if (rv == 0)
-        rv = agent_start(a, seed, listen, h, n_hints, t, n_tickets, components, mkf_fault(err));
+        rv = network_agent_start(a, seed, listen, h, n_hints, t, n_tickets, components,
+                                 mkf_fault(err));
     mk_arena_done(&arena);
     if (rv != 0)
         mkf_agent_close(a);
@@ -181,7 +183,7 @@ int mkf_agent_renew(struct mkf_agent *a, const struct mkf_bytes *tickets, size_t
     return rv;
 }
 
-static bool never(void *arg)
+static bool network_never(void *arg)
 {
     (void)arg;
     return false;
@@ -189,7 +191,7 @@ static bool never(void *arg)
 
 void mkf_agent_run(struct mkf_agent *a, uint32_t ms)
 {
-    mk_loop_run_until(a->loop, never, NULL, ms);
+    mk_loop_run_until(a->loop, network_never, NULL, ms);
 }
 
 void mkf_agent_status(struct mkf_agent *a, struct mkf_bytes *ret)
@@ -220,7 +222,7 @@ void mkf_key_peer(const uint8_t seed[32], char hex[MK_ID_HEX])
 /* --- bonds ---------------------------------------------------------------------------------------
  */
 
-static int by_peer(const void *a, const void *b)
+static int network_by_peer(const void *a, const void *b)
 {
     return mk_peer_cmp(a, b);
 }
@@ -242,7 +244,7 @@ int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struc
         peers[i] = c.peer;
         texts[i] = mk_arena_str(arena, mk_str_of(addresses[i]));
     }
-    qsort(peers, n, sizeof *peers, by_peer);
+    qsort(peers, n, sizeof *peers, network_by_peer);
     *ret = (struct mk_roster){.deployment = *deployment, .epoch = 1, .peers = {peers, n}};
     *ret_addresses = texts;
     return mk_validate(&mk_roster_type, ret, mkf_fault(err));
@@ -316,7 +318,7 @@ const struct mk_type *mkf_type(const char *name, struct mk_arena *arena)
                                                                                             : NULL;
 }
 
-static int kind_of(enum mk_surface_kind *ret, const char *name)
+static int network_kind_of(enum mk_surface_kind *ret, const char *name)
 {
     for (unsigned k = MK_SURFACE_STREAM; k <= MK_SURFACE_QUEUE; k++)
         if (strcmp(mk_surface_kind_name((enum mk_surface_kind)k), name) == 0) {
@@ -335,7 +337,7 @@ int mkf_surface_new(struct mkf_surface **ret, const char *kind, const char *name
     struct mkf_surface *s;
     bool keyed;
 
-    if (kind_of(&spec.kind, kind) != 0)
+    if (network_kind_of(&spec.kind, kind) != 0)
         return mk_fault(mkf_fault(err), MK_EINVALID, "%s is no kind of surface", kind);
     if (name[0] == '\0' || strlen(name) > MK_NAME_MAX)
         return mk_fault(mkf_fault(err), MK_EINVALID, "a surface's name has 1 to %u bytes",

@@ -19,7 +19,8 @@
 #define CURSOR_PARTS 4u
 
 /** The parts after the word, all there: hex ids as wanted, numbers anything that strtoull takes. */
-static int cursor_parts(const char *text, const char *word, char parts[CURSOR_PARTS][MK_ID_HEX])
+static int stream_cursor_parts(const char *text, const char *word,
+                               char parts[CURSOR_PARTS][MK_ID_HEX])
 {
     size_t n = strlen(word);
 
@@ -37,7 +38,7 @@ static int cursor_parts(const char *text, const char *word, char parts[CURSOR_PA
     return text[0] == '\0' ? 0 : MK_EMALFORMED;
 }
 
-static int cursor_number(uint64_t *ret, const char *digits)
+static int stream_cursor_number(uint64_t *ret, const char *digits)
 {
     struct mk_str s = mk_str_of(digits);
     uint64_t value = 0;
@@ -53,18 +54,20 @@ static int cursor_number(uint64_t *ret, const char *digits)
     return 0;
 }
 
-static int feed_cursor_parse(struct mk_feed_cursor *ret, const char *text, char *err)
+static int stream_feed_cursor_parse(struct mk_feed_cursor *ret, const char *text, char *err)
 {
     char p[CURSOR_PARTS][MK_ID_HEX];
 
-    if (cursor_parts(text, "feed", p) != 0 || mk_id_unhex(&ret->surface, mk_str_of(p[0])) != 0 ||
+    if (stream_cursor_parts(text, "feed", p) != 0 ||
+        mk_id_unhex(&ret->surface, mk_str_of(p[0])) != 0 ||
         mk_id_unhex(&ret->deployment, mk_str_of(p[1])) != 0 ||
-        cursor_number(&ret->index, p[2]) != 0 || mk_id_unhex(&ret->commit, mk_str_of(p[3])) != 0)
+        stream_cursor_number(&ret->index, p[2]) != 0 ||
+        mk_id_unhex(&ret->commit, mk_str_of(p[3])) != 0)
         return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is no cursor of a feed");
     return 0;
 }
 
-static void put_hex(struct mk_buf *b, const uint8_t p[32])
+static void stream_put_hex(struct mk_buf *b, const uint8_t p[32])
 {
     struct mk_id id;
     char hex[MK_ID_HEX];
@@ -87,7 +90,7 @@ int mkf_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surf
                         mk_surface_kind_name(mkf_spec(s)->kind));
     if (after != NULL) {
         o.from = MK_FEED_AFTER;
-        rv = feed_cursor_parse(&o.after, after, err);
+        rv = stream_feed_cursor_parse(&o.after, after, err);
         if (rv != 0)
             return rv;
     }
@@ -128,10 +131,10 @@ void mkf_feed_cursor(struct mkf_agent *a, const struct mk_feed *f, struct mkf_by
     mk_buf_clear(&a->lent);
     if (mk_feed_cursor(f, &c)) {
         mk_buf_printf(&a->lent, "feed");
-        put_hex(&a->lent, c.surface.b);
-        put_hex(&a->lent, c.deployment.b);
+        stream_put_hex(&a->lent, c.surface.b);
+        stream_put_hex(&a->lent, c.deployment.b);
         mk_buf_printf(&a->lent, ":%llu", (unsigned long long)c.index);
-        put_hex(&a->lent, c.commit.b);
+        stream_put_hex(&a->lent, c.commit.b);
     }
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
 }
@@ -139,7 +142,7 @@ void mkf_feed_cursor(struct mkf_agent *a, const struct mk_feed *f, struct mkf_by
 /* --- producers ----------------------------------------------------------------------------------
  */
 
-static int take_limits(struct mk_producer_options *o, const struct mkf_limits *l, char *err)
+static int stream_take_limits(struct mk_producer_options *o, const struct mkf_limits *l, char *err)
 {
     bool drop = strcmp(l->slow, "drop") == 0;
 
@@ -170,7 +173,7 @@ int mkf_producer_open(struct mkf_agent *a, struct mk_producer **ret, const char 
     if (rv == 0)
         rv = mkf_parse_id(&o.stable_id, "the stable id", stable_id, err);
     if (rv == 0)
-        rv = take_limits(&o, limits, err);
+        rv = stream_take_limits(&o, limits, err);
     if (rv == 0)
         rv = mkf_acl(&composition, acl, acl_n, &arena, err);
     o.acl = &composition;
@@ -213,7 +216,7 @@ struct within {
     uint64_t n;
 };
 
-static bool is_within(void *arg)
+static bool stream_is_within(void *arg)
 {
     const struct within *w = arg;
     struct mk_producer_stats s;
@@ -222,7 +225,7 @@ static bool is_within(void *arg)
     return s.lag_items_max <= w->n;
 }
 
-static void wake(struct mk_producer_when *w, struct mk_producer *p, bool holds)
+static void stream_wake(struct mk_producer_when *w, struct mk_producer *p, bool holds)
 {
     (void)w;
     (void)p;
@@ -232,14 +235,14 @@ static void wake(struct mk_producer_when *w, struct mk_producer *p, bool holds)
 int mkf_producer_wait_within(struct mkf_agent *a, struct mk_producer *p, uint64_t n,
                              uint32_t timeout_ms, char *err)
 {
-    struct mk_producer_when w = {.kind = MK_WHEN_WITHIN, .n = n, .cb = wake};
+    struct mk_producer_when w = {.kind = MK_WHEN_WITHIN, .n = n, .cb = stream_wake};
     struct within within = {p, n};
     struct mk_producer_stats s;
 
     mk_producer_when(p, &w);
-    mk_loop_run_until(a->loop, is_within, &within, timeout_ms);
+    mk_loop_run_until(a->loop, stream_is_within, &within, timeout_ms);
     mk_producer_when_stop(&w);
-    if (is_within(&within))
+    if (stream_is_within(&within))
         return 0;
     mk_producer_stats(p, &s);
     return mk_fault(mkf_fault(err), MK_ETIMEDOUT, "after %u ms a subscriber is %llu items behind",
@@ -276,7 +279,7 @@ struct mk_consumer *mkf_consumer_of(struct mkf_consumer *c)
     return c->consumer;
 }
 
-static void on_item(struct mk_consumer *consumer, uint64_t seq, struct mk_bytes bytes)
+static void stream_on_item(struct mk_consumer *consumer, uint64_t seq, struct mk_bytes bytes)
 {
     struct mkf_consumer *c = mk_consumer_owner(consumer);
     struct item *i = mk_alloc(sizeof *i + bytes.n);
@@ -297,22 +300,22 @@ static void on_item(struct mk_consumer *consumer, uint64_t seq, struct mk_bytes 
         mk_consumer_pause(consumer, true);
 }
 
-static void on_lost(struct mk_consumer *consumer, uint64_t first, uint64_t last)
+static void stream_on_lost(struct mk_consumer *consumer, uint64_t first, uint64_t last)
 {
     struct mkf_consumer *c = mk_consumer_owner(consumer);
 
     c->lost += last - first + 1;
 }
 
-static void on_restarted(struct mk_consumer *consumer)
+static void stream_on_restarted(struct mk_consumer *consumer)
 {
     struct mkf_consumer *c = mk_consumer_owner(consumer);
 
     c->anew = true;
 }
 
-static void on_state(struct mk_consumer *consumer, bool subscribed, unsigned close,
-                     const char *detail)
+static void stream_on_state(struct mk_consumer *consumer, bool subscribed, unsigned close,
+                            const char *detail)
 {
     struct mkf_consumer *c = mk_consumer_owner(consumer);
 
@@ -329,9 +332,11 @@ static int stream_cursor_parse(struct mk_consumer_options *o, const char *text, 
     struct mk_peer producer;
     struct mk_id surface;
 
-    if (cursor_parts(text, "stream", p) != 0 || mk_id_unhex(&surface, mk_str_of(p[0])) != 0 ||
-        mk_peer_unhex(&producer, mk_str_of(p[1])) != 0 || cursor_number(&o->run, p[2]) != 0 ||
-        cursor_number(&o->after, p[3]) != 0 || o->run == 0)
+    if (stream_cursor_parts(text, "stream", p) != 0 ||
+        mk_id_unhex(&surface, mk_str_of(p[0])) != 0 ||
+        mk_peer_unhex(&producer, mk_str_of(p[1])) != 0 ||
+        stream_cursor_number(&o->run, p[2]) != 0 || stream_cursor_number(&o->after, p[3]) != 0 ||
+        o->run == 0)
         return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is no cursor of a consumer");
     if (!mk_id_eq(&surface, &o->surface) || !mk_peer_eq(&producer, &o->producer))
         return mk_fault(mkf_fault(err), MK_EINVALID, "after: the cursor is of another stream");
@@ -345,8 +350,8 @@ void mkf_consumer_cursor(const struct mkf_consumer *c, struct mkf_bytes *ret)
     mk_buf_clear(b);
     if (c->cursor.run != 0) {
         mk_buf_printf(b, "stream");
-        put_hex(b, c->surface.b);
-        put_hex(b, c->producer.b);
+        stream_put_hex(b, c->surface.b);
+        stream_put_hex(b, c->producer.b);
         mk_buf_printf(b, ":%llu:%llu", (unsigned long long)c->cursor.run,
                       (unsigned long long)c->cursor.last);
     }
@@ -358,8 +363,10 @@ int mkf_consumer_open(struct mkf_agent *a, struct mkf_consumer **ret, const char
                       bool from_newest, const char *after, const uint8_t *acl, size_t acl_n,
                       char *err)
 {
-    static const struct mk_consumer_cbs cbs = {
-        .item = on_item, .lost = on_lost, .state = on_state, .restarted = on_restarted};
+    static const struct mk_consumer_cbs cbs = {.item = stream_on_item,
+                                               .lost = stream_on_lost,
+                                               .state = stream_on_state,
+                                               .restarted = stream_on_restarted};
     struct mk_consumer_options o = {.address = address, .from_newest = from_newest};
     struct mk_acl_composition composition;
     struct mk_arena arena = {0};
@@ -393,7 +400,7 @@ out:
     return rv;
 }
 
-static struct item *take(struct mkf_consumer *c)
+static struct item *stream_take(struct mkf_consumer *c)
 {
     struct item *i = c->first;
 
@@ -411,13 +418,13 @@ void mkf_consumer_close(struct mkf_consumer *c)
 {
     struct item *i;
 
-    while ((i = take(c)) != NULL)
+    while ((i = stream_take(c)) != NULL)
         mk_free(i);
     mk_consumer_close(c->consumer);
     mk_free(c);
 }
 
-static bool has_item(void *arg)
+static bool stream_has_item(void *arg)
 {
     const struct mkf_consumer *c = arg;
 
@@ -432,9 +439,9 @@ int mkf_consumer_next(struct mkf_consumer *c, uint32_t timeout_ms, uint64_t *ret
 
     if (c->first == NULL) {
         c->refused = false; /* of an earlier attempt; it tries again by itself */
-        mk_loop_run_until(c->agent->loop, has_item, c, timeout_ms);
+        mk_loop_run_until(c->agent->loop, stream_has_item, c, timeout_ms);
     }
-    i = take(c);
+    i = stream_take(c);
     if (i == NULL && c->refused)
         return mk_fault(mkf_fault(err), MK_EREFUSED, "%s", c->why);
     if (i == NULL) {

@@ -2,7 +2,7 @@
  * argument of its own, so it is passed as the argument of one that calls it. */
 #include "ffi/ffi.h"
 
-static bool call_filter(struct mk_bytes item, void *arg)
+static bool when_call_filter(struct mk_bytes item, void *arg)
 {
     bool (*filter)(const uint8_t *p, size_t n);
 
@@ -10,7 +10,7 @@ static bool call_filter(struct mk_bytes item, void *arg)
     return filter(item.p, item.n);
 }
 
-static void *as_argument(bool (*filter)(const uint8_t *p, size_t n))
+static void *when_as_argument(bool (*filter)(const uint8_t *p, size_t n))
 {
     return *(void **)(void *)&filter;
 }
@@ -56,22 +56,22 @@ struct mk_when *mkf_when_offered(struct mkf_agent *a, const char *hex, unsigned 
 
 struct mk_when *mkf_when_appended(struct mk_feed *f, bool (*filter)(const uint8_t *p, size_t n))
 {
-    return mk_when_appended(f, filter != NULL ? call_filter : NULL, as_argument(filter));
+    return mk_when_appended(f, filter != NULL ? when_call_filter : NULL, when_as_argument(filter));
 }
 
-static struct mk_when_window window(uint32_t window_ms, uint32_t count,
-                                    bool (*filter)(const uint8_t *p, size_t n))
+static struct mk_when_window when_window(uint32_t window_ms, uint32_t count,
+                                         bool (*filter)(const uint8_t *p, size_t n))
 {
     return (struct mk_when_window){.window_ms = window_ms,
                                    .count = count,
-                                   .filter = filter != NULL ? call_filter : NULL,
-                                   .arg = as_argument(filter)};
+                                   .filter = filter != NULL ? when_call_filter : NULL,
+                                   .arg = when_as_argument(filter)};
 }
 
 struct mk_when *mkf_when_feed_window(struct mk_feed *f, uint32_t window_ms, uint32_t count,
                                      bool (*filter)(const uint8_t *p, size_t n))
 {
-    struct mk_when_window o = window(window_ms, count, filter);
+    struct mk_when_window o = when_window(window_ms, count, filter);
 
     return mk_when_feed_window(f, &o);
 }
@@ -79,14 +79,14 @@ struct mk_when *mkf_when_feed_window(struct mk_feed *f, uint32_t window_ms, uint
 struct mk_when *mkf_when_received(struct mkf_consumer *c,
                                   bool (*filter)(const uint8_t *p, size_t n))
 {
-    return mk_when_received(mkf_consumer_of(c), filter != NULL ? call_filter : NULL,
-                            as_argument(filter));
+    return mk_when_received(mkf_consumer_of(c), filter != NULL ? when_call_filter : NULL,
+                            when_as_argument(filter));
 }
 
 struct mk_when *mkf_when_consumer_window(struct mkf_consumer *c, uint32_t window_ms, uint32_t count,
                                          bool (*filter)(const uint8_t *p, size_t n))
 {
-    struct mk_when_window o = window(window_ms, count, filter);
+    struct mk_when_window o = when_window(window_ms, count, filter);
 
     return mk_when_consumer_window(mkf_consumer_of(c), &o);
 }

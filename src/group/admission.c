@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-static void note_refusal(struct mk_group *g, const struct mk_verdict *v)
+static void admission_note_refusal(struct mk_group *g, const struct mk_verdict *v)
 {
     struct mk_refusal *r = NULL;
 
@@ -27,7 +27,7 @@ void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_
 {
     mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
     if (!ret->admitted && !ret->pending)
-        note_refusal(g, ret);
+        admission_note_refusal(g, ret);
 }
 
 bool mk_group_refusal(const struct mk_group *g, unsigned i, struct mk_refusal *ret)

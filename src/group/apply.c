@@ -13,13 +13,13 @@
 #define APPLY_SLICE 2048u /* entries of one turn */
 #define APPLY_WAITS 3u    /* turns that applying waits for consensus */
 
-static void one_command(struct mk_group *g, const struct mk_applied *a)
+static void apply_command(struct mk_group *g, const struct mk_applied *a)
 {
     g->n_executed++;
     mk_pending_answer(g, &a->sender, a->session, a->number, a->outcome);
 }
 
-static void one_entry(struct mk_group *g, uint64_t index, const struct mk_entry *e)
+static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entry *e)
 {
     struct mk_applied a;
 
@@ -54,7 +54,7 @@ static void one_entry(struct mk_group *g, uint64_t index, const struct mk_entry 
     if (a.heads != 0)
         mk_heads_marked(g, a.heads);
     if (a.kind == mk_logged_Execute && a.outcome.n > 0)
-        one_command(g, &a);
+        apply_command(g, &a);
     if (g->tracing != NULL && a.kind == mk_logged_Execute)
         mk_trace_command(g, index, &a);
     if (a.kind == mk_logged_Advance)
@@ -62,7 +62,7 @@ static void one_entry(struct mk_group *g, uint64_t index, const struct mk_entry 
 }
 
 /* A planted bug: of two commands that are both committed, the second is applied first. */
-static uint64_t reordered(struct mk_group *g, uint64_t index)
+static uint64_t apply_reordered(struct mk_group *g, uint64_t index)
 {
     const struct mk_entry *e = mk_consensus_entry(g->raft, index);
     const struct mk_entry *f = mk_consensus_entry(g->raft, index ^ 1);
@@ -84,11 +84,11 @@ void mk_apply_turn(struct mk_group *g)
     g->apply_waited = 0;
     while (index < g->commit && index - from < APPLY_SLICE && g->state != MK_GROUP_FAILED) {
         const struct mk_entry *e = mk_consensus_entry(
-            g->raft, MK_PLANTED(REORDERED_APPLY) ? reordered(g, index + 1) : index + 1);
+            g->raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
 
         if (e == NULL)
             break; /* a snapshot that covers it is being fetched */
-        one_entry(g, ++index, e);
+        apply_entry(g, ++index, e);
         if (g->applied != NULL)
             g->applied(g->applied_arg, index);
     }

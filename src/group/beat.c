@@ -16,12 +16,12 @@
 
 static const struct mk_conv_cbs conv_cbs;
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t beat_min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-static void arm(struct mk_hub *h, uint64_t at)
+static void beat_arm(struct mk_hub *h, uint64_t at)
 {
     if (h->tick.armed && h->tick_ns <= at)
         return;
@@ -41,7 +41,7 @@ struct mk_process *mk_beats_find(struct mk_hub *h, const struct mk_peer *peer)
     return NULL;
 }
 
-static bool say(struct mk_process *p, const struct mk_beat_message *m)
+static bool beat_send(struct mk_process *p, const struct mk_beat_message *m)
 {
     struct mk_buf b = {0};
     bool said;
@@ -59,7 +59,7 @@ static const struct mk_beat_message hello = {.tag = mk_beat_message_Hello,
 
 /* --- conversations ------------------------------------------------------------------------- */
 
-static void process_open(struct mk_process *p)
+static void beat_process_open(struct mk_process *p)
 {
     struct mk_link *l = mk_net_link(p->hub->net, &p->peer);
     struct mk_buf first = {0};
@@ -73,7 +73,7 @@ static void process_open(struct mk_process *p)
 }
 
 /* The groups that rest with it wake; those that do not are left alone. */
-static void wake_all(struct mk_process *p)
+static void beat_wake_all(struct mk_process *p)
 {
     mk_list_each(at, &p->hub->groups)
     {
@@ -85,7 +85,7 @@ static void wake_all(struct mk_process *p)
 }
 
 /* All who have somebody waiting for certificates say so to a process that did not know. */
-static void tell_interests(struct mk_process *p)
+static void beat_tell_interests(struct mk_process *p)
 {
     mk_list_each(at, &p->hub->groups)
     {
@@ -94,17 +94,17 @@ static void tell_interests(struct mk_process *p)
                                     .u.interest = {g->deployment, true}};
 
         if (g->interest_told && mk_member_of_peer(g, &p->peer) != NULL)
-            say(p, &m);
+            beat_send(p, &m);
     }
 }
 
-static void hello_came(struct mk_process *p)
+static void beat_on_hello(struct mk_process *p)
 {
     p->ready = true;
-    tell_interests(p);
+    beat_tell_interests(p);
 }
 
-static void interest_came(struct mk_process *p, const struct mk_beat_interest *i)
+static void beat_on_interest(struct mk_process *p, const struct mk_beat_interest *i)
 {
     struct mk_group *g = mk_hub_find(p->hub, &i->deployment);
     struct mk_member *m = g == NULL ? NULL : mk_member_of_peer(g, &p->peer);
@@ -115,7 +115,7 @@ static void interest_came(struct mk_process *p, const struct mk_beat_interest *i
     mk_group_wake(g);
 }
 
-static void conv_message(struct mk_conv *c, struct mk_bytes bytes)
+static void beat_on_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_process *p = c->owner;
     struct mk_arena arena = {0};
@@ -126,16 +126,16 @@ static void conv_message(struct mk_conv *c, struct mk_bytes bytes)
     if (rv == 0) {
         p->heard_ns = mk_now(p->hub->env);
         if (m.tag == mk_beat_message_Hello)
-            hello_came(p);
+            beat_on_hello(p);
         else if (m.tag == mk_beat_message_Interest)
-            interest_came(p, &m.u.interest);
+            beat_on_interest(p, &m.u.interest);
     }
     mk_arena_done(&arena);
     if (p->conv == c)
         mk_conv_consumed(c, n);
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void beat_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct mk_process *p = c->owner;
     struct mk_hub *h = p->hub;
@@ -154,15 +154,15 @@ static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
         if (m != NULL)
             m->waits = false;
     }
-    wake_all(p);
+    beat_wake_all(p);
     p->retry_ns = mk_now(h->env) + MK_BEAT_RETRY_MS * MK_MS;
     if (mk_net_link(h->net, &p->peer) != NULL)
-        arm(h, p->retry_ns);
+        beat_arm(h, p->retry_ns);
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = conv_message, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = beat_on_message, .closed = beat_on_closed};
 
-static bool shares_a_group(struct mk_hub *h, const struct mk_peer *peer)
+static bool beat_shares_a_group(struct mk_hub *h, const struct mk_peer *peer)
 {
     mk_list_each(at, &h->groups)
     {
@@ -172,7 +172,7 @@ static bool shares_a_group(struct mk_hub *h, const struct mk_peer *peer)
     return false;
 }
 
-static struct mk_process *process_of(struct mk_hub *h, const struct mk_peer *peer)
+static struct mk_process *beat_process_of(struct mk_hub *h, const struct mk_peer *peer)
 {
     struct mk_process *p = mk_beats_find(h, peer);
 
@@ -185,7 +185,7 @@ static struct mk_process *process_of(struct mk_hub *h, const struct mk_peer *pee
     return p;
 }
 
-static unsigned accept_beat(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+static unsigned beat_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                             char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, beat);
@@ -199,28 +199,28 @@ static unsigned accept_beat(struct mk_service *s, struct mk_conv *c, struct mk_b
     mk_arena_done(&arena);
     if (rv != 0 || m.tag != mk_beat_message_Hello)
         return MK_CLOSE_MALFORMED;
-    if (!shares_a_group(h, peer)) {
+    if (!beat_shares_a_group(h, peer)) {
         snprintf(detail, MK_REASON_MAX, "no group is shared with this process");
         return MK_CLOSE_REFUSED;
     }
-    p = process_of(h, peer);
+    p = beat_process_of(h, peer);
     old = p->conv;
     if (old != NULL) {
-        conv_closed(old, MK_CLOSE_DUPLICATE, "");
+        beat_on_closed(old, MK_CLOSE_DUPLICATE, "");
         mk_conv_close(old, MK_CLOSE_DUPLICATE, "greeted anew");
     }
     p->conv = c;
     c->cbs = &conv_cbs;
     c->owner = p;
     p->heard_ns = mk_now(h->env);
-    say(p, &hello);
-    hello_came(p);
+    beat_send(p, &hello);
+    beat_on_hello(p);
     return 0;
 }
 
 void mk_beats_meet(struct mk_hub *h, const struct mk_peer *peer)
 {
-    process_open(process_of(h, peer));
+    beat_process_open(beat_process_of(h, peer));
 }
 
 /* --- beats ------------------------------------------------------------------------------- */
@@ -234,26 +234,26 @@ void mk_beats_rest(struct mk_process *p, int more)
         p->heard_ns = now;
     p->resting += (unsigned)more;
     if (p->resting > 0)
-        arm(p->hub, now + BEAT_NS);
+        beat_arm(p->hub, now + BEAT_NS);
 }
 
-static void process_tick(struct mk_process *p, uint64_t now)
+static void beat_process_tick(struct mk_process *p, uint64_t now)
 {
     struct mk_beat_message m = {.tag = mk_beat_message_Beat, .u.beat.groups = p->resting};
 
     if (p->conv == NULL && p->retry_ns != 0 && now >= p->retry_ns) {
         p->retry_ns = 0;
-        process_open(p);
+        beat_process_open(p);
     }
     if (p->resting == 0)
         return;
-    if (now >= p->beat_ns + BEAT_NS - MK_MS && say(p, &m))
+    if (now >= p->beat_ns + BEAT_NS - MK_MS && beat_send(p, &m))
         p->beat_ns = now; /* else it does not read us, and will hear of it when it does */
     if (now >= p->heard_ns + SILENT_NS)
-        wake_all(p);
+        beat_wake_all(p);
 }
 
-static void tick_cb(struct mk_timer *t)
+static void beat_tick_cb(struct mk_timer *t)
 {
     struct mk_hub *h = mk_container_of(t, struct mk_hub, tick);
     uint64_t now = mk_now(h->env), next = UINT64_MAX;
@@ -265,15 +265,15 @@ static void tick_cb(struct mk_timer *t)
 
         if (was_away && p->resting > 0)
             p->heard_ns = now;
-        process_tick(p, now);
+        beat_process_tick(p, now);
         if (p->resting > 0)
-            next = least(next, least(now + BEAT_NS, p->heard_ns + SILENT_NS));
+            next = beat_min(next, beat_min(now + BEAT_NS, p->heard_ns + SILENT_NS));
         if (p->conv == NULL && p->retry_ns != 0 && p->retry_ns < next &&
             mk_net_link(h->net, &p->peer) != NULL)
             next = p->retry_ns;
     }
     if (next != UINT64_MAX)
-        arm(h, next);
+        beat_arm(h, next);
 }
 
 void mk_beats_interest(struct mk_group *g, bool waits)
@@ -285,7 +285,7 @@ void mk_beats_interest(struct mk_group *g, bool waits)
         struct mk_process *p = i == g->self ? NULL : mk_beats_find(g->hub, &g->members[i]->peer);
 
         if (p != NULL && p->ready)
-            say(p, &m);
+            beat_send(p, &m);
     }
 }
 
@@ -294,8 +294,8 @@ void mk_beats_open(struct mk_hub *h)
     int rv;
 
     mk_list_init(&h->processes);
-    h->tick.cb = tick_cb;
-    h->beat = (struct mk_service){.proto = "beat", .accept = accept_beat};
+    h->tick.cb = beat_tick_cb;
+    h->beat = (struct mk_service){.proto = "beat", .accept = beat_accept};
     rv = mk_net_serve(h->net, &h->beat);
     MK_ASSERT(rv == 0);
 }

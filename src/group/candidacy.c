@@ -29,13 +29,13 @@
 #define CROWD_MAX_MS 3000u
 #define READY_NS (1000 * MK_MS) /* a leader that is not ready by then does not keep its place */
 
-static struct mk_hub *office(const struct mk_group *g)
+static struct mk_hub *candidacy_office(const struct mk_group *g)
 {
     return g->door.hub != NULL ? g->door.hub : g->hub; /* one a process, also for private ones */
 }
 
 /* Does a majority of those who vote hear us? */
-static bool can_win(struct mk_group *g)
+static bool candidacy_can_win(struct mk_group *g)
 {
     const struct mk_configuration *conf = mk_consensus_configuration(g->raft);
     unsigned n = 0;
@@ -49,7 +49,7 @@ static bool can_win(struct mk_group *g)
     return n > mk_configuration_voters(conf) / 2;
 }
 
-static void leave_line(struct mk_group *g)
+static void candidacy_leave_line(struct mk_group *g)
 {
     if (!g->candidacy.waits)
         return;
@@ -57,27 +57,27 @@ static void leave_line(struct mk_group *g)
     mk_list_del(&g->candidacy.node);
 }
 
-static void join_line(struct mk_group *g)
+static void candidacy_join_line(struct mk_group *g)
 {
     if (g->candidacy.waits)
         return;
     g->candidacy.waits = true;
-    mk_list_add_tail(&office(g)->candidacies, &g->candidacy.node);
+    mk_list_add_tail(&candidacy_office(g)->candidacies, &g->candidacy.node);
 }
 
-static void take_place(struct mk_group *g)
+static void candidacy_take_place(struct mk_group *g)
 {
-    leave_line(g);
+    candidacy_leave_line(g);
     g->candidacy.stands = true;
     g->candidacy.tried = false;
     g->candidacy.since_ns = mk_now(g->env);
-    office(g)->n_candidates++;
+    candidacy_office(g)->n_candidates++;
 }
 
 /* It goes to the first in line. */
-static void give_back(struct mk_group *g)
+static void candidacy_give_back(struct mk_group *g)
 {
-    struct mk_hub *h = office(g);
+    struct mk_hub *h = candidacy_office(g);
     struct mk_group *next;
 
     if (!g->candidacy.stands)
@@ -87,13 +87,13 @@ static void give_back(struct mk_group *g)
     if (mk_list_empty(&h->candidacies))
         return;
     next = mk_container_of(h->candidacies.next, struct mk_group, candidacy.node);
-    take_place(next);
+    candidacy_take_place(next);
     mk_group_wake(next);
 }
 
-static uint64_t grace_ms(struct mk_group *g, uint64_t late)
+static uint64_t candidacy_grace_ms(struct mk_group *g, uint64_t late)
 {
-    uint64_t crowd = office(g)->n_awake, ms = late > LATE_MAX_MS ? LATE_MAX_MS : late;
+    uint64_t crowd = candidacy_office(g)->n_awake, ms = late > LATE_MAX_MS ? LATE_MAX_MS : late;
 
     if (ms <= LATE_MS)
         ms = 0;
@@ -103,13 +103,13 @@ static uint64_t grace_ms(struct mk_group *g, uint64_t late)
 }
 
 /* May what would have reset the timer be under way? Asked again until it may not. */
-static bool is_patient(struct mk_group *g)
+static bool candidacy_is_patient(struct mk_group *g)
 {
     uint64_t now = mk_drive_now_ms(g);
 
     if (g->candidacy.late_for != g->deadline_ms) {
         g->candidacy.late_for = g->deadline_ms;
-        g->candidacy.until_ms = now + grace_ms(g, now - g->deadline_ms);
+        g->candidacy.until_ms = now + candidacy_grace_ms(g, now - g->deadline_ms);
     }
     return now < g->candidacy.until_ms;
 }
@@ -123,64 +123,64 @@ uint64_t mk_candidacy_deadline(const struct mk_group *g)
 
 bool mk_candidacy_may(struct mk_group *g)
 {
-    struct mk_hub *h = office(g);
+    struct mk_hub *h = candidacy_office(g);
 
-    if (g->role == MK_ROLE_LEADER || !can_win(g)) {
+    if (g->role == MK_ROLE_LEADER || !candidacy_can_win(g)) {
         mk_candidacy_close(g);
         return true;
     }
-    if (is_patient(g))
+    if (candidacy_is_patient(g))
         return false;
     if (g->candidacy.stands && g->candidacy.tried && !mk_list_empty(&h->candidacies))
-        give_back(g); /* once a turn */
+        candidacy_give_back(g); /* once a turn */
     if (!g->candidacy.stands && h->n_candidates < MK_CANDIDATES_MAX)
-        take_place(g);
+        candidacy_take_place(g);
     if (!g->candidacy.stands)
-        join_line(g);
+        candidacy_join_line(g);
     g->candidacy.tried = g->candidacy.stands;
     return g->candidacy.stands;
 }
 
 /* Its timer has ended: consensus says "in a ms" then. */
-static bool is_due(const struct mk_group *g)
+static bool candidacy_is_due(const struct mk_group *g)
 {
     return g->role != MK_ROLE_LEADER && g->deadline_ms <= mk_drive_now_ms(g) + 1;
 }
 
-static bool is_under_way(const struct mk_group *g)
+static bool candidacy_is_under_way(const struct mk_group *g)
 {
     if (!g->candidacy.tried)
-        return is_due(g);
+        return candidacy_is_due(g);
     if (g->role != MK_ROLE_LEADER)
         return g->role == MK_ROLE_CANDIDATE;
     return !mk_consensus_ready(g->raft) && mk_now(g->env) < g->candidacy.since_ns + READY_NS;
 }
 
-static void count_awake(struct mk_group *g, bool awake)
+static void candidacy_count_awake(struct mk_group *g, bool awake)
 {
     if (awake == g->candidacy.awake)
         return;
     g->candidacy.awake = awake;
-    office(g)->n_awake += awake ? 1 : -1u;
+    candidacy_office(g)->n_awake += awake ? 1 : -1u;
 }
 
 void mk_candidacy_turn(struct mk_group *g)
 {
-    count_awake(g, !mk_consensus_is_quiet(g->raft));
-    if (g->candidacy.waits && !is_due(g))
-        leave_line(g);
-    if (g->candidacy.stands && !is_under_way(g))
-        give_back(g);
+    candidacy_count_awake(g, !mk_consensus_is_quiet(g->raft));
+    if (g->candidacy.waits && !candidacy_is_due(g))
+        candidacy_leave_line(g);
+    if (g->candidacy.stands && !candidacy_is_under_way(g))
+        candidacy_give_back(g);
 }
 
 void mk_candidacy_close(struct mk_group *g)
 {
-    leave_line(g);
-    give_back(g);
+    candidacy_leave_line(g);
+    candidacy_give_back(g);
 }
 
 void mk_candidacy_gone(struct mk_group *g)
 {
     mk_candidacy_close(g);
-    count_awake(g, false);
+    candidacy_count_awake(g, false);
 }

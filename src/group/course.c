@@ -23,7 +23,7 @@ struct mk_coursing {
     unsigned first, n;
 };
 
-static void add(struct mk_group *g, const struct mk_course *x)
+static void course_add(struct mk_group *g, const struct mk_course *x)
 {
     struct mk_coursing *c = g->coursing;
 
@@ -39,12 +39,12 @@ static void add(struct mk_group *g, const struct mk_course *x)
 
 void mk_course_epoch(struct mk_group *g, enum mk_course_step step, uint64_t epoch)
 {
-    add(g, &(struct mk_course){.step = step, .epoch = epoch});
+    course_add(g, &(struct mk_course){.step = step, .epoch = epoch});
 }
 
 /* --- ids ---------------------------------------------------------------------------------- */
 
-static void name_place(const struct mk_group *g, struct place *p)
+static void course_name_place(const struct mk_group *g, struct place *p)
 {
     uint64_t id = p->server.id;
 
@@ -59,7 +59,7 @@ static void name_place(const struct mk_group *g, struct place *p)
     }
 }
 
-static const struct place *place_of(const struct mk_group *g, uint64_t id)
+static const struct place *course_place_of(const struct mk_group *g, uint64_t id)
 {
     const struct place *v = g->places;
 
@@ -69,34 +69,35 @@ static const struct place *place_of(const struct mk_group *g, uint64_t id)
     return NULL;
 }
 
-static void tell(struct mk_group *g, enum mk_course_step step, const struct place *p)
+static void course_tell(struct mk_group *g, enum mk_course_step step, const struct place *p)
 {
-    add(g, &(struct mk_course){.step = step,
-                               .epoch = g->roster.epoch,
-                               .raft_id = p->server.id,
-                               .peer_known = p->known,
-                               .peer = p->peer});
+    course_add(g, &(struct mk_course){.step = step,
+                                      .epoch = g->roster.epoch,
+                                      .raft_id = p->server.id,
+                                      .peer_known = p->known,
+                                      .peer = p->peer});
 }
 
-static void compare(struct mk_group *g, const struct mk_configuration *now)
+static void course_compare(struct mk_group *g, const struct mk_configuration *now)
 {
     const struct place *before = g->places;
     struct place *next = mk_alloc((now->n + 1) * sizeof *next);
 
     for (unsigned i = 0; i < now->n; i++) {
-        const struct place *p = place_of(g, now->servers[i].id);
+        const struct place *p = course_place_of(g, now->servers[i].id);
 
         if (p != NULL)
             next[i] = *p;
         next[i].server = now->servers[i];
-        name_place(g, &next[i]);
+        course_name_place(g, &next[i]);
         if (before != NULL && (p == NULL || p->server.role != now->servers[i].role))
-            tell(g, now->servers[i].role == MK_SERVER_VOTER ? MK_COURSE_VOTER : MK_COURSE_LEARNER,
-                 &next[i]);
+            course_tell(
+                g, now->servers[i].role == MK_SERVER_VOTER ? MK_COURSE_VOTER : MK_COURSE_LEARNER,
+                &next[i]);
     }
     for (unsigned i = 0; i < g->n_places; i++)
         if (mk_configuration_find(now, before[i].server.id) == NULL)
-            tell(g, MK_COURSE_REMOVED, &before[i]);
+            course_tell(g, MK_COURSE_REMOVED, &before[i]);
     mk_free(g->places);
     g->places = next;
     g->n_places = now->n;
@@ -109,7 +110,7 @@ void mk_course_turn(struct mk_group *g)
     if (at == g->course_at || mk_consensus_changing(g->raft) != 0)
         return;
     g->course_at = at;
-    compare(g, mk_consensus_configuration(g->raft));
+    course_compare(g, mk_consensus_configuration(g->raft));
 }
 
 void mk_course_close(struct mk_group *g)

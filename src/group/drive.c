@@ -44,7 +44,7 @@ uint64_t mk_drive_now_ms(const struct mk_group *g)
 }
 
 /* Anything but 0 from consensus that is not the message's fault ends this member. */
-static void input_done(struct mk_group *g, int rv)
+static void drive_input_done(struct mk_group *g, int rv)
 {
     if (rv != 0)
         mk_group_fail(g, rv, "the log and consensus contradict each other");
@@ -85,7 +85,7 @@ struct recovery {
     unsigned n, room;
 };
 
-static int recover_entry(void *arg, const struct mk_store_entry *e)
+static int drive_recover_entry(void *arg, const struct mk_store_entry *e)
 {
     struct recovery *r = arg;
 
@@ -119,7 +119,7 @@ int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr)
             return rv;
         start.snapshot = &meta;
     }
-    mk_store_each_entry(g->disk, recover_entry, &r);
+    mk_store_each_entry(g->disk, drive_recover_entry, &r);
     mk_store_forget(g->disk);
     start.first_index = s.first_index;
     start.entries = r.v;
@@ -153,14 +153,14 @@ void mk_drive_close(struct mk_group *g)
 
 /* --- inputs -------------------------------------------------------------------------------- */
 
-static bool speaks_raft(const struct mk_group *g, const struct mk_member *m)
+static bool drive_speaks_raft(const struct mk_group *g, const struct mk_member *m)
 {
     return g->raft != NULL && m->up && m->raft_id != 0 && g->rollback.entry == 0;
 }
 
 /* Its vote of before may be forgotten, too, and an entry that it helped to commit: it is not spoken
  * to as it is. */
-static void drop_who_forgot(struct mk_group *g, struct mk_member *m)
+static void drive_drop_who_forgot(struct mk_group *g, struct mk_member *m)
 {
     struct mk_consensus_short s;
     char hex[MK_ID_HEX], detail[MK_REASON_MAX];
@@ -181,7 +181,7 @@ void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes 
 {
     int rv;
 
-    if (!speaks_raft(g, m))
+    if (!drive_speaks_raft(g, m))
         return;
     mk_quiet_said(m);
     mk_quiet_heard(g);
@@ -189,8 +189,8 @@ void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes 
     if (rv == MK_EMALFORMED)
         mk_member_drop(m, MK_CLOSE_MALFORMED, "malformed raft message");
     else
-        input_done(g, rv == MK_EPROTOCOL ? 0 : rv);
-    drop_who_forgot(g, m);
+        drive_input_done(g, rv == MK_EPROTOCOL ? 0 : rv);
+    drive_drop_who_forgot(g, m);
     mk_rollback_check(g, m);
 }
 
@@ -199,11 +199,11 @@ void mk_drive_link(struct mk_group *g, struct mk_member *m, bool up)
     if (g->raft == NULL)
         return;
     mk_quiet_heard(g);
-    mk_consensus_link(g->raft, m->raft_id, up && speaks_raft(g, m), mk_drive_now_ms(g));
+    mk_consensus_link(g->raft, m->raft_id, up && drive_speaks_raft(g, m), mk_drive_now_ms(g));
     mk_group_wake(g);
 }
 
-static void persist_done(struct mk_store_wait *w, int status)
+static void drive_persist_done(struct mk_store_wait *w, int status)
 {
     struct persist *p = mk_container_of(w, struct persist, wait);
     struct mk_group *g = p->g;
@@ -216,7 +216,7 @@ static void persist_done(struct mk_store_wait *w, int status)
         return;
     }
     g->persisted_ns = mk_now(g->env);
-    input_done(g, mk_consensus_persisted(g->raft, index, term, mk_drive_now_ms(g)));
+    drive_input_done(g, mk_consensus_persisted(g->raft, index, term, mk_drive_now_ms(g)));
     mk_pending_persisted(g, index);
 }
 
@@ -224,7 +224,7 @@ static void persist_done(struct mk_store_wait *w, int status)
  */
 
 /* A planted bug: what is in the store already stays as it is there. */
-static bool is_stored(struct mk_group *g, uint64_t index)
+static bool drive_is_stored(struct mk_group *g, uint64_t index)
 {
     struct mk_store_state s;
 
@@ -232,7 +232,7 @@ static bool is_stored(struct mk_group *g, uint64_t index)
     return index <= s.last_index;
 }
 
-static void persist_entries(struct mk_group *g, uint64_t from, uint64_t last)
+static void drive_persist_entries(struct mk_group *g, uint64_t from, uint64_t last)
 {
     struct persist *p = mk_alloc(sizeof *p);
     uint64_t lsn = 0;
@@ -245,8 +245,9 @@ static void persist_entries(struct mk_group *g, uint64_t from, uint64_t last)
 
         MK_ASSERT(e != NULL);
         s = (struct mk_store_entry){i, e->term, (uint8_t)e->type, MK_BYTES(e->blob->p, e->blob->n)};
-        rv =
-            MK_PLANTED(LOST_TRUNCATION) && is_stored(g, i) ? 0 : mk_store_append(g->disk, &lsn, &s);
+        rv = MK_PLANTED(LOST_TRUNCATION) && drive_is_stored(g, i)
+                 ? 0
+                 : mk_store_append(g->disk, &lsn, &s);
         if (rv != 0) {
             mk_free(p);
             mk_group_fail(g, rv, "the log could not be written");
@@ -256,18 +257,18 @@ static void persist_entries(struct mk_group *g, uint64_t from, uint64_t last)
         p->term = e->term;
     }
     p->g = g;
-    p->wait.cb = persist_done;
+    p->wait.cb = drive_persist_done;
     mk_list_add_tail(&g->persists, &p->node);
     mk_store_wait(g->store, &p->wait, MK_PLANTED(EARLY_ACK) ? 0 : lsn);
 }
 
-static void send_raft(struct mk_group *g, struct mk_member *to, struct mk_bytes message)
+static void drive_send_raft(struct mk_group *g, struct mk_member *to, struct mk_bytes message)
 {
     uint8_t head[8];
     struct mk_buf h = {.p = head, .cap = sizeof head};
     struct mk_bytes parts[2];
 
-    if (!speaks_raft(g, to) || to->out.held.n - to->out.at > RAFT_HELD_MAX)
+    if (!drive_speaks_raft(g, to) || to->out.held.n - to->out.at > RAFT_HELD_MAX)
         return;
     mk_put_varint(&h, mk_member_message_Raft);
     mk_put_varint(&h, message.n);
@@ -276,7 +277,7 @@ static void send_raft(struct mk_group *g, struct mk_member *to, struct mk_bytes 
     mk_member_put(to, parts, 2);
 }
 
-static void held_durable(struct mk_store_wait *w, int status)
+static void drive_held_durable(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, held_wait);
 
@@ -296,12 +297,12 @@ static void held_durable(struct mk_store_wait *w, int status)
         }
         mk_list_del(&h->node);
         if (h->to->raft_id == h->raft_id)
-            send_raft(g, h->to, MK_BYTES(h->p, h->n));
+            drive_send_raft(g, h->to, MK_BYTES(h->p, h->n));
         mk_free(h);
     }
 }
 
-static void hold(struct mk_group *g, struct mk_member *to, struct mk_bytes message)
+static void drive_hold(struct mk_group *g, struct mk_member *to, struct mk_bytes message)
 {
     struct held *h = mk_alloc(sizeof *h + message.n);
 
@@ -314,11 +315,11 @@ static void hold(struct mk_group *g, struct mk_member *to, struct mk_bytes messa
     if (g->held_waiting)
         return;
     g->held_waiting = true;
-    g->held_wait.cb = held_durable;
+    g->held_wait.cb = drive_held_durable;
     mk_store_wait(g->store, &g->held_wait, h->lsn);
 }
 
-static void send_messages(struct mk_group *g, unsigned n)
+static void drive_send_messages(struct mk_group *g, unsigned n)
 {
     bool now = mk_store_durable(g->store) >= g->meta_lsn && mk_list_empty(&g->held);
 
@@ -330,13 +331,13 @@ static void send_messages(struct mk_group *g, unsigned n)
         if (to == NULL)
             continue;
         if (now)
-            send_raft(g, to, mk_buf_bytes(&g->scratch));
+            drive_send_raft(g, to, mk_buf_bytes(&g->scratch));
         else
-            hold(g, to, mk_buf_bytes(&g->scratch));
+            drive_hold(g, to, mk_buf_bytes(&g->scratch));
     }
 }
 
-static void role_changed(struct mk_group *g)
+static void drive_role_changed(struct mk_group *g)
 {
     g->role = mk_consensus_role(g->raft);
     g->leader = mk_consensus_leader(g->raft);
@@ -352,32 +353,32 @@ static void role_changed(struct mk_group *g)
     mk_group_wake(g);
 }
 
-static bool nothing(const struct mk_effects *fx)
+static bool drive_no_effects(const struct mk_effects *fx)
 {
     return !fx->meta && fx->persist_from == 0 && fx->n_messages == 0 && !fx->role_changed &&
            !fx->commit_changed && fx->fetch == NULL && fx->install == NULL;
 }
 
-static void carry_out(struct mk_group *g, const struct mk_effects *fx)
+static void drive_carry_out(struct mk_group *g, const struct mk_effects *fx)
 {
     if (fx->meta && mk_store_set_term(g->disk, &g->meta_lsn, fx->term, fx->vote) != 0) {
         mk_group_fail(g, mk_store_status(g->store), "the vote could not be written");
         return;
     }
     if (fx->persist_from > 0)
-        persist_entries(g, fx->persist_from, fx->persist_last);
+        drive_persist_entries(g, fx->persist_from, fx->persist_last);
     if (g->state == MK_GROUP_FAILED)
         return;
-    send_messages(g, fx->n_messages);
+    drive_send_messages(g, fx->n_messages);
     if (fx->fetch != NULL)
         mk_snap_fetch(g, fx->fetch, fx->fetch_from);
     if (fx->install != NULL)
         mk_snap_install(g, fx->install);
     if (fx->role_changed)
-        role_changed(g);
+        drive_role_changed(g);
 }
 
-static void nudge(struct mk_group *g)
+static void drive_nudge(struct mk_group *g)
 {
     if (g->nudge_ns == 0 || mk_now(g->env) < g->nudge_ns)
         return;
@@ -395,11 +396,11 @@ void mk_drive_turn(struct mk_group *g)
         int rv = mk_consensus_timeout(g->raft, mk_drive_now_ms(g));
 
         if (rv != 0) {
-            input_done(g, rv);
+            drive_input_done(g, rv);
             return;
         }
     }
-    nudge(g);
+    drive_nudge(g);
     mk_quiet_ask(g);
     g->drove = false;
     do {
@@ -408,7 +409,7 @@ void mk_drive_turn(struct mk_group *g)
         g->drove = g->drove || fx.persist_from > 0 || fx.n_messages > 0;
         if (fx.persist_from > 0 || fx.commit_changed || fx.role_changed)
             mk_quiet_stir(g);
-        carry_out(g, &fx);
+        drive_carry_out(g, &fx);
         if (g->state == MK_GROUP_FAILED)
             return;
         if (fx.commit > g->commit) {
@@ -417,7 +418,7 @@ void mk_drive_turn(struct mk_group *g)
                 g->nudge_ns = mk_now(g->env) + NUDGE_NS;
         }
         mk_query_confirmed(g, fx.reads_done, fx.read_index);
-    } while (!nothing(&fx));
+    } while (!drive_no_effects(&fx));
     mk_candidacy_turn(g);
     if (g->drove)
         mk_heads_hurry(g);

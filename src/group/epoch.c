@@ -13,13 +13,13 @@
 
 #define AGAIN_NS (500 * MK_MS)
 
-static bool is_concerned(const struct mk_group *g, const struct mk_peer *peer)
+static bool epoch_is_concerned(const struct mk_group *g, const struct mk_peer *peer)
 {
     return mk_roster_has(mk_state_roster(g->st), peer) ||
            mk_roster_has(mk_state_roster_before(g->st), peer);
 }
 
-static void send_vouch(struct mk_group *g, struct mk_member *to)
+static void epoch_send_vouch(struct mk_group *g, struct mk_member *to)
 {
     const struct mk_member *self = g->members[g->self];
     struct mk_member_message msg = {.tag = mk_member_message_Vouch,
@@ -31,7 +31,7 @@ static void send_vouch(struct mk_group *g, struct mk_member *to)
         mk_member_send_all(g, &msg);
 }
 
-static void vouch(struct mk_group *g, const struct mk_roster_change *draft)
+static void epoch_vouch(struct mk_group *g, const struct mk_roster_change *draft)
 {
     struct mk_member *self = g->members[g->self];
     struct mk_buf m = {0};
@@ -43,11 +43,11 @@ static void vouch(struct mk_group *g, const struct mk_roster_change *draft)
     self->vouch_checked = true;
     g->vouched = draft->roster.epoch;
     mk_course_epoch(g, MK_COURSE_SIGNED, draft->roster.epoch);
-    send_vouch(g, NULL);
+    epoch_send_vouch(g, NULL);
 }
 
 /* Its signature under this change; one that is not good is forgotten. */
-static bool vouches(struct mk_member *m, const struct mk_roster_change *draft)
+static bool epoch_vouches(struct mk_member *m, const struct mk_roster_change *draft)
 {
     struct mk_buf b = {0};
 
@@ -63,7 +63,7 @@ static bool vouches(struct mk_member *m, const struct mk_roster_change *draft)
     return m->vouch_checked;
 }
 
-static struct mk_member *slot_of_peer(struct mk_group *g, const struct mk_peer *p)
+static struct mk_member *epoch_slot_of_peer(struct mk_group *g, const struct mk_peer *p)
 {
     for (unsigned i = 0; i < g->n_members; i++)
         if (g->members[i]->used && mk_peer_eq(&g->members[i]->peer, p))
@@ -72,21 +72,21 @@ static struct mk_member *slot_of_peer(struct mk_group *g, const struct mk_peer *
 }
 
 /* Rosters are sorted, so the list is. */
-static size_t gather(struct mk_group *g, const struct mk_roster_change *draft,
-                     const struct mk_roster *r, struct mk_peer_signature *v)
+static size_t epoch_gather(struct mk_group *g, const struct mk_roster_change *draft,
+                           const struct mk_roster *r, struct mk_peer_signature *v)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < r->peers.n; i++) {
-        struct mk_member *m = slot_of_peer(g, &r->peers.v[i]);
+        struct mk_member *m = epoch_slot_of_peer(g, &r->peers.v[i]);
 
-        if (m != NULL && vouches(m, draft))
+        if (m != NULL && epoch_vouches(m, draft))
             v[n++] = (struct mk_peer_signature){m->peer, m->vouch};
     }
     return n;
 }
 
-static void propose(struct mk_group *g, const struct mk_roster_change *c)
+static void epoch_propose(struct mk_group *g, const struct mk_roster_change *c)
 {
     struct mk_logged e = {.tag = mk_logged_Changed, .u.changed = *c};
     struct mk_buf b = {0};
@@ -97,7 +97,7 @@ static void propose(struct mk_group *g, const struct mk_roster_change *c)
     mk_buf_done(&b);
 }
 
-static void assemble(struct mk_group *g, const struct mk_roster_change *draft)
+static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *draft)
 {
     const struct mk_roster *old = mk_state_roster_before(g->st);
     struct mk_peer_signature a[MK_ROSTER_MAX], b[MK_ROSTER_MAX];
@@ -105,12 +105,12 @@ static void assemble(struct mk_group *g, const struct mk_roster_change *draft)
 
     if (mk_now(g->env) < g->change_ns)
         return;
-    c.old = (struct mk_peer_signatures){a, gather(g, draft, old, a)};
-    c.new = (struct mk_peer_signatures){b, gather(g, draft, &draft->roster, b)};
+    c.old = (struct mk_peer_signatures){a, epoch_gather(g, draft, old, a)};
+    c.new = (struct mk_peer_signatures){b, epoch_gather(g, draft, &draft->roster, b)};
     if (c.old.n < mk_roster_majority(old) || c.new.n < mk_roster_majority(&draft->roster))
         return;
     g->change_ns = mk_now(g->env) + AGAIN_NS;
-    propose(g, &c);
+    epoch_propose(g, &c);
 }
 
 bool mk_epoch_left(struct mk_group *g)
@@ -118,7 +118,7 @@ bool mk_epoch_left(struct mk_group *g)
     const struct mk_roster *old = mk_state_roster_before(g->st);
     struct mk_peer_signature v[MK_ROSTER_MAX];
 
-    return old != NULL && gather(g, mk_state_draft(g->st), old, v) >= mk_roster_majority(old);
+    return old != NULL && epoch_gather(g, mk_state_draft(g->st), old, v) >= mk_roster_majority(old);
 }
 
 void mk_epoch_turn(struct mk_group *g)
@@ -127,16 +127,16 @@ void mk_epoch_turn(struct mk_group *g)
 
     if (draft == NULL)
         return;
-    if (g->vouched != draft->roster.epoch && is_concerned(g, mk_net_self(g->net)))
-        vouch(g, draft);
+    if (g->vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)))
+        epoch_vouch(g, draft);
     if (mk_group_leads(g))
-        assemble(g, draft);
+        epoch_assemble(g, draft);
 }
 
 void mk_epoch_greet(struct mk_group *g, struct mk_member *m)
 {
     if (g->vouched != 0)
-        send_vouch(g, m);
+        epoch_send_vouch(g, m);
 }
 
 void mk_epoch_received(struct mk_group *g, struct mk_member *m, const struct mk_change_signature *s)

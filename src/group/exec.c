@@ -19,7 +19,7 @@
 
 /* --- admission ------------------------------------------------------------------------- */
 
-static void keep_tickets(struct mk_exec_conv *x, const struct mk_wire_tickets *t)
+static void exec_keep_tickets(struct mk_exec_conv *x, const struct mk_wire_tickets *t)
 {
     mk_arena_done(&x->mem);
     x->mem = (struct mk_arena){0};
@@ -30,7 +30,7 @@ static void keep_tickets(struct mk_exec_conv *x, const struct mk_wire_tickets *t
 }
 
 /* 0, or the close code. */
-static unsigned judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
+static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
 {
     struct mk_group *g = x->g;
     struct mk_bearer b = {*mk_link_peer(x->conv->link), x->tickets, x->n_tickets};
@@ -52,14 +52,14 @@ static unsigned judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
     return write.pending || read.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
 }
 
-static void conv_message(struct mk_conv *c, struct mk_bytes bytes);
-static void conv_writable(struct mk_conv *c);
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail);
+static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes);
+static void exec_on_writable(struct mk_conv *c);
+static void exec_on_closed(struct mk_conv *c, unsigned close, const char *detail);
 
 static const struct mk_conv_cbs conv_cbs = {
-    .message = conv_message,
-    .writable = conv_writable,
-    .closed = conv_closed,
+    .message = exec_on_message,
+    .writable = exec_on_writable,
+    .closed = exec_on_closed,
 };
 
 static void exec_free(struct mk_exec_conv *x)
@@ -98,8 +98,8 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     mk_list_init(&x->dead);
     mk_list_add_tail(&g->clients, &x->node);
     g->n_clients++;
-    keep_tickets(x, &h->tickets);
-    close = judge(x, detail);
+    exec_keep_tickets(x, &h->tickets);
+    close = exec_judge(x, detail);
     if (close != 0) {
         exec_free(x);
         return close;
@@ -148,7 +148,7 @@ void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
         struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
 
         if (x->conv != NULL && mk_peer_eq(mk_link_peer(x->conv->link), peer))
-            keep_tickets(x, tickets);
+            exec_keep_tickets(x, tickets);
     }
     mk_exec_rejudge(g, peer);
 }
@@ -171,7 +171,7 @@ void mk_exec_turn(struct mk_group *g)
     {
         struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
 
-        if (x->conv != NULL && x->expires_ms <= now && judge(x, detail) != 0)
+        if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, detail) != 0)
             exec_drop(x, MK_CLOSE_EXPIRED, detail);
         else if (x->expires_ms < g->exec_expires_ms)
             g->exec_expires_ms = x->expires_ms;
@@ -201,7 +201,7 @@ void mk_exec_close(struct mk_group *g)
 
 /* --- requests ------------------------------------------------------------------------------- */
 
-static void plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
+static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
 {
     struct mk_buf b = {0};
 
@@ -210,17 +210,17 @@ static void plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char
     mk_buf_done(&b);
 }
 
-static void execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
+static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
 {
     struct mk_waiter *w;
     int rv;
 
     if (!x->may_write) {
-        plain_error(x, c->id, MK_EREFUSED, x->reason);
+        exec_plain_error(x, c->id, MK_EREFUSED, x->reason);
         return;
     }
     if (x->n_waiting >= MK_EXECUTING_MAX) {
-        plain_error(x, c->id, MK_EFULL, "too many commands of this client in flight");
+        exec_plain_error(x, c->id, MK_EFULL, "too many commands of this client in flight");
         return;
     }
     w = mk_waiter_new(MK_WAITER_CLIENT, c->id, c->certified);
@@ -231,20 +231,20 @@ static void execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
     if (rv == 0)
         return;
     mk_waiter_free(w);
-    plain_error(x, c->id, rv, rv == MK_EFULL ? "too much in flight here" : mk_strerror(rv));
+    exec_plain_error(x, c->id, rv, rv == MK_EFULL ? "too much in flight here" : mk_strerror(rv));
 }
 
-static void query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
+static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
 {
     if (!x->may_read)
-        plain_error(x, q->id, MK_EREFUSED, x->reason);
+        exec_plain_error(x, q->id, MK_EREFUSED, x->reason);
     else if (x->n_waiting >= MK_EXECUTING_MAX)
-        plain_error(x, q->id, MK_EFULL, "too many requests of this client in flight");
+        exec_plain_error(x, q->id, MK_EFULL, "too many requests of this client in flight");
     else
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read), q->query);
 }
 
-static void conv_message(struct mk_conv *c, struct mk_bytes bytes)
+static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_exec_conv *x = c->owner;
     struct mk_arena arena = {0};
@@ -257,22 +257,22 @@ static void conv_message(struct mk_conv *c, struct mk_bytes bytes)
     if (mk_decode(&r, &mk_exec_request_type, bytes, &arena, &f) != 0)
         exec_drop(x, MK_CLOSE_MALFORMED, f.text);
     else if (r.tag == mk_exec_request_Execute)
-        execute_in(x, &r.u.execute);
+        exec_execute_in(x, &r.u.execute);
     else
-        query_in(x, &r.u.query);
+        exec_query_in(x, &r.u.query);
     mk_arena_done(&arena);
     if (x->conv == c)
         mk_conv_consumed(c, n);
 }
 
-static void conv_writable(struct mk_conv *c)
+static void exec_on_writable(struct mk_conv *c)
 {
     struct mk_exec_conv *x = c->owner;
 
     mk_outbox_flush(&x->out);
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void exec_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct mk_exec_conv *x = c->owner;
 
@@ -285,8 +285,8 @@ static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
 /* --- answers ------------------------------------------------------------------------------------
  */
 
-static void send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome,
-                        struct mk_bytes proofs)
+static void exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
+                             struct mk_bytes outcome, struct mk_bytes proofs)
 {
     static const uint8_t none = 0; /* pc of no proofs */
     uint8_t head[16];
@@ -304,7 +304,7 @@ static void send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step, stru
 
 void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome)
 {
-    send_answer(x, id, step, outcome, MK_BYTES(NULL, 0));
+    exec_send_answer(x, id, step, outcome, MK_BYTES(NULL, 0));
 }
 
 void mk_exec_said(struct mk_waiter *w, const char *why)
@@ -329,7 +329,7 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
     mk_buf_done(&b);
 }
 
-static void waiter_done(struct mk_waiter *w)
+static void exec_waiter_done(struct mk_waiter *w)
 {
     w->client->n_waiting--;
     mk_waiter_free(w);
@@ -338,7 +338,7 @@ static void waiter_done(struct mk_waiter *w)
 /* --- step two
  * -------------------------------------------------------------------------------------- */
 
-static int surface_number(const struct mk_group *g, const struct mk_id *id)
+static int exec_surface_number(const struct mk_group *g, const struct mk_id *id)
 {
     const struct mk_surfaces *s = mk_state_surfaces(g->st);
 
@@ -349,12 +349,12 @@ static int surface_number(const struct mk_group *g, const struct mk_id *id)
 }
 
 /* The surfaces that a proving waiter waits for, as bits. */
-static uint64_t surfaces_of(struct mk_group *g, const struct mk_outcome *o)
+static uint64_t exec_surfaces_of(struct mk_group *g, const struct mk_outcome *o)
 {
     uint64_t bits = 0;
 
     for (size_t i = 0; i < o->commits.n; i++) {
-        int n = surface_number(g, &o->commits.v[i].surface);
+        int n = exec_surface_number(g, &o->commits.v[i].surface);
 
         if (n >= 0)
             bits |= 1ull << n;
@@ -362,17 +362,17 @@ static uint64_t surfaces_of(struct mk_group *g, const struct mk_outcome *o)
     return bits;
 }
 
-static void interest(struct mk_group *g, uint64_t bits, int more)
+static void exec_interest(struct mk_group *g, uint64_t bits, int more)
 {
     for (unsigned i = 0; i < MK_SURFACES_MAX; i++)
         if ((bits >> i & 1) != 0)
             mk_heads_interest(g, i, more);
 }
 
-static bool covered(const struct mk_group *g, const struct mk_outcome *o)
+static bool exec_covered(const struct mk_group *g, const struct mk_outcome *o)
 {
     for (size_t i = 0; i < o->commits.n; i++) {
-        int n = surface_number(g, &o->commits.v[i].surface);
+        int n = exec_surface_number(g, &o->commits.v[i].surface);
 
         if (n < 0 || !g->seals[n].has_certificate ||
             g->seals[n].certificate.head.index < o->commits.v[i].index)
@@ -381,9 +381,9 @@ static bool covered(const struct mk_group *g, const struct mk_outcome *o)
     return true;
 }
 
-static void put_proof(struct mk_group *g, const struct mk_commit_ref *ref, struct mk_buf *out)
+static void exec_put_proof(struct mk_group *g, const struct mk_commit_ref *ref, struct mk_buf *out)
 {
-    int n = surface_number(g, &ref->surface);
+    int n = exec_surface_number(g, &ref->surface);
     const struct mk_surface *s = &mk_state_surfaces(g->st)->v[n];
     const struct mk_certificate *c = &g->seals[n].certificate;
 
@@ -404,7 +404,7 @@ static void put_proof(struct mk_group *g, const struct mk_commit_ref *ref, struc
 }
 
 /* The chain of rosters comes before the first proof that needs it. */
-static void send_chain(struct mk_exec_conv *x, uint64_t id)
+static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
 {
     const struct mk_group *g = x->g;
 
@@ -425,37 +425,38 @@ static void send_chain(struct mk_exec_conv *x, uint64_t id)
     }
 }
 
-static void answer_certified(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o)
+static void exec_answer_certified(struct mk_group *g, struct mk_waiter *w,
+                                  const struct mk_outcome *o)
 {
     struct mk_buf proofs = {0};
 
     mk_put_varint(&proofs, o->commits.n);
     for (size_t i = 0; i < o->commits.n; i++)
-        put_proof(g, &o->commits.v[i], &proofs);
+        exec_put_proof(g, &o->commits.v[i], &proofs);
     if (proofs.n > PROOFS_MAX)
         mk_buf_clear(&proofs);
-    send_chain(w->client, w->id);
-    send_answer(w->client, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
+    exec_send_chain(w->client, w->id);
+    exec_send_answer(w->client, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
     mk_buf_done(&proofs);
 }
 
 void mk_exec_unproving(struct mk_group *g, struct mk_waiter *w)
 {
-    interest(g, w->surfaces, -1);
+    exec_interest(g, w->surfaces, -1);
     w->surfaces = 0;
     g->n_proving--;
 }
 
-static void try_prove(struct mk_group *g, struct mk_waiter *w)
+static void exec_try_prove(struct mk_group *g, struct mk_waiter *w)
 {
     struct mk_arena arena = {0};
     struct mk_outcome o;
 
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&w->outcome), &arena, NULL) == 0);
-    if (covered(g, &o)) {
-        answer_certified(g, w, &o);
+    if (exec_covered(g, &o)) {
+        exec_answer_certified(g, w, &o);
         mk_exec_unproving(g, w);
-        waiter_done(w);
+        exec_waiter_done(w);
     }
     mk_arena_done(&arena);
 }
@@ -467,20 +468,20 @@ void mk_exec_certified(struct mk_group *g, unsigned surface)
         struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
 
         if ((w->surfaces >> surface & 1) != 0)
-            try_prove(g, w);
+            exec_try_prove(g, w);
     }
 }
 
-static void start_proving(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o,
-                          struct mk_bytes outcome)
+static void exec_start_proving(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o,
+                               struct mk_bytes outcome)
 {
     mk_buf_put(&w->outcome, outcome.p, outcome.n);
-    w->surfaces = surfaces_of(g, o);
+    w->surfaces = exec_surfaces_of(g, o);
     mk_list_add_tail(&g->proving, &w->node);
     g->n_proving++;
-    interest(g, w->surfaces, 1);
-    if (covered(g, o))
-        try_prove(g, w);
+    exec_interest(g, w->surfaces, 1);
+    if (exec_covered(g, o))
+        exec_try_prove(g, w);
     else
         mk_group_wake(g);
 }
@@ -492,13 +493,13 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
 
     mk_exec_plain(w->client, w->id, 1, outcome);
     if (!w->certified || g->n_proving >= MK_PROVING_MAX) {
-        waiter_done(w);
+        exec_waiter_done(w);
         return;
     }
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
     if (o.status == 0 && o.commits.n > 0)
-        start_proving(g, w, &o, outcome);
+        exec_start_proving(g, w, &o, outcome);
     else
-        waiter_done(w);
+        exec_waiter_done(w);
     mk_arena_done(&arena);
 }

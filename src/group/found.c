@@ -23,7 +23,7 @@
 #define FACT_FOUNDING "founding"
 #define FACT_JOINED "joined" /* u8 1: with an empty disk, and nothing was signed since */
 
-static bool read_raft_id(struct mk_group *g)
+static bool found_read_raft_id(struct mk_group *g)
 {
     struct mk_bytes v;
     struct mk_reader r;
@@ -37,7 +37,7 @@ static bool read_raft_id(struct mk_group *g)
 
 /* Only now may it be named to anyone: a member that named an id and then forgot it
  * would have lost its disk. */
-static void raft_id_stored(struct mk_store_wait *w, int status)
+static void found_raft_id_stored(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, founding_wait);
 
@@ -47,7 +47,7 @@ static void raft_id_stored(struct mk_store_wait *w, int status)
     mk_group_wake(g);
 }
 
-static void draw_raft_id(struct mk_group *g)
+static void found_draw_raft_id(struct mk_group *g)
 {
     struct mk_buf b = {0};
     uint64_t lsn = 0;
@@ -57,12 +57,12 @@ static void draw_raft_id(struct mk_group *g)
     mk_buf_put_u64le(&b, g->raft_id);
     mk_store_put(g->disk, &lsn, FACT_RAFT_ID, mk_buf_bytes(&b));
     mk_buf_done(&b);
-    g->founding_wait.cb = raft_id_stored;
+    g->founding_wait.cb = found_raft_id_stored;
     mk_store_wait(g->store, &g->founding_wait, lsn);
 }
 
 /* Copies the Founding's bytes into the group and decodes them there. */
-static int keep_founding(struct mk_group *g, struct mk_bytes pc)
+static int found_keep_founding(struct mk_group *g, struct mk_bytes pc)
 {
     const void *copy = mk_arena_copy(&g->founding_mem, pc.p, pc.n);
 
@@ -73,10 +73,10 @@ void mk_found_open(struct mk_group *g)
 {
     struct mk_bytes pc;
 
-    g->named = read_raft_id(g);
+    g->named = found_read_raft_id(g);
     if (!g->named)
-        draw_raft_id(g);
-    if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && keep_founding(g, pc) == 0)
+        found_draw_raft_id(g);
+    if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && found_keep_founding(g, pc) == 0)
         g->founding_known = true;
     g->sign_wait = mk_store_get(g->disk, &pc, FACT_JOINED) == 0 && pc.n == 1 && pc.p[0] == 1;
 }
@@ -85,7 +85,7 @@ void mk_found_anew(struct mk_group *g)
 {
     g->named = g->founding_known = false;
     g->raft_id = 0;
-    draw_raft_id(g);
+    found_draw_raft_id(g);
 }
 
 void mk_found_close(struct mk_group *g)
@@ -96,7 +96,7 @@ void mk_found_close(struct mk_group *g)
 
 /* --- storing ------------------------------------------------------------------------------ */
 
-static void entry_configuration(const struct mk_founding *f, struct mk_buf *out)
+static void found_entry_configuration(const struct mk_founding *f, struct mk_buf *out)
 {
     struct mk_configuration c = {.n = (unsigned)f->raft_ids.n};
 
@@ -106,7 +106,7 @@ static void entry_configuration(const struct mk_founding *f, struct mk_buf *out)
     mk_configuration_encode(&c, out);
 }
 
-static void entry_genesis(const struct mk_founding *f, struct mk_buf *out)
+static void found_entry_genesis(const struct mk_founding *f, struct mk_buf *out)
 {
     struct mk_logged e = {.tag = mk_logged_Genesis, .u.genesis = *f};
 
@@ -115,15 +115,15 @@ static void entry_genesis(const struct mk_founding *f, struct mk_buf *out)
 }
 
 /* The log as it was just stored: configuration and genesis, both of term 1. */
-static int start_founded(struct mk_group *g, struct mk_fault *reterr)
+static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
 {
     struct mk_consensus_start start = {.term = 1, .first_index = 1, .n_entries = 2};
     struct mk_buf one = {0}, two = {0};
     struct mk_entry entries[2];
     int rv;
 
-    entry_configuration(&g->founding, &one);
-    entry_genesis(&g->founding, &two);
+    found_entry_configuration(&g->founding, &one);
+    found_entry_genesis(&g->founding, &two);
     entries[0] = (struct mk_entry){1, MK_ENTRY_CHANGE, mk_blob_new(one.p, one.n)};
     entries[1] = (struct mk_entry){1, MK_ENTRY_COMMAND, mk_blob_new(two.p, two.n)};
     start.entries = entries;
@@ -136,7 +136,7 @@ static int start_founded(struct mk_group *g, struct mk_fault *reterr)
 }
 
 /* News for who knows us as blank. */
-static void tell_founded(struct mk_group *g)
+static void found_tell_founded(struct mk_group *g)
 {
     for (unsigned i = 0; i < g->n_members; i++) {
         struct mk_member_message hello = {
@@ -155,28 +155,28 @@ static void tell_founded(struct mk_group *g)
     mk_group_wake(g);
 }
 
-static void founding_stored(struct mk_store_wait *w, int status)
+static void found_founding_stored(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, founding_wait);
     struct mk_fault f = {{0}};
 
-    if (status != 0 || start_founded(g, &f) != 0) {
+    if (status != 0 || found_start_founded(g, &f) != 0) {
         mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
         return;
     }
-    tell_founded(g);
+    found_tell_founded(g);
 }
 
-static void store_founding(struct mk_group *g, const struct mk_founding *f)
+static void found_store_founding(struct mk_group *g, const struct mk_founding *f)
 {
     struct mk_buf pc = {0}, one = {0}, two = {0};
     uint64_t lsn = 0;
 
     mk_encode(&pc, &mk_founding_type, f);
-    MK_ASSERT(keep_founding(g, mk_buf_bytes(&pc)) == 0);
+    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
     g->founding_known = true;
-    entry_configuration(&g->founding, &one);
-    entry_genesis(&g->founding, &two);
+    found_entry_configuration(&g->founding, &one);
+    found_entry_genesis(&g->founding, &two);
     mk_store_append(g->disk, NULL,
                     &(struct mk_store_entry){1, 1, MK_ENTRY_CHANGE, mk_buf_bytes(&one)});
     mk_store_append(g->disk, NULL,
@@ -184,7 +184,7 @@ static void store_founding(struct mk_group *g, const struct mk_founding *f)
     mk_store_set_term(g->disk, NULL, 1, 0);
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
-    g->founding_wait.cb = founding_stored;
+    g->founding_wait.cb = found_founding_stored;
     mk_store_wait(g->store, &g->founding_wait, lsn);
     mk_buf_done(&pc);
     mk_buf_done(&one);
@@ -194,7 +194,7 @@ static void store_founding(struct mk_group *g, const struct mk_founding *f)
 /* --- the founder ----------------------------------------------------------------------------- */
 
 /* Distinct, and none is 0. */
-static bool distinct(const uint64_t *v, size_t n)
+static bool found_distinct(const uint64_t *v, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         if (v[i] == 0)
@@ -207,7 +207,7 @@ static bool distinct(const uint64_t *v, size_t n)
 }
 
 /* The first peer of the roster, started with --found, linked to all, all blank. */
-static bool may_found(const struct mk_group *g)
+static bool found_is_possible(const struct mk_group *g)
 {
     if (!g->found || !g->named || g->founding_known || g->self != 0 || g->state != MK_GROUP_BLANK)
         return false;
@@ -220,20 +220,20 @@ static bool may_found(const struct mk_group *g)
     return true;
 }
 
-static void found(struct mk_group *g)
+static void found_committee(struct mk_group *g)
 {
     struct mk_founding f = g->plan;
     uint64_t ids[MK_ROSTER_MAX];
 
     for (unsigned i = 0; i < g->n_members; i++)
         ids[i] = i == g->self ? g->raft_id : g->members[i]->raft_id;
-    if (!distinct(ids, g->n_members))
+    if (!found_distinct(ids, g->n_members))
         return;
     f.raft_ids = (struct mk_raft_ids){ids, g->n_members};
-    store_founding(g, &f);
+    found_store_founding(g, &f);
 }
 
-static void give(struct mk_group *g, struct mk_member *m)
+static void found_give(struct mk_group *g, struct mk_member *m)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Founding, .u.founding = g->founding};
 
@@ -242,15 +242,15 @@ static void give(struct mk_group *g, struct mk_member *m)
 
 void mk_found_turn(struct mk_group *g)
 {
-    if (may_found(g))
-        found(g);
+    if (found_is_possible(g))
+        found_committee(g);
     if (g->raft == NULL)
         return;
     for (unsigned i = 0; i < g->n_members; i++) {
         struct mk_member *m = g->members[i];
 
         if (i != g->self && m->up && !m->founded && !m->given)
-            give(g, m);
+            found_give(g, m);
     }
 }
 
@@ -258,7 +258,7 @@ void mk_found_turn(struct mk_group *g)
  */
 
 /* Everything but the raft_ids must equal our own files. */
-static bool as_planned(const struct mk_group *g, const struct mk_founding *f)
+static bool found_as_planned(const struct mk_group *g, const struct mk_founding *f)
 {
     struct mk_founding bare = *f;
     struct mk_buf ours = {0}, theirs = {0};
@@ -270,12 +270,13 @@ static bool as_planned(const struct mk_group *g, const struct mk_founding *f)
     same = mk_bytes_eq(mk_buf_bytes(&ours), mk_buf_bytes(&theirs));
     mk_buf_done(&ours);
     mk_buf_done(&theirs);
-    return same && f->raft_ids.n == f->roster.peers.n && distinct(f->raft_ids.v, f->raft_ids.n);
+    return same && f->raft_ids.n == f->roster.peers.n &&
+           found_distinct(f->raft_ids.v, f->raft_ids.n);
 }
 
 /* Has it our present id for us? Where later rosters are proven the group was founded long ago, and
  * nothing that we are told begins a log of our own: it comes from the others. */
-static bool is_seated(const struct mk_group *g, const struct mk_founding *f)
+static bool found_is_seated(const struct mk_group *g, const struct mk_founding *f)
 {
     if (g->ahead.epoch > g->roster.epoch)
         return false;
@@ -285,7 +286,7 @@ static bool is_seated(const struct mk_group *g, const struct mk_founding *f)
     return false;
 }
 
-static void join_stored(struct mk_store_wait *w, int status)
+static void found_join_stored(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, founding_wait);
     struct mk_consensus_start blank = {0};
@@ -295,24 +296,24 @@ static void join_stored(struct mk_store_wait *w, int status)
         mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
         return;
     }
-    tell_founded(g);
+    found_tell_founded(g);
 }
 
 /* Nothing is ours in this log: it comes from the others, from its beginning. */
-static void join(struct mk_group *g, const struct mk_founding *f)
+static void found_join(struct mk_group *g, const struct mk_founding *f)
 {
     struct mk_buf pc = {0};
     uint8_t yes = 1;
     uint64_t lsn = 0;
 
     mk_encode(&pc, &mk_founding_type, f);
-    MK_ASSERT(keep_founding(g, mk_buf_bytes(&pc)) == 0);
+    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
     g->founding_known = g->sign_wait = true;
     g->state = g->members[g->self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE;
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
-    g->founding_wait.cb = join_stored;
+    g->founding_wait.cb = found_join_stored;
     mk_store_wait(g->store, &g->founding_wait, lsn);
     mk_buf_done(&pc);
     mk_group_changed(g);
@@ -331,14 +332,14 @@ void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_
     if (g->founding_known || g->state == MK_GROUP_DAMAGED)
         return;
     m->founded = true;
-    if (!as_planned(g, f)) {
+    if (!found_as_planned(g, f)) {
         snprintf(m->detail, sizeof m->detail,
                  "offered a founding that is not that of our files (roster or operators differ)");
         return;
     }
-    if (is_seated(g, f)) {
-        store_founding(g, f);
+    if (found_is_seated(g, f)) {
+        found_store_founding(g, f);
         return;
     }
-    join(g, f);
+    found_join(g, f);
 }

@@ -12,7 +12,7 @@
 #include "group/group_int.h"
 #include "group/serve.h"
 #include "group/written.h"
-#include "group/retirement.h"
+#include "state/retirement.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -58,7 +58,7 @@ void mk_group_damaged(struct mk_group *g, const char *what)
     mk_group_changed(g);
 }
 
-static void stop(struct mk_group *g)
+static void group_stop(struct mk_group *g)
 {
     if (g->stopped)
         return;
@@ -71,7 +71,7 @@ static void stop(struct mk_group *g)
     mk_exec_close(g);
 }
 
-static void tell(struct mk_group *g)
+static void group_tell(struct mk_group *g)
 {
     if (!g->changed)
         return;
@@ -84,40 +84,40 @@ static void tell(struct mk_group *g)
     }
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t group_min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-static uint64_t founded_deadline(const struct mk_group *g)
+static uint64_t group_founded_deadline(const struct mk_group *g)
 {
     uint64_t ms = mk_candidacy_deadline(g), at = ms == UINT64_MAX ? UINT64_MAX : ms * MK_MS;
 
     if (g->candidacy.waits)
         at = UINT64_MAX; /* until it is its turn */
     if (g->nudge_ns != 0)
-        at = least(at, g->nudge_ns);
+        at = group_min(at, g->nudge_ns);
     if (mk_state_index(g->st) < g->commit &&
         mk_consensus_entry(g->raft, mk_state_index(g->st) + 1) != NULL)
         at = mk_now(g->env); /* another slice */
-    at = least(at, mk_quiet_deadline(g));
-    at = least(at, mk_marks_deadline(g));
-    at = least(at, mk_reseat_deadline(g));
-    at = least(at, mk_level_deadline(g));
-    at = least(at, mk_time_deadline(g));
-    at = least(at, mk_snap_give_deadline(g));
-    return least(at, mk_snap_deadline(g));
+    at = group_min(at, mk_quiet_deadline(g));
+    at = group_min(at, mk_marks_deadline(g));
+    at = group_min(at, mk_reseat_deadline(g));
+    at = group_min(at, mk_level_deadline(g));
+    at = group_min(at, mk_time_deadline(g));
+    at = group_min(at, mk_snap_give_deadline(g));
+    return group_min(at, mk_snap_deadline(g));
 }
 
-static void rearm(struct mk_group *g)
+static void group_rearm(struct mk_group *g)
 {
-    uint64_t at = least(mk_peers_deadline(g), mk_exec_deadline(g));
+    uint64_t at = group_min(mk_peers_deadline(g), mk_exec_deadline(g));
 
-    at = least(at, least(mk_pending_deadline(g), mk_query_deadline(g)));
-    at = least(at, mk_mend_deadline(g));
-    at = least(at, mk_lineage_deadline(g));
+    at = group_min(at, group_min(mk_pending_deadline(g), mk_query_deadline(g)));
+    at = group_min(at, mk_mend_deadline(g));
+    at = group_min(at, mk_lineage_deadline(g));
     if (g->raft != NULL)
-        at = least(at, founded_deadline(g));
+        at = group_min(at, group_founded_deadline(g));
     if (at == g->timer_ns && g->timer.armed)
         return;
     g->timer_ns = at;
@@ -127,7 +127,7 @@ static void rearm(struct mk_group *g)
         mk_timer_start(g->env, &g->timer, at);
 }
 
-static void founded_turn(struct mk_group *g)
+static void group_founded_turn(struct mk_group *g)
 {
     mk_snap_stalled(g);
     mk_snap_give_old(g);
@@ -149,7 +149,7 @@ static void founded_turn(struct mk_group *g)
     mk_quiet_turn(g);
 }
 
-static void turn_cb(struct mk_task *t)
+static void group_turn_cb(struct mk_task *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, turn);
 
@@ -160,24 +160,24 @@ static void turn_cb(struct mk_task *t)
         mk_found_turn(g);
         mk_mend_turn(g);
         if (g->raft != NULL)
-            founded_turn(g);
+            group_founded_turn(g);
         mk_query_turn(g);
         mk_pending_old(g);
     }
     if (g->state == MK_GROUP_FAILED) {
         mk_candidacy_close(g);
         mk_quiet_close(g);
-        stop(g);
+        group_stop(g);
         mk_timer_stop(&g->timer);
     } else {
-        rearm(g);
+        group_rearm(g);
     }
     if (g->tracing != NULL)
         mk_trace_turn(g);
-    tell(g);
+    group_tell(g);
 }
 
-static void timer_cb(struct mk_timer *t)
+static void group_timer_cb(struct mk_timer *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, timer);
 
@@ -186,37 +186,37 @@ static void timer_cb(struct mk_timer *t)
 
 /* --- what the server of readers asks ---------------------------------------------------- */
 
-static struct mk_surfaces *host_surfaces(struct mk_serve_host *h)
+static struct mk_surfaces *group_host_surfaces(struct mk_serve_host *h)
 {
     struct mk_group *g = mk_container_of(h, struct mk_group, serve_host);
 
     return g->raft == NULL || mk_state_index(g->st) == 0 ? NULL : mk_state_surfaces(g->st);
 }
 
-static void host_judge(struct mk_serve_host *h, struct mk_verdict *ret,
-                       const struct mk_bearer *bearer)
+static void group_host_judge(struct mk_serve_host *h, struct mk_verdict *ret,
+                             const struct mk_bearer *bearer)
 {
     struct mk_group *g = mk_container_of(h, struct mk_group, serve_host);
 
     mk_group_judge(g, ret, bearer, MK_SCOPE_READ);
 }
 
-static bool host_lingers(struct mk_serve_host *h)
+static bool group_host_lingers(struct mk_serve_host *h)
 {
     return !mk_state_over(mk_container_of(h, struct mk_group, serve_host)->st);
 }
 
-static uint64_t host_epoch(struct mk_serve_host *h)
+static uint64_t group_host_epoch(struct mk_serve_host *h)
 {
     return mk_container_of(h, struct mk_group, serve_host)->roster.epoch;
 }
 
-static const struct mk_roster_change *host_change(struct mk_serve_host *h, uint64_t epoch)
+static const struct mk_roster_change *group_host_change(struct mk_serve_host *h, uint64_t epoch)
 {
     return mk_state_change(mk_container_of(h, struct mk_group, serve_host)->st, epoch);
 }
 
-static void host_interest(struct mk_serve_host *h, unsigned surface, int more)
+static void group_host_interest(struct mk_serve_host *h, unsigned surface, int more)
 {
     struct mk_group *g = mk_container_of(h, struct mk_group, serve_host);
 
@@ -224,7 +224,8 @@ static void host_interest(struct mk_serve_host *h, unsigned surface, int more)
     mk_heads_interest(g, surface, more);
 }
 
-static const struct mk_certificate *host_certificate(struct mk_serve_host *h, unsigned surface)
+static const struct mk_certificate *group_host_certificate(struct mk_serve_host *h,
+                                                           unsigned surface)
 {
     const struct mk_seal *seal = &mk_container_of(h, struct mk_group, serve_host)->seals[surface];
 
@@ -234,7 +235,8 @@ static const struct mk_certificate *host_certificate(struct mk_serve_host *h, un
 /* --- opening ------------------------------------------------------------------------------- */
 
 /* A deep copy through the encoding. */
-static void copy_datum(struct mk_group *g, void *ret, const struct mk_type *t, const void *value)
+static void group_copy_datum(struct mk_group *g, void *ret, const struct mk_type *t,
+                             const void *value)
 {
     struct mk_buf b = {0};
     const void *bytes;
@@ -245,7 +247,7 @@ static void copy_datum(struct mk_group *g, void *ret, const struct mk_type *t, c
     mk_buf_done(&b);
 }
 
-static void copy_plan(struct mk_group *g, const struct mk_group_options *o)
+static void group_copy_plan(struct mk_group *g, const struct mk_group_options *o)
 {
     struct mk_founding bare = {0};
 
@@ -254,10 +256,10 @@ static void copy_plan(struct mk_group *g, const struct mk_group_options *o)
     bare.deployment = o->deployment;
     bare.roster = *o->roster;
     bare.raft_ids = (struct mk_raft_ids){0};
-    copy_datum(g, &g->plan, &mk_founding_type, &bare);
+    group_copy_datum(g, &g->plan, &mk_founding_type, &bare);
 }
 
-static void keep_tickets(struct mk_group *g, const struct mk_group_options *o)
+static void group_keep_tickets(struct mk_group *g, const struct mk_group_options *o)
 {
     struct mk_bytes *v = mk_arena_take(&g->mem, (o->n_tickets + 1) * sizeof *v);
 
@@ -267,22 +269,22 @@ static void keep_tickets(struct mk_group *g, const struct mk_group_options *o)
     g->wallet = o->wallet != NULL ? o->wallet : &g->own_wallet;
 }
 
-static void copy_options(struct mk_group *g, const struct mk_group_options *o)
+static void group_copy_options(struct mk_group *g, const struct mk_group_options *o)
 {
     g->deployment = o->deployment;
     g->stable_id = o->stable_id;
     g->machine_id = mk_machine_signature(o->machine->ops);
-    copy_datum(g, &g->roster, &mk_roster_type, o->roster);
-    copy_plan(g, o);
+    group_copy_datum(g, &g->roster, &mk_roster_type, o->roster);
+    group_copy_plan(g, o);
     g->key = o->key;
-    copy_datum(g, &g->acl, &mk_acl_composition_type, o->acl);
+    group_copy_datum(g, &g->acl, &mk_acl_composition_type, o->acl);
     g->gate = (struct mk_gate){&g->acl,
                                o->stable_id,
                                o->own_issuer,
                                o->issuers,
                                o->witness != NULL ? mk_witness_attestation(o->witness) : NULL,
                                o->standing};
-    keep_tickets(g, o);
+    group_keep_tickets(g, o);
     g->found = o->found;
     g->join = o->join;
     g->election_ms = o->election_ms;
@@ -296,7 +298,7 @@ static void copy_options(struct mk_group *g, const struct mk_group_options *o)
     g->trailing = o->snapshot_entries > 0 ? (unsigned)(o->snapshot_entries / 4) : TRAILING_ENTRIES;
 }
 
-static void init_lists(struct mk_group *g)
+static void group_init_lists(struct mk_group *g)
 {
     struct mk_list *heads[] = {&g->of_hub,  &g->watches, &g->held,         &g->persists,
                                &g->pending, &g->queue,   &g->extras,       &g->clients,
@@ -307,7 +309,7 @@ static void init_lists(struct mk_group *g)
         mk_list_init(heads[i]);
 }
 
-static void link_up(struct mk_net_watch *w, struct mk_link *l)
+static void group_link_up(struct mk_net_watch *w, struct mk_link *l)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, net_watch);
 
@@ -316,8 +318,8 @@ static void link_up(struct mk_net_watch *w, struct mk_link *l)
         mk_lineage_meet(g, l);
 }
 
-static void link_refused(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
-                         const char *detail)
+static void group_link_refused(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
+                               const char *detail)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, net_watch);
     struct mk_member *m = mk_member_of_peer(g, peer);
@@ -326,8 +328,8 @@ static void link_refused(struct mk_net_watch *w, const struct mk_peer *peer, uns
         mk_member_estranged(m, close, detail);
 }
 
-static void link_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
-                      const char *detail)
+static void group_link_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
+                            const char *detail)
 {
     (void)close;
     (void)detail;
@@ -335,7 +337,7 @@ static void link_down(struct mk_net_watch *w, const struct mk_peer *peer, unsign
 }
 
 /* A quote was judged, or counts no longer: whoever was admitted by it is judged again. */
-static void evidence_changed(struct mk_witness_watch *x, const struct mk_peer *peer)
+static void group_evidence_changed(struct mk_witness_watch *x, const struct mk_peer *peer)
 {
     struct mk_group *g = mk_container_of(x, struct mk_group, witness_watch);
     struct mk_member *m = mk_member_of_peer(g, peer);
@@ -363,20 +365,20 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     g->net = o->inner != NULL ? o->inner : net;
     g->outer = net;
     g->store = store;
-    g->turn.cb = turn_cb;
-    g->timer.cb = timer_cb;
+    g->turn.cb = group_turn_cb;
+    g->timer.cb = group_timer_cb;
     g->exec_expires_ms = UINT64_MAX;
     g->deadline_ms = UINT64_MAX;
-    init_lists(g);
-    copy_options(g, o);
+    group_init_lists(g);
+    group_copy_options(g, o);
     mk_entropy(e, &so.seed, sizeof so.seed);
     mk_entropy(e, &g->pending_table.seed, sizeof g->pending_table.seed);
     if (o->retain != NULL)
         so.retain = *o->retain;
     g->st = mk_state_new(&so);
-    g->serve_host =
-        (struct mk_serve_host){host_surfaces, host_judge,       host_epoch,  host_change,
-                               host_interest, host_certificate, host_lingers};
+    g->serve_host = (struct mk_serve_host){
+        group_host_surfaces, group_host_judge,       group_host_epoch,  group_host_change,
+        group_host_interest, group_host_certificate, group_host_lingers};
     mk_peers_open(g);
     mk_heads_open(g);
     mk_time_open(g);
@@ -384,7 +386,7 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
 }
 
 /* A snapshot whose bits have turned is damage of this group alone; nothing of it was used yet. */
-static int recover(struct mk_group *g, struct mk_fault *reterr)
+static int group_recover(struct mk_group *g, struct mk_fault *reterr)
 {
     struct mk_fault why = {{0}};
     int rv = mk_drive_recover(g, &why);
@@ -401,7 +403,7 @@ static int recover(struct mk_group *g, struct mk_fault *reterr)
     return 0;
 }
 
-static void scrubbed(void *arg, const char *why, bool in_log)
+static void group_scrubbed(void *arg, const char *why, bool in_log)
 {
     struct mk_group *g = arg;
 
@@ -413,7 +415,7 @@ static void scrubbed(void *arg, const char *why, bool in_log)
 }
 
 /* Is what is stored this machine's? */
-static int judge_written(struct mk_group *g, struct mk_fault *reterr)
+static int group_judge_written(struct mk_group *g, struct mk_fault *reterr)
 {
     const struct mk_machine_ops *ops = mk_state_machine(g->st)->ops;
     int rv = mk_written_check(g->disk, ops, reterr);
@@ -458,27 +460,27 @@ static int group_start(struct mk_group *g, struct mk_fault *reterr)
     if (g->founding_known) {
         rv = group_check_first_roster(g, reterr);
         if (rv == 0)
-            rv = judge_written(g, reterr);
+            rv = group_judge_written(g, reterr);
         if (rv == 0)
-            rv = recover(g, reterr);
+            rv = group_recover(g, reterr);
         if (rv != 0)
             return rv;
     }
     rv = mk_hub_join(g);
     if (rv != 0)
         return mk_fault(reterr, rv, "this process runs that deployment already");
-    mk_store_on_damage(g->disk, scrubbed, g);
-    g->net_watch.up = link_up;
-    g->net_watch.down = link_down;
-    g->net_watch.refused = link_refused;
+    mk_store_on_damage(g->disk, group_scrubbed, g);
+    g->net_watch.up = group_link_up;
+    g->net_watch.down = group_link_down;
+    g->net_watch.refused = group_link_refused;
     mk_net_watch(g->net, &g->net_watch);
     mk_group_wake(g);
     return 0;
 }
 
-static void watch_witness(struct mk_group *g, struct mk_witness *w)
+static void group_watch_witness(struct mk_group *g, struct mk_witness *w)
 {
-    g->witness_watch.changed = evidence_changed;
+    g->witness_watch.changed = group_evidence_changed;
     if (w != NULL)
         mk_witness_watch(w, &g->witness_watch);
 }
@@ -493,7 +495,7 @@ int mk_group_open(struct mk_env *e, struct mk_net *net, struct mk_store *store,
         mk_group_close(g);
         return rv;
     }
-    watch_witness(g, o->witness);
+    group_watch_witness(g, o->witness);
     *ret = g;
     return 0;
 }

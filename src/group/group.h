@@ -13,6 +13,8 @@
 #define GROUP_GROUP_H
 
 #include "net/net.h"
+#include "group/wire.h"
+#include "state/sessions.h"
 #include "store/store.h"
 #include "tickets/wallet.h"
 #include "witness/witness.h"
@@ -23,11 +25,9 @@
 
 struct mk_group;
 
-#define MK_SESSIONS_MAX 65536u      /* a group remembers */
-#define MK_SESSION_LIFE_MS 3600000u /* of machine time */
-#define MK_EXECUTING_MAX 4096u      /* commands of one client conversation in flight */
-#define MK_PROPOSED_MAX (8u << 20)  /* bytes proposed and not yet applied; above it, "full" */
-#define MK_FOLLOWERS_MAX 1024u      /* reader conversations of one group */
+#define MK_EXECUTING_MAX 4096u     /* commands of one client conversation in flight */
+#define MK_PROPOSED_MAX (8u << 20) /* bytes proposed and not yet applied; above it, "full" */
+#define MK_FOLLOWERS_MAX 1024u     /* reader conversations of one group */
 
 struct mk_group_options {
     struct mk_id deployment; /* organism_id or module_id */
@@ -302,6 +302,12 @@ struct mk_group_check {
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret);
 /** A state hash over machine, sessions, time and surfaces at `applied` (tests, on demand). */
 struct mk_id mk_group_state_hash(struct mk_group *g);
+
+/** Proposes the retirement; a follower passes it on. 0: on its way; MK_ENOTLEADER; as
+ * mk_retire_check(). */
+int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fault *reterr);
+/** As mk_state_marker() and mk_state_over(). */
+struct mk_bytes mk_group_marker(const struct mk_group *g, bool *ret_over);
 
 /* --- pieces shared with replay: apply a committed log without a group ----------------------- */
 struct mk_state; /* see state.h: machine + surfaces + sessions + time, from the log alone */

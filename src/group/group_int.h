@@ -27,8 +27,8 @@
 #include "group/group.h"
 #include "group/hub.h"
 #include "group/serve.h"
-#include "group/state.h"
-#include "group/table.h"
+#include "state/state.h"
+#include "state/table.h"
 #include "group/wire.h"
 
 #define MK_OUTBOX_MAX                                                                             \

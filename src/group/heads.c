@@ -27,21 +27,14 @@
 #define BUSY_NS \
     (2500u * 1000u) /* less than the 3 ms after which an idle leader tells of a commit */
 
-static struct mk_kept_signature *kept_of(struct mk_group *g, unsigned surface, unsigned member,
-                                         unsigned i)
+static struct mk_kept_signature *heads_kept_of(struct mk_group *g, unsigned surface,
+                                               unsigned member, unsigned i)
 {
     return &g->seals[surface].kept[member * MK_SIGNATURES_KEPT + i];
 }
 
-static bool head_equal(const struct mk_head *a, const struct mk_head *b)
-{
-    return a->index == b->index && a->time_ms == b->time_ms && a->epoch == b->epoch &&
-           mk_id_eq(&a->surface, &b->surface) && mk_id_eq(&a->commit, &b->commit) &&
-           mk_id_eq(&a->state, &b->state) && mk_id_eq(&a->deployment, &b->deployment);
-}
-
 /* Its signature counts for heads of the present epoch. */
-static bool counts(const struct mk_group *g, unsigned member)
+static bool heads_counts(const struct mk_group *g, unsigned member)
 {
     return g->members[member]->used && g->members[member]->in_roster;
 }
@@ -54,26 +47,26 @@ static bool head_newer(const struct mk_head *a, const struct mk_head *b)
     return a->index != b->index ? a->index > b->index : a->time_ms > b->time_ms;
 }
 
-static struct mk_kept_signature *kept_find(struct mk_group *g, unsigned surface, unsigned member,
-                                           const struct mk_head *h)
+static struct mk_kept_signature *heads_kept_find(struct mk_group *g, unsigned surface,
+                                                 unsigned member, const struct mk_head *h)
 {
     for (unsigned i = 0; i < MK_SIGNATURES_KEPT; i++) {
-        struct mk_kept_signature *k = kept_of(g, surface, member, i);
+        struct mk_kept_signature *k = heads_kept_of(g, surface, member, i);
 
-        if (k->have && head_equal(&k->head, h))
+        if (k->have && mk_head_eq(&k->head, h))
             return k;
     }
     return NULL;
 }
 
-static void keep(struct mk_group *g, unsigned surface, unsigned member, const struct mk_head *h,
-                 const struct mk_signature *s, bool verified)
+static void heads_keep(struct mk_group *g, unsigned surface, unsigned member,
+                       const struct mk_head *h, const struct mk_signature *s, bool verified)
 {
     unsigned *n = &g->seals[surface].kept_n[member];
 
-    if (kept_find(g, surface, member, h) != NULL)
+    if (heads_kept_find(g, surface, member, h) != NULL)
         return;
-    *kept_of(g, surface, member, *n % MK_SIGNATURES_KEPT) =
+    *heads_kept_of(g, surface, member, *n % MK_SIGNATURES_KEPT) =
         (struct mk_kept_signature){true, verified, *h, *s};
     ++*n;
 }
@@ -81,8 +74,8 @@ static void keep(struct mk_group *g, unsigned surface, unsigned member, const st
 /* --- conflicts ---------------------------------------------------------------------------- */
 
 /* Slots are in no order, the signatures of a certificate are sorted by peer. */
-static void put_sorted(struct mk_peer_signature *v, size_t *n, const struct mk_peer *peer,
-                       const struct mk_signature *s)
+static void heads_put_sorted(struct mk_peer_signature *v, size_t *n, const struct mk_peer *peer,
+                             const struct mk_signature *s)
 {
     size_t at = (*n)++;
 
@@ -91,28 +84,28 @@ static void put_sorted(struct mk_peer_signature *v, size_t *n, const struct mk_p
     v[at] = (struct mk_peer_signature){*peer, *s};
 }
 
-static void put_signers(struct mk_group *g, unsigned surface, const struct mk_head *h,
-                        struct mk_certificate *ret)
+static void heads_put_signers(struct mk_group *g, unsigned surface, const struct mk_head *h,
+                              struct mk_certificate *ret)
 {
     struct mk_peer_signature v[MK_ROSTER_MAX];
     size_t n = 0;
 
     for (unsigned m = 0; m < g->n_members; m++) {
-        struct mk_kept_signature *k = kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
-        if (k == NULL || !counts(g, m))
+        if (k == NULL || !heads_counts(g, m))
             continue;
         if (!k->verified && mk_head_verify(h, &g->members[m]->peer, &k->signature) != 0)
             continue;
         k->verified = true;
-        put_sorted(v, &n, &g->members[m]->peer, &k->signature);
+        heads_put_sorted(v, &n, &g->members[m]->peer, &k->signature);
     }
     ret->head = *h;
     ret->signatures.v = mk_arena_copy(&g->conflict_mem, v, n * sizeof *v);
     ret->signatures.n = n;
 }
 
-static void find_guilty(struct mk_group *g)
+static void heads_find_guilty(struct mk_group *g)
 {
     const struct mk_peer_signatures *a = &g->conflict[0].signatures,
                                     *b = &g->conflict[1].signatures;
@@ -127,8 +120,8 @@ static void find_guilty(struct mk_group *g)
     g->guilty.n = n;
 }
 
-static void conflict(struct mk_group *g, unsigned surface, unsigned member,
-                     struct mk_kept_signature *theirs, const struct mk_head *ours)
+static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member,
+                           struct mk_kept_signature *theirs, const struct mk_head *ours)
 {
     if (mk_head_verify(&theirs->head, &g->members[member]->peer, &theirs->signature) != 0) {
         theirs->have = false;
@@ -136,9 +129,9 @@ static void conflict(struct mk_group *g, unsigned surface, unsigned member,
     }
     theirs->verified = true;
     g->conflicted = true;
-    put_signers(g, surface, &theirs->head, &g->conflict[0]);
-    put_signers(g, surface, ours, &g->conflict[1]);
-    find_guilty(g);
+    heads_put_signers(g, surface, &theirs->head, &g->conflict[0]);
+    heads_put_signers(g, surface, ours, &g->conflict[1]);
+    heads_find_guilty(g);
     if (g->conflict[0].signatures.n >= mk_roster_majority(&g->roster)) {
         mk_group_fail(g, MK_ECONFLICT, "a majority signed another history than this member has");
         return;
@@ -150,8 +143,8 @@ static void conflict(struct mk_group *g, unsigned surface, unsigned member,
 }
 
 /* Compares what a member signed with what we computed or committed at that index. */
-static void check_conflict(struct mk_group *g, unsigned surface, unsigned member,
-                           struct mk_kept_signature *k)
+static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned member,
+                                 struct mk_kept_signature *k)
 {
     struct mk_seal *seal = &g->seals[surface];
     const struct mk_surface *s = &mk_state_surfaces(g->st)->v[surface];
@@ -162,34 +155,34 @@ static void check_conflict(struct mk_group *g, unsigned surface, unsigned member
 
         if (o->index == k->head.index && o->epoch == k->head.epoch &&
             (!mk_id_eq(&o->commit, &k->head.commit) || !mk_id_eq(&o->state, &k->head.state))) {
-            conflict(g, surface, member, k, o);
+            heads_conflict(g, surface, member, k, o);
             return;
         }
     }
     if (k->head.index == 0 || k->head.index > s->index || k->head.epoch != g->roster.epoch ||
         mk_surface_commit_at(s, k->head.index, &c) != 0 || mk_id_eq(&c.hash, &k->head.commit))
         return;
-    conflict(g, surface, member, k,
-             &(struct mk_head){g->deployment, g->roster.epoch, s->id, c.index, c.hash, MK_ZERO_ID,
-                               mk_state_time_ms(g->st)});
+    heads_conflict(g, surface, member, k,
+                   &(struct mk_head){g->deployment, g->roster.epoch, s->id, c.index, c.hash,
+                                     MK_ZERO_ID, mk_state_time_ms(g->st)});
 }
 
 /* --- certificates --------------------------------------------------------------------------- */
 
 /* Verifies what is needed; how many good signatures there are, at most the majority. */
-static unsigned verify_some(struct mk_group *g, unsigned surface, const struct mk_head *h)
+static unsigned heads_verify_some(struct mk_group *g, unsigned surface, const struct mk_head *h)
 {
     unsigned good = 0, majority = (unsigned)mk_roster_majority(&g->roster);
 
     for (unsigned m = 0; m < g->n_members; m++) {
-        struct mk_kept_signature *k = kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
-        good += k != NULL && k->verified && counts(g, m);
+        good += k != NULL && k->verified && heads_counts(g, m);
     }
     for (unsigned m = 0; m < g->n_members && good < majority; m++) {
-        struct mk_kept_signature *k = kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
-        if (k == NULL || k->verified || !counts(g, m))
+        if (k == NULL || k->verified || !heads_counts(g, m))
             continue;
         k->verified = mk_head_verify(h, &g->members[m]->peer, &k->signature) == 0;
         k->have = k->verified;
@@ -198,25 +191,25 @@ static unsigned verify_some(struct mk_group *g, unsigned surface, const struct m
     return good;
 }
 
-static unsigned count(struct mk_group *g, unsigned surface, const struct mk_head *h)
+static unsigned heads_count(struct mk_group *g, unsigned surface, const struct mk_head *h)
 {
     unsigned n = 0;
 
     for (unsigned m = 0; m < g->n_members; m++)
-        n += counts(g, m) && kept_find(g, surface, m, h) != NULL;
+        n += heads_counts(g, m) && heads_kept_find(g, surface, m, h) != NULL;
     return n;
 }
 
-static void certify(struct mk_group *g, unsigned surface, const struct mk_head *h)
+static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_head *h)
 {
     struct mk_seal *seal = &g->seals[surface];
     size_t n = 0;
 
     for (unsigned m = 0; m < g->n_members; m++) {
-        struct mk_kept_signature *k = kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
-        if (k != NULL && k->verified && counts(g, m))
-            put_sorted(seal->signatures, &n, &g->members[m]->peer, &k->signature);
+        if (k != NULL && k->verified && heads_counts(g, m))
+            heads_put_sorted(seal->signatures, &n, &g->members[m]->peer, &k->signature);
     }
     seal->certificate = (struct mk_certificate){*h, {seal->signatures, n}};
     seal->has_certificate = true;
@@ -241,8 +234,9 @@ void mk_heads_assemble(struct mk_group *g, unsigned surface)
 
         if (seal->has_certificate && !head_newer(&h, &seal->certificate.head))
             return;
-        if (count(g, surface, &h) >= majority && verify_some(g, surface, &h) >= majority) {
-            certify(g, surface, &h);
+        if (heads_count(g, surface, &h) >= majority &&
+            heads_verify_some(g, surface, &h) >= majority) {
+            heads_certify(g, surface, &h);
             return;
         }
     }
@@ -275,8 +269,8 @@ void mk_heads_turn(struct mk_group *g)
 
 /* --- signing ---------------------------------------------------------------------------------- */
 
-static void add_signature(struct mk_head_signature *v, size_t *n, const struct mk_head *h,
-                          const struct mk_signature *s)
+static void heads_add_signature(struct mk_head_signature *v, size_t *n, const struct mk_head *h,
+                                const struct mk_signature *s)
 {
     v[*n].head = *h;
     v[*n].signature = *s;
@@ -285,14 +279,14 @@ static void add_signature(struct mk_head_signature *v, size_t *n, const struct m
 
 /* A leader has its own signature where clients ask for certificates, and speaks to all within
  * NUDGE_NS. A follower that writes entries will soon answer for some more. */
-static bool may_wait(struct mk_group *g, const struct mk_member *to)
+static bool heads_may_wait(struct mk_group *g, const struct mk_member *to)
 {
     return mk_group_leads(g) || to != mk_member_leader(g) || !mk_list_empty(&g->persists) ||
            mk_now(g->env) < g->persisted_ns + BUSY_NS;
 }
 
-static void send_signatures(struct mk_group *g, struct mk_member *to,
-                            const struct mk_head_signature *v, size_t n)
+static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
+                                  const struct mk_head_signature *v, size_t n)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Signatures, .u.signatures = {v, n}};
 
@@ -303,14 +297,14 @@ static void send_signatures(struct mk_group *g, struct mk_member *to,
 
         if (i == g->self || (to != NULL && m != to))
             continue;
-        if (to == NULL && may_wait(g, m))
+        if (to == NULL && heads_may_wait(g, m))
             mk_member_send_late(m, &msg);
         else
             mk_member_send(m, &msg);
     }
 }
 
-static size_t sign_surface(struct mk_group *g, unsigned surface, struct mk_head_signature *v)
+static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk_head_signature *v)
 {
     struct mk_seal *seal = &g->seals[surface];
     size_t n = 0;
@@ -323,20 +317,20 @@ static size_t sign_surface(struct mk_group *g, unsigned surface, struct mk_head_
 
         mk_head_sign(g->key, h, &s);
         g->n_signed++;
-        keep(g, surface, g->self, h, &s, true);
-        add_signature(v, &n, h, &s);
+        heads_keep(g, surface, g->self, h, &s, true);
+        heads_add_signature(v, &n, h, &s);
         if (MK_PLANTED(SIGNED_TWICE) && g->self == 0 && h->index % 16 == 0 && n == 1) {
             struct mk_head other = *h;
 
             other.commit.b[0] ^= 1;
             mk_head_sign(g->key, &other, &s);
-            add_signature(v, &n, &other, &s);
+            heads_add_signature(v, &n, &other, &s);
         }
     }
     return n;
 }
 
-static void sign_due(struct mk_timer *t)
+static void heads_sign_due(struct mk_timer *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, sign_timer);
     struct mk_head_signature v[MK_SIGNATURES_KEPT + 1];
@@ -347,9 +341,9 @@ static void sign_due(struct mk_timer *t)
     if (g->state == MK_GROUP_FAILED)
         return; /* a majority signed another one */
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        size_t n = sign_surface(g, i, v);
+        size_t n = heads_sign_surface(g, i, v);
 
-        send_signatures(g, NULL, v, n);
+        heads_send_signatures(g, NULL, v, n);
         if (n > 0 && g->seals[i].interest > 0)
             mk_heads_assemble(g, i);
     }
@@ -357,29 +351,29 @@ static void sign_due(struct mk_timer *t)
 
 /* A member that came with an empty disk does not know what it signed before: it signs
  * nothing up to the highest index that a majority reports. */
-static bool may_sign(struct mk_group *g)
+static bool heads_may_sign(struct mk_group *g)
 {
     unsigned reports = 0, others = (unsigned)g->roster.peers.n, need;
     uint64_t highest = 0;
 
     if (!g->sign_wait)
-        return counts(g, g->self);
+        return heads_counts(g, g->self);
     for (unsigned i = 0; i < g->n_members; i++) {
         const struct mk_member *m = g->members[i];
 
-        if (i == g->self || !counts(g, i) || !m->reported)
+        if (i == g->self || !heads_counts(g, i) || !m->reported)
             continue;
         reports++;
         if (m->highest_signed > highest)
             highest = m->highest_signed;
     }
     need = (unsigned)mk_roster_majority(&g->roster);
-    if (counts(g, g->self))
+    if (heads_counts(g, g->self))
         others--;
     if (reports < (need < others ? need : others) || mk_state_index(g->st) <= highest)
         return false;
     mk_found_joined(g);
-    return counts(g, g->self);
+    return heads_counts(g, g->self);
 }
 
 /* The heads of the last mark: computed before the state moves on, but not before those
@@ -392,7 +386,7 @@ void mk_heads_settle(struct mk_group *g)
     if (surfaces == 0)
         return;
     g->marked = 0;
-    old = mk_state_index(g->st) <= g->caught_up || !may_sign(g);
+    old = mk_state_index(g->st) <= g->caught_up || !heads_may_sign(g);
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
         struct mk_seal *seal = &g->seals[i];
         struct mk_head *h = &seal->own[seal->n_own % MK_SIGNATURES_KEPT];
@@ -408,8 +402,9 @@ void mk_heads_settle(struct mk_group *g)
         seal->n_own++;
         for (unsigned m = 0; m < g->n_members; m++)
             for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-                if (kept_of(g, i, m, k)->have && kept_of(g, i, m, k)->head.index == h->index)
-                    check_conflict(g, i, m, kept_of(g, i, m, k));
+                if (heads_kept_of(g, i, m, k)->have &&
+                    heads_kept_of(g, i, m, k)->head.index == h->index)
+                    heads_check_conflict(g, i, m, heads_kept_of(g, i, m, k));
     }
     if (!old)
         g->highest_signed = mk_state_index(g->st);
@@ -417,7 +412,7 @@ void mk_heads_settle(struct mk_group *g)
 
 /* A leader that has answered waits for its clients' next commands, and signs while those are on
  * their way to the disks; unless somebody waits for a certificate. */
-static bool may_sign_late(struct mk_group *g, uint64_t surfaces)
+static bool heads_may_sign_late(struct mk_group *g, uint64_t surfaces)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
         if ((surfaces >> i & 1) != 0 && g->seals[i].interest > 0)
@@ -429,10 +424,10 @@ void mk_heads_marked(struct mk_group *g, uint64_t surfaces)
 {
     MK_ASSERT(g->marked == 0);
     g->marked = surfaces;
-    g->sign_timer.cb = sign_due;
+    g->sign_timer.cb = heads_sign_due;
     if (!g->sign_timer.armed)
         mk_timer_start(g->env, &g->sign_timer,
-                       mk_now(g->env) + (may_sign_late(g, surfaces) ? SIGN_LATE_NS : 0));
+                       mk_now(g->env) + (heads_may_sign_late(g, surfaces) ? SIGN_LATE_NS : 0));
 }
 
 void mk_heads_hurry(struct mk_group *g)
@@ -451,11 +446,11 @@ void mk_heads_greet(struct mk_group *g, struct mk_member *m)
 
         if (seal->signed_n == 0)
             continue;
-        k = kept_find(g, i, g->self, &seal->own[(seal->signed_n - 1) % MK_SIGNATURES_KEPT]);
+        k = heads_kept_find(g, i, g->self, &seal->own[(seal->signed_n - 1) % MK_SIGNATURES_KEPT]);
         if (k == NULL)
             continue;
-        add_signature(v, &n, &k->head, &k->signature);
-        send_signatures(g, m, v, n);
+        heads_add_signature(v, &n, &k->head, &k->signature);
+        heads_send_signatures(g, m, v, n);
     }
 }
 
@@ -478,8 +473,8 @@ void mk_heads_epoch(struct mk_group *g)
         seal->n_own = seal->signed_n = 0;
         for (unsigned m = 0; m < g->n_members; m++)
             for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-                if (kept_of(g, i, m, k)->head.epoch < g->roster.epoch)
-                    kept_of(g, i, m, k)->have = false;
+                if (heads_kept_of(g, i, m, k)->head.epoch < g->roster.epoch)
+                    heads_kept_of(g, i, m, k)->have = false;
     }
 }
 
@@ -494,13 +489,13 @@ void mk_heads_slot_free(struct mk_group *g, unsigned member)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
         for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-            kept_of(g, i, member, k)->have = false;
+            heads_kept_of(g, i, member, k)->have = false;
 }
 
 /* --- receiving ----------------------------------------------------------------------------------
  */
 
-static int surface_of(struct mk_group *g, const struct mk_head *h)
+static int heads_surface_of(struct mk_group *g, const struct mk_head *h)
 {
     const struct mk_surfaces *s = mk_state_surfaces(g->st);
 
@@ -518,15 +513,15 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
 {
     for (size_t i = 0; i < signatures->n; i++) {
         const struct mk_head_signature *s = &signatures->v[i];
-        int surface = surface_of(g, &s->head);
+        int surface = heads_surface_of(g, &s->head);
         struct mk_kept_signature *k;
 
         if (surface < 0)
             continue;
-        keep(g, (unsigned)surface, m->i, &s->head, &s->signature, false);
-        k = kept_find(g, (unsigned)surface, m->i, &s->head);
+        heads_keep(g, (unsigned)surface, m->i, &s->head, &s->signature, false);
+        k = heads_kept_find(g, (unsigned)surface, m->i, &s->head);
         if (k != NULL && !k->verified && s->head.epoch == g->roster.epoch)
-            check_conflict(g, (unsigned)surface, m->i, k);
+            heads_check_conflict(g, (unsigned)surface, m->i, k);
         if (g->seals[surface].interest > 0) {
             g->seals[surface].ask = true;
             mk_group_wake(g);

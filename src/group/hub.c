@@ -14,7 +14,7 @@
 #define HUB_CHANGES_MAX 32u
 
 /* Ours alone are in the table: who asks for others cannot fill it. */
-static uint64_t id_hash(const struct mk_id *id)
+static uint64_t hub_id_hash(const struct mk_id *id)
 {
     uint64_t h;
 
@@ -24,7 +24,7 @@ static uint64_t id_hash(const struct mk_id *id)
 
 struct mk_group *mk_hub_find(struct mk_hub *h, const struct mk_id *deployment)
 {
-    struct mk_table_node *n = mk_table_first(&h->by_deployment, id_hash(deployment));
+    struct mk_table_node *n = mk_table_first(&h->by_deployment, hub_id_hash(deployment));
 
     for (; n != NULL; n = mk_table_next(n)) {
         struct mk_group *g = mk_container_of(n, struct mk_group, of_table);
@@ -67,7 +67,7 @@ static struct mk_group *hub_find_served(struct mk_hub *h, const struct mk_id *de
     return g != NULL ? g : hub_find_door(h, deployment);
 }
 
-static unsigned not_here(const struct mk_group *g, char detail[MK_REASON_MAX])
+static unsigned hub_not_here(const struct mk_group *g, char detail[MK_REASON_MAX])
 {
     char hex[MK_ID_HEX];
 
@@ -78,7 +78,7 @@ static unsigned not_here(const struct mk_group *g, char detail[MK_REASON_MAX])
 }
 
 /** What is run here of that component; NULL: nothing. */
-static const struct mk_id *runs_of(const struct mk_hub *h, const struct mk_id *stable_id)
+static const struct mk_id *hub_runs_of(const struct mk_hub *h, const struct mk_id *stable_id)
 {
     mk_list_each(at, &h->groups)
     {
@@ -98,10 +98,10 @@ static const struct mk_id *runs_of(const struct mk_hub *h, const struct mk_id *s
 }
 
 /** stable_id NULL: not known; else what is run of it is named. */
-static unsigned no_such(const struct mk_hub *h, const struct mk_id *asked,
-                        const struct mk_id *stable_id, char detail[MK_REASON_MAX])
+static unsigned hub_no_such(const struct mk_hub *h, const struct mk_id *asked,
+                            const struct mk_id *stable_id, char detail[MK_REASON_MAX])
 {
-    const struct mk_id *actual = stable_id != NULL ? runs_of(h, stable_id) : NULL;
+    const struct mk_id *actual = stable_id != NULL ? hub_runs_of(h, stable_id) : NULL;
     char hex[MK_ID_HEX], other[MK_ID_HEX];
 
     mk_id_hex(asked, hex);
@@ -115,7 +115,7 @@ static unsigned no_such(const struct mk_hub *h, const struct mk_id *asked,
 }
 
 /* One that is of the roster no more, or not yet, serves nobody. */
-static bool is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
+static bool hub_is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
 {
     if (g->state != MK_GROUP_OUTSIDE)
         return false;
@@ -124,14 +124,14 @@ static bool is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
     return true;
 }
 
-static unsigned malformed(const struct mk_fault *f, char detail[MK_REASON_MAX])
+static unsigned hub_malformed(const struct mk_fault *f, char detail[MK_REASON_MAX])
 {
     snprintf(detail, MK_REASON_MAX, "first message: %.200s", f->text);
     return MK_CLOSE_MALFORMED;
 }
 
-static unsigned accept_group(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                             char detail[MK_REASON_MAX])
+static unsigned hub_accept_group(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                 char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, group);
     struct mk_arena arena = {0};
@@ -141,21 +141,21 @@ static unsigned accept_group(struct mk_service *s, struct mk_conv *c, struct mk_
     unsigned close;
 
     if (mk_decode(&m, &mk_member_message_type, first, &arena, &f) != 0)
-        close = malformed(&f, detail);
+        close = hub_malformed(&f, detail);
     else if (m.tag != mk_member_message_Hello)
         close = MK_CLOSE_MALFORMED;
     else if ((g = hub_find_door(h, &m.u.hello.deployment)) != NULL)
-        close = not_here(g, detail);
+        close = hub_not_here(g, detail);
     else if ((g = mk_hub_find(h, &m.u.hello.deployment)) == NULL)
-        close = no_such(h, &m.u.hello.deployment, NULL, detail);
+        close = hub_no_such(h, &m.u.hello.deployment, NULL, detail);
     else
         close = mk_peers_accept(g, c, &m.u.hello, detail);
     mk_arena_done(&arena);
     return close;
 }
 
-static unsigned accept_roster(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                              char detail[MK_REASON_MAX])
+static unsigned hub_accept_roster(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                  char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, roster);
     struct mk_arena arena = {0};
@@ -165,13 +165,13 @@ static unsigned accept_roster(struct mk_service *s, struct mk_conv *c, struct mk
     unsigned close;
 
     if (mk_decode(&m, &mk_roster_message_type, first, &arena, &f) != 0)
-        close = malformed(&f, detail);
+        close = hub_malformed(&f, detail);
     else if (m.tag != mk_roster_message_Known)
         close = MK_CLOSE_MALFORMED;
     else if ((g = hub_find_door(h, &m.u.known.deployment)) != NULL)
-        close = not_here(g, detail);
+        close = hub_not_here(g, detail);
     else if ((g = mk_hub_find(h, &m.u.known.deployment)) == NULL)
-        close = no_such(h, &m.u.known.deployment, NULL, detail);
+        close = hub_no_such(h, &m.u.known.deployment, NULL, detail);
     else
         close = mk_lineage_accept(g, c, &m.u.known, detail);
     mk_arena_done(&arena);
@@ -180,8 +180,8 @@ static unsigned accept_roster(struct mk_service *s, struct mk_conv *c, struct mk
 
 /* Anybody may have the roster changes after an epoch: a client needs them to find the members that
  * judge its tickets (node/succession.c). */
-static unsigned accept_rosters(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                               char detail[MK_REASON_MAX])
+static unsigned hub_accept_rosters(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                   char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, rosters);
     struct mk_arena arena = {0};
@@ -192,10 +192,10 @@ static unsigned accept_rosters(struct mk_service *s, struct mk_conv *c, struct m
 
     mk_arena_done(&arena);
     if (rv != 0)
-        return malformed(&f, detail);
+        return hub_malformed(&f, detail);
     g = hub_find_served(h, &known.deployment);
     if (g == NULL)
-        return no_such(h, &known.deployment, NULL, detail);
+        return hub_no_such(h, &known.deployment, NULL, detail);
     for (unsigned i = 1; i <= HUB_CHANGES_MAX && rv == 0; i++) {
         struct mk_roster_change change;
         struct mk_buf b = {0};
@@ -211,8 +211,8 @@ static unsigned accept_rosters(struct mk_service *s, struct mk_conv *c, struct m
     return 0;
 }
 
-static unsigned accept_exec(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                            char detail[MK_REASON_MAX])
+static unsigned hub_accept_exec(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, exec);
     struct mk_arena arena = {0};
@@ -222,10 +222,10 @@ static unsigned accept_exec(struct mk_service *s, struct mk_conv *c, struct mk_b
     unsigned close;
 
     if (mk_decode(&hello, &mk_exec_hello_type, first, &arena, &f) != 0)
-        close = malformed(&f, detail);
+        close = hub_malformed(&f, detail);
     else if ((g = hub_find_served(h, &hello.deployment)) == NULL)
-        close = no_such(h, &hello.deployment, &hello.stable_id, detail);
-    else if (is_outside(g, detail))
+        close = hub_no_such(h, &hello.deployment, &hello.stable_id, detail);
+    else if (hub_is_outside(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
         close = mk_exec_accept(g, c, &hello, detail);
@@ -233,8 +233,8 @@ static unsigned accept_exec(struct mk_service *s, struct mk_conv *c, struct mk_b
     return close;
 }
 
-static unsigned accept_surface(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                               char detail[MK_REASON_MAX])
+static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                   char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, surface);
     struct mk_arena arena = {0};
@@ -245,12 +245,12 @@ static unsigned accept_surface(struct mk_service *s, struct mk_conv *c, struct m
     unsigned close;
 
     if (mk_decode(&hello, &mk_surface_hello_type, first, &arena, &f) != 0)
-        close = malformed(&f, detail);
+        close = hub_malformed(&f, detail);
     else if ((r = hub_find_reader(h, &hello.deployment)) != NULL)
         close = mk_serve_accept(r->serve, c, &hello, detail);
     else if ((g = hub_find_served(h, &hello.deployment)) == NULL)
-        close = no_such(h, &hello.deployment, &hello.stable_id, detail);
-    else if (is_outside(g, detail))
+        close = hub_no_such(h, &hello.deployment, &hello.stable_id, detail);
+    else if (hub_is_outside(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
         close = mk_serve_accept(g->serve, c, &hello, detail);
@@ -268,11 +268,11 @@ static struct mk_hub *hub_new(struct mk_env *env, struct mk_net *net)
     mk_list_init(&h->readers);
     mk_list_init(&h->doors);
     mk_list_init(&h->candidacies);
-    h->group = (struct mk_service){.proto = "group", .accept = accept_group};
-    h->roster = (struct mk_service){.proto = "roster", .accept = accept_roster};
-    h->rosters = (struct mk_service){.proto = "rosters", .accept = accept_rosters};
-    h->exec = (struct mk_service){.proto = "exec", .accept = accept_exec};
-    h->surface = (struct mk_service){.proto = "surface", .accept = accept_surface};
+    h->group = (struct mk_service){.proto = "group", .accept = hub_accept_group};
+    h->roster = (struct mk_service){.proto = "roster", .accept = hub_accept_roster};
+    h->rosters = (struct mk_service){.proto = "rosters", .accept = hub_accept_rosters};
+    h->exec = (struct mk_service){.proto = "exec", .accept = hub_accept_exec};
+    h->surface = (struct mk_service){.proto = "surface", .accept = hub_accept_surface};
     MK_ASSERT(mk_net_serve(net, &h->group) == 0);
     MK_ASSERT(mk_net_serve(net, &h->roster) == 0);
     MK_ASSERT(mk_net_serve(net, &h->rosters) == 0);
@@ -289,7 +289,7 @@ static struct mk_hub *hub_of(struct mk_env *env, struct mk_net *net)
     return served == NULL ? hub_new(env, net) : mk_container_of(served, struct mk_hub, group);
 }
 
-static int open_door(struct mk_group *g)
+static int hub_open_door(struct mk_group *g)
 {
     struct mk_hub *h = hub_of(g->env, g->outer);
 
@@ -308,8 +308,8 @@ int mk_hub_join(struct mk_group *g)
         return MK_EEXISTS;
     g->hub = h;
     mk_list_add_tail(&h->groups, &g->of_hub);
-    mk_table_add(&h->by_deployment, &g->of_table, id_hash(&g->deployment));
-    return g->outer == g->net ? 0 : open_door(g);
+    mk_table_add(&h->by_deployment, &g->of_table, hub_id_hash(&g->deployment));
+    return g->outer == g->net ? 0 : hub_open_door(g);
 }
 
 int mk_hub_add_reader(struct mk_env *e, struct mk_net *net, struct mk_hub_reader *r)

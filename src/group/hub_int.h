@@ -4,7 +4,7 @@
 
 #include "env/env.h"
 #include "group/hub.h"
-#include "group/table.h"
+#include "state/table.h"
 
 struct mk_hub {
     struct mk_env *env;

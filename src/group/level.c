@@ -18,7 +18,7 @@
 
 #define AGAIN_NS MK_S
 
-static void propose(struct mk_group *g, const struct mk_logged *e)
+static void level_propose(struct mk_group *g, const struct mk_logged *e)
 {
     struct mk_buf b = {0};
 
@@ -29,7 +29,7 @@ static void propose(struct mk_group *g, const struct mk_logged *e)
 }
 
 /* Of the roster, or still of the configuration: it is given the log. */
-static bool takes_part(const struct mk_group *g, const struct mk_member *m)
+static bool level_takes_part(const struct mk_group *g, const struct mk_member *m)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->raft);
 
@@ -38,14 +38,14 @@ static bool takes_part(const struct mk_group *g, const struct mk_member *m)
 }
 
 /* The first peer that must know the next protocol and, as far as we know, does not. */
-static const struct mk_member *behind(const struct mk_group *g, uint16_t next)
+static const struct mk_member *level_behind(const struct mk_group *g, uint16_t next)
 {
     if (g->raft == NULL)
         return NULL;
     for (unsigned i = 0; i < g->n_members; i++) {
         const struct mk_member *m = g->members[i];
 
-        if (i != g->self && takes_part(g, m) && (!m->up || m->newest < next))
+        if (i != g->self && level_takes_part(g, m) && (!m->up || m->newest < next))
             return m;
     }
     return NULL;
@@ -58,14 +58,15 @@ void mk_level_turn(struct mk_group *g)
     uint64_t now = mk_now(g->env);
 
     if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) || now < g->level_ns ||
-        !mk_consensus_ready(g->raft) || mk_state_founding(g->st) == NULL || behind(g, level + 1))
+        !mk_consensus_ready(g->raft) || mk_state_founding(g->st) == NULL ||
+        level_behind(g, level + 1))
         return;
     g->level_ns = now + AGAIN_NS;
     /* All steps in one batch, so that a new committee takes the newest commands at once. */
     do
-        propose(g, &e);
+        level_propose(g, &e);
     while (++e.u.level.protocol <= mk_net_protocols(g->net).newest &&
-           behind(g, e.u.level.protocol) == NULL);
+           level_behind(g, e.u.level.protocol) == NULL);
 }
 
 uint64_t mk_level_deadline(const struct mk_group *g)
@@ -73,7 +74,7 @@ uint64_t mk_level_deadline(const struct mk_group *g)
     uint16_t level = mk_state_level(g->st);
 
     if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) || g->level_ns == 0 ||
-        behind(g, level + 1))
+        level_behind(g, level + 1))
         return UINT64_MAX;
     return g->level_ns;
 }
@@ -129,7 +130,7 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
     char hex[MK_ID_HEX];
 
     if (mk_state_level(g->st) < MK_PROTOCOL_CHECK) {
-        late = behind(g, MK_PROTOCOL_CHECK);
+        late = level_behind(g, MK_PROTOCOL_CHECK);
         return mk_fault(reterr, MK_ENOTSUP,
                         "the group works at protocol %u, checks came with %u%s%.8s%s",
                         mk_state_level(g->st), MK_PROTOCOL_CHECK, late != NULL ? "; node " : "",
@@ -139,7 +140,7 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
                                      : " is away");
     }
     if (mk_group_leads(g))
-        propose(g, &e);
+        level_propose(g, &e);
     else if (leader == NULL || leader->newest < MK_PROTOCOL_CHECK || !mk_member_send(leader, &msg))
         return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");
     return 0;

@@ -48,7 +48,7 @@ struct mk_showing {
     uint64_t until_ns;
 };
 
-static uint64_t epoch_of(const struct mk_group *g)
+static uint64_t lineage_epoch_of(const struct mk_group *g)
 {
     return mk_reseat_epoch(g);
 }
@@ -66,7 +66,7 @@ bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, u
         *ret = *applied;
         return true;
     }
-    if (g->raft == NULL || epoch < g->roster.epoch || epoch > epoch_of(g))
+    if (g->raft == NULL || epoch < g->roster.epoch || epoch > lineage_epoch_of(g))
         return false;
     for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_consensus_entry(g->raft, i)) != NULL;
          i++) {
@@ -84,7 +84,7 @@ bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, u
 
 /* --- who it is ------------------------------------------------------------------------ */
 
-static bool was_of(const struct mk_group *g, const struct mk_peer *peer)
+static bool lineage_was_of(const struct mk_group *g, const struct mk_peer *peer)
 {
     const struct mk_roster_change *c;
     uint64_t last = mk_state_roster(g->st)->epoch;
@@ -103,7 +103,7 @@ static bool was_of(const struct mk_group *g, const struct mk_peer *peer)
 /* --- ends ----------------------------------------------------------------------------- */
 
 /* Kept for the status: by whom, and what. */
-static void note(struct mk_group *g, const struct mk_peer *peer, const char *what)
+static void lineage_note(struct mk_group *g, const struct mk_peer *peer, const char *what)
 {
     char hex[MK_ID_HEX];
 
@@ -112,7 +112,7 @@ static void note(struct mk_group *g, const struct mk_peer *peer, const char *wha
     mk_group_changed(g);
 }
 
-static void forget(struct mk_showing *s)
+static void lineage_forget(struct mk_showing *s)
 {
     mk_list_del(&s->node);
     s->g->n_showings[s->ours]--;
@@ -120,7 +120,7 @@ static void forget(struct mk_showing *s)
 }
 
 /* Both know the same: the member may be greeted at once. */
-static void done(struct mk_showing *s)
+static void lineage_done(struct mk_showing *s)
 {
     struct mk_group *g = s->g;
     struct mk_member *m = mk_member_of_peer(g, mk_link_peer(s->conv->link));
@@ -133,15 +133,15 @@ static void done(struct mk_showing *s)
 }
 
 /* false: it is over. detail may be NULL. */
-static bool finish(struct mk_showing *s, unsigned close, const char *detail)
+static bool lineage_finish(struct mk_showing *s, unsigned close, const char *detail)
 {
     struct mk_conv *c = s->conv;
 
     if (close == MK_CLOSE_NONE)
-        done(s);
+        lineage_done(s);
     if (close == MK_CLOSE_CONFLICT)
-        note(s->g, mk_link_peer(c->link), detail);
-    forget(s);
+        lineage_note(s->g, mk_link_peer(c->link), detail);
+    lineage_forget(s);
     mk_conv_close(c, close, detail != NULL ? detail : "");
     return false;
 }
@@ -149,7 +149,7 @@ static bool finish(struct mk_showing *s, unsigned close, const char *detail)
 /* --- saying ----------------------------------------------------------------------------- */
 
 /* false: it is over. */
-static bool say(struct mk_showing *s, const struct mk_roster_message *m)
+static bool lineage_send(struct mk_showing *s, const struct mk_roster_message *m)
 {
     struct mk_buf b = {0};
     int rv;
@@ -157,10 +157,10 @@ static bool say(struct mk_showing *s, const struct mk_roster_message *m)
     mk_encode(&b, &mk_roster_message_type, m);
     rv = mk_conv_send(s->conv, mk_buf_bytes(&b));
     mk_buf_done(&b);
-    return rv == 0 || finish(s, MK_CLOSE_SLOW, "it does not read");
+    return rv == 0 || lineage_finish(s, MK_CLOSE_SLOW, "it does not read");
 }
 
-static void known_here(const struct mk_group *g, struct mk_roster_message *ret)
+static void lineage_known_here(const struct mk_group *g, struct mk_roster_message *ret)
 {
     const struct mk_roster *r = mk_reseat_newest(g);
 
@@ -168,28 +168,28 @@ static void known_here(const struct mk_group *g, struct mk_roster_message *ret)
     ret->u.known = (struct mk_roster_known){g->deployment, r->epoch, mk_roster_id(r)};
 }
 
-static bool say_known(struct mk_showing *s)
+static bool lineage_send_known(struct mk_showing *s)
 {
     struct mk_roster_message m;
 
     s->asked = true;
-    known_here(s->g, &m);
-    return say(s, &m);
+    lineage_known_here(s->g, &m);
+    return lineage_send(s, &m);
 }
 
 /* A forked roster is refused, and both are named. */
-static bool forked(struct mk_showing *s, uint64_t epoch, const struct mk_id *ours,
-                   const struct mk_id *theirs)
+static bool lineage_forked(struct mk_showing *s, uint64_t epoch, const struct mk_id *ours,
+                           const struct mk_id *theirs)
 {
     char a[MK_ID_HEX], b[MK_ID_HEX], text[MK_REASON_MAX];
 
     snprintf(text, sizeof text, "two rosters of epoch %llu: %.16s and %.16s",
              (unsigned long long)epoch, mk_id_hex(ours, a), mk_id_hex(theirs, b));
-    return finish(s, MK_CLOSE_CONFLICT, text);
+    return lineage_finish(s, MK_CLOSE_CONFLICT, text);
 }
 
 /* The next one after what it knows. */
-static bool give(struct mk_showing *s, const struct mk_roster_known *k)
+static bool lineage_give(struct mk_showing *s, const struct mk_roster_known *k)
 {
     struct mk_group *g = s->g;
     struct mk_roster_message m = {.tag = mk_roster_message_Change};
@@ -197,58 +197,60 @@ static bool give(struct mk_showing *s, const struct mk_roster_known *k)
     char text[MK_REASON_MAX];
     bool goes_on;
 
-    if (!was_of(g, mk_link_peer(s->conv->link))) {
+    if (!lineage_was_of(g, mk_link_peer(s->conv->link))) {
         snprintf(text, sizeof text, "not a peer of the roster of epoch %llu, nor of one before",
-                 (unsigned long long)epoch_of(g));
-        return finish(s, MK_CLOSE_REFUSED, text);
+                 (unsigned long long)lineage_epoch_of(g));
+        return lineage_finish(s, MK_CLOSE_REFUSED, text);
     }
     s->asked = false;
     if (!mk_lineage_change(g, &m.u.change, k->epoch + 1, &arena))
-        goes_on = finish(s, MK_CLOSE_NOT_READY, "the next roster is not certified here yet");
+        goes_on =
+            lineage_finish(s, MK_CLOSE_NOT_READY, "the next roster is not certified here yet");
     else if (!mk_id_eq(&m.u.change.roster.previous, &k->roster))
-        goes_on = forked(s, k->epoch, &m.u.change.roster.previous, &k->roster);
+        goes_on = lineage_forked(s, k->epoch, &m.u.change.roster.previous, &k->roster);
     else
-        goes_on = say(s, &m);
+        goes_on = lineage_send(s, &m);
     mk_arena_done(&arena);
     return goes_on;
 }
 
 /* --- hearing ------------------------------------------------------------------------------ */
 
-static bool known_came(struct mk_showing *s, const struct mk_roster_known *k, bool first)
+static bool lineage_on_known(struct mk_showing *s, const struct mk_roster_known *k, bool first)
 {
     struct mk_group *g = s->g;
     struct mk_id ours;
 
     if (!mk_id_eq(&k->deployment, &g->deployment))
-        return finish(s, MK_CLOSE_OTHER_DEPLOYMENT, "");
-    if (k->epoch < epoch_of(g))
-        return give(s, k);
-    if (k->epoch == epoch_of(g)) {
+        return lineage_finish(s, MK_CLOSE_OTHER_DEPLOYMENT, "");
+    if (k->epoch < lineage_epoch_of(g))
+        return lineage_give(s, k);
+    if (k->epoch == lineage_epoch_of(g)) {
         ours = mk_roster_id(mk_reseat_newest(g));
         if (!mk_id_eq(&ours, &k->roster))
-            return forked(s, k->epoch, &ours, &k->roster);
-        return first ? say_known(s) : finish(s, MK_CLOSE_NONE, NULL);
+            return lineage_forked(s, k->epoch, &ours, &k->roster);
+        return first ? lineage_send_known(s) : lineage_finish(s, MK_CLOSE_NONE, NULL);
     }
     if (s->asked)
-        return finish(s, MK_CLOSE_NOT_READY, "later rosters were named, and none was shown");
-    return say_known(s);
+        return lineage_finish(s, MK_CLOSE_NOT_READY,
+                              "later rosters were named, and none was shown");
+    return lineage_send_known(s);
 }
 
-static bool change_came(struct mk_showing *s, const struct mk_roster_change *c)
+static bool lineage_on_change(struct mk_showing *s, const struct mk_roster_change *c)
 {
     struct mk_group *g = s->g;
     struct mk_fault f = {{0}};
 
-    if (c->roster.epoch <= epoch_of(g)) /* somebody else showed it meanwhile */
-        return say_known(s);
+    if (c->roster.epoch <= lineage_epoch_of(g)) /* somebody else showed it meanwhile */
+        return lineage_send_known(s);
     if (mk_reseat_learn(g, c, &f) != 0)
-        return finish(s, MK_CLOSE_CONFLICT, f.text);
+        return lineage_finish(s, MK_CLOSE_CONFLICT, f.text);
     s->until_ns = mk_now(g->env) + SHOW_LIFE_NS;
-    return say_known(s);
+    return lineage_send_known(s);
 }
 
-static bool hear(struct mk_showing *s, struct mk_bytes bytes)
+static bool lineage_receive(struct mk_showing *s, struct mk_bytes bytes)
 {
     struct mk_arena arena = {0};
     struct mk_roster_message m;
@@ -256,39 +258,40 @@ static bool hear(struct mk_showing *s, struct mk_bytes bytes)
     bool goes_on;
 
     if (mk_decode(&m, &mk_roster_message_type, bytes, &arena, &f) != 0)
-        goes_on = finish(s, MK_CLOSE_MALFORMED, f.text);
+        goes_on = lineage_finish(s, MK_CLOSE_MALFORMED, f.text);
     else if (m.tag == mk_roster_message_Known)
-        goes_on = known_came(s, &m.u.known, false);
+        goes_on = lineage_on_known(s, &m.u.known, false);
     else
-        goes_on = change_came(s, &m.u.change);
+        goes_on = lineage_on_change(s, &m.u.change);
     mk_arena_done(&arena);
     return goes_on;
 }
 
-static void conv_message(struct mk_conv *c, struct mk_bytes bytes)
+static void lineage_on_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     size_t n = bytes.n;
 
-    if (hear(c->owner, bytes))
+    if (lineage_receive(c->owner, bytes))
         mk_conv_consumed(c, n);
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void lineage_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct mk_showing *s = c->owner;
 
     if (close == MK_CLOSE_NONE)
-        done(s);
+        lineage_done(s);
     if (close == MK_CLOSE_CONFLICT && detail != NULL)
-        note(s->g, mk_link_peer(c->link), detail);
-    forget(s);
+        lineage_note(s->g, mk_link_peer(c->link), detail);
+    lineage_forget(s);
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = conv_message, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = lineage_on_message,
+                                            .closed = lineage_on_closed};
 
 /* --- opening ------------------------------------------------------------------------------- */
 
-static struct mk_showing *showing_new(struct mk_group *g, bool ours)
+static struct mk_showing *lineage_showing_new(struct mk_group *g, bool ours)
 {
     struct mk_showing *s = mk_alloc(sizeof *s);
 
@@ -300,7 +303,7 @@ static struct mk_showing *showing_new(struct mk_group *g, bool ours)
     return s;
 }
 
-static bool is_shown(const struct mk_group *g, const struct mk_peer *peer, bool ours)
+static bool lineage_is_shown(const struct mk_group *g, const struct mk_peer *peer, bool ours)
 {
     mk_list_each(at, &g->showings)
     {
@@ -312,25 +315,25 @@ static bool is_shown(const struct mk_group *g, const struct mk_peer *peer, bool 
     return false;
 }
 
-static void open_with(struct mk_group *g, struct mk_link *l)
+static void lineage_open_with(struct mk_group *g, struct mk_link *l)
 {
     struct mk_roster_message m;
     struct mk_showing *s;
     struct mk_buf first = {0};
 
-    if (g->n_showings[true] >= OWN_MAX || is_shown(g, mk_link_peer(l), true))
+    if (g->n_showings[true] >= OWN_MAX || lineage_is_shown(g, mk_link_peer(l), true))
         return;
-    s = showing_new(g, true);
+    s = lineage_showing_new(g, true);
     s->asked = true;
-    known_here(g, &m);
+    lineage_known_here(g, &m);
     mk_encode(&first, &mk_roster_message_type, &m);
     if (mk_conv_open(l, &s->conv, "roster", mk_buf_bytes(&first), &conv_cbs, s) != 0)
-        forget(s);
+        lineage_forget(s);
     mk_buf_done(&first);
 }
 
 /* false: all that are heard now showed something just now. */
-static bool make_room(struct mk_group *g)
+static bool lineage_make_room(struct mk_group *g)
 {
     struct mk_showing *oldest = NULL;
 
@@ -343,7 +346,7 @@ static bool make_room(struct mk_group *g)
     }
     if (oldest == NULL || mk_now(g->env) + SHOW_LIFE_NS < oldest->until_ns + SHOW_WAIT_NS)
         return false;
-    finish(oldest, MK_CLOSE_BUSY, "others wait");
+    lineage_finish(oldest, MK_CLOSE_BUSY, "others wait");
     return true;
 }
 
@@ -355,22 +358,22 @@ unsigned mk_lineage_accept(struct mk_group *g, struct mk_conv *c, const struct m
 
     if (g->state == MK_GROUP_FAILED)
         return MK_CLOSE_NOT_READY;
-    if (k->epoch <= epoch_of(g) && !was_of(g, peer)) {
+    if (k->epoch <= lineage_epoch_of(g) && !lineage_was_of(g, peer)) {
         snprintf(detail, MK_REASON_MAX, "not a peer of the roster of epoch %llu, nor of one before",
-                 (unsigned long long)epoch_of(g));
+                 (unsigned long long)lineage_epoch_of(g));
         return MK_CLOSE_REFUSED;
     }
-    if (is_shown(g, peer, false))
+    if (lineage_is_shown(g, peer, false))
         return MK_CLOSE_DUPLICATE;
-    if (g->n_showings[false] >= MK_SHOWINGS_MAX && !make_room(g)) {
+    if (g->n_showings[false] >= MK_SHOWINGS_MAX && !lineage_make_room(g)) {
         snprintf(detail, MK_REASON_MAX, "%u others show rosters now", MK_SHOWINGS_MAX);
         return MK_CLOSE_BUSY;
     }
-    s = showing_new(g, false);
+    s = lineage_showing_new(g, false);
     s->conv = c;
     c->cbs = &conv_cbs;
     c->owner = s;
-    known_came(s, k, true);
+    lineage_on_known(s, k, true);
     return 0;
 }
 
@@ -386,36 +389,36 @@ void mk_lineage_link(struct mk_member *m)
 
 void mk_lineage_meet(struct mk_group *g, struct mk_link *l)
 {
-    if (g->state != MK_GROUP_FAILED && epoch_of(g) > g->plan.roster.epoch &&
-        was_of(g, mk_link_peer(l)))
-        open_with(g, l);
+    if (g->state != MK_GROUP_FAILED && lineage_epoch_of(g) > g->plan.roster.epoch &&
+        lineage_was_of(g, mk_link_peer(l)))
+        lineage_open_with(g, l);
 }
 
-static bool wanted(const struct mk_member *m)
+static bool lineage_wanted(const struct mk_member *m)
 {
     const struct mk_group *g = m->g;
 
     return m->used && !m->up && !m->shown && g->state != MK_GROUP_FAILED &&
-           (m->turned_away || epoch_of(g) > g->plan.roster.epoch) &&
+           (m->turned_away || lineage_epoch_of(g) > g->plan.roster.epoch) &&
            mk_net_link(g->net, &m->peer) != NULL;
 }
 
 uint64_t mk_lineage_due(const struct mk_member *m)
 {
-    return wanted(m) ? m->show_ns : UINT64_MAX;
+    return lineage_wanted(m) ? m->show_ns : UINT64_MAX;
 }
 
 void mk_lineage_offer(struct mk_member *m)
 {
     struct mk_group *g = m->g;
 
-    if (!wanted(m) || mk_now(g->env) < m->show_ns)
+    if (!lineage_wanted(m) || mk_now(g->env) < m->show_ns)
         return;
     m->show_ms = m->show_ms == 0 ? SHOW_AFTER_MS : m->show_ms * 2;
     if (m->show_ms > SHOW_AGAIN_MS)
         m->show_ms = SHOW_AGAIN_MS;
     m->show_ns = mk_now(g->env) + m->show_ms * MK_MS;
-    open_with(g, mk_net_link(g->net, &m->peer));
+    lineage_open_with(g, mk_net_link(g->net, &m->peer));
 }
 
 void mk_lineage_turn(struct mk_group *g)
@@ -425,7 +428,7 @@ void mk_lineage_turn(struct mk_group *g)
         struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
 
         if (mk_now(g->env) >= s->until_ns)
-            finish(s, MK_CLOSE_IDLE, "no roster came for too long");
+            lineage_finish(s, MK_CLOSE_IDLE, "no roster came for too long");
     }
 }
 

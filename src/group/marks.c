@@ -20,7 +20,7 @@
 #define AGAIN_NS (20 * MK_MS) /* a mark that was refused is tried again */
 #define INTEREST_NS MK_S      /* nobody waits any more, for that long: the others are told */
 
-static bool all_would_say(const struct mk_group *g)
+static bool marks_all_would_say(const struct mk_group *g)
 {
     for (unsigned i = 0; i < g->n_members; i++) {
         const struct mk_member *m = g->members[i];
@@ -35,13 +35,13 @@ static bool all_would_say(const struct mk_group *g)
     return true;
 }
 
-static bool somebody_waits(const struct mk_group *g)
+static bool marks_somebody_waits(const struct mk_group *g)
 {
-    return g->interest > 0 || g->hub == NULL || !all_would_say(g);
+    return g->interest > 0 || g->hub == NULL || !marks_all_would_say(g);
 }
 
 /* The time counts from the first entry without a mark. */
-static bool late(struct mk_group *g, bool first)
+static bool marks_late(struct mk_group *g, bool first)
 {
     uint64_t now = mk_now(g->env);
 
@@ -61,7 +61,7 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
         if ((batch[i]->p[0] & MK_ENTRY_MARK) != 0)
             g->unmarked = 0;
     }
-    if (g->unmarked == 0 || (!late(g, first || g->unmarked < n) && !somebody_waits(g)))
+    if (g->unmarked == 0 || (!marks_late(g, first || g->unmarked < n) && !marks_somebody_waits(g)))
         return;
     batch[n - 1]->p[0] |= MK_ENTRY_MARK;
     g->unmarked = 0;
@@ -69,7 +69,7 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
 
 /* An entry of no command: every member refuses it, and signs at it. What it is for counts as
  * unmarked until it is in the log. */
-static void propose_mark(struct mk_group *g)
+static void marks_propose(struct mk_group *g)
 {
     const uint8_t mark = MK_ENTRY_MARK;
 
@@ -84,7 +84,7 @@ void mk_marks_refused(struct mk_group *g, unsigned unmarked)
     g->mark_again_ns = mk_now(g->env) + AGAIN_NS;
 }
 
-static bool may_propose(const struct mk_group *g)
+static bool marks_may_propose(const struct mk_group *g)
 {
     return g->unmarked > 0 && !g->mark_queued && mk_group_leads(g);
 }
@@ -122,14 +122,14 @@ void mk_marks_turn(struct mk_group *g)
         g->interest_told = false;
         mk_beats_interest(g, false);
     }
-    if (may_propose(g) && mk_now(g->env) >= g->mark_again_ns &&
-        (mk_now(g->env) >= g->mark_ns || somebody_waits(g)))
-        propose_mark(g);
+    if (marks_may_propose(g) && mk_now(g->env) >= g->mark_again_ns &&
+        (mk_now(g->env) >= g->mark_ns || marks_somebody_waits(g)))
+        marks_propose(g);
 }
 
 uint64_t mk_marks_deadline(const struct mk_group *g)
 {
-    if (!may_propose(g))
+    if (!marks_may_propose(g))
         return UINT64_MAX;
     return g->mark_again_ns > mk_now(g->env) ? g->mark_again_ns : g->mark_ns;
 }

@@ -36,7 +36,7 @@ void mk_mend_begin(struct mk_group *g, const char *why)
     g->mend_ns = 0;
 }
 
-static void forgot_stored(struct mk_store_wait *w, int status)
+static void mend_forgot_stored(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, forgot_wait);
 
@@ -61,7 +61,7 @@ void mk_mend_forgot(struct mk_member *m, const char *detail)
             mk_member_drop(g->members[i], MK_CLOSE_NOT_READY, why);
     if (mk_store_set_damage(g->disk, &lsn, why) != 0)
         lsn = 0; /* a store that is dead says so at once */
-    g->forgot_wait.cb = forgot_stored;
+    g->forgot_wait.cb = mend_forgot_stored;
     mk_store_wait(g->store, &g->forgot_wait, lsn);
 }
 
@@ -70,7 +70,7 @@ void mk_mend_close(struct mk_group *g)
     mk_store_wait_cancel(&g->forgot_wait);
 }
 
-static void ask(struct mk_group *g, struct mk_member *m)
+static void mend_ask(struct mk_group *g, struct mk_member *m)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Forward};
 
@@ -82,7 +82,7 @@ static void ask(struct mk_group *g, struct mk_member *m)
 
 /** Of the newest roster that we know: what is left here may be of an older one, and only a leader
  * answers; others show us the chain of rosters as soon as we are linked (reseat.c). */
-static bool may_lead(const struct mk_group *g, const struct mk_member *m)
+static bool mend_may_lead(const struct mk_group *g, const struct mk_member *m)
 {
     return m->in_roster || (g->ahead.epoch > g->roster.epoch && mk_roster_has(&g->ahead, &m->peer));
 }
@@ -96,8 +96,8 @@ void mk_mend_turn(struct mk_group *g)
     for (unsigned i = 0; i < g->n_members; i++) {
         struct mk_member *m = g->members[i];
 
-        if (i != g->self && may_lead(g, m) && m->up && m->founded)
-            ask(g, m);
+        if (i != g->self && mend_may_lead(g, m) && m->up && m->founded)
+            mend_ask(g, m);
     }
 }
 
@@ -108,7 +108,7 @@ uint64_t mk_mend_deadline(const struct mk_group *g)
 
 /* What the group itself answers to a read that no majority confirmed; anything else the machine
  * said. */
-static bool is_confirmed(const struct mk_outcome *o)
+static bool mend_is_confirmed(const struct mk_outcome *o)
 {
     static const int unconfirmed[] = {MK_ENOTLEADER, MK_EFULL, MK_ETIMEDOUT, MK_ECANCELED,
                                       MK_ENOMAJORITY};
@@ -124,7 +124,7 @@ void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *
     uint64_t lsn;
     int rv;
 
-    if (g->state != MK_GROUP_DAMAGED || id <= g->mend_asked || !is_confirmed(o))
+    if (g->state != MK_GROUP_DAMAGED || id <= g->mend_asked || !mend_is_confirmed(o))
         return;
     rv = mk_store_remove(g->disk, &lsn);
     if (rv != 0) {

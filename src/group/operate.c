@@ -6,11 +6,11 @@
  * whose majority never comes would end the group. Asking twice does no harm: the second
  * is refused by its epoch. */
 #include "group/group_int.h"
-#include "group/retirement.h"
+#include "state/retirement.h"
 
 #include <string.h>
 
-static void short_hex(const struct mk_peer *p, char out[17])
+static void operate_short_hex(const struct mk_peer *p, char out[17])
 {
     char hex[MK_ID_HEX];
 
@@ -20,7 +20,7 @@ static void short_hex(const struct mk_peer *p, char out[17])
 }
 
 /* The peer that is new and that cannot be of this group: it knows too little; NULL: none. */
-static const struct mk_peer *outdated(const struct mk_group *g, const struct mk_roster *r)
+static const struct mk_peer *operate_outdated(const struct mk_group *g, const struct mk_roster *r)
 {
     for (size_t i = 0; i < r->peers.n; i++) {
         const struct mk_peer *p = &r->peers.v[i];
@@ -34,7 +34,7 @@ static const struct mk_peer *outdated(const struct mk_group *g, const struct mk_
 }
 
 /* The peer that is new and that we have no link to; NULL: none. */
-static const struct mk_peer *missing(const struct mk_group *g, const struct mk_roster *r)
+static const struct mk_peer *operate_missing(const struct mk_group *g, const struct mk_roster *r)
 {
     for (size_t i = 0; i < r->peers.n; i++) {
         const struct mk_peer *p = &r->peers.v[i];
@@ -46,7 +46,7 @@ static const struct mk_peer *missing(const struct mk_group *g, const struct mk_r
     return NULL;
 }
 
-static void propose(struct mk_group *g, const struct mk_logged *e)
+static void operate_propose(struct mk_group *g, const struct mk_logged *e)
 {
     struct mk_buf b = {0};
 
@@ -78,20 +78,20 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
     }
     if (!mk_group_settled(g))
         return mk_fault(reterr, MK_EREFUSED, "roster: a member is being replaced; ask again");
-    absent = missing(g, &p->roster);
+    absent = operate_missing(g, &p->roster);
     if (absent != NULL) {
-        short_hex(absent, hex);
+        operate_short_hex(absent, hex);
         return mk_fault(reterr, MK_EREFUSED,
                         "roster: %s is new and has no link to the leader; start it first", hex);
     }
-    absent = outdated(g, &p->roster);
+    absent = operate_outdated(g, &p->roster);
     if (absent != NULL) {
-        short_hex(absent, hex);
+        operate_short_hex(absent, hex);
         return mk_fault(
             reterr, MK_EREFUSED, "roster: %s knows protocols up to %u, the group works at %u", hex,
             mk_link_protocols(mk_net_link(g->outer, absent)).newest, mk_state_level(g->st));
     }
-    propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = *p});
+    operate_propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = *p});
     return 0;
 }
 
@@ -106,7 +106,7 @@ int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fau
     if (rv != 0)
         return rv;
     if (mk_group_leads(g))
-        propose(g, &(struct mk_logged){.tag = mk_logged_Retire, .u.retire = *r});
+        operate_propose(g, &(struct mk_logged){.tag = mk_logged_Retire, .u.retire = *r});
     else if (leader == NULL || !mk_member_send(leader, &msg))
         return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");
     return 0;

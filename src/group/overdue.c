@@ -45,7 +45,7 @@ void mk_overdue_applied(struct mk_group *g)
 
 /* The oldest that waited is covered: when the next one came is known of the newest only; of one
  * between them it counts from when somebody asks. */
-static void covered_to(struct mk_waiting *w, uint64_t index, uint64_t now)
+static void overdue_covered_to(struct mk_waiting *w, uint64_t index, uint64_t now)
 {
     if (w->oldest == 0 || index < w->oldest)
         return;
@@ -64,7 +64,7 @@ uint64_t mk_group_uncertified_ms(struct mk_group *g, unsigned surface)
 
     mk_heads_assemble(g, surface);
     if (seal->has_certificate)
-        covered_to(&seal->wait, seal->certificate.head.index, now);
+        overdue_covered_to(&seal->wait, seal->certificate.head.index, now);
     if (seal->wait.oldest == 0)
         return 0;
     if (now >= seal->wait.oldest_ns + PATIENCE_NS && !g->advance_wanted) {

@@ -14,7 +14,7 @@
 #include "group/beat.h"
 #include "group/group_int.h"
 #include "group/written.h"
-#include "group/retirement.h"
+#include "state/retirement.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +24,7 @@
 
 /* --- judging ----------------------------------------------------------------------- */
 
-static void keep_tickets(struct mk_member *m, const struct mk_wire_tickets *t)
+static void peers_keep_tickets(struct mk_member *m, const struct mk_wire_tickets *t)
 {
     mk_arena_done(&m->tickets_mem);
     memset(&m->tickets_mem, 0, sizeof m->tickets_mem);
@@ -35,7 +35,7 @@ static void keep_tickets(struct mk_member *m, const struct mk_wire_tickets *t)
 }
 
 /* 0, or the close code that refuses it. */
-static unsigned judge(struct mk_member *m)
+static unsigned peers_judge(struct mk_member *m)
 {
     struct mk_group *g = m->g;
     struct mk_bearer b = {.peer = m->peer, .tickets = m->tickets, .n_tickets = m->n_tickets};
@@ -53,8 +53,8 @@ static unsigned judge(struct mk_member *m)
 }
 
 /* 0, or the close code that refuses it. */
-static unsigned check_hello(struct mk_member *m, const struct mk_member_hello *h, uint16_t newest,
-                            char detail[MK_REASON_MAX])
+static unsigned peers_check_hello(struct mk_member *m, const struct mk_member_hello *h,
+                                  uint16_t newest, char detail[MK_REASON_MAX])
 {
     struct mk_group *g = m->g;
     const struct mk_machine_ops *own = mk_state_machine(g->st)->ops;
@@ -75,8 +75,8 @@ static unsigned check_hello(struct mk_member *m, const struct mk_member_hello *h
         mk_member_estranged(m, close, detail);
         return close;
     }
-    keep_tickets(m, &h->tickets);
-    close = judge(m);
+    peers_keep_tickets(m, &h->tickets);
+    close = peers_judge(m);
     if (close != 0)
         snprintf(detail, MK_REASON_MAX, "%s", m->detail);
     return close;
@@ -84,7 +84,7 @@ static unsigned check_hello(struct mk_member *m, const struct mk_member_hello *h
 
 /* --- up and down ---------------------------------------------------------------------- */
 
-static void take_hello(struct mk_member *m, const struct mk_member_hello *h)
+static void peers_take_hello(struct mk_member *m, const struct mk_member_hello *h)
 {
     struct mk_group *g = m->g;
 
@@ -101,7 +101,7 @@ static void take_hello(struct mk_member *m, const struct mk_member_hello *h)
     m->reported = true;
 }
 
-static void member_up(struct mk_member *m)
+static void peers_member_up(struct mk_member *m)
 {
     struct mk_group *g = m->g;
 
@@ -125,7 +125,7 @@ static void member_up(struct mk_member *m)
 
 /* 50 ms, doubling: a member that only starts is there soon, one that refuses is not asked
  * all the time. */
-static void retry_later(struct mk_member *m)
+static void peers_retry_later(struct mk_member *m)
 {
     m->retry_ms = m->retry_ms == 0 ? 50 : m->retry_ms * 2;
     if (m->retry_ms > MK_REFUSED_RETRY_MS)
@@ -133,7 +133,7 @@ static void retry_later(struct mk_member *m)
     m->retry_ns = mk_now(m->g->env) + m->retry_ms * MK_MS;
 }
 
-static void member_down(struct mk_member *m)
+static void peers_member_down(struct mk_member *m)
 {
     struct mk_group *g = m->g;
     bool was_up = m->up;
@@ -143,7 +143,7 @@ static void member_down(struct mk_member *m)
     mk_outbox_done(&m->out);
     mk_buf_done(&m->late);
     m->late_ns = 0;
-    retry_later(m);
+    peers_retry_later(m);
     if (was_up) {
         mk_reseat_look(g);
         mk_drive_link(g, m, false);
@@ -164,7 +164,7 @@ void mk_member_drop(struct mk_member *m, unsigned close, const char *detail)
         return;
     if (detail != m->detail)
         snprintf(m->detail, sizeof m->detail, "%.255s", detail);
-    member_down(m);
+    peers_member_down(m);
     mk_conv_close(c, close, detail);
 }
 
@@ -177,28 +177,28 @@ void mk_member_estranged(struct mk_member *m, unsigned close, const char *detail
 
 /* --- messages ------------------------------------------------------------------------- */
 
-static void greet_again(struct mk_member *m, const struct mk_member_hello *h)
+static void peers_greet_again(struct mk_member *m, const struct mk_member_hello *h)
 {
     char detail[MK_REASON_MAX] = "";
     unsigned close;
 
     if (m->up) { /* news of a member that is up: it was founded since */
-        take_hello(m, h);
+        peers_take_hello(m, h);
         mk_reseat_look(m->g);
         mk_drive_link(m->g, m, true);
         mk_group_wake(m->g);
         return;
     }
-    close = check_hello(m, h, mk_link_protocols(m->conv->link).newest, detail);
+    close = peers_check_hello(m, h, mk_link_protocols(m->conv->link).newest, detail);
     if (close != 0) {
         mk_member_drop(m, close, detail);
         return;
     }
-    take_hello(m, h);
-    member_up(m);
+    peers_take_hello(m, h);
+    peers_member_up(m);
 }
 
-static void forwarded_in(struct mk_member *m, const struct mk_forward *f)
+static void peers_forwarded_in(struct mk_member *m, const struct mk_forward *f)
 {
     struct mk_group *g = m->g;
     struct mk_waiter *w;
@@ -215,20 +215,20 @@ static void forwarded_in(struct mk_member *m, const struct mk_forward *f)
         mk_waiter_free(w); /* the sender tries again: its own clock tells it to */
 }
 
-static void answer_in(struct mk_member *m, const struct mk_forwarded *f)
+static void peers_answer_in(struct mk_member *m, const struct mk_forwarded *f)
 {
     mk_pending_forwarded(m->g, m, f->id, &f->outcome);
     mk_query_forwarded(m->g, f->id, &f->outcome);
     mk_mend_answered(m->g, f->id, &f->outcome);
 }
 
-static void dispatch(struct mk_member *m, const struct mk_member_message *msg)
+static void peers_dispatch(struct mk_member *m, const struct mk_member_message *msg)
 {
     struct mk_group *g = m->g;
 
     switch ((enum mk_member_message_tag)msg->tag) {
     case mk_member_message_Hello:
-        greet_again(m, &msg->u.hello);
+        peers_greet_again(m, &msg->u.hello);
         break;
     case mk_member_message_Founding:
         mk_found_received(g, m, &msg->u.founding);
@@ -248,10 +248,10 @@ static void dispatch(struct mk_member *m, const struct mk_member_message *msg)
         mk_snap_chunk_received(g, m, &msg->u.snap_chunk);
         break;
     case mk_member_message_Forward:
-        forwarded_in(m, &msg->u.forward);
+        peers_forwarded_in(m, &msg->u.forward);
         break;
     case mk_member_message_Forwarded:
-        answer_in(m, &msg->u.forwarded);
+        peers_answer_in(m, &msg->u.forwarded);
         break;
     case mk_member_message_Advance:
         mk_time_received(g, m, &msg->u.advance);
@@ -283,7 +283,7 @@ static void dispatch(struct mk_member *m, const struct mk_member_message *msg)
     }
 }
 
-static void conv_message(struct mk_conv *c, struct mk_bytes bytes)
+static void peers_on_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_member *m = c->owner;
     struct mk_arena arena = {0};
@@ -296,20 +296,20 @@ static void conv_message(struct mk_conv *c, struct mk_bytes bytes)
     else if (!m->up && msg.tag != mk_member_message_Hello)
         mk_member_drop(m, MK_CLOSE_MALFORMED, "a message before the hello");
     else
-        dispatch(m, &msg);
+        peers_dispatch(m, &msg);
     mk_arena_done(&arena);
     if (m->conv == c)
         mk_conv_consumed(c, n);
 }
 
-static void conv_writable(struct mk_conv *c)
+static void peers_on_writable(struct mk_conv *c)
 {
     struct mk_member *m = c->owner;
 
     mk_outbox_flush(&m->out);
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void peers_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct mk_member *m = c->owner;
 
@@ -325,22 +325,22 @@ static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
         mk_member_estranged(m, close, detail);
     if (close == MK_CLOSE_FORGOT && detail != NULL)
         mk_mend_forgot(m, detail);
-    member_down(m);
+    peers_member_down(m);
 }
 
 static const struct mk_conv_cbs conv_cbs = {
-    .message = conv_message,
-    .writable = conv_writable,
-    .closed = conv_closed,
+    .message = peers_on_message,
+    .writable = peers_on_writable,
+    .closed = peers_on_closed,
 };
 
 /* Its Raft id is durable, or it has none to say. */
-static bool speaks(const struct mk_group *g)
+static bool peers_speaks(const struct mk_group *g)
 {
     return g->named || g->state == MK_GROUP_DAMAGED;
 }
 
-static void fill_hello(struct mk_group *g, struct mk_member_message *ret)
+static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret)
 {
     ret->tag = mk_member_message_Hello;
     ret->u.hello = (struct mk_member_hello){
@@ -357,11 +357,11 @@ static void fill_hello(struct mk_group *g, struct mk_member_message *ret)
     };
 }
 
-static void send_hello(struct mk_member *m)
+static void peers_send_hello(struct mk_member *m)
 {
     struct mk_member_message msg;
 
-    fill_hello(m->g, &msg);
+    peers_fill_hello(m->g, &msg);
     mk_member_send(m, &msg);
 }
 
@@ -376,11 +376,11 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
                  (unsigned long long)mk_reseat_epoch(g));
         return MK_CLOSE_REFUSED;
     }
-    if (g->state == MK_GROUP_FAILED || !speaks(g)) {
+    if (g->state == MK_GROUP_FAILED || !peers_speaks(g)) {
         snprintf(detail, MK_REASON_MAX, "this member %s", g->named ? "has failed" : "only starts");
         return MK_CLOSE_NOT_READY;
     }
-    close = check_hello(m, h, mk_link_protocols(c->link).newest, detail);
+    close = peers_check_hello(m, h, mk_link_protocols(c->link).newest, detail);
     if (close != 0)
         return close;
     mk_member_drop(m, MK_CLOSE_DUPLICATE, "greeted anew");
@@ -388,21 +388,21 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
     c->cbs = &conv_cbs;
     c->owner = m;
     m->up = true; /* so that the hello goes out first */
-    send_hello(m);
-    take_hello(m, h);
-    member_up(m);
+    peers_send_hello(m);
+    peers_take_hello(m, h);
+    peers_member_up(m);
     return 0;
 }
 
-static void member_open(struct mk_member *m, struct mk_link *l)
+static void peers_member_open(struct mk_member *m, struct mk_link *l)
 {
     struct mk_group *g = m->g;
     struct mk_member_message msg;
     struct mk_buf first = {0};
 
-    fill_hello(g, &msg);
+    peers_fill_hello(g, &msg);
     mk_encode(&first, &mk_member_message_type, &msg);
-    retry_later(m);
+    peers_retry_later(m);
     if (mk_conv_open(l, &m->conv, "group", mk_buf_bytes(&first), &conv_cbs, m) != 0)
         m->conv = NULL;
     m->out.conv = m->conv;
@@ -411,7 +411,7 @@ static void member_open(struct mk_member *m, struct mk_link *l)
 
 /* --- sending --------------------------------------------------------------------------- */
 
-static void put_now(struct mk_member *m, const struct mk_bytes *parts, size_t n)
+static void peers_put_now(struct mk_member *m, const struct mk_bytes *parts, size_t n)
 {
     if (mk_outbox_put(&m->out, parts, n))
         return;
@@ -419,7 +419,7 @@ static void put_now(struct mk_member *m, const struct mk_bytes *parts, size_t n)
     mk_group_wake(m->g);
 }
 
-static void put_late(struct mk_member *m)
+static void peers_put_late(struct mk_member *m)
 {
     struct mk_reader r = {m->late.p, m->late.n, false};
 
@@ -427,7 +427,7 @@ static void put_late(struct mk_member *m)
         uint32_t n = mk_read_u32le(&r);
         struct mk_bytes whole = mk_read_bytes(&r, n);
 
-        put_now(m, &whole, 1);
+        peers_put_now(m, &whole, 1);
     }
     mk_buf_clear(&m->late);
     m->late_ns = 0;
@@ -437,8 +437,8 @@ void mk_member_put(struct mk_member *m, const struct mk_bytes *parts, size_t n)
 {
     if (!m->up)
         return;
-    put_now(m, parts, n);
-    put_late(m);
+    peers_put_now(m, parts, n);
+    peers_put_late(m);
 }
 
 void mk_member_send_late(struct mk_member *m, const struct mk_member_message *msg)
@@ -454,7 +454,7 @@ void mk_member_send_late(struct mk_member *m, const struct mk_member_message *ms
     if (m->late_ns == 0)
         m->late_ns = mk_now(m->g->env) + LATE_NS;
     if (m->late.n > LATE_MAX)
-        put_late(m);
+        peers_put_late(m);
     else
         mk_group_wake(m->g); /* for its deadline */
 }
@@ -505,12 +505,12 @@ struct mk_member *mk_member_leader(struct mk_group *g)
 
 /* --- the turn ------------------------------------------------------------------------------- */
 
-static bool has_expired(const struct mk_member *m)
+static bool peers_has_expired(const struct mk_member *m)
 {
     return m->expires_ms != UINT64_MAX && m->expires_ms <= mk_wall_ms(m->g->env);
 }
 
-static void member_turn(struct mk_group *g, struct mk_member *m)
+static void peers_member_turn(struct mk_group *g, struct mk_member *m)
 {
     struct mk_link *l;
 
@@ -525,19 +525,20 @@ static void member_turn(struct mk_group *g, struct mk_member *m)
         return;
     }
     if (m->late_ns != 0 && m->late_ns <= mk_now(g->env))
-        put_late(m);
-    if (m->up && (m->rejudge || has_expired(m)) && judge(m) != 0) {
+        peers_put_late(m);
+    if (m->up && (m->rejudge || peers_has_expired(m)) && peers_judge(m) != 0) {
         mk_member_drop(m, MK_CLOSE_EXPIRED, m->detail);
         return;
     }
     mk_lineage_offer(m);
-    if (m->conv != NULL || !m->used || !speaks(g) || mk_peer_cmp(mk_net_self(g->net), &m->peer) > 0)
+    if (m->conv != NULL || !m->used || !peers_speaks(g) ||
+        mk_peer_cmp(mk_net_self(g->net), &m->peer) > 0)
         return;
     if (m->retry_ns > mk_now(g->env) || g->state == MK_GROUP_FAILED)
         return;
     l = mk_net_link(g->net, &m->peer);
     if (l != NULL && mk_gate_prepare(&g->gate, &m->peer, MK_SCOPE_COMMITTEE))
-        member_open(m, l);
+        peers_member_open(m, l);
     else if (l != NULL)
         m->retry_ns = mk_now(g->env) + MK_S; /* its quote is not judged; the witness tells when */
 }
@@ -546,7 +547,7 @@ void mk_peers_turn(struct mk_group *g)
 {
     for (unsigned i = 0; i < g->n_members; i++)
         if (i != g->self)
-            member_turn(g, g->members[i]);
+            peers_member_turn(g, g->members[i]);
 }
 
 void mk_peers_rejudge(struct mk_group *g)
@@ -562,7 +563,7 @@ void mk_peers_retake(struct mk_group *g, const struct mk_peer *peer,
 
     if (m == NULL)
         return;
-    keep_tickets(m, tickets);
+    peers_keep_tickets(m, tickets);
     m->rejudge = true;
 }
 
@@ -577,7 +578,7 @@ void mk_peers_link_changed(struct mk_group *g, const struct mk_peer *peer)
     mk_group_wake(g);
 }
 
-static uint64_t left_ms(const struct mk_group *g, uint64_t expires_ms)
+static uint64_t peers_left_ms(const struct mk_group *g, uint64_t expires_ms)
 {
     uint64_t wall = mk_wall_ms(g->env);
 
@@ -595,9 +596,9 @@ uint64_t mk_peers_deadline(const struct mk_group *g)
         if (i == g->self || !m->used)
             continue;
         if (m->up && m->expires_ms != UINT64_MAX)
-            t = mk_now(g->env) + left_ms(g, m->expires_ms) * MK_MS;
+            t = mk_now(g->env) + peers_left_ms(g, m->expires_ms) * MK_MS;
         else if (m->conv == NULL && mk_net_link(g->net, &m->peer) != NULL &&
-                 mk_peer_cmp(mk_net_self(g->net), &m->peer) < 0 && speaks(g))
+                 mk_peer_cmp(mk_net_self(g->net), &m->peer) < 0 && peers_speaks(g))
             t = m->retry_ns;
         at = t < at ? t : at;
         t = mk_lineage_due(m);
@@ -610,7 +611,7 @@ uint64_t mk_peers_deadline(const struct mk_group *g)
 
 /* --- slots --------------------------------------------------------------------------------- */
 
-static struct mk_member *slot_take(struct mk_group *g)
+static struct mk_member *peers_slot_take(struct mk_group *g)
 {
     struct mk_member *m;
 
@@ -635,7 +636,7 @@ struct mk_member *mk_peers_slot(struct mk_group *g, const struct mk_peer *peer)
     for (unsigned i = 0; i < g->n_members; i++)
         if (g->members[i]->used && mk_peer_eq(&g->members[i]->peer, peer))
             return g->members[i];
-    m = slot_take(g);
+    m = peers_slot_take(g);
     if (m == NULL)
         return NULL;
     m->used = true;
@@ -646,7 +647,7 @@ struct mk_member *mk_peers_slot(struct mk_group *g, const struct mk_peer *peer)
 }
 
 /* It left, and its Raft id too. The slot waits for another peer, in its next turn. */
-static void slot_free(struct mk_member *m)
+static void peers_slot_free(struct mk_member *m)
 {
     struct mk_group *g = m->g;
 
@@ -661,13 +662,13 @@ static void slot_free(struct mk_member *m)
     m->detail[0] = 0;
 }
 
-static bool is_ahead(const struct mk_group *g, const struct mk_member *m)
+static bool peers_is_ahead(const struct mk_group *g, const struct mk_member *m)
 {
     return g->ahead.epoch > g->roster.epoch && mk_roster_has(&g->ahead, &m->peer);
 }
 
 /* It leaves, and may have to sign that. */
-static bool is_leaving(const struct mk_group *g, const struct mk_member *m)
+static bool peers_is_leaving(const struct mk_group *g, const struct mk_member *m)
 {
     const struct mk_roster *before = mk_state_roster_before(g->st);
 
@@ -676,7 +677,7 @@ static bool is_leaving(const struct mk_group *g, const struct mk_member *m)
 
 /* A server of the configuration that is nobody's as far as we know: it may be that of any peer
  * that we had a slot for once. */
-static bool is_unaccounted(const struct mk_group *g)
+static bool peers_is_unaccounted(const struct mk_group *g)
 {
     const struct mk_configuration *c = g->raft == NULL ? NULL : mk_consensus_configuration(g->raft);
     bool known = true;
@@ -693,7 +694,7 @@ static bool is_unaccounted(const struct mk_group *g)
     return !known;
 }
 
-static bool in_configuration(const struct mk_group *g, const struct mk_member *m)
+static bool peers_in_configuration(const struct mk_group *g, const struct mk_member *m)
 {
     return g->raft != NULL && m->raft_id != 0 &&
            mk_configuration_find(mk_consensus_configuration(g->raft), m->raft_id) != NULL;
@@ -701,7 +702,7 @@ static bool in_configuration(const struct mk_group *g, const struct mk_member *m
 
 void mk_peers_roster(struct mk_group *g)
 {
-    bool unaccounted = is_unaccounted(g);
+    bool unaccounted = peers_is_unaccounted(g);
 
     for (unsigned i = 0; i < g->n_members; i++) {
         struct mk_member *m = g->members[i];
@@ -709,9 +710,9 @@ void mk_peers_roster(struct mk_group *g)
         m->in_roster = m->used && mk_roster_has(&g->roster, &m->peer);
         if (m->remembered && unaccounted)
             continue;
-        if (m->used && !m->in_roster && i != g->self && !in_configuration(g, m) &&
-            !is_ahead(g, m) && !is_leaving(g, m))
-            slot_free(m);
+        if (m->used && !m->in_roster && i != g->self && !peers_in_configuration(g, m) &&
+            !peers_is_ahead(g, m) && !peers_is_leaving(g, m))
+            peers_slot_free(m);
     }
     for (size_t i = 0; i < g->ahead.peers.n && g->ahead.epoch > g->roster.epoch; i++)
         mk_peers_slot(g, &g->ahead.peers.v[i]);

@@ -53,7 +53,7 @@ void mk_waiter_free(struct mk_waiter *w)
     mk_free(w);
 }
 
-static void answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
+static void pending_answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
 {
     struct mk_arena arena = {0};
     struct mk_submit *s = w->submit;
@@ -72,7 +72,7 @@ static void answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
     mk_arena_done(&arena);
 }
 
-static void answer_member(struct mk_waiter *w, struct mk_bytes outcome)
+static void pending_answer_member(struct mk_waiter *w, struct mk_bytes outcome)
 {
     uint8_t head[16];
     struct mk_buf h = {.p = head, .cap = sizeof head};
@@ -95,10 +95,10 @@ void mk_waiter_answer(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
         mk_exec_answered(g, w, outcome);
         break;
     case MK_WAITER_SUBMIT:
-        answer_submit(w, outcome);
+        pending_answer_submit(w, outcome);
         break;
     case MK_WAITER_MEMBER:
-        answer_member(w, outcome);
+        pending_answer_member(w, outcome);
         break;
     }
 }
@@ -176,7 +176,7 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
 /* --- finding its way ---------------------------------------------------------------------------
  */
 
-static void queue_it(struct mk_group *g, struct mk_pending *p)
+static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_blob *fresh;
 
@@ -191,7 +191,7 @@ static void queue_it(struct mk_group *g, struct mk_pending *p)
     mk_list_add_tail(&g->queue, &p->queue);
 }
 
-static void forward(struct mk_group *g, struct mk_pending *p, struct mk_member *leader)
+static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_member *leader)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Forward};
     struct mk_forward *f = &msg.u.forward;
@@ -213,7 +213,7 @@ static void forward(struct mk_group *g, struct mk_pending *p, struct mk_member *
     }
 }
 
-static bool wanted_here(const struct mk_pending *p)
+static bool pending_wanted_here(const struct mk_pending *p)
 {
     mk_list_each(at, &p->waiters)
     {
@@ -223,33 +223,33 @@ static bool wanted_here(const struct mk_pending *p)
     return false;
 }
 
-static void route(struct mk_group *g, struct mk_pending *p)
+static void pending_route(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_member *leader = mk_member_leader(g);
 
     mk_list_del(&p->queue);
     p->where = MK_PENDING_WAITS;
     if (mk_group_leads(g)) {
-        queue_it(g, p);
+        pending_enqueue(g, p);
         mk_group_wake(g);
-    } else if (!wanted_here(p))
+    } else if (!pending_wanted_here(p))
         pending_give_up(g, p, MK_ENOTLEADER, "not the leader");
     else if (leader != NULL && leader->up)
-        forward(g, p, leader);
+        pending_forward(g, p, leader);
 }
 
 void mk_pending_reroute(struct mk_group *g)
 {
     mk_list_each(at, &g->pending)
     {
-        route(g, mk_container_of(at, struct mk_pending, order));
+        pending_route(g, mk_container_of(at, struct mk_pending, order));
     }
 }
 
 /* --- adding
  * --------------------------------------------------------------------------------------- */
 
-static struct mk_blob *encode_entry(const struct mk_execute *x, size_t *ret_command_at)
+static struct mk_blob *pending_encode_entry(const struct mk_execute *x, size_t *ret_command_at)
 {
     uint8_t head[64];
     struct mk_buf h = {.p = head, .cap = sizeof head};
@@ -276,7 +276,7 @@ static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execut
     p->sender = x->sender;
     p->session = x->session;
     p->number = x->number;
-    p->entry = encode_entry(x, &p->command_at);
+    p->entry = pending_encode_entry(x, &p->command_at);
     p->since_ns = p->said_ns = mk_now(g->env);
     mk_list_init(&p->waiters);
     mk_list_init(&p->queue);
@@ -290,7 +290,8 @@ static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execut
 /* Answers what needs no log entry: a known answer, or one that is not kept any more. A
  * follower may not know the newest answers: it says unknown only where the number
  * proves it. */
-static bool answered_at_once(struct mk_group *g, const struct mk_execute *x, struct mk_waiter *w)
+static bool pending_answered_at_once(struct mk_group *g, const struct mk_execute *x,
+                                     struct mk_waiter *w)
 {
     struct mk_bytes outcome;
 
@@ -312,14 +313,14 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
         return MK_ELIMIT;
     if (fresh && g->pending_bytes + command.n > MK_PROPOSED_MAX && !MK_PLANTED(UNBOUNDED_QUEUE))
         return MK_EFULL;
-    if (fresh && w->kind != MK_WAITER_SUBMIT && answered_at_once(g, &x, w))
+    if (fresh && w->kind != MK_WAITER_SUBMIT && pending_answered_at_once(g, &x, w))
         return 0;
     if (fresh)
         p = pending_new(g, &x, hash);
     w->pending = p;
     mk_list_add_tail(&p->waiters, &w->node);
     if (fresh)
-        route(g, p);
+        pending_route(g, p);
     return 0;
 }
 
@@ -380,7 +381,7 @@ void mk_pending_persisted(struct mk_group *g, uint64_t index)
     }
 }
 
-static unsigned gather(struct mk_group *g, struct mk_blob **blobs)
+static unsigned pending_gather(struct mk_group *g, struct mk_blob **blobs)
 {
     struct mk_list *at;
     unsigned n = 0;
@@ -405,7 +406,7 @@ static unsigned gather(struct mk_group *g, struct mk_blob **blobs)
  * back into the queue, all of it in order of arrival, until the next turn that consensus
  * or a client causes. Asking for one here would spin. Entries of the group's own are dropped:
  * whoever made them sees that they did not come, and makes them again. */
-static void put_back(struct mk_group *g, struct mk_blob **blobs, unsigned n)
+static void pending_put_back(struct mk_group *g, struct mk_blob **blobs, unsigned n)
 {
     for (unsigned i = 0; i < n; i++)
         mk_blob_unref(blobs[i]);
@@ -415,21 +416,21 @@ static void put_back(struct mk_group *g, struct mk_blob **blobs, unsigned n)
 
         if (p->where == MK_PENDING_QUEUED ||
             (p->where == MK_PENDING_PROPOSED && p->entry->refs == 1))
-            queue_it(g, p);
+            pending_enqueue(g, p);
     }
 }
 
-static void propose(struct mk_group *g)
+static void pending_propose(struct mk_group *g)
 {
     struct mk_blob *blobs[BATCH_ENTRIES];
-    unsigned n = gather(g, blobs), unmarked = g->unmarked;
+    unsigned n = pending_gather(g, blobs), unmarked = g->unmarked;
     uint64_t first;
 
     if (n == 0)
         return;
     mk_marks_set(g, blobs, n);
     if (mk_consensus_submit(g->raft, &first, blobs, n, mk_drive_now_ms(g)) != 0) {
-        put_back(g, blobs, n);
+        pending_put_back(g, blobs, n);
         mk_marks_refused(g, unmarked);
         g->queue_full = true;
         return;
@@ -451,14 +452,14 @@ void mk_pending_turn(struct mk_group *g)
     if (g->raft == NULL || !mk_group_leads(g) || busy)
         return;
     if (!mk_list_empty(&g->queue) || !mk_list_empty(&g->extras))
-        propose(g);
+        pending_propose(g);
 }
 
 /* --- time
  * ---------------------------------------------------------------------------------------------------
  */
 
-static void say_why(struct mk_group *g, struct mk_pending *p, const char *why)
+static void pending_say_why(struct mk_group *g, struct mk_pending *p, const char *why)
 {
     p->said_ns = mk_now(g->env);
     mk_list_each(at, &p->waiters)
@@ -487,7 +488,7 @@ void mk_pending_old(struct mk_group *g)
         if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS)
             pending_give_up(g, p, MK_ETIMEDOUT, why);
         else if (p->where == MK_PENDING_WAITS)
-            route(g, p);
+            pending_route(g, p);
     }
     mk_list_each(at, &g->pending)
     {
@@ -495,7 +496,7 @@ void mk_pending_old(struct mk_group *g)
 
         if (said++ == SAY_MAX || now < p->said_ns + SAY_NS)
             break;
-        say_why(g, p, why);
+        pending_say_why(g, p, why);
     }
     g->old_ns = now + REROUTE_NS;
 }
@@ -512,7 +513,7 @@ uint64_t mk_pending_deadline(const struct mk_group *g)
     return at > g->old_ns ? at : g->old_ns;
 }
 
-static void give_all_up(struct mk_group *g, int err, const char *why)
+static void pending_give_all_up(struct mk_group *g, int err, const char *why)
 {
     while (!mk_list_empty(&g->pending))
         pending_give_up(g, mk_container_of(g->pending.next, struct mk_pending, order), err, why);
@@ -520,14 +521,14 @@ static void give_all_up(struct mk_group *g, int err, const char *why)
 
 void mk_pending_fail(struct mk_group *g)
 {
-    give_all_up(g, MK_ETIMEDOUT, g->failure);
+    pending_give_all_up(g, MK_ETIMEDOUT, g->failure);
 }
 
 void mk_pending_close(struct mk_group *g)
 {
     struct mk_list *at;
 
-    give_all_up(g, MK_ECANCELED, "the member shuts down");
+    pending_give_all_up(g, MK_ECANCELED, "the member shuts down");
     while ((at = mk_list_pop(&g->extras)) != NULL) {
         struct extra *x = mk_container_of(at, struct extra, node);
 

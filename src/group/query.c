@@ -30,7 +30,7 @@ struct query {
     uint8_t p[];
 };
 
-static void answer_member(struct mk_member *m, uint64_t id, struct mk_bytes outcome)
+static void query_answer_member(struct mk_member *m, uint64_t id, struct mk_bytes outcome)
 {
     uint8_t head[16];
     struct mk_buf h = {.p = head, .cap = sizeof head};
@@ -43,13 +43,13 @@ static void answer_member(struct mk_member *m, uint64_t id, struct mk_bytes outc
     mk_member_put(m, parts, 2);
 }
 
-static void answer_to(struct mk_exec_conv *x, struct mk_member *m, uint64_t id,
-                      struct mk_bytes outcome)
+static void query_answer_to(struct mk_exec_conv *x, struct mk_member *m, uint64_t id,
+                            struct mk_bytes outcome)
 {
     if (x != NULL)
         mk_exec_plain(x, id, 1, outcome);
     else
-        answer_member(m, id, outcome);
+        query_answer_member(m, id, outcome);
 }
 
 static void query_free(struct mk_group *g, struct query *q)
@@ -68,7 +68,7 @@ static void query_answer(struct mk_group *g, struct query *q, struct mk_bytes ou
     uint64_t id = q->id;
 
     query_free(g, q);
-    answer_to(x, m, id, outcome);
+    query_answer_to(x, m, id, outcome);
 }
 
 static void query_fail(struct mk_group *g, struct query *q, int err, const char *text)
@@ -81,7 +81,7 @@ static void query_fail(struct mk_group *g, struct query *q, int err, const char 
 }
 
 /* The machine's answer, as pc(Outcome). */
-static void run(struct mk_group *g, struct mk_bytes query, struct mk_buf *outcome)
+static void query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_buf *outcome)
 {
     struct mk_buf answer = {0};
     struct mk_fault f = {{0}};
@@ -104,14 +104,14 @@ static void query_run(struct mk_group *g, struct query *q)
 {
     struct mk_buf b = {0};
 
-    run(g, MK_BYTES(q->p, q->n), &b);
+    query_evaluate(g, MK_BYTES(q->p, q->n), &b);
     query_answer(g, q, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
 /* --- finding its way -------------------------------------------------------------------- */
 
-static void forward(struct mk_group *g, struct query *q, struct mk_member *leader)
+static void query_forward(struct mk_group *g, struct query *q, struct mk_member *leader)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Forward};
     struct mk_forward *f = &msg.u.forward;
@@ -124,7 +124,7 @@ static void forward(struct mk_group *g, struct query *q, struct mk_member *leade
 }
 
 /* Ours is the leader: a round, or the lease that he holds. */
-static void confirm(struct mk_group *g, struct query *q)
+static void query_confirm(struct mk_group *g, struct query *q)
 {
     uint64_t now_ms = mk_drive_now_ms(g);
     int rv = q->read == MK_READ_LEASE ? mk_consensus_read_leased(g->raft, &q->ticket, now_ms)
@@ -143,17 +143,17 @@ static void confirm(struct mk_group *g, struct query *q)
         query_run(g, q);
 }
 
-static void route(struct mk_group *g, struct query *q)
+static void query_route(struct mk_group *g, struct query *q)
 {
     struct mk_member *leader = mk_member_leader(g);
 
     q->where = WAITS;
     if (mk_group_leads(g)) {
-        confirm(g, q);
+        query_confirm(g, q);
     } else if (q->m != NULL) {
         query_fail(g, q, MK_ENOTLEADER, "not the leader");
     } else if (leader != NULL && leader->up) {
-        forward(g, q, leader);
+        query_forward(g, q, leader);
     }
 }
 
@@ -169,8 +169,8 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
         else if (read != MK_READ_WEAK)
             mk_outcome_plain(&b, MK_EFULL, "too many reads in flight here");
         else
-            run(g, query, &b);
-        answer_to(x, m, id, mk_buf_bytes(&b));
+            query_evaluate(g, query, &b);
+        query_answer_to(x, m, id, mk_buf_bytes(&b));
         mk_buf_done(&b);
         return;
     }
@@ -187,7 +187,7 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     g->n_queries++;
     if (x != NULL)
         x->n_waiting++;
-    route(g, q);
+    query_route(g, q);
 }
 
 /* --- events -------------------------------------------------------------------------------- */
@@ -246,11 +246,11 @@ void mk_query_role_changed(struct mk_group *g)
 {
     mk_list_each(at, &g->queries)
     {
-        route(g, mk_container_of(at, struct query, node));
+        query_route(g, mk_container_of(at, struct query, node));
     }
 }
 
-static void say_why(struct query *q, const char *why)
+static void query_say_why(struct query *q, const char *why)
 {
     struct mk_buf b = {0};
 
@@ -276,7 +276,7 @@ void mk_query_turn(struct mk_group *g)
         if (now >= q->since_ns + QUERY_LIFE_NS)
             query_fail(g, q, MK_ETIMEDOUT, why);
         else if (q->where == WAITS)
-            route(g, q);
+            query_route(g, q);
     }
     mk_list_each(at, &g->queries)
     {
@@ -285,7 +285,7 @@ void mk_query_turn(struct mk_group *g)
         if (said++ == QUERY_SAY_MAX || now < q->since_ns + QUERY_RETRY_NS)
             break;
         if (q->x != NULL)
-            say_why(q, why);
+            query_say_why(q, why);
     }
 }
 

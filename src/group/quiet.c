@@ -16,7 +16,7 @@ void mk_quiet_stir(struct mk_group *g)
 }
 
 /* All who are up can be asked. */
-static bool all_know(struct mk_group *g)
+static bool quiet_all_know(struct mk_group *g)
 {
     for (unsigned i = 0; i < g->n_members; i++) {
         const struct mk_member *m = g->members[i];
@@ -31,7 +31,7 @@ static bool all_know(struct mk_group *g)
     return true;
 }
 
-static bool is_idle(const struct mk_group *g)
+static bool quiet_is_idle(const struct mk_group *g)
 {
     return mk_list_empty(&g->pending) && mk_list_empty(&g->extras) && mk_list_empty(&g->queries) &&
            mk_list_empty(&g->held) && mk_list_empty(&g->persists) && g->snapping == NULL &&
@@ -44,12 +44,12 @@ void mk_quiet_ask(struct mk_group *g)
     if (!mk_group_leads(g) || mk_now(g->env) < g->quiet_ns || mk_consensus_is_quiet(g->raft))
         return;
     mk_quiet_stir(g);
-    if (is_idle(g) && all_know(g))
+    if (quiet_is_idle(g) && quiet_all_know(g))
         (void)mk_consensus_rest(g->raft, mk_drive_now_ms(g)); /* not now: asked again later */
 }
 
 /* With whom: a leader with all that are up, a follower with its leader. */
-static bool rests_with(const struct mk_group *g, const struct mk_member *m)
+static bool quiet_rests_with(const struct mk_group *g, const struct mk_member *m)
 {
     return m->up && m->raft_id != 0 && (mk_group_leads(g) || m->raft_id == g->leader);
 }
@@ -68,7 +68,7 @@ void mk_quiet_turn(struct mk_group *g)
             continue;
         if (m->rests != NULL)
             mk_beats_rest(m->rests, -1);
-        m->rests = quiet && rests_with(g, m) ? mk_beats_find(g->hub, &m->peer) : NULL;
+        m->rests = quiet && quiet_rests_with(g, m) ? mk_beats_find(g->hub, &m->peer) : NULL;
         if (m->rests != NULL)
             mk_beats_rest(m->rests, +1);
     }

@@ -51,20 +51,20 @@ struct mk_replica {
 
 /* --- what the server of readers asks ----------------------------------------------------- */
 
-static struct mk_replica *of_host(struct mk_serve_host *h)
+static struct mk_replica *replica_of_host(struct mk_serve_host *h)
 {
     return mk_container_of(h, struct mk_replica, host);
 }
 
-static struct mk_surfaces *host_surfaces(struct mk_serve_host *h)
+static struct mk_surfaces *replica_host_surfaces(struct mk_serve_host *h)
 {
-    return &of_host(h)->surfaces;
+    return &replica_of_host(h)->surfaces;
 }
 
-static void host_judge(struct mk_serve_host *h, struct mk_verdict *ret,
-                       const struct mk_bearer *bearer)
+static void replica_host_judge(struct mk_serve_host *h, struct mk_verdict *ret,
+                               const struct mk_bearer *bearer)
 {
-    struct mk_replica *r = of_host(h);
+    struct mk_replica *r = replica_of_host(h);
 
     mk_gate_judge(&r->gate, ret, bearer, MK_SCOPE_READ, mk_wall_ms(r->env));
     if (ret->admitted || ret->pending)
@@ -73,55 +73,56 @@ static void host_judge(struct mk_serve_host *h, struct mk_verdict *ret,
     snprintf(r->reason, sizeof r->reason, "%s", ret->reason);
 }
 
-static uint64_t host_epoch(struct mk_serve_host *h)
+static uint64_t replica_host_epoch(struct mk_serve_host *h)
 {
-    return mk_reader_epoch(of_host(h)->memory);
+    return mk_reader_epoch(replica_of_host(h)->memory);
 }
 
-static const struct mk_roster_change *host_change(struct mk_serve_host *h, uint64_t epoch)
+static const struct mk_roster_change *replica_host_change(struct mk_serve_host *h, uint64_t epoch)
 {
-    return mk_reader_change(of_host(h)->memory, epoch);
+    return mk_reader_change(replica_of_host(h)->memory, epoch);
 }
 
-static void host_interest(struct mk_serve_host *h, unsigned surface, int more)
+static void replica_host_interest(struct mk_serve_host *h, unsigned surface, int more)
 {
     (void)h;
     (void)surface;
     (void)more; /* we are a reader ourselves: heads are renewed for us */
 }
 
-static const struct mk_certificate *host_certificate(struct mk_serve_host *h, unsigned surface)
+static const struct mk_certificate *replica_host_certificate(struct mk_serve_host *h,
+                                                             unsigned surface)
 {
-    struct mk_replica *r = of_host(h);
+    struct mk_replica *r = replica_of_host(h);
     const struct mk_certificate *c = mk_follow_certificate(r->parts[surface].follow);
 
     return c != NULL && c->head.index == r->surfaces.v[surface].index ? c : NULL;
 }
 
 /* A quote was judged, or counts no longer. */
-static void evidence_changed(struct mk_witness_watch *w, const struct mk_peer *peer)
+static void replica_evidence_changed(struct mk_witness_watch *w, const struct mk_peer *peer)
 {
     mk_serve_rejudge(mk_container_of(w, struct mk_replica, evidence)->serve, peer);
 }
 
 /* --- what the follows tell ----------------------------------------------------------------- */
 
-static void part_changed(struct part *p)
+static void replica_part_changed(struct part *p)
 {
     p->dirty = true;
     mk_later(p->of->env, &p->of->task);
 }
 
-static void on_certified(struct mk_follow *f, const struct mk_certificate *c)
+static void replica_on_certified(struct mk_follow *f, const struct mk_certificate *c)
 {
     struct part *p = mk_follow_owner(f);
 
     (void)c;
     p->of->why[0] = '\0';
-    part_changed(p);
+    replica_part_changed(p);
 }
 
-static void on_gap(struct mk_follow *f, uint64_t from, uint64_t to)
+static void replica_on_gap(struct mk_follow *f, uint64_t from, uint64_t to)
 {
     struct part *p = mk_follow_owner(f);
 
@@ -131,33 +132,35 @@ static void on_gap(struct mk_follow *f, uint64_t from, uint64_t to)
 }
 
 /* The surface stands at a point; nothing before it is here. */
-static void begin_at(struct mk_surface *s, uint64_t index, const struct mk_id *commit)
+static void replica_begin_at(struct mk_surface *s, uint64_t index, const struct mk_id *commit)
 {
     s->index = index;
     s->commit = *commit;
     mk_history_reset(s->history, commit);
 }
 
-static void on_snapshot(struct mk_follow *f, uint64_t index)
+static void replica_on_snapshot(struct mk_follow *f, uint64_t index)
 {
     struct part *p = mk_follow_owner(f);
     struct mk_id commit;
 
     mk_follow_position(f, &index, &commit); /* before the certified head, where that is a marker */
-    begin_at(&p->of->surfaces.v[p->i], index, &commit);
-    part_changed(p);
+    replica_begin_at(&p->of->surfaces.v[p->i], index, &commit);
+    replica_part_changed(p);
 }
 
-static void on_commit(struct mk_follow *f, uint64_t index, struct mk_bytes payload, bool marker)
+static void replica_on_commit(struct mk_follow *f, uint64_t index, struct mk_bytes payload,
+                              bool marker)
 {
     struct part *p = mk_follow_owner(f);
     struct mk_surface *s = &p->of->surfaces.v[p->i];
     struct mk_id digest = s->schema;
 
     if (marker && (p->lost || index != s->index + 1)) {
-        begin_at(s, index - 1, mk_follow_before(f)); /* readers must be served the marker itself */
+        replica_begin_at(s, index - 1,
+                         mk_follow_before(f)); /* readers must be served the marker itself */
     } else if (p->lost || index != s->index + 1) {
-        begin_at(s, index, mk_follow_hash(f));
+        replica_begin_at(s, index, mk_follow_hash(f));
         p->lost = false;
         return;
     }
@@ -166,28 +169,28 @@ static void on_commit(struct mk_follow *f, uint64_t index, struct mk_bytes paylo
     mk_surface_commit(s, &digest, payload);
 }
 
-static void again_cb(struct mk_timer *t)
+static void replica_again_cb(struct mk_timer *t)
 {
     mk_follow_again(mk_container_of(t, struct part, again)->follow);
 }
 
-static void on_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
+static void replica_on_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
 {
     struct part *p = mk_follow_owner(f);
 
     snprintf(p->of->why, sizeof p->of->why, "%s", fault->text); /* what we have grows old */
-    p->again.cb = again_cb;
+    p->again.cb = replica_again_cb;
     if (status == MK_EREFUSED || status == MK_EUNREACHABLE)
         mk_timer_start(p->of->env, &p->again, mk_now(p->of->env) + AGAIN_MS * MK_MS);
 }
 
-static const struct mk_follow_cbs follow_cbs = {.certified = on_certified,
-                                                .gap = on_gap,
-                                                .snapshot = on_snapshot,
-                                                .commit = on_commit,
-                                                .failed = on_failed};
+static const struct mk_follow_cbs follow_cbs = {.certified = replica_on_certified,
+                                                .gap = replica_on_gap,
+                                                .snapshot = replica_on_snapshot,
+                                                .commit = replica_on_commit,
+                                                .failed = replica_on_failed};
 
-static void publish(struct mk_replica *r, struct part *p)
+static void replica_publish(struct mk_replica *r, struct part *p)
 {
     const struct mk_certificate *c = mk_follow_certificate(p->follow);
     struct mk_surface *s = &r->surfaces.v[p->i];
@@ -202,7 +205,7 @@ static void publish(struct mk_replica *r, struct part *p)
     mk_serve_certified(r->serve, p->i, c);
 }
 
-static void publish_cb(struct mk_task *t)
+static void replica_publish_cb(struct mk_task *t)
 {
     struct mk_replica *r = mk_container_of(t, struct mk_replica, task);
 
@@ -210,7 +213,7 @@ static void publish_cb(struct mk_task *t)
         if (!r->parts[i].dirty)
             continue;
         r->parts[i].dirty = false;
-        publish(r, &r->parts[i]);
+        replica_publish(r, &r->parts[i]);
     }
     if (r->changed != NULL)
         r->changed(r->changed_arg);
@@ -219,7 +222,8 @@ static void publish_cb(struct mk_task *t)
 /* --- open and close ----------------------------------------------------------------------------
  */
 
-static int follow_all(struct mk_replica *r, struct mk_net *net, const struct mk_replica_options *o)
+static int replica_follow_all(struct mk_replica *r, struct mk_net *net,
+                              const struct mk_replica_options *o)
 {
     for (unsigned i = 0; i < r->surfaces.n; i++) {
         const struct mk_surface *s = &r->surfaces.v[i];
@@ -259,9 +263,10 @@ int mk_replica_open(struct mk_env *e, struct mk_net *net, struct mk_replica **re
     r->memory = o->memory;
     r->changed = o->changed;
     r->changed_arg = o->changed_arg;
-    r->task.cb = publish_cb;
-    r->host = (struct mk_serve_host){host_surfaces, host_judge,    host_epoch,
-                                     host_change,   host_interest, host_certificate};
+    r->task.cb = replica_publish_cb;
+    r->host = (struct mk_serve_host){replica_host_surfaces, replica_host_judge,
+                                     replica_host_epoch,    replica_host_change,
+                                     replica_host_interest, replica_host_certificate};
     mk_surfaces_init(&r->surfaces, o->specs, o->n_specs, &o->component->stable_id, &r->deployment);
     rv = mk_serve_open(e, &r->serve, &r->host);
     if (rv == 0) {
@@ -270,12 +275,12 @@ int mk_replica_open(struct mk_env *e, struct mk_net *net, struct mk_replica **re
         rv = mk_hub_add_reader(e, net, &r->hub);
     }
     if (rv == 0)
-        rv = follow_all(r, net, o);
+        rv = replica_follow_all(r, net, o);
     if (rv != 0) {
         mk_replica_close(r);
         return rv;
     }
-    r->evidence.changed = evidence_changed;
+    r->evidence.changed = replica_evidence_changed;
     if (o->witness != NULL)
         mk_witness_watch(o->witness, &r->evidence);
     *ret = r;

@@ -10,7 +10,7 @@
 #ifndef GROUP_REPLICA_H
 #define GROUP_REPLICA_H
 
-#include "group/client.h"
+#include "reader/client.h"
 #include <mosaik/ticket.h>
 
 struct mk_replica;

@@ -63,7 +63,7 @@ void mk_reseat_open(struct mk_group *g)
     mk_peers_roster(g);
 }
 
-static void store_roster(struct mk_group *g, const struct mk_roster *r, uint64_t *ret_lsn)
+static void reseat_store_roster(struct mk_group *g, const struct mk_roster *r, uint64_t *ret_lsn)
 {
     struct mk_buf pc = {0};
 
@@ -72,7 +72,7 @@ static void store_roster(struct mk_group *g, const struct mk_roster *r, uint64_t
     mk_buf_done(&pc);
 }
 
-static void store_peers(struct mk_group *g)
+static void reseat_store_peers(struct mk_group *g)
 {
     struct mk_buf b = {0};
 
@@ -84,7 +84,7 @@ static void store_peers(struct mk_group *g)
 }
 
 /* What a member that is behind does not know. */
-static void give_chain(struct mk_group *g, struct mk_member *m)
+static void reseat_give_chain(struct mk_group *g, struct mk_member *m)
 {
     const struct mk_roster_change *c;
 
@@ -101,7 +101,7 @@ void mk_reseat_certified(struct mk_group *g)
 {
     for (unsigned i = 0; i < g->n_members; i++)
         if (i != g->self && g->members[i]->up)
-            give_chain(g, g->members[i]);
+            reseat_give_chain(g, g->members[i]);
     mk_reseat_look(g);
 }
 
@@ -131,7 +131,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
     rv = mk_decode(&g->ahead, &mk_roster_type, MK_BYTES(copy, pc.n), &g->ahead_mem, NULL);
     MK_ASSERT(rv == 0);
     mk_buf_done(&pc);
-    store_roster(g, &g->ahead, NULL);
+    reseat_store_roster(g, &g->ahead, NULL);
     mk_course_epoch(g, MK_COURSE_SHOWN, g->ahead.epoch);
     mk_peers_roster(g);
     mk_group_changed(g);
@@ -144,7 +144,7 @@ void mk_reseat_close(struct mk_group *g)
     mk_arena_done(&g->ahead_mem);
 }
 
-static void say_to(struct mk_group *g, struct mk_member *m)
+static void reseat_say_to(struct mk_group *g, struct mk_member *m)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Applied, .u.applied = {g->said}};
 
@@ -154,14 +154,14 @@ static void say_to(struct mk_group *g, struct mk_member *m)
         mk_member_send_all(g, &msg);
 }
 
-static void say(struct mk_group *g)
+static void reseat_say(struct mk_group *g)
 {
     g->said = g->notable;
-    say_to(g, NULL);
+    reseat_say_to(g, NULL);
     mk_reseat_look(g);
 }
 
-static void notable_durable(struct mk_store_wait *w, int status)
+static void reseat_notable_durable(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, notable_wait);
 
@@ -169,14 +169,14 @@ static void notable_durable(struct mk_store_wait *w, int status)
     if (status != 0)
         mk_group_fail(g, status, "the disk failed");
     else
-        say(g);
+        reseat_say(g);
 }
 
 void mk_reseat_say(struct mk_group *g)
 {
     g->notable = mk_state_index(g->st);
     if (!g->notable_waiting)
-        say(g);
+        reseat_say(g);
 }
 
 void mk_reseat_applied(struct mk_group *g)
@@ -185,18 +185,18 @@ void mk_reseat_applied(struct mk_group *g)
 
     g->roster = *mk_state_roster(g->st);
     mk_peers_roster(g);
-    store_peers(g);
+    reseat_store_peers(g);
     g->notable = mk_state_index(g->st);
     mk_reseat_certified(g);
     if (g->roster.epoch < g->ahead.epoch) { /* what is stored is newer: it will be applied again */
         mk_reseat_say(g);
         return;
     }
-    store_roster(g, &g->roster, &lsn);
+    reseat_store_roster(g, &g->roster, &lsn);
     if (g->notable_waiting)
         mk_store_wait_cancel(&g->notable_wait);
     g->notable_waiting = true; /* for the peers, too: one log */
-    g->notable_wait.cb = notable_durable;
+    g->notable_wait.cb = reseat_notable_durable;
     mk_store_wait(g->store, &g->notable_wait, lsn);
     mk_group_changed(g);
 }
@@ -206,8 +206,8 @@ void mk_reseat_greet(struct mk_group *g, struct mk_member *m)
     mk_reseat_look(g);
     if (g->raft == NULL)
         return;
-    say_to(g, m);
-    give_chain(g, m);
+    reseat_say_to(g, m);
+    reseat_give_chain(g, m);
 }
 
 void mk_reseat_received(struct mk_group *g, struct mk_member *m, uint64_t index)
@@ -219,12 +219,12 @@ void mk_reseat_received(struct mk_group *g, struct mk_member *m, uint64_t index)
 
 /* --- ids and peers -------------------------------------------------------------------------- */
 
-static uint64_t named_id(const struct mk_group *g, const struct mk_member *m)
+static uint64_t reseat_named_id(const struct mk_group *g, const struct mk_member *m)
 {
     return m->i == g->self ? g->raft_id : m->up ? m->raft_id : 0;
 }
 
-static bool is_seat(const struct mk_group *g, uint64_t id)
+static bool reseat_is_seat(const struct mk_group *g, uint64_t id)
 {
     for (size_t i = 0; i < g->roster.peers.n; i++)
         if (mk_state_seat(g->st, &g->roster.peers.v[i]) == id)
@@ -232,15 +232,15 @@ static bool is_seat(const struct mk_group *g, uint64_t id)
     return false;
 }
 
-static bool is_linked(const struct mk_group *g, uint64_t id)
+static bool reseat_is_linked(const struct mk_group *g, uint64_t id)
 {
     for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->used && named_id(g, g->members[i]) == id)
+        if (g->members[i]->used && reseat_named_id(g, g->members[i]) == id)
             return true;
     return false;
 }
 
-static bool is_voter(const struct mk_configuration *c, uint64_t id)
+static bool reseat_is_voter(const struct mk_configuration *c, uint64_t id)
 {
     const struct mk_server *s = mk_configuration_find(c, id);
 
@@ -253,12 +253,12 @@ bool mk_reseat_lost_disk(const struct mk_group *g, const struct mk_member *m)
 
     if (!m->up || m->raft_id == 0 || !m->in_roster || mk_state_founding(g->st) == NULL)
         return false;
-    return seat != m->raft_id || !is_voter(mk_consensus_configuration(g->raft), seat);
+    return seat != m->raft_id || !reseat_is_voter(mk_consensus_configuration(g->raft), seat);
 }
 
 /* --- what we are ------------------------------------------------------------------------------ */
 
-static enum mk_group_state present_state(const struct mk_group *g)
+static enum mk_group_state reseat_present_state(const struct mk_group *g)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->raft);
 
@@ -267,16 +267,16 @@ static enum mk_group_state present_state(const struct mk_group *g)
     if (!g->members[g->self]->in_roster ||
         (g->ahead.epoch > g->roster.epoch && !mk_roster_has(&g->ahead, mk_net_self(g->net))))
         return MK_GROUP_OUTSIDE; /* though it may vote until it is removed */
-    if (is_voter(c, g->raft_id))
+    if (reseat_is_voter(c, g->raft_id))
         return MK_GROUP_FOLLOWING;
     if (mk_state_seat(g->st, mk_net_self(g->net)) == g->raft_id)
         return MK_GROUP_JOINING;
     return MK_GROUP_LOST_DISK;
 }
 
-static void note_state(struct mk_group *g)
+static void reseat_note_state(struct mk_group *g)
 {
-    enum mk_group_state s = present_state(g);
+    enum mk_group_state s = reseat_present_state(g);
 
     if (g->state == s || g->state == MK_GROUP_FAILED)
         return;
@@ -296,9 +296,9 @@ static void note_state(struct mk_group *g)
 
 /* An id that will not answer any more: its peer is to leave and is not there, or names another
  * one, so that it has lost the disk behind it. */
-static bool is_gone(const struct mk_group *g, uint64_t id)
+static bool reseat_is_gone(const struct mk_group *g, uint64_t id)
 {
-    if (is_linked(g, id))
+    if (reseat_is_linked(g, id))
         return false;
     for (unsigned i = 0; i < g->n_members; i++) {
         const struct mk_member *m = g->members[i];
@@ -311,7 +311,7 @@ static bool is_gone(const struct mk_group *g, uint64_t id)
 
 /* Every voter of the next configuration that is to remain has applied the last one, the seats
  * and the roster. */
-static bool all_applied(const struct mk_group *g, const struct mk_configuration *next)
+static bool reseat_all_applied(const struct mk_group *g, const struct mk_configuration *next)
 {
     uint64_t since = mk_state_membership_index(g->st);
     uint64_t change = mk_consensus_changed_at(g->raft);
@@ -323,7 +323,7 @@ static bool all_applied(const struct mk_group *g, const struct mk_configuration 
 
         if (next->servers[i].role != MK_SERVER_VOTER)
             continue;
-        if (is_gone(g, next->servers[i].id)) {
+        if (reseat_is_gone(g, next->servers[i].id)) {
             mk_consensus_gone(g->raft, next->servers[i].id);
             continue;
         }
@@ -334,15 +334,15 @@ static bool all_applied(const struct mk_group *g, const struct mk_configuration 
     return true;
 }
 
-static void change_to(struct mk_group *g, const struct mk_configuration *next)
+static void reseat_change_to(struct mk_group *g, const struct mk_configuration *next)
 {
     uint64_t index;
 
-    if (all_applied(g, next))
+    if (reseat_all_applied(g, next))
         mk_consensus_change(g->raft, &index, next, mk_drive_now_ms(g)); /* or later: MK_EFULL */
 }
 
-static void remove_id(struct mk_group *g, uint64_t id)
+static void reseat_remove_id(struct mk_group *g, uint64_t id)
 {
     struct mk_configuration next = *mk_consensus_configuration(g->raft);
     unsigned k = 0;
@@ -351,30 +351,30 @@ static void remove_id(struct mk_group *g, uint64_t id)
         if (next.servers[i].id != id)
             next.servers[k++] = next.servers[i];
     next.n = k;
-    change_to(g, &next);
+    reseat_change_to(g, &next);
 }
 
-static void put_id(struct mk_group *g, uint64_t id, enum mk_server_role role)
+static void reseat_put_id(struct mk_group *g, uint64_t id, enum mk_server_role role)
 {
     struct mk_configuration next = *mk_consensus_configuration(g->raft);
 
     for (unsigned i = 0; i < next.n; i++)
         if (next.servers[i].id == id) {
             next.servers[i].role = role;
-            change_to(g, &next);
+            reseat_change_to(g, &next);
             return;
         }
     if (next.n == MK_CONSENSUS_SERVERS_MAX)
         return;
     next.servers[next.n++] = (struct mk_server){id, role};
     if (mk_configuration_check(&next) == 0)
-        change_to(g, &next);
+        reseat_change_to(g, &next);
 }
 
 /* An id without a seat that may go; 0: there is none. Whoever leaves stays until the change is
  * certified, since it may be one of the majority that has to sign it; one that is not there
  * goes once the old roster's majority has signed without it. */
-static uint64_t stray(struct mk_group *g, bool linked)
+static uint64_t reseat_stray(struct mk_group *g, bool linked)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->raft);
 
@@ -383,7 +383,7 @@ static uint64_t stray(struct mk_group *g, bool linked)
     for (unsigned i = 0; i < c->n; i++) {
         uint64_t id = c->servers[i].id;
 
-        if (id != g->raft_id && !is_seat(g, id) && is_linked(g, id) == linked)
+        if (id != g->raft_id && !reseat_is_seat(g, id) && reseat_is_linked(g, id) == linked)
             return id;
     }
     return 0;
@@ -391,7 +391,7 @@ static uint64_t stray(struct mk_group *g, bool linked)
 
 /* A seat's id that is to be a learner, or to be promoted. Returns whether there is a seat
  * that does not vote. */
-static bool seat_step(struct mk_group *g)
+static bool reseat_seat_step(struct mk_group *g)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->raft);
     bool pending = false;
@@ -399,20 +399,21 @@ static bool seat_step(struct mk_group *g)
     for (size_t i = 0; i < g->roster.peers.n; i++) {
         uint64_t id = mk_state_seat(g->st, &g->roster.peers.v[i]);
 
-        if (id == 0 || is_voter(c, id)) {
+        if (id == 0 || reseat_is_voter(c, id)) {
             pending = pending || id == 0;
             continue;
         }
         pending = true;
-        if (!is_linked(g, id))
+        if (!reseat_is_linked(g, id))
             continue;
-        put_id(g, id, mk_configuration_find(c, id) == NULL ? MK_SERVER_LEARNER : MK_SERVER_VOTER);
+        reseat_put_id(g, id,
+                      mk_configuration_find(c, id) == NULL ? MK_SERVER_LEARNER : MK_SERVER_VOTER);
         return true;
     }
     return pending;
 }
 
-static void propose_seat(struct mk_group *g, const struct mk_member *m)
+static void reseat_propose_seat(struct mk_group *g, const struct mk_member *m)
 {
     struct mk_logged e = {.tag = mk_logged_Seat,
                           .u.seat = {m->peer, mk_state_seat(g->st, &m->peer), m->raft_id}};
@@ -429,47 +430,47 @@ static void propose_seat(struct mk_group *g, const struct mk_member *m)
 
 /* A peer of the roster that names another id than its seat's, while every other seat votes,
  * or has no one yet: one replacement at a time. */
-static struct mk_member *unseated(const struct mk_group *g)
+static struct mk_member *reseat_unseated(const struct mk_group *g)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->raft);
     struct mk_member *found = NULL;
 
     for (unsigned i = 0; i < g->n_members; i++) {
         struct mk_member *m = g->members[i];
-        uint64_t seat = mk_state_seat(g->st, &m->peer), named = named_id(g, m);
+        uint64_t seat = mk_state_seat(g->st, &m->peer), named = reseat_named_id(g, m);
 
         if (!m->used || !m->in_roster)
             continue;
         if (named != 0 && named != seat && i != g->self)
             found = found == NULL ? m : found;
-        else if (seat != 0 && !is_voter(c, seat) && is_linked(g, seat))
+        else if (seat != 0 && !reseat_is_voter(c, seat) && reseat_is_linked(g, seat))
             return NULL;
     }
     return found;
 }
 
-static bool all_linked(const struct mk_group *g)
+static bool reseat_all_linked(const struct mk_group *g)
 {
     for (size_t i = 0; i < g->roster.peers.n; i++)
-        if (!is_linked(g, mk_state_seat(g->st, &g->roster.peers.v[i])))
+        if (!reseat_is_linked(g, mk_state_seat(g->st, &g->roster.peers.v[i])))
             return false;
     return true;
 }
 
 /* We leave and the change is certified: the seat that leads from now on; 0: nobody can yet, or
  * we do not leave. */
-static uint64_t successor(const struct mk_group *g)
+static uint64_t reseat_successor(const struct mk_group *g)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->raft);
     uint64_t best = 0, best_match = 0;
 
-    if (is_seat(g, g->raft_id) || mk_state_draft(g->st) != NULL)
+    if (reseat_is_seat(g, g->raft_id) || mk_state_draft(g->st) != NULL)
         return 0;
     for (size_t i = 0; i < g->roster.peers.n; i++) {
         uint64_t id = mk_state_seat(g->st, &g->roster.peers.v[i]);
         uint64_t match = mk_consensus_match(g->raft, id);
 
-        if (!is_voter(c, id) || !is_linked(g, id) || match < best_match)
+        if (!reseat_is_voter(c, id) || !reseat_is_linked(g, id) || match < best_match)
             continue;
         best = id;
         best_match = match;
@@ -478,10 +479,10 @@ static uint64_t successor(const struct mk_group *g)
 }
 
 /* Returns whether something remains to be done. */
-static bool step(struct mk_group *g)
+static bool reseat_step(struct mk_group *g)
 {
-    struct mk_member *m = unseated(g);
-    uint64_t id = successor(g);
+    struct mk_member *m = reseat_unseated(g);
+    uint64_t id = reseat_successor(g);
     bool pending;
 
     if (id != 0) {
@@ -489,21 +490,21 @@ static bool step(struct mk_group *g)
         return true;
     }
     if (m != NULL) {
-        propose_seat(g, m);
+        reseat_propose_seat(g, m);
         return true;
     }
-    id = stray(g, /* linked= */ false);
+    id = reseat_stray(g, /* linked= */ false);
     if (id != 0) {
-        remove_id(g, id);
+        reseat_remove_id(g, id);
         return true;
     }
-    pending = seat_step(g);
+    pending = reseat_seat_step(g);
     if (pending)
         return true;
-    id = stray(g, /* linked= */ true);
+    id = reseat_stray(g, /* linked= */ true);
     if (id != 0) {
-        if (all_linked(g)) /* nobody who can help goes while one of those who stay is away */
-            remove_id(g, id);
+        if (reseat_all_linked(g)) /* nobody who can help goes while one of those who stay is away */
+            reseat_remove_id(g, id);
         return true;
     }
     return false;
@@ -514,7 +515,7 @@ void mk_reseat_turn(struct mk_group *g)
     uint64_t now = mk_now(g->env);
     bool more;
 
-    note_state(g);
+    reseat_note_state(g);
     if (now < g->step_ns)
         return;
     if (!mk_group_leads(g))
@@ -522,7 +523,7 @@ void mk_reseat_turn(struct mk_group *g)
     else if (!mk_consensus_ready(g->raft) || mk_consensus_changing(g->raft) != 0)
         more = true;
     else
-        more = mk_state_founding(g->st) == NULL || step(g);
+        more = mk_state_founding(g->st) == NULL || reseat_step(g);
     g->step_ns = more ? now + STEP_NS : UINT64_MAX;
 }
 

@@ -75,7 +75,7 @@ uint64_t mk_serve_expires_ms(const struct mk_serve *s)
     return first;
 }
 
-static void arm_expiry(struct mk_serve *s)
+static void serve_arm_expiry(struct mk_serve *s)
 {
     uint64_t first = mk_serve_expires_ms(s), wall = mk_wall_ms(s->env), wait;
 
@@ -89,7 +89,7 @@ static void arm_expiry(struct mk_serve *s)
 }
 
 /* Readers whose admission ends by until_ms. */
-static void judge_again(struct mk_serve *s, uint64_t until_ms)
+static void serve_judge_again(struct mk_serve *s, uint64_t until_ms)
 {
     mk_list_each(at, &s->readers)
     {
@@ -105,14 +105,14 @@ static void judge_again(struct mk_serve *s, uint64_t until_ms)
             mk_serve_reader_free(r);
         }
     }
-    arm_expiry(s);
+    serve_arm_expiry(s);
 }
 
 static void serve_expiry_cb(struct mk_timer *t)
 {
     struct mk_serve *s = mk_container_of(t, struct mk_serve, expiry);
 
-    judge_again(s, mk_wall_ms(s->env));
+    serve_judge_again(s, mk_wall_ms(s->env));
 }
 
 void mk_serve_rejudge(struct mk_serve *s, const struct mk_peer *peer)
@@ -124,11 +124,11 @@ void mk_serve_rejudge(struct mk_serve *s, const struct mk_peer *peer)
         if (peer == NULL || mk_peer_eq(&r->bearer.peer, peer))
             r->expires_ms = 0;
     }
-    arm_expiry(s);
+    serve_arm_expiry(s);
 }
 
-static void keep_bearer(struct mk_serve_reader *r, const struct mk_peer *peer,
-                        const struct mk_wire_tickets *tickets)
+static void serve_keep_bearer(struct mk_serve_reader *r, const struct mk_peer *peer,
+                              const struct mk_wire_tickets *tickets)
 {
     struct mk_bytes *v;
 
@@ -151,14 +151,14 @@ void mk_serve_retake(struct mk_serve *s, const struct mk_peer *peer,
         struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
 
         if (mk_peer_eq(&r->bearer.peer, &who))
-            keep_bearer(r, &who, tickets);
+            serve_keep_bearer(r, &who, tickets);
     }
     mk_serve_rejudge(s, &who);
 }
 
 /* Which surface, and can it be read as asked? */
-static unsigned check_hello(struct mk_serve *s, const struct mk_surface_hello *hello,
-                            unsigned *ret_surface, char detail[MK_REASON_MAX])
+static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_hello *hello,
+                                  unsigned *ret_surface, char detail[MK_REASON_MAX])
 {
     struct mk_surfaces *surfaces = s->host->surfaces(s->host);
     struct mk_surface *found;
@@ -205,7 +205,7 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
         snprintf(detail, MK_REASON_MAX, "%u readers are served already", s->n_readers);
         return MK_CLOSE_BUSY;
     }
-    close = check_hello(s, hello, &surface, detail);
+    close = serve_check_hello(s, hello, &surface, detail);
     if (close != 0)
         return close;
     r = mk_alloc(sizeof *r);
@@ -215,12 +215,12 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
     r->from = hello->from;
     r->epoch = hello->epoch;
     r->expires_ms = verdict.expires_ms;
-    keep_bearer(r, peer, &hello->tickets);
+    serve_keep_bearer(r, peer, &hello->tickets);
     c->cbs = &mk_serve_reader_cbs;
     c->owner = r;
     mk_list_add_tail(&s->readers, &r->node);
     s->n_readers++;
-    arm_expiry(s);
+    serve_arm_expiry(s);
     if (s->v == NULL)
         s->v = mk_alloc(MK_SURFACES_MAX * sizeof *s->v);
     if (s->v[surface].n_readers++ == 0)
@@ -232,15 +232,15 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
 
 /* --- what the group tells --------------------------------------------------------------- */
 
-static struct mk_mark *mark_at(struct mk_served *v, unsigned i)
+static struct mk_mark *serve_mark_at(struct mk_served *v, unsigned i)
 {
     MK_ASSERT(i < v->n_marks);
     return &v->marks[(v->first + i) % MK_SERVE_MARKS_MAX];
 }
 
-static void drop_mark(struct mk_served *v)
+static void serve_drop_mark(struct mk_served *v)
 {
-    mk_trie_done(&mark_at(v, 0)->map);
+    mk_trie_done(&serve_mark_at(v, 0)->map);
     v->first = (v->first + 1) % MK_SERVE_MARKS_MAX;
     v->n_marks--;
 }
@@ -258,29 +258,31 @@ void mk_serve_marked(struct mk_serve *s, unsigned surface)
     now = &surfaces->v[surface];
     if (v->n_readers == 0 || !mk_surface_keyed(now->spec->kind))
         return;
-    if (v->n_marks > 0 && mark_at(v, v->n_marks - 1)->index == now->index)
+    if (v->n_marks > 0 && serve_mark_at(v, v->n_marks - 1)->index == now->index)
         return; /* a renewal: the state is the same */
     if (v->marks == NULL)
         v->marks = mk_alloc(MK_SERVE_MARKS_MAX * sizeof *v->marks);
     if (v->n_marks == MK_SERVE_MARKS_MAX)
-        drop_mark(v);
+        serve_drop_mark(v);
     v->n_marks++;
-    *mark_at(v, v->n_marks - 1) = (struct mk_mark){.index = now->index, .commit = now->commit};
-    mk_trie_fork(&mark_at(v, v->n_marks - 1)->map, &now->map);
+    *serve_mark_at(v, v->n_marks - 1) =
+        (struct mk_mark){.index = now->index, .commit = now->commit};
+    mk_trie_fork(&serve_mark_at(v, v->n_marks - 1)->map, &now->map);
 }
 
 /* The map of this head becomes the certified one; false when no fork of it is left. */
-static bool promote(struct mk_served *v, const struct mk_surface *now, const struct mk_head *head)
+static bool serve_promote(struct mk_served *v, const struct mk_surface *now,
+                          const struct mk_head *head)
 {
     if (v->certified && v->certificate.head.index == head->index)
         return true; /* renewed */
-    while (v->n_marks > 0 && mark_at(v, 0)->index < head->index)
-        drop_mark(v);
-    if (v->n_marks > 0 && mark_at(v, 0)->index == head->index) {
+    while (v->n_marks > 0 && serve_mark_at(v, 0)->index < head->index)
+        serve_drop_mark(v);
+    if (v->n_marks > 0 && serve_mark_at(v, 0)->index == head->index) {
         mk_trie_done(&v->map);
-        v->map = mark_at(v, 0)->map;
-        mark_at(v, 0)->map = (struct mk_trie){0};
-        drop_mark(v);
+        v->map = serve_mark_at(v, 0)->map;
+        serve_mark_at(v, 0)->map = (struct mk_trie){0};
+        serve_drop_mark(v);
         return true;
     }
     if (now->index != head->index)
@@ -308,7 +310,7 @@ void mk_serve_certified(struct mk_serve *s, unsigned surface, const struct mk_ce
     /* What we have not applied, or have otherwise, we cannot serve. */
     if (mk_surface_hash_at(now, c->head.index, &here) != 0 || !mk_id_eq(&here, &c->head.commit))
         return;
-    if (mk_surface_keyed(now->spec->kind) && !promote(v, now, &c->head))
+    if (mk_surface_keyed(now->spec->kind) && !serve_promote(v, now, &c->head))
         return;
     v->certified = true;
     v->certificate.head = c->head;
@@ -318,10 +320,10 @@ void mk_serve_certified(struct mk_serve *s, unsigned surface, const struct mk_ce
     mk_serve_wake(s);
 }
 
-static void served_done(struct mk_served *v)
+static void serve_surface_done(struct mk_served *v)
 {
     while (v->n_marks > 0)
-        drop_mark(v);
+        serve_drop_mark(v);
     mk_free(v->marks);
     mk_trie_done(&v->map);
     *v = (struct mk_served){.n_readers = v->n_readers};
@@ -339,13 +341,13 @@ void mk_serve_begin(struct mk_serve *s, unsigned surface)
 
 void mk_serve_end(struct mk_serve *s, unsigned surface)
 {
-    served_done(&s->v[surface]);
+    serve_surface_done(&s->v[surface]);
 }
 
 void mk_serve_replaced(struct mk_serve *s)
 {
     for (unsigned i = 0; i < MK_SURFACES_MAX && s->v != NULL; i++)
-        served_done(&s->v[i]);
+        serve_surface_done(&s->v[i]);
     mk_list_each(at, &s->readers)
         mk_serve_reader_restart(mk_container_of(at, struct mk_serve_reader, node));
 }
@@ -392,7 +394,7 @@ void mk_serve_close(struct mk_serve *s)
     mk_timer_stop(&s->again);
     mk_timer_stop(&s->expiry);
     for (unsigned i = 0; i < MK_SURFACES_MAX && s->v != NULL; i++)
-        served_done(&s->v[i]);
+        serve_surface_done(&s->v[i]);
     mk_buf_done(&s->scratch);
     mk_free(s->v);
     mk_free(s);

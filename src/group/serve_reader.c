@@ -9,7 +9,7 @@
  * none: when the conversation has no credit the step is simply tried again later, since
  * cursors move only after a message was taken. */
 #include "group/serve_int.h"
-#include "group/retirement.h"
+#include "state/retirement.h"
 
 #include "base/assert.h"
 
@@ -18,12 +18,12 @@
 #define MESSAGE_BYTES (64u << 10) /* payload put into one message, unless one item is larger */
 #define MESSAGE_ITEMS 512u
 
-static struct mk_served *served_of(const struct mk_serve_reader *r)
+static struct mk_served *reader_served_of(const struct mk_serve_reader *r)
 {
     return &r->serve->v[r->surface];
 }
 
-static struct mk_surface *surface_of(const struct mk_serve_reader *r)
+static struct mk_surface *reader_surface_of(const struct mk_serve_reader *r)
 {
     struct mk_surfaces *surfaces = r->serve->host->surfaces(r->serve->host);
 
@@ -31,7 +31,7 @@ static struct mk_surface *surface_of(const struct mk_serve_reader *r)
 }
 
 /* Bytes sent; 0 when there is no credit now. */
-static size_t send_message(struct mk_serve_reader *r, const struct mk_surface_message *m)
+static size_t reader_send_message(struct mk_serve_reader *r, const struct mk_surface_message *m)
 {
     struct mk_buf *b = &r->serve->scratch;
     int rv;
@@ -46,7 +46,7 @@ static size_t send_message(struct mk_serve_reader *r, const struct mk_surface_me
     return 0;
 }
 
-static void snap_done(struct mk_serve_reader *r)
+static void reader_snap_done(struct mk_serve_reader *r)
 {
     mk_trie_done(&r->snap);
     mk_free(r->snap_at);
@@ -61,7 +61,7 @@ void mk_serve_reader_free(struct mk_serve_reader *r)
     s->n_readers--;
     for (unsigned i = 0; i < r->n_asked; i++)
         mk_free(r->asked[i].key);
-    snap_done(r);
+    reader_snap_done(r);
     mk_arena_done(&r->tickets_mem);
     if (--s->v[r->surface].n_readers == 0)
         mk_serve_end(s, r->surface);
@@ -71,7 +71,7 @@ void mk_serve_reader_free(struct mk_serve_reader *r)
 
 void mk_serve_reader_restart(struct mk_serve_reader *r)
 {
-    snap_done(r);
+    reader_snap_done(r);
     if (r->state == MK_READER_FOLLOWS && r->from.tag != mk_from_Lookups) {
         r->from.tag = mk_from_After;
         r->from.u.after.index = r->next - 1;
@@ -82,7 +82,7 @@ void mk_serve_reader_restart(struct mk_serve_reader *r)
 
 /* --- where to begin -------------------------------------------------------------------- */
 
-static void begin_at(struct mk_welcome *w, const struct mk_surface *s, uint64_t next)
+static void reader_begin_at(struct mk_welcome *w, const struct mk_surface *s, uint64_t next)
 {
     struct mk_id before;
 
@@ -95,14 +95,14 @@ static void begin_at(struct mk_welcome *w, const struct mk_surface *s, uint64_t 
 
 static bool reader_at_marker(const struct mk_serve_reader *r, const struct mk_surface *s)
 {
-    return s->retired && served_of(r)->certificate.head.index == s->index;
+    return s->retired && reader_served_of(r)->certificate.head.index == s->index;
 }
 
 /* false: what the reader has is ahead of our newest certificate. */
-static bool plan_welcome(const struct mk_serve_reader *r, const struct mk_surface *s,
-                         struct mk_welcome *w)
+static bool reader_plan_welcome(const struct mk_serve_reader *r, const struct mk_surface *s,
+                                struct mk_welcome *w)
 {
-    const struct mk_head *head = &served_of(r)->certificate.head;
+    const struct mk_head *head = &reader_served_of(r)->certificate.head;
 
     *w = (struct mk_welcome){.index = head->index,
                              .oldest = mk_surface_oldest(s),
@@ -114,15 +114,15 @@ static bool plan_welcome(const struct mk_serve_reader *r, const struct mk_surfac
             return false;
         w->follows = r->from.u.after.index + 1 >= w->oldest;
         if (w->follows || !mk_surface_keyed(s->spec->kind)) {
-            begin_at(w, s, r->from.u.after.index + 1);
+            reader_begin_at(w, s, r->from.u.after.index + 1);
             return true;
         }
         break; /* a map's reader that is too far behind */
     case mk_from_Oldest:
-        begin_at(w, s, w->oldest);
+        reader_begin_at(w, s, w->oldest);
         return true;
     case mk_from_Newest:
-        begin_at(w, s, head->index + (reader_at_marker(r, s) ? 0 : 1));
+        reader_begin_at(w, s, head->index + (reader_at_marker(r, s) ? 0 : 1));
         return true;
     case mk_from_Snapshot:
         w->follows = false;
@@ -134,19 +134,19 @@ static bool plan_welcome(const struct mk_serve_reader *r, const struct mk_surfac
     w->before = head->commit;
     /* The marker leaves the map as it is: the snapshot is that of the commit before it too. */
     if (reader_at_marker(r, s))
-        begin_at(w, s, head->index);
+        reader_begin_at(w, s, head->index);
     return true;
 }
 
-static size_t step_start(struct mk_serve_reader *r, const struct mk_surface *s)
+static size_t reader_step_start(struct mk_serve_reader *r, const struct mk_surface *s)
 {
     struct mk_surface_message m = {.tag = mk_surface_message_Welcome};
-    struct mk_served *v = served_of(r);
+    struct mk_served *v = reader_served_of(r);
     size_t sent;
 
-    if (!v->certified || !plan_welcome(r, s, &m.u.welcome))
+    if (!v->certified || !reader_plan_welcome(r, s, &m.u.welcome))
         return 0;
-    sent = send_message(r, &m);
+    sent = reader_send_message(r, &m);
     if (sent == 0)
         return 0;
     r->next = m.u.welcome.next;
@@ -160,7 +160,7 @@ static size_t step_start(struct mk_serve_reader *r, const struct mk_surface *s)
         m = (struct mk_surface_message){
             .tag = mk_surface_message_SnapBegin,
             .u.snap_begin = {r->next - 1, m.u.welcome.before, r->snap.count}};
-        if (send_message(r, &m) == 0)
+        if (reader_send_message(r, &m) == 0)
             mk_serve_reader_restart(r); /* it says welcome again, once there is credit */
     }
     return sent;
@@ -168,7 +168,7 @@ static size_t step_start(struct mk_serve_reader *r, const struct mk_surface *s)
 
 /* --- a map's snapshot -------------------------------------------------------------------- */
 
-static size_t step_snapshot(struct mk_serve_reader *r)
+static size_t reader_step_snapshot(struct mk_serve_reader *r)
 {
     struct mk_snap_item items[MESSAGE_ITEMS];
     struct mk_surface_message m = {.tag = mk_surface_message_SnapItems};
@@ -186,12 +186,12 @@ static size_t step_snapshot(struct mk_serve_reader *r)
         m.u.snap_items.v = items;
         m.u.snap_items.n = n;
     }
-    sent = send_message(r, &m);
+    sent = reader_send_message(r, &m);
     if (sent == 0)
         return 0;
     *r->snap_at = at;
     if (n == 0) {
-        snap_done(r);
+        reader_snap_done(r);
         r->state = MK_READER_FOLLOWS;
     }
     return sent;
@@ -199,7 +199,8 @@ static size_t step_snapshot(struct mk_serve_reader *r)
 
 /* --- commits and certificates ---------------------------------------------------------------- */
 
-static size_t send_commits(struct mk_serve_reader *r, const struct mk_surface *s, uint64_t last)
+static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_surface *s,
+                                  uint64_t last)
 {
     struct mk_record records[MESSAGE_ITEMS];
     struct mk_surface_message m = {.tag = mk_surface_message_Records};
@@ -216,7 +217,7 @@ static size_t send_commits(struct mk_serve_reader *r, const struct mk_surface *s
         n++;
     }
     m.u.records = (struct mk_records){.first = r->next, .records = {records, n}};
-    sent = send_message(r, &m);
+    sent = reader_send_message(r, &m);
     if (sent > 0) {
         r->next += n;
         r->serve->stats.commits_sent += n;
@@ -224,13 +225,13 @@ static size_t send_commits(struct mk_serve_reader *r, const struct mk_surface *s
     return sent;
 }
 
-static bool certificate_is_new(const struct mk_serve_reader *r, const struct mk_head *head)
+static bool reader_certificate_is_new(const struct mk_serve_reader *r, const struct mk_head *head)
 {
     return !r->any_sent || head->index != r->sent_index || head->time_ms != r->sent_ms;
 }
 
 /* The chain of rosters comes before the first certificate that needs it. */
-static size_t send_roster_change(struct mk_serve_reader *r, uint64_t epoch)
+static size_t reader_send_roster_change(struct mk_serve_reader *r, uint64_t epoch)
 {
     struct mk_surface_message m = {.tag = mk_surface_message_RosterChange};
     const struct mk_roster_change *change = r->serve->host->change(r->serve->host, r->epoch + 1);
@@ -241,15 +242,15 @@ static size_t send_roster_change(struct mk_serve_reader *r, uint64_t epoch)
         return sent;
     }
     m.u.roster_change = *change;
-    sent = send_message(r, &m);
+    sent = reader_send_message(r, &m);
     if (sent > 0)
         r->epoch++;
     return sent;
 }
 
-static size_t step_follow(struct mk_serve_reader *r, const struct mk_surface *s)
+static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surface *s)
 {
-    struct mk_served *v = served_of(r);
+    struct mk_served *v = reader_served_of(r);
     const struct mk_head *head = &v->certificate.head;
     struct mk_surface_message m = {.tag = mk_surface_message_Certificate};
     size_t sent;
@@ -257,18 +258,18 @@ static size_t step_follow(struct mk_serve_reader *r, const struct mk_surface *s)
     if (!v->certified || r->from.tag == mk_from_Lookups)
         return 0;
     if (r->epoch < head->epoch)
-        return send_roster_change(r, head->epoch);
+        return reader_send_roster_change(r, head->epoch);
     if (r->next < mk_surface_oldest(s)) {
         r->serve->stats.fell_behind++;
         mk_serve_reader_restart(r);
-        return step_start(r, s);
+        return reader_step_start(r, s);
     }
     if (r->next <= head->index)
-        return send_commits(r, s, head->index);
-    if (!certificate_is_new(r, head))
+        return reader_send_commits(r, s, head->index);
+    if (!reader_certificate_is_new(r, head))
         return 0;
     m.u.certificate = v->certificate;
-    sent = send_message(r, &m);
+    sent = reader_send_message(r, &m);
     if (sent > 0) {
         r->any_sent = true;
         r->sent_index = head->index;
@@ -298,10 +299,10 @@ static bool reader_knows_gone(const struct mk_serve_reader *r)
     return mk_link_protocols(r->conv->link).newest >= MK_PROTOCOL_RETIRE;
 }
 
-static size_t step_lookup(struct mk_serve_reader *r, const struct mk_surface *s)
+static size_t reader_step_lookup(struct mk_serve_reader *r, const struct mk_surface *s)
 {
     struct mk_surface_message m = {.tag = mk_surface_message_Found};
-    struct mk_served *v = served_of(r);
+    struct mk_served *v = reader_served_of(r);
     struct mk_asked *a = &r->asked[0];
     struct mk_arena arena = {0};
     struct mk_bytes key, marker;
@@ -310,7 +311,7 @@ static size_t step_lookup(struct mk_serve_reader *r, const struct mk_surface *s)
     if (r->n_asked == 0 || !v->certified)
         return 0;
     if (r->epoch < v->certificate.head.epoch)
-        return send_roster_change(r, v->certificate.head.epoch);
+        return reader_send_roster_change(r, v->certificate.head.epoch);
     key = MK_BYTES(a->key, a->n_key);
     marker = reader_final_marker(r, s);
     if (marker.n > 0 && reader_knows_gone(r)) {
@@ -325,7 +326,7 @@ static size_t step_lookup(struct mk_serve_reader *r, const struct mk_surface *s)
         m.u.found.certificate = v->certificate;
         mk_trie_prove(&v->map, &m.u.found.proof, key, &arena);
     }
-    sent = send_message(r, &m);
+    sent = reader_send_message(r, &m);
     mk_arena_done(&arena);
     if (sent == 0)
         return 0;
@@ -346,7 +347,7 @@ static void reader_end(struct mk_serve_reader *r, unsigned close, const char *de
 static void reader_message_cb(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_serve_reader *r = c->owner;
-    const struct mk_surface *s = surface_of(r);
+    const struct mk_surface *s = reader_surface_of(r);
     struct mk_arena arena = {0};
     struct mk_fault fault = {{0}};
     struct mk_lookup ask;
@@ -400,23 +401,23 @@ const struct mk_conv_cbs mk_serve_reader_cbs = {
 
 static size_t reader_step(struct mk_serve_reader *r)
 {
-    const struct mk_surface *s = surface_of(r);
+    const struct mk_surface *s = reader_surface_of(r);
     size_t sent;
 
     if (s == NULL)
         return 0; /* a snapshot is being installed */
     if (r->state == MK_READER_START)
-        return step_start(r, s);
-    sent = step_lookup(r, s);
+        return reader_step_start(r, s);
+    sent = reader_step_lookup(r, s);
     if (sent > 0 || r->blocked)
         return sent;
     switch (r->state) {
     case MK_READER_START:
         break;
     case MK_READER_SNAPSHOT:
-        return step_snapshot(r);
+        return reader_step_snapshot(r);
     case MK_READER_FOLLOWS:
-        return step_follow(r, s);
+        return reader_step_follow(r, s);
     }
     return 0;
 }

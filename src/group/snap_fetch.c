@@ -21,7 +21,7 @@
  * A disk that has no room for it stops this member: it would lag for ever. */
 #include "base/assert.h"
 #include "group/group_int.h"
-#include "group/image.h"
+#include "state/image.h"
 #include "group/serve.h"
 
 #include <string.h>
@@ -60,7 +60,7 @@ struct mk_installing {
     struct mk_store_wait wait;
 };
 
-static bool handle_get(const struct mk_snapshot_meta *m, struct mk_snap_info *ret)
+static bool fetch_handle_get(const struct mk_snapshot_meta *m, struct mk_snap_info *ret)
 {
     struct mk_reader r = {m->handle, m->handle_n, false};
 
@@ -73,7 +73,7 @@ static bool handle_get(const struct mk_snapshot_meta *m, struct mk_snap_info *re
 
 /* --- the end of a fetch -------------------------------------------------------------------- */
 
-static void fetching_free(struct mk_fetching *f)
+static void fetch_free(struct mk_fetching *f)
 {
     mk_buf_done(&f->table);
     mk_buf_done(&f->kept);
@@ -92,10 +92,10 @@ static void fetch_forget(struct mk_group *g)
     if (f->working)
         mk_work_cancel(&f->work);
     if (f->stage == FETCH_FINISHING && !mk_env_is_dead(g->env))
-        return; /* fetched() comes */
+        return; /* fetch_finished() comes */
     if (f->writer != NULL)
         mk_snap_cancel(f->writer);
-    fetching_free(f);
+    fetch_free(f);
 }
 
 /* It may go on with the next offer. */
@@ -110,19 +110,19 @@ static void fetch_pause(struct mk_group *g)
     mk_group_wake(g);
 }
 
-static bool running(const struct mk_fetching *f)
+static bool fetch_is_running(const struct mk_fetching *f)
 {
     return f != NULL && !f->paused && (f->stage == FETCH_TABLE || f->stage == FETCH_CHUNKS);
 }
 
 /* Ours to mend, where another giver or another snapshot would not help. */
-static void disk_refuses(struct mk_group *g, int status)
+static void fetch_disk_refuses(struct mk_group *g, int status)
 {
     if (status == MK_EIO || status == MK_ENOSPACE)
         mk_group_fail(g, status, "a snapshot could not be stored");
 }
 
-static void fetched(void *arg, int status, const struct mk_snap_info *info)
+static void fetch_finished(void *arg, int status, const struct mk_snap_info *info)
 {
     struct mk_fetching *f = arg;
     struct mk_group *g = f->g;
@@ -132,13 +132,13 @@ static void fetched(void *arg, int status, const struct mk_snap_info *info)
     f->writer = NULL;
     f->stage = FETCH_WHOLE;
     if (g == NULL) {
-        fetching_free(f);
+        fetch_free(f);
         return;
     }
     if (status != 0) {
         fetch_forget(g);
         mk_consensus_fetch_failed(g->raft, index);
-        disk_refuses(g, status);
+        fetch_disk_refuses(g, status);
     } else if (mk_consensus_fetched(g->raft, index, mk_drive_now_ms(g)) != 0) {
         mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
     }
@@ -147,7 +147,7 @@ static void fetched(void *arg, int status, const struct mk_snap_info *info)
 
 /* --- asking -------------------------------------------------------------------------------- */
 
-static bool want(struct mk_group *g, uint64_t offset)
+static bool fetch_want(struct mk_group *g, uint64_t offset)
 {
     struct mk_fetching *f = g->fetching;
     struct mk_member *m = mk_member_of_raft(g, f->from);
@@ -162,7 +162,7 @@ static bool want(struct mk_group *g, uint64_t offset)
 static void fetch_finish(struct mk_fetching *f)
 {
     f->stage = FETCH_FINISHING;
-    mk_snap_finish(f->writer, &f->info, fetched, f);
+    mk_snap_finish(f->writer, &f->info, fetch_finished, f);
 }
 
 static void fetch_more(struct mk_group *g)
@@ -174,18 +174,18 @@ static void fetch_more(struct mk_group *g)
         return;
     }
     if (mk_snap_status(f->writer) != 0) {
-        disk_refuses(g, mk_snap_status(f->writer));
+        fetch_disk_refuses(g, mk_snap_status(f->writer));
         return;
     }
-    if (!running(f))
+    if (!fetch_is_running(f))
         return;
-    if (f->stage == FETCH_TABLE && !want(g, f->info.size + f->table.n)) {
+    if (f->stage == FETCH_TABLE && !fetch_want(g, f->info.size + f->table.n)) {
         fetch_pause(g);
         return;
     }
     while (f->stage == FETCH_CHUNKS && f->asked < f->n && f->asked - f->have < AHEAD &&
            mk_snap_pending(f->writer) < PENDING_MAX) {
-        if (!want(g, f->asked * MK_SNAP_CHUNK)) {
+        if (!fetch_want(g, f->asked * MK_SNAP_CHUNK)) {
             fetch_pause(g);
             return;
         }
@@ -194,34 +194,34 @@ static void fetch_more(struct mk_group *g)
     mk_group_wake(g); /* the deadline is another */
 }
 
-static void kept_next(struct mk_fetching *f);
+static void fetch_kept_next(struct mk_fetching *f);
 
-static void drained(void *arg)
+static void fetch_drained(void *arg)
 {
     struct mk_fetching *f = arg;
 
     if (f->g != NULL && f->stage == FETCH_KEPT)
-        kept_next(f);
+        fetch_kept_next(f);
     else if (f->g != NULL && !f->paused)
         fetch_more(f->g);
 }
 
 /* --- what an earlier fetch left ------------------------------------------------------------ */
 
-static size_t chunk_size(const struct mk_fetching *f, uint64_t i)
+static size_t fetch_chunk_size(const struct mk_fetching *f, uint64_t i)
 {
     uint64_t left = f->info.size - i * MK_SNAP_CHUNK;
 
     return left < MK_SNAP_CHUNK ? left : MK_SNAP_CHUNK;
 }
 
-static const struct mk_id *chunk_hash(const struct mk_fetching *f, uint64_t i)
+static const struct mk_id *fetch_chunk_hash(const struct mk_fetching *f, uint64_t i)
 {
     return (const struct mk_id *)(const void *)f->table.p + i;
 }
 
 /* Into the next state. */
-static bool fill(struct mk_group *g, struct mk_bytes chunk)
+static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
 {
     struct mk_fault why = {{0}};
 
@@ -231,27 +231,27 @@ static bool fill(struct mk_group *g, struct mk_bytes chunk)
     return false;
 }
 
-static void kept_run(struct mk_work *w)
+static void fetch_kept_run(struct mk_work *w)
 {
     struct mk_fetching *f = mk_container_of(w, struct mk_fetching, work);
 
     mk_buf_clear(&f->kept);
-    f->status =
-        mk_snap_kept(f->writer, &f->kept, f->have, chunk_size(f, f->have), chunk_hash(f, f->have));
+    f->status = mk_snap_kept(f->writer, &f->kept, f->have, fetch_chunk_size(f, f->have),
+                             fetch_chunk_hash(f, f->have));
 }
 
-static void kept_next(struct mk_fetching *f)
+static void fetch_kept_next(struct mk_fetching *f)
 {
     struct mk_group *g = f->g;
 
     if (f->working)
         return;
     if (mk_snap_status(f->writer) != 0) {
-        disk_refuses(g, mk_snap_status(f->writer));
+        fetch_disk_refuses(g, mk_snap_status(f->writer));
         return;
     }
     if (f->have < f->there) {
-        if (mk_snap_pending(f->writer) < PENDING_MAX) { /* else drained() goes on */
+        if (mk_snap_pending(f->writer) < PENDING_MAX) { /* else fetch_drained() goes on */
             f->working = true;
             mk_work_start(g->env, &f->work);
         }
@@ -265,7 +265,7 @@ static void kept_next(struct mk_fetching *f)
         fetch_more(g);
 }
 
-static void kept_done(struct mk_work *w)
+static void fetch_kept_done(struct mk_work *w)
 {
     struct mk_fetching *f = mk_container_of(w, struct mk_fetching, work);
     struct mk_group *g = f->g;
@@ -274,23 +274,23 @@ static void kept_done(struct mk_work *w)
     if (f->status != 0) { /* from here on it was torn, or never there */
         f->there = f->have;
     } else { /* that it can be read does not mean that it is durable: see mk_snap_resume() */
-        mk_snap_put(f->writer, mk_buf_bytes(&f->kept), chunk_hash(f, f->have));
+        mk_snap_put(f->writer, mk_buf_bytes(&f->kept), fetch_chunk_hash(f, f->have));
         g->snaps.kept_bytes += f->kept.n;
         f->have++;
-        if (!fill(g, mk_buf_bytes(&f->kept)))
+        if (!fetch_fill(g, mk_buf_bytes(&f->kept)))
             return;
     }
-    kept_next(f);
+    fetch_kept_next(f);
 }
 
 /* --- fetching ------------------------------------------------------------------------------ */
 
-static int fetching_new(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from)
+static int fetch_new(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from)
 {
     struct mk_fetching *f = mk_alloc(sizeof *f);
     int rv = MK_EMALFORMED;
 
-    if (handle_get(meta, &f->info))
+    if (fetch_handle_get(meta, &f->info))
         rv = mk_snap_resume(g->disk, &f->writer, &f->there, meta->index, f->info.size);
     if (rv != 0) {
         mk_free(f);
@@ -301,18 +301,18 @@ static int fetching_new(struct mk_group *g, const struct mk_snapshot_meta *meta,
     f->from = from;
     f->n = mk_snap_chunks(f->info.size);
     f->filling = mk_state_fill(g->st);
-    f->work = (struct mk_work){.run = kept_run, .done = kept_done};
-    mk_snap_watch(f->writer, drained, f);
+    f->work = (struct mk_work){.run = fetch_kept_run, .done = fetch_kept_done};
+    mk_snap_watch(f->writer, fetch_drained, f);
     g->fetching = f;
     return 0;
 }
 
-static bool same(const struct mk_fetching *f, const struct mk_snapshot_meta *meta)
+static bool fetch_is_same(const struct mk_fetching *f, const struct mk_snapshot_meta *meta)
 {
     struct mk_snap_info info;
 
     return f != NULL && f->stage != FETCH_FINISHING && f->index == meta->index &&
-           handle_get(meta, &info) && info.size == f->info.size &&
+           fetch_handle_get(meta, &info) && info.size == f->info.size &&
            mk_id_eq(&info.hash, &f->info.hash);
 }
 
@@ -320,13 +320,13 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
 {
     int rv = 0;
 
-    if (!same(g->fetching, meta)) {
+    if (!fetch_is_same(g->fetching, meta)) {
         fetch_forget(g);
-        rv = fetching_new(g, meta, from);
+        rv = fetch_new(g, meta, from);
     }
     if (rv != 0) {
         mk_consensus_fetch_failed(g->raft, meta->index);
-        disk_refuses(g, rv);
+        fetch_disk_refuses(g, rv);
         return;
     }
     g->fetching->from = from;
@@ -341,7 +341,7 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
     fetch_more(g);
 }
 
-static void table_received(struct mk_group *g, struct mk_bytes piece)
+static void fetch_table_received(struct mk_group *g, struct mk_bytes piece)
 {
     struct mk_fetching *f = g->fetching;
     uint64_t size = f->n * sizeof(struct mk_id);
@@ -363,21 +363,22 @@ static void table_received(struct mk_group *g, struct mk_bytes piece)
         return;
     }
     f->stage = FETCH_KEPT;
-    kept_next(f);
+    fetch_kept_next(f);
 }
 
-static void next_received(struct mk_group *g, struct mk_bytes chunk)
+static void fetch_next_received(struct mk_group *g, struct mk_bytes chunk)
 {
     struct mk_fetching *f = g->fetching;
 
-    if (chunk.n != chunk_size(f, f->have) || !mk_snap_is_chunk(chunk, chunk_hash(f, f->have))) {
+    if (chunk.n != fetch_chunk_size(f, f->have) ||
+        !mk_snap_is_chunk(chunk, fetch_chunk_hash(f, f->have))) {
         fetch_pause(g); /* not what the table says: it will be asked for again */
         return;
     }
-    mk_snap_put(f->writer, chunk, chunk_hash(f, f->have));
+    mk_snap_put(f->writer, chunk, fetch_chunk_hash(f, f->have));
     g->snaps.fetched_bytes += chunk.n;
     f->have++;
-    if (fill(g, chunk))
+    if (fetch_fill(g, chunk))
         fetch_more(g);
 }
 
@@ -385,27 +386,27 @@ void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struc
 {
     struct mk_fetching *f = g->fetching;
 
-    if (!running(f) || mk_member_of_raft(g, f->from) != m || c->index != f->index)
+    if (!fetch_is_running(f) || mk_member_of_raft(g, f->from) != m || c->index != f->index)
         return;
     f->stalled_ns = mk_now(g->env) + FETCH_STALL_NS;
     if (c->bytes.n == 0) { /* it is not there any more */
         fetch_pause(g);
     } else if (f->stage == FETCH_TABLE) {
         if (c->offset == f->info.size + f->table.n)
-            table_received(g, c->bytes);
+            fetch_table_received(g, c->bytes);
     } else if (f->have < f->n && c->offset == f->have * MK_SNAP_CHUNK) {
-        next_received(g, c->bytes);
+        fetch_next_received(g, c->bytes);
     }
 }
 
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
 {
-    if (running(g->fetching) && mk_member_of_raft(g, g->fetching->from) == m)
+    if (fetch_is_running(g->fetching) && mk_member_of_raft(g, g->fetching->from) == m)
         fetch_pause(g);
 }
 
 /* Whoever leads waits for us to install what it offered: we do not. */
-static void ask_again(struct mk_group *g)
+static void fetch_ask_again(struct mk_group *g)
 {
     g->fetching->again_ns = mk_now(g->env) + AGAIN_MAX_NS;
     if (mk_consensus_ask_again(g->raft, mk_drive_now_ms(g)) != 0)
@@ -422,32 +423,32 @@ void mk_snap_stalled(struct mk_group *g)
         /* the log was faster; consensus takes the next offer only when it knows that */
         mk_consensus_fetch_failed(g->raft, f->index);
         fetch_forget(g);
-    } else if (running(f) && mk_now(g->env) >= f->stalled_ns) {
+    } else if (fetch_is_running(f) && mk_now(g->env) >= f->stalled_ns) {
         fetch_pause(g);
     } else if (f->paused && mk_now(g->env) >= f->again_ns) {
-        ask_again(g);
+        fetch_ask_again(g);
     }
 }
 
 uint64_t mk_snap_deadline(const struct mk_group *g)
 {
-    if (running(g->fetching))
+    if (fetch_is_running(g->fetching))
         return g->fetching->stalled_ns;
     return g->fetching != NULL && g->fetching->paused ? g->fetching->again_ns : UINT64_MAX;
 }
 
 /* --- installing ---------------------------------------------------------------------------- */
 
-static int load_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
+static int fetch_load_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
 {
     return mk_filling_put(arg, chunk, reterr);
 }
 
-static int load(struct mk_group *g, uint64_t index, struct mk_filling **ret,
-                struct mk_fault *reterr)
+static int fetch_load(struct mk_group *g, uint64_t index, struct mk_filling **ret,
+                      struct mk_fault *reterr)
 {
     struct mk_filling *filling = mk_state_fill(g->st);
-    int rv = mk_snap_each(g->disk, index, MK_SNAP_MAX, load_chunk, filling, reterr);
+    int rv = mk_snap_each(g->disk, index, MK_SNAP_MAX, fetch_load_chunk, filling, reterr);
 
     if (rv != 0) {
         mk_filling_free(filling);
@@ -458,8 +459,8 @@ static int load(struct mk_group *g, uint64_t index, struct mk_filling **ret,
 }
 
 /* Takes filling. */
-static int replace_state(struct mk_group *g, struct mk_filling *filling,
-                         const struct mk_snapshot_meta *meta, struct mk_fault *reterr)
+static int fetch_replace_state(struct mk_group *g, struct mk_filling *filling,
+                               const struct mk_snapshot_meta *meta, struct mk_fault *reterr)
 {
     struct mk_snap_info info = {0};
     int rv;
@@ -471,7 +472,7 @@ static int replace_state(struct mk_group *g, struct mk_filling *filling,
     if (rv != 0)
         return rv;
     g->snapshot_at = meta->index;
-    g->snapshot_bytes = handle_get(meta, &info) ? info.size : 0;
+    g->snapshot_bytes = fetch_handle_get(meta, &info) ? info.size : 0;
     g->log_bytes = 0;
     mk_reseat_applied(g);
     return 0;
@@ -481,12 +482,12 @@ int mk_snap_recover(struct mk_group *g, const struct mk_snapshot_meta *meta,
                     struct mk_fault *reterr)
 {
     struct mk_filling *filling;
-    int rv = load(g, meta->index, &filling, reterr);
+    int rv = fetch_load(g, meta->index, &filling, reterr);
 
-    return rv != 0 ? rv : replace_state(g, filling, meta, reterr);
+    return rv != 0 ? rv : fetch_replace_state(g, filling, meta, reterr);
 }
 
-static void installed(struct mk_store_wait *w, int status)
+static void fetch_installed(struct mk_store_wait *w, int status)
 {
     struct mk_installing *i = mk_container_of(w, struct mk_installing, wait);
     struct mk_group *g = i->g;
@@ -500,8 +501,8 @@ static void installed(struct mk_store_wait *w, int status)
     mk_group_wake(g);
 }
 
-static int install_state(struct mk_group *g, const struct mk_snapshot_meta *meta,
-                         struct mk_fault *reterr)
+static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta *meta,
+                               struct mk_fault *reterr)
 {
     struct mk_fetching *f = g->fetching;
     struct mk_filling *filling = NULL;
@@ -517,9 +518,9 @@ static int install_state(struct mk_group *g, const struct mk_snapshot_meta *meta
         return 0;
     }
     if (filling == NULL)
-        rv = load(g, meta->index, &filling, reterr);
+        rv = fetch_load(g, meta->index, &filling, reterr);
     if (rv == 0)
-        rv = replace_state(g, filling, meta, reterr);
+        rv = fetch_replace_state(g, filling, meta, reterr);
     mk_heads_replaced(g);
     mk_serve_replaced(g->serve);
     return rv;
@@ -538,7 +539,7 @@ void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta)
                                meta->index + 1, true);
     mk_buf_done(&description);
     if (rv == 0)
-        rv = install_state(g, meta, &f);
+        rv = fetch_install_state(g, meta, &f);
     if (rv != 0) {
         mk_group_fail(g, rv, f.text[0] != 0 ? f.text : "a snapshot could not be installed");
         return;
@@ -546,7 +547,7 @@ void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta)
     i = mk_alloc(sizeof *i);
     i->g = g;
     i->index = meta->index;
-    i->wait.cb = installed;
+    i->wait.cb = fetch_installed;
     g->installing = i;
     mk_store_wait(g->store, &i->wait, lsn);
 }

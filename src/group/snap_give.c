@@ -42,7 +42,8 @@ struct mk_giving {
     int status;
 };
 
-static void send_chunk(struct mk_member *m, uint64_t index, uint64_t offset, struct mk_bytes bytes)
+static void give_send_chunk(struct mk_member *m, uint64_t index, uint64_t offset,
+                            struct mk_bytes bytes)
 {
     struct mk_member_message msg = {
         .tag = mk_member_message_SnapChunk,
@@ -86,7 +87,7 @@ uint64_t mk_snap_give_deadline(const struct mk_group *g)
 }
 
 /* It is not needed any more: the asker has it, and the log. */
-static bool is_over(const struct mk_group *g, const struct mk_member *m)
+static bool give_is_over(const struct mk_group *g, const struct mk_member *m)
 {
     uint64_t match;
 
@@ -103,7 +104,7 @@ void mk_snap_give_old(struct mk_group *g)
     for (unsigned i = 0; i < g->n_members; i++) {
         struct mk_member *m = g->members[i];
 
-        if (m->giving != NULL && (is_over(g, m) || mk_now(g->env) >= m->giving->until_ns))
+        if (m->giving != NULL && (give_is_over(g, m) || mk_now(g->env) >= m->giving->until_ns))
             mk_snap_give_stop(m);
     }
 }
@@ -115,7 +116,7 @@ static void give_up(struct mk_giving *x, int status)
     struct mk_group *g = m->g;
     struct mk_fault f = {{0}};
 
-    send_chunk(m, x->index, x->offset, MK_BYTES(NULL, 0));
+    give_send_chunk(m, x->index, x->offset, MK_BYTES(NULL, 0));
     if (status == MK_ECORRUPT) {
         (void)mk_snap_place(x->reader, x->offset / MK_SNAP_CHUNK, &f);
         mk_group_damaged(g, f.text);
@@ -128,13 +129,13 @@ static void give_up(struct mk_giving *x, int status)
 
 static void give_next(struct mk_giving *x);
 
-static void pause_over(struct mk_timer *t)
+static void give_pause_over(struct mk_timer *t)
 {
     give_next(mk_container_of(t, struct mk_giving, pause));
 }
 
 /* A chunk leaves: how long did it take, and is anybody else to be served meanwhile? */
-static void note_sent(struct mk_giving *x)
+static void give_note_sent(struct mk_giving *x)
 {
     struct mk_group *g = x->m->g;
     uint64_t now = mk_now(g->env), took = now - x->sent_ns - x->pause_ns;
@@ -147,7 +148,7 @@ static void note_sent(struct mk_giving *x)
         mk_timer_start(g->env, &x->pause, now + x->pause_ns);
 }
 
-static void read_done(struct mk_work *w)
+static void give_read_done(struct mk_work *w)
 {
     struct mk_giving *x = mk_container_of(w, struct mk_giving, work);
 
@@ -157,13 +158,13 @@ static void read_done(struct mk_work *w)
         return;
     }
     x->m->g->snaps.given_bytes += x->chunk.n;
-    send_chunk(x->m, x->index, x->offset, mk_buf_bytes(&x->chunk));
-    note_sent(x);
+    give_send_chunk(x->m, x->index, x->offset, mk_buf_bytes(&x->chunk));
+    give_note_sent(x);
     x->given = x->given || x->offset + x->chunk.n == x->info.size;
     give_next(x);
 }
 
-static void read_run(struct mk_work *w)
+static void give_read_run(struct mk_work *w)
 {
     struct mk_giving *x = mk_container_of(w, struct mk_giving, work);
 
@@ -171,15 +172,15 @@ static void read_run(struct mk_work *w)
     x->status = mk_snap_chunk(x->reader, &x->chunk, x->offset / MK_SNAP_CHUNK);
 }
 
-static void send_table(struct mk_giving *x, uint64_t at)
+static void give_send_table(struct mk_giving *x, uint64_t at)
 {
     uint64_t size = mk_snap_chunks(x->info.size) * sizeof(struct mk_id);
     uint64_t n = at < size ? size - at : 0;
 
     if (n > MK_WIRE_CHUNK)
         n = MK_WIRE_CHUNK;
-    send_chunk(x->m, x->index, x->info.size + at,
-               MK_BYTES((const uint8_t *)mk_snap_table(x->reader) + (n > 0 ? at : 0), n));
+    give_send_chunk(x->m, x->index, x->info.size + at,
+                    MK_BYTES((const uint8_t *)mk_snap_table(x->reader) + (n > 0 ? at : 0), n));
 }
 
 static void give_next(struct mk_giving *x)
@@ -190,7 +191,7 @@ static void give_next(struct mk_giving *x)
         x->first = (x->first + 1) % WANTS_MAX;
         x->n--;
         if (offset >= x->info.size) {
-            send_table(x, offset - x->info.size);
+            give_send_table(x, offset - x->info.size);
             continue;
         }
         x->offset = offset;
@@ -199,8 +200,8 @@ static void give_next(struct mk_giving *x)
     }
 }
 
-static int giving_open(struct mk_group *g, struct mk_member *m, uint64_t index,
-                       struct mk_fault *reterr)
+static int give_open(struct mk_group *g, struct mk_member *m, uint64_t index,
+                     struct mk_fault *reterr)
 {
     struct mk_giving *x;
     int rv;
@@ -216,8 +217,8 @@ static int giving_open(struct mk_group *g, struct mk_member *m, uint64_t index,
     }
     x->m = m;
     x->index = index;
-    x->work = (struct mk_work){.run = read_run, .done = read_done};
-    x->pause.cb = pause_over;
+    x->work = (struct mk_work){.run = give_read_run, .done = give_read_done};
+    x->pause.cb = give_pause_over;
     m->giving = x;
     return 0;
 }
@@ -226,10 +227,10 @@ void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_sna
 {
     struct mk_fault f = {{0}};
     struct mk_giving *x;
-    int rv = g->raft == NULL ? MK_ENOTFOUND : giving_open(g, m, w->index, &f);
+    int rv = g->raft == NULL ? MK_ENOTFOUND : give_open(g, m, w->index, &f);
 
     if (rv != 0) {
-        send_chunk(m, w->index, w->offset, MK_BYTES(NULL, 0));
+        give_send_chunk(m, w->index, w->offset, MK_BYTES(NULL, 0));
         if (rv == MK_ECORRUPT) {
             mk_group_damaged(g, f.text);
             mk_snap_again(g);

@@ -19,7 +19,7 @@
  * A disk that has no room for a snapshot stops this member: its log would grow for ever. */
 #include "base/assert.h"
 #include "group/group_int.h"
-#include "group/image.h"
+#include "state/image.h"
 
 #include <string.h>
 
@@ -48,7 +48,7 @@ struct mk_snapping {
     bool waiting;
 };
 
-static void snapping_end(struct mk_snapping *s)
+static void take_end(struct mk_snapping *s)
 {
     if (s->g != NULL)
         s->g->snapping = NULL;
@@ -57,7 +57,7 @@ static void snapping_end(struct mk_snapping *s)
     mk_free(s);
 }
 
-static void referenced(struct mk_store_wait *w, int status)
+static void take_referenced(struct mk_store_wait *w, int status)
 {
     struct mk_snapping *s = mk_container_of(w, struct mk_snapping, wait);
     struct mk_group *g = s->g;
@@ -69,10 +69,10 @@ static void referenced(struct mk_store_wait *w, int status)
         g->snaps.taken++;
         mk_group_wake(g);
     }
-    snapping_end(s);
+    take_end(s);
 }
 
-static int reference(struct mk_snapping *s, const struct mk_snap_info *info, uint64_t *ret_lsn)
+static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info, uint64_t *ret_lsn)
 {
     struct mk_group *g = s->g;
     struct mk_buf description = {0};
@@ -93,7 +93,7 @@ static int reference(struct mk_snapping *s, const struct mk_snap_info *info, uin
     return rv;
 }
 
-static void written(void *arg, int status, const struct mk_snap_info *info)
+static void take_written(void *arg, int status, const struct mk_snap_info *info)
 {
     struct mk_snapping *s = arg;
     struct mk_group *g = s->g;
@@ -106,24 +106,24 @@ static void written(void *arg, int status, const struct mk_snap_info *info)
      * is the same. */
     if (g == NULL || status != 0 || mk_consensus_installing(g->raft) ||
         mk_consensus_snapshot(g->raft) + (s->trailing != 0) > s->meta.index) {
-        snapping_end(s);
+        take_end(s);
         return;
     }
-    status = reference(s, info, &lsn);
+    status = take_reference(s, info, &lsn);
     if (status != 0) {
         mk_group_fail(g, status, "a snapshot could not be referenced");
-        snapping_end(s);
+        take_end(s);
         return;
     }
     g->snapshot_bytes = info->size;
     s->waiting = true;
-    s->wait.cb = referenced;
+    s->wait.cb = take_referenced;
     mk_store_wait(g->store, &s->wait, lsn);
 }
 
 /* --- slices ------------------------------------------------------------------------------- */
 
-static void slice_run(struct mk_work *w)
+static void take_slice_run(struct mk_work *w)
 {
     struct mk_snapping *s = mk_container_of(w, struct mk_snapping, work);
     size_t at = 0;
@@ -139,7 +139,7 @@ static void slice_run(struct mk_work *w)
     }
 }
 
-static void slice_next(struct mk_snapping *s)
+static void take_slice_next(struct mk_snapping *s)
 {
     if (s->working || s->finishing || mk_snap_pending(s->writer) > PENDING_MAX)
         return;
@@ -147,7 +147,7 @@ static void slice_next(struct mk_snapping *s)
     mk_work_start(s->g->env, &s->work);
 }
 
-static void slice_done(struct mk_work *w)
+static void take_slice_done(struct mk_work *w)
 {
     struct mk_snapping *s = mk_container_of(w, struct mk_snapping, work);
     size_t at = 0;
@@ -161,23 +161,23 @@ static void slice_done(struct mk_work *w)
     }
     mk_buf_drop_front(&s->slice, at);
     if (s->more && mk_snap_status(s->writer) == 0) {
-        slice_next(s);
+        take_slice_next(s);
         return;
     }
     mk_image_free(s->image);
     s->image = NULL;
     s->finishing = true;
-    mk_snap_finish(s->writer, NULL, written, s);
+    mk_snap_finish(s->writer, NULL, take_written, s);
 }
 
-static void drained(void *arg)
+static void take_drained(void *arg)
 {
-    slice_next(arg);
+    take_slice_next(arg);
 }
 
 /* --- when --------------------------------------------------------------------------------- */
 
-static bool due(const struct mk_group *g, uint64_t index)
+static bool take_is_due(const struct mk_group *g, uint64_t index)
 {
     uint64_t entries = g->snapshot_entries, bytes = 0, since = index - g->snapshot_at;
 
@@ -218,7 +218,7 @@ bool mk_snap_behind(void *group, bool pressed)
 }
 
 /* Entries that stay below the snapshot which is taken now. */
-static unsigned trailing(const struct mk_group *g)
+static unsigned take_trailing(const struct mk_group *g)
 {
     if (g->snapshot_vacates || (g->behind && g->quiet))
         return 0;
@@ -226,7 +226,7 @@ static unsigned trailing(const struct mk_group *g)
 }
 
 /* There is one at this very index: only the entries below it go. */
-static void drop_entries(struct mk_group *g, uint64_t index)
+static void take_drop_entries(struct mk_group *g, uint64_t index)
 {
     struct mk_store_state st;
     struct mk_buf description = {0};
@@ -248,15 +248,16 @@ void mk_snap_turn(struct mk_group *g)
     struct mk_snapping *s;
     int rv;
 
-    if (g->snapping != NULL || g->fetching != NULL || g->installing != NULL || !due(g, index))
+    if (g->snapping != NULL || g->fetching != NULL || g->installing != NULL ||
+        !take_is_due(g, index))
         return;
     if (g->behind && mk_consensus_snapshot(g->raft) == index) {
         g->behind = false;
-        drop_entries(g, index);
+        take_drop_entries(g, index);
         return;
     }
     s = mk_alloc(sizeof *s);
-    s->trailing = trailing(g);
+    s->trailing = take_trailing(g);
     if (mk_consensus_describe(g->raft, &s->meta, index) != 0) {
         mk_free(s);
         return;
@@ -273,9 +274,9 @@ void mk_snap_turn(struct mk_group *g)
     g->snapping = s;
     s->g = g;
     s->image = mk_state_freeze(g->st);
-    s->work = (struct mk_work){.run = slice_run, .done = slice_done};
-    mk_snap_watch(s->writer, drained, s);
-    slice_next(s);
+    s->work = (struct mk_work){.run = take_slice_run, .done = take_slice_done};
+    mk_snap_watch(s->writer, take_drained, s);
+    take_slice_next(s);
 }
 
 void mk_snap_take_stop(struct mk_group *g)
@@ -291,8 +292,8 @@ void mk_snap_take_stop(struct mk_group *g)
         mk_store_wait_cancel(&s->wait);
     s->g = NULL;
     if (s->finishing && s->writer != NULL && !mk_env_is_dead(g->env))
-        return; /* written() comes */
+        return; /* take_written() comes */
     if (s->writer != NULL)
         mk_snap_cancel(s->writer);
-    snapping_end(s);
+    take_end(s);
 }

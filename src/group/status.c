@@ -28,7 +28,7 @@ const char *mk_group_state_name(enum mk_group_state s)
     return "unknown";
 }
 
-static bool has_lost_disk(const struct mk_group *g, const struct mk_member *m)
+static bool status_has_lost_disk(const struct mk_group *g, const struct mk_member *m)
 {
     return g->raft != NULL && mk_reseat_lost_disk(g, m);
 }
@@ -38,7 +38,7 @@ static bool status_hears(const struct mk_member *m)
     return m->up && !mk_link_is_silent(m->conv->link);
 }
 
-static void short_hex(const struct mk_peer *p, char out[9])
+static void status_short_hex(const struct mk_peer *p, char out[9])
 {
     char hex[MK_ID_HEX];
 
@@ -48,7 +48,7 @@ static void short_hex(const struct mk_peer *p, char out[9])
 }
 
 /* Blank: whom the founder still waits for, or that there is no Founding yet. */
-static void why_blank(const struct mk_group *g, char *out, size_t n)
+static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 {
     char peer[9];
     size_t at;
@@ -59,7 +59,7 @@ static void why_blank(const struct mk_group *g, char *out, size_t n)
         return;
     }
     if (!g->found || g->self != 0) {
-        short_hex(&g->roster.peers.v[0], peer);
+        status_short_hex(&g->roster.peers.v[0], peer);
         snprintf(out, n, "waits for the founding from %s (the founder) or any member", peer);
         return;
     }
@@ -69,7 +69,7 @@ static void why_blank(const struct mk_group *g, char *out, size_t n)
 
         if (i == g->self || (m->up && !m->founded))
             continue;
-        short_hex(&m->peer, peer);
+        status_short_hex(&m->peer, peer);
         at += (size_t)snprintf(out + at, n - at, " %s%s", peer,
                                m->refused   ? " (refused)"
                                : m->founded ? " (not blank)"
@@ -78,12 +78,13 @@ static void why_blank(const struct mk_group *g, char *out, size_t n)
 }
 
 /* Up, with nothing to vote with. */
-static bool is_blank(const struct mk_group *g, const struct mk_member *m)
+static bool status_is_blank(const struct mk_group *g, const struct mk_member *m)
 {
     return g->raft != NULL && m->i != g->self && m->used && m->up && m->raft_id == 0;
 }
 
-static void why_no_majority(const struct mk_group *g, char *out, size_t n, unsigned reachable)
+static void status_why_no_majority(const struct mk_group *g, char *out, size_t n,
+                                   unsigned reachable)
 {
     unsigned refused = 0, lost = 0, blank = 0, clause = UINT32_MAX;
     const char *detail = "", *other = NULL;
@@ -93,8 +94,8 @@ static void why_no_majority(const struct mk_group *g, char *out, size_t n, unsig
 
         if (i != g->self && m->used && m->estranged != 0)
             other = m->detail;
-        lost += i != g->self && m->up && has_lost_disk(g, m);
-        blank += is_blank(g, m);
+        lost += i != g->self && m->up && status_has_lost_disk(g, m);
+        blank += status_is_blank(g, m);
         if (i == g->self || !m->refused)
             continue;
         refused++;
@@ -119,7 +120,7 @@ static void why_no_majority(const struct mk_group *g, char *out, size_t n, unsig
                  (unsigned)g->roster.peers.n);
 }
 
-static void why_not(const struct mk_group *g, char out[256])
+static void status_why_not(const struct mk_group *g, char out[256])
 {
     unsigned reachable = 1;
 
@@ -153,14 +154,14 @@ static void why_not(const struct mk_group *g, char out[256])
         return;
     }
     if (g->state == MK_GROUP_BLANK) {
-        why_blank(g, out, 256);
+        status_why_blank(g, out, 256);
         return;
     }
     for (unsigned i = 0; i < g->n_members; i++)
         reachable += g->members[i]->in_roster && i != g->self && status_hears(g->members[i]) &&
-                     !has_lost_disk(g, g->members[i]) && !is_blank(g, g->members[i]);
+                     !status_has_lost_disk(g, g->members[i]) && !status_is_blank(g, g->members[i]);
     if (reachable < mk_roster_majority(&g->roster))
-        why_no_majority(g, out, 256, reachable);
+        status_why_no_majority(g, out, 256, reachable);
     else if (g->leader == 0)
         snprintf(out, 256, "an election is under way");
 }
@@ -170,13 +171,13 @@ void mk_group_why(const struct mk_group *g, char out[256])
 {
     size_t n;
 
-    why_not(g, out);
+    status_why_not(g, out);
     n = strlen(out);
     if (n > 0 && g->disowned[0] != 0 && g->state != MK_GROUP_FAILED)
         snprintf(out + n, 256 - n, "; %s", g->disowned);
 }
 
-static unsigned count_refused(const struct mk_group *g)
+static unsigned status_count_refused(const struct mk_group *g)
 {
     unsigned n = 0;
 
@@ -222,7 +223,7 @@ void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
     mk_group_glance(g, ret);
     for (unsigned i = 0; i < g->n_members; i++)
         ret->links += i != g->self && status_hears(g->members[i]);
-    ret->refused = count_refused(g);
+    ret->refused = status_count_refused(g);
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
         mk_heads_assemble((struct mk_group *)g, i);
     ret->certified_ms = g->certified_ms;
@@ -242,7 +243,7 @@ void mk_group_serve_stats(const struct mk_group *g, struct mk_serve_stats *ret)
     mk_serve_stats(g->serve, ret);
 }
 
-static const struct mk_member *member_at(const struct mk_group *g, unsigned i)
+static const struct mk_member *status_member_at(const struct mk_group *g, unsigned i)
 {
     for (unsigned k = 0; k < g->n_members; k++)
         if (g->members[k]->used && i-- == 0)
@@ -252,7 +253,7 @@ static const struct mk_member *member_at(const struct mk_group *g, unsigned i)
 
 uint16_t mk_group_newest(const struct mk_group *g, unsigned i)
 {
-    const struct mk_member *m = member_at(g, i);
+    const struct mk_member *m = status_member_at(g, i);
 
     if (m == NULL)
         return 0;
@@ -261,7 +262,7 @@ uint16_t mk_group_newest(const struct mk_group *g, unsigned i)
 
 bool mk_group_estranged(const struct mk_group *g, unsigned i, char ret[MK_REASON_MAX])
 {
-    const struct mk_member *m = member_at(g, i);
+    const struct mk_member *m = status_member_at(g, i);
 
     if (m == NULL || m->estranged == 0)
         return false;
@@ -281,7 +282,7 @@ unsigned mk_group_has_estranged(const struct mk_group *g)
 
 const char *mk_group_place(const struct mk_group *g, unsigned i)
 {
-    const struct mk_member *m = member_at(g, i);
+    const struct mk_member *m = status_member_at(g, i);
     const struct mk_server *s = NULL;
 
     if (m == NULL || g->raft == NULL)
@@ -301,7 +302,7 @@ const char *mk_group_place(const struct mk_group *g, unsigned i)
 bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_peer,
                      bool *ret_linked, uint64_t *ret_match, char ret_detail[MK_REASON_MAX])
 {
-    const struct mk_member *m = member_at(g, i);
+    const struct mk_member *m = status_member_at(g, i);
 
     if (m == NULL)
         return false;
@@ -312,9 +313,9 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
         *ret_match = m->i == g->self ? mk_consensus_stored(g->raft)
                                      : mk_consensus_match(g->raft, m->raft_id);
     snprintf(ret_detail, MK_REASON_MAX, "%s",
-             m->up && !status_hears(m)      ? "it does not answer pings"
-             : m->up && has_lost_disk(g, m) ? "lost its disk"
-                                            : m->detail);
+             m->up && !status_hears(m)             ? "it does not answer pings"
+             : m->up && status_has_lost_disk(g, m) ? "lost its disk"
+                                                   : m->detail);
     return true;
 }
 

@@ -50,12 +50,12 @@ void mk_time_open(struct mk_group *g)
     mk_slewed_start(&g->clock, g->env);
 }
 
-static uint64_t own_last_ms(const struct mk_group *g)
+static uint64_t time_own_last_ms(const struct mk_group *g)
 {
     return mk_state_last_ms(g->st, mk_net_self(g->net));
 }
 
-static struct mk_blob *blob_of(const struct mk_advance *a)
+static struct mk_blob *time_blob_of(const struct mk_advance *a)
 {
     struct mk_logged e = {.tag = mk_logged_Advance, .u.advance = *a};
     struct mk_buf b = {0};
@@ -68,7 +68,7 @@ static struct mk_blob *blob_of(const struct mk_advance *a)
     return blob;
 }
 
-static void propose(struct mk_group *g, uint64_t unix_ms)
+static void time_propose(struct mk_group *g, uint64_t unix_ms)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Advance};
     struct mk_advance *a = &msg.u.advance;
@@ -83,13 +83,13 @@ static void propose(struct mk_group *g, uint64_t unix_ms)
     mk_sign(g->key, mk_buf_bytes(&m), &a->signature);
     mk_buf_done(&m);
     if (mk_group_leads(g))
-        mk_pending_extra(g, blob_of(a));
+        mk_pending_extra(g, time_blob_of(a));
     else if (leader != NULL)
         mk_member_send(leader, &msg);
 }
 
 /* When the next proposal is due, ns; UINT64_MAX: nothing asks for one. */
-static uint64_t due_ns(const struct mk_group *g)
+static uint64_t time_due_ns(const struct mk_group *g)
 {
     uint64_t now = mk_now(g->env), at = UINT64_MAX, wait = mk_state_waits_for(g->st), ours;
 
@@ -97,7 +97,7 @@ static uint64_t due_ns(const struct mk_group *g)
         at = g->advance_ns == 0 ? now : g->advance_ns + LEAST_NS;
     if (g->readers > 0 && g->advance_ns + RENEW_MS * MK_MS < at)
         at = g->advance_ns + RENEW_MS * MK_MS;
-    ours = own_last_ms(g);
+    ours = time_own_last_ms(g);
     if (wait != UINT64_MAX && wait > mk_state_time_ms(g->st) && ours < wait) {
         uint64_t come = g->clock.base_ms + (uint64_t)g->clock.offset_ms;
         uint64_t t = wait > come ? g->clock.mono_ns + (wait - come) * MK_MS : now;
@@ -109,7 +109,7 @@ static uint64_t due_ns(const struct mk_group *g)
     return at;
 }
 
-static bool may_propose(struct mk_group *g)
+static bool time_may_propose(struct mk_group *g)
 {
     struct mk_member *leader = mk_member_leader(g);
 
@@ -122,12 +122,12 @@ void mk_time_turn(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env), ms;
 
-    if (!may_propose(g) || due_ns(g) > now)
+    if (!time_may_propose(g) || time_due_ns(g) > now)
         return;
     ms = mk_slewed_now_ms(&g->clock, g->env);
-    if (ms <= own_last_ms(g))
-        ms = own_last_ms(g) + 1;
-    propose(g, ms);
+    if (ms <= time_own_last_ms(g))
+        ms = time_own_last_ms(g) + 1;
+    time_propose(g, ms);
     g->advance_ns = now;
     g->advance_ms = ms;
     g->advance_wanted = false;
@@ -136,7 +136,7 @@ void mk_time_turn(struct mk_group *g)
 /* Once ours is applied the first duty is done. */
 void mk_time_applied(struct mk_group *g)
 {
-    uint64_t ours = own_last_ms(g);
+    uint64_t ours = time_own_last_ms(g);
 
     if (g->advance_ms != 0 && ours >= g->advance_ms)
         g->linked_once = true;
@@ -156,10 +156,10 @@ void mk_time_received(struct mk_group *g, struct mk_member *m, const struct mk_a
     if (m->advance_ns != 0 && now < m->advance_ns + LEAST_NS / 2)
         return;
     m->advance_ns = now;
-    mk_pending_extra(g, blob_of(a));
+    mk_pending_extra(g, time_blob_of(a));
 }
 
 uint64_t mk_time_deadline(const struct mk_group *g)
 {
-    return may_propose((struct mk_group *)g) ? due_ns(g) : UINT64_MAX;
+    return time_may_propose((struct mk_group *)g) ? time_due_ns(g) : UINT64_MAX;
 }

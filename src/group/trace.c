@@ -26,7 +26,7 @@ struct mk_tracing {
     unsigned first, n;
 };
 
-static uint64_t now_us(const struct mk_group *g)
+static uint64_t trace_now_us(const struct mk_group *g)
 {
     return g->tracing->base_us + (mk_now(g->env) - g->tracing->base_ns) / 1000;
 }
@@ -58,9 +58,9 @@ void mk_group_trace(struct mk_group *g, const struct mk_peer *sender)
     mk_group_wake(g);
 }
 
-static void note_now(struct mk_group *g, struct note *ret)
+static void trace_note_now(struct mk_group *g, struct note *ret)
 {
-    *ret = (struct note){.at_us = now_us(g)};
+    *ret = (struct note){.at_us = trace_now_us(g)};
     if (g->raft != NULL) {
         ret->v[MK_TRACE_LOGGED] = mk_consensus_last(g->raft);
         ret->v[MK_TRACE_DURABLE] = mk_consensus_stored(g->raft);
@@ -80,7 +80,7 @@ void mk_trace_turn(struct mk_group *g)
         mk_trace_close(g);
         return;
     }
-    note_now(g, &now);
+    trace_note_now(g, &now);
     last = &t->notes[(t->first + t->n + NOTES_MAX - 1) % NOTES_MAX];
     if (t->n > 0 && memcmp(last->v, now.v, sizeof now.v) == 0)
         return;

@@ -3,8 +3,9 @@
  *     (read the roots) -> connect -> (TLS) -> request -> 1xx ... -> answer, or 101 and raw bytes
  *
  * Connections are not reused, so a request is never sent into one that the server has just closed,
- * and nothing is ever sent twice. Every way ends in call_finish() or mk_http_cancel(). The owner
- * may cancel from inside part(); the call is then freed when the read that caused it returns. */
+ * and nothing is ever sent twice. Every way ends in client_call_finish() or mk_http_cancel(). The
+ * owner may cancel from inside part(); the call is then freed when the read that caused it returns.
+ */
 #include "base/assert.h"
 #include "env/env.h"
 #include "http/message.h"
@@ -31,7 +32,7 @@ struct call {
     struct mk_fault why;
 };
 
-static int call_write(struct call *c, struct mk_bytes bytes)
+static int client_call_write(struct call *c, struct mk_bytes bytes)
 {
     struct mk_buf wire = {0};
     int rv = 0;
@@ -48,7 +49,7 @@ static int call_write(struct call *c, struct mk_bytes bytes)
 
 /* --- ending ----------------------------------------------------------------------------------- */
 
-static void call_free(struct call *c)
+static void client_call_free(struct call *c)
 {
     if (c->reading)
         return;
@@ -57,7 +58,7 @@ static void call_free(struct call *c)
     mk_connect_cancel(&c->connect);
     if (c->tls != NULL) {
         mk_tls_client_shutdown(c->tls);
-        call_write(c, MK_BYTES(NULL, 0));
+        client_call_write(c, MK_BYTES(NULL, 0));
     }
     mk_sock_close(c->sock);
     mk_tls_client_free(c->tls);
@@ -67,47 +68,47 @@ static void call_free(struct call *c)
     mk_free(c);
 }
 
-static void call_disown(struct call *c)
+static void client_call_disown(struct call *c)
 {
     c->owner->impl = NULL;
     c->owner = NULL;
 }
 
 /* The reason of a failure is in c->why. */
-static void call_finish(struct call *c, int status)
+static void client_call_finish(struct call *c, int status)
 {
     struct mk_http_call *owner = c->owner;
     struct mk_fault fault = {""};
 
     if (status != 0)
         mk_fault(&fault, status, "%s: %s", c->url.address, c->why.text);
-    call_disown(c);
+    client_call_disown(c);
     owner->done(owner, status, status == 0 ? &c->parser->message : NULL, &fault);
-    call_free(c);
+    client_call_free(c);
 }
 
 /* authentic: nobody on the way can have faked this end to cut a body short. */
-static void call_end_of_stream(struct call *c, bool authentic)
+static void client_call_end_of_stream(struct call *c, bool authentic)
 {
     if (authentic)
         mk_http_parser_eof(c->parser);
     mk_fault(&c->why, MK_EIO, "the connection ended %s",
              c->parser->begun ? "in the middle of the answer" : "without an answer");
-    call_finish(c, c->parser->complete ? 0 : MK_EIO);
+    client_call_finish(c, c->parser->complete ? 0 : MK_EIO);
 }
 
-static void call_deadline_cb(struct mk_timer *t)
+static void client_call_deadline_cb(struct mk_timer *t)
 {
     struct call *c = mk_container_of(t, struct call, deadline);
 
-    call_finish(c, mk_fault(&c->why, MK_ETIMEDOUT, "waited %u ms for %s", c->timeout_ms,
-                            c->request.n > 0   ? "a connection"
-                            : c->parser->begun ? "the rest of the answer"
-                                               : "an answer"));
+    client_call_finish(c, mk_fault(&c->why, MK_ETIMEDOUT, "waited %u ms for %s", c->timeout_ms,
+                                   c->request.n > 0   ? "a connection"
+                                   : c->parser->begun ? "the rest of the answer"
+                                                      : "an answer"));
 }
 
 /* By the clock itself: a program may have been away from its loop for long before it sends. */
-static void call_set_deadline(struct call *c)
+static void client_call_set_deadline(struct call *c)
 {
     mk_timer_start(c->env, &c->deadline, mk_clock(c->env) + c->timeout_ms * MK_MS);
 }
@@ -115,7 +116,7 @@ static void call_set_deadline(struct call *c)
 /* --- the answer ------------------------------------------------------------------------------- */
 
 /* Parses past interim answers (100 Continue, 103 Early Hints). */
-static int call_parse(struct call *c, struct mk_bytes *in)
+static int client_call_parse(struct call *c, struct mk_bytes *in)
 {
     int rv;
 
@@ -131,7 +132,7 @@ static int call_parse(struct call *c, struct mk_bytes *in)
     return rv;
 }
 
-static void call_stream(struct call *c, struct mk_bytes part)
+static void client_call_stream(struct call *c, struct mk_bytes part)
 {
     bool first = !c->head_told;
 
@@ -139,121 +140,123 @@ static void call_stream(struct call *c, struct mk_bytes part)
     if (c->upgraded)
         mk_timer_stop(&c->deadline);
     else if (first || part.n > 0)
-        call_set_deadline(c);
+        client_call_set_deadline(c);
     if (first)
         c->owner->part(c->owner, &c->parser->message, MK_BYTES("", 0));
     if (c->owner != NULL && part.n > 0)
         c->owner->part(c->owner, &c->parser->message, part);
 }
 
-static void call_take(struct call *c, struct mk_bytes in)
+static void client_call_take(struct call *c, struct mk_bytes in)
 {
-    int rv = call_parse(c, &in);
+    int rv = client_call_parse(c, &in);
 
     if (rv == 0 && c->parser->has_head && c->owner->part != NULL)
-        call_stream(c, c->upgraded ? in : mk_http_parser_drain(c->parser));
+        client_call_stream(c, c->upgraded ? in : mk_http_parser_drain(c->parser));
     if (c->owner != NULL && (rv != 0 || (c->parser->complete && !c->upgraded)))
-        call_finish(c, rv);
+        client_call_finish(c, rv);
 }
 
 /* --- the connection --------------------------------------------------------------------------- */
 
-static void call_send_request(struct call *c)
+static void client_call_send_request(struct call *c)
 {
-    call_write(c, mk_buf_bytes(&c->request)); /* a failure shows as the connection's end */
+    client_call_write(c, mk_buf_bytes(&c->request)); /* a failure shows as the connection's end */
     mk_buf_done(&c->request);
 }
 
-static void call_decrypt(struct call *c, struct mk_bytes wire)
+static void client_call_decrypt(struct call *c, struct mk_bytes wire)
 {
     struct mk_buf plain = {0};
     int rv = mk_tls_client_read(c->tls, &plain, wire, &c->why);
 
     if (rv == 0 && mk_tls_client_ready(c->tls))
-        call_send_request(c);
+        client_call_send_request(c);
     else
-        call_write(c, MK_BYTES(NULL, 0));
-    call_take(c, mk_buf_bytes(&plain));
+        client_call_write(c, MK_BYTES(NULL, 0));
+    client_call_take(c, mk_buf_bytes(&plain));
     mk_buf_done(&plain);
     if (c->owner != NULL && rv == MK_ECLOSED)
-        call_end_of_stream(c, true);
+        client_call_end_of_stream(c, true);
     else if (c->owner != NULL && rv != 0)
-        call_finish(c, rv);
+        client_call_finish(c, rv);
 }
 
-static void call_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
+static void client_call_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
 {
     struct call *c = s->owner;
 
     c->reading = true;
     if (c->tls != NULL)
-        call_decrypt(c, MK_BYTES(p, n));
+        client_call_decrypt(c, MK_BYTES(p, n));
     else
-        call_take(c, MK_BYTES(p, n));
+        client_call_take(c, MK_BYTES(p, n));
     c->reading = false;
     if (c->owner == NULL)
-        call_free(c);
+        client_call_free(c);
 }
 
-static void call_writable_cb(struct mk_sock *s)
+static void client_call_writable_cb(struct mk_sock *s)
 {
     (void)s; /* mk_http_more() looks at the queue itself */
 }
 
-static void call_end_cb(struct mk_sock *s, int status)
+static void client_call_end_cb(struct mk_sock *s, int status)
 {
     struct call *c = s->owner;
 
     if (status != 0)
-        call_finish(c, mk_fault(&c->why, MK_EIO, "the connection broke"));
+        client_call_finish(c, mk_fault(&c->why, MK_EIO, "the connection broke"));
     else
-        call_end_of_stream(c, c->tls == NULL);
+        client_call_end_of_stream(c, c->tls == NULL);
 }
 
-static void call_connected_cb(struct mk_connect *connect, struct mk_sock *s, int status)
+static void client_call_connected_cb(struct mk_connect *connect, struct mk_sock *s, int status)
 {
-    static const struct mk_sock_cbs cbs = {call_read_cb, call_writable_cb, call_end_cb};
+    static const struct mk_sock_cbs cbs = {client_call_read_cb, client_call_writable_cb,
+                                           client_call_end_cb};
     struct call *c = mk_container_of(connect, struct call, connect);
 
     if (status != 0) {
-        call_finish(c,
-                    mk_fault(&c->why, status, "unknown host, or nobody takes a connection there"));
+        client_call_finish(
+            c, mk_fault(&c->why, status, "unknown host, or nobody takes a connection there"));
         return;
     }
     c->sock = s;
     s->cbs = &cbs;
     s->owner = c;
     if (!c->url.tls) {
-        call_send_request(c);
+        client_call_send_request(c);
         return;
     }
     c->tls = mk_tls_client_new(c->url.host, &c->trust, mk_wall_ms(c->env));
     if (c->tls == NULL)
-        call_finish(c, mk_fault(&c->why, MK_EPROTOCOL, "OpenSSL cannot begin a session"));
+        client_call_finish(c, mk_fault(&c->why, MK_EPROTOCOL, "OpenSSL cannot begin a session"));
     else
-        call_read_cb(s, NULL, 0);
+        client_call_read_cb(s, NULL, 0);
 }
 
-static void call_connect(struct call *c)
+static void client_call_connect(struct call *c)
 {
-    c->connect.cb = call_connected_cb;
+    c->connect.cb = client_call_connected_cb;
     MK_ASSERT(mk_connect(c->env, &c->connect, c->trust.address) == 0); /* it was checked */
 }
 
-static void call_roots_run(struct mk_work *w)
+static void client_call_roots_run(struct mk_work *w)
 {
     (void)w;
     mk_tls_client_load_roots();
 }
 
-static void call_roots_done(struct mk_work *w)
+static void client_call_roots_done(struct mk_work *w)
 {
-    call_connect(mk_container_of(w, struct call, roots));
+    client_call_connect(mk_container_of(w, struct call, roots));
 }
 
 /* --- the owner's calls ------------------------------------------------------------------------ */
 
-static int call_set_trust(struct call *c, const struct mk_http_trust *t, struct mk_fault *reterr)
+static int client_call_set_trust(struct call *c, const struct mk_http_trust *t,
+                                 struct mk_fault *reterr)
 {
     const char *address = t->address != NULL ? t->address : c->url.address;
     char host[MK_HOST_MAX];
@@ -269,8 +272,8 @@ static int call_set_trust(struct call *c, const struct mk_http_trust *t, struct 
     return 0;
 }
 
-static int call_set_request(struct call *c, const struct mk_http_message *m,
-                            struct mk_fault *reterr)
+static int client_call_set_request(struct call *c, const struct mk_http_message *m,
+                                   struct mk_fault *reterr)
 {
     c->expect = mk_str_is(m->method, "HEAD") ? MK_HTTP_ANSWER_TO_HEAD : MK_HTTP_ANSWER;
     c->wants_upgrade = mk_http_value(m, "upgrade").p != NULL;
@@ -288,9 +291,9 @@ int mk_http_send(struct mk_env *e, struct mk_http_call *owner, const char *url,
     MK_ASSERT(owner->done != NULL && owner->impl == NULL);
     c->owner = owner;
     if (mk_url_parse(&c->url, mk_arena_str(&c->arena, mk_str_of(url)).p, reterr) != 0 ||
-        call_set_trust(c, t != NULL ? t : &(struct mk_http_trust){0}, reterr) != 0 ||
-        call_set_request(c, m != NULL ? m : &(struct mk_http_message){0}, reterr) != 0) {
-        call_free(c);
+        client_call_set_trust(c, t != NULL ? t : &(struct mk_http_trust){0}, reterr) != 0 ||
+        client_call_set_request(c, m != NULL ? m : &(struct mk_http_message){0}, reterr) != 0) {
+        client_call_free(c);
         return MK_EINVALID;
     }
     owner->env = c->env = e;
@@ -298,13 +301,13 @@ int mk_http_send(struct mk_env *e, struct mk_http_call *owner, const char *url,
     c->body_max = body_max > 0 ? body_max : owner->part != NULL ? SIZE_MAX : MK_HTTP_BODY_MAX;
     c->timeout_ms = timeout_ms > 0 ? timeout_ms : MK_HTTP_TIMEOUT_MS;
     c->parser = mk_http_parser_new(c->expect, c->body_max);
-    c->deadline.cb = call_deadline_cb;
-    c->roots = (struct mk_work){.run = call_roots_run, .done = call_roots_done};
-    call_set_deadline(c);
+    c->deadline.cb = client_call_deadline_cb;
+    c->roots = (struct mk_work){.run = client_call_roots_run, .done = client_call_roots_done};
+    client_call_set_deadline(c);
     if (c->url.tls && c->trust.n_pins == 0)
         mk_work_start(e, &c->roots);
     else
-        call_connect(c);
+        client_call_connect(c);
     return 0;
 }
 
@@ -316,7 +319,7 @@ int mk_http_more(struct mk_http_call *owner, struct mk_bytes bytes)
         return MK_ECLOSED;
     if (!c->upgraded)
         return MK_EINVALID;
-    return mk_sock_queued(c->sock) >= MK_SOCK_QUEUE_MAX ? MK_EFULL : call_write(c, bytes);
+    return mk_sock_queued(c->sock) >= MK_SOCK_QUEUE_MAX ? MK_EFULL : client_call_write(c, bytes);
 }
 
 void mk_http_cancel(struct mk_http_call *owner)
@@ -325,6 +328,6 @@ void mk_http_cancel(struct mk_http_call *owner)
 
     if (c == NULL)
         return;
-    call_disown(c);
-    call_free(c);
+    client_call_disown(c);
+    client_call_free(c);
 }

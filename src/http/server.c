@@ -52,32 +52,32 @@ struct mk_http_asked {
     bool muted; /* the rest of the streamed answer has nowhere to go */
 };
 
-static bool conn_is_held(const struct mk_http_asked *c)
+static bool server_conn_is_held(const struct mk_http_asked *c)
 {
     return c->state == CONN_ASKED || c->state == CONN_STREAMING;
 }
 
-static void conn_wake_in(struct mk_http_asked *c, uint64_t ns)
+static void server_conn_wake_in(struct mk_http_asked *c, uint64_t ns)
 {
     mk_timer_start(c->server->env, &c->timer, mk_now(c->server->env) + ns);
 }
 
-static void conn_enter(struct mk_http_asked *c, enum conn_state state)
+static void server_conn_enter(struct mk_http_asked *c, enum conn_state state)
 {
     struct server *s = c->server;
 
-    s->n_held -= conn_is_held(c);
+    s->n_held -= server_conn_is_held(c);
     c->state = state;
-    s->n_held += conn_is_held(c);
+    s->n_held += server_conn_is_held(c);
     c->since_ns = mk_now(s->env);
     mk_timer_stop(&c->timer);
     mk_list_del(&c->node);
-    mk_list_add_tail(conn_is_held(c) ? &s->held : &s->waiting, &c->node);
+    mk_list_add_tail(server_conn_is_held(c) ? &s->held : &s->waiting, &c->node);
 }
 
-static void conn_close(struct mk_http_asked *c)
+static void server_conn_close(struct mk_http_asked *c)
 {
-    c->server->n_held -= conn_is_held(c);
+    c->server->n_held -= server_conn_is_held(c);
     c->server->n_conns--;
     mk_list_del(&c->node);
     mk_timer_stop(&c->timer);
@@ -88,38 +88,39 @@ static void conn_close(struct mk_http_asked *c)
 }
 
 /* Closes and frees; the owner hears of a request that it holds. */
-static void conn_drop(struct mk_http_asked *c)
+static void server_conn_drop(struct mk_http_asked *c)
 {
     struct mk_http_server *owner = c->server->owner;
 
-    conn_close(c);
-    if (conn_is_held(c) && owner != NULL && owner->gone != NULL)
+    server_conn_close(c);
+    if (server_conn_is_held(c) && owner != NULL && owner->gone != NULL)
         owner->gone(owner, c);
     mk_free(c);
 }
 
 /* --- answering -------------------------------------------------------------------------------- */
 
-static void conn_write(struct mk_http_asked *c, const void *p, size_t n)
+static void server_conn_write(struct mk_http_asked *c, const void *p, size_t n)
 {
     c->written += n;
     (void)mk_sock_write(c->sock, p, n); /* a failure shows as the connection's end */
 }
 
-static void conn_write_body(struct mk_http_asked *c, struct mk_bytes part)
+static void server_conn_write_body(struct mk_http_asked *c, struct mk_bytes part)
 {
     char size[24];
 
     if (c->muted)
         return;
     if (c->framing.chunked)
-        conn_write(c, size, (size_t)snprintf(size, sizeof size, "%zx\r\n", part.n));
-    conn_write(c, part.p, part.n);
+        server_conn_write(c, size, (size_t)snprintf(size, sizeof size, "%zx\r\n", part.n));
+    server_conn_write(c, part.p, part.n);
     if (c->framing.chunked)
-        conn_write(c, "\r\n", 2);
+        server_conn_write(c, "\r\n", 2);
 }
 
-static void conn_write_answer(struct mk_http_asked *c, const struct mk_http_message *m, bool more)
+static void server_conn_write_answer(struct mk_http_asked *c, const struct mk_http_message *m,
+                                     bool more)
 {
     struct mk_buf head = {0};
 
@@ -128,14 +129,14 @@ static void conn_write_answer(struct mk_http_asked *c, const struct mk_http_mess
     c->framing.streamed = more;
     c->framing.chunked = more && !c->http_1_0;
     mk_http_put_answer_head(&head, m, c->framing, mk_wall_ms(c->server->env));
-    conn_write(c, head.p, head.n);
+    server_conn_write(c, head.p, head.n);
     mk_buf_done(&head);
     if (m->body.n > 0)
-        conn_write_body(c, m->body);
+        server_conn_write_body(c, m->body);
 }
 
 /* The server's own answer, the last on this connection. */
-static void conn_write_error(struct mk_http_asked *c, unsigned status, const char *why)
+static void server_conn_write_error(struct mk_http_asked *c, unsigned status, const char *why)
 {
     static const struct mk_http_field type = {MK_STR_INIT("Content-Type"),
                                               MK_STR_INIT("text/plain; charset=utf-8")};
@@ -145,24 +146,24 @@ static void conn_write_error(struct mk_http_asked *c, unsigned status, const cha
     mk_buf_printf(&text, "%s\n", why);
     m.body = mk_buf_bytes(&text);
     c->framing.close = true;
-    conn_write_answer(c, &m, false);
+    server_conn_write_answer(c, &m, false);
     c->muted = true;
     mk_buf_done(&text);
 }
 
-static void conn_refuse(struct mk_http_asked *c, unsigned status, const char *why)
+static void server_conn_refuse(struct mk_http_asked *c, unsigned status, const char *why)
 {
-    conn_write_error(c, status, why);
-    conn_enter(c, CONN_REFUSED);
-    conn_wake_in(c, SERVER_LINGER);
+    server_conn_write_error(c, status, why);
+    server_conn_enter(c, CONN_REFUSED);
+    server_conn_wake_in(c, SERVER_LINGER);
 }
 
 /* Reading pauses, so a client that has shut its own side still gets all of the answer. */
-static void conn_answered(struct mk_http_asked *c)
+static void server_conn_answered(struct mk_http_asked *c)
 {
-    conn_enter(c, CONN_SENDING);
+    server_conn_enter(c, CONN_SENDING);
     mk_sock_pause(c->sock, true);
-    conn_wake_in(c, 0);
+    server_conn_wake_in(c, 0);
 }
 
 void mk_http_answer(struct mk_http_asked *c, const struct mk_http_message *m, bool more)
@@ -174,14 +175,14 @@ void mk_http_answer(struct mk_http_asked *c, const struct mk_http_message *m, bo
         return; /* from inside gone() */
     answer.status = m->status != 0 ? m->status : 200;
     if (mk_http_answer_is_valid(&answer))
-        conn_write_answer(c, &answer, more);
+        server_conn_write_answer(c, &answer, more);
     else
-        conn_write_error(c, 500, "the answer has a status or a field that cannot be sent");
+        server_conn_write_error(c, 500, "the answer has a status or a field that cannot be sent");
     if (more) {
-        conn_enter(c, CONN_STREAMING);
-        conn_wake_in(c, 0);
+        server_conn_enter(c, CONN_STREAMING);
+        server_conn_wake_in(c, 0);
     } else {
-        conn_answered(c);
+        server_conn_answered(c);
     }
 }
 
@@ -192,11 +193,11 @@ void mk_http_part(struct mk_http_asked *c, struct mk_bytes part)
     MK_ASSERT(c->state == CONN_STREAMING);
     if (part.n > 0 && mk_http_unsent(c) > MK_SOCK_QUEUE_MAX) {
         c->muted = c->framing.close = true;
-        conn_wake_in(c, 0);
+        server_conn_wake_in(c, 0);
     }
-    conn_write_body(c, part);
+    server_conn_write_body(c, part);
     if (part.n == 0)
-        conn_answered(c);
+        server_conn_answered(c);
 }
 
 size_t mk_http_unsent(const struct mk_http_asked *c)
@@ -206,7 +207,7 @@ size_t mk_http_unsent(const struct mk_http_asked *c)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static void conn_dispatch(struct mk_http_asked *c)
+static void server_conn_dispatch(struct mk_http_asked *c)
 {
     struct mk_http_server *owner = c->server->owner;
     struct mk_http_parser *request = c->parser;
@@ -214,25 +215,25 @@ static void conn_dispatch(struct mk_http_asked *c)
     c->parser = NULL; /* the message outlasts the connection, should the owner close that */
     c->http_1_0 = request->http_1_0;
     c->framing.close = !request->keep_alive;
-    conn_enter(c, CONN_ASKED);
+    server_conn_enter(c, CONN_ASKED);
     owner->asked(owner, c, &request->message);
     mk_http_parser_free(request);
 }
 
-static void conn_await_body(struct mk_http_asked *c)
+static void server_conn_await_body(struct mk_http_asked *c)
 {
     static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
     const struct mk_http_message *m = &c->parser->message;
 
     if (!c->continued && !c->parser->http_1_0 &&
         mk_http_is(mk_http_value(m, "expect"), "100-continue"))
-        conn_write(c, go_on, sizeof go_on - 1);
+        server_conn_write(c, go_on, sizeof go_on - 1);
     c->continued = true;
     mk_timer_start(c->server->env, &c->timer,
                    c->since_ns + SERVER_DEADLINE + m->body.n / SERVER_BODY_RATE * MK_S);
 }
 
-static void conn_parse(struct mk_http_asked *c)
+static void server_conn_parse(struct mk_http_asked *c)
 {
     struct mk_bytes in = mk_buf_bytes(&c->input);
     struct mk_fault why;
@@ -241,33 +242,33 @@ static void conn_parse(struct mk_http_asked *c)
     if (c->parser == NULL) {
         c->parser = mk_http_parser_new(MK_HTTP_REQUEST, c->server->body_max);
         c->since_ns = mk_now(c->server->env); /* idle time is not the request's */
-        conn_wake_in(c, SERVER_DEADLINE);
+        server_conn_wake_in(c, SERVER_DEADLINE);
     }
     rv = mk_http_parse(c->parser, &in, &why);
     mk_buf_drop_front(&c->input, c->input.n - in.n);
     c->is_head = mk_str_is(c->parser->message.method, "HEAD");
     if (rv != 0)
-        conn_refuse(c, rv != MK_ELIMIT ? 400 : c->parser->has_head ? 413 : 431, why.text);
+        server_conn_refuse(c, rv != MK_ELIMIT ? 400 : c->parser->has_head ? 413 : 431, why.text);
     else if (c->parser->complete && c->server->n_held >= c->server->calls_max)
-        conn_refuse(c, 503, "too many requests are under way; try again later");
+        server_conn_refuse(c, 503, "too many requests are under way; try again later");
     else if (c->parser->complete)
-        conn_dispatch(c);
+        server_conn_dispatch(c);
     else if (c->parser->has_head)
-        conn_await_body(c);
+        server_conn_await_body(c);
 }
 
-static void conn_await_request(struct mk_http_asked *c)
+static void server_conn_await_request(struct mk_http_asked *c)
 {
     c->continued = false;
-    conn_enter(c, CONN_READING);
-    conn_wake_in(c, SERVER_DEADLINE);
+    server_conn_enter(c, CONN_READING);
+    server_conn_wake_in(c, SERVER_DEADLINE);
     mk_sock_pause(c->sock, false);
     if (c->input.n > 0)
-        conn_parse(c);
+        server_conn_parse(c);
 }
 
 /* Reading goes on while the owner holds a request: that is how a client's leaving is seen. */
-static void conn_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
+static void server_conn_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
 {
     struct mk_http_asked *c = s->owner;
 
@@ -275,25 +276,25 @@ static void conn_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
         return;
     mk_buf_put(&c->input, p, n);
     if (c->state == CONN_READING)
-        conn_parse(c);
+        server_conn_parse(c);
     else if (c->input.n > SERVER_AHEAD_MAX && c->input.n - SERVER_AHEAD_MAX > c->server->body_max)
-        conn_drop(c);
+        server_conn_drop(c);
 }
 
-static void conn_writable_cb(struct mk_sock *s)
+static void server_conn_writable_cb(struct mk_sock *s)
 {
     (void)s; /* the timer watches the queue */
 }
 
-static void conn_end_cb(struct mk_sock *s, int status)
+static void server_conn_end_cb(struct mk_sock *s, int status)
 {
     (void)status;
-    conn_drop(s->owner);
+    server_conn_drop(s->owner);
 }
 
 /* --- deadlines -------------------------------------------------------------------------------- */
 
-static bool conn_is_stalled(struct mk_http_asked *c)
+static bool server_conn_is_stalled(struct mk_http_asked *c)
 {
     uint64_t now = mk_now(c->server->env), sent = c->written - mk_http_unsent(c);
 
@@ -303,50 +304,51 @@ static bool conn_is_stalled(struct mk_http_asked *c)
     return now - c->since_ns >= SERVER_DEADLINE;
 }
 
-static void conn_check_streaming(struct mk_http_asked *c)
+static void server_conn_check_streaming(struct mk_http_asked *c)
 {
-    if (c->muted || conn_is_stalled(c))
-        conn_drop(c);
+    if (c->muted || server_conn_is_stalled(c))
+        server_conn_drop(c);
     else
-        conn_wake_in(c, MK_S);
+        server_conn_wake_in(c, MK_S);
 }
 
-static void conn_check_sending(struct mk_http_asked *c)
+static void server_conn_check_sending(struct mk_http_asked *c)
 {
     bool sent = mk_http_unsent(c) == 0;
 
-    if (sent ? c->framing.close : conn_is_stalled(c))
-        conn_drop(c);
+    if (sent ? c->framing.close : server_conn_is_stalled(c))
+        server_conn_drop(c);
     else if (sent)
-        conn_await_request(c);
+        server_conn_await_request(c);
     else
-        conn_wake_in(c, SERVER_SEND_POLL);
+        server_conn_wake_in(c, SERVER_SEND_POLL);
 }
 
-static void conn_timer_cb(struct mk_timer *t)
+static void server_conn_timer_cb(struct mk_timer *t)
 {
     struct mk_http_asked *c = mk_container_of(t, struct mk_http_asked, timer);
 
     if (c->state == CONN_STREAMING)
-        conn_check_streaming(c);
+        server_conn_check_streaming(c);
     else if (c->state == CONN_SENDING)
-        conn_check_sending(c);
+        server_conn_check_sending(c);
     else if (c->state == CONN_READING && c->parser != NULL && c->parser->begun)
-        conn_refuse(c, 408, "the request took too long");
+        server_conn_refuse(c, 408, "the request took too long");
     else
-        conn_drop(c);
+        server_conn_drop(c);
 }
 
 /* --- the server ------------------------------------------------------------------------------- */
 
 static void server_drop_first(struct mk_list *conns)
 {
-    conn_drop(mk_container_of(mk_list_pop(conns), struct mk_http_asked, node));
+    server_conn_drop(mk_container_of(mk_list_pop(conns), struct mk_http_asked, node));
 }
 
 static void server_accept_cb(struct mk_listener *l, struct mk_sock *sock)
 {
-    static const struct mk_sock_cbs cbs = {conn_read_cb, conn_writable_cb, conn_end_cb};
+    static const struct mk_sock_cbs cbs = {server_conn_read_cb, server_conn_writable_cb,
+                                           server_conn_end_cb};
     struct server *s = mk_container_of(l, struct server, listener);
     struct mk_http_asked *c = mk_alloc(sizeof *c);
 
@@ -354,11 +356,11 @@ static void server_accept_cb(struct mk_listener *l, struct mk_sock *sock)
         server_drop_first(&s->waiting);
     c->server = s;
     c->sock = sock;
-    c->timer.cb = conn_timer_cb;
+    c->timer.cb = server_conn_timer_cb;
     mk_list_init(&c->node);
     sock->cbs = &cbs;
     sock->owner = c;
-    conn_await_request(c);
+    server_conn_await_request(c);
 }
 
 int mk_http_listen(struct mk_env *e, struct mk_http_server *owner, const char *address,

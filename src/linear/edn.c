@@ -10,7 +10,7 @@ void mk_edn_begin(struct mk_edn_reader *r, struct mk_str text, unsigned line)
     *r = (struct mk_edn_reader){.at = text.p, .end = text.p + text.n, .line = line};
 }
 
-static void skip_blanks(struct mk_edn_reader *r)
+static void edn_skip_blanks(struct mk_edn_reader *r)
 {
     bool comment = false;
 
@@ -28,23 +28,23 @@ static void skip_blanks(struct mk_edn_reader *r)
     }
 }
 
-static bool ends_token(char c)
+static bool edn_ends_token(char c)
 {
     return c == 0 || strchr(" \t\r\n,;()[]{}\"", c) != NULL;
 }
 
-static int bad(struct mk_fault *reterr, unsigned line, const char *what)
+static int edn_fail(struct mk_fault *reterr, unsigned line, const char *what)
 {
     return mk_fault(reterr, MK_EMALFORMED, "line %u: %s", line, what);
 }
 
-static char unescaped(char c)
+static char edn_unescaped(char c)
 {
     return c == 'n' ? '\n' : c == 't' ? '\t' : c == 'r' ? '\r' : c;
 }
 
-static int read_string(struct mk_edn_reader *r, struct mk_edn *e, struct mk_arena *a,
-                       struct mk_fault *reterr)
+static int edn_read_string(struct mk_edn_reader *r, struct mk_edn *e, struct mk_arena *a,
+                           struct mk_fault *reterr)
 {
     const char *from = ++r->at;
     bool escapes = false;
@@ -59,99 +59,99 @@ static int read_string(struct mk_edn_reader *r, struct mk_edn *e, struct mk_aren
         }
     }
     if (r->at >= r->end)
-        return bad(reterr, e->line, "a string that does not end");
+        return edn_fail(reterr, e->line, "a string that does not end");
     e->kind = MK_EDN_STRING;
     e->text = (struct mk_str){from, (size_t)(r->at++ - from)};
     if (!escapes)
         return 0;
     copy = mk_arena_copy(a, from, e->text.n);
     for (size_t i = 0; i < e->text.n; i++)
-        copy[n++] = copy[i] == '\\' ? unescaped(copy[++i]) : copy[i];
+        copy[n++] = copy[i] == '\\' ? edn_unescaped(copy[++i]) : copy[i];
     e->text = (struct mk_str){copy, n};
     return 0;
 }
 
-static int read_form(struct mk_edn_reader *r, struct mk_edn **ret, struct mk_arena *a,
-                     unsigned depth, struct mk_fault *reterr);
+static int edn_read_form(struct mk_edn_reader *r, struct mk_edn **ret, struct mk_arena *a,
+                         unsigned depth, struct mk_fault *reterr);
 
-static int read_parts(struct mk_edn_reader *r, struct mk_edn *e, char end, struct mk_arena *a,
-                      unsigned depth, struct mk_fault *reterr)
+static int edn_read_parts(struct mk_edn_reader *r, struct mk_edn *e, char end, struct mk_arena *a,
+                          unsigned depth, struct mk_fault *reterr)
 {
     struct mk_edn **last = &e->first;
     int rv;
 
     if (depth >= MK_EDN_DEPTH_MAX)
-        return bad(reterr, e->line, "nested too deep");
+        return edn_fail(reterr, e->line, "nested too deep");
     e->kind = end == '}' ? MK_EDN_MAP : MK_EDN_SEQUENCE;
     for (r->at++;;) {
-        skip_blanks(r);
+        edn_skip_blanks(r);
         if (r->at >= r->end)
-            return bad(reterr, e->line, "a bracket that is not closed");
+            return edn_fail(reterr, e->line, "a bracket that is not closed");
         if (*r->at == end)
             break;
-        rv = read_form(r, last, a, depth + 1, reterr);
+        rv = edn_read_form(r, last, a, depth + 1, reterr);
         if (rv != 0)
             return rv;
         last = &(*last)->next;
         e->n++;
     }
     r->at++;
-    return e->kind == MK_EDN_MAP && e->n % 2 != 0 ? bad(reterr, e->line,
-                                                        "a map with a key and "
-                                                        "no value")
+    return e->kind == MK_EDN_MAP && e->n % 2 != 0 ? edn_fail(reterr, e->line,
+                                                             "a map with a key and "
+                                                             "no value")
                                                   : 0;
 }
 
-static int read_token(struct mk_edn_reader *r, struct mk_edn *e, struct mk_fault *reterr)
+static int edn_read_token(struct mk_edn_reader *r, struct mk_edn *e, struct mk_fault *reterr)
 {
     const char *from = r->at;
 
     if (strchr(")]}", *from) != NULL)
-        return bad(reterr, r->line, "a closing bracket without its opening one");
+        return edn_fail(reterr, r->line, "a closing bracket without its opening one");
     if (*from == '\\' && r->end - from > 1)
         r->at += 2;
-    while (r->at < r->end && !ends_token(*r->at))
+    while (r->at < r->end && !edn_ends_token(*r->at))
         r->at++;
     if (r->at == from)
-        return bad(reterr, r->line, "a byte that begins nothing");
+        return edn_fail(reterr, r->line, "a byte that begins nothing");
     e->kind = MK_EDN_TOKEN;
     e->text = (struct mk_str){from, (size_t)(r->at - from)};
     return 0;
 }
 
 /* Something is there: blanks were passed. A tag is read over. */
-static int read_form(struct mk_edn_reader *r, struct mk_edn **ret, struct mk_arena *a,
-                     unsigned depth, struct mk_fault *reterr)
+static int edn_read_form(struct mk_edn_reader *r, struct mk_edn **ret, struct mk_arena *a,
+                         unsigned depth, struct mk_fault *reterr)
 {
     struct mk_edn *e = mk_arena_take(a, sizeof *e);
 
     while (r->end - r->at > 1 && *r->at == '#') {
         r->at++;
-        while (r->at < r->end && !ends_token(*r->at))
+        while (r->at < r->end && !edn_ends_token(*r->at))
             r->at++;
-        skip_blanks(r);
+        edn_skip_blanks(r);
     }
     *ret = e;
     e->line = r->line;
     if (r->at >= r->end)
-        return bad(reterr, r->line, "a tag without a value");
+        return edn_fail(reterr, r->line, "a tag without a value");
     switch (*r->at) {
     case '"':
-        return read_string(r, e, a, reterr);
+        return edn_read_string(r, e, a, reterr);
     case '(':
-        return read_parts(r, e, ')', a, depth, reterr);
+        return edn_read_parts(r, e, ')', a, depth, reterr);
     case '[':
-        return read_parts(r, e, ']', a, depth, reterr);
+        return edn_read_parts(r, e, ']', a, depth, reterr);
     case '{':
-        return read_parts(r, e, '}', a, depth, reterr);
+        return edn_read_parts(r, e, '}', a, depth, reterr);
     default:
-        return read_token(r, e, reterr);
+        return edn_read_token(r, e, reterr);
     }
 }
 
 bool mk_edn_enter(struct mk_edn_reader *r)
 {
-    skip_blanks(r);
+    edn_skip_blanks(r);
     if (r->open > 0 || r->at >= r->end || (*r->at != '[' && *r->at != '('))
         return false;
     r->at++;
@@ -162,16 +162,16 @@ bool mk_edn_enter(struct mk_edn_reader *r)
 int mk_edn_next(struct mk_edn_reader *r, struct mk_edn **ret, struct mk_arena *a,
                 struct mk_fault *reterr)
 {
-    skip_blanks(r);
+    edn_skip_blanks(r);
     if (r->open > 0 && r->at < r->end && (*r->at == ']' || *r->at == ')')) {
         r->at++;
         r->open--;
-        skip_blanks(r);
+        edn_skip_blanks(r);
     }
     if (r->at >= r->end)
-        return r->open > 0 ? bad(reterr, r->line, "the list of operations is not closed")
+        return r->open > 0 ? edn_fail(reterr, r->line, "the list of operations is not closed")
                            : MK_ENOTFOUND;
-    return read_form(r, ret, a, 0, reterr);
+    return edn_read_form(r, ret, a, 0, reterr);
 }
 
 const struct mk_edn *mk_edn_get(const struct mk_edn *map, const char *key)

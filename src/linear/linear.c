@@ -64,7 +64,7 @@ void mk_linear_put(struct mk_linear *h, const struct mk_linear_operation *op)
     mk_linear_add(h)->o = *op;
 }
 
-static int by_key(const void *a, const void *b)
+static int linear_by_key(const void *a, const void *b)
 {
     const struct mk_op *x = *(const struct mk_op *const *)a, *y = *(const struct mk_op *const *)b;
 
@@ -76,7 +76,7 @@ static int by_key(const void *a, const void *b)
 }
 
 /* Does nothing and was not answered: it says nothing. */
-static bool says_nothing(const struct mk_op *op)
+static bool linear_says_nothing(const struct mk_op *op)
 {
     return op->dropped || (op->o.kind == MK_LINEAR_READ && op->o.answered == MK_LINEAR_NEVER);
 }
@@ -93,10 +93,10 @@ void mk_linear_check(struct mk_linear *h, struct mk_linear_result *ret,
 
     for (size_t i = 0; i < h->n; i++) {
         operations += !h->v[i].dropped;
-        if (!says_nothing(&h->v[i]))
+        if (!linear_says_nothing(&h->v[i]))
             v[n++] = &h->v[i];
     }
-    qsort(v, n, sizeof *v, by_key);
+    qsort(v, n, sizeof *v, linear_by_key);
     for (uint64_t steps = ROUND_FIRST;; steps *= 8) {
         bool out = false;
 

@@ -8,38 +8,38 @@
 
 #include <string.h>
 
-static bool answered(const struct mk_op *op)
+static bool model_answered(const struct mk_op *op)
 {
     return op->o.answered != MK_LINEAR_NEVER;
 }
 
-static bool step_register(const struct mk_op *op, uint64_t state, uint64_t *ret)
+static bool model_step_register(const struct mk_op *op, uint64_t state, uint64_t *ret)
 {
     *ret = state;
     switch ((int)op->o.kind) {
     case MK_LINEAR_READ:
-        return !answered(op) || op->o.a == state;
+        return !model_answered(op) || op->o.a == state;
     case MK_LINEAR_WRITE:
         *ret = op->o.a;
         return true;
     case MK_LINEAR_CAS:
         if (state == op->o.a)
             *ret = op->o.b;
-        return state == op->o.a || !answered(op);
+        return state == op->o.a || !model_answered(op);
     default:
         return false;
     }
 }
 
-static bool step_counter(const struct mk_op *op, uint64_t state, uint64_t *ret)
+static bool model_step_counter(const struct mk_op *op, uint64_t state, uint64_t *ret)
 {
     bool add = op->o.kind == MK_LINEAR_ADD;
 
     *ret = add ? state + 1 : state;
-    return !answered(op) || op->o.a == *ret;
+    return !model_answered(op) || op->o.a == *ret;
 }
 
-static bool step_mutex(const struct mk_op *op, uint64_t state, uint64_t *ret)
+static bool model_step_mutex(const struct mk_op *op, uint64_t state, uint64_t *ret)
 {
     uint64_t held = op->o.kind == MK_LINEAR_ACQUIRE;
 
@@ -47,7 +47,8 @@ static bool step_mutex(const struct mk_op *op, uint64_t state, uint64_t *ret)
     return state != held;
 }
 
-static bool step_kv(struct mk_linear *h, const struct mk_op *op, uint64_t state, uint64_t *ret)
+static bool model_step_kv(struct mk_linear *h, const struct mk_op *op, uint64_t state,
+                          uint64_t *ret)
 {
     struct mk_str was = mk_texts_text(&h->states, state), more;
     struct mk_buf b = {0};
@@ -55,7 +56,7 @@ static bool step_kv(struct mk_linear *h, const struct mk_op *op, uint64_t state,
     *ret = state;
     more = mk_texts_text(&h->values, op->o.a);
     if (op->o.kind == MK_LINEAR_READ)
-        return !answered(op) || mk_str_eq(was, more);
+        return !model_answered(op) || mk_str_eq(was, more);
     if (op->o.kind == MK_LINEAR_APPEND)
         mk_buf_put(&b, was.p, was.n);
     mk_buf_put(&b, more.p, more.n);
@@ -65,7 +66,8 @@ static bool step_kv(struct mk_linear *h, const struct mk_op *op, uint64_t state,
 }
 
 /* The row: a u64 for each key. */
-static bool step_txn(struct mk_linear *h, const struct mk_op *op, uint64_t state, uint64_t *ret)
+static bool model_step_txn(struct mk_linear *h, const struct mk_op *op, uint64_t state,
+                           uint64_t *ret)
 {
     struct mk_str was = mk_texts_text(&h->states, state);
     uint64_t *row = mk_memdup(was.p, was.n);
@@ -77,7 +79,7 @@ static bool step_txn(struct mk_linear *h, const struct mk_op *op, uint64_t state
         if (m->write)
             row[m->key - 1] = m->value;
         else
-            right = !m->known || !answered(op) || row[m->key - 1] == m->value;
+            right = !m->known || !model_answered(op) || row[m->key - 1] == m->value;
     }
     if (right)
         *ret = mk_texts_number(&h->states, row, was.n);
@@ -87,7 +89,7 @@ static bool step_txn(struct mk_linear *h, const struct mk_op *op, uint64_t state
 
 /* --- steps that were taken before ----------------------------------------------------- */
 
-static struct mk_step *step_at(const struct mk_steps *s, uint64_t from)
+static struct mk_step *model_step_at(const struct mk_steps *s, uint64_t from)
 {
     size_t at = (size_t)(from * 0x9e3779b97f4a7c15ull >> 20) & (s->cap - 1);
 
@@ -96,29 +98,30 @@ static struct mk_step *step_at(const struct mk_steps *s, uint64_t from)
     return &s->v[at];
 }
 
-static void steps_grow(struct mk_steps *s)
+static void model_steps_grow(struct mk_steps *s)
 {
     struct mk_steps more = {.n = s->n, .cap = s->cap == 0 ? 1024 : 2 * s->cap};
 
     more.v = mk_alloc(more.cap * sizeof *more.v);
     for (size_t i = 0; i < s->cap; i++)
         if (s->v[i].from != 0)
-            *step_at(&more, s->v[i].from) = s->v[i];
+            *model_step_at(&more, s->v[i].from) = s->v[i];
     mk_free(s->v);
     *s = more;
 }
 
-static bool step_texts(struct mk_linear *h, const struct mk_op *op, uint64_t state, uint64_t *ret)
+static bool model_step_texts(struct mk_linear *h, const struct mk_op *op, uint64_t state,
+                             uint64_t *ret)
 {
     uint64_t from = state << 32 | ((uint64_t)(op - h->v) + 1);
     struct mk_step *s;
 
     if (3 * (h->steps.n + 1) > 2 * h->steps.cap)
-        steps_grow(&h->steps);
-    s = step_at(&h->steps, from);
+        model_steps_grow(&h->steps);
+    s = model_step_at(&h->steps, from);
     if (s->from == 0) {
-        bool right = h->model == MK_LINEAR_KV ? step_kv(h, op, state, &s->to)
-                                              : step_txn(h, op, state, &s->to);
+        bool right = h->model == MK_LINEAR_KV ? model_step_kv(h, op, state, &s->to)
+                                              : model_step_txn(h, op, state, &s->to);
 
         if (!right)
             s->to = UINT64_MAX;
@@ -133,14 +136,14 @@ bool mk_model_step(struct mk_linear *h, const struct mk_op *op, uint64_t state, 
 {
     switch (h->model) {
     case MK_LINEAR_CAS_REGISTER:
-        return step_register(op, state, ret);
+        return model_step_register(op, state, ret);
     case MK_LINEAR_COUNTER:
-        return step_counter(op, state, ret);
+        return model_step_counter(op, state, ret);
     case MK_LINEAR_MUTEX:
-        return step_mutex(op, state, ret);
+        return model_step_mutex(op, state, ret);
     case MK_LINEAR_KV:
     case MK_LINEAR_MULTI_REGISTER:
-        return step_texts(h, op, state, ret);
+        return model_step_texts(h, op, state, ret);
     }
     return false;
 }
@@ -162,19 +165,19 @@ uint64_t mk_model_begin(struct mk_linear *h)
     return state;
 }
 
-static bool begins(struct mk_str text, struct mk_str with)
+static bool model_begins(struct mk_str text, struct mk_str with)
 {
     return with.n == 0 || (with.n <= text.n && memcmp(with.p, text.p, with.n) == 0);
 }
 
 bool mk_model_off(const struct mk_linear *h, const struct mk_op *read, uint64_t state)
 {
-    return !begins(mk_texts_text(&h->values, read->o.a), mk_texts_text(&h->states, state));
+    return !model_begins(mk_texts_text(&h->values, read->o.a), mk_texts_text(&h->states, state));
 }
 
 bool mk_model_begins(const struct mk_linear *h, const struct mk_op *read, const struct mk_op *put)
 {
-    return begins(mk_texts_text(&h->values, read->o.a), mk_texts_text(&h->values, put->o.a));
+    return model_begins(mk_texts_text(&h->values, read->o.a), mk_texts_text(&h->values, put->o.a));
 }
 
 bool mk_model_idle(const struct mk_op *op)

@@ -14,12 +14,12 @@
 
 #define PAIRS_MAX ((size_t)1 << 28) /* of operations that are compared */
 
-static bool is_open(const struct mk_op *op)
+static bool open_is_unanswered(const struct mk_op *op)
 {
     return op->o.answered == MK_LINEAR_NEVER;
 }
 
-static bool can_settle(const struct mk_linear *h, const struct mk_op *const *v, size_t n)
+static bool open_can_settle(const struct mk_linear *h, const struct mk_op *const *v, size_t n)
 {
     size_t open = 0;
 
@@ -28,14 +28,14 @@ static bool can_settle(const struct mk_linear *h, const struct mk_op *const *v, 
     for (size_t i = 0; i < n; i++) {
         if (v[i]->o.kind != MK_LINEAR_READ && v[i]->o.kind != MK_LINEAR_WRITE)
             return false;
-        open += is_open(v[i]);
+        open += open_is_unanswered(v[i]);
     }
     return open > 0 && open <= PAIRS_MAX / n;
 }
 
 /* When the value was first read, at the latest; NEVER: it was not. False: it was written twice. */
-static bool first_read(const struct mk_op *const *v, size_t n, const struct mk_op *put,
-                       uint64_t *ret)
+static bool open_first_read(const struct mk_op *const *v, size_t n, const struct mk_op *put,
+                            uint64_t *ret)
 {
     *ret = MK_LINEAR_NEVER;
     for (size_t i = 0; i < n; i++) {
@@ -52,20 +52,20 @@ static bool first_read(const struct mk_op *const *v, size_t n, const struct mk_o
 size_t mk_linear_settle(struct mk_linear *h, const struct mk_op *const *v, size_t n,
                         const struct mk_op **ret, struct mk_op *copies)
 {
-    bool can = can_settle(h, v, n);
+    bool can = open_can_settle(h, v, n);
     size_t k = 0;
 
     for (size_t i = 0; i < n; i++) {
         uint64_t first;
 
         ret[k] = v[i];
-        if (!can || !is_open(v[i])) {
+        if (!can || !open_is_unanswered(v[i])) {
             k++;
             continue;
         }
         if (v[i]->o.kind == MK_LINEAR_READ)
             continue;
-        if (v[i]->o.a == mk_model_begin(h) || !first_read(v, n, v[i], &first)) {
+        if (v[i]->o.a == mk_model_begin(h) || !open_first_read(v, n, v[i], &first)) {
             k++;
             continue;
         }

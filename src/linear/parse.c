@@ -32,7 +32,7 @@ struct record {
     unsigned line;
 };
 
-static int bad(const struct parsing *p, const struct record *r, const char *what)
+static int parse_fail(const struct parsing *p, const struct record *r, const char *what)
 {
     return mk_fault(p->reterr, MK_EMALFORMED, "line %u: %s", r->line, what);
 }
@@ -40,7 +40,7 @@ static int bad(const struct parsing *p, const struct record *r, const char *what
 /* --- values ----------------------------------------------------------------------------- */
 
 /* nil and none are 0. */
-static uint64_t value_of(struct parsing *p, const struct mk_edn *e)
+static uint64_t parse_value_of(struct parsing *p, const struct mk_edn *e)
 {
     struct mk_buf b = {0};
     uint64_t number;
@@ -56,7 +56,7 @@ static uint64_t value_of(struct parsing *p, const struct mk_edn *e)
     return number;
 }
 
-static uint64_t key_of(struct parsing *p, const struct mk_edn *e)
+static uint64_t parse_key_of(struct parsing *p, const struct mk_edn *e)
 {
     struct mk_buf b = {0};
     uint64_t number;
@@ -68,12 +68,13 @@ static uint64_t key_of(struct parsing *p, const struct mk_edn *e)
 }
 
 /* [[:read :x 1] [:write :y 2]]; with known, the answers of the reads count. */
-static int read_txn(struct parsing *p, struct mk_op *op, const struct record *r, bool known)
+static int parse_read_txn(struct parsing *p, struct mk_op *op, const struct record *r, bool known)
 {
     size_t i = 0;
 
     if (r->value == NULL || r->value->kind != MK_EDN_SEQUENCE)
-        return bad(p, r, "the :value of a :txn is a list of [:read KEY VALUE], [:write KEY VALUE]");
+        return parse_fail(
+            p, r, "the :value of a :txn is a list of [:read KEY VALUE], [:write KEY VALUE]");
     op->o.kind = MK_LINEAR_TXN;
     op->n_micro = r->value->n;
     op->micro = mk_arena_take(&p->h->mem, (op->n_micro + 1) * sizeof *op->micro);
@@ -83,114 +84,115 @@ static int read_txn(struct parsing *p, struct mk_op *op, const struct record *r,
 
         if (e->kind != MK_EDN_SEQUENCE || e->n != 3 ||
             !(mk_edn_is(f, ":read") || mk_edn_is(f, ":write")))
-            return bad(p, r, "a part of a :txn is [:read KEY VALUE] or [:write KEY VALUE]");
+            return parse_fail(p, r, "a part of a :txn is [:read KEY VALUE] or [:write KEY VALUE]");
         m->write = mk_edn_is(f, ":write");
         m->known = known;
-        m->key = key_of(p, f->next);
-        m->value = value_of(p, f->next->next);
+        m->key = parse_key_of(p, f->next);
+        m->value = parse_value_of(p, f->next->next);
     }
     return 0;
 }
 
-static int read_cas(struct parsing *p, struct mk_op *op, const struct record *r)
+static int parse_read_cas(struct parsing *p, struct mk_op *op, const struct record *r)
 {
     if (r->value == NULL || r->value->kind != MK_EDN_SEQUENCE || r->value->n != 2)
-        return bad(p, r, "the :value of a :cas is [EXPECTED NEW]");
+        return parse_fail(p, r, "the :value of a :cas is [EXPECTED NEW]");
     op->o.kind = MK_LINEAR_CAS;
-    op->o.a = value_of(p, r->value->first);
-    op->o.b = value_of(p, r->value->first->next);
+    op->o.a = parse_value_of(p, r->value->first);
+    op->o.b = parse_value_of(p, r->value->first->next);
     return 0;
 }
 
-static int read_kv(struct parsing *p, struct mk_op *op, const struct record *r)
+static int parse_read_kv(struct parsing *p, struct mk_op *op, const struct record *r)
 {
     if (r->key == NULL)
-        return bad(p, r, "an operation of kv has a :key");
-    op->o.key = key_of(p, r->key);
+        return parse_fail(p, r, "an operation of kv has a :key");
+    op->o.key = parse_key_of(p, r->key);
     op->o.kind = mk_edn_is(r->f, ":get")   ? MK_LINEAR_READ
                  : mk_edn_is(r->f, ":put") ? MK_LINEAR_WRITE
                                            : MK_LINEAR_APPEND;
     if (op->o.kind != MK_LINEAR_READ)
-        op->o.a = value_of(p, r->value);
+        op->o.a = parse_value_of(p, r->value);
     if (op->o.kind == MK_LINEAR_APPEND && !mk_edn_is(r->f, ":append"))
-        return bad(p, r, "an operation of kv is a :get, a :put or an :append");
+        return parse_fail(p, r, "an operation of kv is a :get, a :put or an :append");
     return 0;
 }
 
-static int read_register(struct parsing *p, struct mk_op *op, const struct record *r)
+static int parse_read_register(struct parsing *p, struct mk_op *op, const struct record *r)
 {
     if (mk_edn_is(r->f, ":cas"))
-        return read_cas(p, op, r);
+        return parse_read_cas(p, op, r);
     if (mk_edn_is(r->f, ":write")) {
         op->o.kind = MK_LINEAR_WRITE;
-        op->o.a = value_of(p, r->value);
+        op->o.a = parse_value_of(p, r->value);
         return 0;
     }
     op->o.kind = MK_LINEAR_READ;
     return mk_edn_is(r->f, ":read")
                ? 0
-               : bad(p, r, "an operation of cas-register is a :read, a :write or a :cas");
+               : parse_fail(p, r, "an operation of cas-register is a :read, a :write or a :cas");
 }
 
-static int read_counter(struct parsing *p, struct mk_op *op, const struct record *r)
+static int parse_read_counter(struct parsing *p, struct mk_op *op, const struct record *r)
 {
     op->o.kind = mk_edn_is(r->f, ":read") ? MK_LINEAR_READ : MK_LINEAR_ADD;
     return op->o.kind == MK_LINEAR_READ || mk_edn_is(r->f, ":add")
                ? 0
-               : bad(p, r, "an operation of counter is an :add or a :read");
+               : parse_fail(p, r, "an operation of counter is an :add or a :read");
 }
 
-static int read_mutex(struct parsing *p, struct mk_op *op, const struct record *r)
+static int parse_read_mutex(struct parsing *p, struct mk_op *op, const struct record *r)
 {
     op->o.kind = mk_edn_is(r->f, ":acquire") ? MK_LINEAR_ACQUIRE : MK_LINEAR_RELEASE;
     return op->o.kind == MK_LINEAR_ACQUIRE || mk_edn_is(r->f, ":release")
                ? 0
-               : bad(p, r, "an operation of mutex is an :acquire or a :release");
+               : parse_fail(p, r, "an operation of mutex is an :acquire or a :release");
 }
 
-static int read_operation(struct parsing *p, struct mk_op *op, const struct record *r)
+static int parse_read_operation(struct parsing *p, struct mk_op *op, const struct record *r)
 {
     switch (p->h->model) {
     case MK_LINEAR_CAS_REGISTER:
-        return read_register(p, op, r);
+        return parse_read_register(p, op, r);
     case MK_LINEAR_COUNTER:
-        return read_counter(p, op, r);
+        return parse_read_counter(p, op, r);
     case MK_LINEAR_MUTEX:
-        return read_mutex(p, op, r);
+        return parse_read_mutex(p, op, r);
     case MK_LINEAR_KV:
-        return read_kv(p, op, r);
+        return parse_read_kv(p, op, r);
     case MK_LINEAR_MULTI_REGISTER:
-        return mk_edn_is(r->f, ":txn") ? read_txn(p, op, r, /* known= */ false)
-                                       : bad(p, r, "an operation of multi-register is a :txn");
+        return mk_edn_is(r->f, ":txn")
+                   ? parse_read_txn(p, op, r, /* known= */ false)
+                   : parse_fail(p, r, "an operation of multi-register is a :txn");
     }
     return MK_EINVALID;
 }
 
 /* A counter's answers are sums, not names of values. */
-static int read_answer(struct parsing *p, struct mk_op *op, const struct record *r)
+static int parse_read_answer(struct parsing *p, struct mk_op *op, const struct record *r)
 {
     uint64_t sum = 0;
 
     if (p->h->model == MK_LINEAR_MULTI_REGISTER)
-        return read_txn(p, op, r, /* known= */ true);
+        return parse_read_txn(p, op, r, /* known= */ true);
     if (p->h->model == MK_LINEAR_COUNTER) {
         if (r->value == NULL || r->value->kind != MK_EDN_TOKEN || r->value->text.n > 18)
-            return bad(p, r, "the answer of a counter is a number");
+            return parse_fail(p, r, "the answer of a counter is a number");
         for (size_t i = 0; i < r->value->text.n; i++) {
             if (r->value->text.p[i] < '0' || r->value->text.p[i] > '9')
-                return bad(p, r, "the answer of a counter is a number");
+                return parse_fail(p, r, "the answer of a counter is a number");
             sum = 10 * sum + (uint64_t)(r->value->text.p[i] - '0');
         }
         op->o.a = sum;
     } else if (op->o.kind == MK_LINEAR_READ) {
-        op->o.a = value_of(p, r->value);
+        op->o.a = parse_value_of(p, r->value);
     }
     return 0;
 }
 
 /* --- records -------------------------------------------------------------------------------- */
 
-static bool is_number(const struct mk_edn *e)
+static bool parse_is_number(const struct mk_edn *e)
 {
     if (e == NULL || e->kind != MK_EDN_TOKEN)
         return false;
@@ -201,7 +203,7 @@ static bool is_number(const struct mk_edn *e)
 }
 
 /* 1 + the open operation of the record's process. */
-static size_t *open_of(struct parsing *p, const struct record *r)
+static size_t *parse_open_of(struct parsing *p, const struct record *r)
 {
     uint64_t number = mk_texts_number(&p->names, r->process->text.p, r->process->text.n);
 
@@ -215,7 +217,7 @@ static size_t *open_of(struct parsing *p, const struct record *r)
     return &p->open[number];
 }
 
-static int invoked(struct parsing *p, const struct record *r, size_t *open)
+static int parse_invoked(struct parsing *p, const struct record *r, size_t *open)
 {
     struct mk_op *op;
 
@@ -227,36 +229,36 @@ static int invoked(struct parsing *p, const struct record *r, size_t *open)
     op->o.invoked = ++p->clock;
     op->o.answered = MK_LINEAR_NEVER;
     *open = p->h->n;
-    return read_operation(p, op, r);
+    return parse_read_operation(p, op, r);
 }
 
-static int take_record(struct parsing *p, const struct record *r)
+static int parse_take_record(struct parsing *p, const struct record *r)
 {
     size_t *open, at;
 
     p->records++;
-    if (!is_number(r->process))
+    if (!parse_is_number(r->process))
         return 0;
     if (r->type == NULL || r->f == NULL)
-        return bad(p, r, "a record has a :process, a :type and an :f");
-    open = open_of(p, r);
+        return parse_fail(p, r, "a record has a :process, a :type and an :f");
+    open = parse_open_of(p, r);
     if (mk_edn_is(r->type, ":invoke"))
-        return invoked(p, r, open);
+        return parse_invoked(p, r, open);
     at = *open;
     *open = 0;
     if (mk_edn_is(r->type, ":info"))
         return 0;
     if (!mk_edn_is(r->type, ":ok") && !mk_edn_is(r->type, ":fail"))
-        return bad(p, r, "the :type of a record is :invoke, :ok, :fail or :info");
+        return parse_fail(p, r, "the :type of a record is :invoke, :ok, :fail or :info");
     if (at == 0)
-        return bad(p, r, "an end without an :invoke of the same process");
+        return parse_fail(p, r, "an end without an :invoke of the same process");
     if (mk_edn_is(r->type, ":fail")) {
         p->h->v[at - 1].dropped = true;
         return 0;
     }
     p->h->v[at - 1].o.answered = ++p->clock;
     p->h->v[at - 1].line = r->line;
-    return read_answer(p, &p->h->v[at - 1], r);
+    return parse_read_answer(p, &p->h->v[at - 1], r);
 }
 
 /* --- the two formats ---------------------------------------------------------------------------
@@ -281,7 +283,7 @@ static int parse_edn(struct parsing *p, struct mk_str text)
             return mk_fault(p->reterr, MK_EMALFORMED, "line %u: an operation is a map", e->line);
         r = (struct record){mk_edn_get(e, ":process"), mk_edn_get(e, ":type"),  mk_edn_get(e, ":f"),
                             mk_edn_get(e, ":key"),     mk_edn_get(e, ":value"), e->line};
-        rv = take_record(p, &r);
+        rv = parse_take_record(p, &r);
         if (rv != 0)
             return rv;
     }
@@ -299,14 +301,14 @@ static int parse_line(struct parsing *p, struct mk_str line, unsigned number)
     mk_arena_done(&p->mem);
     while (n < 4 && (rv = mk_edn_next(&reader, &v[n], &p->mem, p->reterr)) == 0)
         n++;
-    if (n > 0 && !is_number(v[0])) {
+    if (n > 0 && !parse_is_number(v[0])) {
         p->records++;
         return 0;
     }
     if (rv != 0 && rv != MK_ENOTFOUND)
         return rv;
     r = (struct record){v[0], v[1], v[2], NULL, v[3], number};
-    return n == 0 ? 0 : take_record(p, &r);
+    return n == 0 ? 0 : parse_take_record(p, &r);
 }
 
 static int parse_log(struct parsing *p, struct mk_str text)
@@ -331,7 +333,7 @@ static int parse_log(struct parsing *p, struct mk_str text)
 }
 
 /* EDN begins with a bracket, after blanks and comments. */
-static bool is_edn(struct mk_str text)
+static bool parse_is_edn(struct mk_str text)
 {
     bool comment = false;
 
@@ -354,7 +356,7 @@ int mk_linear_parse(struct mk_linear *h, struct mk_str text, struct mk_fault *re
     MK_ASSERT(h->n == 0);
     if (text.n > MK_LINEAR_BYTES_MAX)
         return mk_fault(reterr, MK_ELIMIT, "longer than %u bytes", MK_LINEAR_BYTES_MAX);
-    rv = is_edn(text) ? parse_edn(&p, text) : parse_log(&p, text);
+    rv = parse_is_edn(text) ? parse_edn(&p, text) : parse_log(&p, text);
     if (rv == 0 && p.records == 0)
         rv = mk_fault(reterr, MK_EMALFORMED,
                       "no record in it: neither EDN maps nor lines of Jepsen's log");

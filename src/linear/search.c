@@ -82,7 +82,7 @@ struct moment {
 };
 
 /* At one time invocations come first: then the two overlap, which is what is not known. */
-static int by_time(const void *a, const void *b)
+static int search_by_time(const void *a, const void *b)
 {
     const struct moment *x = a, *y = b;
 
@@ -93,7 +93,7 @@ static int by_time(const void *a, const void *b)
     return x->op < y->op ? -1 : x->op > y->op;
 }
 
-static void make_list(struct search *s)
+static void search_make_list(struct search *s)
 {
     struct moment *m = mk_alloc((2 * s->n + 1) * sizeof *m);
     uint32_t n = 0;
@@ -105,7 +105,7 @@ static void make_list(struct search *s)
         if (o->answered != MK_LINEAR_NEVER)
             m[n++] = (struct moment){o->answered, i, true};
     }
-    qsort(m, n, sizeof *m, by_time);
+    qsort(m, n, sizeof *m, search_by_time);
     s->entries = mk_alloc((n + 1) * sizeof *s->entries);
     for (uint32_t i = 0; i <= n; i++)
         s->entries[i] =
@@ -121,7 +121,7 @@ static void make_list(struct search *s)
     mk_free(m);
 }
 
-static uint32_t find_twin(const struct search *s, uint32_t i)
+static uint32_t search_find_twin(const struct search *s, uint32_t i)
 {
     for (uint32_t j = i; j-- > 0;)
         if (s->ops[j].op->o.answered == MK_LINEAR_NEVER &&
@@ -130,7 +130,7 @@ static uint32_t find_twin(const struct search *s, uint32_t i)
     return NONE;
 }
 
-static void make_ops(struct search *s, const struct mk_op *const *v)
+static void search_make_ops(struct search *s, const struct mk_op *const *v)
 {
     uint32_t with = 0, without = 0;
 
@@ -142,7 +142,7 @@ static void make_ops(struct search *s, const struct mk_op *const *v)
         s->ops[i].idle = mk_model_idle(v[i]);
         s->ops[i].rank = open ? without++ : with++;
         if (open)
-            s->ops[i].twin = find_twin(s, i);
+            s->ops[i].twin = search_find_twin(s, i);
     }
     s->n_answered = s->left = with;
     s->answered = mk_alloc((with / 64 + 2) * sizeof *s->answered);
@@ -152,12 +152,12 @@ static void make_ops(struct search *s, const struct mk_op *const *v)
 
 /* --- taking and giving back --------------------------------------------------------------- */
 
-static bool bit(const uint64_t *bits, uint32_t i)
+static bool search_bit(const uint64_t *bits, uint32_t i)
 {
     return bits[i / 64] >> (i % 64) & 1;
 }
 
-static void unlink_entry(struct search *s, uint32_t i)
+static void search_unlink_entry(struct search *s, uint32_t i)
 {
     struct entry *e = &s->entries[i];
 
@@ -166,7 +166,7 @@ static void unlink_entry(struct search *s, uint32_t i)
         s->entries[e->next].prev = e->prev;
 }
 
-static void relink_entry(struct search *s, uint32_t i)
+static void search_relink_entry(struct search *s, uint32_t i)
 {
     struct entry *e = &s->entries[i];
 
@@ -175,7 +175,7 @@ static void relink_entry(struct search *s, uint32_t i)
         s->entries[e->next].prev = i;
 }
 
-static void take(struct search *s, uint32_t i, uint64_t next, bool forced)
+static void search_take(struct search *s, uint32_t i, uint64_t next, bool forced)
 {
     struct node *o = &s->ops[i];
 
@@ -183,21 +183,21 @@ static void take(struct search *s, uint32_t i, uint64_t next, bool forced)
         (struct choice){i, s->state, s->low, s->high, s->open_high, forced};
     o->taken = true;
     s->state = next;
-    unlink_entry(s, o->call);
+    search_unlink_entry(s, o->call);
     if (o->answer == NONE) {
         s->open[o->rank / 64] |= (uint64_t)1 << (o->rank % 64);
         s->open_high = o->rank >= s->open_high ? o->rank + 1 : s->open_high;
         return;
     }
-    unlink_entry(s, o->answer);
+    search_unlink_entry(s, o->answer);
     s->left--;
     s->answered[o->rank / 64] |= (uint64_t)1 << (o->rank % 64);
     s->high = o->rank >= s->high ? o->rank + 1 : s->high;
-    while (s->low < s->high && bit(s->answered, s->low))
+    while (s->low < s->high && search_bit(s->answered, s->low))
         s->low++;
 }
 
-static struct choice give_back(struct search *s)
+static struct choice search_give_back(struct search *s)
 {
     struct choice c = s->choices[--s->n_choices];
     struct node *o = &s->ops[c.op];
@@ -205,10 +205,10 @@ static struct choice give_back(struct search *s)
 
     bits[o->rank / 64] &= ~((uint64_t)1 << (o->rank % 64));
     if (o->answer != NONE) {
-        relink_entry(s, o->answer);
+        search_relink_entry(s, o->answer);
         s->left++;
     }
-    relink_entry(s, o->call);
+    search_relink_entry(s, o->call);
     o->taken = false;
     s->state = c.state;
     s->low = c.low;
@@ -219,7 +219,7 @@ static struct choice give_back(struct search *s)
 
 /* --- remembering ------------------------------------------------------------------------------ */
 
-static void put_key(struct search *s)
+static void search_put_key(struct search *s)
 {
     mk_buf_clear(&s->key);
     mk_buf_put_u64le(&s->key, s->state);
@@ -231,7 +231,7 @@ static void put_key(struct search *s)
         mk_buf_put(&s->key, &s->open[w], sizeof s->open[w]);
 }
 
-static uint64_t hash_key(const struct mk_buf *key)
+static uint64_t search_hash_key(const struct mk_buf *key)
 {
     uint64_t h = key->n;
 
@@ -245,7 +245,7 @@ static uint64_t hash_key(const struct mk_buf *key)
     return h;
 }
 
-static void table_grow(struct search *s)
+static void search_table_grow(struct search *s)
 {
     struct seen *old = s->table;
     size_t old_n = s->table_n;
@@ -265,15 +265,15 @@ static void table_grow(struct search *s)
 }
 
 /* Is the configuration new? It is remembered. */
-static bool is_new(struct search *s)
+static bool search_is_new(struct search *s)
 {
     uint64_t hash;
     size_t at;
 
-    put_key(s);
-    hash = hash_key(&s->key);
+    search_put_key(s);
+    hash = search_hash_key(&s->key);
     if (3 * (s->n_seen + 1) > 2 * s->table_n)
-        table_grow(s);
+        search_table_grow(s);
     for (at = hash & (s->table_n - 1); s->table[at].at != 0; at = (at + 1) & (s->table_n - 1)) {
         const uint8_t *k = s->keys.p + s->table[at].at;
         uint32_t n;
@@ -291,7 +291,7 @@ static bool is_new(struct search *s)
     return true;
 }
 
-static size_t memory(const struct search *s)
+static size_t search_memory(const struct search *s)
 {
     return s->keys.cap + s->table_n * sizeof *s->table + s->h->states.bytes +
            s->h->steps.cap * sizeof *s->h->steps.v;
@@ -301,7 +301,7 @@ static size_t memory(const struct search *s)
  * ----------------------------------------------------------------------------------- */
 
 /* May it come next, with which state after it? */
-static bool allowed(struct search *s, uint32_t i, uint64_t *ret)
+static bool search_allowed(struct search *s, uint32_t i, uint64_t *ret)
 {
     const struct node *o = &s->ops[i];
 
@@ -311,7 +311,7 @@ static bool allowed(struct search *s, uint32_t i, uint64_t *ret)
 }
 
 /* Takes every operation that is allowed and never changes anything. */
-static void take_idle(struct search *s)
+static void search_take_idle(struct search *s)
 {
     uint32_t at = s->entries[0].next;
     uint64_t next;
@@ -320,14 +320,14 @@ static void take_idle(struct search *s)
         uint32_t i = s->entries[at].op;
 
         at = s->entries[at].next;
-        if (s->ops[i].idle && allowed(s, i, &next))
-            take(s, i, next, /* forced= */ true);
+        if (s->ops[i].idle && search_allowed(s, i, &next))
+            search_take(s, i, next, /* forced= */ true);
         if (at != NONE && s->entries[at].answer && s->ops[s->entries[at].op].taken)
             at = s->entries[0].next;
     }
 }
 
-static void note_stuck(struct search *s, uint32_t op)
+static void search_note_stuck(struct search *s, uint32_t op)
 {
     size_t done = s->n_answered - s->left;
 
@@ -338,10 +338,10 @@ static void note_stuck(struct search *s, uint32_t op)
 }
 
 /* Back to the last choice that was one; the entry behind it, or NONE: there was none. */
-static uint32_t go_back(struct search *s)
+static uint32_t search_go_back(struct search *s)
 {
     while (s->n_choices > 0) {
-        struct choice c = give_back(s);
+        struct choice c = search_give_back(s);
 
         if (!c.forced)
             return s->entries[s->ops[c.op].call].next;
@@ -352,7 +352,7 @@ static uint32_t go_back(struct search *s)
 /* Texts only: the next read to be answered saw what this state cannot become, since what
  * may still come before it appends, or puts another beginning. A search would find that
  * out, much later: each order of appends is another state. */
-static bool is_off(const struct search *s)
+static bool search_is_off(const struct search *s)
 {
     uint32_t at = s->entries[0].next, read = at;
 
@@ -373,55 +373,55 @@ static bool is_off(const struct search *s)
 }
 
 /* Tries what may come next, beginning with the entry. True: one was taken. */
-static bool choose(struct search *s, uint32_t at)
+static bool search_choose(struct search *s, uint32_t at)
 {
     for (; at != NONE && !s->entries[at].answer; at = s->entries[at].next) {
         uint64_t next;
 
-        if (!allowed(s, s->entries[at].op, &next))
+        if (!search_allowed(s, s->entries[at].op, &next))
             continue;
-        take(s, s->entries[at].op, next, /* forced= */ false);
-        if (!is_off(s) && is_new(s))
+        search_take(s, s->entries[at].op, next, /* forced= */ false);
+        if (!search_is_off(s) && search_is_new(s))
             return true;
-        give_back(s);
+        search_give_back(s);
     }
     if (at != NONE)
-        note_stuck(s, s->entries[at].op);
+        search_note_stuck(s, s->entries[at].op);
     return false;
 }
 
-static enum mk_linear_verdict search(struct search *s, const struct mk_linear_limits *l,
-                                     uint64_t steps_max)
+static enum mk_linear_verdict search_run(struct search *s, const struct mk_linear_limits *l,
+                                         uint64_t steps_max)
 {
     size_t bytes = l->bytes > 0 ? l->bytes : BYTES_DEFAULT;
     uint64_t steps = 0;
     uint32_t at;
 
-    take_idle(s);
+    search_take_idle(s);
     at = s->entries[0].next;
     while (s->left > 0) {
         if (steps++ == steps_max)
             return MK_LINEAR_UNKNOWN;
         if (steps % ASK_EVERY == 0 &&
-            ((l->expired != NULL && l->expired(l->arg)) || memory(s) > bytes)) {
+            ((l->expired != NULL && l->expired(l->arg)) || search_memory(s) > bytes)) {
             s->out = true;
             return MK_LINEAR_UNKNOWN;
         }
-        if (choose(s, at)) {
-            take_idle(s);
+        if (search_choose(s, at)) {
+            search_take_idle(s);
             at = s->entries[0].next;
             continue;
         }
         if (s->n_choices == 0)
             return MK_LINEAR_REFUSED;
-        at = go_back(s);
+        at = search_go_back(s);
         if (at == NONE && s->n_choices == 0)
             return MK_LINEAR_REFUSED;
     }
     return MK_LINEAR_OK;
 }
 
-static void explain(const struct search *s, struct mk_linear_result *ret)
+static void search_explain(const struct search *s, struct mk_linear_result *ret)
 {
     static const char *const names[] = {
         [MK_LINEAR_READ] = "read",       [MK_LINEAR_WRITE] = "write",
@@ -452,12 +452,12 @@ bool mk_linear_part(struct mk_linear *h, const struct mk_op *const *v, size_t n,
 
     MK_ASSERT(n < NONE / 4);
     s.n = mk_linear_settle(h, v, n, settled, copies);
-    make_ops(&s, settled);
-    make_list(&s);
+    search_make_ops(&s, settled);
+    search_make_list(&s);
     s.state = mk_model_begin(h);
-    ret->verdict = search(&s, limits, steps_max);
+    ret->verdict = search_run(&s, limits, steps_max);
     if (ret->verdict != MK_LINEAR_OK)
-        explain(&s, ret);
+        search_explain(&s, ret);
     mk_free(s.entries);
     mk_free(s.ops);
     mk_free(s.answered);

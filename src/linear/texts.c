@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static uint64_t hash_of(const void *p, size_t n)
+static uint64_t texts_hash_of(const void *p, size_t n)
 {
     const uint8_t *b = p;
     uint64_t h = n, word;
@@ -18,13 +18,13 @@ static uint64_t hash_of(const void *p, size_t n)
     return h ^ h >> 29;
 }
 
-static void grow(struct mk_texts *t)
+static void texts_grow(struct mk_texts *t)
 {
     mk_free(t->table);
     t->table_n = t->table_n == 0 ? 64 : 2 * t->table_n;
     t->table = mk_alloc(t->table_n * sizeof *t->table);
     for (size_t i = 0; i < t->n; i++) {
-        size_t at = hash_of(t->v[i].p, t->v[i].n) & (t->table_n - 1);
+        size_t at = texts_hash_of(t->v[i].p, t->v[i].n) & (t->table_n - 1);
 
         while (t->table[at] != 0)
             at = (at + 1) & (t->table_n - 1);
@@ -37,8 +37,8 @@ uint64_t mk_texts_number(struct mk_texts *t, const void *p, size_t n)
     size_t at;
 
     if (3 * (t->n + 1) > 2 * t->table_n)
-        grow(t);
-    for (at = hash_of(p, n) & (t->table_n - 1); t->table[at] != 0;
+        texts_grow(t);
+    for (at = texts_hash_of(p, n) & (t->table_n - 1); t->table[at] != 0;
          at = (at + 1) & (t->table_n - 1)) {
         struct mk_str s = t->v[t->table[at] - 1];
 

@@ -288,7 +288,7 @@ void mk_conv_emit_credits(struct mk_link *l)
 
 /* --- waiting for room ---------------------------------------------------------------- */
 
-static size_t link_room(const struct mk_link *l)
+static size_t conv_link_room(const struct mk_link *l)
 {
     return l->queued + CONV_QUEUED_HEAD >= NET_QUEUE_MAX
                ? 0
@@ -300,14 +300,14 @@ static void conv_wait(struct conv *c, size_t want)
     c->want = want;
     mk_list_del(&c->wait);
     mk_list_add_tail(&c->pub.link->waiting, &c->wait);
-    if (want > link_room(c->pub.link))
+    if (want > conv_link_room(c->pub.link))
         c->pub.link->queue_blocked = true;
 }
 
 /* c goes from waiting to ready when what it wanted to send would fit. */
 static void conv_check_ready(struct conv *c)
 {
-    if (c->want > c->send_credit || c->want > link_room(c->pub.link))
+    if (c->want > c->send_credit || c->want > conv_link_room(c->pub.link))
         return;
     mk_list_del(&c->wait);
     mk_list_add_tail(&c->pub.link->ready, &c->wait);
@@ -421,7 +421,7 @@ static void conv_keep(struct conv *c, struct mk_bytes piece)
         l->net->partial_strangers += piece.n;
 }
 
-static void recv_piece(struct conv *c, const struct mk_frame *f)
+static void conv_recv_piece(struct conv *c, const struct mk_frame *f)
 {
     struct mk_link *l = c->pub.link;
     struct mk_buf whole;
@@ -452,7 +452,7 @@ static void recv_piece(struct conv *c, const struct mk_frame *f)
     mk_buf_done(&whole);
 }
 
-static void recv_open(struct mk_link *l, const struct mk_frame *f)
+static void conv_recv_open(struct mk_link *l, const struct mk_frame *f)
 {
     struct conv *c;
     bool busy = l->n_convs_theirs >=
@@ -474,10 +474,10 @@ static void recv_open(struct mk_link *l, const struct mk_frame *f)
     c = conv_new(l, f->text, /* ours= */ false);
     conv_number(l, c, f->conv);
     c->opening = true;
-    recv_piece(c, f);
+    conv_recv_piece(c, f);
 }
 
-static void recv_credit(struct conv *c, const struct mk_frame *f)
+static void conv_recv_credit(struct conv *c, const struct mk_frame *f)
 {
     if (f->number > NET_CREDIT_MAX - c->send_credit) {
         mk_link_fail(c->pub.link, MK_CLOSE_BAD_FRAME, /* tell= */ true, "a credit over the window");
@@ -488,7 +488,7 @@ static void recv_credit(struct conv *c, const struct mk_frame *f)
         conv_check_ready(c);
 }
 
-static void recv_close(struct conv *c, const struct mk_frame *f)
+static void conv_recv_close(struct conv *c, const struct mk_frame *f)
 {
     char text[MK_REASON_MAX];
 
@@ -501,7 +501,7 @@ void mk_conv_recv(struct mk_link *l, const struct mk_frame *f)
     struct conv *c;
 
     if (f->type == MK_FRAME_OPEN) {
-        recv_open(l, f);
+        conv_recv_open(l, f);
         return;
     }
     c = conv_find(l, f->conv);
@@ -514,11 +514,11 @@ void mk_conv_recv(struct mk_link *l, const struct mk_frame *f)
         return;
     }
     if (f->type == MK_FRAME_CLOSE)
-        recv_close(c, f);
+        conv_recv_close(c, f);
     else if (f->type == MK_FRAME_CREDIT)
-        recv_credit(c, f);
+        conv_recv_credit(c, f);
     else if (!c->ended)
-        recv_piece(c, f);
+        conv_recv_piece(c, f);
 }
 
 /* --- the public face ----------------------------------------------------------------- */
@@ -535,7 +535,7 @@ int mk_conv_open(struct mk_link *l, struct mk_conv **ret, const char *proto, str
         return MK_EINVALID;
     if (first.n > MK_NET_MESSAGE_MAX)
         return MK_ELIMIT;
-    if (l->n_convs_ours >= MK_NET_CONVS_WANTED_MAX || first.n > link_room(l) ||
+    if (l->n_convs_ours >= MK_NET_CONVS_WANTED_MAX || first.n > conv_link_room(l) ||
         l->next_ours > UINT32_MAX - 4 * MK_NET_CONVS_WANTED_MAX)
         return MK_EFULL;
     if (l->stranger)
@@ -562,7 +562,7 @@ int mk_conv_sendv(struct mk_conv *conv, const struct mk_bytes *parts, size_t n_p
             return MK_ELIMIT;
         total += parts[i].n;
     }
-    if (total > c->send_credit || total > link_room(conv->link)) {
+    if (total > c->send_credit || total > conv_link_room(conv->link)) {
         conv_wait(c, total);
         return MK_EFULL;
     }
@@ -578,7 +578,7 @@ int mk_conv_send(struct mk_conv *c, struct mk_bytes m)
 size_t mk_conv_room(const struct mk_conv *conv)
 {
     const struct conv *c = mk_container_of(conv, struct conv, pub);
-    size_t room = link_room(conv->link);
+    size_t room = conv_link_room(conv->link);
 
     if (conv->link->state != LINK_UP)
         return 0;

@@ -29,7 +29,7 @@ struct net_dialer {
     uint64_t began_ns; /* the last attempt */
 };
 
-static struct net_dialer *dialer_of(struct mk_list *n)
+static struct net_dialer *dial_find_dialer(struct mk_list *n)
 {
     return mk_container_of(n, struct net_dialer, node);
 }
@@ -116,8 +116,9 @@ static bool dial_is_busy(const struct net_dialer *d)
 
 static bool dial_peer_is_busy(struct mk_net *net, const struct mk_peer *peer)
 {
-    mk_list_each(n, &net->dialers) if (dial_is_busy(dialer_of(n)) &&
-                                       mk_peer_eq(&dialer_of(n)->pub->peer, peer)) return true;
+    mk_list_each(n,
+                 &net->dialers) if (dial_is_busy(dial_find_dialer(n)) &&
+                                    mk_peer_eq(&dial_find_dialer(n)->pub->peer, peer)) return true;
     return false;
 }
 
@@ -127,7 +128,7 @@ uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
 
     mk_list_each(n, &net->dialers)
     {
-        struct net_dialer *d = dialer_of(n);
+        struct net_dialer *d = dial_find_dialer(n);
 
         if (d->due_ns <= now && mk_net_table_find(net, &d->pub->peer) != NULL)
             d->due_ns = UINT64_MAX;
@@ -148,7 +149,7 @@ void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
     l->dialer = NULL;
     mk_list_each(n, &net->dialers)
     {
-        struct net_dialer *d = dialer_of(n);
+        struct net_dialer *d = dial_find_dialer(n);
 
         if (!mk_peer_eq(&d->pub->peer, &l->peer))
             continue;
@@ -182,20 +183,21 @@ void mk_dial_link_down(struct mk_net *net, struct mk_link *l)
         dial_failed(d, l->close, l->detail);
         return;
     }
-    mk_list_each(n, &net->dialers) if (mk_peer_eq(&dialer_of(n)->pub->peer, &l->peer))
-        dial_again(dialer_of(n), l);
+    mk_list_each(n, &net->dialers) if (mk_peer_eq(&dial_find_dialer(n)->pub->peer, &l->peer))
+        dial_again(dial_find_dialer(n), l);
 }
 
 bool mk_dial_wanted(struct mk_net *net, const struct mk_peer *peer)
 {
-    mk_list_each(n, &net->dialers) if (mk_peer_eq(&dialer_of(n)->pub->peer, peer)) return true;
+    mk_list_each(n,
+                 &net->dialers) if (mk_peer_eq(&dial_find_dialer(n)->pub->peer, peer)) return true;
     return false;
 }
 
 void mk_dial_stop_all(struct mk_net *net)
 {
     while (!mk_list_empty(&net->dialers))
-        mk_net_undial(dialer_of(net->dialers.next)->pub);
+        mk_net_undial(dial_find_dialer(net->dialers.next)->pub);
 }
 
 /* --- the public face ----------------------------------------------------------------- */
@@ -247,7 +249,7 @@ bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer)
         return false;
     mk_list_each(n, &net->dialers)
     {
-        const struct net_dialer *d = dialer_of(n);
+        const struct net_dialer *d = dial_find_dialer(n);
 
         if (mk_peer_eq(&d->pub->peer, peer) && d->n_addresses > 0 &&
             d->pub->last_close == MK_CLOSE_NONE)

@@ -9,21 +9,22 @@
 
 #include <string.h>
 
-static uint32_t get_u32(const uint8_t *p)
+static uint32_t frame_get_u32(const uint8_t *p)
 {
     return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
 }
 
-static uint64_t get_u64(const uint8_t *p)
+static uint64_t frame_get_u64(const uint8_t *p)
 {
-    return get_u32(p) | (uint64_t)get_u32(p + 4) << 32;
+    return frame_get_u32(p) | (uint64_t)frame_get_u32(p + 4) << 32;
 }
 
-static int parse_hello(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
+static int frame_parse_hello(const uint8_t *b, size_t n, struct mk_frame *f,
+                             struct mk_fault *reterr)
 {
     if (n < 8)
         return mk_fault(reterr, MK_EMALFORMED, "a hello of %zu bytes", n);
-    if (get_u32(b) != MK_FRAME_MAGIC)
+    if (frame_get_u32(b) != MK_FRAME_MAGIC)
         return mk_fault(reterr, MK_EMALFORMED, "a hello that is not ours");
     f->protocols =
         (struct mk_protocols){(uint16_t)(b[4] | b[5] << 8), (uint16_t)(b[6] | b[7] << 8)};
@@ -39,7 +40,7 @@ static int parse_hello(const uint8_t *b, size_t n, struct mk_frame *f, struct mk
     return 0;
 }
 
-static int parse_open(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
+static int frame_parse_open(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
 {
     if (n < 2 || b[0] == 0 || b[0] > MK_NET_PROTO_MAX || n < 1u + b[0])
         return mk_fault(reterr, MK_EMALFORMED, "an open without a protocol");
@@ -53,7 +54,8 @@ static int parse_open(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_
     return 0;
 }
 
-static int parse_close(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
+static int frame_parse_close(const uint8_t *b, size_t n, struct mk_frame *f,
+                             struct mk_fault *reterr)
 {
     if (n < 2 || n - 2 >= MK_REASON_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "a close of %zu bytes", n);
@@ -64,7 +66,7 @@ static int parse_close(const uint8_t *b, size_t n, struct mk_frame *f, struct mk
     return 0;
 }
 
-static int parse_data(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
+static int frame_parse_data(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
 {
     f->body = MK_BYTES(b, n);
     if (f->more && n == 0)
@@ -72,24 +74,26 @@ static int parse_data(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_
     return 0;
 }
 
-static int parse_credit(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
+static int frame_parse_credit(const uint8_t *b, size_t n, struct mk_frame *f,
+                              struct mk_fault *reterr)
 {
-    if (n != 4 || get_u32(b) == 0)
+    if (n != 4 || frame_get_u32(b) == 0)
         return mk_fault(reterr, MK_EMALFORMED, "a credit of %zu bytes", n);
-    f->number = get_u32(b);
+    f->number = frame_get_u32(b);
     return 0;
 }
 
-static int parse_token(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
+static int frame_parse_token(const uint8_t *b, size_t n, struct mk_frame *f,
+                             struct mk_fault *reterr)
 {
     if (n != 8)
         return mk_fault(reterr, MK_EMALFORMED, "a ping of %zu bytes", n);
-    f->token = get_u64(b);
+    f->token = frame_get_u64(b);
     return 0;
 }
 
 /* Whether the header alone is possible: type, flag, conversation. */
-static int check_header(const struct mk_frame *f, struct mk_fault *reterr)
+static int frame_check_header(const struct mk_frame *f, struct mk_fault *reterr)
 {
     bool about_conv = false;
 
@@ -117,25 +121,25 @@ static int check_header(const struct mk_frame *f, struct mk_fault *reterr)
     return 0;
 }
 
-static int parse_body(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
+static int frame_parse_body(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
 {
     switch (f->type) {
     case MK_FRAME_HELLO:
-        return parse_hello(b, n, f, reterr);
+        return frame_parse_hello(b, n, f, reterr);
     case MK_FRAME_READY:
         return n == 0 ? 0 : mk_fault(reterr, MK_EMALFORMED, "a ready of %zu bytes", n);
     case MK_FRAME_OPEN:
-        return parse_open(b, n, f, reterr);
+        return frame_parse_open(b, n, f, reterr);
     case MK_FRAME_DATA:
-        return parse_data(b, n, f, reterr);
+        return frame_parse_data(b, n, f, reterr);
     case MK_FRAME_CREDIT:
-        return parse_credit(b, n, f, reterr);
+        return frame_parse_credit(b, n, f, reterr);
     case MK_FRAME_PING:
     case MK_FRAME_PONG:
-        return parse_token(b, n, f, reterr);
+        return frame_parse_token(b, n, f, reterr);
     case MK_FRAME_CLOSE:
     case MK_FRAME_GOAWAY:
-        return parse_close(b, n, f, reterr);
+        return frame_parse_close(b, n, f, reterr);
     }
     return mk_fault(reterr, MK_EMALFORMED, "a frame of unknown type %u", (unsigned)f->type);
 }
@@ -154,8 +158,8 @@ int mk_frame_parse(const uint8_t *p, size_t n, struct mk_frame *ret, size_t *ret
     f.type = (enum mk_frame_type)(p[0] & ~MK_FRAME_MORE);
     f.more = (p[0] & MK_FRAME_MORE) != 0;
     len = (size_t)p[1] | (size_t)p[2] << 8 | (size_t)p[3] << 16;
-    f.conv = get_u32(p + 4);
-    rv = check_header(&f, reterr);
+    f.conv = frame_get_u32(p + 4);
+    rv = frame_check_header(&f, reterr);
     if (rv != 0)
         return rv;
     if (len > MK_FRAME_BODY_MAX)
@@ -165,7 +169,7 @@ int mk_frame_parse(const uint8_t *p, size_t n, struct mk_frame *ret, size_t *ret
         *ret_used = 0;
         return 0;
     }
-    rv = parse_body(p + MK_FRAME_HEADER, len, &f, reterr);
+    rv = frame_parse_body(p + MK_FRAME_HEADER, len, &f, reterr);
     if (rv != 0)
         return rv;
     *ret = f;
@@ -220,7 +224,7 @@ void mk_frame_put_token(struct mk_buf *out, enum mk_frame_type type, uint64_t to
 }
 
 /* The longest beginning of text of at most max bytes that ends between characters. */
-static size_t clip_utf8(const char *text, size_t max)
+static size_t frame_clip_utf8(const char *text, size_t max)
 {
     size_t n = strnlen(text, max + 1);
 
@@ -233,7 +237,7 @@ static size_t clip_utf8(const char *text, size_t max)
 
 void mk_frame_put_close(struct mk_buf *out, uint32_t conv, unsigned code, const char *text)
 {
-    size_t n = clip_utf8(text, MK_REASON_MAX - 1);
+    size_t n = frame_clip_utf8(text, MK_REASON_MAX - 1);
 
     if (!mk_utf8_valid(text, n))
         n = 0;

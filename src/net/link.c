@@ -89,7 +89,7 @@ void mk_link_ping(struct mk_link *l)
 
 /* --- frames about the link ----------------------------------------------------------- */
 
-static void recv_pong(struct mk_link *l, const struct mk_frame *f)
+static void link_recv_pong(struct mk_link *l, const struct mk_frame *f)
 {
     uint64_t now = mk_now(l->net->env);
 
@@ -102,7 +102,7 @@ static void recv_pong(struct mk_link *l, const struct mk_frame *f)
     mk_net_table_settle(l->net, &l->peer, /* lives= */ true);
 }
 
-static void recv_goaway(struct mk_link *l, const struct mk_frame *f)
+static void link_recv_goaway(struct mk_link *l, const struct mk_frame *f)
 {
     char text[MK_REASON_MAX];
 
@@ -138,10 +138,10 @@ static void link_recv(struct mk_link *l, const struct mk_frame *f)
         mk_link_later(l);
         return;
     case MK_FRAME_PONG:
-        recv_pong(l, f);
+        link_recv_pong(l, f);
         return;
     case MK_FRAME_GOAWAY:
-        recv_goaway(l, f);
+        link_recv_goaway(l, f);
         return;
     }
 }

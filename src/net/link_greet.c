@@ -13,7 +13,7 @@
 
 /* --- hello --------------------------------------------------------------------------- */
 
-static void say_hello(struct mk_link *l)
+static void link_say_hello(struct mk_link *l)
 {
     if (l->greeted)
         return;
@@ -55,11 +55,11 @@ void mk_link_greet(struct mk_link *l)
         return;
     }
     if (l->dialed || mk_list_empty(&l->net->besides))
-        say_hello(l);
+        link_say_hello(l);
 }
 
 /* In the same words on both sides, whoever comes first. */
-static void refuse_protocols(struct mk_link *l)
+static void link_refuse_protocols(struct mk_link *l)
 {
     const struct mk_peer *us = &l->net->key->peer, *a = us, *b = &l->peer;
     struct mk_protocols of_a = l->net->protocols, of_b = l->protocols;
@@ -99,9 +99,9 @@ void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)
     if (l->state != LINK_GREETING)
         return;
     net = l->net;
-    say_hello(l);
+    link_say_hello(l);
     if (!mk_protocols_meet(f->protocols, net->protocols))
-        refuse_protocols(l);
+        link_refuse_protocols(l);
     else if (!mk_id_eq(&f->network, &net->network))
         mk_link_fail(l, MK_CLOSE_OTHER_NETWORK, /* tell= */ true, "network %.16s met network %.16s",
                      mk_id_hex(&f->network, theirs), mk_id_hex(&net->network, ours));

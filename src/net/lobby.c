@@ -20,52 +20,52 @@ struct guest {
     struct mk_list node;
 };
 
-static void guest_free(struct guest *g)
+static void lobby_guest_free(struct guest *g)
 {
     mk_list_del(&g->node);
     g->net->n_lobby--;
     mk_free(g);
 }
 
-static void guest_refuse(struct guest *g, unsigned close, const char *why)
+static void lobby_guest_refuse(struct guest *g, unsigned close, const char *why)
 {
     g->net->stats.handshakes_refused++;
     mk_net_count_refusal(g->net, close, mk_sock_remote(g->sock), why);
     mk_sock_close(g->sock);
-    guest_free(g);
+    lobby_guest_free(g);
 }
 
-static void guest_read(struct mk_sock *s, const uint8_t *p, size_t n)
+static void lobby_guest_read(struct mk_sock *s, const uint8_t *p, size_t n)
 {
     struct guest *g = s->owner;
     struct mk_net *net = g->net;
 
-    guest_free(g);
+    lobby_guest_free(g);
     mk_net_admit(net, s, MK_BYTES(p, n));
 }
 
-static void guest_writable(struct mk_sock *s)
+static void lobby_guest_writable(struct mk_sock *s)
 {
     (void)s; /* nothing is written here */
 }
 
-static void guest_end(struct mk_sock *s, int status)
+static void lobby_guest_end(struct mk_sock *s, int status)
 {
-    guest_refuse(s->owner, MK_CLOSE_LOST,
-                 status == 0 ? "the other side ended the connection before its hello"
-                             : "the connection broke before its hello");
+    lobby_guest_refuse(s->owner, MK_CLOSE_LOST,
+                       status == 0 ? "the other side ended the connection before its hello"
+                                   : "the connection broke before its hello");
 }
 
 static const struct mk_sock_cbs guest_cbs = {
-    .read = guest_read, .writable = guest_writable, .end = guest_end};
+    .read = lobby_guest_read, .writable = lobby_guest_writable, .end = lobby_guest_end};
 
-static struct guest *guest_of(struct mk_list *n)
+static struct guest *lobby_guest_of(struct mk_list *n)
 {
     return mk_container_of(n, struct guest, node);
 }
 
 /* The oldest from host, when those are over their share; else NULL. */
-static struct guest *over_share(struct mk_net *net, const char *host)
+static struct guest *lobby_over_share(struct mk_net *net, const char *host)
 {
     struct guest *oldest = NULL;
     unsigned n = 0;
@@ -74,7 +74,7 @@ static struct guest *over_share(struct mk_net *net, const char *host)
         return NULL;
     mk_list_each(pos, &net->lobby)
     {
-        struct guest *g = guest_of(pos);
+        struct guest *g = lobby_guest_of(pos);
 
         if (strcmp(g->host, host) != 0)
             continue;
@@ -92,11 +92,12 @@ void mk_net_lobby_enter(struct mk_net *net, struct mk_sock *s)
     g->sock = s;
     g->since_ns = mk_now(net->env);
     mk_net_source_host(mk_sock_remote(s), g->host);
-    old = over_share(net, g->host);
+    old = lobby_over_share(net, g->host);
     if (old != NULL)
-        guest_refuse(old, MK_CLOSE_BUSY, "too many silent connections from its address");
+        lobby_guest_refuse(old, MK_CLOSE_BUSY, "too many silent connections from its address");
     else if (net->n_lobby >= NET_LOBBY_MAX)
-        guest_refuse(guest_of(net->lobby.next), MK_CLOSE_BUSY, "too many silent connections");
+        lobby_guest_refuse(lobby_guest_of(net->lobby.next), MK_CLOSE_BUSY,
+                           "too many silent connections");
     s->cbs = &guest_cbs;
     s->owner = g;
     mk_list_add_tail(&net->lobby, &g->node);
@@ -110,12 +111,12 @@ uint64_t mk_net_lobby_tick(struct mk_net *net, uint64_t now)
 
     mk_list_each(n, &net->lobby)
     {
-        uint64_t due = guest_of(n)->since_ns + net->handshake_ms * MK_MS;
+        uint64_t due = lobby_guest_of(n)->since_ns + net->handshake_ms * MK_MS;
 
         if (now < due)
             return due;
         snprintf(text, sizeof text, "no hello within %u ms", net->handshake_ms);
-        guest_refuse(guest_of(n), MK_CLOSE_BAD_HANDSHAKE, text);
+        lobby_guest_refuse(lobby_guest_of(n), MK_CLOSE_BAD_HANDSHAKE, text);
     }
     return UINT64_MAX;
 }
@@ -124,7 +125,7 @@ void mk_net_lobby_end(struct mk_net *net)
 {
     mk_list_each(n, &net->lobby)
     {
-        mk_sock_close(guest_of(n)->sock);
-        guest_free(guest_of(n));
+        mk_sock_close(lobby_guest_of(n)->sock);
+        lobby_guest_free(lobby_guest_of(n));
     }
 }

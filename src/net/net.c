@@ -104,19 +104,19 @@ static void net_tell(struct mk_link *l, void (*tell)(struct mk_net_watch *w, str
     }
 }
 
-static void tell_up(struct mk_net_watch *w, struct mk_link *l)
+static void net_tell_up(struct mk_net_watch *w, struct mk_link *l)
 {
     if (w->up != NULL && l->state == LINK_UP)
         w->up(w, l);
 }
 
-static void tell_refused(struct mk_net_watch *w, struct mk_link *l)
+static void net_tell_refused(struct mk_net_watch *w, struct mk_link *l)
 {
     if (w->refused != NULL)
         w->refused(w, &l->peer, l->close, l->detail);
 }
 
-static void tell_down(struct mk_net_watch *w, struct mk_link *l)
+static void net_tell_down(struct mk_net_watch *w, struct mk_link *l)
 {
     if (w->down != NULL)
         w->down(w, &l->peer, l->close, l->detail);
@@ -124,17 +124,17 @@ static void tell_down(struct mk_net_watch *w, struct mk_link *l)
 
 void mk_net_notify_up(struct mk_link *l)
 {
-    net_tell(l, tell_up);
+    net_tell(l, net_tell_up);
 }
 
 void mk_net_notify_refused(struct mk_link *l)
 {
-    net_tell(l, tell_refused);
+    net_tell(l, net_tell_refused);
 }
 
 void mk_net_notify_down(struct mk_link *l)
 {
-    net_tell(l, tell_down);
+    net_tell(l, net_tell_down);
 }
 
 /* --- services ------------------------------------------------------------------------ */
@@ -445,7 +445,7 @@ void mk_net_stats(const struct mk_net *net, struct mk_net_stats *ret)
 }
 
 /* "1" .. "65535", no other spelling. */
-static bool port_is_valid(struct mk_str s)
+static bool net_port_is_valid(struct mk_str s)
 {
     unsigned v = 0;
 
@@ -476,7 +476,7 @@ int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256], stru
             return mk_fault(reterr, MK_EMALFORMED, "a host with other characters");
     for (colon = host.n; colon > 0 && host.p[colon - 1] != ':';)
         colon--;
-    if (colon < 2 || !port_is_valid((struct mk_str){host.p + colon, host.n - colon}))
+    if (colon < 2 || !net_port_is_valid((struct mk_str){host.p + colon, host.n - colon}))
         return mk_fault(reterr, MK_EMALFORMED, "an address without host and port (1 to 65535)");
     memcpy(ret_host_port, host.p, host.n);
     ret_host_port[host.n] = 0;

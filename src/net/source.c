@@ -86,7 +86,7 @@ void mk_net_source_known(struct mk_net *net, const char *remote)
         s->n--;
 }
 
-static bool is_local(const char *host)
+static bool source_is_local(const char *host)
 {
     return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strcmp(host, "[::1]") == 0;
 }
@@ -96,7 +96,7 @@ bool mk_net_source_stranger(struct mk_net *net, const char *remote)
     struct net_source *s = source_of(net, remote);
 
     if (s->n_strangers >=
-        (is_local(s->host) ? MK_NET_STRANGERS_LOCAL_MAX : MK_NET_STRANGERS_SOURCE_MAX))
+        (source_is_local(s->host) ? MK_NET_STRANGERS_LOCAL_MAX : MK_NET_STRANGERS_SOURCE_MAX))
         return false;
     s->n_strangers++;
     return true;

@@ -89,7 +89,7 @@ static BIO_METHOD *tls_bio_method(void)
 
 /* --- certificates -------------------------------------------------------------------- */
 
-static int cert_fill(X509 *x, EVP_PKEY *pkey, const struct mk_peer *peer)
+static int tls_cert_fill(X509 *x, EVP_PKEY *pkey, const struct mk_peer *peer)
 {
     X509_NAME *name = X509_get_subject_name(x);
     char hex[MK_ID_HEX];
@@ -109,13 +109,13 @@ static int cert_fill(X509 *x, EVP_PKEY *pkey, const struct mk_peer *peer)
 }
 
 /* Gives the context a certificate made from key. */
-static int cert_use(SSL_CTX *ctx, const struct mk_key *key)
+static int tls_cert_use(SSL_CTX *ctx, const struct mk_key *key)
 {
     EVP_PKEY *pkey = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, key->secret, 32);
     X509 *x = X509_new();
     int rv = MK_EIO;
 
-    if (pkey != NULL && x != NULL && cert_fill(x, pkey, &key->peer) == 0 &&
+    if (pkey != NULL && x != NULL && tls_cert_fill(x, pkey, &key->peer) == 0 &&
         SSL_CTX_use_certificate(ctx, x) == 1 && SSL_CTX_use_PrivateKey(ctx, pkey) == 1)
         rv = 0;
     X509_free(x);
@@ -124,7 +124,7 @@ static int cert_use(SSL_CTX *ctx, const struct mk_key *key)
 }
 
 /* The peer of a certificate that is signed by its own ed25519 key. */
-static int cert_peer(X509 *x, struct mk_peer *ret)
+static int tls_cert_peer(X509 *x, struct mk_peer *ret)
 {
     EVP_PKEY *pkey = X509_get0_pubkey(x);
     const ASN1_BIT_STRING *sig_bits = NULL;
@@ -154,12 +154,12 @@ static int cert_peer(X509 *x, struct mk_peer *ret)
 }
 
 /* OpenSSL asks here instead of building a chain. */
-static int cert_verify_cb(X509_STORE_CTX *store, void *arg)
+static int tls_cert_verify_cb(X509_STORE_CTX *store, void *arg)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
     struct tls_chan *t = SSL_get_app_data(ssl);
     X509 *leaf = X509_STORE_CTX_get0_cert(store);
-    int rv = leaf != NULL ? cert_peer(leaf, &t->chan.peer) : MK_EIDENTITY;
+    int rv = leaf != NULL ? tls_cert_peer(leaf, &t->chan.peer) : MK_EIDENTITY;
 
     (void)arg;
     if (rv == 0)
@@ -171,8 +171,8 @@ static int cert_verify_cb(X509_STORE_CTX *store, void *arg)
     return 0;
 }
 
-static int alpn_select_cb(SSL *ssl, const unsigned char **out, unsigned char *out_n,
-                          const unsigned char *in, unsigned in_n, void *arg)
+static int tls_alpn_select_cb(SSL *ssl, const unsigned char **out, unsigned char *out_n,
+                              const unsigned char *in, unsigned in_n, void *arg)
 {
     static const unsigned char ours[] = TLS_ALPN;
     unsigned char *chosen;
@@ -188,7 +188,7 @@ static int alpn_select_cb(SSL *ssl, const unsigned char **out, unsigned char *ou
 
 /* --- the context --------------------------------------------------------------------- */
 
-static int ctx_configure(SSL_CTX *ctx)
+static int tls_ctx_configure(SSL_CTX *ctx)
 {
     static const unsigned char alpn[] = TLS_ALPN;
 
@@ -199,8 +199,8 @@ static int ctx_configure(SSL_CTX *ctx)
     SSL_CTX_set_max_cert_list(ctx, TLS_CERT_MAX);
     SSL_CTX_set_quiet_shutdown(ctx, 0);
     SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-    SSL_CTX_set_cert_verify_callback(ctx, cert_verify_cb, NULL);
-    SSL_CTX_set_alpn_select_cb(ctx, alpn_select_cb, NULL);
+    SSL_CTX_set_cert_verify_callback(ctx, tls_cert_verify_cb, NULL);
+    SSL_CTX_set_alpn_select_cb(ctx, tls_alpn_select_cb, NULL);
     return SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) == 1 &&
                    SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) == 1 &&
                    SSL_CTX_set_num_tickets(ctx, 0) == 1 &&
@@ -219,8 +219,8 @@ int mk_tls_open(struct mk_tls **ret, const struct mk_key *key)
 
     t->bio = tls_bio_method();
     t->ctx = SSL_CTX_new(TLS_method());
-    if (t->bio == NULL || t->ctx == NULL || ctx_configure(t->ctx) != 0 ||
-        cert_use(t->ctx, key) != 0) {
+    if (t->bio == NULL || t->ctx == NULL || tls_ctx_configure(t->ctx) != 0 ||
+        tls_cert_use(t->ctx, key) != 0) {
         mk_tls_close(t);
         ERR_clear_error();
         return MK_EIO;

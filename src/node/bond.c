@@ -28,8 +28,8 @@ void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close,
              text);
 }
 
-static void report_said(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
-                        const char *text)
+static void bond_report_said(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
+                             const char *text)
 {
     struct mk_bond *b = mk_container_of(r, struct mk_bond, report);
 
@@ -39,7 +39,7 @@ static void report_said(struct mk_client_report *r, const struct mk_peer *peer, 
         mk_timer_start(b->network->env, &b->probe.again, mk_now(b->network->env));
 }
 
-static void tell_watches(struct mk_task *t)
+static void bond_tell_watches(struct mk_task *t)
 {
     struct mk_bond *b = mk_container_of(t, struct mk_bond, tell);
 
@@ -50,7 +50,7 @@ static void tell_watches(struct mk_task *t)
     }
 }
 
-static void set_state(struct mk_bond *b, enum mk_bond_state state)
+static void bond_set_state(struct mk_bond *b, enum mk_bond_state state)
 {
     if (b->state == state)
         return;
@@ -58,10 +58,10 @@ static void set_state(struct mk_bond *b, enum mk_bond_state state)
     mk_later(b->network->env, &b->tell);
 }
 
-static void fail(struct mk_bond *b, int error)
+static void bond_fail(struct mk_bond *b, int error)
 {
     b->error = error;
-    set_state(b, MK_BOND_FAILED);
+    bond_set_state(b, MK_BOND_FAILED);
     mk_list_each(p, &b->parts)
     {
         struct mk_bond_part *part = mk_container_of(p, struct mk_bond_part, node);
@@ -73,8 +73,8 @@ static void fail(struct mk_bond *b, int error)
 /* --- links ---------------------------------------------------------------------------------- */
 
 /** The "host:port" that an address list names for a peer; NULL when it names none. */
-static const char *address_for(const struct mk_str *addresses, size_t n, const struct mk_peer *peer,
-                               char out[MK_HOST_PORT_MAX])
+static const char *bond_address_for(const struct mk_str *addresses, size_t n,
+                                    const struct mk_peer *peer, char out[MK_HOST_PORT_MAX])
 {
     struct mk_peer named;
 
@@ -85,7 +85,7 @@ static const char *address_for(const struct mk_str *addresses, size_t n, const s
     return NULL;
 }
 
-static void want_members(struct mk_bond *b, const struct mk_deployment *d)
+static void bond_want_members(struct mk_bond *b, const struct mk_deployment *d)
 {
     char address[MK_HOST_PORT_MAX];
 
@@ -94,9 +94,10 @@ static void want_members(struct mk_bond *b, const struct mk_deployment *d)
         const char *hint = NULL;
 
         if (d != NULL)
-            hint = address_for(d->addresses.v, d->addresses.n, peer, address);
+            hint = bond_address_for(d->addresses.v, d->addresses.n, peer, address);
         if (hint == NULL)
-            hint = address_for(b->reference.addresses, b->reference.n_addresses, peer, address);
+            hint =
+                bond_address_for(b->reference.addresses, b->reference.n_addresses, peer, address);
         mk_discovery_want(b->network->discovery, peer, hint);
     }
 }
@@ -127,7 +128,7 @@ void mk_bond_follow_roster(struct mk_bond *b)
 }
 
 /** Replicas that the reference names, and links to them. */
-static void want_through(struct mk_bond *b)
+static void bond_want_through(struct mk_bond *b)
 {
     size_t n = b->reference.n_through;
     struct mk_peer *v = mk_arena_take(&b->deployed, (n + 1) * sizeof *v);
@@ -145,7 +146,7 @@ static void want_through(struct mk_bond *b)
     }
 }
 
-static void unwant_members(struct mk_bond *b)
+static void bond_unwant_members(struct mk_bond *b)
 {
     for (size_t i = 0; i < b->component.n_through; i++)
         mk_discovery_unwant(b->network->discovery, &b->component.through[i]);
@@ -157,7 +158,7 @@ static void unwant_members(struct mk_bond *b)
 }
 
 /** Links to those that surfaces are read through. */
-static unsigned through_linked(const struct mk_bond *b)
+static unsigned bond_through_linked(const struct mk_bond *b)
 {
     unsigned n = 0;
 
@@ -178,7 +179,7 @@ unsigned mk_bond_linked(const struct mk_bond *b)
 /* --- the deployment ----------------------------------------------------------------------------
  */
 
-static void leave(struct mk_bond *b)
+static void bond_leave(struct mk_bond *b)
 {
     if (!b->bound)
         return;
@@ -187,7 +188,7 @@ static void leave(struct mk_bond *b)
     mk_bond_remember(b, true);
     mk_client_close(b->client);
     mk_reader_memory_free(b->memory);
-    unwant_members(b);
+    bond_unwant_members(b);
     mk_arena_done(&b->deployed);
     b->client = NULL;
     b->memory = NULL;
@@ -195,12 +196,12 @@ static void leave(struct mk_bond *b)
 }
 
 /** Moves the bond to a deployment. d is NULL for version 0 (the component's own file). */
-static void adopt(struct mk_bond *b, const struct mk_deployment *d)
+static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d)
 {
     struct mk_network *n = b->network;
     const struct mk_roster *roster = d != NULL ? &d->roster : &b->reference.roster;
 
-    leave(b);
+    bond_leave(b);
     b->bound = true;
     b->version = d != NULL ? d->version : 0;
     b->content_hash = d != NULL ? d->content_hash : b->reference.deployed_content;
@@ -215,14 +216,14 @@ static void adopt(struct mk_bond *b, const struct mk_deployment *d)
     b->memory = mk_bond_recall(n->env, &b->component.deployment);
     if (b->memory == NULL)
         b->memory = mk_reader_memory_new(&b->component.roster);
-    want_members(b, d);
-    want_through(b);
+    bond_want_members(b, d);
+    bond_want_through(b);
     mk_bond_follow_roster(b);
     mk_succession_open(b);
     mk_client_open(n->env, n->net, &b->client, &b->component, b->memory, &b->report);
     if (b->version > 0)
         mk_bond_remember_version(n->env, &b->reference.stable_id, b->version);
-    set_state(b, MK_BOND_CONNECTING);
+    bond_set_state(b, MK_BOND_CONNECTING);
     mk_list_each(p, &b->parts)
     {
         struct mk_bond_part *part = mk_container_of(p, struct mk_bond_part, node);
@@ -232,7 +233,7 @@ static void adopt(struct mk_bond *b, const struct mk_deployment *d)
 }
 
 /** The same deployment under a newer record: what is open stays open. */
-static void renew(struct mk_bond *b, const struct mk_deployment *d)
+static void bond_renew(struct mk_bond *b, const struct mk_deployment *d)
 {
     b->version = d->version;
     b->content_hash = d->content_hash;
@@ -241,7 +242,7 @@ static void renew(struct mk_bond *b, const struct mk_deployment *d)
 }
 
 /** The newest usable Deployment of the reference's operator. 0; MK_ENOTFOUND; MK_ECONFLICT. */
-static int newest_record(struct mk_bond *b, struct mk_deployment *ret)
+static int bond_newest_record(struct mk_bond *b, struct mk_deployment *ret)
 {
     int rv;
 
@@ -256,7 +257,7 @@ static int newest_record(struct mk_bond *b, struct mk_deployment *ret)
     return 0;
 }
 
-static bool pin_holds(struct mk_bond *b, const struct mk_id *content, uint64_t version)
+static bool bond_pin_holds(struct mk_bond *b, const struct mk_id *content, uint64_t version)
 {
     char pinned[MK_ID_HEX], actual[MK_ID_HEX];
 
@@ -270,51 +271,52 @@ static bool pin_holds(struct mk_bond *b, const struct mk_id *content, uint64_t v
     return false;
 }
 
-static void resolve(struct mk_bond *b)
+static void bond_resolve(struct mk_bond *b)
 {
     struct mk_deployment d;
-    int rv = newest_record(b, &d);
+    int rv = bond_newest_record(b, &d);
 
     if (rv == MK_ECONFLICT) {
         mk_fault(&b->why, rv, "%.*s: its operator signed two different Deployments of one version",
                  (int)b->reference.label.n, b->reference.label.p);
-        fail(b, rv);
+        bond_fail(b, rv);
         return;
     }
     if (rv == 0 && (!b->bound || d.version > b->version)) {
-        if (!pin_holds(b, &d.content_hash, d.version))
-            fail(b, MK_EREFUSED);
+        if (!bond_pin_holds(b, &d.content_hash, d.version))
+            bond_fail(b, MK_EREFUSED);
         else if (b->bound && mk_id_eq(&d.deployment, &b->component.deployment))
-            renew(b, &d);
+            bond_renew(b, &d);
         else
-            adopt(b, &d);
+            bond_adopt(b, &d);
         return;
     }
     if (b->bound || !b->reference.has_version0)
         return;
-    if (!pin_holds(b, &b->reference.deployed_content, 0))
-        fail(b, MK_EREFUSED);
+    if (!bond_pin_holds(b, &b->reference.deployed_content, 0))
+        bond_fail(b, MK_EREFUSED);
     else
-        adopt(b, NULL);
+        bond_adopt(b, NULL);
 }
 
 void mk_bond_advance(struct mk_bond *b)
 {
     if (b->state == MK_BOND_FAILED)
         return;
-    resolve(b);
+    bond_resolve(b);
     if (b->state == MK_BOND_FAILED || !b->bound)
         return;
     mk_succession_advance(b);
-    set_state(b, through_linked(b) > 0 || (mk_bond_linked(b) > 0 && !b->probe.elsewhere)
-                     ? MK_BOND_READY
-                     : MK_BOND_CONNECTING);
+    bond_set_state(b, bond_through_linked(b) > 0 || (mk_bond_linked(b) > 0 && !b->probe.elsewhere)
+                          ? MK_BOND_READY
+                          : MK_BOND_CONNECTING);
 }
 
 /* --- public
  * --------------------------------------------------------------------------------------- */
 
-static const struct mk_str *copy_texts(struct mk_arena *arena, const struct mk_str *v, size_t n)
+static const struct mk_str *bond_copy_texts(struct mk_arena *arena, const struct mk_str *v,
+                                            size_t n)
 {
     struct mk_str *copy = mk_arena_take(arena, (n + 1) * sizeof *copy);
 
@@ -323,7 +325,7 @@ static const struct mk_str *copy_texts(struct mk_arena *arena, const struct mk_s
     return copy;
 }
 
-static void copy_reference(struct mk_bond *b, const struct mk_reference *r)
+static void bond_copy_reference(struct mk_bond *b, const struct mk_reference *r)
 {
     struct mk_str *addresses = mk_arena_take(&b->arena, (r->n_addresses + 1) * sizeof *addresses);
 
@@ -332,7 +334,7 @@ static void copy_reference(struct mk_bond *b, const struct mk_reference *r)
     for (size_t i = 0; i < r->n_addresses; i++)
         addresses[i] = mk_arena_str(&b->arena, r->addresses[i]);
     b->reference.addresses = addresses;
-    b->reference.through = copy_texts(&b->arena, r->through, r->n_through);
+    b->reference.through = bond_copy_texts(&b->arena, r->through, r->n_through);
     if (r->acl != NULL) {
         struct mk_acl_composition *acl = mk_arena_take(&b->arena, sizeof *acl);
 
@@ -367,18 +369,18 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     b = mk_alloc(sizeof *b);
     b->network = n;
     b->state = MK_BOND_RESOLVING;
-    b->report.said = report_said;
-    b->tell.cb = tell_watches;
+    b->report.said = bond_report_said;
+    b->tell.cb = bond_tell_watches;
     mk_bond_probe_init(b);
     mk_list_init(&b->parts);
     mk_list_add_tail(&n->bonds, &b->node);
-    copy_reference(b, r);
+    bond_copy_reference(b, r);
     mk_bond_advance(b);
     *ret = b;
     return 0;
 }
 
-static void end_parts(struct mk_bond *b)
+static void bond_end_parts(struct mk_bond *b)
 {
     struct mk_fault f;
 
@@ -397,8 +399,8 @@ void mk_bond_close(struct mk_bond *b)
     if (b == NULL)
         return;
     mk_signal_close(&b->signal);
-    end_parts(b);
-    leave(b);
+    bond_end_parts(b);
+    bond_leave(b);
     mk_later_cancel(&b->tell);
     mk_list_del(&b->node);
     mk_arena_done(&b->arena);
@@ -412,7 +414,7 @@ void mk_bond_end_all(struct mk_network *n)
 }
 
 /** What a person should know while it is not ready: each member and how its last dial ended. */
-static void explain(const struct mk_bond *b, char *out, size_t cap)
+static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
 {
     char detail[MK_REASON_MAX], hex[MK_ID_HEX];
     size_t used;
@@ -459,7 +461,7 @@ void mk_bond_status(const struct mk_bond *b, struct mk_bond_status *ret)
         ret->certified_ms = mk_reader_newest_ms(b->memory);
     }
     if (b->state != MK_BOND_READY)
-        explain(b, ret->text, sizeof ret->text);
+        bond_explain(b, ret->text, sizeof ret->text);
 }
 
 bool mk_bond_said(const struct mk_bond *b, unsigned i, struct mk_str *ret)
@@ -488,7 +490,7 @@ void mk_bond_unwatch(struct mk_bond *b, struct mk_bond_watch *w)
 
 /** All members that can be reached have said so, and no other is still being dialed for the first
  * time. */
-static bool is_elsewhere(const struct mk_bond *b)
+static bool bond_is_elsewhere(const struct mk_bond *b)
 {
     if (!b->bound || !b->probe.elsewhere || b->probe.asking)
         return false;
@@ -500,16 +502,16 @@ static bool is_elsewhere(const struct mk_bond *b)
 }
 
 /* A member is linked: it is asked whether it runs this deployment. */
-static bool settled(void *arg)
+static bool bond_settled(void *arg)
 {
     struct mk_bond *b = arg;
 
-    if (is_elsewhere(b))
+    if (bond_is_elsewhere(b))
         return true;
-    if (b->state == MK_BOND_READY && !b->probe.known && through_linked(b) == 0)
+    if (b->state == MK_BOND_READY && !b->probe.known && bond_through_linked(b) == 0)
         mk_bond_probe_begin(b);
     return b->state == MK_BOND_FAILED ||
-           (b->state == MK_BOND_READY && (b->probe.known || through_linked(b) > 0));
+           (b->state == MK_BOND_READY && (b->probe.known || bond_through_linked(b) > 0));
 }
 
 int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr)
@@ -518,7 +520,7 @@ int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr
 
     if (b->probe.elsewhere)
         mk_bond_probe_begin(b); /* that was then */
-    mk_loop_run_until(b->network->env, settled, b, timeout_ms);
+    mk_loop_run_until(b->network->env, bond_settled, b, timeout_ms);
     if (b->state == MK_BOND_READY)
         return 0;
     if (b->state == MK_BOND_FAILED) {
@@ -526,8 +528,8 @@ int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr
             *reterr = b->why;
         return b->error;
     }
-    explain(b, text, sizeof text);
-    if (is_elsewhere(b))
+    bond_explain(b, text, sizeof text);
+    if (bond_is_elsewhere(b))
         return mk_fault(reterr, MK_EUNREACHABLE,
                         "%.*s: not run by any member that can be reached: %s",
                         (int)b->reference.label.n, b->reference.label.p, text);

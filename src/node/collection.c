@@ -18,36 +18,37 @@ struct mk_collection {
     struct mk_trie none;
 };
 
-static struct mk_collection *of_shape(struct mk_map_shape *s)
+static struct mk_collection *collection_of_shape(struct mk_map_shape *s)
 {
     return mk_container_of(s, struct mk_collection, shape);
 }
 
-static void shape_rebuilt(struct mk_map_shape *s)
+static void collection_shape_rebuilt(struct mk_map_shape *s)
 {
-    struct mk_collection *c = of_shape(s);
+    struct mk_collection *c = collection_of_shape(s);
 
     c->view.map = mk_map_trie(c->map);
     c->version = c->map->version;
     mk_view_rebuild(&c->view);
 }
 
-static void shape_changed(struct mk_map_shape *s, struct mk_bytes key, const struct mk_bytes *value)
+static void collection_shape_changed(struct mk_map_shape *s, struct mk_bytes key,
+                                     const struct mk_bytes *value)
 {
     if (value != NULL)
-        mk_view_put(&of_shape(s)->view, key, *value);
+        mk_view_put(&collection_of_shape(s)->view, key, *value);
     else
-        mk_view_remove(&of_shape(s)->view, key);
+        mk_view_remove(&collection_of_shape(s)->view, key);
 }
 
-static void shape_cleared(struct mk_map_shape *s)
+static void collection_shape_cleared(struct mk_map_shape *s)
 {
-    mk_view_clear(&of_shape(s)->view);
+    mk_view_clear(&collection_of_shape(s)->view);
 }
 
-static void shape_committed(struct mk_map_shape *s, uint64_t version)
+static void collection_shape_committed(struct mk_map_shape *s, uint64_t version)
 {
-    struct mk_collection *c = of_shape(s);
+    struct mk_collection *c = collection_of_shape(s);
 
     if (version < mk_map_certified(c->map))
         return; /* more of this batch comes */
@@ -56,7 +57,7 @@ static void shape_committed(struct mk_map_shape *s, uint64_t version)
         c->cbs.updated(c, version);
 }
 
-static void map_synced(struct mk_map *m)
+static void collection_map_synced(struct mk_map *m)
 {
     struct mk_collection *c = mk_map_owner(m);
 
@@ -64,7 +65,7 @@ static void map_synced(struct mk_map *m)
         c->cbs.synced(c);
 }
 
-static void map_ended(struct mk_map *m, int status, const struct mk_fault *fault)
+static void collection_map_ended(struct mk_map *m, int status, const struct mk_fault *fault)
 {
     struct mk_collection *c = mk_map_owner(m);
 
@@ -78,14 +79,15 @@ int mk_collection_open(struct mk_bond *b, struct mk_collection **ret,
                        const struct mk_surface_spec *spec, const struct mk_collection_cbs *cbs,
                        void *owner)
 {
-    static const struct mk_map_cbs map_cbs = {.synced = map_synced, .ended = map_ended};
+    static const struct mk_map_cbs map_cbs = {.synced = collection_map_synced,
+                                              .ended = collection_map_ended};
     struct mk_collection *c = mk_alloc(sizeof *c);
     int rv;
 
-    c->shape = (struct mk_map_shape){.rebuilt = shape_rebuilt,
-                                     .changed = shape_changed,
-                                     .cleared = shape_cleared,
-                                     .committed = shape_committed};
+    c->shape = (struct mk_map_shape){.rebuilt = collection_shape_rebuilt,
+                                     .changed = collection_shape_changed,
+                                     .cleared = collection_shape_cleared,
+                                     .committed = collection_shape_committed};
     mk_view_init(&c->view, spec->kind, &c->none);
     if (cbs != NULL)
         c->cbs = *cbs;
@@ -146,7 +148,7 @@ struct version_wait {
     uint64_t version;
 };
 
-static bool reached_or_ended(void *arg)
+static bool collection_reached_or_ended(void *arg)
 {
     const struct version_wait *w = arg;
 
@@ -165,13 +167,13 @@ int mk_collection_wait(struct mk_collection *c, uint64_t version, uint32_t timeo
             return rv;
     }
     if (c->map->ended == 0)
-        mk_loop_run_until(c->map->bond->network->env, reached_or_ended, &w, timeout_ms);
+        mk_loop_run_until(c->map->bond->network->env, collection_reached_or_ended, &w, timeout_ms);
     if (c->map->ended != 0) {
         if (reterr != NULL)
             *reterr = c->map->why;
         return c->map->ended;
     }
-    if (reached_or_ended(&w))
+    if (collection_reached_or_ended(&w))
         return 0;
     return mk_fault(reterr, MK_ETIMEDOUT, "%s is at version %llu, not at %llu, after %u ms",
                     c->map->spec->name, (unsigned long long)c->version, (unsigned long long)version,

@@ -7,7 +7,7 @@
 #include "base/protocol.h"
 #include "collections/shape.h"
 #include "collections/transact.h"
-#include "group/state_int.h"
+#include "state/state_int.h"
 
 #include <inttypes.h>
 

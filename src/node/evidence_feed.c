@@ -39,7 +39,7 @@ struct mk_evidence_feed {
     bool closed;
 };
 
-static void forget(struct mk_evidence_feed *g)
+static void feed_forget(struct mk_evidence_feed *g)
 {
     for (size_t i = 0; i < g->n; i++)
         mk_buf_done(&g->v[i].payload);
@@ -50,7 +50,7 @@ static void feed_leave(struct mk_evidence_feed *g)
 {
     if (--g->depth > 0 || !g->closed)
         return;
-    forget(g);
+    feed_forget(g);
     mk_free(g->v);
     mk_free(g->links);
     mk_free(g);
@@ -71,7 +71,8 @@ static void feed_end(struct mk_evidence_feed *g, int status, const struct mk_fau
 /* --- handing over ---------------------------------------------------------------------------- */
 
 /** The changes that lead from the bond's Deployment to an epoch; lent from arena. */
-static struct mk_roster_changes chain_to(struct mk_bond *b, uint64_t epoch, struct mk_arena *arena)
+static struct mk_roster_changes feed_chain_to(struct mk_bond *b, uint64_t epoch,
+                                              struct mk_arena *arena)
 {
     struct mk_roster_change *v = mk_arena_take(arena, MK_EVIDENCE_CHAIN_MAX * sizeof *v);
     size_t n = 0;
@@ -86,7 +87,7 @@ static struct mk_roster_changes chain_to(struct mk_bond *b, uint64_t epoch, stru
 }
 
 /** The operator's record of the deployment that is bound, when there is one. */
-static struct mk_opt_deployment record_of(struct mk_bond *b)
+static struct mk_opt_deployment feed_record_of(struct mk_bond *b)
 {
     struct mk_opt_deployment d = {.some = false};
 
@@ -101,8 +102,8 @@ void mk_exhibit_certify(struct mk_exhibit *e, struct mk_bond *b, const struct mk
                         struct mk_arena *arena)
 {
     e->stable_id = b->reference.stable_id;
-    e->record = record_of(b);
-    e->chain = chain_to(b, c->head.epoch, arena);
+    e->record = feed_record_of(b);
+    e->chain = feed_chain_to(b, c->head.epoch, arena);
     e->certificate = *c;
     e->pointer.member = mk_member_id_of(&e->stable_id);
     e->pointer.surface = c->head.surface;
@@ -116,7 +117,7 @@ struct mk_chain_link mk_exhibit_link(const struct mk_surface_spec *spec, struct 
                                   .payload = mk_hash(payload)};
 }
 
-static void hand_over(struct mk_evidence_feed *g, const struct mk_certificate *c)
+static void feed_hand_over(struct mk_evidence_feed *g, const struct mk_certificate *c)
 {
     struct mk_arena arena = {0};
     struct mk_exhibit e = {0};
@@ -139,7 +140,7 @@ static void hand_over(struct mk_evidence_feed *g, const struct mk_certificate *c
     mk_arena_done(&arena);
 }
 
-static void tell_lost(struct mk_evidence_feed *g)
+static void feed_tell_lost(struct mk_evidence_feed *g)
 {
     if (g->lost_last == 0)
         return;
@@ -151,7 +152,7 @@ static void tell_lost(struct mk_evidence_feed *g)
 /* --- what the follower says ------------------------------------------------------------------- */
 
 /* All but the newest that a certified head at their end would still reach. */
-static void drop_unreached(struct mk_evidence_feed *g)
+static void feed_drop_unreached(struct mk_evidence_feed *g)
 {
     size_t drop = g->n > REACHED ? g->n - REACHED : 0;
 
@@ -167,12 +168,13 @@ static void drop_unreached(struct mk_evidence_feed *g)
     memmove(&g->links[0], &g->links[drop], g->n * sizeof *g->links);
 }
 
-static void keep(struct mk_evidence_feed *g, uint64_t index, struct mk_bytes payload, bool marker)
+static void feed_keep(struct mk_evidence_feed *g, uint64_t index, struct mk_bytes payload,
+                      bool marker)
 {
     struct gathered *x;
 
     if (g->n == ROOM)
-        drop_unreached(g);
+        feed_drop_unreached(g);
     x = &g->v[g->n];
     *x = (struct gathered){.index = index,
                            .before = *mk_follow_before(g->follow),
@@ -184,25 +186,25 @@ static void keep(struct mk_evidence_feed *g, uint64_t index, struct mk_bytes pay
     g->links[g->n++] = mk_exhibit_link(g->surface->spec, payload, marker);
 }
 
-static void follow_commit(struct mk_follow *fo, uint64_t index, struct mk_bytes payload,
-                          bool marker)
+static void feed_follow_commit(struct mk_follow *fo, uint64_t index, struct mk_bytes payload,
+                               bool marker)
 {
     struct mk_evidence_feed *g = mk_follow_owner(fo);
     const struct mk_certificate *c = mk_follow_certificate(fo);
 
-    keep(g, index, payload, marker);
+    feed_keep(g, index, payload, marker);
     if (index != c->head.index)
         return;
-    drop_unreached(g);
+    feed_drop_unreached(g);
     g->depth++;
-    tell_lost(g);
+    feed_tell_lost(g);
     if (!g->closed)
-        hand_over(g, c);
-    forget(g);
+        feed_hand_over(g, c);
+    feed_forget(g);
     feed_leave(g);
 }
 
-static void follow_certified(struct mk_follow *fo, const struct mk_certificate *c)
+static void feed_follow_certified(struct mk_follow *fo, const struct mk_certificate *c)
 {
     struct mk_evidence_feed *g = mk_follow_owner(fo);
 
@@ -210,37 +212,37 @@ static void follow_certified(struct mk_follow *fo, const struct mk_certificate *
     mk_bond_remember(g->bond, false);
 }
 
-static void follow_snapshot(struct mk_follow *fo, uint64_t index)
+static void feed_follow_snapshot(struct mk_follow *fo, uint64_t index)
 {
     struct mk_evidence_feed *g = mk_follow_owner(fo);
 
     (void)index;
-    forget(g);
+    feed_forget(g);
 }
 
-static void follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
+static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
 {
     struct mk_evidence_feed *g = mk_follow_owner(fo);
 
-    forget(g);
+    feed_forget(g);
     g->depth++;
     if (g->cbs.gap != NULL)
         g->cbs.gap(g, from, to);
     feed_leave(g);
 }
 
-static void follow_failed(struct mk_follow *fo, int status, const struct mk_fault *fault)
+static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk_fault *fault)
 {
     feed_end(mk_follow_owner(fo), status, fault);
 }
 
-static const struct mk_follow_cbs follow_cbs = {.commit = follow_commit,
-                                                .snapshot = follow_snapshot,
-                                                .certified = follow_certified,
-                                                .gap = follow_gap,
-                                                .failed = follow_failed};
+static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
+                                                .snapshot = feed_follow_snapshot,
+                                                .certified = feed_follow_certified,
+                                                .gap = feed_follow_gap,
+                                                .failed = feed_follow_failed};
 
-static void part_rebind(struct mk_bond_part *p)
+static void feed_part_rebind(struct mk_bond_part *p)
 {
     struct mk_evidence_feed *g = mk_container_of(p, struct mk_evidence_feed, part);
     struct mk_bond *b = g->bond;
@@ -255,7 +257,7 @@ static void part_rebind(struct mk_bond_part *p)
                                   .after = {g->after, g->after_commit}};
     int rv;
 
-    forget(g);
+    feed_forget(g);
     mk_follow_close(g->follow);
     g->follow = NULL;
     rv = mk_follow_open(b->network->env, b->network->net, &g->follow, &b->component, b->memory, &o,
@@ -264,7 +266,7 @@ static void part_rebind(struct mk_bond_part *p)
         feed_end(g, rv, NULL);
 }
 
-static void part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
+static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
 {
     struct mk_evidence_feed *g = mk_container_of(p, struct mk_evidence_feed, part);
 
@@ -279,7 +281,7 @@ int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
 {
     struct mk_evidence_feed *g = mk_alloc(sizeof *g);
 
-    g->part = (struct mk_bond_part){.rebind = part_rebind, .end = part_end};
+    g->part = (struct mk_bond_part){.rebind = feed_part_rebind, .end = feed_part_end};
     g->bond = b;
     g->surface = surface;
     g->payload_max = MK_EVIDENCE_PAYLOAD_MAX;
@@ -293,7 +295,7 @@ int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
     mk_list_add_tail(&b->parts, &g->part.node);
     *ret = g;
     if (b->bound)
-        part_rebind(&g->part);
+        feed_part_rebind(&g->part);
     return 0;
 }
 

@@ -8,8 +8,8 @@ struct exec_call {
     struct mk_bond *bond;
 };
 
-static void call_cb(struct mk_call *call, int status, const struct mk_outcome *outcome,
-                    const struct mk_fault *fault)
+static void exec_call_cb(struct mk_call *call, int status, const struct mk_outcome *outcome,
+                         const struct mk_fault *fault)
 {
     struct exec_call *c = mk_container_of(call, struct exec_call, call);
     struct mk_exec *x = c->x;
@@ -20,11 +20,11 @@ static void call_cb(struct mk_call *call, int status, const struct mk_outcome *o
     x->cb(x, status, outcome, fault);
 }
 
-static struct exec_call *call_new(struct mk_bond *b, struct mk_exec *x)
+static struct exec_call *exec_call_new(struct mk_bond *b, struct mk_exec *x)
 {
     struct exec_call *c = mk_alloc(sizeof *c);
 
-    c->call.cb = call_cb;
+    c->call.cb = exec_call_cb;
     c->x = x;
     c->bond = b;
     return c;
@@ -38,7 +38,7 @@ int mk_execute(struct mk_bond *b, struct mk_exec *x, struct mk_bytes command, en
 
     if (!b->bound)
         return MK_EUNREACHABLE;
-    c = call_new(b, x);
+    c = exec_call_new(b, x);
     rv = mk_client_execute(b->client, &c->call, command,
                            step == MK_STEP_CERTIFIED ? MK_WANT_CERTIFIED : MK_WANT_COMMITTED,
                            timeout_ms);
@@ -55,7 +55,7 @@ int mk_query(struct mk_bond *b, struct mk_exec *x, struct mk_bytes query, enum m
 
     if (!b->bound)
         return MK_EUNREACHABLE;
-    c = call_new(b, x);
+    c = exec_call_new(b, x);
     rv = mk_client_query(b->client, &c->call, query, read, timeout_ms);
     if (rv != 0)
         mk_free(c);
@@ -71,8 +71,8 @@ struct exec_wait {
     struct mk_arena *arena;
 };
 
-static void wait_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
-                    const struct mk_fault *fault)
+static void exec_wait_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                         const struct mk_fault *fault)
 {
     struct exec_wait *w = mk_container_of(x, struct exec_wait, x);
 
@@ -85,8 +85,8 @@ static void wait_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
 }
 
 /** The call itself ends at timeout_ms, so the loop runs until its callback. */
-static int wait_for(struct mk_bond *b, struct exec_wait *w, uint32_t timeout_ms,
-                    struct mk_fault *reterr)
+static int exec_wait_for(struct mk_bond *b, struct exec_wait *w, uint32_t timeout_ms,
+                         struct mk_fault *reterr)
 {
     while (!w->wait.done)
         mk_loop_run_until(b->network->env, mk_wait_done, &w->wait, timeout_ms);
@@ -99,24 +99,24 @@ int mk_execute_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes c
                     enum mk_step step, uint32_t timeout_ms, struct mk_arena *arena,
                     struct mk_fault *reterr)
 {
-    struct exec_wait w = {.x = {.cb = wait_cb}, .ret = ret, .arena = arena};
+    struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = ret, .arena = arena};
     int rv = mk_execute(b, &w.x, command, step, timeout_ms);
 
     if (rv != 0)
         return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
                         mk_strerror(rv));
-    return wait_for(b, &w, timeout_ms, reterr);
+    return exec_wait_for(b, &w, timeout_ms, reterr);
 }
 
 int mk_query_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes query,
                   enum mk_read read, uint32_t timeout_ms, struct mk_arena *arena,
                   struct mk_fault *reterr)
 {
-    struct exec_wait w = {.x = {.cb = wait_cb}, .ret = ret, .arena = arena};
+    struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = ret, .arena = arena};
     int rv = mk_query(b, &w.x, query, read, timeout_ms);
 
     if (rv != 0)
         return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
                         mk_strerror(rv));
-    return wait_for(b, &w, timeout_ms, reterr);
+    return exec_wait_for(b, &w, timeout_ms, reterr);
 }

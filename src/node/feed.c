@@ -63,13 +63,13 @@ static void feed_end(struct mk_feed *f, int status, const struct mk_fault *fault
 }
 
 /** Both reasons to wait. */
-static void set_pause(struct mk_feed *f)
+static void feed_set_pause(struct mk_feed *f)
 {
     if (f->follow != NULL)
         mk_follow_pause(f->follow, f->full || f->paused);
 }
 
-static void enqueue(struct mk_feed *f, const struct mk_feed_cursor *here, struct mk_bytes item)
+static void feed_enqueue(struct mk_feed *f, const struct mk_feed_cursor *here, struct mk_bytes item)
 {
     struct queued *q = mk_alloc(sizeof *q + item.n);
 
@@ -84,25 +84,25 @@ static void enqueue(struct mk_feed *f, const struct mk_feed_cursor *here, struct
     if (++f->queued < FEED_QUEUE_MAX)
         return;
     f->full = true;
-    set_pause(f);
+    feed_set_pause(f);
 }
 
-static struct mk_id surface_of(const struct mk_feed *f)
+static struct mk_id feed_surface_of(const struct mk_feed *f)
 {
     return mk_surface_id(f->spec, &f->bond->reference.stable_id);
 }
 
-static void place(struct mk_feed *f, const struct mk_feed_cursor *at)
+static void feed_place(struct mk_feed *f, const struct mk_feed_cursor *at)
 {
     f->cursor = *at;
     f->placed = true;
 }
 
-static void follow_commit(struct mk_follow *fo, uint64_t index, struct mk_bytes payload,
-                          bool marker)
+static void feed_follow_commit(struct mk_follow *fo, uint64_t index, struct mk_bytes payload,
+                               bool marker)
 {
     struct mk_feed *f = mk_follow_owner(fo);
-    struct mk_feed_cursor here = {surface_of(f), f->bond->component.deployment, index,
+    struct mk_feed_cursor here = {feed_surface_of(f), f->bond->component.deployment, index,
                                   *mk_follow_hash(fo)};
 
     if (marker)
@@ -110,32 +110,32 @@ static void follow_commit(struct mk_follow *fo, uint64_t index, struct mk_bytes 
     f->came++;
     mk_signal_raise(&f->signal, &payload);
     if (f->blocking) {
-        enqueue(f, &here, payload);
+        feed_enqueue(f, &here, payload);
         return;
     }
-    place(f, &here);
+    feed_place(f, &here);
     f->cbs.item(f, index, payload);
 }
 
-static void follow_snapshot(struct mk_follow *fo, uint64_t index)
+static void feed_follow_snapshot(struct mk_follow *fo, uint64_t index)
 {
     (void)fo;
     (void)index; /* streams have none */
 }
 
-static void follow_certified(struct mk_follow *fo, const struct mk_certificate *c)
+static void feed_follow_certified(struct mk_follow *fo, const struct mk_certificate *c)
 {
     struct mk_feed *f = mk_follow_owner(fo);
-    struct mk_feed_cursor begin = {.surface = surface_of(f),
+    struct mk_feed_cursor begin = {.surface = feed_surface_of(f),
                                    .deployment = f->bond->component.deployment};
 
     (void)c;
     mk_bond_remember(f->bond, false);
     if (!f->placed && mk_follow_position(fo, &begin.index, &begin.commit))
-        place(f, &begin);
+        feed_place(f, &begin);
 }
 
-static void follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
+static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
 {
     struct mk_feed *f = mk_follow_owner(fo);
 
@@ -144,19 +144,19 @@ static void follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
         f->cbs.gap(f, from, to);
 }
 
-static void follow_failed(struct mk_follow *fo, int status, const struct mk_fault *fault)
+static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk_fault *fault)
 {
     feed_end(mk_follow_owner(fo), status, fault);
 }
 
-static const struct mk_follow_cbs follow_cbs = {.commit = follow_commit,
-                                                .snapshot = follow_snapshot,
-                                                .certified = follow_certified,
-                                                .gap = follow_gap,
-                                                .failed = follow_failed};
+static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
+                                                .snapshot = feed_follow_snapshot,
+                                                .certified = feed_follow_certified,
+                                                .gap = feed_follow_gap,
+                                                .failed = feed_follow_failed};
 
 /** A new deployment starts at index 1: nothing to resume after. */
-static enum mk_from_tag from_tag(const struct mk_feed *f)
+static enum mk_from_tag feed_from_tag(const struct mk_feed *f)
 {
     if (f->follow != NULL)
         return mk_from_Oldest;
@@ -174,14 +174,14 @@ static enum mk_from_tag from_tag(const struct mk_feed *f)
     return mk_from_Newest;
 }
 
-static void part_rebind(struct mk_bond_part *p)
+static void feed_part_rebind(struct mk_bond_part *p)
 {
     struct mk_feed *f = mk_container_of(p, struct mk_feed, part);
     struct mk_bond *b = f->bond;
-    struct mk_follow_options o = {.surface = surface_of(f),
+    struct mk_follow_options o = {.surface = feed_surface_of(f),
                                   .kind = MK_SURFACE_STREAM,
                                   .schema = mk_surface_schema(f->spec),
-                                  .from = from_tag(f),
+                                  .from = feed_from_tag(f),
                                   .after = {f->options.after.index, f->options.after.commit}};
     int rv;
 
@@ -194,10 +194,10 @@ static void part_rebind(struct mk_bond_part *p)
     if (rv != 0)
         feed_end(f, rv, NULL);
     else
-        set_pause(f);
+        feed_set_pause(f);
 }
 
-static void part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
+static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
 {
     struct mk_feed *f = mk_container_of(p, struct mk_feed, part);
 
@@ -215,14 +215,14 @@ int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surfac
     if (o != NULL && o->from == MK_FEED_AFTER && !mk_id_eq(&o->after.surface, &surface))
         return MK_EINVALID;
     f = mk_alloc(sizeof *f);
-    f->part = (struct mk_bond_part){.rebind = part_rebind, .end = part_end};
+    f->part = (struct mk_bond_part){.rebind = feed_part_rebind, .end = feed_part_end};
     f->bond = b;
     f->env = b->network->env;
     f->spec = spec;
     if (o != NULL)
         f->options = *o;
     if (f->options.from == MK_FEED_AFTER)
-        place(f, &f->options.after);
+        feed_place(f, &f->options.after);
     f->blocking = cbs == NULL;
     if (cbs != NULL)
         f->cbs = *cbs;
@@ -230,7 +230,7 @@ int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surfac
     mk_list_init(&f->queue);
     mk_list_add_tail(&b->parts, &f->part.node);
     if (b->bound)
-        part_rebind(&f->part);
+        feed_part_rebind(&f->part);
     *ret = f;
     return 0;
 }
@@ -291,7 +291,7 @@ void *mk_feed_owner(const struct mk_feed *f)
 void mk_feed_pause(struct mk_feed *f, bool paused)
 {
     f->paused = paused;
-    set_pause(f);
+    feed_set_pause(f);
 }
 
 uint64_t mk_feed_lost(const struct mk_feed *f)
@@ -306,7 +306,7 @@ bool mk_feed_cursor(const struct mk_feed *f, struct mk_feed_cursor *ret)
     return f->placed;
 }
 
-static bool has_item_or_ended(void *arg)
+static bool feed_has_item_or_ended(void *arg)
 {
     const struct mk_feed *f = arg;
 
@@ -314,7 +314,7 @@ static bool has_item_or_ended(void *arg)
 }
 
 /** Nothing came; where nobody ever served it, why not. */
-static int no_item(const struct mk_feed *f, uint32_t timeout_ms, struct mk_fault *reterr)
+static int feed_no_item(const struct mk_feed *f, uint32_t timeout_ms, struct mk_fault *reterr)
 {
     bool served = f->follow != NULL && mk_follow_certificate(f->follow) != NULL;
     struct mk_bond_status st;
@@ -337,7 +337,7 @@ int mk_feed_next_wait(struct mk_feed *f, struct mk_bytes *ret, uint64_t *ret_ind
 
     MK_ASSERT(f->blocking);
     if (f->queued == 0 && f->ended == 0)
-        mk_loop_run_until(f->bond->network->env, has_item_or_ended, f, timeout_ms);
+        mk_loop_run_until(f->bond->network->env, feed_has_item_or_ended, f, timeout_ms);
     n = mk_list_pop(&f->queue);
     if (n == NULL && f->ended != 0) {
         if (reterr != NULL)
@@ -345,13 +345,13 @@ int mk_feed_next_wait(struct mk_feed *f, struct mk_bytes *ret, uint64_t *ret_ind
         return f->ended;
     }
     if (n == NULL)
-        return no_item(f, timeout_ms, reterr);
+        return feed_no_item(f, timeout_ms, reterr);
     q = mk_container_of(n, struct queued, node);
     if (--f->queued == FEED_QUEUE_MAX / 2) {
         f->full = false;
-        set_pause(f);
+        feed_set_pause(f);
     }
-    place(f, &q->here);
+    feed_place(f, &q->here);
     f->lost_before = q->lost;
     *ret = MK_BYTES(mk_arena_copy(arena, q->p, q->n), q->n);
     if (ret_index != NULL)

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #define RETRY_NS (50 * MK_MS)
-#define SESSION_IDLE_NS (MK_SESSION_LIFE_MS / 6 * MK_MS) /* well before the group forgets it */
 #define BOND_TIMEOUT_MS 10000u
 #define READ_LEASE_MS 200u /* of the election's 300 ms: see consensus/lease.c */
 
@@ -23,21 +22,21 @@ struct queued_exec {
     uint8_t command[];
 };
 
-static void send_next(struct mk_host *h);
+static void host_send_next(struct mk_host *h);
 
-static struct queued_exec *front(struct mk_host *h)
+static struct queued_exec *host_front(struct mk_host *h)
 {
     return mk_container_of(h->queue.next, struct queued_exec, node);
 }
 
-static void retry_later(struct mk_host *h)
+static void host_retry_later(struct mk_host *h)
 {
     mk_timer_start(h->of->env, &h->retry, mk_now(h->of->env) + RETRY_NS);
 }
 
-static void retry_cb(struct mk_timer *t)
+static void host_retry_cb(struct mk_timer *t)
 {
-    send_next(mk_container_of(t, struct mk_host, retry));
+    host_send_next(mk_container_of(t, struct mk_host, retry));
 }
 
 static void host_begin_session(struct mk_host *h)
@@ -50,7 +49,7 @@ static void host_begin_session(struct mk_host *h)
 static void host_answer(struct mk_host *h, int status, const struct mk_outcome *outcome,
                         const struct mk_fault *fault)
 {
-    struct queued_exec *q = front(h);
+    struct queued_exec *q = host_front(h);
     struct mk_exec *x = q->x;
 
     mk_list_del(&q->node);
@@ -60,11 +59,11 @@ static void host_answer(struct mk_host *h, int status, const struct mk_outcome *
     h->answered_ns = mk_now(h->of->env);
     if (status == MK_EUNKNOWN)
         host_begin_session(h);
-    send_next(h);
+    host_send_next(h);
     x->cb(x, status, outcome, fault);
 }
 
-static void submit_cb(struct mk_submit *s, int status, const struct mk_outcome *outcome)
+static void host_submit_cb(struct mk_submit *s, int status, const struct mk_outcome *outcome)
 {
     struct mk_host *h = mk_container_of(s, struct mk_host, submit);
     struct mk_fault fault = {{0}};
@@ -73,7 +72,7 @@ static void submit_cb(struct mk_submit *s, int status, const struct mk_outcome *
     if (h->closing)
         return; /* the driver has gone, and its request with it */
     if (outcome == NULL && status != MK_ECANCELED && status != MK_EUNKNOWN) {
-        retry_later(h);
+        host_retry_later(h);
         return;
     }
     if (outcome != NULL && status != 0)
@@ -94,15 +93,15 @@ static void host_bond_cb(struct mk_exec *x, int status, const struct mk_outcome 
         host_answer(h, status, outcome, fault);
 }
 
-static void send_next(struct mk_host *h)
+static void host_send_next(struct mk_host *h)
 {
     struct queued_exec *q;
     int rv;
 
     if (h->in_flight || mk_list_empty(&h->queue))
         return;
-    q = front(h);
-    h->submit.cb = submit_cb;
+    q = host_front(h);
+    h->submit.cb = host_submit_cb;
     h->exec.cb = host_bond_cb;
     if (h->mirror != NULL)
         rv = mk_execute(h->mirror->bond, &h->exec, MK_BYTES(q->command, q->n), MK_STEP_COMMITTED,
@@ -113,7 +112,7 @@ static void send_next(struct mk_host *h)
     if (rv == 0)
         h->in_flight = true;
     else
-        retry_later(h);
+        host_retry_later(h);
 }
 
 int mk_host_execute(struct mk_host *h, struct mk_exec *x, struct mk_bytes command)
@@ -124,7 +123,7 @@ int mk_host_execute(struct mk_host *h, struct mk_exec *x, struct mk_bytes comman
         return MK_ELIMIT;
     if (h->queued >= MK_HOST_QUEUE_MAX)
         return MK_EFULL;
-    if (h->queued == 0 && h->number > 1 && mk_now(h->of->env) - h->answered_ns > SESSION_IDLE_NS)
+    if (h->queued == 0 && h->number > 1 && mk_now(h->of->env) - h->answered_ns > MK_SESSION_IDLE_NS)
         host_begin_session(h);
     q = mk_alloc(sizeof *q + command.n);
     q->x = x;
@@ -132,7 +131,7 @@ int mk_host_execute(struct mk_host *h, struct mk_exec *x, struct mk_bytes comman
     memcpy(q->command, command.p, command.n);
     mk_list_add_tail(&h->queue, &q->node);
     h->queued++;
-    send_next(h);
+    host_send_next(h);
     return 0;
 }
 
@@ -187,7 +186,7 @@ void mk_host_log(struct mk_host *h, const char *fmt, ...)
 #define REFUSED_EVERY_NS (10 * MK_S)
 
 /** What was found on the disk, and that it was mended. */
-static void log_damage(struct mk_host *h, const struct mk_group_status *s)
+static void host_log_damage(struct mk_host *h, const struct mk_group_status *s)
 {
     if (s->damages != h->damages_logged)
         mk_node_log(h->of, h, "damage", /* warning= */ true, "%s", s->damage);
@@ -199,7 +198,7 @@ static void log_damage(struct mk_host *h, const struct mk_group_status *s)
 }
 
 /** Roles as they change; refusals at most once in ten seconds, since anybody can cause one. */
-static void log_roles(struct mk_host *h, const struct mk_group_status *s)
+static void host_log_roles(struct mk_host *h, const struct mk_group_status *s)
 {
     uint64_t refusals = 0, now = mk_now(h->of->env);
     struct mk_refusal r, last = {0};
@@ -228,7 +227,7 @@ static void log_roles(struct mk_host *h, const struct mk_group_status *s)
 
 /** Members of another version, or that have forgotten: once each, and again when something else is
  * said. */
-static void log_estranged(struct mk_host *h)
+static void host_log_estranged(struct mk_host *h)
 {
     char said[MK_REASON_MAX], all[MK_REASON_MAX] = "";
     struct mk_peer peer;
@@ -262,15 +261,15 @@ static void host_log_links(struct mk_host *h)
                     link.up ? "linked" : "away: ", link.up ? "" : link.why);
 }
 
-static void log_changes(struct mk_host *h, const struct mk_group_status *s)
+static void host_log_changes(struct mk_host *h, const struct mk_group_status *s)
 {
-    log_damage(h, s);
-    log_roles(h, s);
+    host_log_damage(h, s);
+    host_log_roles(h, s);
     host_log_links(h);
 }
 
 /** Keeps a link on the members' own network, at the address of the shared one. */
-static void dial_inner(struct mk_host *h, size_t i, const char *hint)
+static void host_dial_inner(struct mk_host *h, size_t i, const char *hint)
 {
     struct mk_discovery *d = h->of->network->discovery;
     char address[MK_HOST_PORT_MAX];
@@ -289,7 +288,7 @@ static void dial_inner(struct mk_host *h, size_t i, const char *hint)
     h->dials[i].is = true;
 }
 
-static bool admits_inner(void *arg, const struct mk_peer *peer, char why[MK_REASON_MAX])
+static bool host_admits_inner(void *arg, const struct mk_peer *peer, char why[MK_REASON_MAX])
 {
     const struct mk_host *h = arg;
     char hex[MK_ID_HEX];
@@ -302,9 +301,9 @@ static bool admits_inner(void *arg, const struct mk_peer *peer, char why[MK_REAS
     return false;
 }
 
-static int open_inner(struct mk_host *h, const struct mk_id *network, struct mk_fault *reterr)
+static int host_open_inner(struct mk_host *h, const struct mk_id *network, struct mk_fault *reterr)
 {
-    const struct mk_net_beside o = {.network = *network, .admits = admits_inner, .arg = h};
+    const struct mk_net_beside o = {.network = *network, .admits = host_admits_inner, .arg = h};
     int rv = 0;
 
     if (mk_id_is_zero(network))
@@ -317,7 +316,7 @@ static int open_inner(struct mk_host *h, const struct mk_id *network, struct mk_
                               h->label.p, mk_strerror(rv));
 }
 
-static void close_inner(struct mk_host *h)
+static void host_close_inner(struct mk_host *h)
 {
     for (size_t i = 0; i < h->n_wanted && h->inner != NULL; i++)
         if (h->dials[i].is)
@@ -328,7 +327,7 @@ static void close_inner(struct mk_host *h)
     h->dials = NULL;
 }
 
-static void want(struct mk_host *h, const struct mk_peer *peer, const char *hint)
+static void host_want(struct mk_host *h, const struct mk_peer *peer, const char *hint)
 {
     if (mk_peer_eq(peer, mk_host_peer(h)) || h->n_wanted == MK_HOST_WANTED_MAX)
         return;
@@ -337,23 +336,23 @@ static void want(struct mk_host *h, const struct mk_peer *peer, const char *hint
             return;
     h->wanted[h->n_wanted++] = *peer;
     mk_discovery_want(h->of->network->discovery, peer, hint);
-    dial_inner(h, h->n_wanted - 1, hint);
+    host_dial_inner(h, h->n_wanted - 1, hint);
 }
 
 void mk_host_dial_roster(struct mk_host *h, const struct mk_roster *next)
 {
     for (size_t i = 0; i < next->peers.n; i++)
-        want(h, &next->peers.v[i], NULL);
+        host_want(h, &next->peers.v[i], NULL);
 }
 
 void mk_host_redial(struct mk_host *h)
 {
     for (size_t i = 0; i < h->n_wanted; i++)
-        dial_inner(h, i, NULL);
+        host_dial_inner(h, i, NULL);
 }
 
 /** A later roster may name peers that no file of ours does: discovery knows where they are. */
-static void want_newcomers(struct mk_host *h)
+static void host_want_newcomers(struct mk_host *h)
 {
     char detail[MK_REASON_MAX];
     struct mk_peer peer;
@@ -361,22 +360,22 @@ static void want_newcomers(struct mk_host *h)
     bool linked;
 
     for (unsigned i = 0; mk_group_member(h->group, i, &peer, &linked, &match, detail); i++)
-        want(h, &peer, NULL);
+        host_want(h, &peer, NULL);
 }
 
-static void group_changed(struct mk_group_watch *w)
+static void host_group_changed(struct mk_group_watch *w)
 {
     struct mk_host *h = mk_container_of(w, struct mk_host, watch);
     struct mk_group_status s;
 
     mk_signal_raise(&h->signal, NULL);
     mk_group_glance(h->group, &s);
-    log_changes(h, &s);
-    log_estranged(h);
+    host_log_changes(h, &s);
+    host_log_estranged(h);
     if (s.epoch != h->epoch || s.state != h->state) {
         h->epoch = s.epoch;
         h->state = s.state;
-        want_newcomers(h);
+        host_want_newcomers(h);
     }
     if (s.state == MK_GROUP_FAILED && !h->failed) {
         h->failed = true;
@@ -386,25 +385,25 @@ static void group_changed(struct mk_group_watch *w)
 }
 
 /** Keeps links to the other members that the file names. */
-static void want_members(struct mk_host *h, const struct mk_component_options *o)
+static void host_want_members(struct mk_host *h, const struct mk_component_options *o)
 {
     struct mk_peer peer;
     char address[MK_HOST_PORT_MAX];
 
     for (size_t i = 0; i < o->n_addresses; i++)
         if (mk_net_parse_address(&peer, address, o->addresses[i], NULL) == 0)
-            want(h, &peer, address);
+            host_want(h, &peer, address);
 }
 
-static void unwant_members(struct mk_host *h)
+static void host_unwant_members(struct mk_host *h)
 {
     for (size_t i = 0; i < h->n_wanted; i++)
         mk_discovery_unwant(h->of->network->discovery, &h->wanted[i]);
     h->n_wanted = 0;
 }
 
-static int open_group(struct mk_host *h, const struct mk_component_options *o,
-                      struct mk_fault *reterr)
+static int host_open_group(struct mk_host *h, const struct mk_component_options *o,
+                           struct mk_fault *reterr)
 {
     struct mk_network *net = h->of->network;
     struct mk_group_options g = {
@@ -430,7 +429,7 @@ static int open_group(struct mk_host *h, const struct mk_component_options *o,
 }
 
 /** A member that waits for a founding looks the same as one that hangs, so it says what helps. */
-static void log_unfounded(struct mk_host *h, const struct mk_component_options *o)
+static void host_log_unfounded(struct mk_host *h, const struct mk_component_options *o)
 {
     struct mk_group_status s;
 
@@ -453,7 +452,7 @@ struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options
     h->machine = o->machine;
     mk_datum_copy(&h->roster, &mk_roster_type, o->roster, &h->arena);
     mk_list_init(&h->queue);
-    h->retry.cb = retry_cb;
+    h->retry.cb = host_retry_cb;
     host_begin_session(h);
     return h;
 }
@@ -461,12 +460,12 @@ struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options
 int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct mk_fault *reterr)
 {
     struct mk_host *h = mk_host_new(n, o);
-    int rv = open_inner(h, &o->inner, reterr);
+    int rv = host_open_inner(h, &o->inner, reterr);
 
     if (rv == 0)
-        rv = open_group(h, o, reterr);
+        rv = host_open_group(h, o, reterr);
     if (rv == 0)
-        log_unfounded(h, o);
+        host_log_unfounded(h, o);
     if (rv != 0)
         goto err_host;
     if (mk_group_adopted(h->group))
@@ -476,8 +475,8 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
                     h->machine->ops->name, h->machine->ops->version);
     mk_list_add_tail(&n->hosts, &h->node);
     n->n_hosts++;
-    want_members(h, o);
-    h->watch.changed = group_changed;
+    host_want_members(h, o);
+    h->watch.changed = host_group_changed;
     mk_group_watch(h->group, &h->watch);
     rv = o->driver != NULL ? mk_driver_start(h, o, reterr) : 0;
     if (rv != 0)
@@ -485,7 +484,7 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
     return rv;
 
 err_host:
-    close_inner(h);
+    host_close_inner(h);
     mk_host_free(h);
     return rv;
 }
@@ -517,8 +516,8 @@ void mk_host_close(struct mk_host *h)
     mk_group_unwatch(&h->watch);
     mk_host_stop(h);
     mk_group_close(h->group);
-    close_inner(h);
-    unwant_members(h);
+    host_close_inner(h);
+    host_unwant_members(h);
     mk_list_del(&h->node);
     h->of->n_hosts--;
     mk_host_free(h);

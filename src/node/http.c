@@ -14,7 +14,7 @@ struct page {
     struct mk_buf body;
 };
 
-static void page_ready(struct mk_node *n, struct page *p)
+static void http_page_ready(struct mk_node *n, struct page *p)
 {
     if (mk_node_ready(n, &p->body))
         mk_buf_put_str(&p->body, "ready\n");
@@ -22,7 +22,7 @@ static void page_ready(struct mk_node *n, struct page *p)
         p->status = 503;
 }
 
-static bool page_of_driver(struct mk_node *n, struct mk_str target, struct page *p)
+static bool http_page_of_driver(struct mk_node *n, struct mk_str target, struct page *p)
 {
     const char *type = mk_drivers_page(n, target, &p->body);
 
@@ -31,7 +31,7 @@ static bool page_of_driver(struct mk_node *n, struct mk_str target, struct page 
     return type != NULL;
 }
 
-static void page_not_found(struct mk_node *n, struct page *p)
+static void http_page_not_found(struct mk_node *n, struct page *p)
 {
     p->status = 404;
     mk_buf_put_str(&p->body, "there are /metrics, /livez, /readyz, /status\n");
@@ -45,25 +45,26 @@ static void page_not_found(struct mk_node *n, struct page *p)
     }
 }
 
-static void page_get(struct mk_node *n, struct mk_str path, struct mk_str target, struct page *p)
+static void http_page_get(struct mk_node *n, struct mk_str path, struct mk_str target,
+                          struct page *p)
 {
     n->http_requests++;
     if (mk_str_is(path, "/livez")) {
         mk_buf_put_str(&p->body, "alive\n");
     } else if (mk_str_is(path, "/readyz")) {
-        page_ready(n, p);
+        http_page_ready(n, p);
     } else if (mk_str_is(path, "/metrics")) {
         p->type = "text/plain; version=0.0.4; charset=utf-8";
         mk_node_metrics(n, &p->body);
     } else if (mk_str_is(path, "/status")) {
         p->type = "application/json";
         mk_node_status(n, &p->body);
-    } else if (!page_of_driver(n, target, p)) {
-        page_not_found(n, p);
+    } else if (!http_page_of_driver(n, target, p)) {
+        http_page_not_found(n, p);
     }
 }
 
-static void page_send(struct mk_http_asked *a, const struct page *p)
+static void http_page_send(struct mk_http_asked *a, const struct page *p)
 {
     const struct mk_http_field fields[] = {
         {MK_STR("Content-Type"), mk_str_of(p->type)},
@@ -79,26 +80,27 @@ static void page_send(struct mk_http_asked *a, const struct page *p)
     mk_http_answer(a, &answer, /* more= */ false);
 }
 
-static void page_asked(struct mk_http_server *s, struct mk_http_asked *a,
-                       const struct mk_http_message *m)
+static void http_page_asked(struct mk_http_server *s, struct mk_http_asked *a,
+                            const struct mk_http_message *m)
 {
     struct page p = {.status = 200, .type = "text/plain; charset=utf-8"};
     struct mk_arena arena = {0};
 
     if (mk_str_is(m->method, "GET") || mk_str_is(m->method, "HEAD")) {
-        page_get(mk_container_of(s, struct mk_node, http), mk_http_path(m, &arena), m->target, &p);
+        http_page_get(mk_container_of(s, struct mk_node, http), mk_http_path(m, &arena), m->target,
+                      &p);
     } else {
         p.status = 405;
         mk_buf_put_str(&p.body, "only GET\n");
     }
-    page_send(a, &p);
+    http_page_send(a, &p);
     mk_buf_done(&p.body);
     mk_arena_done(&arena);
 }
 
 int mk_node_http_open(struct mk_node *n, const char *address, struct mk_fault *reterr)
 {
-    n->http = (struct mk_http_server){.asked = page_asked, .body_max = PAGE_REQUEST_BODY_MAX};
+    n->http = (struct mk_http_server){.asked = http_page_asked, .body_max = PAGE_REQUEST_BODY_MAX};
     return mk_http_listen(n->env, &n->http, address, reterr);
 }
 

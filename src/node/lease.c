@@ -212,7 +212,7 @@ struct lock {
 };
 
 /* 0: the key is ours; MK_EINUSE. */
-static int lock_try(struct lock *k, struct mk_fault *reterr)
+static int lease_lock_try(struct lock *k, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     struct mk_txn_result r;
@@ -237,14 +237,14 @@ static int lock_try(struct lock *k, struct mk_fault *reterr)
     return rv;
 }
 
-static void lock_copy_ended(struct mk_collection *c, int status, const struct mk_fault *fault)
+static void lease_lock_copy_ended(struct mk_collection *c, int status, const struct mk_fault *fault)
 {
     struct lock *k = mk_collection_owner(c);
 
     k->error = mk_fault(&k->why, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
 }
 
-static bool lock_worth_trying(void *arg)
+static bool lease_lock_worth_trying(void *arg)
 {
     const struct lock *k = arg;
     const struct mk_view *v = mk_collection_view(k->copy);
@@ -259,16 +259,18 @@ int mk_lock_wait(struct mk_lease *l, const struct mk_surface_spec *spec, struct 
                  struct mk_bytes value, uint32_t timeout_ms, uint64_t *ret_token,
                  struct mk_fault *reterr)
 {
-    static const struct mk_collection_cbs cbs = {.ended = lock_copy_ended};
+    static const struct mk_collection_cbs cbs = {.ended = lease_lock_copy_ended};
     struct lock k = {.lease = l, .spec = spec, .key = key, .value = value};
     uint64_t deadline = mk_clock(l->env) + timeout_ms * MK_MS;
-    int rv = lock_try(&k, reterr);
+    int rv = lease_lock_try(&k, reterr);
 
     if (rv == MK_EINUSE && timeout_ms > 0 && l->bond != NULL)
         mk_collection_open(l->bond, &k.copy, spec, &cbs, &k);
-    while (rv == MK_EINUSE && k.copy != NULL &&
-           mk_loop_run_until(l->env, lock_worth_trying, &k, mk_request_left(l->env, deadline)))
-        rv = k.error != 0 ? mk_fault(reterr, k.error, "%s", k.why.text) : lock_try(&k, reterr);
+    while (
+        rv == MK_EINUSE && k.copy != NULL &&
+        mk_loop_run_until(l->env, lease_lock_worth_trying, &k, mk_request_left(l->env, deadline)))
+        rv =
+            k.error != 0 ? mk_fault(reterr, k.error, "%s", k.why.text) : lease_lock_try(&k, reterr);
     mk_collection_close(k.copy);
     if (rv == 0)
         *ret_token = k.version;

@@ -1,6 +1,6 @@
 /* map.c - a verified copy of a committee's Map: the group's follower, on a bond.
  *
- * The follower (src/group/follow.c) shows only what a certificate covers; here a
+ * The follower (src/reader/follow.c) shows only what a certificate covers; here a
  * change is decoded into (key, value) for the owner. When the bond moves to
  * another deployment the follower is opened again there, from a fresh snapshot. */
 #include "node/map.h"
@@ -19,7 +19,7 @@ static void map_end(struct mk_map *m, int status, const struct mk_fault *fault)
         m->cbs.ended(m, status, fault);
 }
 
-static void changed(struct mk_map *m, struct mk_bytes key, const struct mk_bytes *value)
+static void map_changed(struct mk_map *m, struct mk_bytes key, const struct mk_bytes *value)
 {
     const struct mk_bytes none = {0};
 
@@ -30,28 +30,28 @@ static void changed(struct mk_map *m, struct mk_bytes key, const struct mk_bytes
 }
 
 /* The owner may close the map from a callback; the rest is then for nobody. */
-static void show_many(struct mk_map *m, const struct mk_map_changes *changes)
+static void map_show_many(struct mk_map *m, const struct mk_map_changes *changes)
 {
     const bool *gone = m->gone;
 
     for (size_t i = 0; i < changes->n && !*gone; i++)
-        changed(m, changes->v[i].key, changes->v[i].value.some ? &changes->v[i].value.v : NULL);
+        map_changed(m, changes->v[i].key, changes->v[i].value.some ? &changes->v[i].value.v : NULL);
 }
 
-static void show_change(struct mk_map *m, const struct mk_map_op *op)
+static void map_show_change(struct mk_map *m, const struct mk_map_op *op)
 {
     switch ((enum mk_map_op_tag)op->tag) {
     case mk_map_op_Insert:
-        changed(m, op->u.insert.key, &op->u.insert.value);
+        map_changed(m, op->u.insert.key, &op->u.insert.value);
         return;
     case mk_map_op_Remove:
-        changed(m, op->u.remove.key, NULL);
+        map_changed(m, op->u.remove.key, NULL);
         return;
     case mk_map_op_CompareSet:
-        changed(m, op->u.compare_set.key, &op->u.compare_set.value);
+        map_changed(m, op->u.compare_set.key, &op->u.compare_set.value);
         return;
     case mk_map_op_Many:
-        show_many(m, &op->u.many.changes);
+        map_show_many(m, &op->u.many.changes);
         return;
     case mk_map_op_Clear:
         if (m->shape != NULL)
@@ -62,7 +62,8 @@ static void show_change(struct mk_map *m, const struct mk_map_op *op)
     }
 }
 
-static void follow_commit(struct mk_follow *f, uint64_t index, struct mk_bytes payload, bool marker)
+static void map_follow_commit(struct mk_follow *f, uint64_t index, struct mk_bytes payload,
+                              bool marker)
 {
     struct mk_map *m = mk_follow_owner(f);
     struct mk_map_shape *shape = m->shape;
@@ -74,7 +75,7 @@ static void follow_commit(struct mk_follow *f, uint64_t index, struct mk_bytes p
     m->version = index;
     if (!marker && (m->cbs.changed != NULL || m->shape != NULL) &&
         mk_decode(&op, &mk_map_op_type, payload, &arena, NULL) == 0)
-        show_change(m, &op);
+        map_show_change(m, &op);
     mk_arena_done(&arena);
     if (gone)
         return;
@@ -84,7 +85,7 @@ static void follow_commit(struct mk_follow *f, uint64_t index, struct mk_bytes p
         shape->committed(shape, index);
 }
 
-static void follow_snapshot(struct mk_follow *f, uint64_t index)
+static void map_follow_snapshot(struct mk_follow *f, uint64_t index)
 {
     struct mk_map *m = mk_follow_owner(f);
 
@@ -98,7 +99,7 @@ static void follow_snapshot(struct mk_follow *f, uint64_t index)
         m->cbs.synced(m);
 }
 
-static void follow_certified(struct mk_follow *f, const struct mk_certificate *c)
+static void map_follow_certified(struct mk_follow *f, const struct mk_certificate *c)
 {
     struct mk_map *m = mk_follow_owner(f);
 
@@ -106,25 +107,25 @@ static void follow_certified(struct mk_follow *f, const struct mk_certificate *c
     mk_bond_remember(m->bond, false);
 }
 
-static void follow_gap(struct mk_follow *f, uint64_t from, uint64_t to)
+static void map_follow_gap(struct mk_follow *f, uint64_t from, uint64_t to)
 {
     (void)f;
     (void)from;
     (void)to; /* a map's gap is closed by the fresh snapshot that follows */
 }
 
-static void follow_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
+static void map_follow_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
 {
     map_end(mk_follow_owner(f), status, fault);
 }
 
-static const struct mk_follow_cbs follow_cbs = {.commit = follow_commit,
-                                                .snapshot = follow_snapshot,
-                                                .certified = follow_certified,
-                                                .gap = follow_gap,
-                                                .failed = follow_failed};
+static const struct mk_follow_cbs follow_cbs = {.commit = map_follow_commit,
+                                                .snapshot = map_follow_snapshot,
+                                                .certified = map_follow_certified,
+                                                .gap = map_follow_gap,
+                                                .failed = map_follow_failed};
 
-static void part_rebind(struct mk_bond_part *p)
+static void map_part_rebind(struct mk_bond_part *p)
 {
     struct mk_map *m = mk_container_of(p, struct mk_map, part);
     struct mk_bond *b = m->bond;
@@ -145,7 +146,7 @@ static void part_rebind(struct mk_bond_part *p)
         map_end(m, rv, NULL);
 }
 
-static void part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
+static void map_part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
 {
     struct mk_map *m = mk_container_of(p, struct mk_map, part);
 
@@ -159,7 +160,7 @@ int mk_map_open(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_
     struct mk_map *m = mk_alloc(sizeof *m);
 
     MK_ASSERT(mk_surface_keyed(spec->kind));
-    m->part = (struct mk_bond_part){.rebind = part_rebind, .end = part_end};
+    m->part = (struct mk_bond_part){.rebind = map_part_rebind, .end = map_part_end};
     m->bond = b;
     m->env = b->network->env;
     m->spec = spec;
@@ -168,7 +169,7 @@ int mk_map_open(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_
     m->owner = owner;
     mk_list_add_tail(&b->parts, &m->part.node);
     if (b->bound)
-        part_rebind(&m->part);
+        map_part_rebind(&m->part);
     *ret = m;
     return 0;
 }
@@ -243,7 +244,7 @@ struct fresh_wait {
     uint64_t max_age_ms;
 };
 
-static bool is_fresh(const struct mk_map *m, uint64_t max_age_ms, struct mk_fault *reterr)
+static bool map_is_fresh(const struct mk_map *m, uint64_t max_age_ms, struct mk_fault *reterr)
 {
     const struct mk_certificate *c = mk_map_synced(m) ? mk_follow_certificate(m->follow) : NULL;
 
@@ -251,11 +252,11 @@ static bool is_fresh(const struct mk_map *m, uint64_t max_age_ms, struct mk_faul
                                                             max_age_ms, reterr) == 0);
 }
 
-static bool fresh_or_ended(void *arg)
+static bool map_fresh_or_ended(void *arg)
 {
     const struct fresh_wait *w = arg;
 
-    return w->map->ended != 0 || is_fresh(w->map, w->max_age_ms, NULL);
+    return w->map->ended != 0 || map_is_fresh(w->map, w->max_age_ms, NULL);
 }
 
 int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, struct mk_fault *reterr)
@@ -264,13 +265,13 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
     struct mk_bond_status st;
 
     if (m->ended == 0)
-        mk_loop_run_until(m->bond->network->env, fresh_or_ended, &w, timeout_ms);
+        mk_loop_run_until(m->bond->network->env, map_fresh_or_ended, &w, timeout_ms);
     if (m->ended != 0) {
         if (reterr != NULL)
             *reterr = m->why;
         return m->ended;
     }
-    if (is_fresh(m, max_age_ms, reterr))
+    if (map_is_fresh(m, max_age_ms, reterr))
         return 0;
     if (mk_map_synced(m))
         return MK_ESTALE; /* reterr says the age */
@@ -289,8 +290,8 @@ struct get_wait {
     struct mk_arena *arena;
 };
 
-static void get_cb(struct mk_get *g, int status, struct mk_bytes value,
-                   const struct mk_certificate *c, const struct mk_fault *fault)
+static void map_get_cb(struct mk_get *g, int status, struct mk_bytes value,
+                       const struct mk_certificate *c, const struct mk_fault *fault)
 {
     struct get_wait *w = mk_container_of(g, struct get_wait, get);
 
@@ -307,7 +308,7 @@ int mk_map_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *spec, st
                        uint64_t max_age_ms, uint32_t timeout_ms, struct mk_bytes *ret,
                        struct mk_arena *arena, struct mk_fault *reterr)
 {
-    struct get_wait w = {.get = {.cb = get_cb}, .ret = ret, .arena = arena};
+    struct get_wait w = {.get = {.cb = map_get_cb}, .ret = ret, .arena = arena};
     struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
     int rv = b->bound ? mk_client_get(b->client, &w.get, &surface, key, max_age_ms, timeout_ms)
                       : MK_EUNREACHABLE;

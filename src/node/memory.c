@@ -16,7 +16,7 @@
 #define MEMORY_EVERY_NS (250 * MK_MS)
 #define MEMORY_FILE_MAX (4u << 20)
 
-static void path_of(char out[96], const char *dir, const struct mk_id *id)
+static void memory_path_of(char out[96], const char *dir, const struct mk_id *id)
 {
     char hex[MK_ID_HEX];
 
@@ -29,7 +29,7 @@ struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *de
     struct mk_buf b = {0};
     char path[96];
 
-    path_of(path, "readers", deployment);
+    memory_path_of(path, "readers", deployment);
     if (mk_file_load(e, path, MEMORY_FILE_MAX, &b) != 0 ||
         mk_reader_memory_decode(&m, mk_buf_bytes(&b), NULL) != 0)
         m = NULL;
@@ -53,7 +53,7 @@ void mk_bond_remember(struct mk_bond *b, bool now)
     if (b->stored_ns == 0)
         mk_dir_sync(e, ""); /* the folder may be new */
     b->stored_ns = mk_now(e);
-    path_of(path, "readers", &b->component.deployment);
+    memory_path_of(path, "readers", &b->component.deployment);
     mk_reader_memory_encode(b->memory, &out);
     mk_file_store(e, path, mk_buf_bytes(&out));
     mk_buf_done(&out);
@@ -66,7 +66,7 @@ uint64_t mk_bond_recall_version(struct mk_env *e, const struct mk_id *stable_id)
     uint64_t version = 0;
     char path[96];
 
-    path_of(path, "versions", stable_id);
+    memory_path_of(path, "versions", stable_id);
     if (mk_file_load(e, path, 8, &b) == 0) {
         r = (struct mk_reader){.p = b.p, .n = b.n};
         version = mk_read_u64le(&r);
@@ -82,7 +82,7 @@ void mk_bond_remember_version(struct mk_env *e, const struct mk_id *stable_id, u
 
     if (mk_mkdir(e, "versions") != 0 || mk_dir_sync(e, "") != 0)
         return;
-    path_of(path, "versions", stable_id);
+    memory_path_of(path, "versions", stable_id);
     mk_buf_put_u64le(&b, version);
     mk_file_store(e, path, mk_buf_bytes(&b));
     mk_buf_done(&b);

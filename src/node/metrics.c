@@ -28,35 +28,35 @@ struct metric {
 
 /* --- writing --------------------------------------------------------------------------- */
 
-static void head_of(struct mk_buf *out, const struct metric *m)
+static void metrics_head_of(struct mk_buf *out, const struct metric *m)
 {
     mk_series_head(out, m->name, m->kind == COUNTER ? "counter" : "gauge", m->help);
 }
 
-static void put_value(struct mk_buf *out, uint64_t v)
+static void metrics_put_value(struct mk_buf *out, uint64_t v)
 {
     mk_buf_printf(out, " %llu\n", (unsigned long long)v);
 }
 
-static void put_plain(struct mk_buf *out, const char *name, uint64_t v)
+static void metrics_put_plain(struct mk_buf *out, const char *name, uint64_t v)
 {
     mk_buf_printf(out, PREFIX "%s", name);
-    put_value(out, v);
+    metrics_put_value(out, v);
 }
 
 /** One sample with one label. */
-static void put_one(struct mk_buf *out, const char *name, const char *label, struct mk_str value,
-                    uint64_t v)
+static void metrics_put_one(struct mk_buf *out, const char *name, const char *label,
+                            struct mk_str value, uint64_t v)
 {
     mk_buf_printf(out, PREFIX "%s{", name);
     mk_series_label(out, mk_str_of(label), value);
     mk_buf_put_u8(out, '}');
-    put_value(out, v);
+    metrics_put_value(out, v);
 }
 
 /** One sample of a subject; label NULL: with the subject's labels alone. */
-static void put_sample(struct mk_buf *out, const char *name, const struct mk_subject *s,
-                       const char *label, struct mk_str value, uint64_t v)
+static void metrics_put_sample(struct mk_buf *out, const char *name, const struct mk_subject *s,
+                               const char *label, struct mk_str value, uint64_t v)
 {
     mk_buf_printf(out, PREFIX "%s{", name);
     mk_buf_put(out, s->labels.p, s->labels.n);
@@ -65,33 +65,34 @@ static void put_sample(struct mk_buf *out, const char *name, const struct mk_sub
         mk_series_label(out, mk_str_of(label), value);
     }
     mk_buf_put_u8(out, '}');
-    put_value(out, v);
+    metrics_put_value(out, v);
 }
 
-static void put_fact(struct mk_buf *out, const struct metric *m, const struct mk_subject *s,
-                     const void *facts)
+static void metrics_put_fact(struct mk_buf *out, const struct metric *m, const struct mk_subject *s,
+                             const void *facts)
 {
     uint64_t value;
 
     memcpy(&value, (const char *)facts + m->offset, sizeof value);
-    put_sample(out, m->name, s, NULL, MK_STR(""), value);
+    metrics_put_sample(out, m->name, s, NULL, MK_STR(""), value);
 }
 
 /** The first 16 digits: a name for people and panels, not an identity. */
-static struct mk_str short_hex(const void *id, char out[17])
+static struct mk_str metrics_short_hex(const void *id, char out[17])
 {
     mk_hex(out, id, 8);
     return (struct mk_str){out, 16};
 }
 
-static void put_table(struct mk_buf *out, const struct metric *v, size_t n, const void *facts)
+static void metrics_put_table(struct mk_buf *out, const struct metric *v, size_t n,
+                              const void *facts)
 {
     for (size_t i = 0; i < n; i++) {
         uint64_t value;
 
         memcpy(&value, (const char *)facts + v[i].offset, sizeof value);
-        head_of(out, &v[i]);
-        put_plain(out, v[i].name, value);
+        metrics_head_of(out, &v[i]);
+        metrics_put_plain(out, v[i].name, value);
     }
 }
 
@@ -150,7 +151,7 @@ static const struct metric node_metrics[] = {
     {"quotes_made_total", COUNTER, FACT(quotes), "Quotes made here."},
 };
 
-static void put_node(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_node(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_discovery_stats d;
     struct mk_store_stats s;
@@ -192,44 +193,44 @@ static void put_node(struct mk_node *n, struct mk_buf *out)
                             .segments = s.segments,
                             .verifications = w.verifications,
                             .quotes = w.quotes};
-    put_table(out, node_metrics, N(node_metrics), &f);
+    metrics_put_table(out, node_metrics, N(node_metrics), &f);
 }
 
-static void put_both_ways(struct mk_buf *out, const char *name, const char *help, uint64_t in,
-                          uint64_t sent)
+static void metrics_put_both_ways(struct mk_buf *out, const char *name, const char *help,
+                                  uint64_t in, uint64_t sent)
 {
     mk_series_head(out, name, "counter", help);
-    put_one(out, name, "direction", MK_STR("in"), in);
-    put_one(out, name, "direction", MK_STR("out"), sent);
+    metrics_put_one(out, name, "direction", MK_STR("in"), in);
+    metrics_put_one(out, name, "direction", MK_STR("out"), sent);
 }
 
-static void put_net(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_net(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_discovery_stats d;
     struct mk_net_stats net;
 
     mk_net_stats(n->network->net, &net);
     mk_discovery_stats(n->network->discovery, &d);
-    put_both_ways(out, "net_bytes_total", "Bytes on links.", net.bytes_in, net.bytes_out);
-    put_both_ways(out, "net_messages_total", "Messages of conversations.", net.messages_in,
-                  net.messages_out);
-    put_both_ways(out, "discovery_records_total", "Records passed on by gossip.", d.records_in,
-                  d.records_out);
+    metrics_put_both_ways(out, "net_bytes_total", "Bytes on links.", net.bytes_in, net.bytes_out);
+    metrics_put_both_ways(out, "net_messages_total", "Messages of conversations.", net.messages_in,
+                          net.messages_out);
+    metrics_put_both_ways(out, "discovery_records_total", "Records passed on by gossip.",
+                          d.records_in, d.records_out);
     mk_series_head(out, "discovery_refused_total", "counter",
                    "Records that were not taken, by reason.");
     for (unsigned i = 0; i < MK_RUMOURS; i++)
-        put_one(out, "discovery_refused_total", "reason", mk_str_of(mk_rumour_name(i)),
-                d.refused_by[i]);
+        metrics_put_one(out, "discovery_refused_total", "reason", mk_str_of(mk_rumour_name(i)),
+                        d.refused_by[i]);
     mk_series_head(out, "net_refused_total", "counter",
                    "Inbound connections that never came up, by code.");
     for (unsigned i = 0; i < MK_NET_CLOSES; i++) {
         if (net.refused_by[i] > 0)
-            put_one(out, "net_refused_total", "code", mk_str_of(mk_close_name(i)),
-                    net.refused_by[i]);
+            metrics_put_one(out, "net_refused_total", "code", mk_str_of(mk_close_name(i)),
+                            net.refused_by[i]);
     }
 }
 
-static void put_syncs(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_syncs(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_store_stats s;
     uint64_t below = 0;
@@ -247,7 +248,7 @@ static void put_syncs(struct mk_node *n, struct mk_buf *out)
                   (unsigned long long)s.frames);
     mk_buf_printf(out, PREFIX "store_sync_seconds_sum %llu.%09llu\n",
                   (unsigned long long)(s.sync_ns / MK_S), (unsigned long long)(s.sync_ns % MK_S));
-    put_plain(out, "store_sync_seconds_count", s.frames);
+    metrics_put_plain(out, "store_sync_seconds_count", s.frames);
 }
 
 /* --- admission ------------------------------------------------------------------------- */
@@ -259,19 +260,19 @@ static const struct metric issuer_metrics[] = {
     {"issuer_revoked_tickets", GAUGE, 2, "Tickets on it."},
 };
 
-static void put_issuers(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_issuers(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_issuer_state st;
     char hex[17];
 
     for (size_t m = 0; m < N(issuer_metrics); m++) {
-        head_of(out, &issuer_metrics[m]);
+        metrics_head_of(out, &issuer_metrics[m]);
         for (size_t i = 0; mk_issuer_book_state(n->network->issuers, i, &st, mk_wall_ms(n->env));
              i++) {
             const uint64_t facts[] = {st.fresh, st.list_version / 1000, st.revoked};
 
-            put_one(out, issuer_metrics[m].name, "issuer", short_hex(st.root.b, hex),
-                    facts[issuer_metrics[m].offset]);
+            metrics_put_one(out, issuer_metrics[m].name, "issuer",
+                            metrics_short_hex(st.root.b, hex), facts[issuer_metrics[m].offset]);
         }
     }
 }
@@ -326,7 +327,7 @@ static const struct metric component_metrics[] = {
      "Readers that the retained history no longer reached."},
 };
 
-static void gather(struct component_facts *f, const struct mk_subject *subject)
+static void metrics_gather(struct component_facts *f, const struct mk_subject *subject)
 {
     const struct mk_host *h = subject->of;
     uint64_t expires_ms = mk_group_expires_ms(h->group);
@@ -366,7 +367,7 @@ static void gather(struct component_facts *f, const struct mk_subject *subject)
                                   .fell_behind = serve.fell_behind};
 }
 
-static void put_refusals(struct mk_buf *out, const struct component_facts *v, size_t n)
+static void metrics_put_refusals(struct mk_buf *out, const struct component_facts *v, size_t n)
 {
     char clause[24];
     struct mk_refusal r;
@@ -376,13 +377,13 @@ static void put_refusals(struct mk_buf *out, const struct component_facts *v, si
     for (size_t k = 0; k < n; k++) {
         for (unsigned i = 0; mk_group_refusal(v[k].host->group, i, &r); i++) {
             snprintf(clause, sizeof clause, "%u", r.clause);
-            put_sample(out, "component_refused_total", v[k].subject, "clause", mk_str_of(clause),
-                       r.count);
+            metrics_put_sample(out, "component_refused_total", v[k].subject, "clause",
+                               mk_str_of(clause), r.count);
         }
     }
 }
 
-static void put_lags(struct mk_buf *out, const struct component_facts *v, size_t n)
+static void metrics_put_lags(struct mk_buf *out, const struct component_facts *v, size_t n)
 {
     char detail[MK_REASON_MAX], hex[17];
     struct mk_peer peer;
@@ -395,12 +396,13 @@ static void put_lags(struct mk_buf *out, const struct component_facts *v, size_t
         for (unsigned i = 0; v[k].leading != 0 &&
                              mk_group_member(v[k].host->group, i, &peer, &linked, &match, detail);
              i++)
-            put_sample(out, "component_member_lag", v[k].subject, "member", short_hex(peer.b, hex),
-                       v[k].last > match ? v[k].last - match : 0);
+            metrics_put_sample(out, "component_member_lag", v[k].subject, "member",
+                               metrics_short_hex(peer.b, hex),
+                               v[k].last > match ? v[k].last - match : 0);
     }
 }
 
-static void put_uncertified(struct mk_buf *out, const struct component_facts *v, size_t n)
+static void metrics_put_uncertified(struct mk_buf *out, const struct component_facts *v, size_t n)
 {
     mk_series_head(
         out, "surface_uncertified_seconds", "gauge",
@@ -410,13 +412,13 @@ static void put_uncertified(struct mk_buf *out, const struct component_facts *v,
         const struct mk_machine_ops *ops = h->machine->ops;
 
         for (unsigned i = 0; i < ops->n_surfaces; i++)
-            put_sample(out, "surface_uncertified_seconds", v[k].subject, "surface",
-                       mk_str_of(ops->surfaces[i].name),
-                       mk_group_uncertified_ms(h->group, i) / 1000);
+            metrics_put_sample(out, "surface_uncertified_seconds", v[k].subject, "surface",
+                               mk_str_of(ops->surfaces[i].name),
+                               mk_group_uncertified_ms(h->group, i) / 1000);
     }
 }
 
-static void put_surfaces(struct mk_buf *out, const struct component_facts *v, size_t n)
+static void metrics_put_surfaces(struct mk_buf *out, const struct component_facts *v, size_t n)
 {
     static const char *const names[] = {"surface_commits_total", "surface_certified_index"};
     const struct mk_certificate *c;
@@ -434,44 +436,45 @@ static void put_surfaces(struct mk_buf *out, const struct component_facts *v, si
                 uint64_t certified =
                     mk_group_certificate(h->group, &id, &c) == 0 ? c->head.index : 0;
 
-                put_sample(out, names[m], v[k].subject, "surface", mk_str_of(ops->surfaces[i].name),
-                           m == 0 ? mk_surface_index(mk_group_surfaces(h->group), i) : certified);
+                metrics_put_sample(
+                    out, names[m], v[k].subject, "surface", mk_str_of(ops->surfaces[i].name),
+                    m == 0 ? mk_surface_index(mk_group_surfaces(h->group), i) : certified);
             }
         }
     }
 }
 
-static void add_host(struct mk_subjects *hosts, const struct mk_host *h)
+static void metrics_add_host(struct mk_subjects *hosts, const struct mk_host *h)
 {
     mk_subject_label(mk_subjects_add(hosts, h, &h->deployment), "component", h->label);
 }
 
-static void put_components(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
 {
     struct component_facts *v = mk_alloc((n->n_hosts + 1) * sizeof *v);
     struct mk_subjects hosts = {0};
     size_t n_facts = n->n_hosts;
 
-    mk_list_each(p, &n->hosts) add_host(&hosts, mk_container_of(p, struct mk_host, node));
+    mk_list_each(p, &n->hosts) metrics_add_host(&hosts, mk_container_of(p, struct mk_host, node));
     mk_list_each(p, &n->driven)
     {
         const struct mk_host *h = mk_container_of(p, struct mk_host, driven);
 
         if (h->mirror != NULL) /* it has its driver's metrics alone */
-            add_host(&hosts, h);
+            metrics_add_host(&hosts, h);
     }
     mk_subjects_distinguish(&hosts, "deployment");
     for (size_t k = 0; k < n_facts; k++)
-        gather(&v[k], &hosts.v[k]);
+        metrics_gather(&v[k], &hosts.v[k]);
     for (size_t m = 0; m < N(component_metrics); m++) {
-        head_of(out, &component_metrics[m]);
+        metrics_head_of(out, &component_metrics[m]);
         for (size_t k = 0; k < n_facts; k++)
-            put_fact(out, &component_metrics[m], v[k].subject, &v[k]);
+            metrics_put_fact(out, &component_metrics[m], v[k].subject, &v[k]);
     }
-    put_refusals(out, v, n_facts);
-    put_lags(out, v, n_facts);
-    put_surfaces(out, v, n_facts);
-    put_uncertified(out, v, n_facts);
+    metrics_put_refusals(out, v, n_facts);
+    metrics_put_lags(out, v, n_facts);
+    metrics_put_surfaces(out, v, n_facts);
+    metrics_put_uncertified(out, v, n_facts);
     mk_drivers_metrics(&hosts, out);
     mk_subjects_done(&hosts);
     mk_free(v);
@@ -502,12 +505,12 @@ static const struct metric stream_metrics[] = {
     {"stream_retained_bytes", GAUGE, FACT(st.retained_bytes), "Bytes kept for subscribers."},
 };
 
-static void put_streams(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_streams(struct mk_node *n, struct mk_buf *out)
 {
     char hex[17];
 
     for (size_t m = 0; m < N(stream_metrics); m++) {
-        head_of(out, &stream_metrics[m]);
+        metrics_head_of(out, &stream_metrics[m]);
         mk_list_each(p, &n->network->streams.producers)
         {
             const struct mk_producer *producer = mk_container_of(p, struct mk_producer, node);
@@ -517,13 +520,13 @@ static void put_streams(struct mk_node *n, struct mk_buf *out)
             mk_producer_stats(producer, &f.st);
             f.subscribers = f.st.subscribers;
             memcpy(&value, (const char *)&f + stream_metrics[m].offset, sizeof value);
-            put_one(out, stream_metrics[m].name, "surface",
-                    short_hex(producer->options.surface.b, hex), value);
+            metrics_put_one(out, stream_metrics[m].name, "surface",
+                            metrics_short_hex(producer->options.surface.b, hex), value);
         }
     }
 }
 
-static void put_stream_refusals(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_stream_refusals(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_stream_refusal r;
     char clause[24];
@@ -540,8 +543,8 @@ static void put_stream_refusals(struct mk_node *n, struct mk_buf *out)
             const char *name = mk_refused_by(r.clause);
 
             snprintf(clause, sizeof clause, "%d", r.clause);
-            put_sample(out, "stream_refused_by_total", &s, "clause",
-                       mk_str_of(name != NULL ? name : clause), r.count);
+            metrics_put_sample(out, "stream_refused_by_total", &s, "clause",
+                               mk_str_of(name != NULL ? name : clause), r.count);
         }
         mk_buf_done(&s.labels);
     }
@@ -562,7 +565,7 @@ static const struct metric consumer_metrics[] = {
     {"consumer_lag_items", GAUGE, FACT(st.lag_items), "Items the producer has and we do not."},
 };
 
-static void put_consumers(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_consumers(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_subjects all = {0};
 
@@ -576,13 +579,13 @@ static void put_consumers(struct mk_node *n, struct mk_buf *out)
     }
     mk_subjects_distinguish(&all, NULL);
     for (size_t m = 0; m < N(consumer_metrics); m++) {
-        head_of(out, &consumer_metrics[m]);
+        metrics_head_of(out, &consumer_metrics[m]);
         for (size_t k = 0; k < all.n; k++) {
             struct consumer_facts f;
 
             mk_consumer_stats(all.v[k].of, &f.st);
             f.subscribed = f.st.subscribed;
-            put_fact(out, &consumer_metrics[m], &all.v[k], &f);
+            metrics_put_fact(out, &consumer_metrics[m], &all.v[k], &f);
         }
     }
     mk_subjects_done(&all);
@@ -603,7 +606,7 @@ static const struct metric bond_metrics[] = {
      "Machine time of the newest certificate seen."},
 };
 
-static void put_bonds(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_bonds(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_subjects all = {0};
 
@@ -616,21 +619,21 @@ static void put_bonds(struct mk_node *n, struct mk_buf *out)
     }
     mk_subjects_distinguish(&all, "stable_id");
     for (size_t m = 0; m < N(bond_metrics); m++) {
-        head_of(out, &bond_metrics[m]);
+        metrics_head_of(out, &bond_metrics[m]);
         for (size_t k = 0; k < all.n; k++) {
             struct mk_bond_status st;
             struct bond_facts f;
 
             mk_bond_status(all.v[k].of, &st);
             f = (struct bond_facts){st.state == MK_BOND_READY, st.linked, st.certified_ms / 1000};
-            put_fact(out, &bond_metrics[m], &all.v[k], &f);
+            metrics_put_fact(out, &bond_metrics[m], &all.v[k], &f);
         }
     }
     mk_subjects_done(&all);
 }
 
 /** The tickets shown: a monitor warns before the first of them ends. */
-static void put_tickets(struct mk_node *n, struct mk_buf *out)
+static void metrics_put_tickets(struct mk_node *n, struct mk_buf *out)
 {
     const struct mk_wallet *w = &n->network->wallet;
     char hex[17];
@@ -640,7 +643,8 @@ static void put_tickets(struct mk_node *n, struct mk_buf *out)
         struct mk_claims claims;
 
         if (mk_shown_claims(w->v[i], &claims))
-            put_one(out, "ticket_end_seconds", "jti", short_hex(claims.jti, hex), claims.exp);
+            metrics_put_one(out, "ticket_end_seconds", "jti", metrics_short_hex(claims.jti, hex),
+                            claims.exp);
     }
 }
 
@@ -648,16 +652,16 @@ void mk_node_metrics(struct mk_node *n, struct mk_buf *out)
 {
     char build[MK_BUILD_ID_TEXT];
 
-    put_node(n, out);
+    metrics_put_node(n, out);
     mk_series_head(out, "build_info", "gauge", "Always 1; the label names the build that runs.");
-    put_one(out, "build_info", "build", mk_str_of(mk_build_id(build)), 1);
-    put_net(n, out);
-    put_syncs(n, out);
-    put_issuers(n, out);
-    put_components(n, out);
-    put_streams(n, out);
-    put_stream_refusals(n, out);
-    put_consumers(n, out);
-    put_bonds(n, out);
-    put_tickets(n, out);
+    metrics_put_one(out, "build_info", "build", mk_str_of(mk_build_id(build)), 1);
+    metrics_put_net(n, out);
+    metrics_put_syncs(n, out);
+    metrics_put_issuers(n, out);
+    metrics_put_components(n, out);
+    metrics_put_streams(n, out);
+    metrics_put_stream_refusals(n, out);
+    metrics_put_consumers(n, out);
+    metrics_put_bonds(n, out);
+    metrics_put_tickets(n, out);
 }

@@ -57,8 +57,8 @@ static void mirror_rebind(struct mk_bond_part *p)
                                       : mk_strerror(rv));
 }
 
-static void describe(struct mk_mirror *m, const struct mk_component_options *o,
-                     struct mk_reference *ret)
+static void mirror_describe(struct mk_mirror *m, const struct mk_component_options *o,
+                            struct mk_reference *ret)
 {
     m->label = mk_arena_str(&m->arena, o->label);
     m->stable_id = o->stable_id;
@@ -100,7 +100,7 @@ int mk_mirror_open(struct mk_node *n, const struct mk_component_options *o, stru
 
     m->of = n;
     m->machine = o->machine;
-    describe(m, o, &ref);
+    mirror_describe(m, o, &ref);
     rv = mk_bond_open(n->network, &m->bond, &ref, reterr);
     if (rv != 0) {
         mk_arena_done(&m->arena);

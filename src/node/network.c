@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void links_up(struct mk_net_watch *w, struct mk_link *l)
+static void network_links_up(struct mk_net_watch *w, struct mk_link *l)
 {
     struct mk_network *n = mk_container_of(w, struct mk_network, links);
 
@@ -16,8 +16,8 @@ static void links_up(struct mk_net_watch *w, struct mk_link *l)
     mk_list_each(p, &n->bonds) mk_bond_advance(mk_container_of(p, struct mk_bond, node));
 }
 
-static void links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
-                       const char *detail)
+static void network_links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
+                               const char *detail)
 {
     struct mk_network *n = mk_container_of(w, struct mk_network, links);
 
@@ -27,7 +27,7 @@ static void links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsig
     mk_list_each(p, &n->bonds) mk_bond_advance(mk_container_of(p, struct mk_bond, node));
 }
 
-static void records_changed(struct mk_discovery_watch *w)
+static void network_records_changed(struct mk_discovery_watch *w)
 {
     struct mk_network *n = mk_container_of(w, struct mk_network, records);
 
@@ -41,7 +41,7 @@ static void records_changed(struct mk_discovery_watch *w)
 }
 
 /* Signs and spreads the entry anew. */
-static void offer(struct mk_streams *s)
+static void network_offer(struct mk_streams *s)
 {
     struct mk_network *n = mk_container_of(s, struct mk_network, streams);
     size_t n_producers = 0;
@@ -57,7 +57,7 @@ static void offer(struct mk_streams *s)
     mk_free(ids);
 }
 
-static struct mk_id *copy_ids(const struct mk_id *ids, size_t n)
+static struct mk_id *network_copy_ids(const struct mk_id *ids, size_t n)
 {
     return n > 0 ? mk_memdup(ids, n * sizeof *ids) : NULL;
 }
@@ -67,15 +67,15 @@ void mk_network_offer(struct mk_network *n, const struct mk_id *surfaces, size_t
 {
     mk_free(n->surfaces);
     mk_free(n->deployments);
-    n->surfaces = copy_ids(surfaces, n_surfaces);
-    n->deployments = copy_ids(deployments, n_deployments);
+    n->surfaces = network_copy_ids(surfaces, n_surfaces);
+    n->deployments = network_copy_ids(deployments, n_deployments);
     n->n_surfaces = n_surfaces;
     n->n_deployments = n_deployments;
-    offer(&n->streams);
+    network_offer(&n->streams);
 }
 
 /* A quote was judged, or counts no longer. */
-static void evidence_changed(struct mk_witness_watch *w, const struct mk_peer *peer)
+static void network_evidence_changed(struct mk_witness_watch *w, const struct mk_peer *peer)
 {
     struct mk_network *n = mk_container_of(w, struct mk_network, evidence);
 
@@ -83,8 +83,8 @@ static void evidence_changed(struct mk_witness_watch *w, const struct mk_peer *p
     mk_streams_rejudge(&n->streams);
 }
 
-static int open_witness(struct mk_network *n, const struct mk_witness_options *o,
-                        struct mk_fault *reterr)
+static int network_open_witness(struct mk_network *n, const struct mk_witness_options *o,
+                                struct mk_fault *reterr)
 {
     int rv;
 
@@ -93,13 +93,13 @@ static int open_witness(struct mk_network *n, const struct mk_witness_options *o
     rv = mk_witness_open(n->env, n->net, &n->witness, o, reterr);
     if (rv != 0)
         return rv;
-    n->evidence.changed = evidence_changed;
+    n->evidence.changed = network_evidence_changed;
     mk_witness_watch(n->witness, &n->evidence);
     n->streams.attestation = mk_witness_attestation(n->witness);
     return 0;
 }
 
-static void take_key(struct mk_network *n, const struct mk_key *key)
+static void network_take_key(struct mk_network *n, const struct mk_key *key)
 {
     uint8_t seed[32];
 
@@ -112,8 +112,8 @@ static void take_key(struct mk_network *n, const struct mk_key *key)
     mk_wipe(seed, sizeof seed);
 }
 
-static int open_discovery(struct mk_network *n, const struct mk_network_options *o,
-                          struct mk_fault *reterr)
+static int network_open_discovery(struct mk_network *n, const struct mk_network_options *o,
+                                  struct mk_fault *reterr)
 {
     const char *address = o->advertise != NULL ? o->advertise : o->listen;
     char with_port[MK_HOST_PORT_MAX];
@@ -166,7 +166,7 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     n->env = e;
     n->universe = o->universe != NULL ? *o->universe : MK_UNIVERSE;
     mk_list_init(&n->bonds);
-    take_key(n, o->key);
+    network_take_key(n, o->key);
     n->issuers = mk_issuer_book_new();
     mk_network_keep_tickets(n, o->tickets, o->n_tickets);
 
@@ -188,7 +188,7 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
             goto err_net;
         }
     }
-    rv = open_discovery(n, o, reterr);
+    rv = network_open_discovery(n, o, reterr);
     if (rv != 0)
         goto err_net;
     for (size_t i = 0; i < o->n_hints; i++) {
@@ -198,15 +198,15 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     }
     rv = mk_streams_open(&n->streams, e, n->net, n->discovery, n->wallet.v, n->wallet.n);
     MK_ASSERT(rv == 0); /* nobody else serves it */
-    n->streams.changed = offer;
+    n->streams.changed = network_offer;
     n->standings = mk_standings_new();
     n->streams.standing = mk_standings_standing(n->standings);
-    rv = open_witness(n, o->witness, reterr);
+    rv = network_open_witness(n, o->witness, reterr);
     if (rv != 0)
         goto err_streams;
-    n->links = (struct mk_net_watch){.up = links_up, .down = links_down};
+    n->links = (struct mk_net_watch){.up = network_links_up, .down = network_links_down};
     mk_net_watch(n->net, &n->links);
-    n->records = (struct mk_discovery_watch){.changed = records_changed};
+    n->records = (struct mk_discovery_watch){.changed = network_records_changed};
     mk_discovery_watch(n->discovery, &n->records);
     mk_network_lists_recall(n);
     rv = mk_network_renewals_serve(n);

@@ -7,7 +7,7 @@
 #include "base/signal.h"
 #include "discovery/discovery.h"
 #include "env/env.h"
-#include "group/client.h"
+#include "reader/client.h"
 #include "net/net.h"
 #include "streams/streams.h"
 #include "witness/witness.h"

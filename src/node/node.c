@@ -45,7 +45,7 @@ void mk_node_component_failed(struct mk_node *n, const char *why)
 }
 
 /** Revoked tickets end bonds that run: each group judges everybody again. */
-static void records_changed(struct mk_discovery_watch *w)
+static void node_records_changed(struct mk_discovery_watch *w)
 {
     struct mk_node *n = mk_container_of(w, struct mk_node, records);
     uint64_t changes = mk_issuer_book_changes(n->network->issuers);
@@ -66,7 +66,7 @@ static void records_changed(struct mk_discovery_watch *w)
     }
 }
 
-static void offer(struct mk_task *t);
+static void node_offer(struct mk_task *t);
 
 int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_options *o,
                  struct mk_fault *reterr)
@@ -99,7 +99,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     n->log_arg = o->log_arg;
     n->failed = o->failed;
     n->failed_arg = o->failed_arg;
-    n->offer.cb = offer;
+    n->offer.cb = node_offer;
     mk_list_init(&n->hosts);
     mk_list_init(&n->mirrors);
     mk_list_init(&n->driven);
@@ -117,7 +117,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     MK_ASSERT(rv == 0); /* nobody else serves it */
     rv = mk_operate_serve(n);
     MK_ASSERT(rv == 0);
-    n->records.changed = records_changed;
+    n->records.changed = node_records_changed;
     mk_discovery_watch(n->network->discovery, &n->records);
     rv = o->http != NULL ? mk_node_http_open(n, o->http, reterr) : 0;
     if (rv != 0) {
@@ -181,7 +181,7 @@ uint16_t mk_node_port(const struct mk_node *n)
     return mk_network_port(n->network);
 }
 
-static void offer(struct mk_task *t)
+static void node_offer(struct mk_task *t)
 {
     struct mk_node *n = mk_container_of(t, struct mk_node, offer);
     struct mk_id *deployments = mk_alloc((n->n_hosts + 1) * sizeof *deployments), *surfaces;
@@ -212,7 +212,7 @@ void mk_node_offer(struct mk_node *n)
     mk_later(n->env, &n->offer);
 }
 
-static int must_have(const struct mk_component_options *o, struct mk_fault *reterr)
+static int node_must_have(const struct mk_component_options *o, struct mk_fault *reterr)
 {
     const char *field = o->roster == NULL    ? "roster"
                         : o->machine == NULL ? "machine"
@@ -232,7 +232,7 @@ int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct 
 
     if (n->n_hosts >= MK_COMPONENTS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "a node runs at most %u components", MK_COMPONENTS_MAX);
-    rv = must_have(o, reterr);
+    rv = node_must_have(o, reterr);
     if (rv == 0)
         rv = mk_driver_check(o, reterr);
     if (rv != 0)

@@ -4,28 +4,29 @@
  * carries its own authority (the signatures in the proposal); another leader, or a check, is given
  * to whom the group obeys: the operator that the Founding names, and its members, as the link
  * proves them. */
-#include "group/state.h"
-#include "group/retirement.h"
+#include "state/state.h"
+#include "state/retirement.h"
 #include "node/node.h"
 
 #include <stdio.h>
 
-static void conv_message(struct mk_conv *c, struct mk_bytes m)
+static void operate_on_message(struct mk_conv *c, struct mk_bytes m)
 {
     (void)m; /* the question was the opening */
     mk_conv_close(c, MK_CLOSE_MALFORMED, "operate takes no further messages");
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void operate_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     (void)c;
     (void)close;
     (void)detail;
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = conv_message, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = operate_on_message,
+                                            .closed = operate_on_closed};
 
-static struct mk_host *host_of(struct mk_node *n, const struct mk_id *deployment)
+static struct mk_host *operate_host_of(struct mk_node *n, const struct mk_id *deployment)
 {
     mk_list_each(p, &n->hosts)
     {
@@ -37,8 +38,8 @@ static struct mk_host *host_of(struct mk_node *n, const struct mk_id *deployment
     return NULL;
 }
 
-static int transfer(struct mk_host *h, struct mk_conv *c, const struct mk_opt_peer *to,
-                    struct mk_fault *fault)
+static int operate_transfer(struct mk_host *h, struct mk_conv *c, const struct mk_opt_peer *to,
+                            struct mk_fault *fault)
 {
     int rv;
 
@@ -68,7 +69,7 @@ static int operate_recover(struct mk_host *h, struct mk_conv *c, struct mk_fault
     return rv;
 }
 
-static const struct mk_id *deployment_of(const struct mk_operate *o)
+static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
 {
     switch ((enum mk_operate_tag)o->tag) {
     case mk_operate_Propose:
@@ -85,10 +86,10 @@ static const struct mk_id *deployment_of(const struct mk_operate *o)
     return &MK_ZERO_ID;
 }
 
-static int operate(struct mk_node *n, struct mk_conv *c, const struct mk_operate *o,
-                   struct mk_fault *fault)
+static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct mk_operate *o,
+                            struct mk_fault *fault)
 {
-    struct mk_host *h = host_of(n, deployment_of(o));
+    struct mk_host *h = operate_host_of(n, operate_deployment_of(o));
 
     if (h == NULL)
         return mk_fault(fault, MK_ENOTFOUND, "that deployment is not run here");
@@ -98,7 +99,7 @@ static int operate(struct mk_node *n, struct mk_conv *c, const struct mk_operate
             mk_host_dial_roster(h, &o->u.propose.proposal.roster);
         return mk_group_propose(h->group, &o->u.propose.proposal, fault);
     case mk_operate_Transfer:
-        return transfer(h, c, &o->u.transfer.to, fault);
+        return operate_transfer(h, c, &o->u.transfer.to, fault);
     case mk_operate_Retire:
         return mk_group_retire(h->group, &o->u.retire.retire, fault);
     case mk_operate_Check:
@@ -128,7 +129,7 @@ static unsigned operate_accept(struct mk_service *s, struct mk_conv *c, struct m
         snprintf(detail, MK_REASON_MAX, "first message: %.200s", fault.text);
         close = MK_CLOSE_MALFORMED;
     } else {
-        rv = operate(n, c, &o, &fault);
+        rv = operate_dispatch(n, c, &o, &fault);
         mk_outcome_plain(&answer, rv, rv == 0 ? "" : fault.text);
         if (mk_conv_send(c, mk_buf_bytes(&answer)) != 0)
             close = MK_CLOSE_TOO_LONG;

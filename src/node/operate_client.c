@@ -1,5 +1,6 @@
 /* operate_client.c - asking a committee for another roster or leader, or to retire. */
-#include "group/state.h"
+#include "group/wire.h"
+#include "state/state.h"
 #include "node/network.h"
 #include <mosaik/node.h>
 
@@ -12,7 +13,7 @@ struct question {
     struct mk_conv *conv;
 };
 
-static void answer_message(struct mk_conv *c, struct mk_bytes m)
+static void operate_answer_message(struct mk_conv *c, struct mk_bytes m)
 {
     struct question *q = c->owner;
     struct mk_arena arena = {0};
@@ -28,7 +29,7 @@ static void answer_message(struct mk_conv *c, struct mk_bytes m)
     mk_arena_done(&arena);
 }
 
-static void answer_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void operate_answer_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct question *q = c->owner;
 
@@ -40,24 +41,25 @@ static void answer_closed(struct mk_conv *c, unsigned close, const char *detail)
                               detail[0] != '\0' ? ": " : "", detail);
 }
 
-static const struct mk_conv_cbs answer_cbs = {.message = answer_message, .closed = answer_closed};
+static const struct mk_conv_cbs answer_cbs = {.message = operate_answer_message,
+                                              .closed = operate_answer_closed};
 
-static bool linked(void *arg)
+static bool operate_linked(void *arg)
 {
     const struct question *q = arg;
 
     return mk_net_link(q->network->net, &q->peer) != NULL;
 }
 
-static int ask(struct question *q, struct mk_bytes first, uint32_t timeout_ms,
-               struct mk_fault *reterr)
+static int operate_ask(struct question *q, struct mk_bytes first, uint32_t timeout_ms,
+                       struct mk_fault *reterr)
 {
     struct mk_env *e = q->network->env;
     char detail[MK_REASON_MAX];
     unsigned close;
     int rv;
 
-    if (!mk_loop_run_until(e, linked, q, timeout_ms)) {
+    if (!mk_loop_run_until(e, operate_linked, q, timeout_ms)) {
         mk_discovery_diagnose(q->network->discovery, &q->peer, &close, detail);
         return mk_fault(reterr, MK_EUNREACHABLE, "%s%s%s", mk_close_text(close),
                         detail[0] != '\0' ? ": " : "", detail);
@@ -75,8 +77,8 @@ static int ask(struct question *q, struct mk_bytes first, uint32_t timeout_ms,
     return rv != 0 ? rv : q->wait.status;
 }
 
-static int operate(struct mk_network *n, struct mk_str address, const struct mk_operate *o,
-                   uint32_t timeout_ms, struct mk_fault *reterr)
+static int operate_request(struct mk_network *n, struct mk_str address, const struct mk_operate *o,
+                           uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct question q = {.network = n};
     char host_port[MK_HOST_PORT_MAX];
@@ -87,8 +89,8 @@ static int operate(struct mk_network *n, struct mk_str address, const struct mk_
         return rv;
     mk_encode(&first, &mk_operate_type, o);
     mk_discovery_want(n->discovery, &q.peer, host_port);
-    rv = ask(&q, mk_buf_bytes(&first), timeout_ms, reterr);
-    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Retire && linked(&q) &&
+    rv = operate_ask(&q, mk_buf_bytes(&first), timeout_ms, reterr);
+    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Retire && operate_linked(&q) &&
         mk_link_protocols(mk_net_link(n->net, &q.peer)).newest < MK_PROTOCOL_RETIRE)
         rv = mk_fault(
             reterr, MK_ENOTSUP,
@@ -100,8 +102,8 @@ static int operate(struct mk_network *n, struct mk_str address, const struct mk_
 }
 
 /** Keeps v sorted by peer; a peer that signs twice counts once. Returns the new count. */
-static size_t signers_insert(struct mk_peer_signature *v, size_t n,
-                             const struct mk_peer_signature *s)
+static size_t operate_signers_insert(struct mk_peer_signature *v, size_t n,
+                                     const struct mk_peer_signature *s)
 {
     size_t at = n;
 
@@ -115,9 +117,9 @@ static size_t signers_insert(struct mk_peer_signature *v, size_t n,
 }
 
 /* What was made elsewhere is verified here, where it can be told whose is wrong. */
-static int signers_gather(const struct mk_signers *by, struct mk_peer_signatures *ret,
-                          struct mk_peer_signature v[MK_ROSTER_MAX], struct mk_bytes message,
-                          struct mk_fault *reterr)
+static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_signatures *ret,
+                                  struct mk_peer_signature v[MK_ROSTER_MAX],
+                                  struct mk_bytes message, struct mk_fault *reterr)
 {
     char hex[MK_ID_HEX];
     size_t n = 0;
@@ -129,13 +131,13 @@ static int signers_gather(const struct mk_signers *by, struct mk_peer_signatures
             return mk_fault(reterr, MK_ESIGNATURE,
                             "the signature of %.16s is of another message, or by another key",
                             mk_peer_hex(&by->made[i].peer, hex));
-        n = signers_insert(v, n, &by->made[i]);
+        n = operate_signers_insert(v, n, &by->made[i]);
     }
     for (size_t i = 0; i < by->n_keys; i++) {
         struct mk_peer_signature s = {.peer = by->keys[i].peer};
 
         mk_sign(&by->keys[i], message, &s.signature);
-        n = signers_insert(v, n, &s);
+        n = operate_signers_insert(v, n, &s);
     }
     *ret = (struct mk_peer_signatures){v, n};
     return 0;
@@ -150,9 +152,10 @@ int mk_node_propose_by(struct mk_network *n, struct mk_str address, const struct
     int rv;
 
     mk_proposal_message(&message, next);
-    rv = signers_gather(by, &o.u.propose.proposal.signatures, v, mk_buf_bytes(&message), reterr);
+    rv = operate_signers_gather(by, &o.u.propose.proposal.signatures, v, mk_buf_bytes(&message),
+                                reterr);
     mk_buf_done(&message);
-    return rv != 0 ? rv : operate(n, address, &o, timeout_ms, reterr);
+    return rv != 0 ? rv : operate_request(n, address, &o, timeout_ms, reterr);
 }
 
 int mk_node_propose(struct mk_network *n, struct mk_str address, const struct mk_roster *next,
@@ -173,7 +176,7 @@ static int operate_until_retired(struct mk_network *n, struct mk_str address,
     struct mk_wait never = {0};
 
     do {
-        int rv = operate(n, address, o, (uint32_t)((end - now) / MK_MS), reterr);
+        int rv = operate_request(n, address, o, (uint32_t)((end - now) / MK_MS), reterr);
 
         if (rv != 0)
             return rv == MK_EEXISTS ? 0 : rv;
@@ -196,7 +199,8 @@ int mk_node_retire(struct mk_network *n, struct mk_str address, const struct mk_
     if (rv != 0)
         return rv;
     mk_retire_message(&message, deployment, m);
-    rv = signers_gather(by, &o.u.retire.retire.signatures, v, mk_buf_bytes(&message), reterr);
+    rv = operate_signers_gather(by, &o.u.retire.retire.signatures, v, mk_buf_bytes(&message),
+                                reterr);
     mk_buf_done(&message);
     return rv != 0 ? rv : operate_until_retired(n, address, &o, timeout_ms, reterr);
 }
@@ -209,7 +213,7 @@ int mk_node_transfer(struct mk_network *n, struct mk_str address, const struct m
     o.u.transfer.deployment = *deployment;
     if (to != NULL)
         o.u.transfer.to = (struct mk_opt_peer){.some = true, .v = *to};
-    return operate(n, address, &o, timeout_ms, reterr);
+    return operate_request(n, address, &o, timeout_ms, reterr);
 }
 
 int mk_node_check(struct mk_network *n, struct mk_str address, const struct mk_id *deployment,
@@ -219,7 +223,7 @@ int mk_node_check(struct mk_network *n, struct mk_str address, const struct mk_i
 
     o.u.check.deployment = *deployment;
     o.u.check.nonce = nonce;
-    return operate(n, address, &o, timeout_ms, reterr);
+    return operate_request(n, address, &o, timeout_ms, reterr);
 }
 
 int mk_node_recover(struct mk_network *n, struct mk_str address, const struct mk_id *deployment,
@@ -227,5 +231,5 @@ int mk_node_recover(struct mk_network *n, struct mk_str address, const struct mk
 {
     struct mk_operate o = {.tag = mk_operate_Recover, .u.recover = *deployment};
 
-    return operate(n, address, &o, timeout_ms, reterr);
+    return operate_request(n, address, &o, timeout_ms, reterr);
 }

@@ -45,7 +45,7 @@ struct syncing {
     struct mk_discovery_sync sync;
 };
 
-static void synced_cb(struct mk_discovery_sync *s, int status, const struct mk_fault *fault)
+static void peers_synced_cb(struct mk_discovery_sync *s, int status, const struct mk_fault *fault)
 {
     struct syncing *q = mk_container_of(s, struct syncing, sync);
 
@@ -57,7 +57,7 @@ static void synced_cb(struct mk_discovery_sync *s, int status, const struct mk_f
 int mk_network_sync_wait(struct mk_network *n, struct mk_str peer, uint32_t timeout_ms,
                          struct mk_fault *reterr)
 {
-    struct syncing q = {.sync = {.cb = synced_cb}};
+    struct syncing q = {.sync = {.cb = peers_synced_cb}};
     char address[MK_HOST_PORT_MAX], detail[MK_REASON_MAX];
     struct mk_peer who;
     unsigned close;
@@ -94,8 +94,8 @@ void mk_network_why_not(struct mk_network *n, const struct mk_peer *peer, char r
 
 /* --- the rule by tags ----------------------------------------------------------------------- */
 
-static bool tag_rule_admits(struct mk_stream_rule *rule, const struct mk_bearer *b, uint32_t rtt_us,
-                            char reason[256])
+static bool peers_tag_rule_admits(struct mk_stream_rule *rule, const struct mk_bearer *b,
+                                  uint32_t rtt_us, char reason[256])
 {
     const struct mk_tag_rule *r = mk_container_of(rule, struct mk_tag_rule, rule);
     struct mk_peer_entry entry;
@@ -121,6 +121,8 @@ static bool tag_rule_admits(struct mk_stream_rule *rule, const struct mk_bearer 
 void mk_tag_rule_init(struct mk_tag_rule *r, struct mk_network *n, const struct mk_str *words,
                       size_t n_words)
 {
-    *r = (struct mk_tag_rule){
-        .rule = {.admits = tag_rule_admits}, .network = n, .words = words, .n_words = n_words};
+    *r = (struct mk_tag_rule){.rule = {.admits = peers_tag_rule_admits},
+                              .network = n,
+                              .words = words,
+                              .n_words = n_words};
 }

@@ -6,7 +6,7 @@
  * stands, the deployment is run there, whoever is admitted to it. A member that does not run it
  * refuses the first by name, and the next one is asked. When all that are linked said so, the bond
  * is not ready, and they are asked again every second: the component may be on its way. */
-#include "group/client_int.h"
+#include "reader/client_int.h"
 #include "node/network.h"
 
 #include <stdio.h>
@@ -14,14 +14,14 @@
 #define AGAIN_MS 1000u
 #define NOBODYS "any?" /* no service has this name */
 
-static void ask_next(struct mk_bond *b);
+static void probe_ask_next(struct mk_bond *b);
 
-static void no_message(struct mk_conv *c, struct mk_bytes m)
+static void probe_no_message(struct mk_conv *c, struct mk_bytes m)
 {
     mk_conv_consumed(c, m.n);
 }
 
-static void ended(struct mk_bond *b, bool elsewhere)
+static void probe_ended(struct mk_bond *b, bool elsewhere)
 {
     struct mk_bond_probe *p = &b->probe;
     bool news = elsewhere && !p->elsewhere;
@@ -36,7 +36,7 @@ static void ended(struct mk_bond *b, bool elsewhere)
     mk_bond_advance(b);
 }
 
-static void greeting_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void probe_greeting_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct mk_bond_probe *p = c->owner;
 
@@ -45,7 +45,7 @@ static void greeting_closed(struct mk_conv *c, unsigned close, const char *detai
     snprintf(p->detail, sizeof p->detail, "%s", detail != NULL ? detail : "");
 }
 
-static void behind_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void probe_behind_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct mk_bond_probe *p = c->owner;
     struct mk_bond *b = mk_container_of(p, struct mk_bond, probe);
@@ -54,19 +54,21 @@ static void behind_closed(struct mk_conv *c, unsigned close, const char *detail)
     (void)detail;
     p->behind = NULL;
     if (p->greeting == NULL && p->close == MK_CLOSE_OTHER_DEPLOYMENT) {
-        ask_next(b);
+        probe_ask_next(b);
         return;
     }
     if (p->greeting != NULL)
         mk_conv_close(p->greeting, MK_CLOSE_NONE, NULL);
     p->greeting = NULL;
-    ended(b, /* elsewhere= */ false);
+    probe_ended(b, /* elsewhere= */ false);
 }
 
-static int greet(struct mk_bond *b, struct mk_link *link)
+static int probe_greet(struct mk_bond *b, struct mk_link *link)
 {
-    static const struct mk_conv_cbs greeting = {.message = no_message, .closed = greeting_closed};
-    static const struct mk_conv_cbs behind = {.message = no_message, .closed = behind_closed};
+    static const struct mk_conv_cbs greeting = {.message = probe_no_message,
+                                                .closed = probe_greeting_closed};
+    static const struct mk_conv_cbs behind = {.message = probe_no_message,
+                                              .closed = probe_behind_closed};
     struct mk_bond_probe *p = &b->probe;
     struct mk_exec_hello hello = {.deployment = b->component.deployment,
                                   .stable_id = b->component.stable_id,
@@ -86,7 +88,7 @@ static int greet(struct mk_bond *b, struct mk_link *link)
 }
 
 /* The next member that is linked; behind the last, all that were asked run something else. */
-static void ask_next(struct mk_bond *b)
+static void probe_ask_next(struct mk_bond *b)
 {
     struct mk_bond_probe *p = &b->probe;
 
@@ -95,13 +97,13 @@ static void ask_next(struct mk_bond *b)
 
         if (link == NULL)
             continue;
-        if (greet(b, link) == 0)
+        if (probe_greet(b, link) == 0)
             return;
         mk_bond_probe_end(b); /* the link is full, or going: nothing is known */
-        ended(b, /* elsewhere= */ false);
+        probe_ended(b, /* elsewhere= */ false);
         return;
     }
-    ended(b, /* elsewhere= */ p->close == MK_CLOSE_OTHER_DEPLOYMENT);
+    probe_ended(b, /* elsewhere= */ p->close == MK_CLOSE_OTHER_DEPLOYMENT);
 }
 
 void mk_bond_probe_begin(struct mk_bond *b)
@@ -118,10 +120,10 @@ void mk_bond_probe_begin(struct mk_bond *b)
     p->asking = true;
     p->next = 0;
     p->close = MK_CLOSE_NONE;
-    ask_next(b);
+    probe_ask_next(b);
 }
 
-static void again_cb(struct mk_timer *t)
+static void probe_again_cb(struct mk_timer *t)
 {
     mk_bond_probe_begin(
         mk_container_of(mk_container_of(t, struct mk_bond_probe, again), struct mk_bond, probe));
@@ -129,7 +131,7 @@ static void again_cb(struct mk_timer *t)
 
 void mk_bond_probe_init(struct mk_bond *b)
 {
-    b->probe.again.cb = again_cb;
+    b->probe.again.cb = probe_again_cb;
 }
 
 void mk_bond_probe_end(struct mk_bond *b)

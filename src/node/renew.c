@@ -22,20 +22,21 @@
 
 /* --- told by others ------------------------------------------------------------------------ */
 
-static void conv_message(struct mk_conv *c, struct mk_bytes m)
+static void renewal_on_message(struct mk_conv *c, struct mk_bytes m)
 {
     (void)m; /* the opening said it */
     mk_conv_close(c, MK_CLOSE_MALFORMED, "tickets takes no messages");
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void renewal_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     (void)c;
     (void)close;
     (void)detail;
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = conv_message, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = renewal_on_message,
+                                            .closed = renewal_on_closed};
 
 #define EVERY_NS (1000 * MK_MS)
 
@@ -48,8 +49,8 @@ struct renewal {
 };
 
 /** Judges by them what the peer holds here. */
-static int retake(struct mk_network *n, const struct mk_peer *peer, struct mk_bytes bytes,
-                  struct mk_fault *fault)
+static int renewal_retake(struct mk_network *n, const struct mk_peer *peer, struct mk_bytes bytes,
+                          struct mk_fault *fault)
 {
     struct mk_arena arena = {0};
     struct mk_wire_tickets tickets;
@@ -73,7 +74,7 @@ static void renewal_free(struct renewal *r)
     mk_free(r);
 }
 
-static void arm(struct mk_network *n)
+static void renewal_arm(struct mk_network *n)
 {
     if (!mk_list_empty(&n->renewed))
         mk_timer_start(n->env, &n->renewing,
@@ -82,7 +83,7 @@ static void arm(struct mk_network *n)
 }
 
 /** The second of the first ones has passed: what waits is judged, the others are forgotten. */
-static void renewing_cb(struct mk_timer *t)
+static void renewal_timer_cb(struct mk_timer *t)
 {
     struct mk_network *n = mk_container_of(t, struct mk_network, renewing);
     uint64_t now = mk_now(n->env);
@@ -96,13 +97,13 @@ static void renewing_cb(struct mk_timer *t)
             renewal_free(r);
             continue;
         }
-        retake(n, &r->peer, mk_buf_bytes(&r->waits), NULL);
+        renewal_retake(n, &r->peer, mk_buf_bytes(&r->waits), NULL);
         mk_buf_done(&r->waits);
         r->judged_ns = now;
         mk_list_del(&r->node);
         mk_list_add_tail(&n->renewed, &r->node);
     }
-    arm(n);
+    renewal_arm(n);
 }
 
 static struct renewal *renewal_of(struct mk_network *n, const struct mk_peer *peer)
@@ -117,8 +118,8 @@ static struct renewal *renewal_of(struct mk_network *n, const struct mk_peer *pe
     return NULL;
 }
 
-static unsigned tickets_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                               char detail[MK_REASON_MAX])
+static unsigned renewal_tickets_accept(struct mk_service *s, struct mk_conv *c,
+                                       struct mk_bytes first, char detail[MK_REASON_MAX])
 {
     struct mk_network *n = mk_container_of(s, struct mk_network, renewals);
     const struct mk_peer *peer = mk_link_peer(c->link);
@@ -128,7 +129,7 @@ static unsigned tickets_accept(struct mk_service *s, struct mk_conv *c, struct m
     if (r != NULL && first.n <= WAITS_MAX) {
         mk_buf_clear(&r->waits);
         mk_buf_put(&r->waits, first.p, first.n);
-    } else if (r != NULL || retake(n, peer, first, &fault) != 0) {
+    } else if (r != NULL || renewal_retake(n, peer, first, &fault) != 0) {
         snprintf(detail, MK_REASON_MAX, "%.200s", r != NULL ? "too long" : fault.text);
         return MK_CLOSE_MALFORMED;
     } else {
@@ -136,7 +137,7 @@ static unsigned tickets_accept(struct mk_service *s, struct mk_conv *c, struct m
         r->peer = *peer;
         r->judged_ns = mk_now(n->env);
         mk_list_add_tail(&n->renewed, &r->node);
-        arm(n);
+        renewal_arm(n);
     }
     c->cbs = &conv_cbs;
     return 0;
@@ -145,8 +146,8 @@ static unsigned tickets_accept(struct mk_service *s, struct mk_conv *c, struct m
 int mk_network_renewals_serve(struct mk_network *n)
 {
     mk_list_init(&n->renewed);
-    n->renewing.cb = renewing_cb;
-    n->renewals = (struct mk_service){.proto = "tickets", .accept = tickets_accept};
+    n->renewing.cb = renewal_timer_cb;
+    n->renewals = (struct mk_service){.proto = "tickets", .accept = renewal_tickets_accept};
     return mk_net_serve(n->net, &n->renewals);
 }
 
@@ -173,8 +174,8 @@ void mk_network_keep_tickets(struct mk_network *n, const struct mk_bytes *ticket
 }
 
 /* One of an issuer that names another peer would be refused wherever it is shown. */
-static int check_bearer(const struct mk_network *n, const struct mk_bytes *tickets,
-                        size_t n_tickets, struct mk_fault *reterr)
+static int renewal_check_bearer(const struct mk_network *n, const struct mk_bytes *tickets,
+                                size_t n_tickets, struct mk_fault *reterr)
 {
     const struct mk_peer *self = mk_network_peer(n);
 
@@ -190,7 +191,7 @@ static int check_bearer(const struct mk_network *n, const struct mk_bytes *ticke
     return 0;
 }
 
-static int check(const struct mk_bytes *tickets, size_t n_tickets, struct mk_fault *reterr)
+static int renewal_check(const struct mk_bytes *tickets, size_t n_tickets, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     int rv = 0;
@@ -210,7 +211,7 @@ static int check(const struct mk_bytes *tickets, size_t n_tickets, struct mk_fau
     return rv;
 }
 
-static void announce(struct mk_network *n)
+static void renewal_announce(struct mk_network *n)
 {
     struct mk_wire_tickets shown = {n->wallet.v, n->wallet.n};
     struct mk_buf first = {0};
@@ -228,10 +229,10 @@ static void announce(struct mk_network *n)
 int mk_network_renew(struct mk_network *n, const struct mk_bytes *tickets, size_t n_tickets,
                      struct mk_fault *reterr)
 {
-    int rv = check(tickets, n_tickets, reterr);
+    int rv = renewal_check(tickets, n_tickets, reterr);
 
     if (rv == 0)
-        rv = check_bearer(n, tickets, n_tickets, reterr);
+        rv = renewal_check_bearer(n, tickets, n_tickets, reterr);
     if (rv != 0)
         return rv;
     mk_network_keep_tickets(n, tickets, n_tickets);
@@ -239,6 +240,6 @@ int mk_network_renew(struct mk_network *n, const struct mk_bytes *tickets, size_
     if (mk_discovery_show(n->discovery, n->wallet.v, n->wallet.n) != 0)
         mk_discovery_show(n->discovery, NULL, 0);
     mk_streams_renewed(&n->streams, n->wallet.v, n->wallet.n);
-    announce(n);
+    renewal_announce(n);
     return 0;
 }

@@ -1,7 +1,7 @@
 /* replay.c - see replay.h: a read-only store, a state, nothing else.
  *
  * Entries are committed or will be replaced; whatever is stored is applied in order. */
-#include "group/image.h"
+#include "state/image.h"
 #include "group/written.h"
 #include "base/assert.h"
 #include "consensus/consensus.h"
@@ -34,13 +34,13 @@ struct mk_replay {
     struct mk_fault *reterr;
 };
 
-static int fill(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
+static int replay_fill(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
 {
     return mk_filling_put(arg, chunk, reterr);
 }
 
 /** Notes the commits of every surface that were not noted yet. */
-static void note_made(struct mk_replay *r)
+static void replay_note_made(struct mk_replay *r)
 {
     const struct mk_surfaces *s = mk_state_surfaces(r->state);
 
@@ -63,7 +63,7 @@ static void note_made(struct mk_replay *r)
     }
 }
 
-static void note_cites(struct mk_replay *r, uint64_t entry, const struct mk_applied *a)
+static void replay_note_cites(struct mk_replay *r, uint64_t entry, const struct mk_applied *a)
 {
     for (unsigned i = 0; i < a->n_cited; i++) {
         struct mk_replay_cite *c;
@@ -79,10 +79,11 @@ static void note_cites(struct mk_replay *r, uint64_t entry, const struct mk_appl
     }
 }
 
-static int begin_with_snapshot(struct mk_replay *r)
+static int replay_begin_with_snapshot(struct mk_replay *r)
 {
     struct mk_filling *f = mk_state_fill(r->state);
-    int rv = mk_snap_each(r->group, r->stored.snapshot_index, MK_SNAP_MAX, fill, f, r->reterr);
+    int rv =
+        mk_snap_each(r->group, r->stored.snapshot_index, MK_SNAP_MAX, replay_fill, f, r->reterr);
 
     r->began = r->stored.snapshot_index;
     if (rv == 0)
@@ -94,7 +95,7 @@ static int begin_with_snapshot(struct mk_replay *r)
     return rv;
 }
 
-static void note_step(struct mk_replay *r, const struct mk_store_entry *e)
+static void replay_note_step(struct mk_replay *r, const struct mk_store_entry *e)
 {
     if (r->n_steps == r->cap_steps) {
         r->cap_steps = r->cap_steps == 0 ? 256 : 2 * r->cap_steps;
@@ -108,7 +109,7 @@ static void note_step(struct mk_replay *r, const struct mk_store_entry *e)
     };
 }
 
-static int apply_entry(void *arg, const struct mk_store_entry *e)
+static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
 {
     struct mk_replay *r = arg;
     struct mk_applied a;
@@ -120,16 +121,16 @@ static int apply_entry(void *arg, const struct mk_store_entry *e)
                         mk_state_index(r->state) + 1);
     if (e->type == MK_ENTRY_COMMAND) {
         mk_state_apply(r->state, e->index, e->bytes, &a);
-        note_made(r);
-        note_cites(r, e->index, &a);
+        replay_note_made(r);
+        replay_note_cites(r, e->index, &a);
     } else {
         mk_state_skip(r->state, e->index);
     }
-    note_step(r, e);
+    replay_note_step(r, e);
     return 0;
 }
 
-static int replay(struct mk_replay *r, struct mk_env *e, const struct mk_replay_options *o)
+static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_replay_options *o)
 {
     struct mk_store_options so = {.read_only = true};
     int rv = mk_store_open(e, &r->store, &so, r->reterr);
@@ -147,10 +148,10 @@ static int replay(struct mk_replay *r, struct mk_env *e, const struct mk_replay_
     rv = mk_written_check(r->group, o->machine->ops, r->reterr);
     if (rv != 0 && rv != MK_ENOTFOUND)
         return rv;
-    rv = r->stored.snapshot_index > 0 ? begin_with_snapshot(r) : 0;
+    rv = r->stored.snapshot_index > 0 ? replay_begin_with_snapshot(r) : 0;
     if (rv == 0)
-        note_made(r);
-    return rv != 0 ? rv : mk_store_each_entry(r->group, apply_entry, r);
+        replay_note_made(r);
+    return rv != 0 ? rv : mk_store_each_entry(r->group, replay_apply_entry, r);
 }
 
 int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_replay_options *o,
@@ -166,7 +167,7 @@ int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_rep
     r->reterr = reterr;
     r->stable_id = o->stable_id;
     r->state = mk_state_new(&so);
-    rv = replay(r, e, o);
+    rv = replay_run(r, e, o);
     if (r->group != NULL)
         mk_store_forget(r->group);
     r->reterr = NULL;

@@ -6,14 +6,14 @@
 #include <jansson.h>
 #include <string.h>
 
-static uint64_t number(const json_t *o, const char *key)
+static uint64_t retention_number(const json_t *o, const char *key)
 {
     json_int_t v = json_integer_value(json_object_get(o, key));
 
     return v < 0 ? 0 : (uint64_t)v;
 }
 
-static const json_t *find_surface(const json_t *status, const struct mk_id *surface)
+static const json_t *retention_find_surface(const json_t *status, const struct mk_id *surface)
 {
     const json_t *c, *s;
     char hex[MK_ID_HEX];
@@ -33,17 +33,18 @@ static const json_t *find_surface(const json_t *status, const struct mk_id *surf
     return NULL;
 }
 
-static bool read_answer(const struct mk_status_answer *a, const struct mk_id *surface,
-                        struct mk_retained *ret)
+static bool retention_read_answer(const struct mk_status_answer *a, const struct mk_id *surface,
+                                  struct mk_retained *ret)
 {
     json_t *o = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
-    const json_t *s = find_surface(o, surface), *r = json_object_get(s, "retention");
+    const json_t *s = retention_find_surface(o, surface), *r = json_object_get(s, "retention");
 
     if (r != NULL) {
         ret->promised =
-            (struct mk_retention){number(r, "commits"), number(r, "ms"), number(r, "bytes")};
-        ret->oldest = number(s, "oldest");
-        ret->index = number(s, "index");
+            (struct mk_retention){retention_number(r, "commits"), retention_number(r, "ms"),
+                                  retention_number(r, "bytes")};
+        ret->oldest = retention_number(s, "oldest");
+        ret->index = retention_number(s, "index");
         ret->cut = json_is_true(json_object_get(r, "cut"));
     }
     json_decref(o);
@@ -69,7 +70,7 @@ int mk_retention_wait(struct mk_bond *b, const struct mk_surface_spec *spec, uin
         struct mk_retained r = {.peer = peers[i]};
 
         answered += answers[i].status == 0;
-        if (answers[i].status == 0 && read_answer(&answers[i], &surface, &r)) {
+        if (answers[i].status == 0 && retention_read_answer(&answers[i], &surface, &r)) {
             size_t at = found++;
 
             for (; at > 0 && ret[at - 1].oldest > r.oldest; at--)

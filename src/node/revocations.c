@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-static void path_of(char out[96], const struct mk_id *root)
+static void revocations_path_of(char out[96], const struct mk_id *root)
 {
     char hex[MK_ID_HEX];
 
@@ -17,7 +17,7 @@ static void path_of(char out[96], const struct mk_id *root)
 }
 
 /** Writes what is not on disk yet. */
-static void keep_lists(struct mk_network *n)
+static void revocations_keep_lists(struct mk_network *n)
 {
     struct mk_issuer_state st;
 
@@ -26,7 +26,7 @@ static void keep_lists(struct mk_network *n)
         struct mk_bytes list;
         char path[96];
 
-        path_of(path, &st.root);
+        revocations_path_of(path, &st.root);
         if (mk_discovery_list(n->discovery, &list, &st.root) == 0 &&
             (mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, &old) != 0 ||
              !mk_bytes_eq(mk_buf_bytes(&old), list)) &&
@@ -43,12 +43,12 @@ void mk_network_lists_changed(struct mk_network *n)
     if (changes == n->lists_seen)
         return;
     n->lists_seen = changes;
-    keep_lists(n);
+    revocations_keep_lists(n);
     mk_streams_rejudge(&n->streams);
 }
 
 /** At the end of the first turn: by then the issuers' rosters are in the book. */
-static void recall_cb(struct mk_task *t)
+static void revocations_recall_cb(struct mk_task *t)
 {
     struct mk_network *n = mk_container_of(t, struct mk_network, recall);
     struct mk_issuer_state st;
@@ -57,7 +57,7 @@ static void recall_cb(struct mk_task *t)
         struct mk_buf list = {0};
         char path[96];
 
-        path_of(path, &st.root);
+        revocations_path_of(path, &st.root);
         if (mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, &list) == 0)
             mk_discovery_revoke(n->discovery, mk_buf_bytes(&list), NULL); /* or it is too old */
         mk_buf_done(&list);
@@ -66,7 +66,7 @@ static void recall_cb(struct mk_task *t)
 
 void mk_network_lists_recall(struct mk_network *n)
 {
-    n->recall.cb = recall_cb;
+    n->recall.cb = revocations_recall_cb;
     mk_later(n->env, &n->recall);
 }
 

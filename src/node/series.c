@@ -56,26 +56,26 @@ void mk_subject_label_id(struct mk_subject *s, const char *name, const uint8_t *
     mk_subject_label(s, name, mk_str_of(hex));
 }
 
-static int subject_compare(const struct mk_subject *a, const struct mk_subject *b)
+static int series_subject_compare(const struct mk_subject *a, const struct mk_subject *b)
 {
     return mk_bytes_cmp(mk_buf_bytes(&a->labels), mk_buf_bytes(&b->labels));
 }
 
 /* Equals stay in the order in which they were added, so `copy` is the same in every scrape. */
-static int subject_order(const void *x, const void *y)
+static int series_subject_order(const void *x, const void *y)
 {
     const struct mk_subject *const *a = x, *const *b = y;
-    int order = subject_compare(*a, *b);
+    int order = series_subject_compare(*a, *b);
 
     return order != 0 ? order : (*a > *b) - (*a < *b);
 }
 
 /** Labels each run of equals by its ids or, where id_label is NULL, by number. */
-static void subjects_split(struct mk_subject **v, size_t n, const char *id_label)
+static void series_subjects_split(struct mk_subject **v, size_t n, const char *id_label)
 {
-    qsort(v, n, sizeof *v, subject_order);
+    qsort(v, n, sizeof *v, series_subject_order);
     for (size_t first = 0, end = 0; first < n; first = end) {
-        while (end < n && subject_compare(v[first], v[end]) == 0)
+        while (end < n && series_subject_compare(v[first], v[end]) == 0)
             end++;
         for (size_t i = first; end - first > 1 && i < end; i++) {
             if (id_label != NULL)
@@ -93,8 +93,8 @@ void mk_subjects_distinguish(struct mk_subjects *s, const char *id_label)
     for (size_t i = 0; i < s->n; i++)
         sorted[i] = &s->v[i];
     if (id_label != NULL)
-        subjects_split(sorted, s->n, id_label);
-    subjects_split(sorted, s->n, NULL);
+        series_subjects_split(sorted, s->n, id_label);
+    series_subjects_split(sorted, s->n, NULL);
     mk_free(sorted);
 }
 

@@ -34,7 +34,7 @@ struct mk_standings {
     unsigned n;
 };
 
-static struct organism *find(struct mk_standings *s, const struct mk_id *stable_id)
+static struct organism *standing_find(struct mk_standings *s, const struct mk_id *stable_id)
 {
     for (unsigned i = 0; i < s->n; i++)
         if (mk_id_eq(&s->v[i].stable_id, stable_id))
@@ -42,7 +42,7 @@ static struct organism *find(struct mk_standings *s, const struct mk_id *stable_
     return NULL;
 }
 
-static void on_ended(struct mk_map *m, int status, const struct mk_fault *fault)
+static void standing_on_ended(struct mk_map *m, int status, const struct mk_fault *fault)
 {
     struct cards *c = mk_map_owner(m);
 
@@ -50,9 +50,9 @@ static void on_ended(struct mk_map *m, int status, const struct mk_fault *fault)
     snprintf(c->why, sizeof c->why, ": %.200s", fault != NULL ? fault->text : mk_strerror(status));
 }
 
-static void follow(struct cards *c, struct mk_bond *bond, enum mk_card kind, uint64_t now)
+static void standing_follow(struct cards *c, struct mk_bond *bond, enum mk_card kind, uint64_t now)
 {
-    static const struct mk_map_cbs cbs = {.ended = on_ended};
+    static const struct mk_map_cbs cbs = {.ended = standing_on_ended};
     const struct mk_surface_spec *spec =
         kind == MK_CARD_SCORE ? &mk_scores_spec : &mk_settlements_spec;
 
@@ -64,11 +64,11 @@ static void follow(struct cards *c, struct mk_bond *bond, enum mk_card kind, uin
     mk_map_open(bond, &c->map, spec, &cbs, c);
 }
 
-static int card(struct mk_standing *base, const struct mk_id *stable_id, enum mk_card kind,
-                const struct mk_peer *peer, struct mk_bytes *ret, struct mk_fault *reterr)
+static int standing_card(struct mk_standing *base, const struct mk_id *stable_id, enum mk_card kind,
+                         const struct mk_peer *peer, struct mk_bytes *ret, struct mk_fault *reterr)
 {
     struct mk_standings *s = mk_container_of(base, struct mk_standings, standing);
-    struct organism *o = find(s, stable_id);
+    struct organism *o = standing_find(s, stable_id);
     struct cards *c;
     char hex[MK_ID_HEX];
 
@@ -76,7 +76,7 @@ static int card(struct mk_standing *base, const struct mk_id *stable_id, enum mk
         return mk_fault(reterr, MK_EREFUSED, "the organism %.16s is none that this node follows",
                         mk_id_hex(stable_id, hex));
     c = &o->cards[kind];
-    follow(c, o->bond, kind, mk_now(o->bond->network->env));
+    standing_follow(c, o->bond, kind, mk_now(o->bond->network->env));
     if (!mk_map_synced(c->map))
         return mk_fault(reterr, MK_EUNREACHABLE, "nothing that %.*s certified is at hand yet%s",
                         (int)o->bond->reference.label.n, o->bond->reference.label.p, c->why);
@@ -87,7 +87,7 @@ struct mk_standings *mk_standings_new(void)
 {
     struct mk_standings *s = mk_alloc(sizeof *s);
 
-    s->standing.card = card;
+    s->standing.card = standing_card;
     return s;
 }
 
@@ -98,7 +98,7 @@ int mk_network_follow(struct mk_network *n, const struct mk_reference *organism,
     struct organism *o = &s->v[s->n];
     int rv;
 
-    if (find(s, &organism->stable_id) != NULL)
+    if (standing_find(s, &organism->stable_id) != NULL)
         return 0;
     if (s->n == ORGANISMS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u organisms are to be followed",

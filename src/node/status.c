@@ -4,11 +4,11 @@
 #include "collections/surface.h"
 #include "node/node.h"
 #include "node/status.h"
-#include "group/retirement.h"
+#include "state/retirement.h"
 
 #include <stdio.h>
 
-static json_t *members_of(const struct mk_host *h)
+static json_t *status_members_of(const struct mk_host *h)
 {
     json_t *list = json_array();
     struct mk_peer peer;
@@ -36,7 +36,7 @@ static json_t *members_of(const struct mk_host *h)
     return list;
 }
 
-static json_t *roster_of(const struct mk_roster *r)
+static json_t *status_roster_of(const struct mk_roster *r)
 {
     json_t *list = json_array();
 
@@ -45,7 +45,7 @@ static json_t *roster_of(const struct mk_roster *r)
     return list;
 }
 
-static void put_retained(json_t *o, const struct mk_surfaces *surfaces, unsigned i)
+static void status_put_retained(json_t *o, const struct mk_surfaces *surfaces, unsigned i)
 {
     struct mk_retained r;
 
@@ -57,7 +57,7 @@ static void put_retained(json_t *o, const struct mk_surfaces *surfaces, unsigned
                                   (json_int_t)r.promised.bytes, "cut", r.cut));
 }
 
-static json_t *surfaces_of(const struct mk_host *h)
+static json_t *status_surfaces_of(const struct mk_host *h)
 {
     const struct mk_machine_ops *ops = h->machine->ops;
     const struct mk_surfaces *surfaces = mk_group_surfaces(h->group);
@@ -72,7 +72,7 @@ static json_t *surfaces_of(const struct mk_host *h)
         json_object_set_new(s, "kind", json_string(mk_surface_kind_name(ops->surfaces[i].kind)));
         json_object_set_new(s, "surface", mk_json_hex(id.b, sizeof id.b));
         mk_json_u64(s, "index", mk_surface_index(surfaces, i));
-        put_retained(s, surfaces, i);
+        status_put_retained(s, surfaces, i);
         if (mk_group_certificate(h->group, &id, &c) == 0) {
             mk_json_u64(s, "certified_index", c->head.index);
             mk_json_u64(s, "certified_time_ms", c->head.time_ms);
@@ -88,7 +88,7 @@ static json_t *surfaces_of(const struct mk_host *h)
     return list;
 }
 
-static void put_driver(json_t *o, const struct mk_host *h)
+static void status_put_driver(json_t *o, const struct mk_host *h)
 {
     struct mk_buf b = {0};
     json_t *d = NULL;
@@ -104,7 +104,7 @@ static void put_driver(json_t *o, const struct mk_host *h)
 }
 
 /** What is held by whose admission, and which clause refused how many. */
-static json_t *bonds_of(const struct mk_host *h, const struct mk_group_status *st)
+static json_t *status_bonds_of(const struct mk_host *h, const struct mk_group_status *st)
 {
     json_t *o = json_object(), *refused = json_array();
     uint64_t expires_ms = mk_group_expires_ms(h->group);
@@ -124,7 +124,7 @@ static json_t *bonds_of(const struct mk_host *h, const struct mk_group_status *s
 }
 
 /** The hash of the state at the last entry at which all members took it. */
-static json_t *check_of(const struct mk_host *h)
+static json_t *status_check_of(const struct mk_host *h)
 {
     struct mk_group_check c;
     char nonce[17];
@@ -161,7 +161,7 @@ static json_t *status_retirement(const struct mk_host *h)
 }
 
 /** What became of the last changes of the roster. */
-static json_t *course_of(const struct mk_host *h)
+static json_t *status_course_of(const struct mk_host *h)
 {
     json_t *list = json_array();
     struct mk_course x;
@@ -178,7 +178,7 @@ static json_t *course_of(const struct mk_host *h)
     return list;
 }
 
-static json_t *component_of(const struct mk_host *h)
+static json_t *status_component_of(const struct mk_host *h)
 {
     struct mk_group_status st;
     json_t *o = json_object();
@@ -206,7 +206,7 @@ static json_t *component_of(const struct mk_host *h)
     json_object_set_new(o, "damage", json_string(st.damage));
     mk_json_u64(o, "time_ms", st.time_ms);
     mk_json_u64(o, "protocol", mk_group_level(h->group));
-    json_object_set_new(o, "check", check_of(h));
+    json_object_set_new(o, "check", status_check_of(h));
     json_object_set_new(o, "retired", status_retirement(h));
     mk_json_u64(o, "leased", st.leased);
     mk_json_u64(o, "commits", st.commits);
@@ -215,21 +215,21 @@ static json_t *component_of(const struct mk_host *h)
     mk_json_u64(o, "readers", st.readers);
     mk_json_u64(o, "clients", st.clients);
     json_object_set_new(o, "why", json_string(st.why));
-    json_object_set_new(o, "bonds", bonds_of(h, &st));
+    json_object_set_new(o, "bonds", status_bonds_of(h, &st));
     roster = mk_roster_id(mk_group_roster(h->group));
-    json_object_set_new(o, "roster", roster_of(mk_group_roster(h->group)));
-    json_object_set_new(o, "first_roster", roster_of(&h->roster));
+    json_object_set_new(o, "roster", status_roster_of(mk_group_roster(h->group)));
+    json_object_set_new(o, "first_roster", status_roster_of(&h->roster));
     json_object_set_new(o, "roster_id", mk_json_hex(roster.b, 32));
     json_object_set_new(o, "settled", json_boolean(mk_group_settled(h->group)));
-    json_object_set_new(o, "members", members_of(h));
-    json_object_set_new(o, "course", course_of(h));
-    json_object_set_new(o, "surfaces", surfaces_of(h));
-    put_driver(o, h);
+    json_object_set_new(o, "members", status_members_of(h));
+    json_object_set_new(o, "course", status_course_of(h));
+    json_object_set_new(o, "surfaces", status_surfaces_of(h));
+    status_put_driver(o, h);
     return o;
 }
 
 /** A component that is served to readers, of another committee: how old what it serves is. */
-static json_t *replica_of(const struct mk_mirror *m)
+static json_t *status_replica_of(const struct mk_mirror *m)
 {
     json_t *o = json_object(), *surfaces = json_array();
     const struct mk_machine_ops *ops = m->machine->ops;
@@ -258,7 +258,7 @@ static json_t *replica_of(const struct mk_mirror *m)
                                 mk_surface_kind_name(ops->surfaces[i].kind), "index",
                                 (json_int_t)mk_surface_index(mk_replica_surfaces(m->replica), i)));
     json_object_set_new(o, "surfaces", surfaces);
-    put_driver(o, m->host);
+    status_put_driver(o, m->host);
     return o;
 }
 
@@ -273,21 +273,22 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     json_object_set_new(o, "damaged",
                         n->aside.n > 0 ? json_stringn((const char *)n->aside.p, n->aside.n)
                                        : json_null());
-    mk_list_each(p, &n->hosts)
-        json_array_append_new(components, component_of(mk_container_of(p, struct mk_host, node)));
+    mk_list_each(p, &n->hosts) json_array_append_new(
+        components, status_component_of(mk_container_of(p, struct mk_host, node)));
     json_object_set_new(o, "components", components);
-    mk_list_each(p, &n->mirrors)
-        json_array_append_new(replicas, replica_of(mk_container_of(p, struct mk_mirror, node)));
+    mk_list_each(p, &n->mirrors) json_array_append_new(
+        replicas, status_replica_of(mk_container_of(p, struct mk_mirror, node)));
     json_object_set_new(o, "replicas", replicas);
     mk_json_write(json, o);
 }
 
-static void tell(void *arg, struct mk_buf *json)
+static void status_tell(void *arg, struct mk_buf *json)
 {
     mk_node_status(arg, json);
 }
 
-static void retake(void *arg, const struct mk_peer *peer, const struct mk_wire_tickets *tickets)
+static void status_retake(void *arg, const struct mk_peer *peer,
+                          const struct mk_wire_tickets *tickets)
 {
     struct mk_node *n = arg;
 
@@ -304,7 +305,7 @@ static void retake(void *arg, const struct mk_peer *peer, const struct mk_wire_t
 
 void mk_status_serve(struct mk_node *n)
 {
-    n->network->retake = retake;
-    n->network->tell = tell;
+    n->network->retake = status_retake;
+    n->network->tell = status_tell;
     n->network->tell_arg = n;
 }

@@ -13,33 +13,35 @@ struct questions {
     size_t n;
 };
 
-static void question_end(struct mk_question *q, int status)
+static void status_question_end(struct mk_question *q, int status)
 {
     q->answer->status = status;
     q->done = true;
 }
 
-static void answer_message(struct mk_conv *c, struct mk_bytes m)
+static void status_answer_message(struct mk_conv *c, struct mk_bytes m)
 {
     struct mk_question *q = c->owner;
 
     if (q->done)
         return;
     mk_buf_put(&q->answer->json, m.p, m.n);
-    question_end(q, 0);
+    status_question_end(q, 0);
 }
 
-static void answer_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void status_answer_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct mk_question *q = c->owner;
 
     q->conv = NULL;
     if (!q->done)
-        question_end(q, mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s%s%s", mk_close_text(close),
-                                 detail[0] != '\0' ? ": " : "", detail));
+        status_question_end(q,
+                            mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s%s%s",
+                                     mk_close_text(close), detail[0] != '\0' ? ": " : "", detail));
 }
 
-static const struct mk_conv_cbs answer_cbs = {.message = answer_message, .closed = answer_closed};
+static const struct mk_conv_cbs answer_cbs = {.message = status_answer_message,
+                                              .closed = status_answer_closed};
 
 bool mk_question_poll(struct mk_question *q, const char *proto, struct mk_bytes first)
 {
@@ -50,12 +52,12 @@ bool mk_question_poll(struct mk_question *q, const char *proto, struct mk_bytes 
         q->asked = true;
         rv = mk_conv_open(l, &q->conv, proto, first, &answer_cbs, q);
         if (rv != 0)
-            question_end(q, mk_fault(&q->answer->fault, rv, "%s", mk_strerror(rv)));
+            status_question_end(q, mk_fault(&q->answer->fault, rv, "%s", mk_strerror(rv)));
     }
     return q->done;
 }
 
-static bool questions_done(void *arg)
+static bool status_questions_done(void *arg)
 {
     struct questions *all = arg;
     bool done = true;
@@ -65,7 +67,8 @@ static bool questions_done(void *arg)
     return done;
 }
 
-static void question_begin(struct mk_question *q, struct mk_network *n, struct mk_status_answer *a)
+static void status_question_begin(struct mk_question *q, struct mk_network *n,
+                                  struct mk_status_answer *a)
 {
     char host_port[MK_HOST_PORT_MAX];
     int rv = mk_net_parse_address(&q->peer, host_port, a->address, &a->fault);
@@ -74,7 +77,7 @@ static void question_begin(struct mk_question *q, struct mk_network *n, struct m
     q->answer = a;
     a->json = (struct mk_buf){0};
     if (rv != 0) {
-        question_end(q, rv);
+        status_question_end(q, rv);
         return;
     }
     mk_discovery_want(n->discovery, &q->peer, host_port);
@@ -87,12 +90,13 @@ void mk_question_finish(struct mk_question *q, uint32_t timeout_ms)
     unsigned close;
 
     if (!q->done && q->asked) {
-        question_end(q, mk_fault(&q->answer->fault, MK_ETIMEDOUT,
-                                 "linked, but no answer within %u ms", timeout_ms));
+        status_question_end(q, mk_fault(&q->answer->fault, MK_ETIMEDOUT,
+                                        "linked, but no answer within %u ms", timeout_ms));
     } else if (!q->done) {
         mk_discovery_diagnose(q->network->discovery, &q->peer, &close, detail);
-        question_end(q, mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s%s%s", mk_close_text(close),
-                                 detail[0] != '\0' ? ": " : "", detail));
+        status_question_end(q,
+                            mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s%s%s",
+                                     mk_close_text(close), detail[0] != '\0' ? ": " : "", detail));
     }
     if (q->conv != NULL)
         mk_conv_close(q->conv, MK_CLOSE_NONE, NULL);
@@ -101,9 +105,9 @@ void mk_question_finish(struct mk_question *q, uint32_t timeout_ms)
 }
 
 /** Asks all of them, and ends each. */
-static void ask(struct mk_network *n, struct questions *all, uint32_t timeout_ms)
+static void status_ask(struct mk_network *n, struct questions *all, uint32_t timeout_ms)
 {
-    mk_loop_run_until(n->env, questions_done, all, timeout_ms);
+    mk_loop_run_until(n->env, status_questions_done, all, timeout_ms);
     for (size_t i = 0; i < all->n; i++)
         mk_question_finish(&all->v[i], timeout_ms);
     mk_free(all->v);
@@ -124,11 +128,11 @@ void mk_network_ask(struct mk_network *n, const char *proto, struct mk_bytes fir
             .network = n, .answer = &answers[i], .peer = peers[i], .wanted = true};
         mk_discovery_want(n->discovery, &peers[i], NULL);
     }
-    ask(n, &all, timeout_ms);
+    status_ask(n, &all, timeout_ms);
 }
 
-static void ask_all(struct mk_network *n, const char *proto, struct mk_bytes first,
-                    struct mk_status_answer *answers, size_t n_answers, uint32_t timeout_ms)
+static void status_ask_all(struct mk_network *n, const char *proto, struct mk_bytes first,
+                           struct mk_status_answer *answers, size_t n_answers, uint32_t timeout_ms)
 {
     struct questions all = {.proto = proto,
                             .first = first,
@@ -136,14 +140,14 @@ static void ask_all(struct mk_network *n, const char *proto, struct mk_bytes fir
                             .n = n_answers};
 
     for (size_t i = 0; i < n_answers; i++)
-        question_begin(&all.v[i], n, &answers[i]);
-    ask(n, &all, timeout_ms);
+        status_question_begin(&all.v[i], n, &answers[i]);
+    status_ask(n, &all, timeout_ms);
 }
 
 void mk_node_ask_all(struct mk_network *n, struct mk_status_answer *answers, size_t n_answers,
                      uint32_t timeout_ms)
 {
-    ask_all(n, "status", MK_BYTES(NULL, 0), answers, n_answers, timeout_ms);
+    status_ask_all(n, "status", MK_BYTES(NULL, 0), answers, n_answers, timeout_ms);
 }
 
 int mk_node_ask_status(struct mk_network *n, struct mk_str address, uint32_t timeout_ms,

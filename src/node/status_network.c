@@ -41,14 +41,14 @@ void mk_json_write(struct mk_buf *out, json_t *o)
 }
 
 /** A time, null for never. */
-static void put_time(json_t *o, const char *key, uint64_t ms, uint64_t never)
+static void status_put_time(json_t *o, const char *key, uint64_t ms, uint64_t never)
 {
     json_object_set_new(o, key, ms == never ? json_null() : json_integer((json_int_t)ms));
 }
 
 /* --- links, quotes, tickets ---------------------------------------------------------------- */
 
-static json_t *links_of(const struct mk_network *n)
+static json_t *status_links_of(const struct mk_network *n)
 {
     json_t *list = json_array();
 
@@ -63,7 +63,7 @@ static json_t *links_of(const struct mk_network *n)
     return list;
 }
 
-static json_t *attested_of(const struct mk_witness *w)
+static json_t *status_attested_of(const struct mk_witness *w)
 {
     const struct mk_evidence *e;
     json_t *list = json_array();
@@ -88,7 +88,7 @@ static json_t *attested_of(const struct mk_witness *w)
 }
 
 /* What we show, and whom we believe: an emulator on either side is said aloud. */
-static json_t *attestation_of(const struct mk_witness *w)
+static json_t *status_attestation_of(const struct mk_witness *w)
 {
     struct mk_witness_status st;
     json_t *o;
@@ -111,12 +111,12 @@ static json_t *attestation_of(const struct mk_witness *w)
     mk_json_u64(o, "verifications", st.verifications);
     mk_json_u64(o, "quotes", st.quotes);
     json_object_set_new(o, "fault", json_string(st.fault));
-    json_object_set_new(o, "peers", attested_of(w));
+    json_object_set_new(o, "peers", status_attested_of(w));
     return o;
 }
 
 /** The issuers whose tickets count here, and whether their revocations are known. */
-static json_t *issuers_of(const struct mk_network *n)
+static json_t *status_issuers_of(const struct mk_network *n)
 {
     json_t *list = json_array();
     struct mk_issuer_state st;
@@ -136,7 +136,7 @@ static json_t *issuers_of(const struct mk_network *n)
 }
 
 /* What its entry shows: ids of words. */
-static json_t *tags_of(const struct mk_network *n)
+static json_t *status_tags_of(const struct mk_network *n)
 {
     json_t *list = json_array();
     struct mk_peer_entry e;
@@ -162,7 +162,7 @@ bool mk_shown_claims(struct mk_bytes ticket, struct mk_claims *ret)
 }
 
 /** The tickets that this node shows; those of issuers with their end. */
-static json_t *tickets_of(const struct mk_network *n)
+static json_t *status_tickets_of(const struct mk_network *n)
 {
     json_t *list = json_array();
 
@@ -187,7 +187,7 @@ static json_t *tickets_of(const struct mk_network *n)
 
 /* --- producers' own streams ---------------------------------------------------------------- */
 
-static json_t *subscriber_of(const struct mk_subscriber_stats *st)
+static json_t *status_subscriber_of(const struct mk_subscriber_stats *st)
 {
     json_t *o = json_object();
 
@@ -200,18 +200,18 @@ static json_t *subscriber_of(const struct mk_subscriber_stats *st)
     mk_json_u64(o, "lag_bytes", st->lag_bytes);
     mk_json_u64(o, "lag_ms", st->lag_ms);
     json_object_set_new(o, "stalled", json_boolean(st->stalled));
-    put_time(o, "expires_ms", st->expires_ms, UINT64_MAX);
+    status_put_time(o, "expires_ms", st->expires_ms, UINT64_MAX);
     return o;
 }
 
-static int further_behind(const void *a, const void *b)
+static int status_further_behind(const void *a, const void *b)
 {
     const struct mk_subscriber_stats *x = a, *y = b;
 
     return x->lag_items > y->lag_items ? -1 : x->lag_items < y->lag_items;
 }
 
-static json_t *subscribers_of(const struct mk_producer *p, unsigned *not_shown)
+static json_t *status_subscribers_of(const struct mk_producer *p, unsigned *not_shown)
 {
     struct mk_subscriber_stats *v = mk_alloc((p->stats.subscribers + 1) * sizeof *v);
     json_t *list = json_array();
@@ -219,9 +219,9 @@ static json_t *subscribers_of(const struct mk_producer *p, unsigned *not_shown)
 
     mk_list_each(pos, &p->subscribers)
         mk_subscriber_describe(mk_container_of(pos, struct mk_subscriber, node), &v[n++]);
-    qsort(v, n, sizeof *v, further_behind);
+    qsort(v, n, sizeof *v, status_further_behind);
     for (unsigned i = 0; i < n && i < SUBSCRIBERS_SHOWN; i++)
-        json_array_append_new(list, subscriber_of(&v[i]));
+        json_array_append_new(list, status_subscriber_of(&v[i]));
     *not_shown += n > SUBSCRIBERS_SHOWN ? n - SUBSCRIBERS_SHOWN : 0;
     mk_free(v);
     return list;
@@ -235,14 +235,14 @@ const char *mk_refused_by(int clause)
                                      : NULL;
 }
 
-static json_t *by_what(int clause)
+static json_t *status_by_what(int clause)
 {
     const char *name = mk_refused_by(clause);
 
     return name != NULL ? json_string(name) : json_integer(clause);
 }
 
-static json_t *refusals_of(const struct mk_producer *p)
+static json_t *status_refusals_of(const struct mk_producer *p)
 {
     json_t *list = json_array();
     struct mk_stream_refusal r;
@@ -250,7 +250,7 @@ static json_t *refusals_of(const struct mk_producer *p)
     for (unsigned i = 0; mk_producer_refusal(p, i, &r); i++) {
         json_t *o = json_object();
 
-        json_object_set_new(o, "clause", by_what(r.clause));
+        json_object_set_new(o, "clause", status_by_what(r.clause));
         mk_json_u64(o, "count", r.count);
         json_object_set_new(o, "peer", mk_json_hex(r.peer.b, sizeof r.peer.b));
         json_object_set_new(o, "reason", json_string(r.reason));
@@ -259,7 +259,7 @@ static json_t *refusals_of(const struct mk_producer *p)
     return list;
 }
 
-static json_t *producer_of(const struct mk_producer *p, unsigned *not_shown)
+static json_t *status_producer_of(const struct mk_producer *p, unsigned *not_shown)
 {
     struct mk_producer_stats st;
     json_t *o = json_object();
@@ -278,12 +278,12 @@ static json_t *producer_of(const struct mk_producer *p, unsigned *not_shown)
     mk_json_u64(o, "retained_bytes", st.retained_bytes);
     mk_json_u64(o, "lag_items", st.lag_items_max);
     mk_json_u64(o, "subscribed", st.subscribers);
-    json_object_set_new(o, "subscribers", subscribers_of(p, not_shown));
-    json_object_set_new(o, "refused", refusals_of(p));
+    json_object_set_new(o, "subscribers", status_subscribers_of(p, not_shown));
+    json_object_set_new(o, "refused", status_refusals_of(p));
     return o;
 }
 
-static json_t *producers_of(const struct mk_network *n, unsigned *not_shown)
+static json_t *status_producers_of(const struct mk_network *n, unsigned *not_shown)
 {
     json_t *list = json_array();
 
@@ -291,14 +291,14 @@ static json_t *producers_of(const struct mk_network *n, unsigned *not_shown)
     {
         if (json_array_size(list) < PRODUCERS_SHOWN)
             json_array_append_new(
-                list, producer_of(mk_container_of(p, struct mk_producer, node), not_shown));
+                list, status_producer_of(mk_container_of(p, struct mk_producer, node), not_shown));
         else
             ++*not_shown;
     }
     return list;
 }
 
-static json_t *consumer_of(const struct mk_consumer *c)
+static json_t *status_consumer_of(const struct mk_consumer *c)
 {
     struct mk_consumer_stats st;
     json_t *o = json_object();
@@ -318,14 +318,15 @@ static json_t *consumer_of(const struct mk_consumer *c)
     return o;
 }
 
-static json_t *consumers_of(const struct mk_network *n, unsigned *not_shown)
+static json_t *status_consumers_of(const struct mk_network *n, unsigned *not_shown)
 {
     json_t *list = json_array();
 
     mk_list_each(p, &n->streams.consumers)
     {
         if (json_array_size(list) < CONSUMERS_SHOWN)
-            json_array_append_new(list, consumer_of(mk_container_of(p, struct mk_consumer, node)));
+            json_array_append_new(list,
+                                  status_consumer_of(mk_container_of(p, struct mk_consumer, node)));
         else
             ++*not_shown;
     }
@@ -349,7 +350,7 @@ const char *mk_bond_state_name(enum mk_bond_state s)
     return "failed";
 }
 
-static json_t *said_of(const struct mk_bond *b)
+static json_t *status_said_of(const struct mk_bond *b)
 {
     json_t *list = json_array();
     struct mk_str s;
@@ -359,7 +360,7 @@ static json_t *said_of(const struct mk_bond *b)
     return list;
 }
 
-static json_t *bond_of(const struct mk_bond *b)
+static json_t *status_bond_of(const struct mk_bond *b)
 {
     struct mk_bond_status st;
     json_t *o = json_object();
@@ -375,28 +376,28 @@ static json_t *bond_of(const struct mk_bond *b)
     mk_json_u64(o, "epoch", st.epoch);
     mk_json_u64(o, "members", st.members);
     mk_json_u64(o, "linked", st.linked);
-    put_time(o, "certified_ms", st.certified_ms, 0);
+    status_put_time(o, "certified_ms", st.certified_ms, 0);
     if (st.certified_ms > 0)
         mk_json_u64(o, "lag_ms", now > st.certified_ms ? now - st.certified_ms : 0);
     else
         json_object_set_new(o, "lag_ms", json_null());
-    json_object_set_new(o, "said", said_of(b));
+    json_object_set_new(o, "said", status_said_of(b));
     return o;
 }
 
 void mk_bond_describe(const struct mk_bond *b, struct mk_buf *json)
 {
-    mk_json_write(json, bond_of(b));
+    mk_json_write(json, status_bond_of(b));
 }
 
-static json_t *bonds_of(const struct mk_network *n, unsigned *not_shown)
+static json_t *status_bonds_of(const struct mk_network *n, unsigned *not_shown)
 {
     json_t *list = json_array();
 
     mk_list_each(p, &n->bonds)
     {
         if (json_array_size(list) < BONDS_SHOWN)
-            json_array_append_new(list, bond_of(mk_container_of(p, struct mk_bond, node)));
+            json_array_append_new(list, status_bond_of(mk_container_of(p, struct mk_bond, node)));
         else
             ++*not_shown;
     }
@@ -412,15 +413,15 @@ json_t *mk_network_json(struct mk_network *n)
     mk_net_stats(n->net, &st);
     json_object_set_new(o, "peer", mk_json_hex(n->key.peer.b, 32));
     mk_json_u64(o, "unix_ms", mk_wall_ms(n->env));
-    json_object_set_new(o, "links", links_of(n));
-    json_object_set_new(o, "bonds", bonds_of(n, &not_shown));
-    json_object_set_new(o, "producers", producers_of(n, &not_shown));
-    json_object_set_new(o, "consumers", consumers_of(n, &not_shown));
+    json_object_set_new(o, "links", status_links_of(n));
+    json_object_set_new(o, "bonds", status_bonds_of(n, &not_shown));
+    json_object_set_new(o, "producers", status_producers_of(n, &not_shown));
+    json_object_set_new(o, "consumers", status_consumers_of(n, &not_shown));
     mk_json_u64(o, "not_shown", not_shown);
-    json_object_set_new(o, "attestation", attestation_of(n->witness));
-    json_object_set_new(o, "issuers", issuers_of(n));
-    json_object_set_new(o, "tickets", tickets_of(n));
-    json_object_set_new(o, "tags", tags_of(n));
+    json_object_set_new(o, "attestation", status_attestation_of(n->witness));
+    json_object_set_new(o, "issuers", status_issuers_of(n));
+    json_object_set_new(o, "tickets", status_tickets_of(n));
+    json_object_set_new(o, "tags", status_tags_of(n));
     mk_json_u64(o, "known_peers", mk_discovery_size(n->discovery));
     mk_json_u64(o, "bytes_in", st.bytes_in);
     mk_json_u64(o, "bytes_out", st.bytes_out);
@@ -440,20 +441,21 @@ void mk_network_status(struct mk_network *n, struct mk_buf *json)
 
 /* --- the protocol ------------------------------------------------------------------------ */
 
-static void conv_message(struct mk_conv *c, struct mk_bytes m)
+static void status_on_message(struct mk_conv *c, struct mk_bytes m)
 {
     (void)m; /* the question was the opening */
     mk_conv_close(c, MK_CLOSE_MALFORMED, "status takes no messages");
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void status_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     (void)c;
     (void)close;
     (void)detail;
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = conv_message, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = status_on_message,
+                                            .closed = status_on_closed};
 
 static unsigned status_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                               char detail[MK_REASON_MAX])

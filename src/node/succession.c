@@ -41,7 +41,7 @@ struct mk_succession {
 
 /* --- asking one peer ------------------------------------------------------------------------ */
 
-static void scout_end(struct scout *s)
+static void succession_scout_end(struct scout *s)
 {
     if (s->conv != NULL)
         mk_conv_close(s->conv, MK_CLOSE_NONE, NULL);
@@ -51,7 +51,7 @@ static void scout_end(struct scout *s)
     s->until_ns = 0;
 }
 
-static void scout_message(struct mk_conv *c, struct mk_bytes m)
+static void succession_scout_message(struct mk_conv *c, struct mk_bytes m)
 {
     struct scout *s = c->owner;
     struct mk_roster_change change;
@@ -61,24 +61,25 @@ static void scout_message(struct mk_conv *c, struct mk_bytes m)
     if (mk_decode(&change, &mk_roster_change_type, m, &arena, &fault) != 0 ||
         mk_reader_learn(s->bond->memory, &change, &fault) != 0) {
         mk_bond_note(s->bond, &s->peer, MK_CLOSE_NONE, fault.text);
-        scout_end(s);
+        succession_scout_end(s);
     }
     mk_arena_done(&arena);
 }
 
-static void scout_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void succession_scout_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct scout *s = c->owner;
 
     (void)close;
     (void)detail;
     s->conv = NULL;
-    scout_end(s);
+    succession_scout_end(s);
 }
 
-static void scout_ask(struct scout *s)
+static void succession_scout_ask(struct scout *s)
 {
-    static const struct mk_conv_cbs cbs = {.message = scout_message, .closed = scout_closed};
+    static const struct mk_conv_cbs cbs = {.message = succession_scout_message,
+                                           .closed = succession_scout_closed};
     const struct mk_roster *r = mk_bond_newest_roster(s->bond);
     struct mk_link *link = mk_net_link(s->bond->network->net, &s->peer);
     struct mk_buf first = {0};
@@ -88,7 +89,7 @@ static void scout_ask(struct scout *s)
     mk_encode(&first, &mk_roster_known_type,
               &(struct mk_roster_known){r->deployment, r->epoch, mk_roster_id(r)});
     if (mk_conv_open(link, &s->conv, "rosters", mk_buf_bytes(&first), &cbs, s) != 0)
-        scout_end(s);
+        succession_scout_end(s);
     mk_buf_done(&first);
 }
 
@@ -102,8 +103,8 @@ struct scout_choice {
 };
 
 /* Keeps the peer that follows the scout's last one, in the circular order of peer ids. */
-static void scout_consider(void *arg, const struct mk_peer *peer, const struct mk_str *addresses,
-                           size_t n_addresses)
+static void succession_scout_consider(void *arg, const struct mk_peer *peer,
+                                      const struct mk_str *addresses, size_t n_addresses)
 {
     struct scout_choice *c = arg;
     bool wraps = mk_peer_cmp(peer, &c->scout->peer) <= 0;
@@ -119,16 +120,17 @@ static void scout_consider(void *arg, const struct mk_peer *peer, const struct m
     c->peer = *peer;
 }
 
-static void scout_begin(struct scout *s, enum scout_set set)
+static void succession_scout_begin(struct scout *s, enum scout_set set)
 {
     struct mk_network *n = s->bond->network;
     struct scout_choice c = {.scout = s, .linked = set != SCOUT_HOST};
 
     if (set == SCOUT_LINKED) {
         for (struct mk_link *l = NULL; (l = mk_net_next_link(n->net, l)) != NULL;)
-            scout_consider(&c, mk_link_peer(l), NULL, 0);
+            succession_scout_consider(&c, mk_link_peer(l), NULL, 0);
     } else {
-        mk_discovery_find(n->discovery, &s->bond->component.deployment, scout_consider, &c);
+        mk_discovery_find(n->discovery, &s->bond->component.deployment, succession_scout_consider,
+                          &c);
     }
     if (!c.found)
         return;
@@ -155,9 +157,9 @@ static void succession_round(struct mk_timer *t)
     for (unsigned i = 0; i < SCOUT_SETS; i++) {
         if (now < x->scouts[i].until_ns)
             continue;
-        scout_end(&x->scouts[i]);
+        succession_scout_end(&x->scouts[i]);
         if (needed)
-            scout_begin(&x->scouts[i], (enum scout_set)i);
+            succession_scout_begin(&x->scouts[i], (enum scout_set)i);
     }
     x->doubts -= x->doubts > 0;
     x->pause_ms = 2 * x->pause_ms < PAUSE_MAX_MS ? 2 * x->pause_ms : PAUSE_MAX_MS;
@@ -170,7 +172,7 @@ void mk_succession_advance(struct mk_bond *b)
     bool busy = succession_needed(b);
 
     for (unsigned i = 0; i < SCOUT_SETS; i++) {
-        scout_ask(&x->scouts[i]);
+        succession_scout_ask(&x->scouts[i]);
         busy = busy || x->scouts[i].until_ns != 0;
     }
     if (!busy)
@@ -226,7 +228,7 @@ void mk_succession_close(struct mk_bond *b)
     struct mk_succession *x = b->succession;
 
     for (unsigned i = 0; i < SCOUT_SETS; i++)
-        scout_end(&x->scouts[i]);
+        succession_scout_end(&x->scouts[i]);
     mk_watch_stop(&x->epochs);
     mk_timer_stop(&x->round);
     mk_later_cancel(&x->moved);

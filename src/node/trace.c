@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct mk_host *host_named(struct mk_node *n, const struct mk_bytes stable_id)
+static struct mk_host *trace_host_named(struct mk_node *n, const struct mk_bytes stable_id)
 {
     mk_list_each(p, &n->hosts)
     {
@@ -23,7 +23,7 @@ static struct mk_host *host_named(struct mk_node *n, const struct mk_bytes stabl
     return NULL;
 }
 
-static json_t *report(const struct mk_host *h, const struct mk_peer *sender)
+static json_t *trace_report(const struct mk_host *h, const struct mk_peer *sender)
 {
     json_t *o = json_object(), *steps = json_object();
     struct mk_trace t = {0};
@@ -39,20 +39,20 @@ static json_t *report(const struct mk_host *h, const struct mk_peer *sender)
     return o;
 }
 
-static void conv_message(struct mk_conv *c, struct mk_bytes m)
+static void trace_on_message(struct mk_conv *c, struct mk_bytes m)
 {
     (void)m; /* the question was the opening */
     mk_conv_close(c, MK_CLOSE_MALFORMED, "trace takes no messages");
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void trace_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     (void)c;
     (void)close;
     (void)detail;
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = conv_message, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = trace_on_message, .closed = trace_on_closed};
 
 static unsigned trace_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                              char detail[MK_REASON_MAX])
@@ -69,12 +69,12 @@ static unsigned trace_accept(struct mk_service *s, struct mk_conv *c, struct mk_
     (void)detail;
     if (r.failed || r.n > 0 || (verb != 'A' && verb != 'R'))
         return MK_CLOSE_MALFORMED;
-    h = host_named(n, id);
+    h = trace_host_named(n, id);
     if (h == NULL)
         return MK_CLOSE_NOT_FOUND;
     if (verb == 'A')
         mk_group_trace(h->group, mk_link_peer(c->link));
-    o = verb == 'A' ? json_object() : report(h, mk_link_peer(c->link));
+    o = verb == 'A' ? json_object() : trace_report(h, mk_link_peer(c->link));
     c->cbs = &conv_cbs;
     text = json_dumps(o, JSON_COMPACT);
     rv = mk_conv_send(c, MK_BYTES(text, strlen(text)));

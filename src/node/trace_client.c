@@ -9,14 +9,14 @@
 #define SETTLE_MS 300u /* for the members that are behind */
 #define AGAIN_MS 20u
 
-static size_t members_of(const struct mk_bond *b, struct mk_peer *out)
+static size_t trace_members_of(const struct mk_bond *b, struct mk_peer *out)
 {
     memcpy(out, b->members, b->n_members * sizeof *out);
     return b->n_members;
 }
 
-static void ask(struct mk_bond *b, char verb, const struct mk_peer *peers,
-                struct mk_status_answer *answers, size_t n, uint32_t timeout_ms)
+static void trace_ask(struct mk_bond *b, char verb, const struct mk_peer *peers,
+                      struct mk_status_answer *answers, size_t n, uint32_t timeout_ms)
 {
     uint8_t first[33] = {(uint8_t)verb};
 
@@ -29,15 +29,15 @@ void mk_bond_trace_begin(struct mk_bond *b, uint32_t timeout_ms)
 {
     struct mk_status_answer *answers = mk_alloc(MK_ROSTER_MAX * sizeof *answers);
     struct mk_peer peers[MK_ROSTER_MAX];
-    size_t n = members_of(b, peers);
+    size_t n = trace_members_of(b, peers);
 
-    ask(b, 'A', peers, answers, n, timeout_ms);
+    trace_ask(b, 'A', peers, answers, n, timeout_ms);
     for (size_t i = 0; i < n; i++)
         mk_buf_done(&answers[i].json);
     mk_free(answers);
 }
 
-static json_t *told(struct mk_status_answer *a)
+static json_t *trace_told(struct mk_status_answer *a)
 {
     json_t *o = a->status == 0 ? json_loadb((const char *)a->json.p, a->json.n, 0, NULL) : NULL;
 
@@ -51,16 +51,16 @@ static json_t *told(struct mk_status_answer *a)
 }
 
 /** One round of questions. Given; *ret_settled: whether all that answered have applied it. */
-static json_t *ask_round(struct mk_bond *b, const struct mk_peer *peers, size_t n,
-                         uint32_t timeout_ms, bool *ret_settled)
+static json_t *trace_ask_round(struct mk_bond *b, const struct mk_peer *peers, size_t n,
+                               uint32_t timeout_ms, bool *ret_settled)
 {
     struct mk_status_answer *answers = mk_alloc(MK_ROSTER_MAX * sizeof *answers);
     json_t *list = json_array();
 
     *ret_settled = true;
-    ask(b, 'R', peers, answers, n, timeout_ms);
+    trace_ask(b, 'R', peers, answers, n, timeout_ms);
     for (size_t i = 0; i < n; i++) {
-        json_t *o = told(&answers[i]);
+        json_t *o = trace_told(&answers[i]);
 
         if (answers[i].status == 0 &&
             json_object_get(json_object_get(o, "steps"), "applied") == NULL)
@@ -73,7 +73,7 @@ static json_t *ask_round(struct mk_bond *b, const struct mk_peer *peers, size_t 
     return list;
 }
 
-static bool never(void *arg)
+static bool trace_never(void *arg)
 {
     (void)arg;
     return false;
@@ -85,14 +85,14 @@ void mk_bond_trace_end(struct mk_bond *b, uint32_t timeout_ms, struct mk_buf *js
     struct mk_env *e = b->network->env;
     uint64_t until = mk_now(e) + SETTLE_MS * MK_MS;
     struct mk_peer peers[MK_ROSTER_MAX];
-    size_t n = members_of(b, peers);
+    size_t n = trace_members_of(b, peers);
     bool settled;
-    json_t *list = ask_round(b, peers, n, timeout_ms, &settled);
+    json_t *list = trace_ask_round(b, peers, n, timeout_ms, &settled);
 
     while (!settled && mk_now(e) < until) {
         json_decref(list);
-        mk_loop_run_until(e, never, NULL, AGAIN_MS);
-        list = ask_round(b, peers, n, timeout_ms, &settled);
+        mk_loop_run_until(e, trace_never, NULL, AGAIN_MS);
+        list = trace_ask_round(b, peers, n, timeout_ms, &settled);
     }
     mk_json_write(json, list);
 }

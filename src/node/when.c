@@ -24,18 +24,18 @@ bool mk_when_holds(const struct mk_when *w)
     return w->ops->holds(w);
 }
 
-static void let_go(struct mk_when *w)
+static void when_let_go(struct mk_when *w)
 {
     if (w->ops->let_go != NULL)
         w->ops->let_go(w);
 }
 
-static void arm(struct mk_when *w)
+static void when_arm(struct mk_when *w)
 {
     if (w->ops->arm != NULL)
         w->ops->arm(w);
     else
-        let_go(w);
+        when_let_go(w);
 }
 
 static void when_task_cb(struct mk_task *t)
@@ -46,7 +46,7 @@ static void when_task_cb(struct mk_task *t)
     if (w->cb == NULL || now == w->told)
         return;
     if (now)
-        let_go(w);
+        when_let_go(w);
     w->told = now && mk_when_holds(w);
     w->cb(w, now, w->arg);
 }
@@ -54,7 +54,7 @@ static void when_task_cb(struct mk_task *t)
 void mk_when_start(struct mk_when *w, void (*cb)(struct mk_when *w, bool met, void *arg), void *arg)
 {
     MK_ASSERT(w->parent == NULL);
-    arm(w);
+    when_arm(w);
     w->cb = cb;
     w->arg = arg;
     w->told = false;
@@ -83,7 +83,7 @@ void mk_when_free(struct mk_when *w)
 
 /* --- blocking ------------------------------------------------------------------------------- */
 
-static bool met_or_never(void *arg)
+static bool when_met_or_never(void *arg)
 {
     const struct mk_when *w = arg;
 
@@ -99,7 +99,7 @@ void mk_when_interrupt(struct mk_when *w)
 
 int mk_when_wait(struct mk_when *w, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    arm(w);
+    when_arm(w);
     return mk_when_resume(w, timeout_ms, reterr);
 }
 
@@ -110,12 +110,12 @@ int mk_when_resume(struct mk_when *w, uint32_t timeout_ms, struct mk_fault *rete
 
     MK_ASSERT(w->parent == NULL && w->cb == NULL);
     w->interrupted = false;
-    if (!met_or_never(w))
-        mk_loop_run_until(w->env, met_or_never, w, timeout_ms);
+    if (!when_met_or_never(w))
+        mk_loop_run_until(w->env, when_met_or_never, w, timeout_ms);
     if (w->interrupted)
         return mk_fault(reterr, MK_ECANCELED, "the wait was interrupted");
     if (mk_when_holds(w)) {
-        let_go(w);
+        when_let_go(w);
         return 0;
     }
     mk_when_explain(w, &missing);
@@ -131,7 +131,7 @@ int mk_when_resume(struct mk_when *w, uint32_t timeout_ms, struct mk_fault *rete
 
 /* --- leaves ----------------------------------------------------------------------------------- */
 
-static void leaf_watch_cb(struct mk_watch *watch, const struct mk_bytes *item)
+static void when_leaf_watch_cb(struct mk_watch *watch, const struct mk_bytes *item)
 {
     (void)item;
     mk_when_touch(&mk_container_of(watch, struct mk_when_leaf, watch)->when);
@@ -144,7 +144,7 @@ void mk_when_leaf_init(struct mk_when_leaf *l, const struct mk_when_ops *ops, st
     l->when.env = env;
     l->object = object;
     if (l->watch.cb == NULL)
-        l->watch.cb = leaf_watch_cb;
+        l->watch.cb = when_leaf_watch_cb;
     mk_watch_start(signal, &l->watch);
 }
 
@@ -181,7 +181,7 @@ struct combined {
     struct mk_when *v[];
 };
 
-static bool combined_holds(const struct mk_when *w)
+static bool when_combined_holds(const struct mk_when *w)
 {
     const struct combined *c = (const struct combined *)w;
 
@@ -191,7 +191,7 @@ static bool combined_holds(const struct mk_when *w)
     return !c->any;
 }
 
-static bool combined_never(const struct mk_when *w)
+static bool when_combined_never(const struct mk_when *w)
 {
     const struct combined *c = (const struct combined *)w;
 
@@ -201,23 +201,23 @@ static bool combined_never(const struct mk_when *w)
     return c->any;
 }
 
-static void combined_let_go(struct mk_when *w)
+static void when_combined_let_go(struct mk_when *w)
 {
     struct combined *c = (struct combined *)w;
 
     for (size_t i = 0; i < c->n; i++)
-        let_go(c->v[i]);
+        when_let_go(c->v[i]);
 }
 
-static void combined_arm(struct mk_when *w)
+static void when_combined_arm(struct mk_when *w)
 {
     struct combined *c = (struct combined *)w;
 
     for (size_t i = 0; i < c->n; i++)
-        arm(c->v[i]);
+        when_arm(c->v[i]);
 }
 
-static void combined_explain(const struct mk_when *w, struct mk_buf *out)
+static void when_combined_explain(const struct mk_when *w, struct mk_buf *out)
 {
     const struct combined *c = (const struct combined *)w;
     bool first = true;
@@ -234,7 +234,7 @@ static void combined_explain(const struct mk_when *w, struct mk_buf *out)
         mk_buf_put_str(out, "all of it holds");
 }
 
-static void combined_free(struct mk_when *w)
+static void when_combined_free(struct mk_when *w)
 {
     struct combined *c = (struct combined *)w;
 
@@ -243,14 +243,14 @@ static void combined_free(struct mk_when *w)
     mk_free(c);
 }
 
-static const struct mk_when_ops combined_ops = {.holds = combined_holds,
-                                                .let_go = combined_let_go,
-                                                .arm = combined_arm,
-                                                .never = combined_never,
-                                                .explain = combined_explain,
-                                                .free = combined_free};
+static const struct mk_when_ops combined_ops = {.holds = when_combined_holds,
+                                                .let_go = when_combined_let_go,
+                                                .arm = when_combined_arm,
+                                                .never = when_combined_never,
+                                                .explain = when_combined_explain,
+                                                .free = when_combined_free};
 
-static struct mk_when *combine(struct mk_when *const *v, size_t n, bool any)
+static struct mk_when *when_combine(struct mk_when *const *v, size_t n, bool any)
 {
     struct combined *c = mk_alloc(sizeof *c + n * sizeof *v);
 
@@ -269,12 +269,12 @@ static struct mk_when *combine(struct mk_when *const *v, size_t n, bool any)
 
 struct mk_when *mk_when_all(struct mk_when *const *v, size_t n)
 {
-    return combine(v, n, /* any= */ false);
+    return when_combine(v, n, /* any= */ false);
 }
 
 struct mk_when *mk_when_any(struct mk_when *const *v, size_t n)
 {
-    return combine(v, n, /* any= */ true);
+    return when_combine(v, n, /* any= */ true);
 }
 
 struct negated {
@@ -282,51 +282,51 @@ struct negated {
     struct mk_when *of;
 };
 
-static const struct mk_when *operand(const struct mk_when *w)
+static const struct mk_when *when_operand(const struct mk_when *w)
 {
     return ((const struct negated *)w)->of;
 }
 
-static bool not_holds(const struct mk_when *w)
+static bool when_not_holds(const struct mk_when *w)
 {
-    return !mk_when_holds(operand(w));
+    return !mk_when_holds(when_operand(w));
 }
 
-static bool not_never(const struct mk_when *w)
+static bool when_not_never(const struct mk_when *w)
 {
     (void)w;
     return false; /* what can never be is not so: it holds */
 }
 
-static void not_let_go(struct mk_when *w)
+static void when_not_let_go(struct mk_when *w)
 {
-    let_go(((struct negated *)w)->of);
+    when_let_go(((struct negated *)w)->of);
 }
 
-static void not_arm(struct mk_when *w)
+static void when_not_arm(struct mk_when *w)
 {
-    arm(((struct negated *)w)->of);
+    when_arm(((struct negated *)w)->of);
 }
 
-static void not_explain(const struct mk_when *w, struct mk_buf *out)
+static void when_not_explain(const struct mk_when *w, struct mk_buf *out)
 {
     mk_buf_put_str(out, "not (");
-    mk_when_explain(operand(w), out);
+    mk_when_explain(when_operand(w), out);
     mk_buf_put_str(out, ")");
 }
 
-static void not_free(struct mk_when *w)
+static void when_not_free(struct mk_when *w)
 {
     mk_when_free(((struct negated *)w)->of);
     mk_free(w);
 }
 
-static const struct mk_when_ops not_ops = {.holds = not_holds,
-                                           .let_go = not_let_go,
-                                           .arm = not_arm,
-                                           .never = not_never,
-                                           .explain = not_explain,
-                                           .free = not_free};
+static const struct mk_when_ops not_ops = {.holds = when_not_holds,
+                                           .let_go = when_not_let_go,
+                                           .arm = when_not_arm,
+                                           .never = when_not_never,
+                                           .explain = when_not_explain,
+                                           .free = when_not_free};
 
 struct mk_when *mk_when_not(struct mk_when *w)
 {

@@ -1,7 +1,7 @@
 /* batch.c - see batch.h. */
 #include "streams/batch.h"
 
-static size_t put_varint(uint8_t *p, uint64_t v)
+static size_t batch_put_varint(uint8_t *p, uint64_t v)
 {
     size_t n = 0;
 
@@ -13,15 +13,15 @@ static size_t put_varint(uint8_t *p, uint64_t v)
 
 size_t mk_batch_head(uint8_t out[MK_BATCH_HEAD_MAX], uint64_t first, uint64_t newest, size_t n)
 {
-    size_t at = put_varint(out, mk_stream_message_Batch); /* at most 1 + 10 + 10 + 10 */
+    size_t at = batch_put_varint(out, mk_stream_message_Batch); /* at most 1 + 10 + 10 + 10 */
 
-    at += put_varint(out + at, first);
-    at += put_varint(out + at, newest);
-    return at + put_varint(out + at, n);
+    at += batch_put_varint(out + at, first);
+    at += batch_put_varint(out + at, newest);
+    return at + batch_put_varint(out + at, n);
 }
 
 /* An item's length; most have one of one or two bytes. */
-static uint64_t read_len(struct mk_reader *r)
+static uint64_t batch_read_len(struct mk_reader *r)
 {
     uint64_t v;
 
@@ -55,7 +55,7 @@ int mk_batch_read(struct mk_batch *ret, struct mk_bytes m)
     ret->n = (size_t)n;
     ret->items = r;
     for (; n > 0 && !r.failed; n--) {
-        uint64_t len = read_len(&r);
+        uint64_t len = batch_read_len(&r);
 
         if (len > MK_STREAM_ITEM_MAX)
             return MK_EMALFORMED;
@@ -66,5 +66,5 @@ int mk_batch_read(struct mk_batch *ret, struct mk_bytes m)
 
 struct mk_bytes mk_batch_next(struct mk_batch *b)
 {
-    return mk_read_bytes(&b->items, (size_t)read_len(&b->items));
+    return mk_read_bytes(&b->items, (size_t)batch_read_len(&b->items));
 }

@@ -46,7 +46,7 @@ void mk_consumer_leave(struct mk_consumer *c)
 
 /* --- the end of a conversation -------------------------------------------------------------- */
 
-static bool is_refusal(unsigned close)
+static bool consumer_is_refusal(unsigned close)
 {
     return close == MK_CLOSE_REFUSED || close == MK_CLOSE_EXPIRED;
 }
@@ -62,7 +62,7 @@ void mk_consumer_ended(struct mk_consumer *c, unsigned close, const char *detail
     c->close = close;
     if (detail != c->why)
         snprintf(c->why, sizeof c->why, "%s", detail);
-    c->stats.refusals += is_refusal(close) ? 1 : 0;
+    c->stats.refusals += consumer_is_refusal(close) ? 1 : 0;
     mk_consumer_drop_held(c);
     mk_timer_stop(&c->expiry);
     mk_timer_stop(&c->asked);
@@ -80,7 +80,7 @@ void mk_consumer_end(struct mk_consumer *c, unsigned close, const char *detail)
     mk_consumer_ended(c, close, detail);
 }
 
-static void conv_closed(struct mk_conv *conv, unsigned close, const char *detail)
+static void consumer_on_closed(struct mk_conv *conv, unsigned close, const char *detail)
 {
     struct mk_consumer *c = conv->owner;
 
@@ -96,9 +96,10 @@ static void conv_closed(struct mk_conv *conv, unsigned close, const char *detail
     mk_consumer_leave(c);
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = mk_consumer_message, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = mk_consumer_message,
+                                            .closed = consumer_on_closed};
 
-static void expiry_cb(struct mk_timer *t)
+static void consumer_expiry_cb(struct mk_timer *t)
 {
     struct mk_consumer *c = mk_container_of(t, struct mk_consumer, expiry);
     struct mk_env *e = c->streams->env;
@@ -149,13 +150,13 @@ void mk_consumer_renewed_node(struct mk_list *node)
 {
     struct mk_consumer *c = mk_container_of(node, struct mk_consumer, node);
 
-    if (c->again.armed && is_refusal(c->close))
+    if (c->again.armed && consumer_is_refusal(c->close))
         mk_timer_start(c->streams->env, &c->again, mk_now(c->streams->env));
 }
 
 /* --- subscribing ------------------------------------------------------------------------------ */
 
-static void subscribe(struct mk_consumer *c)
+static void consumer_subscribe(struct mk_consumer *c)
 {
     struct mk_streams *s = c->streams;
     struct mk_link *l = mk_net_link(s->net, &c->options.producer);
@@ -183,10 +184,10 @@ void mk_consumer_link_up(struct mk_list *node, struct mk_link *l)
     struct mk_consumer *c = mk_container_of(node, struct mk_consumer, node);
 
     if (mk_peer_eq(mk_link_peer(l), &c->options.producer) && !c->again.armed && !c->ending)
-        subscribe(c);
+        consumer_subscribe(c);
 }
 
-static void asked_cb(struct mk_timer *t)
+static void consumer_asked_cb(struct mk_timer *t)
 {
     struct mk_consumer *c = mk_container_of(t, struct mk_consumer, asked);
 
@@ -195,9 +196,9 @@ static void asked_cb(struct mk_timer *t)
     mk_consumer_leave(c);
 }
 
-static void again_cb(struct mk_timer *t)
+static void consumer_again_cb(struct mk_timer *t)
 {
-    subscribe(mk_container_of(t, struct mk_consumer, again));
+    consumer_subscribe(mk_container_of(t, struct mk_consumer, again));
 }
 
 /* --- public ------------------------------------------------------------------------------ */
@@ -218,9 +219,9 @@ int mk_streams_consume(struct mk_streams *s, struct mk_consumer **ret,
     c->run = o->run;
     c->last = o->after < UINT64_MAX ? o->after : UINT64_MAX - 1;
     c->again_ms = MK_CONSUMER_AGAIN_MIN_MS;
-    c->again.cb = again_cb;
-    c->asked.cb = asked_cb;
-    c->expiry.cb = expiry_cb;
+    c->again.cb = consumer_again_cb;
+    c->asked.cb = consumer_asked_cb;
+    c->expiry.cb = consumer_expiry_cb;
     c->resume.cb = mk_consumer_resume_cb;
     snprintf(c->why, sizeof c->why, "no link to the producer yet");
     mk_judge_init(&c->judge, o->acl, &o->stable_id, &o->own_issuer, o->issuers, s->attestation);
@@ -229,7 +230,7 @@ int mk_streams_consume(struct mk_streams *s, struct mk_consumer **ret,
     mk_list_init(&c->held);
     mk_list_add_tail(&s->consumers, &c->node);
     mk_discovery_want(s->discovery, &o->producer, o->address);
-    subscribe(c);
+    consumer_subscribe(c);
     *ret = c;
     return 0;
 }
@@ -302,18 +303,19 @@ const char *mk_consumer_why(const struct mk_consumer *c)
     return c->subscribed ? "" : c->why;
 }
 
-static bool is_settled(void *arg)
+static bool consumer_is_settled(void *arg)
 {
     const struct mk_consumer *c = arg;
 
-    return c->subscribed || is_refusal(c->close);
+    return c->subscribed || consumer_is_refusal(c->close);
 }
 
 int mk_consumer_wait_subscribed(struct mk_consumer *c, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    if (!is_settled(c))
-        mk_loop_run_until(c->streams->env, is_settled, c, timeout_ms);
+    if (!consumer_is_settled(c))
+        mk_loop_run_until(c->streams->env, consumer_is_settled, c, timeout_ms);
     if (c->subscribed)
         return 0;
-    return mk_fault(reterr, is_refusal(c->close) ? MK_EREFUSED : MK_ETIMEDOUT, "%s", c->why);
+    return mk_fault(reterr, consumer_is_refusal(c->close) ? MK_EREFUSED : MK_ETIMEDOUT, "%s",
+                    c->why);
 }

@@ -27,7 +27,7 @@ void mk_consumer_drop_held(struct mk_consumer *c)
 
 /* --- delivery --------------------------------------------------------------------------------- */
 
-static void lose(struct mk_consumer *c, uint64_t last)
+static void deliver_lose(struct mk_consumer *c, uint64_t last)
 {
     uint64_t first = c->last + 1;
 
@@ -40,7 +40,7 @@ static void lose(struct mk_consumer *c, uint64_t last)
 }
 
 /** again: the rest of a message whose delivery was paused. */
-static bool take_batch(struct mk_consumer *c, struct mk_batch *b, bool again)
+static bool deliver_take_batch(struct mk_consumer *c, struct mk_batch *b, bool again)
 {
     uint64_t seq = b->first, end = b->first + b->n;
 
@@ -64,7 +64,7 @@ static bool take_batch(struct mk_consumer *c, struct mk_batch *b, bool again)
 }
 
 /* What the producer shows must satisfy our own validator. */
-static bool take_shown(struct mk_consumer *c, const struct mk_stream_tickets *tickets)
+static bool deliver_take_shown(struct mk_consumer *c, const struct mk_stream_tickets *tickets)
 {
     struct mk_env *e = c->streams->env;
     char reason[256];
@@ -80,7 +80,7 @@ static bool take_shown(struct mk_consumer *c, const struct mk_stream_tickets *ti
     return true;
 }
 
-static bool take_begin(struct mk_consumer *c, const struct mk_stream_begin *b)
+static bool deliver_take_begin(struct mk_consumer *c, const struct mk_stream_begin *b)
 {
     bool restarted =
         c->positioned && ((c->run != 0 && c->run != b->run) || (c->run == 0 && b->next <= c->last));
@@ -88,7 +88,7 @@ static bool take_begin(struct mk_consumer *c, const struct mk_stream_begin *b)
     if (c->subscribed || b->next == 0 || b->run == 0 ||
         (c->positioned && !restarted && b->next != c->last + 1))
         return false;
-    if (!take_shown(c, &b->tickets))
+    if (!deliver_take_shown(c, &b->tickets))
         return true;
     mk_timer_stop(&c->asked);
     if (restarted)
@@ -113,16 +113,16 @@ static bool take_begin(struct mk_consumer *c, const struct mk_stream_begin *b)
     return true;
 }
 
-static bool take_lost(struct mk_consumer *c, const struct mk_stream_lost *l)
+static bool deliver_take_lost(struct mk_consumer *c, const struct mk_stream_lost *l)
 {
     if (!c->subscribed || l->first != c->last + 1 || l->last < l->first || l->last == UINT64_MAX)
         return false;
-    lose(c, l->last);
+    deliver_lose(c, l->last);
     return true;
 }
 
 /* Begin or Lost. */
-static bool take_rare(struct mk_consumer *c, struct mk_bytes bytes)
+static bool deliver_take_rare(struct mk_consumer *c, struct mk_bytes bytes)
 {
     struct mk_arena arena = {0};
     struct mk_stream_message m;
@@ -131,10 +131,10 @@ static bool take_rare(struct mk_consumer *c, struct mk_bytes bytes)
     if (mk_decode(&m, &mk_stream_message_type, bytes, &arena, NULL) == 0) {
         switch ((enum mk_stream_message_tag)m.tag) {
         case mk_stream_message_Begin:
-            ok = take_begin(c, &m.u.begin);
+            ok = deliver_take_begin(c, &m.u.begin);
             break;
         case mk_stream_message_Lost:
-            ok = take_lost(c, &m.u.lost);
+            ok = deliver_take_lost(c, &m.u.lost);
             break;
         case mk_stream_message_Batch:
             break; /* was looked for before */
@@ -145,26 +145,26 @@ static bool take_rare(struct mk_consumer *c, struct mk_bytes bytes)
 }
 
 /** false: the producer does not keep to the protocol. */
-static bool take_message(struct mk_consumer *c, struct mk_bytes bytes, bool again)
+static bool deliver_take_message(struct mk_consumer *c, struct mk_bytes bytes, bool again)
 {
     struct mk_batch b;
 
     switch (mk_batch_read(&b, bytes)) {
     case 0:
-        return take_batch(c, &b, again);
+        return deliver_take_batch(c, &b, again);
     case MK_ENOTFOUND:
-        return take_rare(c, bytes);
+        return deliver_take_rare(c, bytes);
     default:
         return false;
     }
 }
 
 /** Inside enter. False when not all of m is delivered, because a callback paused us. */
-static bool deliver(struct mk_consumer *c, struct mk_bytes m, bool again)
+static bool deliver_next(struct mk_consumer *c, struct mk_bytes m, bool again)
 {
     struct mk_conv *conv = c->conv;
 
-    if (!take_message(c, m, again) && !c->closed) {
+    if (!deliver_take_message(c, m, again) && !c->closed) {
         mk_consumer_end(c, MK_CLOSE_MALFORMED, "out of order, or not a stream message");
         return true;
     }
@@ -177,7 +177,7 @@ static bool deliver(struct mk_consumer *c, struct mk_bytes m, bool again)
     return true;
 }
 
-static void hold(struct mk_consumer *c, struct mk_bytes m)
+static void deliver_hold(struct mk_consumer *c, struct mk_bytes m)
 {
     struct held *h = mk_alloc(sizeof *h + m.n);
 
@@ -191,12 +191,12 @@ void mk_consumer_message(struct mk_conv *conv, struct mk_bytes m)
     struct mk_consumer *c = conv->owner;
 
     if (c->subscribed && (c->paused || !mk_list_empty(&c->held))) {
-        hold(c, m);
+        deliver_hold(c, m);
         return;
     }
     mk_consumer_enter(c);
-    if (!deliver(c, m, /* again= */ false))
-        hold(c, m);
+    if (!deliver_next(c, m, /* again= */ false))
+        deliver_hold(c, m);
     mk_consumer_leave(c);
 }
 
@@ -209,7 +209,7 @@ void mk_consumer_resume_cb(struct mk_task *t)
         struct held *h = mk_container_of(c->held.next, struct held, node);
 
         mk_list_del(&h->node);
-        if (deliver(c, MK_BYTES(h->p, h->n), /* again= */ true))
+        if (deliver_next(c, MK_BYTES(h->p, h->n), /* again= */ true))
             mk_free(h);
         else /* at the head again */
             mk_list_add_tail(c->held.next, &h->node);

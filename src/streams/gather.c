@@ -44,7 +44,7 @@ struct mk_gather {
     uint64_t looked_ns;
 };
 
-static struct gathered *find(const struct mk_list *list, const struct mk_peer *peer)
+static struct gathered *gather_find(const struct mk_list *list, const struct mk_peer *peer)
 {
     mk_list_each(n, list)
     {
@@ -58,12 +58,12 @@ static struct gathered *find(const struct mk_list *list, const struct mk_peer *p
 
 /* --- coming and going ------------------------------------------------------------------------ */
 
-static void consumer_changed(struct mk_watch *w, const struct mk_bytes *item)
+static void gather_consumer_changed(struct mk_watch *w, const struct mk_bytes *item)
 {
     mk_signal_raise(&mk_container_of(w, struct gathered, watch)->of->signal, item);
 }
 
-static void start(struct mk_gather *g, struct gathered *p)
+static void gather_start(struct mk_gather *g, struct gathered *p)
 {
     struct mk_consumer_options o = g->options.consumer;
 
@@ -73,13 +73,13 @@ static void start(struct mk_gather *g, struct gathered *p)
     o.after = p->cursor.last;
     mk_streams_consume(g->streams, &p->c, &o, &g->cbs, g->owner);
     p->of = g;
-    p->watch.cb = consumer_changed;
+    p->watch.cb = gather_consumer_changed;
     mk_watch_start(mk_consumer_signal(p->c), &p->watch);
     mk_list_add_tail(&g->active, &p->node);
     g->n_active++;
 }
 
-static void park(struct mk_gather *g, struct gathered *p)
+static void gather_park(struct mk_gather *g, struct gathered *p)
 {
     mk_consumer_cursor(p->c, &p->cursor);
     mk_consumer_close(p->c);
@@ -93,11 +93,11 @@ static void park(struct mk_gather *g, struct gathered *p)
     g->n_parked--;
 }
 
-static void offered_cb(void *arg, const struct mk_peer *peer, const struct mk_str *addresses,
-                       size_t n_addresses)
+static void gather_offered_cb(void *arg, const struct mk_peer *peer, const struct mk_str *addresses,
+                              size_t n_addresses)
 {
     struct mk_gather *g = arg;
-    struct gathered *p = find(&g->active, peer);
+    struct gathered *p = gather_find(&g->active, peer);
 
     (void)addresses;
     (void)n_addresses;
@@ -107,7 +107,7 @@ static void offered_cb(void *arg, const struct mk_peer *peer, const struct mk_st
     }
     if (g->n_active >= g->options.producers_max)
         return;
-    p = find(&g->parked, peer);
+    p = gather_find(&g->parked, peer);
     if (p != NULL) {
         mk_list_del(&p->node);
         g->n_parked--;
@@ -116,16 +116,17 @@ static void offered_cb(void *arg, const struct mk_peer *peer, const struct mk_st
         p->peer = *peer;
     }
     p->offered = true;
-    start(g, p);
+    gather_start(g, p);
 }
 
-static void look_cb(struct mk_timer *t)
+static void gather_look_cb(struct mk_timer *t)
 {
     struct mk_gather *g = mk_container_of(t, struct mk_gather, look);
 
     g->looked_ns = mk_now(g->streams->env);
     mk_list_each(n, &g->active) mk_container_of(n, struct gathered, node)->offered = false;
-    mk_discovery_find_surface(g->streams->discovery, &g->options.consumer.surface, offered_cb, g);
+    mk_discovery_find_surface(g->streams->discovery, &g->options.consumer.surface,
+                              gather_offered_cb, g);
     mk_list_each(n, &g->active)
     {
         struct gathered *p = mk_container_of(n, struct gathered, node);
@@ -133,14 +134,14 @@ static void look_cb(struct mk_timer *t)
 
         mk_consumer_stats(p->c, &s);
         if (!p->offered && !s.subscribed)
-            park(g, p);
+            gather_park(g, p);
     }
     /* One that is subscribed and not offered any more is looked at again. */
     mk_list_each(n, &g->active) if (!mk_container_of(n, struct gathered, node)->offered)
         mk_timer_start(g->streams->env, &g->look, g->looked_ns + MK_S);
 }
 
-static void changed(struct mk_discovery_watch *w)
+static void gather_changed(struct mk_discovery_watch *w)
 {
     struct mk_gather *g = mk_container_of(w, struct mk_gather, watch);
     uint64_t at = g->looked_ns + LOOK_MS * MK_MS, now = mk_now(g->streams->env);
@@ -169,15 +170,15 @@ int mk_streams_gather(struct mk_streams *s, struct mk_gather **ret,
     mk_list_init(&g->active);
     mk_list_init(&g->parked);
     mk_list_add_tail(&s->gathers, &g->node);
-    g->look.cb = look_cb;
-    g->watch.changed = changed;
+    g->look.cb = gather_look_cb;
+    g->watch.changed = gather_changed;
     mk_discovery_watch(s->discovery, &g->watch);
     mk_timer_start(s->env, &g->look, mk_now(s->env));
     *ret = g;
     return 0;
 }
 
-static void free_all(struct mk_list *list)
+static void gather_free_all(struct mk_list *list)
 {
     struct mk_list *n;
 
@@ -207,8 +208,8 @@ void mk_gather_close(struct mk_gather *g)
     mk_discovery_unwatch(&g->watch);
     mk_timer_stop(&g->look);
     mk_list_del(&g->node);
-    free_all(&g->active);
-    free_all(&g->parked);
+    gather_free_all(&g->active);
+    gather_free_all(&g->parked);
     mk_judge_done(&g->judge);
     mk_free(g);
 }

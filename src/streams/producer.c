@@ -33,7 +33,7 @@ void mk_producer_note(struct mk_producer *p, const struct mk_subscriber *s, bool
         mk_later(p->streams->env, &p->pump);
 }
 
-static void pump(struct mk_producer *p, size_t share)
+static void producer_pump(struct mk_producer *p, size_t share)
 {
     bool more = false;
 
@@ -54,12 +54,12 @@ static void pump(struct mk_producer *p, size_t share)
         mk_timer_start(p->streams->env, &p->more, mk_now(p->streams->env));
 }
 
-static void pump_cb(struct mk_task *t)
+static void producer_pump_cb(struct mk_task *t)
 {
-    pump(mk_container_of(t, struct mk_producer, pump), SHARE_BYTES);
+    producer_pump(mk_container_of(t, struct mk_producer, pump), SHARE_BYTES);
 }
 
-static void more_cb(struct mk_timer *t)
+static void producer_more_cb(struct mk_timer *t)
 {
     struct mk_producer *p = mk_container_of(t, struct mk_producer, more);
 
@@ -68,28 +68,28 @@ static void more_cb(struct mk_timer *t)
 
 /* --- sending, and what it pushes out -------------------------------------------------------- */
 
-static void drop_oldest(struct mk_producer *p)
+static void producer_drop_oldest(struct mk_producer *p)
 {
     if (p->floor <= p->ring.oldest)
-        pump(p, SIZE_MAX);
+        producer_pump(p, SIZE_MAX);
     mk_ring_drop_oldest(&p->ring);
 }
 
-static void age_start(struct mk_producer *p)
+static void producer_age_start(struct mk_producer *p)
 {
     if (p->options.retain_ms > 0 && p->ring.oldest < p->ring.next)
         mk_timer_start(p->streams->env, &p->age,
                        mk_ring_oldest_ns(&p->ring) + p->options.retain_ms * MK_MS);
 }
 
-static void age_cb(struct mk_timer *t)
+static void producer_age_cb(struct mk_timer *t)
 {
     struct mk_producer *p = mk_container_of(t, struct mk_producer, age);
     uint64_t now = mk_now(p->streams->env), life = p->options.retain_ms * MK_MS;
 
     while (p->ring.oldest < p->ring.next && mk_ring_oldest_ns(&p->ring) + life <= now)
-        drop_oldest(p);
-    age_start(p);
+        producer_drop_oldest(p);
+    producer_age_start(p);
     mk_later(p->streams->env, &p->pump); /* the policy, for those that were passed */
 }
 
@@ -97,12 +97,12 @@ uint64_t mk_producer_send(struct mk_producer *p, struct mk_bytes item)
 {
     MK_ASSERT(item.n <= MK_STREAM_ITEM_MAX);
     while (!mk_ring_fits(&p->ring, item.n))
-        drop_oldest(p);
+        producer_drop_oldest(p);
     mk_ring_put(&p->ring, item, mk_now(p->streams->env));
     p->stats.sent++;
     p->stats.bytes += item.n;
     if (!p->age.armed)
-        age_start(p);
+        producer_age_start(p);
     if (p->whens != NULL)
         mk_producer_touch(p);
     mk_later(p->streams->env, &p->pump);
@@ -122,27 +122,27 @@ uint64_t mk_producer_send_datum(struct mk_producer *p, const struct mk_type *t, 
 
 /* --- opened and closed ------------------------------------------------------------------- */
 
-static void expiry_cb(struct mk_timer *t)
+static void producer_expiry_cb(struct mk_timer *t)
 {
     mk_producer_judge(mk_container_of(t, struct mk_producer, expiry), /* anew= */ false);
 }
 
-static uint32_t or_default(uint32_t value, uint32_t otherwise)
+static uint32_t producer_or_default(uint32_t value, uint32_t otherwise)
 {
     return value > 0 ? value : otherwise;
 }
 
-static void set_limits(struct mk_producer *p)
+static void producer_set_limits(struct mk_producer *p)
 {
     struct mk_producer_options *o = &p->options;
 
     o->acl = NULL; /* used while opening only */
-    o->retain_items = or_default(o->retain_items, RETAIN_ITEMS);
-    o->retain_bytes = or_default(o->retain_bytes, RETAIN_BYTES);
+    o->retain_items = producer_or_default(o->retain_items, RETAIN_ITEMS);
+    o->retain_bytes = producer_or_default(o->retain_bytes, RETAIN_BYTES);
     if (o->retain_bytes < MK_STREAM_ITEM_MAX + ITEM_HEAD_MAX)
         o->retain_bytes = MK_STREAM_ITEM_MAX + ITEM_HEAD_MAX;
-    o->subscribers_max = or_default(o->subscribers_max, SUBSCRIBERS_MAX);
-    o->online_at = or_default(o->online_at, 1);
+    o->subscribers_max = producer_or_default(o->subscribers_max, SUBSCRIBERS_MAX);
+    o->online_at = producer_or_default(o->online_at, 1);
 }
 
 int mk_streams_produce(struct mk_streams *s, struct mk_producer **ret,
@@ -155,7 +155,7 @@ int mk_streams_produce(struct mk_streams *s, struct mk_producer **ret,
     p = mk_alloc(sizeof *p);
     p->streams = s;
     p->options = *o;
-    set_limits(p);
+    producer_set_limits(p);
     mk_judge_init(&p->judge, o->acl, &o->stable_id, &o->own_issuer, o->issuers, s->attestation);
     p->judge.gate.standing = s->standing;
     p->judge.rule = o->rule;
@@ -163,10 +163,10 @@ int mk_streams_produce(struct mk_streams *s, struct mk_producer **ret,
         mk_entropy(s->env, &p->run, sizeof p->run);
     mk_ring_init(&p->ring, p->options.retain_items, p->options.retain_bytes);
     p->floor = p->ring.next;
-    p->pump.cb = pump_cb;
-    p->more.cb = more_cb;
-    p->age.cb = age_cb;
-    p->expiry.cb = expiry_cb;
+    p->pump.cb = producer_pump_cb;
+    p->more.cb = producer_more_cb;
+    p->age.cb = producer_age_cb;
+    p->expiry.cb = producer_expiry_cb;
     mk_producer_whens_init(p);
     mk_list_init(&p->subscribers);
     mk_list_add_tail(&s->producers, &p->node);

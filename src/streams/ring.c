@@ -38,7 +38,7 @@ static uint64_t ring_start(const struct mk_ring *r, uint64_t seq)
     return seq == r->oldest ? r->begin : ring_at(r, seq - 1)->end;
 }
 
-static size_t varint_len(size_t v)
+static size_t ring_varint_len(size_t v)
 {
     size_t n = 1;
 
@@ -49,14 +49,15 @@ static size_t varint_len(size_t v)
     return n;
 }
 
-static size_t encoded_len(size_t n)
+static size_t ring_encoded_len(size_t n)
 {
-    return varint_len(n) + n;
+    return ring_varint_len(n) + n;
 }
 
 bool mk_ring_fits(const struct mk_ring *r, size_t n)
 {
-    return r->next - r->oldest < r->items_max && r->end - r->begin + encoded_len(n) <= r->bytes_max;
+    return r->next - r->oldest < r->items_max &&
+           r->end - r->begin + ring_encoded_len(n) <= r->bytes_max;
 }
 
 /* Copies to position at, around the end of bytes. */
@@ -79,7 +80,7 @@ static void ring_parts(const struct mk_ring *r, uint64_t at, size_t n, struct mk
     parts[1] = MK_BYTES(r->bytes, n - first);
 }
 
-static void grow_bytes(struct mk_ring *r, size_t need)
+static void ring_grow_bytes(struct mk_ring *r, size_t need)
 {
     size_t used = (size_t)(r->end - r->begin), cap = r->cap > 0 ? r->cap : RING_BYTES_FIRST;
     struct mk_bytes parts[2];
@@ -102,7 +103,7 @@ static void grow_bytes(struct mk_ring *r, size_t need)
     r->cap = cap;
 }
 
-static void grow_index(struct mk_ring *r)
+static void ring_grow_index(struct mk_ring *r)
 {
     size_t n = r->n_index > 0 ? 2 * r->n_index : RING_ITEMS_FIRST;
     struct mk_ring_item *index = mk_alloc(n * sizeof *index);
@@ -121,9 +122,9 @@ uint64_t mk_ring_put(struct mk_ring *r, struct mk_bytes item, uint64_t now_ns)
 
     MK_ASSERT(mk_ring_fits(r, item.n));
     if (r->next - r->oldest == r->n_index)
-        grow_index(r);
-    if (r->end - r->begin + encoded_len(item.n) > r->cap)
-        grow_bytes(r, encoded_len(item.n));
+        ring_grow_index(r);
+    if (r->end - r->begin + ring_encoded_len(item.n) > r->cap)
+        ring_grow_bytes(r, ring_encoded_len(item.n));
     for (size_t v = item.n; n == 0 || v > 0; v >>= 7)
         head[n++] = (uint8_t)((v & 0x7f) | (v > 0x7f ? 0x80 : 0));
     ring_copy(r->bytes, r->cap, r->end, head, n);

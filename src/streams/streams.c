@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-static unsigned accept_subscription(struct mk_service *service, struct mk_conv *c,
-                                    struct mk_bytes first, char detail[MK_REASON_MAX])
+static unsigned streams_accept_subscription(struct mk_service *service, struct mk_conv *c,
+                                            struct mk_bytes first, char detail[MK_REASON_MAX])
 {
     struct mk_streams *s = mk_container_of(service, struct mk_streams, service);
     struct mk_arena arena = {0};
@@ -26,15 +26,15 @@ static unsigned accept_subscription(struct mk_service *service, struct mk_conv *
     return close;
 }
 
-static void links_up(struct mk_net_watch *w, struct mk_link *l)
+static void streams_links_up(struct mk_net_watch *w, struct mk_link *l)
 {
     struct mk_streams *s = mk_container_of(w, struct mk_streams, links);
 
     mk_list_each(n, &s->consumers) mk_consumer_link_up(n, l);
 }
 
-static void links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
-                       const char *detail)
+static void streams_links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
+                               const char *detail)
 {
     (void)w; /* the conversations tell */
     (void)peer;
@@ -72,11 +72,11 @@ int mk_streams_open(struct mk_streams *s, struct mk_env *e, struct mk_net *net,
     mk_list_init(&s->producers);
     mk_list_init(&s->consumers);
     mk_list_init(&s->gathers);
-    s->service = (struct mk_service){.proto = "stream", .accept = accept_subscription};
+    s->service = (struct mk_service){.proto = "stream", .accept = streams_accept_subscription};
     rv = mk_net_serve(net, &s->service);
     if (rv != 0)
         return rv;
-    s->links = (struct mk_net_watch){.up = links_up, .down = links_down};
+    s->links = (struct mk_net_watch){.up = streams_links_up, .down = streams_links_down};
     mk_net_watch(net, &s->links);
     return 0;
 }

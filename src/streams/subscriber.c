@@ -38,13 +38,13 @@ void mk_subscriber_close(struct mk_subscriber *s, unsigned close, const char *de
 /* --- sending -------------------------------------------------------------------------------- */
 
 /* False when there is no room: the conversation will tell. */
-static bool put(struct mk_subscriber *s, const struct mk_bytes *parts, size_t n_parts)
+static bool subscriber_put(struct mk_subscriber *s, const struct mk_bytes *parts, size_t n_parts)
 {
     s->stalled = mk_conv_sendv(s->conv, parts, n_parts) != 0;
     return !s->stalled;
 }
 
-static bool put_message(struct mk_subscriber *s, const struct mk_stream_message *m)
+static bool subscriber_put_message(struct mk_subscriber *s, const struct mk_stream_message *m)
 {
     struct mk_buf b = {0};
     struct mk_bytes bytes;
@@ -52,31 +52,31 @@ static bool put_message(struct mk_subscriber *s, const struct mk_stream_message 
 
     mk_encode(&b, &mk_stream_message_type, m);
     bytes = mk_buf_bytes(&b);
-    sent = put(s, &bytes, 1);
+    sent = subscriber_put(s, &bytes, 1);
     mk_buf_done(&b);
     return sent;
 }
 
-static bool put_begin(struct mk_subscriber *s)
+static bool subscriber_put_begin(struct mk_subscriber *s)
 {
     const struct mk_producer *p = s->producer;
     struct mk_stream_message m = {
         .tag = mk_stream_message_Begin,
         .u.begin = {p->run, s->cursor, {p->streams->tickets, p->streams->n_tickets}}};
 
-    s->begun = put_message(s, &m);
+    s->begun = subscriber_put_message(s, &m);
     return s->begun;
 }
 
 /* The ring has passed the cursor. False when there is no room to say so. */
-static bool put_lost(struct mk_subscriber *s)
+static bool subscriber_put_lost(struct mk_subscriber *s)
 {
     struct mk_producer *p = s->producer;
     uint64_t n = p->ring.oldest - s->cursor;
     struct mk_stream_message m = {.tag = mk_stream_message_Lost,
                                   .u.lost = {s->cursor, p->ring.oldest - 1}};
 
-    if (!put_message(s, &m))
+    if (!subscriber_put_message(s, &m))
         return false;
     if (s->late) {
         s->stats.missed += n;
@@ -91,7 +91,7 @@ static bool put_lost(struct mk_subscriber *s)
 }
 
 /* A Batch, whose items lie encoded in the ring. Returns its bytes, 0 without room. */
-static size_t put_batch(struct mk_subscriber *s)
+static size_t subscriber_put_batch(struct mk_subscriber *s)
 {
     struct mk_producer *p = s->producer;
     size_t room = mk_conv_room(s->conv), n, bytes;
@@ -103,7 +103,7 @@ static size_t put_batch(struct mk_subscriber *s)
                       MK_STREAM_BATCH_MAX, &parts[1]);
     parts[0] = MK_BYTES(head, mk_batch_head(head, s->cursor, p->ring.next - 1, n));
     bytes = parts[1].n + parts[2].n;
-    if (!put(s, parts, parts[2].n > 0 ? 3 : 2))
+    if (!subscriber_put(s, parts, parts[2].n > 0 ? 3 : 2))
         return 0;
     s->cursor += n;
     s->stats.delivered += n;
@@ -122,12 +122,12 @@ bool mk_subscriber_pump(struct mk_subscriber *s, size_t share)
         mk_subscriber_close(s, MK_CLOSE_SLOW, "the stream's retained items were overtaken");
         return false;
     }
-    if (s->stalled || (!s->begun && !put_begin(s)))
+    if (s->stalled || (!s->begun && !subscriber_put_begin(s)))
         return false;
-    if (s->cursor < p->ring.oldest && !put_lost(s))
+    if (s->cursor < p->ring.oldest && !subscriber_put_lost(s))
         return false;
     while (n > 0 && sent < share && s->cursor < p->ring.next) {
-        n = put_batch(s);
+        n = subscriber_put_batch(s);
         sent += n;
     }
     if (sent > 0)
@@ -137,13 +137,13 @@ bool mk_subscriber_pump(struct mk_subscriber *s, size_t share)
 
 /* --- the conversation ------------------------------------------------------------------------ */
 
-static void conv_message(struct mk_conv *c, struct mk_bytes m)
+static void subscriber_on_message(struct mk_conv *c, struct mk_bytes m)
 {
     (void)m;
     mk_subscriber_close(c->owner, MK_CLOSE_MALFORMED, "a subscriber sends no messages");
 }
 
-static void conv_writable(struct mk_conv *c)
+static void subscriber_on_writable(struct mk_conv *c)
 {
     struct mk_subscriber *s = c->owner;
 
@@ -151,20 +151,21 @@ static void conv_writable(struct mk_conv *c)
     mk_producer_note(s->producer, s, /* more= */ true);
 }
 
-static void conv_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void subscriber_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     (void)close;
     (void)detail;
     subscriber_free(c->owner);
 }
 
-static const struct mk_conv_cbs conv_cbs = {
-    .message = conv_message, .writable = conv_writable, .closed = conv_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = subscriber_on_message,
+                                            .writable = subscriber_on_writable,
+                                            .closed = subscriber_on_closed};
 
 /* --- admission -------------------------------------------------------------------------------- */
 
 /* Where delivery begins. */
-static void place(struct mk_subscriber *s, const struct mk_subscribe *hello)
+static void subscriber_place(struct mk_subscriber *s, const struct mk_subscribe *hello)
 {
     const struct mk_producer *p = s->producer;
     bool known = hello->run == p->run || (hello->run == 0 && hello->after > 0);
@@ -180,7 +181,7 @@ static void place(struct mk_subscriber *s, const struct mk_subscribe *hello)
     s->late = s->cursor < p->ring.oldest;
 }
 
-static unsigned of_peer(const struct mk_producer *p, const struct mk_peer *peer)
+static unsigned subscriber_of_peer(const struct mk_producer *p, const struct mk_peer *peer)
 {
     unsigned n = 0;
 
@@ -190,8 +191,8 @@ static unsigned of_peer(const struct mk_producer *p, const struct mk_peer *peer)
 }
 
 /* Which clause keeps whom out, for `status`: the first ones stay when there are more. */
-static void note_refusal(struct mk_producer *p, int clause, const struct mk_peer *peer,
-                         const char *reason)
+static void subscriber_note_refusal(struct mk_producer *p, int clause, const struct mk_peer *peer,
+                                    const char *reason)
 {
     struct mk_stream_refusal *r = NULL;
 
@@ -209,11 +210,11 @@ static void note_refusal(struct mk_producer *p, int clause, const struct mk_peer
     snprintf(r->reason, sizeof r->reason, "%s", reason);
 }
 
-static unsigned refuse_by_limit(struct mk_producer *p, const struct mk_peer *peer,
-                                const char *detail)
+static unsigned subscriber_refuse_by_limit(struct mk_producer *p, const struct mk_peer *peer,
+                                           const char *detail)
 {
     p->stats.refused++;
-    note_refusal(p, MK_BY_LIMIT, peer, detail);
+    subscriber_note_refusal(p, MK_BY_LIMIT, peer, detail);
     return MK_CLOSE_BUSY;
 }
 
@@ -225,14 +226,14 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
     struct mk_subscriber *s;
     uint64_t wall = mk_wall_ms(p->streams->env);
 
-    if (of_peer(p, mk_link_peer(c->link)) >= MK_STREAM_PEER_MAX) {
+    if (subscriber_of_peer(p, mk_link_peer(c->link)) >= MK_STREAM_PEER_MAX) {
         snprintf(detail, MK_REASON_MAX, "the peer has its %u subscriptions", MK_STREAM_PEER_MAX);
-        return refuse_by_limit(p, mk_link_peer(c->link), detail);
+        return subscriber_refuse_by_limit(p, mk_link_peer(c->link), detail);
     }
     if (p->stats.subscribers >= p->options.subscribers_max) {
         snprintf(detail, MK_REASON_MAX, "the stream has its %u subscribers",
                  p->options.subscribers_max);
-        return refuse_by_limit(p, mk_link_peer(c->link), detail);
+        return subscriber_refuse_by_limit(p, mk_link_peer(c->link), detail);
     }
     s = mk_alloc(sizeof *s);
     s->producer = p;
@@ -243,7 +244,7 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
         bool pending = s->shown.pending;
 
         if (!pending)
-            note_refusal(p, s->shown.clause, mk_link_peer(c->link), detail);
+            subscriber_note_refusal(p, s->shown.clause, mk_link_peer(c->link), detail);
         mk_shown_done(&s->shown);
         mk_free(s);
         p->stats.refused += pending ? 0 : 1;
@@ -253,7 +254,7 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
     s->stats.since_ms = wall;
     c->cbs = &conv_cbs;
     c->owner = s;
-    place(s, hello);
+    subscriber_place(s, hello);
     mk_list_add_tail(&p->subscribers, &s->node);
     p->stats.subscribers++;
     p->stats.subscribed++;
@@ -285,7 +286,7 @@ void mk_producer_retake_node(struct mk_list *node, const struct mk_peer *peer,
 }
 
 /* One whose time has come is judged again; false when it is closed for that. */
-static bool still_admitted(struct mk_subscriber *s, uint64_t wall, bool anew)
+static bool subscriber_still_admitted(struct mk_subscriber *s, uint64_t wall, bool anew)
 {
     struct mk_producer *p = s->producer;
     char reason[256];
@@ -294,7 +295,7 @@ static bool still_admitted(struct mk_subscriber *s, uint64_t wall, bool anew)
         mk_judge(&p->judge, &s->shown, MK_SCOPE_READ, wall, s->conv->link, reason) == 0)
         return true;
     p->stats.expired++;
-    note_refusal(p, s->shown.clause, &s->stats.peer, reason);
+    subscriber_note_refusal(p, s->shown.clause, &s->stats.peer, reason);
     mk_subscriber_close(s, MK_CLOSE_EXPIRED, reason);
     return false;
 }
@@ -308,7 +309,7 @@ void mk_producer_judge(struct mk_producer *p, bool anew)
     {
         struct mk_subscriber *s = mk_container_of(n, struct mk_subscriber, node);
 
-        if (still_admitted(s, wall, anew) && s->shown.expires_ms < first)
+        if (subscriber_still_admitted(s, wall, anew) && s->shown.expires_ms < first)
             first = s->shown.expires_ms;
     }
     mk_timer_stop(&p->expiry);

@@ -15,7 +15,7 @@ void mk_producer_touch(struct mk_producer *p)
         mk_timer_start(p->streams->env, &p->tell, mk_now(p->streams->env));
 }
 
-static bool holds(const struct mk_producer *p, const struct mk_producer_when *w)
+static bool when_holds(const struct mk_producer *p, const struct mk_producer_when *w)
 {
     switch (w->kind) {
     case MK_WHEN_SUBSCRIBED:
@@ -28,7 +28,7 @@ static bool holds(const struct mk_producer *p, const struct mk_producer_when *w)
     return false;
 }
 
-static struct mk_producer_when *next_unchecked(struct mk_producer *p)
+static struct mk_producer_when *when_next_unchecked(struct mk_producer *p)
 {
     struct mk_producer_when *w = p->whens;
 
@@ -37,7 +37,7 @@ static struct mk_producer_when *next_unchecked(struct mk_producer *p)
     return w;
 }
 
-static void tell_cb(struct mk_timer *t)
+static void when_tell_cb(struct mk_timer *t)
 {
     struct mk_producer *p = mk_container_of(t, struct mk_producer, tell);
     struct mk_producer_when *w;
@@ -45,8 +45,8 @@ static void tell_cb(struct mk_timer *t)
     for (w = p->whens; w != NULL; w = w->next)
         w->checked = false;
     p->telling = true;
-    while ((w = next_unchecked(p)) != NULL) {
-        bool now = holds(p, w);
+    while ((w = when_next_unchecked(p)) != NULL) {
+        bool now = when_holds(p, w);
 
         w->checked = true;
         if (now == w->holds)
@@ -61,7 +61,7 @@ static void tell_cb(struct mk_timer *t)
 
 void mk_producer_whens_init(struct mk_producer *p)
 {
-    p->tell.cb = tell_cb;
+    p->tell.cb = when_tell_cb;
 }
 
 void mk_producer_whens_done(struct mk_producer *p)
@@ -101,7 +101,7 @@ struct wait_subscribed {
     unsigned n;
 };
 
-static bool is_subscribed(void *arg)
+static bool when_is_subscribed(void *arg)
 {
     const struct wait_subscribed *w = arg;
 
@@ -112,7 +112,8 @@ int mk_producer_wait_subscribed(struct mk_producer *p, unsigned n, uint32_t time
 {
     struct wait_subscribed w = {p, n};
 
-    if (is_subscribed(&w) || mk_loop_run_until(p->streams->env, is_subscribed, &w, timeout_ms))
+    if (when_is_subscribed(&w) ||
+        mk_loop_run_until(p->streams->env, when_is_subscribed, &w, timeout_ms))
         return 0;
     return MK_ETIMEDOUT;
 }

@@ -207,8 +207,8 @@ static const struct mk_evidence *gate_level(struct gate_case *c, unsigned level,
     return NULL;
 }
 
-static const char *differ48(const struct mk_opt_b48 *pin, const struct mk_opt_b48 *v,
-                            const char *name)
+static const char *gate_differ48(const struct mk_opt_b48 *pin, const struct mk_opt_b48 *v,
+                                 const char *name)
 {
     return pin->some && (!v->some || memcmp(pin->v.b, v->v.b, sizeof v->v.b) != 0) ? name : NULL;
 }
@@ -218,13 +218,13 @@ static const char *gate_differ(const struct mk_measurements *pin, const struct m
 {
     const char *differs[] = {
         memcmp(pin->mr_td.b, v->mr_td.b, sizeof v->mr_td.b) != 0 ? "mr_td" : NULL,
-        differ48(&pin->mr_config_id, &v->mr_config_id, "mr_config_id"),
-        differ48(&pin->mr_owner, &v->mr_owner, "mr_owner"),
-        differ48(&pin->mr_owner_config, &v->mr_owner_config, "mr_owner_config"),
-        differ48(&pin->rtmr0, &v->rtmr0, "rtmr0"),
-        differ48(&pin->rtmr1, &v->rtmr1, "rtmr1"),
-        differ48(&pin->rtmr2, &v->rtmr2, "rtmr2"),
-        differ48(&pin->rtmr3, &v->rtmr3, "rtmr3"),
+        gate_differ48(&pin->mr_config_id, &v->mr_config_id, "mr_config_id"),
+        gate_differ48(&pin->mr_owner, &v->mr_owner, "mr_owner"),
+        gate_differ48(&pin->mr_owner_config, &v->mr_owner_config, "mr_owner_config"),
+        gate_differ48(&pin->rtmr0, &v->rtmr0, "rtmr0"),
+        gate_differ48(&pin->rtmr1, &v->rtmr1, "rtmr1"),
+        gate_differ48(&pin->rtmr2, &v->rtmr2, "rtmr2"),
+        gate_differ48(&pin->rtmr3, &v->rtmr3, "rtmr3"),
     };
 
     for (size_t i = 0; i < sizeof differs / sizeof differs[0]; i++) {

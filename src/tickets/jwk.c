@@ -54,7 +54,7 @@ struct mk_jwt_keys {
     uint32_t allowed; /* bits; 0: all */
 };
 
-static int algorithm_of(struct mk_str name, unsigned *ret)
+static int jwk_algorithm_of(struct mk_str name, unsigned *ret)
 {
     name = mk_jws_alg_canonical(name);
     for (unsigned i = 0; i < N_ALGORITHMS; i++)
@@ -70,7 +70,7 @@ struct mk_jwt_keys *mk_jwt_keys_new(void)
     return mk_alloc(sizeof(struct mk_jwt_keys));
 }
 
-static void key_done(struct key *k)
+static void jwk_key_done(struct key *k)
 {
     if (k->bytes.n > 0)
         mk_wipe(k->bytes.p, k->bytes.n);
@@ -83,7 +83,7 @@ void mk_jwt_keys_free(struct mk_jwt_keys *k)
     if (k == NULL)
         return;
     for (size_t i = 0; i < k->n; i++)
-        key_done(&k->v[i]);
+        jwk_key_done(&k->v[i]);
     mk_free(k);
 }
 
@@ -91,7 +91,7 @@ int mk_jwt_keys_allow(struct mk_jwt_keys *k, struct mk_str alg, struct mk_fault 
 {
     unsigned a;
 
-    if (algorithm_of(alg, &a) != 0)
+    if (jwk_algorithm_of(alg, &a) != 0)
         return mk_fault(reterr, MK_ENOTSUP, "%.*s is no algorithm that is supported",
                         (int)(alg.n < 32 ? alg.n : 32), alg.p);
     k->allowed |= 1u << a;
@@ -101,7 +101,7 @@ int mk_jwt_keys_allow(struct mk_jwt_keys *k, struct mk_str alg, struct mk_fault 
 /* --- rules of a key -------------------------------------------------------------------------- */
 
 /* The algorithms of `algs` that these bytes can serve. */
-static uint32_t fitting(enum kind kind, uint32_t algs, size_t n)
+static uint32_t jwk_fitting(enum kind kind, uint32_t algs, size_t n)
 {
     uint32_t fit = 0;
 
@@ -118,12 +118,12 @@ static uint32_t fitting(enum kind kind, uint32_t algs, size_t n)
 }
 
 /* Takes k, or says why not. */
-static int keys_take(struct mk_jwt_keys *keys, struct key *k, struct mk_fault *reterr)
+static int jwk_keys_take(struct mk_jwt_keys *keys, struct key *k, struct mk_fault *reterr)
 {
     struct mk_rsa rsa = {mk_buf_bytes(&k->bytes), mk_buf_bytes(&k->e)};
     int rv = 0;
 
-    k->algs = fitting(k->kind, k->algs, k->bytes.n);
+    k->algs = jwk_fitting(k->kind, k->algs, k->bytes.n);
     if (keys->n == MK_JWT_KEYS_MAX)
         rv = mk_fault(reterr, MK_ELIMIT, "more than %u keys", MK_JWT_KEYS_MAX);
     else if (k->kind == KIND_SECRET && k->bytes.n > MK_JWT_SECRET_MAX)
@@ -138,7 +138,7 @@ static int keys_take(struct mk_jwt_keys *keys, struct key *k, struct mk_fault *r
     if (rv == 0)
         keys->v[keys->n++] = *k;
     else
-        key_done(k);
+        jwk_key_done(k);
     return rv;
 }
 
@@ -148,13 +148,13 @@ int mk_jwt_keys_add(struct mk_jwt_keys *keys, struct mk_str alg, struct mk_bytes
     struct key k = {0};
     unsigned a;
 
-    if (algorithm_of(alg, &a) != 0 || algorithms[a].kind == KIND_RSA)
+    if (jwk_algorithm_of(alg, &a) != 0 || algorithms[a].kind == KIND_RSA)
         return mk_fault(reterr, MK_ENOTSUP, "%.*s takes no plain key",
                         (int)(alg.n < 32 ? alg.n : 32), alg.p);
     k.kind = algorithms[a].kind;
     k.algs = 1u << a;
     mk_buf_put(&k.bytes, bytes.p, bytes.n);
-    return keys_take(keys, &k, reterr);
+    return jwk_keys_take(keys, &k, reterr);
 }
 
 /* --- JWK ----------------------------------------------------------------------------------------
@@ -259,13 +259,13 @@ static int jwk_algorithm(struct key *k, const json_t *o, struct mk_fault *reterr
     rv = mk_json_str(&alg, o, "alg", reterr);
     if (rv != 0)
         return rv;
-    if (algorithm_of(mk_str_is(alg, "ES521") ? mk_str_of("ES512") : alg, &a) != 0)
+    if (jwk_algorithm_of(mk_str_is(alg, "ES521") ? mk_str_of("ES512") : alg, &a) != 0)
         return mk_fault(reterr, MK_ENOTSUP, "the key's alg is none that is supported");
     k->algs &= 1u << a;
     return 0;
 }
 
-static int keys_add_one(struct mk_jwt_keys *keys, const json_t *o, struct mk_fault *reterr)
+static int jwk_keys_add_one(struct mk_jwt_keys *keys, const json_t *o, struct mk_fault *reterr)
 {
     struct key k = {0};
     int rv;
@@ -278,14 +278,14 @@ static int keys_add_one(struct mk_jwt_keys *keys, const json_t *o, struct mk_fau
     if (rv == 0)
         rv = jwk_algorithm(&k, o, reterr);
     if (rv == 0)
-        return keys_take(keys, &k, reterr);
-    key_done(&k);
+        return jwk_keys_take(keys, &k, reterr);
+    jwk_key_done(&k);
     return rv;
 }
 
 /* RFC 7517 5: keys that cannot be used are ignored. If none is left, the first one's fault is told.
  */
-static int keys_add_set(struct mk_jwt_keys *keys, const json_t *set, struct mk_fault *reterr)
+static int jwk_keys_add_set(struct mk_jwt_keys *keys, const json_t *set, struct mk_fault *reterr)
 {
     bool secret = false, other = false;
 
@@ -293,7 +293,7 @@ static int keys_add_set(struct mk_jwt_keys *keys, const json_t *set, struct mk_f
         return mk_fault(reterr, MK_EMALFORMED, "keys is not a list of keys");
     for (size_t i = 0; i < json_array_size(set); i++) {
         struct mk_fault why;
-        int rv = keys_add_one(keys, json_array_get(set, i), &why);
+        int rv = jwk_keys_add_one(keys, json_array_get(set, i), &why);
 
         if (rv == MK_ELIMIT)
             return mk_fault(reterr, rv, "%s", why.text);
@@ -301,7 +301,7 @@ static int keys_add_set(struct mk_jwt_keys *keys, const json_t *set, struct mk_f
         other |= rv == 0 && keys->v[keys->n - 1].kind != KIND_SECRET;
     }
     if (!secret && !other)
-        return keys_add_one(keys, json_array_get(set, 0), reterr);
+        return jwk_keys_add_one(keys, json_array_get(set, 0), reterr);
     if (secret && other)
         return mk_fault(reterr, MK_EINVALID, "the set mixes secrets with public keys");
     return 0;
@@ -318,18 +318,19 @@ int mk_jwt_keys_add_jwk(struct mk_jwt_keys *keys, struct mk_bytes json, struct m
     rv = mk_json_object(&o, mk_without_bom(json), "JWK", reterr);
     if (rv != 0)
         return rv;
-    rv = json_object_get(o, "keys") != NULL ? keys_add_set(keys, json_object_get(o, "keys"), reterr)
-                                            : keys_add_one(keys, o, reterr);
+    rv = json_object_get(o, "keys") != NULL
+             ? jwk_keys_add_set(keys, json_object_get(o, "keys"), reterr)
+             : jwk_keys_add_one(keys, o, reterr);
     json_decref(o);
     while (rv != 0 && keys->n > before)
-        key_done(&keys->v[--keys->n]);
+        jwk_key_done(&keys->v[--keys->n]);
     return rv;
 }
 
 /* --- verifying
  * ------------------------------------------------------------------------------------- */
 
-static int key_verify(const struct key *k, const struct algorithm *a, const struct mk_jws *j)
+static int jwk_key_verify(const struct key *k, const struct algorithm *a, const struct mk_jws *j)
 {
     struct mk_bytes bytes = mk_buf_bytes(&k->bytes), signature = mk_buf_bytes(&j->signature);
 
@@ -345,13 +346,13 @@ static int key_verify(const struct key *k, const struct algorithm *a, const stru
     return MK_ESIGNATURE;
 }
 
-static int keys_verify(const struct mk_jwt_keys *keys, const struct mk_jws *j,
-                       struct mk_fault *reterr)
+static int jwk_keys_verify(const struct mk_jwt_keys *keys, const struct mk_jws *j,
+                           struct mk_fault *reterr)
 {
     bool tried = false;
     unsigned a;
 
-    if (algorithm_of(mk_str_of(j->alg), &a) != 0)
+    if (jwk_algorithm_of(mk_str_of(j->alg), &a) != 0)
         return mk_fault(reterr, MK_EREFUSED, "token: alg %s is not supported", j->alg);
     if (keys->allowed != 0 && (keys->allowed >> a & 1) == 0)
         return mk_fault(reterr, MK_EREFUSED, "token: alg %s is not allowed", j->alg);
@@ -359,7 +360,7 @@ static int keys_verify(const struct mk_jwt_keys *keys, const struct mk_jws *j,
         if ((keys->v[i].algs >> a & 1) == 0)
             continue;
         tried = true;
-        if (key_verify(&keys->v[i], &algorithms[a], j) == 0)
+        if (jwk_key_verify(&keys->v[i], &algorithms[a], j) == 0)
             return 0;
     }
     if (!tried)
@@ -375,7 +376,7 @@ int mk_jwt_verify(const struct mk_jwt_keys *k, struct mk_buf *ret_payload, struc
 
     if (rv != 0)
         return rv;
-    rv = keys_verify(k, &j, reterr);
+    rv = jwk_keys_verify(k, &j, reterr);
     if (rv == 0)
         rv = mk_jws_payload(ret_payload, &j, reterr);
     mk_jws_done(&j);
@@ -385,7 +386,7 @@ int mk_jwt_verify(const struct mk_jwt_keys *k, struct mk_buf *ret_payload, struc
 /* --- issuing
  * ---------------------------------------------------------------------------------------- */
 
-static void put_text(struct mk_buf *out, struct mk_str alg, struct mk_bytes claims)
+static void jwk_put_text(struct mk_buf *out, struct mk_str alg, struct mk_bytes claims)
 {
     struct mk_buf header = {0};
 
@@ -403,13 +404,13 @@ int mk_jwt_issue_secret(struct mk_buf *out, struct mk_str alg, struct mk_bytes s
     size_t start = out->n;
     unsigned a;
 
-    if (algorithm_of(alg, &a) != 0 || algorithms[a].kind != KIND_SECRET)
+    if (jwk_algorithm_of(alg, &a) != 0 || algorithms[a].kind != KIND_SECRET)
         return mk_fault(reterr, MK_ENOTSUP, "%.*s takes no secret", (int)(alg.n < 32 ? alg.n : 32),
                         alg.p);
     if (secret.n < mk_sha_len(algorithms[a].sha) || secret.n > MK_JWT_SECRET_MAX)
         return mk_fault(reterr, MK_EINVALID, "a secret for %s has %zu to %u bytes",
                         algorithms[a].name, mk_sha_len(algorithms[a].sha), MK_JWT_SECRET_MAX);
-    put_text(out, alg, claims);
+    jwk_put_text(out, alg, claims);
     mk_hmac(algorithms[a].sha, secret, MK_BYTES(out->p + start, out->n - start), mac);
     mk_buf_put_u8(out, '.');
     mk_base64url_put(out, MK_BYTES(mac, mk_sha_len(algorithms[a].sha)));
@@ -421,7 +422,7 @@ void mk_jwt_issue(struct mk_buf *out, const struct mk_key *key, struct mk_bytes 
     struct mk_signature sig;
     size_t start = out->n;
 
-    put_text(out, MK_STR("EdDSA"), claims);
+    jwk_put_text(out, MK_STR("EdDSA"), claims);
     mk_sign(key, MK_BYTES(out->p + start, out->n - start), &sig);
     mk_buf_put_u8(out, '.');
     mk_base64url_put(out, MK_BYTES(sig.b, sizeof sig.b));

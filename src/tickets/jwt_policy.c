@@ -10,7 +10,7 @@
 
 #define AUDIENCES_MAX 16u
 
-static bool is_one_of(const json_t *v, const struct mk_str *list, size_t n)
+static bool policy_is_one_of(const json_t *v, const struct mk_str *list, size_t n)
 {
     for (size_t i = 0; i < n && json_is_string(v); i++)
         if (mk_str_eq((struct mk_str){json_string_value(v), json_string_length(v)}, list[i]))
@@ -18,17 +18,19 @@ static bool is_one_of(const json_t *v, const struct mk_str *list, size_t n)
     return false;
 }
 
-static int judge_issuer(const struct mk_jwt_policy *p, const json_t *o, struct mk_fault *reterr)
+static int policy_judge_issuer(const struct mk_jwt_policy *p, const json_t *o,
+                               struct mk_fault *reterr)
 {
-    if (p->n_issuers == 0 || is_one_of(json_object_get(o, "iss"), p->issuers, p->n_issuers))
+    if (p->n_issuers == 0 || policy_is_one_of(json_object_get(o, "iss"), p->issuers, p->n_issuers))
         return 0;
     return mk_fault(reterr, MK_EREFUSED, "the token's iss is missing or another issuer");
 }
 
-static int judge_audience(const struct mk_jwt_policy *p, const json_t *o, struct mk_fault *reterr)
+static int policy_judge_audience(const struct mk_jwt_policy *p, const json_t *o,
+                                 struct mk_fault *reterr)
 {
     const json_t *aud = json_object_get(o, "aud"), *v;
-    bool named = is_one_of(aud, p->audiences, p->n_audiences);
+    bool named = policy_is_one_of(aud, p->audiences, p->n_audiences);
     size_t i;
 
     if (p->n_audiences == 0 && (aud == NULL || p->any_audience))
@@ -41,12 +43,13 @@ static int judge_audience(const struct mk_jwt_policy *p, const json_t *o, struct
         return mk_fault(reterr, MK_EREFUSED, "aud has more than %u entries", AUDIENCES_MAX);
     json_array_foreach(aud, i, v)
     {
-        named = named || is_one_of(v, p->audiences, p->n_audiences);
+        named = named || policy_is_one_of(v, p->audiences, p->n_audiences);
     }
     return named ? 0 : mk_fault(reterr, MK_EREFUSED, "the token's aud is missing or another one");
 }
 
-static int judge_subject(const struct mk_jwt_policy *p, const json_t *o, struct mk_fault *reterr)
+static int policy_judge_subject(const struct mk_jwt_policy *p, const json_t *o,
+                                struct mk_fault *reterr)
 {
     const json_t *sub = json_object_get(o, "sub");
     char hex[MK_ID_HEX];
@@ -56,12 +59,13 @@ static int judge_subject(const struct mk_jwt_policy *p, const json_t *o, struct 
         return 0;
     if (want.p == NULL)
         want = mk_str_of(mk_peer_hex(p->peer, hex));
-    if (is_one_of(sub, &want, 1))
+    if (policy_is_one_of(sub, &want, 1))
         return 0;
     return mk_fault(reterr, MK_EREFUSED, "the token's sub is missing or somebody else");
 }
 
-static int judge_claims(const struct mk_jwt_policy *p, const json_t *o, struct mk_fault *reterr)
+static int policy_judge_claims(const struct mk_jwt_policy *p, const json_t *o,
+                               struct mk_fault *reterr)
 {
     for (size_t i = 0; i < p->n_claims; i++) {
         const struct mk_jwt_claim *c = &p->claims[i];
@@ -78,22 +82,22 @@ static int judge_claims(const struct mk_jwt_policy *p, const json_t *o, struct m
 }
 
 /* 0 and *ret, which stays as it is when the claim is not there. */
-static int seconds(uint64_t *ret, const json_t *o, const char *key, struct mk_fault *reterr)
+static int policy_seconds(uint64_t *ret, const json_t *o, const char *key, struct mk_fault *reterr)
 {
     return json_object_get(o, key) == NULL ? 0 : mk_json_date(ret, o, key, reterr);
 }
 
-static int judge_times(const struct mk_jwt_policy *p, const json_t *o, uint64_t now_ms,
-                       uint64_t *ret_exp, struct mk_fault *reterr)
+static int policy_judge_times(const struct mk_jwt_policy *p, const json_t *o, uint64_t now_ms,
+                              uint64_t *ret_exp, struct mk_fault *reterr)
 {
     const uint64_t never = MK_JSON_SECONDS_MAX + 1;
     uint64_t exp = never, nbf = 0, iat = 0, now = now_ms / 1000;
-    int rv = seconds(&exp, o, "exp", reterr);
+    int rv = policy_seconds(&exp, o, "exp", reterr);
 
     if (rv == 0)
-        rv = seconds(&nbf, o, "nbf", reterr);
+        rv = policy_seconds(&nbf, o, "nbf", reterr);
     if (rv == 0)
-        rv = seconds(&iat, o, "iat", reterr);
+        rv = policy_seconds(&iat, o, "iat", reterr);
     if (rv != 0)
         return rv;
     if (exp == never && !p->non_expiring)
@@ -115,23 +119,23 @@ static int judge_times(const struct mk_jwt_policy *p, const json_t *o, uint64_t 
     return 0;
 }
 
-static int judge(const struct mk_jwt_policy *p, struct mk_bytes payload, uint64_t now_ms,
-                 uint64_t *ret_exp, struct mk_fault *reterr)
+static int policy_judge(const struct mk_jwt_policy *p, struct mk_bytes payload, uint64_t now_ms,
+                        uint64_t *ret_exp, struct mk_fault *reterr)
 {
     json_t *o;
     int rv = mk_json_object(&o, payload, "token payload", reterr);
 
     if (rv != 0)
         return rv;
-    rv = judge_issuer(p, o, reterr);
+    rv = policy_judge_issuer(p, o, reterr);
     if (rv == 0)
-        rv = judge_subject(p, o, reterr);
+        rv = policy_judge_subject(p, o, reterr);
     if (rv == 0)
-        rv = judge_times(p, o, now_ms, ret_exp, reterr);
+        rv = policy_judge_times(p, o, now_ms, ret_exp, reterr);
     if (rv == 0)
-        rv = judge_audience(p, o, reterr);
+        rv = policy_judge_audience(p, o, reterr);
     if (rv == 0)
-        rv = judge_claims(p, o, reterr);
+        rv = policy_judge_claims(p, o, reterr);
     json_decref(o);
     return rv;
 }
@@ -144,7 +148,7 @@ int mk_jwt_judge(const struct mk_jwt_policy *p, struct mk_bytes token, uint64_t 
     int rv = mk_jwt_verify(p->keys, &payload, token, reterr);
 
     if (rv == 0)
-        rv = judge(p, mk_buf_bytes(&payload), now_ms, &expires_ms, reterr);
+        rv = policy_judge(p, mk_buf_bytes(&payload), now_ms, &expires_ms, reterr);
     if (rv == 0)
         *ret_expires_ms = expires_ms;
     if (rv == 0 && ret_claims != NULL)

@@ -15,9 +15,10 @@ const struct mk_surface_spec mk_settlements_spec = {.kind = MK_SURFACE_MAP,
                                                     .value = &mk_settlement_type};
 
 /* The certified card, decoded. */
-static int card_of(const struct mk_gate *g, const struct mk_id *organism, enum mk_card kind,
-                   const struct mk_peer *peer, const struct mk_type *type, void *ret,
-                   bool *ret_pending, struct mk_fault *reterr)
+static int standing_card_of(const struct mk_gate *g, const struct mk_id *organism,
+                            enum mk_card kind, const struct mk_peer *peer,
+                            const struct mk_type *type, void *ret, bool *ret_pending,
+                            struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     struct mk_bytes bytes;
@@ -36,8 +37,8 @@ static int card_of(const struct mk_gate *g, const struct mk_id *organism, enum m
     return rv == 0 ? 0 : mk_fault(reterr, MK_EREFUSED, "the peer's card there is malformed");
 }
 
-static int still_counts(uint64_t valid_until_ms, uint64_t now_ms, uint64_t *end,
-                        struct mk_fault *reterr)
+static int standing_still_counts(uint64_t valid_until_ms, uint64_t now_ms, uint64_t *end,
+                                 struct mk_fault *reterr)
 {
     uint64_t again = now_ms + MK_STANDING_AGAIN_MS;
     char text[32];
@@ -54,11 +55,11 @@ int mk_standing_reputation(const struct mk_gate *g, const struct mk_clause_reput
                            bool *ret_pending, struct mk_fault *reterr)
 {
     struct mk_score s;
-    int rv =
-        card_of(g, &clause->organism, MK_CARD_SCORE, peer, &mk_score_type, &s, ret_pending, reterr);
+    int rv = standing_card_of(g, &clause->organism, MK_CARD_SCORE, peer, &mk_score_type, &s,
+                              ret_pending, reterr);
 
     if (rv == 0)
-        rv = still_counts(s.valid_until_ms, now_ms, end, reterr);
+        rv = standing_still_counts(s.valid_until_ms, now_ms, end, reterr);
     if (rv == 0 && s.score_bps < clause->floor_bps)
         rv =
             mk_fault(reterr, MK_EREFUSED, "the peer's score there is %u basis points, %u are asked",
@@ -71,10 +72,10 @@ int mk_standing_settlement(const struct mk_gate *g, const struct mk_clause_organ
                            bool *ret_pending, struct mk_fault *reterr)
 {
     struct mk_settlement s;
-    int rv = card_of(g, &clause->organism, MK_CARD_SETTLEMENT, peer, &mk_settlement_type, &s,
-                     ret_pending, reterr);
+    int rv = standing_card_of(g, &clause->organism, MK_CARD_SETTLEMENT, peer, &mk_settlement_type,
+                              &s, ret_pending, reterr);
 
     if (rv == 0 && mk_id_is_zero(&s.evidence))
         rv = mk_fault(reterr, MK_EREFUSED, "the peer's settlement there names no evidence");
-    return rv == 0 ? still_counts(s.valid_until_ms, now_ms, end, reterr) : rv;
+    return rv == 0 ? standing_still_counts(s.valid_until_ms, now_ms, end, reterr) : rv;
 }

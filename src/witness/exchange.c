@@ -32,8 +32,9 @@ void mk_quote_bond_data(const struct mk_peer *prover, const struct mk_peer *veri
     memset(ret + 32, 0, 32);
 }
 
-static int bond_data(struct mk_link *l, const struct mk_peer *prover,
-                     const struct mk_peer *verifier, const uint8_t nonce[32], uint8_t ret[64])
+static int exchange_bond_data(struct mk_link *l, const struct mk_peer *prover,
+                              const struct mk_peer *verifier, const uint8_t nonce[32],
+                              uint8_t ret[64])
 {
     uint8_t channel[32];
     int rv = mk_link_exported(l, channel);
@@ -44,7 +45,7 @@ static int bond_data(struct mk_link *l, const struct mk_peer *prover,
     return rv;
 }
 
-static bool send(struct mk_conv *c, const struct mk_quote_message *m)
+static bool exchange_send(struct mk_conv *c, const struct mk_quote_message *m)
 {
     struct mk_buf b = {0};
     int rv;
@@ -57,7 +58,7 @@ static bool send(struct mk_conv *c, const struct mk_quote_message *m)
 
 /* --- the verifier ------------------------------------------------------------------------- */
 
-static void ask_end(struct attested *a, unsigned close, const char *detail)
+static void exchange_ask_end(struct attested *a, unsigned close, const char *detail)
 {
     struct mk_conv *c = a->ask;
 
@@ -65,7 +66,7 @@ static void ask_end(struct attested *a, unsigned close, const char *detail)
     mk_conv_close(c, close, detail);
 }
 
-static void ask_message(struct mk_conv *c, struct mk_bytes bytes)
+static void exchange_ask_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct attested *a = c->owner;
     struct mk_arena arena = {0};
@@ -76,7 +77,7 @@ static void ask_message(struct mk_conv *c, struct mk_bytes bytes)
         m.tag != mk_quote_message_Quote || a->quote.n > 0) {
         mk_witness_judge_drop(a); /* of two quotes none counts */
         mk_witness_bad(a, "its answer is malformed");
-        ask_end(a, MK_CLOSE_MALFORMED, f.text);
+        exchange_ask_end(a, MK_CLOSE_MALFORMED, f.text);
         mk_witness_tell(a);
     } else {
         mk_buf_put(&a->quote, m.u.quote.p, m.u.quote.n);
@@ -87,7 +88,7 @@ static void ask_message(struct mk_conv *c, struct mk_bytes bytes)
     mk_arena_done(&arena);
 }
 
-static void ask_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void exchange_ask_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct attested *a = c->owner;
 
@@ -101,7 +102,8 @@ static void ask_closed(struct mk_conv *c, unsigned close, const char *detail)
     mk_witness_tell(a);
 }
 
-static const struct mk_conv_cbs ask_cbs = {.message = ask_message, .closed = ask_closed};
+static const struct mk_conv_cbs ask_cbs = {.message = exchange_ask_message,
+                                           .closed = exchange_ask_closed};
 
 void mk_witness_exchange_ask(struct attested *a, struct mk_link *l)
 {
@@ -112,7 +114,7 @@ void mk_witness_exchange_ask(struct attested *a, struct mk_link *l)
 
     mk_entropy(w->env, ask.nonce.b, sizeof ask.nonce.b);
     mk_buf_done(&a->quote);
-    rv = bond_data(l, &a->peer, mk_net_self(w->net), ask.nonce.b, a->data);
+    rv = exchange_bond_data(l, &a->peer, mk_net_self(w->net), ask.nonce.b, a->data);
     mk_encode(&first, &mk_quote_ask_type, &ask);
     if (rv == 0)
         rv = mk_conv_open(l, &a->ask, "quote", mk_buf_bytes(&first), &ask_cbs, a);
@@ -139,13 +141,13 @@ void mk_witness_exchange_judged(struct attested *a)
         return;
     m.u.judged.believed = a->evidence.state == MK_EVIDENCE_GOOD;
     m.u.judged.reason = mk_str_of(m.u.judged.believed ? "" : a->evidence.reason);
-    send(a->ask, &m);
-    ask_end(a, MK_CLOSE_NONE, "");
+    exchange_send(a->ask, &m);
+    exchange_ask_end(a, MK_CLOSE_NONE, "");
 }
 
 /* --- the prover --------------------------------------------------------------------------- */
 
-static void proof_end(struct attested *a, unsigned close, const char *detail)
+static void exchange_proof_end(struct attested *a, unsigned close, const char *detail)
 {
     struct mk_conv *c = a->proof;
 
@@ -154,7 +156,7 @@ static void proof_end(struct attested *a, unsigned close, const char *detail)
     mk_conv_close(c, close, detail);
 }
 
-static void keep_judged(struct attested *a, const struct mk_quote_judged *j)
+static void exchange_keep_judged(struct attested *a, const struct mk_quote_judged *j)
 {
     a->proof_sent = false; /* one word on each quote: all that it admits is judged anew */
     a->theirs = j->believed ? THEIRS_BELIEVED : THEIRS_REFUSED;
@@ -165,7 +167,7 @@ static void keep_judged(struct attested *a, const struct mk_quote_judged *j)
     mk_witness_tell(a);
 }
 
-static void proof_message(struct mk_conv *c, struct mk_bytes bytes)
+static void exchange_proof_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct attested *a = c->owner;
     struct mk_arena arena = {0};
@@ -174,13 +176,13 @@ static void proof_message(struct mk_conv *c, struct mk_bytes bytes)
 
     if (!a->proof_sent || mk_decode(&m, &mk_quote_message_type, bytes, &arena, &f) != 0 ||
         m.tag != mk_quote_message_Judged)
-        proof_end(a, MK_CLOSE_MALFORMED, f.text);
+        exchange_proof_end(a, MK_CLOSE_MALFORMED, f.text);
     else
-        keep_judged(a, &m.u.judged);
+        exchange_keep_judged(a, &m.u.judged);
     mk_arena_done(&arena);
 }
 
-static void proof_closed(struct mk_conv *c, unsigned close, const char *detail)
+static void exchange_proof_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
     struct attested *a = c->owner;
 
@@ -192,10 +194,11 @@ static void proof_closed(struct mk_conv *c, unsigned close, const char *detail)
     a->proof = NULL;
 }
 
-static const struct mk_conv_cbs proof_cbs = {.message = proof_message, .closed = proof_closed};
+static const struct mk_conv_cbs proof_cbs = {.message = exchange_proof_message,
+                                             .closed = exchange_proof_closed};
 
 /* One more of his, in time? */
-static bool may_ask(struct attested *a)
+static bool exchange_may_ask(struct attested *a)
 {
     uint64_t now = mk_now(a->w->env);
 
@@ -206,8 +209,8 @@ static bool may_ask(struct attested *a)
     return a->n_asks++ < MK_QUOTE_ASKS_MAX;
 }
 
-static unsigned take_ask(struct mk_witness *w, struct mk_conv *c, const struct mk_quote_ask *ask,
-                         char detail[MK_REASON_MAX])
+static unsigned exchange_take_ask(struct mk_witness *w, struct mk_conv *c,
+                                  const struct mk_quote_ask *ask, char detail[MK_REASON_MAX])
 {
     struct attested *a = mk_attested_get(w, mk_link_peer(c->link));
 
@@ -217,11 +220,12 @@ static unsigned take_ask(struct mk_witness *w, struct mk_conv *c, const struct m
         snprintf(detail, MK_REASON_MAX, "this node has no source of quotes");
         return MK_CLOSE_NOT_FOUND;
     }
-    if (a->proof != NULL || w->n_to_make >= MK_QUOTES_MAKING_MAX || !may_ask(a)) {
+    if (a->proof != NULL || w->n_to_make >= MK_QUOTES_MAKING_MAX || !exchange_may_ask(a)) {
         snprintf(detail, MK_REASON_MAX, "too many quotes are asked for");
         return MK_CLOSE_BUSY;
     }
-    if (bond_data(c->link, mk_net_self(w->net), &a->peer, ask->nonce.b, a->order.data) != 0) {
+    if (exchange_bond_data(c->link, mk_net_self(w->net), &a->peer, ask->nonce.b, a->order.data) !=
+        0) {
         snprintf(detail, MK_REASON_MAX, "the channel exports nothing");
         return MK_CLOSE_NOT_READY;
     }
@@ -245,7 +249,7 @@ unsigned mk_witness_exchange_accept(struct mk_service *s, struct mk_conv *c, str
     unsigned close = MK_CLOSE_MALFORMED;
 
     if (mk_decode(&ask, &mk_quote_ask_type, first, &arena, &f) == 0)
-        close = take_ask(w, c, &ask, detail);
+        close = exchange_take_ask(w, c, &ask, detail);
     else
         snprintf(detail, MK_REASON_MAX, "%.200s", f.text);
     mk_arena_done(&arena);
@@ -259,19 +263,19 @@ void mk_witness_exchange_made(struct attested *a, int status, struct mk_bytes qu
 
     m.u.quote = quote;
     if (status != 0) {
-        proof_end(a, MK_CLOSE_NOT_READY, why);
+        exchange_proof_end(a, MK_CLOSE_NOT_READY, why);
         return;
     }
     a->proof_sent = true;
     a->theirs_ns = mk_now(a->w->env) + MK_QUOTE_WAIT_MS * MK_MS;
-    if (!send(a->proof, &m))
-        proof_end(a, MK_CLOSE_BUSY, "the link is full");
+    if (!exchange_send(a->proof, &m))
+        exchange_proof_end(a, MK_CLOSE_BUSY, "the link is full");
 }
 
 void mk_witness_exchange_end(struct attested *a)
 {
     if (a->ask != NULL)
-        ask_end(a, MK_CLOSE_SHUTDOWN, "");
+        exchange_ask_end(a, MK_CLOSE_SHUTDOWN, "");
     if (a->proof != NULL)
-        proof_end(a, MK_CLOSE_SHUTDOWN, "");
+        exchange_proof_end(a, MK_CLOSE_SHUTDOWN, "");
 }

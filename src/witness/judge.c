@@ -23,7 +23,7 @@
 /* --- on the thread ------------------------------------------------------------------------ */
 
 /* All at once: a certificate may stand in another document than what it signs. */
-static void run_load(struct judging *j)
+static void judge_run_load(struct judging *j)
 {
     struct mk_buf slices = {0};
     struct mk_list done, *n;
@@ -50,14 +50,14 @@ static void run_load(struct judging *j)
     mk_buf_done(&slices);
 }
 
-static void run_refused(struct judging *j, const char *reason)
+static void judge_run_refused(struct judging *j, const char *reason)
 {
     j->evidence.state = MK_EVIDENCE_BAD;
     snprintf(j->evidence.reason, sizeof j->evidence.reason, "%.250s", reason);
 }
 
-static void run_believe(struct judging *j, const struct mk_quote *q,
-                        const struct mk_quote_verdict *v)
+static void judge_run_believe(struct judging *j, const struct mk_quote *q,
+                              const struct mk_quote_verdict *v)
 {
     j->evidence.state = MK_EVIDENCE_GOOD;
     j->evidence.expires_ms = v->expires_s > UINT64_MAX / 1000 ? UINT64_MAX : v->expires_s * 1000;
@@ -66,7 +66,7 @@ static void run_believe(struct judging *j, const struct mk_quote *q,
     j->published = mk_measurements_in(j->w->published, j->w->n_published, &q->td) >= 0;
 }
 
-static void run_verify(struct judging *j)
+static void judge_run_verify(struct judging *j)
 {
     struct mk_witness *w = j->w;
     bool covered = mk_collateral_expires_s(w->collateral) != UINT64_MAX;
@@ -75,31 +75,32 @@ static void run_verify(struct judging *j)
     struct mk_quote q;
 
     if (mk_quote_parse(&q, mk_buf_bytes(&j->quote), &f) != 0) {
-        run_refused(j, f.text);
+        judge_run_refused(j, f.text);
         return;
     }
     if (q.tee != MK_TEE_TDX) {
-        run_refused(j, "it is a quote of an SGX enclave, not of a TD");
+        judge_run_refused(j, "it is a quote of an SGX enclave, not of a TD");
         return;
     }
     mk_quote_verify(w->root, covered ? w->collateral : NULL, &q, &w->policy, j->now_s, &v);
     j->evidence.from_ms = v.from_s > UINT64_MAX / 1000 ? UINT64_MAX : v.from_s * 1000;
     if (!v.ok)
-        run_refused(j, v.reason);
+        judge_run_refused(j, v.reason);
     else if (memcmp(mk_quote_report_data(&q), j->data, sizeof j->data) != 0)
-        run_refused(j, "its report data is not of this bond: the quote was made for another key, "
-                       "another nonce or another link");
+        judge_run_refused(
+            j, "its report data is not of this bond: the quote was made for another key, "
+               "another nonce or another link");
     else
-        run_believe(j, &q, &v);
+        judge_run_believe(j, &q, &v);
 }
 
 static void judge_run(struct mk_work *work)
 {
     struct judging *j = mk_container_of(work, struct judging, work);
 
-    run_load(j);
+    judge_run_load(j);
     if (j->verify)
-        run_verify(j);
+        judge_run_verify(j);
     j->generation = mk_collateral_generation(j->w->collateral);
     j->expires_s = mk_collateral_expires_s(j->w->collateral);
 }
@@ -107,7 +108,7 @@ static void judge_run(struct mk_work *work)
 /* --- on the loop ---------------------------------------------------------------------------- */
 
 /* Why it is TdxRemote and no more; and whether that may change. */
-static void grade_remote(struct attested *a)
+static void judge_grade_remote(struct attested *a)
 {
     struct mk_evidence *e = &a->evidence;
 
@@ -134,7 +135,7 @@ void mk_witness_judge_grade(struct attested *a)
         return;
     }
     if (a->theirs != THEIRS_BELIEVED || a->w->source == MK_SOURCE_NONE) {
-        grade_remote(a);
+        judge_grade_remote(a);
         return;
     }
     e->level = MK_LEVEL_TDX_RA_TLS;
@@ -145,7 +146,7 @@ void mk_witness_judge_grade(struct attested *a)
                  "its measurements are not among the published ones of this node");
 }
 
-static void take_result(struct mk_witness *w, struct attested *a)
+static void judge_take_result(struct mk_witness *w, struct attested *a)
 {
     a->evidence = w->judge.evidence;
     a->judged_ms = w->judge.now_s * 1000;
@@ -157,7 +158,7 @@ static void take_result(struct mk_witness *w, struct attested *a)
     mk_witness_tell(a);
 }
 
-static void enqueue(struct attested *a)
+static void judge_enqueue(struct attested *a)
 {
     if (mk_list_empty(&a->judging))
         mk_list_add_tail(&a->w->to_judge, &a->judging);
@@ -171,12 +172,12 @@ static void judge_all(struct mk_witness *w)
         struct attested *a = mk_container_of(n, struct attested, node);
 
         if (a->quote.n > 0)
-            enqueue(a);
+            judge_enqueue(a);
     }
 }
 
 /* No work is under way: the policy that was loaded meanwhile counts from here on. */
-static void take_policy(struct mk_witness *w)
+static void judge_take_policy(struct mk_witness *w)
 {
     if (!w->staged.is)
         return;
@@ -188,7 +189,7 @@ static void take_policy(struct mk_witness *w)
     judge_all(w);
 }
 
-static void take_loading(struct mk_witness *w)
+static void judge_take_loading(struct mk_witness *w)
 {
     struct judging *j = &w->judge;
 
@@ -211,7 +212,7 @@ static void judge_done(struct mk_work *work)
     j->of = NULL;
     w->generation = j->generation;
     w->n_verified += j->verify;
-    take_loading(w);
+    judge_take_loading(w);
     mk_buf_done(&j->quote);
     if (moved) {
         mk_witness_keep_seen(w);
@@ -219,7 +220,7 @@ static void judge_done(struct mk_work *work)
     }
     if (a != NULL && j->verify) {
         mk_list_del(&a->judging); /* verified with the newest there is */
-        take_result(w, a);
+        judge_take_result(w, a);
     }
     j->busy = false;
     mk_witness_judge_fetch(w);
@@ -227,7 +228,7 @@ static void judge_done(struct mk_work *work)
     mk_witness_arm(w);
 }
 
-static void take_docs(struct mk_witness *w)
+static void judge_take_docs(struct mk_witness *w)
 {
     struct mk_list *n;
 
@@ -243,10 +244,10 @@ static void judge_next(struct mk_witness *w)
 
     if (j->busy)
         return;
-    take_policy(w);
+    judge_take_policy(w);
     if (mk_list_empty(&w->to_judge) && mk_list_empty(&w->docs))
         return;
-    take_docs(w);
+    judge_take_docs(w);
     n = mk_list_pop(&w->to_judge);
     j->of = n != NULL ? mk_container_of(n, struct attested, judging) : NULL;
     j->verify = j->of != NULL;
@@ -267,7 +268,7 @@ static void judge_next(struct mk_witness *w)
 
 void mk_witness_judge_queue(struct attested *a)
 {
-    enqueue(a);
+    judge_enqueue(a);
     judge_next(a->w);
 }
 
@@ -292,7 +293,7 @@ struct putting {
     bool full;
 };
 
-static void put_doc(struct mk_collateral_put *p, struct mk_bytes doc)
+static void judge_put_doc(struct mk_collateral_put *p, struct mk_bytes doc)
 {
     struct putting *x = mk_container_of(p, struct putting, put);
     struct judged_doc *d;
@@ -308,8 +309,8 @@ static void put_doc(struct mk_collateral_put *p, struct mk_bytes doc)
     x->w->docs_bytes += doc.n;
 }
 
-static bool same_policy(const struct mk_witness *w, const struct mk_quote_policy *policy,
-                        const struct mk_measurements *published, size_t n)
+static bool judge_same_policy(const struct mk_witness *w, const struct mk_quote_policy *policy,
+                              const struct mk_measurements *published, size_t n)
 {
     const struct mk_quote_policy *old = w->staged.is ? &w->staged.policy : &w->policy;
     const struct mk_measurements *had = w->staged.is ? w->staged.published : w->published;
@@ -329,12 +330,12 @@ static bool same_policy(const struct mk_witness *w, const struct mk_quote_policy
     return same;
 }
 
-static void put_policy(struct mk_collateral_put *p, const struct mk_quote_policy *policy,
-                       const struct mk_measurements *published, size_t n)
+static void judge_put_policy(struct mk_collateral_put *p, const struct mk_quote_policy *policy,
+                             const struct mk_measurements *published, size_t n)
 {
     struct mk_witness *w = mk_container_of(p, struct putting, put)->w;
 
-    if (same_policy(w, policy, published, n))
+    if (judge_same_policy(w, policy, published, n))
         return;
     mk_free(w->staged.published);
     w->staged = (struct staged){.is = true, .policy = *policy, .n_published = n};
@@ -342,7 +343,7 @@ static void put_policy(struct mk_collateral_put *p, const struct mk_quote_policy
         w->staged.published = mk_memdup(published, n * sizeof *published);
 }
 
-static void free_docs(struct mk_list *docs)
+static void judge_free_docs(struct mk_list *docs)
 {
     struct mk_list *n;
 
@@ -351,7 +352,7 @@ static void free_docs(struct mk_list *docs)
 }
 
 /* The very documents that were loaded the last time: their signatures need no second look. */
-static void drop_known(struct mk_witness *w)
+static void judge_drop_known(struct mk_witness *w)
 {
     struct mk_buf ids = {0};
     struct mk_id all;
@@ -366,7 +367,7 @@ static void drop_known(struct mk_witness *w)
     all = mk_hash(mk_buf_bytes(&ids));
     mk_buf_done(&ids);
     if (mk_id_eq(&all, &w->loaded)) {
-        free_docs(&w->docs);
+        judge_free_docs(&w->docs);
         w->docs_bytes = 0;
     }
     w->loaded = all;
@@ -374,7 +375,7 @@ static void drop_known(struct mk_witness *w)
 
 void mk_witness_judge_load(struct mk_witness *w)
 {
-    struct putting x = {.put = {put_doc, put_policy}, .w = w};
+    struct putting x = {.put = {judge_put_doc, judge_put_policy}, .w = w};
     struct mk_fault f = {{0}};
     int rv;
 
@@ -386,18 +387,18 @@ void mk_witness_judge_load(struct mk_witness *w)
         rv = mk_fault(&f, MK_ELIMIT, "more than %u bytes of it", MK_WITNESS_DOCS_MAX);
     if (rv != 0)
         snprintf(w->fault, sizeof w->fault, "collateral: %.240s", f.text);
-    drop_known(w);
+    judge_drop_known(w);
     judge_next(w);
 }
 
-static void fetch_line(struct mk_input *in, struct mk_str line, int status)
+static void judge_fetch_line(struct mk_input *in, struct mk_str line, int status)
 {
     (void)in; /* what it prints is for people */
     (void)line;
     (void)status;
 }
 
-static void fetch_end(struct mk_input *in, int status)
+static void judge_fetch_end(struct mk_input *in, int status)
 {
     struct mk_witness *w = mk_container_of(in, struct mk_witness, fetching);
 
@@ -424,7 +425,7 @@ void mk_witness_judge_fetch(struct mk_witness *w)
         (w->collateral_s != UINT64_MAX && now_s + left < w->collateral_s))
         return;
     w->fetch_at_ns = mk_now(w->env) + w->reload_ns;
-    w->fetching = (struct mk_input){.line = fetch_line, .end = fetch_end};
+    w->fetching = (struct mk_input){.line = judge_fetch_line, .end = judge_fetch_end};
     if (mk_input_open(w->env, &w->fetching, &spec, &f) == 0)
         w->is_fetching = true;
     else
@@ -435,8 +436,8 @@ void mk_witness_judge_close(struct mk_witness *w)
 {
     mk_work_cancel(&w->judge.work);
     mk_input_close(&w->fetching);
-    free_docs(&w->docs);
-    free_docs(&w->judge.docs);
+    judge_free_docs(&w->docs);
+    judge_free_docs(&w->judge.docs);
     mk_buf_done(&w->judge.quote);
     mk_collateral_free(w->collateral);
     mk_quote_root_free(w->root);

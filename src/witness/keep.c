@@ -11,7 +11,7 @@
 
 #define SEEN_BYTES_MAX (1u << 20)
 
-static void path_of(char out[96], struct mk_bytes seen)
+static void keep_path_of(char out[96], struct mk_bytes seen)
 {
     char hex[65];
 
@@ -26,7 +26,7 @@ void mk_witness_keep_recall(struct mk_witness *w)
     char path[96];
 
     mk_collateral_seen(w->collateral, &now);
-    path_of(path, mk_buf_bytes(&now));
+    keep_path_of(path, mk_buf_bytes(&now));
     if (mk_file_load(w->env, path, SEEN_BYTES_MAX, &kept) == 0 &&
         mk_collateral_recall(w->collateral, mk_buf_bytes(&kept), &f) != 0)
         snprintf(w->fault, sizeof w->fault, "%.250s", f.text);
@@ -40,7 +40,7 @@ void mk_witness_keep_seen(struct mk_witness *w)
     char path[96];
 
     mk_collateral_seen(w->collateral, &now);
-    path_of(path, mk_buf_bytes(&now));
+    keep_path_of(path, mk_buf_bytes(&now));
     if (mk_mkdir(w->env, "collateral") == 0 && mk_dir_sync(w->env, "") == 0 &&
         (mk_file_load(w->env, path, SEEN_BYTES_MAX, &kept) != 0 ||
          !mk_bytes_eq(mk_buf_bytes(&kept), mk_buf_bytes(&now))) &&

@@ -11,14 +11,14 @@
 
 /* --- the table ------------------------------------------------------------------------- */
 
-static struct attested **bucket(struct mk_witness *w, const struct mk_peer *peer)
+static struct attested **witness_bucket(struct mk_witness *w, const struct mk_peer *peer)
 {
     return &w->buckets[peer->b[0] % PEER_BUCKETS];
 }
 
 struct attested *mk_attested_find(struct mk_witness *w, const struct mk_peer *peer)
 {
-    struct attested *a = *bucket(w, peer);
+    struct attested *a = *witness_bucket(w, peer);
 
     while (a != NULL && !mk_peer_eq(&a->peer, peer))
         a = a->next;
@@ -37,14 +37,14 @@ struct attested *mk_attested_get(struct mk_witness *w, const struct mk_peer *pee
     mk_list_init(&a->judging);
     mk_list_init(&a->order.node);
     mk_list_add_tail(&w->peers, &a->node);
-    a->next = *bucket(w, peer);
-    *bucket(w, peer) = a;
+    a->next = *witness_bucket(w, peer);
+    *witness_bucket(w, peer) = a;
     return a;
 }
 
-static void attested_free(struct attested *a)
+static void witness_attested_free(struct attested *a)
 {
-    struct attested **p = bucket(a->w, &a->peer);
+    struct attested **p = witness_bucket(a->w, &a->peer);
 
     while (*p != a)
         p = &(*p)->next;
@@ -79,7 +79,8 @@ void mk_witness_bad(struct attested *a, const char *fmt, ...)
     a->again_ns = mk_now(a->w->env) + MK_QUOTE_AGAIN_MS * MK_MS;
 }
 
-static const struct mk_evidence *evidence(struct mk_attestation *face, const struct mk_peer *peer)
+static const struct mk_evidence *witness_evidence(struct mk_attestation *face,
+                                                  const struct mk_peer *peer)
 {
     struct mk_witness *w = mk_container_of(face, struct mk_witness, face);
     struct mk_link *l = mk_net_link(w->net, peer);
@@ -94,8 +95,8 @@ static const struct mk_evidence *evidence(struct mk_attestation *face, const str
     return &a->evidence;
 }
 
-static void link_down(struct mk_net_watch *x, const struct mk_peer *peer, unsigned close,
-                      const char *detail)
+static void witness_link_down(struct mk_net_watch *x, const struct mk_peer *peer, unsigned close,
+                              const char *detail)
 {
     struct mk_witness *w = mk_container_of(x, struct mk_witness, links);
     struct attested *a = mk_attested_find(w, peer);
@@ -103,39 +104,39 @@ static void link_down(struct mk_net_watch *x, const struct mk_peer *peer, unsign
     (void)close;
     (void)detail;
     if (a != NULL)
-        attested_free(a);
+        witness_attested_free(a);
 }
 
 /* --- the timer --------------------------------------------------------------------------- */
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t witness_min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
 /* It was refused, and the dates that it rests on begin later: then it is judged again. */
-static bool begins_later(const struct attested *a, uint64_t judged_ms)
+static bool witness_begins_later(const struct attested *a, uint64_t judged_ms)
 {
     return a->evidence.state == MK_EVIDENCE_BAD && a->quote.n > 0 &&
            a->evidence.from_ms > judged_ms && a->evidence.from_ms < UINT64_MAX / MK_MS;
 }
 
-static uint64_t due(const struct attested *a, uint64_t now, uint64_t wall_ms)
+static uint64_t witness_due(const struct attested *a, uint64_t now, uint64_t wall_ms)
 {
     uint64_t at = UINT64_MAX;
 
     if (a->evidence.state == MK_EVIDENCE_PENDING && a->asked && a->quote.n == 0)
         at = a->deadline_ns;
     if (a->evidence.undecided)
-        at = least(at, a->theirs_ns);
+        at = witness_min(at, a->theirs_ns);
     if (a->evidence.state == MK_EVIDENCE_GOOD && mk_list_empty(&a->judging) &&
         a->w->judge.of != a && a->evidence.expires_ms < UINT64_MAX / MK_MS)
-        at = least(at,
-                   now + (a->evidence.expires_ms > wall_ms ? a->evidence.expires_ms - wall_ms : 0) *
-                             MK_MS);
-    if (begins_later(a, a->judged_ms) && mk_list_empty(&a->judging) && a->w->judge.of != a)
-        at = least(at, now + (a->evidence.from_ms > wall_ms ? a->evidence.from_ms - wall_ms : 0) *
-                                 MK_MS);
+        at = witness_min(
+            at, now + (a->evidence.expires_ms > wall_ms ? a->evidence.expires_ms - wall_ms : 0) *
+                          MK_MS);
+    if (witness_begins_later(a, a->judged_ms) && mk_list_empty(&a->judging) && a->w->judge.of != a)
+        at = witness_min(
+            at, now + (a->evidence.from_ms > wall_ms ? a->evidence.from_ms - wall_ms : 0) * MK_MS);
     return at;
 }
 
@@ -145,14 +146,14 @@ void mk_witness_arm(struct mk_witness *w)
     uint64_t at = w->verifies ? w->reload_at_ns : UINT64_MAX;
 
     mk_list_each(n, &w->peers) at =
-        least(at, due(mk_container_of(n, struct attested, node), now, wall));
+        witness_min(at, witness_due(mk_container_of(n, struct attested, node), now, wall));
     if (at == UINT64_MAX)
         mk_timer_stop(&w->timer);
     else
         mk_timer_start(w->env, &w->timer, at);
 }
 
-static void tick(struct attested *a, uint64_t now, uint64_t wall_ms)
+static void witness_tick(struct attested *a, uint64_t now, uint64_t wall_ms)
 {
     if (a->evidence.state == MK_EVIDENCE_PENDING && a->asked && a->quote.n == 0 &&
         now >= a->deadline_ns) {
@@ -161,7 +162,7 @@ static void tick(struct attested *a, uint64_t now, uint64_t wall_ms)
         mk_witness_tell(a);
         return;
     }
-    if (begins_later(a, a->judged_ms) && wall_ms >= a->evidence.from_ms)
+    if (witness_begins_later(a, a->judged_ms) && wall_ms >= a->evidence.from_ms)
         mk_witness_judge_queue(a);
     if (a->evidence.state != MK_EVIDENCE_GOOD)
         return;
@@ -173,7 +174,7 @@ static void tick(struct attested *a, uint64_t now, uint64_t wall_ms)
         mk_witness_judge_queue(a);
 }
 
-static void timer_cb(struct mk_timer *t)
+static void witness_timer_cb(struct mk_timer *t)
 {
     struct mk_witness *w = mk_container_of(t, struct mk_witness, timer);
     uint64_t now = mk_now(w->env), wall = mk_wall_ms(w->env);
@@ -182,7 +183,7 @@ static void timer_cb(struct mk_timer *t)
         mk_witness_judge_load(w);
         mk_witness_judge_fetch(w);
     }
-    mk_list_each(n, &w->peers) tick(mk_container_of(n, struct attested, node), now, wall);
+    mk_list_each(n, &w->peers) witness_tick(mk_container_of(n, struct attested, node), now, wall);
     mk_witness_arm(w);
 }
 
@@ -235,8 +236,8 @@ bool mk_witness_peer(const struct mk_witness *w, unsigned i, struct mk_peer *ret
 
 /* --- open and close -------------------------------------------------------------------------- */
 
-static int open_verifying(struct mk_witness *w, const struct mk_witness_options *o,
-                          struct mk_fault *reterr)
+static int witness_open_verifying(struct mk_witness *w, const struct mk_witness_options *o,
+                                  struct mk_fault *reterr)
 {
     int rv = 0;
 
@@ -273,8 +274,8 @@ static struct mk_witness *witness_new(struct mk_env *e, struct mk_net *net,
         mk_list_init(heads[i]);
     w->env = e;
     w->net = net;
-    w->timer.cb = timer_cb;
-    w->face.evidence = evidence;
+    w->timer.cb = witness_timer_cb;
+    w->face.evidence = witness_evidence;
     w->collateral_s = UINT64_MAX;
     w->source = o->source;
     w->emulator = o->emulator;
@@ -293,7 +294,7 @@ int mk_witness_open(struct mk_env *e, struct mk_net *net, struct mk_witness **re
                       "the emulator is a source of quotes, and the only one "
                       "that wants one");
     if (rv == 0 && o->verifies)
-        rv = open_verifying(w, o, reterr);
+        rv = witness_open_verifying(w, o, reterr);
     w->service = (struct mk_service){.proto = "quote", .accept = mk_witness_exchange_accept};
     if (rv == 0)
         rv = mk_net_serve(net, &w->service);
@@ -301,7 +302,7 @@ int mk_witness_open(struct mk_env *e, struct mk_net *net, struct mk_witness **re
         mk_witness_close(w);
         return rv;
     }
-    w->links.down = link_down;
+    w->links.down = witness_link_down;
     mk_net_watch(net, &w->links);
     if (w->verifies) {
         mk_witness_judge_load(w);
@@ -317,7 +318,7 @@ void mk_witness_close(struct mk_witness *w)
     if (w == NULL)
         return;
     while (!mk_list_empty(&w->peers))
-        attested_free(mk_container_of(w->peers.next, struct attested, node));
+        witness_attested_free(mk_container_of(w->peers.next, struct attested, node));
     mk_list_each(n, &w->watches) mk_list_del(n);
     mk_net_unwatch(&w->links);
     mk_net_unserve(&w->service);

@@ -2,7 +2,7 @@
  * verified has the certified root, and verified commits come out one after the other. */
 #include "targets.h"
 
-#include "group/chain.h"
+#include "reader/chain.h"
 
 static struct mk_bytes some(struct mk_reader *r, size_t max)
 {

@@ -2,7 +2,7 @@
  * queries, its snapshots. The first byte of an input names the service. */
 #include "../organisms/script.h"
 
-#include "group/state.h"
+#include "state/state.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
  */
 #include "unit.h"
 
-#include "group/state.h"
+#include "state/state.h"
 #include "probe.h"
 #include "script.h"
 

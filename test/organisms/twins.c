@@ -1,7 +1,7 @@
 /* twins.c - see twins.h. */
 #include "twins.h"
 
-#include "group/state.h"
+#include "state/state.h"
 
 #include <inttypes.h>
 #include <stdio.h>

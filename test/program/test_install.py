@@ -40,7 +40,7 @@ def headers(folder):
 def cplusplus(folder):
     """a C++ program includes all installed headers, and calls the library"""
     names = sorted(glob.glob(prefix() + '/include/**/*.h', recursive=True))
-    frame.write(folder, 'main.cc', 'extern "C" {\n' + ''.join(f'#include "{n}"\n' for n in names) + """}
+    frame.write(folder, 'main.cc', ''.join(f'#include "{n}"\n' for n in names) + """
 int main()
 {
     mk_roster_change change{};

@@ -5,7 +5,7 @@
 #include "checks.h"
 #include "toy.h"
 #include "collections/certificate.h"
-#include "group/state.h"
+#include "state/state.h"
 
 #include "base/assert.h"
 #include <stdarg.h>

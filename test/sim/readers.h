@@ -4,7 +4,7 @@
 #define SIM_READERS_H
 
 #include "cluster.h"
-#include "group/client.h"
+#include "reader/client.h"
 
 #define READER_NODE 30u
 

@@ -3,7 +3,7 @@
  * clients and readers that have none. */
 #include "cluster.h"
 #include "collections/surface.h"
-#include "group/client.h"
+#include "reader/client.h"
 #include <mosaik/issuers.h>
 
 #include <setjmp.h>

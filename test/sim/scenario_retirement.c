@@ -2,7 +2,7 @@
  * it stays so through power cuts, snapshots, a lost disk and another roster. */
 #include "readers.h"
 
-#include "group/retirement.h"
+#include "state/retirement.h"
 #include <coalition/retirement.h>
 #include <mosaik/node.h>
 

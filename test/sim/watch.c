@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "collections/surface.h"
-#include "group/client.h"
+#include "reader/client.h"
 #include <stdio.h>
 #include <string.h>
 

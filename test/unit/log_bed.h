@@ -3,7 +3,7 @@
 #define LOG_BED_H
 
 #include "collections/request.h"
-#include "group/state.h"
+#include "state/state.h"
 
 #include <mosaik/key.h>
 

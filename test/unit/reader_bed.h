@@ -6,7 +6,7 @@
 
 #include "unit.h"
 
-#include "group/client.h"
+#include "reader/client.h"
 #include "group/serve.h"
 #include "world.h"
 

@@ -3,7 +3,7 @@
 #include "unit.h"
 
 #include "atlas/atlas.h"
-#include "group/state.h"
+#include "state/state.h"
 #include "price-feed/price_feed.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "citer.h"
 #include "collections/certificate.h"
 #include "collections/surface.h"
-#include "group/state.h"
+#include "state/state.h"
 #include "oracle/oracle.h"
 
 #include <stdio.h>

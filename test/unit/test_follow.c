@@ -1,7 +1,7 @@
 /* test_follow.c - readers of surfaces: honest members, slow readers, members that lie. */
 #include "reader_bed.h"
 
-#include "group/rooting.h"
+#include "reader/rooting.h"
 
 static void put_n(struct bed *b, unsigned from, unsigned n)
 {

@@ -4,7 +4,7 @@
 #include "probe.h"
 
 #include "collections/certificate.h"
-#include "group/state.h"
+#include "state/state.h"
 
 #include <ftw.h>
 #include <stdlib.h>

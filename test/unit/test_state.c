@@ -1,8 +1,8 @@
 /* state.c and its neighbours: what a group decides from its log alone. */
 #include "collections/certificate.h"
 #include "collections/surface.h"
-#include "group/sessions.h"
-#include "group/state.h"
+#include "state/sessions.h"
+#include "state/state.h"
 #include "toy.h"
 
 #include <mosaik/key.h>

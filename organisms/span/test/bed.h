@@ -7,7 +7,7 @@
 
 #include "unit.h"
 
-#include "group/state.h"
+#include "state/state.h"
 #include "span/span.h"
 
 #define BED_START_MS 1700000000000ull

@@ -1,0 +1,2 @@
+mosaik_src += files('chain.c', 'choose.c', 'client.c', 'follow.c', 'lookup.c', 'proof.c',
+                    'rooting.c', 'wire.c')

@@ -1,0 +1,33 @@
+/* wire.c - the descriptors of the messages of wire.h. The limits are what a receiver accepts;
+ * a sender cuts batches and proofs so that no message passes MK_NET_MESSAGE_MAX. */
+#include "reader/wire.h"
+
+#include <mosaik/ticket.h>
+
+MK_BLOB_DEFINE(mk_wire_ticket, MK_TICKET_MAX)
+MK_SEQ_DEFINE(mk_wire_tickets, mk_wire_ticket, MK_WIRE_TICKETS_MAX, 0)
+MK_OPTION_DEFINE(mk_opt_certificate, mk_certificate)
+
+MK_STRUCT_DEFINE(mk_exec_hello, "ExecHello", MK_EXEC_HELLO_TABLE)
+MK_STRUCT_DEFINE(mk_exec_command, "ExecCommand", MK_EXEC_COMMAND_TABLE)
+MK_STRUCT_DEFINE(mk_exec_query, "ExecQuery", MK_EXEC_QUERY_TABLE)
+MK_ENUM_DEFINE(mk_exec_request, "ExecRequest", MK_EXEC_REQUEST_TABLE)
+MK_SEQ_DEFINE(mk_chain_links, mk_chain_link, MK_WIRE_BATCH_MAX, 0)
+MK_STRUCT_DEFINE(mk_commit_proof, "CommitProof", MK_COMMIT_PROOF_TABLE)
+MK_SEQ_DEFINE(mk_commit_proofs, mk_commit_proof, MK_WIRE_BATCH_MAX, 0)
+MK_STRUCT_DEFINE(mk_exec_answer, "ExecAnswer", MK_EXEC_ANSWER_TABLE)
+
+MK_STRUCT_DEFINE(mk_from_after, "After", MK_FROM_AFTER_TABLE)
+MK_ENUM_DEFINE(mk_from, "From", MK_FROM_TABLE)
+MK_STRUCT_DEFINE(mk_surface_hello, "SurfaceHello", MK_SURFACE_HELLO_TABLE)
+MK_STRUCT_DEFINE(mk_lookup, "Lookup", MK_LOOKUP_TABLE)
+MK_STRUCT_DEFINE(mk_welcome, "Welcome", MK_WELCOME_TABLE)
+MK_STRUCT_DEFINE(mk_snap_item, "SnapItem", MK_SNAP_ITEM_TABLE)
+MK_SEQ_DEFINE(mk_snap_items, mk_snap_item, MK_WIRE_BATCH_MAX, 0)
+MK_STRUCT_DEFINE(mk_record, "Record", MK_RECORD_TABLE)
+MK_SEQ_DEFINE(mk_record_seq, mk_record, MK_WIRE_BATCH_MAX, 0)
+MK_STRUCT_DEFINE(mk_records, "Records", MK_RECORDS_TABLE)
+MK_STRUCT_DEFINE(mk_snap_begin, "SnapBegin", MK_SNAP_BEGIN_TABLE)
+MK_STRUCT_DEFINE(mk_found, "Found", MK_FOUND_TABLE)
+MK_STRUCT_DEFINE(mk_gone, "Gone", MK_GONE_TABLE)
+MK_ENUM_DEFINE(mk_surface_message, "SurfaceMessage", MK_SURFACE_MESSAGE_TABLE)

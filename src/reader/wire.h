@@ -1,0 +1,173 @@
+/* wire.h - the messages between a committee and those outside it, each one pc-encoded datum.
+ *
+ *   "exec"     client -> member: execute and query, answered one by one
+ *   "surface"  reader -> member: a surface's snapshot, commits, certificates, proofs */
+#ifndef READER_WIRE_H
+#define READER_WIRE_H
+
+#include "state/entry.h"
+
+#define MK_WIRE_TICKETS_MAX 8u
+#define MK_WIRE_CHUNK (256u << 10) /* bytes of a snapshot chunk */
+
+MK_BLOB_DECLARE(mk_wire_ticket) /* up to MK_TICKET_MAX */
+MK_SEQ_DECLARE(mk_wire_tickets, mk_wire_ticket)
+MK_OPTION_DECLARE(mk_opt_certificate, mk_certificate)
+
+/* ---- "exec" --------------------------------------------------------------------------- */
+
+/* epoch: the newest that the client knows; 0: the first alone. */
+#define MK_EXEC_HELLO_TABLE(F, S)  \
+    F(S, mk_id, deployment)        \
+    F(S, mk_id, stable_id)         \
+    F(S, mk_wire_tickets, tickets) \
+    F(S, mk_u64, epoch)
+MK_STRUCT_DECLARE(mk_exec_hello, MK_EXEC_HELLO_TABLE)
+
+#define MK_EXEC_COMMAND_TABLE(F, S) \
+    F(S, mk_u64, id)                \
+    F(S, mk_u64, session)           \
+    F(S, mk_u64, number)            \
+    F(S, mk_bool, certified)        \
+    F(S, mk_wire_command, command)
+MK_STRUCT_DECLARE(mk_exec_command, MK_EXEC_COMMAND_TABLE)
+/* read: enum mk_read; what we do not know is the strictest. */
+static inline enum mk_read mk_read_of(uint8_t b)
+{
+    return b <= MK_READ_LEASE ? (enum mk_read)b : MK_READ_LINEAR;
+}
+#define MK_EXEC_QUERY_TABLE(F, S) \
+    F(S, mk_u64, id)              \
+    F(S, mk_u8, read)             \
+    F(S, mk_wire_command, query)
+MK_STRUCT_DECLARE(mk_exec_query, MK_EXEC_QUERY_TABLE)
+#define MK_EXEC_REQUEST_TABLE(F, S)            \
+    F(S, Execute, 0, mk_exec_command, execute) \
+    F(S, Query, 1, mk_exec_query, query)
+MK_ENUM_DECLARE(mk_exec_request, MK_EXEC_REQUEST_TABLE)
+
+/* The proof: the certificate of a head at or after the commit, and what lies between: digest and
+ * H(payload) of each commit after it up to the head. */
+MK_SEQ_DECLARE(mk_chain_links, mk_chain_link)
+#define MK_COMMIT_PROOF_TABLE(F, S)   \
+    F(S, mk_commit_ref, commit)       \
+    F(S, mk_certificate, certificate) \
+    F(S, mk_chain_links, between)
+MK_STRUCT_DECLARE(mk_commit_proof, MK_COMMIT_PROOF_TABLE)
+MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
+
+/* step 0: not yet, outcome.rule says what it waits for ("no majority: ..."); comes every
+ * 100 ms for the oldest that waits, so that silence means that the member is gone. step 1:
+ * committed (certified requests get it too, as progress); step 2: with proofs. A status of
+ * MK_ETIMEDOUT, MK_ENOTLEADER, MK_EFULL or MK_ECANCELED (the member shuts down) in step 1 means:
+ * ask again (the same session and number). step 3: the outcome's answer is pc(RosterChange), the
+ * next of the chain, before the first step 2 that needs it; id is that of the command. step 4: no
+ * answer, id 0: commands of this conversation are passed on to the leader, whose peer id is
+ * outcome.answer; who asks there saves a way there and back. Advice, no more. */
+#define MK_EXEC_STEP_LEADER 4u
+#define MK_EXEC_ANSWER_TABLE(F, S) \
+    F(S, mk_u64, id)               \
+    F(S, mk_u8, step)              \
+    F(S, mk_outcome, outcome)      \
+    F(S, mk_commit_proofs, proofs)
+MK_STRUCT_DECLARE(mk_exec_answer, MK_EXEC_ANSWER_TABLE)
+
+/* ---- "surface" --------------------------------------------------------------------------- */
+
+/* From: where a follower wants to begin. Snapshot is for maps; a stream's begins at its oldest. */
+#define MK_FROM_AFTER_TABLE(F, S) \
+    F(S, mk_u64, index)           \
+    F(S, mk_id, commit)
+MK_STRUCT_DECLARE(mk_from_after, MK_FROM_AFTER_TABLE)
+#define MK_FROM_TABLE(F, S)              \
+    F(S, Snapshot, 0, mk_unit, snapshot) \
+    F(S, After, 1, mk_from_after, after) \
+    F(S, Oldest, 2, mk_unit, oldest)     \
+    F(S, Newest, 3, mk_unit, newest)     \
+    F(S, Lookups, 4, mk_unit, lookups)
+MK_ENUM_DECLARE(mk_from, MK_FROM_TABLE)
+
+/* First message of a reader. */
+#define MK_SURFACE_HELLO_TABLE(F, S) \
+    F(S, mk_id, deployment)          \
+    F(S, mk_id, stable_id)           \
+    F(S, mk_id, surface)             \
+    F(S, mk_u64, epoch)              \
+    F(S, mk_from, from)              \
+    F(S, mk_wire_tickets, tickets)
+MK_STRUCT_DECLARE(mk_surface_hello, MK_SURFACE_HELLO_TABLE)
+
+/* What a reader sends after its first message. */
+#define MK_LOOKUP_TABLE(F, S) \
+    F(S, mk_u64, id)          \
+    F(S, mk_blob, key)
+MK_STRUCT_DECLARE(mk_lookup, MK_LOOKUP_TABLE)
+
+/* Where the member stands, and where what it sends from now on begins. It comes again when the
+ * reader fell behind what is retained. index: of the newest certified head; oldest: retained;
+ * next: the first commit that will be sent, and before: the commit hash that it continues.
+ * follows: next continues at the point that the reader asked for; else a map's snapshot comes
+ * (which says where it stands), or commits of a stream are lost to this reader. */
+#define MK_WELCOME_TABLE(F, S) \
+    F(S, mk_u64, index)        \
+    F(S, mk_u64, oldest)       \
+    F(S, mk_u64, epoch)        \
+    F(S, mk_bool, follows)     \
+    F(S, mk_u64, next)         \
+    F(S, mk_id, before)
+MK_STRUCT_DECLARE(mk_welcome, MK_WELCOME_TABLE)
+
+#define MK_SNAP_ITEM_TABLE(F, S) \
+    F(S, mk_blob, key)           \
+    F(S, mk_blob, value)
+MK_STRUCT_DECLARE(mk_snap_item, MK_SNAP_ITEM_TABLE)
+MK_SEQ_DECLARE(mk_snap_items, mk_snap_item)
+
+#define MK_RECORD_TABLE(F, S) \
+    F(S, mk_bool, marker)     \
+    F(S, mk_blob, payload)
+MK_STRUCT_DECLARE(mk_record, MK_RECORD_TABLE)
+MK_SEQ_DECLARE(mk_record_seq, mk_record)
+/* Commits first, first + 1, ... in order. */
+#define MK_RECORDS_TABLE(F, S) \
+    F(S, mk_u64, first)        \
+    F(S, mk_record_seq, records)
+MK_STRUCT_DECLARE(mk_records, MK_RECORDS_TABLE)
+
+/* The snapshot of a map at `index`, whose commit hash is `commit`; then the items; then the end. */
+#define MK_SNAP_BEGIN_TABLE(F, S) \
+    F(S, mk_u64, index)           \
+    F(S, mk_id, commit)           \
+    F(S, mk_u64, count)
+MK_STRUCT_DECLARE(mk_snap_begin, MK_SNAP_BEGIN_TABLE)
+
+/* A key's value (or absence) at a certified head. */
+#define MK_FOUND_TABLE(F, S)  \
+    F(S, mk_u64, id)          \
+    F(S, mk_opt_blob, value)  \
+    F(S, mk_map_proof, proof) \
+    F(S, mk_certificate, certificate)
+MK_STRUCT_DECLARE(mk_found, MK_FOUND_TABLE)
+
+/* From protocol 3 on, in the place of Found once a retirement is in effect: the marker, which is
+ * the certified head's commit and continues `before`. */
+#define MK_GONE_TABLE(F, S) \
+    F(S, mk_u64, id)        \
+    F(S, mk_id, before)     \
+    F(S, mk_blob, marker)   \
+    F(S, mk_certificate, certificate)
+MK_STRUCT_DECLARE(mk_gone, MK_GONE_TABLE)
+
+#define MK_SURFACE_MESSAGE_TABLE(F, S)                     \
+    F(S, Welcome, 0, mk_welcome, welcome)                  \
+    F(S, SnapBegin, 1, mk_snap_begin, snap_begin)          \
+    F(S, SnapItems, 2, mk_snap_items, snap_items)          \
+    F(S, SnapEnd, 3, mk_unit, snap_end)                    \
+    F(S, Records, 4, mk_records, records)                  \
+    F(S, Certificate, 5, mk_certificate, certificate)      \
+    F(S, Found, 6, mk_found, found)                        \
+    F(S, RosterChange, 7, mk_roster_change, roster_change) \
+    F(S, Gone, 8, mk_gone, gone)
+MK_ENUM_DECLARE(mk_surface_message, MK_SURFACE_MESSAGE_TABLE)
+
+#endif

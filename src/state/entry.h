@@ -1,0 +1,63 @@
+/* entry.h - log entries: a Raft command entry is a frame byte and one pc-encoded mk_logged. */
+#ifndef STATE_ENTRY_H
+#define STATE_ENTRY_H
+
+#include <mosaik/evidence.h>
+#include <mosaik/machine.h>
+#include <mosaik/outcome.h>
+#include <mosaik/records.h>
+
+#define MK_WIRE_BATCH_MAX 4096u /* commits in one outcome, items in one message */
+
+MK_BLOB_DECLARE(mk_wire_command) /* up to MK_COMMAND_MAX */
+MK_OPTION_DECLARE(mk_opt_founding, mk_founding)
+
+#define MK_ENTRY_MARK 1u /* bit of the frame byte: a point to sign */
+
+#define MK_EXECUTE_TABLE(F, S) \
+    F(S, mk_peer, sender)      \
+    F(S, mk_u64, session)      \
+    F(S, mk_u64, number)       \
+    F(S, mk_wire_command, command)
+MK_STRUCT_DECLARE(mk_execute, MK_EXECUTE_TABLE)
+
+/* A roster peer has this Raft id from now on; before, it had `before` (0: none). */
+#define MK_SEAT_TABLE(F, S) \
+    F(S, mk_peer, peer)     \
+    F(S, mk_u64, before)    \
+    F(S, mk_u64, raft_id)
+MK_STRUCT_DECLARE(mk_seat, MK_SEAT_TABLE)
+
+/* The next roster, over "mosaik.roster.propose.v1" || pc(Roster): by the founding's default
+ * operator, or by a majority of the present roster. */
+#define MK_PROPOSAL_TABLE(F, S) \
+    F(S, mk_roster, roster)     \
+    F(S, mk_peer_signatures, signatures)
+MK_STRUCT_DECLARE(mk_proposal, MK_PROPOSAL_TABLE)
+
+/* The group works at this protocol from here on (base/protocol.h). */
+#define MK_LEVEL_TABLE(F, S) F(S, mk_u16, protocol)
+MK_STRUCT_DECLARE(mk_level, MK_LEVEL_TABLE)
+/* From protocol 2 on: every member takes the hash of its state here. */
+#define MK_CHECK_TABLE(F, S) F(S, mk_u64, nonce)
+MK_STRUCT_DECLARE(mk_check, MK_CHECK_TABLE)
+/* From protocol 3 on: the end of the deployment. Signed as a proposal is, over
+ * mk_retire_message(). */
+#define MK_RETIRE_TABLE(F, S)          \
+    F(S, mk_retirement_marker, marker) \
+    F(S, mk_peer_signatures, signatures)
+MK_STRUCT_DECLARE(mk_retire, MK_RETIRE_TABLE)
+
+#define MK_LOGGED_TABLE(F, S)                   \
+    F(S, Genesis, 0, mk_founding, genesis)      \
+    F(S, Advance, 1, mk_advance, advance)       \
+    F(S, Execute, 2, mk_execute, execute)       \
+    F(S, Seat, 3, mk_seat, seat)                \
+    F(S, Propose, 4, mk_proposal, propose)      \
+    F(S, Changed, 5, mk_roster_change, changed) \
+    F(S, Level, 6, mk_level, level)             \
+    F(S, Check, 7, mk_check, check)             \
+    F(S, Retire, 8, mk_retire, retire)
+MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
+
+#endif
