@@ -74,7 +74,9 @@ soak:
 # JSON=1 prints one object a row.
 bench:
 	@tools/setup bench
-	@tools/build build-release -j $(JOBS) --buildtype=release
+	@tools/blst try
+	@tools/npm try
+	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks
 	@tools/bench build-release $(if $(JSON),--json)
 
 # The checks of the house alone: layers, public functions, conformance, banned words, layout, lint, types, symbols.

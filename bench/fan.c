@@ -8,12 +8,14 @@
  *
  * The producer is this process; all subscribers are in a second one, each with a key, a
  * network handle and a connection of its own, on one loop: as the peer's client has it
- * (../shared/bench/natsraw.c). The producer stays within 4 MiB of the slowest: in
+ * (nats_fan.c). The producer stays within 4 MiB of the slowest: in
  * `rate` by its own condition (what subscribers have credit for), in the others by what those
  * that read have got, while it drops what the other one does not take.
  *
  * One line: messages delivered a second over all subscribers, the producer's CPU a delivery,
  * latency at every subscriber (stamped before the item is sent), the producer's memory. */
+#include "measure.h"
+
 #include <mosaik/stream.h>
 
 #include <signal.h>
@@ -30,7 +32,6 @@
 #define WINDOW_BYTES (4u << 20)
 #define BURST 256u
 #define WARM_S 0.7
-#define LATENCIES_MAX (1u << 22)
 
 /* Between the two processes. */
 struct shared {
@@ -42,40 +43,6 @@ static struct shared *shared;
 static const struct mk_id surface = {{1}};
 static bool pacing, stalling, stopping; /* stopping implies stalling */
 static size_t item_n;
-
-static double seconds_now(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
-}
-
-static uint64_t ns_now(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
-
-/** User and system time of a process, in us. */
-static double cpu_us(pid_t pid)
-{
-    char path[64], line[1024], *at;
-    unsigned long user = 0, sys = 0;
-    FILE *f;
-
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    f = fopen(path, "r");
-    if (f == NULL)
-        return 0;
-    if (fgets(line, sizeof line, f) != NULL && (at = strrchr(line, ')')) != NULL)
-        sscanf(at + 2, "%*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user, /* tidy: ok */
-               &sys);
-    fclose(f);
-    return (double)(user + sys) * 1e6 / (double)sysconf(_SC_CLK_TCK);
-}
 
 /** KiB that only this process has. */
 static unsigned long private_kib(pid_t pid)
@@ -104,22 +71,19 @@ static struct {
     unsigned n, n_subscribed;
     uint64_t n_items, last[SUBSCRIBERS_MAX];
     bool measuring;
-    uint32_t *latencies; /* in units of 100 ns */
-    size_t n_latencies;
+    struct samples latencies;
 } subs;
 
 static void subs_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
 {
-    uint64_t sent, took;
+    uint64_t sent;
 
     *(uint64_t *)mk_consumer_owner(c) = seq;
     subs.n_items++;
     if (!subs.measuring || !pacing)
         return;
     memcpy(&sent, item.p, sizeof sent);
-    took = (ns_now() - sent) / 100;
-    if (subs.n_latencies < LATENCIES_MAX)
-        subs.latencies[subs.n_latencies++] = took > UINT32_MAX ? UINT32_MAX : (uint32_t)took;
+    samples_add(&subs.latencies, (double)(measure_ns() - sent) / 1e3);
 }
 
 static void subs_lost(struct mk_consumer *c, uint64_t first, uint64_t last)
@@ -159,9 +123,9 @@ static bool never(void *arg)
 /* Runs for so long, and says how far the slowest is that reads. */
 static void subs_turns(double seconds)
 {
-    double end = seconds_now() + seconds;
+    double end = measure_seconds() + seconds;
 
-    while (seconds_now() < end) {
+    while (measure_seconds() < end) {
         uint64_t last = UINT64_MAX;
 
         mk_loop_turn(subs.env, 20);
@@ -169,22 +133,6 @@ static void subs_turns(double seconds)
             last = subs.last[i] < last ? subs.last[i] : last;
         shared->last = last;
     }
-}
-
-static int by_value(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return x < y ? -1 : x > y;
-}
-
-static double percentile(double part)
-{
-    size_t i = (size_t)(part * (double)subs.n_latencies);
-
-    if (subs.n_latencies == 0)
-        return 0;
-    return subs.latencies[i < subs.n_latencies ? i : subs.n_latencies - 1] / 10.0;
 }
 
 static void subs_open(uint16_t port)
@@ -222,7 +170,6 @@ static void subs_run(unsigned n, double seconds, uint16_t port)
     uint64_t items;
 
     subs.n = n;
-    subs.latencies = calloc(LATENCIES_MAX, sizeof *subs.latencies);
     subs_open(port);
     if (stalling && !stopping)
         mk_consumer_pause(subs.consumers[0], true);
@@ -230,18 +177,18 @@ static void subs_run(unsigned n, double seconds, uint16_t port)
     subs_turns(WARM_S);
     subs.measuring = true;
     items = subs.n_items;
-    t = seconds_now();
-    cpu = cpu_us(producer);
+    t = measure_seconds();
+    cpu = measure_cpu_us(producer);
     subs_turns(seconds);
     subs.measuring = false;
-    t = seconds_now() - t;
-    cpu = cpu_us(producer) - cpu;
+    t = measure_seconds() - t;
+    cpu = measure_cpu_us(producer) - cpu;
     items = subs.n_items - items;
-    qsort(subs.latencies, subs.n_latencies, sizeof *subs.latencies, by_value);
     printf("subs=%u size=%zu delivered_per_s=%.0f cpu_us_per_delivery=%.3f cores=%.2f p50_us=%.1f "
            "p99_us=%.1f private_kib=%lu\n",
            n, item_n, (double)items / t, items > 0 ? cpu / (double)items : 0.0, cpu / 1e6 / t,
-           percentile(0.5), percentile(0.99), private_kib(producer));
+           samples_percentile(&subs.latencies, 0.5), samples_percentile(&subs.latencies, 0.99),
+           private_kib(producer));
     fflush(stdout);
     shared->over = 1;
     _exit(items > 0 ? 0 : 1);
@@ -299,7 +246,7 @@ static void prod_open(void)
 
 static void send_stamped(void)
 {
-    uint64_t now = ns_now();
+    uint64_t now = measure_ns();
 
     memcpy(prod.item, &now, sizeof now);
     mk_producer_send(prod.producer, MK_BYTES(prod.item, item_n));
@@ -324,7 +271,7 @@ static void prod_turn_fast(void)
 static void prod_turn_paced(double rate)
 {
     static uint64_t begun, sent;
-    uint64_t due, now = ns_now();
+    uint64_t due, now = measure_ns();
 
     if (begun == 0)
         begun = now;

@@ -7,14 +7,10 @@
  *   client --records--> leader --records--> two followers (write, sync, acknowledge a count)
  *                         `--own disk, in a thread of its own
  *   the leader tells the client how many are durable on two of three. */
-#include <openssl/evp.h>
-#include <openssl/ssl.h>
-#include <openssl/x509.h>
+#include "loopback.h"
+#include "measure.h"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -26,86 +22,20 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define RECORD 144u /* bytes of a write: 128 and a header */
 #define BUFFER (1u << 20)
 #define LOG_BYTES (128u << 20)
 
-static void die(const char *what)
-{
-    perror(what);
-    _exit(2);
-}
-
-static uint64_t now_ns(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
-
 /* --- TLS over blocking setup, then non-blocking sockets ------------------------------------ */
-
-static SSL_CTX *tls_context(bool server)
-{
-    static EVP_PKEY *key;
-    static X509 *cert;
-    SSL_CTX *c = SSL_CTX_new(server ? TLS_server_method() : TLS_client_method());
-
-    if (key == NULL) {
-        key = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
-        cert = X509_new();
-        ASN1_INTEGER_set(X509_get_serialNumber(cert), 1);
-        X509_gmtime_adj(X509_getm_notBefore(cert), 0);
-        X509_gmtime_adj(X509_getm_notAfter(cert), 86400);
-        X509_set_pubkey(cert, key);
-        X509_sign(cert, key, NULL);
-    }
-    SSL_CTX_set_min_proto_version(c, TLS1_3_VERSION);
-    if (SSL_CTX_use_certificate(c, cert) != 1 || SSL_CTX_use_PrivateKey(c, key) != 1)
-        die("certificate");
-    SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    SSL_CTX_set_num_tickets(c, 0);
-    return c;
-}
 
 static SSL *tls_on(int fd, bool server)
 {
-    SSL *s = SSL_new(tls_context(server));
-    int one = 1;
+    SSL *s = loopback_tls(fd, server);
 
-    SSL_set_fd(s, fd);
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-    if ((server ? SSL_accept(s) : SSL_connect(s)) != 1)
-        _exit(2);
+    SSL_set_mode(s, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     fcntl(fd, F_SETFL, O_NONBLOCK);
-    return s;
-}
-
-static int listen_on(uint16_t *port)
-{
-    struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t len = sizeof a;
-    int s = socket(AF_INET, SOCK_STREAM, 0);
-
-    if (bind(s, (struct sockaddr *)&a, sizeof a) != 0 || listen(s, 4) != 0 ||
-        getsockname(s, (struct sockaddr *)&a, &len) != 0)
-        die("listen");
-    *port = ntohs(a.sin_port);
-    return s;
-}
-
-static int connect_to(uint16_t port)
-{
-    struct sockaddr_in a = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int s = socket(AF_INET, SOCK_STREAM, 0);
-
-    if (connect(s, (struct sockaddr *)&a, sizeof a) != 0)
-        die("connect");
     return s;
 }
 
@@ -157,11 +87,11 @@ static void disk_open(struct disk *d, const char *dir, int i)
     snprintf(path, sizeof path, "%s/floor.%d", dir, i);
     d->fd = open(path, O_RDWR | O_CREAT | O_TRUNC, 0600);
     if (d->fd < 0)
-        die(path);
+        measure_fail(path);
     unlink(path);
     for (unsigned k = 0; k < LOG_BYTES / BUFFER; k++) {
         if (write(d->fd, zeros, BUFFER) != BUFFER)
-            die("preallocate");
+            measure_fail("preallocate");
     }
     fsync(d->fd);
     d->at = 0;
@@ -173,7 +103,7 @@ static void disk_write(struct disk *d, const char *p, size_t n)
     if (d->at + (off_t)n > (off_t)LOG_BYTES)
         d->at = 0;
     if (pwrite(d->fd, p, n, d->at) != (ssize_t)n || fdatasync(d->fd) != 0)
-        die("write");
+        measure_fail("write");
     d->at += (off_t)n;
 }
 
@@ -242,7 +172,7 @@ static void *writer_run(void *arg)
         disk_write(&w->disk, p, n);
         __atomic_add_fetch(&w->durable, n / RECORD, __ATOMIC_RELEASE);
         if (write(w->event, &one, sizeof one) < 0)
-            die("eventfd");
+            measure_fail("eventfd");
     }
     return NULL;
 }
@@ -281,7 +211,7 @@ static void leader_take(struct writer *w, struct acks f[2], const char *b, size_
     write_all(f[1].s, b, n);
     pthread_mutex_lock(&w->mutex);
     if (w->n + n > 8 * BUFFER)
-        die("too much outstanding");
+        measure_fail("too much outstanding");
     memcpy(w->gathered + w->n, b, n);
     w->n += n;
     pthread_cond_signal(&w->some);
@@ -303,7 +233,7 @@ static void leader(const char *dir, int listener, const uint16_t ports[2])
     w.writing = malloc(8 * BUFFER);
     w.event = eventfd(0, EFD_NONBLOCK);
     for (int i = 0; i < 2; i++)
-        f[i].s = tls_on(connect_to(ports[i]), false);
+        f[i].s = tls_on(loopback_connect(ports[i]), false);
     client = tls_on(accept(listener, NULL, NULL), true);
     pthread_create(&thread, NULL, writer_run, &w);
     for (;;) {
@@ -343,37 +273,11 @@ static void leader(const char *dir, int listener, const uint16_t ports[2])
 
 static double cpu_us(const pid_t *pids)
 {
-    double total = 0;
-
-    for (int i = 0; i < 3; i++) {
-        char path[64], line[1024];
-        unsigned long user, system;
-        const char *p;
-        FILE *f;
-
-        snprintf(path, sizeof path, "/proc/%d/stat", (int)pids[i]);
-        f = fopen(path, "r");
-        if (f == NULL)
-            continue;
-        if (fgets(line, sizeof line, f) != NULL && (p = strrchr(line, ')')) != NULL &&
-            sscanf(p + 2, "%*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user, &system) ==
-                2)
-            total += (double)(user + system) * 1e6 / (double)sysconf(_SC_CLK_TCK);
-        fclose(f);
-    }
-    return total;
-}
-
-static int compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return (x > y) - (x < y);
+    return measure_cpu_us(pids[0]) + measure_cpu_us(pids[1]) + measure_cpu_us(pids[2]);
 }
 
 struct measure {
-    uint32_t *latencies; /* 100 ns */
-    size_t n, cap;
+    struct samples latencies;
     uint64_t from_ns, done_before;
     double cpu;
 };
@@ -381,13 +285,12 @@ struct measure {
 static void client(uint16_t port, unsigned outstanding, double warm, double seconds,
                    const pid_t *pids)
 {
-    SSL *s = tls_on(connect_to(port), false);
+    SSL *s = tls_on(loopback_connect(port), false);
     char *b = calloc(outstanding, RECORD);
-    uint64_t *begun = calloc(outstanding, sizeof *begun), done = 0, start = now_ns(), now;
+    uint64_t *begun = calloc(outstanding, sizeof *begun), done = 0, start = measure_ns(), now;
     struct acks a = {.s = s};
-    struct measure m = {.cap = 8u << 20};
+    struct measure m = {0};
 
-    m.latencies = malloc(m.cap * sizeof *m.latencies);
     for (unsigned i = 0; i < outstanding; i++)
         begun[i] = start;
     write_all(s, b, (size_t)outstanding * RECORD);
@@ -396,7 +299,7 @@ static void client(uint16_t port, unsigned outstanding, double warm, double seco
 
         poll(&p, 1, 100);
         read_acks(&a);
-        now = now_ns();
+        now = measure_ns();
         if (m.from_ns == 0 && now - start > (uint64_t)(warm * 1e9)) {
             m.from_ns = now;
             m.done_before = done;
@@ -405,8 +308,8 @@ static void client(uint16_t port, unsigned outstanding, double warm, double seco
         if (m.from_ns != 0 && now - m.from_ns > (uint64_t)(seconds * 1e9))
             break;
         for (uint64_t i = done; i < a.count; i++) {
-            if (m.from_ns != 0 && m.n < m.cap)
-                m.latencies[m.n++] = (uint32_t)((now - begun[i % outstanding]) / 100);
+            if (m.from_ns != 0)
+                samples_add(&m.latencies, (double)(now - begun[i % outstanding]) / 1e3);
             begun[i % outstanding] = now;
         }
         if (a.count > done)
@@ -415,11 +318,10 @@ static void client(uint16_t port, unsigned outstanding, double warm, double seco
     }
     m.cpu = cpu_us(pids) - m.cpu;
     seconds = (double)(now - m.from_ns) / 1e9;
-    qsort(m.latencies, m.n, sizeof *m.latencies, compare);
     done -= m.done_before;
     printf("out=%u rate=%.0f p50_us=%.0f p99_us=%.0f srv_cpu_us_per_op=%.1f\n", outstanding,
-           (double)done / seconds, m.n > 0 ? m.latencies[m.n / 2] / 10.0 : 0,
-           m.n > 0 ? m.latencies[m.n * 99 / 100] / 10.0 : 0, done > 0 ? m.cpu / (double)done : 0);
+           (double)done / seconds, samples_percentile(&m.latencies, 0.5),
+           samples_percentile(&m.latencies, 0.99), done > 0 ? m.cpu / (double)done : 0);
 }
 
 int main(int argc, char **argv)
@@ -434,7 +336,7 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN);
     for (int i = 0; i < 3; i++)
-        listeners[i] = listen_on(&ports[i]);
+        listeners[i] = loopback_listen(&ports[i]);
     for (int i = 0; i < 3; i++) {
         pids[i] = fork();
         if (pids[i] != 0)

@@ -5,12 +5,13 @@
  * Half of the members are lattices, half organisms. The preimages are collected once, through
  * the same hook as `freeze --explain`; then deriving every id and hashing just those
  * preimages are timed in turn. */
+#include "measure.h"
+
 #include <coalition/config.h>
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 struct preimages {
     struct coa_explain explain;
@@ -34,26 +35,11 @@ static void collect(struct coa_explain *x, const char *what, struct mk_bytes pre
     p->ends[p->n++] = p->bytes.n;
 }
 
-static double now_us(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t); /* tidy: ok, a benchmark's clock */
-    return (double)t.tv_sec * 1e6 + (double)t.tv_nsec / 1e3;
-}
-
-static int compare(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 static uint8_t sink;
 
 static double hash_all(const struct preimages *p)
 {
-    double start = now_us();
+    double start = measure_us();
     size_t at = 0;
 
     for (size_t i = 0; i < p->n; i++) {
@@ -62,17 +48,17 @@ static double hash_all(const struct preimages *p)
         sink ^= id.b[0];
         at = p->ends[i];
     }
-    return now_us() - start;
+    return measure_us() - start;
 }
 
 static double derive_all(const struct coa_coalition_config *c)
 {
-    double start = now_us();
+    double start = measure_us();
     struct coa_coalition_ids ids;
 
     coa_coalition_derive(c, &ids, NULL);
     sink ^= ids.coalition_id.b[0];
-    return now_us() - start;
+    return measure_us() - start;
 }
 
 static void make_members(struct coa_lattice_ref *l, struct coa_organism_ref *o, size_t half)
@@ -123,9 +109,8 @@ int main(int argc, char **argv)
         hashes[i] = hash_all(&p);
         ours[i] = derive_all(&c);
     }
-    qsort(ours, rounds, sizeof *ours, compare);
-    qsort(hashes, rounds, sizeof *hashes, compare);
     printf("members=%zu preimages=%zu bytes=%zu ours_us=%.1f hashes_us=%.1f sink=%u\n", 2 * half,
-           p.n, p.bytes.n, ours[rounds / 2], hashes[rounds / 2], sink);
+           p.n, p.bytes.n, measure_percentile(ours, rounds, 0.5),
+           measure_percentile(hashes, rounds, 0.5), sink);
     return 0;
 }

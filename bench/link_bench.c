@@ -9,6 +9,7 @@
  *   large   the same with messages of 1 MiB on one conversation.
  *
  * A line each: messages a second, and microseconds of CPU a message in either process. */
+#include "measure.h"
 #include "net/net.h"
 #include <mosaik/loop.h>
 
@@ -17,7 +18,6 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define CONVS_MAX 1024
@@ -36,14 +36,6 @@ struct bench {
 };
 
 static struct bench bench; /* of this process */
-
-static double seconds_now(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
-}
 
 static double cpu_of(int who)
 {
@@ -212,7 +204,7 @@ static void bench_row(const char *row, unsigned n_convs, size_t block_n, unsigne
     bench.streaming = strcmp(row, "echo") != 0;
     bench.block_n = block_n;
     bench.block = calloc(1, block_n);
-    t = seconds_now();
+    t = measure_seconds();
     cpu = cpu_of(RUSAGE_SELF);
     for (unsigned i = 0; i < n_convs; i++) {
         if (mk_conv_open(mk_net_next_link(bench.net, NULL), &bench.convs[i],
@@ -222,7 +214,7 @@ static void bench_row(const char *row, unsigned n_convs, size_t block_n, unsigne
     }
     mk_loop_run_until(bench.env, never, NULL, seconds * 1000);
     bench.over = true;
-    t = seconds_now() - t;
+    t = measure_seconds() - t;
     cpu = cpu_of(RUSAGE_SELF) - cpu;
     n = (double)(bench.streaming ? bench.n_sent : 2 * bench.n_got);
     mk_net_close(bench.net);

@@ -1,14 +1,18 @@
-# Built with everything else; run by `make bench` alone.
-kv_node = executable('kv_node', 'kv_node.c', 'kv.c', dependencies: [mosaik_dep])
-kv_load = executable('kv_load', 'kv_load.c', 'kv.c', dependencies: [mosaik_dep])
-executable('reader', 'reader.c', 'kv.c', dependencies: [mosaik_dep])
-executable('copy', 'copy.c', dependencies: [ssl_dep])
-executable('floor', 'floor.c', dependencies: [ssl_dep, thread_dep])
-executable('freeze_bench', 'freeze_bench.c', dependencies: [mosaik_dep])
-executable('link_bench', 'link_bench.c', dependencies: [mosaik_dep])
-executable('fan', 'fan.c', dependencies: [mosaik_dep])
-executable('quote_bench', 'quote_bench.c', include_directories: inc, dependencies: [mosaik_dep, ssl_dep])
-executable('wake', 'wake.c', dependencies: [mosaik_dep, thread_dep])
-foreach name, sources : organisms_bench
-  executable(name + '_bench', sources, dependencies: organisms_dep)
+# The programs behind `make bench` (README.md). Live tests use kv_node and kv_load too.
+measure_dep = declare_dependency(include_directories: '.', dependencies: mosaik_dep,
+  link_with: static_library('measure', 'kv.c', 'loopback.c', 'measure.c', 'workload.c',
+                            dependencies: mosaik_dep))
+kv_node = executable('kv_node', 'kv_node.c', dependencies: measure_dep)
+kv_load = executable('kv_load', 'kv_load.c', dependencies: measure_dep)
+benchmarks = [kv_node, kv_load]
+foreach name : ['copy', 'fan', 'floor', 'freeze_bench', 'link_bench', 'nats_fan', 'quote_bench',
+                'reader', 'wake']
+  benchmarks += executable(name, name + '.c', dependencies: measure_dep)
 endforeach
+foreach name, sources : organisms_bench
+  benchmarks += executable(name + '_bench', sources, dependencies: [organisms_dep, measure_dep])
+endforeach
+# Only `make bench` installs nghttp2, perhaps after this directory was configured.
+benchmarks += executable('etcd_load', 'etcd_load.c', dependencies: measure_dep,
+                         link_args: '-lnghttp2', build_by_default: false)
+alias_target('benchmarks', benchmarks)

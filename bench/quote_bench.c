@@ -7,6 +7,7 @@
  * four operations), and each further one (two: the chain has been seen). Beside each, the
  * same operations over the same bytes with OpenSSL alone, keys ready. Ends with 1 when the
  * quote is refused. */
+#include "measure.h"
 #include "attest/pem.h"
 #include "attest/root.h"
 
@@ -15,7 +16,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define NOW 1750000000u /* inside the corpus's certificates */
 #define OPERATIONS 4u
@@ -28,22 +28,6 @@ struct operation {
     uint8_t der[80];
     size_t n;
 };
-
-static double now_us(void)
-{
-    struct timespec t;
-
-    /* The processor's own time: nothing here waits, and neighbours must not count. */
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t); /* tidy: ok, a benchmark's clock */
-    return (double)t.tv_sec * 1e6 + (double)t.tv_nsec / 1e3;
-}
-
-static int compare(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
 
 static bool load(const char *path, struct mk_buf *ret)
 {
@@ -114,7 +98,7 @@ static bool verify(const struct operation *o)
 
 static double floor_us(const struct operation *o, unsigned n)
 {
-    double start = now_us();
+    double start = measure_cpu_us(0);
 
     for (unsigned r = 0; r < REPEAT; r++) {
         for (unsigned i = 0; i < n; i++) {
@@ -122,7 +106,7 @@ static double floor_us(const struct operation *o, unsigned n)
                 exit(1);
         }
     }
-    return (now_us() - start) / REPEAT;
+    return (measure_cpu_us(0) - start) / REPEAT;
 }
 
 /* From bytes to verdict: parsed, verified, judged by collateral. */
@@ -149,9 +133,9 @@ static double first_us(struct mk_bytes root_der, const struct mk_collateral *c,
 
         if (mk_quote_root_new(&root, root_der, NULL) != 0)
             exit(1);
-        start = now_us();
+        start = measure_cpu_us(0);
         once(root, c, bytes);
-        us += now_us() - start;
+        us += measure_cpu_us(0) - start;
         mk_quote_root_free(root);
     }
     return us / REPEAT;
@@ -160,11 +144,11 @@ static double first_us(struct mk_bytes root_der, const struct mk_collateral *c,
 static double further_us(struct mk_quote_root *root, const struct mk_collateral *c,
                          struct mk_bytes bytes)
 {
-    double start = now_us();
+    double start = measure_cpu_us(0);
 
     for (unsigned r = 0; r < REPEAT; r++)
         once(root, c, bytes);
-    return (now_us() - start) / REPEAT;
+    return (measure_cpu_us(0) - start) / REPEAT;
 }
 
 int main(int argc, char **argv)
@@ -194,12 +178,9 @@ int main(int argc, char **argv)
         further_floor[i] = floor_us(o, 2);
         further[i] = further_us(root, c, mk_buf_bytes(&bytes));
     }
-    qsort(first, rounds, sizeof *first, compare);
-    qsort(first_floor, rounds, sizeof *first, compare);
-    qsort(further, rounds, sizeof *first, compare);
-    qsort(further_floor, rounds, sizeof *first, compare);
     printf("first_us=%.1f first_floor_us=%.1f further_us=%.1f further_floor_us=%.1f\n",
-           first[rounds / 2], first_floor[rounds / 2], further[rounds / 2],
-           further_floor[rounds / 2]);
+           measure_percentile(first, rounds, 0.5), measure_percentile(first_floor, rounds, 0.5),
+           measure_percentile(further, rounds, 0.5),
+           measure_percentile(further_floor, rounds, 0.5));
     return 0;
 }

@@ -8,6 +8,7 @@
  * against the certificate, every root recomputed.
  *
  * One line: changes a second of that, and of writing them. */
+#include "measure.h"
 #include "kv.h"
 #include <mosaik/loop.h>
 #include <mosaik/map.h>
@@ -17,7 +18,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define BATCH 1000u
@@ -28,14 +28,6 @@ static struct kv_group group;
 static struct mk_fault fault;
 static uint64_t n_keys;
 static size_t value_n;
-
-static double seconds_now(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
-}
 
 static void must(int rv, const char *what)
 {
@@ -166,7 +158,7 @@ static double write_all(struct mk_env *loop, uint64_t changes)
     struct mk_arena arena = {0};
     struct mk_network *net;
     struct mk_bond *b = bind_to(loop, &net);
-    double begun = seconds_now();
+    double begun = measure_seconds();
 
     for (uint64_t i = 0; i < changes; i += BATCH) {
         struct mk_buf command = {0};
@@ -177,7 +169,7 @@ static double write_all(struct mk_env *loop, uint64_t changes)
              "execute");
         mk_buf_done(&command);
     }
-    begun = seconds_now() - begun;
+    begun = measure_seconds() - begun;
     mk_network_close(net);
     mk_arena_done(&arena);
     return begun;
@@ -201,12 +193,12 @@ static double read_all(struct mk_env *loop, uint64_t changes)
     struct reading r = {.version = changes};
     struct mk_network *net;
     struct mk_bond *b = bind_to(loop, &net);
-    double begun = seconds_now();
+    double begun = measure_seconds();
 
     must(mk_map_open(b, &r.map, &kv_surfaces[0], &cbs, NULL), "map");
     if (!mk_loop_run_until(loop, is_there, &r, WAIT_MS))
         must(MK_ETIMEDOUT, "the reader");
-    begun = seconds_now() - begun;
+    begun = measure_seconds() - begun;
     if (mk_map_size(r.map) != (n_keys < changes ? n_keys : changes))
         must(MK_EPROTOCOL, "the map's size");
     mk_map_close(r.map);

@@ -9,6 +9,7 @@
  *              object's signal, and the tree of two conditions is looked at.
  *
  * Both are a round trip between two threads that sleep. One line: the medians, in us. */
+#include "measure.h"
 #include "node/when.h"
 #include <mosaik/loop.h>
 
@@ -17,34 +18,12 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
 
 #define ROUNDS_MAX 1000000u
 
 static unsigned rounds;
-static uint32_t *took; /* ns */
-
-static uint64_t ns_now(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
-
-static int by_value(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return x < y ? -1 : x > y;
-}
-
-static double median_us(void)
-{
-    qsort(took, rounds, sizeof *took, by_value);
-    return took[rounds / 2] / 1000.0;
-}
+static double *took; /* us */
 
 /* --- the floor ------------------------------------------------------------------------ */
 
@@ -73,15 +52,15 @@ static double eventfd_us(void)
         pthread_create(&thread, NULL, there, NULL) != 0)
         exit(2);
     for (unsigned i = 0; i < rounds; i++) {
-        uint64_t begun = ns_now();
+        double begun = measure_us();
 
         if (write(to_there, &v, sizeof v) != sizeof v || epoll_wait(poll_fd, &e, 1, -1) != 1 ||
             read(to_here, &v, sizeof v) != sizeof v)
             exit(2);
-        took[i] = (uint32_t)(ns_now() - begun);
+        took[i] = measure_us() - begun;
     }
     pthread_join(thread, NULL);
-    return median_us();
+    return measure_percentile(took, rounds, 0.5);
 }
 
 /* --- the condition ----------------------------------------------------------------------- */
@@ -137,17 +116,17 @@ static double condition_us(void)
         exit(2);
     w = MK_WHEN_ALL(leaf_of(env, &o), leaf_of(env, &o));
     for (unsigned i = 0; i < rounds; i++) {
-        uint64_t begun = ns_now();
+        double begun = measure_us();
 
         o.changed = false;
         mk_work_start(env, &o.work);
         if (mk_when_wait(w, 5000, NULL) != 0)
             exit(1);
-        took[i] = (uint32_t)(ns_now() - begun);
+        took[i] = measure_us() - begun;
     }
     mk_when_free(w);
     mk_loop_free(env);
-    return median_us();
+    return measure_percentile(took, rounds, 0.5);
 }
 
 int main(int argc, char **argv)

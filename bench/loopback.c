@@ -1,0 +1,69 @@
+/* loopback.c - blocking TCP and TLS on 127.0.0.1 for the baselines. */
+#include "loopback.h"
+
+#include "measure.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+static struct sockaddr_in loopback_address(uint16_t port)
+{
+    return (struct sockaddr_in){
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+}
+
+/* Accepted sockets inherit TCP_NODELAY from the listener. */
+static int loopback_socket(void)
+{
+    int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
+
+    if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0)
+        measure_fail("socket");
+    return fd;
+}
+
+int loopback_listen(uint16_t *ret_port)
+{
+    struct sockaddr_in a = loopback_address(0);
+    socklen_t n = sizeof a;
+    int fd = loopback_socket();
+
+    if (bind(fd, (struct sockaddr *)&a, n) != 0 || listen(fd, 4) != 0 ||
+        getsockname(fd, (struct sockaddr *)&a, &n) != 0)
+        measure_fail("listen");
+    *ret_port = ntohs(a.sin_port);
+    return fd;
+}
+
+int loopback_connect(uint16_t port)
+{
+    struct sockaddr_in a = loopback_address(port);
+    int fd = loopback_socket();
+
+    if (connect(fd, (struct sockaddr *)&a, sizeof a) != 0)
+        measure_fail("connect");
+    return fd;
+}
+
+SSL *loopback_tls(int fd, bool server)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_method());
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
+    X509 *cert = X509_new();
+    SSL *s;
+
+    X509_gmtime_adj(X509_getm_notBefore(cert), 0);
+    X509_gmtime_adj(X509_getm_notAfter(cert), 86400);
+    X509_set_pubkey(cert, key);
+    X509_sign(cert, key, NULL);
+    SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+    SSL_CTX_set_num_tickets(context, 0);
+    if (SSL_CTX_use_certificate(context, cert) != 1 || SSL_CTX_use_PrivateKey(context, key) != 1)
+        measure_fail("certificate");
+    s = SSL_new(context);
+    SSL_set_fd(s, fd);
+    if ((server ? SSL_accept(s) : SSL_connect(s)) != 1)
+        measure_fail("TLS handshake");
+    return s;
+}

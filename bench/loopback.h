@@ -1,0 +1,15 @@
+/* loopback.h - blocking TCP and TLS on 127.0.0.1 for the baselines. A failure ends the process. */
+#ifndef BENCH_LOOPBACK_H
+#define BENCH_LOOPBACK_H
+
+#include <openssl/ssl.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/** Listens on a port that the kernel chooses. */
+int loopback_listen(uint16_t *ret_port);
+int loopback_connect(uint16_t port);
+/** A TLS 1.3 handshake with a throw-away certificate. Neither side verifies the other. */
+SSL *loopback_tls(int fd, bool server);
+
+#endif

@@ -1,0 +1,198 @@
+"""The servers that rows measure. Each runs on loopback for the length of a `with` block."""
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, TypeVar
+
+from harness import Bench, Figures, Skip
+
+MEMBERS = 3
+BASE_PORT = 23700
+WARM_S = 0.7
+T = TypeVar('T')
+S = TypeVar('S', bound='Servers')
+
+
+def wait_for(what: str, condition: Callable[[], T | None], seconds: float = 60) -> T:
+    """Polls until the condition returns something other than None."""
+    deadline = time.monotonic() + seconds
+    while (found := condition()) is None:
+        if time.monotonic() > deadline:
+            raise RuntimeError(f'waited {seconds} s for {what}')
+        time.sleep(0.05)
+    return found
+
+
+class Servers:
+    """The processes of one side, with a directory of their own."""
+
+    def __init__(self, bench: Bench) -> None:
+        self.bench = bench
+        self.dir = Path(tempfile.mkdtemp(dir=bench.dir))
+        self.processes: list[subprocess.Popen[bytes]] = []
+
+    def start(self) -> None:
+        raise NotImplementedError
+
+    def __enter__(self: S) -> S:
+        try:
+            self.start()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for p in self.processes:
+            p.kill()
+        for p in self.processes:
+            p.wait()
+        shutil.rmtree(self.dir)
+
+    def spawn(self, command: list[str], **env: str) -> None:
+        if not shutil.which(command[0]):
+            raise Skip(f'{command[0]} is missing; `make bench` provides it')
+        with open(self.dir / 'log', 'ab') as log:
+            self.processes.append(subprocess.Popen(command, env={**os.environ, **env}, stdin=subprocess.DEVNULL,
+                                                   stdout=log, stderr=log))
+
+    def pids(self) -> str:
+        return ' '.join(str(p.pid) for p in self.processes)
+
+    def cpu_seconds(self) -> list[float]:
+        stats = [Path(f'/proc/{p.pid}/stat').read_text().rpartition(')')[2].split() for p in self.processes]
+        return [(int(s[11]) + int(s[12])) / os.sysconf('SC_CLK_TCK') for s in stats]
+
+    def mib(self, kind: str) -> list[float]:
+        """Memory of each process: Pss or Private_Dirty."""
+        texts = [Path(f'/proc/{p.pid}/smaps_rollup').read_text() for p in self.processes]
+        return [int(re.findall(rf'^{kind}:\s+(\d+)', text, re.M)[0]) / 1024 for text in texts]
+
+
+class Committee(Servers):
+    """Members of kv_node: the substrate's raw commits."""
+
+    def __init__(self, bench: Bench, groups: int = 1, members: int = MEMBERS, **env: str) -> None:
+        super().__init__(bench)
+        self.groups, self.members, self.env = groups, members, env
+        self.addresses = subprocess.check_output(bench.command('kv_load', 'addresses', members, BASE_PORT),
+                                                 text=True).split()
+
+    def start(self) -> None:
+        for i in range(self.members):
+            self.start_member(i)
+        self.client('start')
+
+    def start_member(self, i: int) -> None:
+        self.spawn(self.bench.command('kv_node', self.dir / f'n{i}', i, self.members, BASE_PORT, 'found',
+                                      self.groups), **self.env)
+
+    def client(self, mode: str, *args: object, **env: str) -> Figures:
+        return self.bench.run('kv_load', mode, self.members, BASE_PORT, *args, PIDS=self.pids(), **self.env | env)
+
+    def load(self, outstanding: int, value_bytes: int = 128) -> Figures:
+        """rate, p50_us, p99_us and srv_cpu_us_per_op of a closed loop."""
+        return self.client('load', outstanding, WARM_S, self.bench.seconds, value_bytes, self.groups)
+
+    def status(self, i: int) -> dict[str, Any]:
+        """What member i says of its first component; empty if it does not answer."""
+        out = subprocess.run([self.bench.coalition, 'status', '--node', self.addresses[i], '--json'],
+                             capture_output=True, text=True, timeout=30).stdout
+        nodes = json.loads(out)['nodes'] if out else []
+        return next((component for node in nodes for component in node.get('components', [])), {})
+
+    def leader(self) -> int:
+        return wait_for('a leader', lambda: next(
+            (i for i in range(self.members) if self.status(i).get('state') == 'leading'), None))
+
+    def failover(self, signo: signal.Signals) -> Figures:
+        return self.client('kill', int(signo), self.processes[self.leader()].pid)
+
+
+class Etcd(Servers):
+    """Three nodes with fsync and without TLS. A node's peer port follows its client port."""
+    PORTS = [12379 + 10 * i for i in range(MEMBERS)]
+
+    def __init__(self, bench: Bench, *options: str) -> None:
+        super().__init__(bench)
+        self.options = options
+
+    def start(self) -> None:
+        cluster = ','.join(f'e{port}=http://127.0.0.1:{port + 1}' for port in self.PORTS)
+        for port in self.PORTS:
+            client, peer = f'http://127.0.0.1:{port}', f'http://127.0.0.1:{port + 1}'
+            self.spawn(['etcd', '--name', f'e{port}', '--data-dir', str(self.dir / str(port)),
+                        '--listen-client-urls', client, '--advertise-client-urls', client,
+                        '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer,
+                        '--initial-cluster', cluster, '--log-level', 'error', *self.options])
+        self.leader_port = wait_for('a leader of etcd', self.find_leader)
+
+    def find_leader(self) -> int | None:
+        p = subprocess.run(['etcdctl', '--endpoints', ','.join(f'127.0.0.1:{port}' for port in self.PORTS),
+                            'endpoint', 'status', '-w', 'json'], env={**os.environ, 'ETCDCTL_API': '3'},
+                           capture_output=True, text=True, timeout=60)
+        for node in json.loads(p.stdout) if p.returncode == 0 else []:
+            if node['Status'].get('leader') == node['Status']['header']['member_id']:
+                return int(node['Endpoint'].rpartition(':')[2])
+        return None
+
+    def load(self, outstanding: int) -> Figures:
+        return self.bench.run('etcd_load', 'load', self.leader_port, outstanding, WARM_S, self.bench.seconds,
+                              PIDS=self.pids())
+
+    def failover(self, signo: signal.Signals) -> Figures:
+        survivors = ','.join(str(port) for port in self.PORTS if port != self.leader_port)
+        leader = self.processes[self.PORTS.index(self.leader_port)]
+        return self.bench.run('etcd_load', 'kill', survivors, int(signo), leader.pid)
+
+
+class Nats(Servers):
+    """One server of NATS core, with TLS."""
+    PORT = 14222
+
+    def start(self) -> None:
+        cert, key = str(self.dir / 'cert.pem'), str(self.dir / 'key.pem')
+        subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=localhost',
+                        '-keyout', key, '-out', cert], capture_output=True, check=True)
+        program = shutil.which('nats-server') or '/usr/sbin/nats-server'  # Debian's is not on a user's PATH
+        self.spawn([program, '-a', '127.0.0.1', '-p', str(self.PORT), '--tls', '--tlscert', cert, '--tlskey', key])
+        wait_for('nats-server', lambda: self.listens() or None)
+
+    def listens(self) -> bool:
+        with socket.socket() as s:
+            return s.connect_ex(('127.0.0.1', self.PORT)) == 0
+
+    def fan(self, subscribers: int, *rate: int) -> Figures:
+        return self.bench.run('nats_fan', self.PORT, subscribers, 128, self.bench.seconds, *rate, PIDS=self.pids())
+
+
+class Up(Servers):
+    """`coalition up` with these arguments. `run` is its directory, and `ready` the event of that name."""
+
+    def __init__(self, bench: Bench, *args: object) -> None:
+        super().__init__(bench)
+        self.args, self.run = args, self.dir / 'run'
+
+    def start(self) -> None:
+        p = subprocess.Popen([self.bench.coalition, 'up', *map(str, self.args), '--dir', str(self.run), '--json'],
+                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+        self.processes.append(p)
+        for line in p.stdout or []:
+            self.ready = json.loads(line)
+            if self.ready['event'] == 'ready':
+                return
+        raise RuntimeError(f'coalition up ended with {p.wait()}')
+
+    def __exit__(self, *_: object) -> None:
+        for p in self.processes:
+            p.terminate()
+            p.communicate(timeout=60)
+        super().__exit__()

@@ -1,0 +1,186 @@
+/* workload.c - the writes that a benchmark sends, and how they are timed. */
+#include "workload.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NS_PER_S UINT64_C(1000000000)
+#define KILL_STEP_NS (NS_PER_S / 200)
+#define KILL_WARM_NS NS_PER_S
+#define KILL_PATIENCE_NS (30 * NS_PER_S)
+
+static void workload_issue(struct workload *w, unsigned slot, uint64_t due_ns)
+{
+    uint8_t value[WORKLOAD_VALUE_MAX];
+    char key[16];
+
+    snprintf(key, sizeof key, "k%08u", (unsigned)(w->sequence % w->keys));
+    memset(value, 'v', w->value_bytes);
+    memcpy(value, &w->sequence, sizeof w->sequence); /* so that each write changes something */
+    w->sequence++;
+    w->begun_ns[slot] = due_ns;
+    if (!w->write(slot, key, value, w->value_bytes))
+        workload_answered(w, slot, "the client did not take the write");
+}
+
+void workload_answered(struct workload *w, unsigned slot, const char *error)
+{
+    uint64_t now = measure_ns(), begun = w->begun_ns[slot];
+
+    w->begun_ns[slot] = 0;
+    if (w->stopped)
+        return;
+    if (error != NULL) {
+        if (w->errors++ == 0)
+            fprintf(stderr, "first error: %s\n", error);
+        return;
+    }
+    w->done++;
+    samples_add(&w->latencies, (double)(now - begun) / 1e3);
+    if (w->killed_ns != 0 && begun > w->killed_ns && w->recovered_ns == 0)
+        w->recovered_ns = now;
+    if (w->to_reissue > 0) {
+        w->to_reissue--;
+        workload_issue(w, slot, now);
+    }
+}
+
+static void workload_start_closed(struct workload *w, unsigned outstanding, uint64_t total)
+{
+    w->to_reissue = total > outstanding ? total - outstanding : 0;
+    for (unsigned i = 0; i < outstanding && i < total; i++)
+        workload_issue(w, i, measure_ns());
+}
+
+/** Starts the writes that are due, whether or not the earlier ones were answered. */
+static void workload_turn_open(struct workload *w, uint64_t *due_ns, uint64_t step_ns)
+{
+    for (unsigned slot = 0; *due_ns <= measure_ns(); *due_ns += step_ns) {
+        while (slot < WORKLOAD_SLOTS && w->begun_ns[slot] != 0)
+            slot++;
+        if (slot < WORKLOAD_SLOTS)
+            workload_issue(w, slot, *due_ns);
+        else
+            w->errors++;
+    }
+    w->turn(1);
+}
+
+/** Returns the seconds that it really took. */
+static double workload_turn_for(struct workload *w, double seconds)
+{
+    double begun = measure_seconds();
+
+    while (measure_seconds() - begun < seconds)
+        w->turn(10);
+    return measure_seconds() - begun;
+}
+
+static bool workload_report(struct workload *w)
+{
+    printf("done=%llu err=%llu p50_us=%.0f p99_us=%.0f max_us=%.0f\n", (unsigned long long)w->done,
+           (unsigned long long)w->errors, samples_percentile(&w->latencies, 0.5),
+           samples_percentile(&w->latencies, 0.99), samples_percentile(&w->latencies, 1));
+    return w->errors == 0;
+}
+
+static bool workload_load(struct workload *w, unsigned outstanding, double warm, double seconds)
+{
+    double cpu;
+
+    workload_start_closed(w, outstanding, UINT64_MAX);
+    workload_turn_for(w, warm);
+    w->done = w->latencies.n = 0;
+    cpu = measure_servers_cpu_us();
+    seconds = workload_turn_for(w, seconds);
+    cpu = measure_servers_cpu_us() - cpu;
+    if (w->done == 0)
+        return false;
+    printf("rate=%.0f srv_cpu_us_per_op=%.2f srv_cores=%.2f ", (double)w->done / seconds,
+           cpu / (double)w->done, cpu / 1e6 / seconds);
+    return workload_report(w);
+}
+
+static bool workload_fill(struct workload *w, unsigned outstanding, uint64_t keys)
+{
+    w->keys = keys;
+    workload_start_closed(w, outstanding, keys);
+    while (w->done < keys && w->errors == 0)
+        w->turn(10);
+    return workload_report(w);
+}
+
+static bool workload_pace(struct workload *w, unsigned rate)
+{
+    for (uint64_t due = measure_ns(); !w->stopped;)
+        workload_turn_open(w, &due, NS_PER_S / rate);
+    return workload_report(w);
+}
+
+static bool workload_kill(struct workload *w, int signo, pid_t pid)
+{
+    uint64_t due = measure_ns(), warm = due + KILL_WARM_NS;
+
+    while (due < warm)
+        workload_turn_open(w, &due, KILL_STEP_NS);
+    w->killed_ns = measure_ns();
+    if (kill(pid, signo) != 0)
+        measure_fail("kill");
+    while (w->recovered_ns == 0 && due < warm + KILL_PATIENCE_NS)
+        workload_turn_open(w, &due, KILL_STEP_NS);
+    if (w->recovered_ns != 0)
+        printf("failover_ms=%.1f\n", (double)(w->recovered_ns - w->killed_ns) / 1e6);
+    return w->recovered_ns != 0;
+}
+
+/** Ends the process unless the argument is a number within the bounds. */
+static unsigned workload_number(const char *text, unsigned least, unsigned most)
+{
+    char *end;
+    unsigned long n = strtoul(text, &end, 10);
+
+    if (*end != '\0' || n < least || n > most) {
+        fprintf(stderr, "%s: expected a number from %u to %u\n", text, least, most);
+        exit(2);
+    }
+    return (unsigned)n;
+}
+
+static void workload_set_value_bytes(struct workload *w, const char *text)
+{
+    w->value_bytes = workload_number(text, sizeof w->sequence, WORKLOAD_VALUE_MAX);
+}
+
+int workload_run(struct workload *w, const char *mode, int n_args, char **args)
+{
+    bool ok;
+
+    w->value_bytes = 128;
+    if (strcmp(mode, "load") == 0 && n_args >= 3) {
+        if (n_args > 3)
+            workload_set_value_bytes(w, args[3]);
+        ok = workload_load(w, workload_number(args[0], 1, WORKLOAD_SLOTS), strtod(args[1], NULL),
+                           strtod(args[2], NULL));
+    } else if (strcmp(mode, "fill") == 0 && n_args == 3) {
+        workload_set_value_bytes(w, args[2]);
+        ok = workload_fill(w, workload_number(args[0], 1, WORKLOAD_SLOTS),
+                           workload_number(args[1], 1, INT32_MAX));
+    } else if (strcmp(mode, "pace") == 0 && n_args == 2) {
+        workload_set_value_bytes(w, args[1]);
+        ok = workload_pace(w, workload_number(args[0], 1, NS_PER_S));
+    } else if (strcmp(mode, "start") == 0) {
+        ok = workload_fill(w, 1, 1);
+    } else if (strcmp(mode, "kill") == 0 && n_args == 2) {
+        ok = workload_kill(w, (int)workload_number(args[0], 1, NSIG),
+                           (pid_t)workload_number(args[1], 2, INT32_MAX));
+    } else {
+        fprintf(stderr, "%s: unknown mode or wrong arguments; see bench/workload.h\n", mode);
+        return 2;
+    }
+    w->stopped = true;
+    samples_done(&w->latencies);
+    fflush(stdout);
+    return ok ? 0 : 1;
+}
