@@ -2,7 +2,10 @@
 organisms_test_inc = [inc, include_directories('.', '..', '../unit')]
 twins_lib = static_library('twins', 'probe.c', 'script.c', 'twins.c', '../fuzz/datum.c', '../fuzz/random.c',
                            include_directories: organisms_test_inc, dependencies: organisms_dep)
-organisms_test_deps = [declare_dependency(link_with: twins_lib), organisms_dep, mosaik_dep, sim_dep, cmocka_dep]
+sim_committee_lib = static_library('sim_committee', 'sim_committee.c', include_directories: organisms_test_inc,
+                                   dependencies: [organisms_dep, sim_dep, cmocka_dep])
+organisms_test_deps = [declare_dependency(link_with: [twins_lib, sim_committee_lib]),
+                       organisms_dep, mosaik_dep, sim_dep, cmocka_dep]
 organisms_env = ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors,
                  'MK_ORGANISMS=' + root / 'organisms']
 
