@@ -4,6 +4,7 @@
 
 /* clang-format off: a line each, so that two who add one do not meet */
 #define SERVICES(ADD) \
+    ADD(almanac)      \
     ADD(atlas)        \
     ADD(collections)  \
     ADD(correlate)    \

@@ -1,0 +1,3 @@
+organisms_src += files('commands.c', 'driver.c', 'machine.c', 'service.c', 'tick.c')
+organisms_headers += 'almanac/almanac.h'
+organisms_tests += {'almanac': files('test/test_almanac.c')}

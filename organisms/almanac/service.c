@@ -1,0 +1,50 @@
+/* service.c - Almanac as a service (coalition/service.h). */
+#include "almanac/internal.h"
+
+static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
+                                 struct mk_arena *a)
+{
+    (void)content;
+    (void)a;
+    ret[0] = almanac_surfaces[ALMANAC_TICKS];
+    return 1;
+}
+
+static bool service_show(struct mk_buf *out, const struct mk_type *type, const void *value,
+                         bool json)
+{
+    if (json || type != &almanac_tick_type)
+        return false;
+    almanac_tick_print(out, value);
+    return true;
+}
+
+static int service_check(const void *value, struct mk_fault *reterr)
+{
+    struct mk_buf content = {0};
+    int rv;
+
+    mk_encode(&content, &coa_almanac_content_type, value);
+    rv = coa_module_content_check(COA_ALMANAC, mk_buf_bytes(&content), reterr);
+    mk_buf_done(&content);
+    return rv;
+}
+
+static const struct coa_almanac_content defaults = {.cadence_ms = 1000, .first_seq = 1};
+static const struct mk_type *const values[] = {&almanac_tick_type, NULL};
+
+const struct coa_service almanac_service = {
+    .type = "almanac",
+    .about = "The coalition's shared tick: consecutive numbers at a steady cadence.",
+    .content = {&coa_almanac_content_type, &defaults, .check = service_check},
+    .surfaces = service_surfaces,
+    .machine = almanac_machine_new,
+    .driver = almanac_driver_new,
+    .command = &almanac_command_type,
+    .query = &almanac_query_type,
+    .commands = almanac_commands,
+    .metrics = almanac_metrics,
+    .values = values,
+    .show = service_show,
+    .signs = (const char *const[]){"almanac.", NULL},
+};
