@@ -8,18 +8,21 @@ import os
 import threading
 import time
 from ctypes import byref
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
 from ._checked import checked, judge, named, whole
 from ._library import ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, blobs, check, handle, library, text, texts
 from .codec import BYTES, Type
 from .layout import type_of
+from .values import decode
 
 if TYPE_CHECKING:
     from .admission import Acl
 
 Path = Union[str, 'os.PathLike[str]']
 _SLICE_MS = 200
+_OUTCOME = 'Outcome{status:u32,rule:str,commits:*{surface:id,index:u64,commit:id},answer:bytes}'
 
 __all__ = ['Agent', 'Bond', 'Surface', 'Trace', 'id_of', 'fingerprint', 'new_key', 'peer_of']
 
@@ -322,6 +325,13 @@ class Part:
             self._free(value)
 
 
+@dataclass(frozen=True)
+class Outcome:
+    """A machine's answer, and the commits that the command made: surface, index and commit of each."""
+    answer: bytes
+    commits: list[dict[str, Any]]
+
+
 class Bond(Part):
     """A component, bound: what surfaces are opened on, and written through."""
 
@@ -366,6 +376,25 @@ class Bond(Part):
         """Until a member is linked. Unreachable or Refused say why not."""
         wait_in_slices(timeout, lambda ms: check(library.bond_wait, self.handle, ms))
         return self
+
+    @checked
+    def execute(self, command: bytes, timeout: float = 10, *, certified: bool = True) -> Outcome:
+        """Sends an encoded command to the component's machine. Refused names the rule; after
+        TimedOut it is not known whether the command was applied."""
+        return self._call(library.execute, command, certified, timeout)
+
+    @checked
+    def query(self, query: bytes, timeout: float = 10, *, linear: bool = True) -> Outcome:
+        """Asks the machine. One member answers, without a certificate. linear: the answer reflects
+        every command that was answered before."""
+        return self._call(library.query, query, linear, timeout)
+
+    def _call(self, function: Callable[..., int], data: bytes, strong: bool, timeout: float) -> Outcome:
+        out = Bytes()
+        self.wait(timeout)
+        check(function, self.agent.handle, self.handle, data, len(data), strong, milliseconds(timeout), byref(out))
+        outcome = decode(self.agent, type_of(_OUTCOME), out.take())
+        return Outcome(outcome['answer'], outcome['commits'])
 
     def said(self) -> list[str]:
         """What was said about members that refused, lied or fell silent, newest first."""

@@ -14,7 +14,7 @@ Item.restarted where numbers began anew.
 from __future__ import annotations
 
 from ctypes import byref, c_bool, c_uint64
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Iterator, Optional
 
 from ._checked import checked, named, whole
@@ -27,16 +27,20 @@ from .values import decode
 
 __all__ = ['Feed', 'append', 'Item', 'Producer', 'Consumer']
 
+MEMBER_DIGITS = 40  # a member id is the beginning of a stable id
+
 
 @dataclass(frozen=True)
 class Item:
     """number: of the item in its stream, from 1. lost: how many before it never came. restarted:
     the first since the stream began anew (a producer's new run, a component's new deployment):
-    numbers started over, and what of the old one had not come never will."""
+    numbers started over, and what of the old one had not come never will. pointer: what
+    others cite it by, if it came from a Feed and has a `seq`."""
     number: int
     value: Any
     lost: int = 0
     restarted: bool = False
+    pointer: Optional[dict[str, Any]] = field(default=None, compare=False, repr=False)
 
 
 @checked
@@ -58,6 +62,7 @@ class Feed(Part):
                                             int(from_newest), text(after)))
         bond._on.append(self)
         self.bond, self.surface = bond, surface
+        self._member: str = bond.status()['stable_id'][:MEMBER_DIGITS]
 
     def _free(self, value: int) -> None:
         if self in self.bond._on:
@@ -71,8 +76,14 @@ class Feed(Part):
         wait_in_slices(timeout, lambda ms: check(
             library.feed_next, self.agent.handle, self.handle, ms,
             byref(index), byref(lost), byref(anew), byref(out)))
-        return Item(index.value, decode(self.agent, self.surface.value, out.take()), lost.value,
-                    anew.value)
+        value = decode(self.agent, self.surface.value, out.take())
+        return Item(index.value, value, lost.value, anew.value, self._pointer(value))
+
+    def _pointer(self, value: Any) -> Optional[dict[str, Any]]:
+        if not isinstance(value, dict) or 'seq' not in value:
+            return None
+        _, surface, _, _, commit = str(self.cursor).split(':')
+        return {'member': self._member, 'surface': surface, 'clock': value['seq'], 'commit': commit}
 
     @property
     def cursor(self) -> Optional[str]:

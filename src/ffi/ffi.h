@@ -93,6 +93,31 @@ MKF int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err);
 /** Is it the layout of one type? MK_EMALFORMED. */
 MKF int mkf_layout_check(const char *layout, char *err);
 
+/* --- commands and queries of any machine (commands.c) ----------------------------------------- */
+
+/** Lends pc(*value). */
+void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const void *value,
+                      struct mkf_bytes *ret);
+/** ret: pc(Outcome). */
+MKF int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, size_t n,
+                    bool certified, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+MKF int mkf_query(struct mkf_agent *a, struct mk_bond *b, const uint8_t *query, size_t n,
+                  bool linear, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+
+/* --- an agent's streams for societies (voice.c) ----------------------------------------------- */
+
+struct mkf_voice; /* goes with its agent */
+
+/** Runs the component `name`. operator_seed NULL: the agent's own key. ret: pc(Deployment). */
+MKF int mkf_voice_add(struct mkf_agent *a, struct mkf_voice **ret_voice, const char *name,
+                      const uint8_t *operator_seed, uint64_t version, struct mkf_bytes *ret,
+                      char *err);
+MKF int mkf_voice_layout(struct mkf_agent *a, const char *stream, struct mkf_bytes *ret, char *err);
+/** Appends an item under the next seq. ret: pc(EvidencePointer). MK_EMALFORMED names a rule for
+ * which observers would pass the item over. */
+MKF int mkf_voice_say(struct mkf_voice *v, const char *stream, const uint8_t *item, size_t n,
+                      uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+
 /* --- surfaces -------------------------------------------------------------------------------- */
 
 struct mkf_surface;

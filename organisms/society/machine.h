@@ -1,0 +1,54 @@
+/* machine.h - what the machines of societies share: state in tables, and typed publishing. */
+#ifndef ORGANISMS_SOCIETY_MACHINE_H
+#define ORGANISMS_SOCIETY_MACHINE_H
+
+#include "society/table.h"
+#include "voice/voice.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define SOCIETY_KEYS_MAX 65536u /* that a published map keeps */
+#define SOCIETY_TABLES_MAX 16u
+
+/** The first field of a machine from mk_alloc() whose state is tables and one fixed-size datum. */
+struct society_machine {
+    struct mk_machine machine;
+    const struct mk_type *scalars_type; /* NULL: it has tables alone */
+    void *scalars;
+    struct mk_arena arena; /* goes with the machine; for copies of its content */
+    struct society_table *tables[SOCIETY_TABLES_MAX];
+    unsigned n_tables;
+};
+/** Makes *t, which lives inside the machine, an empty table that is part of its state. */
+void society_machine_table(struct society_machine *m, struct society_table *t,
+                           const struct mk_type *type, size_t key_size);
+/** For its struct mk_machine_ops. */
+void society_machine_snapshot(const struct mk_machine *m, struct mk_buf *out);
+int society_machine_restore(struct mk_machine *m, struct mk_bytes snapshot,
+                            struct mk_fault *reterr);
+void society_machine_free(struct mk_machine *m);
+
+/** Appends an item to a stream of m. The item's first field, `seq`, is set to the commit's index.
+ */
+void society_publish(const struct society_machine *m, struct mk_apply *a, unsigned surface,
+                     void *item);
+/** Sets an entry of a map of m; value NULL removes it. Both are of the map's types. */
+void society_set(const struct society_machine *m, struct mk_apply *a, unsigned surface,
+                 const void *key, const void *value);
+/** Answers the command with pc(*value). */
+void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value);
+
+/** Makes *heard the table in which society_hear() keeps each member's last `seq`. */
+void society_machine_heard(struct society_machine *m, struct society_table *heard);
+/** Decodes an observed commit of a member's only stream. False: it is to be passed over, because it
+ * breaks a rule of voice_check() or its `seq` does not ascend. */
+bool society_hear(struct society_table *heard, void *ret, enum voice_stream stream,
+                  const struct mk_resolved *commit, struct mk_arena *arena);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* ORGANISMS_SOCIETY_MACHINE_H */

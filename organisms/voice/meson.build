@@ -1,0 +1,2 @@
+organisms_src += files('voice.c')
+organisms_headers += 'voice/voice.h'

@@ -1,0 +1,39 @@
+/* commands.c - commands and queries of any machine, as bytes (ffi.h). */
+#include "ffi/ffi.h"
+
+void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const void *value,
+                      struct mkf_bytes *ret)
+{
+    mk_buf_clear(&a->lent);
+    mk_encode(&a->lent, type, value);
+    *ret = mkf_bytes(mk_buf_bytes(&a->lent));
+}
+
+int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, size_t n,
+                bool certified, uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+{
+    struct mk_arena arena = {0};
+    struct mk_outcome outcome;
+    int rv = mk_execute_wait(b, &outcome, MK_BYTES(command, n),
+                             certified ? MK_STEP_CERTIFIED : MK_STEP_COMMITTED, timeout_ms, &arena,
+                             mkf_fault(err));
+
+    if (rv == 0)
+        mkf_lend_encoded(a, &mk_outcome_type, &outcome, ret);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int mkf_query(struct mkf_agent *a, struct mk_bond *b, const uint8_t *query, size_t n, bool linear,
+              uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+{
+    struct mk_arena arena = {0};
+    struct mk_outcome outcome;
+    int rv = mk_query_wait(b, &outcome, MK_BYTES(query, n), linear ? MK_READ_LINEAR : MK_READ_WEAK,
+                           timeout_ms, &arena, mkf_fault(err));
+
+    if (rv == 0)
+        mkf_lend_encoded(a, &mk_outcome_type, &outcome, ret);
+    mk_arena_done(&arena);
+    return rv;
+}
