@@ -9,14 +9,14 @@ static void admission_note_refusal(struct mk_group *g, const struct mk_verdict *
 {
     struct mk_refusal *r = NULL;
 
-    for (unsigned i = 0; i < g->n_refusals && r == NULL; i++) {
-        if (g->refusals[i].clause == v->clause)
-            r = &g->refusals[i];
+    for (unsigned i = 0; i < g->admission.n_refusals && r == NULL; i++) {
+        if (g->admission.refusals[i].clause == v->clause)
+            r = &g->admission.refusals[i];
     }
-    if (r == NULL && g->n_refusals == MK_REFUSALS_MAX)
+    if (r == NULL && g->admission.n_refusals == MK_REFUSALS_MAX)
         return; /* the ACL has more clauses than are told apart: the first ones stay */
     if (r == NULL)
-        r = &g->refusals[g->n_refusals++];
+        r = &g->admission.refusals[g->admission.n_refusals++];
     r->clause = v->clause;
     r->count++;
     snprintf(r->reason, sizeof r->reason, "%s", v->reason);
@@ -32,9 +32,9 @@ void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_
 
 bool mk_group_refusal(const struct mk_group *g, unsigned i, struct mk_refusal *ret)
 {
-    if (i >= g->n_refusals)
+    if (i >= g->admission.n_refusals)
         return false;
-    *ret = g->refusals[i];
+    *ret = g->admission.refusals[i];
     return true;
 }
 
@@ -42,11 +42,11 @@ uint64_t mk_group_expires_ms(const struct mk_group *g)
 {
     uint64_t at = mk_serve_expires_ms(g->serve);
 
-    if (g->exec_expires_ms < at)
-        at = g->exec_expires_ms;
-    for (unsigned i = 0; i < g->n_members; i++) {
-        if (i != g->self && g->members[i]->up && g->members[i]->expires_ms < at)
-            at = g->members[i]->expires_ms;
+    if (g->exec.expires_ms < at)
+        at = g->exec.expires_ms;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        if (i != g->members.self && g->members.v[i]->up && g->members.v[i]->expires_ms < at)
+            at = g->members.v[i]->expires_ms;
     }
     return at;
 }

@@ -15,7 +15,7 @@
 
 static void apply_command(struct mk_group *g, const struct mk_applied *a)
 {
-    g->n_executed++;
+    g->apply.n_executed++;
     mk_pending_answer(g, &a->sender, a->session, a->number, a->outcome);
 }
 
@@ -24,11 +24,11 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     struct mk_applied a;
 
     mk_heads_settle(g);
-    g->log_bytes += e->blob->n;
+    mk_snap_applied(g, e->blob->n);
     if (e->type != MK_ENTRY_COMMAND) {
         mk_state_skip(g->st, index);
         if (e->type == MK_ENTRY_CHANGE) {
-            mk_peers_roster(g); /* whoever left has no id in the configuration any more */
+            mk_members_roster(g); /* whoever left has no id in the configuration any more */
             mk_reseat_say(g);
         }
         return;
@@ -42,20 +42,21 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_level_checked(g, index, a.nonce);
     if (a.membership)
         mk_reseat_applied(g);
-    if ((a.epoch || a.certified_change) && index > g->caught_up)
-        mk_course_epoch(g, a.epoch ? MK_COURSE_PROPOSED : MK_COURSE_CERTIFIED, g->roster.epoch);
+    if ((a.epoch || a.certified_change) && index > g->heads.caught_up)
+        mk_course_epoch(g, a.epoch ? MK_COURSE_PROPOSED : MK_COURSE_CERTIFIED,
+                        g->reseat.roster.epoch);
     if (a.epoch)
         mk_heads_epoch(g);
     if (a.certified_change) {
         mk_heads_ask_all(g);
-        mk_peers_roster(g);
+        mk_members_roster(g);
         mk_reseat_certified(g);
     }
     if (a.heads != 0)
         mk_heads_marked(g, a.heads);
     if (a.kind == mk_logged_Execute && a.outcome.n > 0)
         apply_command(g, &a);
-    if (g->tracing != NULL && a.kind == mk_logged_Execute)
+    if (g->trace.active != NULL && a.kind == mk_logged_Execute)
         mk_trace_command(g, index, &a);
     if (a.kind == mk_logged_Advance)
         mk_time_applied(g);
@@ -64,10 +65,10 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
 /* A planted bug: of two commands that are both committed, the second is applied first. */
 static uint64_t apply_reordered(struct mk_group *g, uint64_t index)
 {
-    const struct mk_entry *e = mk_consensus_entry(g->raft, index);
-    const struct mk_entry *f = mk_consensus_entry(g->raft, index ^ 1);
+    const struct mk_entry *e = mk_consensus_entry(g->drive.raft, index);
+    const struct mk_entry *f = mk_consensus_entry(g->drive.raft, index ^ 1);
 
-    if (g->self != 0 || (index | 1) > g->commit || e == NULL || f == NULL ||
+    if (g->members.self != 0 || (index | 1) > g->drive.commit || e == NULL || f == NULL ||
         e->type != MK_ENTRY_COMMAND || f->type != MK_ENTRY_COMMAND)
         return index;
     return index ^ 1;
@@ -77,24 +78,25 @@ void mk_apply_turn(struct mk_group *g)
 {
     uint64_t index = mk_state_index(g->st), from = index;
 
-    if (g->drove && index < g->commit && g->apply_waited < APPLY_WAITS) {
-        g->apply_waited++;
-        return; /* founded_deadline() asks for a turn at once */
+    if (g->drive.busy && index < g->drive.commit && g->apply.waited < APPLY_WAITS) {
+        g->apply.waited++;
+        return; /* turn_founded_deadline() asks for a turn at once */
     }
-    g->apply_waited = 0;
-    while (index < g->commit && index - from < APPLY_SLICE && g->state != MK_GROUP_FAILED) {
+    g->apply.waited = 0;
+    while (index < g->drive.commit && index - from < APPLY_SLICE &&
+           g->life.state != MK_GROUP_FAILED) {
         const struct mk_entry *e = mk_consensus_entry(
-            g->raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
+            g->drive.raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
 
         if (e == NULL)
             break; /* a snapshot that covers it is being fetched */
         apply_entry(g, ++index, e);
-        if (g->applied != NULL)
-            g->applied(g->applied_arg, index);
+        if (g->options.applied != NULL)
+            g->options.applied(g->options.applied_arg, index);
     }
     if (index == from)
         return;
-    g->moved_ns = mk_now(g->env);
+    g->apply.moved_ns = mk_now(g->env);
     mk_overdue_applied(g);
     mk_query_applied(g);
     mk_snap_turn(g);

@@ -77,7 +77,7 @@ static void beat_wake_all(struct mk_process *p)
 {
     mk_list_each(at, &p->hub->groups)
     {
-        struct mk_group *g = mk_container_of(at, struct mk_group, of_hub);
+        struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
 
         mk_quiet_lost(g, p);
     }
@@ -89,11 +89,11 @@ static void beat_tell_interests(struct mk_process *p)
 {
     mk_list_each(at, &p->hub->groups)
     {
-        struct mk_group *g = mk_container_of(at, struct mk_group, of_hub);
+        struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
         struct mk_beat_message m = {.tag = mk_beat_message_Interest,
                                     .u.interest = {g->deployment, true}};
 
-        if (g->interest_told && mk_member_of_peer(g, &p->peer) != NULL)
+        if (g->marks.interest_told && mk_member_of_peer(g, &p->peer) != NULL)
             beat_send(p, &m);
     }
 }
@@ -148,7 +148,7 @@ static void beat_on_closed(struct mk_conv *c, unsigned close, const char *detail
     p->ready = false;
     mk_list_each(at, &h->groups)
     {
-        struct mk_group *g = mk_container_of(at, struct mk_group, of_hub);
+        struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
         struct mk_member *m = mk_member_of_peer(g, &p->peer);
 
         if (m != NULL)
@@ -166,7 +166,7 @@ static bool beat_shares_a_group(struct mk_hub *h, const struct mk_peer *peer)
 {
     mk_list_each(at, &h->groups)
     {
-        if (mk_member_of_peer(mk_container_of(at, struct mk_group, of_hub), peer) != NULL)
+        if (mk_member_of_peer(mk_container_of(at, struct mk_group, hub.node), peer) != NULL)
             return true;
     }
     return false;
@@ -281,8 +281,9 @@ void mk_beats_interest(struct mk_group *g, bool waits)
     struct mk_beat_message m = {.tag = mk_beat_message_Interest,
                                 .u.interest = {g->deployment, waits}};
 
-    for (unsigned i = 0; i < g->n_members && g->hub != NULL; i++) {
-        struct mk_process *p = i == g->self ? NULL : mk_beats_find(g->hub, &g->members[i]->peer);
+    for (unsigned i = 0; i < g->members.n && g->hub.joined != NULL; i++) {
+        struct mk_process *p =
+            i == g->members.self ? NULL : mk_beats_find(g->hub.joined, &g->members.v[i]->peer);
 
         if (p != NULL && p->ready)
             beat_send(p, &m);

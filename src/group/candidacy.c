@@ -31,20 +31,21 @@
 
 static struct mk_hub *candidacy_office(const struct mk_group *g)
 {
-    return g->door.hub != NULL ? g->door.hub : g->hub; /* one a process, also for private ones */
+    return g->hub.door.hub != NULL ? g->hub.door.hub
+                                   : g->hub.joined; /* one a process, also for private ones */
 }
 
 /* Does a majority of those who vote hear us? */
 static bool candidacy_can_win(struct mk_group *g)
 {
-    const struct mk_configuration *conf = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *conf = mk_consensus_configuration(g->drive.raft);
     unsigned n = 0;
 
     for (unsigned i = 0; i < conf->n; i++) {
         const struct mk_server *s = &conf->servers[i];
         const struct mk_member *m = mk_member_of_raft(g, s->id);
 
-        n += s->role == MK_SERVER_VOTER && (s->id == g->raft_id || (m != NULL && m->up));
+        n += s->role == MK_SERVER_VOTER && (s->id == g->found.raft_id || (m != NULL && m->up));
     }
     return n > mk_configuration_voters(conf) / 2;
 }
@@ -107,25 +108,26 @@ static bool candidacy_is_patient(struct mk_group *g)
 {
     uint64_t now = mk_drive_now_ms(g);
 
-    if (g->candidacy.late_for != g->deadline_ms) {
-        g->candidacy.late_for = g->deadline_ms;
-        g->candidacy.until_ms = now + candidacy_grace_ms(g, now - g->deadline_ms);
+    if (g->candidacy.late_for != g->drive.deadline_ms) {
+        g->candidacy.late_for = g->drive.deadline_ms;
+        g->candidacy.until_ms = now + candidacy_grace_ms(g, now - g->drive.deadline_ms);
     }
     return now < g->candidacy.until_ms;
 }
 
 uint64_t mk_candidacy_deadline(const struct mk_group *g)
 {
-    bool late = g->role != MK_ROLE_LEADER && g->candidacy.late_for == g->deadline_ms;
+    bool late = g->drive.role != MK_ROLE_LEADER && g->candidacy.late_for == g->drive.deadline_ms;
 
-    return late && g->candidacy.until_ms > g->deadline_ms ? g->candidacy.until_ms : g->deadline_ms;
+    return late && g->candidacy.until_ms > g->drive.deadline_ms ? g->candidacy.until_ms
+                                                                : g->drive.deadline_ms;
 }
 
 bool mk_candidacy_may(struct mk_group *g)
 {
     struct mk_hub *h = candidacy_office(g);
 
-    if (g->role == MK_ROLE_LEADER || !candidacy_can_win(g)) {
+    if (g->drive.role == MK_ROLE_LEADER || !candidacy_can_win(g)) {
         mk_candidacy_close(g);
         return true;
     }
@@ -144,16 +146,16 @@ bool mk_candidacy_may(struct mk_group *g)
 /* Its timer has ended: consensus says "in a ms" then. */
 static bool candidacy_is_due(const struct mk_group *g)
 {
-    return g->role != MK_ROLE_LEADER && g->deadline_ms <= mk_drive_now_ms(g) + 1;
+    return g->drive.role != MK_ROLE_LEADER && g->drive.deadline_ms <= mk_drive_now_ms(g) + 1;
 }
 
 static bool candidacy_is_under_way(const struct mk_group *g)
 {
     if (!g->candidacy.tried)
         return candidacy_is_due(g);
-    if (g->role != MK_ROLE_LEADER)
-        return g->role == MK_ROLE_CANDIDATE;
-    return !mk_consensus_ready(g->raft) && mk_now(g->env) < g->candidacy.since_ns + READY_NS;
+    if (g->drive.role != MK_ROLE_LEADER)
+        return g->drive.role == MK_ROLE_CANDIDATE;
+    return !mk_consensus_ready(g->drive.raft) && mk_now(g->env) < g->candidacy.since_ns + READY_NS;
 }
 
 static void candidacy_count_awake(struct mk_group *g, bool awake)
@@ -166,7 +168,7 @@ static void candidacy_count_awake(struct mk_group *g, bool awake)
 
 void mk_candidacy_turn(struct mk_group *g)
 {
-    candidacy_count_awake(g, !mk_consensus_is_quiet(g->raft));
+    candidacy_count_awake(g, !mk_consensus_is_quiet(g->drive.raft));
     if (g->candidacy.waits && !candidacy_is_due(g))
         candidacy_leave_line(g);
     if (g->candidacy.stands && !candidacy_is_under_way(g))

@@ -25,10 +25,10 @@ struct mk_coursing {
 
 static void course_add(struct mk_group *g, const struct mk_course *x)
 {
-    struct mk_coursing *c = g->coursing;
+    struct mk_coursing *c = g->course.steps;
 
     if (c == NULL)
-        c = g->coursing = mk_alloc(sizeof *c);
+        c = g->course.steps = mk_alloc(sizeof *c);
     c->v[(c->first + c->n) % MK_COURSE_MAX] = *x;
     c->v[(c->first + c->n) % MK_COURSE_MAX].unix_ms = mk_wall_ms(g->env);
     if (c->n < MK_COURSE_MAX)
@@ -48,9 +48,9 @@ static void course_name_place(const struct mk_group *g, struct place *p)
 {
     uint64_t id = p->server.id;
 
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
-        uint64_t named = i == g->self ? g->raft_id : m->raft_id;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+        uint64_t named = i == g->members.self ? g->found.raft_id : m->raft_id;
 
         if (!m->used || (named != id && mk_state_seat(g->st, &m->peer) != id))
             continue;
@@ -61,9 +61,9 @@ static void course_name_place(const struct mk_group *g, struct place *p)
 
 static const struct place *course_place_of(const struct mk_group *g, uint64_t id)
 {
-    const struct place *v = g->places;
+    const struct place *v = g->course.places;
 
-    for (unsigned i = 0; i < g->n_places; i++)
+    for (unsigned i = 0; i < g->course.n_places; i++)
         if (v[i].server.id == id)
             return &v[i];
     return NULL;
@@ -72,7 +72,7 @@ static const struct place *course_place_of(const struct mk_group *g, uint64_t id
 static void course_tell(struct mk_group *g, enum mk_course_step step, const struct place *p)
 {
     course_add(g, &(struct mk_course){.step = step,
-                                      .epoch = g->roster.epoch,
+                                      .epoch = g->reseat.roster.epoch,
                                       .raft_id = p->server.id,
                                       .peer_known = p->known,
                                       .peer = p->peer});
@@ -80,7 +80,7 @@ static void course_tell(struct mk_group *g, enum mk_course_step step, const stru
 
 static void course_compare(struct mk_group *g, const struct mk_configuration *now)
 {
-    const struct place *before = g->places;
+    const struct place *before = g->course.places;
     struct place *next = mk_alloc((now->n + 1) * sizeof *next);
 
     for (unsigned i = 0; i < now->n; i++) {
@@ -95,38 +95,38 @@ static void course_compare(struct mk_group *g, const struct mk_configuration *no
                 g, now->servers[i].role == MK_SERVER_VOTER ? MK_COURSE_VOTER : MK_COURSE_LEARNER,
                 &next[i]);
     }
-    for (unsigned i = 0; i < g->n_places; i++)
+    for (unsigned i = 0; i < g->course.n_places; i++)
         if (mk_configuration_find(now, before[i].server.id) == NULL)
             course_tell(g, MK_COURSE_REMOVED, &before[i]);
-    mk_free(g->places);
-    g->places = next;
-    g->n_places = now->n;
+    mk_free(g->course.places);
+    g->course.places = next;
+    g->course.n_places = now->n;
 }
 
 void mk_course_turn(struct mk_group *g)
 {
-    uint64_t at = mk_consensus_changed_at(g->raft);
+    uint64_t at = mk_consensus_changed_at(g->drive.raft);
 
-    if (at == g->course_at || mk_consensus_changing(g->raft) != 0)
+    if (at == g->course.index || mk_consensus_changing(g->drive.raft) != 0)
         return;
-    g->course_at = at;
-    course_compare(g, mk_consensus_configuration(g->raft));
+    g->course.index = at;
+    course_compare(g, mk_consensus_configuration(g->drive.raft));
 }
 
 void mk_course_close(struct mk_group *g)
 {
-    mk_free(g->coursing);
-    mk_free(g->places);
-    g->coursing = NULL;
-    g->places = NULL;
-    g->n_places = 0;
+    mk_free(g->course.steps);
+    mk_free(g->course.places);
+    g->course.steps = NULL;
+    g->course.places = NULL;
+    g->course.n_places = 0;
 }
 
 /* --- telling ------------------------------------------------------------------------------- */
 
 bool mk_group_course(const struct mk_group *g, unsigned i, struct mk_course *ret)
 {
-    const struct mk_coursing *c = g->coursing;
+    const struct mk_coursing *c = g->course.steps;
 
     if (c == NULL || i >= c->n)
         return false;

@@ -54,28 +54,34 @@ static void drive_input_done(struct mk_group *g, int rv)
 
 /* --- opening ------------------------------------------------------------------------ */
 
+void mk_drive_init(struct mk_group *g)
+{
+    mk_list_init(&g->drive.held);
+    mk_list_init(&g->drive.persists);
+    g->drive.deadline_ms = UINT64_MAX;
+}
+
 int mk_drive_open(struct mk_group *g, const struct mk_consensus_start *start,
                   struct mk_fault *reterr)
 {
     struct mk_consensus_options o = {
-        .id = g->raft_id,
-        .election_ms = g->election_ms,
-        .heartbeat_ms = g->heartbeat_ms,
-        .lease_ms = g->lease_ms,
-        .uncured = g->uncured,
+        .id = g->found.raft_id,
+        .election_ms = g->options.election_ms,
+        .heartbeat_ms = g->options.heartbeat_ms,
+        .lease_ms = g->options.lease_ms,
+        .uncured = g->options.uncured,
     };
     int rv;
 
     mk_entropy(g->env, &o.seed, sizeof o.seed);
-    rv = mk_consensus_open(&g->raft, &o, start, mk_drive_now_ms(g));
+    rv = mk_consensus_open(&g->drive.raft, &o, start, mk_drive_now_ms(g));
     if (rv != 0)
         return mk_fault(reterr, rv, "the stored log cannot be a log");
-    g->state = MK_GROUP_FOLLOWING;
-    g->caught_up = mk_consensus_last(g->raft);
-    mk_overdue_forget(g);
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->up)
-            mk_drive_link(g, g->members[i], true);
+    mk_life_move(g, MK_GROUP_FOLLOWING);
+    mk_heads_start_after(g, mk_consensus_last(g->drive.raft));
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->up)
+            mk_drive_link(g, g->members.v[i], true);
     mk_group_wake(g);
     return 0;
 }
@@ -136,26 +142,26 @@ void mk_drive_close(struct mk_group *g)
     struct mk_list *at;
 
     mk_candidacy_close(g);
-    mk_store_wait_cancel(&g->held_wait);
-    mk_store_wait_cancel(&g->rollback.wait);
-    while ((at = mk_list_pop(&g->held)) != NULL)
+    mk_store_wait_cancel(&g->drive.held_wait);
+    mk_rollback_close(g);
+    while ((at = mk_list_pop(&g->drive.held)) != NULL)
         mk_free(mk_container_of(at, struct held, node));
-    while ((at = mk_list_pop(&g->persists)) != NULL) {
+    while ((at = mk_list_pop(&g->drive.persists)) != NULL) {
         struct persist *p = mk_container_of(at, struct persist, node);
 
         mk_store_wait_cancel(&p->wait);
         mk_free(p);
     }
-    mk_consensus_free(g->raft);
-    g->raft = NULL;
-    mk_buf_done(&g->scratch);
+    mk_consensus_free(g->drive.raft);
+    g->drive.raft = NULL;
+    mk_buf_done(&g->drive.scratch);
 }
 
 /* --- inputs -------------------------------------------------------------------------------- */
 
 static bool drive_speaks_raft(const struct mk_group *g, const struct mk_member *m)
 {
-    return g->raft != NULL && m->up && m->raft_id != 0 && g->rollback.entry == 0;
+    return g->drive.raft != NULL && m->up && m->raft_id != 0 && g->rollback.entry == 0;
 }
 
 /* Its vote of before may be forgotten, too, and an entry that it helped to commit: it is not spoken
@@ -165,14 +171,14 @@ static void drive_drop_who_forgot(struct mk_group *g, struct mk_member *m)
     struct mk_consensus_short s;
     char hex[MK_ID_HEX], detail[MK_REASON_MAX];
 
-    if (!mk_consensus_short(g->raft, &s) || s.id != m->raft_id)
+    if (!mk_consensus_short(g->drive.raft, &s) || s.id != m->raft_id)
         return;
     snprintf(
         detail, sizeof detail,
         "node %.8s acknowledged entry %llu, and its log ends at entry %llu now: an old copy of "
         "it was put back, or its disk lost what it had synced",
         mk_peer_hex(&m->peer, hex), (unsigned long long)s.had, (unsigned long long)s.has);
-    g->n_forgot++;
+    g->drive.n_forgot++;
     mk_member_estranged(m, MK_CLOSE_FORGOT, detail);
     mk_member_drop(m, MK_CLOSE_FORGOT, detail);
 }
@@ -185,7 +191,7 @@ void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes 
         return;
     mk_quiet_said(m);
     mk_quiet_heard(g);
-    rv = mk_consensus_receive(g->raft, m->raft_id, raft, mk_drive_now_ms(g));
+    rv = mk_consensus_receive(g->drive.raft, m->raft_id, raft, mk_drive_now_ms(g));
     if (rv == MK_EMALFORMED)
         mk_member_drop(m, MK_CLOSE_MALFORMED, "malformed raft message");
     else
@@ -196,10 +202,10 @@ void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes 
 
 void mk_drive_link(struct mk_group *g, struct mk_member *m, bool up)
 {
-    if (g->raft == NULL)
+    if (g->drive.raft == NULL)
         return;
     mk_quiet_heard(g);
-    mk_consensus_link(g->raft, m->raft_id, up && drive_speaks_raft(g, m), mk_drive_now_ms(g));
+    mk_consensus_link(g->drive.raft, m->raft_id, up && drive_speaks_raft(g, m), mk_drive_now_ms(g));
     mk_group_wake(g);
 }
 
@@ -215,8 +221,8 @@ static void drive_persist_done(struct mk_store_wait *w, int status)
         mk_group_fail(g, status, "the disk failed");
         return;
     }
-    g->persisted_ns = mk_now(g->env);
-    drive_input_done(g, mk_consensus_persisted(g->raft, index, term, mk_drive_now_ms(g)));
+    g->drive.persisted_ns = mk_now(g->env);
+    drive_input_done(g, mk_consensus_persisted(g->drive.raft, index, term, mk_drive_now_ms(g)));
     mk_pending_persisted(g, index);
 }
 
@@ -239,7 +245,7 @@ static void drive_persist_entries(struct mk_group *g, uint64_t from, uint64_t la
 
     mk_rollback_writing(g);
     for (uint64_t i = from; i <= last; i++) {
-        const struct mk_entry *e = mk_consensus_entry(g->raft, i);
+        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
         struct mk_store_entry s;
         int rv;
 
@@ -258,7 +264,7 @@ static void drive_persist_entries(struct mk_group *g, uint64_t from, uint64_t la
     }
     p->g = g;
     p->wait.cb = drive_persist_done;
-    mk_list_add_tail(&g->persists, &p->node);
+    mk_list_add_tail(&g->drive.persists, &p->node);
     mk_store_wait(g->store, &p->wait, MK_PLANTED(EARLY_ACK) ? 0 : lsn);
 }
 
@@ -279,20 +285,20 @@ static void drive_send_raft(struct mk_group *g, struct mk_member *to, struct mk_
 
 static void drive_held_durable(struct mk_store_wait *w, int status)
 {
-    struct mk_group *g = mk_container_of(w, struct mk_group, held_wait);
+    struct mk_group *g = mk_container_of(w, struct mk_group, drive.held_wait);
 
-    g->held_waiting = false;
+    g->drive.held_waiting = false;
     if (status != 0) {
         mk_group_fail(g, status, "the disk failed");
         return;
     }
-    mk_list_each(at, &g->held)
+    mk_list_each(at, &g->drive.held)
     {
         struct held *h = mk_container_of(at, struct held, node);
 
         if (h->lsn > mk_store_durable(g->store)) {
-            g->held_waiting = true;
-            mk_store_wait(g->store, &g->held_wait, h->lsn);
+            g->drive.held_waiting = true;
+            mk_store_wait(g->store, &g->drive.held_wait, h->lsn);
             return;
         }
         mk_list_del(&h->node);
@@ -306,47 +312,46 @@ static void drive_hold(struct mk_group *g, struct mk_member *to, struct mk_bytes
 {
     struct held *h = mk_alloc(sizeof *h + message.n);
 
-    h->lsn = g->meta_lsn;
+    h->lsn = g->drive.meta_lsn;
     h->to = to;
     h->raft_id = to->raft_id;
     h->n = message.n;
     memcpy(h->p, message.p, message.n);
-    mk_list_add_tail(&g->held, &h->node);
-    if (g->held_waiting)
+    mk_list_add_tail(&g->drive.held, &h->node);
+    if (g->drive.held_waiting)
         return;
-    g->held_waiting = true;
-    g->held_wait.cb = drive_held_durable;
-    mk_store_wait(g->store, &g->held_wait, h->lsn);
+    g->drive.held_waiting = true;
+    g->drive.held_wait.cb = drive_held_durable;
+    mk_store_wait(g->store, &g->drive.held_wait, h->lsn);
 }
 
 static void drive_send_messages(struct mk_group *g, unsigned n)
 {
-    bool now = mk_store_durable(g->store) >= g->meta_lsn && mk_list_empty(&g->held);
+    bool now = mk_store_durable(g->store) >= g->drive.meta_lsn && mk_list_empty(&g->drive.held);
 
     for (unsigned i = 0; i < n; i++) {
         struct mk_member *to;
 
-        mk_buf_clear(&g->scratch);
-        to = mk_member_of_raft(g, mk_consensus_encode(g->raft, i, &g->scratch));
+        mk_buf_clear(&g->drive.scratch);
+        to = mk_member_of_raft(g, mk_consensus_encode(g->drive.raft, i, &g->drive.scratch));
         if (to == NULL)
             continue;
         if (now)
-            drive_send_raft(g, to, mk_buf_bytes(&g->scratch));
+            drive_send_raft(g, to, mk_buf_bytes(&g->drive.scratch));
         else
-            drive_hold(g, to, mk_buf_bytes(&g->scratch));
+            drive_hold(g, to, mk_buf_bytes(&g->drive.scratch));
     }
 }
 
 static void drive_role_changed(struct mk_group *g)
 {
-    g->role = mk_consensus_role(g->raft);
-    g->leader = mk_consensus_leader(g->raft);
-    g->last_term = mk_consensus_term(g->raft);
-    if (g->role == MK_ROLE_LEADER || g->state == MK_GROUP_LEADING)
-        g->state = g->role == MK_ROLE_LEADER ? MK_GROUP_LEADING : MK_GROUP_FOLLOWING;
-    if (g->role == MK_ROLE_LEADER)
+    g->drive.role = mk_consensus_role(g->drive.raft);
+    g->drive.leader = mk_consensus_leader(g->drive.raft);
+    if (g->drive.role == MK_ROLE_LEADER || g->life.state == MK_GROUP_LEADING)
+        mk_life_move(g, g->drive.role == MK_ROLE_LEADER ? MK_GROUP_LEADING : MK_GROUP_FOLLOWING);
+    if (g->drive.role == MK_ROLE_LEADER)
         mk_marks_leads(g);
-    g->reroute = true;
+    mk_pending_routes_changed(g);
     mk_query_role_changed(g);
     mk_reseat_look(g);
     mk_group_changed(g);
@@ -361,13 +366,13 @@ static bool drive_no_effects(const struct mk_effects *fx)
 
 static void drive_carry_out(struct mk_group *g, const struct mk_effects *fx)
 {
-    if (fx->meta && mk_store_set_term(g->disk, &g->meta_lsn, fx->term, fx->vote) != 0) {
+    if (fx->meta && mk_store_set_term(g->disk, &g->drive.meta_lsn, fx->term, fx->vote) != 0) {
         mk_group_fail(g, mk_store_status(g->store), "the vote could not be written");
         return;
     }
     if (fx->persist_from > 0)
         drive_persist_entries(g, fx->persist_from, fx->persist_last);
-    if (g->state == MK_GROUP_FAILED)
+    if (g->life.state == MK_GROUP_FAILED)
         return;
     drive_send_messages(g, fx->n_messages);
     if (fx->fetch != NULL)
@@ -380,20 +385,20 @@ static void drive_carry_out(struct mk_group *g, const struct mk_effects *fx)
 
 static void drive_nudge(struct mk_group *g)
 {
-    if (g->nudge_ns == 0 || mk_now(g->env) < g->nudge_ns)
+    if (g->drive.nudge_ns == 0 || mk_now(g->env) < g->drive.nudge_ns)
         return;
-    g->nudge_ns = 0;
-    if (g->n_members > 1 && mk_group_leads(g) &&
-        mk_consensus_last(g->raft) == mk_consensus_commit(g->raft))
-        mk_consensus_tell_commit(g->raft, mk_drive_now_ms(g));
+    g->drive.nudge_ns = 0;
+    if (g->members.n > 1 && mk_group_leads(g) &&
+        mk_consensus_last(g->drive.raft) == mk_consensus_commit(g->drive.raft))
+        mk_consensus_tell_commit(g->drive.raft, mk_drive_now_ms(g));
 }
 
 void mk_drive_turn(struct mk_group *g)
 {
     struct mk_effects fx;
 
-    if (mk_drive_now_ms(g) >= g->deadline_ms && mk_candidacy_may(g)) {
-        int rv = mk_consensus_timeout(g->raft, mk_drive_now_ms(g));
+    if (mk_drive_now_ms(g) >= g->drive.deadline_ms && mk_candidacy_may(g)) {
+        int rv = mk_consensus_timeout(g->drive.raft, mk_drive_now_ms(g));
 
         if (rv != 0) {
             drive_input_done(g, rv);
@@ -402,24 +407,24 @@ void mk_drive_turn(struct mk_group *g)
     }
     drive_nudge(g);
     mk_quiet_ask(g);
-    g->drove = false;
+    g->drive.busy = false;
     do {
-        mk_consensus_effects(g->raft, &fx);
-        g->deadline_ms = fx.deadline_ms;
-        g->drove = g->drove || fx.persist_from > 0 || fx.n_messages > 0;
+        mk_consensus_effects(g->drive.raft, &fx);
+        g->drive.deadline_ms = fx.deadline_ms;
+        g->drive.busy = g->drive.busy || fx.persist_from > 0 || fx.n_messages > 0;
         if (fx.persist_from > 0 || fx.commit_changed || fx.role_changed)
             mk_quiet_stir(g);
         drive_carry_out(g, &fx);
-        if (g->state == MK_GROUP_FAILED)
+        if (g->life.state == MK_GROUP_FAILED)
             return;
-        if (fx.commit > g->commit) {
-            g->commit = fx.commit;
+        if (fx.commit > g->drive.commit) {
+            g->drive.commit = fx.commit;
             if (mk_group_leads(g))
-                g->nudge_ns = mk_now(g->env) + NUDGE_NS;
+                g->drive.nudge_ns = mk_now(g->env) + NUDGE_NS;
         }
         mk_query_confirmed(g, fx.reads_done, fx.read_index);
     } while (!drive_no_effects(&fx));
     mk_candidacy_turn(g);
-    if (g->drove)
+    if (g->drive.busy)
         mk_heads_hurry(g);
 }

@@ -21,7 +21,7 @@ static bool epoch_is_concerned(const struct mk_group *g, const struct mk_peer *p
 
 static void epoch_send_vouch(struct mk_group *g, struct mk_member *to)
 {
-    const struct mk_member *self = g->members[g->self];
+    const struct mk_member *self = g->members.v[g->members.self];
     struct mk_member_message msg = {.tag = mk_member_message_Vouch,
                                     .u.vouch = {self->vouch_epoch, self->vouch}};
 
@@ -33,7 +33,7 @@ static void epoch_send_vouch(struct mk_group *g, struct mk_member *to)
 
 static void epoch_vouch(struct mk_group *g, const struct mk_roster_change *draft)
 {
-    struct mk_member *self = g->members[g->self];
+    struct mk_member *self = g->members.v[g->members.self];
     struct mk_buf m = {0};
 
     mk_roster_change_message(&m, draft);
@@ -41,7 +41,7 @@ static void epoch_vouch(struct mk_group *g, const struct mk_roster_change *draft
     mk_buf_done(&m);
     self->vouch_epoch = draft->roster.epoch;
     self->vouch_checked = true;
-    g->vouched = draft->roster.epoch;
+    g->epoch.vouched = draft->roster.epoch;
     mk_course_epoch(g, MK_COURSE_SIGNED, draft->roster.epoch);
     epoch_send_vouch(g, NULL);
 }
@@ -65,9 +65,9 @@ static bool epoch_vouches(struct mk_member *m, const struct mk_roster_change *dr
 
 static struct mk_member *epoch_slot_of_peer(struct mk_group *g, const struct mk_peer *p)
 {
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->used && mk_peer_eq(&g->members[i]->peer, p))
-            return g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->used && mk_peer_eq(&g->members.v[i]->peer, p))
+            return g->members.v[i];
     return NULL;
 }
 
@@ -103,13 +103,13 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
     struct mk_peer_signature a[MK_ROSTER_MAX], b[MK_ROSTER_MAX];
     struct mk_roster_change c = *draft;
 
-    if (mk_now(g->env) < g->change_ns)
+    if (mk_now(g->env) < g->epoch.change_ns)
         return;
     c.old = (struct mk_peer_signatures){a, epoch_gather(g, draft, old, a)};
     c.new = (struct mk_peer_signatures){b, epoch_gather(g, draft, &draft->roster, b)};
     if (c.old.n < mk_roster_majority(old) || c.new.n < mk_roster_majority(&draft->roster))
         return;
-    g->change_ns = mk_now(g->env) + AGAIN_NS;
+    g->epoch.change_ns = mk_now(g->env) + AGAIN_NS;
     epoch_propose(g, &c);
 }
 
@@ -127,7 +127,7 @@ void mk_epoch_turn(struct mk_group *g)
 
     if (draft == NULL)
         return;
-    if (g->vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)))
+    if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)))
         epoch_vouch(g, draft);
     if (mk_group_leads(g))
         epoch_assemble(g, draft);
@@ -135,7 +135,7 @@ void mk_epoch_turn(struct mk_group *g)
 
 void mk_epoch_greet(struct mk_group *g, struct mk_member *m)
 {
-    if (g->vouched != 0)
+    if (g->epoch.vouched != 0)
         epoch_send_vouch(g, m);
 }
 

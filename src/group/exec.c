@@ -70,7 +70,7 @@ static void exec_free(struct mk_exec_conv *x)
     mk_query_forget(g, x, NULL);
     mk_list_del(&x->node);
     mk_list_del(&x->dead);
-    g->n_clients--;
+    g->exec.n_clients--;
     mk_outbox_done(&x->out);
     mk_arena_done(&x->mem);
     mk_free(x);
@@ -86,8 +86,8 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
         snprintf(detail, MK_REASON_MAX, "this deployment is of another component");
         return MK_CLOSE_OTHER_DEPLOYMENT;
     }
-    if (g->state == MK_GROUP_FAILED) {
-        snprintf(detail, MK_REASON_MAX, "%s", g->failure);
+    if (g->life.state == MK_GROUP_FAILED) {
+        snprintf(detail, MK_REASON_MAX, "%s", g->life.failure);
         return MK_CLOSE_NOT_READY;
     }
     x = mk_alloc(sizeof *x);
@@ -96,8 +96,8 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     x->epoch = h->epoch;
     mk_list_init(&x->waiters);
     mk_list_init(&x->dead);
-    mk_list_add_tail(&g->clients, &x->node);
-    g->n_clients++;
+    mk_list_add_tail(&g->exec.clients, &x->node);
+    g->exec.n_clients++;
     exec_keep_tickets(x, &h->tickets);
     close = exec_judge(x, detail);
     if (close != 0) {
@@ -106,8 +106,8 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     }
     c->cbs = &conv_cbs;
     c->owner = x;
-    if (x->expires_ms < g->exec_expires_ms)
-        g->exec_expires_ms = x->expires_ms;
+    if (x->expires_ms < g->exec.expires_ms)
+        g->exec.expires_ms = x->expires_ms;
     mk_group_wake(g);
     return 0;
 }
@@ -123,27 +123,27 @@ static void exec_drop(struct mk_exec_conv *x, unsigned close, const char *detail
     x->conv = NULL;
     mk_outbox_done(&x->out);
     mk_conv_close(c, close, detail);
-    mk_list_add_tail(&x->g->dead_clients, &x->dead);
+    mk_list_add_tail(&x->g->exec.dead_clients, &x->dead);
     mk_group_wake(x->g);
 }
 
 void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer)
 {
-    mk_list_each(n, &g->clients)
+    mk_list_each(n, &g->exec.clients)
     {
         struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
 
         if (x->conv == NULL || (peer != NULL && !mk_peer_eq(mk_link_peer(x->conv->link), peer)))
             continue;
         x->expires_ms = 0;
-        g->exec_expires_ms = 0;
+        g->exec.expires_ms = 0;
     }
 }
 
 void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
                     const struct mk_wire_tickets *tickets)
 {
-    mk_list_each(n, &g->clients)
+    mk_list_each(n, &g->exec.clients)
     {
         struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
 
@@ -159,22 +159,22 @@ void mk_exec_turn(struct mk_group *g)
     struct mk_list *at;
     uint64_t now;
 
-    while ((at = mk_list_pop(&g->dead_clients)) != NULL)
+    while ((at = mk_list_pop(&g->exec.dead_clients)) != NULL)
         exec_free(mk_container_of(at, struct mk_exec_conv, dead));
-    if (g->exec_expires_ms == UINT64_MAX)
+    if (g->exec.expires_ms == UINT64_MAX)
         return;
     now = mk_wall_ms(g->env);
-    if (now < g->exec_expires_ms)
+    if (now < g->exec.expires_ms)
         return;
-    g->exec_expires_ms = UINT64_MAX;
-    mk_list_each(n, &g->clients)
+    g->exec.expires_ms = UINT64_MAX;
+    mk_list_each(n, &g->exec.clients)
     {
         struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
 
         if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, detail) != 0)
             exec_drop(x, MK_CLOSE_EXPIRED, detail);
-        else if (x->expires_ms < g->exec_expires_ms)
-            g->exec_expires_ms = x->expires_ms;
+        else if (x->expires_ms < g->exec.expires_ms)
+            g->exec.expires_ms = x->expires_ms;
     }
 }
 
@@ -182,15 +182,23 @@ uint64_t mk_exec_deadline(const struct mk_group *g)
 {
     uint64_t wall;
 
-    if (g->exec_expires_ms == UINT64_MAX)
+    if (g->exec.expires_ms == UINT64_MAX)
         return UINT64_MAX;
     wall = mk_wall_ms(g->env);
-    return mk_now(g->env) + (g->exec_expires_ms > wall ? g->exec_expires_ms - wall : 0) * MK_MS;
+    return mk_now(g->env) + (g->exec.expires_ms > wall ? g->exec.expires_ms - wall : 0) * MK_MS;
+}
+
+void mk_exec_init(struct mk_group *g)
+{
+    mk_list_init(&g->exec.clients);
+    mk_list_init(&g->exec.dead_clients);
+    mk_list_init(&g->exec.proving);
+    g->exec.expires_ms = UINT64_MAX;
 }
 
 void mk_exec_close(struct mk_group *g)
 {
-    mk_list_each(n, &g->clients)
+    mk_list_each(n, &g->exec.clients)
     {
         struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
 
@@ -374,8 +382,8 @@ static bool exec_covered(const struct mk_group *g, const struct mk_outcome *o)
     for (size_t i = 0; i < o->commits.n; i++) {
         int n = exec_surface_number(g, &o->commits.v[i].surface);
 
-        if (n < 0 || !g->seals[n].has_certificate ||
-            g->seals[n].certificate.head.index < o->commits.v[i].index)
+        if (n < 0 || !g->heads.seals[n].has_certificate ||
+            g->heads.seals[n].certificate.head.index < o->commits.v[i].index)
             return false;
     }
     return true;
@@ -385,7 +393,7 @@ static void exec_put_proof(struct mk_group *g, const struct mk_commit_ref *ref, 
 {
     int n = exec_surface_number(g, &ref->surface);
     const struct mk_surface *s = &mk_state_surfaces(g->st)->v[n];
-    const struct mk_certificate *c = &g->seals[n].certificate;
+    const struct mk_certificate *c = &g->heads.seals[n].certificate;
 
     mk_encode(out, &mk_commit_ref_type, ref);
     mk_encode(out, &mk_certificate_type, c);
@@ -410,7 +418,7 @@ static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
 
     if (x->epoch < g->plan.roster.epoch)
         x->epoch = g->plan.roster.epoch;
-    while (x->epoch < g->roster.epoch) {
+    while (x->epoch < g->reseat.roster.epoch) {
         const struct mk_roster_change *c = mk_state_change(g->st, x->epoch + 1);
         struct mk_buf pc = {0}, outcome = {0};
 
@@ -444,7 +452,7 @@ void mk_exec_unproving(struct mk_group *g, struct mk_waiter *w)
 {
     exec_interest(g, w->surfaces, -1);
     w->surfaces = 0;
-    g->n_proving--;
+    g->exec.n_proving--;
 }
 
 static void exec_try_prove(struct mk_group *g, struct mk_waiter *w)
@@ -463,7 +471,7 @@ static void exec_try_prove(struct mk_group *g, struct mk_waiter *w)
 
 void mk_exec_certified(struct mk_group *g, unsigned surface)
 {
-    mk_list_each(at, &g->proving)
+    mk_list_each(at, &g->exec.proving)
     {
         struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
 
@@ -477,8 +485,8 @@ static void exec_start_proving(struct mk_group *g, struct mk_waiter *w, const st
 {
     mk_buf_put(&w->outcome, outcome.p, outcome.n);
     w->surfaces = exec_surfaces_of(g, o);
-    mk_list_add_tail(&g->proving, &w->node);
-    g->n_proving++;
+    mk_list_add_tail(&g->exec.proving, &w->node);
+    g->exec.n_proving++;
     exec_interest(g, w->surfaces, 1);
     if (exec_covered(g, o))
         exec_try_prove(g, w);
@@ -492,7 +500,7 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
     struct mk_outcome o;
 
     mk_exec_plain(w->client, w->id, 1, outcome);
-    if (!w->certified || g->n_proving >= MK_PROVING_MAX) {
+    if (!w->certified || g->exec.n_proving >= MK_PROVING_MAX) {
         exec_waiter_done(w);
         return;
     }

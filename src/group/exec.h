@@ -6,8 +6,8 @@
 
 struct mk_exec_conv {
     struct mk_group *g;
-    struct mk_list node; /* g->clients */
-    struct mk_list dead; /* g->dead_clients, once it has ended */
+    struct mk_list node; /* g->exec.clients */
+    struct mk_list dead; /* g->exec.dead_clients, once it has ended */
     struct mk_conv *conv;
     struct mk_outbox out;
     struct mk_list waiters;

@@ -31,19 +31,19 @@ static bool found_read_raft_id(struct mk_group *g)
     if (mk_store_get(g->disk, &v, FACT_RAFT_ID) != 0)
         return false;
     r = (struct mk_reader){v.p, v.n, false};
-    g->raft_id = mk_read_u64le(&r);
-    return !r.failed && g->raft_id != 0;
+    g->found.raft_id = mk_read_u64le(&r);
+    return !r.failed && g->found.raft_id != 0;
 }
 
 /* Only now may it be named to anyone: a member that named an id and then forgot it
  * would have lost its disk. */
 static void found_raft_id_stored(struct mk_store_wait *w, int status)
 {
-    struct mk_group *g = mk_container_of(w, struct mk_group, founding_wait);
+    struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
 
     if (status != 0)
         mk_group_fail(g, status, "the Raft id could not be stored");
-    g->named = true;
+    g->found.named = true;
     mk_group_wake(g);
 }
 
@@ -52,46 +52,57 @@ static void found_draw_raft_id(struct mk_group *g)
     struct mk_buf b = {0};
     uint64_t lsn = 0;
 
-    while (g->raft_id == 0)
-        mk_entropy(g->env, &g->raft_id, sizeof g->raft_id);
-    mk_buf_put_u64le(&b, g->raft_id);
+    while (g->found.raft_id == 0)
+        mk_entropy(g->env, &g->found.raft_id, sizeof g->found.raft_id);
+    mk_buf_put_u64le(&b, g->found.raft_id);
     mk_store_put(g->disk, &lsn, FACT_RAFT_ID, mk_buf_bytes(&b));
     mk_buf_done(&b);
-    g->founding_wait.cb = found_raft_id_stored;
-    mk_store_wait(g->store, &g->founding_wait, lsn);
+    g->found.wait.cb = found_raft_id_stored;
+    mk_store_wait(g->store, &g->found.wait, lsn);
 }
 
 /* Copies the Founding's bytes into the group and decodes them there. */
 static int found_keep_founding(struct mk_group *g, struct mk_bytes pc)
 {
-    const void *copy = mk_arena_copy(&g->founding_mem, pc.p, pc.n);
+    const void *copy = mk_arena_copy(&g->found.mem, pc.p, pc.n);
 
-    return mk_decode(&g->founding, &mk_founding_type, MK_BYTES(copy, pc.n), &g->founding_mem, NULL);
+    return mk_decode(&g->found.founding, &mk_founding_type, MK_BYTES(copy, pc.n), &g->found.mem,
+                     NULL);
 }
 
 void mk_found_open(struct mk_group *g)
 {
     struct mk_bytes pc;
 
-    g->named = found_read_raft_id(g);
-    if (!g->named)
+    g->found.named = found_read_raft_id(g);
+    if (!g->found.named)
         found_draw_raft_id(g);
     if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && found_keep_founding(g, pc) == 0)
-        g->founding_known = true;
-    g->sign_wait = mk_store_get(g->disk, &pc, FACT_JOINED) == 0 && pc.n == 1 && pc.p[0] == 1;
+        g->found.known = true;
+    g->found.sign_wait = mk_store_get(g->disk, &pc, FACT_JOINED) == 0 && pc.n == 1 && pc.p[0] == 1;
+}
+
+void mk_found_withdraw(struct mk_group *g)
+{
+    g->found.named = false;
+}
+
+void mk_found_forget(struct mk_group *g)
+{
+    g->found.named = g->found.known = false;
+    g->found.raft_id = 0;
 }
 
 void mk_found_anew(struct mk_group *g)
 {
-    g->named = g->founding_known = false;
-    g->raft_id = 0;
+    mk_found_forget(g);
     found_draw_raft_id(g);
 }
 
 void mk_found_close(struct mk_group *g)
 {
-    mk_store_wait_cancel(&g->founding_wait);
-    mk_arena_done(&g->founding_mem);
+    mk_store_wait_cancel(&g->found.wait);
+    mk_arena_done(&g->found.mem);
 }
 
 /* --- storing ------------------------------------------------------------------------------ */
@@ -122,8 +133,8 @@ static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
     struct mk_entry entries[2];
     int rv;
 
-    found_entry_configuration(&g->founding, &one);
-    found_entry_genesis(&g->founding, &two);
+    found_entry_configuration(&g->found.founding, &one);
+    found_entry_genesis(&g->found.founding, &two);
     entries[0] = (struct mk_entry){1, MK_ENTRY_CHANGE, mk_blob_new(one.p, one.n)};
     entries[1] = (struct mk_entry){1, MK_ENTRY_COMMAND, mk_blob_new(two.p, two.n)};
     start.entries = entries;
@@ -138,18 +149,18 @@ static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
 /* News for who knows us as blank. */
 static void found_tell_founded(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++) {
+    for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member_message hello = {
             .tag = mk_member_message_Hello,
             .u.hello = {.deployment = g->deployment,
                         .machine = g->machine_id,
-                        .raft_id = g->raft_id,
+                        .raft_id = g->found.raft_id,
                         .founded = true,
                         .epoch = mk_reseat_epoch(g),
                         .tickets = {g->wallet->v, g->wallet->n}},
         };
 
-        mk_member_send(g->members[i], &hello);
+        mk_member_send(g->members.v[i], &hello);
     }
     mk_group_changed(g);
     mk_group_wake(g);
@@ -157,7 +168,7 @@ static void found_tell_founded(struct mk_group *g)
 
 static void found_founding_stored(struct mk_store_wait *w, int status)
 {
-    struct mk_group *g = mk_container_of(w, struct mk_group, founding_wait);
+    struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
     struct mk_fault f = {{0}};
 
     if (status != 0 || found_start_founded(g, &f) != 0) {
@@ -174,9 +185,9 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
 
     mk_encode(&pc, &mk_founding_type, f);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
-    g->founding_known = true;
-    found_entry_configuration(&g->founding, &one);
-    found_entry_genesis(&g->founding, &two);
+    g->found.known = true;
+    found_entry_configuration(&g->found.founding, &one);
+    found_entry_genesis(&g->found.founding, &two);
     mk_store_append(g->disk, NULL,
                     &(struct mk_store_entry){1, 1, MK_ENTRY_CHANGE, mk_buf_bytes(&one)});
     mk_store_append(g->disk, NULL,
@@ -184,8 +195,8 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
     mk_store_set_term(g->disk, NULL, 1, 0);
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
-    g->founding_wait.cb = found_founding_stored;
-    mk_store_wait(g->store, &g->founding_wait, lsn);
+    g->found.wait.cb = found_founding_stored;
+    mk_store_wait(g->store, &g->found.wait, lsn);
     mk_buf_done(&pc);
     mk_buf_done(&one);
     mk_buf_done(&two);
@@ -209,13 +220,14 @@ static bool found_distinct(const uint64_t *v, size_t n)
 /* The first peer of the roster, started with --found, linked to all, all blank. */
 static bool found_is_possible(const struct mk_group *g)
 {
-    if (!g->found || !g->named || g->founding_known || g->self != 0 || g->state != MK_GROUP_BLANK)
+    if (!g->options.found || !g->found.named || g->found.known || g->members.self != 0 ||
+        g->life.state != MK_GROUP_BLANK)
         return false;
-    if (g->ahead.epoch > g->roster.epoch) /* it was founded long ago */
+    if (g->reseat.ahead.epoch > g->reseat.roster.epoch) /* it was founded long ago */
         return false;
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (i != g->self &&
-            (!g->members[i]->up || g->members[i]->founded || g->members[i]->raft_id == 0))
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self &&
+            (!g->members.v[i]->up || g->members.v[i]->founded || g->members.v[i]->raft_id == 0))
             return false;
     return true;
 }
@@ -225,17 +237,18 @@ static void found_committee(struct mk_group *g)
     struct mk_founding f = g->plan;
     uint64_t ids[MK_ROSTER_MAX];
 
-    for (unsigned i = 0; i < g->n_members; i++)
-        ids[i] = i == g->self ? g->raft_id : g->members[i]->raft_id;
-    if (!found_distinct(ids, g->n_members))
+    for (unsigned i = 0; i < g->members.n; i++)
+        ids[i] = i == g->members.self ? g->found.raft_id : g->members.v[i]->raft_id;
+    if (!found_distinct(ids, g->members.n))
         return;
-    f.raft_ids = (struct mk_raft_ids){ids, g->n_members};
+    f.raft_ids = (struct mk_raft_ids){ids, g->members.n};
     found_store_founding(g, &f);
 }
 
 static void found_give(struct mk_group *g, struct mk_member *m)
 {
-    struct mk_member_message msg = {.tag = mk_member_message_Founding, .u.founding = g->founding};
+    struct mk_member_message msg = {.tag = mk_member_message_Founding,
+                                    .u.founding = g->found.founding};
 
     m->given = mk_member_send(m, &msg);
 }
@@ -244,12 +257,12 @@ void mk_found_turn(struct mk_group *g)
 {
     if (found_is_possible(g))
         found_committee(g);
-    if (g->raft == NULL)
+    if (g->drive.raft == NULL)
         return;
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
 
-        if (i != g->self && m->up && !m->founded && !m->given)
+        if (i != g->members.self && m->up && !m->founded && !m->given)
             found_give(g, m);
     }
 }
@@ -278,17 +291,17 @@ static bool found_as_planned(const struct mk_group *g, const struct mk_founding 
  * nothing that we are told begins a log of our own: it comes from the others. */
 static bool found_is_seated(const struct mk_group *g, const struct mk_founding *f)
 {
-    if (g->ahead.epoch > g->roster.epoch)
+    if (g->reseat.ahead.epoch > g->reseat.roster.epoch)
         return false;
     for (size_t i = 0; i < f->roster.peers.n; i++)
         if (mk_peer_eq(&f->roster.peers.v[i], mk_net_self(g->net)))
-            return f->raft_ids.v[i] == g->raft_id;
+            return f->raft_ids.v[i] == g->found.raft_id;
     return false;
 }
 
 static void found_join_stored(struct mk_store_wait *w, int status)
 {
-    struct mk_group *g = mk_container_of(w, struct mk_group, founding_wait);
+    struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
     struct mk_consensus_start blank = {0};
     struct mk_fault f = {{0}};
 
@@ -308,13 +321,14 @@ static void found_join(struct mk_group *g, const struct mk_founding *f)
 
     mk_encode(&pc, &mk_founding_type, f);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
-    g->founding_known = g->sign_wait = true;
-    g->state = g->members[g->self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE;
+    g->found.known = g->found.sign_wait = true;
+    mk_life_move(g,
+                 g->members.v[g->members.self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE);
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
-    g->founding_wait.cb = found_join_stored;
-    mk_store_wait(g->store, &g->founding_wait, lsn);
+    g->found.wait.cb = found_join_stored;
+    mk_store_wait(g->store, &g->found.wait, lsn);
     mk_buf_done(&pc);
     mk_group_changed(g);
 }
@@ -323,13 +337,13 @@ void mk_found_joined(struct mk_group *g)
 {
     uint8_t no = 0;
 
-    g->sign_wait = false;
+    g->found.sign_wait = false;
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
 }
 
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
 {
-    if (g->founding_known || g->state == MK_GROUP_DAMAGED)
+    if (g->found.known || g->life.state == MK_GROUP_DAMAGED)
         return;
     m->founded = true;
     if (!found_as_planned(g, f)) {

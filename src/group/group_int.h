@@ -1,23 +1,8 @@
-/* group_int.h - what the files of a group share. Each file owns one part of the struct
- * and is the only one to write it.
- *
- *   group.c   open, close, status, watch      apply.c   committed entries -> state, answers
- *   hub.c     protocols of a net -> groups    heads.c   marks -> heads, signatures, certificates
- *   peers.c   conversations with members      time.c    machine time: when to propose
- *   found.c   founding, lost disks            snap_*.c  snapshots: taking, giving, fetching
- *   drive.c   consensus <-> store and links   exec.c    clients
- *   pending.c commands on their way           query.c   reads
- *   reseat.c  seats: who replaces whom        epoch.c   signing a change of the roster
- *   marks.c   which entries are signed at
- *   operate.c what operators ask for          quiet.c   groups at rest (beat.c: processes)
- *   level.c   protocols, checks               mend.c    bits that turned on the disk
- *   lineage.c the chain of rosters, for who knows an old one; course.c  what became of changes
- *   rollback.c  a leader that lacks committed entries; recover.c  after a lost majority
- *   candidacy.c  who stands for election when many would
+/* group_int.h - what the files of a member ask of each other. Their data is in parts.h.
  *
  * Everything that comes from outside (a message, a timer, a durable write) changes its
  * part and asks for one turn (mk_group_wake); the turn proposes, carries out the effects
- * of consensus, applies, answers. */
+ * of consensus, applies, answers (turn.c). */
 #ifndef GROUP_GROUP_INT_H
 #define GROUP_GROUP_INT_H
 
@@ -26,6 +11,7 @@
 #include "consensus/consensus.h"
 #include "group/group.h"
 #include "group/hub.h"
+#include "group/parts.h"
 #include "group/serve.h"
 #include "state/state.h"
 #include "state/table.h"
@@ -37,8 +23,7 @@
 #define MK_REFUSED_RETRY_MS 2000u /* a refused or failed conversation is tried again after */
 #define MK_PENDING_LIFE_MS 30000u /* a command that nobody answers is given up after */
 #define MK_SIGNATURES_KEPT 8u     /* newest signatures kept of each member, a surface */
-#define MK_MEMBERS_MAX (2 * MK_ROSTER_MAX + 1) /* slots: a roster, the one before, ourselves */
-#define MK_PROVING_MAX 65536u                  /* clients that wait for certificates */
+#define MK_PROVING_MAX 65536u     /* clients that wait for certificates */
 #define MK_SHOWINGS_MAX 16u /* peers, known or not, who show this group their rosters at once */
 
 /* --- sending ---------------------------------------------------------------------- */
@@ -105,7 +90,7 @@ struct mk_member {
     struct mk_giving *giving; /* snap_give.c; NULL: it is given no snapshot */
 };
 
-void mk_peers_open(struct mk_group *g);
+void mk_members_open(struct mk_group *g);
 void mk_peers_close(struct mk_group *g);
 /** Opens what should be open, judges again what has expired; part of the turn. */
 void mk_peers_turn(struct mk_group *g);
@@ -128,18 +113,19 @@ void mk_member_estranged(struct mk_member *m, unsigned close, const char *detail
 /** By the Raft id that it named on the link; or NULL. */
 struct mk_member *mk_member_of_raft(struct mk_group *g, uint64_t raft_id);
 /** The slots are those of the roster, of the configuration, and ours. */
-void mk_peers_roster(struct mk_group *g);
+void mk_members_roster(struct mk_group *g);
 /** A slot for a peer, the one it has or a new one; NULL: there is none left. */
-struct mk_member *mk_peers_slot(struct mk_group *g, const struct mk_peer *peer);
+struct mk_member *mk_members_slot(struct mk_group *g, const struct mk_peer *peer);
+uint64_t mk_members_forward_id(struct mk_group *g); /* a fresh id for a Forward */
 struct mk_member *mk_member_of_peer(struct mk_group *g, const struct mk_peer *peer);
 struct mk_member *mk_member_leader(struct mk_group *g); /* NULL: not known, or ourselves */
-/** When the members next need a turn, ns; UINT64_MAX: not. */
 /** The gate's verdict now; a refusal is remembered. */
 void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,
                     enum mk_scope scope);
 void mk_peers_rejudge(struct mk_group *g);
 void mk_peers_retake(struct mk_group *g, const struct mk_peer *peer,
                      const struct mk_wire_tickets *tickets);
+/** When the members next need a turn, ns; UINT64_MAX: not. */
 uint64_t mk_peers_deadline(const struct mk_group *g);
 
 /* --- commands on their way --------------------------------------------------------------- */
@@ -151,7 +137,7 @@ struct mk_pending;
 
 /** Who wants the answer of a command. */
 struct mk_waiter {
-    struct mk_list node;  /* in the pending's, then (step two) in g->proving */
+    struct mk_list node;  /* in the pending's, then (step two) in g->exec.proving */
     struct mk_list owner; /* in the client's or member's list of what it is owed */
     enum mk_waiter_kind kind;
     union {
@@ -175,8 +161,8 @@ enum mk_where {
 
 struct mk_pending {
     struct mk_table_node node;
-    struct mk_list order; /* g->pending, by arrival */
-    struct mk_list queue; /* g->queue, while QUEUED */
+    struct mk_list order; /* g->pending.all, by arrival */
+    struct mk_list queue; /* g->pending.queue, while QUEUED */
     enum mk_where where;
     struct mk_peer sender;
     uint64_t session, number;
@@ -202,12 +188,13 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
 void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
                           const struct mk_outcome *outcome);
 /** Leadership or a link changed: everything not answered finds its way anew. */
-void mk_pending_reroute(struct mk_group *g);
+void mk_pending_routes_changed(struct mk_group *g);
 /** Proposes what is queued; part of the turn. */
 void mk_pending_turn(struct mk_group *g);
 void mk_pending_old(struct mk_group *g); /* what waits long is told why; part of the turn */
 void mk_pending_persisted(struct mk_group *g, uint64_t index);
 void mk_pending_fail(struct mk_group *g); /* the member has failed: whoever waits is told */
+void mk_pending_init(struct mk_group *g);
 void mk_pending_close(struct mk_group *g);
 uint64_t mk_pending_deadline(const struct mk_group *g);
 /** Proposes an entry of the group's own (an Advance). Takes blob. */
@@ -228,6 +215,7 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader);
 void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome);
 void mk_exec_certified(struct mk_group *g, unsigned surface); /* a newer certificate is there */
 void mk_exec_said(struct mk_waiter *w, const char *why);      /* step 0 */
+void mk_exec_init(struct mk_group *g);
 void mk_exec_close(struct mk_group *g);
 /** What is known of a peer changed: its conversations are judged again in the next turn. */
 void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer);
@@ -246,6 +234,7 @@ void mk_query_applied(struct mk_group *g);
 void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome *outcome);
 void mk_query_role_changed(struct mk_group *g);
 void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const struct mk_member *m);
+void mk_query_init(struct mk_group *g);
 void mk_query_close(struct mk_group *g);
 void mk_query_turn(struct mk_group *g);
 uint64_t mk_query_deadline(const struct mk_group *g);
@@ -259,13 +248,8 @@ struct mk_kept_signature {
     struct mk_signature signature;
 };
 
-/** Commits of a surface that no certificate covers: see overdue.c. */
-struct mk_waiting {
-    uint64_t seen;              /* the newest commit that was noted */
-    uint64_t oldest, oldest_ns; /* the oldest without a certificate, when it came; 0: none */
-    uint64_t newest, newest_ns; /* the first of the last turn's, when they came */
-};
-
+void mk_overdue_open(struct mk_group *g);
+void mk_overdue_close(struct mk_group *g);
 /** Nothing that is there now waits: it came with a snapshot, or by an earlier life. */
 void mk_overdue_forget(struct mk_group *g);
 /** Entries were applied in this turn. */
@@ -283,7 +267,6 @@ struct mk_seal {
     struct mk_peer_signature signatures[MK_ROSTER_MAX];
     unsigned interest; /* who waits for certificates of this surface */
     bool ask;          /* try to assemble one in this turn */
-    struct mk_waiting wait;
 };
 
 void mk_heads_open(struct mk_group *g);
@@ -305,6 +288,8 @@ void mk_heads_interest(struct mk_group *g, unsigned surface, int more);
 void mk_heads_turn(struct mk_group *g);
 void mk_heads_replaced(struct mk_group *g); /* a snapshot was installed */
 void mk_heads_epoch(struct mk_group *g);    /* a new epoch began: the heads of the old one go */
+/** Entries up to index come from an earlier life or from a snapshot. */
+void mk_heads_start_after(struct mk_group *g, uint64_t index);
 /** There are more slots than before. */
 void mk_heads_members(struct mk_group *g, unsigned before);
 void mk_heads_slot_free(struct mk_group *g, unsigned member);
@@ -313,6 +298,7 @@ void mk_heads_ask_all(struct mk_group *g);
 
 /* --- seats, epochs, operators -------------------------------------------------------------- */
 
+void mk_reseat_init(struct mk_group *g);
 void mk_reseat_open(struct mk_group *g); /* what is durable of rosters */
 /** The state's roster or seats changed, or it was replaced as a whole. */
 void mk_reseat_applied(struct mk_group *g);
@@ -352,6 +338,7 @@ void mk_lineage_offer(struct mk_member *m);
 uint64_t mk_lineage_due(const struct mk_member *m); /* when that is; UINT64_MAX: not */
 void mk_lineage_turn(struct mk_group *g);
 uint64_t mk_lineage_deadline(const struct mk_group *g);
+void mk_lineage_init(struct mk_group *g);
 void mk_lineage_close(struct mk_group *g);
 
 void mk_epoch_turn(struct mk_group *g);
@@ -381,6 +368,8 @@ void mk_found_open(struct mk_group *g);
 void mk_found_turn(struct mk_group *g);
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f);
 void mk_found_close(struct mk_group *g);
+void mk_found_withdraw(struct mk_group *g); /* the Raft id is named to nobody from now on */
+void mk_found_forget(struct mk_group *g);   /* what was read from the disk does not count */
 /** Nothing is stored any more: draws another Raft id. */
 void mk_found_anew(struct mk_group *g);
 /** It has caught up with what it may have signed before its disk was lost. */
@@ -393,6 +382,7 @@ int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr);
 void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes raft);
 void mk_drive_turn(struct mk_group *g);
 void mk_drive_link(struct mk_group *g, struct mk_member *m, bool up);
+void mk_drive_init(struct mk_group *g);
 void mk_drive_close(struct mk_group *g);
 uint64_t mk_drive_now_ms(const struct mk_group *g);
 
@@ -422,6 +412,8 @@ void mk_quiet_close(struct mk_group *g);
 void mk_apply_turn(struct mk_group *g);
 
 void mk_time_open(struct mk_group *g);
+void mk_time_want(struct mk_group *g);              /* asks for one Advance */
+void mk_time_readers(struct mk_group *g, int more); /* one came (+1) or went (-1) */
 void mk_time_turn(struct mk_group *g);
 void mk_time_received(struct mk_group *g, struct mk_member *m, const struct mk_advance *a);
 void mk_time_applied(struct mk_group *g);
@@ -435,6 +427,7 @@ void mk_mend_begin(struct mk_group *g, const char *why);
 /** The leader says that we acknowledged more than we have: stops, and is damaged at the next start.
  */
 void mk_mend_forgot(struct mk_member *m, const char *detail);
+void mk_mend_voting(struct mk_group *g); /* it has its vote: a repair is complete */
 void mk_mend_close(struct mk_group *g);
 void mk_mend_turn(struct mk_group *g);
 void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *o);
@@ -444,8 +437,13 @@ uint64_t mk_rollback_open(struct mk_group *g); /* the commit index that is store
 void mk_rollback_writing(struct mk_group *g);  /* entries are about to be stored */
 void mk_rollback_check(struct mk_group *g,
                        const struct mk_member *from); /* after its raft message */
+void mk_rollback_close(struct mk_group *g);
 /* snap_take.c */
-void mk_snap_turn(struct mk_group *g); /* takes one when it is time */
+void mk_snap_turn(struct mk_group *g);                  /* takes one when it is time */
+void mk_snap_applied(struct mk_group *g, size_t bytes); /* an entry of that size */
+/** The state was replaced by a snapshot of that index and size. */
+void mk_snap_loaded(struct mk_group *g, uint64_t index, uint64_t bytes);
+void mk_snap_vacate(struct mk_group *g); /* the next one keeps no entry below it */
 /** The one at hand is not to be trusted: the next turn takes another, of the state in memory. */
 void mk_snap_again(struct mk_group *g);
 /** Our entries hold the log's oldest slot (mk_store_on_behind()). */
@@ -469,205 +467,6 @@ uint64_t mk_snap_deadline(const struct mk_group *g);
 int mk_snap_recover(struct mk_group *g, const struct mk_snapshot_meta *meta,
                     struct mk_fault *reterr);
 
-/* --- the group
- * ------------------------------------------------------------------------------------------ */
-
-struct mk_group {
-    struct mk_env *env;
-    struct mk_net *net;
-    struct mk_store *store;
-    struct mk_store_group *disk;
-    struct mk_hub *hub;
-    struct mk_list of_hub;
-    struct mk_table_node of_table;
-    struct mk_net *outer;    /* where clients and readers come; net itself unless members have a net
-                              * of their own */
-    struct mk_hub_door door; /* on outer, then */
-    struct mk_net_watch net_watch;
-    struct mk_witness_watch witness_watch;
-    struct mk_task turn;
-    struct mk_timer timer;
-    uint64_t timer_ns; /* what it is set to */
-
-    /* options */
-    struct mk_arena mem;
-    struct mk_id deployment, stable_id, machine_id;
-    struct mk_roster roster;
-    struct mk_founding plan; /* raft_ids empty */
-    const struct mk_key *key;
-    struct mk_acl_composition acl;
-    struct mk_gate gate;
-    struct mk_refusal refusals[MK_REFUSALS_MAX]; /* admission.c */
-    unsigned n_refusals;
-    const struct mk_wallet *wallet; /* what we show; own_wallet, or the network's */
-    struct mk_wallet own_wallet;
-    bool found;
-    unsigned election_ms, heartbeat_ms, lease_ms, uncured;
-    void (*applied)(void *arg, uint64_t index);
-    void *applied_arg;
-    uint64_t snapshot_entries;
-
-    enum mk_group_state state;
-    char failure[160];
-    uint64_t raft_id;
-    unsigned n_members, self;
-    struct mk_member *members[MK_MEMBERS_MAX];
-    struct mk_list watches;
-
-    /* found.c */
-    bool named;          /* our Raft id is durable: it may be named on links */
-    bool founding_known; /* durable here, or being made so */
-    bool adopted;        /* the log named no machine; ours stands there now (written.h) */
-    struct mk_founding founding;
-    struct mk_arena founding_mem;
-    struct mk_store_wait founding_wait;
-    /* reseat.c */
-    bool join;              /* may be of no roster yet */
-    struct mk_roster ahead; /* the newest that is known, while it is newer than what is applied */
-    struct mk_arena ahead_mem;
-    bool sign_wait;         /* we came with an empty disk: nothing is signed */
-    uint64_t notable, said; /* entries that others wait for: applied, told */
-    struct mk_store_wait notable_wait;
-    bool notable_waiting;
-    uint64_t seat_ns, step_ns; /* when the last seat was proposed; when to look again */
-
-    /* lineage.c */
-    struct mk_list showings;
-    unsigned n_showings[2]; /* theirs, ours */
-    char disowned[200];     /* rosters that were refused last: by whom, and why */
-
-    /* epoch.c */
-    uint64_t vouched; /* epoch of the change that we signed */
-    uint64_t change_ns;
-
-    /* drive.c */
-    struct mk_consensus *raft;
-    uint64_t meta_lsn;
-    struct mk_list held; /* messages that wait for meta_lsn */
-    struct mk_store_wait held_wait;
-    bool held_waiting;
-    struct mk_list persists;
-    uint64_t commit, last_term;
-    enum mk_consensus_role role;
-    uint64_t leader;
-    uint64_t deadline_ms;
-    bool drove;            /* in this turn: something was written or said */
-    unsigned apply_waited; /* turns, for that */
-    uint64_t persisted_ns; /* when entries were durable here last */
-    struct mk_buf scratch;
-    uint64_t yielded_ns; /* when a leader whose disk hangs last handed over */
-    uint64_t nudge_ns;   /* tell followers of the commit then; 0: no need */
-
-    /* candidacy.c */
-    struct {
-        struct mk_list node; /* in line, when it waits */
-        bool waits, stands;
-        bool tried; /* since it stands */
-        bool awake; /* counted so */
-        uint64_t since_ns;
-        uint64_t late_for, until_ms; /* the timer that was seen late, and what it is given */
-    } candidacy;
-
-    /* quiet.c */
-    unsigned quiet_ms;
-    uint64_t quiet_ns; /* when to ask whether all are idle */
-    bool quiet;
-    /* marks.c */
-    unsigned unmarked;      /* entries proposed since the last mark */
-    uint64_t mark_ns;       /* they get one then */
-    bool mark_queued;       /* an entry that is nothing but a mark waits to be proposed */
-    uint64_t mark_again_ns; /* one was refused: not before */
-    unsigned interest;      /* who waits here for certificates of any surface */
-    uint64_t interest_ns;
-    bool interest_told; /* the others know that somebody does, or did a moment ago */
-
-    /* apply.c */
-    struct mk_state *st;
-    uint64_t caught_up; /* entries up to it were in the log when we opened */
-    uint64_t n_commits, n_executed, n_answered;
-
-    /* level.c */
-    uint64_t level_ns; /* propose a Level then at the earliest */
-    struct mk_group_check check;
-
-    /* pending.c */
-    struct mk_table pending_table;
-    struct mk_list pending; /* by arrival */
-    struct mk_list queue;
-    struct mk_list extras;
-    size_t pending_bytes;
-    uint64_t batch_last; /* last index of the batch that our disk has not got yet; 0: none */
-    uint64_t forward_ids;
-    uint64_t old_ns;
-    bool reroute, queue_full;
-
-    /* exec.c, query.c */
-    struct mk_list clients, dead_clients, proving, queries;
-    unsigned n_clients, n_proving, n_queries;
-    uint64_t n_leased; /* queries answered under a lease */
-    uint64_t exec_expires_ms, queries_ns;
-
-    /* heads.c */
-    struct mk_seal *seals;
-    struct mk_timer sign_timer;
-    uint64_t marked; /* surfaces whose heads of the last mark are not computed yet, as bits */
-    uint64_t highest_signed;
-    bool conflicted;
-    struct mk_certificate conflict[2];
-    struct mk_peers guilty;
-    struct mk_arena conflict_mem;
-    uint64_t n_certificates, n_signed, certified_ms;
-
-    /* time.c */
-    struct mk_slewed clock;
-    bool linked_once, advance_wanted;
-    uint64_t advance_ns, advance_ms; /* our last proposal */
-    unsigned readers;
-
-    /* snap_*.c */
-    struct mk_snapping *snapping;
-    struct mk_fetching *fetching;
-    struct mk_installing *installing;
-    uint64_t snapshot_at;    /* index of the last one */
-    uint64_t snapshot_bytes; /* its size */
-    uint64_t log_bytes;      /* of the entries that were applied since */
-    bool snapshot_again;
-    bool behind; /* our entries hold the log's oldest slot: one without entries after it */
-    bool snapshot_vacates; /* ... and no entry below it is kept */
-    uint64_t moved_ns;     /* when an entry was applied last */
-    struct mk_group_snap_stats snaps;
-
-    char damage[160]; /* what was found last: file and place */
-    uint64_t n_damages, n_mended;
-    uint64_t n_forgot; /* others, to us as the leader */
-    bool forgot;       /* we did; it is being put down */
-    struct mk_store_wait forgot_wait;
-
-    /* rollback.c */
-    struct {
-        uint64_t stored, stored_ns, lsn; /* the commit index that was stored last */
-        uint64_t entry; /* that a leader lacks, so that this member stops; 0: none */
-        struct mk_peer leader;
-        struct mk_store_wait wait;
-    } rollback;
-
-    /* mend.c */
-    uint64_t mend_ns;    /* when to ask again */
-    uint64_t mend_asked; /* questions after it are the present ones */
-    bool mending;        /* it began anew, and does not vote yet */
-    unsigned trailing;
-
-    struct mk_tracing *tracing; /* trace.c; NULL: nobody asked */
-    /* course.c */
-    struct mk_coursing *coursing; /* NULL: nothing happened */
-    void *places;                 /* who votes, as it was told last */
-    unsigned n_places;
-    uint64_t course_at; /* index of the configuration that was looked at */
-    struct mk_serve *serve;
-    struct mk_serve_host serve_host;
-    bool changed, stopped;
-};
-
 /* operate.c */
 void mk_operate_turn(struct mk_group *g); /* a leader whose disk hangs hands over */
 
@@ -685,7 +484,7 @@ void mk_candidacy_close(struct mk_group *g);
 /** Before it leaves the hub. */
 void mk_candidacy_gone(struct mk_group *g);
 
-/** Only while g->tracing: at the end of a turn, and when a command was applied. */
+/** Only while g->trace.active: at the end of a turn, and when a command was applied. */
 void mk_trace_turn(struct mk_group *g);
 void mk_trace_command(struct mk_group *g, uint64_t index, const struct mk_applied *a);
 void mk_trace_close(struct mk_group *g);
@@ -695,6 +494,12 @@ void mk_course_epoch(struct mk_group *g, enum mk_course_step step, uint64_t epoc
 void mk_course_turn(struct mk_group *g);
 void mk_course_close(struct mk_group *g);
 
+/* --- turn.c, life.c ------------------------------------------------------------------------- */
+
+void mk_turn_init(struct mk_group *g);
+void mk_turn_close(struct mk_group *g);
+/** Asserts that the move is allowed. false: it is in that state already, or has failed. */
+bool mk_life_move(struct mk_group *g, enum mk_group_state to);
 /** Asks for a turn. */
 void mk_group_wake(struct mk_group *g);
 void mk_group_changed(struct mk_group *g); /* tells the watches */

@@ -30,13 +30,13 @@
 static struct mk_kept_signature *heads_kept_of(struct mk_group *g, unsigned surface,
                                                unsigned member, unsigned i)
 {
-    return &g->seals[surface].kept[member * MK_SIGNATURES_KEPT + i];
+    return &g->heads.seals[surface].kept[member * MK_SIGNATURES_KEPT + i];
 }
 
 /* Its signature counts for heads of the present epoch. */
 static bool heads_counts(const struct mk_group *g, unsigned member)
 {
-    return g->members[member]->used && g->members[member]->in_roster;
+    return g->members.v[member]->used && g->members.v[member]->in_roster;
 }
 
 /* Is a newer than b? */
@@ -62,7 +62,7 @@ static struct mk_kept_signature *heads_kept_find(struct mk_group *g, unsigned su
 static void heads_keep(struct mk_group *g, unsigned surface, unsigned member,
                        const struct mk_head *h, const struct mk_signature *s, bool verified)
 {
-    unsigned *n = &g->seals[surface].kept_n[member];
+    unsigned *n = &g->heads.seals[surface].kept_n[member];
 
     if (heads_kept_find(g, surface, member, h) != NULL)
         return;
@@ -90,25 +90,25 @@ static void heads_put_signers(struct mk_group *g, unsigned surface, const struct
     struct mk_peer_signature v[MK_ROSTER_MAX];
     size_t n = 0;
 
-    for (unsigned m = 0; m < g->n_members; m++) {
+    for (unsigned m = 0; m < g->members.n; m++) {
         struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
         if (k == NULL || !heads_counts(g, m))
             continue;
-        if (!k->verified && mk_head_verify(h, &g->members[m]->peer, &k->signature) != 0)
+        if (!k->verified && mk_head_verify(h, &g->members.v[m]->peer, &k->signature) != 0)
             continue;
         k->verified = true;
-        heads_put_sorted(v, &n, &g->members[m]->peer, &k->signature);
+        heads_put_sorted(v, &n, &g->members.v[m]->peer, &k->signature);
     }
     ret->head = *h;
-    ret->signatures.v = mk_arena_copy(&g->conflict_mem, v, n * sizeof *v);
+    ret->signatures.v = mk_arena_copy(&g->heads.conflict_mem, v, n * sizeof *v);
     ret->signatures.n = n;
 }
 
 static void heads_find_guilty(struct mk_group *g)
 {
-    const struct mk_peer_signatures *a = &g->conflict[0].signatures,
-                                    *b = &g->conflict[1].signatures;
+    const struct mk_peer_signatures *a = &g->heads.conflict[0].signatures,
+                                    *b = &g->heads.conflict[1].signatures;
     struct mk_peer v[MK_ROSTER_MAX];
     size_t n = 0;
 
@@ -116,29 +116,29 @@ static void heads_find_guilty(struct mk_group *g)
         for (size_t j = 0; j < b->n; j++)
             if (mk_peer_eq(&a->v[i].peer, &b->v[j].peer))
                 v[n++] = a->v[i].peer;
-    g->guilty.v = mk_arena_copy(&g->conflict_mem, v, n * sizeof *v);
-    g->guilty.n = n;
+    g->heads.guilty.v = mk_arena_copy(&g->heads.conflict_mem, v, n * sizeof *v);
+    g->heads.guilty.n = n;
 }
 
 static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member,
                            struct mk_kept_signature *theirs, const struct mk_head *ours)
 {
-    if (mk_head_verify(&theirs->head, &g->members[member]->peer, &theirs->signature) != 0) {
+    if (mk_head_verify(&theirs->head, &g->members.v[member]->peer, &theirs->signature) != 0) {
         theirs->have = false;
         return;
     }
     theirs->verified = true;
-    g->conflicted = true;
-    heads_put_signers(g, surface, &theirs->head, &g->conflict[0]);
-    heads_put_signers(g, surface, ours, &g->conflict[1]);
+    g->heads.conflicted = true;
+    heads_put_signers(g, surface, &theirs->head, &g->heads.conflict[0]);
+    heads_put_signers(g, surface, ours, &g->heads.conflict[1]);
     heads_find_guilty(g);
-    if (g->conflict[0].signatures.n >= mk_roster_majority(&g->roster)) {
+    if (g->heads.conflict[0].signatures.n >= mk_roster_majority(&g->reseat.roster)) {
         mk_group_fail(g, MK_ECONFLICT, "a majority signed another history than this member has");
         return;
     }
-    snprintf(g->members[member]->detail, MK_REASON_MAX,
+    snprintf(g->members.v[member]->detail, MK_REASON_MAX,
              "signed another commit or state at index %llu", (unsigned long long)ours->index);
-    g->members[member]->lied = true;
+    g->members.v[member]->lied = true;
     mk_group_wake(g);
 }
 
@@ -146,7 +146,7 @@ static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member
 static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned member,
                                  struct mk_kept_signature *k)
 {
-    struct mk_seal *seal = &g->seals[surface];
+    struct mk_seal *seal = &g->heads.seals[surface];
     const struct mk_surface *s = &mk_state_surfaces(g->st)->v[surface];
     struct mk_commit c;
 
@@ -159,11 +159,11 @@ static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned 
             return;
         }
     }
-    if (k->head.index == 0 || k->head.index > s->index || k->head.epoch != g->roster.epoch ||
+    if (k->head.index == 0 || k->head.index > s->index || k->head.epoch != g->reseat.roster.epoch ||
         mk_surface_commit_at(s, k->head.index, &c) != 0 || mk_id_eq(&c.hash, &k->head.commit))
         return;
     heads_conflict(g, surface, member, k,
-                   &(struct mk_head){g->deployment, g->roster.epoch, s->id, c.index, c.hash,
+                   &(struct mk_head){g->deployment, g->reseat.roster.epoch, s->id, c.index, c.hash,
                                      MK_ZERO_ID, mk_state_time_ms(g->st)});
 }
 
@@ -172,19 +172,19 @@ static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned 
 /* Verifies what is needed; how many good signatures there are, at most the majority. */
 static unsigned heads_verify_some(struct mk_group *g, unsigned surface, const struct mk_head *h)
 {
-    unsigned good = 0, majority = (unsigned)mk_roster_majority(&g->roster);
+    unsigned good = 0, majority = (unsigned)mk_roster_majority(&g->reseat.roster);
 
-    for (unsigned m = 0; m < g->n_members; m++) {
+    for (unsigned m = 0; m < g->members.n; m++) {
         struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
         good += k != NULL && k->verified && heads_counts(g, m);
     }
-    for (unsigned m = 0; m < g->n_members && good < majority; m++) {
+    for (unsigned m = 0; m < g->members.n && good < majority; m++) {
         struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
         if (k == NULL || k->verified || !heads_counts(g, m))
             continue;
-        k->verified = mk_head_verify(h, &g->members[m]->peer, &k->signature) == 0;
+        k->verified = mk_head_verify(h, &g->members.v[m]->peer, &k->signature) == 0;
         k->have = k->verified;
         good += k->verified;
     }
@@ -195,27 +195,27 @@ static unsigned heads_count(struct mk_group *g, unsigned surface, const struct m
 {
     unsigned n = 0;
 
-    for (unsigned m = 0; m < g->n_members; m++)
+    for (unsigned m = 0; m < g->members.n; m++)
         n += heads_counts(g, m) && heads_kept_find(g, surface, m, h) != NULL;
     return n;
 }
 
 static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_head *h)
 {
-    struct mk_seal *seal = &g->seals[surface];
+    struct mk_seal *seal = &g->heads.seals[surface];
     size_t n = 0;
 
-    for (unsigned m = 0; m < g->n_members; m++) {
+    for (unsigned m = 0; m < g->members.n; m++) {
         struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
         if (k != NULL && k->verified && heads_counts(g, m))
-            heads_put_sorted(seal->signatures, &n, &g->members[m]->peer, &k->signature);
+            heads_put_sorted(seal->signatures, &n, &g->members.v[m]->peer, &k->signature);
     }
     seal->certificate = (struct mk_certificate){*h, {seal->signatures, n}};
     seal->has_certificate = true;
-    g->n_certificates++;
-    if (h->time_ms > g->certified_ms)
-        g->certified_ms = h->time_ms;
+    g->heads.n_certificates++;
+    if (h->time_ms > g->heads.certified_ms)
+        g->heads.certified_ms = h->time_ms;
     mk_serve_certified(g->serve, surface, &seal->certificate);
     mk_exec_certified(g, surface);
     mk_group_changed(g);
@@ -223,8 +223,8 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
 
 void mk_heads_assemble(struct mk_group *g, unsigned surface)
 {
-    struct mk_seal *seal = &g->seals[surface];
-    unsigned majority = (unsigned)mk_roster_majority(&g->roster);
+    struct mk_seal *seal = &g->heads.seals[surface];
+    unsigned majority = (unsigned)mk_roster_majority(&g->reseat.roster);
     unsigned kept = seal->n_own < MK_SIGNATURES_KEPT ? seal->n_own : MK_SIGNATURES_KEPT;
 
     if (mk_state_draft(g->st) != NULL)
@@ -244,7 +244,7 @@ void mk_heads_assemble(struct mk_group *g, unsigned surface)
 
 void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
 {
-    struct mk_seal *seal = &g->seals[surface];
+    struct mk_seal *seal = &g->heads.seals[surface];
 
     seal->interest += (unsigned)more;
     mk_marks_interest(g, more);
@@ -258,12 +258,12 @@ void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
 void mk_heads_turn(struct mk_group *g)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        if (!g->seals[i].ask)
+        if (!g->heads.seals[i].ask)
             continue;
-        g->seals[i].ask = false;
+        g->heads.seals[i].ask = false;
         mk_heads_assemble(g, i);
-        if (g->seals[i].has_certificate) /* for a reader who came after it */
-            mk_serve_certified(g->serve, i, &g->seals[i].certificate);
+        if (g->heads.seals[i].has_certificate) /* for a reader who came after it */
+            mk_serve_certified(g->serve, i, &g->heads.seals[i].certificate);
     }
 }
 
@@ -281,8 +281,8 @@ static void heads_add_signature(struct mk_head_signature *v, size_t *n, const st
  * NUDGE_NS. A follower that writes entries will soon answer for some more. */
 static bool heads_may_wait(struct mk_group *g, const struct mk_member *to)
 {
-    return mk_group_leads(g) || to != mk_member_leader(g) || !mk_list_empty(&g->persists) ||
-           mk_now(g->env) < g->persisted_ns + BUSY_NS;
+    return mk_group_leads(g) || to != mk_member_leader(g) || !mk_list_empty(&g->drive.persists) ||
+           mk_now(g->env) < g->drive.persisted_ns + BUSY_NS;
 }
 
 static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
@@ -292,10 +292,10 @@ static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
 
     if (n == 0)
         return;
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
 
-        if (i == g->self || (to != NULL && m != to))
+        if (i == g->members.self || (to != NULL && m != to))
             continue;
         if (to == NULL && heads_may_wait(g, m))
             mk_member_send_late(m, &msg);
@@ -306,7 +306,7 @@ static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
 
 static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk_head_signature *v)
 {
-    struct mk_seal *seal = &g->seals[surface];
+    struct mk_seal *seal = &g->heads.seals[surface];
     size_t n = 0;
 
     if (seal->n_own - seal->signed_n > MK_SIGNATURES_KEPT)
@@ -316,10 +316,10 @@ static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk
         struct mk_signature s;
 
         mk_head_sign(g->key, h, &s);
-        g->n_signed++;
-        heads_keep(g, surface, g->self, h, &s, true);
+        g->heads.n_signed++;
+        heads_keep(g, surface, g->members.self, h, &s, true);
         heads_add_signature(v, &n, h, &s);
-        if (MK_PLANTED(SIGNED_TWICE) && g->self == 0 && h->index % 16 == 0 && n == 1) {
+        if (MK_PLANTED(SIGNED_TWICE) && g->members.self == 0 && h->index % 16 == 0 && n == 1) {
             struct mk_head other = *h;
 
             other.commit.b[0] ^= 1;
@@ -332,19 +332,19 @@ static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk
 
 static void heads_sign_due(struct mk_timer *t)
 {
-    struct mk_group *g = mk_container_of(t, struct mk_group, sign_timer);
+    struct mk_group *g = mk_container_of(t, struct mk_group, heads.sign_timer);
     struct mk_head_signature v[MK_SIGNATURES_KEPT + 1];
 
-    if (g->state == MK_GROUP_FAILED)
+    if (g->life.state == MK_GROUP_FAILED)
         return;
     mk_heads_settle(g);
-    if (g->state == MK_GROUP_FAILED)
+    if (g->life.state == MK_GROUP_FAILED)
         return; /* a majority signed another one */
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
         size_t n = heads_sign_surface(g, i, v);
 
         heads_send_signatures(g, NULL, v, n);
-        if (n > 0 && g->seals[i].interest > 0)
+        if (n > 0 && g->heads.seals[i].interest > 0)
             mk_heads_assemble(g, i);
     }
 }
@@ -353,42 +353,42 @@ static void heads_sign_due(struct mk_timer *t)
  * nothing up to the highest index that a majority reports. */
 static bool heads_may_sign(struct mk_group *g)
 {
-    unsigned reports = 0, others = (unsigned)g->roster.peers.n, need;
+    unsigned reports = 0, others = (unsigned)g->reseat.roster.peers.n, need;
     uint64_t highest = 0;
 
-    if (!g->sign_wait)
-        return heads_counts(g, g->self);
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
+    if (!g->found.sign_wait)
+        return heads_counts(g, g->members.self);
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
 
-        if (i == g->self || !heads_counts(g, i) || !m->reported)
+        if (i == g->members.self || !heads_counts(g, i) || !m->reported)
             continue;
         reports++;
         if (m->highest_signed > highest)
             highest = m->highest_signed;
     }
-    need = (unsigned)mk_roster_majority(&g->roster);
-    if (heads_counts(g, g->self))
+    need = (unsigned)mk_roster_majority(&g->reseat.roster);
+    if (heads_counts(g, g->members.self))
         others--;
     if (reports < (need < others ? need : others) || mk_state_index(g->st) <= highest)
         return false;
     mk_found_joined(g);
-    return heads_counts(g, g->self);
+    return heads_counts(g, g->members.self);
 }
 
 /* The heads of the last mark: computed before the state moves on, but not before those
  * who wait for the entries of its batch are answered. */
 void mk_heads_settle(struct mk_group *g)
 {
-    uint64_t surfaces = g->marked;
+    uint64_t surfaces = g->heads.marked;
     bool old;
 
     if (surfaces == 0)
         return;
-    g->marked = 0;
-    old = mk_state_index(g->st) <= g->caught_up || !heads_may_sign(g);
+    g->heads.marked = 0;
+    old = mk_state_index(g->st) <= g->heads.caught_up || !heads_may_sign(g);
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *seal = &g->seals[i];
+        struct mk_seal *seal = &g->heads.seals[i];
         struct mk_head *h = &seal->own[seal->n_own % MK_SIGNATURES_KEPT];
 
         if ((surfaces >> i & 1) == 0)
@@ -400,14 +400,14 @@ void mk_heads_settle(struct mk_group *g)
         if (old)
             seal->signed_n = seal->n_own;
         seal->n_own++;
-        for (unsigned m = 0; m < g->n_members; m++)
+        for (unsigned m = 0; m < g->members.n; m++)
             for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
                 if (heads_kept_of(g, i, m, k)->have &&
                     heads_kept_of(g, i, m, k)->head.index == h->index)
                     heads_check_conflict(g, i, m, heads_kept_of(g, i, m, k));
     }
     if (!old)
-        g->highest_signed = mk_state_index(g->st);
+        g->heads.highest_signed = mk_state_index(g->st);
 }
 
 /* A leader that has answered waits for its clients' next commands, and signs while those are on
@@ -415,38 +415,39 @@ void mk_heads_settle(struct mk_group *g)
 static bool heads_may_sign_late(struct mk_group *g, uint64_t surfaces)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
-        if ((surfaces >> i & 1) != 0 && g->seals[i].interest > 0)
+        if ((surfaces >> i & 1) != 0 && g->heads.seals[i].interest > 0)
             return false;
     return mk_group_leads(g);
 }
 
 void mk_heads_marked(struct mk_group *g, uint64_t surfaces)
 {
-    MK_ASSERT(g->marked == 0);
-    g->marked = surfaces;
-    g->sign_timer.cb = heads_sign_due;
-    if (!g->sign_timer.armed)
-        mk_timer_start(g->env, &g->sign_timer,
+    MK_ASSERT(g->heads.marked == 0);
+    g->heads.marked = surfaces;
+    g->heads.sign_timer.cb = heads_sign_due;
+    if (!g->heads.sign_timer.armed)
+        mk_timer_start(g->env, &g->heads.sign_timer,
                        mk_now(g->env) + (heads_may_sign_late(g, surfaces) ? SIGN_LATE_NS : 0));
 }
 
 void mk_heads_hurry(struct mk_group *g)
 {
-    if (g->sign_timer.armed)
-        mk_timer_start(g->env, &g->sign_timer, mk_now(g->env));
+    if (g->heads.sign_timer.armed)
+        mk_timer_start(g->env, &g->heads.sign_timer, mk_now(g->env));
 }
 
 void mk_heads_greet(struct mk_group *g, struct mk_member *m)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *seal = &g->seals[i];
+        struct mk_seal *seal = &g->heads.seals[i];
         struct mk_head_signature v[1];
         struct mk_kept_signature *k;
         size_t n = 0;
 
         if (seal->signed_n == 0)
             continue;
-        k = heads_kept_find(g, i, g->self, &seal->own[(seal->signed_n - 1) % MK_SIGNATURES_KEPT]);
+        k = heads_kept_find(g, i, g->members.self,
+                            &seal->own[(seal->signed_n - 1) % MK_SIGNATURES_KEPT]);
         if (k == NULL)
             continue;
         heads_add_signature(v, &n, &k->head, &k->signature);
@@ -458,9 +459,14 @@ void mk_heads_greet(struct mk_group *g, struct mk_member *m)
  * an epoch before the snapshot's, whose signatures the present roster must not count. */
 void mk_heads_replaced(struct mk_group *g)
 {
-    g->marked = 0;
+    g->heads.marked = 0;
     mk_heads_epoch(g);
-    g->caught_up = mk_state_index(g->st);
+    mk_heads_start_after(g, mk_state_index(g->st));
+}
+
+void mk_heads_start_after(struct mk_group *g, uint64_t index)
+{
+    g->heads.caught_up = index;
     mk_overdue_forget(g);
 }
 
@@ -468,12 +474,12 @@ void mk_heads_replaced(struct mk_group *g)
 void mk_heads_epoch(struct mk_group *g)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *seal = &g->seals[i];
+        struct mk_seal *seal = &g->heads.seals[i];
 
         seal->n_own = seal->signed_n = 0;
-        for (unsigned m = 0; m < g->n_members; m++)
+        for (unsigned m = 0; m < g->members.n; m++)
             for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-                if (heads_kept_of(g, i, m, k)->head.epoch < g->roster.epoch)
+                if (heads_kept_of(g, i, m, k)->head.epoch < g->reseat.roster.epoch)
                     heads_kept_of(g, i, m, k)->have = false;
     }
 }
@@ -481,7 +487,7 @@ void mk_heads_epoch(struct mk_group *g)
 void mk_heads_ask_all(struct mk_group *g)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
-        g->seals[i].ask = g->seals[i].ask || g->seals[i].interest > 0;
+        g->heads.seals[i].ask = g->heads.seals[i].ask || g->heads.seals[i].interest > 0;
     mk_group_wake(g);
 }
 
@@ -499,8 +505,8 @@ static int heads_surface_of(struct mk_group *g, const struct mk_head *h)
 {
     const struct mk_surfaces *s = mk_state_surfaces(g->st);
 
-    if (!mk_id_eq(&h->deployment, &g->deployment) || h->epoch < g->roster.epoch ||
-        h->epoch > g->roster.epoch + 1)
+    if (!mk_id_eq(&h->deployment, &g->deployment) || h->epoch < g->reseat.roster.epoch ||
+        h->epoch > g->reseat.roster.epoch + 1)
         return -1;
     for (unsigned i = 0; i < s->n; i++)
         if (mk_id_eq(&s->v[i].id, &h->surface))
@@ -520,10 +526,10 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
             continue;
         heads_keep(g, (unsigned)surface, m->i, &s->head, &s->signature, false);
         k = heads_kept_find(g, (unsigned)surface, m->i, &s->head);
-        if (k != NULL && !k->verified && s->head.epoch == g->roster.epoch)
+        if (k != NULL && !k->verified && s->head.epoch == g->reseat.roster.epoch)
             heads_check_conflict(g, (unsigned)surface, m->i, k);
-        if (g->seals[surface].interest > 0) {
-            g->seals[surface].ask = true;
+        if (g->heads.seals[surface].interest > 0) {
+            g->heads.seals[surface].ask = true;
             mk_group_wake(g);
         }
     }
@@ -536,37 +542,37 @@ void mk_heads_open(struct mk_group *g)
 {
     unsigned n = mk_state_surfaces(g->st)->n;
 
-    g->seals = mk_alloc((n + 1) * sizeof *g->seals);
+    g->heads.seals = mk_alloc((n + 1) * sizeof *g->heads.seals);
     for (unsigned i = 0; i < n; i++) {
-        g->seals[i].kept =
-            mk_alloc((size_t)g->n_members * MK_SIGNATURES_KEPT * sizeof *g->seals[i].kept);
-        g->seals[i].kept_n = mk_alloc(g->n_members * sizeof *g->seals[i].kept_n);
+        g->heads.seals[i].kept =
+            mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *g->heads.seals[i].kept);
+        g->heads.seals[i].kept_n = mk_alloc(g->members.n * sizeof *g->heads.seals[i].kept_n);
     }
 }
 
 void mk_heads_members(struct mk_group *g, unsigned before)
 {
-    size_t old = (size_t)before * MK_SIGNATURES_KEPT, n = (size_t)g->n_members * MK_SIGNATURES_KEPT;
+    size_t old = (size_t)before * MK_SIGNATURES_KEPT, n = (size_t)g->members.n * MK_SIGNATURES_KEPT;
 
-    for (unsigned i = 0; g->seals != NULL && i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *s = &g->seals[i];
+    for (unsigned i = 0; g->heads.seals != NULL && i < mk_state_surfaces(g->st)->n; i++) {
+        struct mk_seal *s = &g->heads.seals[i];
 
         s->kept = mk_realloc(s->kept, n * sizeof *s->kept);
-        s->kept_n = mk_realloc(s->kept_n, g->n_members * sizeof *s->kept_n);
+        s->kept_n = mk_realloc(s->kept_n, g->members.n * sizeof *s->kept_n);
         memset(s->kept + old, 0, (n - old) * sizeof *s->kept);
-        memset(s->kept_n + before, 0, (g->n_members - before) * sizeof *s->kept_n);
+        memset(s->kept_n + before, 0, (g->members.n - before) * sizeof *s->kept_n);
     }
 }
 
 void mk_heads_close(struct mk_group *g)
 {
-    mk_timer_stop(&g->sign_timer);
-    for (unsigned i = 0; g->seals != NULL && i < mk_state_surfaces(g->st)->n; i++) {
-        mk_free(g->seals[i].kept);
-        mk_free(g->seals[i].kept_n);
+    mk_timer_stop(&g->heads.sign_timer);
+    for (unsigned i = 0; g->heads.seals != NULL && i < mk_state_surfaces(g->st)->n; i++) {
+        mk_free(g->heads.seals[i].kept);
+        mk_free(g->heads.seals[i].kept_n);
     }
-    mk_free(g->seals);
-    mk_arena_done(&g->conflict_mem);
+    mk_free(g->heads.seals);
+    mk_arena_done(&g->heads.conflict_mem);
 }
 
 int mk_group_certificate(const struct mk_group *g, const struct mk_id *surface,
@@ -579,9 +585,9 @@ int mk_group_certificate(const struct mk_group *g, const struct mk_id *surface,
         if (!mk_id_eq(&s->v[i].id, surface))
             continue;
         mk_heads_assemble(mine, i);
-        if (!g->seals[i].has_certificate)
+        if (!g->heads.seals[i].has_certificate)
             return MK_ENOTFOUND;
-        *ret = &g->seals[i].certificate;
+        *ret = &g->heads.seals[i].certificate;
         return 0;
     }
     return MK_ENOTFOUND;
@@ -590,10 +596,10 @@ int mk_group_certificate(const struct mk_group *g, const struct mk_id *surface,
 bool mk_group_conflict(const struct mk_group *g, const struct mk_certificate **a,
                        const struct mk_certificate **b, struct mk_peers *ret_guilty)
 {
-    if (!g->conflicted)
+    if (!g->heads.conflicted)
         return false;
-    *a = &g->conflict[0];
-    *b = &g->conflict[1];
-    *ret_guilty = g->guilty;
+    *a = &g->heads.conflict[0];
+    *b = &g->heads.conflict[1];
+    *ret_guilty = g->heads.guilty;
     return true;
 }

@@ -27,7 +27,7 @@ struct mk_group *mk_hub_find(struct mk_hub *h, const struct mk_id *deployment)
     struct mk_table_node *n = mk_table_first(&h->by_deployment, hub_id_hash(deployment));
 
     for (; n != NULL; n = mk_table_next(n)) {
-        struct mk_group *g = mk_container_of(n, struct mk_group, of_table);
+        struct mk_group *g = mk_container_of(n, struct mk_group, hub.by_deployment);
 
         if (mk_id_eq(&g->deployment, deployment))
             return g;
@@ -82,7 +82,7 @@ static const struct mk_id *hub_runs_of(const struct mk_hub *h, const struct mk_i
 {
     mk_list_each(at, &h->groups)
     {
-        const struct mk_group *g = mk_container_of(at, struct mk_group, of_hub);
+        const struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
 
         if (mk_id_eq(&g->stable_id, stable_id))
             return &g->deployment;
@@ -117,7 +117,7 @@ static unsigned hub_no_such(const struct mk_hub *h, const struct mk_id *asked,
 /* One that is of the roster no more, or not yet, serves nobody. */
 static bool hub_is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
 {
-    if (g->state != MK_GROUP_OUTSIDE)
+    if (g->life.state != MK_GROUP_OUTSIDE)
         return false;
     snprintf(detail, MK_REASON_MAX, "this member is not of the roster of epoch %llu",
              (unsigned long long)mk_reseat_epoch(g));
@@ -295,9 +295,14 @@ static int hub_open_door(struct mk_group *g)
 
     if (hub_find_served(h, &g->deployment) != NULL || hub_find_reader(h, &g->deployment) != NULL)
         return MK_EEXISTS;
-    g->door = (struct mk_hub_door){.hub = h, .g = g};
-    mk_list_add_tail(&h->doors, &g->door.node);
+    g->hub.door = (struct mk_hub_door){.hub = h, .g = g};
+    mk_list_add_tail(&h->doors, &g->hub.door.node);
     return 0;
+}
+
+void mk_hub_init(struct mk_group *g)
+{
+    mk_list_init(&g->hub.node);
 }
 
 int mk_hub_join(struct mk_group *g)
@@ -306,9 +311,9 @@ int mk_hub_join(struct mk_group *g)
 
     if (hub_find_served(h, &g->deployment) != NULL || hub_find_reader(h, &g->deployment) != NULL)
         return MK_EEXISTS;
-    g->hub = h;
-    mk_list_add_tail(&h->groups, &g->of_hub);
-    mk_table_add(&h->by_deployment, &g->of_table, hub_id_hash(&g->deployment));
+    g->hub.joined = h;
+    mk_list_add_tail(&h->groups, &g->hub.node);
+    mk_table_add(&h->by_deployment, &g->hub.by_deployment, hub_id_hash(&g->deployment));
     return g->outer == g->net ? 0 : hub_open_door(g);
 }
 
@@ -339,18 +344,18 @@ static void hub_end(struct mk_hub *h)
 
 void mk_hub_leave(struct mk_group *g)
 {
-    struct mk_hub *h = g->hub;
+    struct mk_hub *h = g->hub.joined;
 
     if (h == NULL)
         return;
-    g->hub = NULL;
-    mk_list_del(&g->of_hub);
-    mk_table_del(&h->by_deployment, &g->of_table);
+    g->hub.joined = NULL;
+    mk_list_del(&g->hub.node);
+    mk_table_del(&h->by_deployment, &g->hub.by_deployment);
     hub_end(h);
-    if (g->door.hub != NULL) {
-        mk_list_del(&g->door.node);
-        hub_end(g->door.hub);
-        g->door.hub = NULL;
+    if (g->hub.door.hub != NULL) {
+        mk_list_del(&g->hub.door.node);
+        hub_end(g->hub.door.hub);
+        g->hub.door.hub = NULL;
     }
 }
 

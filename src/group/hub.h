@@ -18,6 +18,7 @@ struct mk_hub_door {
     struct mk_group *g;
 };
 
+void mk_hub_init(struct mk_group *g);
 /** MK_EEXISTS: the net has a group of this deployment already. */
 int mk_hub_join(struct mk_group *g);
 void mk_hub_leave(struct mk_group *g);

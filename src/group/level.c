@@ -31,7 +31,7 @@ static void level_propose(struct mk_group *g, const struct mk_logged *e)
 /* Of the roster, or still of the configuration: it is given the log. */
 static bool level_takes_part(const struct mk_group *g, const struct mk_member *m)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
 
     return m->used &&
            (m->in_roster || (m->raft_id != 0 && mk_configuration_find(c, m->raft_id) != NULL));
@@ -40,12 +40,12 @@ static bool level_takes_part(const struct mk_group *g, const struct mk_member *m
 /* The first peer that must know the next protocol and, as far as we know, does not. */
 static const struct mk_member *level_behind(const struct mk_group *g, uint16_t next)
 {
-    if (g->raft == NULL)
+    if (g->drive.raft == NULL)
         return NULL;
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
 
-        if (i != g->self && level_takes_part(g, m) && (!m->up || m->newest < next))
+        if (i != g->members.self && level_takes_part(g, m) && (!m->up || m->newest < next))
             return m;
     }
     return NULL;
@@ -57,11 +57,11 @@ void mk_level_turn(struct mk_group *g)
     struct mk_logged e = {.tag = mk_logged_Level, .u.level = {(uint16_t)(level + 1)}};
     uint64_t now = mk_now(g->env);
 
-    if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) || now < g->level_ns ||
-        !mk_consensus_ready(g->raft) || mk_state_founding(g->st) == NULL ||
-        level_behind(g, level + 1))
+    if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) ||
+        now < g->level.propose_ns || !mk_consensus_ready(g->drive.raft) ||
+        mk_state_founding(g->st) == NULL || level_behind(g, level + 1))
         return;
-    g->level_ns = now + AGAIN_NS;
+    g->level.propose_ns = now + AGAIN_NS;
     /* All steps in one batch, so that a new committee takes the newest commands at once. */
     do
         level_propose(g, &e);
@@ -73,10 +73,10 @@ uint64_t mk_level_deadline(const struct mk_group *g)
 {
     uint16_t level = mk_state_level(g->st);
 
-    if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) || g->level_ns == 0 ||
-        level_behind(g, level + 1))
+    if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) ||
+        g->level.propose_ns == 0 || level_behind(g, level + 1))
         return UINT64_MAX;
-    return g->level_ns;
+    return g->level.propose_ns;
 }
 
 unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t newest,
@@ -117,7 +117,7 @@ void mk_level_beyond(struct mk_group *g, uint16_t level)
 
 void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce)
 {
-    g->check = (struct mk_group_check){index, nonce, mk_state_hash(g->st)};
+    g->level.check = (struct mk_group_check){index, nonce, mk_state_hash(g->st)};
     mk_group_changed(g);
 }
 
@@ -148,8 +148,8 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
 
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret)
 {
-    *ret = g->check;
-    return g->check.index != 0;
+    *ret = g->level.check;
+    return g->level.check.index != 0;
 }
 
 uint16_t mk_group_level(const struct mk_group *g)

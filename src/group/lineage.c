@@ -66,9 +66,9 @@ bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, u
         *ret = *applied;
         return true;
     }
-    if (g->raft == NULL || epoch < g->roster.epoch || epoch > lineage_epoch_of(g))
+    if (g->drive.raft == NULL || epoch < g->reseat.roster.epoch || epoch > lineage_epoch_of(g))
         return false;
-    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_consensus_entry(g->raft, i)) != NULL;
+    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_consensus_entry(g->drive.raft, i)) != NULL;
          i++) {
         if (e->type != MK_ENTRY_COMMAND || e->blob->n < 2 || e->blob->p[1] != mk_logged_Changed)
             continue;
@@ -89,7 +89,7 @@ static bool lineage_was_of(const struct mk_group *g, const struct mk_peer *peer)
     const struct mk_roster_change *c;
     uint64_t last = mk_state_roster(g->st)->epoch;
 
-    if (mk_roster_has(&g->plan.roster, peer) || mk_roster_has(&g->roster, peer) ||
+    if (mk_roster_has(&g->plan.roster, peer) || mk_roster_has(&g->reseat.roster, peer) ||
         mk_roster_has(mk_reseat_newest(g), peer))
         return true;
     for (uint64_t e = last; e > 0 && last - e < FORMER_EPOCHS; e--) {
@@ -107,7 +107,7 @@ static void lineage_note(struct mk_group *g, const struct mk_peer *peer, const c
 {
     char hex[MK_ID_HEX];
 
-    snprintf(g->disowned, sizeof g->disowned, "rosters shown by %.8s: %.160s",
+    snprintf(g->lineage.disowned, sizeof g->lineage.disowned, "rosters shown by %.8s: %.160s",
              mk_peer_hex(peer, hex), what);
     mk_group_changed(g);
 }
@@ -115,7 +115,7 @@ static void lineage_note(struct mk_group *g, const struct mk_peer *peer, const c
 static void lineage_forget(struct mk_showing *s)
 {
     mk_list_del(&s->node);
-    s->g->n_showings[s->ours]--;
+    s->g->lineage.n_showings[s->ours]--;
     mk_free(s);
 }
 
@@ -298,14 +298,14 @@ static struct mk_showing *lineage_showing_new(struct mk_group *g, bool ours)
     s->g = g;
     s->ours = ours;
     s->until_ns = mk_now(g->env) + SHOW_LIFE_NS;
-    mk_list_add_tail(&g->showings, &s->node);
-    g->n_showings[ours]++;
+    mk_list_add_tail(&g->lineage.showings, &s->node);
+    g->lineage.n_showings[ours]++;
     return s;
 }
 
 static bool lineage_is_shown(const struct mk_group *g, const struct mk_peer *peer, bool ours)
 {
-    mk_list_each(at, &g->showings)
+    mk_list_each(at, &g->lineage.showings)
     {
         const struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
 
@@ -321,7 +321,7 @@ static void lineage_open_with(struct mk_group *g, struct mk_link *l)
     struct mk_showing *s;
     struct mk_buf first = {0};
 
-    if (g->n_showings[true] >= OWN_MAX || lineage_is_shown(g, mk_link_peer(l), true))
+    if (g->lineage.n_showings[true] >= OWN_MAX || lineage_is_shown(g, mk_link_peer(l), true))
         return;
     s = lineage_showing_new(g, true);
     s->asked = true;
@@ -337,7 +337,7 @@ static bool lineage_make_room(struct mk_group *g)
 {
     struct mk_showing *oldest = NULL;
 
-    mk_list_each(at, &g->showings)
+    mk_list_each(at, &g->lineage.showings)
     {
         struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
 
@@ -356,7 +356,7 @@ unsigned mk_lineage_accept(struct mk_group *g, struct mk_conv *c, const struct m
     const struct mk_peer *peer = mk_link_peer(c->link);
     struct mk_showing *s;
 
-    if (g->state == MK_GROUP_FAILED)
+    if (g->life.state == MK_GROUP_FAILED)
         return MK_CLOSE_NOT_READY;
     if (k->epoch <= lineage_epoch_of(g) && !lineage_was_of(g, peer)) {
         snprintf(detail, MK_REASON_MAX, "not a peer of the roster of epoch %llu, nor of one before",
@@ -365,7 +365,7 @@ unsigned mk_lineage_accept(struct mk_group *g, struct mk_conv *c, const struct m
     }
     if (lineage_is_shown(g, peer, false))
         return MK_CLOSE_DUPLICATE;
-    if (g->n_showings[false] >= MK_SHOWINGS_MAX && !lineage_make_room(g)) {
+    if (g->lineage.n_showings[false] >= MK_SHOWINGS_MAX && !lineage_make_room(g)) {
         snprintf(detail, MK_REASON_MAX, "%u others show rosters now", MK_SHOWINGS_MAX);
         return MK_CLOSE_BUSY;
     }
@@ -389,7 +389,7 @@ void mk_lineage_link(struct mk_member *m)
 
 void mk_lineage_meet(struct mk_group *g, struct mk_link *l)
 {
-    if (g->state != MK_GROUP_FAILED && lineage_epoch_of(g) > g->plan.roster.epoch &&
+    if (g->life.state != MK_GROUP_FAILED && lineage_epoch_of(g) > g->plan.roster.epoch &&
         lineage_was_of(g, mk_link_peer(l)))
         lineage_open_with(g, l);
 }
@@ -398,7 +398,7 @@ static bool lineage_wanted(const struct mk_member *m)
 {
     const struct mk_group *g = m->g;
 
-    return m->used && !m->up && !m->shown && g->state != MK_GROUP_FAILED &&
+    return m->used && !m->up && !m->shown && g->life.state != MK_GROUP_FAILED &&
            (m->turned_away || lineage_epoch_of(g) > g->plan.roster.epoch) &&
            mk_net_link(g->net, &m->peer) != NULL;
 }
@@ -423,7 +423,7 @@ void mk_lineage_offer(struct mk_member *m)
 
 void mk_lineage_turn(struct mk_group *g)
 {
-    mk_list_each(at, &g->showings)
+    mk_list_each(at, &g->lineage.showings)
     {
         struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
 
@@ -436,7 +436,7 @@ uint64_t mk_lineage_deadline(const struct mk_group *g)
 {
     uint64_t at = UINT64_MAX;
 
-    mk_list_each(node, &g->showings)
+    mk_list_each(node, &g->lineage.showings)
     {
         const struct mk_showing *s = mk_container_of(node, struct mk_showing, node);
 
@@ -445,11 +445,16 @@ uint64_t mk_lineage_deadline(const struct mk_group *g)
     return at;
 }
 
+void mk_lineage_init(struct mk_group *g)
+{
+    mk_list_init(&g->lineage.showings);
+}
+
 void mk_lineage_close(struct mk_group *g)
 {
     struct mk_list *at;
 
-    while ((at = mk_list_pop(&g->showings)) != NULL) {
+    while ((at = mk_list_pop(&g->lineage.showings)) != NULL) {
         struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
 
         mk_conv_close(s->conv, MK_CLOSE_SHUTDOWN, "");

@@ -22,13 +22,13 @@
 
 static bool marks_all_would_say(const struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
         const struct mk_process *p;
 
-        if (i == g->self || !m->up)
+        if (i == g->members.self || !m->up)
             continue;
-        p = mk_beats_find(g->hub, &m->peer);
+        p = mk_beats_find(g->hub.joined, &m->peer);
         if (m->waits || p == NULL || !p->ready)
             return false;
     }
@@ -37,7 +37,7 @@ static bool marks_all_would_say(const struct mk_group *g)
 
 static bool marks_somebody_waits(const struct mk_group *g)
 {
-    return g->interest > 0 || g->hub == NULL || !marks_all_would_say(g);
+    return g->marks.interest > 0 || g->hub.joined == NULL || !marks_all_would_say(g);
 }
 
 /* The time counts from the first entry without a mark. */
@@ -45,26 +45,27 @@ static bool marks_late(struct mk_group *g, bool first)
 {
     uint64_t now = mk_now(g->env);
 
-    if (first && now >= g->mark_ns)
-        g->mark_ns = now + MARK_NS;
-    return now >= g->mark_ns;
+    if (first && now >= g->marks.due_ns)
+        g->marks.due_ns = now + MARK_NS;
+    return now >= g->marks.due_ns;
 }
 
 void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
 {
-    bool first = g->unmarked == 0;
+    bool first = g->marks.unmarked == 0;
 
-    g->mark_queued = false;
+    g->marks.queued = false;
     for (unsigned i = 0; i < n; i++) {
-        if (++g->unmarked == MARK_EVERY)
+        if (++g->marks.unmarked == MARK_EVERY)
             batch[i]->p[0] |= MK_ENTRY_MARK;
         if ((batch[i]->p[0] & MK_ENTRY_MARK) != 0)
-            g->unmarked = 0;
+            g->marks.unmarked = 0;
     }
-    if (g->unmarked == 0 || (!marks_late(g, first || g->unmarked < n) && !marks_somebody_waits(g)))
+    if (g->marks.unmarked == 0 ||
+        (!marks_late(g, first || g->marks.unmarked < n) && !marks_somebody_waits(g)))
         return;
     batch[n - 1]->p[0] |= MK_ENTRY_MARK;
-    g->unmarked = 0;
+    g->marks.unmarked = 0;
 }
 
 /* An entry of no command: every member refuses it, and signs at it. What it is for counts as
@@ -73,57 +74,59 @@ static void marks_propose(struct mk_group *g)
 {
     const uint8_t mark = MK_ENTRY_MARK;
 
-    g->mark_queued = true;
+    g->marks.queued = true;
     mk_pending_extra(g, mk_blob_new(&mark, 1));
 }
 
 void mk_marks_refused(struct mk_group *g, unsigned unmarked)
 {
-    g->unmarked = unmarked;
-    g->mark_queued = false;
-    g->mark_again_ns = mk_now(g->env) + AGAIN_NS;
+    g->marks.unmarked = unmarked;
+    g->marks.queued = false;
+    g->marks.again_ns = mk_now(g->env) + AGAIN_NS;
 }
 
 static bool marks_may_propose(const struct mk_group *g)
 {
-    return g->unmarked > 0 && !g->mark_queued && mk_group_leads(g);
+    return g->marks.unmarked > 0 && !g->marks.queued && mk_group_leads(g);
 }
 
 void mk_marks_leads(struct mk_group *g)
 {
-    uint64_t i = mk_consensus_last(g->raft);
-    const struct mk_entry *e = mk_consensus_entry(g->raft, i);
+    uint64_t i = mk_consensus_last(g->drive.raft);
+    const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
 
-    g->unmarked = 0;
-    g->mark_queued = false;
-    for (; e != NULL && g->unmarked < MARK_EVERY - 1; e = mk_consensus_entry(g->raft, --i)) {
+    g->marks.unmarked = 0;
+    g->marks.queued = false;
+    for (; e != NULL && g->marks.unmarked < MARK_EVERY - 1;
+         e = mk_consensus_entry(g->drive.raft, --i)) {
         if (e->type != MK_ENTRY_COMMAND)
             continue;
         if (e->blob->n == 0 || (e->blob->p[0] & MK_ENTRY_MARK) != 0)
             break;
-        g->unmarked++;
+        g->marks.unmarked++;
     }
-    g->mark_ns = mk_now(g->env) + MARK_NS;
+    g->marks.due_ns = mk_now(g->env) + MARK_NS;
 }
 
 void mk_marks_interest(struct mk_group *g, int more)
 {
-    g->interest += (unsigned)more;
-    g->interest_ns = mk_now(g->env);
-    if (g->interest > 0 && !g->interest_told) {
-        g->interest_told = true;
+    g->marks.interest += (unsigned)more;
+    g->marks.interest_ns = mk_now(g->env);
+    if (g->marks.interest > 0 && !g->marks.interest_told) {
+        g->marks.interest_told = true;
         mk_beats_interest(g, true);
     }
 }
 
 void mk_marks_turn(struct mk_group *g)
 {
-    if (g->interest_told && g->interest == 0 && mk_now(g->env) >= g->interest_ns + INTEREST_NS) {
-        g->interest_told = false;
+    if (g->marks.interest_told && g->marks.interest == 0 &&
+        mk_now(g->env) >= g->marks.interest_ns + INTEREST_NS) {
+        g->marks.interest_told = false;
         mk_beats_interest(g, false);
     }
-    if (marks_may_propose(g) && mk_now(g->env) >= g->mark_again_ns &&
-        (mk_now(g->env) >= g->mark_ns || marks_somebody_waits(g)))
+    if (marks_may_propose(g) && mk_now(g->env) >= g->marks.again_ns &&
+        (mk_now(g->env) >= g->marks.due_ns || marks_somebody_waits(g)))
         marks_propose(g);
 }
 
@@ -131,5 +134,5 @@ uint64_t mk_marks_deadline(const struct mk_group *g)
 {
     if (!marks_may_propose(g))
         return UINT64_MAX;
-    return g->mark_again_ns > mk_now(g->env) ? g->mark_again_ns : g->mark_ns;
+    return g->marks.again_ns > mk_now(g->env) ? g->marks.again_ns : g->marks.due_ns;
 }

@@ -29,16 +29,23 @@
 
 #define ASK_NS (500 * MK_MS)
 
+void mk_group_damaged(struct mk_group *g, const char *what)
+{
+    snprintf(g->mend.damage, sizeof g->mend.damage, "%s", what);
+    g->mend.n_damages++;
+    mk_group_changed(g);
+}
+
 void mk_mend_begin(struct mk_group *g, const char *why)
 {
     mk_group_damaged(g, why);
-    g->state = MK_GROUP_DAMAGED;
-    g->mend_ns = 0;
+    mk_life_move(g, MK_GROUP_DAMAGED);
+    g->mend.ask_ns = 0;
 }
 
 static void mend_forgot_stored(struct mk_store_wait *w, int status)
 {
-    struct mk_group *g = mk_container_of(w, struct mk_group, forgot_wait);
+    struct mk_group *g = mk_container_of(w, struct mk_group, mend.forgot_wait);
 
     mk_group_fail(g, status != 0 ? status : MK_ECORRUPT,
                   "its log was put back, or lost: start it again, and the others fill it");
@@ -50,31 +57,32 @@ void mk_mend_forgot(struct mk_member *m, const char *detail)
     char why[MK_REASON_MAX];
     uint64_t lsn;
 
-    if (g->raft == NULL || g->state == MK_GROUP_FAILED || m != mk_member_leader(g) || g->forgot)
+    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED || m != mk_member_leader(g) ||
+        g->mend.forgot)
         return;
     snprintf(why, sizeof why, "%s", detail); /* of the conversation that ends */
-    g->forgot = true;
-    g->named = false; /* from here on nobody hears of us */
+    g->mend.forgot = true;
+    mk_found_withdraw(g);
     mk_group_damaged(g, why);
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i] != m)
-            mk_member_drop(g->members[i], MK_CLOSE_NOT_READY, why);
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i] != m)
+            mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, why);
     if (mk_store_set_damage(g->disk, &lsn, why) != 0)
         lsn = 0; /* a store that is dead says so at once */
-    g->forgot_wait.cb = mend_forgot_stored;
-    mk_store_wait(g->store, &g->forgot_wait, lsn);
+    g->mend.forgot_wait.cb = mend_forgot_stored;
+    mk_store_wait(g->store, &g->mend.forgot_wait, lsn);
 }
 
 void mk_mend_close(struct mk_group *g)
 {
-    mk_store_wait_cancel(&g->forgot_wait);
+    mk_store_wait_cancel(&g->mend.forgot_wait);
 }
 
 static void mend_ask(struct mk_group *g, struct mk_member *m)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Forward};
 
-    msg.u.forward.id = ++g->forward_ids;
+    msg.u.forward.id = mk_members_forward_id(g);
     msg.u.forward.query = MK_READ_LINEAR;
     msg.u.forward.execute.sender = *mk_net_self(g->net);
     mk_member_send(m, &msg);
@@ -84,26 +92,27 @@ static void mend_ask(struct mk_group *g, struct mk_member *m)
  * answers; others show us the chain of rosters as soon as we are linked (reseat.c). */
 static bool mend_may_lead(const struct mk_group *g, const struct mk_member *m)
 {
-    return m->in_roster || (g->ahead.epoch > g->roster.epoch && mk_roster_has(&g->ahead, &m->peer));
+    return m->in_roster || (g->reseat.ahead.epoch > g->reseat.roster.epoch &&
+                            mk_roster_has(&g->reseat.ahead, &m->peer));
 }
 
 void mk_mend_turn(struct mk_group *g)
 {
-    if (g->state != MK_GROUP_DAMAGED || mk_now(g->env) < g->mend_ns)
+    if (g->life.state != MK_GROUP_DAMAGED || mk_now(g->env) < g->mend.ask_ns)
         return;
-    g->mend_ns = mk_now(g->env) + ASK_NS;
-    g->mend_asked = g->forward_ids;
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    g->mend.ask_ns = mk_now(g->env) + ASK_NS;
+    g->mend.asked = g->members.forward_ids;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
 
-        if (i != g->self && mend_may_lead(g, m) && m->up && m->founded)
+        if (i != g->members.self && mend_may_lead(g, m) && m->up && m->founded)
             mend_ask(g, m);
     }
 }
 
 uint64_t mk_mend_deadline(const struct mk_group *g)
 {
-    return g->state == MK_GROUP_DAMAGED ? g->mend_ns : UINT64_MAX;
+    return g->life.state == MK_GROUP_DAMAGED ? g->mend.ask_ns : UINT64_MAX;
 }
 
 /* What the group itself answers to a read that no majority confirmed; anything else the machine
@@ -124,17 +133,24 @@ void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *
     uint64_t lsn;
     int rv;
 
-    if (g->state != MK_GROUP_DAMAGED || id <= g->mend_asked || !mend_is_confirmed(o))
+    if (g->life.state != MK_GROUP_DAMAGED || id <= g->mend.asked || !mend_is_confirmed(o))
         return;
     rv = mk_store_remove(g->disk, &lsn);
     if (rv != 0) {
         mk_group_fail(g, rv, "what is damaged could not be removed");
         return;
     }
-    g->state = MK_GROUP_BLANK;
-    g->mending = true;
-    for (unsigned i = 0; i < g->n_members; i++)
-        mk_member_drop(g->members[i], MK_CLOSE_NOT_READY, "this member begins anew");
+    mk_life_move(g, MK_GROUP_BLANK);
+    g->mend.refilling = true;
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member begins anew");
     mk_found_anew(g);
     mk_group_changed(g);
+}
+
+void mk_mend_voting(struct mk_group *g)
+{
+    if (g->mend.refilling)
+        g->mend.n_mended++;
+    g->mend.refilling = false;
 }

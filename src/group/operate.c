@@ -26,7 +26,7 @@ static const struct mk_peer *operate_outdated(const struct mk_group *g, const st
         const struct mk_peer *p = &r->peers.v[i];
         const struct mk_link *l = mk_net_link(g->outer, p);
 
-        if (!mk_roster_has(&g->roster, p) && l != NULL &&
+        if (!mk_roster_has(&g->reseat.roster, p) && l != NULL &&
             mk_link_protocols(l).newest < mk_state_level(g->st))
             return p;
     }
@@ -39,7 +39,7 @@ static const struct mk_peer *operate_missing(const struct mk_group *g, const str
     for (size_t i = 0; i < r->peers.n; i++) {
         const struct mk_peer *p = &r->peers.v[i];
 
-        if (!mk_roster_has(&g->roster, p) && !mk_peer_eq(p, mk_net_self(g->net)) &&
+        if (!mk_roster_has(&g->reseat.roster, p) && !mk_peer_eq(p, mk_net_self(g->net)) &&
             mk_net_link(g->outer, p) == NULL)
             return p;
     }
@@ -127,7 +127,7 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)
 
     if (to != NULL)
         msg.u.transfer = (struct mk_opt_peer){.some = true, .v = *to};
-    if (g->raft == NULL || g->state == MK_GROUP_FAILED)
+    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED)
         return MK_ENOTLEADER;
     if (!mk_group_leads(g))
         return leader != NULL && mk_member_send(leader, &msg) ? 0 : MK_ENOTLEADER;
@@ -138,7 +138,7 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)
         if (id == 0)
             return MK_ENOTFOUND;
     }
-    rv = mk_consensus_transfer(g->raft, id, mk_drive_now_ms(g));
+    rv = mk_consensus_transfer(g->drive.raft, id, mk_drive_now_ms(g));
     mk_group_wake(g);
     return rv;
 }
@@ -153,11 +153,11 @@ void mk_operate_turn(struct mk_group *g)
 {
     uint64_t since = mk_store_writing_ns(g->store), now = mk_now(g->env);
 
-    if (since == 0 || now < since + HUNG_MS * MK_MS || now < g->yielded_ns + HUNG_MS * MK_MS ||
-        g->n_members < 2 || !mk_group_leads(g))
+    if (since == 0 || now < since + HUNG_MS * MK_MS ||
+        now < g->operate.yielded_ns + HUNG_MS * MK_MS || g->members.n < 2 || !mk_group_leads(g))
         return;
-    g->yielded_ns = now;
-    if (mk_consensus_transfer(g->raft, 0, mk_drive_now_ms(g)) == 0)
+    g->operate.yielded_ns = now;
+    if (mk_consensus_transfer(g->drive.raft, 0, mk_drive_now_ms(g)) == 0)
         mk_group_wake(g);
 }
 
@@ -165,7 +165,7 @@ bool mk_group_obeys(const struct mk_group *g, const struct mk_peer *peer)
 {
     const struct mk_founding *f = mk_state_founding(g->st);
 
-    return mk_roster_has(&g->roster, peer) ||
+    return mk_roster_has(&g->reseat.roster, peer) ||
            (f != NULL && f->default_operator.some && mk_peer_eq(&f->default_operator.v, peer));
 }
 
@@ -183,14 +183,14 @@ bool mk_group_settled(const struct mk_group *g)
 {
     const struct mk_configuration *c;
 
-    if (g->raft == NULL || mk_state_draft(g->st) != NULL || mk_state_founding(g->st) == NULL ||
-        mk_consensus_changing(g->raft) != 0)
+    if (g->drive.raft == NULL || mk_state_draft(g->st) != NULL ||
+        mk_state_founding(g->st) == NULL || mk_consensus_changing(g->drive.raft) != 0)
         return false;
-    c = mk_consensus_configuration(g->raft);
-    if (c->n != g->roster.peers.n || mk_configuration_voters(c) != c->n)
+    c = mk_consensus_configuration(g->drive.raft);
+    if (c->n != g->reseat.roster.peers.n || mk_configuration_voters(c) != c->n)
         return false;
-    for (size_t i = 0; i < g->roster.peers.n; i++)
-        if (mk_configuration_find(c, mk_state_seat(g->st, &g->roster.peers.v[i])) == NULL)
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
+        if (mk_configuration_find(c, mk_state_seat(g->st, &g->reseat.roster.peers.v[i])) == NULL)
             return false;
     return true;
 }

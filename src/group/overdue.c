@@ -15,12 +15,29 @@
 
 #define PATIENCE_NS MK_S /* a mark and its signatures come well within */
 
+/** Commits of a surface that no certificate covers. */
+struct mk_waiting {
+    uint64_t seen;              /* the newest commit that was noted */
+    uint64_t oldest, oldest_ns; /* the oldest without a certificate, when it came; 0: none */
+    uint64_t newest, newest_ns; /* the first of the last turn's, when they came */
+};
+
+void mk_overdue_open(struct mk_group *g)
+{
+    g->overdue.surfaces = mk_alloc((mk_state_surfaces(g->st)->n + 1) * sizeof(struct mk_waiting));
+}
+
+void mk_overdue_close(struct mk_group *g)
+{
+    mk_free(g->overdue.surfaces);
+}
+
 void mk_overdue_forget(struct mk_group *g)
 {
     const struct mk_surfaces *s = mk_state_surfaces(g->st);
 
     for (unsigned i = 0; i < s->n; i++)
-        g->seals[i].wait = (struct mk_waiting){.seen = s->v[i].index};
+        g->overdue.surfaces[i] = (struct mk_waiting){.seen = s->v[i].index};
 }
 
 void mk_overdue_applied(struct mk_group *g)
@@ -29,7 +46,7 @@ void mk_overdue_applied(struct mk_group *g)
     uint64_t now = mk_now(g->env);
 
     for (unsigned i = 0; i < s->n; i++) {
-        struct mk_waiting *w = &g->seals[i].wait;
+        struct mk_waiting *w = &g->overdue.surfaces[i];
 
         if (s->v[i].index <= w->seen)
             continue;
@@ -59,17 +76,16 @@ static void overdue_covered_to(struct mk_waiting *w, uint64_t index, uint64_t no
 
 uint64_t mk_group_uncertified_ms(struct mk_group *g, unsigned surface)
 {
-    struct mk_seal *seal = &g->seals[surface];
+    const struct mk_seal *seal = &g->heads.seals[surface];
+    struct mk_waiting *w = &g->overdue.surfaces[surface];
     uint64_t now = mk_now(g->env);
 
     mk_heads_assemble(g, surface);
     if (seal->has_certificate)
-        overdue_covered_to(&seal->wait, seal->certificate.head.index, now);
-    if (seal->wait.oldest == 0)
+        overdue_covered_to(w, seal->certificate.head.index, now);
+    if (w->oldest == 0)
         return 0;
-    if (now >= seal->wait.oldest_ns + PATIENCE_NS && !g->advance_wanted) {
-        g->advance_wanted = true;
-        mk_group_wake(g);
-    }
-    return (now - seal->wait.oldest_ns) / MK_MS;
+    if (now >= w->oldest_ns + PATIENCE_NS)
+        mk_time_want(g);
+    return (now - w->oldest_ns) / MK_MS;
 }

@@ -89,8 +89,8 @@ static void peers_take_hello(struct mk_member *m, const struct mk_member_hello *
     struct mk_group *g = m->g;
 
     if (m->raft_id != h->raft_id) { /* another disk than before */
-        if (m->raft_id != 0 && g->raft != NULL)
-            mk_consensus_link(g->raft, m->raft_id, false, mk_drive_now_ms(g));
+        if (m->raft_id != 0 && g->drive.raft != NULL)
+            mk_consensus_link(g->drive.raft, m->raft_id, false, mk_drive_now_ms(g));
         m->applied = 0;
     }
     m->newest = mk_link_protocols(m->conv->link).newest;
@@ -112,13 +112,13 @@ static void peers_member_up(struct mk_member *m)
     m->estranged = 0;
     m->detail[0] = 0;
     mk_link_monitor(m->conv->link);
-    if (g->hub != NULL)
-        mk_beats_meet(g->hub, &m->peer);
+    if (g->hub.joined != NULL)
+        mk_beats_meet(g->hub.joined, &m->peer);
     mk_drive_link(g, m, true);
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);
-    g->reroute = true;
+    mk_pending_routes_changed(g);
     mk_group_changed(g);
     mk_group_wake(g);
 }
@@ -150,7 +150,7 @@ static void peers_member_down(struct mk_member *m)
         mk_snap_link_lost(g, m);
         mk_query_forget(g, NULL, m);
         mk_waiters_forget(g, &m->waiters);
-        g->reroute = true;
+        mk_pending_routes_changed(g);
         mk_group_changed(g);
     }
     mk_group_wake(g);
@@ -337,7 +337,7 @@ static const struct mk_conv_cbs conv_cbs = {
 /* Its Raft id is durable, or it has none to say. */
 static bool peers_speaks(const struct mk_group *g)
 {
-    return g->named || g->state == MK_GROUP_DAMAGED;
+    return g->found.named || g->life.state == MK_GROUP_DAMAGED;
 }
 
 static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret)
@@ -349,10 +349,11 @@ static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret)
         .machine_name = mk_str_of(mk_state_machine(g->st)->ops->name),
         .machine_version = mk_state_machine(g->st)->ops->version,
         .level = mk_state_level(g->st),
-        .raft_id = g->raft_id,
-        .founded = g->raft != NULL,
+        .raft_id = g->found.raft_id,
+        .founded = g->drive.raft != NULL,
         .epoch = mk_reseat_epoch(g),
-        .highest_signed = g->highest_signed > g->caught_up ? g->highest_signed : g->caught_up,
+        .highest_signed = g->heads.highest_signed > g->heads.caught_up ? g->heads.highest_signed
+                                                                       : g->heads.caught_up,
         .tickets = {g->wallet->v, g->wallet->n},
     };
 }
@@ -376,8 +377,9 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
                  (unsigned long long)mk_reseat_epoch(g));
         return MK_CLOSE_REFUSED;
     }
-    if (g->state == MK_GROUP_FAILED || !peers_speaks(g)) {
-        snprintf(detail, MK_REASON_MAX, "this member %s", g->named ? "has failed" : "only starts");
+    if (g->life.state == MK_GROUP_FAILED || !peers_speaks(g)) {
+        snprintf(detail, MK_REASON_MAX, "this member %s",
+                 g->found.named ? "has failed" : "only starts");
         return MK_CLOSE_NOT_READY;
     }
     close = peers_check_hello(m, h, mk_link_protocols(c->link).newest, detail);
@@ -475,32 +477,9 @@ bool mk_member_send(struct mk_member *m, const struct mk_member_message *msg)
 
 void mk_member_send_all(struct mk_group *g, const struct mk_member_message *msg)
 {
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (i != g->self)
-            mk_member_send(g->members[i], msg);
-}
-
-/* --- finding ----------------------------------------------------------------------------- */
-
-struct mk_member *mk_member_of_peer(struct mk_group *g, const struct mk_peer *peer)
-{
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (i != g->self && g->members[i]->used && mk_peer_eq(&g->members[i]->peer, peer))
-            return g->members[i];
-    return NULL;
-}
-
-struct mk_member *mk_member_of_raft(struct mk_group *g, uint64_t raft_id)
-{
-    for (unsigned i = 0; i < g->n_members && raft_id != 0; i++)
-        if (i != g->self && g->members[i]->used && g->members[i]->raft_id == raft_id)
-            return g->members[i];
-    return NULL;
-}
-
-struct mk_member *mk_member_leader(struct mk_group *g)
-{
-    return g->raft == NULL || g->leader == 0 ? NULL : mk_member_of_raft(g, g->leader);
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self)
+            mk_member_send(g->members.v[i], msg);
 }
 
 /* --- the turn ------------------------------------------------------------------------------- */
@@ -534,7 +513,7 @@ static void peers_member_turn(struct mk_group *g, struct mk_member *m)
     if (m->conv != NULL || !m->used || !peers_speaks(g) ||
         mk_peer_cmp(mk_net_self(g->net), &m->peer) > 0)
         return;
-    if (m->retry_ns > mk_now(g->env) || g->state == MK_GROUP_FAILED)
+    if (m->retry_ns > mk_now(g->env) || g->life.state == MK_GROUP_FAILED)
         return;
     l = mk_net_link(g->net, &m->peer);
     if (l != NULL && mk_gate_prepare(&g->gate, &m->peer, MK_SCOPE_COMMITTEE))
@@ -545,15 +524,15 @@ static void peers_member_turn(struct mk_group *g, struct mk_member *m)
 
 void mk_peers_turn(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (i != g->self)
-            peers_member_turn(g, g->members[i]);
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self)
+            peers_member_turn(g, g->members.v[i]);
 }
 
 void mk_peers_rejudge(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++)
-        g->members[i]->rejudge = true;
+    for (unsigned i = 0; i < g->members.n; i++)
+        g->members.v[i]->rejudge = true;
 }
 
 void mk_peers_retake(struct mk_group *g, const struct mk_peer *peer,
@@ -589,11 +568,11 @@ uint64_t mk_peers_deadline(const struct mk_group *g)
 {
     uint64_t at = UINT64_MAX;
 
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
         uint64_t t = UINT64_MAX;
 
-        if (i == g->self || !m->used)
+        if (i == g->members.self || !m->used)
             continue;
         if (m->up && m->expires_ms != UINT64_MAX)
             t = mk_now(g->env) + peers_left_ms(g, m->expires_ms) * MK_MS;
@@ -609,131 +588,10 @@ uint64_t mk_peers_deadline(const struct mk_group *g)
     return at;
 }
 
-/* --- slots --------------------------------------------------------------------------------- */
-
-static struct mk_member *peers_slot_take(struct mk_group *g)
-{
-    struct mk_member *m;
-
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (!g->members[i]->used)
-            return g->members[i];
-    if (g->n_members == MK_MEMBERS_MAX)
-        return NULL;
-    m = mk_alloc(sizeof *m);
-    m->g = g;
-    m->i = g->n_members;
-    mk_list_init(&m->waiters);
-    g->members[g->n_members++] = m;
-    mk_heads_members(g, m->i);
-    return m;
-}
-
-struct mk_member *mk_peers_slot(struct mk_group *g, const struct mk_peer *peer)
-{
-    struct mk_member *m;
-
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->used && mk_peer_eq(&g->members[i]->peer, peer))
-            return g->members[i];
-    m = peers_slot_take(g);
-    if (m == NULL)
-        return NULL;
-    m->used = true;
-    m->peer = *peer;
-    m->expires_ms = UINT64_MAX;
-    m->retry_ns = 0;
-    return m;
-}
-
-/* It left, and its Raft id too. The slot waits for another peer, in its next turn. */
-static void peers_slot_free(struct mk_member *m)
-{
-    struct mk_group *g = m->g;
-
-    snprintf(m->detail, sizeof m->detail, "not a peer of the roster of epoch %llu",
-             (unsigned long long)g->roster.epoch);
-    mk_member_drop(m, MK_CLOSE_REFUSED, m->detail);
-    mk_heads_slot_free(g, m->i);
-    mk_snap_give_stop(m);
-    m->used = m->remembered = m->refused = m->founded = m->reported = false;
-    m->turned_away = m->shown = false;
-    m->raft_id = m->applied = m->vouch_epoch = 0;
-    m->detail[0] = 0;
-}
-
-static bool peers_is_ahead(const struct mk_group *g, const struct mk_member *m)
-{
-    return g->ahead.epoch > g->roster.epoch && mk_roster_has(&g->ahead, &m->peer);
-}
-
-/* It leaves, and may have to sign that. */
-static bool peers_is_leaving(const struct mk_group *g, const struct mk_member *m)
-{
-    const struct mk_roster *before = mk_state_roster_before(g->st);
-
-    return before != NULL && mk_roster_has(before, &m->peer);
-}
-
-/* A server of the configuration that is nobody's as far as we know: it may be that of any peer
- * that we had a slot for once. */
-static bool peers_is_unaccounted(const struct mk_group *g)
-{
-    const struct mk_configuration *c = g->raft == NULL ? NULL : mk_consensus_configuration(g->raft);
-    bool known = true;
-
-    if (c == NULL)
-        return true;
-    for (unsigned k = 0; k < c->n && known; k++) {
-        known = c->servers[k].id == g->raft_id;
-        for (unsigned i = 0; i < g->n_members && !known; i++)
-            known = g->members[i]->used &&
-                    (g->members[i]->raft_id == c->servers[k].id ||
-                     mk_state_seat(g->st, &g->members[i]->peer) == c->servers[k].id);
-    }
-    return !known;
-}
-
-static bool peers_in_configuration(const struct mk_group *g, const struct mk_member *m)
-{
-    return g->raft != NULL && m->raft_id != 0 &&
-           mk_configuration_find(mk_consensus_configuration(g->raft), m->raft_id) != NULL;
-}
-
-void mk_peers_roster(struct mk_group *g)
-{
-    bool unaccounted = peers_is_unaccounted(g);
-
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
-
-        m->in_roster = m->used && mk_roster_has(&g->roster, &m->peer);
-        if (m->remembered && unaccounted)
-            continue;
-        if (m->used && !m->in_roster && i != g->self && !peers_in_configuration(g, m) &&
-            !peers_is_ahead(g, m) && !peers_is_leaving(g, m))
-            peers_slot_free(m);
-    }
-    for (size_t i = 0; i < g->ahead.peers.n && g->ahead.epoch > g->roster.epoch; i++)
-        mk_peers_slot(g, &g->ahead.peers.v[i]);
-    for (size_t i = 0; i < g->roster.peers.n; i++) {
-        struct mk_member *m = mk_peers_slot(g, &g->roster.peers.v[i]);
-
-        if (m != NULL)
-            m->in_roster = true;
-    }
-}
-
-void mk_peers_open(struct mk_group *g)
-{
-    mk_peers_roster(g);
-    g->self = mk_peers_slot(g, mk_net_self(g->net))->i;
-}
-
 void mk_peers_close(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
         struct mk_conv *c = m->conv;
 
         m->up = false;

@@ -89,7 +89,7 @@ static void pending_answer_member(struct mk_waiter *w, struct mk_bytes outcome)
 
 void mk_waiter_answer(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome)
 {
-    g->n_answered++;
+    g->pending.n_answered++;
     switch (w->kind) {
     case MK_WAITER_CLIENT:
         mk_exec_answered(g, w, outcome);
@@ -108,7 +108,7 @@ void mk_waiter_answer(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
 static struct mk_pending *pending_find(const struct mk_group *g, const struct mk_peer *sender,
                                        uint64_t session, uint64_t number, uint64_t hash)
 {
-    for (struct mk_table_node *n = mk_table_first(&g->pending_table, hash); n;
+    for (struct mk_table_node *n = mk_table_first(&g->pending.table, hash); n;
          n = mk_table_next(n)) {
         struct mk_pending *p = mk_container_of(n, struct mk_pending, node);
 
@@ -124,8 +124,8 @@ static void pending_free(struct mk_group *g, struct mk_pending *p)
 
     while ((at = mk_list_pop(&p->waiters)) != NULL)
         mk_waiter_free(mk_container_of(at, struct mk_waiter, node));
-    g->pending_bytes -= p->entry->n;
-    mk_table_del(&g->pending_table, &p->node);
+    g->pending.bytes -= p->entry->n;
+    mk_table_del(&g->pending.table, &p->node);
     mk_list_del(&p->order);
     mk_list_del(&p->queue);
     mk_blob_unref(p->entry);
@@ -165,9 +165,9 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
     uint64_t hash;
     struct mk_pending *p;
 
-    if (g->pending_table.n == 0)
+    if (g->pending.table.n == 0)
         return;
-    hash = mk_table_hash(&g->pending_table, sender, session, number);
+    hash = mk_table_hash(&g->pending.table, sender, session, number);
     p = pending_find(g, sender, session, number, hash);
     if (p != NULL)
         pending_answer(g, p, outcome);
@@ -188,7 +188,7 @@ static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
     p->entry->p[0] = 0;
     p->where = MK_PENDING_QUEUED;
     mk_list_del(&p->queue);
-    mk_list_add_tail(&g->queue, &p->queue);
+    mk_list_add_tail(&g->pending.queue, &p->queue);
 }
 
 static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_member *leader)
@@ -196,7 +196,7 @@ static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_
     struct mk_member_message msg = {.tag = mk_member_message_Forward};
     struct mk_forward *f = &msg.u.forward;
 
-    f->id = p->forward_id = ++g->forward_ids;
+    f->id = p->forward_id = mk_members_forward_id(g);
     f->execute = (struct mk_execute){
         .sender = p->sender,
         .session = p->session,
@@ -238,9 +238,9 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
         pending_forward(g, p, leader);
 }
 
-void mk_pending_reroute(struct mk_group *g)
+static void pending_reroute(struct mk_group *g)
 {
-    mk_list_each(at, &g->pending)
+    mk_list_each(at, &g->pending.all)
     {
         pending_route(g, mk_container_of(at, struct mk_pending, order));
     }
@@ -281,9 +281,9 @@ static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execut
     mk_list_init(&p->waiters);
     mk_list_init(&p->queue);
     mk_list_init(&p->order);
-    mk_list_add_tail(&g->pending, &p->order);
-    mk_table_add(&g->pending_table, &p->node, hash);
-    g->pending_bytes += p->entry->n;
+    mk_list_add_tail(&g->pending.all, &p->order);
+    mk_table_add(&g->pending.table, &p->node, hash);
+    g->pending.bytes += p->entry->n;
     return p;
 }
 
@@ -305,13 +305,13 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
                    uint64_t number, struct mk_bytes command, struct mk_waiter *w)
 {
     struct mk_execute x = {*sender, session, number, command};
-    uint64_t hash = mk_table_hash(&g->pending_table, sender, session, number);
+    uint64_t hash = mk_table_hash(&g->pending.table, sender, session, number);
     struct mk_pending *p = pending_find(g, sender, session, number, hash);
     bool fresh = p == NULL;
 
     if (command.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
-    if (fresh && g->pending_bytes + command.n > MK_PROPOSED_MAX && !MK_PLANTED(UNBOUNDED_QUEUE))
+    if (fresh && g->pending.bytes + command.n > MK_PROPOSED_MAX && !MK_PLANTED(UNBOUNDED_QUEUE))
         return MK_EFULL;
     if (fresh && w->kind != MK_WAITER_SUBMIT && pending_answered_at_once(g, &x, w))
         return 0;
@@ -331,7 +331,7 @@ void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
 
     if (m != mk_member_leader(g) && outcome->status != (uint32_t)-MK_ENOTLEADER)
         return;
-    mk_list_each(at, &g->pending)
+    mk_list_each(at, &g->pending.all)
     {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
 
@@ -369,14 +369,14 @@ void mk_pending_extra(struct mk_group *g, struct mk_blob *blob)
     struct extra *x = mk_alloc(sizeof *x);
 
     x->blob = blob;
-    mk_list_add_tail(&g->extras, &x->node);
+    mk_list_add_tail(&g->pending.extras, &x->node);
     mk_group_wake(g);
 }
 
 void mk_pending_persisted(struct mk_group *g, uint64_t index)
 {
-    if (g->batch_last != 0 && index >= g->batch_last) {
-        g->batch_last = 0;
+    if (g->pending.batch_last != 0 && index >= g->pending.batch_last) {
+        g->pending.batch_last = 0;
         mk_group_wake(g);
     }
 }
@@ -386,14 +386,14 @@ static unsigned pending_gather(struct mk_group *g, struct mk_blob **blobs)
     struct mk_list *at;
     unsigned n = 0;
 
-    while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->extras)) != NULL) {
+    while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->pending.extras)) != NULL) {
         struct extra *x = mk_container_of(at, struct extra, node);
 
         x->blob->p[0] |= MK_ENTRY_MARK;
         blobs[n++] = x->blob;
         mk_free(x);
     }
-    while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->queue)) != NULL) {
+    while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->pending.queue)) != NULL) {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, queue);
 
         p->where = MK_PENDING_PROPOSED;
@@ -410,7 +410,7 @@ static void pending_put_back(struct mk_group *g, struct mk_blob **blobs, unsigne
 {
     for (unsigned i = 0; i < n; i++)
         mk_blob_unref(blobs[i]);
-    mk_list_each(at, &g->pending)
+    mk_list_each(at, &g->pending.all)
     {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
 
@@ -423,35 +423,35 @@ static void pending_put_back(struct mk_group *g, struct mk_blob **blobs, unsigne
 static void pending_propose(struct mk_group *g)
 {
     struct mk_blob *blobs[BATCH_ENTRIES];
-    unsigned n = pending_gather(g, blobs), unmarked = g->unmarked;
+    unsigned n = pending_gather(g, blobs), unmarked = g->marks.unmarked;
     uint64_t first;
 
     if (n == 0)
         return;
     mk_marks_set(g, blobs, n);
-    if (mk_consensus_submit(g->raft, &first, blobs, n, mk_drive_now_ms(g)) != 0) {
+    if (mk_consensus_submit(g->drive.raft, &first, blobs, n, mk_drive_now_ms(g)) != 0) {
         pending_put_back(g, blobs, n);
         mk_marks_refused(g, unmarked);
-        g->queue_full = true;
+        g->pending.queue_full = true;
         return;
     }
-    g->batch_last = first + n - 1;
+    g->pending.batch_last = first + n - 1;
 }
 
 void mk_pending_turn(struct mk_group *g)
 {
-    bool busy = g->batch_last != 0;
+    bool busy = g->pending.batch_last != 0;
 
-    if (g->reroute) {
-        g->reroute = false;
-        g->batch_last = 0;
-        mk_pending_reroute(g);
+    if (g->pending.reroute) {
+        g->pending.reroute = false;
+        g->pending.batch_last = 0;
+        pending_reroute(g);
         busy = false;
     }
-    g->queue_full = false;
-    if (g->raft == NULL || !mk_group_leads(g) || busy)
+    g->pending.queue_full = false;
+    if (g->drive.raft == NULL || !mk_group_leads(g) || busy)
         return;
-    if (!mk_list_empty(&g->queue) || !mk_list_empty(&g->extras))
+    if (!mk_list_empty(&g->pending.queue) || !mk_list_empty(&g->pending.extras))
         pending_propose(g);
 }
 
@@ -481,7 +481,7 @@ void mk_pending_old(struct mk_group *g)
     if (now < mk_pending_deadline(g))
         return;
     mk_group_why(g, why);
-    mk_list_each(at, &g->pending)
+    mk_list_each(at, &g->pending.all)
     {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
 
@@ -490,7 +490,7 @@ void mk_pending_old(struct mk_group *g)
         else if (p->where == MK_PENDING_WAITS)
             pending_route(g, p);
     }
-    mk_list_each(at, &g->pending)
+    mk_list_each(at, &g->pending.all)
     {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
 
@@ -498,7 +498,7 @@ void mk_pending_old(struct mk_group *g)
             break;
         pending_say_why(g, p, why);
     }
-    g->old_ns = now + REROUTE_NS;
+    g->pending.old_ns = now + REROUTE_NS;
 }
 
 uint64_t mk_pending_deadline(const struct mk_group *g)
@@ -506,22 +506,36 @@ uint64_t mk_pending_deadline(const struct mk_group *g)
     const struct mk_pending *p;
     uint64_t at;
 
-    if (mk_list_empty(&g->pending))
+    if (mk_list_empty(&g->pending.all))
         return UINT64_MAX;
-    p = mk_container_of(g->pending.next, struct mk_pending, order);
+    p = mk_container_of(g->pending.all.next, struct mk_pending, order);
     at = p->since_ns + REROUTE_NS;
-    return at > g->old_ns ? at : g->old_ns;
+    return at > g->pending.old_ns ? at : g->pending.old_ns;
 }
 
 static void pending_give_all_up(struct mk_group *g, int err, const char *why)
 {
-    while (!mk_list_empty(&g->pending))
-        pending_give_up(g, mk_container_of(g->pending.next, struct mk_pending, order), err, why);
+    while (!mk_list_empty(&g->pending.all))
+        pending_give_up(g, mk_container_of(g->pending.all.next, struct mk_pending, order), err,
+                        why);
 }
 
 void mk_pending_fail(struct mk_group *g)
 {
-    pending_give_all_up(g, MK_ETIMEDOUT, g->failure);
+    pending_give_all_up(g, MK_ETIMEDOUT, g->life.failure);
+}
+
+void mk_pending_routes_changed(struct mk_group *g)
+{
+    g->pending.reroute = true;
+}
+
+void mk_pending_init(struct mk_group *g)
+{
+    mk_list_init(&g->pending.all);
+    mk_list_init(&g->pending.queue);
+    mk_list_init(&g->pending.extras);
+    mk_entropy(g->env, &g->pending.table.seed, sizeof g->pending.table.seed);
 }
 
 void mk_pending_close(struct mk_group *g)
@@ -529,13 +543,13 @@ void mk_pending_close(struct mk_group *g)
     struct mk_list *at;
 
     pending_give_all_up(g, MK_ECANCELED, "the member shuts down");
-    while ((at = mk_list_pop(&g->extras)) != NULL) {
+    while ((at = mk_list_pop(&g->pending.extras)) != NULL) {
         struct extra *x = mk_container_of(at, struct extra, node);
 
         mk_blob_unref(x->blob);
         mk_free(x);
     }
-    mk_table_done(&g->pending_table);
+    mk_table_done(&g->pending.table);
 }
 
 /* --- for drivers
@@ -548,7 +562,7 @@ int mk_group_submit(struct mk_group *g, struct mk_submit *s, uint64_t session, u
     struct mk_waiter *w;
     int rv;
 
-    if (g->state == MK_GROUP_FAILED)
+    if (g->life.state == MK_GROUP_FAILED)
         return MK_EIO;
     w = mk_waiter_new(MK_WAITER_SUBMIT, 0, false);
     w->submit = s;

@@ -56,7 +56,7 @@ static void query_free(struct mk_group *g, struct query *q)
 {
     if (q->x != NULL)
         q->x->n_waiting--;
-    g->n_queries--;
+    g->query.n--;
     mk_list_del(&q->node);
     mk_free(q);
 }
@@ -116,7 +116,7 @@ static void query_forward(struct mk_group *g, struct query *q, struct mk_member 
     struct mk_member_message msg = {.tag = mk_member_message_Forward};
     struct mk_forward *f = &msg.u.forward;
 
-    f->id = q->forward_id = ++g->forward_ids;
+    f->id = q->forward_id = mk_members_forward_id(g);
     f->query = (uint8_t)q->read;
     f->execute.sender = *mk_net_self(g->net);
     f->execute.command = MK_BYTES(q->p, q->n);
@@ -127,8 +127,8 @@ static void query_forward(struct mk_group *g, struct query *q, struct mk_member 
 static void query_confirm(struct mk_group *g, struct query *q)
 {
     uint64_t now_ms = mk_drive_now_ms(g);
-    int rv = q->read == MK_READ_LEASE ? mk_consensus_read_leased(g->raft, &q->ticket, now_ms)
-                                      : mk_consensus_read(g->raft, &q->ticket, now_ms);
+    int rv = q->read == MK_READ_LEASE ? mk_consensus_read_leased(g->drive.raft, &q->ticket, now_ms)
+                                      : mk_consensus_read(g->drive.raft, &q->ticket, now_ms);
 
     mk_group_wake(g);
     if (rv != 0)
@@ -136,9 +136,9 @@ static void query_confirm(struct mk_group *g, struct query *q)
     q->where = CONFIRMING;
     if (q->ticket != 0)
         return;
-    g->n_leased++;
+    g->query.n_leased++;
     q->where = APPLYING;
-    q->index = mk_consensus_commit(g->raft);
+    q->index = mk_consensus_commit(g->drive.raft);
     if (q->index <= mk_state_index(g->st))
         query_run(g, q);
 }
@@ -163,9 +163,9 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     struct mk_buf b = {0};
     struct query *q;
 
-    if (read == MK_READ_WEAK || g->n_queries >= QUERIES_MAX) {
-        if (g->state == MK_GROUP_DAMAGED)
-            mk_outcome_plain(&b, MK_ENOTLEADER, g->damage);
+    if (read == MK_READ_WEAK || g->query.n >= QUERIES_MAX) {
+        if (g->life.state == MK_GROUP_DAMAGED)
+            mk_outcome_plain(&b, MK_ENOTLEADER, g->mend.damage);
         else if (read != MK_READ_WEAK)
             mk_outcome_plain(&b, MK_EFULL, "too many reads in flight here");
         else
@@ -183,8 +183,8 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     q->n = query.n;
     for (size_t i = 0; i < query.n; i++)
         q->p[i] = query.p[i];
-    mk_list_add_tail(&g->queries, &q->node);
-    g->n_queries++;
+    mk_list_add_tail(&g->query.all, &q->node);
+    g->query.n++;
     if (x != NULL)
         x->n_waiting++;
     query_route(g, q);
@@ -196,7 +196,7 @@ void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
 {
     bool any = false;
 
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         struct query *q = mk_container_of(at, struct query, node);
 
@@ -212,7 +212,7 @@ void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
 
 void mk_query_applied(struct mk_group *g)
 {
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         struct query *q = mk_container_of(at, struct query, node);
 
@@ -225,7 +225,7 @@ void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome
 {
     struct mk_buf b = {0};
 
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         struct query *q = mk_container_of(at, struct query, node);
 
@@ -244,7 +244,7 @@ void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome
 
 void mk_query_role_changed(struct mk_group *g)
 {
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         query_route(g, mk_container_of(at, struct query, node));
     }
@@ -265,11 +265,11 @@ void mk_query_turn(struct mk_group *g)
     unsigned said = 0;
     char why[256];
 
-    if (mk_list_empty(&g->queries) || now < mk_query_deadline(g))
+    if (mk_list_empty(&g->query.all) || now < mk_query_deadline(g))
         return;
-    g->queries_ns = now + QUERY_RETRY_NS;
+    g->query.due_ns = now + QUERY_RETRY_NS;
     mk_group_why(g, why);
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         struct query *q = mk_container_of(at, struct query, node);
 
@@ -278,7 +278,7 @@ void mk_query_turn(struct mk_group *g)
         else if (q->where == WAITS)
             query_route(g, q);
     }
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         struct query *q = mk_container_of(at, struct query, node);
 
@@ -291,12 +291,12 @@ void mk_query_turn(struct mk_group *g)
 
 uint64_t mk_query_deadline(const struct mk_group *g)
 {
-    return mk_list_empty(&g->queries) ? UINT64_MAX : g->queries_ns;
+    return mk_list_empty(&g->query.all) ? UINT64_MAX : g->query.due_ns;
 }
 
 void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const struct mk_member *m)
 {
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         struct query *q = mk_container_of(at, struct query, node);
 
@@ -305,9 +305,14 @@ void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const str
     }
 }
 
+void mk_query_init(struct mk_group *g)
+{
+    mk_list_init(&g->query.all);
+}
+
 void mk_query_close(struct mk_group *g)
 {
-    mk_list_each(at, &g->queries)
+    mk_list_each(at, &g->query.all)
     {
         query_free(g, mk_container_of(at, struct query, node));
     }

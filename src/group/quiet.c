@@ -12,19 +12,19 @@
 
 void mk_quiet_stir(struct mk_group *g)
 {
-    g->quiet_ns = mk_now(g->env) + g->quiet_ms * MK_MS;
+    g->quiet.ask_ns = mk_now(g->env) + g->options.quiet_ms * MK_MS;
 }
 
 /* All who are up can be asked. */
 static bool quiet_all_know(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
         const struct mk_process *p;
 
-        if (i == g->self || !m->up || m->raft_id == 0)
+        if (i == g->members.self || !m->up || m->raft_id == 0)
             continue;
-        p = mk_beats_find(g->hub, &m->peer);
+        p = mk_beats_find(g->hub.joined, &m->peer);
         if (p == NULL || !p->ready)
             return false;
     }
@@ -33,42 +33,45 @@ static bool quiet_all_know(struct mk_group *g)
 
 static bool quiet_is_idle(const struct mk_group *g)
 {
-    return mk_list_empty(&g->pending) && mk_list_empty(&g->extras) && mk_list_empty(&g->queries) &&
-           mk_list_empty(&g->held) && mk_list_empty(&g->persists) && g->snapping == NULL &&
-           g->fetching == NULL && g->installing == NULL && !g->reroute && g->unmarked == 0 &&
-           mk_state_index(g->st) == g->commit;
+    return mk_list_empty(&g->pending.all) && mk_list_empty(&g->pending.extras) &&
+           mk_list_empty(&g->query.all) && mk_list_empty(&g->drive.held) &&
+           mk_list_empty(&g->drive.persists) && g->snap_take.running == NULL &&
+           g->snap_fetch.running == NULL && g->snap_fetch.installing == NULL &&
+           !g->pending.reroute && g->marks.unmarked == 0 &&
+           mk_state_index(g->st) == g->drive.commit;
 }
 
 void mk_quiet_ask(struct mk_group *g)
 {
-    if (!mk_group_leads(g) || mk_now(g->env) < g->quiet_ns || mk_consensus_is_quiet(g->raft))
+    if (!mk_group_leads(g) || mk_now(g->env) < g->quiet.ask_ns ||
+        mk_consensus_is_quiet(g->drive.raft))
         return;
     mk_quiet_stir(g);
     if (quiet_is_idle(g) && quiet_all_know(g))
-        (void)mk_consensus_rest(g->raft, mk_drive_now_ms(g)); /* not now: asked again later */
+        (void)mk_consensus_rest(g->drive.raft, mk_drive_now_ms(g)); /* not now: asked again later */
 }
 
 /* With whom: a leader with all that are up, a follower with its leader. */
 static bool quiet_rests_with(const struct mk_group *g, const struct mk_member *m)
 {
-    return m->up && m->raft_id != 0 && (mk_group_leads(g) || m->raft_id == g->leader);
+    return m->up && m->raft_id != 0 && (mk_group_leads(g) || m->raft_id == g->drive.leader);
 }
 
 void mk_quiet_turn(struct mk_group *g)
 {
-    bool quiet = mk_consensus_is_quiet(g->raft) && g->state != MK_GROUP_FAILED;
+    bool quiet = mk_consensus_is_quiet(g->drive.raft) && g->life.state != MK_GROUP_FAILED;
 
-    if (quiet == g->quiet)
+    if (quiet == g->quiet.resting)
         return;
-    g->quiet = quiet;
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    g->quiet.resting = quiet;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
 
-        if (i == g->self)
+        if (i == g->members.self)
             continue;
         if (m->rests != NULL)
             mk_beats_rest(m->rests, -1);
-        m->rests = quiet && quiet_rests_with(g, m) ? mk_beats_find(g->hub, &m->peer) : NULL;
+        m->rests = quiet && quiet_rests_with(g, m) ? mk_beats_find(g->hub.joined, &m->peer) : NULL;
         if (m->rests != NULL)
             mk_beats_rest(m->rests, +1);
     }
@@ -86,11 +89,11 @@ void mk_quiet_said(struct mk_member *m)
 
 void mk_quiet_heard(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members && g->quiet; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n && g->quiet.resting; i++) {
+        const struct mk_member *m = g->members.v[i];
 
         if (m->rests != NULL)
-            mk_consensus_heard(g->raft, m->raft_id, m->rests->heard_ns / MK_MS);
+            mk_consensus_heard(g->drive.raft, m->raft_id, m->rests->heard_ns / MK_MS);
     }
 }
 
@@ -98,27 +101,27 @@ void mk_quiet_lost(struct mk_group *g, struct mk_process *p)
 {
     bool rests = false;
 
-    for (unsigned i = 0; i < g->n_members && g->quiet; i++)
-        rests = rests || g->members[i]->rests == p;
+    for (unsigned i = 0; i < g->members.n && g->quiet.resting; i++)
+        rests = rests || g->members.v[i]->rests == p;
     if (!rests)
         return;
     mk_quiet_heard(g);
-    mk_consensus_wake(g->raft, mk_drive_now_ms(g));
+    mk_consensus_wake(g->drive.raft, mk_drive_now_ms(g));
     mk_quiet_turn(g);
     mk_group_wake(g);
 }
 
 void mk_quiet_close(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++) {
-        if (g->members[i]->rests != NULL)
-            mk_beats_rest(g->members[i]->rests, -1);
-        g->members[i]->rests = NULL;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        if (g->members.v[i]->rests != NULL)
+            mk_beats_rest(g->members.v[i]->rests, -1);
+        g->members.v[i]->rests = NULL;
     }
-    g->quiet = false;
+    g->quiet.resting = false;
 }
 
 uint64_t mk_quiet_deadline(const struct mk_group *g)
 {
-    return mk_group_leads(g) && !g->quiet ? g->quiet_ns : UINT64_MAX;
+    return mk_group_leads(g) && !g->quiet.resting ? g->quiet.ask_ns : UINT64_MAX;
 }

@@ -15,20 +15,20 @@ bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
 {
     const struct mk_server *s;
 
-    if (g->raft == NULL || g->state == MK_GROUP_FAILED || g->forgot)
+    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED || g->mend.forgot)
         return false;
-    s = mk_configuration_find(mk_consensus_configuration(g->raft), g->raft_id);
+    s = mk_configuration_find(mk_consensus_configuration(g->drive.raft), g->found.raft_id);
     if (s == NULL || s->role != MK_SERVER_VOTER)
         return false;
-    *ret_last_term = mk_consensus_last_term(g->raft);
+    *ret_last_term = mk_consensus_last_term(g->drive.raft);
     return true;
 }
 
 /* The stored Founding counts: after a restart without a majority nothing is applied. */
 bool mk_group_is_operator(const struct mk_group *g, const struct mk_peer *peer)
 {
-    return g->founding_known && g->founding.default_operator.some &&
-           mk_peer_eq(&g->founding.default_operator.v, peer);
+    return g->found.known && g->found.founding.default_operator.some &&
+           mk_peer_eq(&g->found.founding.default_operator.v, peer);
 }
 
 /* A peer of the newest roster that has no conversation with us; NULL: none. */
@@ -47,12 +47,12 @@ static const struct mk_peer *recover_absent(struct mk_group *g)
 
 static bool recover_needed(struct mk_group *g)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
     unsigned left = 0;
 
     for (const struct mk_server *s = c->servers; s < c->servers + c->n; s++)
         left += s->role == MK_SERVER_VOTER &&
-                (s->id == g->raft_id || mk_member_of_raft(g, s->id) != NULL);
+                (s->id == g->found.raft_id || mk_member_of_raft(g, s->id) != NULL);
     return left <= mk_configuration_voters(c) / 2;
 }
 
@@ -73,11 +73,11 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
     if (!recover_needed(g))
         return mk_fault(reterr, MK_EREFUSED,
                         "a majority has its logs: the committee needs no recovery");
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (i != g->self)
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self)
             mk_heads_slot_free(g, i); /* it may have signed commits that are lost now */
     mk_quiet_heard(g);
-    rv = mk_consensus_force(g->raft, mk_drive_now_ms(g));
+    rv = mk_consensus_force(g->drive.raft, mk_drive_now_ms(g));
     mk_group_wake(g);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "recovery: %s", mk_strerror(rv));
 }

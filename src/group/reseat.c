@@ -37,6 +37,11 @@
 
 /* --- what is known, durably ------------------------------------------------------------- */
 
+void mk_reseat_init(struct mk_group *g)
+{
+    g->reseat.roster = g->plan.roster;
+}
+
 /* Those of a roster that was applied before the crash get slots: links come first. */
 void mk_reseat_open(struct mk_group *g)
 {
@@ -50,17 +55,17 @@ void mk_reseat_open(struct mk_group *g)
             struct mk_member *m;
 
             memcpy(peer.b, mk_read_bytes(&r, sizeof peer.b).p, sizeof peer.b);
-            m = mk_peers_slot(g, &peer);
+            m = mk_members_slot(g, &peer);
             if (m != NULL)
                 m->remembered = true;
         }
     }
     if (mk_store_get(g->disk, &pc, FACT_ROSTER) != 0)
         return;
-    pc.p = mk_arena_copy(&g->ahead_mem, pc.p, pc.n);
-    if (mk_decode(&g->ahead, &mk_roster_type, pc, &g->ahead_mem, NULL) != 0)
-        memset(&g->ahead, 0, sizeof g->ahead);
-    mk_peers_roster(g);
+    pc.p = mk_arena_copy(&g->reseat.ahead_mem, pc.p, pc.n);
+    if (mk_decode(&g->reseat.ahead, &mk_roster_type, pc, &g->reseat.ahead_mem, NULL) != 0)
+        memset(&g->reseat.ahead, 0, sizeof g->reseat.ahead);
+    mk_members_roster(g);
 }
 
 static void reseat_store_roster(struct mk_group *g, const struct mk_roster *r, uint64_t *ret_lsn)
@@ -76,9 +81,9 @@ static void reseat_store_peers(struct mk_group *g)
 {
     struct mk_buf b = {0};
 
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->used)
-            mk_buf_put(&b, g->members[i]->peer.b, sizeof g->members[i]->peer.b);
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->used)
+            mk_buf_put(&b, g->members.v[i]->peer.b, sizeof g->members.v[i]->peer.b);
     mk_store_put(g->disk, NULL, FACT_PEERS, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
@@ -99,15 +104,15 @@ static void reseat_give_chain(struct mk_group *g, struct mk_member *m)
 
 void mk_reseat_certified(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (i != g->self && g->members[i]->up)
-            reseat_give_chain(g, g->members[i]);
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self && g->members.v[i]->up)
+            reseat_give_chain(g, g->members.v[i]);
     mk_reseat_look(g);
 }
 
 const struct mk_roster *mk_reseat_newest(const struct mk_group *g)
 {
-    return g->ahead.epoch > g->roster.epoch ? &g->ahead : &g->roster;
+    return g->reseat.ahead.epoch > g->reseat.roster.epoch ? &g->reseat.ahead : &g->reseat.roster;
 }
 
 uint64_t mk_reseat_epoch(const struct mk_group *g)
@@ -126,27 +131,29 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
     if (c->roster.epoch - g->plan.roster.epoch >= MK_READER_EPOCHS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u epochs", MK_READER_EPOCHS_MAX);
     mk_encode(&pc, &mk_roster_type, &c->roster);
-    mk_arena_done(&g->ahead_mem); /* of the one before */
-    copy = mk_arena_copy(&g->ahead_mem, pc.p, pc.n);
-    rv = mk_decode(&g->ahead, &mk_roster_type, MK_BYTES(copy, pc.n), &g->ahead_mem, NULL);
+    mk_arena_done(&g->reseat.ahead_mem); /* of the one before */
+    copy = mk_arena_copy(&g->reseat.ahead_mem, pc.p, pc.n);
+    rv = mk_decode(&g->reseat.ahead, &mk_roster_type, MK_BYTES(copy, pc.n), &g->reseat.ahead_mem,
+                   NULL);
     MK_ASSERT(rv == 0);
     mk_buf_done(&pc);
-    reseat_store_roster(g, &g->ahead, NULL);
-    mk_course_epoch(g, MK_COURSE_SHOWN, g->ahead.epoch);
-    mk_peers_roster(g);
+    reseat_store_roster(g, &g->reseat.ahead, NULL);
+    mk_course_epoch(g, MK_COURSE_SHOWN, g->reseat.ahead.epoch);
+    mk_members_roster(g);
     mk_group_changed(g);
     return 0;
 }
 
 void mk_reseat_close(struct mk_group *g)
 {
-    mk_store_wait_cancel(&g->notable_wait);
-    mk_arena_done(&g->ahead_mem);
+    mk_store_wait_cancel(&g->reseat.notable_wait);
+    mk_arena_done(&g->reseat.ahead_mem);
 }
 
 static void reseat_say_to(struct mk_group *g, struct mk_member *m)
 {
-    struct mk_member_message msg = {.tag = mk_member_message_Applied, .u.applied = {g->said}};
+    struct mk_member_message msg = {.tag = mk_member_message_Applied,
+                                    .u.applied = {g->reseat.said}};
 
     if (m != NULL)
         mk_member_send(m, &msg);
@@ -156,16 +163,16 @@ static void reseat_say_to(struct mk_group *g, struct mk_member *m)
 
 static void reseat_say(struct mk_group *g)
 {
-    g->said = g->notable;
+    g->reseat.said = g->reseat.notable;
     reseat_say_to(g, NULL);
     mk_reseat_look(g);
 }
 
 static void reseat_notable_durable(struct mk_store_wait *w, int status)
 {
-    struct mk_group *g = mk_container_of(w, struct mk_group, notable_wait);
+    struct mk_group *g = mk_container_of(w, struct mk_group, reseat.notable_wait);
 
-    g->notable_waiting = false;
+    g->reseat.notable_waiting = false;
     if (status != 0)
         mk_group_fail(g, status, "the disk failed");
     else
@@ -174,8 +181,8 @@ static void reseat_notable_durable(struct mk_store_wait *w, int status)
 
 void mk_reseat_say(struct mk_group *g)
 {
-    g->notable = mk_state_index(g->st);
-    if (!g->notable_waiting)
+    g->reseat.notable = mk_state_index(g->st);
+    if (!g->reseat.notable_waiting)
         reseat_say(g);
 }
 
@@ -183,28 +190,29 @@ void mk_reseat_applied(struct mk_group *g)
 {
     uint64_t lsn = 0;
 
-    g->roster = *mk_state_roster(g->st);
-    mk_peers_roster(g);
+    g->reseat.roster = *mk_state_roster(g->st);
+    mk_members_roster(g);
     reseat_store_peers(g);
-    g->notable = mk_state_index(g->st);
+    g->reseat.notable = mk_state_index(g->st);
     mk_reseat_certified(g);
-    if (g->roster.epoch < g->ahead.epoch) { /* what is stored is newer: it will be applied again */
+    if (g->reseat.roster.epoch <
+        g->reseat.ahead.epoch) { /* what is stored is newer: it will be applied again */
         mk_reseat_say(g);
         return;
     }
-    reseat_store_roster(g, &g->roster, &lsn);
-    if (g->notable_waiting)
-        mk_store_wait_cancel(&g->notable_wait);
-    g->notable_waiting = true; /* for the peers, too: one log */
-    g->notable_wait.cb = reseat_notable_durable;
-    mk_store_wait(g->store, &g->notable_wait, lsn);
+    reseat_store_roster(g, &g->reseat.roster, &lsn);
+    if (g->reseat.notable_waiting)
+        mk_store_wait_cancel(&g->reseat.notable_wait);
+    g->reseat.notable_waiting = true; /* for the peers, too: one log */
+    g->reseat.notable_wait.cb = reseat_notable_durable;
+    mk_store_wait(g->store, &g->reseat.notable_wait, lsn);
     mk_group_changed(g);
 }
 
 void mk_reseat_greet(struct mk_group *g, struct mk_member *m)
 {
     mk_reseat_look(g);
-    if (g->raft == NULL)
+    if (g->drive.raft == NULL)
         return;
     reseat_say_to(g, m);
     reseat_give_chain(g, m);
@@ -221,21 +229,21 @@ void mk_reseat_received(struct mk_group *g, struct mk_member *m, uint64_t index)
 
 static uint64_t reseat_named_id(const struct mk_group *g, const struct mk_member *m)
 {
-    return m->i == g->self ? g->raft_id : m->up ? m->raft_id : 0;
+    return m->i == g->members.self ? g->found.raft_id : m->up ? m->raft_id : 0;
 }
 
 static bool reseat_is_seat(const struct mk_group *g, uint64_t id)
 {
-    for (size_t i = 0; i < g->roster.peers.n; i++)
-        if (mk_state_seat(g->st, &g->roster.peers.v[i]) == id)
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
+        if (mk_state_seat(g->st, &g->reseat.roster.peers.v[i]) == id)
             return true;
     return false;
 }
 
 static bool reseat_is_linked(const struct mk_group *g, uint64_t id)
 {
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->used && reseat_named_id(g, g->members[i]) == id)
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->used && reseat_named_id(g, g->members.v[i]) == id)
             return true;
     return false;
 }
@@ -253,23 +261,24 @@ bool mk_reseat_lost_disk(const struct mk_group *g, const struct mk_member *m)
 
     if (!m->up || m->raft_id == 0 || !m->in_roster || mk_state_founding(g->st) == NULL)
         return false;
-    return seat != m->raft_id || !reseat_is_voter(mk_consensus_configuration(g->raft), seat);
+    return seat != m->raft_id || !reseat_is_voter(mk_consensus_configuration(g->drive.raft), seat);
 }
 
 /* --- what we are ------------------------------------------------------------------------------ */
 
 static enum mk_group_state reseat_present_state(const struct mk_group *g)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
 
-    if (g->role == MK_ROLE_LEADER)
+    if (g->drive.role == MK_ROLE_LEADER)
         return MK_GROUP_LEADING;
-    if (!g->members[g->self]->in_roster ||
-        (g->ahead.epoch > g->roster.epoch && !mk_roster_has(&g->ahead, mk_net_self(g->net))))
+    if (!g->members.v[g->members.self]->in_roster ||
+        (g->reseat.ahead.epoch > g->reseat.roster.epoch &&
+         !mk_roster_has(&g->reseat.ahead, mk_net_self(g->net))))
         return MK_GROUP_OUTSIDE; /* though it may vote until it is removed */
-    if (reseat_is_voter(c, g->raft_id))
+    if (reseat_is_voter(c, g->found.raft_id))
         return MK_GROUP_FOLLOWING;
-    if (mk_state_seat(g->st, mk_net_self(g->net)) == g->raft_id)
+    if (mk_state_seat(g->st, mk_net_self(g->net)) == g->found.raft_id)
         return MK_GROUP_JOINING;
     return MK_GROUP_LOST_DISK;
 }
@@ -278,13 +287,10 @@ static void reseat_note_state(struct mk_group *g)
 {
     enum mk_group_state s = reseat_present_state(g);
 
-    if (g->state == s || g->state == MK_GROUP_FAILED)
+    if (!mk_life_move(g, s))
         return;
-    g->state = s;
-    if (g->mending && (s == MK_GROUP_FOLLOWING || s == MK_GROUP_LEADING)) {
-        g->mending = false;
-        g->n_mended++;
-    }
+    if (s == MK_GROUP_FOLLOWING || s == MK_GROUP_LEADING)
+        mk_mend_voting(g);
     if (s == MK_GROUP_OUTSIDE) {
         mk_serve_dismiss(g->serve, "this member is not of the roster");
         mk_exec_close(g);
@@ -300,8 +306,8 @@ static bool reseat_is_gone(const struct mk_group *g, uint64_t id)
 {
     if (reseat_is_linked(g, id))
         return false;
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
 
         if (m->used && mk_state_seat(g->st, &m->peer) == id)
             return m->up && m->raft_id != id;
@@ -314,7 +320,7 @@ static bool reseat_is_gone(const struct mk_group *g, uint64_t id)
 static bool reseat_all_applied(const struct mk_group *g, const struct mk_configuration *next)
 {
     uint64_t since = mk_state_membership_index(g->st);
-    uint64_t change = mk_consensus_changed_at(g->raft);
+    uint64_t change = mk_consensus_changed_at(g->drive.raft);
 
     if (change > since)
         since = change;
@@ -324,11 +330,12 @@ static bool reseat_all_applied(const struct mk_group *g, const struct mk_configu
         if (next->servers[i].role != MK_SERVER_VOTER)
             continue;
         if (reseat_is_gone(g, next->servers[i].id)) {
-            mk_consensus_gone(g->raft, next->servers[i].id);
+            mk_consensus_gone(g->drive.raft, next->servers[i].id);
             continue;
         }
         m = mk_member_of_raft((struct mk_group *)g, next->servers[i].id);
-        if (next->servers[i].id == g->raft_id ? g->said < since : m == NULL || m->applied < since)
+        if (next->servers[i].id == g->found.raft_id ? g->reseat.said < since
+                                                    : m == NULL || m->applied < since)
             return false;
     }
     return true;
@@ -339,12 +346,13 @@ static void reseat_change_to(struct mk_group *g, const struct mk_configuration *
     uint64_t index;
 
     if (reseat_all_applied(g, next))
-        mk_consensus_change(g->raft, &index, next, mk_drive_now_ms(g)); /* or later: MK_EFULL */
+        mk_consensus_change(g->drive.raft, &index, next,
+                            mk_drive_now_ms(g)); /* or later: MK_EFULL */
 }
 
 static void reseat_remove_id(struct mk_group *g, uint64_t id)
 {
-    struct mk_configuration next = *mk_consensus_configuration(g->raft);
+    struct mk_configuration next = *mk_consensus_configuration(g->drive.raft);
     unsigned k = 0;
 
     for (unsigned i = 0; i < next.n; i++)
@@ -356,7 +364,7 @@ static void reseat_remove_id(struct mk_group *g, uint64_t id)
 
 static void reseat_put_id(struct mk_group *g, uint64_t id, enum mk_server_role role)
 {
-    struct mk_configuration next = *mk_consensus_configuration(g->raft);
+    struct mk_configuration next = *mk_consensus_configuration(g->drive.raft);
 
     for (unsigned i = 0; i < next.n; i++)
         if (next.servers[i].id == id) {
@@ -376,14 +384,14 @@ static void reseat_put_id(struct mk_group *g, uint64_t id, enum mk_server_role r
  * goes once the old roster's majority has signed without it. */
 static uint64_t reseat_stray(struct mk_group *g, bool linked)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
 
     if (mk_state_draft(g->st) != NULL && (linked || !mk_epoch_left(g)))
         return 0;
     for (unsigned i = 0; i < c->n; i++) {
         uint64_t id = c->servers[i].id;
 
-        if (id != g->raft_id && !reseat_is_seat(g, id) && reseat_is_linked(g, id) == linked)
+        if (id != g->found.raft_id && !reseat_is_seat(g, id) && reseat_is_linked(g, id) == linked)
             return id;
     }
     return 0;
@@ -393,11 +401,11 @@ static uint64_t reseat_stray(struct mk_group *g, bool linked)
  * that does not vote. */
 static bool reseat_seat_step(struct mk_group *g)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
     bool pending = false;
 
-    for (size_t i = 0; i < g->roster.peers.n; i++) {
-        uint64_t id = mk_state_seat(g->st, &g->roster.peers.v[i]);
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++) {
+        uint64_t id = mk_state_seat(g->st, &g->reseat.roster.peers.v[i]);
 
         if (id == 0 || reseat_is_voter(c, id)) {
             pending = pending || id == 0;
@@ -419,9 +427,9 @@ static void reseat_propose_seat(struct mk_group *g, const struct mk_member *m)
                           .u.seat = {m->peer, mk_state_seat(g->st, &m->peer), m->raft_id}};
     struct mk_buf b = {0};
 
-    if (mk_now(g->env) < g->seat_ns + SEAT_NS && g->seat_ns != 0)
+    if (mk_now(g->env) < g->reseat.seat_ns + SEAT_NS && g->reseat.seat_ns != 0)
         return;
-    g->seat_ns = mk_now(g->env);
+    g->reseat.seat_ns = mk_now(g->env);
     mk_buf_put_u8(&b, MK_ENTRY_MARK);
     mk_encode(&b, &mk_logged_type, &e);
     mk_pending_extra(g, mk_blob_new(b.p, b.n));
@@ -432,16 +440,16 @@ static void reseat_propose_seat(struct mk_group *g, const struct mk_member *m)
  * or has no one yet: one replacement at a time. */
 static struct mk_member *reseat_unseated(const struct mk_group *g)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
     struct mk_member *found = NULL;
 
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
         uint64_t seat = mk_state_seat(g->st, &m->peer), named = reseat_named_id(g, m);
 
         if (!m->used || !m->in_roster)
             continue;
-        if (named != 0 && named != seat && i != g->self)
+        if (named != 0 && named != seat && i != g->members.self)
             found = found == NULL ? m : found;
         else if (seat != 0 && !reseat_is_voter(c, seat) && reseat_is_linked(g, seat))
             return NULL;
@@ -451,8 +459,8 @@ static struct mk_member *reseat_unseated(const struct mk_group *g)
 
 static bool reseat_all_linked(const struct mk_group *g)
 {
-    for (size_t i = 0; i < g->roster.peers.n; i++)
-        if (!reseat_is_linked(g, mk_state_seat(g->st, &g->roster.peers.v[i])))
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
+        if (!reseat_is_linked(g, mk_state_seat(g->st, &g->reseat.roster.peers.v[i])))
             return false;
     return true;
 }
@@ -461,14 +469,14 @@ static bool reseat_all_linked(const struct mk_group *g)
  * we do not leave. */
 static uint64_t reseat_successor(const struct mk_group *g)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
     uint64_t best = 0, best_match = 0;
 
-    if (reseat_is_seat(g, g->raft_id) || mk_state_draft(g->st) != NULL)
+    if (reseat_is_seat(g, g->found.raft_id) || mk_state_draft(g->st) != NULL)
         return 0;
-    for (size_t i = 0; i < g->roster.peers.n; i++) {
-        uint64_t id = mk_state_seat(g->st, &g->roster.peers.v[i]);
-        uint64_t match = mk_consensus_match(g->raft, id);
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++) {
+        uint64_t id = mk_state_seat(g->st, &g->reseat.roster.peers.v[i]);
+        uint64_t match = mk_consensus_match(g->drive.raft, id);
 
         if (!reseat_is_voter(c, id) || !reseat_is_linked(g, id) || match < best_match)
             continue;
@@ -486,7 +494,7 @@ static bool reseat_step(struct mk_group *g)
     bool pending;
 
     if (id != 0) {
-        mk_consensus_transfer(g->raft, id, mk_drive_now_ms(g));
+        mk_consensus_transfer(g->drive.raft, id, mk_drive_now_ms(g));
         return true;
     }
     if (m != NULL) {
@@ -516,24 +524,24 @@ void mk_reseat_turn(struct mk_group *g)
     bool more;
 
     reseat_note_state(g);
-    if (now < g->step_ns)
+    if (now < g->reseat.step_ns)
         return;
     if (!mk_group_leads(g))
         more = false;
-    else if (!mk_consensus_ready(g->raft) || mk_consensus_changing(g->raft) != 0)
+    else if (!mk_consensus_ready(g->drive.raft) || mk_consensus_changing(g->drive.raft) != 0)
         more = true;
     else
         more = mk_state_founding(g->st) == NULL || reseat_step(g);
-    g->step_ns = more ? now + STEP_NS : UINT64_MAX;
+    g->reseat.step_ns = more ? now + STEP_NS : UINT64_MAX;
 }
 
 void mk_reseat_look(struct mk_group *g)
 {
-    g->step_ns = 0;
+    g->reseat.step_ns = 0;
     mk_group_wake(g);
 }
 
 uint64_t mk_reseat_deadline(const struct mk_group *g)
 {
-    return g->step_ns;
+    return g->reseat.step_ns;
 }

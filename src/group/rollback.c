@@ -29,10 +29,10 @@ uint64_t mk_group_store_commit(struct mk_group *g)
     struct mk_buf b = {0};
     uint64_t index;
 
-    if (g->raft == NULL || g->n_members == 1 || g->state == MK_GROUP_FAILED)
+    if (g->drive.raft == NULL || g->members.n == 1 || g->life.state == MK_GROUP_FAILED)
         return 0;
-    index = mk_consensus_stored(g->raft);
-    index = g->commit < index ? g->commit : index;
+    index = mk_consensus_stored(g->drive.raft);
+    index = g->drive.commit < index ? g->drive.commit : index;
     if (index > g->rollback.stored) {
         g->rollback.stored = index;
         g->rollback.stored_ns = mk_now(g->env);
@@ -52,7 +52,7 @@ void mk_rollback_writing(struct mk_group *g)
 static void rollback_stop(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, rollback.wait);
-    char hex[MK_ID_HEX], why[sizeof g->failure];
+    char hex[MK_ID_HEX], why[sizeof g->life.failure];
 
     (void)status;
     snprintf(why, sizeof why,
@@ -64,11 +64,16 @@ static void rollback_stop(struct mk_store_wait *w, int status)
 
 void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
 {
-    g->rollback.entry = mk_consensus_diverged(g->raft);
+    g->rollback.entry = mk_consensus_diverged(g->drive.raft);
     if (g->rollback.entry == 0)
         return;
     g->rollback.leader = from->peer;
     /* The commit index goes to disk first, so that the next start refuses that leader too. */
     g->rollback.wait.cb = rollback_stop;
     mk_store_wait(g->store, &g->rollback.wait, mk_group_store_commit(g));
+}
+
+void mk_rollback_close(struct mk_group *g)
+{
+    mk_store_wait_cancel(&g->rollback.wait);
 }

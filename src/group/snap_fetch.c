@@ -83,11 +83,11 @@ static void fetch_free(struct mk_fetching *f)
 
 static void fetch_forget(struct mk_group *g)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
 
     if (f == NULL)
         return;
-    g->fetching = NULL;
+    g->snap_fetch.running = NULL;
     f->g = NULL;
     if (f->working)
         mk_work_cancel(&f->work);
@@ -101,12 +101,12 @@ static void fetch_forget(struct mk_group *g)
 /* It may go on with the next offer. */
 static void fetch_pause(struct mk_group *g)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
 
     f->paused = true;
     f->again_ns = mk_now(g->env) + AGAIN_NS;
     f->asked = f->have;
-    mk_consensus_fetch_failed(g->raft, f->index);
+    mk_consensus_fetch_failed(g->drive.raft, f->index);
     mk_group_wake(g);
 }
 
@@ -137,9 +137,9 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
     }
     if (status != 0) {
         fetch_forget(g);
-        mk_consensus_fetch_failed(g->raft, index);
+        mk_consensus_fetch_failed(g->drive.raft, index);
         fetch_disk_refuses(g, status);
-    } else if (mk_consensus_fetched(g->raft, index, mk_drive_now_ms(g)) != 0) {
+    } else if (mk_consensus_fetched(g->drive.raft, index, mk_drive_now_ms(g)) != 0) {
         mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
     }
     mk_group_wake(g);
@@ -149,7 +149,7 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
 
 static bool fetch_want(struct mk_group *g, uint64_t offset)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
     struct mk_member *m = mk_member_of_raft(g, f->from);
     struct mk_member_message msg = {
         .tag = mk_member_message_SnapWant,
@@ -167,7 +167,7 @@ static void fetch_finish(struct mk_fetching *f)
 
 static void fetch_more(struct mk_group *g)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
 
     if (f->stage == FETCH_CHUNKS && f->have == f->n) {
         fetch_finish(f);
@@ -225,7 +225,7 @@ static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
 {
     struct mk_fault why = {{0}};
 
-    if (mk_filling_put(g->fetching->filling, chunk, &why) == 0)
+    if (mk_filling_put(g->snap_fetch.running->filling, chunk, &why) == 0)
         return true;
     mk_group_fail(g, MK_EMALFORMED, why.text);
     return false;
@@ -275,7 +275,7 @@ static void fetch_kept_done(struct mk_work *w)
         f->there = f->have;
     } else { /* that it can be read does not mean that it is durable: see mk_snap_resume() */
         mk_snap_put(f->writer, mk_buf_bytes(&f->kept), fetch_chunk_hash(f, f->have));
-        g->snaps.kept_bytes += f->kept.n;
+        g->snap_fetch.kept_bytes += f->kept.n;
         f->have++;
         if (!fetch_fill(g, mk_buf_bytes(&f->kept)))
             return;
@@ -303,7 +303,7 @@ static int fetch_new(struct mk_group *g, const struct mk_snapshot_meta *meta, ui
     f->filling = mk_state_fill(g->st);
     f->work = (struct mk_work){.run = fetch_kept_run, .done = fetch_kept_done};
     mk_snap_watch(f->writer, fetch_drained, f);
-    g->fetching = f;
+    g->snap_fetch.running = f;
     return 0;
 }
 
@@ -320,20 +320,20 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
 {
     int rv = 0;
 
-    if (!fetch_is_same(g->fetching, meta)) {
+    if (!fetch_is_same(g->snap_fetch.running, meta)) {
         fetch_forget(g);
         rv = fetch_new(g, meta, from);
     }
     if (rv != 0) {
-        mk_consensus_fetch_failed(g->raft, meta->index);
+        mk_consensus_fetch_failed(g->drive.raft, meta->index);
         fetch_disk_refuses(g, rv);
         return;
     }
-    g->fetching->from = from;
-    g->fetching->paused = false;
-    g->fetching->stalled_ns = mk_now(g->env) + FETCH_STALL_NS;
-    if (g->fetching->stage == FETCH_WHOLE) {
-        if (mk_consensus_fetched(g->raft, meta->index, mk_drive_now_ms(g)) != 0)
+    g->snap_fetch.running->from = from;
+    g->snap_fetch.running->paused = false;
+    g->snap_fetch.running->stalled_ns = mk_now(g->env) + FETCH_STALL_NS;
+    if (g->snap_fetch.running->stage == FETCH_WHOLE) {
+        if (mk_consensus_fetched(g->drive.raft, meta->index, mk_drive_now_ms(g)) != 0)
             mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
         mk_group_wake(g);
         return;
@@ -343,7 +343,7 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
 
 static void fetch_table_received(struct mk_group *g, struct mk_bytes piece)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
     uint64_t size = f->n * sizeof(struct mk_id);
     struct mk_id root;
 
@@ -368,7 +368,7 @@ static void fetch_table_received(struct mk_group *g, struct mk_bytes piece)
 
 static void fetch_next_received(struct mk_group *g, struct mk_bytes chunk)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
 
     if (chunk.n != fetch_chunk_size(f, f->have) ||
         !mk_snap_is_chunk(chunk, fetch_chunk_hash(f, f->have))) {
@@ -376,7 +376,7 @@ static void fetch_next_received(struct mk_group *g, struct mk_bytes chunk)
         return;
     }
     mk_snap_put(f->writer, chunk, fetch_chunk_hash(f, f->have));
-    g->snaps.fetched_bytes += chunk.n;
+    g->snap_fetch.bytes += chunk.n;
     f->have++;
     if (fetch_fill(g, chunk))
         fetch_more(g);
@@ -384,7 +384,7 @@ static void fetch_next_received(struct mk_group *g, struct mk_bytes chunk)
 
 void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struct mk_snap_chunk *c)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
 
     if (!fetch_is_running(f) || mk_member_of_raft(g, f->from) != m || c->index != f->index)
         return;
@@ -401,27 +401,28 @@ void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struc
 
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
 {
-    if (fetch_is_running(g->fetching) && mk_member_of_raft(g, g->fetching->from) == m)
+    if (fetch_is_running(g->snap_fetch.running) &&
+        mk_member_of_raft(g, g->snap_fetch.running->from) == m)
         fetch_pause(g);
 }
 
 /* Whoever leads waits for us to install what it offered: we do not. */
 static void fetch_ask_again(struct mk_group *g)
 {
-    g->fetching->again_ns = mk_now(g->env) + AGAIN_MAX_NS;
-    if (mk_consensus_ask_again(g->raft, mk_drive_now_ms(g)) != 0)
+    g->snap_fetch.running->again_ns = mk_now(g->env) + AGAIN_MAX_NS;
+    if (mk_consensus_ask_again(g->drive.raft, mk_drive_now_ms(g)) != 0)
         mk_group_fail(g, MK_ECORRUPT, "the log and consensus contradict each other");
 }
 
 void mk_snap_stalled(struct mk_group *g)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
 
     if (f == NULL)
         return;
     if (mk_state_index(g->st) >= f->index && f->stage != FETCH_FINISHING) {
         /* the log was faster; consensus takes the next offer only when it knows that */
-        mk_consensus_fetch_failed(g->raft, f->index);
+        mk_consensus_fetch_failed(g->drive.raft, f->index);
         fetch_forget(g);
     } else if (fetch_is_running(f) && mk_now(g->env) >= f->stalled_ns) {
         fetch_pause(g);
@@ -432,9 +433,11 @@ void mk_snap_stalled(struct mk_group *g)
 
 uint64_t mk_snap_deadline(const struct mk_group *g)
 {
-    if (fetch_is_running(g->fetching))
-        return g->fetching->stalled_ns;
-    return g->fetching != NULL && g->fetching->paused ? g->fetching->again_ns : UINT64_MAX;
+    if (fetch_is_running(g->snap_fetch.running))
+        return g->snap_fetch.running->stalled_ns;
+    return g->snap_fetch.running != NULL && g->snap_fetch.running->paused
+               ? g->snap_fetch.running->again_ns
+               : UINT64_MAX;
 }
 
 /* --- installing ---------------------------------------------------------------------------- */
@@ -471,9 +474,7 @@ static int fetch_replace_state(struct mk_group *g, struct mk_filling *filling,
         rv = mk_fault(reterr, MK_ECORRUPT, "the snapshot is of another index");
     if (rv != 0)
         return rv;
-    g->snapshot_at = meta->index;
-    g->snapshot_bytes = fetch_handle_get(meta, &info) ? info.size : 0;
-    g->log_bytes = 0;
+    mk_snap_loaded(g, meta->index, fetch_handle_get(meta, &info) ? info.size : 0);
     mk_reseat_applied(g);
     return 0;
 }
@@ -493,10 +494,10 @@ static void fetch_installed(struct mk_store_wait *w, int status)
     struct mk_group *g = i->g;
     uint64_t index = i->index;
 
-    g->installing = NULL;
+    g->snap_fetch.installing = NULL;
     mk_free(i);
-    g->snaps.installed++;
-    if (status != 0 || mk_consensus_installed(g->raft, index, mk_drive_now_ms(g)) != 0)
+    g->snap_fetch.n_installed++;
+    if (status != 0 || mk_consensus_installed(g->drive.raft, index, mk_drive_now_ms(g)) != 0)
         mk_group_fail(g, status != 0 ? status : MK_ECORRUPT, "a snapshot could not be installed");
     mk_group_wake(g);
 }
@@ -504,7 +505,7 @@ static void fetch_installed(struct mk_store_wait *w, int status)
 static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta *meta,
                                struct mk_fault *reterr)
 {
-    struct mk_fetching *f = g->fetching;
+    struct mk_fetching *f = g->snap_fetch.running;
     struct mk_filling *filling = NULL;
     int rv = 0;
 
@@ -548,21 +549,16 @@ void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta)
     i->g = g;
     i->index = meta->index;
     i->wait.cb = fetch_installed;
-    g->installing = i;
+    g->snap_fetch.installing = i;
     mk_store_wait(g->store, &i->wait, lsn);
 }
 
 void mk_snap_fetch_stop(struct mk_group *g)
 {
     fetch_forget(g);
-    if (g->installing == NULL)
+    if (g->snap_fetch.installing == NULL)
         return;
-    mk_store_wait_cancel(&g->installing->wait);
-    mk_free(g->installing);
-    g->installing = NULL;
-}
-
-void mk_group_snap_stats(const struct mk_group *g, struct mk_group_snap_stats *ret)
-{
-    *ret = g->snaps;
+    mk_store_wait_cancel(&g->snap_fetch.installing->wait);
+    mk_free(g->snap_fetch.installing);
+    g->snap_fetch.installing = NULL;
 }

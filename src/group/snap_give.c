@@ -70,8 +70,8 @@ void mk_snap_give_stop(struct mk_member *m)
 
 bool mk_snap_gives(const struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->giving != NULL)
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->giving != NULL)
             return true;
     return false;
 }
@@ -80,9 +80,9 @@ uint64_t mk_snap_give_deadline(const struct mk_group *g)
 {
     uint64_t at = UINT64_MAX;
 
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->giving != NULL && g->members[i]->giving->until_ns < at)
-            at = g->members[i]->giving->until_ns;
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->giving != NULL && g->members.v[i]->giving->until_ns < at)
+            at = g->members.v[i]->giving->until_ns;
     return at;
 }
 
@@ -95,14 +95,14 @@ static bool give_is_over(const struct mk_group *g, const struct mk_member *m)
         return false;
     if (!mk_group_leads(g))
         return true;
-    match = mk_consensus_match(g->raft, m->raft_id);
-    return match >= m->giving->index && match + g->trailing / 2 >= g->commit;
+    match = mk_consensus_match(g->drive.raft, m->raft_id);
+    return match >= m->giving->index && match + g->options.trailing / 2 >= g->drive.commit;
 }
 
 void mk_snap_give_old(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
 
         if (m->giving != NULL && (give_is_over(g, m) || mk_now(g->env) >= m->giving->until_ns))
             mk_snap_give_stop(m);
@@ -141,7 +141,7 @@ static void give_note_sent(struct mk_giving *x)
     uint64_t now = mk_now(g->env), took = now - x->sent_ns - x->pause_ns;
 
     x->pause_ns = 0;
-    if (x->sent_ns != 0 && now < g->moved_ns + BUSY_NS)
+    if (x->sent_ns != 0 && now < g->apply.moved_ns + BUSY_NS)
         x->pause_ns = took < PAUSE_MAX_NS ? took : PAUSE_MAX_NS;
     x->sent_ns = now;
     if (x->pause_ns > 0)
@@ -157,7 +157,7 @@ static void give_read_done(struct mk_work *w)
         give_up(x, x->status);
         return;
     }
-    x->m->g->snaps.given_bytes += x->chunk.n;
+    x->m->g->snap_give.bytes += x->chunk.n;
     give_send_chunk(x->m, x->index, x->offset, mk_buf_bytes(&x->chunk));
     give_note_sent(x);
     x->given = x->given || x->offset + x->chunk.n == x->info.size;
@@ -227,7 +227,7 @@ void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_sna
 {
     struct mk_fault f = {{0}};
     struct mk_giving *x;
-    int rv = g->raft == NULL ? MK_ENOTFOUND : give_open(g, m, w->index, &f);
+    int rv = g->drive.raft == NULL ? MK_ENOTFOUND : give_open(g, m, w->index, &f);
 
     if (rv != 0) {
         give_send_chunk(m, w->index, w->offset, MK_BYTES(NULL, 0));

@@ -51,7 +51,7 @@ struct mk_snapping {
 static void take_end(struct mk_snapping *s)
 {
     if (s->g != NULL)
-        s->g->snapping = NULL;
+        s->g->snap_take.running = NULL;
     mk_image_free(s->image);
     mk_buf_done(&s->slice);
     mk_free(s);
@@ -65,8 +65,9 @@ static void take_referenced(struct mk_store_wait *w, int status)
     s->waiting = false;
     if (status != 0) {
         mk_group_fail(g, status, "the disk failed");
-    } else if (mk_consensus_compact(g->raft, &s->meta, s->trailing, mk_drive_now_ms(g)) == 0) {
-        g->snaps.taken++;
+    } else if (mk_consensus_compact(g->drive.raft, &s->meta, s->trailing, mk_drive_now_ms(g)) ==
+               0) {
+        g->snap_take.n_taken++;
         mk_group_wake(g);
     }
     take_end(s);
@@ -85,8 +86,8 @@ static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info
     s->meta.handle_n = MK_SNAP_HANDLE;
     mk_snapshot_meta_encode(&s->meta, &description);
     keep = s->meta.index > s->trailing ? s->meta.index - s->trailing + 1 : 1;
-    if (keep < mk_consensus_first(g->raft))
-        keep = mk_consensus_first(g->raft);
+    if (keep < mk_consensus_first(g->drive.raft))
+        keep = mk_consensus_first(g->drive.raft);
     rv = mk_store_set_snapshot(g->disk, ret_lsn, s->meta.index, mk_buf_bytes(&description), keep,
                                false);
     mk_buf_done(&description);
@@ -104,8 +105,8 @@ static void take_written(void *arg, int status, const struct mk_snap_info *info)
         mk_group_fail(g, status, "a snapshot could not be written");
     /* A snapshot that was installed meanwhile is newer; one that was taken again for its file alone
      * is the same. */
-    if (g == NULL || status != 0 || mk_consensus_installing(g->raft) ||
-        mk_consensus_snapshot(g->raft) + (s->trailing != 0) > s->meta.index) {
+    if (g == NULL || status != 0 || mk_consensus_installing(g->drive.raft) ||
+        mk_consensus_snapshot(g->drive.raft) + (s->trailing != 0) > s->meta.index) {
         take_end(s);
         return;
     }
@@ -115,7 +116,7 @@ static void take_written(void *arg, int status, const struct mk_snap_info *info)
         take_end(s);
         return;
     }
-    g->snapshot_bytes = info->size;
+    g->snap_take.bytes = info->size;
     s->waiting = true;
     s->wait.cb = take_referenced;
     mk_store_wait(g->store, &s->wait, lsn);
@@ -179,24 +180,42 @@ static void take_drained(void *arg)
 
 static bool take_is_due(const struct mk_group *g, uint64_t index)
 {
-    uint64_t entries = g->snapshot_entries, bytes = 0, since = index - g->snapshot_at;
+    uint64_t entries = g->options.snapshot_entries, bytes = 0, since = index - g->snap_take.index;
 
-    if (g->snapshot_again || g->behind)
+    if (g->snap_take.again || g->snap_take.behind)
         return true;
-    if (g->snapshot_bytes > SMALL)
-        bytes = g->snapshot_bytes / 8;
+    if (g->snap_take.bytes > SMALL)
+        bytes = g->snap_take.bytes / 8;
     if (mk_snap_gives(g)) {
         entries *= GIVING_FACTOR;
         bytes *= GIVING_FACTOR;
     }
-    if (g->snapshot_at == 0)
-        entries += entries * (g->self % PHASES) / PHASES;
-    return since >= entries && (g->log_bytes >= bytes || since >= entries * ENTRIES_FACTOR);
+    if (g->snap_take.index == 0)
+        entries += entries * (g->members.self % PHASES) / PHASES;
+    return since >= entries &&
+           (g->snap_take.log_bytes >= bytes || since >= entries * ENTRIES_FACTOR);
+}
+
+void mk_snap_applied(struct mk_group *g, size_t bytes)
+{
+    g->snap_take.log_bytes += bytes;
+}
+
+void mk_snap_loaded(struct mk_group *g, uint64_t index, uint64_t bytes)
+{
+    g->snap_take.index = index;
+    g->snap_take.bytes = bytes;
+    g->snap_take.log_bytes = 0;
+}
+
+void mk_snap_vacate(struct mk_group *g)
+{
+    g->snap_take.vacates = true;
 }
 
 void mk_snap_again(struct mk_group *g)
 {
-    g->snapshot_again = true;
+    g->snap_take.again = true;
     mk_group_wake(g);
 }
 
@@ -206,13 +225,13 @@ bool mk_snap_behind(void *group, bool pressed)
 {
     struct mk_group *g = group;
 
-    if (g->raft == NULL)
+    if (g->drive.raft == NULL)
         return false;
-    if (!g->quiet &&
-        (!pressed || g->snapping != NULL ||
-         mk_consensus_last(g->raft) - mk_consensus_first(g->raft) > 2 * (uint64_t)g->trailing))
+    if (!g->quiet.resting && (!pressed || g->snap_take.running != NULL ||
+                              mk_consensus_last(g->drive.raft) - mk_consensus_first(g->drive.raft) >
+                                  2 * (uint64_t)g->options.trailing))
         return false;
-    g->behind = true;
+    g->snap_take.behind = true;
     mk_group_wake(g);
     return true;
 }
@@ -220,9 +239,10 @@ bool mk_snap_behind(void *group, bool pressed)
 /* Entries that stay below the snapshot which is taken now. */
 static unsigned take_trailing(const struct mk_group *g)
 {
-    if (g->snapshot_vacates || (g->behind && g->quiet))
+    if (g->snap_take.vacates || (g->snap_take.behind && g->quiet.resting))
         return 0;
-    return g->behind && g->trailing > BEHIND_TRAILING ? BEHIND_TRAILING : g->trailing;
+    return g->snap_take.behind && g->options.trailing > BEHIND_TRAILING ? BEHIND_TRAILING
+                                                                        : g->options.trailing;
 }
 
 /* There is one at this very index: only the entries below it go. */
@@ -248,17 +268,17 @@ void mk_snap_turn(struct mk_group *g)
     struct mk_snapping *s;
     int rv;
 
-    if (g->snapping != NULL || g->fetching != NULL || g->installing != NULL ||
-        !take_is_due(g, index))
+    if (g->snap_take.running != NULL || g->snap_fetch.running != NULL ||
+        g->snap_fetch.installing != NULL || !take_is_due(g, index))
         return;
-    if (g->behind && mk_consensus_snapshot(g->raft) == index) {
-        g->behind = false;
+    if (g->snap_take.behind && mk_consensus_snapshot(g->drive.raft) == index) {
+        g->snap_take.behind = false;
         take_drop_entries(g, index);
         return;
     }
     s = mk_alloc(sizeof *s);
     s->trailing = take_trailing(g);
-    if (mk_consensus_describe(g->raft, &s->meta, index) != 0) {
+    if (mk_consensus_describe(g->drive.raft, &s->meta, index) != 0) {
         mk_free(s);
         return;
     }
@@ -268,10 +288,10 @@ void mk_snap_turn(struct mk_group *g)
         mk_group_fail(g, rv, "a snapshot could not be written");
         return;
     }
-    g->snapshot_at = index;
-    g->snapshot_again = g->snapshot_vacates = g->behind = false;
-    g->log_bytes = 0;
-    g->snapping = s;
+    g->snap_take.index = index;
+    g->snap_take.again = g->snap_take.vacates = g->snap_take.behind = false;
+    g->snap_take.log_bytes = 0;
+    g->snap_take.running = s;
     s->g = g;
     s->image = mk_state_freeze(g->st);
     s->work = (struct mk_work){.run = take_slice_run, .done = take_slice_done};
@@ -281,11 +301,11 @@ void mk_snap_turn(struct mk_group *g)
 
 void mk_snap_take_stop(struct mk_group *g)
 {
-    struct mk_snapping *s = g->snapping;
+    struct mk_snapping *s = g->snap_take.running;
 
     if (s == NULL)
         return;
-    g->snapping = NULL;
+    g->snap_take.running = NULL;
     if (s->working)
         mk_work_cancel(&s->work);
     if (s->waiting)

@@ -30,7 +30,7 @@ const char *mk_group_state_name(enum mk_group_state s)
 
 static bool status_has_lost_disk(const struct mk_group *g, const struct mk_member *m)
 {
-    return g->raft != NULL && mk_reseat_lost_disk(g, m);
+    return g->drive.raft != NULL && mk_reseat_lost_disk(g, m);
 }
 
 static bool status_hears(const struct mk_member *m)
@@ -53,21 +53,21 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
     char peer[9];
     size_t at;
 
-    if (g->ahead.epoch > g->roster.epoch) {
+    if (g->reseat.ahead.epoch > g->reseat.roster.epoch) {
         snprintf(out, n, "waits for the founding from any member of the roster of epoch %llu",
-                 (unsigned long long)g->ahead.epoch);
+                 (unsigned long long)g->reseat.ahead.epoch);
         return;
     }
-    if (!g->found || g->self != 0) {
-        status_short_hex(&g->roster.peers.v[0], peer);
+    if (!g->options.found || g->members.self != 0) {
+        status_short_hex(&g->reseat.roster.peers.v[0], peer);
         snprintf(out, n, "waits for the founding from %s (the founder) or any member", peer);
         return;
     }
     at = (size_t)snprintf(out, n, "waits for all members to link before founding:");
-    for (unsigned i = 0; i < g->n_members && at + 24 < n; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n && at + 24 < n; i++) {
+        const struct mk_member *m = g->members.v[i];
 
-        if (i == g->self || (m->up && !m->founded))
+        if (i == g->members.self || (m->up && !m->founded))
             continue;
         status_short_hex(&m->peer, peer);
         at += (size_t)snprintf(out + at, n - at, " %s%s", peer,
@@ -80,7 +80,7 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 /* Up, with nothing to vote with. */
 static bool status_is_blank(const struct mk_group *g, const struct mk_member *m)
 {
-    return g->raft != NULL && m->i != g->self && m->used && m->up && m->raft_id == 0;
+    return g->drive.raft != NULL && m->i != g->members.self && m->used && m->up && m->raft_id == 0;
 }
 
 static void status_why_no_majority(const struct mk_group *g, char *out, size_t n,
@@ -89,14 +89,14 @@ static void status_why_no_majority(const struct mk_group *g, char *out, size_t n
     unsigned refused = 0, lost = 0, blank = 0, clause = UINT32_MAX;
     const char *detail = "", *other = NULL;
 
-    for (unsigned i = 0; i < g->n_members; i++) {
-        const struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
 
-        if (i != g->self && m->used && m->estranged != 0)
+        if (i != g->members.self && m->used && m->estranged != 0)
             other = m->detail;
-        lost += i != g->self && m->up && status_has_lost_disk(g, m);
+        lost += i != g->members.self && m->up && status_has_lost_disk(g, m);
         blank += status_is_blank(g, m);
-        if (i == g->self || !m->refused)
+        if (i == g->members.self || !m->refused)
             continue;
         refused++;
         clause = m->clause;
@@ -117,7 +117,7 @@ static void status_why_no_majority(const struct mk_group *g, char *out, size_t n
                  blank == 1 ? " is" : "s are");
     else
         snprintf(out, n, "no majority: %u of %u members linked", reachable,
-                 (unsigned)g->roster.peers.n);
+                 (unsigned)g->reseat.roster.peers.n);
 }
 
 static void status_why_not(const struct mk_group *g, char out[256])
@@ -125,44 +125,46 @@ static void status_why_not(const struct mk_group *g, char out[256])
     unsigned reachable = 1;
 
     out[0] = 0;
-    if (g->state == MK_GROUP_FAILED) {
-        snprintf(out, 256, "failed: %s", g->failure);
+    if (g->life.state == MK_GROUP_FAILED) {
+        snprintf(out, 256, "failed: %s", g->life.failure);
         return;
     }
-    if (g->state == MK_GROUP_DAMAGED) {
-        snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->damage);
+    if (g->life.state == MK_GROUP_DAMAGED) {
+        snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->mend.damage);
         return;
     }
-    if (g->state == MK_GROUP_LOST_DISK) {
+    if (g->life.state == MK_GROUP_LOST_DISK) {
         snprintf(out, 256,
                  "this member has lost its disk: the group has another Raft id for it; it waits "
                  "for replacement");
         return;
     }
-    if (g->state == MK_GROUP_OUTSIDE && mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net))) {
+    if (g->life.state == MK_GROUP_OUTSIDE &&
+        mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net))) {
         snprintf(out, 256, "this member is of the roster of epoch %llu, and waits for a leader",
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
-    if (g->state == MK_GROUP_OUTSIDE) {
+    if (g->life.state == MK_GROUP_OUTSIDE) {
         snprintf(out, 256, "this member is not of the roster of epoch %llu; it has no vote",
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
-    if (g->state == MK_GROUP_JOINING) {
+    if (g->life.state == MK_GROUP_JOINING) {
         snprintf(out, 256, "this member catches up; it has no vote yet");
         return;
     }
-    if (g->state == MK_GROUP_BLANK) {
+    if (g->life.state == MK_GROUP_BLANK) {
         status_why_blank(g, out, 256);
         return;
     }
-    for (unsigned i = 0; i < g->n_members; i++)
-        reachable += g->members[i]->in_roster && i != g->self && status_hears(g->members[i]) &&
-                     !status_has_lost_disk(g, g->members[i]) && !status_is_blank(g, g->members[i]);
-    if (reachable < mk_roster_majority(&g->roster))
+    for (unsigned i = 0; i < g->members.n; i++)
+        reachable += g->members.v[i]->in_roster && i != g->members.self &&
+                     status_hears(g->members.v[i]) && !status_has_lost_disk(g, g->members.v[i]) &&
+                     !status_is_blank(g, g->members.v[i]);
+    if (reachable < mk_roster_majority(&g->reseat.roster))
         status_why_no_majority(g, out, 256, reachable);
-    else if (g->leader == 0)
+    else if (g->drive.leader == 0)
         snprintf(out, 256, "an election is under way");
 }
 
@@ -173,16 +175,16 @@ void mk_group_why(const struct mk_group *g, char out[256])
 
     status_why_not(g, out);
     n = strlen(out);
-    if (n > 0 && g->disowned[0] != 0 && g->state != MK_GROUP_FAILED)
-        snprintf(out + n, 256 - n, "; %s", g->disowned);
+    if (n > 0 && g->lineage.disowned[0] != 0 && g->life.state != MK_GROUP_FAILED)
+        snprintf(out + n, 256 - n, "; %s", g->lineage.disowned);
 }
 
 static unsigned status_count_refused(const struct mk_group *g)
 {
     unsigned n = 0;
 
-    for (unsigned i = 0; i < g->n_members; i++)
-        n += i != g->self && g->members[i]->refused;
+    for (unsigned i = 0; i < g->members.n; i++)
+        n += i != g->members.self && g->members.v[i]->refused;
     return n;
 }
 
@@ -191,27 +193,27 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
     struct mk_member *leader = mk_member_leader((struct mk_group *)g);
 
     memset(ret, 0, sizeof *ret);
-    ret->state = g->state;
-    ret->epoch = g->roster.epoch;
+    ret->state = g->life.state;
+    ret->epoch = g->reseat.roster.epoch;
     ret->applied = mk_state_index(g->st);
     ret->time_ms = mk_state_time_ms(g->st);
-    ret->forgot = g->n_forgot;
-    ret->damages = g->n_damages;
-    ret->mended = g->n_mended;
-    if (g->damage[0] != 0)
-        snprintf(ret->damage, sizeof ret->damage, "%s", g->damage);
-    ret->leased = g->n_leased;
-    if (g->state == MK_GROUP_FAILED)
-        snprintf(ret->why, sizeof ret->why, "failed: %s", g->failure);
-    if (g->raft != NULL) {
-        ret->term = mk_consensus_term(g->raft);
-        ret->vote = mk_consensus_vote(g->raft);
-        ret->commit = mk_consensus_commit(g->raft);
-        ret->last = mk_consensus_last(g->raft);
-        ret->snapshot = mk_consensus_snapshot(g->raft);
+    ret->forgot = g->drive.n_forgot;
+    ret->damages = g->mend.n_damages;
+    ret->mended = g->mend.n_mended;
+    if (g->mend.damage[0] != 0)
+        snprintf(ret->damage, sizeof ret->damage, "%s", g->mend.damage);
+    ret->leased = g->query.n_leased;
+    if (g->life.state == MK_GROUP_FAILED)
+        snprintf(ret->why, sizeof ret->why, "failed: %s", g->life.failure);
+    if (g->drive.raft != NULL) {
+        ret->term = mk_consensus_term(g->drive.raft);
+        ret->vote = mk_consensus_vote(g->drive.raft);
+        ret->commit = mk_consensus_commit(g->drive.raft);
+        ret->last = mk_consensus_last(g->drive.raft);
+        ret->snapshot = mk_consensus_snapshot(g->drive.raft);
     }
-    ret->quiet = g->quiet;
-    ret->has_leader = g->raft != NULL && g->leader != 0;
+    ret->quiet = g->quiet.resting;
+    ret->has_leader = g->drive.raft != NULL && g->drive.leader != 0;
     if (leader != NULL)
         ret->leader = leader->peer;
     else if (ret->has_leader)
@@ -221,20 +223,20 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
 void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
 {
     mk_group_glance(g, ret);
-    for (unsigned i = 0; i < g->n_members; i++)
-        ret->links += i != g->self && status_hears(g->members[i]);
+    for (unsigned i = 0; i < g->members.n; i++)
+        ret->links += i != g->members.self && status_hears(g->members.v[i]);
     ret->refused = status_count_refused(g);
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
         mk_heads_assemble((struct mk_group *)g, i);
-    ret->certified_ms = g->certified_ms;
-    ret->certificates = g->n_certificates;
-    ret->signatures = g->n_signed;
-    ret->executed = g->n_executed;
-    ret->answered = g->n_answered;
+    ret->certified_ms = g->heads.certified_ms;
+    ret->certificates = g->heads.n_certificates;
+    ret->signatures = g->heads.n_signed;
+    ret->executed = g->apply.n_executed;
+    ret->answered = g->pending.n_answered;
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
         ret->commits += mk_state_surfaces(g->st)->v[i].index;
     ret->readers = mk_serve_readers(g->serve);
-    ret->clients = g->n_clients;
+    ret->clients = g->exec.n_clients;
     mk_group_why(g, ret->why);
 }
 
@@ -245,9 +247,9 @@ void mk_group_serve_stats(const struct mk_group *g, struct mk_serve_stats *ret)
 
 static const struct mk_member *status_member_at(const struct mk_group *g, unsigned i)
 {
-    for (unsigned k = 0; k < g->n_members; k++)
-        if (g->members[k]->used && i-- == 0)
-            return g->members[k];
+    for (unsigned k = 0; k < g->members.n; k++)
+        if (g->members.v[k]->used && i-- == 0)
+            return g->members.v[k];
     return NULL;
 }
 
@@ -257,7 +259,7 @@ uint16_t mk_group_newest(const struct mk_group *g, unsigned i)
 
     if (m == NULL)
         return 0;
-    return m->i == g->self ? mk_net_protocols(g->net).newest : m->newest;
+    return m->i == g->members.self ? mk_net_protocols(g->net).newest : m->newest;
 }
 
 bool mk_group_estranged(const struct mk_group *g, unsigned i, char ret[MK_REASON_MAX])
@@ -274,9 +276,9 @@ unsigned mk_group_has_estranged(const struct mk_group *g)
 {
     unsigned close = 0;
 
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (g->members[i]->used && g->members[i]->estranged != 0)
-            close = g->members[i]->estranged;
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->used && g->members.v[i]->estranged != 0)
+            close = g->members.v[i]->estranged;
     return close;
 }
 
@@ -285,12 +287,12 @@ const char *mk_group_place(const struct mk_group *g, unsigned i)
     const struct mk_member *m = status_member_at(g, i);
     const struct mk_server *s = NULL;
 
-    if (m == NULL || g->raft == NULL)
+    if (m == NULL || g->drive.raft == NULL)
         return "none";
-    s = mk_configuration_find(mk_consensus_configuration(g->raft),
-                              m->i == g->self ? g->raft_id : m->raft_id);
+    s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
+                              m->i == g->members.self ? g->found.raft_id : m->raft_id);
     if (s == NULL)
-        s = mk_configuration_find(mk_consensus_configuration(g->raft),
+        s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
                                   mk_state_seat(g->st, &m->peer));
     if (s == NULL)
         return m->in_roster ? "joining" : "none";
@@ -307,11 +309,11 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
     if (m == NULL)
         return false;
     *ret_peer = m->peer;
-    *ret_linked = m->i == g->self || status_hears(m);
+    *ret_linked = m->i == g->members.self || status_hears(m);
     *ret_match = 0;
-    if (g->raft != NULL && g->role == MK_ROLE_LEADER)
-        *ret_match = m->i == g->self ? mk_consensus_stored(g->raft)
-                                     : mk_consensus_match(g->raft, m->raft_id);
+    if (g->drive.raft != NULL && g->drive.role == MK_ROLE_LEADER)
+        *ret_match = m->i == g->members.self ? mk_consensus_stored(g->drive.raft)
+                                             : mk_consensus_match(g->drive.raft, m->raft_id);
     snprintf(ret_detail, MK_REASON_MAX, "%s",
              m->up && !status_hears(m)             ? "it does not answer pings"
              : m->up && status_has_lost_disk(g, m) ? "lost its disk"
@@ -321,8 +323,8 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
 
 bool mk_group_link_news(struct mk_group *g, struct mk_group_link *ret)
 {
-    for (unsigned i = 0; i < g->n_members; i++) {
-        struct mk_member *m = g->members[i];
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
 
         if (m->up == m->told_up)
             continue;
@@ -341,4 +343,15 @@ const struct mk_surfaces *mk_group_surfaces(const struct mk_group *g)
 struct mk_id mk_group_state_hash(struct mk_group *g)
 {
     return mk_state_hash(g->st);
+}
+
+void mk_group_snap_stats(const struct mk_group *g, struct mk_group_snap_stats *ret)
+{
+    *ret = (struct mk_group_snap_stats){
+        .taken = g->snap_take.n_taken,
+        .installed = g->snap_fetch.n_installed,
+        .given_bytes = g->snap_give.bytes,
+        .fetched_bytes = g->snap_fetch.bytes,
+        .kept_bytes = g->snap_fetch.kept_bytes,
+    };
 }

@@ -42,12 +42,24 @@ uint64_t mk_slewed_now_ms(struct mk_slewed *c, struct mk_env *e)
 
 struct mk_slewed *mk_group_clock(struct mk_group *g)
 {
-    return &g->clock;
+    return &g->time.clock;
 }
 
 void mk_time_open(struct mk_group *g)
 {
-    mk_slewed_start(&g->clock, g->env);
+    mk_slewed_start(&g->time.clock, g->env);
+}
+
+void mk_time_want(struct mk_group *g)
+{
+    if (!g->time.advance_wanted)
+        mk_group_wake(g);
+    g->time.advance_wanted = true;
+}
+
+void mk_time_readers(struct mk_group *g, int more)
+{
+    g->time.readers += (unsigned)more;
 }
 
 static uint64_t time_own_last_ms(const struct mk_group *g)
@@ -93,19 +105,19 @@ static uint64_t time_due_ns(const struct mk_group *g)
 {
     uint64_t now = mk_now(g->env), at = UINT64_MAX, wait = mk_state_waits_for(g->st), ours;
 
-    if (!g->linked_once || g->advance_wanted)
-        at = g->advance_ns == 0 ? now : g->advance_ns + LEAST_NS;
-    if (g->readers > 0 && g->advance_ns + RENEW_MS * MK_MS < at)
-        at = g->advance_ns + RENEW_MS * MK_MS;
+    if (!g->time.linked_once || g->time.advance_wanted)
+        at = g->time.advance_ns == 0 ? now : g->time.advance_ns + LEAST_NS;
+    if (g->time.readers > 0 && g->time.advance_ns + RENEW_MS * MK_MS < at)
+        at = g->time.advance_ns + RENEW_MS * MK_MS;
     ours = time_own_last_ms(g);
     if (wait != UINT64_MAX && wait > mk_state_time_ms(g->st) && ours < wait) {
-        uint64_t come = g->clock.base_ms + (uint64_t)g->clock.offset_ms;
-        uint64_t t = wait > come ? g->clock.mono_ns + (wait - come) * MK_MS : now;
+        uint64_t come = g->time.clock.base_ms + (uint64_t)g->time.clock.offset_ms;
+        uint64_t t = wait > come ? g->time.clock.mono_ns + (wait - come) * MK_MS : now;
 
         at = t < at ? t : at;
     }
-    if (at != UINT64_MAX && g->advance_ns != 0 && at < g->advance_ns + LEAST_NS)
-        at = g->advance_ns + LEAST_NS;
+    if (at != UINT64_MAX && g->time.advance_ns != 0 && at < g->time.advance_ns + LEAST_NS)
+        at = g->time.advance_ns + LEAST_NS;
     return at;
 }
 
@@ -113,9 +125,9 @@ static bool time_may_propose(struct mk_group *g)
 {
     struct mk_member *leader = mk_member_leader(g);
 
-    if (g->raft == NULL || mk_state_founding(g->st) == NULL)
+    if (g->drive.raft == NULL || mk_state_founding(g->st) == NULL)
         return false;
-    return mk_group_leads(g) ? mk_consensus_ready(g->raft) : leader != NULL && leader->up;
+    return mk_group_leads(g) ? mk_consensus_ready(g->drive.raft) : leader != NULL && leader->up;
 }
 
 void mk_time_turn(struct mk_group *g)
@@ -124,13 +136,13 @@ void mk_time_turn(struct mk_group *g)
 
     if (!time_may_propose(g) || time_due_ns(g) > now)
         return;
-    ms = mk_slewed_now_ms(&g->clock, g->env);
+    ms = mk_slewed_now_ms(&g->time.clock, g->env);
     if (ms <= time_own_last_ms(g))
         ms = time_own_last_ms(g) + 1;
     time_propose(g, ms);
-    g->advance_ns = now;
-    g->advance_ms = ms;
-    g->advance_wanted = false;
+    g->time.advance_ns = now;
+    g->time.advance_ms = ms;
+    g->time.advance_wanted = false;
 }
 
 /* Once ours is applied the first duty is done. */
@@ -138,12 +150,12 @@ void mk_time_applied(struct mk_group *g)
 {
     uint64_t ours = time_own_last_ms(g);
 
-    if (g->advance_ms != 0 && ours >= g->advance_ms)
-        g->linked_once = true;
-    for (unsigned i = 0; i < g->n_members; i++)
-        if (i != g->self &&
-            mk_state_last_ms(g->st, &g->members[i]->peer) >= ours + MK_HEAD_RENEW_MS)
-            g->advance_wanted = true;
+    if (g->time.advance_ms != 0 && ours >= g->time.advance_ms)
+        g->time.linked_once = true;
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self &&
+            mk_state_last_ms(g->st, &g->members.v[i]->peer) >= ours + MK_HEAD_RENEW_MS)
+            g->time.advance_wanted = true;
     mk_group_wake(g);
 }
 

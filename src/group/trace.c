@@ -28,16 +28,16 @@ struct mk_tracing {
 
 static uint64_t trace_now_us(const struct mk_group *g)
 {
-    return g->tracing->base_us + (mk_now(g->env) - g->tracing->base_ns) / 1000;
+    return g->trace.active->base_us + (mk_now(g->env) - g->trace.active->base_ns) / 1000;
 }
 
 void mk_group_trace(struct mk_group *g, const struct mk_peer *sender)
 {
-    struct mk_tracing *t = g->tracing;
+    struct mk_tracing *t = g->trace.active;
     unsigned i = 0;
 
     if (t == NULL) {
-        t = g->tracing = mk_alloc(sizeof *t);
+        t = g->trace.active = mk_alloc(sizeof *t);
         t->base_us = mk_wall_ms(g->env) * 1000;
         t->base_ns = mk_now(g->env);
     }
@@ -61,18 +61,18 @@ void mk_group_trace(struct mk_group *g, const struct mk_peer *sender)
 static void trace_note_now(struct mk_group *g, struct note *ret)
 {
     *ret = (struct note){.at_us = trace_now_us(g)};
-    if (g->raft != NULL) {
-        ret->v[MK_TRACE_LOGGED] = mk_consensus_last(g->raft);
-        ret->v[MK_TRACE_DURABLE] = mk_consensus_stored(g->raft);
-        ret->v[MK_TRACE_COMMITTED] = mk_consensus_commit(g->raft);
+    if (g->drive.raft != NULL) {
+        ret->v[MK_TRACE_LOGGED] = mk_consensus_last(g->drive.raft);
+        ret->v[MK_TRACE_DURABLE] = mk_consensus_stored(g->drive.raft);
+        ret->v[MK_TRACE_COMMITTED] = mk_consensus_commit(g->drive.raft);
     }
     ret->v[MK_TRACE_APPLIED] = mk_state_index(g->st);
-    ret->v[MK_TRACE_CERTIFIED] = g->n_certificates;
+    ret->v[MK_TRACE_CERTIFIED] = g->heads.n_certificates;
 }
 
 void mk_trace_turn(struct mk_group *g)
 {
-    struct mk_tracing *t = g->tracing;
+    struct mk_tracing *t = g->trace.active;
     const struct note *last;
     struct note now;
 
@@ -93,19 +93,19 @@ void mk_trace_turn(struct mk_group *g)
 
 void mk_trace_command(struct mk_group *g, uint64_t index, const struct mk_applied *a)
 {
-    struct mk_tracing *t = g->tracing;
+    struct mk_tracing *t = g->trace.active;
 
     for (unsigned i = 0; i < t->n_senders; i++) {
         if (!mk_peer_eq(&t->senders[i], &a->sender) || a->repeated)
             continue;
         t->traces[i] = (struct mk_trace){.index = index};
-        t->certificates[i] = g->n_certificates;
+        t->certificates[i] = g->heads.n_certificates;
     }
 }
 
 bool mk_group_traced(const struct mk_group *g, const struct mk_peer *sender, struct mk_trace *ret)
 {
-    const struct mk_tracing *t = g->tracing;
+    const struct mk_tracing *t = g->trace.active;
     unsigned i = 0;
 
     while (t != NULL && i < t->n_senders && !mk_peer_eq(&t->senders[i], sender))
@@ -136,6 +136,6 @@ const char *mk_trace_step_name(enum mk_trace_step s)
 
 void mk_trace_close(struct mk_group *g)
 {
-    mk_free(g->tracing);
-    g->tracing = NULL;
+    mk_free(g->trace.active);
+    g->trace.active = NULL;
 }

@@ -129,10 +129,10 @@ def layers_good():
 
 def tidy_words():
     return expect('tidy', {'src/a.c': 'int f(void)\n{\n    return atoi("1");\n}\n',
-                           'src/group/b.c': 'static double x;\n',
+                           'src/group/b.c': 'static double x;\ng->b.n = g->c.n;\ng->c.n++;\n',
                            'organisms/c.c': 't = time(NULL);\n'},
                   'src/a.c:3: atoi:', 'src/group/b.c:1: double:', 'organisms/c.c:1: time:',
-                  '3 offences')
+                  'src/group/b.c:3: g->c.n: another file owns', '4 offences')
 
 
 def tidy_notes():

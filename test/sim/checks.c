@@ -109,7 +109,7 @@ void checks_applied(void *arg, uint64_t index)
 
 static bool conf_of(struct process *p, uint64_t index, struct mk_configuration *ret)
 {
-    const struct mk_entry *e = mk_consensus_entry(p->group->raft, index);
+    const struct mk_entry *e = mk_consensus_entry(p->group->drive.raft, index);
 
     return e != NULL && e->type == MK_ENTRY_CHANGE &&
            mk_configuration_decode(ret, MK_BYTES(e->blob->p, e->blob->n)) == 0;
@@ -151,12 +151,12 @@ static void check_changes(struct cluster *c, struct process *p, const struct mk_
     unsigned open = 0;
     uint64_t at = k->settled.index + 1;
 
-    if (p->group->raft == NULL || (p->conf_last == s->last && p->conf_commit == k->committed))
+    if (p->group->drive.raft == NULL || (p->conf_last == s->last && p->conf_commit == k->committed))
         return;
     p->conf_last = s->last;
     p->conf_commit = k->committed;
-    if (at < mk_consensus_first(p->group->raft))
-        at = mk_consensus_first(p->group->raft);
+    if (at < mk_consensus_first(p->group->drive.raft))
+        at = mk_consensus_first(p->group->drive.raft);
     for (; at <= s->last; at++) {
         if (!conf_of(p, at, &conf))
             continue;
@@ -268,9 +268,9 @@ static void check_certificates(struct cluster *c, struct process *p)
 
 static void check_queue(struct process *p)
 {
-    if (p->group->pending_bytes > MK_PROPOSED_MAX)
+    if (p->group->pending.bytes > MK_PROPOSED_MAX)
         cluster_violation("member %u holds %zu bytes of commands, over its limit", p->i,
-                          (size_t)p->group->pending_bytes);
+                          (size_t)p->group->pending.bytes);
 }
 
 /* Leader completeness: whoever leads has all that was ever committed. */

@@ -440,7 +440,7 @@ static void quorums_add(struct quorums *q, unsigned set, unsigned size)
 static unsigned node_of_raft(struct cluster *c, uint64_t id)
 {
     for (unsigned i = 0; i < c->n; i++)
-        if (cluster_group(c, i) != NULL && cluster_group(c, i)->raft_id == id)
+        if (cluster_group(c, i) != NULL && cluster_group(c, i)->found.raft_id == id)
             return 1u << i;
     return 0; /* a disk that was lost */
 }
@@ -455,7 +455,7 @@ static unsigned node_of_peer(struct cluster *c, const struct mk_peer *peer)
 
 static void quorums_of(struct cluster *c, const struct mk_group *g, struct quorums *q)
 {
-    const struct mk_configuration *conf = mk_consensus_configuration(g->raft);
+    const struct mk_configuration *conf = mk_consensus_configuration(g->drive.raft);
     unsigned set = 0;
 
     for (unsigned i = 0; i < conf->n; i++)
@@ -463,10 +463,10 @@ static void quorums_of(struct cluster *c, const struct mk_group *g, struct quoru
             set |= node_of_raft(c, conf->servers[i].id);
     quorums_add(q, set, mk_configuration_voters(conf));
     set = 0;
-    for (size_t i = 0; i < g->roster.peers.n; i++)
-        set |= node_of_peer(c, &g->roster.peers.v[i]);
-    quorums_add(q, set, (unsigned)g->roster.peers.n);
-    q->changing = q->changing || mk_consensus_changing(g->raft) != 0;
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
+        set |= node_of_peer(c, &g->reseat.roster.peers.v[i]);
+    quorums_add(q, set, (unsigned)g->reseat.roster.peers.n);
+    q->changing = q->changing || mk_consensus_changing(g->drive.raft) != 0;
 }
 
 /* May these be left out? A majority of whatever may be in force stays; while that changes, also
@@ -489,7 +489,7 @@ static unsigned choose_out(struct cluster *c)
     unsigned out;
 
     for (unsigned i = 0; i < c->n; i++)
-        if (cluster_group(c, i) != NULL && cluster_group(c, i)->raft != NULL)
+        if (cluster_group(c, i) != NULL && cluster_group(c, i)->drive.raft != NULL)
             quorums_of(c, cluster_group(c, i), &q);
     if (q.n == 0)
         return 0;

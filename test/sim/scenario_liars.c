@@ -274,8 +274,8 @@ static void assert_refused(struct cluster *c, unsigned close, const char *text, 
     assert_int_equal(mk_reseat_epoch(g), epoch);
     assert_null(mk_member_of_peer(g, &c->peers[GUEST]));
     if (close == MK_CLOSE_CONFLICT)
-        assert_non_null(strstr(g->disowned, text));
-    assert_int_equal(g->n_showings[0], 0);
+        assert_non_null(strstr(g->lineage.disowned, text));
+    assert_int_equal(g->lineage.n_showings[0], 0);
     clear();
 }
 
@@ -429,14 +429,14 @@ static bool crowd_is_heard(void *arg)
 {
     struct cluster *c = arg;
 
-    return cluster_group(c, 0)->n_showings[0] == MK_SHOWINGS_MAX;
+    return cluster_group(c, 0)->lineage.n_showings[0] == MK_SHOWINGS_MAX;
 }
 
 static bool crowd_has_ended(void *arg)
 {
     struct cluster *c = arg;
 
-    assert_true(cluster_group(c, 0)->n_showings[0] <= MK_SHOWINGS_MAX);
+    assert_true(cluster_group(c, 0)->lineage.n_showings[0] <= MK_SHOWINGS_MAX);
     return the_crowd->ended == CROWD;
 }
 

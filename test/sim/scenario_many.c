@@ -608,12 +608,12 @@ static void a_head_that_an_epoch_lost_is_signed_again(void **state)
 /* The longest run of commands in the leader's log without a mark; how many marks there are. */
 static unsigned longest_unmarked(struct mk_group *g, unsigned *ret_marks)
 {
-    uint64_t first = mk_consensus_first(g->raft), last = mk_consensus_last(g->raft);
+    uint64_t first = mk_consensus_first(g->drive.raft), last = mk_consensus_last(g->drive.raft);
     unsigned run = 0, longest = 0;
 
     *ret_marks = 0;
     for (uint64_t i = first; i <= last; i++) {
-        const struct mk_entry *e = mk_consensus_entry(g->raft, i);
+        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
         bool marked = (e->blob->n > 0 && (e->blob->p[0] & MK_ENTRY_MARK) != 0);
 
         if (e->type != MK_ENTRY_COMMAND)
@@ -629,8 +629,9 @@ static bool tail_is_marked(struct mk_group *g)
 {
     const struct mk_entry *e = NULL;
 
-    for (uint64_t i = mk_consensus_last(g->raft); e == NULL || e->type != MK_ENTRY_COMMAND; i--) {
-        e = mk_consensus_entry(g->raft, i);
+    for (uint64_t i = mk_consensus_last(g->drive.raft); e == NULL || e->type != MK_ENTRY_COMMAND;
+         i--) {
+        e = mk_consensus_entry(g->drive.raft, i);
         assert_non_null(e);
     }
     return (e->blob->p[0] & MK_ENTRY_MARK) != 0;

@@ -1,0 +1,54 @@
+/* life.c - the states of a member, and the only place where it moves between them.
+ *
+ *   DAMAGED <--> BLANK --> LOST_DISK, OUTSIDE, JOINING, FOLLOWING, LEADING     any --> FAILED
+ *
+ * Once consensus runs, the state follows from the log and the role (reseat.c). One snapshot or one
+ * batch of entries can change roster, seat and vote together, so those five states reach each other
+ * directly. None of them leads back: a member that has voted must never look blank.
+ *
+ * A member fails when its disk does, or when its log contradicts consensus. It stays failed until
+ * it is closed, and the others go on. */
+#include "group/group_int.h"
+
+#include <stdio.h>
+
+#define TO(state) (1u << MK_GROUP_##state)
+#define TO_FOUNDED (TO(LOST_DISK) | TO(OUTSIDE) | TO(JOINING) | TO(FOLLOWING) | TO(LEADING))
+
+static const unsigned life_moves[] = {
+    [MK_GROUP_BLANK] = TO(DAMAGED) | TO(LOST_DISK) | TO(OUTSIDE) | TO(FOLLOWING) | TO(FAILED),
+    [MK_GROUP_DAMAGED] = TO(BLANK) | TO(FAILED),
+    [MK_GROUP_LOST_DISK] = TO_FOUNDED | TO(FAILED),
+    [MK_GROUP_OUTSIDE] = TO_FOUNDED | TO(FAILED),
+    [MK_GROUP_JOINING] = TO_FOUNDED | TO(FAILED),
+    [MK_GROUP_FOLLOWING] = TO_FOUNDED | TO(FAILED),
+    [MK_GROUP_LEADING] = TO_FOUNDED | TO(FAILED),
+    [MK_GROUP_FAILED] = 0,
+};
+
+bool mk_life_move(struct mk_group *g, enum mk_group_state to)
+{
+    /* Work that began before a failure may end after it, and must not revive the member. */
+    if (g->life.state == to || g->life.state == MK_GROUP_FAILED)
+        return false;
+    MK_ASSERT(life_moves[g->life.state] & (1u << to));
+    g->life.state = to;
+    return true;
+}
+
+/* A dead store answers MK_EIO to everybody: what killed it is the better reason. */
+void mk_group_fail(struct mk_group *g, int err, const char *what)
+{
+    if (!mk_life_move(g, MK_GROUP_FAILED))
+        return;
+    if (err == MK_EIO && mk_store_status(g->store) != 0)
+        err = mk_store_status(g->store);
+    snprintf(g->life.failure, sizeof g->life.failure, "%s (%s)", what, mk_strerror(err));
+    mk_group_changed(g);
+}
+
+bool mk_group_leads(const struct mk_group *g)
+{
+    return g->drive.raft != NULL && g->drive.role == MK_ROLE_LEADER &&
+           g->life.state == MK_GROUP_LEADING;
+}

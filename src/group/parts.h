@@ -1,0 +1,336 @@
+/* parts.h - the data of one member. The part `g->NAME` belongs to NAME.c: every file of the folder
+ * may read it, and only that one writes it (tools/tidy checks assignments). */
+#ifndef GROUP_PARTS_H
+#define GROUP_PARTS_H
+
+#include "consensus/consensus.h"
+#include "group/group.h"
+#include "group/hub.h"
+#include "group/serve.h"
+#include "state/table.h"
+
+#define MK_MEMBERS_MAX (2 * MK_ROSTER_MAX + 1) /* slots: a roster, the one before, ourselves */
+
+/** Where the member stands. */
+struct mk_life_part {
+    enum mk_group_state state;
+    char failure[160]; /* why, once it is MK_GROUP_FAILED */
+};
+
+/** When the member next works, and who is told afterwards. */
+struct mk_turn_part {
+    struct mk_task task;
+    struct mk_timer timer;
+    uint64_t timer_ns; /* what it is set to */
+    struct mk_list watches;
+    bool changed; /* the watches have not heard of it yet */
+    bool stopped; /* after a failure: the conversations are closed */
+};
+
+/** How conversations find this group. */
+struct mk_hub_part {
+    struct mk_hub *joined; /* NULL: none */
+    struct mk_list node;
+    struct mk_table_node by_deployment;
+    struct mk_hub_door door; /* on the outer net, if members have a net of their own */
+};
+
+/** A slot for each peer that matters, this one included. */
+struct mk_members_part {
+    struct mk_member *v[MK_MEMBERS_MAX];
+    unsigned n;
+    unsigned self;
+    uint64_t forward_ids; /* the last id of a request to another member */
+};
+
+/** The latest refusal by each clause. */
+struct mk_admission_part {
+    struct mk_refusal refusals[MK_REFUSALS_MAX];
+    unsigned n_refusals;
+};
+
+/** This disk's identity, and the Founding. */
+struct mk_found_part {
+    uint64_t raft_id;
+    bool named;     /* the Raft id is durable: it may be named on links */
+    bool known;     /* the Founding is durable here, or being made so */
+    bool sign_wait; /* the member came with an empty disk, and signs nothing yet */
+    struct mk_founding founding;
+    struct mk_arena mem;
+    struct mk_store_wait wait;
+};
+
+/** Rosters and seats. */
+struct mk_reseat_part {
+    struct mk_roster roster; /* the one that is applied */
+    struct mk_roster ahead;  /* the newest that is known, while it is newer than that */
+    struct mk_arena ahead_mem;
+    uint64_t notable; /* the last applied entry that others wait for */
+    uint64_t said;    /* the last one that they were told of */
+    struct mk_store_wait notable_wait;
+    bool notable_waiting;
+    uint64_t seat_ns; /* when the last seat was proposed */
+    uint64_t step_ns; /* when to look again */
+};
+
+/** Conversations about the chain of rosters. */
+struct mk_lineage_part {
+    struct mk_list showings;
+    unsigned n_showings[2]; /* theirs, ours */
+    char disowned[200];     /* rosters that were refused last: by whom, and why */
+};
+
+/** Signing a change of the roster. */
+struct mk_epoch_part {
+    uint64_t vouched; /* epoch of the change that we signed */
+    uint64_t change_ns;
+};
+
+/** Consensus, and its effects that are under way. */
+struct mk_drive_part {
+    struct mk_consensus *raft; /* NULL until the member is founded */
+    enum mk_consensus_role role;
+    uint64_t leader; /* Raft id; 0: not known */
+    uint64_t commit;
+    uint64_t deadline_ms;
+    uint64_t meta_lsn;   /* of the last term and vote */
+    struct mk_list held; /* messages that wait for meta_lsn */
+    struct mk_store_wait held_wait;
+    bool held_waiting;
+    struct mk_list persists;
+    uint64_t persisted_ns; /* when entries last became durable here */
+    bool busy;             /* something was written or sent in this turn */
+    uint64_t nudge_ns;     /* tell followers of the commit then; 0: no need */
+    uint64_t n_forgot;     /* how often a follower had lost what it acknowledged */
+    struct mk_buf scratch;
+};
+
+/** Its place among the process's groups that stand for election. */
+struct mk_candidacy_part {
+    struct mk_list node; /* in line, when it waits */
+    bool waits, stands;
+    bool tried; /* since it stands */
+    bool awake; /* counted so */
+    uint64_t since_ns;
+    uint64_t late_for, until_ms; /* the timer that was seen late, and what it is given */
+};
+
+/** Resting while idle. */
+struct mk_quiet_part {
+    bool resting;
+    uint64_t ask_ns; /* when to ask whether all are idle */
+};
+
+/** At which entries heads are signed. */
+struct mk_marks_part {
+    unsigned unmarked; /* entries proposed since the last mark */
+    uint64_t due_ns;   /* they get one then */
+    bool queued;       /* an entry that is only a mark waits to be proposed */
+    uint64_t again_ns; /* one was refused: no other before */
+    unsigned interest; /* how many wait here for certificates of any surface */
+    uint64_t interest_ns;
+    bool interest_told; /* the others know that somebody does, or did a moment ago */
+};
+
+/** Progress of applying. */
+struct mk_apply_part {
+    unsigned waited;   /* turns that it has left to consensus */
+    uint64_t moved_ns; /* when an entry was last applied */
+    uint64_t n_executed;
+};
+
+/** The group's protocol, and the last check of its state. */
+struct mk_level_part {
+    uint64_t propose_ns; /* no Level is proposed before */
+    struct mk_group_check check;
+};
+
+/** Handing over the lead. */
+struct mk_operate_part {
+    uint64_t yielded_ns; /* when a leader whose disk hangs last did */
+};
+
+/** Commands that are not answered yet. */
+struct mk_pending_part {
+    struct mk_table table;
+    struct mk_list all;    /* by arrival */
+    struct mk_list queue;  /* for the next batch */
+    struct mk_list extras; /* the group's own entries */
+    size_t bytes;
+    uint64_t batch_last; /* last index of the batch that our disk has not got yet; 0: none */
+    uint64_t old_ns;
+    uint64_t n_answered;
+    bool reroute;
+    bool queue_full;
+};
+
+/** Conversations with clients. */
+struct mk_exec_part {
+    struct mk_list clients;
+    struct mk_list dead_clients;
+    struct mk_list proving; /* waiters for certificates */
+    unsigned n_clients;
+    unsigned n_proving;
+    uint64_t expires_ms; /* the first admission to expire */
+};
+
+/** Reads that are not answered yet. */
+struct mk_query_part {
+    struct mk_list all;
+    unsigned n;
+    uint64_t due_ns;
+    uint64_t n_leased; /* answered under a lease */
+};
+
+/** Signatures and certificates. */
+struct mk_heads_part {
+    struct mk_seal *seals; /* one for each surface */
+    struct mk_timer sign_timer;
+    uint64_t marked;    /* surfaces whose heads of the last mark are not computed yet, as bits */
+    uint64_t caught_up; /* entries up to it were in the log at the start, or in a snapshot */
+    uint64_t highest_signed;
+    bool conflicted;
+    struct mk_certificate conflict[2];
+    struct mk_peers guilty;
+    struct mk_arena conflict_mem;
+    uint64_t n_certificates;
+    uint64_t n_signed;
+    uint64_t certified_ms;
+};
+
+/** Commits that wait for a certificate. */
+struct mk_overdue_part {
+    struct mk_waiting *surfaces;
+};
+
+/** This member's share in machine time. */
+struct mk_time_part {
+    struct mk_slewed clock;
+    bool linked_once; /* an Advance of this life is applied */
+    bool advance_wanted;
+    uint64_t advance_ns; /* when it last proposed one */
+    uint64_t advance_ms; /* what it proposed */
+    unsigned readers;
+};
+
+/** The member's own snapshots. */
+struct mk_snap_take_part {
+    struct mk_snapping *running; /* NULL: none is being taken */
+    uint64_t index;              /* of the last one */
+    uint64_t bytes;              /* its size */
+    uint64_t log_bytes;          /* of the entries that were applied since */
+    bool again;                  /* the last one is not to be trusted */
+    bool behind;                 /* our entries hold the log's oldest slot */
+    bool vacates;                /* the next one keeps no entry below it */
+    uint64_t n_taken;
+};
+
+/** Snapshots sent to others. */
+struct mk_snap_give_part {
+    uint64_t bytes;
+};
+
+/** Snapshots received from others. */
+struct mk_snap_fetch_part {
+    struct mk_fetching *running; /* NULL: none */
+    struct mk_installing *installing;
+    uint64_t n_installed;
+    uint64_t bytes;
+    uint64_t kept_bytes;
+};
+
+/** Damage to what is stored. */
+struct mk_mend_part {
+    char damage[160]; /* what was found last: file and place */
+    uint64_t n_damages;
+    uint64_t n_mended;
+    uint64_t ask_ns; /* when to ask again */
+    uint64_t asked;  /* requests with a higher id are the present ones */
+    bool refilling;  /* it began anew, and does not vote yet */
+    bool forgot;     /* it lost what it had acknowledged, and is stopping */
+    struct mk_store_wait forgot_wait;
+};
+
+/** The stored commit index, and a leader that contradicts it. */
+struct mk_rollback_part {
+    uint64_t stored, stored_ns, lsn; /* the commit index that was stored last */
+    uint64_t entry;                  /* that a leader lacks, so that this member stops; 0: none */
+    struct mk_peer leader;
+    struct mk_store_wait wait;
+};
+
+/** Tracing of writes. */
+struct mk_trace_part {
+    struct mk_tracing *active; /* NULL: nobody asked */
+};
+
+/** What became of the last changes of the roster. */
+struct mk_course_part {
+    struct mk_coursing *steps; /* NULL: nothing happened */
+    void *places;              /* who votes, as it was told last */
+    unsigned n_places;
+    uint64_t index; /* of the configuration that was looked at */
+};
+
+struct mk_group {
+    /* Set by group.c while it opens. */
+    struct mk_env *env;
+    struct mk_net *net;   /* where members meet */
+    struct mk_net *outer; /* where clients and readers come; usually the same */
+    struct mk_net_watch net_watch;
+    struct mk_witness_watch witness_watch;
+    struct mk_store *store;
+    struct mk_store_group *disk;
+    struct mk_state *st;
+    struct mk_serve *serve;
+    struct mk_serve_host serve_host;
+    struct mk_arena mem;
+    struct mk_id deployment, stable_id, machine_id;
+    struct mk_founding plan; /* raft_ids empty */
+    const struct mk_key *key;
+    struct mk_acl_composition acl;
+    struct mk_gate gate;
+    const struct mk_wallet *wallet; /* what we show; own_wallet, or the network's */
+    struct mk_wallet own_wallet;
+    bool adopted; /* the log named no machine; ours stands there now (written.h) */
+    struct {      /* as in struct mk_group_options */
+        bool found, join;
+        unsigned election_ms, heartbeat_ms, lease_ms, quiet_ms, uncured;
+        uint64_t snapshot_entries;
+        unsigned trailing; /* entries that are kept below a snapshot */
+        void (*applied)(void *arg, uint64_t index);
+        void *applied_arg;
+    } options;
+
+    struct mk_life_part life;
+    struct mk_turn_part turn;
+    struct mk_hub_part hub;
+    struct mk_members_part members;
+    struct mk_admission_part admission;
+    struct mk_found_part found;
+    struct mk_reseat_part reseat;
+    struct mk_lineage_part lineage;
+    struct mk_epoch_part epoch;
+    struct mk_drive_part drive;
+    struct mk_candidacy_part candidacy;
+    struct mk_quiet_part quiet;
+    struct mk_marks_part marks;
+    struct mk_apply_part apply;
+    struct mk_level_part level;
+    struct mk_operate_part operate;
+    struct mk_pending_part pending;
+    struct mk_exec_part exec;
+    struct mk_query_part query;
+    struct mk_heads_part heads;
+    struct mk_overdue_part overdue;
+    struct mk_time_part time;
+    struct mk_snap_take_part snap_take;
+    struct mk_snap_give_part snap_give;
+    struct mk_snap_fetch_part snap_fetch;
+    struct mk_mend_part mend;
+    struct mk_rollback_part rollback;
+    struct mk_trace_part trace;
+    struct mk_course_part course;
+};
+
+#endif

@@ -1,0 +1,174 @@
+/* turn.c - the order in which a member does its work.
+ *
+ * Whatever happens to a group (a message, a timer, a durable write, a driver's command)
+ * changes its part and asks for a turn; the turn comes once, at the end of the loop's
+ * turn, and does everything in one order: links, founding, time, what is to be proposed,
+ * what consensus says, what was committed, certificates, reads, and then whoever watches
+ * is told. So a hundred commands of one loop turn become one proposal, one write, one
+ * message to each follower. */
+#include "group/group_int.h"
+
+void mk_group_wake(struct mk_group *g)
+{
+    mk_later(g->env, &g->turn.task);
+}
+
+void mk_group_changed(struct mk_group *g)
+{
+    g->turn.changed = true;
+    mk_group_wake(g);
+}
+
+static void turn_stop(struct mk_group *g)
+{
+    if (g->turn.stopped)
+        return;
+    g->turn.stopped = true;
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, g->life.failure);
+    mk_lineage_close(g);
+    mk_pending_fail(g);
+    mk_query_close(g);
+    mk_exec_close(g);
+}
+
+static void turn_tell(struct mk_group *g)
+{
+    if (!g->turn.changed)
+        return;
+    g->turn.changed = false;
+    mk_list_each(at, &g->turn.watches)
+    {
+        struct mk_group_watch *w = mk_container_of(at, struct mk_group_watch, node);
+
+        w->changed(w);
+    }
+}
+
+static uint64_t turn_min(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t turn_founded_deadline(const struct mk_group *g)
+{
+    uint64_t ms = mk_candidacy_deadline(g), at = ms == UINT64_MAX ? UINT64_MAX : ms * MK_MS;
+
+    if (g->candidacy.waits)
+        at = UINT64_MAX; /* until it is its turn */
+    if (g->drive.nudge_ns != 0)
+        at = turn_min(at, g->drive.nudge_ns);
+    if (mk_state_index(g->st) < g->drive.commit &&
+        mk_consensus_entry(g->drive.raft, mk_state_index(g->st) + 1) != NULL)
+        at = mk_now(g->env); /* another slice */
+    at = turn_min(at, mk_quiet_deadline(g));
+    at = turn_min(at, mk_marks_deadline(g));
+    at = turn_min(at, mk_reseat_deadline(g));
+    at = turn_min(at, mk_level_deadline(g));
+    at = turn_min(at, mk_time_deadline(g));
+    at = turn_min(at, mk_snap_give_deadline(g));
+    return turn_min(at, mk_snap_deadline(g));
+}
+
+static void turn_rearm(struct mk_group *g)
+{
+    uint64_t at = turn_min(mk_peers_deadline(g), mk_exec_deadline(g));
+
+    at = turn_min(at, turn_min(mk_pending_deadline(g), mk_query_deadline(g)));
+    at = turn_min(at, mk_mend_deadline(g));
+    at = turn_min(at, mk_lineage_deadline(g));
+    if (g->drive.raft != NULL)
+        at = turn_min(at, turn_founded_deadline(g));
+    if (at == g->turn.timer_ns && g->turn.timer.armed)
+        return;
+    g->turn.timer_ns = at;
+    if (at == UINT64_MAX)
+        mk_timer_stop(&g->turn.timer);
+    else
+        mk_timer_start(g->env, &g->turn.timer, at);
+}
+
+static void turn_run_founded(struct mk_group *g)
+{
+    mk_snap_stalled(g);
+    mk_snap_give_old(g);
+    mk_time_turn(g);
+    mk_marks_turn(g);
+    mk_pending_turn(g);
+    mk_drive_turn(g);
+    if (g->life.state == MK_GROUP_FAILED)
+        return;
+    mk_apply_turn(g);
+    if (g->snap_take.again || g->snap_take.behind)
+        mk_snap_turn(g);
+    mk_operate_turn(g);
+    mk_course_turn(g);
+    mk_reseat_turn(g);
+    mk_level_turn(g);
+    mk_epoch_turn(g);
+    mk_heads_turn(g);
+    mk_quiet_turn(g);
+}
+
+static void turn_run(struct mk_task *t)
+{
+    struct mk_group *g = mk_container_of(t, struct mk_group, turn.task);
+
+    if (g->life.state != MK_GROUP_FAILED) {
+        mk_exec_turn(g);
+        mk_lineage_turn(g);
+        mk_peers_turn(g);
+        mk_found_turn(g);
+        mk_mend_turn(g);
+        if (g->drive.raft != NULL)
+            turn_run_founded(g);
+        mk_query_turn(g);
+        mk_pending_old(g);
+    }
+    if (g->life.state == MK_GROUP_FAILED) {
+        mk_candidacy_close(g);
+        mk_quiet_close(g);
+        turn_stop(g);
+        mk_timer_stop(&g->turn.timer);
+    } else {
+        turn_rearm(g);
+    }
+    if (g->trace.active != NULL)
+        mk_trace_turn(g);
+    turn_tell(g);
+}
+
+static void turn_timer_cb(struct mk_timer *t)
+{
+    struct mk_group *g = mk_container_of(t, struct mk_group, turn.timer);
+
+    mk_group_wake(g);
+}
+
+void mk_turn_init(struct mk_group *g)
+{
+    g->turn.task.cb = turn_run;
+    g->turn.timer.cb = turn_timer_cb;
+    mk_list_init(&g->turn.watches);
+}
+
+void mk_turn_close(struct mk_group *g)
+{
+    mk_timer_stop(&g->turn.timer);
+    mk_later_cancel(&g->turn.task);
+    mk_list_each(at, &g->turn.watches)
+    {
+        mk_list_del(at);
+    }
+}
+
+void mk_group_watch(struct mk_group *g, struct mk_group_watch *w)
+{
+    mk_list_add_tail(&g->turn.watches, &w->node);
+}
+
+void mk_group_unwatch(struct mk_group_watch *w)
+{
+    if (w->node.next != NULL)
+        mk_list_del(&w->node);
+}
