@@ -67,6 +67,7 @@ struct coa_tool_ops {
     uint32_t (*left_ms)(const struct coa_tool *t);
     void (*print)(struct coa_tool *t, struct mk_bytes line);
     int (*fail)(struct coa_tool *t, int err, const struct mk_fault *fault);
+    int (*coalition)(struct coa_tool *t, const char *file);
 };
 
 /* --- arguments and files ---------------------------------------------------------------------- */
@@ -82,6 +83,8 @@ int coa_tool_value(struct coa_tool *t, const char *name, unsigned i, const struc
 int coa_tool_read(struct coa_tool *t, const char *path, bool secret, struct mk_bytes *ret);
 /** Writes a file, whole or not at all. A secret one gets mode 0600 and replaces no other. */
 int coa_tool_write(struct coa_tool *t, const char *path, bool secret, struct mk_bytes content);
+/** Sets t->coalition from a file as coa_tool_bond() does, but binds nothing. */
+int coa_tool_coalition(struct coa_tool *t, const char *file);
 /** The key of the i-th --key. Bonds use the first. */
 int coa_tool_key(struct coa_tool *t, unsigned i, const struct mk_key **ret);
 

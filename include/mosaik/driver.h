@@ -24,6 +24,8 @@ uint64_t mk_host_time_ms(const struct mk_host *h);
 const struct mk_peer *mk_host_peer(const struct mk_host *h);
 /** The newest roster known here; lent until the loop is entered again. */
 const struct mk_roster *mk_host_roster(const struct mk_host *h);
+/** The certified change that led to an epoch; lent as the roster. NULL: none is known here. */
+const struct mk_roster_change *mk_host_roster_change(const struct mk_host *h, uint64_t epoch);
 /** On a replica: its bond to the committee, lent until the driver stops. NULL on a member. */
 struct mk_bond *mk_host_bond(const struct mk_host *h);
 
@@ -34,6 +36,10 @@ struct mk_bond *mk_host_bond(const struct mk_host *h);
  * A machine checks it with mk_verify_record() of crypto.h. */
 void mk_host_sign(struct mk_host *h, const char *tag, struct mk_bytes record,
                   struct mk_signature *ret);
+/** Cosigns a transparency log's checkpoint with the node's key (C2SP tlog-cosignature): the message
+ * is the lines "cosignature/v1" and "time <unix_s>", then body. */
+void mk_host_cosign(struct mk_host *h, uint64_t unix_s, struct mk_bytes body,
+                    struct mk_signature *ret);
 /** H(label || "|" || V || "|" || the key's seed || u8 n): the same after a restart or a lost disk,
  * and for every component of the node. Wipe it. */
 void mk_host_secret(const struct mk_host *h, const char *label, uint8_t n, uint8_t ret[32]);
@@ -76,6 +82,11 @@ struct mk_quoting {
  * never a stranger's choice: links are attested by quotes too. 0 and later cb; MK_ENOTSUP: this
  * node shows no quotes; MK_EFULL. */
 int mk_host_quote(struct mk_host *h, struct mk_quoting *q, const uint8_t data[64]);
+
+/* --- pages: for mk_driver_ops.page ------------------------------------------------------------ */
+
+/** Gives the page that is being made this media type (static), whatever its path ends with. */
+void mk_host_page_type(struct mk_host *h, const char *media_type);
 
 /* --- metrics: for mk_driver_ops.metrics ------------------------------------------------------- */
 

@@ -121,6 +121,16 @@ static int tool_agent(struct coa_tool *t, const char *file, struct agent **ret)
     return status;
 }
 
+static int tool_coalition(struct coa_tool *t, const char *file)
+{
+    struct agent *a = NULL;
+    int status = tool_agent(t, file, &a);
+
+    if (status == 0)
+        t->coalition = &a->file;
+    return status;
+}
+
 static int tool_bond(struct coa_tool *t, const char *file, const char *name, struct mk_bond **ret)
 {
     struct tool *tool = TOOL_OF(t);
@@ -176,9 +186,9 @@ static void tool_print(struct coa_tool *t, struct mk_bytes line)
 
 int service_tool_run(struct service_call *call)
 {
-    static const struct coa_tool_ops ops = {tool_word,    tool_read,  tool_write,
-                                            tool_key,     tool_loop,  tool_bond,
-                                            tool_left_ms, tool_print, tool_fail};
+    static const struct coa_tool_ops ops = {tool_word, tool_read,     tool_write,   tool_key,
+                                            tool_loop, tool_bond,     tool_left_ms, tool_print,
+                                            tool_fail, tool_coalition};
     struct tool tool = {.base = {.ops = &ops,
                                  .name = call->family,
                                  .json = call->json,

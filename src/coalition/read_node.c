@@ -207,6 +207,19 @@ static int node_share_coalition(struct reader *r, const struct coa_tree *root,
     return rv;
 }
 
+/* [anchor] stands for the settings of each Chronicle that has none of its own. */
+static void node_share_anchor(const struct coa_tree *root, struct coa_node_file *file)
+{
+    const struct coa_tree *anchor = coa_tree_key(root, MK_STR("anchor"));
+    struct coa_node_component *v = (struct coa_node_component *)file->components;
+
+    for (size_t i = 0; anchor != NULL && i < file->n_components; i++) {
+        if (mk_str_is(v[i].component, coa_module_name(COA_CHRONICLE)) && v[i].settings.p == NULL &&
+            v[i].settings_table == NULL)
+            v[i].settings_table = mk_arena_copy(&file->arena, anchor, sizeof *anchor);
+    }
+}
+
 int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_bytes bytes,
                         struct mk_fault *reterr)
 {
@@ -221,6 +234,8 @@ int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_b
         rv = coa_read_table(&r, &root, "the node file", FIELDS(node_fields), ret);
     if (rv == 0)
         rv = node_share_coalition(&r, &root, ret);
+    if (rv == 0)
+        node_share_anchor(&root, ret);
     coa_reader_done(&r, &ret->warnings, NULL);
     if (rv != 0)
         coa_node_file_done(ret);

@@ -43,6 +43,11 @@ int coa_tool_write(struct coa_tool *t, const char *path, bool secret, struct mk_
     return t->ops->write(t, path, secret, content);
 }
 
+int coa_tool_coalition(struct coa_tool *t, const char *file)
+{
+    return t->ops->coalition(t, file);
+}
+
 int coa_tool_key(struct coa_tool *t, unsigned i, const struct mk_key **ret)
 {
     const char *path = coa_tool_word(t, "--key", i);

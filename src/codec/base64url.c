@@ -1,9 +1,11 @@
-/* base64url.c - see the header.
+/* base64url.c - see the header, and mosaik/base64.h for the standard alphabet.
  *
  * Lenient decoders let one signature wear many texts; a token is then "another"
  * token to whoever compares or revokes by text. So each byte sequence has
  * exactly one accepted text here, and everything else is malformed. */
 #include "codec/base64url.h"
+
+#include <mosaik/base64.h>
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
@@ -22,7 +24,7 @@ void mk_base64url_put(struct mk_buf *out, struct mk_bytes in)
 }
 
 /* The value of one digit, or -1. */
-static int base64url_digit(char c)
+static int base64url_digit(char c, bool url)
 {
     if (c >= 'A' && c <= 'Z')
         return c - 'A';
@@ -30,12 +32,12 @@ static int base64url_digit(char c)
         return c - 'a' + 26;
     if (c >= '0' && c <= '9')
         return c - '0' + 52;
-    if (c == '-')
+    if (c == (url ? '-' : '+'))
         return 62;
-    return c == '_' ? 63 : -1;
+    return c == (url ? '_' : '/') ? 63 : -1;
 }
 
-int mk_base64url_get(struct mk_buf *out, struct mk_str text)
+static int base64url_decode(struct mk_buf *out, struct mk_str text, bool url)
 {
     size_t before = out->n;
     uint32_t bits = 0;
@@ -44,7 +46,7 @@ int mk_base64url_get(struct mk_buf *out, struct mk_str text)
     if (text.n % 4 == 1)
         return MK_EMALFORMED;
     for (size_t i = 0; i < text.n; i++) {
-        int digit = base64url_digit(text.p[i]);
+        int digit = base64url_digit(text.p[i], url);
 
         if (digit < 0) {
             out->n = before;
@@ -62,4 +64,33 @@ int mk_base64url_get(struct mk_buf *out, struct mk_str text)
         return MK_EMALFORMED;
     }
     return 0;
+}
+
+int mk_base64url_get(struct mk_buf *out, struct mk_str text)
+{
+    return base64url_decode(out, text, true);
+}
+
+void mk_base64_put(struct mk_buf *out, struct mk_bytes in)
+{
+    size_t start = out->n;
+
+    mk_base64url_put(out, in);
+    for (size_t i = start; i < out->n; i++) {
+        if (out->p[i] == '-')
+            out->p[i] = '+';
+        else if (out->p[i] == '_')
+            out->p[i] = '/';
+    }
+    while ((out->n - start) % 4 != 0)
+        mk_buf_put_u8(out, '=');
+}
+
+int mk_base64_get(struct mk_buf *out, struct mk_str text)
+{
+    if (text.n % 4 != 0)
+        return MK_EMALFORMED;
+    for (unsigned i = 0; i < 2 && text.n > 0 && text.p[text.n - 1] == '='; i++)
+        text.n--;
+    return base64url_decode(out, text, false);
 }

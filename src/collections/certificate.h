@@ -5,7 +5,7 @@
 #define COLLECTIONS_CERTIFICATE_H
 
 #include <mosaik/key.h>
-#include <mosaik/records.h>
+#include <mosaik/roster.h>
 
 #define MK_FUTURE_MS 5000u /* a head further in the reader's future is not fresh */
 
@@ -15,18 +15,10 @@ void mk_head_sign(const struct mk_key *key, const struct mk_head *head, struct m
 int mk_head_verify(const struct mk_head *head, const struct mk_peer *peer,
                    const struct mk_signature *sig);
 
-struct mk_id mk_roster_id(const struct mk_roster *r); /* H("roster|" || V || "|" || pc(r)) */
-bool mk_roster_has(const struct mk_roster *r, const struct mk_peer *p);
-size_t mk_roster_majority(const struct mk_roster *r);
-
 /** Distinct, sorted peers of the roster, at least a majority, all signatures good, deployment and
  * epoch those of the roster. MK_ESIGNATURE with what is wrong. */
 int mk_certificate_check(const struct mk_certificate *c, const struct mk_roster *roster,
                          struct mk_fault *reterr);
-
-/** A RosterChange from `old` to change->roster: epoch + 1, previous, majorities of both. */
-int mk_roster_change_check(const struct mk_roster_change *change, const struct mk_roster *old,
-                           struct mk_fault *reterr);
 
 /** What both majorities sign: "mosaik.roster.v1" || H(pc of the change with both lists empty). */
 void mk_roster_change_message(struct mk_buf *out, const struct mk_roster_change *change);

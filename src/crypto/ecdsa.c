@@ -7,11 +7,13 @@
  * failure to allocate inside OpenSSL counts as a bad signature: refusing is safe. */
 #include "crypto/ecdsa.h"
 
+#include <mosaik/spki.h>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/params.h>
+#include <openssl/x509.h>
 #include <string.h>
 
 static const struct {
@@ -113,6 +115,25 @@ out:
     EVP_MD_CTX_free(ctx);
     OPENSSL_free(der);
     EVP_PKEY_free(pkey);
+    ERR_clear_error();
+    return rv;
+}
+
+int mk_spki_ecdsa_verify(struct mk_bytes key, struct mk_bytes message, struct mk_bytes signature)
+{
+    const uint8_t *end = key.p;
+    EVP_PKEY *parsed = d2i_PUBKEY(NULL, &end, (long)key.n);
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    int rv = 0;
+
+    if (parsed == NULL || end != key.p + key.n || !EVP_PKEY_is_a(parsed, "EC"))
+        rv = MK_EINVALID;
+    else if (context == NULL ||
+             EVP_DigestVerifyInit(context, NULL, EVP_sha256(), NULL, parsed) != 1 ||
+             EVP_DigestVerify(context, signature.p, signature.n, message.p, message.n) != 1)
+        rv = MK_ESIGNATURE;
+    EVP_MD_CTX_free(context);
+    EVP_PKEY_free(parsed);
     ERR_clear_error();
     return rv;
 }

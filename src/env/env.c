@@ -10,6 +10,7 @@
 #include "env/env_ops.h"
 
 #include "base/assert.h"
+#include <mosaik/files.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -125,6 +126,38 @@ int mk_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uin
                  size_t max, struct mk_buf *out, struct mk_fault *reterr)
 {
     return e->ops->tsm_quote(e, dir, entry, data, max, out, reterr);
+}
+
+/* --- whole files ------------------------------------------------------------ */
+
+const char *mk_files_join(struct mk_arena *a, const char *folder, struct mk_str path)
+{
+    struct mk_buf b = {0};
+    const char *joined;
+
+    if (folder != NULL && (path.n == 0 || path.p[0] != '/'))
+        mk_buf_printf(&b, "%s/", folder);
+    mk_buf_put(&b, path.p, path.n);
+    joined = mk_arena_str(a, (struct mk_str){(const char *)b.p, b.n}).p;
+    mk_buf_done(&b);
+    return joined;
+}
+
+int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
+                  size_t max, struct mk_fault *reterr)
+{
+    return e->ops->files->read(e, out, path, flags, max, reterr);
+}
+
+int mk_files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
+                   struct mk_fault *reterr)
+{
+    return e->ops->files->write(e, path, flags, content, reterr);
+}
+
+void mk_files_remove(struct mk_env *e, const char *path, unsigned flags)
+{
+    e->ops->files->remove(e, path, flags);
 }
 
 /* --- disk ------------------------------------------------------------------- */

@@ -29,6 +29,15 @@ void mk_child_ended(struct mk_child *c, int status);
 int mk_input_command_open(struct mk_env *e, struct mk_input *in, const struct mk_input_spec *spec,
                           struct mk_fault *reterr);
 
+/** The calls of mosaik/files.h. */
+struct mk_files_ops {
+    int (*read)(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags, size_t max,
+                struct mk_fault *reterr);
+    int (*write)(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
+                 struct mk_fault *reterr);
+    void (*remove)(struct mk_env *e, const char *path, unsigned flags);
+};
+
 struct mk_env_ops {
     uint64_t (*now)(struct mk_env *e);
     uint64_t (*clock)(struct mk_env *e); /* NULL: as now */
@@ -48,6 +57,7 @@ struct mk_env_ops {
     void (*cast_send)(struct mk_cast *c, struct mk_bytes datagram);
     void (*cast_close)(struct mk_cast *c);
 
+    const struct mk_files_ops *files;
     int (*file_open)(struct mk_env *e, struct mk_file **ret, const char *path,
                      enum mk_open_mode mode);
     void (*file_close)(struct mk_file *f);

@@ -38,6 +38,15 @@ const struct mk_roster *mk_host_roster(const struct mk_host *h)
     return b->bound ? mk_reader_roster(b->memory, mk_reader_epoch(b->memory)) : &h->roster;
 }
 
+const struct mk_roster_change *mk_host_roster_change(const struct mk_host *h, uint64_t epoch)
+{
+    const struct mk_bond *b = mk_host_bond(h);
+
+    if (b == NULL)
+        return mk_group_change(h->group, epoch);
+    return b->bound ? mk_reader_change(b->memory, epoch) : NULL;
+}
+
 /* --- the node's key --------------------------------------------------------------------------- */
 
 static bool driver_tag_begins(const char *tag, const char *beginning)
@@ -82,6 +91,17 @@ void mk_host_sign(struct mk_host *h, const char *tag, struct mk_bytes record,
     mk_buf_put_str(&message, tag);
     mk_buf_put(&message, h->deployment.b, sizeof h->deployment.b);
     mk_buf_put(&message, record.p, record.n);
+    mk_sign(&h->of->network->key, mk_buf_bytes(&message), ret);
+    mk_buf_done(&message);
+}
+
+void mk_host_cosign(struct mk_host *h, uint64_t unix_s, struct mk_bytes body,
+                    struct mk_signature *ret)
+{
+    struct mk_buf message = {0};
+
+    mk_buf_printf(&message, "cosignature/v1\ntime %llu\n", (unsigned long long)unix_s);
+    mk_buf_put(&message, body.p, body.n);
     mk_sign(&h->of->network->key, mk_buf_bytes(&message), ret);
     mk_buf_done(&message);
 }

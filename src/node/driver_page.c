@@ -56,9 +56,15 @@ const char *mk_drivers_page(struct mk_node *n, struct mk_str target, struct mk_b
 
         if (h->driver->ops->page == NULL || !page_belongs(h, &path))
             continue;
+        h->page_type = page_media_type(path);
         if (h->driver->ops->page(h->driver, path, ret))
-            return page_media_type(path);
+            return h->page_type;
         mk_buf_clear(ret);
     }
     return NULL;
+}
+
+void mk_host_page_type(struct mk_host *h, const char *media_type)
+{
+    h->page_type = media_type;
 }

@@ -39,6 +39,7 @@ struct mk_host {
     /* While it has a driver (driver.c). */
     struct mk_list driven; /* of of->driven */
     const char *type, *const *signs;
+    const char *page_type; /* of the page that its driver is making */
     struct mk_notes *notes;
     struct mk_witness_watch evidence;
     struct mk_task notice;

@@ -383,6 +383,7 @@ static const struct mk_env_ops mk_uv_ops = {
     .cast_open = mk_uv_cast_open,
     .cast_send = mk_uv_cast_send,
     .cast_close = mk_uv_cast_close,
+    .files = &mk_uv_files,
     .file_open = mk_uv_file_open,
     .file_close = mk_uv_file_close,
     .file_size = mk_uv_file_size,

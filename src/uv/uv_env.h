@@ -201,6 +201,7 @@ int mk_uv_disk_dir_sync(struct mk_env *e, const char *path);
 int mk_uv_disk_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                         void *arg);
 int mk_uv_disk_dir_lock(struct mk_env *e);
+extern const struct mk_files_ops mk_uv_files;
 void mk_uv_disk_write_sync(struct mk_file *f, struct mk_write_sync *w);
 
 /* --- lines: uv_input.c --------------------------------------------------------------- */

@@ -6,6 +6,8 @@
  * late, as timers do. */
 #include "world_int.h"
 
+#include <string.h>
+
 #define TIMER_LATE_MAX (100 * 1000ull) /* ns */
 #define WORK_MIN_US 20u
 #define WORK_MEAN_US 500u
@@ -207,6 +209,56 @@ static int sim_tsm_quote(struct mk_env *e, const char *dir, const char *entry,
     return mk_fault(reterr, MK_ENOTFOUND, "%s: the simulated world has no TDX", dir);
 }
 
+/* --- whole files: absolute or not, they are on the node's one disk ------------------------ */
+
+static const char *sim_files_local(const char *path)
+{
+    return path + strspn(path, "./");
+}
+
+static int sim_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
+                          size_t max, struct mk_fault *reterr)
+{
+    int rv = mk_file_load(e, sim_files_local(path), max, out);
+
+    (void)flags;
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", path, mk_strerror(rv));
+}
+
+static int sim_files_make_folders(struct mk_env *e, const char *path)
+{
+    char folder[MK_PATH_MAX], above[MK_PATH_MAX];
+    int rv;
+
+    mk_path_parent(folder, path);
+    if (folder[0] == '\0')
+        return 0;
+    mk_path_parent(above, folder);
+    rv = sim_files_make_folders(e, folder);
+    if (rv == 0)
+        rv = mk_mkdir(e, folder);
+    return rv != 0 ? rv : mk_dir_sync(e, above);
+}
+
+static int sim_files_write(struct mk_env *e, const char *path, unsigned flags,
+                           struct mk_bytes content, struct mk_fault *reterr)
+{
+    int rv = sim_files_make_folders(e, sim_files_local(path));
+
+    (void)flags;
+    if (rv == 0)
+        rv = mk_file_store(e, sim_files_local(path), content);
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", path, mk_strerror(rv));
+}
+
+static void sim_files_remove(struct mk_env *e, const char *path, unsigned flags)
+{
+    (void)flags;
+    mk_unlink(e, sim_files_local(path));
+}
+
+static const struct mk_files_ops sim_files = {sim_files_read, sim_files_write, sim_files_remove};
+
 /* --- a life ------------------------------------------------------------------------------- */
 
 static const struct mk_env_ops sim_ops = {
@@ -222,6 +274,7 @@ static const struct mk_env_ops sim_ops = {
     .cast_open = sim_cast_open,
     .cast_send = sim_cast_send,
     .cast_close = sim_cast_close,
+    .files = &sim_files,
     .file_open = sim_file_open,
     .file_close = sim_file_close,
     .file_size = sim_file_size,

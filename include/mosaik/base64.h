@@ -1,0 +1,21 @@
+/* base64.h - standard base64 with padding (RFC 4648 section 4). */
+#ifndef MOSAIK_BASE64_H
+#define MOSAIK_BASE64_H
+
+#include <mosaik/bytes.h>
+#include <mosaik/error.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** Appends the text, without line breaks or a terminator. */
+void mk_base64_put(struct mk_buf *out, struct mk_bytes in);
+/** Appends the bytes, or nothing: MK_EMALFORMED unless mk_base64_put() would give this text. */
+int mk_base64_get(struct mk_buf *out, struct mk_str text);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* MOSAIK_BASE64_H */

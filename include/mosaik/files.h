@@ -1,0 +1,41 @@
+/* files.h - whole files for drivers and commands: a key that the settings name, an archive.
+ *
+ * The calls block. They touch nothing but their arguments, so a driver makes them when it starts or
+ * from the run of a mk_work (world.h). In the simulated world every path is on the node's disk. */
+#ifndef MOSAIK_FILES_H
+#define MOSAIK_FILES_H
+
+#include <mosaik/bytes.h>
+#include <mosaik/error.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct mk_env;
+
+/** A relative path begins in the loop's directory instead of the working directory. */
+#define MK_FILES_OWN 1u
+/** The file is written with mode 0600, and is not read if others may read it. */
+#define MK_FILES_SECRET 2u
+
+/** path as seen from folder, unless it is absolute or folder is NULL. Lent from a. */
+const char *mk_files_join(struct mk_arena *a, const char *folder, struct mk_str path);
+
+/** Appends a regular file to out, which grows once, so wiping it leaves no copy of a secret.
+ * MK_ENOTFOUND; MK_ELIMIT: it has more than max bytes; MK_EINVALID: it is no regular file, or a
+ * secret that others may read; MK_EIO. reterr names the path. */
+int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
+                  size_t max, struct mk_fault *reterr);
+/** Replaces a file durably, whole or not at all, and makes the folders above it. MK_EINVALID:
+ * something else than a regular file is there; MK_ENOSPACE, MK_EIO. */
+int mk_files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
+                   struct mk_fault *reterr);
+/** Removes a file or an empty folder if it can. A crash may bring it back. */
+void mk_files_remove(struct mk_env *e, const char *path, unsigned flags);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* MOSAIK_FILES_H */
