@@ -141,8 +141,9 @@ enum mk_cure {
 
 /** Zero in a field means its default. Defaults: pre-vote on; a silent leader is
  * replaced after 1 to 1.33 election timeouts (the first of the followers' timers, see
- * election.c), so 300-400 ms; a broken link ends the wait at once. Heartbeats of
- * 100 ms keep an idle leader with two followers near 0.1 % of a core. */
+ * election.c), so 300-400 ms, or after two heartbeats under steady writes; a broken link ends the
+ * wait at once. Heartbeats of 100 ms keep an idle leader with two followers near 0.1 % of a core.
+ */
 struct mk_consensus_options {
     uint64_t id; /* ours; not 0 */
     uint64_t seed;

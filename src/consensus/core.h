@@ -85,12 +85,13 @@ struct mk_consensus {
     struct mk_consensus_short shortened; /* id 0: nobody's log is */
 
     /* election.c */
-    uint64_t now;        /* the owner's clock, never going back */
-    int64_t ahead;       /* the core's clock is this much further, or behind (quiet.c) */
-    uint64_t heard;      /* when the leader of this term last spoke; owner's clock */
-    uint64_t hint_at;    /* stop waiting for a leader then; 0: no hint */
-    unsigned hint_tries; /* since a leader was last heard */
-    bool leader_lost;    /* the link to the known leader broke */
+    uint64_t now;          /* the owner's clock, never going back */
+    int64_t ahead;         /* the core's clock is this much further, or behind (quiet.c) */
+    uint64_t heard;        /* when the leader of this term last spoke; owner's clock */
+    uint64_t stream_began; /* since when it has spoken without a pause */
+    uint64_t hint_at;      /* stop waiting for a leader then; 0: no hint */
+    unsigned hint_tries;   /* since a leader was last heard */
+    bool leader_lost;      /* the link to the known leader broke, or its stream did */
     struct mk_core_peer peers[2 * MK_CONSENSUS_SERVERS_MAX];
     unsigned n_peers;
 

@@ -1,8 +1,8 @@
 /* election.c - when to stop waiting for a leader.
  *
  * Raft's followers wait 1 to 2 election timeouts, drawn at random, and refuse every
- * vote while they know a leader; so left alone, the later of two timers decides. Two
- * things end the wait earlier, both without risk: pre-vote asks a majority first, and
+ * vote while they know a leader; so left alone, the later of two timers decides. Three
+ * things end the wait earlier, all without risk: pre-vote asks a majority first, and
  * safety never rests on time.
  *
  *   silence  a follower that has not heard its leader for one whole election timeout
@@ -12,6 +12,8 @@
  *            nobody leads and links to a majority have come up. The core's clock is
  *            put ahead to the end of its timer. All followers get the hint together,
  *            so they take turns: RANK_MS apart, in an order that changes with the term.
+ *   streams  a leader that has sent without a pause for an election timeout, and then misses
+ *            two heartbeats, counts as a broken link: writers are waiting for it.
  *
  * The core sees now + ahead (quiet.c: or stands still); its time never goes back, and a
  * deadline of the core's is now's by subtracting.
@@ -80,10 +82,27 @@ static void election_hint_arm(struct mk_consensus *c, unsigned wait_ms)
 
 void mk_core_heard_leader(struct mk_consensus *c)
 {
+    if (c->now > c->heard + c->o.heartbeat_ms / 4)
+        c->stream_began = c->now;
     c->heard = c->now;
     c->hint_at = 0;
     c->hint_tries = 0;
     c->leader_lost = false;
+}
+
+/* When a leader that was sending a steady stream counts as lost, or UINT64_MAX. */
+static uint64_t election_stream_deadline(const struct mk_consensus *c)
+{
+    if (c->role != MK_ROLE_FOLLOWER || c->leader == 0 || c->leader_lost ||
+        c->heard < c->stream_began + c->o.election_ms)
+        return UINT64_MAX;
+    return c->heard + 2 * c->o.heartbeat_ms;
+}
+
+static void election_lose_leader(struct mk_consensus *c)
+{
+    c->leader_lost = true;
+    election_hint_arm(c, FIRST_MS);
 }
 
 bool mk_core_leader_is_lost(const struct mk_consensus *c)
@@ -121,10 +140,8 @@ void mk_consensus_link(struct mk_consensus *c, uint64_t id, bool up, uint64_t no
         mk_core_wake(c, /* tell_leader= */ false);
     p->up = up;
     mk_core_flow_link(c, id);
-    if (!up && c->role == MK_ROLE_FOLLOWER && id == c->leader) {
-        c->leader_lost = true;
-        election_hint_arm(c, FIRST_MS);
-    }
+    if (!up && c->role == MK_ROLE_FOLLOWER && id == c->leader)
+        election_lose_leader(c);
     if (up && c->role != MK_ROLE_LEADER && c->leader == 0 && election_majority_linked(c))
         election_hint_arm(c, FIRST_MS);
 }
@@ -171,6 +188,8 @@ int mk_consensus_timeout(struct mk_consensus *c, uint64_t now_ms)
         return rv;
     if (c->quiet || (mk_core_promised(c) && c->role != MK_ROLE_LEADER))
         return 0;
+    if (c->now >= election_stream_deadline(c))
+        election_lose_leader(c);
     if (c->hint_at != 0 && c->now >= c->hint_at)
         rv = election_hint_fire(c);
     if (rv == 0 && mk_core_time(c) >= raft_timeout(&c->raft))
@@ -188,6 +207,8 @@ uint64_t mk_core_deadline(const struct mk_consensus *c)
 
     if (c->quiet)
         return UINT64_MAX;
+    if (election_stream_deadline(c) < at)
+        at = election_stream_deadline(c);
     if (c->hint_at != 0 && c->hint_at < at)
         at = c->hint_at;
     if (c->role != MK_ROLE_LEADER && mk_core_promised(c) && at < c->promised_until)

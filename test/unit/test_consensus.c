@@ -44,10 +44,16 @@ static int u64_cmp(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
+static void write_steadily(struct world *w, uint64_t ms)
+{
+    for (uint64_t end = w->now + ms; w->now < end; world_run(w, 5))
+        assert_int_equal(world_submit(w, world_leader(w), 16), 0);
+}
+
 #define ROUNDS 41
 
 /* Milliseconds without a leader that commits, in order. */
-static void failovers(uint64_t out[ROUNDS], bool crash)
+static void failovers(uint64_t out[ROUNDS], bool crash, uint64_t writes_ms)
 {
     for (uint64_t seed = 0; seed < ROUNDS; seed++) {
         struct world *w = three(seed, crash);
@@ -55,6 +61,7 @@ static void failovers(uint64_t out[ROUNDS], bool crash)
         uint64_t start;
 
         world_run(w, 100 + world_random(w, 100));
+        write_steadily(w, writes_ms);
         start = w->now;
         if (crash)
             world_crash(w, (unsigned)l->id);
@@ -74,7 +81,7 @@ static void a_killed_leader_is_replaced_at_once(void **state)
     uint64_t ms[ROUNDS];
 
     (void)state;
-    failovers(ms, true);
+    failovers(ms, true, 0);
     print_message("# killed: median %d ms, worst %d ms\n", (int)ms[ROUNDS / 2],
                   (int)ms[ROUNDS - 1]);
     assert_true(ms[ROUNDS / 2] < 60);
@@ -86,11 +93,40 @@ static void a_silent_leader_is_replaced_after_one_timer(void **state)
     uint64_t ms[ROUNDS];
 
     (void)state;
-    failovers(ms, false);
+    failovers(ms, false, 0);
     print_message("# silent: median %d ms, worst %d ms\n", (int)ms[ROUNDS / 2],
                   (int)ms[ROUNDS - 1]);
     assert_true(ms[ROUNDS / 2] < 450);
     assert_true(ms[ROUNDS - 1] < 900);
+}
+
+static void a_busy_leader_is_replaced_after_two_heartbeats(void **state)
+{
+    uint64_t ms[ROUNDS];
+
+    (void)state;
+    failovers(ms, false, 400);
+    assert_in_range(ms[0], 195, 250);
+    assert_in_range(ms[ROUNDS / 2], 195, 250);
+}
+
+static void a_leader_stays_when_writes_end_or_one_follower_is_cut_off(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < ROUNDS; seed++) {
+        struct world *w = three(seed, false);
+        struct world_node *l = world_leader(w);
+        uint64_t term = mk_consensus_term(l->c);
+
+        write_steadily(w, 400 + world_random(w, 100));
+        world_isolate(w, (unsigned)l->id % 3 + 1, seed % 2 == 0);
+        world_run(w, 200 + world_random(w, 100));
+        world_heal(w);
+        world_run(w, 1000);
+        assert_ptr_equal(world_leader(w), l);
+        assert_int_equal(mk_consensus_term(l->c), term);
+        done(w);
+    }
 }
 
 static void idle_members_wake_rarely(void **state)
@@ -491,6 +527,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_killed_leader_is_replaced_at_once),
         cmocka_unit_test(a_silent_leader_is_replaced_after_one_timer),
+        cmocka_unit_test(a_busy_leader_is_replaced_after_two_heartbeats),
+        cmocka_unit_test(a_leader_stays_when_writes_end_or_one_follower_is_cut_off),
         cmocka_unit_test(idle_members_wake_rarely),
         cmocka_unit_test(an_isolated_follower_disturbs_nobody),
         cmocka_unit_test(a_wrong_hint_costs_nothing),
