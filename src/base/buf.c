@@ -37,7 +37,8 @@ uint8_t *mk_buf_grow(struct mk_buf *b, size_t n)
 {
     uint8_t *p;
 
-    mk_buf_reserve(b, n > 0 ? n : 1);
+    if (b->cap - b->n <= n)
+        mk_buf_reserve(b, n > 0 ? n : 1);
     p = b->p + b->n;
     b->n += n;
     return p;

@@ -50,6 +50,10 @@ static int decode_varint(struct input *in, unsigned bits, mk_u128_d *ret)
 {
     mk_u128_d v = 0;
 
+    if (in->n > 0 && *in->p < 0x80) { /* most lengths and tags */
+        *ret = *decode_take(in, 1);
+        return 0;
+    }
     for (unsigned shift = 0; shift < bits; shift += 7) {
         const uint8_t *byte = decode_take(in, 1);
 

@@ -272,6 +272,13 @@ static int tls_step(struct mk_chan *c)
     return 0;
 }
 
+/* SSL_get_error() needs an empty error queue. Clearing one costs far more than looking at it. */
+static void tls_clear_errors(void)
+{
+    if (ERR_peek_error() != 0)
+        ERR_clear_error();
+}
+
 static int tls_read(struct mk_chan *c, uint8_t *out, size_t cap, size_t *ret_n)
 {
     struct tls_chan *t = mk_container_of(c, struct tls_chan, chan);
@@ -280,7 +287,7 @@ static int tls_read(struct mk_chan *c, uint8_t *out, size_t cap, size_t *ret_n)
     *ret_n = 0;
     if (c->in_n == 0 && !SSL_has_pending(t->ssl))
         return 0; /* as it would answer, at some cost */
-    ERR_clear_error();
+    tls_clear_errors();
     n = SSL_read(t->ssl, out, cap < INT_MAX ? (int)cap : INT_MAX);
     if (n > 0) {
         *ret_n = (size_t)n;
@@ -306,7 +313,7 @@ static int tls_write(struct mk_chan *c, const uint8_t *p, size_t n)
     /* OpenSSL refuses while it has read half of a handshake message; the next write asks again. */
     if (t->sent >= MK_TLS_KEY_BYTES && SSL_key_update(t->ssl, SSL_KEY_UPDATE_NOT_REQUESTED) == 1)
         t->sent = 0;
-    ERR_clear_error();
+    tls_clear_errors();
     if (SSL_write_ex(t->ssl, p, n, &done) != 1)
         return tls_fail(t);
     MK_ASSERT(done == n); /* the BIO takes everything */

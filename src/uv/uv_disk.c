@@ -149,10 +149,15 @@ int mk_uv_file_read(struct mk_file *f, void *out, size_t n, uint64_t off, size_t
     return 0;
 }
 
+/* Linux sizes a folio of the page cache by the write that creates it, and each later write or sync
+ * walks all blocks of its folio. A log that was zeroed in large writes would pay for that with
+ * every small append. */
+#define WRITE_BYTES_MAX (64u << 10)
+
 static int disk_fd_write(int fd, const uint8_t *p, size_t n, uint64_t off)
 {
     while (n > 0) {
-        ssize_t put = pwrite(fd, p, n, (off_t)off);
+        ssize_t put = pwrite(fd, p, n < WRITE_BYTES_MAX ? n : WRITE_BYTES_MAX, (off_t)off);
 
         if (put < 0 && errno == EINTR)
             continue;
