@@ -14,7 +14,6 @@ PREFIX ?= /usr/local
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition src/ffi/libmosaik_ffi.so
-JUDGE = test/vectors/vectors
 
 .PHONY: all setup build install package demo test nightly soak bench check format clean help
 
@@ -48,15 +47,12 @@ demo:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
 	@tools/demo $(BUILD)
 
-# Under ASan and UBSan (build-asan), and the heavy tests without them (build-heavy): docs/testing.md.
-# The judge for vectors is then in build/ too: where that is not configured, as a link.
+# STAGES="quick heavy sanitized" is what CI runs: docs/testing.md.
 test:
 	@tools/setup test
 	@tools/blst try
 	@tools/npm try
-	@if [ -f build/build.ninja ]; then tools/build build -j $(JOBS) $(JUDGE); \
-	    else mkdir -p build/$(dir $(JUDGE)) && ln -sf ../../../build-asan/$(JUDGE) build/$(JUDGE); fi
-	@tools/run-tests
+	@tools/run-tests $(STAGES)
 
 # The long variants: a night on two cores. docs/testing.md lists the stages and their variables.
 nightly:
@@ -64,7 +60,7 @@ nightly:
 	@tools/blst try
 	@tools/npm try
 	@SIM_SEEDS=$${SIM_SEEDS:-1000} TXN_SEEDS=$${TXN_SEEDS:-200} LIVE_KILLS=$${LIVE_KILLS:-20} LEASE_ROUNDS=$${LEASE_ROUNDS:-30} \
-	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long asan tsan valgrind swarm soak writes package fuzz
+	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long plain asan tsan valgrind swarm soak writes package fuzz
 
 # Forty minutes (SOAK_MINUTES=...) of five members, and a million writes: docs/testing.md.
 soak:
@@ -89,7 +85,7 @@ format:
 	@tools/check-format --write
 
 clean:
-	rm -rf build build-asan build-heavy build-tsan build-fuzz build-release dist
+	rm -rf build build-asan build-tsan build-fuzz build-release dist
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile

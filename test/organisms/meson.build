@@ -34,7 +34,7 @@ if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc
   foreach name, script : organisms_live + organisms_long
     test('live_' + name, python, args: [apart, script, coalition_exe], depends: [mosaik_ffi],
          env: organisms_env + python_env + [organisms_path], protocol: 'tap',
-         suite: name in organisms_long ? ['live', 'nightly'] : 'live', timeout: 600)
+         suite: name in organisms_long ? ['live', 'nightly'] : ['live', 'services'], timeout: 600)
   endforeach
 endif
 foreach name, args : {
