@@ -134,6 +134,8 @@ static void status_print_component(const json_t *c)
     status_print_driver(json_object_get(c, "driver"));
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
+    if (json_is_string(json_object_get(c, "warning")))
+        printf("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
     status_print_damage(c);
     status_print_bonds(c);
 }

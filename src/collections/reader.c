@@ -363,7 +363,9 @@ int mk_reader_fresh(const struct mk_certificate *c, uint64_t now_ms, uint64_t ma
     uint64_t time_ms = c->head.time_ms;
 
     if (time_ms > now_ms && time_ms - now_ms > MK_FUTURE_MS)
-        return mk_fault(reterr, MK_ESTALE, "the head is %llu ms in this reader's future",
+        return mk_fault(reterr, MK_ESTALE,
+                        "the head is %llu ms in this reader's future: this clock is slow, or the "
+                        "committee's clocks are or were fast",
                         (unsigned long long)(time_ms - now_ms));
     if (time_ms < now_ms && now_ms - time_ms > max_age_ms)
         return mk_fault(reterr, MK_ESTALE, "the head is %llu ms old, %llu are allowed",

@@ -68,6 +68,15 @@ static bool snapshot_covered(const struct mk_consensus *c, const struct mk_snaps
     return s->index <= c->snap.index || mk_log_term(&c->log, s->index) >= s->term;
 }
 
+/* It ends at an entry that is committed here under another term. */
+static bool snapshot_contradicts(const struct mk_consensus *c, const struct mk_snapshot_meta *s)
+{
+    uint64_t term = s->index == c->snap.index ? c->snap.term : mk_log_term(&c->log, s->index);
+
+    return (s->index <= c->commit || s->index <= c->committed_before) && term != 0 &&
+           term != s->term;
+}
+
 static int snapshot_feed_install(struct mk_consensus *c, uint64_t from, uint64_t term,
                                  const struct mk_snapshot_meta *s)
 {
@@ -129,6 +138,10 @@ int mk_core_offered(struct mk_consensus *c, const struct mk_message *m)
         return 0;
     if (m->term < c->term)
         return snapshot_refuse(c, m->peer, s);
+    if (snapshot_contradicts(c, s)) {
+        c->diverged = s->index;
+        return MK_EPROTOCOL;
+    }
     if (snapshot_covered(c, s))
         return snapshot_feed_install(c, m->peer, m->term, s); /* answered, not installed */
     if (c->installing)

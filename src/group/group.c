@@ -141,7 +141,9 @@ static void group_link_refused(struct mk_net_watch *w, const struct mk_peer *pee
     struct mk_group *g = mk_container_of(w, struct mk_group, net_watch);
     struct mk_member *m = mk_member_of_peer(g, peer);
 
-    if (m != NULL && !m->up)
+    if (m != NULL && close == MK_CLOSE_KEY_IN_USE)
+        mk_warning_copied_key(m, detail);
+    else if (m != NULL && !m->up)
         mk_member_estranged(m, close, detail);
 }
 

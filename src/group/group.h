@@ -124,6 +124,12 @@ void mk_group_serve_stats(const struct mk_group *g, struct mk_serve_stats *ret);
 bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_peer,
                      bool *ret_linked, uint64_t *ret_match, char ret_detail[MK_REASON_MAX]);
 
+/** The most urgent thing that the operator must put right; false: there is none. */
+bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX]);
+/** The same for a log: the event's name; NULL if there is none, or it was given in the last ten
+ * minutes. */
+const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX]);
+
 struct mk_group_link {
     struct mk_peer peer;
     bool up;
@@ -248,6 +254,8 @@ struct mk_slewed {
     uint64_t base_ms, mono_ns; /* both clocks at the start */
     uint64_t slew_ns;          /* when it was last slewed */
     int64_t offset_ms;         /* by how much, in all */
+    uint64_t step_ns;          /* a forward step is taken then, if it lasts; 0: there is none */
+    bool confirmed;            /* no step is taken any more */
 };
 void mk_slewed_start(struct mk_slewed *c, struct mk_env *e);
 uint64_t mk_slewed_now_ms(struct mk_slewed *c, struct mk_env *e);

@@ -82,6 +82,7 @@ struct mk_member {
     uint64_t retry_ns;
     uint32_t retry_ms;   /* doubles up to MK_REFUSED_RETRY_MS */
     uint64_t advance_ns; /* when its last Advance came */
+    uint64_t seen_ms;    /* the reading in its last Advance that was applied */
     unsigned clause;
     char detail[MK_REASON_MAX];
     struct mk_list waiters;   /* answers owed to it */
@@ -437,6 +438,10 @@ uint64_t mk_rollback_open(struct mk_group *g); /* the commit index that is store
 void mk_rollback_writing(struct mk_group *g);  /* entries are about to be stored */
 void mk_rollback_check(struct mk_group *g,
                        const struct mk_member *from); /* after its raft message */
+/** A snapshot was fetched from that Raft id. true: it is of another history, and the member stops.
+ */
+bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t index,
+                                  const struct mk_surfaces *s);
 void mk_rollback_close(struct mk_group *g);
 /* snap_take.c */
 void mk_snap_turn(struct mk_group *g);                  /* takes one when it is time */
@@ -466,6 +471,10 @@ void mk_snap_stalled(struct mk_group *g); /* part of the turn */
 uint64_t mk_snap_deadline(const struct mk_group *g);
 int mk_snap_recover(struct mk_group *g, const struct mk_snapshot_meta *meta,
                     struct mk_fault *reterr);
+
+/* warning.c */
+/** Two processes use that member's key, or it says so of ours. May drop its conversation. */
+void mk_warning_copied_key(struct mk_member *m, const char *detail);
 
 /* operate.c */
 void mk_operate_turn(struct mk_group *g); /* a leader whose disk hangs hands over */

@@ -31,7 +31,7 @@
 
 void mk_group_damaged(struct mk_group *g, const char *what)
 {
-    snprintf(g->mend.damage, sizeof g->mend.damage, "%s", what);
+    snprintf(g->mend.damage, sizeof g->mend.damage, "%.*s", (int)sizeof g->mend.damage - 1, what);
     g->mend.n_damages++;
     mk_group_changed(g);
 }

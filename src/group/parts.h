@@ -259,6 +259,14 @@ struct mk_rollback_part {
     struct mk_store_wait wait;
 };
 
+/** What the operator is warned of. */
+struct mk_warning_part {
+    char key[MK_REASON_MAX]; /* which key two processes use, and where */
+    uint64_t key_until_ns;
+    unsigned told; /* the kind that was last given out as news */
+    uint64_t told_ns;
+};
+
 /** Tracing of writes. */
 struct mk_trace_part {
     struct mk_tracing *active; /* NULL: nobody asked */
@@ -329,6 +337,7 @@ struct mk_group {
     struct mk_snap_fetch_part snap_fetch;
     struct mk_mend_part mend;
     struct mk_rollback_part rollback;
+    struct mk_warning_part warning;
     struct mk_trace_part trace;
     struct mk_course_part course;
 };

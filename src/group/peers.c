@@ -326,6 +326,8 @@ static void peers_on_closed(struct mk_conv *c, unsigned close, const char *detai
     if (close == MK_CLOSE_FORGOT && detail != NULL)
         mk_mend_forgot(m, detail);
     peers_member_down(m);
+    if (close == MK_CLOSE_KEY_IN_USE && detail != NULL)
+        mk_warning_copied_key(m, detail);
 }
 
 static const struct mk_conv_cbs conv_cbs = {

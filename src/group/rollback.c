@@ -7,12 +7,49 @@
  *
  * Raft does not store the commit index, so it is stored here, without a sync on the path of a
  * write: along with other entries at most once a second, when the group falls quiet, and when the
- * node stops. A leader that sends a snapshot in the place of the entries is not noticed. */
+ * node stops.
+ *
+ * A snapshot has no entries to compare, but its surfaces must continue the last commits that were
+ * applied here. Those are stored too, since a member that restarts applies nothing until it follows
+ * a leader. The check is blind where a snapshot's retained history does not reach back that far. */
 #include "group/group_int.h"
 
 #include <stdio.h>
 
-#define FACT_COMMITTED "committed" /* u64le: the stored log is committed at least up to here */
+/* u64le: the stored log is committed at least up to here. The tips follow, unless an earlier build
+ * wrote it. */
+#define FACT_COMMITTED "committed"
+
+/* Tips: the applied index, then index and hash of each surface's last commit. */
+static void rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
+{
+    const struct mk_surfaces *s = mk_state_surfaces(g->st);
+
+    mk_buf_put_u64le(out, mk_state_index(g->st));
+    for (unsigned i = 0; i < s->n; i++) {
+        mk_buf_put_u64le(out, s->v[i].index);
+        mk_buf_put(out, s->v[i].commit.b, sizeof s->v[i].commit.b);
+    }
+}
+
+/* The applied index of the tips, if the snapshot of entry `at` lacks one of them; otherwise 0. */
+static uint64_t rollback_lost_tip(struct mk_reader tips, const struct mk_surfaces *s, uint64_t at)
+{
+    uint64_t applied = mk_read_u64le(&tips);
+
+    for (unsigned i = 0; i < s->n && applied <= at; i++) {
+        struct mk_id theirs;
+        uint64_t index = mk_read_u64le(&tips);
+        struct mk_bytes ours = mk_read_bytes(&tips, sizeof theirs.b);
+
+        if (tips.failed)
+            break;
+        if (index > s->v[i].index || (mk_surface_hash_at(&s->v[i], index, &theirs) == 0 &&
+                                      !mk_bytes_eq(ours, MK_BYTES(theirs.b, sizeof theirs.b))))
+            return applied;
+    }
+    return 0;
+}
 
 uint64_t mk_rollback_open(struct mk_group *g)
 {
@@ -37,6 +74,7 @@ uint64_t mk_group_store_commit(struct mk_group *g)
         g->rollback.stored = index;
         g->rollback.stored_ns = mk_now(g->env);
         mk_buf_put_u64le(&b, index);
+        rollback_put_tips(g, &b);
         mk_store_put(g->disk, &g->rollback.lsn, FACT_COMMITTED, mk_buf_bytes(&b));
         mk_buf_done(&b);
     }
@@ -62,15 +100,41 @@ static void rollback_stop(struct mk_store_wait *w, int status)
     mk_group_fail(g, MK_ECONFLICT, why);
 }
 
-void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
+static void rollback_refuse(struct mk_group *g, const struct mk_member *from, uint64_t entry)
 {
-    g->rollback.entry = mk_consensus_diverged(g->drive.raft);
-    if (g->rollback.entry == 0)
+    if (entry == 0 || g->rollback.entry != 0)
         return;
-    g->rollback.leader = from->peer;
+    g->rollback.entry = entry;
+    if (from != NULL)
+        g->rollback.leader = from->peer;
     /* The commit index goes to disk first, so that the next start refuses that leader too. */
     g->rollback.wait.cb = rollback_stop;
     mk_store_wait(g->store, &g->rollback.wait, mk_group_store_commit(g));
+}
+
+void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
+{
+    rollback_refuse(g, from, mk_consensus_diverged(g->drive.raft));
+}
+
+bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t index,
+                                  const struct mk_surfaces *s)
+{
+    struct mk_buf tips = {0};
+    struct mk_bytes fact;
+    uint64_t entry;
+
+    rollback_put_tips(g, &tips);
+    entry = rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, s, index);
+    mk_buf_done(&tips);
+    if (entry == 0 && mk_store_get(g->disk, &fact, FACT_COMMITTED) == 0) {
+        struct mk_reader stored = {fact.p, fact.n, false};
+
+        mk_read_u64le(&stored);
+        entry = rollback_lost_tip(stored, s, index);
+    }
+    rollback_refuse(g, mk_member_of_raft(g, from), entry);
+    return g->rollback.entry != 0;
 }
 
 void mk_rollback_close(struct mk_group *g)

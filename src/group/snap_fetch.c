@@ -139,6 +139,8 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
         fetch_forget(g);
         mk_consensus_fetch_failed(g->drive.raft, index);
         fetch_disk_refuses(g, status);
+    } else if (mk_rollback_refuses_snapshot(g, f->from, index, mk_filling_surfaces(f->filling))) {
+        fetch_forget(g);
     } else if (mk_consensus_fetched(g->drive.raft, index, mk_drive_now_ms(g)) != 0) {
         mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
     }

@@ -6,22 +6,41 @@
  *   never more than once a second
  *
  * The lower median of three does not move when one member alone advances, and a reader
- * hangs on one member. So a member follows: when it sees that another's last is 5 s
- * ahead of its own, somebody serves a reader, and it proposes too. Without readers
- * nobody starts, so a quiet group stays quiet.
+ * hangs on one member. So a member answers another's Advance with its own, if that one is 5 s
+ * ahead of its last or its last is 5 s old. It answers each Advance once, so a group without
+ * readers falls quiet even when clocks differ.
  *
  * The clock behind the proposals: wall time at opening, carried on by the monotonic
  * clock, drawn towards the wall clock by at most 100 ms a second. A wall clock that
- * jumps does not make machine time jump. */
+ * jumps does not make machine time jump, since that could never be taken back.
+ *
+ * The exception is a host that starts before NTP has set its clock. The reading at the start is
+ * no better than the next, so until it is confirmed a forward step that lasts is taken whole. */
 #include "group/group_int.h"
 
 #define RENEW_MS 5050u /* a little over 5 s, so that a head of the last one is 5 s old */
 #define LEAST_NS (1000 * MK_MS)
 #define SLEW_MS_PER_S 100
+#define STEP_LASTS_NS (10 * MK_S)
+#define CONFIRMED_AFTER_NS (600 * MK_S) /* the wall clock still agrees so long after the start */
 
 void mk_slewed_start(struct mk_slewed *c, struct mk_env *e)
 {
     *c = (struct mk_slewed){.base_ms = mk_wall_ms(e), .mono_ns = mk_now(e), .slew_ns = mk_now(e)};
+}
+
+static bool time_takes_step(struct mk_slewed *c, uint64_t now, int64_t behind_ms)
+{
+    if (behind_ms <= (int64_t)MK_FUTURE_MS) {
+        c->confirmed = now - c->mono_ns >= CONFIRMED_AFTER_NS;
+        c->step_ns = 0;
+    } else if (!c->confirmed && c->step_ns == 0) {
+        c->step_ns = now + STEP_LASTS_NS;
+    } else if (!c->confirmed && now >= c->step_ns) {
+        c->step_ns = 0;
+        return true;
+    }
+    return false;
 }
 
 uint64_t mk_slewed_now_ms(struct mk_slewed *c, struct mk_env *e)
@@ -35,7 +54,8 @@ uint64_t mk_slewed_now_ms(struct mk_slewed *c, struct mk_env *e)
     /* The remainder is kept, so the rate does not depend on how often the clock is read; and a
      * step back falls on a tick of the millisecond, so no reading is below the one before. */
     c->slew_ns += (uint64_t)may * ns_per_ms_slewed;
-    behind = behind > may ? may : behind < -may ? -may : behind;
+    if (!time_takes_step(c, now, behind))
+        behind = behind > may ? may : behind < -may ? -may : behind;
     c->offset_ms += behind;
     return (uint64_t)(mine + behind);
 }
@@ -149,13 +169,19 @@ void mk_time_turn(struct mk_group *g)
 void mk_time_applied(struct mk_group *g)
 {
     uint64_t ours = time_own_last_ms(g);
+    bool old = mk_now(g->env) >= g->time.advance_ns + MK_HEAD_RENEW_MS * MK_MS;
 
     if (g->time.advance_ms != 0 && ours >= g->time.advance_ms)
         g->time.linked_once = true;
-    for (unsigned i = 0; i < g->members.n; i++)
-        if (i != g->members.self &&
-            mk_state_last_ms(g->st, &g->members.v[i]->peer) >= ours + MK_HEAD_RENEW_MS)
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+        uint64_t theirs = mk_state_last_ms(g->st, &m->peer);
+
+        if (i != g->members.self && theirs > m->seen_ms &&
+            (old || theirs >= ours + MK_HEAD_RENEW_MS))
             g->time.advance_wanted = true;
+        m->seen_ms = theirs;
+    }
     mk_group_wake(g);
 }
 

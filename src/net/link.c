@@ -422,6 +422,7 @@ uint32_t mk_link_rtt_us(const struct mk_link *l)
 void mk_link_monitor(struct mk_link *l)
 {
     l->monitored = true;
+    mk_instances_note(l);
     mk_net_wake_at(l->net, mk_now(l->net->env) + MK_NET_MONITOR_MS * MK_MS);
 }
 

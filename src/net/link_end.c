@@ -110,6 +110,8 @@ void mk_link_finish(struct mk_link *l)
                (l->close == MK_CLOSE_REFUSED && l->dialed)) {
         mk_net_notify_refused(l);
     }
+    if (l->close == MK_CLOSE_KEY_IN_USE) /* a copy that judges the link has taken it up already */
+        mk_net_notify_refused(l);
     if (l->tell && !l->sock_ended && !net->closing)
         link_linger(l);
     else

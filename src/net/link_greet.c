@@ -113,6 +113,8 @@ void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)
     else if (!l->dialed && net->n_waiting >= NET_WAITING_MAX)
         mk_link_fail(l, MK_CLOSE_BUSY, /* tell= */ true, "%u links wait to be ready",
                      net->n_waiting);
+    else
+        mk_instances_refuse_copy(l);
     if (l->state != LINK_GREETING)
         return;
     l->state = LINK_WAITING;

@@ -321,6 +321,7 @@ int mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_optio
     mk_list_init(&net->services);
     mk_list_init(&net->watchers);
     mk_list_init(&net->dialers);
+    mk_list_init(&net->instances);
     mk_list_init(&net->besides);
     mk_list_init(&net->beside);
     mk_list_init(&net->lobby);
@@ -406,6 +407,7 @@ void mk_net_close(struct mk_net *net)
     mk_timer_stop(&net->timer);
     while (mk_list_pop(&net->services) != NULL || mk_list_pop(&net->watchers) != NULL)
         ;
+    mk_instances_free(net);
     mk_tls_close(net->tls);
     mk_buf_done(&net->stage);
     mk_buf_done(&net->wire);

@@ -78,7 +78,8 @@ struct mk_conv;
     X(NOT_READY, 21, "not ready yet")                                      \
     X(MALFORMED, 22, "malformed message")                                  \
     X(CONFLICT, 23, "conflicting signed statements")                       \
-    X(FORGOT, 24, "it has forgotten what it acknowledged")
+    X(FORGOT, 24, "it has forgotten what it acknowledged")                 \
+    X(KEY_IN_USE, 25, "the key is in use")
 
 enum mk_close {
 #define MK_CLOSE_X(name, code, text) MK_CLOSE_##name = code,
@@ -125,7 +126,7 @@ struct mk_net_watch {
     void (*down)(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
                  const char *detail);
     /** A peer and we are of another version or network, or it does not let us into the one that we
-     * dialed, so no link came up; detail says both.
+     * dialed, so no link came up; detail says both. Also when two processes use its key or ours.
      * May be NULL. */
     void (*refused)(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
                     const char *detail);
@@ -170,7 +171,7 @@ const struct mk_peer *mk_link_peer(const struct mk_link *l);
 const char *mk_link_remote(const struct mk_link *l);
 uint32_t mk_link_rtt_us(const struct mk_link *l); /* 0 when not known */
 /** Pings the link often enough for mk_link_is_silent() to tell within five seconds. A silent link
- * stays open: its peer may only be slow. */
+ * stays open: its peer may only be slow. A second process with its key is noticed (instances.c). */
 void mk_link_monitor(struct mk_link *l);
 bool mk_link_is_silent(const struct mk_link *l);
 /** 32 bytes that the two ends of this link share and nobody else knows (RFC 8446 section

@@ -55,7 +55,7 @@
 
 _Static_assert(MK_NET_MESSAGE_MAX <= MK_NET_WINDOW, "a whole message must fit in the credit");
 _Static_assert(NET_PLAIN_MAX >= 2 * (MK_FRAME_HEADER + MK_FRAME_BODY_MAX), "a frame must fit");
-_Static_assert(MK_CLOSE_FORGOT < MK_NET_CLOSES, "each close code has a counter");
+_Static_assert(MK_CLOSE_KEY_IN_USE < MK_NET_CLOSES, "each close code has a counter");
 
 struct net_source {
     char host[64];
@@ -77,6 +77,7 @@ struct mk_net {
     struct mk_tls *tls; /* NULL: vouched */
     uint8_t instance[MK_FRAME_INSTANCE];
     struct mk_list listeners, services, watchers, dialers;
+    struct mk_list instances;    /* of monitored peers */
     struct mk_list besides;      /* networks behind our listeners */
     struct mk_list beside;       /* in those of the shared one */
     struct mk_net_beside inside; /* of a network beside: who comes in */
@@ -269,5 +270,11 @@ void mk_dial_link_down(struct mk_net *net, struct mk_link *l);
 bool mk_dial_wanted(struct mk_net *net, const struct mk_peer *peer);
 uint64_t mk_dial_tick(struct mk_net *net, uint64_t now);
 void mk_dial_stop_all(struct mk_net *net);
+
+/* instances.c */
+void mk_instances_note(const struct mk_link *l);
+/** Fails a link whose hello is in, if it comes from a known second process. */
+void mk_instances_refuse_copy(struct mk_link *l);
+void mk_instances_free(struct mk_net *net);
 
 #endif /* NET_NET_INT_H */

@@ -261,10 +261,20 @@ static void host_log_links(struct mk_host *h)
                     link.up ? "linked" : "away: ", link.up ? "" : link.why);
 }
 
+static void host_log_warning(struct mk_host *h)
+{
+    char text[MK_REASON_MAX];
+    const char *event = mk_group_warning_news(h->group, text);
+
+    if (event != NULL)
+        mk_node_log(h->of, h, event, /* warning= */ true, "%s", text);
+}
+
 static void host_log_changes(struct mk_host *h, const struct mk_group_status *s)
 {
     host_log_damage(h, s);
     host_log_roles(h, s);
+    host_log_warning(h);
     host_log_links(h);
 }
 

@@ -180,6 +180,7 @@ static json_t *status_course_of(const struct mk_host *h)
 
 static json_t *status_component_of(const struct mk_host *h)
 {
+    char warning[MK_REASON_MAX];
     struct mk_group_status st;
     json_t *o = json_object();
     struct mk_id roster;
@@ -215,6 +216,8 @@ static json_t *status_component_of(const struct mk_host *h)
     mk_json_u64(o, "readers", st.readers);
     mk_json_u64(o, "clients", st.clients);
     json_object_set_new(o, "why", json_string(st.why));
+    if (mk_group_warning(h->group, warning))
+        json_object_set_new(o, "warning", json_string(warning));
     json_object_set_new(o, "bonds", status_bonds_of(h, &st));
     roster = mk_roster_id(mk_group_roster(h->group));
     json_object_set_new(o, "roster", status_roster_of(mk_group_roster(h->group)));

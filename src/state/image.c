@@ -139,6 +139,11 @@ struct mk_filling *mk_state_fill(const struct mk_state *s)
     return f;
 }
 
+const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f)
+{
+    return &f->surfaces;
+}
+
 void mk_filling_free(struct mk_filling *f)
 {
     if (f == NULL)

@@ -21,6 +21,8 @@ struct mk_filling;
 struct mk_filling *mk_state_fill(const struct mk_state *s);
 /** Pieces of any size. MK_EMALFORMED with the reason. */
 int mk_filling_put(struct mk_filling *f, struct mk_bytes piece, struct mk_fault *reterr);
+/** All pieces were put: its surfaces, lent until f is taken or freed. */
+const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f);
 /** All pieces were put: s becomes that state; on error it must not be used any more. Takes f. */
 int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_fault *reterr);
 void mk_filling_free(struct mk_filling *f); /* given up; NULL is fine */

@@ -73,11 +73,11 @@ static int open_witness(struct process *p, struct mk_fault *f)
     return mk_witness_open(p->env, p->net, &p->witness, &o, f);
 }
 
-static const char *own_address(const struct process *p)
+static const char *own_address(unsigned node)
 {
     static char address[32];
 
-    snprintf(address, sizeof address, "n%u:7000", p->i);
+    snprintf(address, sizeof address, "n%u:7000", node);
     return address;
 }
 
@@ -102,7 +102,6 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
                                  .newest_protocol = (b->c->old >> b->i & 1) != 0 ? 1 : 0};
     struct mk_fault f = {{0}};
 
-    (void)node;
     p->c = b->c;
     p->i = b->i;
     p->env = e;
@@ -112,7 +111,7 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
         cluster_violation("member %u: %s", p->i, f.text);
     p->c->aside &= ~(1u << p->i);
     if (mk_store_open(e, &p->store, &(struct mk_store_options){0}, &f) != 0 ||
-        mk_net_open(e, &p->net, &net) != 0 || mk_net_listen(p->net, own_address(p), &f) != 0 ||
+        mk_net_open(e, &p->net, &net) != 0 || mk_net_listen(p->net, own_address(node), &f) != 0 ||
         open_witness(p, &f) != 0 || open_group(p, &f) != 0) {
         snprintf(p->failed, sizeof p->failed, "%s", f.text);
         return p;
@@ -180,6 +179,18 @@ struct cluster *cluster_new(const struct cluster_options *o)
         world_boot(c->w, i, &process_program, &c->boots[i]);
     clients_boot(c);
     return c;
+}
+
+void cluster_boot_copy(struct cluster *c, unsigned i, unsigned node)
+{
+    world_boot(c->w, node, &process_program, &c->boots[i]);
+}
+
+bool cluster_warns(struct cluster *c, unsigned i, const char *part)
+{
+    char text[MK_REASON_MAX];
+
+    return mk_group_warning(cluster_group(c, i), text) && strstr(text, part) != NULL;
 }
 
 void cluster_free(struct cluster *c)

@@ -125,9 +125,13 @@ int cluster_leader(struct cluster *c);
 /** Some member that is up and does not lead. */
 unsigned cluster_follower(struct cluster *c);
 void cluster_status(struct cluster *c, unsigned i, struct mk_group_status *ret);
+/** Member i has a warning that contains this text. */
+bool cluster_warns(struct cluster *c, unsigned i, const char *part);
 
 /** The member has crashed; its disk is replaced by an empty one, and it boots again. */
 void cluster_lose_disk(struct cluster *c, unsigned i);
+/** Starts a second process with member i's key, on a node that is not in use. */
+void cluster_boot_copy(struct cluster *c, unsigned i, unsigned node);
 /** Proposes the roster whose peers are the members of the bits, signed by a majority of the
  * present one. 0, or why it was refused. */
 int cluster_propose(struct cluster *c, unsigned bits);

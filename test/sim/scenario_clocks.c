@@ -2,6 +2,7 @@
  * the majority and never goes back (cluster.h checks it after every event), sessions
  * keep their memory, and nothing is committed twice. */
 #include "cluster.h"
+#include "group/group_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -209,6 +210,100 @@ static void test_a_session_used_just_now_is_kept(void **state)
     cluster_free(c);
 }
 
+/* The members of the bits found the committee with clocks that are off. */
+static struct cluster *ready_with_clocks(unsigned bits, int64_t off_ms)
+{
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = 310 + bits});
+
+    for (unsigned i = 0; i < c->n; i++)
+        if (bits >> i & 1)
+            world_clock_jump(c->w, i, off_ms);
+    restart_all(c);
+    world_run(c->w, 5000);
+    return c;
+}
+
+static void set_all_clocks(struct cluster *c, int64_t by_ms)
+{
+    for (unsigned i = 0; i < c->n; i++)
+        world_clock_jump(c->w, i, by_ms);
+}
+
+static void serve_a_reader(struct cluster *c, unsigned i, uint64_t ms)
+{
+    struct mk_group *g = cluster_group(c, i);
+
+    mk_time_readers(g, 1);
+    mk_group_wake(g);
+    world_run(c->w, ms);
+    mk_time_readers(g, -1);
+}
+
+static void test_one_wrong_clock_does_not_fill_the_log(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 6; round++) {
+        unsigned wrong = round % 3;
+        bool fast = round < 3;
+        struct cluster *c = ready_with_clocks(1u << wrong, fast ? HOUR_MS : -HOUR_MS);
+        struct mk_group_status before, after;
+
+        cluster_status(c, 0, &before);
+        world_run(c->w, 30000);
+        cluster_status(c, 0, &after);
+        assert_int_equal(after.last, before.last);
+        assert_true(fast ? cluster_warns(c, (wrong + 1) % 3, "has proposed a time 35")
+                         : cluster_warns(c, wrong, "the committee's time is 35"));
+        serve_a_reader(c, wrong, 12000);
+        assert_near(c, 6000);
+        cluster_free(c);
+    }
+}
+
+static void test_slow_clocks_are_set_after_the_start(void **state)
+{
+    struct cluster *c = ready_with_clocks(7, -HOUR_MS);
+
+    (void)state;
+    set_all_clocks(c, HOUR_MS);
+    serve_a_reader(c, 0, 25000);
+    assert_near(c, 6000);
+    assert_false(cluster_warns(c, 0, ""));
+    cluster_free(c);
+}
+
+static void test_fast_clocks_are_set_after_the_start(void **state)
+{
+    struct cluster *c = ready_with_clocks(7, HOUR_MS);
+
+    (void)state;
+    set_all_clocks(c, -HOUR_MS);
+    serve_a_reader(c, 0, 25000);
+    assert_true(cluster_warns(c, 0, "was set back by 35"));
+    restart_all(c);
+    assert_true(cluster_warns(c, 0, "the committee's time is 35"));
+    cluster_free(c);
+}
+
+/* Machine time could never take such a step back. */
+static void test_a_brief_or_late_step_is_not_taken(void **state)
+{
+    struct cluster *c = ready(311, 0);
+
+    (void)state;
+    set_all_clocks(c, HOUR_MS);
+    serve_a_reader(c, 0, 8000);
+    set_all_clocks(c, -HOUR_MS);
+    assert_near(c, 11000);
+    world_run(c->w, 11 * 60000);
+    serve_a_reader(c, 0, 1000);
+    set_all_clocks(c, HOUR_MS);
+    serve_a_reader(c, 0, 40000);
+    assert_true(time_of(c, 0) < true_ms(c) + 5000);
+    assert_true(cluster_warns(c, 0, "was set forward by 35"));
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +313,10 @@ int main(void)
         cmocka_unit_test(test_a_member_wakes_up_in_the_past),
         cmocka_unit_test(test_a_majority_goes_back),
         cmocka_unit_test(test_slew_under_load),
+        cmocka_unit_test(test_one_wrong_clock_does_not_fill_the_log),
+        cmocka_unit_test(test_slow_clocks_are_set_after_the_start),
+        cmocka_unit_test(test_fast_clocks_are_set_after_the_start),
+        cmocka_unit_test(test_a_brief_or_late_step_is_not_taken),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

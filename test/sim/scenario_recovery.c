@@ -100,6 +100,26 @@ static bool one_names_it(void *arg)
     return false;
 }
 
+/* Member 2 meets the restored ones, and its log is still good for a recovery. */
+static void rejoin_and_recover(struct cluster *c, bool restarted)
+{
+    if (restarted)
+        reboot(c, 2);
+    world_heal(c->w);
+    assert_true(world_run_until(c->w, one_names_it, c, 30000));
+    reboot(c, 2);
+    assert_true(world_run_until(c->w, one_names_it, c, 30000));
+    wipe(c, 0);
+    wipe(c, 1);
+    reboot(c, 2);
+    rewrite_history(c);
+    world_run(c->w, 3000);
+    assert_int_equal(mk_group_recover(cluster_group(c, 2), NULL), 0);
+    assert_true(cluster_until_state(c, 0, MK_GROUP_FOLLOWING, 20000));
+    assert_true(cluster_until_equal(c, 20000));
+    assert_string_equal(cluster_value(c, 0, "k"), "acknowledged");
+}
+
 static void test_older_copies_do_not_overwrite_a_commit(void **state)
 {
     (void)state;
@@ -107,21 +127,7 @@ static void test_older_copies_do_not_overwrite_a_commit(void **state)
         struct cluster *c = committee(&(struct cluster_options){.seed = seed});
 
         restore_two(c, seed & 1);
-        if (seed & 2)
-            reboot(c, 2);
-        world_heal(c->w);
-        assert_true(world_run_until(c->w, one_names_it, c, 30000));
-        reboot(c, 2);
-        assert_true(world_run_until(c->w, one_names_it, c, 30000));
-        wipe(c, 0);
-        wipe(c, 1);
-        reboot(c, 2);
-        rewrite_history(c);
-        world_run(c->w, 3000);
-        assert_int_equal(mk_group_recover(cluster_group(c, 2), NULL), 0);
-        assert_true(cluster_until_state(c, 0, MK_GROUP_FOLLOWING, 20000));
-        assert_true(cluster_until_equal(c, 20000));
-        assert_string_equal(cluster_value(c, 0, "k"), "acknowledged");
+        rejoin_and_recover(c, seed & 2);
         cluster_free(c);
     }
 }
@@ -181,6 +187,57 @@ static void test_a_survivor_brings_the_committee_back(void **state)
     }
 }
 
+/* The restored members go on until they have dropped the entries that differ. Their map stays
+ * shorter than the real one, or outgrows it. */
+static void test_a_snapshot_does_not_overwrite_a_commit(void **state)
+{
+    (void)state;
+    for (unsigned seed = 940; seed < 944; seed++) {
+        struct cluster *c =
+            committee(&(struct cluster_options){.seed = seed, .snapshot_entries = 64});
+
+        restore_two(c, false);
+        for (unsigned i = 0; i < 140; i++)
+            assert_int_equal(cluster_command(c, 0,
+                                             seed & 1 ? "fill"
+                                             : i & 1  ? "set x 1"
+                                                      : "set x 2",
+                                             5000),
+                             0);
+        rejoin_and_recover(c, seed & 2);
+        cluster_free(c);
+    }
+}
+
+static void test_a_copied_key_is_named_and_kept_out(void **state)
+{
+    (void)state;
+    for (unsigned original = 0; original < 3; original++) {
+        struct cluster *c = committee(&(struct cluster_options){.seed = 950 + original});
+        unsigned other = (original + 1) % 3, copy = c->n;
+        struct mk_group_status before, after;
+
+        world_on_step(c->w, NULL, NULL);
+        cluster_boot_copy(c, original, copy);
+        world_run(c->w, 5000);
+        for (unsigned i = 0; i <= copy; i++)
+            assert_true(cluster_warns(c, i, "two processes use the key"));
+        assert_true(cluster_until_settled(c, 20000));
+        cluster_status(c, other, &before);
+        world_run(c->w, 40000);
+        cluster_status(c, other, &after);
+        assert_int_equal(after.last, before.last);
+        assert_int_equal(cluster_command(c, original, "fill", 5000), 0);
+
+        /* It was a move to another host after all. */
+        world_kill(c->w, original);
+        world_run(c->w, 40000);
+        assert_int_equal(cluster_command(c, copy, "fill", 5000), 0);
+        assert_false(cluster_warns(c, other, ""));
+        cluster_free(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -188,6 +245,8 @@ int main(void)
         cmocka_unit_test(test_older_copies_do_not_overwrite_a_commit),
         cmocka_unit_test(test_no_recovery_while_a_majority_may_exist),
         cmocka_unit_test(test_a_survivor_brings_the_committee_back),
+        cmocka_unit_test(test_a_snapshot_does_not_overwrite_a_commit),
+        cmocka_unit_test(test_a_copied_key_is_named_and_kept_out),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,97 @@
+/* warning.c - what an operator must put right although the member goes on working: a key that two
+ * processes use (net/instances.c), and clocks that disagree. */
+#include "group/group_int.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define COPY_SHOWN_NS (30 * MK_S) /* a copy that still runs dials again well within this */
+#define REPEAT_NS (600 * MK_S)
+#define MS_PER_S 1000u
+
+enum warning_kind { WARNING_NONE, WARNING_KEY, WARNING_STEP, WARNING_AHEAD };
+
+void mk_warning_copied_key(struct mk_member *m, const char *detail)
+{
+    struct mk_group *g = m->g;
+    bool news = mk_now(g->env) >= g->warning.key_until_ns;
+
+    g->warning.key_until_ns = mk_now(g->env) + COPY_SHOWN_NS;
+    snprintf(g->warning.key, sizeof g->warning.key, "%s", detail);
+    if (news) /* the process that keeps its link learns of the copy this way, and greets again */
+        mk_member_drop(m, MK_CLOSE_KEY_IN_USE, detail);
+    mk_group_changed(g);
+}
+
+static bool warning_step(const struct mk_group *g, uint64_t wall, char out[MK_REASON_MAX])
+{
+    struct mk_slewed copy = g->time.clock; /* reading changes it */
+    uint64_t ours = mk_slewed_now_ms(&copy, g->env), gap = ours > wall ? ours - wall : wall - ours;
+
+    /* Ours is of the turn's beginning, and the process may have been stopped since. */
+    if (gap <= MK_FUTURE_MS + (mk_clock(g->env) - mk_now(g->env)) / MK_MS)
+        return false;
+    snprintf(out, MK_REASON_MAX,
+             "this host's clock was set %s by %" PRIu64 " s, and the member has not followed yet; "
+             "if the clock is right now and `status` keeps showing this, restart the node",
+             ours > wall ? "back" : "forward", gap / MS_PER_S);
+    return true;
+}
+
+/* A reading in the past may only be old, so just those in the future prove a wrong clock. */
+static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_REASON_MAX])
+{
+    const struct mk_peers *peers = &g->reseat.roster.peers;
+    uint64_t ms = mk_state_time_ms(g->st);
+    char hex[MK_ID_HEX];
+
+    if (ms > wall + MK_FUTURE_MS) {
+        snprintf(out, MK_REASON_MAX,
+                 "the committee's time is %" PRIu64
+                 " s ahead of this host's clock: check the clocks of all "
+                 "members; if this one is right, readers that set a maximum age fail for that long",
+                 (ms - wall) / MS_PER_S);
+        return true;
+    }
+    for (size_t i = 0; i < peers->n; i++) {
+        ms = mk_state_last_ms(g->st, &peers->v[i]);
+        if (ms <= wall + MK_FUTURE_MS)
+            continue;
+        snprintf(out, MK_REASON_MAX,
+                 "member %.16s has proposed a time %" PRIu64 " s ahead of this host's clock: "
+                 "if its clock is still wrong, set it and restart that node",
+                 mk_peer_hex(&peers->v[i], hex), (ms - wall) / MS_PER_S);
+        return true;
+    }
+    return false;
+}
+
+static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    uint64_t wall = mk_wall_ms(g->env);
+
+    if (mk_now(g->env) < g->warning.key_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->warning.key);
+        return WARNING_KEY;
+    }
+    if (warning_step(g, wall, out))
+        return WARNING_STEP;
+    return warning_ahead(g, wall, out) ? WARNING_AHEAD : WARNING_NONE;
+}
+
+bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    return warning_find(g, ret) != WARNING_NONE;
+}
+
+const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    enum warning_kind kind = warning_find(g, ret);
+
+    if (kind == WARNING_NONE ||
+        (kind == g->warning.told && mk_now(g->env) < g->warning.told_ns + REPEAT_NS))
+        return NULL;
+    g->warning.told = kind;
+    g->warning.told_ns = mk_now(g->env);
+    return kind == WARNING_KEY ? "key" : "clock";
+}
