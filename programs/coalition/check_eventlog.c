@@ -13,36 +13,27 @@ struct input {
     bool json;
 };
 
-enum { OPT_JSON = 'j', OPT_QUOTE = 'q' };
-
-static const struct argp_option options[] = {
-    {"quote", OPT_QUOTE, "QUOTE", 0, "The quote whose registers the log must give", 0},
-    {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
-    {0}};
-
-static error_t eventlog_parse(int key, char *arg, struct argp_state *state)
+static void eventlog_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"quote", 'q', "QUOTE", "The quote whose registers the log must reproduce",
+         .text = &in->quote, .required = true},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "LOG --quote QUOTE",
+        .about = "Replay an event log (CCEL, TCG2; SHA-384) and compare the resulting RTMRs with a "
+                 "quote's.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
+    struct words w;
 
-    switch (key) {
-    case OPT_JSON:
-        in->json = true;
-        return 0;
-    case OPT_QUOTE:
-        in->quote = arg;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->log != NULL)
-            wrong_usage(state, "one LOG is expected");
-        in->log = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->log == NULL || in->quote == NULL)
-            wrong_usage(state, "LOG and --quote QUOTE are expected");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->log = w.v[0];
+    in->json = w.json;
 }
 
 /* 0 when the log gives the quote's registers. */
@@ -76,21 +67,13 @@ static json_t *eventlog_registers(const struct mk_eventlog_result *r)
 
 int check_eventlog(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        eventlog_parse,
-        "LOG --quote QUOTE",
-        "Replay an event log (CCEL, TCG2; SHA-384) to the RTMRs and compare them with a quote's.",
-        NULL,
-        NULL,
-        NULL};
     struct mk_eventlog_result r = {0};
     struct mk_buf log = {0}, quote = {0};
     struct mk_fault fault = {{0}};
     struct input in = {0};
     int status, rv;
 
-    parse_options(&argp, argc, argv, &in);
+    eventlog_parse(&in, argc, argv);
     status = read_raw_or_hex(in.log, &log);
     if (status == STATUS_DONE)
         status = read_raw_or_hex(in.quote, &quote);

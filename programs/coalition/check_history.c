@@ -11,49 +11,46 @@
 #define FILES_MAX 4096u
 
 struct input {
-    const char *files[FILES_MAX];
+    const char **files;
     unsigned n;
     enum mk_linear_model model;
-    bool has_model, json;
+    bool json;
     uint32_t timeout_ms; /* 0: for ever */
 };
 
 static const char *const verdicts[] = {
     [MK_LINEAR_OK] = "ok", [MK_LINEAR_REFUSED] = "refused", [MK_LINEAR_UNKNOWN] = "unknown"};
 
-static error_t history_parse(int key, char *arg, struct argp_state *state)
+static void history_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const char *model = NULL;
+    const struct cli_option options[] = {
+        {"model", 'm', "MODEL", "The data type: cas-register, multi-register, mutex, kv or counter",
+         .text = &model, .required = true},
+        {"timeout", 't', "S", "Stop the search after S seconds; the verdict is then unknown",
+         .ms = &in->timeout_ms},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE...",
+        .about = "Check that the history in each FILE (- for standard input) is linearizable.\vA "
+                 "history consists of Jepsen log lines or EDN maps. An operation that ended as "
+                 ":info, or did not end, may have taken effect at any later time or never. Exits "
+                 "with 1 if a history is not linearizable, and with 3 if the search timed out.",
+        .options = options,
+        .json = "Print one JSON object per file",
+        .least = 1,
+        .most = FILES_MAX,
+    };
+    struct words w;
 
-    switch (key) {
-    case 'j':
-        in->json = true;
-        return 0;
-    case 'm':
-        if (mk_linear_model_of(&in->model, mk_str_of(arg)) != 0)
-            wrong_usage(state,
-                        "--model is cas-register, multi-register, mutex, kv or counter, not \"%s\"",
-                        arg);
-        in->has_model = true;
-        return 0;
-    case 't':
-        if (parse_timeout(&in->timeout_ms, arg) != 0)
-            wrong_usage(state, "--timeout \"%s\": seconds, as 10 or 10s, or 500ms", arg);
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->n == FILES_MAX)
-            wrong_usage(state, "at most %u files", FILES_MAX);
-        in->files[in->n++] = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->n == 0)
-            wrong_usage(state, "a FILE is missing");
-        if (!in->has_model)
-            wrong_usage(state, "--model MODEL is missing: what the operations are operations on");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->files = w.v;
+    in->n = w.n;
+    in->json = w.json;
+    if (mk_linear_model_of(&in->model, mk_str_of(model)) != 0)
+        wrong_usage("--model is cas-register, multi-register, mutex, kv or counter, not \"%s\"",
+                    model);
 }
 
 static double history_now_s(void)
@@ -129,28 +126,10 @@ static int history_worse(int a, int b)
 
 int check_history(int argc, char **argv)
 {
-    static const struct argp_option options[] = {
-        {"model", 'm', "MODEL", 0,
-         "What the operations are on: cas-register, multi-register, mutex, kv, counter", 0},
-        {"timeout", 't', "S", 0, "End the search after S seconds; the verdict is then unknown", 0},
-        OPTION_JSON("One object a file"),
-        {0}};
-    static const struct argp argp = {
-        options,
-        history_parse,
-        "FILE...",
-        "Is the history in each FILE (- for standard input) linearizable: can each operation be "
-        "given a moment between its invocation and its answer, such that all answers are "
-        "right? Lines of Jepsen's log, or EDN maps. An operation that ended as :info, or not at "
-        "all, may have happened at any later time or never. Ends with 1 when one is refused, 3 "
-        "when one is not known in time.",
-        NULL,
-        NULL,
-        NULL};
-    static struct input in;
+    struct input in = {0};
     int status = STATUS_DONE;
 
-    parse_options(&argp, argc, argv, &in);
+    history_parse(&in, argc, argv);
     for (unsigned i = 0; i < in.n; i++)
         status = history_worse(status, history_judge(&in, in.files[i]));
     return status;

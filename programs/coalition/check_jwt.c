@@ -19,7 +19,7 @@
 #define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 struct input {
-    const char *tokens[TOKENS_MAX];
+    const char **tokens;
     unsigned n;
     const char *key;
     const char *algs;
@@ -31,74 +31,42 @@ struct input {
     bool json;
 };
 
-enum {
-    OPT_SIGNATURE = 's',
-    OPT_JSON = 'j',
-    OPT_KEY = 'k',
-    OPT_ALG = 'l',
-    OPT_AT = 'a',
-    OPT_AUD = 'u',
-    OPT_ANY_AUD = 256
-};
-
-static const struct argp_option options[] = {
-    {"key", OPT_KEY, "JWK", 0, "The key: a JWK or a JWK set, a file or the JSON itself", 0},
-    {"alg", OPT_ALG, "A,B", 0, "Only these algorithms (else those that the key is for)", 0},
-    {"at", OPT_AT, "UNIX_SECONDS", 0, "Judge as of this time (now)", 0},
-    {"aud", OPT_AUD, "S", 0, "The audience that the token must name", 0},
-    {"any-aud", OPT_ANY_AUD, NULL, 0, "Accept a token whatever audience it names", 0},
-    {"signature-only", OPT_SIGNATURE, NULL, 0,
-     "Judge the signature alone, whatever the payload is and says", 0},
-    {"json", OPT_JSON, NULL, 0, "Print one JSON object a token", 0},
-    {0}};
-
-static error_t jwt_parse(int key, char *arg, struct argp_state *state)
+static void jwt_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"key", 'k', "JWK", "A JWK or a JWK set, as a file or as JSON", .text = &in->key,
+         .required = true},
+        {"alg", 'l', "A,B", "Accept only these algorithms (default: those of the key)",
+         .text = &in->algs},
+        {"at", 'a', "UNIX_SECONDS", "Verify as of this time (default: now)", .given = &in->timed,
+         .number = &in->at, .max = INT64_MAX / 1000},
+        {"aud", 'u', "S", "The audience that the token must name", .text = &in->audience},
+        {"any-aud", 0, NULL, "Accept any audience", .given = &in->any_audience},
+        {"signature-only", 's', NULL, "Verify the signature and ignore the payload",
+         .given = &in->signature_only},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "TOKEN...",
+        .about = "Verify JSON Web Tokens by the rules that apply to tickets. Each TOKEN is a file, "
+                 "- or the token itself.\vAlgorithms: HS256, HS384, HS512 (a shared secret; not "
+                 "for an ACL), ES256, ES256K, ES384, ES512, EdDSA, RS256, RS384, RS512, PS256, "
+                 "PS384, PS512. A JWK's use, key_ops and alg are enforced.",
+        .options = options,
+        .json = "Print one JSON object per token",
+        .least = 1,
+        .most = TOKENS_MAX,
+    };
+    struct words w;
 
-    switch (key) {
-    case OPT_JSON:
-        in->json = true;
-        return 0;
-    case OPT_SIGNATURE:
-        in->signature_only = true;
-        return 0;
-    case OPT_KEY:
-        in->key = arg;
-        return 0;
-    case OPT_ALG:
-        in->algs = arg;
-        return 0;
-    case OPT_AT:
-        if (parse_u64(&in->at, arg, INT64_MAX / 1000) != 0)
-            wrong_usage(state, "--at is \"%s\"; it must be unix seconds", arg);
-        in->timed = true;
-        return 0;
-    case OPT_AUD:
-        in->audience = arg;
-        return 0;
-    case OPT_ANY_AUD:
-        in->any_audience = true;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->n == TOKENS_MAX)
-            wrong_usage(state, "at most %u tokens", TOKENS_MAX);
-        in->tokens[in->n++] = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->n == 0)
-            wrong_usage(state, "TOKEN is missing");
-        if (in->key == NULL)
-            wrong_usage(state, "--key is missing");
-        if (in->any_audience && in->audience != NULL)
-            wrong_usage(state, "give --aud or --any-aud, not both");
-        if (in->signature_only && (in->audience != NULL || in->timed))
-            wrong_usage(state,
-                        "--signature-only judges no claims: it cannot stand with --aud, --at");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->tokens = w.v;
+    in->n = w.n;
+    in->json = w.json;
+    if (in->any_audience && in->audience != NULL)
+        wrong_usage("give --aud or --any-aud, not both");
+    if (in->signature_only && (in->audience != NULL || in->timed))
+        wrong_usage("--signature-only checks no claims; leave out --aud and --at");
 }
 
 /** Three parts of base64url: an argument like that is meant as a token. */
@@ -250,22 +218,11 @@ static int jwt_check_one(const struct mk_jwt_keys *keys, const struct input *in,
 
 int check_jwt(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        jwt_parse,
-        "TOKEN...",
-        "Verify compact JSON Web Signatures as tickets would be: each TOKEN is a file, - or the "
-        "token itself.\vHS256, HS384, HS512 (a shared secret; not for an ACL), ES256, ES256K, "
-        "ES384, ES512, EdDSA, RS256, RS384, RS512, PS256, PS384, PS512. A JWK's use, key_ops and "
-        "alg count.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {.at = unix_now()};
     struct mk_jwt_keys *keys = mk_jwt_keys_new();
     int status, worst = STATUS_DONE;
 
-    parse_options(&argp, argc, argv, &in);
+    jwt_parse(&in, argc, argv);
     status = jwt_load_keys(keys, &in);
     for (unsigned i = 0; i < in.n && status != STATUS_USAGE; i++) {
         status = jwt_check_one(keys, &in, in.tokens[i]);

@@ -18,50 +18,36 @@ struct proof_input {
     struct mk_proof_rules rules;
 };
 
-enum { OPT_TRUST = 256, OPT_COMPONENT, OPT_SURFACE, OPT_KEY, OPT_MAX_AGE, OPT_AT };
-
-static const struct argp_option options[] = {
-    {"trust", OPT_TRUST, "FILE", 0,
-     "The organism file, coalition file or directory of `up` that states the committee or operator",
-     0},
-    {"component", OPT_COMPONENT, "NAME", 0, "Refuse a proof of another component", 0},
-    {"surface", OPT_SURFACE, "NAME", 0, "Refuse a proof of another surface", 0},
-    {"key", OPT_KEY, "KEY", 0, "Refuse a proof of another key", 0},
-    {"max-age", OPT_MAX_AGE, "S", 0, "Refuse a certificate older than S seconds (any age)", 0},
-    {"at", OPT_AT, "UNIX", 0, "Judge the age at this time, in seconds (now)", 0},
-    OPTION_JSON("Print one JSON object"),
-    {0}};
-
-static uint64_t proof_ms(struct argp_state *state, const char *option, const char *arg)
+static void proof_parse(struct proof_input *in, int argc, char **argv)
 {
-    uint64_t seconds;
+    uint64_t age_s = 0, now_s = unix_now();
+    const struct cli_option options[] = {
+        {"trust", 0, "FILE",
+         "The organism file, coalition file or directory of `up` that states the committee or "
+         "operator",
+         .text = &in->trust, .required = true},
+        {"component", 0, "NAME", "Refuse a proof of another component", .text = &in->component},
+        {"surface", 0, "NAME", "Refuse a proof of another surface", .text = &in->surface},
+        {"key", 0, "KEY", "Refuse a proof of another key", .text = &in->key},
+        {"max-age", 0, "S", "Refuse a certificate older than S seconds", .number = &age_s, .min = 1,
+         .max = UINT64_MAX / 1000},
+        {"at", 0, "UNIX", "Measure the age at this Unix time (default: now)", .number = &now_s,
+         .min = 1, .max = UINT64_MAX / 1000},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "PROOF --trust FILE",
+        .about = "Verify the output of `coalition get --proof` offline, and print what it proves. "
+                 "Exits with 0 for a valid proof of presence or absence, and with 1 otherwise.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
 
-    if (parse_u64(&seconds, arg, UINT64_MAX / 1000) != 0 || seconds == 0)
-        wrong_usage(state, "%s: a number of seconds above 0 is wanted", option);
-    return seconds * 1000;
-}
-
-static error_t proof_parse(int key, char *arg, struct argp_state *state)
-{
-    struct proof_input *in = state->input;
-
-    if (key == ARGP_KEY_END && in->words.n > 0 && in->trust == NULL)
-        wrong_usage(state, "--trust FILE is wanted: the file that says whose signatures count");
-    if (key == OPT_TRUST)
-        in->trust = arg;
-    else if (key == OPT_COMPONENT)
-        in->component = arg;
-    else if (key == OPT_SURFACE)
-        in->surface = arg;
-    else if (key == OPT_KEY)
-        in->key = arg;
-    else if (key == OPT_MAX_AGE)
-        in->rules.max_age_ms = proof_ms(state, "--max-age", arg);
-    else if (key == OPT_AT)
-        in->rules.now_ms = proof_ms(state, "--at", arg);
-    else
-        return parse_words(key, arg, state, &in->words, 1, 1, "PROOF is");
-    return 0;
+    parse_command(&in->words, &syntax, argc, argv);
+    in->rules.max_age_ms = age_s * 1000;
+    in->rules.now_ms = now_s * 1000;
 }
 
 /** NULL: a cell has no key, and a vec's is a label. */
@@ -166,19 +152,12 @@ static int proof_judge(const struct proof_input *in, const struct coa_coalition_
 
 int check_proof(int argc, char **argv)
 {
-    static const struct argp argp = {
-        .options = options,
-        .parser = proof_parse,
-        .args_doc = "PROOF --trust FILE",
-        .doc = "Judge what `coalition get --proof` wrote, without a network, and print what it "
-               "proves. Ends with 0 for a valid proof of presence or of absence, with 1 when it is "
-               "refused."};
-    struct proof_input in = {.rules.now_ms = unix_now() * 1000};
+    struct proof_input in = {0};
     struct coa_coalition_file trusted;
     struct mk_arena arena = {0};
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    proof_parse(&in, argc, argv);
     status = load_bindable(&trusted, in.trust);
     if (status == 0)
         status = proof_judge(&in, &trusted, &arena);

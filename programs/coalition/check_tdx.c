@@ -14,7 +14,7 @@
 #define FILES_MAX 64u
 
 struct input {
-    const char *quotes[FILES_MAX];
+    const char **quotes;
     unsigned n_quotes;
     const char *collateral[FILES_MAX];
     unsigned n_collateral;
@@ -23,50 +23,33 @@ struct input {
     bool json;
 };
 
-enum { OPT_JSON = 'j', OPT_COLLATERAL = 'c', OPT_AT = 'a', OPT_ROOT = 'r' };
-
-static const struct argp_option options[] = {
-    {"collateral", OPT_COLLATERAL, "FILE", 0,
-     "TCB info, QE identity, revocation lists and their chains: a file of all, or a directory, or "
-     "one after the other with several options",
-     0},
-    {"at", OPT_AT, "UNIX_SECONDS", 0, "Judge as of this time (now)", 0},
-    {"root", OPT_ROOT, "PEM", 0, "Trust this root certificate instead of Intel's", 0},
-    {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
-    {0}};
-
-static error_t tdx_parse(int key, char *arg, struct argp_state *state)
+static void tdx_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"collateral", 'c', "FILE",
+         "A file or directory with TCB info, QE identity, revocation lists and their chains; may "
+         "be repeated",
+         .text = in->collateral, .count = &in->n_collateral, .max = FILES_MAX},
+        {"at", 'a', "UNIX_SECONDS", "Verify as of this time (default: now)", .number = &in->at,
+         .max = INT64_MAX},
+        {"root", 'r', "PEM", "Trust this root certificate instead of Intel's", .text = &in->root},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "QUOTE...",
+        .about = "Verify a TDX (version 4, 5) or SGX (version 3) quote, binary or hex, and print "
+                 "its measurements. The platform's TCB status is checked only with --collateral.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = FILES_MAX,
+    };
+    struct words w;
 
-    switch (key) {
-    case OPT_JSON:
-        in->json = true;
-        return 0;
-    case OPT_COLLATERAL:
-        if (in->n_collateral == FILES_MAX)
-            wrong_usage(state, "at most %u --collateral", FILES_MAX);
-        in->collateral[in->n_collateral++] = arg;
-        return 0;
-    case OPT_AT:
-        if (parse_u64(&in->at, arg, INT64_MAX) != 0)
-            wrong_usage(state, "--at is \"%s\"; it must be unix seconds", arg);
-        return 0;
-    case OPT_ROOT:
-        in->root = arg;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->n_quotes == FILES_MAX)
-            wrong_usage(state, "at most %u quotes", FILES_MAX);
-        in->quotes[in->n_quotes++] = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->n_quotes == 0)
-            wrong_usage(state, "QUOTE is missing");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->quotes = w.v;
+    in->n_quotes = w.n;
+    in->json = w.json;
 }
 
 /* --- root and collateral ----------------------------------------------------------------- */
@@ -280,22 +263,13 @@ static int tdx_judge(const struct input *in, const char *path, struct mk_quote_r
 
 int check_tdx(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        tdx_parse,
-        "QUOTE...",
-        "Verify a TDX (version 4, 5) or SGX (version 3) quote, binary or hex, and show what it "
-        "measures. Without --collateral nothing is said about the platform's TCB status.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {.at = unix_now()};
     struct mk_quote_root *root = NULL;
     struct mk_collateral *c = NULL;
     struct mk_fault why = {{0}};
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    tdx_parse(&in, argc, argv);
     status = tdx_load_root(&root, in.root);
     if (status == STATUS_DONE && in.n_collateral > 0) {
         c = mk_collateral_new(root);

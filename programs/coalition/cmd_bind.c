@@ -16,44 +16,36 @@
            */
 
 struct input {
-    char *files[FILES_MAX];
+    const char **files;
     unsigned n_files;
     struct reach reach;
     bool write, json;
 };
 
-static const struct argp_option options[] = {
-    OPTION_KEY,
-    OPTION_TICKET,
-    OPTION_ATTEST,
-    {"write", 'w', NULL, 0, "Ask for admission to write, too", 0},
-    OPTION_TIMEOUT("Seconds for each component (10)"),
-    OPTION_JSON("Print one JSON object"),
-    {0}};
-
-static error_t bind_parse(int key, char *arg, struct argp_state *state)
+static void bind_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        OPTIONS_IDENTITY(&in->reach),
+        {"write", 'w', NULL, "Also request admission to write", .given = &in->write},
+        OPTION_TIMEOUT(&in->reach, "each component"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE...",
+        .about = "Bind every component that the coalition files name, as an integrator would, and "
+                 "print what was admitted.\vExits with 1 if a component could not be bound or "
+                 "--write was refused, and with 3 if all failures were timeouts.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = FILES_MAX,
+    };
+    struct words w;
 
-    switch (key) {
-    case 'w':
-        in->write = true;
-        return 0;
-    case 'j':
-        in->json = true;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->n_files == FILES_MAX)
-            wrong_usage(state, "at most %u files", FILES_MAX);
-        in->files[in->n_files++] = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->n_files == 0)
-            wrong_usage(state, "a coalition file is missing");
-        return 0;
-    default:
-        return parse_reach(key, arg, state, &in->reach);
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->files = w.v;
+    in->n_files = w.n;
+    in->json = w.json;
 }
 
 /* --- one surface ------------------------------------------------------------------------ */
@@ -369,24 +361,13 @@ static int bind_file(struct agent *a, const char *path, const struct input *in, 
 
 int cmd_bind(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        bind_parse,
-        "FILE...",
-        "Bind every component that the coalition files name, as an integrator would, and "
-        "say what was admitted. Ends with 1 when a component could not be bound or --write was not "
-        "admitted, "
-        "with 3 when all of those were not reachable in time.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     json_t *o = json_object(), *coalitions = json_array();
     int all = STATUS_DONE;
     char hex[MK_ID_HEX];
     int rv = 0;
 
-    parse_options(&argp, argc, argv, &in);
+    bind_parse(&in, argc, argv);
     for (unsigned i = 0; rv == 0 && i < in.n_files; i++) {
         struct agent a;
 

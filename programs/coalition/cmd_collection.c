@@ -6,6 +6,7 @@
  * whole (docs/decisions.md). */
 #include "agent.h"
 #include "collection.h"
+#include "text.h"
 #include "trace.h"
 
 #include <mosaik/map.h>
@@ -23,27 +24,7 @@ struct input {
     uint64_t deadline;
 };
 
-enum { OPT_CAPACITY = 256, OPT_REACHES };
 enum { WORD_SHAPE = 3, WORD_NAME, WORD_REST };
-
-static const struct argp_option options[] = {
-    OPTION_TYPES,
-    OPTION_LEASE,
-    {"capacity", OPT_CAPACITY, "N", 0, "Of a queue that holds at most N entries", 0},
-    {"reaches", OPT_REACHES, "VERSION", 0,
-     "List, get of a vec: the copy has this version, as a write told it, or a later one", 0},
-    {"count", 'n', "N", 0, "Watch: end after N changes", 0},
-    OPTION_KEY,
-    OPTION_AGE,
-    OPTION_THROUGH,
-    OPTION_TICKET,
-    OPTION_ATTEST,
-    OPTION_TRACE,
-    OPTION_TIMEOUT("Seconds (10)"),
-    OPTION_JSON("Print JSON: one object, or one a change"),
-    {0}};
-
-static const char *const verbs[] = {"get", "list", "watch", "write", "txn", "lease", "lock", NULL};
 
 /* These have options of their own. */
 static const struct command *collection_subcommand_named(const char *name)
@@ -58,34 +39,50 @@ static const struct command *collection_subcommand_named(const char *name)
     return NULL;
 }
 
-static error_t collection_parse(int key, char *arg, struct argp_state *state)
+static void collection_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    struct mk_arena arena = {0};
+    const struct cli_option options[] = {
+        OPTIONS_TYPES(&in->surface),
+        OPTION_LEASE(&in->surface.lease),
+        {"capacity", 0, "N", "The capacity of a bounded queue", .number = &in->surface.capacity,
+         .min = 1, .max = UINT64_MAX},
+        {"reaches", 0, "VERSION", "list, and get of a vec: wait for this version or a later one",
+         .number = &in->reaches, .max = UINT64_MAX},
+        {"count", 'n', "N", "watch: exit after N changes", .number = &in->count, .min = 1,
+         .max = UINT32_MAX},
+        OPTIONS_IDENTITY(&in->reach),
+        OPTION_AGE(&in->reach),
+        OPTION_THROUGH(&in->reach),
+        OPTION_TRACE(&in->reach),
+        OPTION_TIMEOUT(&in->reach, "the committee"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "get FILE COMPONENT SHAPE NAME [KEY|INDEX|ELEMENT]\nlist FILE COMPONENT SHAPE "
+                 "NAME\nwatch FILE COMPONENT SHAPE NAME\nwrite FILE COMPONENT SHAPE NAME "
+                 "WRITE...\ntxn FILE COMPONENT [--if ...] [--then ...] [--else ...]\nlease "
+                 "grant|keep-alive|ttl|revoke|list FILE COMPONENT ...\nlock FILE COMPONENT SHAPE "
+                 "NAME [KEY] [-- COMMAND...]",
+        .about = text_of_format(&arena,
+                                "Read, follow or write a collection. SHAPE is map, vec, set, cell, "
+                                "once or queue. get prints one verified entry, list prints all, "
+                                "watch prints each new version, and write waits until its change "
+                                "is certified. txn, lease and lock each have their own --help.\v%s",
+                                op_help),
+        .options = options,
+        .json = "Print JSON: one object, or one per change",
+        .verbs =
+            (const char *const[]){"get", "list", "watch", "write", "txn", "lease", "lock", NULL},
+        .most = WORDS_ANY,
+    };
 
-    switch (key) {
-    case OPT_CAPACITY:
-        if (parse_u64(&in->surface.capacity, arg, UINT64_MAX) != 0 || in->surface.capacity == 0)
-            wrong_usage(state, "--capacity: a number above 0 is wanted");
-        return 0;
-    case OPT_REACHES:
-        if (parse_u64(&in->reaches, arg, UINT64_MAX) != 0)
-            wrong_usage(state, "--reaches: a version is wanted");
-        return 0;
-    case 'n':
-        if (parse_u64(&in->count, arg, UINT32_MAX) != 0 || in->count == 0)
-            wrong_usage(state, "--count: a number above 0 is wanted");
-        return 0;
-    default:
-        if (parse_reach(key, arg, state, &in->reach) == 0 ||
-            parse_surface(key, arg, state, &in->surface) == 0)
-            return 0;
-        if (key == ARGP_KEY_ARG && in->words.n == 0 && collection_subcommand_named(arg) != NULL)
-            wrong_usage(state, "options stand behind `%s`", arg);
-        if (key == ARGP_KEY_END)
-            check_verb(state, &in->words, verbs);
-        return parse_words(key, arg, state, &in->words, 5, WORDS_MAX,
-                           "get, list, watch or write, FILE, COMPONENT, SHAPE and NAME are");
-    }
+    parse_command(&in->words, &syntax, argc, argv);
+    mk_arena_done(&arena);
+    if (in->words.n > 0 && collection_subcommand_named(in->words.v[0]) != NULL)
+        wrong_usage("put the options after `%s`", in->words.v[0]);
+    expect_words(&in->words, 5, WORDS_MAX,
+                 "get, list, watch or write, then FILE COMPONENT SHAPE NAME");
 }
 
 static bool collection_verb_is(const struct input *in, const char *verb)
@@ -423,36 +420,14 @@ static int collection_check_words(const struct input *in, const struct mk_surfac
 
 static int collection_main(int argc, char **argv)
 {
-    struct argp argp = {options,
-                        collection_parse,
-                        "get FILE COMPONENT SHAPE NAME [KEY|INDEX|ELEMENT]\n"
-                        "list FILE COMPONENT SHAPE NAME\nwatch FILE COMPONENT SHAPE NAME\n"
-                        "write FILE COMPONENT SHAPE NAME WRITE...\n"
-                        "txn FILE COMPONENT [--if ...] [--then ...] [--else ...]\n"
-                        "lease grant|keep-alive|ttl|revoke|list FILE COMPONENT ...\n"
-                        "lock FILE COMPONENT SHAPE NAME [KEY] [-- COMMAND...]",
-                        NULL,
-                        NULL,
-                        NULL,
-                        NULL};
     struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct mk_surface_spec spec;
     struct component c;
     struct mk_bond *bond;
-    struct mk_buf doc = {0};
     struct agent a;
     int rv;
 
-    mk_buf_printf(&doc,
-                  "A committee's collection: SHAPE is map, vec, set, cell, once or queue. One "
-                  "entry with a proof (get; a vec's through a verified copy), a verified copy "
-                  "(list), the whole at each version (watch), a write, certified (write). "
-                  "Transactions (txn), leases and locks each have a --help of their own.\v%s",
-                  op_help);
-    mk_buf_put_u8(&doc, 0);
-    argp.doc = (const char *)doc.p;
-    parse_options(&argp, argc, argv, &in);
-    mk_buf_done(&doc);
+    collection_parse(&in, argc, argv);
     in.deadline = deadline_in(in.reach.timeout_ms);
     rv = agent_open(&a, in.words.v[1], &in.reach);
     if (rv == 0)

@@ -12,6 +12,7 @@
 #include "agent.h"
 #include "check_states.h"
 #include "health.h"
+#include "node_address.h"
 #include "recover.h"
 #include "signing.h"
 
@@ -31,130 +32,108 @@
 struct input {
     const char *file, *component;
     struct signing signing;
-    struct mk_peer add[MK_ROSTER_MAX], remove[MK_ROSTER_MAX], to;
+    struct mk_peer add[MK_ROSTER_MAX], leaving[MK_ROSTER_MAX], leader;
+    const char *remove[MK_ROSTER_MAX], *to; /* leaving and leader as they were typed */
     unsigned n_add, n_remove;
-    bool transfer, to_given, check, recover, accept_loss, wait, trace, json, timeout_given;
+    bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
 };
 
-static const struct argp_option options[] = {
-    {"component", 'c', "C", 0, "A module's kind, or an organism's role or name", 0},
-    {"add", 'a', "PEER", 0, "The next roster has this peer; its node runs already, with --join", 0},
-    {"remove", 'r', "PEER", 0, "The next roster has not", 0},
-    {"transfer", 'l', "PEER", OPTION_ARG_OPTIONAL, "Hand leadership over, to this member", 0},
-    {"check", 'x', NULL, 0,
-     "Every member takes the hash of its state at one entry; 1 when they are not equal", 0},
-    {"recover", 'R', NULL, 0,
-     "After a majority lost their data: show the member to go on from, and what may be lost", 0},
-    {"accept-loss", 'A', NULL, 0, "With --recover and the operator's key: do it", 0},
-    {"wait", 'w', NULL, 0,
-     "Wait until it is healthy: every member answers, votes and has caught up", 0},
-    {"trace", 'T', NULL, 0, "Print also when each member saw each step of the last changes", 0},
-    {"key", 'k', "FILE", 0,
-     "The operator's key; or, for a roster, repeated, those of a majority of the members", 0},
-    OPTION_SIGNATURE,
-    OPTION_MESSAGE,
-    {"timeout", 't', "S", 0, "Seconds to wait until it is done (60; --check: 10)", 0},
-    {"json", 'j', NULL, 0, "Print one JSON object", 0},
-    {0}};
-
-static void committee_take_peer(struct argp_state *state, struct mk_peer *ret, const char *arg)
+static void committee_take_peer(const struct cli_option *o, const char *value)
 {
-    size_t n = strcspn(arg, "@");
+    struct mk_peer *peers = o->to;
 
-    if (n != 64 || mk_peer_unhex(ret, (struct mk_str){arg, 64}) != 0)
-        wrong_usage(state, "\"%s\" is no peer: 64 hex digits are wanted", arg);
+    if (mk_peer_unhex(&peers[*o->count], (struct mk_str){value, strcspn(value, "@")}) != 0)
+        wrong_usage("\"%s\" is not a peer id: expected all 64 hex digits", value);
 }
 
-static void committee_take_one_of(struct argp_state *state, struct mk_peer *v, unsigned *n,
-                                  const char *arg)
+/* A peer id, or the start of one as `status` and the log print it; an address may follow. */
+static bool committee_is_peer(const char *word)
 {
-    if (*n == MK_ROSTER_MAX)
-        wrong_usage(state, "at most %u peers", MK_ROSTER_MAX);
-    committee_take_peer(state, &v[(*n)++], arg);
+    size_t n = strspn(word, "0123456789abcdefABCDEF");
+
+    return n >= PEER_PREFIX_MIN && n < MK_ID_HEX && n == strcspn(word, "@");
 }
 
-static void committee_check_signers(const struct argp_state *state, const struct input *in)
+static void committee_check_peer(const char *word)
+{
+    if (word != NULL && !committee_is_peer(word))
+        wrong_usage("\"%s\" is not a peer id: expected %u to 64 hex digits", word, PEER_PREFIX_MIN);
+}
+
+static void committee_check_input(const struct input *in)
 {
     const struct signing *s = &in->signing;
     bool roster = in->n_add + in->n_remove > 0;
 
+    committee_check_peer(in->to);
+    for (unsigned i = 0; i < in->n_remove; i++)
+        committee_check_peer(in->remove[i]);
     if (!roster && (s->message || s->by.n_made > 0))
-        wrong_usage(state, "--signature and --message go with --add or --remove");
+        wrong_usage("--signature and --message go with --add or --remove");
     if ((in->transfer || in->check || roster) && !signing_given(s))
-        wrong_usage(state, "--key is missing: the operator's");
+        wrong_usage("--key is missing: give the operator's key");
+    if (in->check + in->transfer + in->recover + roster > 1)
+        wrong_usage("give only one of --check, --transfer, --recover and a roster change");
+    if (in->check && in->wait)
+        wrong_usage("run --wait and --check as two commands");
+    if (in->accept_loss && (!in->recover || s->by.n_keys != 1))
+        wrong_usage("--accept-loss needs --recover and the operator's --key");
 }
 
-static error_t committee_parse(int key, char *arg, struct argp_state *state)
+static void committee_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"component", 'c', "C", "A module's kind, or an organism's role or name",
+         .text = &in->component, .required = true},
+        {"add", 'a', "PEER", "Add this peer to the roster; its node must be running with --join",
+         .take = committee_take_peer, .to = in->add, .count = &in->n_add, .max = MK_ROSTER_MAX},
+        {"remove", 'r', "PEER", "Remove this member from the roster", .text = in->remove,
+         .count = &in->n_remove, .max = MK_ROSTER_MAX},
+        {"transfer", 'l', "PEER", "Hand leadership to another member, or to PEER",
+         .given = &in->transfer, .text = &in->to, .is_value = committee_is_peer},
+        {"check", 'x', NULL,
+         "Compare all members' state hashes at one entry; exit with 1 if they differ",
+         .given = &in->check},
+        {"recover", 'R', NULL,
+         "After a majority lost its data: show the best survivor, and what may be lost",
+         .given = &in->recover},
+        {"accept-loss", 'A', NULL, "With --recover and the operator's key: carry the recovery out",
+         .given = &in->accept_loss},
+        {"wait", 'w', NULL, "Wait until every member answers, votes and has caught up",
+         .given = &in->wait},
+        {"trace", 'T', NULL, "Also print when each member saw each step of the last changes",
+         .given = &in->trace},
+        OPTION_SIGNING_KEY(&in->signing, "The operator's key; a roster change also accepts the "
+                                         "keys of a majority, one --key each"),
+        OPTION_SIGNATURE(&in->signing),
+        OPTION_MESSAGE(&in->signing),
+        {"timeout", 't', "S", "Seconds to wait (default: 60; with --check: 10)",
+         .given = &in->timeout_given, .ms = &in->timeout_ms},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE",
+        .about =
+            "Show a committee's members and their health, change its roster or leader, or compare "
+            "the members' states. A change waits until it is complete.\vExits with 1 unless every "
+            "member votes. A member that lost its disk rejoins by itself and needs no command.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 2,
+    };
+    struct words w;
 
-    switch (key) {
-    case 'c':
-        in->component = arg;
-        return 0;
-    case 'a':
-        committee_take_one_of(state, in->add, &in->n_add, arg);
-        return 0;
-    case 'r':
-        committee_take_one_of(state, in->remove, &in->n_remove, arg);
-        return 0;
-    case 'l':
-        in->transfer = true;
-        if (arg == NULL && state->next < state->argc &&
-            strspn(state->argv[state->next], "0123456789abcdefABCDEF") == 64)
-            arg = state->argv[state->next++]; /* argp wants "=" before an optional value */
-        if (arg != NULL) {
-            in->to_given = true;
-            committee_take_peer(state, &in->to, arg);
-        }
-        return 0;
-    case 'x':
-        in->check = true;
-        return 0;
-    case 'R':
-        in->recover = in->wait = true;
-        return 0;
-    case 'A':
-        in->accept_loss = true;
-        return 0;
-    case 'w':
-        in->wait = true;
-        return 0;
-    case 'T':
-        in->trace = true;
-        return 0;
-    case 't':
-        if (parse_timeout(&in->timeout_ms, arg) != 0)
-            wrong_usage(state, "--timeout: whole seconds are wanted, or 400ms");
-        in->timeout_given = true;
-        return 0;
-    case 'j':
-        in->json = true;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->file != NULL && strcmp(in->file, "list") != 0) /* `committee list FILE` */
-            wrong_usage(state, "too many arguments");
-        in->file = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->file == NULL || in->component == NULL)
-            wrong_usage(state, "a coalition file and --component are wanted");
-        committee_check_signers(state, in);
-        if (in->check && (in->wait || in->transfer || in->n_add + in->n_remove > 0))
-            wrong_usage(state, "--check is a command of its own");
-        if (in->transfer && in->n_add + in->n_remove > 0)
-            wrong_usage(state, "--transfer and another roster are two commands");
-        if (in->accept_loss && (!in->recover || in->signing.by.n_keys != 1))
-            wrong_usage(state, "--accept-loss goes with --recover and one --key: the operator's");
-        if (in->recover && (in->transfer || in->n_add + in->n_remove > 0))
-            wrong_usage(state, "--recover is a command of its own");
-        if (!in->timeout_given)
-            in->timeout_ms = in->check ? WAIT_CHECK_MS : WAIT_MS;
-        return 0;
-    default:
-        return signing_parse(key, arg, state, &in->signing, /* peer_known= */ false);
-    }
+    parse_command(&w, &syntax, argc, argv);
+    if (strcmp(w.v[0], "list") != 0) /* `committee list FILE` */
+        expect_words(&w, 1, 1, syntax.usage);
+    in->file = w.v[w.n - 1];
+    in->json = w.json;
+    in->wait |= in->recover;
+    if (!in->timeout_given)
+        in->timeout_ms = in->check ? WAIT_CHECK_MS : WAIT_MS;
+    committee_check_input(in);
 }
 
 /* --- what a member says ---------------------------------------------------------------- */
@@ -217,6 +196,29 @@ static bool committee_is_among(const struct mk_peer *v, size_t n, const struct m
     return false;
 }
 
+/* Completes the start of a peer id from the present roster. */
+static int committee_find_member(struct mk_peer *ret, const struct view *v, const char *word)
+{
+    size_t i, n = strcspn(word, "@");
+    unsigned found = 0;
+    const json_t *member;
+
+    if (mk_peer_unhex(ret, (struct mk_str){word, n}) == 0)
+        return 0;
+    json_array_foreach(json_object_get(v->component, "roster"), i, member)
+    {
+        const char *hex = json_string_value(member);
+
+        if (hex != NULL && strncasecmp(hex, word, n) == 0)
+            found += mk_peer_unhex(ret, mk_str_of(hex)) == 0;
+    }
+    if (found == 1)
+        return 0;
+    return complain(STATUS_USAGE,
+                    "%s matches %u members; `coalition status -v` prints their full ids", word,
+                    found);
+}
+
 static int committee_next_roster(const struct input *in, const struct component *c,
                                  const struct view *v, struct mk_roster *ret,
                                  struct mk_peer peers[2 * MK_ROSTER_MAX])
@@ -236,7 +238,7 @@ static int committee_next_roster(const struct input *in, const struct component 
         if (n == MK_ROSTER_MAX || hex == NULL || mk_peer_unhex(&peers[n], mk_str_of(hex)) != 0)
             return complain(STATUS_CHECK, "the member at %.*s says a malformed roster",
                             (int)v->address.n, v->address.p);
-        n += !committee_is_among(in->remove, in->n_remove, &peers[n]);
+        n += !committee_is_among(in->leaving, in->n_remove, &peers[n]);
     }
     for (i = 0; i < in->n_add; i++)
         if (!committee_is_among(peers, n, &in->add[i]))
@@ -254,9 +256,9 @@ static bool committee_is_done(const struct view *v, uint64_t epoch, const struct
     char hex[MK_ID_HEX];
 
     if (in->transfer) {
-        if (!in->to_given)
+        if (in->to == NULL)
             return text_at(v->component, "leader")[0] != '\0';
-        mk_peer_hex(&in->to, hex);
+        mk_peer_hex(&in->leader, hex);
         return strcmp(text_at(v->component, "leader"), hex) == 0;
     }
     return (uint64_t)number_of(v->component, "epoch") >= epoch &&
@@ -322,13 +324,13 @@ static int committee_ask_once(struct agent *a, struct mk_network *asker, const s
 {
     if (in->transfer)
         return mk_node_transfer(asker, v->address, &c->reference.deployment,
-                                in->to_given ? &in->to : NULL, left_until(deadline), reterr);
+                                in->to != NULL ? &in->leader : NULL, left_until(deadline), reterr);
     return mk_node_propose_by(a->net, v->address, next, &in->signing.by, left_until(deadline),
                               reterr);
 }
 
 /* Looks on until the epoch has begun, or it is time to ask again. */
-static bool committee_has_prefix(struct agent *a, const struct component *c, struct view *v,
+static bool committee_wait_epoch(struct agent *a, const struct component *c, struct view *v,
                                  uint64_t epoch, uint64_t again, uint64_t deadline)
 {
     do {
@@ -361,7 +363,7 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
             break;
         asked = asked || rv == 0;
     } while (!(in->transfer && asked) &&
-             !committee_has_prefix(a, c, v, in->transfer ? UINT64_MAX : next.epoch,
+             !committee_wait_epoch(a, c, v, in->transfer ? UINT64_MAX : next.epoch,
                                    deadline_in(rv == 0 ? ASK_AGAIN_MS : AGAIN_MS), deadline));
     if (!asked)
         return complain_of(rv, &fault);
@@ -576,7 +578,7 @@ static int committee_reach(const struct input *in, struct agent *a, const struct
     return 0;
 }
 
-static int committee_run(const struct input *in, struct agent *a)
+static int committee_run(struct input *in, struct agent *a)
 {
     uint64_t deadline = deadline_in(in->timeout_ms);
     struct component c;
@@ -590,6 +592,10 @@ static int committee_run(const struct input *in, struct agent *a)
     v.survey = mk_survey_new(a->net);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);
+    if (status == 0 && in->to != NULL)
+        status = committee_find_member(&in->leader, &v, in->to);
+    for (unsigned i = 0; status == 0 && i < in->n_remove; i++)
+        status = committee_find_member(&in->leaving[i], &v, in->remove[i]);
     if (status == 0)
         status = committee_act(in, a, &c, &v, deadline);
     if (status == 0 && !in->check && !in->signing.message)
@@ -602,23 +608,11 @@ static int committee_run(const struct input *in, struct agent *a)
 
 int cmd_committee(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        committee_parse,
-        "FILE",
-        "Who is of a component's committee, and which of them vote; status 1 unless all do. With "
-        "--add and --remove: "
-        "another roster, from the next epoch on; with --transfer: another leader. Both wait until "
-        "it is done. With --check: do all members have the same state?\v"
-        "A member that lost its disk needs none of this: it is given its seat again by itself.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {0};
     struct agent a;
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    committee_parse(&in, argc, argv);
     status = signing_load(&in.signing);
     if (status == 0) {
         status = agent_open(&a, in.file, NULL);

@@ -28,63 +28,41 @@ struct target {
     struct mk_roster roster;
 };
 
-enum { OPT_JSON = 'j', OPT_COMPONENT = 'c', OPT_KEY = 'k', OPT_VERSION = 'n', OPT_OUT = 'o' };
-
-static const struct argp_option options[] = {
-    {"component", OPT_COMPONENT, "C", 0,
-     "A module's kind, ticket_issuer, or the name of an organism file's organism", 0},
-    {"key", OPT_KEY, "FILE", 0, "The operator's key", 0},
-    {"signature", OPTION_SIGNATURE_KEY, "HEX", 0,
-     "In the place of --key: the operator's ed25519 signature of --message", 0},
-    OPTION_MESSAGE,
-    {"version", OPT_VERSION, "N", 0, "From 1, ascending with each change (default: 1)", 0},
-    {"output", OPT_OUT, "OUT", 0, "The file to write", 0},
-    {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
-    {0}};
-
-static void deploy_check_input(struct argp_state *state, const struct input *in)
+static void deploy_parse(struct input *in, int argc, char **argv)
 {
-    if (in->file == NULL)
-        wrong_usage(state, "FILE is missing");
-    if (in->component == NULL)
-        wrong_usage(state, "--component is missing");
+    const struct cli_option options[] = {
+        {"component", 'c', "C", "A module's kind, ticket_issuer, or an organism's name",
+         .text = &in->component, .required = true},
+        OPTION_SIGNING_KEY(&in->signing, "The operator's key"),
+        {"signature", 0, "HEX", "Instead of --key: the operator's ed25519 signature of --message",
+         .take = signing_take_signature, .to = &in->signing},
+        OPTION_MESSAGE(&in->signing),
+        {"version", 'n', "N", "Increase this with each change (default: 1)", .number = &in->version,
+         .min = 1, .max = UINT64_MAX},
+        {"output", 'o', "OUT", "The file to write", .text = &in->out},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE",
+        .about = "Sign a Deployment, which states a component's ids, first roster and "
+                 "addresses.\vFILE is a coalition or organism file that names the committee and "
+                 "the operator. A node whose file lists OUT as `deployment` spreads it.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
+    struct words w;
+
+    parse_command(&w, &syntax, argc, argv);
+    in->file = w.v[0];
+    in->json = w.json;
     if (!signing_given(&in->signing))
-        wrong_usage(state, "--key is missing");
+        wrong_usage("--key is missing");
     if (in->signing.by.n_keys + in->signing.by.n_made > 1)
-        wrong_usage(state, "one --key or one --signature is wanted: the operator's");
+        wrong_usage("only the operator signs: give one --key or one --signature");
     if (in->out == NULL && !in->signing.message)
-        wrong_usage(state, "-o OUT is missing");
-}
-
-static error_t deploy_parse(int key, char *arg, struct argp_state *state)
-{
-    struct input *in = state->input;
-
-    switch (key) {
-    case OPT_JSON:
-        in->json = true;
-        return 0;
-    case OPT_COMPONENT:
-        in->component = arg;
-        return 0;
-    case OPT_OUT:
-        in->out = arg;
-        return 0;
-    case OPT_VERSION:
-        if (parse_u64(&in->version, arg, UINT64_MAX) != 0 || in->version == 0)
-            wrong_usage(state, "--version is \"%s\"; it must be a number from 1", arg);
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->file != NULL)
-            wrong_usage(state, "one FILE is expected");
-        in->file = arg;
-        return 0;
-    case ARGP_KEY_END:
-        deploy_check_input(state, in);
-        return 0;
-    default:
-        return signing_parse(key, arg, state, &in->signing, /* peer_known= */ true);
-    }
+        wrong_usage("-o OUT is missing");
 }
 
 /* --- the component ------------------------------------------------------------------- */
@@ -321,22 +299,12 @@ static int deploy_of_organism(struct input *in, struct mk_arena *arena)
 
 int cmd_deploy(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        deploy_parse,
-        "FILE",
-        "Sign where a component runs: its ids, its first roster, its addresses.\v"
-        "FILE is a coalition file or an organism file; it states the component's committee and "
-        "the operator whose key this is. Nodes name OUT as `deployment` and spread it.",
-        NULL,
-        NULL,
-        NULL};
-    struct input in = {0};
+    struct input in = {.signing.peer_known = true};
     struct mk_arena arena = {0};
     enum coa_file_kind kind;
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    deploy_parse(&in, argc, argv);
     status = load_kind(&kind, in.file);
     if (status == 0 && kind == COA_FILE_COALITION)
         status = deploy_of_coalition(&in, &arena);

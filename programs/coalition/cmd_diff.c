@@ -3,13 +3,6 @@
 
 #include <stdio.h>
 
-static const struct argp_option options[] = {OPTION_JSON("Print one JSON object"), {0}};
-
-static error_t diff_parse(int key, char *arg, struct argp_state *state)
-{
-    return parse_words(key, arg, state, state->input, 2, 2, "OLD and NEW are");
-}
-
 /* A conservative coalition republishes for any member's content change. */
 static const char *diff_republish(const struct diff *d)
 {
@@ -55,21 +48,20 @@ static void diff_print_text(const struct diff *d)
 
 int cmd_diff(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        diff_parse,
-        "OLD NEW",
-        "Say which rotation lies between two coalition files: whether the fingerprint changes, "
-        "every id that moves, and what to do in which order.",
-        NULL,
-        NULL,
-        NULL};
+    const struct syntax syntax = {
+        .usage = "OLD NEW",
+        .about = "Compare two coalition files. Print whether the fingerprint changes, every id "
+                 "that changes, and the steps of the rotation in order.",
+        .json = JSON_ONE,
+        .least = 2,
+        .most = 2,
+    };
     struct words in = {0};
     struct side sides[2] = {0};
     struct diff d = {.old = &sides[0], .new = &sides[1]};
     int status = 0;
 
-    parse_options(&argp, argc, argv, &in);
+    parse_command(&in, &syntax, argc, argv);
     for (unsigned i = 0; i < 2 && status == 0; i++) {
         status = load_coalition(&sides[i].f, in.v[i]);
         if (status == 0)

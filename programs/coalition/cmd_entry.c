@@ -14,7 +14,6 @@
 #include <string.h>
 
 struct entry_call {
-    const struct entry_command *command;
     struct words words; /* FILE, then keys and values */
     struct reach reach;
     const char *map, *component, *prefix, *proof;
@@ -27,49 +26,9 @@ struct entry_call {
     const struct coa_service *service; /* NULL: not known */
 };
 
-struct entry_command {
-    struct argp argp;
-    unsigned least, most; /* words */
-    const char *wanted;
-    int (*run)(struct entry_call *c);
-};
-
-enum { OPT_PREFIX = 256, OPT_PROOF, OPT_STALE };
-
 #define ENTRY_AGAIN_MS 10u    /* before a member that was behind is asked again */
 #define ENTRY_RECENT_MS 1000u /* the age that a proof is renewed at, without --max-age */
 #define ENTRY_RENEW_MS 2000u  /* how long that may take */
-
-static error_t entry_parse(int key, char *arg, struct argp_state *state)
-{
-    struct entry_call *c = state->input;
-
-    switch (key) {
-    case 'm':
-        c->map = arg;
-        return 0;
-    case 'c':
-        c->component = arg;
-        return 0;
-    case OPTION_LEASE_KEY:
-        c->lease = parse_lease(state, arg);
-        return 0;
-    case OPT_PREFIX:
-        c->prefix = arg;
-        return 0;
-    case OPT_PROOF:
-        c->proof = arg;
-        return 0;
-    case OPT_STALE:
-        c->stale = true;
-        return 0;
-    default:
-        if (parse_reach(key, arg, state, &c->reach) == 0)
-            return 0;
-        return parse_words(key, arg, state, &c->words, c->command->least, c->command->most,
-                           c->command->wanted);
-    }
-}
 
 /** Finds the one map that the options leave. */
 static int entry_find_map(struct entry_call *c)
@@ -400,27 +359,25 @@ static int entry_get(struct entry_call *c)
 
 /* --- the commands ------------------------------------------------------------------------- */
 
-static int entry_main(const struct entry_command *command, int argc, char **argv)
+static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
 {
-    struct entry_call c = {.command = command, .reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     int status;
 
-    parse_options(&command->argp, argc, argv, &c);
-    c.deadline = deadline_in(c.reach.timeout_ms);
-    status = agent_open(&c.agent, c.words.v[0], &c.reach);
+    c->deadline = deadline_in(c->reach.timeout_ms);
+    status = agent_open(&c->agent, c->words.v[0], &c->reach);
     if (status == 0)
-        status = entry_find_map(&c);
+        status = entry_find_map(c);
     if (status == 0)
-        status = command->run(&c);
-    agent_close(&c.agent);
+        status = run(c);
+    agent_close(&c->agent);
     return status;
 }
 
-#define ENTRY_OPTIONS                                                                     \
-    {"map", 'm', "NAME", 0, "Which map, where the file has several", 0},                  \
-        {"component", 'c', "NAME", 0, "Whose map, where several components have one", 0}, \
-        OPTION_KEY, OPTION_TICKET, OPTION_ATTEST, OPTION_TIMEOUT("Seconds (10)"),         \
-        OPTION_JSON("Print one JSON object")
+#define ENTRY_OPTIONS(c)                                                         \
+    {"map", 'm', "NAME", "The map, if the file has several", .text = &(c)->map}, \
+        {"component", 'c', "NAME", "The component, if several have such a map",  \
+         .text = &(c)->component},                                               \
+        OPTIONS_IDENTITY(&(c)->reach), OPTION_TIMEOUT(&(c)->reach, "the committee")
 #define ENTRY_HELP                                                                             \
     "\vFILE is an organism file, a coalition file, or the directory of `coalition up`. Keys "  \
     "and values have the types that it declares: text and numbers as they are, bytes and ids " \
@@ -428,59 +385,71 @@ static int entry_main(const struct entry_command *command, int argc, char **argv
 
 int cmd_put(int argc, char **argv)
 {
-    static const struct argp_option options[] = {OPTION_LEASE, ENTRY_OPTIONS, {0}};
-    static const struct entry_command put = {
-        .argp = {.options = options,
-                 .parser = entry_parse,
-                 .args_doc = "FILE KEY VALUE [KEY VALUE]...",
-                 .doc = "Set keys of a map in one certified commit." ENTRY_HELP},
+    struct entry_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    const struct cli_option options[] = {
+        OPTION_LEASE(&c.lease),
+        ENTRY_OPTIONS(&c),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE KEY VALUE [KEY VALUE]...",
+        .about = "Set keys of a map in one certified commit." ENTRY_HELP,
+        .options = options,
+        .json = JSON_ONE,
         .least = 3,
         .most = WORDS_MAX,
-        .wanted = "FILE, KEY and VALUE are",
-        .run = entry_put};
+    };
 
-    return entry_main(&put, argc, argv);
+    parse_command(&c.words, &syntax, argc, argv);
+    return entry_main(&c, entry_put);
 }
 
 int cmd_del(int argc, char **argv)
 {
-    static const struct argp_option options[] = {ENTRY_OPTIONS, {0}};
-    static const struct entry_command del = {
-        .argp = {.options = options,
-                 .parser = entry_parse,
-                 .args_doc = "FILE KEY...",
-                 .doc = "Remove keys of a map in one certified commit." ENTRY_HELP},
+    struct entry_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    const struct cli_option options[] = {
+        ENTRY_OPTIONS(&c),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE KEY...",
+        .about = "Remove keys of a map in one certified commit." ENTRY_HELP,
+        .options = options,
+        .json = JSON_ONE,
         .least = 2,
         .most = WORDS_MAX,
-        .wanted = "FILE and KEY are",
-        .run = entry_del};
+    };
 
-    return entry_main(&del, argc, argv);
+    parse_command(&c.words, &syntax, argc, argv);
+    return entry_main(&c, entry_del);
 }
 
 int cmd_get(int argc, char **argv)
 {
-    static const struct argp_option options[] = {
-        {"prefix", OPT_PREFIX, "TEXT", 0, "List the keys that begin with TEXT", 0},
-        {"proof", OPT_PROOF, "OUT", 0,
+    struct entry_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    const struct cli_option options[] = {
+        {"prefix", 0, "TEXT", "List the keys that begin with TEXT", .text = &c.prefix},
+        {"proof", 0, "OUT",
          "Write the proof of the key's value or absence to this file, for `coalition check proof`",
-         0},
-        {"stale", OPT_STALE, NULL, 0,
-         "Take what one member has certified, which needs no majority and may be behind", 0},
-        OPTION_AGE,
-        OPTION_THROUGH,
-        ENTRY_OPTIONS,
-        {0}};
-    static const struct entry_command get = {
-        .argp = {.options = options,
-                 .parser = entry_parse,
-                 .args_doc = "FILE [KEY]",
-                 .doc = "Print the verified value of a key, or all keys and values of a map. Ends "
-                        "with 1 when the key is absent." ENTRY_HELP},
+         .text = &c.proof},
+        {"stale", 0, NULL,
+         "Accept any certified version: this needs no majority, but may be out of date",
+         .given = &c.stale},
+        OPTION_AGE(&c.reach),
+        OPTION_THROUGH(&c.reach),
+        ENTRY_OPTIONS(&c),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE [KEY]",
+        .about = "Print the verified value of a key, or all keys and values of a map. Exits with 1 "
+                 "if the key is absent." ENTRY_HELP,
+        .options = options,
+        .json = JSON_ONE,
         .least = 1,
         .most = 2,
-        .wanted = "FILE and at most one KEY are",
-        .run = entry_get};
+    };
 
-    return entry_main(&get, argc, argv);
+    parse_command(&c.words, &syntax, argc, argv);
+    return entry_main(&c, entry_get);
 }

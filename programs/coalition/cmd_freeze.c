@@ -10,35 +10,31 @@ struct input {
     bool c, hex, explain;
 };
 
-enum { OPT_C = 'c', OPT_HEX = 'x', OPT_EXPLAIN = 'e' };
-
-static const struct argp_option options[] = {
-    OPTION_JSON("Print one JSON object"),
-    {"c", OPT_C, NULL, 0, "Print a C header that declares the config", 0},
-    {"hex", OPT_HEX, NULL, 0,
-     "Print the serialised config; every command that needs no network reads it back", 0},
-    {"explain", OPT_EXPLAIN, NULL, 0, "Print every preimage beside the id it gives", 0},
-    {0}};
-
-static error_t freeze_parse(int key, char *arg, struct argp_state *state)
+static void freeze_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"c", 'c', NULL, "Print a C header that declares the config", .given = &in->c},
+        {"hex", 'x', NULL,
+         "Print the serialised config, which every offline command accepts as FILE",
+         .given = &in->hex},
+        {"explain", 'e', NULL, "Print each id with its preimage", .given = &in->explain},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE",
+        .about =
+            "Print every id of a coalition file (TOML, or the output of --hex).\vThe fingerprint "
+            "covers schema_version, instance_name, stable ids, roles, pins, modules and the ticket "
+            "issuer. The anchors digest covers operators and first rosters.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
 
-    switch (key) {
-    case OPT_C:
-        in->c = true;
-        return 0;
-    case OPT_HEX:
-        in->hex = true;
-        return 0;
-    case OPT_EXPLAIN:
-        in->explain = true;
-        return 0;
-    default:
-        if (key == ARGP_KEY_END && in->words.json + in->c + in->hex + in->explain > 1)
-            wrong_usage(state, "--json, --c, --hex and --explain exclude each other");
-        return parse_words(key, arg, state, &in->words, 1, 1, "FILE is");
-    }
+    parse_command(&in->words, &syntax, argc, argv);
+    if (in->words.json + in->c + in->hex + in->explain > 1)
+        wrong_usage("--json, --c, --hex and --explain exclude each other");
 }
 
 /* --- JSON ------------------------------------------------------------------------- */
@@ -212,24 +208,13 @@ static void freeze_print_serialised(const struct coa_coalition_config *c)
 
 int cmd_freeze(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        freeze_parse,
-        "FILE",
-        "Print every id of a coalition file (TOML, or the hex of --hex).\v"
-        "The fingerprint covers schema_version, instance_name, stable ids, roles, pins, "
-        "modules and the ticket issuer; the anchors digest covers operators and first "
-        "rosters.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {0};
     struct coa_coalition_file f;
     struct coa_coalition_ids ids;
     struct mk_buf out = {0};
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    freeze_parse(&in, argc, argv);
     status = load_coalition(&f, in.words.v[0]);
     if (status != 0)
         return status;

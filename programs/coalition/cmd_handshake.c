@@ -15,28 +15,26 @@ struct input {
     bool strict;
 };
 
-enum { OPT_DIR = 'o', OPT_STRICT = 's' };
-
-static const struct argp_option options[] = {
-    {"output", OPT_DIR, "DIR", 0, "Where to write both files (default: here)", 0},
-    {"strict", OPT_STRICT, NULL, 0, "End with 1 when anything is not stated", 0},
-    OPTION_JSON("Print one JSON object"),
-    {0}};
-
-static error_t handshake_parse(int key, char *arg, struct argp_state *state)
+static void handshake_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"output", 'o', "DIR", "Where to write both files (default: the current directory)",
+         .text = &in->dir},
+        {"strict", 's', NULL, "Exit with 1 if any fact is not stated", .given = &in->strict},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE",
+        .about = "Write the handshake of a coalition, an organism or a lattice as NAME.html and "
+                 "NAME.json.\vA fact that integrators need and the file lacks appears as \"not "
+                 "stated\".",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
 
-    switch (key) {
-    case OPT_DIR:
-        in->dir = arg;
-        return 0;
-    case OPT_STRICT:
-        in->strict = true;
-        return 0;
-    default:
-        return parse_words(key, arg, state, &in->words, 1, 1, "FILE is");
-    }
+    parse_command(&in->words, &syntax, argc, argv);
 }
 
 static int handshake_of_coalition(struct handshake *ret, const char *path)
@@ -184,23 +182,13 @@ static void handshake_print_text(const json_t *files, const json_t *missing)
 
 int cmd_handshake(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        handshake_parse,
-        "FILE",
-        "Write the handshake of a coalition, an organism or a lattice: one page and one JSON file, "
-        "named after it.\vWhat integrators need and the file does not say is written as \"not "
-        "stated\".",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {0};
     struct handshake h;
     json_t *files;
     size_t n;
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    handshake_parse(&in, argc, argv);
     status = handshake_read(&h, in.words.v[0]);
     if (status != 0)
         return status;

@@ -15,37 +15,31 @@ struct input {
     uint64_t count;
 };
 
-static const struct argp_option options[] = {
-    {"count", 'n', "N", 0, "Watch: end after N changes", 0},
-    OPTION_KEY,
-    OPTION_AGE,
-    OPTION_THROUGH,
-    OPTION_TICKET,
-    OPTION_ATTEST,
-    OPTION_TIMEOUT("Seconds (10)"),
-    OPTION_JSON("Print JSON: one object, or one a change"),
-    {0}};
-
-static const char *const verbs[] = {"get", "list", "watch", NULL};
-
-static error_t map_parse(int key, char *arg, struct argp_state *state)
+static void map_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"count", 'n', "N", "watch: exit after N changes", .number = &in->count, .min = 1,
+         .max = UINT32_MAX},
+        OPTIONS_IDENTITY(&in->reach),
+        OPTION_AGE(&in->reach),
+        OPTION_THROUGH(&in->reach),
+        OPTION_TIMEOUT(&in->reach, "the committee"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "get FILE COMPONENT MAP KEY\nlist FILE COMPONENT MAP\nwatch FILE COMPONENT MAP",
+        .about = "Read a committee's map. get proves one key, list prints a verified copy, and "
+                 "watch prints changes as they are certified.",
+        .options = options,
+        .json = "Print JSON: one object, or one per change",
+        .verbs = (const char *const[]){"get", "list", "watch", NULL},
+        .least = 4,
+        .most = 5,
+    };
 
-    if (key == 'n') {
-        if (parse_u64(&in->count, arg, UINT32_MAX) != 0 || in->count == 0)
-            wrong_usage(state, "--count: a number above 0 is wanted");
-        return 0;
-    }
-    if (parse_reach(key, arg, state, &in->reach) == 0)
-        return 0;
-    if (key == ARGP_KEY_END)
-        check_verb(state, &in->words, verbs);
-    if (key == ARGP_KEY_END && in->words.n == 4 && strcmp(in->words.v[0], "get") == 0)
-        wrong_usage(state,
-                    "get FILE COMPONENT MAP KEY: a key, as the hex of its encoding, is wanted");
-    return parse_words(key, arg, state, &in->words, 4, 5,
-                       "get, list or watch, FILE, COMPONENT and MAP are");
+    parse_command(&in->words, &syntax, argc, argv);
+    if (in->words.n == 4 && strcmp(in->words.v[0], "get") == 0)
+        wrong_usage("KEY is missing: give the hex of its encoding");
 }
 
 static json_t *map_entry_json(const struct mk_surface_spec *spec, struct mk_bytes key,
@@ -179,15 +173,6 @@ static int map_get(struct agent *a, struct mk_bond *bond, const struct mk_surfac
 
 int cmd_map(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        map_parse,
-        "get FILE COMPONENT MAP KEY\nlist FILE COMPONENT MAP\nwatch FILE COMPONENT MAP",
-        "Read a committee's map: with proofs (get), a verified copy (list), changes as they "
-        "are certified (watch).",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     const struct mk_surface_spec *spec = NULL;
     struct component c;
@@ -196,7 +181,7 @@ int cmd_map(int argc, char **argv)
     uint64_t deadline;
     int rv;
 
-    parse_options(&argp, argc, argv, &in);
+    map_parse(&in, argc, argv);
     deadline = deadline_in(in.reach.timeout_ms);
     rv = agent_open(&a, in.words.v[1], &in.reach);
     if (rv == 0)

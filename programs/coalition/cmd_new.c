@@ -24,25 +24,19 @@ struct starter {
     struct mk_arena arena;
 };
 
-static const struct argp_option options[] = {
-    {"output", 'o', "DIR", 0, "The folder of the services, with all.c (organisms)", 0},
-    OPTION_JSON("Print one JSON object"),
-    {0}};
-
-static void new_spell(struct starter *s, const struct argp_state *state, const char *name)
+static void new_spell(struct starter *s, const char *name)
 {
     size_t n = strlen(name), camel = 0;
     enum coa_module_kind kind;
 
     if (!islower((unsigned char)name[0]) || n > NEW_NAME_MAX || name[n - 1] == '-' ||
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != n)
-        wrong_usage(state,
-                    "NAME has up to %u lower-case letters, digits and inner hyphens, and begins "
+        wrong_usage("NAME has up to %u lower-case letters, digits and inner hyphens, and begins "
                     "with a letter",
                     NEW_NAME_MAX);
     if (coa_module_kind_of(&kind, mk_str_of(name)) == 0 || strcmp(name, "mk") == 0 ||
         strcmp(name, "coa") == 0 || strcmp(name, "test") == 0 || strcmp(name, "example") == 0)
-        wrong_usage(state, "the name \"%s\" is reserved", name);
+        wrong_usage("the name \"%s\" is reserved", name);
     for (size_t i = 0; i < n; i++) {
         s->name[AS_TYPE][i] = name[i];
         s->name[AS_SYMBOL][i] = name[i] == '-' ? '_' : name[i];
@@ -53,19 +47,27 @@ static void new_spell(struct starter *s, const struct argp_state *state, const c
     }
 }
 
-static error_t new_parse(int key, char *arg, struct argp_state *state)
+static void new_parse(struct starter *s, int argc, char **argv)
 {
-    struct starter *s = state->input;
+    const struct cli_option options[] = {
+        {"output", 'o', "DIR", "The folder that holds all.c (default: organisms)",
+         .text = &s->parent},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "organism NAME",
+        .about =
+            "Create a service in the source tree: a folder with a machine, a driver, a command, "
+            "tests and a manual, and a line in all.c. docs/services.md describes the next steps.",
+        .options = options,
+        .json = JSON_ONE,
+        .verbs = (const char *const[]){"organism", NULL},
+        .least = 2,
+        .most = 2,
+    };
 
-    if (key == 'o') {
-        s->parent = arg;
-        return 0;
-    }
-    if (key == ARGP_KEY_END)
-        check_verb(state, &s->words, (const char *const[]){"organism", NULL});
-    if (key == ARGP_KEY_END && s->words.n == 2)
-        new_spell(s, state, s->words.v[1]);
-    return parse_words(key, arg, state, &s->words, 2, 2, "organism NAME is");
+    parse_command(&s->words, &syntax, argc, argv);
+    new_spell(s, s->words.v[1]);
 }
 
 static const char *new_fill(struct starter *s, const char *text)
@@ -139,17 +141,12 @@ static int new_list(struct starter *s, const char *path, const char **ret, struc
 
 int cmd_new(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options, new_parse, "organism NAME",
-        "Begin a service in the source tree: a folder with a machine, a driver, a command, tests "
-        "and "
-        "a manual, and its line in all.c. docs/services.md goes on from there."};
     struct starter s = {.parent = "organisms"};
     struct mk_fault fault = {{0}};
     const char *all, *list = "";
     int rv;
 
-    parse_options(&argp, argc, argv, &s);
+    new_parse(&s, argc, argv);
     all = text_of_format(&s.arena, "%s/all.c", s.parent);
     s.folder = text_of_format(&s.arena, "%s/%s", s.parent, s.name[AS_TYPE]);
     rv = new_list(&s, all, &list, &fault);

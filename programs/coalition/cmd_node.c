@@ -320,40 +320,39 @@ static int node_run(struct running *r)
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 
-static error_t node_parse(int key, char *arg, struct argp_state *state)
+static void node_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const char *format = "text";
+    const struct cli_option options[] = {
+        {"found", 'f', NULL, "Found new committees; use it once, on every first member",
+         .given = &in->found},
+        {"join", 'j', NULL, "Run a member that is not in the first roster and will be added later",
+         .given = &in->join},
+        {"http", 'H', "HOST:PORT", "Serve metrics and pages here, overriding the file's `http`",
+         .text = &in->http},
+        {"log", 'l', "FORMAT", "Log as text (default) or as json, one object per line",
+         .text = &format},
+        {"set-aside", 'a', NULL,
+         "If the log is damaged, move it away and refill it from the other members; safe only "
+         "while a majority of each committee is healthy",
+         .given = &in->set_aside},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "CONFIG",
+        .about = "Run one node in the foreground until SIGINT or SIGTERM. CONFIG names its key, "
+                 "its listen address and its components.",
+        .options = options,
+        .least = 1,
+        .most = 1,
+    };
+    struct words w;
 
-    switch (key) {
-    case 'f':
-        in->found = true;
-        return 0;
-    case 'j':
-        in->join = true;
-        return 0;
-    case 'l':
-        if (strcmp(arg, "json") != 0 && strcmp(arg, "text") != 0)
-            wrong_usage(state, "--log is \"%s\"; it must be text or json", arg);
-        in->log_json = arg[0] == 'j';
-        return 0;
-    case 'H':
-        in->http = arg;
-        return 0;
-    case 'a':
-        in->set_aside = true;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->config != NULL)
-            wrong_usage(state, "too many arguments");
-        in->config = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->config == NULL)
-            wrong_usage(state, "a node file is missing");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->config = w.v[0];
+    in->log_json = strcmp(format, "json") == 0;
+    if (!in->log_json && strcmp(format, "text") != 0)
+        wrong_usage("--log is \"%s\"; it must be text or json", format);
 }
 
 /* A shell's usual 1,024 are fewer than the links that a node may have (MK_NET_LINKS_MAX). */
@@ -369,35 +368,13 @@ static void node_use_all_descriptors(void)
 
 int cmd_node(int argc, char **argv)
 {
-    static const struct argp_option options[] = {
-        {"found", 'f', NULL, 0, "Found the committees that are new: once, on every first member",
-         0},
-        {"join", 'j', NULL, 0,
-         "Run a member that its committee's first roster does not name: a later one will", 0},
-        {"http", 'H', "HOST:PORT", 0, "Serve metrics and pages here, in place of the file's `http`",
-         0},
-        {"log", 'l', "FORMAT", 0, "The log's lines: text, or json (one object a line)", 0},
-        {"set-aside", 'a', NULL, 0,
-         "If the log is damaged, put it away and begin anew from the other members: only while a "
-         "majority of each committee is well",
-         0},
-        {0}};
-    static const struct argp argp = {
-        options,
-        node_parse,
-        "CONFIG",
-        "Run one node in the foreground: its key, its listen address, the components "
-        "whose committees it is on. Ends on SIGINT or SIGTERM.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {0};
     struct running r = {0};
     struct mk_buf b = {0};
     struct mk_fault fault = {{0}};
     int rv;
 
-    parse_options(&argp, argc, argv, &in);
+    node_parse(&in, argc, argv);
     if (in.log_json)
         complain_through(node_log_complaint);
     node_use_all_descriptors();

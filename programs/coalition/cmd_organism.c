@@ -3,13 +3,6 @@
 
 #include <stdio.h>
 
-static const struct argp_option options[] = {OPTION_JSON("Print one JSON object"), {0}};
-
-static error_t organism_parse(int key, char *arg, struct argp_state *state)
-{
-    return parse_words(key, arg, state, state->input, 1, 1, "FILE is");
-}
-
 static void organism_print_text(const struct coa_organism_file *f,
                                 const struct coa_organism_ids *ids)
 {
@@ -31,14 +24,19 @@ static void organism_print_text(const struct coa_organism_file *f,
 
 int cmd_organism(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options, organism_parse, "FILE", "Print the ids of an organism file.", NULL, NULL, NULL};
+    const struct syntax syntax = {
+        .usage = "FILE",
+        .about = "Print the ids of an organism file.",
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
     struct words in = {0};
     struct coa_organism_file f;
     struct coa_organism_ids ids;
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    parse_command(&in, &syntax, argc, argv);
     status = load_organism(&f, in.v[0]);
     if (status != 0)
         return status;

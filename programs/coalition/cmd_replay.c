@@ -363,29 +363,35 @@ static int replay_report(struct replaying *all, const struct followed *f, bool j
     return STATUS_DONE;
 }
 
-enum { OPTION_LIVE = 2048, OPTION_SNAPSHOTS };
-
-static error_t replay_parse(int key, char *arg, struct argp_state *state)
+static void replay_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"with", 'w', "DIR",
+         "Resolve evidence pointers in the logs of this member, or of all below DIR; may be "
+         "repeated",
+         .text = in->with, .count = &in->n_with, .max = WITH_MAX},
+        {"live", 0, "FILE",
+         "Ask the running components of this coalition file where no log is at hand",
+         .text = &in->live},
+        {"snapshots", 0, NULL,
+         "Test the machine: replay once more, restoring it from a snapshot at each entry",
+         .given = &in->snapshots},
+        OPTION_TIMEOUT(&in->reach, "each surface of --live"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "DIR",
+        .about = "Replay the logs of a member, or of all members below DIR, and compare the "
+                 "resulting states. Follow each evidence pointer to the component that it "
+                 "names.\vA truncated log is replayed from its oldest snapshot. Nothing is "
+                 "modified. The last entries of a log may never have been committed.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
 
-    switch (key) {
-    case 'w':
-        if (in->n_with == WITH_MAX)
-            wrong_usage(state, "--with: at most %u directories", WITH_MAX);
-        in->with[in->n_with++] = arg;
-        return 0;
-    case OPTION_LIVE:
-        in->live = arg;
-        return 0;
-    case OPTION_SNAPSHOTS:
-        in->snapshots = true;
-        return 0;
-    case 't':
-        return parse_reach(key, arg, state, &in->reach);
-    default:
-        return parse_words(key, arg, state, &in->words, 1, 1, "a directory is");
-    }
+    parse_command(&in->words, &syntax, argc, argv);
 }
 
 /** DIR, then what stands beside it. */
@@ -404,37 +410,13 @@ static int replay_dirs(struct replaying *all, const struct input *in, struct mk_
 
 int cmd_replay(int argc, char **argv)
 {
-    static const struct argp_option options[] = {
-        {"with", 'w', "DIR", 0,
-         "Another component's member (or all below DIR): pointers to what it committed are looked "
-         "for in its log; may be repeated",
-         0},
-        {"live", OPTION_LIVE, "FILE", 0,
-         "A coalition file: components whose logs are not at hand are asked themselves", 0},
-        {"snapshots", OPTION_SNAPSHOTS, NULL, 0,
-         "Test the machine: apply each log once more, restoring it from its snapshot at each entry",
-         0},
-        OPTION_TIMEOUT("Seconds to read one surface with --live (10)"),
-        OPTION_JSON("Print one JSON object"),
-        {0}};
-    static const struct argp argp = {
-        options,
-        replay_parse,
-        "DIR",
-        "Apply the log of every component of a member (or of all members below DIR) again, "
-        "from the beginning, or from the oldest snapshot where the log is cut, and compare what "
-        "the members come to; follow each evidence pointer to the component that it names. "
-        "Nothing is changed; the last entries may be such that were never committed.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {.reach = {.timeout_ms = TIMEOUT_MS_DEFAULT}};
     struct followed f = {0};
     struct replaying *all;
     struct mk_fault fault = {{0}};
     int rv;
 
-    parse_options(&argp, argc, argv, &in);
+    replay_parse(&in, argc, argv);
     all = mk_alloc(sizeof *all);
     all->snapshots = in.snapshots;
     rv = replay_dirs(all, &in, &fault);

@@ -32,24 +32,6 @@ static const char *const reasons[] = {[mk_retirement_reason_Rotation] = "rotatio
                                       [mk_retirement_reason_OperatorExit] = "operator-exit",
                                       [mk_retirement_reason_Emergency] = "emergency"};
 
-enum { OPT_REASON = 'r', OPT_AT = 'a', OPT_TO = 1200 };
-
-static const struct argp_option options[] = {
-    {"reason", OPT_REASON, "R", 0, "rotation (with --to), retired, operator-exit or emergency", 0},
-    {"at", OPT_AT, "T", 0,
-     "Until when keys can be looked up: now (the default), 2030-01-31T12:00:00Z, seq:N (log "
-     "entries after the marker) or tick:ALMANAC:N",
-     0},
-    {"to", OPT_TO, "REF", 0,
-     "The replacement: a component of FILE, OTHER-FILE:COMPONENT, or an organism's stable id", 0},
-    {"key", 'k', "FILE", 0, "The operator's key; or, repeated, those of a majority of the members",
-     0},
-    OPTION_SIGNATURE,
-    OPTION_MESSAGE,
-    OPTION_TIMEOUT("Seconds to wait until it is committed (10)"),
-    OPTION_JSON("Print one JSON object"),
-    {0}};
-
 static bool retire_read_date(struct mk_retirement_instant *ret, const char *text)
 {
     struct tm tm = {0};
@@ -79,56 +61,66 @@ static bool retire_read_instant(struct mk_retirement_instant *ret, const char *t
            parse_u64(&ret->u.at_tick.tick, number + 1, INT64_MAX) == 0;
 }
 
-static uint32_t retire_read_reason(const struct argp_state *state, const char *text)
+static uint32_t retire_read_reason(const char *text)
 {
     for (uint32_t i = 0; text != NULL && i < sizeof reasons / sizeof *reasons; i++)
         if (strcasecmp(text, reasons[i]) == 0 ||
             strcasecmp(text, mk_retirement_reason_type.fields[i].name) == 0)
             return i;
-    wrong_usage(state, "--reason: rotation, retired, operator-exit or emergency is wanted");
+    wrong_usage("--reason: rotation, retired, operator-exit or emergency is wanted");
 }
 
-static void retire_check_input(const struct argp_state *state, struct input *in)
+static void retire_check_input(struct input *in)
 {
-    in->marker.reason.tag = retire_read_reason(state, in->reason);
+    in->marker.reason.tag = retire_read_reason(in->reason);
     in->marker.replacement.some = in->to != NULL;
     if (mk_retirement_marker_check(&in->marker, NULL) != 0)
-        wrong_usage(state, "--reason %s %s", in->reason,
+        wrong_usage("--reason %s %s", in->reason,
                     in->to != NULL ? "names no replacement; with --to it is a rotation"
                                    : "needs --to, the replacement");
     if (!signing_given(&in->signing))
-        wrong_usage(state,
-                    "--key or --signature is missing; --message prints what is to be signed");
+        wrong_usage("--key or --signature is missing; --message prints what is to be signed");
 }
 
-static error_t retire_parse(int key, char *arg, struct argp_state *state)
+static void retire_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const char *at = NULL;
+    const struct cli_option options[] = {
+        {"reason", 'r', "R", "rotation (with --to), retired, operator-exit or emergency",
+         .text = &in->reason},
+        {"at", 'a', "T",
+         "When look-ups end: now (default), 2030-01-31T12:00:00Z, seq:N (log entries after the "
+         "marker) or tick:ALMANAC:N",
+         .text = &at},
+        {"to", 0, "REF",
+         "The replacement: a component of FILE, OTHER-FILE:COMPONENT, or an organism's stable id",
+         .text = &in->to},
+        OPTION_SIGNING_KEY(
+            &in->signing,
+            "The operator's key, or the keys of a majority of the members, one --key each"),
+        OPTION_SIGNATURE(&in->signing),
+        OPTION_MESSAGE(&in->signing),
+        OPTION_TIMEOUT(&in->reach, "the commit"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE COMPONENT",
+        .about =
+            "End a component's deployment permanently, by committing the retirement marker on each "
+            "of its surfaces.\vThis cannot be undone. Writes are refused and followers end at "
+            "once, regardless of --at. Members serve the marker until their nodes are stopped.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 2,
+        .most = 2,
+    };
 
-    switch (key) {
-    case OPT_REASON:
-        in->reason = arg;
-        return 0;
-    case OPT_TO:
-        in->to = arg;
-        return 0;
-    case OPT_AT:
-        if (!retire_read_instant(&in->marker.effective_at, arg))
-            wrong_usage(state,
-                        "--at is \"%s\"; it must be now, a time with its zone as "
-                        "2030-01-31T12:00:00Z, seq:N or tick:ALMANAC:N",
-                        arg);
-        return 0;
-    case 't':
-        return parse_reach(key, arg, state, &in->reach);
-    case ARGP_KEY_SUCCESS:
-        retire_check_input(state, in);
-        return 0;
-    default:
-        if (signing_parse(key, arg, state, &in->signing, /* peer_known= */ false) == 0)
-            return 0;
-        return parse_words(key, arg, state, &in->words, 2, 2, "FILE and COMPONENT are");
-    }
+    parse_command(&in->words, &syntax, argc, argv);
+    if (at != NULL && !retire_read_instant(&in->marker.effective_at, at))
+        wrong_usage("--at is \"%s\"; it must be now, a time with its zone as 2030-01-31T12:00:00Z, "
+                    "seq:N or tick:ALMANAC:N",
+                    at);
+    retire_check_input(in);
 }
 
 /* --- the replacement -------------------------------------------------------------------------- */
@@ -256,19 +248,11 @@ static int retire_run(struct input *in, struct agent *a)
 
 int cmd_retire(int argc, char **argv)
 {
-    static const struct argp argp = {
-        .options = options,
-        .parser = retire_parse,
-        .args_doc = "FILE COMPONENT",
-        .doc = "End a component's deployment for good: commit the retirement marker on each of its "
-               "surfaces.\v"
-               "This cannot be undone. Writes are refused and followers end at once, whatever --at "
-               "says. Members tell the marker to whoever comes until their nodes are stopped."};
     struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct agent a;
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    retire_parse(&in, argc, argv);
     status = signing_load(&in.signing);
     if (status == 0) {
         status = agent_open(&a, in.words.v[0], NULL);

@@ -14,20 +14,23 @@ struct input {
     bool example;
 };
 
-static const struct argp_option options[] = {
-    {"example", 'e', NULL, 0, "Print a file of that type to begin with", 0},
-    OPTION_JSON("Print one JSON object"),
-    {0}};
-
-static error_t services_parse(int key, char *arg, struct argp_state *state)
+static void services_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"example", 'e', NULL, "Print an example file for TYPE", .given = &in->example},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "[TYPE]",
+        .about = "List the services of this build, or describe one: the keys of its content and "
+                 "settings with their defaults, its surfaces, commands and metrics.",
+        .options = options,
+        .json = JSON_ONE,
+        .most = 1,
+    };
 
-    if (key == 'e') {
-        in->example = true;
-        return 0;
-    }
-    return parse_words(key, arg, state, &in->words, in->example, 1, "one TYPE is");
+    parse_command(&in->words, &syntax, argc, argv);
+    expect_words(&in->words, in->example, 1, "TYPE");
 }
 
 static json_t *services_describe_keys(const struct coa_form *form)
@@ -153,14 +156,10 @@ static int services_list(bool json)
 
 int cmd_services(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options, services_parse, "[TYPE]",
-        "List the services of this build, or describe one: the keys of its content and settings "
-        "with their defaults, its surfaces, commands and metrics."};
     struct input in = {0};
     const struct coa_service *s;
 
-    parse_options(&argp, argc, argv, &in);
+    services_parse(&in, argc, argv);
     if (in.words.n == 0)
         return services_list(in.words.json);
     s = coa_service_of(coa_services, mk_str_of(in.words.v[0]));

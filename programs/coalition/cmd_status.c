@@ -13,46 +13,37 @@
 struct input {
     const char *file, *node;
     uint32_t timeout_ms;
-    bool json;
+    bool json, verbose;
 };
 
-static const struct argp_option options[] = {
-    {"node", 'n', "NODE", 0,
-     "Ask this node alone: <peer hex>@host:port, a node file or a folder with one; with FILE also "
-     "a "
-     "member's folder beside it, or the beginning of a member's peer id",
-     0},
-    {"timeout", 't', "S", 0, "Seconds to wait for all of them (10)", 0},
-    {"json", 'j', NULL, 0, "Print one JSON object", 0},
-    {0}};
-
-static error_t status_parse(int key, char *arg, struct argp_state *state)
+static void status_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"node", 'n', "NODE",
+         "Ask only this node: <peer hex>@host:port, a node file or its folder; with FILE, also a "
+         "member's folder beside it or the start of a member's peer id",
+         .text = &in->node},
+        {"verbose", 'v', NULL, "Also print full ids, and each member's view of the roster",
+         .given = &in->verbose},
+        OPTION_TIMEOUT(in, "all answers"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "[FILE]",
+        .about = "Print the status of every present member of FILE's committees, or of one node: "
+                 "roles, terms, indices, certificates, bonds, refusals and lag.\vExits with 1 if a "
+                 "committee has no majority, and with 3 if no node answers.",
+        .options = options,
+        .json = JSON_ONE,
+        .most = 1,
+    };
+    struct words w;
 
-    switch (key) {
-    case 'n':
-        in->node = arg;
-        return 0;
-    case 'j':
-        in->json = true;
-        return 0;
-    case 't':
-        if (parse_timeout(&in->timeout_ms, arg) != 0)
-            wrong_usage(state, "--timeout: whole seconds are wanted, or 400ms");
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->file != NULL)
-            wrong_usage(state, "too many arguments");
-        in->file = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->file == NULL && in->node == NULL)
-            wrong_usage(state, "a coalition file or --node is wanted");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->file = w.v[0];
+    in->json = w.json;
+    if (in->file == NULL && in->node == NULL)
+        wrong_usage("expected a coalition file or --node");
 }
 
 static const char *status_text_of(const json_t *o, const char *key)
@@ -62,7 +53,7 @@ static const char *status_text_of(const json_t *o, const char *key)
     return s != NULL ? s : "-";
 }
 
-static const char *status_print_reason(const json_t *c)
+static const char *status_why_separator(const json_t *c)
 {
     return status_text_of(c, "why")[0] != '\0' ? "; " : "";
 }
@@ -123,7 +114,7 @@ static void status_print_component(const json_t *c)
     printf("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
            status_text_of(c, "component"), status_text_of(c, "state"), number_of(c, "term"),
            number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
-           status_print_reason(c), status_text_of(c, "why"));
+           status_why_separator(c), status_text_of(c, "why"));
     json_array_foreach(json_object_get(c, "surfaces"), i, s)
     {
         printf("    %-6s %-14s %lld commits, certified to %lld by %lld members\n",
@@ -559,23 +550,12 @@ static int status_verdict(const struct input *in, const json_t *spanned)
 
 int cmd_status(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        status_parse,
-        "[FILE]",
-        "What nodes say of themselves: components, roles, terms, "
-        "indices, certificates, links; what is bound, whom which "
-        "clause refused, what lags. FILE: every present member of its "
-        "committees, or --node of them; status 1 when a committee has no majority.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     json_t *nodes = json_array(), *spanned = NULL, *o, *node;
     size_t i, silent = 0;
     int rv;
 
-    parse_options(&argp, argc, argv, &in);
+    status_parse(&in, argc, argv);
     rv = in.file != NULL ? status_ask_of_file(&in, nodes, &spanned) : status_ask_one(&in, nodes);
     json_array_foreach(nodes, i, node) silent += json_object_get(node, "error") != NULL;
     if (rv == 0 && in.json) {

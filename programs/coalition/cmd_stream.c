@@ -23,61 +23,41 @@ struct input {
     bool oldest;
 };
 
-#define WANTED \
-    "tail FILE [COMPONENT] SURFACE, tail --from ADDR --surface NAME, or publish --surface NAME is"
-
-enum { OPT_FROM = 256, OPT_SURFACE, OPT_LISTEN, OPT_OLDEST };
-
-static const struct argp_option options[] = {
-    {"count", 'n', "N", 0, "End after N items", 0},
-    {"oldest", OPT_OLDEST, NULL, 0, "Begin with the oldest retained item, not with what comes", 0},
-    {"from", OPT_FROM, "ADDR", 0, "Tail: a producer, <peer hex>@host:port", 0},
-    {"surface", OPT_SURFACE, "NAME", 0, "A producer's stream: its name, or its id in hex", 0},
-    {"listen", OPT_LISTEN, "HOST:PORT", 0, "Publish: where subscribers reach us (127.0.0.1:0)", 0},
-    OPTION_KEY,
-    OPTION_TICKET,
-    OPTION_ATTEST,
-    OPTION_THROUGH,
-    OPTION_TIMEOUT("Seconds to wait for the next item (10)"),
-    OPTION_JSON("Print one JSON object an item"),
-    {0}};
-
-static const char *const verbs[] = {"tail", "publish", NULL};
-
-static error_t stream_parse(int key, char *arg, struct argp_state *state)
+static void stream_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"count", 'n', "N", "Exit after N items", .number = &in->count, .min = 1,
+         .max = UINT32_MAX},
+        {"oldest", 0, NULL, "Start at the oldest retained item instead of the next one",
+         .given = &in->oldest},
+        {"from", 0, "ADDR", "tail: the producer, <peer hex>@host:port", .text = &in->from},
+        {"surface", 0, "NAME", "The name or hex id of a producer's stream", .text = &in->surface},
+        {"listen", 0, "HOST:PORT", "publish: where subscribers connect (default: 127.0.0.1:0)",
+         .text = &in->listen},
+        OPTIONS_IDENTITY(&in->reach),
+        OPTION_THROUGH(&in->reach),
+        OPTION_TIMEOUT(&in->reach, "the next item"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "tail FILE [COMPONENT] SURFACE\ntail --from ADDR --surface NAME\npublish "
+                 "--surface NAME",
+        .about = "Follow a stream, or publish the lines of standard input as one.\vA certificate "
+                 "covers each item of a committee's stream. Only its producer vouches for a stream "
+                 "that is read with --from.",
+        .options = options,
+        .json = "Print one JSON object per item",
+        .verbs = (const char *const[]){"tail", "publish", NULL},
+        .least = 1,
+        .most = 4,
+    };
 
-    switch (key) {
-    case 'n':
-        if (parse_u64(&in->count, arg, UINT32_MAX) != 0 || in->count == 0)
-            wrong_usage(state, "--count: a number above 0 is wanted");
-        return 0;
-    case OPT_OLDEST:
-        in->oldest = true;
-        return 0;
-    case OPT_FROM:
-        if (strchr(arg, '@') == NULL)
-            wrong_usage(state, "--from: a producer's address, <peer hex>@host:port, is wanted; "
-                               "--oldest begins with the oldest item");
-        in->from = arg;
-        return 0;
-    case OPT_SURFACE:
-        in->surface = arg;
-        return 0;
-    case OPT_LISTEN:
-        in->listen = arg;
-        return 0;
-    default:
-        if (parse_reach(key, arg, state, &in->reach) == 0)
-            return 0;
-        if (key == ARGP_KEY_END)
-            check_verb(state, &in->words, verbs);
-        if (key == ARGP_KEY_END && in->words.n > 0 && strcmp(in->words.v[0], "tail") == 0 &&
-            in->from == NULL && in->words.n < 3)
-            wrong_usage(state, WANTED " wanted");
-        return parse_words(key, arg, state, &in->words, 1, 4, WANTED);
-    }
+    parse_command(&in->words, &syntax, argc, argv);
+    if (in->from != NULL && strchr(in->from, '@') == NULL)
+        wrong_usage("--from takes a producer's address, <peer hex>@host:port; use --oldest to "
+                    "start at the oldest item");
+    if (strcmp(in->words.v[0], "tail") == 0 && in->from == NULL)
+        expect_words(&in->words, 3, 4, syntax.usage);
 }
 
 /* --- a committee's -------------------------------------------------------------------------- */
@@ -414,20 +394,9 @@ static int stream_publish(const struct input *in)
 
 int cmd_stream(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        stream_parse,
-        "tail FILE [COMPONENT] SURFACE\ntail --from ADDR --surface NAME\n"
-        "publish --surface NAME",
-        "Follow a committee's stream (each item covered by a certificate), or a producer's own "
-        "(nobody else vouches "
-        "for it); publish lines of standard input as a producer.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
 
-    parse_options(&argp, argc, argv, &in);
+    stream_parse(&in, argc, argv);
     if (strcmp(in.words.v[0], "tail") == 0)
         return in.from != NULL ? stream_tail_direct(&in) : stream_tail_committee(&in);
     return stream_publish(&in);

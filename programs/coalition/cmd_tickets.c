@@ -30,48 +30,6 @@ struct input {
     bool json;
 };
 
-enum {
-    OPT_JSON = 'j',
-    OPT_KEY = 'k',
-    OPT_SUB = 's',
-    OPT_AUD = 'a',
-    OPT_SCOPE = 'c',
-    OPT_DAYS = 'd',
-    OPT_FROM = 'f',
-    OPT_OUT = 'o',
-    OPT_ISSUER = 'i',
-    OPT_JTI = 'r',
-    OPT_LIST = 'l',
-    OPT_REPLACE = 'R',
-    OPT_OFFLINE = 'n',
-    OPT_SECONDS = 'e',
-};
-
-static const struct argp_option options[] = {
-    {"key", OPT_KEY, "FILE", 0,
-     "issue, revoke: the key of a member of the issuer's roster; repeat it", 0},
-    {"sub", OPT_SUB, "PEER", 0, "issue: the bearer's peer id", 0},
-    {"aud", OPT_AUD, "ID", 0,
-     "issue: the component's stable id, or the kind of a module that FILE ships", 0},
-    {"scope", OPT_SCOPE, "SCOPE", 0, "issue: read, write, or \"read write\" (default)", 0},
-    {"days", OPT_DAYS, "N", 0, "issue: when it ends, 1 to 90 days from now (default: 30)", 0},
-    {"seconds", OPT_SECONDS, "N", 0,
-     "issue: the same in seconds, for tickets that are short-lived and renewed", 0},
-    {"from", OPT_FROM, "UNIX_SECONDS", 0, "issue: when it begins to hold (default: now)", 0},
-    {"output", OPT_OUT, "OUT", 0, "issue: write the ticket to a file; revoke: the list", 0},
-    {"jti", OPT_JTI, "HEX", 0, "revoke: the ticket's jti, as issue and show print it; repeat it",
-     0},
-    {"list", OPT_LIST, "FILE", 0, "revoke: an earlier list, whose tickets stay revoked", 0},
-    {"replace", OPT_REPLACE, NULL, 0,
-     "revoke: do not add to the newest list; tickets that --jti and --list do not name are "
-     "admitted again",
-     0},
-    {"offline", OPT_OFFLINE, NULL, 0, "revoke: do not spread the list, only write it", 0},
-    {"timeout", 't', "S", 0, "revoke: seconds until a node must have the list (10)", 0},
-    {"issuer", OPT_ISSUER, "FILE", 0, "show: judge the ticket by this coalition file's issuer", 0},
-    {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
-    {0}};
-
 static bool tickets_is_issue(const struct input *in)
 {
     return strcmp(in->verb, "issue") == 0;
@@ -82,112 +40,86 @@ static bool tickets_is_revoke(const struct input *in)
     return strcmp(in->verb, "revoke") == 0;
 }
 
-static void tickets_check_input(struct argp_state *state, const struct input *in)
+static void tickets_check_input(const struct input *in)
 {
-    if (in->verb == NULL ||
-        (!tickets_is_issue(in) && !tickets_is_revoke(in) && strcmp(in->verb, "show") != 0))
-        wrong_usage(state, "`issue FILE`, `revoke FILE` or `show TICKET` is expected");
-    if (in->file == NULL)
-        wrong_usage(state, "FILE is missing");
     if (!tickets_is_issue(in) && !tickets_is_revoke(in))
         return;
     if (in->n_keys == 0)
-        wrong_usage(state, "--key is missing");
+        wrong_usage("--key is missing");
     if (tickets_is_revoke(in) && in->revoke.n_jti == 0 && in->revoke.list == NULL)
-        wrong_usage(state, "--jti is missing");
+        wrong_usage("--jti is missing");
     if (tickets_is_revoke(in) && in->revoke.offline && in->out == NULL)
-        wrong_usage(state, "--offline wants --output: where else would the list go?");
+        wrong_usage("--offline wants --output: where else would the list go?");
     if (tickets_is_issue(in) && in->sub == NULL)
-        wrong_usage(state, "--sub is missing");
+        wrong_usage("--sub is missing");
     if (in->days != 0 && in->life_s != 0)
-        wrong_usage(state, "--days and --seconds: one of them says when it ends");
+        wrong_usage("--days and --seconds: one of them says when it ends");
     if (tickets_is_issue(in) && in->aud == NULL)
-        wrong_usage(state, "--aud is missing");
+        wrong_usage("--aud is missing");
 }
 
-static error_t tickets_parse_number(int key, const char *arg, struct argp_state *state)
+static void tickets_take_jti(const struct cli_option *o, const char *value)
 {
-    struct input *in = state->input;
+    struct mk_b16 *jti = (struct mk_b16 *)o->to + *o->count;
 
-    if (key == OPT_DAYS) {
-        if (parse_u64(&in->days, arg, MK_TICKET_DAYS_MAX) != 0 || in->days == 0)
-            wrong_usage(state, "--days is \"%s\"; it must be 1 to %u", arg, MK_TICKET_DAYS_MAX);
-    } else if (key == OPT_SECONDS) {
-        if (parse_u64(&in->life_s, arg, MK_TICKET_DAYS_MAX * DAY_SECONDS) != 0 || in->life_s == 0)
-            wrong_usage(state, "--seconds is \"%s\"; it must be 1 to %u", arg,
-                        MK_TICKET_DAYS_MAX * DAY_SECONDS);
-    } else if (parse_u64(&in->from, arg, UINT64_C(1) << 40) != 0 || in->from == 0) {
-        wrong_usage(state, "--from is \"%s\"; it must be a unix time in seconds", arg);
-    }
-    return 0;
+    if (mk_unhex(jti->b, sizeof jti->b, value, strlen(value)) != 0)
+        wrong_usage("--jti is \"%s\"; it must be 32 hex digits", value);
 }
 
-static error_t tickets_parse(int key, char *arg, struct argp_state *state)
+static void tickets_parse(struct input *in, int argc, char **argv)
 {
-    struct input *in = state->input;
+    const struct cli_option options[] = {
+        {"key", 'k', "FILE",
+         "issue, revoke: the key of a member of the issuer's roster; may be repeated",
+         .text = in->keys, .count = &in->n_keys, .max = MK_ROSTER_MAX},
+        {"sub", 's', "PEER", "issue: the bearer's peer id", .text = &in->sub},
+        {"aud", 'a', "ID",
+         "issue: the component's stable id, or the kind of a module that FILE ships",
+         .text = &in->aud},
+        {"scope", 'c', "SCOPE", "issue: read, write, or \"read write\" (default)",
+         .text = &in->scope},
+        {"days", 'd', "N", "issue: the lifetime, 1 to 90 days (default: 30)", .number = &in->days,
+         .min = 1, .max = MK_TICKET_DAYS_MAX},
+        {"seconds", 'e', "N", "issue: the lifetime in seconds", .number = &in->life_s, .min = 1,
+         .max = MK_TICKET_DAYS_MAX * DAY_SECONDS},
+        {"from", 'f', "UNIX_SECONDS", "issue: when it becomes valid (default: now)",
+         .number = &in->from, .min = 1, .max = UINT64_C(1) << 40},
+        {"output", 'o', "OUT", "issue, revoke: write the ticket or the list to this file",
+         .text = &in->out},
+        {"jti", 'r', "HEX", "revoke: the ticket's jti, as issue and show print it; may be repeated",
+         .take = tickets_take_jti, .to = in->revoke.jti, .count = &in->revoke.n_jti,
+         .max = REVOKE_MAX},
+        {"list", 'l', "FILE", "revoke: an earlier list, whose tickets stay revoked",
+         .text = &in->revoke.list},
+        {"replace", 'R', NULL,
+         "revoke: replace the newest list; tickets that --jti and --list do not name are admitted "
+         "again",
+         .given = &in->revoke.replace},
+        {"offline", 'n', NULL, "revoke: write the list without spreading it",
+         .given = &in->revoke.offline},
+        OPTION_TIMEOUT(&in->revoke, "a node to receive the revocation"),
+        {"issuer", 'i', "FILE", "show: verify the ticket against this coalition file's issuer",
+         .text = &in->issuer},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "issue FILE\nrevoke FILE\nshow TICKET",
+        .about = "Issue or revoke tickets with the keys of a majority of the issuer's roster, or "
+                 "print a ticket.\vFILE is the coalition file that ships the issuer and states its "
+                 "committee. The bearer must hold the key of --sub.",
+        .options = options,
+        .json = JSON_ONE,
+        .verbs = (const char *const[]){"issue", "revoke", "show", NULL},
+        .least = 2,
+        .most = 2,
+    };
+    struct words w;
 
-    switch (key) {
-    case OPT_JSON:
-        in->json = true;
-        return 0;
-    case OPT_KEY:
-        if (in->n_keys == MK_ROSTER_MAX)
-            wrong_usage(state, "a roster has at most %u peers", MK_ROSTER_MAX);
-        in->keys[in->n_keys++] = arg;
-        return 0;
-    case OPT_SUB:
-        in->sub = arg;
-        return 0;
-    case OPT_AUD:
-        in->aud = arg;
-        return 0;
-    case OPT_SCOPE:
-        in->scope = arg;
-        return 0;
-    case OPT_OUT:
-        in->out = arg;
-        return 0;
-    case OPT_ISSUER:
-        in->issuer = arg;
-        return 0;
-    case OPT_DAYS:
-    case OPT_SECONDS:
-    case OPT_FROM:
-        return tickets_parse_number(key, arg, state);
-    case OPT_JTI:
-        if (in->revoke.n_jti == REVOKE_MAX || strlen(arg) != 32 ||
-            mk_unhex(in->revoke.jti[in->revoke.n_jti].b, 16, arg, 32) != 0)
-            wrong_usage(state, "--jti is \"%s\"; it must be 32 hex digits, at most %u times", arg,
-                        REVOKE_MAX);
-        in->revoke.n_jti++;
-        return 0;
-    case OPT_LIST:
-        in->revoke.list = arg;
-        return 0;
-    case OPT_REPLACE:
-        in->revoke.replace = true;
-        return 0;
-    case OPT_OFFLINE:
-        in->revoke.offline = true;
-        return 0;
-    case 't':
-        if (parse_timeout(&in->revoke.timeout_ms, arg) != 0)
-            wrong_usage(state, "--timeout: whole seconds are wanted, or 400ms");
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->verb == NULL)
-            in->verb = arg;
-        else if (in->file == NULL)
-            in->file = arg;
-        else
-            wrong_usage(state, "one FILE is expected");
-        return 0;
-    case ARGP_KEY_END:
-        tickets_check_input(state, in);
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->verb = w.v[0];
+    in->file = w.v[1];
+    in->json = w.json;
+    tickets_check_input(in);
 }
 
 /* As a component would: the roster, the signatures, the times. */
@@ -463,20 +395,9 @@ static int tickets_show(const struct input *in)
 
 int cmd_tickets(int argc, char **argv)
 {
-    static const struct argp argp = {options,
-                                     tickets_parse,
-                                     "issue FILE\nrevoke FILE\nshow TICKET",
-                                     "Issue a ticket with the key files of a majority of the "
-                                     "issuer's roster, revoke some, or show "
-                                     "what one says.\vFILE is the coalition file that ships the "
-                                     "issuer and states its committee. The "
-                                     "bearer must possess the key of --sub.",
-                                     NULL,
-                                     NULL,
-                                     NULL};
     struct input in = {.revoke.timeout_ms = TIMEOUT_MS_DEFAULT};
 
-    parse_options(&argp, argc, argv, &in);
+    tickets_parse(&in, argc, argv);
     if (tickets_is_issue(&in))
         return tickets_issue(&in);
     if (!tickets_is_revoke(&in))

@@ -189,60 +189,43 @@ static int up_run(struct up *u)
  * ------------------------------------------------------------------------------------------------------------
  */
 
-enum { OPTION_EMULATOR = 2048, OPTION_HTTP };
-
-static const struct argp_option options[] = {
-    {"with", 'w', "FILE", 0, "An organism file to run too; may be repeated", 0},
-    {"source", 's', "NAME=SOURCE", 0,
-     "Where an organism reads: - (standard input), file:PATH or exec:COMMAND; by its name", 0},
-    {"dir", 'd', "DIR", 0, "Where everything is kept (coalition-<instance name>)", 0},
-    {"tdx-emulator", OPTION_EMULATOR, "DIR", 0,
-     "Development: members show emulated TDX quotes, which prove nothing; DIR is made when it is "
-     "not there (`coalition emulator`)",
-     0},
-    {"http", OPTION_HTTP, NULL, 0, "Each node serves its metrics and pages on a loopback port", 0},
-    {"json", 'j', NULL, 0, "Print one JSON object an event", 0},
-    {0}};
-
-static error_t up_parse(int key, char *arg, struct argp_state *state)
+static void up_parse(struct up_input *in, int argc, char **argv)
 {
-    struct up_input *in = state->input;
+    const struct cli_option options[] = {
+        {"with", 'w', "FILE", "Also run this organism file; may be repeated", .text = in->with,
+         .count = &in->n_with, .max = WITH_MAX},
+        {"source", 's', "NAME=SOURCE",
+         "The input of the organism NAME: - (standard input), file:PATH or exec:COMMAND",
+         .text = in->sources, .count = &in->n_sources, .max = WITH_MAX},
+        {"dir", 'd', "DIR",
+         "Where to keep keys, data and logs (default: coalition-<instance name>)",
+         .text = &in->dir},
+        {"tdx-emulator", 0, "DIR",
+         "For development: members present emulated TDX quotes, which prove nothing; DIR is "
+         "created if needed",
+         .text = &in->emulator},
+        {"http", 0, NULL, "Each node serves its metrics and pages on a loopback port",
+         .given = &in->http},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE",
+        .about = "Run every committee of a coalition or organism file on this machine. Members are "
+                 "separate processes on loopback, with generated keys and operators. Clients bind "
+                 "through DIR/local.toml.",
+        .options = options,
+        .json = "Print one JSON object per event",
+        .least = 1,
+        .most = 1,
+    };
+    struct words w;
 
-    switch (key) {
-    case 'w':
-        if (in->n_with == WITH_MAX)
-            wrong_usage(state, "--with: at most %u", WITH_MAX);
-        in->with[in->n_with++] = arg;
-        return 0;
-    case 's':
-        if (in->n_sources == WITH_MAX || strchr(arg, '=') == NULL || strchr(arg, '\'') != NULL)
-            wrong_usage(state, "--source: NAME=SOURCE is wanted, without single quotes");
-        in->sources[in->n_sources++] = arg;
-        return 0;
-    case OPTION_EMULATOR:
-        in->emulator = arg;
-        return 0;
-    case OPTION_HTTP:
-        in->http = true;
-        return 0;
-    case 'd':
-        in->dir = arg;
-        return 0;
-    case 'j':
-        in->json = true;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->file != NULL)
-            wrong_usage(state, "too many arguments");
-        in->file = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (in->file == NULL)
-            wrong_usage(state, "a coalition file is missing, or an organism file");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->file = w.v[0];
+    in->json = w.json;
+    for (unsigned i = 0; i < in->n_sources; i++)
+        if (strchr(in->sources[i], '=') == NULL || strchr(in->sources[i], '\'') != NULL)
+            wrong_usage("--source: expected NAME=SOURCE, without single quotes");
 }
 
 static int up_choose_dir(struct up *u)
@@ -258,17 +241,6 @@ static int up_choose_dir(struct up *u)
 
 int cmd_up(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        up_parse,
-        "FILE",
-        "Run every committee that the coalition file ships, or the one of an organism file, "
-        "on this machine, as real "
-        "processes over TLS on loopback, with keys and operators made for it. DIR/local.toml "
-        "is the file to bind through.",
-        NULL,
-        NULL,
-        NULL};
     struct sigaction sa = {.sa_handler = up_on_signal};
     struct up *u = mk_alloc(sizeof *u);
     char hex[MK_ID_HEX];
@@ -276,7 +248,7 @@ int cmd_up(int argc, char **argv)
     int rv;
 
     u->dir_fd = -1;
-    parse_options(&argp, argc, argv, &u->in);
+    up_parse(&u->in, argc, argv);
     sigaction(SIGINT, &sa, NULL);
     sigaction(SIGTERM, &sa, NULL);
     rv = load_bindable(&u->file, u->in.file);

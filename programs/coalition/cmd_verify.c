@@ -14,7 +14,6 @@
 struct input {
     const char *file;
     struct mk_id published;
-    bool has_published;
     struct mk_id anchors;
     bool has_anchors;
     const char *members[MEMBER_FILES_MAX];
@@ -27,63 +26,46 @@ struct check {
     json_t *differences;
 };
 
-enum { OPT_JSON = 'j', OPT_ANCHORS = 'a', OPT_MEMBER = 'm' };
-
-static const struct argp_option options[] = {
-    {"anchors", OPT_ANCHORS, "HEX", 0, "The published anchors digest", 0},
-    {"member", OPT_MEMBER, "FILE", 0,
-     "The handshake JSON (or organism file) of a member's own operator; more FILEs may follow", 0},
-    {"json", OPT_JSON, NULL, 0, "Print one JSON object", 0},
-    {0}};
-
-static void verify_take_id(struct argp_state *state, struct mk_id *ret, const char *what,
-                           const char *arg)
+static void verify_take_id(struct mk_id *ret, const char *what, const char *arg)
 {
     if (mk_id_unhex(ret, mk_str_of(arg)) != 0)
-        wrong_usage(state, "%s is \"%s\"; it must be exactly 64 hex digits, without 0x", what, arg);
+        wrong_usage("%s is \"%s\"; it must be exactly 64 hex digits, without 0x", what, arg);
 }
 
-static void verify_take_member(struct argp_state *state, struct input *in, const char *arg)
+static void verify_parse(struct input *in, int argc, char **argv)
 {
-    if (in->n_members == MEMBER_FILES_MAX)
-        wrong_usage(state, "at most %u member files are read", MEMBER_FILES_MAX);
-    in->members[in->n_members++] = arg;
-}
+    const char *anchors = NULL;
+    const struct cli_option options[] = {
+        {"member", 'm', "FILE",
+         "The handshake JSON or organism file that a member's operator published; more FILEs may "
+         "follow",
+         .text = in->members, .count = &in->n_members, .max = MEMBER_FILES_MAX},
+        {"anchors", 'a', "HEX", "The published anchors digest", .given = &in->has_anchors,
+         .text = &anchors},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE HEX",
+        .about = "Compare a coalition file with its published fingerprint HEX, its anchors digest, "
+                 "and the handshakes of its members.\vFILE may be a serialised config, but then "
+                 "its anchors cannot be checked.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 2,
+        .most = WORDS_ANY,
+    };
+    struct words w;
 
-static error_t verify_parse(int key, char *arg, struct argp_state *state)
-{
-    struct input *in = state->input;
-
-    switch (key) {
-    case OPT_JSON:
-        in->json = true;
-        return 0;
-    case OPT_ANCHORS:
-        verify_take_id(state, &in->anchors, "--anchors", arg);
-        in->has_anchors = true;
-        return 0;
-    case OPT_MEMBER:
-        verify_take_member(state, in, arg);
-        return 0;
-    case ARGP_KEY_ARG:
-        if (in->file == NULL) {
-            in->file = arg;
-        } else if (!in->has_published) {
-            verify_take_id(state, &in->published, "HEX", arg);
-            in->has_published = true;
-        } else if (in->n_members > 0) {
-            verify_take_member(state, in, arg);
-        } else {
-            wrong_usage(state, "FILE and HEX are expected, no more");
-        }
-        return 0;
-    case ARGP_KEY_END:
-        if (!in->has_published)
-            wrong_usage(state, "FILE and HEX, the published fingerprint, are expected");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    parse_command(&w, &syntax, argc, argv);
+    in->file = w.v[0];
+    in->json = w.json;
+    verify_take_id(&in->published, "HEX", w.v[1]);
+    if (anchors != NULL)
+        verify_take_id(&in->anchors, "--anchors", anchors);
+    if (in->n_members == 0)
+        expect_words(&w, 2, 2, syntax.usage);
+    for (unsigned i = 2; i < w.n; i++)
+        option_store(&options[0], w.v[i]); /* further files of --member */
 }
 
 static void verify_differ(struct check *c, const char *path, json_t *published, json_t *computed)
@@ -268,16 +250,6 @@ static void verify_print_text(const struct check *c, const char *anchors)
 
 int cmd_verify(int argc, char **argv)
 {
-    static const struct argp argp = {
-        options,
-        verify_parse,
-        "FILE HEX",
-        "Compare a coalition file with what was published: its fingerprint, its anchors, and what "
-        "each member's own operator says. FILE may be the serialised config; then its anchors are "
-        "unchecked.",
-        NULL,
-        NULL,
-        NULL};
     struct input in = {0};
     struct coa_coalition_file f;
     struct coa_coalition_ids ids;
@@ -286,7 +258,7 @@ int cmd_verify(int argc, char **argv)
     bool ok;
     int status;
 
-    parse_options(&argp, argc, argv, &in);
+    verify_parse(&in, argc, argv);
     status = load_coalition(&f, in.file);
     if (status != 0) {
         json_decref(c.differences);

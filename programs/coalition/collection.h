@@ -27,19 +27,20 @@ struct surface_words {
     const char *key, *value; /* types; NULL: str */
     uint64_t capacity, lease;
 };
-enum { OPTION_KEY_TYPE_KEY = 1280, OPTION_TYPE_KEY, OPTION_LEASE_KEY };
-#define OPTION_TYPES                                                                     \
-    {"key-type", OPTION_KEY_TYPE_KEY, "TYPE", 0, "Of a map's or queue's keys (str)", 0}, \
-    {                                                                                    \
-        "type", OPTION_TYPE_KEY, "TYPE", 0, "Of the values (str)", 0                     \
-    }
-#define OPTION_LEASE                                                                              \
-    {                                                                                             \
-        "lease", OPTION_LEASE_KEY, "ID", 0, "The entries that are written end with this lease", 0 \
-    }
-error_t parse_surface(int key, char *arg, struct argp_state *state, struct surface_words *w);
+/* clang-format off */
+#define OPTIONS_TYPES(w) \
+    {"key-type", 0, "TYPE", "The type of a map's or queue's keys (default: str)", \
+     .text = &(w)->key, .take = surface_check_type}, \
+    {"type", 0, "TYPE", "The type of the values (default: str)", \
+     .text = &(w)->value, .take = surface_check_type}
+#define OPTION_LEASE(id) \
+    {"lease", 0, "ID", "Remove the written entries when this lease ends", \
+     .take = surface_take_lease, .to = (id)}
+/* clang-format on */
+void surface_check_type(const struct cli_option *o, const char *value);
+void surface_take_lease(const struct cli_option *o, const char *value);
 /** A lease's id, or the end of the program as of wrong_usage(). */
-uint64_t parse_lease(const struct argp_state *state, const char *word);
+uint64_t parse_lease(const char *word);
 struct component;
 /** The component's own surface of the SHAPE and NAME that are the first two words, or else the one
  * that w declares. A status, after a complaint. */

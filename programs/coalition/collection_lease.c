@@ -19,8 +19,6 @@
 #define CHILD_POLL_MS 20u
 #define CHILD_PATIENCE_MS 1000u /* from SIGTERM to SIGKILL, once the lock is lost */
 
-enum { OPT_ONCE = 256, OPT_TTL, OPT_VALUE, OPT_WAIT };
-
 struct lease_call {
     struct words words;
     struct reach reach;
@@ -37,8 +35,7 @@ struct lease_call {
     int signo; /* that came and was not acted on yet */
 };
 
-static uint32_t lease_parse_time(const struct argp_state *state, const char *word,
-                                 uint32_t least_ms)
+static uint32_t lease_parse_time(const char *word, uint32_t least_ms)
 {
     struct mk_arena arena = {0};
     uint64_t ms = 0;
@@ -50,8 +47,8 @@ static uint32_t lease_parse_time(const struct argp_state *state, const char *wor
     rv = coa_read_json(&ms, &coa_ms_type, "time", mk_str_of(json), &arena, NULL);
     mk_arena_done(&arena);
     if (rv != 0 || ms < least_ms || ms > MK_LEASE_TTL_MAX_MS)
-        wrong_usage(state, "\"%s\": a time from %us to 30d is wanted, such as 10, 90s, 5m or 2h",
-                    word, least_ms / 1000);
+        wrong_usage("\"%s\": a time from %us to 30d is wanted, such as 10, 90s, 5m or 2h", word,
+                    least_ms / 1000);
     return (uint32_t)ms;
 }
 
@@ -67,27 +64,40 @@ static bool lease_is(const struct lease_call *c, const char *verb)
     return c->words.n > 0 && strcmp(c->words.v[0], verb) == 0;
 }
 
-static error_t lease_parse(int key, char *arg, struct argp_state *state)
+static void lease_parse(struct lease_call *c, int argc, char **argv)
 {
-    static const char *const verbs[] = {"grant", "keep-alive", "ttl", "revoke", "list", NULL};
-    struct lease_call *c = state->input;
-    unsigned n = lease_is(c, "list") ? 3 : 4;
+    const struct cli_option options[] = {
+        {"once", 0, NULL, "keep-alive: renew once and exit", .given = &c->once},
+        OPTIONS_IDENTITY(&c->reach),
+        OPTION_TIMEOUT(&c->reach, "the committee"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "grant FILE COMPONENT TTL\nkeep-alive FILE COMPONENT ID --key FILE\nttl FILE "
+                 "COMPONENT ID\nrevoke FILE COMPONENT ID\nlist FILE COMPONENT",
+        .about = "Manage leases. Entries that are written with --lease ID are removed together "
+                 "when the lease expires or is revoked.\vgrant prints the ID. TTL is seconds, or a "
+                 "time such as 5m, from 1s to 30d. keep-alive renews until it is interrupted, and "
+                 "needs the --key that grant had. Exits with 1 if the lease has ended.",
+        .options = options,
+        .json = JSON_ONE,
+        .verbs = (const char *const[]){"grant", "keep-alive", "ttl", "revoke", "list", NULL},
+        .least = 3,
+        .most = 4,
+    };
 
-    check_verb(state, &c->words, verbs);
-    if (key == OPT_ONCE) {
-        c->once = true;
-        return 0;
+    parse_command(&c->words, &syntax, argc, argv);
+    if (lease_is(c, "list")) {
+        expect_words(&c->words, 3, 3, syntax.usage);
+        return;
     }
-    if (key == ARGP_KEY_ARG && c->words.n == 3 && lease_is(c, "grant"))
-        c->options.ttl_ms = lease_parse_time(state, arg, MK_LEASE_TTL_MIN_MS);
-    else if (key == ARGP_KEY_ARG && c->words.n == 3 && n == 4)
-        c->options.id = parse_lease(state, arg);
-    if (key == ARGP_KEY_END && lease_is(c, "keep-alive") && c->reach.key == NULL)
-        wrong_usage(state, "keep-alive wants the --key with which the lease was granted");
-    if (parse_reach(key, arg, state, &c->reach) == 0)
-        return 0;
-    return parse_words(key, arg, state, &c->words, n, n,
-                       "a command, FILE, COMPONENT and (but for list) TTL or ID are");
+    expect_words(&c->words, 4, 4, syntax.usage);
+    if (lease_is(c, "grant"))
+        c->options.ttl_ms = lease_parse_time(c->words.v[3], MK_LEASE_TTL_MIN_MS);
+    else
+        c->options.id = parse_lease(c->words.v[3]);
+    if (lease_is(c, "keep-alive") && c->reach.key == NULL)
+        wrong_usage("keep-alive needs the --key with which the lease was granted");
 }
 
 static json_t *lease_json(const struct mk_lease_info *l)
@@ -191,30 +201,12 @@ static int lease_run(struct lease_call *c, uint64_t deadline, struct mk_fault *f
 
 int cmd_collection_lease(int argc, char **argv)
 {
-    static const struct argp_option options[] = {
-        {"once", OPT_ONCE, NULL, 0, "Keep-alive: renew once, and end", 0},
-        OPTION_KEY,
-        OPTION_TICKET,
-        OPTION_ATTEST,
-        OPTION_TIMEOUT("Seconds (10)"),
-        OPTION_JSON("Print one JSON object"),
-        {0}};
-    static const struct argp argp = {
-        .options = options,
-        .parser = lease_parse,
-        .args_doc = "grant FILE COMPONENT TTL\nkeep-alive FILE COMPONENT ID --key FILE\n"
-                    "ttl FILE COMPONENT ID\nrevoke FILE COMPONENT ID\nlist FILE COMPONENT",
-        .doc = "Leases of a component of collections. Entries that are written with --lease ID are "
-               "removed together when the lease expires or is revoked.\v"
-               "grant prints the ID. TTL is seconds, or a time such as 5m, from 1s to 30d. "
-               "keep-alive renews until it is interrupted, and needs the --key that grant had. "
-               "A lease that has ended gives status 1."};
     struct lease_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct mk_fault fault = {{0}};
     uint64_t deadline;
     int status, rv = 0;
 
-    parse_options(&argp, argc, argv, &c);
+    lease_parse(&c, argc, argv);
     deadline = deadline_in(c.reach.timeout_ms);
     status = agent_open(&c.agent, c.words.v[1], &c.reach);
     if (status == 0)
@@ -230,29 +222,57 @@ int cmd_collection_lease(int argc, char **argv)
 
 enum { LOCK_SHAPE = 2, LOCK_NAME, LOCK_KEY };
 
-static error_t lock_parse(int key, char *arg, struct argp_state *state)
+static bool lock_shape_is(const struct words *w, const char *shape)
 {
-    struct lease_call *c = state->input;
-    const char *shape = c->words.n > LOCK_SHAPE ? c->words.v[LOCK_SHAPE] : "map";
-    unsigned n = strcmp(shape, "cell") == 0 ? LOCK_KEY : LOCK_KEY + 1;
+    return w->n > LOCK_SHAPE && strcmp(w->v[LOCK_SHAPE], shape) == 0;
+}
 
-    if (strcmp(shape, "cell") != 0 && strcmp(shape, "map") != 0)
-        wrong_usage(state, "%s: a lock is a key of a map, or a cell", shape);
-    if (key == OPT_TTL) {
-        c->options.ttl_ms = lease_parse_time(state, arg, MK_LEASE_TTL_MIN_MS);
-    } else if (key == OPT_WAIT) {
-        c->wait_ms = lease_parse_time(state, arg, 0);
-    } else if (key == OPT_VALUE) {
-        c->value = arg;
-    } else if (key == ARGP_KEY_ARG && c->words.n == n) {
-        c->command = state->argv + state->next - 1;
-        state->next = state->argc;
-    } else if (parse_reach(key, arg, state, &c->reach) != 0 &&
-               parse_surface(key, arg, state, &c->surface) != 0) {
-        return parse_words(key, arg, state, &c->words, n, n,
-                           "FILE, COMPONENT, and map NAME KEY or cell NAME are");
-    }
-    return 0;
+static bool lock_is_complete(const struct words *w)
+{
+    return w->n == (lock_shape_is(w, "cell") ? LOCK_KEY : LOCK_KEY + 1u);
+}
+
+static void lock_parse(struct lease_call *c, int argc, char **argv)
+{
+    const char *ttl = NULL, *patience = NULL;
+    const struct cli_option options[] = {
+        {"ttl", 0, "TIME", "How long the lock outlives a holder that dies (default: 10s)",
+         .text = &ttl},
+        {"wait", 0, "TIME", "How long to wait for another holder; 0 tries once (default: no limit)",
+         .text = &patience},
+        {"value", 0, "VALUE",
+         "What others read while the lock is held (default: the holder's peer id)",
+         .text = &c->value},
+        OPTIONS_TYPES(&c->surface),
+        OPTIONS_IDENTITY(&c->reach),
+        OPTION_TIMEOUT(&c->reach, "the committee"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage =
+            "FILE COMPONENT map NAME KEY [-- COMMAND...]\nFILE COMPONENT cell NAME [-- COMMAND...]",
+        .about =
+            "Take a lock, or win an election: wait until the key is absent, and set it under a "
+            "lease. Hold it while COMMAND runs, or until interrupted.\vCOMMAND gets "
+            "COALITION_LOCK_TOKEN, which increases with each holder, and COALITION_LEASE. Its exit "
+            "status is passed on. If the lock is lost it gets SIGTERM, and SIGKILL a second later.",
+        .options = options,
+        .json = "Without a command: print one JSON object",
+        .least = LOCK_KEY,
+        .most = LOCK_KEY + 1,
+        .is_complete = lock_is_complete,
+    };
+
+    parse_command(&c->words, &syntax, argc, argv);
+    if (!lock_shape_is(&c->words, "cell") && !lock_shape_is(&c->words, "map"))
+        wrong_usage("%s: a lock is a key of a map, or a cell", c->words.v[LOCK_SHAPE]);
+    if (!lock_is_complete(&c->words))
+        wrong_usage("KEY is missing");
+    if (ttl != NULL)
+        c->options.ttl_ms = lease_parse_time(ttl, MK_LEASE_TTL_MIN_MS);
+    if (patience != NULL)
+        c->wait_ms = lease_parse_time(patience, 0);
+    c->command = c->words.rest;
 }
 
 static int lock_entry(struct lease_call *c, const struct mk_surface_spec *spec,
@@ -371,28 +391,6 @@ static int lock_take(struct lease_call *c, const struct mk_surface_spec *spec,
 
 int cmd_collection_lock(int argc, char **argv)
 {
-    static const struct argp_option options[] = {
-        {"ttl", OPT_TTL, "TIME", 0, "How long the lock outlives a holder that dies (10s)", 0},
-        {"wait", OPT_WAIT, "TIME", 0, "Wait no longer for another holder; 0: try once (for ever)",
-         0},
-        {"value", OPT_VALUE, "VALUE", 0, "What others read while we hold it (our peer id)", 0},
-        OPTION_TYPES,
-        OPTION_KEY,
-        OPTION_TICKET,
-        OPTION_ATTEST,
-        OPTION_TIMEOUT("Seconds to reach the committee (10)"),
-        OPTION_JSON("Without a command: print one JSON object"),
-        {0}};
-    static const struct argp argp = {
-        .options = options,
-        .parser = lock_parse,
-        .args_doc = "FILE COMPONENT map NAME KEY [-- COMMAND...]\n"
-                    "FILE COMPONENT cell NAME [-- COMMAND...]",
-        .doc = "Take a lock, or win an election: wait until the key is absent, and set it under a "
-               "lease. Hold it while COMMAND runs, or until interrupted.\v"
-               "COMMAND gets COALITION_LOCK_TOKEN, which is greater with each holder, and "
-               "COALITION_LEASE; its exit status is ours. If the lock is lost it gets SIGTERM, and "
-               "SIGKILL a second later."};
     struct lease_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT,
                            .options.ttl_ms = LOCK_TTL_MS,
                            .wait_ms = UINT32_MAX};
@@ -400,7 +398,7 @@ int cmd_collection_lock(int argc, char **argv)
     struct mk_surface_spec spec;
     int status;
 
-    parse_options_with(&argp, argc, argv, ARGP_IN_ORDER, &c);
+    lock_parse(&c, argc, argv);
     status = agent_open(&c.agent, c.words.v[0], &c.reach);
     if (status == 0)
         status = agent_bond(&c.agent, c.words.v[1], c.reach.timeout_ms, &c.component, &c.bond);

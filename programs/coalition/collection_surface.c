@@ -7,34 +7,27 @@
 
 #include <string.h>
 
-uint64_t parse_lease(const struct argp_state *state, const char *word)
+uint64_t parse_lease(const char *word)
 {
     uint64_t id;
 
     if (parse_u64(&id, word, UINT64_MAX) != 0 || id == 0)
-        wrong_usage(state, "\"%s\" is no lease; `coalition collection lease grant` prints one",
-                    word);
+        wrong_usage("\"%s\" is no lease; `coalition collection lease grant` prints one", word);
     return id;
 }
 
-error_t parse_surface(int key, char *arg, struct argp_state *state, struct surface_words *w)
+void surface_take_lease(const struct cli_option *o, const char *value)
 {
-    switch (key) {
-    case OPTION_KEY_TYPE_KEY:
-    case OPTION_TYPE_KEY:
-        if (type_named(arg) == NULL)
-            wrong_usage(state,
-                        "\"%s\" is no type: a layout, \"Sum{of:id,amount:u64}\", or a name: bytes, "
-                        "str, u64, i64, bool, f64, id, peer, member_id, AtlasCard, PriceTick, ...",
-                        arg);
-        *(key == OPTION_KEY_TYPE_KEY ? &w->key : &w->value) = arg;
-        return 0;
-    case OPTION_LEASE_KEY:
-        w->lease = parse_lease(state, arg);
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    *(uint64_t *)o->to = parse_lease(value);
+}
+
+void surface_check_type(const struct cli_option *o, const char *value)
+{
+    if (type_named(value) == NULL)
+        wrong_usage(
+            "--%s: \"%s\" is no type; give a layout, \"Sum{of:id,amount:u64}\", or a name: bytes, "
+            "str, u64, i64, bool, f64, id, peer, member_id, AtlasCard, PriceTick, ...",
+            o->name, value);
 }
 
 int surface_declare(struct mk_surface_spec *ret, const struct component *c,

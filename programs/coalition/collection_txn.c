@@ -12,11 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { OPT_IF = 256, OPT_THEN, OPT_ELSE, OPT_WORD };
+enum clause_kind { CLAUSE_IF, CLAUSE_THEN, CLAUSE_ELSE };
 enum { WORD_VERB = 2, WORD_REST }; /* behind SHAPE and NAME */
 
 struct clause {
-    int kind; /* its option */
+    enum clause_kind kind;
     const char **words;
     unsigned n;
     struct surface_words surface;
@@ -25,29 +25,15 @@ struct clause {
 };
 
 struct txn_call {
-    struct words words; /* FILE, COMPONENT */
+    struct words words; /* FILE, COMPONENT, then the clauses' */
     struct reach reach;
-    struct surface_words surface; /* said before the first clause: for all */
+    struct surface_words surface;  /* of the clause that is being parsed */
+    struct surface_words defaults; /* given before the first clause: for all */
     struct clause *clauses;
     unsigned n_clauses;
-    const char **room; /* for the next word of a clause */
     struct mk_arena arena;
     struct mk_txn *txn;
 };
-
-static const struct argp_option txn_options[] = {
-    {"if", OPT_IF, NULL, 0, "A comparison follows; all must hold", 0},
-    {"then", OPT_THEN, NULL, 0, "A step follows, for when they do", 0},
-    {"else", OPT_ELSE, NULL, 0, "A step follows, for when they do not", 0},
-    {"word", OPT_WORD, "TEXT", 0, "A key or value, also one that begins with a dash", 0},
-    OPTION_TYPES,
-    OPTION_LEASE,
-    OPTION_KEY,
-    OPTION_TICKET,
-    OPTION_ATTEST,
-    OPTION_TIMEOUT("Seconds (10)"),
-    OPTION_JSON("Print one JSON object"),
-    {0}};
 
 static const char txn_help[] =
     "Compare, then run one of two lists of steps over a component's collections, whole or not at "
@@ -67,33 +53,71 @@ static const char txn_help[] =
     "  coalition collection txn map.toml demo --if map notes absent owner \\\n"
     "      --then map notes put owner me --else map notes get owner";
 
-static error_t txn_parse(int key, char *arg, struct argp_state *state)
+/* The words and options since its start belong to the last clause. */
+static void txn_end_clause(struct txn_call *c)
 {
-    struct txn_call *c = state->input;
-    struct clause *last = c->n_clauses > 0 ? &c->clauses[c->n_clauses - 1] : NULL;
-    bool begins = key == OPT_IF || key == OPT_THEN || key == OPT_ELSE;
+    struct clause *last = &c->clauses[c->n_clauses - 1];
 
-    if (key == OPT_WORD)
-        key = ARGP_KEY_ARG;
-    if ((begins || key == ARGP_KEY_END) && last != NULL && last->n < WORD_REST)
-        wrong_usage(state, "--if, --then and --else want SHAPE, NAME, and a comparison or a step");
-    if (key == ARGP_KEY_END && last == NULL)
-        wrong_usage(state, "FILE, COMPONENT, and --if, --then or --else are wanted");
-    if (begins) {
-        c->clauses[c->n_clauses++] =
-            (struct clause){.kind = key, .words = c->room, .surface = c->surface};
-        return 0;
+    last->n = (unsigned)(c->words.v + c->words.n - last->words);
+    last->surface = c->surface;
+    c->surface = c->defaults;
+    if (last->n < WORD_REST)
+        wrong_usage("--if, --then and --else need SHAPE, NAME, and a comparison or a step");
+}
+
+static void txn_begin_clause(const struct cli_option *o, const char *value)
+{
+    struct txn_call *c = o->to;
+    enum clause_kind kind = strcmp(o->name, "if") == 0     ? CLAUSE_IF
+                            : strcmp(o->name, "then") == 0 ? CLAUSE_THEN
+                                                           : CLAUSE_ELSE;
+
+    (void)value;
+    if (c->n_clauses > 0) {
+        txn_end_clause(c);
+    } else {
+        expect_words(&c->words, 2, 2, "FILE COMPONENT before the clauses");
+        c->defaults = c->surface;
     }
-    if (key == ARGP_KEY_ARG && last != NULL) {
-        *c->room++ = arg;
-        last->n++;
-        return 0;
-    }
-    if (parse_reach(key, arg, state, &c->reach) == 0 ||
-        parse_surface(key, arg, state, last != NULL ? &last->surface : &c->surface) == 0)
-        return 0;
-    return parse_words(key, arg, state, &c->words, 2, 2,
-                       "before the clauses FILE and COMPONENT are");
+    c->clauses[c->n_clauses++] = (struct clause){.kind = kind, .words = c->words.v + c->words.n};
+}
+
+static void txn_take_word(const struct cli_option *o, const char *value)
+{
+    struct words *w = o->to;
+
+    w->v[w->n++] = value;
+}
+
+static void txn_parse(struct txn_call *c, int argc, char **argv)
+{
+    const struct cli_option options[] = {
+        {"if", 0, NULL, "Start a comparison; all of them must hold", .take = txn_begin_clause,
+         .to = c},
+        {"then", 0, NULL, "Start a step that runs if they hold", .take = txn_begin_clause, .to = c},
+        {"else", 0, NULL, "Start a step that runs otherwise", .take = txn_begin_clause, .to = c},
+        {"word", 0, "TEXT", "A key or value, which may begin with a dash", .take = txn_take_word,
+         .to = &c->words},
+        OPTIONS_TYPES(&c->surface),
+        OPTION_LEASE(&c->surface.lease),
+        OPTIONS_IDENTITY(&c->reach),
+        OPTION_TIMEOUT(&c->reach, "the committee"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE COMPONENT [--if SHAPE NAME COMPARISON]... [--then SHAPE NAME STEP]... "
+                 "[--else SHAPE NAME STEP]...",
+        .about = txn_help,
+        .options = options,
+        .json = JSON_ONE,
+        .least = 2,
+        .most = WORDS_ANY,
+    };
+
+    parse_command(&c->words, &syntax, argc, argv);
+    if (c->n_clauses == 0)
+        wrong_usage("expected --if, --then or --else");
+    txn_end_clause(c);
 }
 
 /* --- clauses ---------------------------------------------------------------------------------- */
@@ -113,7 +137,7 @@ static int txn_misfit(const struct clause *k)
     return complain(STATUS_USAGE,
                     "%s %s %s: no such %s; `coalition collection txn --help` lists them",
                     k->words[0], k->words[1], k->words[WORD_VERB],
-                    k->kind == OPT_IF ? "comparison with these words" : "step with these words");
+                    k->kind == CLAUSE_IF ? "comparison with these words" : "step with these words");
 }
 
 /* The key, if the shape has keys; `behind` words must follow it. */
@@ -181,7 +205,7 @@ static int txn_compare(struct txn_call *c, struct clause *k)
 
 static int txn_step(struct txn_call *c, struct clause *k)
 {
-    enum mk_txn_branch branch = k->kind == OPT_THEN ? MK_TXN_THEN : MK_TXN_ELSE;
+    enum mk_txn_branch branch = k->kind == CLAUSE_THEN ? MK_TXN_THEN : MK_TXN_ELSE;
     struct mk_op op;
     int status = txn_reads(k)
                      ? txn_key(c, k, 0)
@@ -241,7 +265,7 @@ static int txn_commit(struct txn_call *c, struct mk_bond *bond, uint32_t timeout
     if (steps == NULL)
         printf("%s\n", r.succeeded ? "then" : "else");
     for (const struct clause *k = c->clauses; k < c->clauses + c->n_clauses; k++) {
-        if (k->kind != (r.succeeded ? OPT_THEN : OPT_ELSE))
+        if (k->kind != (r.succeeded ? CLAUSE_THEN : CLAUSE_ELSE))
             continue;
         if (steps != NULL)
             json_array_append_new(steps, txn_step_json(k, step++));
@@ -255,12 +279,6 @@ static int txn_commit(struct txn_call *c, struct mk_bond *bond, uint32_t timeout
 
 int cmd_collection_txn(int argc, char **argv)
 {
-    static const struct argp argp = {.options = txn_options,
-                                     .parser = txn_parse,
-                                     .args_doc =
-                                         "FILE COMPONENT [--if SHAPE NAME COMPARISON]... "
-                                         "[--then SHAPE NAME STEP]... [--else SHAPE NAME STEP]...",
-                                     .doc = txn_help};
     struct txn_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT, .txn = mk_txn_new()};
     struct component component;
     struct mk_bond *bond;
@@ -269,8 +287,7 @@ int cmd_collection_txn(int argc, char **argv)
     int status;
 
     c.clauses = mk_arena_take(&c.arena, (size_t)argc * sizeof *c.clauses);
-    c.room = mk_arena_take(&c.arena, (size_t)argc * sizeof *c.room);
-    parse_options_with(&argp, argc, argv, ARGP_IN_ORDER, &c);
+    txn_parse(&c, argc, argv);
     deadline = deadline_in(c.reach.timeout_ms);
     status = agent_open(&a, c.words.v[0], &c.reach);
     if (status == 0)
@@ -278,7 +295,7 @@ int cmd_collection_txn(int argc, char **argv)
     for (struct clause *k = c.clauses; k < c.clauses + c.n_clauses && status == 0; k++) {
         status = surface_declare(&k->spec, &component, k->words, &k->surface);
         if (status == 0)
-            status = k->kind == OPT_IF ? txn_compare(&c, k) : txn_step(&c, k);
+            status = k->kind == CLAUSE_IF ? txn_compare(&c, k) : txn_step(&c, k);
     }
     if (status == 0)
         status = agent_bond(&a, c.words.v[1], left_until(deadline), &component, &bond);

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #define CONFIG "node.toml"
-#define PREFIX_MIN 8u
 
 /* --- a node file ----------------------------------------------------------------------------- */
 
@@ -60,7 +59,7 @@ static bool address_is_hex(const char *s)
 }
 
 /** How many members begin so; *ret: the last of them. */
-static unsigned address_has_prefix(struct agent *a, const char *word, struct mk_str *ret)
+static unsigned address_count_matches(struct agent *a, const char *word, struct mk_str *ret)
 {
     struct mk_status_answer *v;
     size_t n = agent_members(a, &v), len = strlen(word);
@@ -97,8 +96,8 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
         rv = address_of_file(arena, config, ret, &fault);
         return rv != 0 ? complain_of(rv, &fault) : 0;
     }
-    if (a != NULL && strlen(word) >= PREFIX_MIN && address_is_hex(word))
-        n = address_has_prefix(a, word, ret);
+    if (a != NULL && strlen(word) >= PEER_PREFIX_MIN && address_is_hex(word))
+        n = address_count_matches(a, word, ret);
     if (n == 1)
         return 0;
     if (n > 1)

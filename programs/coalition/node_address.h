@@ -4,6 +4,8 @@
 
 #include "agent.h"
 
+#define PEER_PREFIX_MIN 8u /* hex digits that may stand for a member */
+
 /** The address "<peer hex>@host:port" of the node that word names, given from the arena:
  *
  *   <64 hex digits>@host:port   as it stands

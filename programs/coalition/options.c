@@ -1,12 +1,30 @@
-/* options.c - see options.h. */
+/* options.c - see options.h. glibc's argp splits the line and lays out the help. */
 #include "program.h"
+#include "text.h"
 
+#include <argp.h>
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-void wrong_usage(const struct argp_state *state, const char *fmt, ...)
+#define KEY_FIRST 256 /* argp's keys for options without a letter */
+
+struct parsing {
+    const struct syntax *syntax;
+    struct words *words;
+    struct cli_option *options; /* the command's, and --json */
+    struct argp_option *table;  /* the same for argp */
+    size_t n_options;
+    char **argv; /* as it was typed */
+    int argc;
+};
+
+static const char *command_name;
+static struct mk_arena kept; /* until the program ends */
+
+void wrong_usage(const char *fmt, ...)
 {
     char text[800];
     va_list ap;
@@ -14,118 +32,10 @@ void wrong_usage(const struct argp_state *state, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    exit(complain(STATUS_USAGE, "%s: %s; `%s --help` tells more", state->name, text, state->name));
+    exit(complain(STATUS_USAGE, "%s: %s; see `%s --help`", command_name, text, command_name));
 }
 
-static const struct argp_option *option_named(const struct argp *a, const char *name, size_t n)
-{
-    for (const struct argp_option *o = a->options; o->name != NULL || o->key != 0; o++) {
-        if (o->name != NULL && strncmp(o->name, name, n) == 0 && o->name[n] == '\0')
-            return o;
-    }
-    return NULL;
-}
-
-/** What getopt would not take: the last word that it looked at. */
-static void options_refuse_unknown(const struct argp *a, const struct argp_state *state)
-{
-    const char *word = state->argv[state->next > 1 ? state->next - 1 : 1];
-    const struct argp_option *o;
-
-    if (word[0] != '-' && state->next < state->argc)
-        word = state->argv[state->next]; /* in the middle of a cluster of letters */
-    if (strncmp(word, "--", 2) != 0)
-        wrong_usage(state, "%s: an option that there is not, or without its value", word);
-    o = option_named(a, word + 2, strcspn(word + 2, "="));
-    if (o == NULL)
-        wrong_usage(state, "%s: there is no such option", word);
-    wrong_usage(state, "--%s %s", o->name, o->arg != NULL ? "wants a value" : "takes no value");
-}
-
-static bool option_has_letter(const struct argp *a, int letter)
-{
-    for (const struct argp_option *o = a->options; o != NULL && (o->name != NULL || o->key != 0);
-         o++) {
-        if (o->key == letter)
-            return true;
-    }
-    return false;
-}
-
-/* `-h` is --help and `-o json` is --json, in commands that have no other use for the letter. A word
- * that may be the value of the option before it stays as it is. */
-static void option_aliases(const struct argp *a, int argc, char **argv)
-{
-    static char help[] = "--help", json[] = "--json";
-
-    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-        if (strcmp(argv[i], "-h") == 0 && argv[i - 1][0] != '-' &&
-            (!option_has_letter(a, 'h') || i + 1 == argc))
-            argv[i] = help;
-        else if (strcmp(argv[i], "-o") == 0 && i + 1 < argc && strcmp(argv[i + 1], "json") == 0 &&
-                 !option_has_letter(a, 'o'))
-            argv[i] = argv[i + 1] = json;
-    }
-}
-
-static const struct argp *parsing; /* whose words the shim hands on */
-
-/* No option begins with a digit, so -5 and -.5 are words. getopt sees them without their sign, and
- * the shim gives it back. */
-static struct mk_buf negatives; /* a char * each: the word behind its sign */
-
-static char *options_hide_sign(char *word)
-{
-    if (word[0] != '-' || !isdigit((unsigned char)word[word[1] == '.' ? 2 : 1]))
-        return word;
-    word++;
-    mk_buf_put(&negatives, &word, sizeof word);
-    return word;
-}
-
-static char *options_with_sign(char *word)
-{
-    for (size_t at = 0; at < negatives.n; at += sizeof word)
-        if (memcmp(negatives.p + at, &word, sizeof word) == 0)
-            return word - 1;
-    return word;
-}
-
-static error_t options_parse_shim(int key, char *arg, struct argp_state *state)
-{
-    if (key == ARGP_KEY_ERROR)
-        options_refuse_unknown(parsing, state);
-    for (int i = 1; key == ARGP_KEY_ARGS && i < state->argc; i++)
-        state->argv[i] = options_with_sign(state->argv[i]);
-    return parsing->parser(key, options_with_sign(arg), state);
-}
-
-/* argp says what is wrong in two lines of its own; told to be silent, it gives no help either. So
- * help is asked for in a run of its own, and the errors are ours. */
-void parse_options_with(const struct argp *a, int argc, char **argv, unsigned flags, void *input)
-{
-    struct argp shim = *a;
-
-    option_aliases(a, argc, argv);
-    parsing = a;
-    shim.parser = options_parse_shim;
-    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "--usage") == 0 ||
-            strcmp(argv[i], "-?") == 0)
-            argp_parse(a, 2, (char *[]){argv[0], argv[i], NULL}, 0, NULL, input);
-        argv[i] = options_hide_sign(argv[i]);
-    }
-    if (argp_parse(&shim, argc, argv, flags | ARGP_NO_ERRS | ARGP_NO_HELP, NULL, input) != 0)
-        exit(complain(STATUS_USAGE, "%s: wrong usage; `%s --help` tells more", argv[0], argv[0]));
-    for (int i = 1; i < argc; i++)
-        argv[i] = options_with_sign(argv[i]);
-    mk_buf_done(&negatives);
-}
-
-void parse_options(const struct argp *a, int argc, char **argv, void *input)
-{
-    parse_options_with(a, argc, argv, 0, input);
-}
+/* --- values ---------------------------------------------------------------------------------- */
 
 int parse_u64(uint64_t *ret, const char *text, uint64_t max)
 {
@@ -136,7 +46,7 @@ int parse_u64(uint64_t *ret, const char *text, uint64_t max)
     for (; *text != '\0'; text++) {
         unsigned digit = (unsigned)(*text - '0');
 
-        if (digit > 9 || v > (max - digit) / 10)
+        if (digit > 9 || digit > max || v > (max - digit) / 10)
             return MK_EMALFORMED;
         v = v * 10 + digit;
     }
@@ -166,78 +76,188 @@ int parse_timeout(uint32_t *ret_ms, const char *text)
     return 0;
 }
 
-error_t parse_words(int key, char *arg, struct argp_state *state, struct words *w, unsigned least,
-                    unsigned most, const char *wanted)
+void option_take_str(const struct cli_option *o, const char *value)
 {
-    switch (key) {
-    case 'j':
-        w->json = true;
-        return 0;
-    case ARGP_KEY_ARG:
-        if (w->n == most)
-            wrong_usage(state, "%s: one word too many; %s wanted", arg, wanted);
-        w->v[w->n++] = arg;
-        return 0;
-    case ARGP_KEY_END:
-        if (w->n < least)
-            wrong_usage(state, "%s wanted", wanted);
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    ((struct mk_str *)o->to)[*o->count] = mk_str_of(value);
 }
 
-void check_verb(const struct argp_state *state, const struct words *w, const char *const *verbs)
+void option_store(const struct cli_option *o, const char *value)
+{
+    if (o->count != NULL && *o->count == o->max)
+        wrong_usage("--%s may be given at most %u times", o->name, *o->count);
+    if (o->number != NULL && (parse_u64(o->number, value, o->max) != 0 || *o->number < o->min))
+        wrong_usage("--%s is \"%s\"; it must be a number from %" PRIu64 " to %" PRIu64, o->name,
+                    value, o->min, o->max);
+    if (o->ms != NULL && parse_timeout(o->ms, value) != 0)
+        wrong_usage("--%s is \"%s\"; it must be a time such as 10, 10s or 500ms, up to an hour",
+                    o->name, value);
+    if (o->given != NULL)
+        *o->given = true;
+    if (o->text != NULL)
+        o->text[o->count != NULL ? *o->count : 0] = value;
+    if (o->take != NULL)
+        o->take(o, value);
+    if (o->count != NULL)
+        ++*o->count;
+}
+
+/* --- checks of the whole line ---------------------------------------------------------------- */
+
+void expect_words(const struct words *w, unsigned least, unsigned most, const char *usage)
+{
+    struct mk_buf forms = {0};
+
+    if (w->n >= least && w->n <= most)
+        return;
+    for (const char *c = usage; *c != '\0'; c++) {
+        if (*c == '\n')
+            mk_buf_put_str(&forms, ", or ");
+        else
+            mk_buf_put_u8(&forms, (uint8_t)*c);
+    }
+    usage = text_kept(&kept, &forms);
+    if (w->n < least)
+        wrong_usage("an argument is missing: expected %s", usage);
+    wrong_usage("too many arguments, from \"%s\" on: expected %s", w->v[most], usage);
+}
+
+static void options_check_verb(const char *word, const char *const *verbs)
 {
     struct mk_buf list = {0};
 
-    if (w->n == 0)
-        return;
-    for (const char *const *v = verbs; *v != NULL; v++) {
-        if (strcmp(w->v[0], *v) == 0) {
-            mk_buf_done(&list);
+    for (const char *const *v = verbs; *v != NULL; v++)
+        if (strcmp(word, *v) == 0)
             return;
-        }
+    for (const char *const *v = verbs; *v != NULL; v++)
         mk_buf_printf(&list, "%s%s", v == verbs ? "" : v[1] != NULL ? ", " : " or ", *v);
-    }
-    wrong_usage(state, "no command \"%s\"; %.*s is wanted", w->v[0], (int)list.n,
-                (const char *)list.p);
+    wrong_usage("no command \"%s\"; expected %s", word, text_kept(&kept, &list));
 }
 
-error_t parse_reach(int key, char *arg, struct argp_state *state, struct reach *r)
+static void options_check(const struct parsing *p)
 {
-    uint32_t ms;
+    const struct syntax *s = p->syntax;
 
-    switch (key) {
-    case 'k':
-        r->key = arg;
-        return 0;
-    case OPTION_TRACE_KEY:
-        r->trace = true;
-        return 0;
-    case OPTION_ATTEST_KEY:
-        r->attest = arg;
-        return 0;
-    case OPTION_TICKET_KEY:
-        if (r->n_tickets == MK_TICKETS_MAX)
-            wrong_usage(state, "--ticket: at most %u", MK_TICKETS_MAX);
-        r->tickets[r->n_tickets++] = arg;
-        return 0;
-    case OPTION_THROUGH_KEY:
-        if (r->n_through == THROUGH_MAX)
-            wrong_usage(state, "--through: at most %u", THROUGH_MAX);
-        r->through[r->n_through++] = mk_str_of(arg);
-        return 0;
-    case OPTION_AGE_KEY:
-        if (parse_timeout(&ms, arg) != 0)
-            wrong_usage(state, "--max-age: seconds are wanted");
-        r->max_age_ms = ms;
-        return 0;
-    case 't':
-        if (parse_timeout(&r->timeout_ms, arg) != 0)
-            wrong_usage(state, "--timeout: whole seconds are wanted, or 400ms");
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
+    if (s->verbs != NULL && p->words->n > 0)
+        options_check_verb(p->words->v[0], s->verbs);
+    expect_words(p->words, s->least, s->most, s->usage);
+    for (const struct cli_option *o = p->options; o < p->options + p->n_options; o++)
+        if (o->required && *o->text == NULL)
+            wrong_usage("--%s is missing", o->name);
+}
+
+/* --- argp ------------------------------------------------------------------------------------ */
+
+static void options_make_tables(struct parsing *p)
+{
+    const struct cli_option *own = p->syntax->options;
+    const struct cli_option json = {"json", 'j', NULL, p->syntax->json, .given = &p->words->json};
+    size_t n = 0;
+
+    while (own != NULL && (own[n].name != NULL || own[n].letter != 0))
+        n++;
+    p->n_options = n + (json.help != NULL);
+    p->options = mk_arena_take(&kept, (n + 1) * sizeof *p->options);
+    p->table = mk_arena_take(&kept, (n + 2) * sizeof *p->table);
+    for (size_t i = 0; i < p->n_options; i++) {
+        const struct cli_option *o = i < n ? &own[i] : &json;
+        int key = o->letter != 0 ? o->letter : KEY_FIRST + (int)i;
+        int flags =
+            (o->hidden ? OPTION_HIDDEN : 0) | (o->is_value != NULL ? OPTION_ARG_OPTIONAL : 0);
+
+        p->options[i] = *o;
+        p->table[i] = (struct argp_option){o->name, key, o->value, flags, o->help};
     }
+}
+
+static const struct cli_option *options_by_key(const struct parsing *p, int key)
+{
+    for (size_t i = 0; i < p->n_options; i++)
+        if (p->table[i].key == key)
+            return &p->options[i];
+    return NULL;
+}
+
+/* Explains why getopt refused the last word that it looked at. */
+static void options_refuse(const struct parsing *p, const struct argp_state *state)
+{
+    const char *word = state->argv[state->next > 1 ? state->next - 1 : 1];
+
+    if (word[0] != '-' && state->next < state->argc)
+        word = state->argv[state->next]; /* in the middle of a cluster of letters */
+    if (strncmp(word, "--", 2) != 0)
+        wrong_usage("%s: there is no such option, or its value is missing", word);
+    for (const struct cli_option *o = p->options; o < p->options + p->n_options; o++)
+        if (o->name != NULL &&
+            mk_str_is((struct mk_str){word + 2, strcspn(word + 2, "=")}, o->name))
+            wrong_usage("--%s %s", o->name, o->value != NULL ? "needs a value" : "takes no value");
+    wrong_usage("%s: there is no such option", word);
+}
+
+/* The line as argp is to see it. `-h` is --help and `-o json` is --json, in commands that have no
+ * other use for the letter. No option begins with a digit, so -5 and -.5 are arguments, and lose
+ * their sign here. Values and arguments are taken from the line as it was typed. */
+static char **options_rewrite(const struct parsing *p)
+{
+    static char help[] = "--help", json[] = "--json";
+    char **v = mk_arena_copy(&kept, p->argv, ((size_t)p->argc + 1) * sizeof *v);
+
+    for (int i = 1; i < p->argc && strcmp(v[i], "--") != 0; i++) {
+        bool last = i + 1 == p->argc;
+
+        if (strcmp(v[i], "-h") == 0 && v[i - 1][0] != '-' &&
+            (options_by_key(p, 'h') == NULL || last))
+            v[i] = help;
+        else if (strcmp(v[i], "-o") == 0 && !last && strcmp(v[i + 1], "json") == 0 &&
+                 options_by_key(p, 'o') == NULL)
+            v[i] = v[i + 1] = json;
+        else if (v[i][0] == '-' && isdigit((unsigned char)v[i][v[i][1] == '.' ? 2 : 1]))
+            v[i]++;
+    }
+    return v;
+}
+
+static error_t options_step(int key, char *arg, struct argp_state *state)
+{
+    const struct parsing *p = state->input;
+    const struct cli_option *o = options_by_key(p, key);
+
+    if (key == ARGP_KEY_ERROR)
+        options_refuse(p, state);
+    if (o == NULL && key != ARGP_KEY_ARG)
+        return ARGP_ERR_UNKNOWN;
+    if (arg == state->argv[state->next - 1])
+        arg = p->argv[state->next - 1];
+    if (o != NULL) {
+        if (arg == NULL && o->is_value != NULL && state->next < p->argc &&
+            o->is_value(p->argv[state->next]))
+            arg = p->argv[state->next++];
+        option_store(o, arg);
+    } else if (p->syntax->is_complete != NULL && p->syntax->is_complete(p->words)) {
+        p->words->rest = p->argv + state->next - 1;
+        state->next = p->argc;
+    } else {
+        p->words->v[p->words->n++] = arg;
+    }
+    return 0;
+}
+
+/* argp reports a mistake in two lines of its own, and prints no help once it is silenced. So the
+ * help has a run of its own. */
+void parse_command(struct words *ret, const struct syntax *s, int argc, char **argv)
+{
+    struct parsing p = {.syntax = s, .words = ret, .argv = argv, .argc = argc};
+    struct argp argp = {NULL, options_step, s->usage, s->about};
+    char **v;
+
+    command_name = argv[0];
+    *ret = (struct words){.v = mk_arena_take(&kept, ((size_t)argc + WORDS_MAX) * sizeof *ret->v)};
+    options_make_tables(&p);
+    argp.options = p.table;
+    v = options_rewrite(&p);
+    for (int i = 1; i < argc && strcmp(v[i], "--") != 0; i++)
+        if (strcmp(v[i], "--help") == 0 || strcmp(v[i], "--usage") == 0 || strcmp(v[i], "-?") == 0)
+            argp_parse(&argp, 2, (char *[]){v[0], v[i], NULL}, 0, NULL, &p);
+    if (argp_parse(&argp, argc, v, ARGP_IN_ORDER | ARGP_NO_ERRS | ARGP_NO_HELP, NULL, &p) != 0)
+        wrong_usage("wrong usage");
+    options_check(&p);
 }

@@ -1,106 +1,112 @@
-/* options.h - the words of a command: argp with one line for what is wrong, and the options that
- * several commands share. */
+/* options.h - command lines, parsed by tables.
+ *
+ * A command lists its options, each with the variable that receives it. The same table gives
+ * --help, and through that the man pages and completion. Wrong usage is reported in one line and
+ * ends the program with status 2. */
 #ifndef PROGRAMS_OPTIONS_H
 #define PROGRAMS_OPTIONS_H
 
 #include <mosaik/ticket.h>
 
-#include <argp.h>
+#include <limits.h>
 #include <stdbool.h>
 
-/** Parses argv with a: on --help it prints and ends the program with 0, on wrong usage with 2. */
-void parse_options(const struct argp *a, int argc, char **argv, void *input);
-/** The same with flags of argp_parse(), such as ARGP_IN_ORDER. */
-void parse_options_with(const struct argp *a, int argc, char **argv, unsigned flags, void *input);
-/** For a parser that finds the words wrong: one line with the rule and where help is; ends the
- * program with 2. */
-void wrong_usage(const struct argp_state *state, const char *fmt, ...)
-    __attribute__((noreturn, format(printf, 2, 3)));
+/** One option. A table ends with {0}. Every destination that is not NULL is filled. */
+struct cli_option {
+    const char *name;  /* without dashes; NULL: it has only a letter */
+    char letter;       /* 0: none */
+    const char *value; /* the value's name in the help; NULL: it takes none */
+    const char *help;
 
-/** A number, all of the text: 0 or MK_EMALFORMED. */
-int parse_u64(uint64_t *ret, const char *text, uint64_t max);
-/** "10" (seconds) or "10s", "500ms" into ms. */
-int parse_timeout(uint32_t *ret_ms, const char *text);
+    bool *given;
+    const char **text; /* lent from argv; with count, an array of max */
+    unsigned *count;   /* the option may be repeated, up to max times */
+    uint64_t *number;  /* from min to max */
+    uint32_t *ms;      /* a duration: 10, 10s or 500ms */
+    /** Any other kind of value. It is called before count is increased. */
+    void (*take)(const struct cli_option *o, const char *value);
+    void *to; /* for take */
+    uint64_t min, max;
 
-/* Parsers end with `return parse_words(...)` or `return parse_reach(...)`, which know what is left.
- */
+    bool required; /* of an option with text */
+    bool hidden;   /* from the help */
+    /** Makes the value optional: it follows "=", or is the next word if this accepts that. */
+    bool (*is_value)(const char *word);
+};
 
-#define OPTION_JSON(what)             \
-    {                                 \
-        "json", 'j', NULL, 0, what, 0 \
-    }
-
-/** The words that are no options, in order, and --json. */
-#define WORDS_MAX 132u
+/** The positional arguments, and --json. Valid until the program ends. */
 struct words {
-    const char *v[WORDS_MAX];
+    const char **v; /* NULL from n to WORDS_MAX */
     unsigned n;
     bool json;
+    char **rest; /* see syntax.is_complete; ends with NULL, or is NULL */
 };
-/** wanted: what is said when there are not least to most words. */
-error_t parse_words(int key, char *arg, struct argp_state *state, struct words *w, unsigned least,
-                    unsigned most, const char *wanted);
+#define WORDS_MAX 132u /* of a command that writes several keys */
+#define WORDS_ANY UINT_MAX
 
-/** At the end of the words: the first is one of those of the list (ends with NULL), else the
- * program ends with 2 and a line that has them. */
-void check_verb(const struct argp_state *state, const struct words *w, const char *const *verbs);
+struct syntax {
+    const char *usage;                /* the arguments; one line for each form */
+    const char *about;                /* text after "\v" is printed below the options */
+    const struct cli_option *options; /* may be NULL */
+    const char *json;                 /* the help of --json; NULL: it has none */
+    const char *const *verbs;         /* what the first argument may be; ends with NULL */
+    unsigned least, most;             /* arguments */
+    /** Once this holds, the next argument and all that follows it go to words.rest unparsed. */
+    bool (*is_complete)(const struct words *w);
+};
+#define JSON_ONE "Print one JSON object"
+
+/** Fills ret and the options' variables, in the order of argv. argv[0] names the command. --help
+ * ends the program with 0. */
+void parse_command(struct words *ret, const struct syntax *s, int argc, char **argv);
+/** What parse_command() does with each option that it meets. */
+void option_store(const struct cli_option *o, const char *value);
+/** Reports a mistake in the command line that was parsed last, and exits with 2. */
+void wrong_usage(const char *fmt, ...) __attribute__((noreturn, format(printf, 1, 2)));
+/** wrong_usage() unless there are least to most arguments. */
+void expect_words(const struct words *w, unsigned least, unsigned most, const char *usage);
+
+/** The whole text as a decimal number: 0 or MK_EMALFORMED. */
+int parse_u64(uint64_t *ret, const char *text, uint64_t max);
+/** "10" (seconds), "10s" or "500ms"; at most an hour. */
+int parse_timeout(uint32_t *ret_ms, const char *text);
+
+/* --- options of the commands that connect to a committee ------------------------------------- */
 
 #define TIMEOUT_MS_DEFAULT 10000u
-
-/** Who reaches out, with what, and for how long. */
 #define THROUGH_MAX 8u
+
 struct reach {
     const char *key;    /* a path; NULL: a fresh key */
-    const char *attest; /* a path; NULL: no quotes are shown or judged */
+    const char *attest; /* a path; NULL: no quotes are shown or verified */
     const char *tickets[MK_TICKETS_MAX];
     unsigned n_tickets;
     struct mk_str through[THROUGH_MAX]; /* replicas to read through */
     unsigned n_through;
-    uint32_t timeout_ms;
-    uint64_t max_age_ms;
+    uint32_t timeout_ms, max_age_ms;
     bool trace;          /* of a command that writes */
     struct mk_env *loop; /* borrowed; NULL: the agent opens its own */
 };
-enum {
-    OPTION_TICKET_KEY = 1024,
-    OPTION_AGE_KEY,
-    OPTION_ATTEST_KEY,
-    OPTION_TRACE_KEY,
-    OPTION_THROUGH_KEY
-};
-#define OPTION_THROUGH                                                                           \
-    {                                                                                            \
-        "through", OPTION_THROUGH_KEY, "ADDR", 0,                                                \
-            "Read through this replica, <peer hex>@host:port, instead of members; may be given " \
-            "again",                                                                             \
-            0                                                                                    \
-    }
-#define OPTION_KEY                                               \
-    {                                                            \
-        "key", 'k', "FILE", 0, "Our key; a fresh one without", 0 \
-    }
-#define OPTION_TICKET                                                                  \
-    {                                                                                  \
-        "ticket", OPTION_TICKET_KEY, "FILE", 0, "A ticket to show; may be repeated", 0 \
-    }
-#define OPTION_ATTEST                                                                             \
-    {                                                                                             \
-        "attest", OPTION_ATTEST_KEY, "FILE", 0, "TDX quotes: what we show and whom we believe", 0 \
-    }
-#define OPTION_AGE                                                                          \
-    {                                                                                       \
-        "max-age", OPTION_AGE_KEY, "S", 0, "How old the certified head may be (any age)", 0 \
-    }
-#define OPTION_TRACE                                                                              \
-    {                                                                                             \
-        "trace", OPTION_TRACE_KEY, NULL, 0,                                                       \
-            "Of a write: when each member had it logged, durable, committed, applied, certified", \
-            0                                                                                     \
-    }
-#define OPTION_TIMEOUT(what)            \
-    {                                   \
-        "timeout", 't', "S", 0, what, 0 \
-    }
-error_t parse_reach(int key, char *arg, struct argp_state *state, struct reach *r);
+
+/** A `take` that appends to an array of struct mk_str. */
+void option_take_str(const struct cli_option *o, const char *value);
+
+/* clang-format off */
+#define OPTIONS_IDENTITY(r) \
+    {"key", 'k', "FILE", "Connect with this key (default: a fresh one)", .text = &(r)->key}, \
+    {"ticket", 0, "FILE", "Present this ticket; may be repeated", \
+     .text = (r)->tickets, .count = &(r)->n_tickets, .max = MK_TICKETS_MAX}, \
+    {"attest", 0, "FILE", "Settings for presenting and verifying TDX quotes", .text = &(r)->attest}
+#define OPTION_THROUGH(r) \
+    {"through", 0, "ADDR", "Read through this replica, <peer hex>@host:port; may be repeated", \
+     .take = option_take_str, .to = (r)->through, .count = &(r)->n_through, .max = THROUGH_MAX}
+#define OPTION_AGE(r) \
+    {"max-age", 0, "S", "Refuse a certificate older than S seconds", .ms = &(r)->max_age_ms}
+#define OPTION_TRACE(r) \
+    {"trace", 0, NULL, "Print when each member logged, synced, committed, applied and certified " \
+     "the write", .given = &(r)->trace}
+#define OPTION_TIMEOUT(r, what) \
+    {"timeout", 't', "S", "Seconds to wait for " what " (default: 10)", .ms = &(r)->timeout_ms}
+/* clang-format on */
 
 #endif

@@ -2,7 +2,7 @@
  * they complain, how they read files.
  *
  * A command is one file cmd_<name>.c with one entry in main.c's table. It parses its
- * options with argp (so it has --help), prints facts on standard output (one JSON object
+ * options by a table (options.h), prints facts on standard output (one JSON object
  * with --json), and errors on standard error as one line: what, where, which rule,
  * what would be right. */
 #ifndef PROGRAMS_PROGRAM_H

@@ -9,35 +9,25 @@
 #include <stdio.h>
 #include <string.h>
 
-#define KEY_FIRST 4096 /* argp keys of options without a letter */
-
-static const struct argp_option reach_options[] = {OPTION_KEY,
-                                                   OPTION_TICKET,
-                                                   OPTION_ATTEST,
-                                                   OPTION_THROUGH,
-                                                   OPTION_TIMEOUT("Seconds (10)"),
-                                                   OPTION_AGE,
-                                                   OPTION_TRACE,
-                                                   {0}};
-
 /* In 0.1.0 the verbs of `atlas` shared one parser: each took these options and up to two words,
  * and ignored what it had no use for. Such command lines keep working. */
-static const struct argp_option atlas_options[] = {{"member", 0, "ID", OPTION_HIDDEN},
-                                                   {"hint", 'H', "TEXT", OPTION_HIDDEN},
-                                                   {"status", 0, "S", OPTION_HIDDEN},
-                                                   {"successor", 0, "ID", OPTION_HIDDEN},
-                                                   {0}};
+static const struct cli_option atlas_options[] = {{"member", 0, "ID", .hidden = true},
+                                                  {"hint", 'H', "TEXT", .hidden = true},
+                                                  {"status", 0, "S", .hidden = true},
+                                                  {"successor", 0, "ID", .hidden = true},
+                                                  {0}};
 
 struct given {
-    const struct argp_option *option;
-    char *value;
+    const struct cli_option *option;
+    const char *value;
 };
 
 struct parser {
     struct mk_arena arena;
-    const struct coa_command **candidates; /* ends with NULL */
-    struct mk_buf options;                 /* struct argp_option */
-    const char **words;                    /* the family's is the first */
+    const struct coa_command **candidates;  /* ends with NULL */
+    struct mk_buf options;                  /* struct cli_option */
+    const char **words;                     /* the family's is the first */
+    const struct cli_option *reach_options; /* those of every command that connects */
     struct given *given;
     unsigned n_words, n_given;
     struct service_call call;
@@ -135,44 +125,55 @@ void service_commands_list(void)
 /* --- options -----------------------------------------------------------------------------------
  */
 
-static const struct argp_option *option_find(const struct argp_option *o, const char *name, int key)
+static const struct cli_option *option_find(const struct cli_option *o, const char *name,
+                                            char letter)
 {
-    for (; o->key != 0; o++) {
-        if (name != NULL ? o->name != NULL && strcmp(o->name, name) == 0 : o->key == key)
+    for (; o->name != NULL || o->letter != 0; o++) {
+        if (name != NULL ? o->name != NULL && strcmp(o->name, name) == 0
+                         : letter != 0 && o->letter == letter)
             return o;
     }
     return NULL;
 }
 
-/** Adds an option unless it is there; the table keeps a zeroed entry at its end. */
-static void option_add(struct parser *p, struct argp_option o)
+/* An option is only noted until the words have named the command. */
+static void option_note(const struct cli_option *o, const char *value)
 {
-    struct argp_option *table = (void *)p->options.p;
-    size_t n = p->options.n / sizeof o - 1;
+    struct parser *p = o->to;
 
-    if (option_find(table, o.name, o.key) != NULL)
-        return;
-    if (o.key == 0 || option_find(table, NULL, o.key) != NULL)
-        o.key = KEY_FIRST + (int)n;
-    table[n] = o;
-    mk_buf_put(&p->options, &(struct argp_option){0}, sizeof o);
+    p->given[p->n_given++] = (struct given){o, value};
 }
 
-static struct argp_option option_of(const struct coa_command *c, const struct usage_item *item)
+/** Adds an option unless it is there; the table keeps a zeroed entry at its end. */
+static void option_add(struct parser *p, struct cli_option o)
 {
-    struct argp_option o = {item->name[1] == '-' ? item->name + 2 : NULL, item->letter,
-                            item->value};
-    const struct argp_option *common = option_find(reach_options, o.name, 0);
+    struct cli_option *table = (void *)p->options.p;
+    size_t n = p->options.n / sizeof o - 1;
+
+    if (option_find(table, o.name, o.letter) != NULL)
+        return;
+    if (option_find(table, NULL, o.letter) != NULL)
+        o.letter = 0;
+    table[n] = (struct cli_option){o.name,  o.letter,          o.value, o.help, .take = option_note,
+                                   .to = p, .hidden = o.hidden};
+    mk_buf_put(&p->options, &(struct cli_option){0}, sizeof o);
+}
+
+static struct cli_option option_of(const struct parser *p, const struct coa_command *c,
+                                   const struct usage_item *item)
+{
+    struct cli_option o = {item->name[1] == '-' ? item->name + 2 : NULL, item->letter, item->value};
+    const struct cli_option *common = option_find(p->reach_options, o.name, 0);
     size_t n = strlen(item->name);
 
     if (common != NULL && !c->offline) {
         o = *common;
-        if (o.key == 'k' && item->depth == 0)
-            o.doc = "Our key";
+        if (o.letter == 'k' && item->depth == 0)
+            o.help = "Connect with this key";
     }
     for (const char *const *line = c->options; line != NULL && *line != NULL; line++) {
         if (strncmp(*line, item->name, n) == 0 && strncmp(*line + n, ": ", 2) == 0)
-            o.doc = *line + n + 2;
+            o.help = *line + n + 2;
     }
     return o;
 }
@@ -195,30 +196,30 @@ static bool parser_is_atlas(const struct parser *p)
 static int parser_options(struct parser *p)
 {
     const struct usage *u = &p->call.usage;
-    struct argp_option json = OPTION_JSON("Print JSON objects, one a line");
+    struct cli_option json = {"json", 'j', NULL, "Print JSON objects, one per line"};
     bool reaches = false, facts = false;
 
-    mk_buf_put(&p->options, &(struct argp_option){0}, sizeof(struct argp_option));
+    mk_buf_put(&p->options, &(struct cli_option){0}, sizeof(struct cli_option));
     for (const struct coa_command **c = p->candidates; *c != NULL; c++) {
         if (parser_usage(p, *c) != 0)
             return STATUS_CHECK;
         for (unsigned i = 0; i < u->n; i++) {
             if (usage_is_option(&u->v[i]))
-                option_add(p, option_of(*c, &u->v[i]));
+                option_add(p, option_of(p, *c, &u->v[i]));
         }
         reaches |= !(*c)->offline;
         facts |= (*c)->keys != NULL;
     }
-    for (unsigned i = 0; reaches && reach_options[i].key != 0; i++) {
-        struct argp_option o = reach_options[i];
+    for (unsigned i = 0; reaches && p->reach_options[i].name != NULL; i++) {
+        struct cli_option o = p->reach_options[i];
 
-        if (o.key == OPTION_AGE_KEY || o.key == OPTION_TRACE_KEY)
-            o.flags = OPTION_HIDDEN; /* taken everywhere, so one set of flags fits a family */
+        /* These two are accepted everywhere, so that one set of flags fits a family. */
+        o.hidden = strcmp(o.name, "max-age") == 0 || strcmp(o.name, "trace") == 0;
         option_add(p, o);
     }
     for (unsigned i = 0; parser_is_atlas(p) && atlas_options[i].name != NULL; i++)
         option_add(p, atlas_options[i]);
-    json.flags = facts ? 0 : OPTION_HIDDEN; /* argp leaks on an empty table */
+    json.hidden = !facts; /* argp leaks on an empty table */
     option_add(p, json);
     return 0;
 }
@@ -227,7 +228,7 @@ static int parser_options(struct parser *p)
  */
 
 /** Sets the command that the words name, and returns how many words its name has. */
-static unsigned parser_choose(struct parser *p, const struct argp_state *state)
+static unsigned parser_choose(struct parser *p)
 {
     const struct coa_command **v = p->candidates;
     unsigned n = commands_narrow(v, p->words, p->n_words);
@@ -247,63 +248,48 @@ static unsigned parser_choose(struct parser *p, const struct argp_state *state)
                       commands_name_after(v[i]->name, n));
     text = text_kept(&p->arena, &verbs);
     if (n < p->n_words)
-        wrong_usage(state, "no command \"%s\"; %s is wanted", p->words[n], text);
-    wrong_usage(state, "%s is wanted", text);
+        wrong_usage("no command \"%s\"; expected %s", p->words[n], text);
+    wrong_usage("expected %s", text);
 }
 
-static void parser_take(struct parser *p, struct argp_state *state, const struct given *g)
+static void parser_take(struct parser *p, const struct given *g)
 {
     struct service_call *call = &p->call;
-    const struct argp_option *common = option_find(reach_options, g->option->name, 0);
-    const char *name = g->option->name != NULL ? text_of_format(&p->arena, "--%s", g->option->name)
-                                               : text_of_format(&p->arena, "-%c", g->option->key);
+    const struct cli_option *common = option_find(p->reach_options, g->option->name, 0);
+    const char *name = g->option->name != NULL
+                           ? text_of_format(&p->arena, "--%s", g->option->name)
+                           : text_of_format(&p->arena, "-%c", g->option->letter);
     int at = usage_find(&call->usage, name);
 
     if (at >= 0)
         usage_give(&call->usage, &call->usage.v[at], g->value != NULL ? g->value : "");
     if (common != NULL && !call->command->offline)
-        parse_reach(common->key, g->value, state, &call->reach);
+        option_store(common, g->value);
     else if (strcmp(name, "--json") == 0 && call->command->keys != NULL)
         call->json = true;
     else if (at < 0 && !parser_is_atlas(p))
-        wrong_usage(state, "%s: `%s` has no such option", name, call->command->name);
+        wrong_usage("%s: `%s` has no such option", name, call->command->name);
 }
 
-static void parser_end(struct parser *p, struct argp_state *state)
+static void parser_end(struct parser *p)
 {
     struct service_call *call = &p->call;
-    unsigned n = parser_choose(p, state);
+    unsigned n = parser_choose(p);
     struct mk_fault fault = {{0}};
 
     parser_usage(p, call->command); /* parser_options() found it sound */
     if (!call->command->offline)
         usage_parse(&call->usage, "[--key FILE]", NULL);
     for (unsigned i = 0; i < p->n_given; i++)
-        parser_take(p, state, &p->given[i]);
+        parser_take(p, &p->given[i]);
     call->reach.trace &= usage_find(&call->usage, "--trace") >= 0;
     if (parser_is_atlas(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)
         p->n_words--;
     if (usage_match(&call->usage, p->words + n, p->n_words - n, &fault) != 0)
-        wrong_usage(state, "%s: %s %s", fault.text, call->command->name, call->command->usage);
+        wrong_usage("%s: %s %s", fault.text, call->command->name, call->command->usage);
 }
 
-static error_t parser_step(int key, char *arg, struct argp_state *state)
-{
-    struct parser *p = state->input;
-    const struct argp_option *o = option_find((void *)p->options.p, NULL, key);
-
-    if (key == ARGP_KEY_ARG)
-        p->words[p->n_words++] = arg;
-    else if (key == ARGP_KEY_END)
-        parser_end(p, state);
-    else if (o != NULL)
-        p->given[p->n_given++] = (struct given){o, arg};
-    else
-        return ARGP_ERR_UNKNOWN;
-    return 0;
-}
-
-static struct argp parser_argp(struct parser *p)
+static struct syntax parser_syntax(struct parser *p)
 {
     struct mk_buf lines = {0}, about = {0};
 
@@ -317,18 +303,36 @@ static struct argp parser_argp(struct parser *p)
             mk_buf_printf(&about, "\nKeys of --json: %s.", c->keys);
         mk_buf_put_str(&about, next);
     }
-    return (struct argp){(void *)p->options.p, parser_step, text_kept(&p->arena, &lines),
-                         text_kept(&p->arena, &about)};
+    return (struct syntax){.usage = text_kept(&p->arena, &lines),
+                           .about = text_kept(&p->arena, &about),
+                           .options = (void *)p->options.p,
+                           .most = WORDS_ANY};
+}
+
+static void parser_run(struct parser *p, int argc, char **argv)
+{
+    struct syntax syntax = parser_syntax(p);
+    struct words w;
+
+    parse_command(&w, &syntax, argc, argv);
+    for (unsigned i = 0; i < w.n; i++)
+        p->words[p->n_words++] = w.v[i];
+    parser_end(p);
 }
 
 int service_commands_run(int argc, char **argv)
 {
     struct parser p = {.call.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct reach *r = &p.call.reach;
+    const struct cli_option reach_options[] = {
+        OPTIONS_IDENTITY(r), OPTION_THROUGH(r), OPTION_TIMEOUT(r, "the committee"),
+        OPTION_AGE(r),       OPTION_TRACE(r),   {0}};
     size_t letters = 0; /* each may be an option */
     int status;
 
     for (int i = 0; i < argc; i++)
         letters += argv[i][0] == '-' ? strlen(argv[i]) : 1;
+    p.reach_options = reach_options;
     p.given = mk_arena_take(&p.arena, letters * sizeof *p.given);
     p.words = mk_arena_take(&p.arena, (size_t)argc * sizeof *p.words);
     p.words[p.n_words++] = argv[0];
@@ -337,9 +341,7 @@ int service_commands_run(int argc, char **argv)
     p.call.family = argv[0] = text_of_format(&p.arena, "coalition %s", argv[0]);
     status = parser_options(&p);
     if (status == 0) {
-        struct argp argp = parser_argp(&p);
-
-        parse_options(&argp, argc, argv, &p);
+        parser_run(&p, argc, argv);
         status = service_tool_run(&p.call);
     }
     mk_buf_done(&p.options);

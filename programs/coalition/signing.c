@@ -15,23 +15,28 @@ static bool signing_read(struct mk_peer_signature *ret, const char *text, bool p
     return mk_peer_unhex(&ret->peer, (struct mk_str){text, (size_t)(equals - text)}) == 0;
 }
 
-error_t signing_parse(int key, char *arg, struct argp_state *state, struct signing *s,
-                      bool peer_known)
+static void signing_check_room(const struct signing *s)
 {
-    if (key == OPTION_MESSAGE_KEY) {
-        s->message = true;
-        return 0;
-    }
-    if (key != 'k' && key != OPTION_SIGNATURE_KEY)
-        return ARGP_ERR_UNKNOWN;
     if (s->by.n_keys + s->by.n_made == MK_ROSTER_MAX)
-        wrong_usage(state, "at most %u keys and signatures", MK_ROSTER_MAX);
-    if (key == 'k')
-        s->files[s->by.n_keys++] = arg;
-    else if (!signing_read(&s->made[s->by.n_made++], arg, peer_known))
-        wrong_usage(state, "--signature: %s128 hex digits are wanted",
-                    peer_known ? "" : "a peer's 64 hex digits, \"=\" and ");
-    return 0;
+        wrong_usage("give at most %u keys and signatures", MK_ROSTER_MAX);
+}
+
+void signing_take_key(const struct cli_option *o, const char *value)
+{
+    struct signing *s = o->to;
+
+    signing_check_room(s);
+    s->files[s->by.n_keys++] = value;
+}
+
+void signing_take_signature(const struct cli_option *o, const char *value)
+{
+    struct signing *s = o->to;
+
+    signing_check_room(s);
+    if (!signing_read(&s->made[s->by.n_made++], value, s->peer_known))
+        wrong_usage("--signature: expected %s128 hex digits",
+                    s->peer_known ? "" : "a peer's 64 hex digits, \"=\" and ");
 }
 
 bool signing_given(const struct signing *s)

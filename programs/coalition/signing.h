@@ -7,31 +7,27 @@
 
 #include <mosaik/node.h>
 
-enum { OPTION_SIGNATURE_KEY = 1100, OPTION_MESSAGE_KEY };
-#define OPTION_SIGNATURE                                                                    \
-    {                                                                                       \
-        "signature", OPTION_SIGNATURE_KEY, "PEER=HEX", 0,                                   \
-            "An ed25519 signature of --message that was made elsewhere; may be repeated", 0 \
-    }
-#define OPTION_MESSAGE                                                                        \
-    {                                                                                         \
-        "message", OPTION_MESSAGE_KEY, NULL, 0,                                               \
-            "Change nothing: print the bytes to sign, in hex, and PEER=HEX for each --key", 0 \
-    }
+/* clang-format off */
+#define OPTION_SIGNING_KEY(s, help) {"key", 'k', "FILE", help, .take = signing_take_key, .to = (s)}
+#define OPTION_SIGNATURE(s) \
+    {"signature", 0, "PEER=HEX", "An ed25519 signature of --message that was made elsewhere; " \
+     "may be repeated", .take = signing_take_signature, .to = (s)}
+#define OPTION_MESSAGE(s) \
+    {"message", 0, NULL, "Change nothing: print the bytes to sign, in hex, and PEER=HEX for " \
+     "each --key", .given = &(s)->message}
+/* clang-format on */
 
-/** All zero at first. */
 struct signing {
     const char *files[MK_ROSTER_MAX];
     struct mk_key keys[MK_ROSTER_MAX];
     struct mk_peer_signature made[MK_ROSTER_MAX];
     struct mk_signers by; /* its counts once parsed, the rest once loaded */
     bool message;
+    bool peer_known; /* a signature need not name its peer, which is then zero */
 };
 
-/** The end of a parser: takes --key ('k'), --signature and --message. The peer of a signature that
- * names none is zero; that is wrong usage unless peer_known. */
-error_t signing_parse(int key, char *arg, struct argp_state *state, struct signing *s,
-                      bool peer_known);
+void signing_take_key(const struct cli_option *o, const char *value);
+void signing_take_signature(const struct cli_option *o, const char *value);
 /** Was any of the three given? */
 bool signing_given(const struct signing *s);
 /** Reads the keys; a status. signing_done() wipes them, whatever it was. */

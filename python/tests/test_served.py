@@ -109,7 +109,7 @@ class Served(OnCommittee):
                             ('quote a value', 'put', 'work.toml', '-m', 'notes', 'k', 'two', 'words'),
                             ('kind = "organism"', 'up', write('a.toml', 'schema_version = 1\nname = "a"\n' + TABLES[0])),
                             ('`coalition collection txn`', 'txn'),
-                            ('--from: ', 'stream', 'tail', 'work.toml', 'work', 'events', '--from', '1'),
+                            ('--from takes', 'stream', 'tail', 'work.toml', 'work', 'events', '--from', '1'),
                             ('did you mean "surface"', 'up', write('d.toml', HEADING + '[[surfaces]]\n')),
                             ('unknown type "string"', 'up', write('e.toml', HEADING + TABLES[0].replace('str>', 'string>'))),
                             ('add [[surface]]', 'up', write('b.toml', HEADING + '[content]\ntype = "collections"\n')),

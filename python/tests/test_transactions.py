@@ -126,7 +126,7 @@ class Transactions(OnCommittee):
             {'surface': 'jobs', 'version': 0, 'lease': 0}]})
         txn(f'--if map notes version -5 = {version} --if map notes value -5 != x --if map notes lease -5 lt 1')
         self.assertIn('no such comparison', txn('--if map notes value a < b', status=2))
-        self.assertIn('want SHAPE, NAME', txn('--if map --then map notes clear', status=2))
+        self.assertIn('need SHAPE, NAME', txn('--if map --then map notes clear', status=2))
         self.assertIn('can have a lease', txn('--then stream events append {"n":1} --lease 1', status=1))
 
     def test_command_lease(self):

@@ -31,8 +31,8 @@ def grammar(_):
 def wrong_lines(_):
     """a line that does not fit is told what is missing or too much"""
     for line, part in {
-            'probe': 'echo or secret copy is wanted',
-            'probe secret move': 'no command "move"; copy is wanted',
+            'probe': 'expected echo or secret copy',
+            'probe secret move': 'no command "move"; expected copy',
             'probe echo a --key 1': 'C is wanted',
             'probe echo a c': '--key or --url is wanted',
             'probe echo a c --url u': '--token T is wanted',
@@ -41,7 +41,7 @@ def wrong_lines(_):
             'probe echo a c --key 1 --timeout 1': 'there is no such option',
             'probe -o x echo a c --key 1': '-o: `probe echo` has no such option',
             'poke a b': 'b: one word too many',
-            'poke a --timeout never': '--timeout: ',
+            'poke a --timeout never': '--timeout is',
     }.items():
         refused(2, part, *line.split())
     refused(2, "give the organism's", 'poke', os.path.join(ROOT, 'examples', 'superchain.toml'))

@@ -72,7 +72,7 @@ def its_certificates_are_no_ones_else(folder):
 
 
 def wrong_usage_of_the_emulator(folder):
-    for args, part in ((('emulator',), 'a directory is'),
+    for args, part in ((('emulator',), 'expected DIR'),
                        (('emulator', 'x', '--mr-td', '12'), '96 hex digits'),
                        (('emulator', 'x', '--rtmr0', '00' * 48), '--rtmr0 to --rtmr3 need --mr-td'),
                        (('emulator', 'x', '--valid', '0'), '--valid')):

@@ -64,9 +64,9 @@ def wrong(folder):
             write(folder, 'bad.edn', '[\n7]'), *MODEL)
     refused(2, 'no record in it', 'check', 'history', write(folder, 'poem', 'a poem\n'), *MODEL)
     refused(2, 'none: No such file', 'check', 'history', os.path.join(folder, 'none'), *MODEL)
-    refused(2, '--model MODEL is missing', 'check', 'history', good)
+    refused(2, '--model is missing', 'check', 'history', good)
     refused(2, 'not "queue"', 'check', 'history', good, '--model', 'queue')
-    refused(2, 'a FILE is missing', 'check', 'history', *MODEL)
+    refused(2, 'expected FILE', 'check', 'history', *MODEL)
     refused(2, 'no check "this"', 'check', 'this')
 
 
@@ -134,13 +134,13 @@ def collateral_status(path):
 def tdx_usage(folder):
     """tdx: wrong words and files that are not there are status 2"""
     path = forged(4)[0]
-    refused(2, 'QUOTE is missing', 'check', 'tdx')
+    refused(2, 'expected QUOTE', 'check', 'tdx')
     refused(2, 'none: No such file', 'check', 'tdx', os.path.join(folder, 'none'))
     refused(2, 'none: No such file', 'check', 'tdx', path, '--collateral', os.path.join(folder, 'none'))
     refused(2, 'poem: ', 'check', 'tdx', path, '--collateral', write(folder, 'poem', 'a poem\n'))
     refused(2, 'root certificate', 'check', 'tdx', path, '--root', write(folder, 'r', 'x\n'))
     refused(2, '--at is "now"', 'check', 'tdx', path, '--at', 'now')
-    refused(2, 'LOG and --quote', 'check', 'eventlog', path)
+    refused(2, '--quote is missing', 'check', 'eventlog', path)
 
 
 def foreign_pipes(folder):
@@ -202,7 +202,7 @@ def jwt_claims(folder):
     fact = facts('check', 'jwt', signed(b'{"exp":1}'), '--key', KEY, status=1)
     assert 'malformed' not in fact['reason'], fact
     facts('check', 'jwt', signed(b'{"exp":1}'), '--key', KEY, '--signature-only')
-    refused(2, 'cannot stand with --aud', 'check', 'jwt', 'a.b.c', '--key', KEY, '--signature-only', '--aud', 'x')
+    refused(2, 'leave out --aud', 'check', 'jwt', 'a.b.c', '--key', KEY, '--signature-only', '--aud', 'x')
 
 
 def real(folder):

@@ -26,7 +26,7 @@ def usage(folder):
     refused(2, 'a command is missing; `coalition --help`')
     refused(2, 'no command "banana"; `coalition --help`', 'banana')
     for command in COMMANDS:
-        hint = f'`coalition {command} --help` tells more'
+        hint = f'see `coalition {command} --help`'
         refused(2, hint, command, '--no-such-option')
         refused(2, '--no-such-option: there is no such option', command, '--no-such-option', 'x')
         if command not in ('id', 'replay'):
@@ -35,11 +35,11 @@ def usage(folder):
         assert (status, lines) == (0, []) and out.startswith('Usage: coalition ' + command), command
     refused(2, 'a check is missing; `coalition check --help`', 'check')
     for what in ('tdx', 'eventlog', 'jwt', 'history'):
-        refused(2, f'`coalition check {what} --help` tells more', 'check', what)
-    refused(2, '--dir wants a value', 'up', SUPERCHAIN, '--dir')
+        refused(2, f'see `coalition check {what} --help`', 'check', what)
+    refused(2, '--dir needs a value', 'up', SUPERCHAIN, '--dir')
     refused(2, '--json takes no value', 'freeze', '--json=3', SUPERCHAIN)
     refused(2, '-q', 'freeze', '-q', SUPERCHAIN)
-    refused(2, '--timeout: whole seconds are wanted, or 400ms', 'bind', SUPERCHAIN, '--timeout', 'soon')
+    refused(2, '--timeout is "soon"; it must be a time', 'bind', SUPERCHAIN, '--timeout', 'soon')
 
 
 def keys(folder):
@@ -110,7 +110,7 @@ def output(folder):
 
 def words(folder):
     """a word too many, anchors that differ alone, a directory that is not there: said as they are"""
-    refused(2, 'extra: one word too many; FILE', 'freeze', SUPERCHAIN, 'extra')
+    refused(2, 'from "extra" on: expected FILE', 'freeze', SUPERCHAIN, 'extra')
     refused(2, 'none: No such file or directory', 'replay', os.path.join(folder, 'none'))
     refused(1, 'no node.toml in it', 'replay', folder)
     published = facts('freeze', SUPERCHAIN)['coalition_id']
@@ -125,14 +125,14 @@ def hints(folder):
     none = os.path.join(folder, 'none')
     for command, words in (('atlas', 'list, get or publish'), ('map', 'get, list or watch'),
                            ('stream', 'tail or publish')):
-        refused(2, f'no command "foo"; {words} is wanted; `coalition {command} --help`',
+        refused(2, f'no command "foo"; expected {words}; see `coalition {command} --help`',
                 command, 'foo', SUPERCHAIN, 'a', *(['b'] if command != 'atlas' else []))
-    atlas = '`coalition atlas --help` tells more'
+    atlas = 'see `coalition atlas --help`'
     refused(2, atlas, 'atlas', 'get', SUPERCHAIN)
     refused(2, atlas, 'atlas', 'get', SUPERCHAIN, 'ab')
     refused(2, atlas, 'atlas', 'publish', SUPERCHAIN, '--member', 'ab', '--key', none)
     refused(2, 'none: No such file', 'atlas', 'publish', SUPERCHAIN, '--member', 'ab' * 20, '--key', none)
-    refused(2, '`coalition map --help` tells more', 'map', 'get', SUPERCHAIN, 'atlas', 'cards')
+    refused(2, 'see `coalition map --help`', 'map', 'get', SUPERCHAIN, 'atlas', 'cards')
     refused(2, '`coalition stream --help`', 'stream', 'publish')
     refused(2, '`coalition deploy --help`', 'deploy', SUPERCHAIN, '--component', 'x', '--key', none,
             '-o', none)
