@@ -102,7 +102,7 @@ static int agent_locate(struct agent *a, const char *path)
         if (!agent_same_surfaces(&named, a->file.alone))
             complain(STATUS_DONE,
                      "warning: %s: ./%s was founded with other surfaces, and those are used; undo "
-                     "the change, or begin empty with `coalition up` in another --dir",
+                     "the change, or start afresh with `coalition up` in another --dir",
                      path, coa_up_directory(named.config.name, dir));
         coa_organism_file_done(&named);
     }

@@ -47,7 +47,8 @@ static int attest_put_directory(const char *dir, struct mk_collateral_put *p,
     int n = scandir(dir, &v, attest_is_document, alphasort), rv = 0;
 
     if (n < 0)
-        return mk_fault(reterr, MK_ENOTFOUND, "%s: the directory cannot be read", dir);
+        return mk_fault(reterr, MK_ENOTFOUND,
+                        "%s: the directory cannot be read; check its path and permissions", dir);
     if (n > (int)FILES_MAX)
         rv = mk_fault(reterr, MK_ELIMIT, "%s: more than %u files", dir, FILES_MAX);
     for (int i = 0; i < n; i++) {
@@ -118,8 +119,8 @@ static int attest_read_policy(const struct attest *a, struct mk_collateral_put *
     else if (rv == 0)
         rv = coa_attest_file_parse(&from, a->file, mk_buf_bytes(&b), &arena, reterr);
     if (rv == 0 && a->of_node && node.attest == NULL)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: [attest] is gone; that counts from the next start",
-                      a->file);
+        rv = mk_fault(reterr, MK_EINVALID,
+                      "%s: [attest] was removed; restart the node to apply that", a->file);
     if (rv == 0)
         rv = attest_put_policy(a, a->of_node ? node.attest : &from, p, &arena, reterr);
     if (a->of_node)
@@ -180,7 +181,7 @@ static int attest_load_measured(const char *path, struct mk_measurements *ret,
     if (rv == 0 && mk_published_parse(&v, &n, &arena, mk_buf_bytes(&b), &f) != 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, f.text);
     if (rv == 0 && (n != 1 || v[0].any))
-        rv = mk_fault(reterr, MK_EINVALID, "%s: the measurements of one TD are wanted", path);
+        rv = mk_fault(reterr, MK_EINVALID, "%s: expected the measurements of exactly one TD", path);
     if (rv == 0)
         *ret = v[0].pins;
     mk_buf_done(&b);

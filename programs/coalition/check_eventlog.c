@@ -51,7 +51,8 @@ static int eventlog_compare(struct mk_eventlog_result *r, struct mk_bytes log,
         return mk_fault(reterr, MK_EREFUSED, "an SGX quote has no RTMRs");
     for (unsigned i = 0; i < 4; i++) {
         if (memcmp(r->rtmr[i], q.td.rtmr[i], sizeof r->rtmr[i]) != 0)
-            return mk_fault(reterr, MK_EREFUSED, "the log does not give the quote's rtmr%u", i);
+            return mk_fault(reterr, MK_EREFUSED, "the log does not reproduce the quote's rtmr%u",
+                            i);
     }
     return 0;
 }

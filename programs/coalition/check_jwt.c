@@ -128,7 +128,8 @@ static int jwt_load_keys(struct mk_jwt_keys *keys, const struct input *in)
 
     if (strcmp(in->key, "-") != 0 && in->key[strspn(in->key, " \t\r\n")] != '{' &&
         access(in->key, F_OK) != 0)
-        return complain(STATUS_USAGE, "--key: %s: %s, and it is no JSON", in->key, strerror(errno));
+        return complain(STATUS_USAGE, "--key: %s: %s, and it is not JSON", in->key,
+                        strerror(errno));
     status = jwt_read_argument(&json, in->key);
 
     if (status == STATUS_DONE) {
@@ -153,11 +154,11 @@ static json_t *jwt_claims_of(struct mk_bytes payload, struct mk_fault *why)
                                 JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &at);
 
     if (claims == NULL) {
-        mk_fault(why, MK_EMALFORMED, "the signature is right, but the payload is malformed: %s",
+        mk_fault(why, MK_EMALFORMED, "the signature is valid, but the payload is malformed: %s",
                  at.text);
     } else if (!json_is_object(claims)) {
         mk_fault(why, MK_EMALFORMED,
-                 "the signature is right, but the payload is malformed: claims are a JSON object");
+                 "the signature is valid, but the payload is malformed: claims are a JSON object");
         json_decref(claims);
         claims = NULL;
     }
@@ -183,7 +184,7 @@ static int jwt_judge(const struct mk_jwt_keys *keys, const struct input *in, str
     if (rv != 0)
         return rv;
     if (in->signature_only) {
-        mk_fault(why, 0, "the signature alone was judged, as asked: no claim counted");
+        mk_fault(why, 0, "the signature alone was verified; no claim was checked");
         return 0;
     }
     return *claims == NULL ? MK_EMALFORMED

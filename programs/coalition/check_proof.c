@@ -64,13 +64,13 @@ static int proof_is_wanted(const struct proof_input *in, const struct mk_proven 
     struct mk_bytes key = {0};
 
     if (in->surface != NULL && strcmp(in->surface, p->surface.name) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "it is of another surface, \"%s\"", p->surface.name);
+        return mk_fault(reterr, MK_EREFUSED, "it is for another surface, \"%s\"", p->surface.name);
     if (in->key == NULL)
         return 0;
     if (type != NULL && datum_parse(&key, type, in->key, "--key", arena) != 0)
         return MK_EINVALID;
     if (type == NULL || !mk_bytes_eq(key, p->key))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another key");
+        return mk_fault(reterr, MK_EREFUSED, "it is for another key");
     return 0;
 }
 

@@ -29,7 +29,7 @@ static void states_take(struct taken *ret, const struct mk_status_answer *a, con
     if (a->status != 0)
         ret->why = a->fault;
     else
-        mk_fault(&ret->why, MK_ETIMEDOUT, "it answers, but has not taken this hash");
+        mk_fault(&ret->why, MK_ETIMEDOUT, "it answers, but has not computed this hash");
     json_array_foreach(json_object_get(o, "components"), i, c)
     {
         const json_t *check = json_object_get(c, "check");
@@ -61,7 +61,7 @@ static size_t states_ask_rest(const struct checking *k, struct taken *v, const c
         if (v[i].index != 0)
             continue;
         if (k->roster->members[i].address.n <= 64) {
-            mk_fault(&v[i].why, MK_EUNREACHABLE, "no address of it is known");
+            mk_fault(&v[i].why, MK_EUNREACHABLE, "its address is unknown");
             continue;
         }
         answers[asked] = (struct mk_status_answer){.address = k->roster->members[i].address};
@@ -162,7 +162,8 @@ int check_states(const struct checking *k, struct mk_str address)
     have = states_gather(k, v, text);
     states_print(k, v, have);
     if (!states_all_equal(v, n))
-        rv = complain(STATUS_CHECK, "the members have different states at one entry");
+        rv = complain(STATUS_CHECK, "the members have different states at one entry; compare their "
+                                    "directories with `coalition replay`");
     else if (have < n)
         rv = complain(STATUS_TIMEOUT, "%zu of %zu members answered", have, n);
     mk_free(v);

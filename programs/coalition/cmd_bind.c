@@ -170,7 +170,7 @@ static const char *bind_no_surface(const struct component *c)
     if (c->n_surfaces > 0)
         return "";
     return c->organism == NULL && !c->is_module
-               ? "no surface is known here: the coalition file has no `config` of it"
+               ? "no surface is known here: add its `config` to the coalition file"
                : "its file declares no surface";
 }
 

@@ -10,20 +10,19 @@ static const struct command checks[] = {
     {"tdx", "a TDX or SGX quote", check_tdx},
     {"eventlog", "an event log against a quote's registers", check_eventlog},
     {"jwt", "a JSON Web Token under a key", check_jwt},
-    {"proof", "the proof of a look-up, by a file that is trusted", check_proof},
-    {"history", "is a history of operations linearizable", check_history},
+    {"proof", "the proof of a look-up, against a trusted file", check_proof},
+    {"history", "a history of operations, for linearizability", check_history},
 };
 #define N_CHECKS (sizeof checks / sizeof checks[0])
 
 static void check_print_help(FILE *out)
 {
-    fprintf(out, "Usage: coalition check WHAT [ARGUMENT...]\n"
-                 "Judge foreign data: no network, no coalition.\n\nWHAT is one of:\n");
+    fprintf(out,
+            "Usage: coalition check WHAT [ARGUMENT...]\nVerify data offline.\n\nWHAT is one of:\n");
     for (size_t i = 0; i < N_CHECKS; i++)
         fprintf(out, "  %-12s %s\n", checks[i].name, checks[i].summary);
-    fprintf(out,
-            "\n`coalition check WHAT --help` tells more. Exit status: 0 all is well, 1 an item "
-            "is refused,\n2 wrong usage or a bad file.\n");
+    fprintf(out, "\nSee `coalition check WHAT --help`. Exit status: 0 valid, 1 an item is "
+                 "refused,\n2 wrong usage or a bad file.\n");
 }
 
 int cmd_check(int argc, char **argv)

@@ -229,14 +229,14 @@ static int committee_next_roster(const struct input *in, const struct component 
     *ret = (struct mk_roster){.deployment = c->reference.deployment,
                               .epoch = (uint64_t)number_of(v->component, "epoch") + 1};
     if (mk_id_unhex(&ret->previous, mk_str_of(text_at(v->component, "roster_id"))) != 0)
-        return complain(STATUS_CHECK, "the member at %.*s does not say its roster",
+        return complain(STATUS_CHECK, "the member at %.*s does not report its roster; upgrade it",
                         (int)v->address.n, v->address.p);
     json_array_foreach(json_object_get(v->component, "roster"), i, x)
     {
         const char *hex = json_string_value(x);
 
         if (n == MK_ROSTER_MAX || hex == NULL || mk_peer_unhex(&peers[n], mk_str_of(hex)) != 0)
-            return complain(STATUS_CHECK, "the member at %.*s says a malformed roster",
+            return complain(STATUS_CHECK, "the member at %.*s reports a malformed roster",
                             (int)v->address.n, v->address.p);
         n += !committee_is_among(in->leaving, in->n_remove, &peers[n]);
     }
@@ -279,8 +279,10 @@ static int committee_wait_done(struct agent *a, const struct component *c, struc
 {
     while (!committee_survey(c, v, LOOK_MS) || !committee_is_done(v, epoch, in)) {
         if (left_until(deadline) <= 1)
-            return complain(STATUS_TIMEOUT, "it is on its way, but not done within %u ms: %s",
-                            in->timeout_ms, v->health.why);
+            return complain(
+                STATUS_TIMEOUT,
+                "the change was accepted, but not done within %u ms: %s; follow it with --wait",
+                in->timeout_ms, v->health.why);
         committee_pause_before_asking(a);
     }
     return 0;
@@ -400,8 +402,8 @@ static int committee_open_asker(const struct input *in, struct agent *a, const s
 
     if (committee_is_member(a, v, &key->peer))
         return complain(STATUS_USAGE,
-                        "%s: a running member's key must not be used from a second process, its "
-                        "links would be lost to it; give the operator's key",
+                        "%s: a running member's key must not be used from a second process, which "
+                        "would take over its links; give the operator's key",
                         in->signing.files[0]);
     rv = mk_network_open(a->loop, ret, &(struct mk_network_options){.key = key}, &fault);
     return rv != 0 ? complain_of(rv, &fault) : 0;
@@ -553,7 +555,8 @@ static int committee_report(const struct input *in, struct agent *a, const struc
         committee_healthy(a, c, v, in->wait || changed, in->wait ? deadline : deadline_in(LOOK_MS));
 
     if (v->component == NULL)
-        return complain(STATUS_TIMEOUT, "no member answers any more");
+        return complain(STATUS_TIMEOUT,
+                        "no member answers any more; check the nodes with `coalition status`");
     committee_print_view(in, v);
     if (healthy || (changed && !in->wait))
         return STATUS_DONE;
@@ -588,7 +591,9 @@ static int committee_run(struct input *in, struct agent *a)
     if (status != 0)
         return status;
     if (c.reference.n_addresses == 0)
-        return complain(STATUS_USAGE, "%s: %s states no committee", in->file, in->component);
+        return complain(STATUS_USAGE,
+                        "%s: %s states no committee; give the file that its members run", in->file,
+                        in->component);
     v.survey = mk_survey_new(a->net);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);

@@ -78,7 +78,10 @@ static int deploy_target_issuer(struct target *t, const struct input *in,
                                 const struct coa_coalition_ids *ids)
 {
     if (f->config.ticket_issuer == NULL)
-        return complain(STATUS_CHECK, "%s: it ships no ticket issuer", in->file);
+        return complain(STATUS_CHECK,
+                        "%s: it ships no ticket issuer; add [ticket_issuer], or give the issuer's "
+                        "coalition file",
+                        in->file);
     t->stable_id = ids->tickets_root;
     t->deployment = ids->issuer_deployment;
     t->content_hash = ids->ticket_issuer_fp;
@@ -94,7 +97,9 @@ static int deploy_target_module(struct target *t, const struct input *in,
     const struct coa_module_ids *m = &ids->modules[kind];
 
     if (!m->shipped)
-        return complain(STATUS_CHECK, "%s: it does not ship %s", in->file, in->component);
+        return complain(STATUS_CHECK,
+                        "%s: it does not ship %s; `coalition freeze` lists its modules", in->file,
+                        in->component);
     t->stable_id = m->module_root;
     t->deployment = m->module_id;
     t->content_hash = m->content_hash;
@@ -123,7 +128,7 @@ static int deploy_target_of_coalition(struct target *t, const struct input *in,
     } else {
         return complain(STATUS_USAGE,
                         "--component is \"%s\"; it must be atlas, almanac, chronicle, compute, "
-                        "randomness or ticket_issuer; `coalition deploy --help` tells more",
+                        "randomness or ticket_issuer; see `coalition deploy --help`",
                         in->component);
     }
     if (status != 0)
@@ -187,8 +192,8 @@ static int deploy_check_earlier(const struct input *in, const struct target *t, 
         mk_id_eq(&old.stable_id, &t->stable_id) && old.version >= version)
         status =
             complain(STATUS_CHECK,
-                     "%s: it holds version %llu, which says something else; readers refuse "
-                     "a version that goes back or comes twice, so give --version %llu",
+                     "%s: it holds version %llu, with other contents; readers refuse a version "
+                     "that goes back or comes twice, so give --version %llu",
                      in->out, (unsigned long long)old.version, (unsigned long long)old.version + 1);
     mk_arena_done(&arena);
     mk_buf_done(&b);
@@ -207,7 +212,8 @@ static int deploy_check_owner(const struct input *in, const struct target *t)
                         in->file, in->component);
     if (in->signing.by.n_keys == 0 || mk_peer_eq(&t->owner.v, &key->peer))
         return 0;
-    return complain(STATUS_CHECK, "%s: the key of %s; %s names the operator %s",
+    return complain(STATUS_CHECK,
+                    "%s: the key of %s; %s names the operator %s; give that operator's key",
                     in->signing.files[0], mk_peer_hex(&key->peer, given), in->file,
                     mk_peer_hex(&t->owner.v, stated));
 }

@@ -83,7 +83,7 @@ static int entry_complain(const struct entry_call *c, int err, const struct mk_f
         return complain_of(err, fault);
     return complain(status_of(err),
                     "%.*s: %s; it serves no more reads or writes. Use the file of its replacement, "
-                    "or begin empty with `coalition up` in another --dir",
+                    "or start afresh with `coalition up` in another --dir",
                     (int)c->label.n, c->label.p,
                     fault->text[0] != '\0' ? fault->text : mk_strerror(err));
 }

@@ -118,7 +118,7 @@ static int handshake_put_file(const char *dir, const char *name, const struct mk
     int rv;
 
     if (snprintf(path, sizeof path, "%s/%s", dir, name) >= (int)sizeof path)
-        return complain(STATUS_USAGE, "%s: the path is too long", dir);
+        return complain(STATUS_USAGE, "%s: the path is too long; use a shorter one", dir);
     rv = write_file(path, mk_buf_bytes(content), 0644, &fault);
     if (rv != 0)
         return complain_of(rv, &fault);

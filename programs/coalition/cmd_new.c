@@ -36,7 +36,7 @@ static void new_spell(struct starter *s, const char *name)
                     NEW_NAME_MAX);
     if (coa_module_kind_of(&kind, mk_str_of(name)) == 0 || strcmp(name, "mk") == 0 ||
         strcmp(name, "coa") == 0 || strcmp(name, "test") == 0 || strcmp(name, "example") == 0)
-        wrong_usage("the name \"%s\" is reserved", name);
+        wrong_usage("the name \"%s\" is reserved; choose another", name);
     for (size_t i = 0; i < n; i++) {
         s->name[AS_TYPE][i] = name[i];
         s->name[AS_SYMBOL][i] = name[i] == '-' ? '_' : name[i];
@@ -100,7 +100,7 @@ static int new_folder(struct starter *s, struct mk_fault *reterr)
     if (mkdir(s->folder, 0777) != 0 ||
         mkdir(text_of_format(&s->arena, "%s/test", s->folder), 0777) != 0)
         return mk_fault(reterr, MK_EIO, "%s: %s", s->folder,
-                        errno == EEXIST ? "it is there already; choose another name"
+                        errno == EEXIST ? "it already exists; choose another name"
                                         : strerror(errno));
     for (size_t i = 0; rv == 0 && starter_files[i][0] != NULL; i++) {
         const char *name = starter_files[i][0];

@@ -179,7 +179,8 @@ static void node_renew_tickets(struct running *r)
     if (rv == 0)
         node_say(r, "tickets", "the tickets' files changed: the new ones are shown");
     else
-        node_warn(r, "tickets", "the tickets' files changed, and the old ones go on", fault.text);
+        node_warn(r, "tickets", "the ticket files changed, but the old tickets stay in use",
+                  fault.text);
     mk_arena_done(&arena);
 }
 
@@ -312,11 +313,10 @@ static int node_run(struct running *r)
     if (rv == 0)
         return STATUS_DONE;
     if (rv == MK_ECORRUPT && !r->set_aside)
-        return complain(
-            status_of(rv),
-            "%s\nwhile a majority of the other members is well: start this one once with "
-            "--set-aside, which puts its log into %s/damaged; they fill it again",
-            fault.text, path_beside(&r->arena, r->config, r->file.dir));
+        return complain(status_of(rv),
+                        "%s\nif the other members are a healthy majority, start this one once with "
+                        "--set-aside, which moves its log to %s/damaged; they will refill it",
+                        fault.text, path_beside(&r->arena, r->config, r->file.dir));
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 

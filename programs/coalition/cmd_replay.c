@@ -145,7 +145,7 @@ static int replay_open_state(struct replaying *all, const struct coa_node_file *
     if (n < 0 || (size_t)n >= sizeof path)
         return mk_fault(fault, MK_ELIMIT, "%s: the path of its state is too long", all->member);
     if (access(path, F_OK) != 0) /* opening would make it */
-        return mk_fault(fault, MK_ENOTFOUND, "%s: it is not there", path);
+        return mk_fault(fault, MK_ENOTFOUND, "%s: it does not exist", path);
     return mk_loop_open(&all->loop, path, fault);
 }
 
@@ -159,7 +159,7 @@ static int replay_member(struct replaying *all, const char *member, struct mk_fa
 
     all->member = member;
     if (snprintf(config, sizeof config, "%s/" CONFIG, member) >= (int)sizeof config)
-        return mk_fault(fault, MK_ELIMIT, "%s: the path is too long", member);
+        return mk_fault(fault, MK_ELIMIT, "%s: the path is too long; use a shorter one", member);
     rv = read_file(config, &b, fault);
     if (rv == 0)
         rv = coa_node_file_parse(&f, config, mk_buf_bytes(&b), fault);
@@ -216,8 +216,8 @@ static int replay_all(struct replaying *all, const char *dir, struct mk_fault *f
     free(names);
     if (rv == 0 && members == 0)
         rv = mk_fault(fault, MK_ENOTFOUND,
-                      "%s: no " CONFIG " in it, nor in a directory below: a member's directory, "
-                      "or one of `coalition up`, is wanted",
+                      "%s: no " CONFIG " in it, nor in a directory below: give a member's "
+                      "directory, or that of `coalition up`",
                       dir);
     return rv;
 }

@@ -67,7 +67,7 @@ static uint32_t retire_read_reason(const char *text)
         if (strcasecmp(text, reasons[i]) == 0 ||
             strcasecmp(text, mk_retirement_reason_type.fields[i].name) == 0)
             return i;
-    wrong_usage("--reason: rotation, retired, operator-exit or emergency is wanted");
+    wrong_usage("--reason: expected rotation, retired, operator-exit or emergency");
 }
 
 static void retire_check_input(struct input *in)
@@ -197,7 +197,8 @@ static bool retire_never(void *arg)
 static int retire_commit(const struct input *in, struct agent *a, const struct mk_reference *r)
 {
     uint64_t deadline = deadline_in(in->reach.timeout_ms);
-    struct mk_fault fault = {"no member answers that runs the deployment of this file"};
+    struct mk_fault fault = {
+        "no member that runs this file's deployment answers; check `coalition status`"};
     struct mk_survey *survey = mk_survey_new(a->net);
     const char *name = in->words.v[1], *reason = reasons[in->marker.reason.tag];
     char hex[MK_ID_HEX];
@@ -239,7 +240,8 @@ static int retire_run(struct input *in, struct agent *a)
                         "%s states no committee for %s; give the file that its members run",
                         in->words.v[0], in->words.v[1]);
     if (next->deployment.some && mk_id_eq(&next->deployment.v, &c.reference.deployment))
-        return complain(STATUS_USAGE, "--to: %s is the deployment that retires", in->to);
+        return complain(STATUS_USAGE,
+                        "--to: %s is the deployment that retires; name its replacement", in->to);
     if (!in->signing.message)
         return retire_commit(in, a, &c.reference);
     mk_retire_message(&message, &c.reference.deployment, &in->marker);

@@ -569,7 +569,9 @@ int cmd_status(int argc, char **argv)
         json_array_foreach(nodes, i, node) status_print_node(node);
     }
     if (rv == 0 && silent == json_array_size(nodes))
-        rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered");
+        rv = in.json ? STATUS_TIMEOUT
+                     : complain(STATUS_TIMEOUT, "no node answered; check that the nodes run, and "
+                                                "that their addresses are reachable");
     else if (rv == 0)
         rv = status_verdict(&in, spanned);
     json_decref(nodes);

@@ -204,8 +204,8 @@ static int stream_open_direct(struct direct *d, const char *listen, struct mk_fa
 
     if (d->in->surface == NULL || d->in->surface[0] == '\0')
         return mk_fault(fault, MK_EINVALID,
-                        "--surface: the stream's name, or its id in 64 hex digits, is wanted; "
-                        "`coalition stream --help` tells more");
+                        "--surface: give the stream's name, or its id in 64 hex digits; see "
+                        "`coalition stream --help`");
     d->surface = id_of_word("--surface", d->in->surface, &hashed);
     rv = load_tickets(&d->in->reach, &o.tickets, &d->arena, fault);
     if (rv == 0 && d->in->reach.key != NULL) {
@@ -258,7 +258,7 @@ static void stream_consumer_lost(struct mk_consumer *c, uint64_t first, uint64_t
 static void stream_consumer_restarted(struct mk_consumer *c)
 {
     (void)c;
-    fprintf(stderr, "the producer began anew: its numbers start over\n");
+    fprintf(stderr, "the producer restarted: its item numbers start over\n");
 }
 
 static void stream_consumer_state(struct mk_consumer *c, bool subscribed, unsigned close,

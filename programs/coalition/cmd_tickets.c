@@ -49,11 +49,11 @@ static void tickets_check_input(const struct input *in)
     if (tickets_is_revoke(in) && in->revoke.n_jti == 0 && in->revoke.list == NULL)
         wrong_usage("--jti is missing");
     if (tickets_is_revoke(in) && in->revoke.offline && in->out == NULL)
-        wrong_usage("--offline wants --output: where else would the list go?");
+        wrong_usage("--offline needs --output, the file for the list");
     if (tickets_is_issue(in) && in->sub == NULL)
         wrong_usage("--sub is missing");
     if (in->days != 0 && in->life_s != 0)
-        wrong_usage("--days and --seconds: one of them says when it ends");
+        wrong_usage("--days and --seconds exclude each other");
     if (tickets_is_issue(in) && in->aud == NULL)
         wrong_usage("--aud is missing");
 }
@@ -188,7 +188,8 @@ static int tickets_take_claims(struct mk_claims *ret, const struct input *in,
     c.nbf = in->from != 0 ? in->from : c.iat;
     c.exp = c.iat + (in->life_s != 0 ? in->life_s : (in->days != 0 ? in->days : 30) * DAY_SECONDS);
     if (c.nbf >= c.exp)
-        return complain(STATUS_USAGE, "--from is after the ticket's end");
+        return complain(STATUS_USAGE,
+                        "--from is after the ticket's end; give an earlier time or more --days");
     *ret = c;
     return 0;
 }
@@ -337,7 +338,7 @@ static void tickets_show_text(const struct shown *s, const struct mk_fault *why)
     for (size_t i = 0; i < s->signed_.signatures.n; i++)
         printf("signed %s\n", mk_peer_hex(&s->signed_.signatures.v[i].peer, hex));
     if (why == NULL)
-        puts("the signatures were not judged: --issuer was not given");
+        puts("the signatures were not verified: --issuer was not given");
     else
         printf("%s%s\n", why->text[0] == '\0' ? "it holds" : "refused: ", why->text);
 }

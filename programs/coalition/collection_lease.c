@@ -47,7 +47,7 @@ static uint32_t lease_parse_time(const char *word, uint32_t least_ms)
     rv = coa_read_json(&ms, &coa_ms_type, "time", mk_str_of(json), &arena, NULL);
     mk_arena_done(&arena);
     if (rv != 0 || ms < least_ms || ms > MK_LEASE_TTL_MAX_MS)
-        wrong_usage("\"%s\": a time from %us to 30d is wanted, such as 10, 90s, 5m or 2h", word,
+        wrong_usage("\"%s\": expected a time from %us to 30d, such as 10, 90s, 5m or 2h", word,
                     least_ms / 1000);
     return (uint32_t)ms;
 }

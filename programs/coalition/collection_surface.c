@@ -12,7 +12,7 @@ uint64_t parse_lease(const char *word)
     uint64_t id;
 
     if (parse_u64(&id, word, UINT64_MAX) != 0 || id == 0)
-        wrong_usage("\"%s\" is no lease; `coalition collection lease grant` prints one", word);
+        wrong_usage("\"%s\" is not a lease; `coalition collection lease grant` prints one", word);
     return id;
 }
 
@@ -25,8 +25,8 @@ void surface_check_type(const struct cli_option *o, const char *value)
 {
     if (type_named(value) == NULL)
         wrong_usage(
-            "--%s: \"%s\" is no type; give a layout, \"Sum{of:id,amount:u64}\", or a name: bytes, "
-            "str, u64, i64, bool, f64, id, peer, member_id, AtlasCard, PriceTick, ...",
+            "--%s: \"%s\" is not a type; give a layout, \"Sum{of:id,amount:u64}\", or a name: "
+            "bytes, str, u64, i64, bool, f64, id, peer, member_id, AtlasCard, PriceTick, ...",
             o->name, value);
 }
 

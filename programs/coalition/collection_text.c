@@ -20,7 +20,7 @@ static int text_parse_hex(struct mk_bytes *ret, const struct mk_type *t, const c
     struct mk_fault fault = {{0}};
 
     if (mk_unhex(p, n, text, strlen(text)) != 0)
-        return text_refuse(what, text, "hex, two digits a byte");
+        return text_refuse(what, text, "hex, two digits per byte");
     *ret = MK_BYTES(p, n);
     if (mk_decode(mk_arena_take(arena, t->size), t, *ret, arena, &fault) != 0)
         return complain(STATUS_USAGE, "%s: %s", what, fault.text);
@@ -34,7 +34,7 @@ static int text_parse_blob(struct mk_bytes *ret, const char *text, const char *w
     uint8_t *p = mk_arena_take(arena, n + 1);
 
     if (mk_unhex(p, n, text, strlen(text)) != 0)
-        return text_refuse(what, text, "hex, two digits a byte");
+        return text_refuse(what, text, "hex, two digits per byte");
     *ret = MK_BYTES(p, n);
     return 0;
 }

@@ -36,22 +36,16 @@ struct txn_call {
 };
 
 static const char txn_help[] =
-    "Compare, then run one of two lists of steps over a component's collections, whole or not at "
-    "all. Prints `then` or `else`, and a line for each step; ends with 0 after `then`, with 1 "
-    "after "
-    "`else`.\v"
-    "Comparisons (a cell or once has no KEY, that of a set is the element):\n"
-    "  absent KEY, present KEY, value KEY =|!= VALUE\n"
-    "  version KEY IS N    when the key last changed; 0: it is absent\n"
-    "  lease KEY IS ID     0: it has none\n"
-    "  version IS N, count IS N    of the whole surface\n"
-    "  IS: = != < <= > >=, or eq ne lt le gt ge\n"
-    "Steps: get KEY, version KEY (get without the value), and the writes of `coalition collection "
-    "--help`.\n"
-    "--lease, --type and --key-type hold for the clause in which they stand, or before the first "
-    "one for all.\n\n"
-    "  coalition collection txn map.toml demo --if map notes absent owner \\\n"
-    "      --then map notes put owner me --else map notes get owner";
+    "Compare, then run one of two lists of steps over a component's collections, atomically. "
+    "Prints `then` or `else`, and a line for each step; exits with 0 after `then`, with 1 after "
+    "`else`.\vComparisons (a cell or once has no KEY, that of a set is the element):\n  absent "
+    "KEY, present KEY, value KEY =|!= VALUE\n  version KEY IS N    when the key last changed; 0: "
+    "it is absent\n  lease KEY IS ID     0: it has none\n  version IS N, count IS N    of the "
+    "whole surface\n  IS: = != < <= > >=, or eq ne lt le gt ge\nSteps: get KEY, version KEY (get "
+    "without the value), and the writes of `coalition collection --help`.\n--lease, --type and "
+    "--key-type apply to their own clause; before the first clause they apply to all.\n\n  "
+    "coalition collection txn map.toml demo --if map notes absent owner \\\n      --then map notes "
+    "put owner me --else map notes get owner";
 
 /* The words and options since its start belong to the last clause. */
 static void txn_end_clause(struct txn_call *c)
@@ -193,7 +187,7 @@ static int txn_compare(struct txn_call *c, struct clause *k)
     else if (txn_is(k, "value"))
         return txn_compare_value(c, k, relation);
     else if (parse_u64(&number, k->words[k->n - 1], UINT64_MAX) != 0)
-        return complain(STATUS_USAGE, "\"%.80s\" is no number", k->words[k->n - 1]);
+        return complain(STATUS_USAGE, "\"%.80s\" is not a number", k->words[k->n - 1]);
     else if (k->n == WORD_REST + 2 && (txn_is(k, "version") || txn_is(k, "count")))
         target = txn_is(k, "count") ? MK_TXN_SURFACE_COUNT : MK_TXN_SURFACE_VERSION;
     else

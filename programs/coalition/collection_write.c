@@ -67,7 +67,7 @@ static int write_take_number(struct taken *t, const char *word, bool optional)
 
     t->bounded[i] = !optional || strcmp(word, "-") != 0;
     if (t->bounded[i] && parse_u64(&t->numbers[i], word, UINT64_MAX) != 0)
-        return complain(STATUS_USAGE, "\"%.80s\" is no number", word);
+        return complain(STATUS_USAGE, "\"%.80s\" is not a number", word);
     return 0;
 }
 
@@ -219,12 +219,11 @@ int op_parse(struct mk_op *ret, const struct mk_surface_spec *spec, const char *
 
     if (v == NULL)
         return complain(STATUS_USAGE,
-                        "%s: no write of a %s; `coalition collection --help` has them",
+                        "%s: not a write to a %s; `coalition collection --help` lists them",
                         n > 0 ? words[0] : "nothing", mk_surface_kind_name(spec->kind));
     if (!write_fits(v->takes, n - 1))
         return complain(STATUS_USAGE,
-                        "%s: %u words do not fit; `coalition collection --help` "
-                        "says which it takes",
+                        "%s: it does not take %u arguments; see `coalition collection --help`",
                         v->name, n - 1);
     for (unsigned i = 1; i < n; i++) {
         int status = write_take(&t, spec, v->takes[(i - 1) % strlen(v->takes)], words[i], arena);

@@ -424,16 +424,15 @@ static void diff_advise_folded(struct diff *d)
                   "the fingerprint changes: integrators compiled against the old one time out on "
                   "every module until they recompile");
     if (diff_ships_any(d->new))
-        diff_add_step(d->advise,
-                      "every module re-derives, also those whose own config stands; their logs "
-                      "start anew under new ids");
+        diff_add_step(d->advise, "every module re-derives, including those whose own config is "
+                                 "unchanged; their logs start empty under new ids");
     if (diff_both_ship(d, COA_CHRONICLE))
         diff_add_step(d->advise,
                       "the Chronicle continues only through `continues`: seal the old log first "
                       "and put its checkpoint into the new file");
     if (diff_both_ship(d, COA_ATLAS))
         diff_add_step(d->advise,
-                      "each operator signs his card again: a card is tied to its module id");
+                      "each operator must sign their card again: a card is tied to its module id");
     if (d->old->f.config.ticket_issuer != NULL)
         diff_add_step(d->advise,
                       "TICKETS_ROOT moves: tickets of the old root are refused by the new "
@@ -442,8 +441,7 @@ static void diff_advise_folded(struct diff *d)
         diff_add_step(d->advise,
                       "organisms that span a retired member re-derive too; ask their operators");
     if (d->renamed)
-        diff_add_step(d->advise,
-                      "the old instance name is spent: never use it for another composition");
+        diff_add_step(d->advise, "never reuse the old instance name for another composition");
 }
 
 static void diff_steps_folded(struct diff *d)

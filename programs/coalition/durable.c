@@ -41,16 +41,16 @@ static int durable_check_replaceable(const char *path, struct mk_fault *reterr)
     if (lstat(path, &st) != 0)
         return 0;
     if (!S_ISREG(st.st_mode))
-        return mk_fault(reterr, MK_EINVALID, "%s: it is there and no regular file; name another",
-                        path);
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: it exists and is not a regular file; name another", path);
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return 0;
     n = read(fd, head, sizeof head);
     close(fd);
     if (n == (ssize_t)sizeof head && memcmp(head, magic, sizeof head) == 0)
-        return mk_fault(reterr, MK_EINVALID, "%s: it holds a key, which is never written over",
-                        path);
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: it holds a key, which is never overwritten; name another file", path);
     return 0;
 }
 
@@ -107,7 +107,7 @@ int write_file(const char *path, struct mk_bytes content, unsigned mode, struct 
     if (rv != 0)
         return rv;
     if (snprintf(temporary, sizeof temporary, "%s.new", path) >= (int)sizeof temporary)
-        return mk_fault(reterr, MK_EINVALID, "%s: the path is too long", path);
+        return mk_fault(reterr, MK_EINVALID, "%s: the path is too long; use a shorter one", path);
     unlink(temporary);
     return durable_publish(open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode),
                            temporary, path, content, rename, reterr);
@@ -119,10 +119,10 @@ int write_secret(const char *path, struct mk_bytes content, struct mk_fault *ret
 
     if (access(path, F_OK) == 0)
         return mk_fault(reterr, MK_EEXISTS,
-                        "%s: it is there already; a key is never written over, name a new file",
+                        "%s: it already exists; a key is never overwritten, so name a new file",
                         path);
     if (snprintf(temporary, sizeof temporary, "%s.XXXXXX", path) >= (int)sizeof temporary)
-        return mk_fault(reterr, MK_EINVALID, "%s: the path is too long", path);
+        return mk_fault(reterr, MK_EINVALID, "%s: the path is too long; use a shorter one", path);
     return durable_publish(mkostemp(temporary, O_CLOEXEC), temporary, path, content,
                            durable_rename_new, reterr);
 }

@@ -30,7 +30,7 @@ json_t *health_node(const struct mk_status_answer *a)
         json_object_set_new(o, "peer",
                             json_stringn(a->address.p, a->address.n < 64 ? a->address.n : 64));
         json_object_set_new(o, "error",
-                            json_string(a->status != 0 ? a->fault.text : "the answer is no JSON"));
+                            json_string(a->status != 0 ? a->fault.text : "the answer is not JSON"));
     }
     json_object_set_new(o, "address", json_text(a->address));
     return o;

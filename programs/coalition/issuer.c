@@ -10,7 +10,10 @@ int issuer_open(struct issuer *i, const char *path)
         return status;
     coa_coalition_derive(&i->f.config, &i->ids, NULL);
     if (i->f.config.ticket_issuer == NULL)
-        status = complain(STATUS_CHECK, "%s: it ships no ticket issuer", path);
+        status = complain(STATUS_CHECK,
+                          "%s: it ships no ticket issuer; add [ticket_issuer], or give the "
+                          "issuer's coalition file",
+                          path);
     else if (!coa_first_roster(&i->f, &i->ids, COA_ANCHOR_ISSUER, &i->roster, &i->arena))
         status = complain(STATUS_USAGE,
                           "%s: ticket_issuer has no committee; its roster must be stated", path);
@@ -56,8 +59,10 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
         sign(&key, i, what, &shares[k].signature);
         mk_key_done(&key);
         if (!issuer_in_roster(&i->roster, &shares[k].peer))
-            return complain(STATUS_CHECK, "%s: %s is not on the issuer's roster", keys[k],
-                            mk_peer_hex(&shares[k].peer, hex));
+            return complain(
+                STATUS_CHECK,
+                "%s: %s is not on the issuer's roster; give the keys of its `committee`", keys[k],
+                mk_peer_hex(&shares[k].peer, hex));
         for (unsigned j = 0; j < k; j++) {
             if (mk_peer_eq(&shares[j].peer, &shares[k].peer))
                 return complain(STATUS_USAGE, "%s and %s are the same key; each signer counts once",
@@ -66,6 +71,7 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
     }
     if (n_keys >= majority)
         return 0;
-    return complain(STATUS_CHECK, "%u of %zu signers; a majority of the issuer's roster is %zu",
+    return complain(STATUS_CHECK,
+                    "%u of %zu signers; a majority of the issuer's roster is %zu, so add --key",
                     n_keys, i->roster.peers.n, majority);
 }

@@ -10,34 +10,34 @@
 #define VERSION "0.1.0"
 
 static const struct command commands[] = {
-    {"id", "the id of each text", cmd_id},
+    {"id", "print the id of each text", cmd_id},
     {"derive", "derive an id along a path", cmd_derive},
-    {"stable-id", "the stable id of a name", cmd_stable_id},
-    {"freeze", "every id of a coalition file", cmd_freeze},
-    {"organism", "the ids of an organism file", cmd_organism},
+    {"stable-id", "print the stable id of a name", cmd_stable_id},
+    {"freeze", "print every id of a coalition file", cmd_freeze},
+    {"organism", "print the ids of an organism file", cmd_organism},
     {"verify", "compare a file with what was published", cmd_verify},
-    {"diff", "which rotation lies between two files", cmd_diff},
-    {"key", "make a peer key, or show its peer id", cmd_key},
-    {"deploy", "sign where a component runs", cmd_deploy},
-    {"tickets", "issue a ticket, or show what one says", cmd_tickets},
+    {"diff", "compare two coalition files, and plan the rotation", cmd_diff},
+    {"key", "create a peer key, or print its peer id", cmd_key},
+    {"deploy", "sign a Deployment, which says where a component runs", cmd_deploy},
+    {"tickets", "issue, revoke or print tickets", cmd_tickets},
     {"up", "run every committee of a file on this machine", cmd_up},
     {"node", "run one node in the foreground", cmd_node},
-    {"status", "what nodes say of themselves", cmd_status},
-    {"committee", "who is of a committee; another leader, another roster", cmd_committee},
+    {"status", "print the status of committees and nodes", cmd_status},
+    {"committee", "show a committee's health; change its leader or roster", cmd_committee},
     {"retire", "end a component's deployment for good", cmd_retire},
-    {"bind", "bind as an integrator, and say what was admitted", cmd_bind},
-    {"stream", "follow a stream; publish one", cmd_stream},
+    {"bind", "bind as an integrator, and print what was admitted", cmd_bind},
+    {"stream", "follow or publish a stream", cmd_stream},
     {"put", "set keys of a map", cmd_put},
     {"get", "print a key of a map, or all of them", cmd_get},
     {"del", "remove keys of a map", cmd_del},
     {"map", "read a map with proofs; follow it", cmd_map},
     {"collection", "read, follow, write a collection of any shape", cmd_collection},
-    {"handshake", "a page and a JSON file for integrators", cmd_handshake},
+    {"handshake", "write a page and a JSON file for integrators", cmd_handshake},
     {"replay", "recompute a component from its log", cmd_replay},
-    {"check", "judge foreign data: quotes, event logs, histories", cmd_check},
-    {"emulator", "a TDX emulator, for development", cmd_emulator},
-    {"services", "the services of this build: keys, surfaces, commands, metrics", cmd_services},
-    {"new", "begin a service of your own", cmd_new},
+    {"check", "verify quotes, tokens, proofs and histories offline", cmd_check},
+    {"emulator", "create a TDX emulator, for development", cmd_emulator},
+    {"services", "describe the services of this build", cmd_services},
+    {"new", "create a service of your own", cmd_new},
 };
 
 static void main_print_help(void)
@@ -48,8 +48,8 @@ static void main_print_help(void)
         printf("  %-12s %s\n", commands[i].name, commands[i].summary);
     printf("\nCommands of services:\n");
     service_commands_list();
-    printf("\n`coalition COMMAND --help` tells more. Exit status: 0 done, 1 a check failed or the\n"
-           "thing is not there, 2 wrong usage or a bad file, 3 not reachable in time.\n");
+    printf("\nSee `coalition COMMAND --help`. Exit status: 0 done, 1 a check failed or the\nitem "
+           "was not found, 2 wrong usage or a bad file, 3 not reachable in time.\n");
 }
 
 static int main_run(const struct command *c, int argc, char **argv)

@@ -101,9 +101,9 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
     if (n == 1)
         return 0;
     if (n > 1)
-        return complain(STATUS_USAGE, "--node: %s: %u members begin so", word, n);
+        return complain(STATUS_USAGE, "--node: %s: %u members match; give more digits", word, n);
     return complain(STATUS_USAGE,
-                    "--node: %s: no such node; wanted is <64 hex digits>@host:port, a node file or "
+                    "--node: %s: no such node; expected <64 hex digits>@host:port, a node file or "
                     "a folder with a " CONFIG "%s",
                     word,
                     a != NULL ? ", a member's folder beside the coalition file, or the first 8 "

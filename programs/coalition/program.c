@@ -138,7 +138,7 @@ static int program_wait_readable(int fd, const char *path, struct mk_fault *rete
         n = poll(&p, 1, PIPE_WAIT_MS);
     while (n < 0 && errno == EINTR);
     if (n == 0)
-        return mk_fault(reterr, MK_EIO, "%s: no regular file, and nobody wrote to it for %d s",
+        return mk_fault(reterr, MK_EIO, "%s: not a regular file, and nobody wrote to it for %d s",
                         path, PIPE_WAIT_MS / 1000);
     return 0;
 }

@@ -47,7 +47,7 @@ static int revoke_merge(struct list *l, struct mk_bytes bytes, const struct issu
         mk_decode(&old, &mk_ticket_revocations_type, body.list, &l->arena, &fault) != 0)
         return mk_fault(reterr, MK_EINVALID, "not a list of revocations: %s", fault.text);
     if (!mk_id_eq(&old.root, &i->ids.tickets_root))
-        return mk_fault(reterr, MK_EINVALID, "it is a list of another issuer");
+        return mk_fault(reterr, MK_EINVALID, "it is another issuer's list");
     for (size_t k = 0; k < old.jti.n; k++)
         l->jti[l->n++] = old.jti.v[k];
     l->version = old.version > l->version ? old.version : l->version;
@@ -240,7 +240,7 @@ static int revoke_spread(struct members *m, const struct list *l, uint64_t deadl
     } while (m->having == 0 && left_until(deadline) > 1);
     if (m->having == 0)
         return complain(STATUS_TIMEOUT,
-                        "no member says that it has the list; run it again until one does");
+                        "no member confirmed that it has the list; run it again until one does");
     return 0;
 }
 

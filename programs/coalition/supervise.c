@@ -162,7 +162,7 @@ static void supervise_note_end(struct child *c)
     else if (line[0] != '\0')
         snprintf(text, sizeof text, "%s", line);
     else
-        snprintf(text, sizeof text, "status %d, and not a word in its log", WEXITSTATUS(status));
+        snprintf(text, sizeof text, "status %d, with nothing in its log", WEXITSTATUS(status));
     supervise_note_reason(c, text, !WIFSIGNALED(status));
 }
 

@@ -148,11 +148,10 @@ void up_say_ready(struct up *u)
     if (u->file.config.atlas != NULL)
         mk_buf_printf(&advice, "  coalition atlas list %s%s\n", local, (const char *)as.p);
     if (absent.n > 0)
-        mk_buf_printf(
-            &advice,
-            "\nnot run here: %.*s. With --with ORGANISM.toml, in another --dir, it would be; "
-            "until then\n`coalition bind` finds nobody there and does not end with 0.\n",
-            (int)absent.n, (const char *)absent.p);
+        mk_buf_printf(&advice,
+                      "\nnot run here: %.*s. To run it, add --with ORGANISM.toml and use another "
+                      "--dir; until then\n`coalition bind` cannot reach it and fails.\n",
+                      (int)absent.n, (const char *)absent.p);
     json_object_set_new(e, "coalition_id", json_string(hex));
     json_object_set_new(e, "file", json_string(up_below(u, "local.toml")));
     json_object_set_new(e, "ms", json_integer((json_int_t)ms));

@@ -60,11 +60,11 @@ static int dir_check_unchanged(struct up *u, const struct part *p,
     coa_organism_file_ids(kept, &ids);
     if (same && mk_id_eq(&ids.organism_id, &p->ids.organism_id))
         return 0;
-    return complain(STATUS_USAGE,
-                    "%s: %s was founded with %s, as in %s; undo the change, or begin empty in "
-                    "another --dir",
-                    u->dir, p->name, same ? "another content or ACL" : "other surfaces",
-                    up_below(u, p->file_name));
+    return complain(
+        STATUS_USAGE,
+        "%s: %s was founded with %s, as in %s; undo the change, or start afresh in another --dir",
+        u->dir, p->name, same ? "another content or ACL" : "other surfaces",
+        up_below(u, p->file_name));
 }
 
 static int dir_take_over(struct up *u)
@@ -83,7 +83,7 @@ static int dir_take_over(struct up *u)
             continue;
         }
         if (access(up_below(u, p->file_name), F_OK) != 0) {
-            rv = complain(STATUS_USAGE, "%s: it was laid out without %s; use another --dir", u->dir,
+            rv = complain(STATUS_USAGE, "%s: it was created without %s; use another --dir", u->dir,
                           p->name);
             continue;
         }
@@ -116,7 +116,7 @@ static int dir_find_emulator(struct up *u)
                      (const char *)b.p);
         else if (u->in.emulator != NULL)
             rv = complain(STATUS_USAGE,
-                          "%s: it was laid out without --tdx-emulator; use another --dir", u->dir);
+                          "%s: it was created without --tdx-emulator; use another --dir", u->dir);
         mk_buf_done(&b);
         return rv;
     }
@@ -144,7 +144,9 @@ static int dir_lock(struct up *u)
     if (flock(u->dir_fd, LOCK_EX | LOCK_NB) == 0)
         return 0;
     if (errno == EWOULDBLOCK)
-        return complain(STATUS_CHECK, "%s: another `coalition up` runs in it", u->dir);
+        return complain(STATUS_CHECK,
+                        "%s: another `coalition up` runs in it; stop that, or use another --dir",
+                        u->dir);
     return complain(STATUS_CHECK, "%s: %s", u->dir, strerror(errno));
 }
 

@@ -12,7 +12,7 @@
 #define ARG_HTTP 5u          /* where the address of --http stands in a child's argv */
 #define INCOMPLETE                                                                            \
     "the folder of a member is incomplete: put its node.key and node.toml back from a copy, " \
-    "or lay out another --dir"
+    "or use another --dir"
 
 void up_say(struct up *u, json_t *event, const char *fmt, ...)
 {
@@ -96,7 +96,7 @@ static const char *member_remedy(struct up *u, const struct child *c)
         return INCOMPLETE;
     if (statvfs(u->dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < SPACE_MIN)
         return "the disk is full: make room, or use another --dir";
-    return "it ends each time for this; the others go on while they are a majority";
+    return "it keeps failing for this reason; the others continue while they are a majority";
 }
 
 static void member_report_end(void *arg, struct child *c)

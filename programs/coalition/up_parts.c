@@ -86,8 +86,9 @@ static int parts_give_source(struct up *u, const char *option)
         if (p->organism == NULL || !mk_str_eq(p->organism->config.name, name))
             continue;
         if (p->source == NULL)
-            return complain(STATUS_USAGE, "--source: %s is of type %s, which reads none", p->name,
-                            p->service->type);
+            return complain(STATUS_USAGE,
+                            "--source: %s is of type %s, which reads none; leave that --source out",
+                            p->name, p->service->type);
         p->source = option + name.n + 1;
         p->source_given = true;
         return 0;

@@ -71,7 +71,7 @@ int usage_parse(struct usage *u, const char *text, struct mk_fault *reterr)
         if ((*p == ']' || *p == ')') && (depth == 0 || closers[--depth] != *p))
             return mk_fault(reterr, MK_EMALFORMED, "a %c closes nothing", *p);
         if (*p == '|' && depth == 0)
-            return mk_fault(reterr, MK_EMALFORMED, "alternatives stand in ( ) or [ ]");
+            return mk_fault(reterr, MK_EMALFORMED, "alternatives belong in ( ) or [ ]");
         u->v[u->n++] = (struct usage_item){.mark = *p, .depth = depth};
         if (*p == '[' || *p == '(')
             closers[depth++] = *p == '[' ? ']' : ')';
@@ -142,7 +142,7 @@ static int usage_check_group(const struct usage *u, unsigned start, struct mk_fa
         chosen = used;
     } while (rv == 0 && u->v[end].mark == '|');
     if (chosen == NULL && u->v[start].mark == '(')
-        rv = mk_fault(reterr, MK_EINVALID, "%.*s is wanted", (int)choices.n, (char *)choices.p);
+        rv = mk_fault(reterr, MK_EINVALID, "%.*s is missing", (int)choices.n, (char *)choices.p);
     mk_buf_done(&choices);
     return rv;
 }
@@ -160,7 +160,7 @@ static int usage_check_branch(const struct usage *u, unsigned i, unsigned depth,
         if (item->mark == '[' || item->mark == '(')
             rv = usage_check_group(u, i, reterr);
         else if (item->mark == 0 && item->n_given == 0)
-            rv = mk_fault(reterr, MK_EINVALID, "%s%s%s is wanted", item->name,
+            rv = mk_fault(reterr, MK_EINVALID, "%s%s%s is missing", item->name,
                           item->value != NULL ? " " : "", item->value != NULL ? item->value : "");
     }
     return rv;
@@ -183,6 +183,6 @@ int usage_match(struct usage *u, const char **words, unsigned n, struct mk_fault
         spare -= extra;
     }
     if (at < n)
-        return mk_fault(reterr, MK_EINVALID, "%s: one word too many", words[at]);
+        return mk_fault(reterr, MK_EINVALID, "%s: one argument too many", words[at]);
     return usage_check_branch(u, 0, 0, reterr);
 }

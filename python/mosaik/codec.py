@@ -73,7 +73,7 @@ def _no_encode(value: Any) -> bytes:
 
 
 def _a(wanted: str, value: Any, *types: type) -> Any:
-    """The value, if it is of one of the types; a bool is no number."""
+    """The value, if it is of one of the types; a bool is not a number."""
     if not isinstance(value, types) or (isinstance(value, bool) and bool not in types):
         came = 'None' if value is None else type(value).__name__
         raise TypeError(f'expected {wanted}, got {came}')

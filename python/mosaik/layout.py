@@ -111,13 +111,13 @@ def _struct(tokens: deque[str]) -> _Codec:
     while tokens.popleft() != '}':
         name = tokens.popleft()
         if name in fields:
-            raise ValueError(f'the field "{name}" stands twice, which a dict cannot hold')
+            raise ValueError(f'the field "{name}" appears twice, which a dict cannot hold')
         fields[name] = _parse(tokens)
 
     def put(value: Any) -> bytes:
         for key in _a('a dict', value, dict):
             if key not in fields:
-                raise ValueError(f'unknown field {key!r}; known are {", ".join(fields)}')
+                raise ValueError(f'unknown field {key!r}; expected one of {", ".join(fields)}')
         for key, field in fields.items():
             if key not in value and not field.optional:
                 raise ValueError(f'the field {key!r} is missing')

@@ -94,10 +94,10 @@ def check_proof(proof: Union[bytes, str], trust: Path, *, component: Optional[st
     library.free(out.p)
     of = Surface.of_layout(said['kind'], said['surface'], said.pop('layout'))
     if surface not in (None, of.name):
-        raise fail(_REFUSED, f'it is of another surface, "{of.name}"')
+        raise fail(_REFUSED, f'it is for another surface, "{of.name}"')
     key_type = {'map': of.key, 'queue': of.key, 'set': of.value}.get(of.kind)
     if key is not None and (key_type is None or of.encode_lookup(key).hex() != said['key']):
-        raise fail(_REFUSED, 'it is of another key')
+        raise fail(_REFUSED, 'it is for another key')
     said['key'] = _decode(key_type, said['key']) if key_type else said['key'] or None
     said['value'] = _decode(of.value, said['value']) if said['present'] else None
     if of.kind != 'queue' or not said['present']:

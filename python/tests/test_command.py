@@ -204,12 +204,12 @@ class Command(unittest.TestCase):
     def test_wrong_words(self):
         for said, *words in (
                 ('no shape', 'list', 'heap', 'x'),
-                ('no write of a once', 'write', 'once', 'genesis', 'clear'),
-                ('do not fit', 'write', 'map', 'words', 'put', 'a'),
+                ('not a write to a once', 'write', 'once', 'genesis', 'clear'),
+                ('does not take', 'write', 'map', 'words', 'put', 'a'),
                 ('is no u64', 'write', 'cell', 'leader', 'write', 'x', '--type', 'u64'),
                 ('hex, two digits', 'write', 'once', 'genesis', 'write', 'x', '--type', 'bytes'),
                 ('takes a key', 'get', 'map', 'words'),
-                ('is no type', 'list', 'map', 'words', '--type', 'text')):
+                ('is not a type', 'list', 'map', 'words', '--type', 'text')):
             self.assertIn(said, self.run_on(*words, status=2))
 
     def test_status(self):

@@ -57,7 +57,7 @@ class Layouts(unittest.TestCase):
         self.assertEqual(job.encode(good), b'\0\0\0')
         for change, error, said in (({'tries': [1, 256]}, ValueError, 'tries: item 1: 256 is no u8'),
                                     ({'tries': 'ab'}, TypeError, 'tries: expected a list, got str'),
-                                    ({'nte': ''}, ValueError, "unknown field 'nte'; known are tries, note, state"),
+                                    ({'nte': ''}, ValueError, "unknown field 'nte'; expected one of tries, note, state"),
                                     ({'note': 'x' * 65537}, ValueError, 'note: 65537 bytes'),
                                     ({'state': 'Done'}, ValueError, "state: expected one of 'Open', {'Done'"),
                                     ({'state': {'Done': {}}}, ValueError, "state: Done: the field 'at' is missing")):

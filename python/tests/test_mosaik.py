@@ -230,7 +230,7 @@ class Shelf(unittest.TestCase):
         mosaik.append(self.bond, events, 1, -1)
         self.assertEqual(feed.next(PATIENCE), mosaik.Item(1, 1))
         self.assertEqual(feed.next(PATIENCE).value, -1)
-        with self.assertRaisesRegex(mosaik.TimedOut, 'an item comes that passes'):
+        with self.assertRaisesRegex(mosaik.TimedOut, 'a matching item arrives'):
             big.wait(0.2)
         mosaik.append(self.bond, events, 11, -2, -3)
         burst.wait(PATIENCE)

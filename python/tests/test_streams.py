@@ -201,9 +201,9 @@ class Streams(unittest.TestCase):
             for bad in ('', 'stream', stream + ':', stream[:-1], stream + 'x', stream + ':1',
                         stream.replace(':7:', ':0:'), stream.replace('stream', 'feed'),
                         stream + '0' * 64, stream.replace(':7:', f':{2**64}:')):
-                with self.assertRaisesRegex(mosaik.Malformed, 'after: this is no cursor'):
+                with self.assertRaisesRegex(mosaik.Malformed, 'after: this is not a cursor'):
                     self.consumer(agent, after=bad)
-            with self.assertRaisesRegex(mosaik.MosaikError, 'after: the cursor is of another'):
+            with self.assertRaisesRegex(mosaik.MosaikError, 'after: the cursor is for another'):
                 self.consumer(agent, after=stream.replace(self.peer, 'ab' * 32))
             with self.assertRaises(TypeError):
                 self.consumer(agent, after=7)
@@ -343,10 +343,10 @@ class Feeds(unittest.TestCase):
             first = feed.next(PATIENCE)
             self.assertEqual((first.number, first.restarted), (1, True))
             self.assertFalse(feed.next(PATIENCE).restarted)
-        with self.assertRaisesRegex(mosaik.MosaikError, 'of another surface'):
+        with self.assertRaisesRegex(mosaik.MosaikError, 'for another surface'):
             mosaik.Feed(self.bond, short, after=begin)
         for bad in ('', begin[:-1], begin + '0', begin.replace('feed', 'stream')):
-            with self.assertRaisesRegex(mosaik.Malformed, 'no cursor of a feed'):
+            with self.assertRaisesRegex(mosaik.Malformed, 'not a cursor of a feed'):
                 mosaik.Feed(self.bond, kept, after=bad)
 
     def test_retention_of_a_component(self):

@@ -141,7 +141,8 @@ struct crl_item *mk_collateral_list(const struct mk_collateral *c, const uint8_t
 static int collateral_newer(uint64_t fresh, uint64_t old, const char *what, struct mk_fault *reterr)
 {
     if (fresh < old)
-        return mk_fault(reterr, MK_ESTALE, "%s: older than the one that is known", what);
+        return mk_fault(reterr, MK_ESTALE,
+                        "%s: older than the one that is known; fetch current collateral", what);
     return fresh == old ? MK_EEXISTS : 0;
 }
 

@@ -113,7 +113,7 @@ int mk_collateral_judge(const struct mk_collateral *c, const struct mk_quote_roo
     int rv;
 
     if (memcmp(c->root->id, root->id, sizeof root->id) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "collateral: of another root");
+        return mk_fault(reterr, MK_EREFUSED, "collateral: issued under another root");
     rv = collateral_find_all(&u, c, q->tee, pck, reterr);
     if (rv == 0)
         rv = collateral_check_dates(&u, now_s, v, reterr);

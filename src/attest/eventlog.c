@@ -71,7 +71,7 @@ static int eventlog_algorithms(struct log *l, const uint8_t *data, size_t n,
         l->algs[i].id = le16(data + 28 + 4 * i);
         l->algs[i].size = le16(data + 30 + 4 * i);
         if (l->algs[i].id == ALG_SHA384 && l->algs[i].size != 48)
-            return eventlog_bad(l, "SHA-384 with another size than 48", reterr);
+            return eventlog_bad(l, "a SHA-384 digest that is not 48 bytes", reterr);
         sha384 |= l->algs[i].id == ALG_SHA384;
     }
     if (!sha384)
@@ -86,7 +86,7 @@ static int eventlog_first(struct log *l, struct mk_fault *reterr)
 
     if (!eventlog_u32(l, &index) || !eventlog_u32(l, &type) || eventlog_take(l, SHA1_LEN) == NULL ||
         !eventlog_u32(l, &n) || (data = eventlog_take(l, n)) == NULL)
-        return eventlog_bad(l, "it ends inside", reterr);
+        return eventlog_bad(l, "it is truncated", reterr);
     if (type != EV_NO_ACTION)
         return eventlog_bad(l, "the first event must be EV_NO_ACTION", reterr);
     return eventlog_algorithms(l, data, n, reterr);
@@ -141,7 +141,7 @@ static int eventlog_event(struct log *l, struct mk_eventlog_result *r, struct mk
     int rv;
 
     if (!eventlog_u32(l, &index) || !eventlog_u32(l, &type))
-        return eventlog_bad(l, "it ends inside", reterr);
+        return eventlog_bad(l, "it is truncated", reterr);
     rv = eventlog_digest(l, &digest, reterr);
     if (rv != 0)
         return rv;

@@ -74,8 +74,7 @@ static int measure_read_register(struct mk_published *p, const char *key, const 
     if (key[0] < '0' || key[0] > '4' || key[1] != '\0')
         return mk_fault(reterr, MK_EMALFORMED, "register \"%s\": 0 to 4 are known", key);
     if (hex == NULL || mk_unhex(value.b, sizeof value.b, hex, strlen(hex)) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "register %s: expected is not of 96 hex digits",
-                        key);
+        return mk_fault(reterr, MK_EMALFORMED, "register %s: expected is not 96 hex digits", key);
     if (key[0] == '0') {
         p->pins.mr_td = value;
         *mr_td = true;
@@ -95,7 +94,7 @@ static int measure_read_entry(struct mk_published *p, json_t *o, struct mk_fault
     snprintf(p->name, sizeof p->name, "%s", name != NULL ? name : "");
     p->any = json_object_size(registers) == 0;
     if (registers != NULL && !json_is_object(registers))
-        return mk_fault(reterr, MK_EMALFORMED, "measurements is no object");
+        return mk_fault(reterr, MK_EMALFORMED, "measurements is not an object");
     json_object_foreach(registers, key, v)
     {
         rv = measure_read_register(p, key, v, &mr_td, reterr);

@@ -130,7 +130,7 @@ int mk_pem_read(struct pem_block *ret, size_t max, size_t *ret_n, struct mk_byte
             return mk_fault(reterr, MK_ELIMIT, "PEM: more than %zu blocks", max);
         if (!pem_block(&t, &kind, &len, into))
             return mk_fault(reterr, MK_EMALFORMED,
-                            "PEM: block %zu is none of a certificate or revocation list", n + 1);
+                            "PEM: block %zu is neither a certificate nor a revocation list", n + 1);
         ret[n].kind = kind;
         ret[n++].der.n = len;
     }

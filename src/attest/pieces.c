@@ -122,7 +122,7 @@ static int pieces_add_signed(struct pieces *p, enum piece_kind kind, struct mk_b
     int rv = pieces_add(p, kind, pieces_keep(p, json), &piece, reterr);
 
     if (rv == 0 && mk_unhex(piece->signature, 64, hex.p, hex.n) != 0)
-        rv = mk_fault(reterr, MK_EMALFORMED, "signature: not of 128 hex digits");
+        rv = mk_fault(reterr, MK_EMALFORMED, "signature: not 128 hex digits");
     return rv;
 }
 
@@ -260,7 +260,7 @@ static bool pieces_add_signed_member(struct pieces *p, const json_t *o, struct m
     if (json_object_get(o, key) == NULL)
         return false;
     if (!pieces_raw_member(doc, key, &raw))
-        *ret_rv = mk_fault(reterr, MK_EMALFORMED, "%s cannot be cut out", key);
+        *ret_rv = mk_fault(reterr, MK_EMALFORMED, "%s cannot be extracted", key);
     else
         *ret_rv = pieces_add_signed(p, kind, raw, pieces_text_of(json_object_get(o, "signature")),
                                     reterr);

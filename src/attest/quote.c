@@ -190,7 +190,7 @@ static int quote_outer(struct mk_quote *q, struct cursor *c, struct mk_fault *re
                         q->version);
     if (c->n > 0)
         return mk_fault(reterr, MK_EMALFORMED,
-                        "quote: %zu bytes too many behind its certification data", c->n);
+                        "quote: %zu bytes too many after its certification data", c->n);
     return quote_qe(q, &inner, reterr);
 }
 

@@ -69,7 +69,7 @@ static int root_open(struct mk_quote_root *r, struct mk_bytes certificate, struc
     if (rv != 0)
         return mk_fault(reterr, rv, "root certificate: %s", why.text);
     if (!r->cert.is_ca || !mk_bytes_eq(r->cert.issuer, r->cert.subject))
-        return mk_fault(reterr, MK_EMALFORMED, "root certificate: not of a root");
+        return mk_fault(reterr, MK_EMALFORMED, "root certificate: not a root");
     r->key = mk_p256_key(r->cert.key);
     if (r->key == NULL || !mk_p256_verify_der(r->key, r->cert.signed_part, r->cert.signature))
         return mk_fault(reterr, MK_ESIGNATURE, "root certificate: it is not signed by itself");
@@ -196,7 +196,8 @@ static int root_chain_read(struct chain *c, struct mk_bytes data, struct mk_faul
                         "certificate chain: %zu certificates; PCK and its CA are needed", c->n);
     for (size_t i = 0; rv == 0 && i < c->n; i++) {
         if (blocks[i].kind != PEM_CERTIFICATE)
-            return mk_fault(reterr, MK_EMALFORMED, "certificate chain: item %zu is none", i + 1);
+            return mk_fault(reterr, MK_EMALFORMED,
+                            "certificate chain: item %zu is not a certificate", i + 1);
         rv = mk_x509_cert_parse(&c->cert[i], blocks[i].der, reterr);
     }
     if (rv == 0)
@@ -220,7 +221,7 @@ static int root_chain_verify(struct mk_quote_root *r, const struct chain *c,
     if (leaf->is_ca || leaf->sgx.p == NULL ||
         (leaf->has_usage && (leaf->usage & X509_DIGITAL_SIGNATURE) == 0))
         return mk_fault(reterr, MK_EREFUSED,
-                        "certificate chain: its first certificate is not of a PCK");
+                        "certificate chain: its first certificate is not a PCK's");
     if (!mk_bytes_eq(leaf->issuer, ca->subject))
         return mk_fault(reterr, MK_EREFUSED,
                         "certificate chain: the PCK is not issued by the CA beside it");
@@ -248,7 +249,7 @@ static int root_pck_fill(struct pck *p, const struct mk_quote_root *r, const str
         return rv;
     p->key = mk_p256_key(c->cert[0].key);
     if (p->key == NULL)
-        return mk_fault(reterr, MK_EMALFORMED, "the PCK's key is no point of its curve");
+        return mk_fault(reterr, MK_EMALFORMED, "the PCK's key is not a point on its curve");
     p->span = (struct span){r->cert.not_before, r->cert.not_after};
     for (size_t i = 0; i < c->n; i++)
         mk_span_narrow(&p->span, c->cert[i].not_before, c->cert[i].not_after);

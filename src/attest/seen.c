@@ -105,7 +105,8 @@ int mk_collateral_recall(struct mk_collateral *c, struct mk_bytes seen, struct m
 
     mk_signer_id(&c->root->cert, id);
     if (r.failed || version != SEEN_VERSION || memcmp(root.p, id, sizeof id) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "what was seen of collateral: not of this root");
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "the record of earlier collateral is for another root");
     count =
         (uint32_t)n.p[0] | (uint32_t)n.p[1] << 8 | (uint32_t)n.p[2] << 16 | (uint32_t)n.p[3] << 24;
     for (uint32_t i = 0; i < count && rv == 0; i++)
@@ -115,5 +116,5 @@ int mk_collateral_recall(struct mk_collateral *c, struct mk_bytes seen, struct m
     mk_free(c->seen);
     c->seen = NULL;
     c->n_seen = 0;
-    return mk_fault(reterr, MK_EMALFORMED, "what was seen of collateral: damaged");
+    return mk_fault(reterr, MK_EMALFORMED, "the record of earlier collateral is damaged");
 }

@@ -21,9 +21,9 @@ static int tcb_check_platform(const struct tcb_info *t, const struct pck *pck,
                               struct mk_fault *reterr)
 {
     if (memcmp(t->fmspc, pck->platform.fmspc, sizeof t->fmspc) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "TCB info: of another platform (FMSPC)");
+        return mk_fault(reterr, MK_EREFUSED, "TCB info: for another platform (FMSPC)");
     if (memcmp(t->pce_id, pck->platform.pce_id, sizeof t->pce_id) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "TCB info: of another PCE");
+        return mk_fault(reterr, MK_EREFUSED, "TCB info: for another PCE");
     return 0;
 }
 
@@ -50,7 +50,7 @@ static int tcb_check_qe(const struct qe_identity *qe, const struct mk_sgx_report
     else if (le16(r->isv_prod_id) != qe->isv_prod_id)
         what = "isvprodid";
     if (what != NULL)
-        return mk_fault(reterr, MK_EREFUSED, "QE identity: the QE's %s is another", what);
+        return mk_fault(reterr, MK_EREFUSED, "QE identity: the QE's %s differs", what);
     return 0;
 }
 

@@ -17,7 +17,7 @@ static int tcb_get_text(const char **ret, const json_t *o, const char *key, stru
 {
     *ret = json_string_value(json_object_get(o, key));
     if (*ret == NULL)
-        return mk_fault(reterr, MK_EMALFORMED, "%s is missing or no text", key);
+        return mk_fault(reterr, MK_EMALFORMED, "%s is missing or not a string", key);
     return 0;
 }
 
@@ -28,7 +28,7 @@ static int tcb_get_hex(void *ret, size_t n, const json_t *o, const char *key,
     int rv = tcb_get_text(&text, o, key, reterr);
 
     if (rv == 0 && mk_unhex(ret, n, text, strlen(text)) != 0)
-        rv = mk_fault(reterr, MK_EMALFORMED, "%s is not of %zu hex digits", key, 2 * n);
+        rv = mk_fault(reterr, MK_EMALFORMED, "%s is not %zu hex digits", key, 2 * n);
     return rv;
 }
 
@@ -39,7 +39,7 @@ static int tcb_get_number(uint32_t *ret, uint32_t max, const json_t *o, const ch
     json_int_t n = json_integer_value(v);
 
     if (!json_is_integer(v) || n < 0 || n > (json_int_t)max)
-        return mk_fault(reterr, MK_EMALFORMED, "%s is missing or no number up to %u", key, max);
+        return mk_fault(reterr, MK_EMALFORMED, "%s is missing or not a number up to %u", key, max);
     *ret = (uint32_t)n;
     return 0;
 }
@@ -50,7 +50,7 @@ static int tcb_get_date(uint64_t *ret, const json_t *o, const char *key, struct 
     int rv = tcb_get_text(&text, o, key, reterr);
 
     if (rv == 0 && mk_date_parse(ret, mk_str_of(text)) != 0)
-        rv = mk_fault(reterr, MK_EMALFORMED, "%s is no date", key);
+        rv = mk_fault(reterr, MK_EMALFORMED, "%s is not a date", key);
     return rv;
 }
 
@@ -66,7 +66,7 @@ static int tcb_get_array(json_t **ret, size_t *ret_n, size_t max, const json_t *
         return 0;
     }
     if (!json_is_array(a))
-        return mk_fault(reterr, MK_EMALFORMED, "%s is missing or no list", key);
+        return mk_fault(reterr, MK_EMALFORMED, "%s is missing or not a list", key);
     if (json_array_size(a) > max)
         return mk_fault(reterr, MK_ELIMIT, "%s has more than %zu items", key, max);
     *ret = a;
@@ -91,7 +91,7 @@ static int tcb_read_advisories(struct tcb_status *s, struct mk_arena *arena, con
         const char *name = json_string_value(json_array_get(list, i));
 
         if (name == NULL || strlen(name) >= MK_ADVISORY_MAX)
-            return mk_fault(reterr, MK_EMALFORMED, "advisoryIDs[%zu] is no advisory", i);
+            return mk_fault(reterr, MK_EMALFORMED, "advisoryIDs[%zu] is not an advisory", i);
         snprintf(out[i], sizeof out[i], "%s", name);
     }
     s->advisories = (const char(*)[MK_ADVISORY_MAX])out;
@@ -233,7 +233,7 @@ static int tcb_read_module_id(struct tdx_module *m, const json_t *o, struct mk_f
 
     if (rv == 0 &&
         (strncasecmp(id, "TDX_", 4) != 0 || mk_unhex(&m->version, 1, id + 4, strlen(id) - 4) != 0))
-        rv = mk_fault(reterr, MK_EMALFORMED, "\"%s\" is no TDX module", id);
+        rv = mk_fault(reterr, MK_EMALFORMED, "\"%s\" is not a TDX module", id);
     return rv;
 }
 

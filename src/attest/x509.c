@@ -161,7 +161,7 @@ int mk_x509_cert_parse(struct x509_cert *ret, struct mk_bytes der, struct mk_fau
     c.signature = mk_der_take_bits(&in);
     if (!ok || !mk_der_done(&in) || !mk_der_done(&d) || !x509_tbs(&c))
         return mk_fault(reterr, MK_EMALFORMED,
-                        "certificate: not of the shape of Intel's (X.509 v3, ECDSA P-256)");
+                        "certificate: not in Intel's format (X.509 v3, ECDSA P-256)");
     *ret = c;
     return 0;
 }
@@ -250,7 +250,7 @@ int mk_x509_crl_parse(struct x509_crl *ret, struct mk_bytes der, struct mk_fault
     c.signature = mk_der_take_bits(&in);
     if (!ok || !mk_der_done(&in) || !mk_der_done(&d) || !x509_crl_tbs(&c))
         return mk_fault(reterr, MK_EMALFORMED,
-                        "revocation list: not of the shape of Intel's (X.509 v2, ECDSA P-256)");
+                        "revocation list: not in Intel's format (X.509 v2, ECDSA P-256)");
     *ret = c;
     return 0;
 }

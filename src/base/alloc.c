@@ -15,7 +15,7 @@ static void alloc_failed(size_t n) __attribute__((noreturn));
 
 static void alloc_failed(size_t n)
 {
-    fprintf(stderr, "coalition: out of memory (%zu bytes wanted)\n", n);
+    fprintf(stderr, "coalition: out of memory (%zu bytes requested)\n", n);
     abort();
 }
 

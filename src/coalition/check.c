@@ -21,7 +21,7 @@ const char *coa_own_clause_rule(const struct mk_acl_clause *c, enum coa_own own)
                   c->tag == mk_acl_clause_OwnRequesterAcl;
 
     if (is_own && own == COA_OWN_FORBIDDEN)
-        return "a clause of the own coalition stands only in a module or the ticket issuer";
+        return "an own-* clause is allowed only in a module or the ticket issuer";
     if (c->tag == mk_acl_clause_RecogniseOwnIssuer && own == COA_OWN_ISSUER)
         return "the ticket issuer cannot be gated by its own tickets";
     return NULL;

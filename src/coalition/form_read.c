@@ -257,7 +257,7 @@ static int form_sort(struct reader *r, const struct mk_type *t, struct coa_tree 
             size_t first = order[i - 1].number;
 
             return coa_reader_fail(r, n->children[from > first ? from : first].at,
-                                   "this item stands twice in %s; items are distinct",
+                                   "this item appears twice in %s; items are distinct",
                                    coa_reader_name(n));
         }
         memcpy(items + i * inner->size, before + from * inner->size, inner->size);
@@ -305,7 +305,7 @@ static int form_key(struct reader *r, const struct coa_tree *table, const struct
     if (unit != FORM_PLAIN)
         other = coa_tree_key(table, (struct mk_str){f->name, stem});
     if (whole != NULL && other != NULL)
-        return coa_reader_fail(r, other->key_at, "%s stands beside %s; state one of them",
+        return coa_reader_fail(r, other->key_at, "%s conflicts with %s; state one of them",
                                other->key.p, f->name);
     *ret = whole != NULL ? whole : other;
     *ret_unit = other != NULL ? unit : FORM_PLAIN;
@@ -343,20 +343,20 @@ static int form_sink(struct reader *r, const struct mk_type *t, struct coa_tree 
                 if (into != NULL)
                     return coa_reader_fail(
                         r, n->children[i].key_at,
-                        "\"%s\" stands in %s and in %s; name the one that is meant", key.p,
+                        "\"%s\" appears in %s and in %s; name the one that is meant", key.p,
                         into->name, f->name);
                 into = f;
             }
         }
         if (into == NULL)
             return coa_reader_fail(r, n->children[i].key_at,
-                                   "unknown key \"%s\" in %s; known are %s", key.p, what,
+                                   "unknown key \"%s\" in %s; expected one of %s", key.p, what,
                                    form_names(r, t));
         mk_buf_printf(&path, "%s.%s%c", into->name, key.p, 0);
         coa_tree_move(n, key.p, (const char *)path.p);
         mk_buf_done(&path);
         if (coa_tree_key(n, key) != NULL)
-            return coa_reader_fail(r, n->children[n->n - 1].key_at, "\"%s\" stands in %s, too",
+            return coa_reader_fail(r, n->children[n->n - 1].key_at, "\"%s\" appears in %s, too",
                                    key.p, into->name);
         i--;
     }

@@ -242,7 +242,7 @@ int coa_price_feed_check(const struct coa_price_feed_content *c, struct mk_fault
         order = mk_bytes_cmp(mk_buf_bytes(&name[(i + 1) % 2]), mk_buf_bytes(&name[i % 2]));
         if (order >= 0)
             rv = mk_fault(reterr, MK_EMALFORMED, "pairs.%zu: %s", i,
-                          order == 0 ? "this pair stands twice"
+                          order == 0 ? "this pair appears twice"
                                      : "pairs must be sorted by their surface name");
     }
     mk_buf_done(&name[0]);

@@ -11,8 +11,8 @@ static int proof_component(struct coa_component *ret, struct mk_bytes proof,
     int rv = mk_proof_decode(&p, proof, arena, reterr);
 
     if (rv == 0 && coa_file_component(ret, f, mk_id_hex(&p.stable_id, hex), arena, NULL) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "it is of a component that the file does not name, %s",
-                        hex);
+        return mk_fault(reterr, MK_EREFUSED,
+                        "it is for a component that the file does not name, %s", hex);
     return rv;
 }
 

@@ -171,9 +171,9 @@ static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struc
     }
     return coa_reader_fail(
         r, require->at,
-        "unknown clause \"%s\"; known are issuer, any-issuer, own-issuer, tdx, "
-        "peer-tdx, tdx-in, peer-tdx-in, jwt, reputation, settlement, compute-module, "
-        "requester-acl, attestation, peers, own-compute, own-requesters, readers",
+        "unknown clause \"%s\"; expected one of issuer, any-issuer, own-issuer, tdx, peer-tdx, "
+        "tdx-in, peer-tdx-in, jwt, reputation, settlement, compute-module, requester-acl, "
+        "attestation, peers, own-compute, own-requesters, readers",
         require->text.p);
 }
 

@@ -55,16 +55,15 @@ static int attest_read_statuses(struct reader *r, const struct coa_tree *n, cons
         if (s == MK_TCB_Revoked)
             return coa_reader_fail(
                 r, n->children[i].at,
-                "\"%s\" is no TCB status that can be accepted; these are UpToDate, "
-                "SWHardeningNeeded, ConfigurationNeeded, "
-                "ConfigurationAndSWHardeningNeeded, OutOfDate, "
-                "OutOfDateConfigurationNeeded, TDRelaunchAdvised, "
+                "\"%s\" is not an acceptable TCB status; expected one of UpToDate, "
+                "SWHardeningNeeded, ConfigurationNeeded, ConfigurationAndSWHardeningNeeded, "
+                "OutOfDate, OutOfDateConfigurationNeeded, TDRelaunchAdvised, "
                 "TDRelaunchAdvisedConfigurationNeeded",
                 v[i].p);
         a->statuses |= 1u << s;
     }
     if (rv == 0 && count == 0)
-        rv = coa_reader_fail(r, n->at, "at least one TCB status is wanted");
+        rv = coa_reader_fail(r, n->at, "list at least one TCB status");
     return rv;
 }
 

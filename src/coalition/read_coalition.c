@@ -225,10 +225,10 @@ static int coalition_check_duplicates(struct reader *r, const struct input *in)
         ids[i] = all[i].id;
     if (coa_duplicates_find(ids, n, &earlier, &later)) {
         if (mk_id_eq(&ids[earlier], &ids[later]))
-            rv = coa_reader_fail(r, all[later].at,
-                                 "this stable_id stands twice, also in line %u; a "
-                                 "member stands once",
-                                 all[earlier].at.line);
+            rv = coa_reader_fail(
+                r, all[later].at,
+                "this stable_id appears twice, also in line %u; list each member once",
+                all[earlier].at.line);
         else
             rv = coa_reader_fail(r, all[later].at,
                                  "this stable_id has the member id (first 40 digits) "

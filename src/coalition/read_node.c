@@ -45,19 +45,16 @@ static int node_check_component(struct reader *r, const struct coa_node_componen
                                               : NULL;
 
     if (c->replica && other != NULL)
-        return coa_reader_fail(r, at,
-                               "replica = true and %s: a replica is of no committee, so %s has "
-                               "no meaning for it",
-                               other, other);
+        return coa_reader_fail(
+            r, at, "replica = true and %s: a replica is not a member, so %s has no meaning for it",
+            other, other);
     if (!c->replica && c->role.p != NULL)
-        return coa_reader_fail(r, at, "a role is played beside the committee; add replica = true");
+        return coa_reader_fail(r, at, "only a replica can have a role; add replica = true");
     for (size_t j = 0; j < i; j++) {
         if (mk_str_eq(v[j].file, c->file) && mk_str_eq(v[j].component, c->component))
-            return coa_reader_fail(r, at,
-                                   "\"%s\"%s%s is among the components already; each stands "
-                                   "there once",
-                                   c->file.p, c->component.p != NULL ? ", " : "",
-                                   c->component.p != NULL ? c->component.p : "");
+            return coa_reader_fail(
+                r, at, "\"%s\"%s%s is among the components already; list each once", c->file.p,
+                c->component.p != NULL ? ", " : "", c->component.p != NULL ? c->component.p : "");
     }
     return 0;
 }

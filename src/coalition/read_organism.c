@@ -163,7 +163,7 @@ static int organism_read_content(struct reader *r, const struct coa_tree *n, con
     has_hex = organism_take_key(c->table, "hex", &bytes);
     if (has_hex && (has_type || c->table->n > 0))
         return coa_reader_fail(r, n->at,
-                               "[content] has hex beside type or fields; it is one or the other");
+                               "[content] has both hex and a type or fields; keep one of them");
     if (!has_hex && !has_type)
         return coa_reader_fail(
             r, n->at,
@@ -213,7 +213,7 @@ static int organism_unknown_type(struct reader *r, const struct content_input *i
     }
     rv = coa_reader_fail(
         r, in->table->at,
-        "unknown content type \"%s\"; known are %.*s; any other content is given as hex",
+        "unknown content type \"%s\"; expected one of %.*s; any other content is given as hex",
         in->type.p, (int)known.n, (const char *)known.p);
     mk_buf_done(&known);
     return rv;
@@ -303,10 +303,10 @@ static int organism_check_surface(struct reader *r, const struct surface_input *
     struct mk_fault rule;
 
     if (!coa_surface_kind_known(s->kind))
-        return coa_reader_fail(r, in->kind_at,
-                               "unknown surface kind \"%s\"; known are stream, map, vec, "
-                               "set, cell, once, queue",
-                               s->kind.p);
+        return coa_reader_fail(
+            r, in->kind_at,
+            "unknown surface kind \"%s\"; expected one of stream, map, vec, set, cell, once, queue",
+            s->kind.p);
     if (s->layout.p == NULL)
         return coa_reader_fail(r, in->at, "[[surface]] has no layout; state its types, as in %s",
                                example);
@@ -367,7 +367,7 @@ static int organism_take_surfaces(struct reader *r, const struct surface_inputs 
         for (size_t k = 0; k < n; k++) {
             if (mk_str_eq(v[k].name, in->v[i].surface.name))
                 return coa_reader_fail(r, in->v[i].at,
-                                       "a surface named %s stands already; names are distinct",
+                                       "a surface named %s already exists; names are distinct",
                                        in->v[i].surface.name.p);
         }
         v[n++] = in->v[i].surface;
@@ -450,8 +450,7 @@ static int organism_take_span(struct reader *r, const struct span *in,
             r,
             later < in->lattices.n ? in->lattices.v[later].at
                                    : in->organisms.v[later - in->lattices.n].at,
-            "this stable_id, or its member id, stands twice in the span; a member "
-            "stands once");
+            "this stable_id, or its member id, appears twice in the span; list each member once");
     return 0;
 }
 

@@ -108,8 +108,8 @@ static int reader_unknown_key(struct reader *r, const struct coa_tree *n, const 
 
         at += len > 0 ? (size_t)len : 0;
     }
-    return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in %s; known are %s", n->key.p, what,
-                           known);
+    return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in %s; expected one of %s", n->key.p,
+                           what, known);
 }
 
 int coa_read_table(struct reader *r, const struct coa_tree *n, const char *what,
@@ -207,10 +207,10 @@ int coa_read_name(struct reader *r, const struct coa_tree *n, const struct field
     if (rv != 0)
         return rv;
     if (coa_name_check(n->text, &rule) != 0)
-        return coa_reader_fail(r, n->at,
-                               "%s is no name: %s; a name is 1 to 128 bytes without control "
-                               "characters and '|'",
-                               coa_reader_name(n), rule.text);
+        return coa_reader_fail(
+            r, n->at,
+            "%s is not a name: %s; a name is 1 to 128 bytes without control characters and '|'",
+            coa_reader_name(n), rule.text);
     warning = coa_name_warning(n->text);
     if (warning != NULL)
         coa_reader_warn(r, n->at, "%s \"%s\" %s", coa_reader_name(n), n->text.p, warning);
@@ -305,10 +305,9 @@ int coa_read_digits(struct reader *r, const struct coa_tree *n, const char *what
         return coa_reader_fail(r, n->at, "%s has %zu characters; %s is exactly %zu hex digits", key,
                                n->text.n, what, 2 * size);
     if (mk_unhex(out, size, n->text.p, n->text.n) != 0)
-        return coa_reader_fail(r, n->at,
-                               "%s holds a character that is no hex digit; %s is exactly "
-                               "%zu hex digits",
-                               key, what, 2 * size);
+        return coa_reader_fail(
+            r, n->at, "%s holds a character that is not a hex digit; %s is exactly %zu hex digits",
+            key, what, 2 * size);
     return 0;
 }
 
@@ -603,10 +602,9 @@ int coa_read_committee(struct reader *r, const struct coa_tree *n, const struct 
     for (size_t i = 0; i < n->n; i++) {
         for (size_t k = 0; k < i; k++) {
             if (mk_peer_eq(&v[i].peer, &v[k].peer))
-                return coa_reader_fail(r, n->children[i].at,
-                                       "a peer stands twice in %s; the peers of "
-                                       "a roster are distinct",
-                                       n->key.p);
+                return coa_reader_fail(
+                    r, n->children[i].at,
+                    "a peer appears twice in %s; the peers of a roster are distinct", n->key.p);
         }
     }
     if (n->n % 2 == 0)

@@ -58,11 +58,12 @@ int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_st
         return rv;
     coa_organism_file_ids(f, &ids);
     if (!mk_id_eq(&ids.stable_id, &ref->stable_id))
-        rv = coa_reader_fail(r, at, "%s has another stable id than this entry; it is %s", path.p,
-                             mk_id_hex(&ids.stable_id, hex));
+        rv = coa_reader_fail(r, at, "%s has a different stable id than this entry; it is %s",
+                             path.p, mk_id_hex(&ids.stable_id, hex));
     else if (ref->content_hash.some && !mk_id_eq(&ids.content_hash, &ref->content_hash.v))
-        rv = coa_reader_fail(r, at, "%s has another content hash than this entry pins; it is %s",
-                             path.p, mk_id_hex(&ids.content_hash, hex));
+        rv =
+            coa_reader_fail(r, at, "%s has a different content hash than this entry pins; it is %s",
+                            path.p, mk_id_hex(&ids.content_hash, hex));
     if (rv != 0)
         coa_referenced_done(f);
     else

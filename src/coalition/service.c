@@ -76,7 +76,7 @@ int coa_surface_spec(struct mk_surface_spec *ret, const struct coa_surface *s, s
     while (spec.kind <= MK_SURFACE_QUEUE && !mk_str_is(s->kind, mk_surface_kind_name(spec.kind)))
         spec.kind++;
     if (spec.kind > MK_SURFACE_QUEUE)
-        return mk_fault(reterr, MK_EMALFORMED, "%.*s is no kind of surface", (int)s->kind.n,
+        return mk_fault(reterr, MK_EMALFORMED, "%.*s is not a kind of surface", (int)s->kind.n,
                         s->kind.p);
     if (mk_type_of_layout(&spec.key, &spec.value, s->layout, a, reterr) != 0)
         return MK_EMALFORMED;

@@ -52,7 +52,7 @@ int coa_tool_key(struct coa_tool *t, unsigned i, const struct mk_key **ret)
 {
     const char *path = coa_tool_word(t, "--key", i);
 
-    return path != NULL ? t->ops->key(t, path, ret) : coa_tool_misuse(t, "--key FILE is wanted");
+    return path != NULL ? t->ops->key(t, path, ret) : coa_tool_misuse(t, "--key FILE is missing");
 }
 
 /* --- the network ------------------------------------------------------------------------------ */
@@ -158,5 +158,5 @@ int coa_tool_misuse(struct coa_tool *t, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(rule, sizeof rule, fmt, ap);
     va_end(ap);
-    return coa_tool_error(t, MK_EINVALID, "%s: %s; `%s --help` tells more", t->name, rule, t->name);
+    return coa_tool_error(t, MK_EINVALID, "%s: %s; see `%s --help`", t->name, rule, t->name);
 }

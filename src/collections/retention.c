@@ -63,12 +63,12 @@ static int retention_parse_part(struct mk_retention *ret, const char *p, size_t 
             continue;
         field = (uint64_t *)(void *)((char *)ret + units[k].field);
         if (*field != 0)
-            return mk_fault(reterr, MK_EMALFORMED, "commits, time and bytes stand once each");
+            return mk_fault(reterr, MK_EMALFORMED, "commits, time and bytes may each appear once");
         *field = number * units[k].factor;
         return 0;
     }
     return mk_fault(reterr, MK_EMALFORMED,
-                    "\"%.*s\" is no unit; they are commits, s, m, h, d, KiB, MiB, GiB",
+                    "\"%.*s\" is not a unit; they are commits, s, m, h, d, KiB, MiB, GiB",
                     (int)(n - i < 32 ? n - i : 32), p + i);
 }
 

@@ -135,7 +135,7 @@ void mk_compare_summary(struct mk_gossip *g, struct mk_reader *r)
         mk_compare_begin(g, round);
     if (r->failed || round != g->compare.round || g->compare.summary_seen ||
         !compare_read_summary(theirs, r)) {
-        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a summary that is none, or out of turn");
+        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a malformed or unexpected summary");
         return;
     }
     for (size_t i = 0; i < t->n;) {
@@ -276,7 +276,7 @@ void mk_compare_acked(struct mk_gossip *g)
     struct mk_compare *c = &g->compare;
 
     if (!c->digest_flying) {
-        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "an answer to no digest");
+        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "an answer without a pending digest");
         return;
     }
     c->digest_flying = false;
@@ -300,7 +300,8 @@ void mk_compare_digest(struct mk_gossip *g, struct mk_reader *r)
     size_t n = 0;
 
     if (r->failed || !c->summary_seen || c->chunk_held || c->chunk_last) {
-        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a digest before the one before was answered");
+        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true,
+                       "a new digest while the previous one is unanswered");
         return;
     }
     while (compare_item_read(&item, r)) {
@@ -311,7 +312,7 @@ void mk_compare_digest(struct mk_gossip *g, struct mk_reader *r)
         n++;
     }
     if (r->failed || n > GOSSIP_ITEMS_MAX || (n == 0 && !last)) {
-        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a digest that is none");
+        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a malformed digest");
         return;
     }
     g->tokens -= (int64_t)(n + 1) * 10;

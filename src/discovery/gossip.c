@@ -204,7 +204,7 @@ static void gossip_make_place(struct mk_discovery *d)
     if (goes == NULL)
         return;
     d->stats.busy++;
-    mk_gossip_doom(goes, MK_CLOSE_BUSY, true, "its place was needed: many want to talk");
+    mk_gossip_doom(goes, MK_CLOSE_BUSY, true, "closed to make room for another peer");
 }
 
 /* Opens one where it is on us and there is none. */
@@ -240,7 +240,7 @@ static unsigned gossip_accept(struct mk_service *s, struct mk_conv *c, struct mk
     if (close != 0)
         return close;
     if (gossip_paused(d, peer)) {
-        snprintf(detail, MK_REASON_MAX, "expelled for a minute, for what it sent");
+        snprintf(detail, MK_REASON_MAX, "expelled for a minute for sending invalid records");
         return MK_CLOSE_REFUSED;
     }
     if (old != NULL && old->conv->link == c->link) {
@@ -347,7 +347,7 @@ static void gossip_records(struct mk_gossip *g, struct mk_reader *r)
         uint64_t n = mk_read_varint(r);
 
         if (r->failed || kind >= MK_RECORD_KINDS || n > r->n) {
-            mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a batch of records that is none");
+            mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a malformed batch of records");
             return;
         }
         if (!gossip_take(g, (enum mk_record_kind)kind, mk_read_bytes(r, (size_t)n)))
@@ -381,7 +381,7 @@ static void gossip_message(struct mk_conv *c, struct mk_bytes m)
     else if (type == GOSSIP_ASK)
         mk_spread_asked(g, &r);
     else
-        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a message that is none, or out of turn");
+        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a malformed or unexpected message");
 }
 
 /* --- the one place where things happen ---------------------------------------------------- */

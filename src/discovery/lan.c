@@ -219,7 +219,7 @@ int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fa
     int rv;
 
     if (d->lan != NULL)
-        return mk_fault(reterr, MK_EEXISTS, "the local network is listened to already");
+        return mk_fault(reterr, MK_EEXISTS, "multicast DNS is already on");
     l = mk_alloc(sizeof *l);
     l->d = d;
     l->cast.got = lan_got;

@@ -89,7 +89,7 @@ static int record_read_entry(struct mk_record_head *h, struct mk_bytes bytes,
         return mk_fault(reterr, MK_EINVALID, "an entry of another network");
     for (size_t i = 0; i < e.addresses.n; i++) {
         if (!mk_record_address_valid(e.addresses.v[i]))
-            return mk_fault(reterr, MK_EMALFORMED, "an entry with an address that is none");
+            return mk_fault(reterr, MK_EMALFORMED, "an entry with a malformed address");
     }
     h->key = mk_record_peer_key(&e.peer);
     h->signer = e.peer;

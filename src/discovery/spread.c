@@ -111,7 +111,7 @@ void mk_spread_announced(struct mk_gossip *g, struct mk_reader *r)
     uint64_t now = mk_now(d->env), hash;
 
     if (r->n == 0 || r->n % 8 != 0 || r->n / 8 > GOSSIP_ANNOUNCE_MAX) {
-        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "an announcement that is none");
+        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a malformed announcement");
         return;
     }
     g->tokens -= (int64_t)(r->n / 8) * 10;
@@ -156,7 +156,7 @@ static void spread_wish_lapse(struct mk_discovery *d, struct mk_wish *w)
     if (g != NULL) {
         g->n_wishes--;
         if (++g->lapses >= SPREAD_LAPSES_MAX)
-            mk_gossip_doom(g, MK_CLOSE_SLOW, false, "announced what it did not give");
+            mk_gossip_doom(g, MK_CLOSE_SLOW, false, "announced a record and did not deliver it");
     }
     while (w->n_others > 0) {
         g = mk_gossip_by_id(d, w->others[--w->n_others]);
@@ -200,7 +200,7 @@ void mk_spread_close(struct mk_discovery *d)
 void mk_spread_asked(struct mk_gossip *g, struct mk_reader *r)
 {
     if (r->n == 0 || r->n % 8 != 0 || r->n / 8 > GOSSIP_ANNOUNCE_MAX) {
-        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a question that is none");
+        mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a malformed request");
         return;
     }
     g->tokens -= (int64_t)(r->n / 8) * 10;

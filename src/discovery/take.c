@@ -97,7 +97,7 @@ static int take_life(struct mk_discovery *d, const struct mk_record_head *head,
                                      (unsigned long long)(head->version - wall_ms) / 1000));
     if (head->expires_ms - wall_ms > MK_DISCOVERY_LIFE_MAX_MS)
         return take_refused(d, MK_RUMOUR_LONG_LIVED,
-                            mk_fault(reterr, MK_EREFUSED, "an entry that wants to live too long"));
+                            mk_fault(reterr, MK_EREFUSED, "an entry whose lifetime is too long"));
     return 0;
 }
 
@@ -107,7 +107,8 @@ static int take_judged(struct mk_discovery *d, int rv, struct mk_fault *reterr)
     if (rv == MK_ESTALE)
         return take_refused(d, MK_RUMOUR_OLDER, MK_EEXISTS);
     if (rv == MK_EFULL)
-        return take_refused(d, MK_RUMOUR_NO_ROOM, mk_fault(reterr, MK_EREFUSED, "no place for it"));
+        return take_refused(d, MK_RUMOUR_NO_ROOM,
+                            mk_fault(reterr, MK_EREFUSED, "no room for the record"));
     if (rv == MK_ELIMIT)
         return take_refused(d, MK_RUMOUR_VERSION_JUMP,
                             mk_fault(reterr, MK_EREFUSED, "a version that jumps too far"));
@@ -238,10 +239,11 @@ int mk_discovery_publish(struct mk_discovery *d, struct mk_bytes deployment,
     if (rv == 0 || rv == MK_ECONFLICT)
         mk_discovery_note(d);
     if (rv == MK_ECONFLICT)
-        return mk_fault(reterr, rv, "another Deployment of version %llu is known",
+        return mk_fault(reterr, rv,
+                        "another Deployment of version %llu is known; sign a higher --version",
                         (unsigned long long)head.version);
     if (rv == MK_ESTALE)
-        return mk_fault(reterr, rv, "a newer Deployment is known");
+        return mk_fault(reterr, rv, "a newer Deployment is known; sign a higher --version");
     if (rv == MK_ELIMIT)
         return mk_fault(reterr, rv, "the Deployment's version is more than 2^32 above the known");
     if (rv == MK_EEXISTS) {

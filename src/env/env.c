@@ -471,7 +471,7 @@ int mk_cast_open(struct mk_env *e, struct mk_cast *c, const char *group, const c
     c->env = e;
     c->impl = NULL;
     if (e->ops->cast_open == NULL)
-        return mk_fault(reterr, MK_ENOTSUP, "there is no multicast in this world");
+        return mk_fault(reterr, MK_ENOTSUP, "this loop does not support multicast");
     rv = e->ops->cast_open(e, c, group, interface, reterr);
     if (rv != 0)
         c->impl = NULL;

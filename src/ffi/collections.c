@@ -92,7 +92,7 @@ int mkf_collection_open(struct mk_bond *b, struct mk_collection **ret, const str
                         char *err)
 {
     if (!mk_surface_keyed(mkf_spec(s)->kind))
-        return mk_fault(mkf_fault(err), MK_EINVALID, "a stream is followed as a feed");
+        return mk_fault(mkf_fault(err), MK_EINVALID, "a stream is followed as a feed; use Feed");
     return mk_collection_open(b, ret, mkf_spec(s), NULL, NULL);
 }
 

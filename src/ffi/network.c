@@ -338,7 +338,7 @@ int mkf_surface_new(struct mkf_surface **ret, const char *kind, const char *name
     bool keyed;
 
     if (network_kind_of(&spec.kind, kind) != 0)
-        return mk_fault(mkf_fault(err), MK_EINVALID, "%s is no kind of surface", kind);
+        return mk_fault(mkf_fault(err), MK_EINVALID, "%s is not a kind of surface", kind);
     if (name[0] == '\0' || strlen(name) > MK_NAME_MAX)
         return mk_fault(mkf_fault(err), MK_EINVALID, "a surface's name has 1 to %u bytes",
                         MK_NAME_MAX);
@@ -378,7 +378,7 @@ int mkf_json(struct mkf_agent *a, const char *type, const uint8_t *p, size_t n,
 
     if (t == NULL) {
         mk_arena_done(&arena);
-        return mk_fault(mkf_fault(err), MK_EINVALID, "%s is no type that is known", type);
+        return mk_fault(mkf_fault(err), MK_EINVALID, "%s is not a known type", type);
     }
     value = mk_arena_take(&arena, t->size);
     rv = mk_decode(value, t, MK_BYTES(p, n), &arena, mkf_fault(err));

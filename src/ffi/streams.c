@@ -63,7 +63,7 @@ static int stream_feed_cursor_parse(struct mk_feed_cursor *ret, const char *text
         mk_id_unhex(&ret->deployment, mk_str_of(p[1])) != 0 ||
         stream_cursor_number(&ret->index, p[2]) != 0 ||
         mk_id_unhex(&ret->commit, mk_str_of(p[3])) != 0)
-        return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is no cursor of a feed");
+        return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is not a cursor of a feed");
     return 0;
 }
 
@@ -96,7 +96,7 @@ int mkf_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surf
     }
     rv = mk_feed_open(b, ret, mkf_spec(s), &o, NULL, NULL);
     if (rv == MK_EINVALID)
-        mk_fault(mkf_fault(err), rv, "after: the cursor is of another surface");
+        mk_fault(mkf_fault(err), rv, "after: the cursor is for another surface");
     return rv;
 }
 
@@ -147,10 +147,10 @@ static int stream_take_limits(struct mk_producer_options *o, const struct mkf_li
     bool drop = strcmp(l->slow, "drop") == 0;
 
     if (!drop && strcmp(l->slow, "close") != 0)
-        return mk_fault(mkf_fault(err), MK_EINVALID, "slow: \"close\" or \"drop\" is wanted");
+        return mk_fault(mkf_fault(err), MK_EINVALID, "slow: expected \"close\" or \"drop\"");
     if (l->retain_bytes != 0 && l->retain_bytes < MK_STREAM_ITEM_MAX)
         return mk_fault(mkf_fault(err), MK_EINVALID,
-                        "retain_bytes: at least one item of the largest size, %u, is wanted",
+                        "retain_bytes: it must hold at least one item of the largest size, %u",
                         MK_STREAM_ITEM_MAX);
     o->retain_items = l->retain_items;
     o->retain_bytes = l->retain_bytes;
@@ -337,9 +337,9 @@ static int stream_cursor_parse(struct mk_consumer_options *o, const char *text, 
         mk_peer_unhex(&producer, mk_str_of(p[1])) != 0 ||
         stream_cursor_number(&o->run, p[2]) != 0 || stream_cursor_number(&o->after, p[3]) != 0 ||
         o->run == 0)
-        return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is no cursor of a consumer");
+        return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is not a cursor of a consumer");
     if (!mk_id_eq(&surface, &o->surface) || !mk_peer_eq(&producer, &o->producer))
-        return mk_fault(mkf_fault(err), MK_EINVALID, "after: the cursor is of another stream");
+        return mk_fault(mkf_fault(err), MK_EINVALID, "after: the cursor is for another stream");
     return 0;
 }
 

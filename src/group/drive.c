@@ -76,7 +76,7 @@ int mk_drive_open(struct mk_group *g, const struct mk_consensus_start *start,
     mk_entropy(g->env, &o.seed, sizeof o.seed);
     rv = mk_consensus_open(&g->drive.raft, &o, start, mk_drive_now_ms(g));
     if (rv != 0)
-        return mk_fault(reterr, rv, "the stored log cannot be a log");
+        return mk_fault(reterr, rv, "the stored log is inconsistent");
     mk_life_move(g, MK_GROUP_FOLLOWING);
     mk_heads_start_after(g, mk_consensus_last(g->drive.raft));
     for (unsigned i = 0; i < g->members.n; i++)
@@ -173,11 +173,10 @@ static void drive_drop_who_forgot(struct mk_group *g, struct mk_member *m)
 
     if (!mk_consensus_short(g->drive.raft, &s) || s.id != m->raft_id)
         return;
-    snprintf(
-        detail, sizeof detail,
-        "node %.8s acknowledged entry %llu, and its log ends at entry %llu now: an old copy of "
-        "it was put back, or its disk lost what it had synced",
-        mk_peer_hex(&m->peer, hex), (unsigned long long)s.had, (unsigned long long)s.has);
+    snprintf(detail, sizeof detail,
+             "node %.16s acknowledged entry %llu, and its log ends at entry %llu now: an old copy "
+             "of it was put back, or its disk lost what it had synced",
+             mk_peer_hex(&m->peer, hex), (unsigned long long)s.had, (unsigned long long)s.has);
     g->drive.n_forgot++;
     mk_member_estranged(m, MK_CLOSE_FORGOT, detail);
     mk_member_drop(m, MK_CLOSE_FORGOT, detail);

@@ -83,7 +83,7 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     unsigned close;
 
     if (!mk_id_eq(&h->stable_id, &g->stable_id)) {
-        snprintf(detail, MK_REASON_MAX, "this deployment is of another component");
+        snprintf(detail, MK_REASON_MAX, "this deployment belongs to another component");
         return MK_CLOSE_OTHER_DEPLOYMENT;
     }
     if (g->life.state == MK_GROUP_FAILED) {
@@ -202,7 +202,7 @@ void mk_exec_close(struct mk_group *g)
     {
         struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
 
-        exec_drop(x, MK_CLOSE_SHUTDOWN, "the member shuts down");
+        exec_drop(x, MK_CLOSE_SHUTDOWN, "the member is shutting down");
         exec_free(x);
     }
 }
@@ -239,7 +239,9 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
     if (rv == 0)
         return;
     mk_waiter_free(w);
-    exec_plain_error(x, c->id, rv, rv == MK_EFULL ? "too much in flight here" : mk_strerror(rv));
+    exec_plain_error(x, c->id, rv,
+                     rv == MK_EFULL ? "this member has too many commands in flight; try again later"
+                                    : mk_strerror(rv));
 }
 
 static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
@@ -307,7 +309,7 @@ static void exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
     parts[1] = outcome;
     parts[2] = proofs.n > 0 ? proofs : MK_BYTES(&none, 1);
     if (!mk_outbox_put(&x->out, parts, 3))
-        exec_drop(x, MK_CLOSE_SLOW, "answers pile up");
+        exec_drop(x, MK_CLOSE_SLOW, "the client does not read its answers");
 }
 
 void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome)

@@ -348,7 +348,8 @@ void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_
     m->founded = true;
     if (!found_as_planned(g, f)) {
         snprintf(m->detail, sizeof m->detail,
-                 "offered a founding that is not that of our files (roster or operators differ)");
+                 "offered a founding that does not match this node's files (roster or operators "
+                 "differ)");
         return;
     }
     if (found_is_seated(g, f)) {

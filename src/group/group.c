@@ -280,7 +280,9 @@ static int group_start(struct mk_group *g, struct mk_fault *reterr)
     mk_reseat_open(g);
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
         g->life.state != MK_GROUP_DAMAGED)
-        return mk_fault(reterr, MK_EINVALID, "this node's peer is not of the roster");
+        return mk_fault(reterr, MK_EINVALID,
+                        "this node's peer is not on the roster; check `key`, or start a new member "
+                        "with --join");
     if (g->found.known) {
         rv = group_check_first_roster(g, reterr);
         if (rv == 0)

@@ -71,8 +71,7 @@ static unsigned hub_not_here(const struct mk_group *g, char detail[MK_REASON_MAX
 {
     char hex[MK_ID_HEX];
 
-    snprintf(detail, MK_REASON_MAX,
-             "the members of deployment %.16s speak on a private network of theirs",
+    snprintf(detail, MK_REASON_MAX, "the members of deployment %.16s use a private network",
              mk_id_hex(&g->deployment, hex));
     return MK_CLOSE_OTHER_NETWORK;
 }
@@ -119,7 +118,7 @@ static bool hub_is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
 {
     if (g->life.state != MK_GROUP_OUTSIDE)
         return false;
-    snprintf(detail, MK_REASON_MAX, "this member is not of the roster of epoch %llu",
+    snprintf(detail, MK_REASON_MAX, "this member is not on the roster of epoch %llu",
              (unsigned long long)mk_reseat_epoch(g));
     return true;
 }

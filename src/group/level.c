@@ -90,13 +90,13 @@ unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t new
     mk_peer_hex(&m->peer, them);
     if (level > newest) {
         snprintf(detail, MK_REASON_MAX,
-                 "the group works at protocol %u; node %.8s knows protocols up to %u", level, them,
+                 "the group works at protocol %u; node %.16s knows protocols up to %u", level, them,
                  newest);
         return MK_CLOSE_OTHER_VERSION;
     }
     if (theirs > ours) {
         snprintf(detail, MK_REASON_MAX,
-                 "the group works at protocol %u; node %.8s knows protocols up to %u", theirs, us,
+                 "the group works at protocol %u; node %.16s knows protocols up to %u", theirs, us,
                  ours);
         return MK_CLOSE_OTHER_VERSION;
     }
@@ -132,7 +132,7 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
     if (mk_state_level(g->st) < MK_PROTOCOL_CHECK) {
         late = level_behind(g, MK_PROTOCOL_CHECK);
         return mk_fault(reterr, MK_ENOTSUP,
-                        "the group works at protocol %u, checks came with %u%s%.8s%s",
+                        "the group works at protocol %u, checks came with %u%s%.16s%s",
                         mk_state_level(g->st), MK_PROTOCOL_CHECK, late != NULL ? "; node " : "",
                         late != NULL ? mk_peer_hex(&late->peer, hex) : "",
                         late == NULL ? ""

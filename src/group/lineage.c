@@ -107,7 +107,7 @@ static void lineage_note(struct mk_group *g, const struct mk_peer *peer, const c
 {
     char hex[MK_ID_HEX];
 
-    snprintf(g->lineage.disowned, sizeof g->lineage.disowned, "rosters shown by %.8s: %.160s",
+    snprintf(g->lineage.disowned, sizeof g->lineage.disowned, "rosters shown by %.16s: %.160s",
              mk_peer_hex(peer, hex), what);
     mk_group_changed(g);
 }
@@ -366,7 +366,8 @@ unsigned mk_lineage_accept(struct mk_group *g, struct mk_conv *c, const struct m
     if (lineage_is_shown(g, peer, false))
         return MK_CLOSE_DUPLICATE;
     if (g->lineage.n_showings[false] >= MK_SHOWINGS_MAX && !lineage_make_room(g)) {
-        snprintf(detail, MK_REASON_MAX, "%u others show rosters now", MK_SHOWINGS_MAX);
+        snprintf(detail, MK_REASON_MAX, "%u other peers are presenting rosters; try again later",
+                 MK_SHOWINGS_MAX);
         return MK_CLOSE_BUSY;
     }
     s = lineage_showing_new(g, false);

@@ -48,7 +48,7 @@ static void mend_forgot_stored(struct mk_store_wait *w, int status)
     struct mk_group *g = mk_container_of(w, struct mk_group, mend.forgot_wait);
 
     mk_group_fail(g, status != 0 ? status : MK_ECORRUPT,
-                  "its log was put back, or lost: start it again, and the others fill it");
+                  "its log was rolled back or lost: restart it, and the others will refill it");
 }
 
 void mk_mend_forgot(struct mk_member *m, const char *detail)
@@ -137,13 +137,13 @@ void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *
         return;
     rv = mk_store_remove(g->disk, &lsn);
     if (rv != 0) {
-        mk_group_fail(g, rv, "what is damaged could not be removed");
+        mk_group_fail(g, rv, "the damaged data could not be removed");
         return;
     }
     mk_life_move(g, MK_GROUP_BLANK);
     g->mend.refilling = true;
     for (unsigned i = 0; i < g->members.n; i++)
-        mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member begins anew");
+        mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member starts with an empty log");
     mk_found_anew(g);
     mk_group_changed(g);
 }

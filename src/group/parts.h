@@ -77,7 +77,7 @@ struct mk_reseat_part {
 struct mk_lineage_part {
     struct mk_list showings;
     unsigned n_showings[2]; /* theirs, ours */
-    char disowned[200];     /* rosters that were refused last: by whom, and why */
+    char disowned[208];     /* rosters that were refused last: by whom, and why */
 };
 
 /** Signing a change of the roster. */

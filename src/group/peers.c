@@ -62,7 +62,7 @@ static unsigned peers_check_hello(struct mk_member *m, const struct mk_member_he
     unsigned close;
 
     if (!mk_id_eq(&h->machine, &g->machine_id)) {
-        snprintf(detail, MK_REASON_MAX, "node %.8s runs machine %s, node %.8s %s",
+        snprintf(detail, MK_REASON_MAX, "node %.16s runs machine %s, node %.16s %s",
                  mk_peer_hex(mk_net_self(g->net), us),
                  mk_machine_text(ours, mk_str_of(own->name), own->version, &g->machine_id),
                  mk_peer_hex(&m->peer, them),
@@ -497,7 +497,7 @@ static void peers_member_turn(struct mk_group *g, struct mk_member *m)
 
     if (m->slow) {
         m->slow = false;
-        mk_member_drop(m, MK_CLOSE_SLOW, "its messages pile up");
+        mk_member_drop(m, MK_CLOSE_SLOW, "it does not read its messages");
         return;
     }
     if (m->lied) {

@@ -542,7 +542,7 @@ void mk_pending_close(struct mk_group *g)
 {
     struct mk_list *at;
 
-    pending_give_all_up(g, MK_ECANCELED, "the member shuts down");
+    pending_give_all_up(g, MK_ECANCELED, "the member is shutting down");
     while ((at = mk_list_pop(&g->pending.extras)) != NULL) {
         struct extra *x = mk_container_of(at, struct extra, node);
 

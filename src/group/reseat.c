@@ -292,7 +292,7 @@ static void reseat_note_state(struct mk_group *g)
     if (s == MK_GROUP_FOLLOWING || s == MK_GROUP_LEADING)
         mk_mend_voting(g);
     if (s == MK_GROUP_OUTSIDE) {
-        mk_serve_dismiss(g->serve, "this member is not of the roster");
+        mk_serve_dismiss(g->serve, "this member is not on the roster");
         mk_exec_close(g);
     }
     mk_group_changed(g);

@@ -94,7 +94,7 @@ static void rollback_stop(struct mk_store_wait *w, int status)
 
     (void)status;
     snprintf(why, sizeof why,
-             "leader %.8s contradicts entry %llu of this log: members went back to older data; "
+             "leader %.16s contradicts entry %llu of this log: members went back to older data; "
              "keep this directory, see the runbook",
              mk_peer_hex(&g->rollback.leader, hex), (unsigned long long)g->rollback.entry);
     mk_group_fail(g, MK_ECONFLICT, why);

@@ -166,7 +166,7 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
     bool map;
 
     if (surfaces == NULL) {
-        snprintf(detail, MK_REASON_MAX, "this member is not founded or installs a snapshot");
+        snprintf(detail, MK_REASON_MAX, "this member is not founded, or is installing a snapshot");
         return MK_CLOSE_NOT_READY;
     }
     found = mk_surfaces_find(surfaces, &hello->surface);
@@ -202,7 +202,8 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
         return verdict.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
     }
     if (s->n_readers >= MK_SERVE_READERS_MAX) {
-        snprintf(detail, MK_REASON_MAX, "%u readers are served already", s->n_readers);
+        snprintf(detail, MK_REASON_MAX,
+                 "%u readers are served already; try another member or a replica", s->n_readers);
         return MK_CLOSE_BUSY;
     }
     close = serve_check_hello(s, hello, &surface, detail);
@@ -387,7 +388,7 @@ void mk_serve_close(struct mk_serve *s)
     {
         struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
 
-        mk_conv_close(r->conv, MK_CLOSE_SHUTDOWN, "this member closes");
+        mk_conv_close(r->conv, MK_CLOSE_SHUTDOWN, "this member is shutting down");
         mk_serve_reader_free(r);
     }
     mk_later_cancel(&s->task);

@@ -38,19 +38,19 @@ static bool status_hears(const struct mk_member *m)
     return m->up && !mk_link_is_silent(m->conv->link);
 }
 
-static void status_short_hex(const struct mk_peer *p, char out[9])
+static void status_short_hex(const struct mk_peer *p, char out[17])
 {
     char hex[MK_ID_HEX];
 
     mk_peer_hex(p, hex);
-    memcpy(out, hex, 8);
-    out[8] = 0;
+    memcpy(out, hex, 16);
+    out[16] = 0;
 }
 
 /* Blank: whom the founder still waits for, or that there is no Founding yet. */
 static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 {
-    char peer[9];
+    char peer[17];
     size_t at;
 
     if (g->reseat.ahead.epoch > g->reseat.roster.epoch) {
@@ -64,7 +64,7 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
         return;
     }
     at = (size_t)snprintf(out, n, "waits for all members to link before founding:");
-    for (unsigned i = 0; i < g->members.n && at + 24 < n; i++) {
+    for (unsigned i = 0; i < g->members.n && at + 32 < n; i++) {
         const struct mk_member *m = g->members.v[i];
 
         if (i == g->members.self || (m->up && !m->founded))
@@ -141,17 +141,17 @@ static void status_why_not(const struct mk_group *g, char out[256])
     }
     if (g->life.state == MK_GROUP_OUTSIDE &&
         mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net))) {
-        snprintf(out, 256, "this member is of the roster of epoch %llu, and waits for a leader",
+        snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for a leader",
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
     if (g->life.state == MK_GROUP_OUTSIDE) {
-        snprintf(out, 256, "this member is not of the roster of epoch %llu; it has no vote",
+        snprintf(out, 256, "this member is not on the roster of epoch %llu; it has no vote",
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
     if (g->life.state == MK_GROUP_JOINING) {
-        snprintf(out, 256, "this member catches up; it has no vote yet");
+        snprintf(out, 256, "this member is catching up; it has no vote yet");
         return;
     }
     if (g->life.state == MK_GROUP_BLANK) {

@@ -218,8 +218,7 @@ static void client_call_connected_cb(struct mk_connect *connect, struct mk_sock 
     struct call *c = mk_container_of(connect, struct call, connect);
 
     if (status != 0) {
-        client_call_finish(
-            c, mk_fault(&c->why, status, "unknown host, or nobody takes a connection there"));
+        client_call_finish(c, mk_fault(&c->why, status, "unknown host, or nothing listens there"));
         return;
     }
     c->sock = s;

@@ -59,7 +59,7 @@ static int edn_read_string(struct mk_edn_reader *r, struct mk_edn *e, struct mk_
         }
     }
     if (r->at >= r->end)
-        return edn_fail(reterr, e->line, "a string that does not end");
+        return edn_fail(reterr, e->line, "an unterminated string");
     e->kind = MK_EDN_STRING;
     e->text = (struct mk_str){from, (size_t)(r->at++ - from)};
     if (!escapes)
@@ -113,7 +113,7 @@ static int edn_read_token(struct mk_edn_reader *r, struct mk_edn *e, struct mk_f
     while (r->at < r->end && !edn_ends_token(*r->at))
         r->at++;
     if (r->at == from)
-        return edn_fail(reterr, r->line, "a byte that begins nothing");
+        return edn_fail(reterr, r->line, "an unexpected byte");
     e->kind = MK_EDN_TOKEN;
     e->text = (struct mk_str){from, (size_t)(r->at - from)};
     return 0;

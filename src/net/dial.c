@@ -105,7 +105,7 @@ static void dial_try(struct net_dialer *d)
         d->connecting = true;
         return;
     }
-    snprintf(text, sizeof text, "%.200s is no address", address);
+    snprintf(text, sizeof text, "%.200s is not an address", address);
     dial_failed(d, MK_CLOSE_UNREACHABLE, text);
 }
 
@@ -269,7 +269,7 @@ bool mk_dial_waits(const struct mk_dial *pub, char ret[MK_REASON_MAX])
     if (d->connecting)
         snprintf(ret, MK_REASON_MAX, "%.160s: no connection after %llu ms", dial_address(d), ms);
     else
-        snprintf(ret, MK_REASON_MAX, "%.160s took the connection and is silent for %llu ms",
+        snprintf(ret, MK_REASON_MAX, "%.160s accepted the connection and was silent for %llu ms",
                  dial_address(d), ms);
     return true;
 }
@@ -286,7 +286,7 @@ void mk_net_undial(struct mk_dial *pub)
     mk_list_del(&d->node);
     if (d->link != NULL) {
         d->link->dialer = NULL;
-        mk_link_fail(d->link, MK_CLOSE_NONE, /* tell= */ true, "not wanted any more");
+        mk_link_fail(d->link, MK_CLOSE_NONE, /* tell= */ true, "no longer needed");
     }
     l = mk_net_table_find(d->net, &pub->peer);
     if (l != NULL)

@@ -25,7 +25,7 @@ static int frame_parse_hello(const uint8_t *b, size_t n, struct mk_frame *f,
     if (n < 8)
         return mk_fault(reterr, MK_EMALFORMED, "a hello of %zu bytes", n);
     if (frame_get_u32(b) != MK_FRAME_MAGIC)
-        return mk_fault(reterr, MK_EMALFORMED, "a hello that is not ours");
+        return mk_fault(reterr, MK_EMALFORMED, "a hello of another protocol");
     f->protocols =
         (struct mk_protocols){(uint16_t)(b[4] | b[5] << 8), (uint16_t)(b[6] | b[7] << 8)};
     if (f->protocols.oldest == 0 || f->protocols.oldest > f->protocols.newest)
@@ -47,7 +47,7 @@ static int frame_parse_open(const uint8_t *b, size_t n, struct mk_frame *f, stru
     f->text = (struct mk_str){(const char *)b + 1, b[0]};
     for (size_t i = 0; i < f->text.n; i++)
         if (f->text.p[i] <= ' ' || f->text.p[i] > '~')
-            return mk_fault(reterr, MK_EMALFORMED, "a protocol's name with other characters");
+            return mk_fault(reterr, MK_EMALFORMED, "invalid characters in a protocol's name");
     f->body = MK_BYTES(b + 1 + b[0], n - 1 - b[0]);
     if (f->more && f->body.n == 0)
         return mk_fault(reterr, MK_EMALFORMED, "an empty piece of a message");

@@ -23,7 +23,7 @@ void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close,
     char hex[MK_ID_HEX];
 
     memmove(b->said[1], b->said[0], sizeof b->said[0] * (MK_BOND_SAID_MAX - 1));
-    snprintf(b->said[0], sizeof b->said[0], "%.8s: %s%s%s", mk_peer_hex(peer, hex),
+    snprintf(b->said[0], sizeof b->said[0], "%.16s: %s%s%s", mk_peer_hex(peer, hex),
              close != MK_CLOSE_NONE ? mk_close_text(close) : "", close != MK_CLOSE_NONE ? ": " : "",
              text);
 }
@@ -442,7 +442,7 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
         if (mk_net_link(b->network->net, p) != NULL)
             continue;
         mk_discovery_diagnose(b->network->discovery, p, &close, detail);
-        used += (size_t)snprintf(out + used, cap - used, "%s%.8s: %s%s%s", used > 0 ? "; " : "",
+        used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s%s%s", used > 0 ? "; " : "",
                                  mk_peer_hex(p, hex), mk_close_text(close),
                                  detail[0] != '\0' ? ": " : "", detail);
     }

@@ -280,7 +280,7 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
                     m->spec->name, timeout_ms,
                     st.text[0] != '\0'            ? st.text
                     : m->bond->said[0][0] != '\0' ? m->bond->said[0]
-                                                  : "members are linked, none served one");
+                                                  : "members are linked, but none served one");
 }
 
 struct get_wait {

@@ -111,43 +111,42 @@ struct node_facts {
 
 #define FACT(field) offsetof(struct node_facts, field)
 static const struct metric node_metrics[] = {
-    {"node_up_seconds", GAUGE, FACT(up_s), "Since the node was opened."},
+    {"node_up_seconds", GAUGE, FACT(up_s), "Seconds since the node started."},
     {"node_ready", GAUGE, FACT(ready), "1 when /readyz answers 200."},
     {"node_components", GAUGE, FACT(components), "Components that run here."},
-    {"http_requests_total", COUNTER, FACT(http_requests), "Requests of this interface."},
+    {"http_requests_total", COUNTER, FACT(http_requests),
+     "Requests to the operators' HTTP server."},
     {"net_links", GAUGE, FACT(links), "Links that are up."},
     {"net_dials_total", COUNTER, FACT(dials), "Connections tried."},
     {"net_handshakes", GAUGE, FACT(handshakes), "Inbound handshakes under way."},
-    {"net_unfinished_bytes", GAUGE, FACT(unfinished), "Bytes of messages that have come in part."},
+    {"net_unfinished_bytes", GAUGE, FACT(unfinished), "Bytes of partly received messages."},
     {"net_handshakes_refused_total", COUNTER, FACT(handshakes_refused),
-     "Inbound connections that never said who they are."},
+     "Inbound connections that did not complete authentication."},
     {"net_links_refused_total", COUNTER, FACT(links_refused),
-     "Inbound connections refused after that, or before."},
+     "Inbound connections refused before or after authentication."},
     {"discovery_entries", GAUGE, FACT(entries), "Peer entries held."},
     {"discovery_deployments", GAUGE, FACT(deployments), "Deployments held."},
     {"discovery_revocation_lists", GAUGE, FACT(lists), "Lists of revoked tickets held."},
     {"discovery_held_bytes", GAUGE, FACT(bytes), "Bytes of all records held."},
-    {"discovery_records_refused_total", COUNTER, FACT(refused),
-     "Records that others sent and that were not taken."},
+    {"discovery_records_refused_total", COUNTER, FACT(refused), "Records received and refused."},
     {"discovery_expelled_total", COUNTER, FACT(expelled),
-     "Conversations ended for what was sent in them."},
+     "Conversations closed because the peer sent invalid data."},
     {"discovery_conversations", GAUGE, FACT(conversations), "Peers that gossip with this one now."},
-    {"discovery_neighbours", GAUGE, FACT(neighbours), "Of them those that this node dialed."},
+    {"discovery_neighbours", GAUGE, FACT(neighbours), "Gossip peers that this node dialed."},
     {"discovery_lan_heard_total", COUNTER, FACT(lan_heard),
-     "Peers of this universe that multicast DNS told of."},
+     "Multicast DNS announcements of peers in this universe."},
     {"discovery_lan_ignored_total", COUNTER, FACT(lan_ignored),
-     "Datagrams that were none, or too many, and peers of other universes."},
-    {"discovery_displaced_total", COUNTER, FACT(displaced),
-     "Records that gave way in a full table."},
+     "Multicast datagrams ignored: malformed, over the rate limit, or from another universe."},
+    {"discovery_displaced_total", COUNTER, FACT(displaced), "Records evicted from a full table."},
     {"discovery_comparisons_total", COUNTER, FACT(comparisons),
-     "Rounds of comparing what is held, finished."},
+     "Synchronization rounds completed."},
     {"discovery_lapsed_total", COUNTER, FACT(lapsed),
-     "Records that were announced, asked for and not given in time."},
-    {"store_healthy", GAUGE, FACT(store_healthy), "0 when the log is dead."},
+     "Requests for announced records that timed out."},
+    {"store_healthy", GAUGE, FACT(store_healthy), "0 after a write to the log has failed."},
     {"store_frames_total", COUNTER, FACT(frames), "Frames written to the log, each with one sync."},
     {"store_written_bytes_total", COUNTER, FACT(written), "Bytes of them."},
     {"store_segments", GAUGE, FACT(segments), "Files of the log."},
-    {"quote_verifications_total", COUNTER, FACT(verifications), "Quotes of others judged."},
+    {"quote_verifications_total", COUNTER, FACT(verifications), "Quotes of peers verified."},
     {"quotes_made_total", COUNTER, FACT(quotes), "Quotes made here."},
 };
 
@@ -216,8 +215,7 @@ static void metrics_put_net(struct mk_node *n, struct mk_buf *out)
                           net.messages_out);
     metrics_put_both_ways(out, "discovery_records_total", "Records passed on by gossip.",
                           d.records_in, d.records_out);
-    mk_series_head(out, "discovery_refused_total", "counter",
-                   "Records that were not taken, by reason.");
+    mk_series_head(out, "discovery_refused_total", "counter", "Records refused, by reason.");
     for (unsigned i = 0; i < MK_RUMOURS; i++)
         metrics_put_one(out, "discovery_refused_total", "reason", mk_str_of(mk_rumour_name(i)),
                         d.refused_by[i]);
@@ -257,7 +255,7 @@ static const struct metric issuer_metrics[] = {
     {"issuer_list_fresh", GAUGE, 0, "1 when revocations of the last 24 hours are known."},
     {"issuer_list_timestamp_seconds", GAUGE, 1,
      "When the newest list was signed; 0: there is none."},
-    {"issuer_revoked_tickets", GAUGE, 2, "Tickets on it."},
+    {"issuer_revoked_tickets", GAUGE, 2, "Tickets on the newest revocation list."},
 };
 
 static void metrics_put_issuers(struct mk_node *n, struct mk_buf *out)
@@ -303,28 +301,29 @@ static const struct metric component_metrics[] = {
     {"component_damages_total", COUNTER, FACT(damages),
      "Stored records or snapshots that were found damaged."},
     {"component_mended_total", COUNTER, FACT(mended),
-     "How often the member was filled again from the others for that."},
+     "Times this member was refilled from the others after damage."},
     {"component_forgot_total", COUNTER, FACT(forgot),
-     "How often another member had lost what it acknowledged to this one, which led."},
-    {"component_epoch", GAUGE, FACT(epoch), "Of the roster."},
-    {"component_time_seconds", GAUGE, FACT(time_s), "The machine's time, unix; 0: not yet."},
+     "Times a follower had lost entries that it acknowledged to this leader."},
+    {"component_epoch", GAUGE, FACT(epoch), "Epoch of the present roster."},
+    {"component_time_seconds", GAUGE, FACT(time_s),
+     "Machine time as Unix time; 0 until it is set."},
     {"component_commits_total", COUNTER, FACT(commits), "Commits of all surfaces."},
     {"component_certificates_total", COUNTER, FACT(certificates), "Certificates assembled here."},
     {"component_certified_time_seconds", GAUGE, FACT(certified_s),
      "Machine time of the newest certificate."},
     {"component_executed_total", COUNTER, FACT(executed), "Commands applied since the start."},
     {"component_answered_total", COUNTER, FACT(answered), "Commands answered here."},
-    {"component_members_linked", GAUGE, FACT(members), "Other members in conversation."},
+    {"component_members_linked", GAUGE, FACT(members), "Other members that are linked."},
     {"component_clients", GAUGE, FACT(clients), "Clients admitted."},
     {"component_readers", GAUGE, FACT(readers), "Readers admitted."},
     {"component_admission_end_seconds", GAUGE, FACT(expires_s),
-     "When the first admission that is held ends, unix; 0: none does."},
-    {"component_driver_queue", GAUGE, FACT(queued), "Commands of the driver that wait."},
+     "Unix time at which the next admission expires; 0 if none does."},
+    {"component_driver_queue", GAUGE, FACT(queued), "Commands queued by the driver."},
     {"reader_commits_sent_total", COUNTER, FACT(commits_sent), "Commits sent to readers."},
     {"reader_snapshots_sent_total", COUNTER, FACT(snapshots_sent), "Snapshots sent to readers."},
     {"reader_lookups_total", COUNTER, FACT(lookups), "Keys looked up with a proof."},
     {"reader_fell_behind_total", COUNTER, FACT(fell_behind),
-     "Readers that the retained history no longer reached."},
+     "Readers that fell behind the retained history."},
 };
 
 static void metrics_gather(struct component_facts *f, const struct mk_subject *subject)
@@ -391,7 +390,7 @@ static void metrics_put_lags(struct mk_buf *out, const struct component_facts *v
     bool linked;
 
     mk_series_head(out, "component_member_lag", "gauge",
-                   "Entries that a member is behind the leader; at the leader alone.");
+                   "Entries by which a member lags; only the leader reports it.");
     for (size_t k = 0; k < n; k++) {
         for (unsigned i = 0; v[k].leading != 0 &&
                              mk_group_member(v[k].host->group, i, &peer, &linked, &match, detail);
@@ -406,7 +405,7 @@ static void metrics_put_uncertified(struct mk_buf *out, const struct component_f
 {
     mk_series_head(
         out, "surface_uncertified_seconds", "gauge",
-        "For how long the oldest commit that came in this life waits for a certificate; 0: none.");
+        "Age of the oldest uncertified commit made since this process started; 0 if none.");
     for (size_t k = 0; k < n; k++) {
         const struct mk_host *h = v[k].host;
         const struct mk_machine_ops *ops = h->machine->ops;
@@ -425,8 +424,7 @@ static void metrics_put_surfaces(struct mk_buf *out, const struct component_fact
 
     for (unsigned m = 0; m < 2; m++) {
         mk_series_head(out, names[m], m == 0 ? "counter" : "gauge",
-                       m == 0 ? "Commits of a surface."
-                              : "Commits of it that a certificate covers.");
+                       m == 0 ? "Commits of a surface." : "Index of the newest certified commit.");
         for (size_t k = 0; k < n; k++) {
             const struct mk_host *h = v[k].host;
             const struct mk_machine_ops *ops = h->machine->ops;
@@ -499,9 +497,10 @@ static const struct metric stream_metrics[] = {
     {"stream_refused_total", COUNTER, FACT(st.refused), "Subscriptions refused."},
     {"stream_expired_total", COUNTER, FACT(st.expired), "Subscribers whose admission ended."},
     {"stream_missed_total", COUNTER, FACT(st.missed),
-     "Items gone before a subscriber came back for them."},
+     "Items discarded before a subscriber reconnected."},
     {"stream_subscribers", GAUGE, FACT(subscribers), "Subscribers now."},
-    {"stream_lag_items", GAUGE, FACT(st.lag_items_max), "How far the last subscriber is behind."},
+    {"stream_lag_items", GAUGE, FACT(st.lag_items_max),
+     "Items by which the slowest subscriber lags."},
     {"stream_retained_bytes", GAUGE, FACT(st.retained_bytes), "Bytes kept for subscribers."},
 };
 
@@ -532,7 +531,7 @@ static void metrics_put_stream_refusals(struct mk_node *n, struct mk_buf *out)
     char clause[24];
 
     mk_series_head(out, "stream_refused_by_total", "counter",
-                   "Subscriptions refused, and ended, by what refused them.");
+                   "Subscriptions refused or ended, by cause.");
     mk_list_each(p, &n->network->streams.producers)
     {
         const struct mk_producer *producer = mk_container_of(p, struct mk_producer, node);
@@ -560,8 +559,9 @@ struct consumer_facts {
 static const struct metric consumer_metrics[] = {
     {"consumer_subscribed", GAUGE, FACT(subscribed), "1 while it is subscribed."},
     {"consumer_items_total", COUNTER, FACT(st.items), "Items delivered to the program."},
-    {"consumer_lost_total", COUNTER, FACT(st.lost), "Items that never will come."},
-    {"consumer_refusals_total", COUNTER, FACT(st.refusals), "Times that either side refused."},
+    {"consumer_lost_total", COUNTER, FACT(st.lost), "Items lost permanently."},
+    {"consumer_refusals_total", COUNTER, FACT(st.refusals),
+     "Subscriptions refused by either side."},
     {"consumer_lag_items", GAUGE, FACT(st.lag_items), "Items the producer has and we do not."},
 };
 
@@ -600,8 +600,8 @@ struct bond_facts {
 #undef FACT
 #define FACT(field) offsetof(struct bond_facts, field)
 static const struct metric bond_metrics[] = {
-    {"bond_ready", GAUGE, FACT(ready), "1 while a member of what is bound is linked."},
-    {"bond_members_linked", GAUGE, FACT(linked), "Members of it that are linked."},
+    {"bond_ready", GAUGE, FACT(ready), "1 while a member of the bound component is linked."},
+    {"bond_members_linked", GAUGE, FACT(linked), "Linked members of the bound component."},
     {"bond_certified_time_seconds", GAUGE, FACT(certified_s),
      "Machine time of the newest certificate seen."},
 };
@@ -638,7 +638,8 @@ static void metrics_put_tickets(struct mk_node *n, struct mk_buf *out)
     const struct mk_wallet *w = &n->network->wallet;
     char hex[17];
 
-    mk_series_head(out, "ticket_end_seconds", "gauge", "When a ticket that this node shows ends.");
+    mk_series_head(out, "ticket_end_seconds", "gauge",
+                   "Unix time at which a ticket of this node expires.");
     for (size_t i = 0; i < w->n; i++) {
         struct mk_claims claims;
 

@@ -142,7 +142,7 @@ static int network_open_discovery(struct mk_network *n, const struct mk_network_
     rv = mk_discovery_show(n->discovery, n->wallet.v, n->wallet.n);
     if (rv != 0 && rv != MK_ELIMIT) {
         mk_discovery_close(n->discovery);
-        return mk_fault(reterr, rv, "a ticket to show is none: %s", mk_strerror(rv));
+        return mk_fault(reterr, rv, "a ticket is malformed: %s", mk_strerror(rv));
     }
     rv = mk_network_tag(n, o->tags, o->n_tags);
     if (rv != 0) {

@@ -55,7 +55,7 @@ static void node_records_changed(struct mk_discovery_watch *w)
         return;
     n->lists_seen = changes;
     mk_node_log(n, NULL, "revocations", false,
-                "a list of revoked tickets came; all are judged again");
+                "a revocation list arrived; all admissions are checked again");
     mk_list_each(p, &n->hosts) mk_group_rejudge(mk_container_of(p, struct mk_host, node)->group);
     mk_list_each(p, &n->mirrors)
     {
@@ -221,7 +221,7 @@ static int node_must_have(const struct mk_component_options *o, struct mk_fault 
 
     if (field == NULL)
         return 0;
-    return mk_fault(reterr, MK_EINVALID, "%.*s: `%s` is NULL, and must be there%s", (int)o->label.n,
+    return mk_fault(reterr, MK_EINVALID, "%.*s: `%s` is NULL, but is required%s", (int)o->label.n,
                     o->label.p, field,
                     o->acl == NULL ? ": an acl without clauses admits everybody" : "");
 }
@@ -241,10 +241,10 @@ int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct 
         return mk_fault(reterr, MK_EINVALID, "%.*s: the roster's deployment is not the component's",
                         (int)o->label.n, o->label.p);
     if (o->replica && mk_roster_has(o->roster, mk_net_self(n->network->net)))
-        return mk_fault(reterr, MK_EINVALID,
-                        "%.*s: replica = true, but this node's key is of the committee: a replica "
-                        "is of no committee",
-                        (int)o->label.n, o->label.p);
+        return mk_fault(
+            reterr, MK_EINVALID,
+            "%.*s: replica = true, but this node's key is a member's: give the replica its own key",
+            (int)o->label.n, o->label.p);
     if (o->record.n > 0) {
         rv = mk_discovery_publish(n->network->discovery, o->record, reterr);
         if (rv != 0)

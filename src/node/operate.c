@@ -44,11 +44,12 @@ static int operate_transfer(struct mk_host *h, struct mk_conv *c, const struct m
     int rv;
 
     if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
-        return mk_fault(fault, MK_EREFUSED,
-                        "leadership moves for the operator and for members alone");
+        return mk_fault(
+            fault, MK_EREFUSED,
+            "only the operator or a member may move leadership; give the operator's key");
     rv = mk_group_transfer(h->group, to->some ? &to->v : NULL);
     if (rv == MK_ENOTFOUND)
-        return mk_fault(fault, rv, "that peer has no vote here");
+        return mk_fault(fault, rv, "that peer has no vote here; choose a voting member");
     return rv == 0 ? 0 : mk_fault(fault, rv, "no leader is known here now");
 }
 
@@ -104,8 +105,9 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
         return mk_group_retire(h->group, &o->u.retire.retire, fault);
     case mk_operate_Check:
         if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
-            return mk_fault(fault, MK_EREFUSED,
-                            "checks are for the operator and for members alone");
+            return mk_fault(
+                fault, MK_EREFUSED,
+                "only the operator or a member may start a check; give the operator's key");
         return mk_group_check(h->group, o->u.check.nonce, fault);
     case mk_operate_Recover:
         return operate_recover(h, c, fault);

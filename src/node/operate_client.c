@@ -94,7 +94,7 @@ static int operate_request(struct mk_network *n, struct mk_str address, const st
         mk_link_protocols(mk_net_link(n->net, &q.peer)).newest < MK_PROTOCOL_RETIRE)
         rv = mk_fault(
             reterr, MK_ENOTSUP,
-            "retire: the node at %s is of a build that cannot retire; upgrade every member first",
+            "retire: the node at %s runs a build that cannot retire; upgrade every member first",
             host_port);
     mk_discovery_unwant(n->discovery, &q.peer);
     mk_buf_done(&first);
@@ -129,7 +129,7 @@ static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_si
     for (size_t i = 0; i < by->n_made; i++) {
         if (mk_verify(&by->made[i].peer, message, &by->made[i].signature) != 0)
             return mk_fault(reterr, MK_ESIGNATURE,
-                            "the signature of %.16s is of another message, or by another key",
+                            "the signature of %.16s is for another message, or by another key",
                             mk_peer_hex(&by->made[i].peer, hex));
         n = operate_signers_insert(v, n, &by->made[i]);
     }

@@ -109,9 +109,8 @@ static bool peers_tag_rule_admits(struct mk_stream_rule *rule, const struct mk_b
             continue;
         rule->unknown = mk_discovery_entry(r->network->discovery, &entry, &b->peer) != 0;
         snprintf(reason, 256,
-                 rule->unknown
-                     ? "the tag \"%.*s\" is asked for, and its entry is not known here yet"
-                     : "its entry does not show the tag \"%.*s\"",
+                 rule->unknown ? "the tag \"%.*s\" is required, and its entry is not known here yet"
+                               : "its entry does not show the tag \"%.*s\"",
                  word, r->words[i].p);
         return false;
     }

@@ -84,6 +84,5 @@ int mk_retention_wait(struct mk_bond *b, const struct mk_surface_spec *spec, uin
     *ret_n = found;
     if (answered == 0)
         return MK_EUNREACHABLE;
-    return found > 0 ? 0
-                     : mk_fault(reterr, MK_ENOTFOUND, "no member says anything of %s", spec->name);
+    return found > 0 ? 0 : mk_fault(reterr, MK_ENOTFOUND, "no member reports on %s", spec->name);
 }

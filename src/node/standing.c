@@ -73,12 +73,12 @@ static int standing_card(struct mk_standing *base, const struct mk_id *stable_id
     char hex[MK_ID_HEX];
 
     if (o == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "the organism %.16s is none that this node follows",
+        return mk_fault(reterr, MK_EREFUSED, "the organism %.16s is not followed by this node",
                         mk_id_hex(stable_id, hex));
     c = &o->cards[kind];
     standing_follow(c, o->bond, kind, mk_now(o->bond->network->env));
     if (!mk_map_synced(c->map))
-        return mk_fault(reterr, MK_EUNREACHABLE, "nothing that %.*s certified is at hand yet%s",
+        return mk_fault(reterr, MK_EUNREACHABLE, "nothing that %.*s certified has arrived yet%s",
                         (int)o->bond->reference.label.n, o->bond->reference.label.p, c->why);
     return mk_map_read(c->map, MK_BYTES(peer->b, sizeof peer->b), ret);
 }

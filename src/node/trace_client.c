@@ -45,8 +45,8 @@ static json_t *trace_told(struct mk_status_answer *a)
         return o;
     json_decref(o);
     o = json_object();
-    json_object_set_new(o, "error",
-                        json_string(a->status != 0 ? a->fault.text : "the answer is no object"));
+    json_object_set_new(
+        o, "error", json_string(a->status != 0 ? a->fault.text : "the answer is not an object"));
     return o;
 }
 

@@ -121,10 +121,11 @@ int mk_when_resume(struct mk_when *w, uint32_t timeout_ms, struct mk_fault *rete
     mk_when_explain(w, &missing);
     rv = w->ops->never(w) ? MK_ECLOSED : MK_ETIMEDOUT;
     if (rv == MK_ECLOSED)
-        mk_fault(reterr, rv, "it can never be that %.*s", (int)missing.n, (char *)missing.p);
-    else
-        mk_fault(reterr, rv, "after %u ms it is not so that %.*s", timeout_ms, (int)missing.n,
+        mk_fault(reterr, rv, "the condition can no longer be met: %.*s", (int)missing.n,
                  (char *)missing.p);
+    else
+        mk_fault(reterr, rv, "after %u ms the condition is not met: %.*s", timeout_ms,
+                 (int)missing.n, (char *)missing.p);
     mk_buf_done(&missing);
     return rv;
 }

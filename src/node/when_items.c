@@ -102,7 +102,7 @@ static void when_explain_held_up(const struct items *x, struct mk_buf *out)
     unsigned n = x->feed != NULL && !mk_leaf_gone(&x->leaf.when) ? mk_feed_held_up(x->feed) : 0;
 
     if (n > 0)
-        mk_buf_printf(out, "; %u items wait on the feed to be taken, and no others come before", n);
+        mk_buf_printf(out, "; %u items wait on the feed to be taken, and block later ones", n);
 }
 
 static bool when_next_never(const struct mk_when *w)
@@ -112,8 +112,8 @@ static bool when_next_never(const struct mk_when *w)
 
 static void when_next_explain(const struct mk_when *w, struct mk_buf *out)
 {
-    mk_buf_put_str(out, mk_leaf_gone(w) ? "an item comes on a stream that was closed"
-                                        : "an item comes that passes");
+    mk_buf_put_str(out, mk_leaf_gone(w) ? "an item arrives on a stream that was closed"
+                                        : "a matching item arrives");
     when_explain_held_up((const struct items *)w, out);
 }
 
@@ -184,7 +184,7 @@ static void when_window_explain(const struct mk_when *w, struct mk_buf *out)
 
     for (size_t i = 0; i < x->n; i++)
         within += mk_now(w->env) - x->times[i] < x->window_ns;
-    mk_buf_printf(out, "%zu items that pass came within %llu ms (%zu did)", x->count,
+    mk_buf_printf(out, "%zu matching items arrived within %llu ms (%zu did)", x->count,
                   (unsigned long long)(x->window_ns / MK_MS), within);
     when_explain_held_up(x, out);
 }

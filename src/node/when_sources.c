@@ -293,7 +293,7 @@ static bool when_founded_holds(const struct mk_when *w)
 
 static void when_founded_explain(const struct mk_when *w, struct mk_buf *out)
 {
-    mk_buf_put_str(out, mk_leaf_gone(w) ? "a member that was closed is of a committee"
+    mk_buf_put_str(out, mk_leaf_gone(w) ? "a member that was closed is on a committee"
                                         : "this member leads or follows a leader");
 }
 LEAF_OPS(founded);

@@ -163,7 +163,8 @@ static int chain_apply_one(struct mk_trie *map, const struct mk_chain_commit *p,
         rv = mk_map_apply(map, &op, &changed);
     mk_arena_done(&arena);
     if (rv != 0 || !changed)
-        return mk_fault(reterr, MK_ESIGNATURE, "change %llu is none", (unsigned long long)p->index);
+        return mk_fault(reterr, MK_ESIGNATURE, "change %llu is malformed",
+                        (unsigned long long)p->index);
     return 0;
 }
 
@@ -182,7 +183,7 @@ static int chain_certify_map(struct mk_chain *c, size_t n, const struct mk_head 
         if (!mk_id_eq(&root, &head->state))
             rv = mk_fault(reterr, MK_ESIGNATURE,
                           "%s does not add up to the certified root of index %llu",
-                          !c->fresh ? "what it served of changes"
+                          !c->fresh ? "the changes that it served"
                           : n > 0   ? "its snapshot with the changes after it"
                                     : "its snapshot",
                           (unsigned long long)head->index);

@@ -285,7 +285,8 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
             why = "no link";
         else if (why[0] == '\0')
             why = "no answer yet";
-        mk_buf_printf(&text, "%s%.8s: %s", i > 0 ? "; " : "", mk_peer_hex(&choice->peer, hex), why);
+        mk_buf_printf(&text, "%s%.16s: %s", i > 0 ? "; " : "", mk_peer_hex(&choice->peer, hex),
+                      why);
     }
     err = mk_fault(ret, err, "%.*s", (int)text.n, (const char *)text.p);
     mk_buf_done(&text);

@@ -161,7 +161,7 @@ static void client_call_expire(struct call *k)
         mk_peer_hex(&k->client->peer, hex);
         status = MK_ETIMEDOUT;
         if (k->said[0] != '\0')
-            mk_fault(&fault, status, "no answer within %u ms; %.8s says: %s", k->timeout_ms, hex,
+            mk_fault(&fault, status, "no answer within %u ms; %.16s says: %s", k->timeout_ms, hex,
                      k->said);
         else
             mk_fault(&fault, status, "no answer within %u ms; %.300s", k->timeout_ms, why.text);
@@ -321,7 +321,7 @@ static void client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     else if (k->certified && a->outcome.status == 0)
         client_on_certified(c, k, a);
     else
-        client_drop_member(c, MK_CLOSE_MALFORMED, "an answer that nobody asked for",
+        client_drop_member(c, MK_CLOSE_MALFORMED, "an unsolicited answer",
                            /* lied= */ true);
 }
 
@@ -502,7 +502,8 @@ static void client_leave_stuck(struct mk_client *c)
         client_drop_member(c, MK_CLOSE_NONE, "silent: no answer", /* lied= */ false);
     } else if (now >= c->answered_ns + client_stuck_ns(c)) {
         c->stuck += c->stuck < STUCK_DOUBLINGS;
-        client_drop_member(c, MK_CLOSE_NONE, "it lives, and answers no call", /* lied= */ false);
+        client_drop_member(c, MK_CLOSE_NONE, "it is linked, but answers no request",
+                           /* lied= */ false);
     }
 }
 

@@ -280,7 +280,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
 static void follow_on_snap_begin(struct mk_follow *f, const struct mk_snap_begin *b)
 {
     if (f->state != FOLLOW_SNAPSHOT || f->snap_begun) {
-        follow_reject_liar(f, "a snapshot that nobody asked for");
+        follow_reject_liar(f, "an unsolicited snapshot");
         return;
     }
     f->snap_begun = true;
@@ -410,7 +410,7 @@ static void follow_dispatch(struct mk_follow *f, const struct mk_surface_message
         return;
     case mk_surface_message_Found:
     case mk_surface_message_Gone:
-        follow_reject_liar(f, "an answer that nobody asked for");
+        follow_reject_liar(f, "an unsolicited answer");
         return;
     }
 }
@@ -511,7 +511,7 @@ static void follow_watch_silence(struct mk_follow *f)
         mk_timer_start(f->env, &f->timer, follow_quiet_ns(f));
         return;
     }
-    snprintf(text, sizeof text, "silent: nothing that counts for %u ms",
+    snprintf(text, sizeof text, "silent: no progress for %u ms",
              f->state == FOLLOW_HELLO ? WELCOME_MS : QUIET_MS);
     follow_drop_member(f, MK_CLOSE_NONE, text, /* lied= */ false);
 }

@@ -222,7 +222,7 @@ static void lookups_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
         if (rv != 0)
             lookup_drop_member(l, MK_CLOSE_CONFLICT, fault.text, /* lied= */ true);
     } else if (m.tag != mk_surface_message_Welcome) {
-        lookup_drop_member(l, MK_CLOSE_MALFORMED, "an answer that nobody asked for",
+        lookup_drop_member(l, MK_CLOSE_MALFORMED, "an unsolicited answer",
                            /* lied= */ true);
     }
     mk_arena_done(&arena);

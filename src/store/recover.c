@@ -171,7 +171,7 @@ static int recover_list_segment(struct recovery *r, uint64_t segment, uint64_t e
         if (r->a[i].segment == 0 &&
             mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0, r->s->key, segment, 0) &&
             frame.segment == segment)
-            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
+            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones after it");
     }
     return mk_fault(r->reterr, MK_ECORRUPT, "log: segment %" PRIu64 " is missing", segment);
 }
@@ -248,7 +248,7 @@ static int recover_replay_frame(struct recovery *r, struct found *f, struct mk_s
         rv = recover_replay_record(r, slot, &rec);
     return rv == 0 && left.n == 0 && now.n == 0
                ? 0
-               : recover_damage(r, f->file, off, "a record that makes no sense");
+               : recover_damage(r, f->file, off, "an invalid record");
 }
 
 static void recover_note_loss(struct recovery *r, const struct found *f, const struct mk_run *run)
@@ -295,7 +295,7 @@ static int recover_replay_damaged(struct recovery *r, struct found *f, struct mk
                                : recover_replay_lost(r, f, &left.runs[i], i == 0);
     mk_free(left.runs);
     *ret_size = left.size;
-    return rv == 0 ? 0 : recover_damage(r, f->file, off, "a record that makes no sense");
+    return rv == 0 ? 0 : recover_damage(r, f->file, off, "an invalid record");
 }
 
 /* Was what stands at off durable once, so that a crash did not tear it? */
@@ -358,7 +358,7 @@ static int recover_look_for_damage(struct recovery *r)
     for (size_t i = 0; i < r->n; i++)
         if (r->a[i].segment == 0 && mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0,
                                                   r->s->key, r->tail->segment + 1, r->s->frame))
-            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
+            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones after it");
     return 0;
 }
 
@@ -506,7 +506,7 @@ static int recover_no_tail(struct recovery *r)
     }
     for (size_t i = 0; i < r->n; i++)
         if (mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0, r->s->key, 0, 0))
-            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones behind it");
+            return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones after it");
     return mk_fault(r->reterr, MK_ECORRUPT, "log: no valid segment");
 }
 

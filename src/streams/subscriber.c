@@ -227,11 +227,12 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
     uint64_t wall = mk_wall_ms(p->streams->env);
 
     if (subscriber_of_peer(p, mk_link_peer(c->link)) >= MK_STREAM_PEER_MAX) {
-        snprintf(detail, MK_REASON_MAX, "the peer has its %u subscriptions", MK_STREAM_PEER_MAX);
+        snprintf(detail, MK_REASON_MAX, "the peer has reached its limit of %u subscriptions",
+                 MK_STREAM_PEER_MAX);
         return subscriber_refuse_by_limit(p, mk_link_peer(c->link), detail);
     }
     if (p->stats.subscribers >= p->options.subscribers_max) {
-        snprintf(detail, MK_REASON_MAX, "the stream has its %u subscribers",
+        snprintf(detail, MK_REASON_MAX, "the stream has reached its limit of %u subscribers",
                  p->options.subscribers_max);
         return subscriber_refuse_by_limit(p, mk_link_peer(c->link), detail);
     }

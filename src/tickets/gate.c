@@ -179,7 +179,7 @@ static const struct mk_evidence *gate_evidence(struct gate_case *c, struct mk_fa
     if (e == NULL)
         mk_fault(reterr, MK_EREFUSED, "there is no link on which a quote could be shown");
     else if (e->state == MK_EVIDENCE_GOOD && c->now_ms < e->from_ms)
-        mk_fault(reterr, MK_EREFUSED, "what the quote rests on is not valid before %s",
+        mk_fault(reterr, MK_EREFUSED, "the collateral of the quote is not valid before %s",
                  mk_ticket_utc(e->from_ms / 1000, when));
     else if (e->state == MK_EVIDENCE_GOOD)
         mk_fault(reterr, MK_EREFUSED, "the collateral of the quote expired at %s",
@@ -201,7 +201,7 @@ static const struct mk_evidence *gate_level(struct gate_case *c, unsigned level,
     if (e == NULL || e->level >= level)
         return e;
     c->pending = e->undecided;
-    mk_fault(reterr, MK_EREFUSED, "the quote shows %s, wanted is %s: %s",
+    mk_fault(reterr, MK_EREFUSED, "the quote shows %s, but %s is required: %s",
              mk_attestation_level_name((uint8_t)e->level),
              mk_attestation_level_name((uint8_t)level), e->reason);
     return NULL;
@@ -248,7 +248,7 @@ static int gate_tdx(struct gate_case *c, const struct mk_measurements *pin, uint
         return 0;
     mk_hex(hex, e->measured.mr_td.b, sizeof e->measured.mr_td.b);
     return mk_fault(reterr, MK_EREFUSED,
-                    "the quote's %s is not the one wanted (its mr_td is %.16s...)", differs, hex);
+                    "the quote's %s is not the required one (its mr_td is %.16s...)", differs, hex);
 }
 
 static int gate_tdx_set(struct gate_case *c, const struct mk_measurements_set *set, uint64_t *end,

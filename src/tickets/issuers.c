@@ -205,7 +205,7 @@ static int issuers_version(const struct issuer *s, const struct mk_ticket_revoca
     if (list->version == s->list_version && !mk_id_eq(hash, &s->list_hash))
         return mk_fault(reterr, MK_ECONFLICT, "two revocation lists of one version");
     if (list->version <= s->list_version)
-        return mk_fault(reterr, MK_EEXISTS, "a revocation list as new is known");
+        return mk_fault(reterr, MK_EEXISTS, "an equally new revocation list is already known");
     if (list->version > now_ms + MK_TICKET_SKEW_MS)
         return mk_fault(reterr, MK_EREFUSED, "a revocation list from the future");
     if (now_ms > list->version && now_ms - list->version >= MK_REVOCATION_LIFE_MS)

@@ -92,7 +92,7 @@ int mk_jwt_keys_allow(struct mk_jwt_keys *k, struct mk_str alg, struct mk_fault 
     unsigned a;
 
     if (jwk_algorithm_of(alg, &a) != 0)
-        return mk_fault(reterr, MK_ENOTSUP, "%.*s is no algorithm that is supported",
+        return mk_fault(reterr, MK_ENOTSUP, "%.*s is not a supported algorithm",
                         (int)(alg.n < 32 ? alg.n : 32), alg.p);
     k->allowed |= 1u << a;
     return 0;
@@ -186,14 +186,14 @@ static int jwk_point(struct key *k, const json_t *o, struct mk_str crv, struct m
     while (i < 4 && !mk_str_is(crv, curves[i].name))
         i++;
     if (i == 4)
-        return mk_fault(reterr, MK_ENOTSUP, "crv is no curve that is supported");
+        return mk_fault(reterr, MK_ENOTSUP, "crv is not a supported curve");
     rv = jwk_bytes(&x, o, "x", reterr);
     if (rv == 0)
         rv = jwk_bytes(&y, o, "y", reterr);
     if (rv == 0 &&
         (x.n != mk_curve_len(curves[i].curve) || y.n != x.n ||
          mk_ecdsa_compress(curves[i].curve, mk_buf_grow(&k->bytes, 1 + x.n), x.p, y.p) != 0))
-        rv = mk_fault(reterr, MK_EINVALID, "x, y are no point of %s", curves[i].name);
+        rv = mk_fault(reterr, MK_EINVALID, "x, y are not a point on %s", curves[i].name);
     mk_buf_done(&x);
     mk_buf_done(&y);
     /* Lengths tell three curves apart, and not the two of 32 bytes. */
@@ -220,14 +220,14 @@ static int jwk_material(struct key *k, const json_t *o, struct mk_fault *reterr)
     }
     k->kind = KIND_PUBLIC;
     if (!mk_str_is(kty, "EC") && !mk_str_is(kty, "OKP"))
-        return mk_fault(reterr, MK_ENOTSUP, "kty is none that is supported");
+        return mk_fault(reterr, MK_ENOTSUP, "kty is not supported");
     rv = mk_json_str(&crv, o, "crv", reterr);
     if (rv != 0)
         return rv;
     if (mk_str_is(kty, "EC"))
         return jwk_point(k, o, crv, reterr);
     if (!mk_str_is(crv, "Ed25519"))
-        return mk_fault(reterr, MK_ENOTSUP, "crv is no curve that is supported");
+        return mk_fault(reterr, MK_ENOTSUP, "crv is not a supported curve");
     return jwk_bytes(&k->bytes, o, "x", reterr);
 }
 
@@ -260,7 +260,7 @@ static int jwk_algorithm(struct key *k, const json_t *o, struct mk_fault *reterr
     if (rv != 0)
         return rv;
     if (jwk_algorithm_of(mk_str_is(alg, "ES521") ? mk_str_of("ES512") : alg, &a) != 0)
-        return mk_fault(reterr, MK_ENOTSUP, "the key's alg is none that is supported");
+        return mk_fault(reterr, MK_ENOTSUP, "the key's alg is not supported");
     k->algs &= 1u << a;
     return 0;
 }
@@ -364,7 +364,7 @@ static int jwk_keys_verify(const struct mk_jwt_keys *keys, const struct mk_jws *
             return 0;
     }
     if (!tried)
-        return mk_fault(reterr, MK_EREFUSED, "token: alg is %s, and no key is for that", j->alg);
+        return mk_fault(reterr, MK_EREFUSED, "token: alg is %s, and no key matches it", j->alg);
     return mk_fault(reterr, MK_ESIGNATURE, "token: the %s signature does not verify", j->alg);
 }
 

@@ -101,7 +101,7 @@ static int jws_header_rules(struct mk_jws *ret, const json_t *header, struct mk_
     if (rv != 0)
         return rv;
     if (name.n >= sizeof ret->alg || strlen(name.p) != name.n)
-        return mk_fault(reterr, MK_EREFUSED, "token: alg is none that is known");
+        return mk_fault(reterr, MK_EREFUSED, "token: alg is unknown");
     memcpy(ret->alg, name.p, name.n + 1);
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
         if (json_object_get(header, refused[i]) != NULL)
@@ -184,7 +184,7 @@ int mk_jws_verify(struct mk_buf *ret_payload, struct mk_bytes token, enum mk_jws
     int rv;
 
     if (key.n != mk_jws_key_len(alg))
-        return mk_fault(reterr, MK_EINVALID, "a key of %zu bytes is none for %s", key.n,
+        return mk_fault(reterr, MK_EINVALID, "a key of %zu bytes is not valid for %s", key.n,
                         alg_names[alg]);
     rv = mk_jws_open(&j, token, reterr);
     if (rv != 0)
@@ -196,7 +196,7 @@ int mk_jws_verify(struct mk_buf *ret_payload, struct mk_bytes token, enum mk_jws
     rv = mk_jws_signature_check(alg, key, &j);
     if (rv != 0) {
         mk_fault(reterr, rv,
-                 rv == MK_EINVALID ? "the %s key is no point of its curve"
+                 rv == MK_EINVALID ? "the %s key is not a point on its curve"
                                    : "token: the %s signature does not verify",
                  alg_names[alg]);
         goto out;

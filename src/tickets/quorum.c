@@ -39,7 +39,7 @@ int mk_quorum_check(const struct mk_roster *roster, struct mk_bytes message,
         if (i > 0 && mk_peer_cmp(&sigs[i - 1].peer, &sigs[i].peer) >= 0)
             return mk_fault(reterr, MK_EREFUSED, "signers are not sorted and distinct");
         if (!quorum_lists(roster, &sigs[i].peer))
-            return mk_fault(reterr, MK_EREFUSED, "signer %.16s is not of the roster",
+            return mk_fault(reterr, MK_EREFUSED, "signer %.16s is not on the roster",
                             mk_peer_hex(&sigs[i].peer, hex));
     }
     for (size_t i = 0; i < n; i++) {

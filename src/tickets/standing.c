@@ -61,9 +61,9 @@ int mk_standing_reputation(const struct mk_gate *g, const struct mk_clause_reput
     if (rv == 0)
         rv = standing_still_counts(s.valid_until_ms, now_ms, end, reterr);
     if (rv == 0 && s.score_bps < clause->floor_bps)
-        rv =
-            mk_fault(reterr, MK_EREFUSED, "the peer's score there is %u basis points, %u are asked",
-                     s.score_bps, clause->floor_bps);
+        rv = mk_fault(reterr, MK_EREFUSED,
+                      "the peer's score there is %u basis points, %u are required", s.score_bps,
+                      clause->floor_bps);
     return rv;
 }
 

@@ -100,7 +100,7 @@ static int ticket_claims(const struct mk_claims *c, const struct mk_id *root,
     if (!mk_peer_eq(&c->sub, sub))
         return mk_fault(reterr, MK_EREFUSED, "sub is %s, another peer", mk_peer_hex(&c->sub, hex));
     if (!ticket_scope(c, scope))
-        return mk_fault(reterr, MK_EREFUSED, "its scope does not allow to %s",
+        return mk_fault(reterr, MK_EREFUSED, "its scope does not include %s",
                         scope == MK_SCOPE_READ ? "read" : "write");
     return 0;
 }
@@ -134,7 +134,7 @@ int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_iss
     rv = mk_decode(&t, &mk_ticket_type, ticket, &arena, reterr);
     if (rv == 0 && !mk_id_eq(&t.class, root))
         rv = mk_fault(reterr, MK_EREFUSED,
-                      "it is of issuer %s; tickets of an earlier issuer end when the issuer is "
+                      "it is from issuer %s; tickets of an earlier issuer end when the issuer is "
                       "rotated: ask for a new one",
                       mk_id_hex(&t.class, hex));
     if (rv == 0)

@@ -36,7 +36,7 @@ static int cast_group(struct sockaddr_in *ret, const char *group, struct mk_faul
     *ret = (struct sockaddr_in){.sin_family = AF_INET};
     if (mk_address_split(group, host, &port) != 0 ||
         inet_pton(AF_INET, host, &ret->sin_addr) != 1 || !IN_MULTICAST(ntohl(ret->sin_addr.s_addr)))
-        return mk_fault(reterr, MK_EINVALID, "%s is no multicast group and port", group);
+        return mk_fault(reterr, MK_EINVALID, "%s is not a multicast group and port", group);
     ret->sin_port = htons(port);
     return 0;
 }

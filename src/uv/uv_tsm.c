@@ -26,7 +26,8 @@ static int tsm_open(const char *report, const char *name, int flags, struct mk_f
     int fd;
 
     if (snprintf(path, sizeof path, "%s/%s", report, name) >= (int)sizeof path)
-        return -mk_fault(reterr, MK_EINVALID, "%s: the path is too long", report);
+        return -mk_fault(reterr, MK_EINVALID, "%s: the path is too long; use a shorter one",
+                         report);
     do
         fd = open(path, flags | O_CLOEXEC);
     while (fd < 0 && errno == EINTR);
@@ -86,7 +87,7 @@ static int tsm_generation(const char *report, unsigned long long *ret, struct mk
     for (n = 0; text[n] >= '0' && text[n] <= '9' && n < 19; n++)
         *ret = *ret * 10 + (unsigned)(text[n] - '0');
     if (n == 0 || text[n] != '\0')
-        rv = mk_fault(reterr, MK_EIO, "%s/generation: \"%s\" is no number", report, text);
+        rv = mk_fault(reterr, MK_EIO, "%s/generation: \"%s\" is not a number", report, text);
     return rv;
 }
 
@@ -126,7 +127,8 @@ static int tsm_exchange(const char *report, const uint8_t data[64], size_t max, 
     if (rv == 0)
         rv = tsm_generation(report, &after, reterr);
     if (rv == 0 && after != before + 1)
-        rv = mk_fault(reterr, MK_ECONFLICT, "%s: %llu writes where one was ours", report,
+        rv = mk_fault(reterr, MK_ECONFLICT,
+                      "%s: %llu writes instead of one; another process uses this entry", report,
                       after - before);
     return rv;
 }
@@ -140,7 +142,7 @@ int mk_uv_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const 
 
     (void)e;
     if (snprintf(report, sizeof report, "%s/%s", dir, entry) >= (int)sizeof report)
-        return mk_fault(reterr, MK_EINVALID, "%s: the path is too long", dir);
+        return mk_fault(reterr, MK_EINVALID, "%s: the path is too long; use a shorter one", dir);
     if (mkdir(report, 0700) != 0 && errno != EEXIST)
         return mk_fault(reterr, errno == ENOENT ? MK_ENOTFOUND : MK_EIO, "%s: %s", report,
                         strerror(errno));

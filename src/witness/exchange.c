@@ -127,7 +127,7 @@ void mk_witness_exchange_ask(struct attested *a, struct mk_link *l)
     }
     a->evidence = (struct mk_evidence){.state = MK_EVIDENCE_PENDING};
     snprintf(a->evidence.reason, sizeof a->evidence.reason,
-             "its quote was asked for and is not judged yet");
+             "its quote was requested and is not verified yet");
     a->deadline_ns = mk_now(w->env) + MK_QUOTE_WAIT_MS * MK_MS;
     a->theirs_ns = a->deadline_ns;
     mk_witness_arm(w);
@@ -221,7 +221,7 @@ static unsigned exchange_take_ask(struct mk_witness *w, struct mk_conv *c,
         return MK_CLOSE_NOT_FOUND;
     }
     if (a->proof != NULL || w->n_to_make >= MK_QUOTES_MAKING_MAX || !exchange_may_ask(a)) {
-        snprintf(detail, MK_REASON_MAX, "too many quotes are asked for");
+        snprintf(detail, MK_REASON_MAX, "too many quotes were requested");
         return MK_CLOSE_BUSY;
     }
     if (exchange_bond_data(c->link, mk_net_self(w->net), &a->peer, ask->nonce.b, a->order.data) !=

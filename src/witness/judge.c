@@ -87,9 +87,8 @@ static void judge_run_verify(struct judging *j)
     if (!v.ok)
         judge_run_refused(j, v.reason);
     else if (memcmp(mk_quote_report_data(&q), j->data, sizeof j->data) != 0)
-        judge_run_refused(
-            j, "its report data is not of this bond: the quote was made for another key, "
-               "another nonce or another link");
+        judge_run_refused(j, "its report data does not match this bond: the quote was made for "
+                             "another key, another nonce or another link");
     else
         judge_run_believe(j, &q, &v);
 }
@@ -117,7 +116,7 @@ static void judge_grade_remote(struct attested *a)
     else if (a->theirs == THEIRS_REFUSED)
         snprintf(e->reason, sizeof e->reason, "the peer refused ours: %s", a->theirs_why);
     else
-        snprintf(e->reason, sizeof e->reason, "the peer has not judged ours");
+        snprintf(e->reason, sizeof e->reason, "the peer has not verified ours");
     e->undecided = a->w->source != MK_SOURCE_NONE && a->theirs == THEIRS_UNKNOWN &&
                    mk_now(a->w->env) < a->theirs_ns;
 }

@@ -45,7 +45,8 @@ void mk_witness_keep_seen(struct mk_witness *w)
         (mk_file_load(w->env, path, SEEN_BYTES_MAX, &kept) != 0 ||
          !mk_bytes_eq(mk_buf_bytes(&kept), mk_buf_bytes(&now))) &&
         mk_file_store(w->env, path, mk_buf_bytes(&now)) != 0)
-        snprintf(w->fault, sizeof w->fault, "collateral: what was seen could not be kept");
+        snprintf(w->fault, sizeof w->fault,
+                 "collateral: the record of its versions could not be stored");
     mk_buf_done(&now);
     mk_buf_done(&kept);
 }

@@ -291,8 +291,7 @@ int mk_witness_open(struct mk_env *e, struct mk_net *net, struct mk_witness **re
 
     if ((o->source == MK_SOURCE_EMULATOR) != (o->emulator != NULL))
         rv = mk_fault(reterr, MK_EINVALID,
-                      "the emulator is a source of quotes, and the only one "
-                      "that wants one");
+                      "set an emulator if, and only if, it is the source of quotes");
     if (rv == 0 && o->verifies)
         rv = witness_open_verifying(w, o, reterr);
     w->service = (struct mk_service){.proto = "quote", .accept = mk_witness_exchange_accept};

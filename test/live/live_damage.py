@@ -175,10 +175,10 @@ def begins_anew(scene):
     scene.kill(MEMBERS[0])
     with open(os.path.join(scene.log_of(MEMBERS[0]), '000001.seg'), 'r+b') as f:
         f.write(bytes(1024))
-    assert 'log/000001.seg: a damaged frame with valid ones behind it at offset 0' in scene.unread()[MEMBERS[0]]
+    assert 'log/000001.seg: a damaged frame with valid ones after it at offset 0' in scene.unread()[MEMBERS[0]]
     p = run('node', os.path.join(scene.dir, MEMBERS[0], 'node.toml'))
     assert p.returncode == 1, (p.returncode, p.stderr)
-    assert 'log/000001.seg: a damaged frame with valid ones behind it at offset 0' in p.stderr, p.stderr
+    assert 'log/000001.seg: a damaged frame with valid ones after it at offset 0' in p.stderr, p.stderr
     assert '--set-aside' in p.stderr, p.stderr
     scene.start(MEMBERS[0], '--set-aside')
     seen = until(lambda: whole(scene), 'all three to be whole')

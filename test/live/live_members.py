@@ -108,7 +108,7 @@ def handed_over(up, load):
     assert run('key', 'new', stranger)[0] == 0
     status, _, err = answered('committee', up.file, '--component', 'atlas', '--transfer', '--key',
                               stranger)
-    assert status == 1 and 'for the operator and for members alone' in err, (status, err)
+    assert status == 1 and 'only the operator or a member' in err, (status, err)
 
 
 def members_key(up, load):
@@ -169,7 +169,7 @@ class Newcomer:
                     'components = [{ file = "../local.toml", component = "atlas", '
                     'deployment = "../atlas.deployment" }]\n')
         status, _, err = run('node', self.config)
-        assert status != 0 and 'not of the roster' in err, (status, err)  # without --join
+        assert status != 0 and 'not on the roster' in err, (status, err)  # without --join
         self.log = open(os.path.join(self.dir, 'log'), 'w', encoding='utf-8')
         self.start()
 

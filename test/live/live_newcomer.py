@@ -118,7 +118,7 @@ def named(up):
                   (up.file, '--node', up.members['atlas-2']['peer'][:8])):
         node, = ask('status', *words)['nodes']
         assert node['peer'] == up.members['atlas-2']['peer'], (words, node)
-    for words, part in (((up.file, '--node', 'foo'), "--node: foo: no such node; wanted is <64 hex "
+    for words, part in (((up.file, '--node', 'foo'), "--node: foo: no such node; expected <64 hex "
                          "digits>@host:port, a node file or a folder with a node.toml, a member's "
                          "folder beside the coalition file, or the first 8 digits"),
                         (('--node', 'foo'), 'with a coalition file also a member'),

@@ -109,7 +109,7 @@ def rotated(b):
     retire = ('retire', 'old.toml', 'board', '--reason', 'rotation', '--to', 'new.toml:board', '--at', FAR, *WAIT)
     one, two = signed(retire, 'a', 'b')
     fails(run(*retire, one, one), 1, 'neither by the operator nor by a majority')
-    fails(run(*retire, '--at', 'now', one, two), 1, 'is of another message')
+    fails(run(*retire, '--at', 'now', one, two), 1, 'is for another message')
     assert ask(*retire, two, one)['changed']
     assert not ask(*retire, *OPERATOR)['changed']
     fails(put('old.toml', 'late'), 1, 'retired, replacement board')

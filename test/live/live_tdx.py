@@ -295,7 +295,7 @@ def another_measurement_is_refused(s):
     s.config('atlas-3', s.under(s.other, root=s.emulator))
     s.start()
     until(s.leads, 'two that agree')
-    until(lambda: "RequireTdx: the quote's mr_td is not the one wanted" in s.whys(), 'a refusal')
+    until(lambda: "RequireTdx: the quote's mr_td is not the required one" in s.whys(), 'a refusal')
     status, _, err = s.publish('--attest', s.attest)
     assert status == 0, err
     s.stop('atlas-3')

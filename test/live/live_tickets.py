@@ -156,7 +156,7 @@ def renewed(up, folder):
     spoiled = os.path.join(up.dir, 'atlas-1', 'ticket')
     with open(spoiled, 'w', encoding='utf-8') as f:
         f.write('no ticket')
-    until(lambda: any('the old ones go on' in text for m, text in up.logs() if m == 'atlas-1'),
+    until(lambda: any('the old tickets stay in use' in text for m, text in up.logs() if m == 'atlas-1'),
           'the log to say so')
     assert whole(up) and all(ends_in(n) > 3000000 for n in nodes(up))
 

@@ -166,7 +166,7 @@ def checked(up, load):
     assert run('key', 'new', stranger)[0] == 0
     status, _, err = answered('committee', up.file, '--component', 'atlas', '--check', '--key',
                               stranger)
-    assert status == 1 and 'for the operator and for members alone' in err, (status, err)
+    assert status == 1 and 'only the operator or a member' in err, (status, err)
 
 
 def refused(up, load, program, words):

@@ -33,14 +33,14 @@ def wrong_lines(_):
     for line, part in {
             'probe': 'expected echo or secret copy',
             'probe secret move': 'no command "move"; expected copy',
-            'probe echo a --key 1': 'C is wanted',
-            'probe echo a c': '--key or --url is wanted',
-            'probe echo a c --url u': '--token T is wanted',
+            'probe echo a --key 1': 'C is missing',
+            'probe echo a c': '--key or --url is missing',
+            'probe echo a c --url u': '--token T is missing',
             'probe echo a c --key 1 --once': '--key and --once exclude each other',
             'probe echo a c --key 1 --for soon': '--for is "soon"; it must be a time',
             'probe echo a c --key 1 --timeout 1': 'there is no such option',
             'probe -o x echo a c --key 1': '-o: `probe echo` has no such option',
-            'poke a b': 'b: one word too many',
+            'poke a b': 'b: one argument too many',
             'poke a --timeout never': '--timeout is',
     }.items():
         refused(2, part, *line.split())
@@ -67,7 +67,7 @@ def new_organism(folder):
         refused(2, 'lower-case letters', *new, name)
     refused(1, 'it has oracle already', *new, 'oracle')
     os.mkdir(os.path.join(folder, 'taken'))
-    refused(1, 'it is there already', *new, 'taken')
+    refused(1, 'it already exists', *new, 'taken')
     facts(*new, 'ballot-box')
     after = listed.read_text().splitlines()
     assert [s for s in after if 'ADD(ballot_box)' not in s] == before and len(after) == len(before) + 1

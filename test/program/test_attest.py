@@ -88,7 +88,7 @@ def a_wrong_attest_is_named_with_its_place(folder):
             ('source = "emulator"', 'emulator = DIR and source = "emulator" need each other'),
             ('emulator = "emu"', 'emulator = DIR and source = "emulator" need each other'),
             ('fetch = "true"', 'fetch renews collateral = DIR'),
-            ('tcb = ["Revoked"]', '"Revoked" is no TCB status that can be accepted'),
+            ('tcb = ["Revoked"]', '"Revoked" is not an acceptable TCB status'),
             ('tcb = []', 'at least one TCB status'),
             ('tcb = "UpToDate"', 'node.toml:'),
             ('reload_s = 0', 'node.toml:'),
@@ -109,7 +109,7 @@ def a_wrong_attest_file_too(folder):
         f.write('schema_version = 1\ninstance_name = "x"\n')
     with open(os.path.join(folder, 'bad.toml'), 'w', encoding='utf-8') as f:
         f.write('tcb = ["Fine"]\n')
-    for name, part in (('bad.toml', '"Fine" is no TCB status'), ('none.toml', 'none.toml')):
+    for name, part in (('bad.toml', '"Fine" is not an acceptable TCB status'), ('none.toml', 'none.toml')):
         status, _, err = run('bind', example, '--attest', os.path.join(folder, name))
         assert status == 2 and part in err and err.count('\n') == 1, (name, status, err)
         status, _, err = run('stream', 'publish', '--surface', '07' * 32, '--attest',

@@ -148,7 +148,7 @@ def foreign_pipes(folder):
     pipe = os.path.join(folder, 'pipe')
     os.mkfifo(pipe)
     began = time.monotonic()
-    refused(2, 'pipe: no regular file, and nobody wrote to it', 'check', 'tdx', pipe)
+    refused(2, 'pipe: not a regular file, and nobody wrote to it', 'check', 'tdx', pipe)
     assert time.monotonic() - began < 30
     with open(write(folder, 'good.edn', GOOD), 'rb') as f:
         data = f.read()

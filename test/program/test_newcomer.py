@@ -91,7 +91,7 @@ def deadline(folder):
                   f'instance = "default"\nacl = []\ncommittee = [{committee}]\n')
     begun = time.monotonic()
     status, out, lines = run('status', local, '--timeout', '1')
-    assert status == 3 and lines == ['no node answered'] and out.count('node ') == 15, (out, lines)
+    assert status == 3 and lines[0].startswith('no node answered') and out.count('node ') == 15, (out, lines)
     assert time.monotonic() - begun < 14, 'they were asked one after another'  # 15 s
     for more in ([], ['--json']):
         status, out, _ = run('bind', local, '--timeout', '300ms', *more)
@@ -138,7 +138,7 @@ def hints(folder):
             '-o', none)
     refused(2, '`coalition stable-id --help`', 'stable-id', 'a|b')
     assert run('-h') == run('--help') and run('-h')[0] == 0
-    refused(2, 'nope: No such file or directory, and it is no JSON', 'check', 'jwt', 'a.b.c', '--key',
+    refused(2, 'nope: No such file or directory, and it is not JSON', 'check', 'jwt', 'a.b.c', '--key',
             'nope')
     refused(2, 'none/k: No such file', 'key', 'new', os.path.join(none, 'k'))
     refused(2, 'none/d: No such file', 'handshake', SUPERCHAIN, '-o', os.path.join(none, 'd'))

@@ -61,7 +61,7 @@ def keys(folder):
     assert facts('key', 'show', path)['peer'] == peer and len(peer) == 64
     assert run('key', 'show', path)[1] == peer + '\n'
     before = open(path, 'rb').read()
-    refused(1, 'never written over', 'key', 'new', path)
+    refused(1, 'never overwritten', 'key', 'new', path)
     assert open(path, 'rb').read() == before and os.listdir(folder) == ['a.key']
     assert facts('key', 'new', os.path.join(folder, 'b.key'))['peer'] != peer
     os.chmod(path, 0o640)
@@ -310,10 +310,10 @@ def revocations(folder):
     refused(2, '--jti is missing', *revoke(path, ks, out))
     refused(2, '--jti is', *revoke(path, ks, out, '--jti', a[:-1]))
     refused(2, 'not a list of revocations', *revoke(path, ks, out, '--list', path))
-    refused(2, '--offline wants --output', *revoke(path, ks, out, '--jti', a)[:-5], '--offline',
+    refused(2, '--offline needs --output', *revoke(path, ks, out, '--jti', a)[:-5], '--offline',
             '--jti', a)
     other = coalition(folder, owner, ks, '[almanac]\ninstance = "default"\nacl = []\n')
-    refused(2, 'a list of another issuer', *revoke(other, ks, out, '--list', out))
+    refused(2, "another issuer's list", *revoke(other, ks, out, '--list', out))
 
 
 frame.main(keys, deploy_coalition, deploy_organism, deploy_refusals, tickets, tickets_judged,

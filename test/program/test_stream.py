@@ -74,7 +74,7 @@ def publish_and_tail(folder):
         said = tail.line(tail.p.stderr)
         while said.startswith('not subscribed: '):
             said = tail.line(tail.p.stderr)
-        assert said == 'the producer began anew: its numbers start over', said
+        assert said == 'the producer restarted: its item numbers start over', said
     finally:
         publisher.kill()
         if tail is not None:

@@ -205,7 +205,8 @@ static void test_gone(void **state)
     assert_true(mk_when_holds(any) && !mk_when_holds(all));
     assert_true(says(all, "its reader was closed"));
     assert_int_equal(mk_when_wait(all, 1000, &fault), MK_ECLOSED);
-    assert_non_null(strstr(fault.text, "it can never be that a collection reaches version 100"));
+    assert_non_null(
+        strstr(fault.text, "the condition can no longer be met: a collection reaches version 100"));
     mk_when_stop(any);
     assert_int_equal(mk_when_wait(any, 1000, &fault), 0); /* holds, so nothing is waited for */
     mk_when_free(any);
@@ -292,7 +293,7 @@ static void test_window(void **state)
     append(b, 12);
     world_run(b->c->w, 500);
     assert_true(tn.met == 2 && tb.met == 0);
-    assert_true(says(burst, "3 items that pass came within 5000 ms (2 did)"));
+    assert_true(says(burst, "3 matching items arrived within 5000 ms (2 did)"));
     append(b, 13);
     world_run(b->c->w, 500);
     assert_true(tb.met == 1 && tb.now);
@@ -453,7 +454,7 @@ static void test_standing(void **state)
     gate = (struct mk_gate){.acl = &acl, .standing = mk_network_standing(b->network)};
     mk_gate_judge(&gate, &v, &bearer, MK_SCOPE_WRITE, 1000);
     assert_true(!v.admitted && !v.pending);
-    assert_non_null(strstr(v.reason, "none that this node follows"));
+    assert_non_null(strstr(v.reason, "not followed by this node"));
     assert_int_equal(mk_network_follow(b->network, &shelf, NULL), 0);
     assert_int_equal(mk_network_follow(b->network, &shelf, NULL), 0);
     mk_gate_judge(&gate, &v, &bearer, MK_SCOPE_WRITE, 1000);

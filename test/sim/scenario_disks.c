@@ -752,7 +752,7 @@ static bool both_say_it_forgot(void *arg)
     cluster_status(x->c, (unsigned)leader, &s);
     says = says && s.forgot == 1;
     cluster_status(x->c, x->who, &s);
-    return says && s.state == MK_GROUP_FAILED && strstr(s.why, "start it again") != NULL &&
+    return says && s.state == MK_GROUP_FAILED && strstr(s.why, "restart it") != NULL &&
            strstr(s.damage, "acknowledged entry") != NULL;
 }
 
@@ -775,7 +775,7 @@ static void test_an_old_log_is_put_back(void **state)
         struct told x = {c, cluster_follower(c)};
         struct copy old = {0};
 
-        c->excuse = "start it again";
+        c->excuse = "restart it";
         world_run(c->w, 1000);
         copy_log(c, x.who, &old);
         for (unsigned k = 0; k < 20; k++)

@@ -90,7 +90,7 @@ static bool knows_epoch_3(void *arg)
     struct mk_group_status s;
 
     cluster_status(arg, 0, &s);
-    return strstr(s.why, "not of the roster of epoch 3") != NULL;
+    return strstr(s.why, "not on the roster of epoch 3") != NULL;
 }
 
 /* It was away when it was taken out: it must say that it is of it no more, not that an election is

@@ -201,7 +201,7 @@ static void test_members_are_not_met_outside(void **state)
                      0);
     assert_true(world_run_until(c->w, has_closed, &s, 5000));
     assert_int_equal(s.close, MK_CLOSE_OTHER_NETWORK);
-    assert_non_null(strstr(s.detail, "speak on a private network"));
+    assert_non_null(strstr(s.detail, "use a private network"));
     mk_buf_done(&first);
     mk_net_close(s.net);
     shelf_free(c);

@@ -205,8 +205,8 @@ static void test_a_quote_for_anything_else_is_refused(void **state)
     verdict(&d, HONEST, NULL);
     verdict(&d, OTHER_KEY, "another key");
     verdict(&d, OTHER_NONCE, "another nonce");
-    verdict(&d, OTHER_VERIFIER, "its report data is not of this bond");
-    verdict(&d, REPLAY, "its report data is not of this bond");
+    verdict(&d, OTHER_VERIFIER, "its report data does not match this bond");
+    verdict(&d, REPLAY, "its report data does not match this bond");
     verdict(&d, NOISE, "");
     verdict(&d, SILENT, "it showed no quote within 15 s");
     verdict(&d, HONEST, NULL);

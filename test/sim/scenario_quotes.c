@@ -129,7 +129,7 @@ static void test_another_measurement_is_refused(void **state)
     bed_emulate(b, 2);
     world_restart(b->c->w, 2);
     world_run(b->c->w, MINUTE);
-    bed_says(b, 2, "clause 0 RequireTdx: the quote's mr_td is not the one wanted");
+    bed_says(b, 2, "clause 0 RequireTdx: the quote's mr_td is not the required one");
     assert_int_equal(cluster_set(b->c, "a", "1", 5000), 0); /* two of three still agree */
     assert_string_equal(cluster_value(b->c, 2, "a"), "");
     world_crash(b->c->w, 2);
@@ -148,7 +148,7 @@ static void test_without_collateral_measurements_are_not_enough(void **state)
     mk_buf_put_u8(&b->collateral, ' '); /* something that bed_start() leaves, and no collateral */
     bed_start(b, &(struct cluster_options){.seed = 912});
     assert_false(cluster_until_ready(b->c, 10000));
-    bed_says(b, 1, "the quote shows TdxLocal, wanted is TdxRemote");
+    bed_says(b, 1, "the quote shows TdxLocal, but TdxRemote is required");
     bed_free(b);
 }
 
@@ -349,7 +349,7 @@ static void test_a_peer_that_judges_nothing_is_no_bidirectional_one(void **state
     b->blind[1] = true;
     bed_start(b, &(struct cluster_options){.seed = 940});
     assert_false(cluster_until_ready(b->c, MINUTE));
-    bed_says(b, 1, "wanted is TdxRaTlsBidirectional: the peer has not judged ours");
+    bed_says(b, 1, "TdxRaTlsBidirectional is required: the peer has not verified ours");
     bed_free(b);
 }
 

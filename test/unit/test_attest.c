@@ -169,13 +169,13 @@ static void test_bad_chains(void **state)
         {FORGE_CA, "may not issue", CA, FORGE_ROOT, 1, 0, 0, KU_CRL_SIGN},
         {FORGE_CA, "not signed by the trusted root", CA, FORGE_STRANGER, 1, 0, 0, 0},
         {FORGE_CA, "not issued by the CA", "Another CA", FORGE_CA, FORGE_ROOT, 1, 0, 0, 0},
-        {FORGE_CA, "not of the shape", CA, FORGE_ROOT, 1, 0, 1, 0},
+        {FORGE_CA, "not in Intel's format", CA, FORGE_ROOT, 1, 0, 1, 0},
         {FORGE_CA, "not signed by its CA", "Forged PCK CA", FORGE_STRANGER, FORGE_ROOT, 1, 0, 0, 0},
-        {FORGE_PCK, "not of a PCK", PCK, FORGE_CA, 0, 0, 0, 0},
-        {FORGE_PCK, "not of a PCK", PCK, FORGE_CA, 1, 1, 0, 0},
-        {FORGE_PCK, "not of a PCK", PCK, FORGE_CA, 0, 1, 0, KU_KEY_CERT_SIGN},
+        {FORGE_PCK, "not a PCK", PCK, FORGE_CA, 0, 0, 0, 0},
+        {FORGE_PCK, "not a PCK", PCK, FORGE_CA, 1, 1, 0, 0},
+        {FORGE_PCK, "not a PCK", PCK, FORGE_CA, 0, 1, 0, KU_KEY_CERT_SIGN},
         {FORGE_PCK, "not signed by its CA", PCK, FORGE_ROOT, 0, 1, 0, 0},
-        {FORGE_PCK, "not of the shape", PCK, FORGE_CA, 0, 1, 1, 0},
+        {FORGE_PCK, "not in Intel's format", PCK, FORGE_CA, 0, 1, 1, 0},
         {FORGE_PCK, "not signed by the PCK", "Forged PCK", FORGE_STRANGER, FORGE_CA, 0, 1, 0, 0},
 #undef CA
 #undef PCK
@@ -472,7 +472,7 @@ static void test_real_test_pki(void **state)
         snprintf(path, sizeof path, "open/tdx/intel-qvl-testpki/%s", docs[i]);
         add_file(c, path);
     }
-    expect(judge(own, c, mk_buf_bytes(&bytes), FORGE_NOW), "the QE's mrsigner is another");
+    expect(judge(own, c, mk_buf_bytes(&bytes), FORGE_NOW), "the QE's mrsigner differs");
     expect(judge(intel, c, mk_buf_bytes(&bytes), FORGE_NOW), "not signed by the trusted root");
     mk_collateral_free(c);
     mk_buf_done(&pem);

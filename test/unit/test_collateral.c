@@ -138,7 +138,7 @@ static void test_signers(void **state)
     forge_sign(&f, &q, &bytes);
     assert_int_equal(mk_quote_parse(&q, mk_buf_bytes(&bytes), NULL), 0);
     mk_quote_verify(f.root, c, &q, NULL, FORGE_NOW, &v);
-    forge_expect(v, "of another root");
+    forge_expect(v, "under another root");
     mk_collateral_free(c);
     mk_buf_done(&doc);
     mk_buf_done(&bytes);

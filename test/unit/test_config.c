@@ -304,7 +304,7 @@ static void test_refused_organisms(void **state)
 
     (void)state;
     assert_int_equal(coa_organism_check(&o, &f), MK_EMALFORMED);
-    assert_non_null(strstr(f.text, "clause 1: a clause of the own coalition"));
+    assert_non_null(strstr(f.text, "clause 1: an own-* clause"));
     o.acl.clauses.n = 0;
     assert_int_equal(coa_organism_check(&o, &f), 0);
     o.content.n = COA_CONTENT_MAX + 1;

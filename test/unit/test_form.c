@@ -220,7 +220,7 @@ static void test_refused(void **state)
     refused("mission = \"x\"\nlabel = \"a\"\n", "f:1:1: the file has no life_s; it must be stated");
     refused("label = \"a\"\nlife_s = 1\n", "f:1:1: the file has no mission; it must be stated");
     refused("mission = \"x\"\nlife_s = 1\n", "f:1:1: the file has no label; it must be stated");
-    refused(LEAST "life = \"1d\"\n", "f:4:1: life stands beside life_s; state one of them");
+    refused(LEAST "life = \"1d\"\n", "f:4:1: life conflicts with life_s; state one of them");
     refused(LEAST "delay_ms = 4294967296\n",
             "f:4:12: delay_ms is 4294967296; it must be 0 to 4294967295");
     refused(LEAST "small = -129\n", "f:4:9: small is -129; it must be -128 to 127");
@@ -242,7 +242,7 @@ static void test_refused(void **state)
             "f:4:10: policy is \"second-price\"; it must be one of: first-price, weighted-median, "
             "leader, other-median");
     refused(LEAST "weights = [1,\n 3, 1]\n",
-            "f:5:5: this item stands twice in weights; items are distinct");
+            "f:5:5: this item appears twice in weights; items are distinct");
     refused(LEAST "members = [{ role = 0 }]\n",
             "f:4:12: an item has no stable_id; it must be stated");
     refused(LEAST "stance = \"0x" ID_A "\"\n",

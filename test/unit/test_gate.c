@@ -348,7 +348,7 @@ static void test_reputation(void **state)
     refused(s, 0, "ReputationFloor", "as the test says");
     assert_false(s->verdict.pending);
     show_score(&c, 5499, NOW_MS + 1);
-    refused(s, 0, "ReputationFloor", "5499 basis points, 5500 are asked");
+    refused(s, 0, "ReputationFloor", "5499 basis points, 5500 are required");
     assert_int_equal(s->verdict.again_ms, NOW_MS + MK_STANDING_AGAIN_MS); /* it may rise */
     show_score(&c, 9000, NOW_MS);
     refused(s, 0, "ReputationFloor", "card there ended at");
@@ -476,7 +476,7 @@ static void test_refused_signatures(void **state)
 
     refused_ticket(state, c, (struct forge){.n_shares = 1}, "1 signatures are no majority");
     refused_ticket(state, c, (struct forge){.flip = true}, "does not verify");
-    refused_ticket(state, c, (struct forge){.with = &s->stranger}, "not of the roster");
+    refused_ticket(state, c, (struct forge){.with = &s->stranger}, "not on the roster");
     refused_ticket(state, c, (struct forge){.with = &s->signers[0]}, "");
     refused_ticket(state, c, (struct forge){.reversed = true}, "");
     refused_ticket(state, c, (struct forge){.signed_root = &s->other_root}, "does not verify");
@@ -494,7 +494,7 @@ static void test_refused_epochs(void **state)
     assert_int_equal(mk_issuer_book_add(s->book, &s->root, &second, NULL), 0);
     refused_ticket(state, c, (struct forge){.epoch = 2, .signed_epoch = 1, .n_shares = 1},
                    "does not verify");
-    refused_ticket(state, c, (struct forge){.epoch = 2}, "not of the roster");
+    refused_ticket(state, c, (struct forge){.epoch = 2}, "not on the roster");
 }
 
 static void test_refused_claims(void **state)
@@ -512,7 +512,7 @@ static void test_refused_claims(void **state)
     refused_ticket(state, d, (struct forge){0}, "another peer");
     d = c;
     d.write = false;
-    refused_ticket(state, d, (struct forge){0}, "does not allow to write");
+    refused_ticket(state, d, (struct forge){0}, "does not include write");
     refused_ticket(state, c, (struct forge){.claims = "{}"}, "iss is missing");
 }
 
@@ -526,7 +526,7 @@ static void test_refused_scope_of_a_reader(void **state)
     c.read = false;
     issue(s, &c, (struct forge){0});
     judge_at(s, MK_SCOPE_READ, NOW_MS);
-    refused_now(s, 1, "RecogniseOwnIssuer", "does not allow to read");
+    refused_now(s, 1, "RecogniseOwnIssuer", "does not include read");
     c.read = true;
     c.write = false;
     issue(s, &c, (struct forge){0});
@@ -635,7 +635,7 @@ static void test_recognise_any_issuer(void **state)
     issue(s, &c, (struct forge){0});
     admitted(s, MK_SCOPE_WRITE, (NOW_S + HOUR) * 1000);
     s->clauses[0].u.recognise_any_issuer.roots.n = 1;
-    refused(s, 0, "RecogniseAnyIssuer", "it is of issuer");
+    refused(s, 0, "RecogniseAnyIssuer", "it is from issuer");
 }
 
 /* --- claims ---------------------------------------------------------------------------------- */
@@ -872,7 +872,7 @@ static void test_jwt_refused_keys(void **state)
     s->clauses[0].u.require_jwt.key = MK_BYTES(s->stranger.peer.b, 32);
     refused(s, 0, "RequireJwt", "signature does not verify");
     s->clauses[0].u.require_jwt.key.n = 31;
-    refused(s, 0, "RequireJwt", "is none for EdDSA");
+    refused(s, 0, "RequireJwt", "is not valid for EdDSA");
     s->clauses[0].u.require_jwt.algorithm = MK_STR("HS256");
     refused(s, 0, "RequireJwt", "algorithm is not supported");
     s->clauses[0].u.require_jwt.algorithm = MK_STR("ES256");

@@ -58,7 +58,7 @@ static int setup(void **state)
                                        .level = MK_LEVEL_TDX_REMOTE,
                                        .measured = td(),
                                        .expires_ms = NOW_MS + 1000,
-                                       .reason = "the peer has not judged ours"};
+                                       .reason = "the peer has not verified ours"};
     s->acl.clauses.v = s->clauses;
     s->gate = (struct mk_gate){.acl = &s->acl, .attestation = &s->face};
     memset(s->bearer.peer.b, 0x42, sizeof s->bearer.peer.b);
@@ -131,7 +131,7 @@ static void test_each_register_is_compared(void **state)
         *byte ^= 1;
         s->acl.clauses.n = 0;
         add(s, mk_acl_clause_RequireTdx, &m);
-        snprintf(want, sizeof want, "the quote's %s is not the one wanted", names[i]);
+        snprintf(want, sizeof want, "the quote's %s is not the required one", names[i]);
         refused(s, MK_SCOPE_WRITE, false, want);
         if (i > 0) { /* not pinned: not compared */
             pins[i - 1]->some = false;
@@ -211,7 +211,8 @@ static void test_the_ladder(void **state)
     s->evidence.level = MK_LEVEL_TDX_REMOTE;
     s->clauses[0].u.attestation_floor.level = MK_LEVEL_TDX_RA_TLS;
     s->evidence.undecided = true;
-    refused(s, MK_SCOPE_WRITE, true, "wanted is TdxRaTlsBidirectional: the peer has not judged");
+    refused(s, MK_SCOPE_WRITE, true,
+            "TdxRaTlsBidirectional is required: the peer has not verified");
 }
 
 static void test_software_asks_for_no_quote(void **state)
@@ -235,7 +236,7 @@ static void test_measurements_want_the_platform_too(void **state)
     s->evidence.level = MK_LEVEL_TDX_LOCAL;
     snprintf(s->evidence.reason, sizeof s->evidence.reason, "no collateral");
     refused(s, MK_SCOPE_WRITE, false,
-            "the quote shows TdxLocal, wanted is TdxRemote: no collateral");
+            "the quote shows TdxLocal, but TdxRemote is required: no collateral");
 }
 
 /* VerifyPeerTdx speaks of those who serve: committee peers, and members seen by clients. */

@@ -307,7 +307,7 @@ static void test_bad_texts(void **state)
         {MK_LINEAR_KV, "[{:process 1", "line 1: a bracket that is not closed"},
         {MK_LINEAR_KV, "[\n\n3]", "line 3: an operation is a map"},
         {MK_LINEAR_KV, "{:a}", "line 1: a map with a key and no value"},
-        {MK_LINEAR_KV, "{:a \"b}", "line 1: a string that does not end"},
+        {MK_LINEAR_KV, "{:a \"b}", "line 1: an unterminated string"},
         {MK_LINEAR_KV, "[{:a 1}", "the list of operations is not closed"},
         {MK_LINEAR_KV, "{:a 1}]", "line 1: a closing bracket without its opening one"},
         {MK_LINEAR_KV, "{:process 1}", "line 1: a record has a :process, a :type and an :f"},

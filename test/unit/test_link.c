@@ -508,7 +508,7 @@ static void test_back_off(void **state)
     assert_true(bed_until(bed, dial_has_failed, &other, 5000));
     assert_int_equal(d.last_close, MK_CLOSE_UNREACHABLE);
     assert_int_equal(other.last_close, MK_CLOSE_UNREACHABLE);
-    assert_string_equal(other.last_detail, "rubbish is no address");
+    assert_string_equal(other.last_detail, "rubbish is not an address");
     mk_net_undial(&other);
     /* 50 ms doubling to 5 s, each jittered by up to a half. */
     if (bed->w != NULL) {

@@ -729,7 +729,7 @@ static void test_a_roster_of_another_deployment(void **state)
     roster.deployment = id;
     o.replica = true;
     assert_int_equal(mk_node_add(b->node, &o, &fault), MK_EINVALID);
-    assert_non_null(strstr(fault.text, "zero: replica = true, but this node's key is of"));
+    assert_non_null(strstr(fault.text, "zero: replica = true, but this node's key is a"));
 }
 
 /* A deployment of one member at an address; both lent. */
@@ -770,10 +770,10 @@ static void test_a_silent_member(void **state)
     address = mk_str_of(text);
     assert_int_equal(mk_bond_open(b->net, &bond, &r, NULL), 0);
     assert_int_equal(mk_bond_wait(bond, 700, &fault), MK_EUNREACHABLE);
-    assert_non_null(strstr(fault.text, "took the connection and is silent for "));
+    assert_non_null(strstr(fault.text, "accepted the connection and was silent for "));
     mk_network_why_not(b->net, &silent, why);
     assert_non_null(strstr(why, text + 65));
-    assert_non_null(strstr(why, "took the connection and is silent for "));
+    assert_non_null(strstr(why, "accepted the connection and was silent for "));
     mk_bond_close(bond);
     close(s);
 }

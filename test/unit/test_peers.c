@@ -308,7 +308,7 @@ static void test_tags_not_known_yet(void **state)
     bed_until_not(t);
     assert_true(mk_producer_refusal(b->peers[0].producer, 0, &r));
     assert_int_equal(r.clause, MK_BY_UNKNOWN);
-    assert_string_equal(r.reason, "rule: the tag \"gpu\" is asked for, and its entry is not known "
+    assert_string_equal(r.reason, "rule: the tag \"gpu\" is required, and its entry is not known "
                                   "here yet");
     assert_int_equal(mk_network_entry(b->peers[1].net, &entry), 0);
     (void)mk_network_feed(b->peers[0].net, entry, NULL); /* or it has come by gossip */

@@ -539,13 +539,13 @@ static void test_subscribers_max(void **state)
     assert_true(mk_producer_refusal(b->peers[0].producer, 0, &r));
     assert_int_equal(r.clause, MK_BY_LIMIT);
     assert_int_equal(r.count, bed_stats(b, 0).refused);
-    assert_string_equal(r.reason, "the stream has its 3 subscribers");
+    assert_string_equal(r.reason, "the stream has reached its limit of 3 subscribers");
     assert_false(mk_producer_refusal(b->peers[0].producer, 1, &r));
     for (unsigned i = 0; i < 7; i++) {
         if (t[i]->subscribed)
             continue;
         assert_int_equal(t[i]->close, 10 /* MK_CLOSE_BUSY */);
-        assert_string_equal(t[i]->detail, "the stream has its 3 subscribers");
+        assert_string_equal(t[i]->detail, "the stream has reached its limit of 3 subscribers");
     }
     for (unsigned i = 0; i < 7; i++) {
         if (!t[i]->subscribed)

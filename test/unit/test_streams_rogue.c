@@ -282,7 +282,7 @@ static void test_lying_consumers(void **state)
     }
     assert_null(r.conv);
     assert_int_equal(r.close, MK_CLOSE_BUSY);
-    assert_string_equal(r.detail, "the peer has its 16 subscriptions");
+    assert_string_equal(r.detail, "the peer has reached its limit of 16 subscriptions");
     assert_int_equal(bed_stats(b, 0).subscribers, 1 + MK_STREAM_PEER_MAX);
     mk_list_each(n, &b->peers[0].producer->subscribers)
         assert_int_equal(mk_container_of(n, struct mk_subscriber, node)->shown.bearer.n_tickets, 0);

@@ -135,7 +135,7 @@ static void test_somebody_elses_write_is_noticed(void **state)
     struct mk_buf out = {0};
 
     assert_int_equal(quote_of(*state, &m, &out, &fault), MK_ECONFLICT);
-    assert_non_null(strstr(fault.text, "2 writes where one was ours"));
+    assert_non_null(strstr(fault.text, "2 writes instead of one; another process uses this entry"));
     assert_int_equal(out.n, 0); /* what it said was perhaps for him */
     mk_buf_done(&out);
 }

@@ -345,7 +345,7 @@ static void identity_map_root(struct judge *j, json_t *c)
         uint8_t *key = mk_arena_take(judge_arena(j), n + 1);
 
         if (mk_unhex(key, n, hex, strlen(hex)) != 0)
-            judge_stop(j, items, hex, "a key must be hex, two digits a byte");
+            judge_stop(j, items, hex, "a key must be hex, two digits per byte");
         mk_trie_set(map, MK_BYTES(key, n), judge_bytes(j, items, hex));
     }
     judge_same_id(j, c, "root", mk_trie_root(map));

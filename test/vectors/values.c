@@ -75,7 +75,7 @@ struct mk_bytes judge_bytes(struct judge *j, json_t *v, const char *key)
     uint8_t *p = mk_arena_take(judge_arena(j), hex.n / 2 + 1);
 
     if (mk_unhex(p, hex.n / 2, hex.p, hex.n) != 0)
-        judge_stop(j, v, key, "it must be hex, two digits a byte");
+        judge_stop(j, v, key, "it must be hex, two digits per byte");
     return MK_BYTES(p, hex.n / 2);
 }
 
