@@ -40,6 +40,9 @@ def headers(folder):
 def cplusplus(folder):
     """a C++ program includes all installed headers, and calls the library"""
     names = sorted(glob.glob(prefix() + '/include/**/*.h', recursive=True))
+    for name in names:
+        with open(name, encoding='utf-8') as header:
+            assert 'extern "C" {' in header.read(), f'{name} lacks its extern "C" guards'
     frame.write(folder, 'main.cc', ''.join(f'#include "{n}"\n' for n in names) + """
 int main()
 {
