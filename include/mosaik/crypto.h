@@ -65,6 +65,15 @@ void mk_aes128_ctr(uint8_t *io, size_t n, const uint8_t key[16], const uint8_t c
 int mk_argon2id(uint8_t ret[32], struct mk_str password, const uint8_t salt[16], uint32_t kib,
                 uint32_t passes);
 
+#define MK_SCRYPT_WORK_MAX (1u << 23) /* of n * r * p: 1 GiB where p is 1 */
+#define MK_PBKDF2_ROUNDS_MAX (1u << 24)
+/** scrypt (RFC 7914) and PBKDF2-HMAC-SHA256 (RFC 8018), for other programs' keystores; as slow as
+ * the above. MK_EINVALID: a parameter is 0, or n is no power of two; MK_ELIMIT. */
+int mk_scrypt(uint8_t ret[32], struct mk_str password, struct mk_bytes salt, uint64_t n, uint64_t r,
+              uint64_t p);
+int mk_pbkdf2_sha256(uint8_t ret[32], struct mk_str password, struct mk_bytes salt,
+                     uint64_t rounds);
+
 /* --- groups of prime order ------------------------------------------------------------------- */
 
 /** A group. Its points are encoded in 32, 32, 33 (SEC1 compressed), 48 and 96 (BLS12-381,
@@ -110,13 +119,16 @@ void mk_point_add(const struct mk_suite *s, struct mk_point *ret, const struct m
                   const struct mk_point *b);
 void mk_point_mul(const struct mk_suite *s, struct mk_point *ret, const struct mk_scalar *k,
                   const struct mk_point *p);
+/** -p. */
+void mk_point_negate(const struct mk_suite *s, struct mk_point *ret, const struct mk_point *p);
 /** A point whose logarithm nobody knows.
  *  BLS           hash_to_curve of RFC 9380 (XMD:SHA-256_SSWU_RO_) of x under the tag dst.
  *  ristretto255  the one-way map of RFC 9496: x is 64 uniform bytes, dst is not used.
  * MK_EINVALID: no dst, or x has another length; MK_ENOTSUP: any other suite. */
 int mk_point_of_hash(const struct mk_suite *s, struct mk_point *ret, struct mk_bytes x,
                      const char *dst);
-/** e(a1, a2) = e(b1, b2), for a1 and b1 of mk_bls_g1, a2 and b2 of mk_bls_g2. */
+/** e(a1, a2) = e(b1, b2), for a1 and b1 of mk_bls_g1, a2 and b2 of mk_bls_g2. NULL is the base
+ * point. */
 bool mk_pairings_equal(const struct mk_point *a1, const struct mk_point *a2,
                        const struct mk_point *b1, const struct mk_point *b2);
 
@@ -127,6 +139,9 @@ bool mk_pairings_equal(const struct mk_point *a1, const struct mk_point *a2,
  */
 int mk_vrf_verify(uint8_t ret_beta[64], const uint8_t key[32], struct mk_bytes alpha,
                   const uint8_t proof[80]);
+/** Makes the proof and beta under key->peer. Give the VRF a key that signs nothing else. */
+void mk_vrf_prove(uint8_t ret_proof[80], uint8_t ret_beta[64], const struct mk_key *key,
+                  struct mk_bytes alpha);
 
 /** The Ethereum address of a secret key, big-endian. MK_EMALFORMED: it is zero, or not below the
  * order of secp256k1. Check a key from a file so. */

@@ -58,6 +58,10 @@ static const struct mk_scalar_field bls_scalars = {
         blst_sign_pk_in_g##other(BLS_P(N, ret), p ? BLS_P(N, p) : blst_p##N##_generator(),   \
                                  (const blst_scalar *)k);                                    \
     }                                                                                        \
+    static void bls_negate##N(struct mk_point *io)                                           \
+    {                                                                                        \
+        blst_p##N##_cneg(BLS_P(N, io), true);                                                \
+    }                                                                                        \
     static bool bls_of_hash##N(struct mk_point *ret, struct mk_bytes x, const char *dst)     \
     {                                                                                        \
         if (dst == NULL || dst[0] == 0)                                                      \
@@ -72,30 +76,36 @@ static const struct mk_scalar_field bls_scalars = {
         .encode = bls_encode##N,                                                             \
         .add = bls_add##N,                                                                   \
         .mul = bls_mul##N,                                                                   \
+        .negate = bls_negate##N,                                                             \
         .of_hash = bls_of_hash##N,                                                           \
     };
 
 BLS_GROUP(1, 2)
 BLS_GROUP(2, 1)
 
-static blst_fp12 bls_miller_loop(const struct mk_point *g1, const struct mk_point *g2)
+/* False where either is the identity, so that their pairing is 1. */
+static bool bls_pair(blst_p1_affine *ret1, blst_p2_affine *ret2, const struct mk_point *g1,
+                     const struct mk_point *g2)
 {
-    blst_fp12 value = *blst_fp12_one();
-    blst_p1_affine p;
-    blst_p2_affine q;
-
-    if (blst_p1_is_inf(BLS_P(1, g1)) || blst_p2_is_inf(BLS_P(2, g2)))
-        return value;
-    blst_p1_to_affine(&p, BLS_P(1, g1));
-    blst_p2_to_affine(&q, BLS_P(2, g2));
-    blst_miller_loop(&value, &q, &p);
-    return value;
+    blst_p1_to_affine(ret1, g1 != NULL ? BLS_P(1, g1) : blst_p1_generator());
+    blst_p2_to_affine(ret2, g2 != NULL ? BLS_P(2, g2) : blst_p2_generator());
+    return !blst_p1_affine_is_inf(ret1) && !blst_p2_affine_is_inf(ret2);
 }
 
+/* e(-a1, a2) e(b1, b2) = 1, with one Miller loop for both. */
 bool mk_pairings_equal(const struct mk_point *a1, const struct mk_point *a2,
                        const struct mk_point *b1, const struct mk_point *b2)
 {
-    blst_fp12 a = bls_miller_loop(a1, a2), b = bls_miller_loop(b1, b2);
+    blst_p1_affine p[2];
+    blst_p2_affine q[2];
+    bool a = bls_pair(&p[0], &q[0], a1, a2), b = bls_pair(&p[1], &q[1], b1, b2);
+    blst_fp12 product;
 
-    return blst_fp12_finalverify(&a, &b);
+    if (!a || !b)
+        return a == b;
+    blst_fp_cneg(&p[0].y, &p[0].y, true);
+    blst_miller_loop_n(&product, (const blst_p2_affine *[]){q, q + 1},
+                       (const blst_p1_affine *[]){p, p + 1}, 2);
+    blst_final_exp(&product, &product);
+    return blst_fp12_is_one(&product);
 }

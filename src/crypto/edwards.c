@@ -83,6 +83,12 @@ static void edwards_mul(struct mk_point *ret, const struct mk_scalar *k, const s
     edwards_store(ret, product);
 }
 
+/* The top bit is the sign of x, which is zero only for the identity. */
+static void edwards_negate(struct mk_point *io)
+{
+    EDWARDS_BYTES(io)[31] ^= 0x80;
+}
+
 const struct mk_suite mk_ed25519 = {
     .point_len = 32,
     .scalars = &edwards_scalars,
@@ -90,6 +96,7 @@ const struct mk_suite mk_ed25519 = {
     .encode = edwards_encode,
     .add = edwards_add,
     .mul = edwards_mul,
+    .negate = edwards_negate,
 };
 
 /* --- ristretto255 ---------------------------------------------------------------------------- */
@@ -129,6 +136,13 @@ static bool edwards_ristretto_of_hash(struct mk_point *ret, struct mk_bytes x, c
            crypto_core_ristretto255_from_hash(EDWARDS_BYTES(ret), x.p) == 0;
 }
 
+static void edwards_ristretto_negate(struct mk_point *io)
+{
+    static const uint8_t identity[32];
+
+    MK_ASSERT(crypto_core_ristretto255_sub(EDWARDS_BYTES(io), identity, EDWARDS_BYTES(io)) == 0);
+}
+
 const struct mk_suite mk_ristretto255 = {
     .point_len = 32,
     .scalars = &edwards_scalars,
@@ -136,5 +150,6 @@ const struct mk_suite mk_ristretto255 = {
     .encode = edwards_ristretto_encode,
     .add = edwards_ristretto_add,
     .mul = edwards_ristretto_mul,
+    .negate = edwards_ristretto_negate,
     .of_hash = edwards_ristretto_of_hash,
 };

@@ -65,3 +65,25 @@ int mk_argon2id(uint8_t ret[32], struct mk_str password, const uint8_t salt[16],
         return MK_ENOMEM; /* the one thing left that can fail */
     return 0;
 }
+
+int mk_scrypt(uint8_t ret[32], struct mk_str password, struct mk_bytes salt, uint64_t n, uint64_t r,
+              uint64_t p)
+{
+    if (n == 0 || r == 0 || p == 0)
+        return MK_EINVALID;
+    if (n > MK_SCRYPT_WORK_MAX / r / p)
+        return MK_ELIMIT;
+    if (EVP_PBE_scrypt(password.p, password.n, salt.p, salt.n, n, r, p, UINT32_MAX, ret, 32) != 1)
+        return MK_EINVALID;
+    return 0;
+}
+
+int mk_pbkdf2_sha256(uint8_t ret[32], struct mk_str password, struct mk_bytes salt, uint64_t rounds)
+{
+    if (rounds > MK_PBKDF2_ROUNDS_MAX || password.n > INT_MAX || salt.n > INT_MAX)
+        return MK_ELIMIT;
+    if (rounds == 0 || PKCS5_PBKDF2_HMAC(password.p, (int)password.n, salt.p, (int)salt.n,
+                                         (int)rounds, EVP_sha256(), 32, ret) != 1)
+        return MK_EINVALID;
+    return 0;
+}

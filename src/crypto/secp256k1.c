@@ -123,6 +123,12 @@ static void secp_mul(struct mk_point *ret, const struct mk_scalar *k, const stru
     mk_wipe(product, sizeof product);
 }
 
+static void secp_negate(struct mk_point *io)
+{
+    SECP(io)->finite =
+        SECP(io)->finite && secp256k1_ec_pubkey_negate(secp_context(), &SECP(io)->key);
+}
+
 const struct mk_suite mk_secp256k1 = {
     .point_len = SECP_POINT_LEN,
     .scalars = &secp_scalars,
@@ -130,6 +136,7 @@ const struct mk_suite mk_secp256k1 = {
     .encode = secp_encode,
     .add = secp_add,
     .mul = secp_mul,
+    .negate = secp_negate,
 };
 
 /* --- Ethereum -------------------------------------------------------------------------------- */

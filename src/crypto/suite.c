@@ -136,12 +136,30 @@ bool mk_point_eq(const struct mk_suite *s, const struct mk_point *a, const struc
     return mk_secret_eq(encoded[0], encoded[1], s->point_len);
 }
 
+static bool suite_is_zero(const struct mk_point *p)
+{
+    static const struct mk_point zero;
+
+    return memcmp(p, &zero, sizeof zero) == 0;
+}
+
+void mk_point_negate(const struct mk_suite *s, struct mk_point *ret, const struct mk_point *p)
+{
+    *ret = *p;
+    if (!suite_is_zero(p))
+        suite_present(s)->negate(ret);
+}
+
+/* Sums start from zero, and libsodium takes three field exponentiations for any addition. */
 void mk_point_add(const struct mk_suite *s, struct mk_point *ret, const struct mk_point *a,
                   const struct mk_point *b)
 {
     struct mk_point sum = {0};
 
-    suite_present(s)->add(&sum, a, b);
+    if (suite_is_zero(a))
+        sum = *b;
+    else
+        suite_present(s)->add(&sum, a, b);
     *ret = sum;
 }
 

@@ -21,6 +21,7 @@ struct mk_suite {
     void (*encode)(uint8_t *ret, const struct mk_point *p);
     void (*add)(struct mk_point *ret, const struct mk_point *a, const struct mk_point *b);
     void (*mul)(struct mk_point *ret, const struct mk_scalar *k, const struct mk_point *p);
+    void (*negate)(struct mk_point *io); /* never of an all-zero point */
     bool (*of_hash)(struct mk_point *ret, struct mk_bytes x, const char *dst); /* may be NULL */
 };
 

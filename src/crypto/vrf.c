@@ -1,10 +1,11 @@
-/* vrf.c - verifying ECVRF-EDWARDS25519-SHA512-TAI (RFC 9381, 5.3). All of it is public.
+/* vrf.c - ECVRF-EDWARDS25519-SHA512-TAI (RFC 9381).
  *
  * The RFC admits a key and a Gamma anywhere on the curve, not only in the prime-order subgroup, so
  * this works on encodings and not on the suite mk_ed25519: its verdict is every other verifier's.
  */
 #include <mosaik/crypto.h>
 
+#include "base/assert.h"
 #include "crypto/edwards.h"
 
 #include <sodium.h>
@@ -98,4 +99,45 @@ int mk_vrf_verify(uint8_t ret_beta[64], const uint8_t key[32], struct mk_bytes a
     vrf_clear_cofactor(cleared, gamma);
     vrf_hash(ret_beta, VRF_OUTPUT, &VRF_POINT(cleared), 1);
     return 0;
+}
+
+/* The secret scalar as RFC 8032 makes it, and the nonce of RFC 9381, 5.4.2.2. */
+static void vrf_secrets(struct mk_scalar *ret_x, struct mk_scalar *ret_k, const struct mk_key *key,
+                        const uint8_t h[32])
+{
+    uint8_t expanded[64 + 32], nonce[64];
+
+    mk_sha512(expanded, MK_BYTES(key->secret, 32));
+    expanded[0] &= 0xf8;
+    expanded[31] = (expanded[31] & 0x7f) | 0x40;
+    mk_scalar_reduce(&mk_ed25519, ret_x, MK_BYTES(expanded, 32));
+    memcpy(expanded + 64, h, 32);
+    mk_sha512(nonce, MK_BYTES(expanded + 32, 64));
+    mk_scalar_reduce(&mk_ed25519, ret_k, MK_BYTES(nonce, sizeof nonce));
+    mk_wipe(expanded, sizeof expanded);
+    mk_wipe(nonce, sizeof nonce);
+}
+
+void mk_vrf_prove(uint8_t ret_proof[80], uint8_t ret_beta[64], const struct mk_key *key,
+                  struct mk_bytes alpha)
+{
+    uint8_t *gamma = ret_proof, cleared[32], h[32], u[32], v[32], challenge[64];
+    const struct mk_bytes points[] = {VRF_POINT(key->peer.b), VRF_POINT(h), VRF_POINT(gamma),
+                                      VRF_POINT(u), VRF_POINT(v)};
+    struct mk_scalar x, k, c = {{0}};
+
+    MK_ASSERT(vrf_to_curve(h, key->peer.b, alpha)); /* 256 tries, of which each other one fits */
+    vrf_secrets(&x, &k, key, h);
+    mk_edwards_mul(gamma, x.b, h);
+    mk_edwards_mul(u, k.b, NULL);
+    mk_edwards_mul(v, k.b, h);
+    vrf_hash(challenge, VRF_CHALLENGE, points, 5);
+    memcpy(c.b, challenge, VRF_CHALLENGE_LEN);
+    memcpy(ret_proof + 32, challenge, VRF_CHALLENGE_LEN);
+    mk_scalar_do(&mk_ed25519, &x, &x, '*', &c);
+    mk_scalar_do(&mk_ed25519, &k, &k, '+', &x);
+    mk_scalar_encode(&mk_ed25519, ret_proof + 32 + VRF_CHALLENGE_LEN, &k);
+    mk_wipe(&x, sizeof x);
+    vrf_clear_cofactor(cleared, gamma);
+    vrf_hash(ret_beta, VRF_OUTPUT, &VRF_POINT(cleared), 1);
 }

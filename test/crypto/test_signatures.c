@@ -15,10 +15,16 @@ static void test_vrf(void **state)
                    "3bf0864a62558b3ed7f2fea45c92a465"
                    "301b3bbf5e3e54ddf2d935be3b67926da3ef39226bbc355bdc9850112c8f4b02");
     struct mk_bytes alpha = MK_BYTES("\x72", 1);
-    uint8_t beta[64], order[32] = {1};
+    uint8_t beta[64], order[32] = {1}, made[80], made_beta[64];
+    struct mk_key prover;
 
     (void)state;
     assert_int_equal(mk_vrf_verify(beta, key.b, alpha, proof.p), 0);
+    mk_key_from_seed(&prover,
+                     unit_id("4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb").b);
+    mk_vrf_prove(made, made_beta, &prover, alpha);
+    assert_memory_equal(made, proof.p, sizeof made);
+    assert_memory_equal(made_beta, beta, sizeof beta);
     assert_int_equal(mk_vrf_verify(beta, key.b, MK_BYTES(NULL, 0), proof.p), MK_ESIGNATURE);
     assert_int_equal(mk_vrf_verify(beta, MK_ZERO_ID.b, alpha, proof.p), MK_EMALFORMED);
     for (size_t i = 0; i < 80 + 32; i++) {
