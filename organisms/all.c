@@ -10,6 +10,7 @@
     ADD(correlate)    \
     ADD(oracle)       \
     ADD(price_feed)   \
+    ADD(randomness)   \
     /* the end */
 /* clang-format on */
 

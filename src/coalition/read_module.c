@@ -160,6 +160,23 @@ static void module_warn_lone_vrf(struct reader *r, const struct module_input *in
                         "a round");
 }
 
+/* The params of threshold-bls begin with a scheme, a key, the genesis and the period in seconds. */
+static void module_warn_period(struct reader *r, const struct module_input *in, size_t i)
+{
+    const struct coa_source *s = &in->randomness.sources.v[i];
+    struct mk_reader params = {s->params.p, s->params.n, !mk_str_is(s->scheme, "threshold-bls")};
+    uint64_t period_s;
+
+    mk_read_bytes(&params, mk_read_varint(&params));
+    mk_read_bytes(&params, mk_read_varint(&params));
+    mk_read_varint(&params);
+    period_s = mk_read_varint(&params);
+    if (!params.failed && period_s * 1000 != in->randomness.period_ms)
+        coa_reader_warn(r, in->at,
+                        "[randomness] source %zu has a period of %llu s, but period_ms is %u", i,
+                        (unsigned long long)period_s, in->randomness.period_ms);
+}
+
 int coa_module_encode(struct reader *r, const struct module_input *in, enum coa_module_kind kind,
                       struct coa_atlas_members members, struct coa_module_config *ret)
 {
@@ -176,6 +193,8 @@ int coa_module_encode(struct reader *r, const struct module_input *in, enum coa_
     almanac.stance = chronicle.stance = compute.stance = randomness.stance = in->stance;
     if (kind == COA_RANDOMNESS)
         module_warn_lone_vrf(r, in);
+    for (size_t i = 0; i < in->randomness.sources.n; i++)
+        module_warn_period(r, in, i);
     mk_encode(&bytes, coa_module_content_type(kind), contents[kind]);
     rv = coa_module_content_check(kind, mk_buf_bytes(&bytes), &rule);
     if (rv != 0)

@@ -1,0 +1,265 @@
+/* commands.c - `coalition randomness ...`. */
+#include "randomness/internal.h"
+#include "threshold/json.h"
+
+#include <inttypes.h>
+#include <mosaik/feed.h>
+#include <string.h>
+
+static int command_bind(struct coa_tool *t, struct mk_bond **ret, struct mk_id *ret_module)
+{
+    struct mk_bond_status bound;
+    int status = coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), "randomness", ret);
+
+    if (status == 0) {
+        mk_bond_status(*ret, &bound);
+        *ret_module = bound.deployment;
+    }
+    return status;
+}
+
+static int command_position(struct coa_tool *t, struct mk_bond *bond,
+                            struct randomness_position *ret)
+{
+    struct mk_fault fault;
+
+    return coa_tool_fail(t, randomness_position_wait(bond, ret, coa_tool_left_ms(t), &fault),
+                         &fault);
+}
+
+static int command_status(struct coa_tool *t)
+{
+    struct randomness_position at;
+    struct mk_bond *bond;
+    struct mk_id module;
+    int status = command_bind(t, &bond, &module);
+
+    if (status == 0)
+        status = command_position(t, bond, &at);
+    if (status == 0)
+        coa_tool_say(t, &randomness_position_type, &at);
+    return status;
+}
+
+static void command_say_tick(struct coa_tool *t, const struct randomness_tick *tick,
+                             struct mk_arena *a)
+{
+    if (t->json)
+        coa_tool_say(t, &randomness_tick_type, tick);
+    else
+        coa_tool_print(t, "round %" PRIu64 ", value %s, provider %s", tick->round,
+                       threshold_hex(MK_ID_BYTES(&tick->value), a),
+                       threshold_hex(MK_ID_BYTES(&tick->provider), a));
+}
+
+/* Prints `count` ticks, or goes on for ever where that is 0. */
+static int command_follow(struct coa_tool *t, struct mk_feed *feed, uint64_t count)
+{
+    struct mk_fault fault;
+    int rv = 0;
+
+    for (uint64_t i = 0; rv == 0 && (count == 0 || i < count); i++) {
+        struct randomness_tick tick;
+        struct mk_arena arena = {0};
+        struct mk_bytes item;
+        uint64_t index;
+
+        rv = mk_feed_next_wait(feed, &item, &index, count == 0 ? UINT32_MAX : coa_tool_left_ms(t),
+                               &arena, &fault);
+        if (rv == 0)
+            rv = mk_decode(&tick, &randomness_tick_type, item, NULL, &fault);
+        if (rv == 0)
+            command_say_tick(t, &tick, &arena);
+        mk_arena_done(&arena);
+    }
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int command_tail(struct coa_tool *t)
+{
+    struct mk_feed_options from = {coa_tool_word(t, "--oldest", 0) != NULL ? MK_FEED_OLDEST
+                                                                           : MK_FEED_NEWEST};
+    struct mk_bond *bond;
+    struct mk_feed *feed;
+    struct mk_id module;
+    uint64_t count = 0;
+    int rv, status = coa_tool_value(t, "-n", 0, &mk_u64_type, &count);
+
+    if (status == 0)
+        status = command_bind(t, &bond, &module);
+    if (status != 0)
+        return status;
+    rv = mk_feed_open(bond, &feed, &randomness_surfaces[RANDOMNESS_BEACON], &from, NULL, NULL);
+    if (rv != 0)
+        return coa_tool_error(t, rv, "beacon: %s", mk_strerror(rv));
+    status = command_follow(t, feed, count);
+    mk_feed_close(feed);
+    return status;
+}
+
+/* The tick of the round that this argument names, else of the open round. */
+static int command_tick(struct coa_tool *t, struct randomness_tick *ret, struct mk_id *ret_module,
+                        const char *argument)
+{
+    struct randomness_position at = {0};
+    struct mk_fault fault;
+    struct mk_bond *bond;
+    int status = coa_tool_value(t, argument, 0, &mk_u64_type, &at.round);
+
+    if (status == 0)
+        status = command_bind(t, &bond, ret_module);
+    if (status == 0 && coa_tool_word(t, argument, 0) == NULL)
+        status = command_position(t, bond, &at);
+    if (status != 0)
+        return status;
+    return coa_tool_fail(
+        t, randomness_tick_wait(bond, ret, at.round, coa_tool_left_ms(t), &t->arena, &fault),
+        &fault);
+}
+
+static int command_get(struct coa_tool *t)
+{
+    struct randomness_tick tick;
+    struct mk_id module;
+    int status = command_tick(t, &tick, &module, "ROUND");
+
+    if (status == 0)
+        command_say_tick(t, &tick, &t->arena);
+    return status;
+}
+
+MK_OPTION_DECLARE(randomness_opt_number, mk_u64)
+MK_OPTION_DEFINE(randomness_opt_number, mk_u64)
+#define COMMAND_DRAW_TABLE(F, S) \
+    F(S, mk_u64, round)          \
+    F(S, mk_id, draw)            \
+    F(S, randomness_opt_number, number)
+MK_STRUCT_DECLARE(randomness_drawn, COMMAND_DRAW_TABLE)
+MK_STRUCT_DEFINE(randomness_drawn, "BeaconDraw", COMMAND_DRAW_TABLE)
+
+static int command_draw(struct coa_tool *t)
+{
+    struct randomness_drawn drawn = {.number.some = coa_tool_word(t, "--below", 0) != NULL};
+    struct randomness_tick tick;
+    struct mk_id module;
+    uint64_t bound = 1;
+    int status = coa_tool_value(t, "--below", 0, &mk_u64_type, &bound);
+
+    if (status == 0 && bound == 0)
+        return coa_tool_misuse(t, "--below is at least 1");
+    if (status == 0)
+        status = command_tick(t, &tick, &module, "--round");
+    if (status != 0)
+        return status;
+    drawn.round = tick.round;
+    drawn.draw =
+        coa_draw(tick.value.b, &module, tick.round, mk_str_of(coa_tool_word(t, "LABEL", 0)));
+    drawn.number.v = randomness_below(&drawn.draw, bound);
+    coa_tool_say(t, &randomness_drawn_type, &drawn);
+    return 0;
+}
+
+static int command_commit(struct coa_tool *t)
+{
+    struct randomness_command c = {.tag = randomness_command_CommitBeacon};
+    struct mk_bond *bond;
+    struct mk_id module;
+    int status = coa_tool_value(t, "ROUND", 0, &mk_u64_type, &c.u.commit.round);
+
+    if (status == 0)
+        status = coa_tool_value(t, "--value", 0, &mk_b32_type, &c.u.commit.value);
+    if (status == 0)
+        status = coa_tool_value(t, "--proof", 0, &randomness_proof_type, &c.u.commit.proof);
+    if (status == 0)
+        status = command_bind(t, &bond, &module);
+    return status != 0 ? status : coa_tool_execute(t, bond, &randomness_command_type, &c, NULL);
+}
+
+/* The schemes of a provider's sources, for its card. */
+static struct compute_texts command_schemes(struct coa_tool *t, const struct mk_peer *provider)
+{
+    struct mk_str *schemes = mk_arena_take(&t->arena, COMPUTE_LIST_MAX * sizeof *schemes);
+    struct mk_member_id id = compute_party_id(provider);
+    struct coa_sources sources = {0};
+    struct coa_start start = {0};
+    size_t n = 0;
+
+    if (coa_module_start(&start, &t->coalition->config, COA_RANDOMNESS, &t->arena, NULL) == 0)
+        sources = ((const struct coa_randomness_content *)start.content)->sources;
+    for (size_t i = 0; i < sources.n && n < COMPUTE_LIST_MAX; i++)
+        if (memcmp(&sources.v[i].provider, &id, sizeof id) == 0)
+            schemes[n++] = sources.v[i].scheme;
+    return (struct compute_texts){schemes, n};
+}
+
+static int command_register(struct coa_tool *t)
+{
+    struct randomness_command c = {.tag = randomness_command_RegisterProvider};
+    struct randomness_position at;
+    const struct mk_key *key;
+    struct mk_bond *bond;
+    struct mk_id module;
+    int status = coa_tool_key(t, 0, &key);
+
+    if (status == 0)
+        status = command_bind(t, &bond, &module);
+    if (status == 0)
+        status = command_position(t, bond, &at);
+    if (status != 0)
+        return status;
+    c.u.card.refreshed_at = at.time_ms;
+    c.u.card.schemes = command_schemes(t, &key->peer);
+    mk_x25519_of_peer(c.u.card.reply.b, &key->peer);
+    compute_card_sign(&c.u.card, &module, key);
+    status = coa_tool_execute(t, bond, &randomness_command_type, &c, NULL);
+    if (status == 0)
+        coa_tool_say(t, &compute_card_type, &c.u.card);
+    return status;
+}
+
+#define COMMAND_HELP(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define COMMAND_TICK_KEYS "round, provider, value, proof, committed_at"
+
+const struct coa_command randomness_commands[] = {
+    {"randomness status", "COALITION", "Show which round is open.",
+     "round, previous, skipped, time_ms, skip_at_ms", command_status},
+    {"randomness tail", "COALITION [-n N] [--oldest]", "Print the rounds as they are certified.",
+     COMMAND_TICK_KEYS, command_tail,
+     COMMAND_HELP("-n: Stop after N rounds", "--oldest: Begin with the oldest retained round")},
+    {"randomness get", "COALITION ROUND", "Print a round's value, and wait if it is still to come.",
+     COMMAND_TICK_KEYS, command_get},
+    {"randomness draw", "COALITION LABEL [--round N] [--below N]",
+     "Derive a draw for one purpose from a round's value.\nAnnounce the round and the label before "
+     "the value exists.",
+     "round, draw, number", command_draw,
+     COMMAND_HELP("--round: The round (default: the open one)",
+                  "--below: Also give a number from 0 to N - 1")},
+    {"randomness commit", "COALITION ROUND --value HEX --proof HEX",
+     "Bring the open round's value.", NULL, command_commit,
+     COMMAND_HELP("--value: Its 32 bytes", "--proof: The proof, as the source's scheme has it")},
+    {"randomness register", "COALITION --key FILE", "Publish the card of a source's provider.",
+     "provider_id, operator, capabilities, declared_rates, quote, reply, refreshed_at, schemes, "
+     "signature",
+     command_register},
+    {"randomness source",
+     "--key FILE [--chain INFO | --mr-td HEX | --module COALITION] [--first N] [--root PEM]",
+     "Print a [[randomness.sources]] table for a coalition file.\nWith --key alone it is a vrf "
+     "source.",
+     "scheme, provider, params", randomness_print_source,
+     COMMAND_HELP("--key: The provider's key",
+                  "--chain: threshold-bls: drand's /info as a file, or `default` or `quicknet`",
+                  "--mr-td: tdx-attested: the image's measurement",
+                  "--module: external: a coalition that ships Randomness",
+                  "--first: With --chain: its round that stands for first_round",
+                  "--root: With --mr-td: a root certificate other than Intel's"),
+     true},
+    {"check drand", "ROUNDS... --chain INFO", "Verify drand rounds, in the JSON of its HTTP API.",
+     "round, verdict, randomness, reason", randomness_check_drand,
+     COMMAND_HELP("--chain: drand's /info as a file, or `default` or `quicknet`"), true},
+    {"check vrf", "PROOF --key HEX --alpha HEX",
+     "Verify an ECVRF-EDWARDS25519-SHA512-TAI proof (RFC 9381).\nPROOF is hex, or a file with the "
+     "proof.",
+     "verdict, beta, reason", randomness_check_vrf,
+     COMMAND_HELP("--key: The public key", "--alpha: The input; it may be empty"), true},
+    {0},
+};

@@ -1,0 +1,50 @@
+/* service.c - the types of Randomness, and the table by which everything else knows it. */
+#include "randomness/internal.h"
+
+#include <string.h>
+
+#define SERVICE_URLS_MAX 16u
+
+MK_BLOB_DEFINE(randomness_proof, RANDOMNESS_PROOF_MAX)
+MK_STRUCT_DEFINE(randomness_tick, "BeaconTick", RANDOMNESS_TICK_TABLE)
+MK_STRUCT_DEFINE(randomness_enclave, "BeaconEnclave", RANDOMNESS_ENCLAVE_TABLE)
+MK_STRUCT_DEFINE(randomness_external, "BeaconExternal", RANDOMNESS_EXTERNAL_TABLE)
+MK_STRUCT_DEFINE(randomness_commit, "CommitBeacon", RANDOMNESS_COMMIT_TABLE)
+MK_STRUCT_DEFINE(randomness_number, "Skipped", RANDOMNESS_NUMBER_TABLE)
+MK_ENUM_DEFINE(randomness_command, "RandomnessCommand", RANDOMNESS_COMMAND_TABLE)
+MK_STRUCT_DEFINE(randomness_position, "BeaconPosition", RANDOMNESS_POSITION_TABLE)
+MK_OPTION_DEFINE(randomness_opt_text, mk_text)
+MK_SEQ_DEFINE(randomness_urls, mk_text, SERVICE_URLS_MAX, 0)
+MK_STRUCT_DEFINE(randomness_supply, "BeaconSupply", RANDOMNESS_SUPPLY_TABLE)
+MK_SEQ_DEFINE(randomness_supplies, randomness_supply, COA_SOURCES_MAX, 0)
+MK_STRUCT_DEFINE(randomness_settings, "RandomnessSettings", RANDOMNESS_SETTINGS_TABLE)
+
+const struct mk_surface_spec randomness_surfaces[] = {
+    [RANDOMNESS_BEACON] = {MK_SURFACE_STREAM, "beacon", NULL, &randomness_tick_type},
+    [RANDOMNESS_PROVIDERS] = {MK_SURFACE_MAP, "providers", &mk_id_type, &compute_card_type},
+};
+
+static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
+                                 struct mk_arena *a)
+{
+    (void)content;
+    (void)a;
+    memcpy(ret, randomness_surfaces, sizeof randomness_surfaces);
+    return RANDOMNESS_SURFACES;
+}
+
+static const struct coa_randomness_content service_defaults = {.period_ms = 3000, .first_round = 1};
+
+const struct coa_service randomness_service = {
+    .type = "randomness",
+    .about = "The coalition's beacon: a verified random value for each round.",
+    .content = {&coa_randomness_content_type, &service_defaults},
+    .settings = {&randomness_settings_type},
+    .surfaces = service_surfaces,
+    .machine = randomness_machine_new,
+    .driver = randomness_driver_new,
+    .command = &randomness_command_type,
+    .values = (const struct mk_type *const[]){&randomness_tick_type, &compute_card_type, NULL},
+    .commands = randomness_commands,
+    .metrics = randomness_metrics,
+};
