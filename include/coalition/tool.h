@@ -56,6 +56,11 @@ struct coa_tool {
     const struct coa_coalition_file *coalition;
     const struct coa_organism_file *organism; /* the component's own file, where it is at hand */
 };
+/** A file for coa_tool_spawn(). */
+struct coa_tool_file {
+    const char *name;
+    struct mk_bytes content;
+};
 /** What the functions below call. */
 struct coa_tool_ops {
     const char *(*word)(const struct coa_tool *t, const char *name, unsigned i);
@@ -68,6 +73,8 @@ struct coa_tool_ops {
     void (*print)(struct coa_tool *t, struct mk_bytes line);
     int (*fail)(struct coa_tool *t, int err, const struct mk_fault *fault);
     int (*coalition)(struct coa_tool *t, const char *file);
+    int (*spawn)(struct coa_tool *t, const char *const *argv, const struct coa_tool_file *files,
+                 size_t n_files);
 };
 
 /* --- arguments and files ---------------------------------------------------------------------- */
@@ -85,6 +92,10 @@ int coa_tool_read(struct coa_tool *t, const char *path, bool secret, struct mk_b
 int coa_tool_write(struct coa_tool *t, const char *path, bool secret, struct mk_bytes content);
 /** Sets t->coalition from a file as coa_tool_bond() does, but binds nothing. */
 int coa_tool_coalition(struct coa_tool *t, const char *file);
+/** Runs a program of PATH on the user's terminal and returns its exit status. Its working directory
+ * is private, holds these files with mode 0600, and is removed afterwards. argv ends with NULL. */
+int coa_tool_spawn(struct coa_tool *t, const char *const *argv, const struct coa_tool_file *files,
+                   size_t n_files);
 /** The key of the i-th --key. Bonds use the first. */
 int coa_tool_key(struct coa_tool *t, unsigned i, const struct mk_key **ret);
 

@@ -47,6 +47,20 @@ int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *sp
                              struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms,
                              struct mk_buf *out, struct mk_fault *reterr);
 
+/** Memory of the caller, in place until its cb or mk_proving_cancel(). */
+struct mk_proving {
+    /** 0 and the proof, lent; else an error of mk_collection_prove_wait(). */
+    void (*cb)(struct mk_proving *p, int status, struct mk_bytes proof,
+               const struct mk_fault *fault);
+    void *impl; /* NULL unless it is under way */
+};
+/** The same without blocking, for drivers. spec is borrowed, key copied. 0 and later cb; else
+ * MK_EUNREACHABLE (not bound yet), MK_EINVALID, MK_ELIMIT, MK_EFULL or MK_ECLOSED. */
+int mk_collection_prove(struct mk_bond *b, struct mk_proving *p, const struct mk_surface_spec *spec,
+                        struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms);
+/** No cb follows. Safe on a zeroed or finished one. */
+void mk_proving_cancel(struct mk_proving *p);
+
 /** What a judge asks of a proof besides being valid. All zero asks nothing: the caller then has to
  * look at which surface and key were proven. */
 struct mk_proof_rules {

@@ -82,6 +82,8 @@ static inline struct mk_list *mk_list_pop(struct mk_list *head)
 
 /** Monotonic, ns, read once a turn of the loop. For dates see mk_host_time_ms() of driver.h. */
 uint64_t mk_now(struct mk_env *e);
+/** Unix ms by the wall clock, which may jump: for programs that have no host. */
+uint64_t mk_wall_ms(struct mk_env *e);
 
 /** A place among what comes next; private. */
 struct mk_heap_item {

@@ -57,6 +57,7 @@ coalition_src = files(
   'recover.c',
   'revoke.c',
   'service_commands.c',
+  'service_spawn.c',
   'service_tool.c',
   'status_driver.c',
   'signing.c',

@@ -25,5 +25,8 @@ unsigned service_commands_match(int argc, char **argv);
 int service_commands_run(int argc, char **argv);
 /** Runs a parsed one (service_tool.c). A status. */
 int service_tool_run(struct service_call *call);
+/** The real coa_tool_spawn(). */
+int service_spawn(struct coa_tool *t, const char *const *argv, const struct coa_tool_file *files,
+                  size_t n_files);
 
 #endif

@@ -186,9 +186,9 @@ static void tool_print(struct coa_tool *t, struct mk_bytes line)
 
 int service_tool_run(struct service_call *call)
 {
-    static const struct coa_tool_ops ops = {tool_word, tool_read,     tool_write,   tool_key,
-                                            tool_loop, tool_bond,     tool_left_ms, tool_print,
-                                            tool_fail, tool_coalition};
+    static const struct coa_tool_ops ops = {tool_word, tool_read,      tool_write,   tool_key,
+                                            tool_loop, tool_bond,      tool_left_ms, tool_print,
+                                            tool_fail, tool_coalition, service_spawn};
     struct tool tool = {.base = {.ops = &ops,
                                  .name = call->family,
                                  .json = call->json,

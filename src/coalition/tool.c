@@ -160,3 +160,9 @@ int coa_tool_misuse(struct coa_tool *t, const char *fmt, ...)
     va_end(ap);
     return coa_tool_error(t, MK_EINVALID, "%s: %s; see `%s --help`", t->name, rule, t->name);
 }
+
+int coa_tool_spawn(struct coa_tool *t, const char *const *argv, const struct coa_tool_file *files,
+                   size_t n_files)
+{
+    return t->ops->spawn(t, argv, files, n_files);
+}

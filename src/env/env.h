@@ -25,8 +25,7 @@ bool mk_env_is_dead(const struct mk_env *e);
 
 /* --- time, besides mk_now() -------------------------------------------------- */
 
-uint64_t mk_clock(struct mk_env *e);   /* the clock of mk_now(), read now: for promises */
-uint64_t mk_wall_ms(struct mk_env *e); /* unix ms; may jump */
+uint64_t mk_clock(struct mk_env *e); /* the clock of mk_now(), read now: for promises */
 
 /* --- the machine's own quotes (Linux, configfs-tsm) --------------------------- */
 

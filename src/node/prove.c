@@ -7,6 +7,8 @@
 #include "collections/view.h"
 #include "node/network.h"
 
+#include <string.h>
+
 struct proving {
     struct mk_get get;
     struct mk_wait wait;
@@ -14,6 +16,7 @@ struct proving {
     const struct mk_surface_spec *spec;
     struct mk_bytes key;
     struct mk_buf *out;
+    struct mk_proving *user; /* of mk_collection_prove(); NULL once it is canceled */
 };
 
 /* The operator's record, if the certificate's roster descends from the one in it. */
@@ -136,4 +139,54 @@ int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *sp
         mk_loop_run_until(b->network->env, mk_wait_done, &w.wait, timeout_ms);
     mk_bond_remember(b, false);
     return w.wait.status == 0 ? 0 : mk_fault(reterr, w.wait.status, "%s", w.wait.fault.text);
+}
+
+static void prove_deliver(struct mk_get *g, int status, struct mk_bytes value,
+                          const struct mk_certificate *c, const struct mk_fault *fault)
+{
+    struct proving *w = mk_container_of(g, struct proving, get);
+    struct mk_buf proof = {0};
+
+    if (w->user != NULL) {
+        w->out = &proof;
+        prove_cb(g, status, value, c, fault);
+        w->user->impl = NULL;
+        w->user->cb(w->user, w->wait.status, mk_buf_bytes(&proof), &w->wait.fault);
+    }
+    mk_buf_done(&proof);
+    mk_free(w);
+}
+
+int mk_collection_prove(struct mk_bond *b, struct mk_proving *p, const struct mk_surface_spec *spec,
+                        struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms)
+{
+    struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id), element;
+    struct proving *w;
+    int rv;
+
+    if (!mk_surface_keyed(spec->kind))
+        return MK_EINVALID;
+    if (b->client == NULL)
+        return MK_EUNREACHABLE;
+    w = mk_alloc(sizeof *w + key.n);
+    *w = (struct proving){.get.cb = prove_deliver, .bond = b, .spec = spec, .user = p};
+    if (key.n > 0)
+        w->key = MK_BYTES(memcpy(w + 1, key.p, key.n), key.n);
+    if (spec->kind == MK_SURFACE_SET)
+        key = mk_element_key(&element, key);
+    rv = mk_client_get(b->client, &w->get, &surface, key, max_age_ms, timeout_ms);
+    if (rv == 0)
+        p->impl = w;
+    else
+        mk_free(w);
+    return rv;
+}
+
+void mk_proving_cancel(struct mk_proving *p)
+{
+    struct proving *w = p->impl;
+
+    if (w != NULL)
+        w->user = NULL;
+    p->impl = NULL;
 }
