@@ -7,6 +7,7 @@
     ADD(almanac)      \
     ADD(atlas)        \
     ADD(collections)  \
+    ADD(compute)      \
     ADD(correlate)    \
     ADD(oracle)       \
     ADD(price_feed)   \

@@ -45,6 +45,25 @@ extern const struct mk_surface_spec mk_scores_spec, mk_settlements_spec;
  * MK_ELIMIT; what mk_bond_open returns. */
 int mk_network_follow(struct mk_network *n, const struct mk_reference *organism,
                       struct mk_fault *reterr);
+/** One clause and one bearer; lent for the call. */
+struct mk_question {
+    const struct mk_gate *gate;
+    const struct mk_acl_clause *clause;
+    const struct mk_bearer *bearer;
+    enum mk_scope scope;
+    uint64_t now_ms;
+};
+/** Judges the clauses that name a Compute module (organisms/compute/admission.h has one). */
+struct mk_evaluator {
+    /** 0 admits; MK_EREFUSED with the reason; MK_ENOTFOUND: the clause names another module. It may
+     * set pending, expires_ms and again_ms of io. */
+    int (*judge)(struct mk_evaluator *e, struct mk_verdict *io, const struct mk_question *q,
+                 struct mk_fault *reterr);
+    void (*free)(struct mk_evaluator *e);
+    struct mk_evaluator *next; /* private */
+};
+/** This agent's gates ask it from now on; taken. */
+void mk_network_add_evaluator(struct mk_network *n, struct mk_evaluator *e);
 /** What a gate of one's own takes; lent until the network closes. */
 struct mk_standing *mk_network_standing(struct mk_network *n);
 

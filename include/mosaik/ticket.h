@@ -67,6 +67,7 @@ struct mk_standing {
      * not at hand yet, ask again; else MK_EREFUSED. The last two with the reason. */
     int (*card)(struct mk_standing *s, const struct mk_id *organism, enum mk_card kind,
                 const struct mk_peer *peer, struct mk_bytes *ret, struct mk_fault *reterr);
+    struct mk_evaluator *evaluators; /* of the clauses that name a module; may be NULL */
 };
 
 /** HOST is the other direction: a client judges the member that serves it, by the clause
@@ -96,7 +97,7 @@ struct mk_verdict {
  * ACL holds GateReaders. RequireTdx, TdxInSet and AttestationFloor ask whoever comes for a
  * quote, VerifyPeerTdx and PeerTdxInSet whoever serves: committee peers of each other, clients of
  * members. ReputationFloor and MarketSettlement ask the named organism's certified cards. Clauses
- * whose evaluators do not exist in this build refuse and say so. now_ms is unix time; skew of 30 s
+ * that name a Compute module ask its evaluator, or refuse. now_ms is unix time; skew of 30 s
  * on nbf only. */
 void mk_gate_judge(const struct mk_gate *g, struct mk_verdict *ret, const struct mk_bearer *bearer,
                    enum mk_scope scope, uint64_t now_ms);

@@ -6,6 +6,8 @@
 #include "program.h"
 #include "restless.h"
 
+#include "compute/admission.h"
+
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <mosaik/standing.h>
@@ -90,6 +92,18 @@ static int components_follow_organisms(struct adding *a, const struct coa_coalit
     return rv;
 }
 
+/** Everything that an ACL judges by. A clause may defer to the Compute module's ACL. */
+static int components_follow(struct adding *a, const struct coa_coalition_file *f,
+                             const struct mk_acl_composition *acl, struct mk_fault *fault)
+{
+    int rv = components_follow_organisms(a, f, acl, fault);
+
+    if (rv != 0 || a->use.net == NULL || f->config.compute == NULL)
+        return rv;
+    rv = components_follow_organisms(a, f, &f->config.compute->body.acl, fault);
+    return rv != 0 ? rv : compute_admission_follow(a->use.net, f, acl, fault);
+}
+
 /** First contacts for a driver: the committees of what its organism spans. */
 static void components_hint_spanned(struct adding *a, const struct coa_organism_refs *span)
 {
@@ -124,7 +138,7 @@ static int components_know_others(struct adding *a, const struct coa_organism_fi
     if (rv != 0)
         return rv;
     components_hint_spanned(a, &own->config.organisms);
-    return components_follow_organisms(a, a->coalition, &own->config.acl, fault);
+    return components_follow(a, a->coalition, &own->config.acl, fault);
 }
 
 static int components_compare_operators(const void *x, const void *y)
@@ -206,7 +220,6 @@ static int components_open_driver(struct adding *a, const struct coa_service *se
         rv = mk_fault(fault, MK_EINVALID, "%s: the service %s has no role \"%s\"", a->config,
                       service->type, a->c->role.p);
     s.source = a->c->source.p != NULL ? mk_arena_str(a->arena, a->c->source).p : NULL;
-    s.coalition = a->coalition;
     s.machine = o->machine;
     return rv == 0 && service->driver != NULL ? service->driver(&o->driver, &s, fault) : rv;
 }
@@ -228,6 +241,7 @@ static int components_open_service(struct adding *a, const struct coa_service *s
                          : service->machine(&o->machine, s, fault);
     if (rv != 0)
         return rv;
+    s->coalition = a->coalition;
     if (service->founding != NULL)
         service->founding(founding, s, a->arena);
     else
@@ -290,7 +304,7 @@ static int components_add_module(struct adding *a, struct mk_component_options *
     o->acl = &body->acl;
     o->own_issuer = f->config.ticket_issuer != NULL ? ids.tickets_root : MK_ZERO_ID;
     if (rv == 0)
-        rv = components_follow_organisms(a, f, o->acl, fault);
+        rv = components_follow(a, f, o->acl, fault);
     if (rv == 0)
         rv = components_use(a, service, &s, &roster, &founding, &f->modules[kind], o, fault);
     return rv;

@@ -111,6 +111,12 @@ int mk_network_follow(struct mk_network *n, const struct mk_reference *organism,
     return 0;
 }
 
+void mk_network_add_evaluator(struct mk_network *n, struct mk_evaluator *e)
+{
+    e->next = n->standings->standing.evaluators;
+    n->standings->standing.evaluators = e;
+}
+
 struct mk_standing *mk_standings_standing(struct mk_standings *s)
 {
     return &s->standing;
@@ -129,6 +135,10 @@ void mk_standings_free(struct mk_standings *s)
         mk_map_close(s->v[i].cards[0].map);
         mk_map_close(s->v[i].cards[1].map);
         mk_bond_close(s->v[i].bond);
+    }
+    for (struct mk_evaluator *e = s->standing.evaluators, *next; e != NULL; e = next) {
+        next = e->next;
+        e->free(e);
     }
     mk_free(s);
 }

@@ -6,7 +6,7 @@
  * counts; across clauses the earliest end is when to judge again.
  *
  * What can refuse by mistake of ours is only what we cannot evaluate: clauses
- * for which this build has no evaluator refuse and say so. Nothing is ever
+ * for which this node has no evaluator refuse and say so. Nothing is ever
  * admitted because it was not understood. */
 #include "tickets/standing.h"
 #include "tickets/times.h"
@@ -293,6 +293,26 @@ static int gate_peer_list(const struct gate_case *c, const struct mk_peer_list *
     return mk_fault(reterr, MK_EREFUSED, "the peer is not listed");
 }
 
+static int gate_module(struct gate_case *c, const struct mk_acl_clause *clause, uint64_t *end,
+                       struct mk_fault *reterr)
+{
+    const struct mk_question q = {c->gate, clause, c->bearer, c->scope, c->now_ms};
+    struct mk_evaluator *e = c->gate->standing != NULL ? c->gate->standing->evaluators : NULL;
+    struct mk_verdict v = {.expires_ms = UINT64_MAX, .again_ms = UINT64_MAX};
+    int rv = MK_ENOTFOUND;
+
+    for (; e != NULL && rv == MK_ENOTFOUND; e = e->next)
+        rv = e->judge(e, &v, &q, reterr);
+    if (rv == MK_ENOTFOUND)
+        return mk_fault(
+            reterr, MK_EREFUSED,
+            "no evaluator is configured: the node's coalition file does not ship that module");
+    c->pending = v.pending;
+    gate_again(c, v.again_ms);
+    *end = v.expires_ms;
+    return rv;
+}
+
 /* 0, or refused with the reason; *end (UINT64_MAX on entry) is when it ends. */
 static int gate_clause(struct gate_case *c, const struct mk_acl_clause *clause, uint64_t *end,
                        struct mk_fault *reterr)
@@ -332,8 +352,7 @@ static int gate_clause(struct gate_case *c, const struct mk_acl_clause *clause, 
     case mk_acl_clause_RequesterAcl:
     case mk_acl_clause_OwnComputeModule:
     case mk_acl_clause_OwnRequesterAcl:
-        return mk_fault(reterr, MK_EREFUSED,
-                        "no evaluator is configured in this build, so nobody is admitted");
+        return gate_module(c, clause, end, reterr);
     }
     return mk_fault(reterr, MK_EREFUSED, "a clause that this build does not know");
 }

@@ -294,7 +294,7 @@ static void test_clauses_without_evaluator(void **state)
     s->acl.clauses.n = 1;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         s->clauses[0] = (struct mk_acl_clause){.tag = rows[i].tag};
-        refused(s, 0, rows[i].name, "no evaluator is configured in this build");
+        refused(s, 0, rows[i].name, "no evaluator is configured");
     }
     s->clauses[0] = (struct mk_acl_clause){.tag = 99};
     refused(s, 0, "unknown clause", "does not know");

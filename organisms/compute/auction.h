@@ -1,0 +1,29 @@
+/* auction.h - who wins each request of a round. Pure: it knows no machine and no clock. */
+#ifndef ORGANISMS_COMPUTE_AUCTION_H
+#define ORGANISMS_COMPUTE_AUCTION_H
+
+#include "compute/compute.h"
+
+/** A provider with a fresh card and a sufficient score. */
+struct compute_seller {
+    const struct compute_card *card;
+    uint64_t free_millicores, free_ram_mib;
+    uint64_t registration; /* distinct; lower is earlier */
+    uint16_t score_bps;
+};
+
+/** An open request, and its result. */
+struct compute_buyer {
+    const struct mk_id *id;
+    const struct compute_workload *workload;
+    uint32_t duration_sec;
+    const struct compute_seller *winner; /* NULL: nobody */
+    const struct compute_rate *rate;     /* the winner's cheapest; the first of equals */
+};
+
+/** Serves the buyers in order until grants_max have won, and takes what they won from the sellers'
+ * free capacity. Their `winner` must be NULL before. Returns how many won. */
+size_t compute_auction(enum coa_clearing_tag rule, struct compute_seller *sellers, size_t n_sellers,
+                       struct compute_buyer *buyers, size_t n_buyers, size_t grants_max);
+
+#endif /* ORGANISMS_COMPUTE_AUCTION_H */

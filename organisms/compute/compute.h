@@ -1,0 +1,217 @@
+/* compute.h - the Compute module: a market that matches requests for machines with providers' cards
+ * (spec/services.md, "Compute"). This file has its types and pure functions; client.h rents
+ * machines and provider.h sells one.
+ *
+ *     request + card --Clear--> grant, clearing record --the provider runs it--> signed logs
+ *
+ * Times are in units of the module's clock: unix milliseconds, or an Almanac's ticks. */
+#ifndef ORGANISMS_COMPUTE_H
+#define ORGANISMS_COMPUTE_H
+
+#include "compute/card.h"
+
+#include <coalition/modules.h>
+#include <mosaik/evidence.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define COMPUTE_DURATION_MAX (1u << 24) /* seconds of a request */
+#define COMPUTE_PROVIDERS_MAX 4096u
+#define COMPUTE_OPEN_MAX 16384u     /* requests that wait for a grant */
+#define COMPUTE_JOBS_MAX 65536u     /* requests remembered, finished ones included */
+#define COMPUTE_ROUND_MAX 256u      /* grants of one round; the next round continues at once */
+#define COMPUTE_SCORE_DEFAULT 5000u /* of a provider that has no score */
+#define COMPUTE_BPS 10000u
+
+#define COMPUTE_REQUEST_TAG "compute.request.v1"
+#define COMPUTE_LOG_TAG "compute.log.v1"
+#define COMPUTE_DEREGISTER_TAG "compute.deregister.v1"
+
+/* --- surfaces --------------------------------------------------------------------------------- */
+
+enum compute_surface {
+    COMPUTE_REQUESTS,
+    COMPUTE_GRANTS,
+    COMPUTE_PROVIDERS,
+    COMPUTE_LOGS,
+    COMPUTE_CLEARINGS,
+    COMPUTE_SURFACES
+};
+extern const struct mk_surface_spec compute_surfaces[COMPUTE_SURFACES];
+
+#define COMPUTE_REQUEST_TABLE(F, S)                                           \
+    F(S, mk_member_id, requester) /* compute_party_id() of the key */         \
+    F(S, mk_peer, requester_key)                                              \
+    F(S, mk_u64, nonce)                                                       \
+    F(S, mk_id, workload) /* its stable id */                                 \
+    F(S, mk_opt_id, pin)  /* its content hash */                              \
+    F(S, mk_u32, duration_sec)                                                \
+    F(S, mk_id, settlement) /* names a payment made elsewhere; opaque here */ \
+    F(S, mk_u64, deadline)  /* the last time at which it may be granted */    \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(compute_request, COMPUTE_REQUEST_TABLE)
+
+#define COMPUTE_GRANT_TABLE(F, S)                                      \
+    F(S, mk_id, request_id)                                            \
+    F(S, mk_member_id, provider)                                       \
+    F(S, compute_text, endpoint_hint) /* always empty */               \
+    F(S, mk_id, bearer_pointer)       /* the winning card's `reply` */ \
+    F(S, mk_id, content_hash)                                          \
+    F(S, mk_u64, valid_from)                                           \
+    F(S, mk_u64, valid_to)                                             \
+    F(S, mk_opt_b48, expected_mrtd)
+MK_STRUCT_DECLARE(compute_grant, COMPUTE_GRANT_TABLE)
+
+#define COMPUTE_USAGE_TABLE(F, S)  \
+    F(S, mk_u64, cpu_core_seconds) \
+    F(S, mk_u64, ram_mib_seconds)  \
+    F(S, mk_u64, net_bytes)
+MK_STRUCT_DECLARE(compute_usage, COMPUTE_USAGE_TABLE)
+
+#define COMPUTE_LOG_TABLE(F, S)                                          \
+    F(S, mk_id, grant_id)                                                \
+    F(S, mk_member_id, provider)                                         \
+    F(S, mk_u64, start)                                                  \
+    F(S, mk_u64, end) /* exclusive; only a final log may be empty */     \
+    F(S, mk_bool, final)                                                 \
+    F(S, compute_usage, usage)                                           \
+    F(S, mk_opt_evidence_pointer, evidence) /* for readers to resolve */ \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(compute_log, COMPUTE_LOG_TABLE)
+
+#define COMPUTE_CLEARING_TABLE(F, S)                                                 \
+    F(S, mk_u64, round)                                                              \
+    F(S, mk_id, request_id)                                                          \
+    F(S, mk_member_id, winning_provider)                                             \
+    F(S, mk_u64, clearing_rate_microusd) /* a core-hour at the winning backend */    \
+    F(S, compute_text, region)           /* the workload's, else the card's first */ \
+    F(S, mk_bool, tdx_required)                                                      \
+    F(S, mk_id, evidence) /* H(pc(the winning card)) */
+MK_STRUCT_DECLARE(compute_clearing, COMPUTE_CLEARING_TABLE)
+
+/* --- workloads -------------------------------------------------------------------------------- */
+
+MK_OPTION_DECLARE(compute_opt_text, compute_text)
+#define COMPUTE_WORKLOAD_TABLE(F, S)                                 \
+    F(S, mk_id, image) /* BLAKE3 of a tar of its root file system */ \
+    F(S, mk_u64, min_cpu_millicores)                                 \
+    F(S, mk_u64, min_ram_mib)                                        \
+    F(S, mk_bool, tdx)                                               \
+    F(S, mk_opt_b48, mrtd)                                           \
+    F(S, compute_opt_text, region)
+MK_STRUCT_DECLARE(compute_workload, COMPUTE_WORKLOAD_TABLE)
+
+#define COMPUTE_EVIDENCE_TABLE(F, S)          \
+    F(S, mk_blob, content) /* pc(Workload) */ \
+    F(S, mk_id, acl_fp)                       \
+    F(S, mk_opt_deployment, deployment) /* needed when the request has no pin */
+MK_STRUCT_DECLARE(compute_evidence, COMPUTE_EVIDENCE_TABLE)
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+#define COMPUTE_SUBMIT_TABLE(F, S) \
+    F(S, compute_request, request) \
+    F(S, compute_evidence, evidence)
+MK_STRUCT_DECLARE(compute_submit, COMPUTE_SUBMIT_TABLE)
+#define COMPUTE_DEREGISTER_TABLE(F, S)                                                       \
+    F(S, mk_id, provider)                                                                    \
+    F(S, mk_u64, refreshed_at) /* of the card, so that a replay cannot remove a later one */ \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(compute_deregister, COMPUTE_DEREGISTER_TABLE)
+#define COMPUTE_CLEAR_TABLE(F, S) F(S, mk_u64, round) /* from 1 */
+MK_STRUCT_DECLARE(compute_clear, COMPUTE_CLEAR_TABLE)
+#define COMPUTE_SCORE_TABLE(F, S) F(S, mk_blob, proof) /* of a look-up in `scores` (proof.h) */
+MK_STRUCT_DECLARE(compute_score, COMPUTE_SCORE_TABLE)
+
+/** Submit answers with the request's id. The leader's driver sends the last three. */
+#define COMPUTE_COMMAND_TABLE(F, S)                     \
+    F(S, Submit, 0, compute_submit, submit)             \
+    F(S, Register, 1, compute_card, card)               \
+    F(S, Deregister, 2, compute_deregister, deregister) \
+    F(S, Log, 3, compute_log, log)                      \
+    F(S, Clear, 4, compute_clear, clear)                \
+    F(S, Score, 5, compute_score, score)                \
+    F(S, Tick, 6, mk_exhibit, tick)
+MK_ENUM_DECLARE(compute_command, COMPUTE_COMMAND_TABLE)
+
+/* --- the query -------------------------------------------------------------------------------- */
+
+#define COMPUTE_PHASE_TABLE(F, S)                                   \
+    F(S, Open, 0)                                                   \
+    F(S, Expired, 1) /* the deadline passed without a grant */      \
+    F(S, Granted, 2) /* it holds capacity */                        \
+    F(S, Ended, 3)   /* valid_to has come; the final log has not */ \
+    F(S, Closed, 4)  /* the final log is in */
+MK_CHOICE_DECLARE(compute_phase, COMPUTE_PHASE_TABLE)
+
+/** What became of a request. The fields after `deadline` are zero until it is granted. */
+#define COMPUTE_JOB_TABLE(F, S)                                        \
+    F(S, mk_id, id)                                                    \
+    F(S, compute_phase, phase)                                         \
+    F(S, mk_u64, millicores)                                           \
+    F(S, mk_u64, ram_mib)                                              \
+    F(S, mk_u64, deadline)                                             \
+    F(S, mk_peer, provider_key)                                        \
+    F(S, mk_u64, cost_microusd) /* of the whole duration; saturates */ \
+    F(S, mk_u64, valid_from)                                           \
+    F(S, mk_u64, valid_to)                                             \
+    F(S, mk_u64, logged_to)   /* where the next log may start */       \
+    F(S, compute_usage, used) /* the sum of its logs; saturates */
+MK_STRUCT_DECLARE(compute_job, COMPUTE_JOB_TABLE)
+#define COMPUTE_REPORT_JOBS_MAX 256u
+MK_SEQ_DECLARE(compute_jobs, compute_job)
+
+#define COMPUTE_QUERY_TABLE(F, S)                     \
+    F(S, mk_opt_id, request)    /* report this job */ \
+    F(S, mk_opt_peer, provider) /* or this operator's oldest jobs that lack a final log */
+MK_STRUCT_DECLARE(compute_query, COMPUTE_QUERY_TABLE)
+/** The answer of one member; unlike the surfaces it is not certified. */
+#define COMPUTE_REPORT_TABLE(F, S)                                                \
+    F(S, mk_u64, now)                                                             \
+    F(S, mk_u32, unit_ms) /* 1 for the clock `millis` */                          \
+    F(S, mk_u64, card_max_age)                                                    \
+    F(S, mk_u64, round) /* the last one */                                        \
+    F(S, mk_u32, open)                                                            \
+    F(S, mk_bool, registered) /* this and the next are of the query's provider */ \
+    F(S, mk_u64, refreshed_at)                                                    \
+    F(S, compute_jobs, jobs)
+MK_STRUCT_DECLARE(compute_report, COMPUTE_REPORT_TABLE)
+
+/* --- pure functions --------------------------------------------------------------------------- */
+
+/** Fills in requester, requester_key and the signature. */
+void compute_request_sign(struct compute_request *r, const struct mk_id *module_id,
+                          const struct mk_key *key);
+/** The key of the request and of its grant. */
+struct mk_id compute_request_id(const struct compute_request *r, const struct mk_id *module_id);
+/** hash_many(H(content), acl_fp). */
+struct mk_id compute_content_hash(struct mk_bytes content, const struct mk_id *acl_fp);
+/** Milliseconds in a unit of the clock; milliseconds as units, rounded up. */
+uint32_t compute_unit_ms(const struct coa_clock *clock);
+uint64_t compute_units(uint64_t ms, uint32_t unit_ms);
+/** Micro-dollars for that workload and duration, rounded up. All are within their limits. */
+mk_u128_d compute_cost(const struct compute_rate *rate, const struct compute_workload *w,
+                       uint32_t duration_sec);
+/** Do region and TDX of a card suit the workload? */
+bool compute_suits(const struct compute_capabilities *c, const struct compute_workload *w);
+
+/* A dishonest majority can certify anything, so readers check what it cannot forge. These return 0
+ * or MK_EREFUSED with the rule. */
+
+/** The requester signed this request, and the grant gives just what it asks for. */
+int compute_grant_check(const struct compute_grant *g, const struct compute_submit *s,
+                        const struct mk_id *module_id, uint32_t unit_ms, struct mk_fault *reterr);
+/** The log names that operator, who signed it. */
+int compute_log_check(const struct compute_log *log, const struct mk_peer *operator_,
+                      const struct mk_id *module_id, struct mk_fault *reterr);
+
+/** The machine of a content (copied); its group frees it. */
+struct mk_machine *compute_machine_new(const struct coa_compute_content *content);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* ORGANISMS_COMPUTE_H */

@@ -1,0 +1,378 @@
+/* machine.c - the rules of Compute's commands (spec/services.md, "Compute").
+ *
+ * No rule looks at who sent a command. Signatures and proofs in the command say whose it is, and
+ * admission is left to the ACL. */
+#include "compute/state.h"
+
+#include <mosaik/deployment.h>
+#include <mosaik/proof.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define MACHINE_HORIZON_MS 86400000u /* the longest wait: a deadline may be too far for a timer */
+
+/* The operator that the coalition file stated for a component at the founding, if any. */
+static const struct mk_peer *machine_stated_operator(const struct mk_apply *a,
+                                                     const struct mk_id *id)
+{
+    const struct mk_member_operators *all = &mk_apply_founding(a)->operators;
+
+    for (size_t i = 0; i < all->n; i++)
+        if (mk_id_eq(&all->v[i].member, id))
+            return &all->v[i].operator;
+    return NULL;
+}
+
+static struct mk_opt_peer machine_operator(const struct mk_apply *a, const struct mk_id *id)
+{
+    const struct mk_peer *stated = machine_stated_operator(a, id);
+
+    return stated != NULL ? (struct mk_opt_peer){true, *stated}
+                          : mk_apply_founding(a)->default_operator;
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+/* The evidence is not under the requester's signature, so whoever relays the request could attach a
+ * Deployment of their own. It counts only from an operator whom the requester can know in advance.
+ */
+static int machine_check_content(struct mk_apply *a, const struct compute_submit *s,
+                                 const struct mk_id *hash)
+{
+    const struct compute_request *r = &s->request;
+    const struct mk_deployment *d = &s->evidence.deployment.v;
+    const struct mk_peer *stated;
+
+    if (r->pin.some)
+        return mk_id_eq(&r->pin.v, hash) ? 0 : mk_refuse(a, "pin: not the hash of this content");
+    if (!s->evidence.deployment.some)
+        return mk_refuse(a, "evidence: a request without a pin needs the workload's Deployment");
+    if (!mk_id_eq(&d->stable_id, &r->workload) || !mk_id_eq(&d->content_hash, hash))
+        return mk_refuse(a, "evidence: the Deployment is of another workload or content");
+    stated = machine_stated_operator(a, &r->workload);
+    if (!mk_peer_eq(stated != NULL ? stated : &r->requester_key, &d->operator) ||
+        mk_deployment_verify(d) != 0)
+        return mk_refuse(
+            a, "evidence: the workload's operator did not sign it; pin the content instead");
+    return 0;
+}
+
+static int machine_check_request(struct mk_apply *a, struct compute_entry *io,
+                                 const struct compute_submit *s)
+{
+    const struct compute_request *r = &s->request;
+    struct mk_member_id requester = compute_party_id(&r->requester_key);
+    struct mk_fault fault;
+
+    if (memcmp(&requester, &r->requester, sizeof requester) != 0)
+        return mk_refuse(a, "requester: not the first 20 bytes of the hash of requester_key");
+    if (r->duration_sec == 0 || r->duration_sec > COMPUTE_DURATION_MAX)
+        return mk_refuse(a, "duration_sec: must be 1 to 2^24");
+    if (mk_decode(&io->workload, &compute_workload_type, s->evidence.content, NULL, &fault) != 0)
+        return mk_refuse(a, "content: not a Workload: %.120s", fault.text);
+    io->job.millicores = io->workload.min_cpu_millicores;
+    io->job.ram_mib = io->workload.min_ram_mib;
+    if (io->job.millicores > COMPUTE_SIZE_MAX || io->job.ram_mib > COMPUTE_SIZE_MAX)
+        return mk_refuse(a, "content: over 2^32 millicores or MiB");
+    if (compute_verify(&compute_request_type, r, COMPUTE_REQUEST_TAG, mk_apply_deployment(a),
+                       &r->requester_key) != 0)
+        return mk_refuse(a, "signature: not the requester's over this request and this module");
+    return machine_check_content(a, s, &io->content_hash);
+}
+
+static int machine_submit(struct compute *c, struct mk_apply *a, const struct compute_submit *s)
+{
+    const struct compute_request *r = &s->request;
+    struct compute_entry e = {
+        .job = {.id = compute_request_id(r, mk_apply_deployment(a)), .deadline = r->deadline},
+        .duration_sec = r->duration_sec,
+        .content_hash = compute_content_hash(s->evidence.content, &s->evidence.acl_fp)};
+    int rv = machine_check_request(a, &e, s);
+
+    if (rv != 0)
+        return rv;
+    if (compute_entry_of(c, &e.job.id) == NULL) { /* a retry changes nothing */
+        if (r->deadline < c->progress.now)
+            return mk_refuse(a, "deadline: before the module's time, %" PRIu64, c->progress.now);
+        if (compute_entry_add(c, a, &e) == NULL)
+            return mk_refuse(a, "full: %zu requests are open of %zu kept; try again later",
+                             c->n_open, c->n_entries);
+        compute_publish(a, COMPUTE_REQUESTS, &e.job.id, r);
+        c->progress.changed = true;
+    }
+    mk_answer(a, MK_ID_BYTES(&e.job.id));
+    return 0;
+}
+
+/* --- providers -------------------------------------------------------------------------------- */
+
+static int machine_register(struct compute *c, struct mk_apply *a, const struct compute_card *card)
+{
+    struct compute_account *p = compute_account_of(c, &card->operator);
+    struct mk_fault fault;
+    int rv = compute_card_check(card, mk_apply_deployment(a), p != NULL ? &p->refreshed_at : NULL,
+                                c->progress.now, &fault);
+
+    if (rv != 0) {
+        mk_refuse(a, "%s", fault.text);
+        return rv;
+    }
+    if (p == NULL)
+        p = compute_account_add(c, a, &card->operator);
+    if (p == NULL)
+        return mk_refuse(a, "full: %u providers are active; try again later",
+                         COMPUTE_PROVIDERS_MAX);
+    if (p->registration == 0)
+        p->registration = mk_apply_index(a);
+    p->refreshed_at = card->refreshed_at;
+    compute_publish(a, COMPUTE_PROVIDERS, &card->provider_id, card);
+    c->progress.changed = true;
+    return 0;
+}
+
+static int machine_deregister(struct compute *c, struct mk_apply *a,
+                              const struct compute_deregister *d, struct mk_arena *arena)
+{
+    struct compute_account *p = NULL;
+    struct compute_card card;
+    struct mk_bytes stored;
+    bool changed;
+
+    if (mk_map_get(mk_apply_surfaces(a), COMPUTE_PROVIDERS, MK_ID_BYTES(&d->provider), &stored) ==
+            0 &&
+        mk_decode(&card, &compute_card_type, stored, arena, NULL) == 0)
+        p = compute_account_of(c, &card.operator);
+    if (p == NULL)
+        return mk_refuse(a, "provider: it has no card here");
+    if (compute_verify(&compute_deregister_type, d, COMPUTE_DEREGISTER_TAG, mk_apply_deployment(a),
+                       &p->key) != 0)
+        return mk_refuse(a, "signature: not the provider's");
+    if (d->refreshed_at != p->refreshed_at)
+        return mk_refuse(a, "refreshed_at: the stored card has %" PRIu64, p->refreshed_at);
+    p->registration = 0;
+    return mk_map_remove(a, COMPUTE_PROVIDERS, MK_ID_BYTES(&d->provider), &changed);
+}
+
+static void machine_add(uint64_t *sum, uint64_t more)
+{
+    *sum = more < UINT64_MAX - *sum ? *sum + more : UINT64_MAX;
+}
+
+static int machine_log(struct compute *c, struct mk_apply *a, const struct compute_log *log)
+{
+    struct compute_entry *e = compute_entry_of(c, &log->grant_id);
+    struct compute_job *job = e != NULL ? &e->job : NULL;
+    struct mk_fault fault;
+
+    if (job == NULL || job->phase < compute_phase_Granted)
+        return mk_refuse(a, "grant_id: no such grant");
+    if (compute_log_check(log, &job->provider_key, mk_apply_deployment(a), &fault) != 0)
+        return mk_refuse(a, "%s", fault.text);
+    if (job->phase == compute_phase_Closed)
+        return mk_refuse(a, "final: this grant already has its final log");
+    if (log->start < job->logged_to || log->end > job->valid_to)
+        return mk_refuse(a, "window: not within %" PRIu64 " to %" PRIu64, job->logged_to,
+                         job->valid_to);
+    if (log->end < log->start || (log->end == log->start && !log->final))
+        return mk_refuse(a, "window: it must end after it starts");
+    job->logged_to = log->end;
+    machine_add(&job->used.cpu_core_seconds, log->usage.cpu_core_seconds);
+    machine_add(&job->used.ram_mib_seconds, log->usage.ram_mib_seconds);
+    machine_add(&job->used.net_bytes, log->usage.net_bytes);
+    if (log->final) {
+        compute_job_move(c, job, compute_phase_Closed);
+        compute_reschedule(c);
+    }
+    compute_publish(a, COMPUTE_LOGS, NULL, log);
+    return 0;
+}
+
+/* --- what other components certify ------------------------------------------------------------ */
+
+static int machine_score(struct compute *c, struct mk_apply *a, struct mk_bytes proof,
+                         struct mk_arena *arena)
+{
+    static const struct mk_proof_rules rules = {.surface = &mk_scores_spec};
+    struct mk_reference anchor = {MK_STR("provider_reputation"), c->content.provider_reputation.v};
+    struct mk_score score = {0};
+    struct compute_account *p;
+    struct mk_proven proven;
+    struct mk_fault fault;
+    struct mk_peer key;
+
+    if (!compute_uses_scores(c))
+        return mk_refuse(a, "score: this module clears without scores");
+    anchor.operator_ = machine_operator(a, &anchor.stable_id);
+    if (mk_proof_check(&proven, proof, &anchor, &rules, arena, &fault) != 0 ||
+        mk_decode(&key, &mk_peer_type, proven.key, NULL, &fault) != 0 ||
+        (proven.present && mk_decode(&score, &mk_score_type, proven.value, NULL, &fault) != 0))
+        return mk_refuse(a, "proof: %.140s", fault.text);
+    p = compute_account_of(c, &key);
+    if (p == NULL)
+        return mk_refuse(a, "proof: its key is no provider's");
+    if (proven.time_ms + COMPUTE_PROOF_AGE_MS < c->progress.time_ms)
+        return mk_refuse(a, "proof: more than %u s old", COMPUTE_PROOF_AGE_MS / 1000);
+    if (proven.time_ms < p->proven_ms ||
+        (proven.time_ms == p->proven_ms && proven.version < p->proven_version))
+        return mk_refuse(a, "proof: older than the one before");
+    p->proven_ms = proven.time_ms;
+    p->proven_version = proven.version;
+    p->score = score;
+    c->progress.changed = true;
+    return 0;
+}
+
+static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_exhibit *e)
+{
+    const struct mk_id *almanac = &c->content.clock.u.tick.almanac;
+    struct mk_evidence_anchor anchor = {e->stable_id, .surfaces = &c->ticks, .n_surfaces = 1};
+    struct mk_resolved tick;
+    struct mk_fault fault;
+
+    if (c->content.clock.tag != coa_clock_Tick || e->marker ||
+        !mk_id_eq(&e->certificate.head.deployment, almanac))
+        return mk_refuse(a, "tick: not of this module's clock");
+    if (e->pointer.clock <= c->progress.now || e->pointer.clock > INT64_MAX)
+        return mk_refuse(a, "tick: not between %" PRIu64 " and 2^63", c->progress.now);
+    anchor.operator_ = machine_operator(a, almanac);
+    if (mk_evidence_resolve(&c->book, &anchor, e, &tick, &fault) != 0)
+        return mk_refuse(a, "tick: %.140s", fault.text);
+    mk_apply_cite(a, &tick.pointer, true, NULL);
+    compute_advance(c, tick.pointer.clock);
+    return 0;
+}
+
+/* --- the machine ------------------------------------------------------------------------------ */
+
+static int machine_dispatch(struct compute *c, struct mk_apply *a,
+                            const struct compute_command *command, struct mk_arena *arena)
+{
+    switch ((enum compute_command_tag)command->tag) {
+    case compute_command_Submit:
+        return machine_submit(c, a, &command->u.submit);
+    case compute_command_Register:
+        return machine_register(c, a, &command->u.card);
+    case compute_command_Deregister:
+        return machine_deregister(c, a, &command->u.deregister, arena);
+    case compute_command_Log:
+        return machine_log(c, a, &command->u.log);
+    case compute_command_Clear:
+        return compute_round(c, a, command->u.clear.round);
+    case compute_command_Score:
+        return machine_score(c, a, command->u.score.proof, arena);
+    case compute_command_Tick:
+        break;
+    }
+    return machine_tick(c, a, &command->u.tick);
+}
+
+static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
+{
+    struct compute_command command;
+    struct mk_arena arena = {0};
+    struct mk_fault fault;
+    int rv = mk_decode(&command, &compute_command_type, bytes, &arena, &fault) == 0
+                 ? machine_dispatch(COMPUTE_OF(m), a, &command, &arena)
+                 : mk_refuse(a, "command: %.140s", fault.text);
+
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static void machine_report_provider(const struct compute *c, struct compute_report *io,
+                                    const struct mk_peer *key, struct mk_arena *arena)
+{
+    struct compute_job *jobs = mk_arena_take(arena, COMPUTE_REPORT_JOBS_MAX * sizeof *jobs);
+    const struct compute_account *p = compute_account_of(c, key);
+
+    io->registered = p != NULL && p->registration != 0;
+    io->refreshed_at = p != NULL ? p->refreshed_at : 0;
+    io->jobs.v = jobs;
+    for (size_t i = 0; i < c->n_entries && io->jobs.n < COMPUTE_REPORT_JOBS_MAX; i++) {
+        const struct compute_job *job = &c->entries[i]->job;
+
+        if ((job->phase == compute_phase_Granted || job->phase == compute_phase_Ended) &&
+            mk_peer_eq(&job->provider_key, key))
+            jobs[io->jobs.n++] = *job;
+    }
+}
+
+static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes bytes,
+                         struct mk_buf *answer, struct mk_fault *reterr)
+{
+    const struct compute *c = COMPUTE_OF(m);
+    struct compute_report report = {c->progress.now, compute_unit_ms(&c->content.clock),
+                                    c->content.card_max_age, c->progress.round,
+                                    (uint32_t)c->n_open};
+    const struct compute_entry *e;
+    struct mk_arena arena = {0};
+    struct compute_query q;
+
+    (void)s;
+    if (mk_decode(&q, &compute_query_type, bytes, NULL, reterr) != 0)
+        return MK_EMALFORMED;
+    e = q.request.some ? compute_entry_of(c, &q.request.v) : NULL;
+    if (e != NULL)
+        report.jobs = (struct compute_jobs){&e->job, 1};
+    else if (q.provider.some)
+        machine_report_provider(c, &report, &q.provider.v, &arena);
+    mk_encode(answer, &compute_report_type, &report);
+    mk_arena_done(&arena);
+    return 0;
+}
+
+static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
+{
+    struct compute *c = COMPUTE_OF(m);
+    uint64_t before = c->progress.time_ms;
+
+    c->progress.time_ms = mk_apply_time_ms(a);
+    for (size_t i = 0; i < c->n_accounts; i++) {
+        uint64_t lapses = c->accounts[i].score.valid_until_ms;
+
+        if (before < lapses && lapses <= c->progress.time_ms)
+            c->progress.changed = true;
+    }
+    if (c->content.clock.tag == coa_clock_Millis)
+        compute_advance(c, c->progress.time_ms);
+}
+
+/* Machine time stands still in an idle group, so a due round first asks for the present time. */
+static uint64_t machine_waits_for(const struct mk_machine *m)
+{
+    const struct compute *c = COMPUTE_OF(m);
+    uint64_t horizon = c->progress.time_ms + MACHINE_HORIZON_MS;
+
+    if (compute_round_due(c))
+        return c->progress.time_ms + 1;
+    if (c->content.clock.tag != coa_clock_Millis || c->next_expiry == UINT64_MAX)
+        return UINT64_MAX;
+    return c->next_expiry < horizon ? c->next_expiry : horizon;
+}
+
+struct mk_machine *compute_machine_new(const struct coa_compute_content *content)
+{
+    static const struct mk_machine_ops ops = {
+        .name = "compute",
+        .version = 1,
+        .surfaces = compute_surfaces,
+        .n_surfaces = COMPUTE_SURFACES,
+        .apply = machine_apply,
+        .query = machine_query,
+        .snapshot = compute_snapshot,
+        .restore = compute_restore,
+        .advanced = machine_advanced,
+        .waits_for = machine_waits_for,
+        .free = compute_free,
+    };
+    struct compute *c = mk_alloc(sizeof *c);
+    struct mk_surface_spec *ticks = mk_arena_take(&c->arena, sizeof *ticks);
+
+    coa_surface_spec(ticks, coa_module_surfaces(COA_ALMANAC).v, &c->arena, NULL);
+    c->machine.ops = &ops;
+    c->content = *content;
+    c->next_expiry = UINT64_MAX;
+    c->ticks = (struct mk_evidence_surface){ticks, "seq"};
+    return &c->machine;
+}

@@ -1,0 +1,115 @@
+/* round.c - one Clear: finds who may take part, runs the auction, and writes its results. */
+#include "compute/auction.h"
+#include "compute/state.h"
+
+#include <inttypes.h>
+
+/* A card may shrink below what was granted under an earlier one. */
+static uint64_t round_left(uint64_t capacity, uint64_t held)
+{
+    return capacity > held ? capacity - held : 0;
+}
+
+static bool round_seller(const struct compute *c, struct compute_seller *ret,
+                         const struct mk_surfaces *s, const struct compute_account *p,
+                         struct mk_arena *arena)
+{
+    uint16_t score =
+        p->score.valid_until_ms > c->progress.time_ms ? p->score.score_bps : COMPUTE_SCORE_DEFAULT;
+    struct compute_card *card = mk_arena_take(arena, sizeof *card);
+    struct mk_id id = compute_provider_id(&p->key);
+    struct mk_bytes stored;
+
+    /* Even the default score needs a proof, or a leader could hide a bad score by omitting it. */
+    if (compute_uses_scores(c) && (p->proven_ms == 0 || score < c->content.reputation_floor_bps))
+        return false;
+    if (!compute_fresh(c, p) || mk_map_get(s, COMPUTE_PROVIDERS, MK_ID_BYTES(&id), &stored) != 0)
+        return false;
+    stored.p = mk_arena_copy(arena, stored.p, stored.n); /* it must outlast our writes */
+    if (mk_decode(card, &compute_card_type, stored, arena, NULL) != 0)
+        return false;
+    *ret = (struct compute_seller){
+        card, round_left(card->capabilities.max_cpu_millicores, p->held_millicores),
+        round_left(card->capabilities.max_ram_mib, p->held_ram_mib), p->registration, score};
+    return true;
+}
+
+static void round_grant(struct compute *c, struct mk_apply *a, const struct compute_buyer *b)
+{
+    struct compute_entry *e = compute_entry_of(c, b->id);
+    const struct compute_card *card = b->winner->card;
+    mk_u128_d cost = compute_cost(b->rate, b->workload, b->duration_sec);
+    uint64_t length = compute_units(b->duration_sec * 1000ull, compute_unit_ms(&c->content.clock));
+    struct compute_grant grant = {.request_id = *b->id,
+                                  .provider = mk_member_id_of(&card->provider_id),
+                                  .bearer_pointer = card->reply,
+                                  .content_hash = e->content_hash,
+                                  .valid_from = c->progress.now,
+                                  .valid_to = c->progress.now + length,
+                                  .expected_mrtd = b->workload->mrtd};
+
+    e->job.provider_key = card->operator;
+    e->job.cost_microusd = cost < UINT64_MAX ? (uint64_t)cost : UINT64_MAX;
+    e->job.valid_from = e->job.logged_to = grant.valid_from;
+    e->job.valid_to = grant.valid_to;
+    compute_job_move(c, &e->job, compute_phase_Granted);
+    compute_publish(a, COMPUTE_GRANTS, b->id, &grant);
+}
+
+static void round_record(const struct compute *c, struct mk_apply *a, const struct compute_buyer *b)
+{
+    const struct compute_card *card = b->winner->card;
+    struct compute_clearing record = {.round = c->progress.round,
+                                      .request_id = *b->id,
+                                      .winning_provider = mk_member_id_of(&card->provider_id),
+                                      .clearing_rate_microusd = b->rate->core_hour_microusd,
+                                      .tdx_required = b->workload->tdx};
+    struct mk_bytes stored = {0};
+
+    if (b->workload->region.some)
+        record.region = b->workload->region.v;
+    else if (card->capabilities.regions.n > 0)
+        record.region = card->capabilities.regions.v[0];
+    mk_map_get(mk_apply_surfaces(a), COMPUTE_PROVIDERS, MK_ID_BYTES(&card->provider_id), &stored);
+    record.evidence = mk_hash(stored);
+    compute_publish(a, COMPUTE_CLEARINGS, NULL, &record);
+}
+
+static void round_run(struct compute *c, struct mk_apply *a)
+{
+    struct mk_arena arena = {0};
+    struct compute_seller *sellers = mk_arena_take(&arena, (c->n_accounts + 1) * sizeof *sellers);
+    struct compute_buyer *buyers = mk_arena_take(&arena, c->n_open * sizeof *buyers);
+    size_t n_sellers = 0, n_buyers = 0, won;
+
+    for (size_t i = 0; i < c->n_accounts; i++)
+        if (round_seller(c, &sellers[n_sellers], mk_apply_surfaces(a), &c->accounts[i], &arena))
+            n_sellers++;
+    for (size_t i = 0; i < c->n_entries; i++) {
+        const struct compute_entry *e = c->entries[i];
+
+        if (e->job.phase == compute_phase_Open)
+            buyers[n_buyers++] = (struct compute_buyer){&e->job.id, &e->workload, e->duration_sec};
+    }
+    won = compute_auction(c->content.clearing.tag, sellers, n_sellers, buyers, n_buyers,
+                          COMPUTE_ROUND_MAX);
+    for (size_t i = 0; i < n_buyers; i++) {
+        if (buyers[i].winner != NULL) {
+            round_grant(c, a, &buyers[i]);
+            round_record(c, a, &buyers[i]);
+        }
+    }
+    c->progress.changed = won == COMPUTE_ROUND_MAX;
+    compute_reschedule(c);
+    mk_arena_done(&arena);
+}
+
+int compute_round(struct compute *c, struct mk_apply *a, uint64_t round)
+{
+    if (round != c->progress.round + 1)
+        return mk_refuse(a, "round: the next one is %" PRIu64, c->progress.round + 1);
+    c->progress.round = round;
+    if (compute_round_due(c))
+        round_run(c, a);
+    return 0;
+}
