@@ -1,0 +1,199 @@
+/* rpc.c - one JSON-RPC call, and the hex forms of its values. */
+#include "evm/rpc.h"
+
+#include <inttypes.h>
+#include <mosaik/loop.h>
+#include <string.h>
+
+#define RPC_ID 1 /* each call has a connection of its own */
+
+json_t *evm_json_data(struct mk_bytes data)
+{
+    char *digits = mk_alloc(2 * data.n + 1);
+    json_t *j;
+
+    mk_hex(digits, data.p, data.n);
+    j = json_sprintf("0x%s", digits);
+    mk_free(digits);
+    return j;
+}
+
+json_t *evm_json_address(const struct evm_address *a)
+{
+    return evm_json_data(MK_ID_BYTES(a));
+}
+
+json_t *evm_json_quantity(mk_u128_d number)
+{
+    if (number <= UINT64_MAX)
+        return json_sprintf("0x%" PRIx64, (uint64_t)number);
+    return json_sprintf("0x%" PRIx64 "%016" PRIx64, (uint64_t)(number >> 64), (uint64_t)number);
+}
+
+json_t *evm_json_call(const struct evm_address *to, const char *signature,
+                      const struct evm_abi *args, size_t n)
+{
+    struct mk_buf data = {0};
+    json_t *params;
+
+    evm_abi_call(&data, signature, args, n);
+    params = json_pack("[{soso}s]", "to", evm_json_address(to), "data",
+                       evm_json_data(mk_buf_bytes(&data)), "latest");
+    mk_buf_done(&data);
+    return params;
+}
+
+static struct mk_str rpc_text(const json_t *j)
+{
+    return (struct mk_str){json_string_value(j), json_string_length(j)};
+}
+
+int evm_json_get_data(struct mk_buf *out, const json_t *j)
+{
+    return json_is_string(j) ? evm_unhex(out, rpc_text(j)) : MK_EMALFORMED;
+}
+
+int evm_json_get_exact(void *ret, size_t n, const json_t *j)
+{
+    return json_is_string(j) ? evm_unhex_exact(ret, n, rpc_text(j)) : MK_EMALFORMED;
+}
+
+int evm_json_get_quantity(mk_u128_d *ret, const json_t *j)
+{
+    struct mk_str text = rpc_text(j);
+    struct evm_word word;
+    char padded[2 * sizeof word.b];
+
+    if (text.n <= 2 || text.n - 2 > sizeof padded || memcmp(text.p, "0x", 2) != 0)
+        return MK_EMALFORMED;
+    memset(padded, '0', sizeof padded);
+    memcpy(padded + sizeof padded - (text.n - 2), text.p + 2, text.n - 2);
+    if (mk_unhex(word.b, sizeof word.b, padded, sizeof padded) != 0)
+        return MK_EMALFORMED;
+    return evm_word_number(ret, &word) == 0 ? 0 : MK_EMALFORMED;
+}
+
+int evm_json_get_u64(uint64_t *ret, const json_t *j)
+{
+    mk_u128_d number;
+
+    if (evm_json_get_quantity(&number, j) != 0 || number > UINT64_MAX)
+        return MK_EMALFORMED;
+    *ret = (uint64_t)number;
+    return 0;
+}
+
+int evm_chain_check(const json_t *result, uint64_t expected, struct mk_fault *reterr)
+{
+    uint64_t id;
+
+    if (evm_json_get_u64(&id, result) != 0)
+        return mk_fault(reterr, MK_EPROTOCOL, "eth_chainId: the result is no number");
+    if (id != expected)
+        return mk_fault(reterr, MK_EIDENTITY,
+                        "the RPC node is of chain %" PRIu64 ", not of chain %" PRIu64, id,
+                        expected);
+    return 0;
+}
+
+static void rpc_deliver(struct evm_rpc *r, const struct mk_http_message *answer)
+{
+    json_t *body = json_loadb((const char *)answer->body.p, answer->body.n, 0, NULL);
+    json_t *error = json_object_get(body, "error"), *result = json_object_get(body, "result");
+    const char *message = json_string_value(json_object_get(error, "message"));
+    struct mk_fault fault = {{0}};
+
+    if (message != NULL) {
+        mk_fault(&fault, MK_EREFUSED, "%s: %s", r->method, message);
+        r->done(r, MK_EREFUSED, error, &fault);
+    } else if (result == NULL || json_integer_value(json_object_get(body, "id")) != RPC_ID) {
+        mk_fault(&fault, MK_EPROTOCOL, "%s: the answer (HTTP %u) is not JSON-RPC; check the URL",
+                 r->method, answer->status);
+        r->done(r, MK_EPROTOCOL, NULL, &fault);
+    } else {
+        r->done(r, 0, result, &fault);
+    }
+    json_decref(body);
+}
+
+static void rpc_answered(struct mk_http_call *c, int status, const struct mk_http_message *answer,
+                         const struct mk_fault *fault)
+{
+    struct evm_rpc *r = mk_container_of(c, struct evm_rpc, call);
+
+    if (status == 0)
+        rpc_deliver(r, answer);
+    else
+        r->done(r, status, NULL, fault);
+}
+
+static void rpc_unsent(struct mk_timer *t)
+{
+    struct evm_rpc *r = mk_container_of(t, struct evm_rpc, unsent);
+    struct mk_fault fault = r->fault;
+
+    r->done(r, MK_EINVALID, NULL, &fault);
+}
+
+static int rpc_gather(const char *text, size_t n, void *out)
+{
+    mk_buf_put(out, text, n);
+    return 0;
+}
+
+void evm_rpc_start(struct mk_env *e, struct evm_rpc *r, const char *url, const char *method,
+                   json_t *params, uint32_t timeout_ms)
+{
+    const struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("application/json")};
+    json_t *request = json_pack("{sssissso}", "jsonrpc", "2.0", "id", RPC_ID, "method", method,
+                                "params", params != NULL ? params : json_array());
+    struct mk_http_message post = {.fields = &type, .n_fields = 1};
+    struct mk_buf body = {0};
+
+    json_dump_callback(request, rpc_gather, &body, JSON_COMPACT);
+    post.body = mk_buf_bytes(&body);
+    r->method = method;
+    r->call.done = rpc_answered;
+    r->unsent.cb = rpc_unsent;
+    if (mk_http_send(e, &r->call, url, &post, r->trust, EVM_RPC_ANSWER_MAX, timeout_ms,
+                     &r->fault) != 0)
+        mk_timer_start(e, &r->unsent, mk_now(e));
+    mk_buf_done(&body);
+    json_decref(request);
+}
+
+void evm_rpc_cancel(struct evm_rpc *r)
+{
+    mk_http_cancel(&r->call);
+    mk_timer_stop(&r->unsent);
+}
+
+struct rpc_waiter {
+    struct evm_rpc rpc;
+    json_t **ret;
+    struct mk_fault *reterr;
+    bool over;
+    int status;
+};
+
+static void rpc_wake(struct evm_rpc *r, int status, json_t *result, const struct mk_fault *fault)
+{
+    struct rpc_waiter *w = mk_container_of(r, struct rpc_waiter, rpc);
+
+    w->over = true;
+    if (status == 0)
+        *w->ret = json_incref(result);
+    else
+        w->status = mk_fault(w->reterr, status, "%s", fault->text);
+}
+
+int evm_rpc_wait(struct mk_env *e, json_t **ret, const char *url, const char *method,
+                 json_t *params, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct rpc_waiter w = {{rpc_wake}, ret, reterr};
+
+    evm_rpc_start(e, &w.rpc, url, method, params, timeout_ms);
+    while (!w.over)
+        mk_loop_turn(e, timeout_ms);
+    return w.status;
+}

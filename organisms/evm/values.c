@@ -1,0 +1,111 @@
+/* values.c - hex, addresses, words and account keys as people and nodes write them. */
+#include "evm/evm.h"
+
+#include <ctype.h>
+#include <mosaik/crypto.h>
+#include <string.h>
+
+static struct mk_str values_digits(struct mk_str text)
+{
+    if (text.n >= 2 && text.p[0] == '0' && (text.p[1] == 'x' || text.p[1] == 'X'))
+        return (struct mk_str){text.p + 2, text.n - 2};
+    return text;
+}
+
+int evm_unhex_exact(void *ret, size_t n, struct mk_str text)
+{
+    struct mk_str digits = values_digits(text);
+
+    return mk_unhex(ret, n, digits.p, digits.n);
+}
+
+int evm_unhex(struct mk_buf *out, struct mk_str text)
+{
+    size_t n = values_digits(text).n / 2;
+    int rv;
+
+    mk_buf_reserve(out, n + 1);
+    rv = evm_unhex_exact(out->p + out->n, n, text);
+    if (rv == 0)
+        out->n += n;
+    return rv;
+}
+
+const char *evm_address_text(const struct evm_address *a, char out[EVM_ADDRESS_TEXT])
+{
+    char *digits = out + 2;
+    uint8_t hash[32];
+
+    memcpy(out, "0x", 2);
+    mk_hex(digits, a->b, sizeof a->b);
+    mk_keccak256(hash, MK_BYTES(digits, 2 * sizeof a->b));
+    for (size_t i = 0; i < 2 * sizeof a->b; i++) {
+        if ((hash[i / 2] & (i % 2 == 0 ? 0x80 : 0x08)) != 0)
+            digits[i] = (char)toupper(digits[i]);
+    }
+    return out;
+}
+
+int evm_address_parse(struct evm_address *ret, struct mk_str text, struct mk_fault *reterr)
+{
+    struct mk_str digits = values_digits(text);
+    bool lower = false, upper = false;
+    char checked[EVM_ADDRESS_TEXT];
+    struct evm_address a;
+
+    if (evm_unhex_exact(a.b, sizeof a.b, text) != 0)
+        return mk_fault(reterr, MK_EMALFORMED, "an address is 0x and 40 hex digits");
+    for (size_t i = 0; i < digits.n; i++) {
+        lower |= islower(digits.p[i]) != 0;
+        upper |= isupper(digits.p[i]) != 0;
+    }
+    if (lower && upper && !mk_str_is(digits, evm_address_text(&a, checked) + 2))
+        return mk_fault(reterr, MK_EMALFORMED, "%.*s fails its checksum (EIP-55); is it mistyped?",
+                        (int)text.n, text.p);
+    *ret = a;
+    return 0;
+}
+
+struct evm_word evm_word_of(mk_u128_d number)
+{
+    struct evm_word w = {{0}};
+
+    for (size_t i = sizeof w.b; number != 0; number >>= 8)
+        w.b[--i] = (uint8_t)number;
+    return w;
+}
+
+int evm_word_number(mk_u128_d *ret, const struct evm_word *w)
+{
+    mk_u128_d number = 0;
+
+    for (size_t i = 0; i < sizeof w->b; i++) {
+        if (i < sizeof w->b - sizeof number && w->b[i] != 0)
+            return MK_ELIMIT;
+        number = number << 8 | w->b[i];
+    }
+    *ret = number;
+    return 0;
+}
+
+int evm_account_parse(struct evm_account *ret, struct mk_bytes file, struct mk_fault *reterr)
+{
+    struct evm_account a;
+    int rv = 0;
+
+    if (file.n >= 3 && memcmp(file.p, "\xef\xbb\xbf", 3) == 0)
+        file = MK_BYTES(file.p + 3, file.n - 3);
+    while (file.n > 0 && file.p[0] <= ' ')
+        file = MK_BYTES(file.p + 1, file.n - 1);
+    while (file.n > 0 && file.p[file.n - 1] <= ' ')
+        file.n--;
+    if (evm_unhex_exact(a.key, sizeof a.key, (struct mk_str){(const char *)file.p, file.n}) != 0 ||
+        mk_evm_address(a.address.b, a.key) != 0)
+        rv = mk_fault(reterr, MK_EMALFORMED,
+                      "an account file is UTF-8 text with a secp256k1 key of 64 hex digits; "
+                      "`coalition account new FILE` makes one");
+    else
+        *ret = a;
+    mk_wipe(&a, sizeof a);
+    return rv;
+}
