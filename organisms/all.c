@@ -6,12 +6,15 @@
 #define SERVICES(ADD) \
     ADD(almanac)      \
     ADD(atlas)        \
+    ADD(chronicle)    \
     ADD(collections)  \
     ADD(compute)      \
     ADD(correlate)    \
+    ADD(evm)          \
     ADD(oracle)       \
     ADD(price_feed)   \
     ADD(randomness)   \
+    ADD(tlog)         \
     /* the end */
 /* clang-format on */
 

@@ -1,0 +1,236 @@
+/* anchoring.c - a member's duty to anchor. Each attempt goes on from what the file or the contract
+ * has, so no restart, failure or change of the leader skips or repeats an anchor. */
+#include "chronicle/anchor.h"
+#include "chronicle/member.h"
+
+#include <mosaik/files.h>
+
+#define ANCHORING_PACE_NS MK_S
+#define ANCHORING_FILE_BATCH 1024u
+#define ANCHORING_CALL_MS 10000u
+#define ANCHORING_SEND_MS 120000u
+#define ANCHORING_STANDBY_NS (30 * MK_S) /* without progress, before a follower steps in */
+#define ANCHORING_RAISES_MAX 8u          /* so fees rise to three times the going price at most */
+
+/** Anchors that the published checkpoint covers and that are not made yet, up to max. */
+static size_t anchoring_missing(const struct chronicle_duty *d, uint32_t every, size_t max)
+{
+    uint64_t size = d->machine->published.size;
+    uint64_t n = size > d->entries ? (size - d->entries) / every : 0;
+
+    return n < max ? n : max;
+}
+
+/* --- to a file -------------------------------------------------------------------------------- */
+
+struct anchoring_file {
+    struct chronicle_duty duty;
+    uint32_t every;
+    struct mk_work work; /* owns the fields below while it runs */
+    struct mk_env *loop;
+    const char *path;
+    unsigned flags;
+    struct coa_continuation batch[ANCHORING_FILE_BATCH];
+    size_t n;
+    uint64_t last_seq; /* that the file has of this log */
+    int status;
+    struct mk_fault fault;
+};
+
+static bool anchoring_file_due(const struct chronicle_duty *d)
+{
+    return anchoring_missing(d, mk_container_of(d, struct anchoring_file, duty)->every, 1) > 0;
+}
+
+/** Adds those of the batch that follow the file's last anchor without a gap. */
+static void anchoring_file_extend(struct anchoring_file *f, struct mk_buf *file,
+                                  const struct mk_buf *anchors)
+{
+    const struct coa_continuation *v = (const void *)anchors->p;
+
+    for (size_t i = 0; i < anchors->n / sizeof *v; i++) {
+        if (mk_id_eq(&v[i].module, &f->batch[0].module) && v[i].size == f->last_seq + f->every)
+            f->last_seq = v[i].size;
+    }
+    if (file->n > 0 && file->p[file->n - 1] != '\n')
+        mk_buf_put_u8(file, '\n');
+    for (size_t i = 0; i < f->n; i++) {
+        if (f->batch[i].size == f->last_seq + f->every) {
+            chronicle_anchor_put(file, &f->batch[i]);
+            f->last_seq = f->batch[i].size;
+        }
+    }
+}
+
+static void anchoring_file_run(struct mk_work *w)
+{
+    struct anchoring_file *f = mk_container_of(w, struct anchoring_file, work);
+    struct mk_buf file = {0}, anchors = {0};
+    int rv = mk_files_read(f->loop, &file, f->path, f->flags, CHRONICLE_ANCHOR_FILE_MAX, &f->fault);
+    size_t before = file.n;
+
+    if (rv == 0 || rv == MK_ENOTFOUND)
+        rv = chronicle_anchors_parse(&anchors, f->path, mk_buf_bytes(&file), &f->fault);
+    if (rv == 0)
+        anchoring_file_extend(f, &file, &anchors);
+    if (file.n > before)
+        rv = mk_files_write(f->loop, f->path, f->flags, mk_buf_bytes(&file), &f->fault);
+    f->status = rv;
+    mk_buf_done(&file);
+    mk_buf_done(&anchors);
+}
+
+static void anchoring_file_done(struct mk_work *w)
+{
+    struct anchoring_file *f = mk_container_of(w, struct anchoring_file, work);
+
+    if (f->status == 0)
+        f->duty.entries = f->last_seq - f->duty.machine->log.before.size;
+    chronicle_duty_end(&f->duty, f->status, &f->fault);
+}
+
+static void anchoring_file_attempt(struct chronicle_duty *d)
+{
+    struct anchoring_file *f = mk_container_of(d, struct anchoring_file, duty);
+
+    f->loop = mk_host_loop(d->host);
+    f->last_seq = d->machine->log.before.size;
+    f->n = anchoring_missing(d, f->every, ANCHORING_FILE_BATCH);
+    for (size_t i = 0; i < f->n; i++)
+        f->batch[i] = chronicle_log_state(&d->machine->log, d->entries + (i + 1) * f->every);
+    mk_work_start(f->loop, &f->work);
+}
+
+static void anchoring_file_cancel(struct chronicle_duty *d)
+{
+    mk_work_cancel(&mk_container_of(d, struct anchoring_file, duty)->work);
+}
+
+struct chronicle_duty *chronicle_file_anchoring_new(uint32_t every, const char *path,
+                                                    unsigned flags)
+{
+    struct anchoring_file *f = mk_alloc(sizeof *f);
+
+    f->duty = (struct chronicle_duty){"anchoring", ANCHORING_PACE_NS, anchoring_file_due,
+                                      anchoring_file_attempt, anchoring_file_cancel};
+    f->work = (struct mk_work){anchoring_file_run, anchoring_file_done};
+    f->every = every;
+    f->path = path;
+    f->flags = flags;
+    return &f->duty;
+}
+
+/* --- to a contract ---------------------------------------------------------------------------- */
+
+struct anchoring_evm {
+    struct chronicle_duty duty;
+    uint32_t every;
+    struct chronicle_contract contract;
+    const char *url, *account_path;
+    struct evm_account account;
+    uint64_t standby_ns; /* when a follower sends too; 0: nothing is missing */
+    unsigned raises;     /* failed sends since the contract's count last moved */
+    struct evm_rpc count;
+    struct evm_send send;
+};
+
+static bool anchoring_evm_due(const struct chronicle_duty *d)
+{
+    return anchoring_missing(d, mk_container_of(d, struct anchoring_evm, duty)->every, 1) > 0;
+}
+
+/* Only the next attempt's count marks the anchors as made. */
+static void anchoring_evm_sent(struct evm_send *s, int status, const struct mk_fault *fault)
+{
+    struct anchoring_evm *e = mk_container_of(s, struct anchoring_evm, send);
+
+    if (status != 0 && e->raises < ANCHORING_RAISES_MAX)
+        e->raises++;
+    chronicle_duty_end(&e->duty, status, fault);
+}
+
+static void anchoring_evm_send(struct anchoring_evm *e)
+{
+    struct chronicle_duty *d = &e->duty;
+    struct mk_buf data = {0};
+
+    chronicle_contract_append(&data, &d->machine->log, e->every, d->entries / e->every,
+                              anchoring_missing(d, e->every, CHRONICLE_ANCHOR_BATCH));
+    evm_send_start(mk_host_loop(d->host), &e->send,
+                   &(struct evm_send_options){.url = e->url,
+                                              .account = &e->account,
+                                              .chain_id = e->contract.chain_id,
+                                              .to = &e->contract.address,
+                                              .data = mk_buf_bytes(&data),
+                                              .replace = e->raises,
+                                              .timeout_ms = ANCHORING_SEND_MS});
+    mk_buf_done(&data);
+}
+
+static void anchoring_evm_counted(struct evm_rpc *r, int status, json_t *result,
+                                  const struct mk_fault *fault)
+{
+    struct anchoring_evm *e = mk_container_of(r, struct anchoring_evm, count);
+    struct chronicle_duty *d = &e->duty;
+    uint64_t count = 0, now = mk_now(mk_host_loop(d->host));
+    struct mk_fault why = *fault;
+
+    if (status == 0)
+        status = chronicle_contract_counted(&count, result, &why);
+    if (status == 0 && d->entries != count * e->every) {
+        d->entries = count * e->every;
+        e->standby_ns = e->raises = 0;
+    }
+    if (status == 0 && anchoring_evm_due(d)) {
+        if (e->standby_ns == 0)
+            e->standby_ns = now + ANCHORING_STANDBY_NS;
+        if (mk_host_leads(d->host) || now >= e->standby_ns) {
+            anchoring_evm_send(e);
+            return;
+        }
+    }
+    chronicle_duty_end(d, status, &why);
+}
+
+static void anchoring_evm_attempt(struct chronicle_duty *d)
+{
+    struct anchoring_evm *e = mk_container_of(d, struct anchoring_evm, duty);
+    struct mk_env *loop = mk_host_loop(d->host);
+    struct mk_fault fault;
+    int rv = e->url != NULL && e->account_path != NULL
+                 ? evm_account_load(loop, &e->account, e->account_path, &fault)
+                 : mk_fault(&fault, MK_EINVALID, "the settings need `rpc_url` and `account`");
+
+    if (rv != 0)
+        chronicle_duty_end(d, rv, &fault);
+    else
+        evm_rpc_start(loop, &e->count, e->url, "eth_call",
+                      chronicle_contract_count(&e->contract, &d->machine->log.module),
+                      ANCHORING_CALL_MS);
+}
+
+static void anchoring_evm_cancel(struct chronicle_duty *d)
+{
+    struct anchoring_evm *e = mk_container_of(d, struct anchoring_evm, duty);
+
+    evm_rpc_cancel(&e->count);
+    evm_send_cancel(&e->send);
+    mk_wipe(&e->account, sizeof e->account);
+}
+
+struct chronicle_duty *chronicle_evm_anchoring_new(uint32_t every,
+                                                   const struct chronicle_contract *c,
+                                                   const char *url, const char *account)
+{
+    struct anchoring_evm *e = mk_alloc(sizeof *e);
+
+    e->duty = (struct chronicle_duty){"anchoring", ANCHORING_PACE_NS, anchoring_evm_due,
+                                      anchoring_evm_attempt, anchoring_evm_cancel};
+    e->every = every;
+    e->contract = *c;
+    e->url = url;
+    e->account_path = account;
+    e->count.done = anchoring_evm_counted;
+    e->send.done = anchoring_evm_sent;
+    return &e->duty;
+}

@@ -1,0 +1,495 @@
+/* commands.c - `coalition chronicle ...`. */
+#include "chronicle/anchor.h"
+#include "chronicle/copy.h"
+#include "chronicle/member.h"
+
+#include <inttypes.h>
+#include <mosaik/feed.h>
+#include <string.h>
+
+#define COMMAND_NONCE_BITS 53u /* so that JSON shows it as a number */
+#define COMMAND_DEPLOY_MS 120000u
+
+/** The log that FILE and --from name. */
+struct command_log {
+    struct chronicle_trust trust;
+    struct chronicle_source source;
+};
+
+static void command_print(struct coa_tool *t, struct mk_buf *line)
+{
+    coa_tool_print(t, "%.*s", (int)line->n, (const char *)line->p);
+    mk_buf_done(line);
+}
+
+static void command_print_entry(void *tool, const struct chronicle_entry *e)
+{
+    struct coa_tool *t = tool;
+    struct mk_buf line = {0};
+
+    chronicle_entry_print(&line, e, t->coalition, t->json);
+    command_print(t, &line);
+}
+
+static void command_progress(const struct chronicle_source *s, uint64_t entries, uint64_t of)
+{
+    struct coa_tool *t = s->owner;
+
+    if (!t->json)
+        coa_tool_print(t, "# %s: checked %" PRIu64 " of %" PRIu64 " entries", s->name, entries, of);
+}
+
+/** location NULL: the committee. --timeout counts for each file, since a log has any length. */
+static int command_source(struct coa_tool *t, struct chronicle_source *ret, const char *location)
+{
+    uint32_t timeout_ms = coa_tool_left_ms(t);
+    struct mk_bond *bond = NULL;
+    struct mk_env *loop = NULL;
+    int status = coa_tool_loop(t, &loop);
+
+    if (status == 0 && location == NULL)
+        status = coa_tool_bond(t, coa_tool_word(t, "FILE", 0), "chronicle", &bond);
+    *ret = location == NULL ? chronicle_source_live(loop, bond, timeout_ms)
+                            : chronicle_source_at(loop, location, timeout_ms);
+    ret->progress = command_progress;
+    ret->owner = t;
+    return status;
+}
+
+static int command_trust(struct coa_tool *t, struct chronicle_trust *ret, const char *word,
+                         const char *deployment)
+{
+    struct mk_bytes record = {0};
+    struct mk_fault fault;
+    int status = coa_tool_coalition(t, coa_tool_word(t, word, 0));
+
+    if (status == 0 && deployment != NULL)
+        status = coa_tool_read(t, deployment, false, &record);
+    if (status == 0 && chronicle_trust_open(ret, t->coalition, record, &t->arena, &fault) != 0)
+        return coa_tool_error(t, MK_EINVALID, "%s: %s", coa_tool_word(t, word, 0), fault.text);
+    return status;
+}
+
+static int command_open(struct coa_tool *t, struct command_log *ret)
+{
+    int status = command_trust(t, &ret->trust, "FILE", coa_tool_word(t, "--deployment", 0));
+
+    return status != 0 ? status : command_source(t, &ret->source, coa_tool_word(t, "--from", 0));
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static int command_send(struct coa_tool *t, const struct command_log *log, uint64_t *ret_seq,
+                        struct chronicle_draft *d)
+{
+    const struct mk_key *key;
+    struct mk_fault fault = {{0}};
+    int rv, status = coa_tool_key(t, 0, &key);
+
+    mk_entropy(log->source.loop, &d->author_nonce, sizeof d->author_nonce);
+    d->author_nonce %= UINT64_C(1) << COMMAND_NONCE_BITS;
+    if (status == 0)
+        status = coa_tool_value(t, "--nonce", 0, &mk_u64_type, &d->author_nonce);
+    if (status != 0)
+        return status;
+    chronicle_draft_sign(d, &log->trust.module, key);
+    rv = chronicle_append_wait(log->source.bond, ret_seq, d, coa_tool_left_ms(t), &fault);
+    if (rv == MK_ETIMEDOUT || rv == MK_EUNREACHABLE || rv == MK_ENOMAJORITY)
+        return coa_tool_error(t, rv,
+                              "%.290s; a retry with --nonce %" PRIu64 " cannot append it twice",
+                              fault.text, d->author_nonce);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int command_draft(struct coa_tool *t, struct chronicle_draft *io)
+{
+    const char *text = coa_tool_word(t, "PAYLOAD", 0);
+    struct mk_bytes payload = MK_BYTES(text, strlen(text));
+    struct coa_coalition_ids ids;
+    struct mk_fault fault;
+    int status = strcmp(text, "-") == 0 ? coa_tool_read(t, text, false, &payload) : 0;
+
+    if (status != 0)
+        return status;
+    coa_coalition_derive(&t->coalition->config, &ids, NULL);
+    if (chronicle_draft_parse(io, &ids.coalition_id, coa_tool_word(t, "KIND", 0), payload,
+                              &t->arena, &fault) != 0)
+        return coa_tool_fail(t, MK_EINVALID, &fault);
+    io->tick.some = coa_tool_word(t, "--tick", 0) != NULL;
+    io->tick.v.almanac = ids.modules[COA_ALMANAC].module_id;
+    if (io->tick.some && !ids.modules[COA_ALMANAC].shipped)
+        return coa_tool_misuse(t, "--tick: this coalition ships no Almanac");
+    return coa_tool_value(t, "--tick", 0, &mk_u64_type, &io->tick.v.tick);
+}
+
+static int command_append(struct coa_tool *t)
+{
+    struct chronicle_draft d = {0};
+    struct command_log log;
+    uint64_t seq = 0;
+    int status = command_trust(t, &log.trust, "FILE", NULL);
+
+    if (status == 0)
+        status = command_draft(t, &d);
+    if (status == 0)
+        status = command_source(t, &log.source, NULL);
+    if (status == 0)
+        status = command_send(t, &log, &seq, &d);
+    if (status == 0)
+        coa_tool_print(t, t->json ? "{\"seq\":%" PRIu64 "}" : "appended entry %" PRIu64, seq);
+    return status;
+}
+
+static int command_print_continuation(struct coa_tool *t, const struct command_log *log,
+                                      uint64_t seq)
+{
+    char module[MK_ID_HEX], root[MK_ID_HEX], digest[MK_ID_HEX];
+    struct chronicle_copy c;
+    struct mk_fault fault;
+    int rv = chronicle_copy_load_sound(&c, &log->trust, &log->source, &t->arena, &fault);
+
+    if (rv == 0 && seq - c.log.before.size > c.log.tree.size)
+        rv = mk_fault(&fault, MK_ECONFLICT, "the committee's checkpoint lacks the seal");
+    if (rv == 0) {
+        struct coa_continuation end = chronicle_log_state(&c.log, seq - c.log.before.size);
+
+        mk_hex(root, end.root.b, sizeof end.root.b);
+        if (t->json)
+            coa_tool_say(t, &coa_continuation_type, &end);
+        else
+            coa_tool_print(t,
+                           "continues = { module = \"%s\", size = %" PRIu64
+                           ", root = \"%s\", digest = \"%s\" }",
+                           mk_id_hex(&end.module, module), seq, root,
+                           mk_id_hex(&end.digest, digest));
+    }
+    chronicle_copy_done(&c);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int command_seal(struct coa_tool *t)
+{
+    struct chronicle_draft d = {.kind.tag = chronicle_kind_Published};
+    struct chronicle_published published = {0};
+    struct chronicle_trust next;
+    struct mk_buf payload = {0};
+    struct command_log log;
+    uint64_t seq = 0;
+    int status = command_trust(t, &next, "NEXT", NULL);
+
+    if (status == 0)
+        status = coa_tool_value(t, "--notes", 0, &coa_text_id_type, &published.notes);
+    if (status == 0)
+        status = command_open(t, &log);
+    if (status != 0)
+        return status;
+    published.coalition = chronicle_successor_id(&next);
+    published.previous = (struct mk_opt_id){true, log.trust.coalition};
+    mk_encode(&payload, &chronicle_published_type, &published);
+    d.coalition = log.trust.coalition;
+    d.payload = mk_buf_bytes(&payload);
+    status = command_send(t, &log, &seq, &d);
+    mk_buf_done(&payload);
+    return status != 0 ? status : command_print_continuation(t, &log, seq);
+}
+
+static int command_contract_data(struct coa_tool *t, struct mk_buf *out, struct evm_address writer)
+{
+    struct evm_abi writers[1 + MK_ROSTER_MAX] = {evm_abi_address(&writer)};
+    struct mk_fault fault;
+    const char *text;
+    unsigned n = 1;
+
+    for (; (text = coa_tool_word(t, "--writer", n - 1)) != NULL; n++) {
+        if (n > MK_ROSTER_MAX)
+            return coa_tool_misuse(t, "--writer: at most %u", MK_ROSTER_MAX);
+        if (evm_address_parse(&writer, mk_str_of(text), &fault) != 0)
+            return coa_tool_misuse(t, "--writer: %s", fault.text);
+        writers[n] = evm_abi_address(&writer);
+    }
+    chronicle_contract_create(out, writers, n);
+    return 0;
+}
+
+static int command_contract(struct coa_tool *t)
+{
+    struct evm_account account;
+    struct evm_send_options o = {coa_tool_word(t, "--rpc", 0), &account,
+                                 .timeout_ms = COMMAND_DEPLOY_MS};
+    char address[EVM_ADDRESS_TEXT];
+    struct evm_receipt receipt;
+    struct mk_buf data = {0};
+    struct mk_fault fault;
+    struct mk_env *loop;
+    int status = evm_tool_account(t, "--account", &account);
+
+    if (status == 0)
+        status = command_contract_data(t, &data, account.address);
+    if (status == 0)
+        status = coa_tool_loop(t, &loop);
+    o.data = mk_buf_bytes(&data);
+    if (status == 0)
+        status = coa_tool_fail(t, evm_send_wait(loop, &receipt, &o, &fault), &fault);
+    if (status == 0)
+        coa_tool_print(
+            t, t->json ? "{\"anchor\":\"evm:%" PRIu64 ":%s\"}" : "anchor = \"evm:%" PRIu64 ":%s\"",
+            receipt.chain_id, evm_address_text(&receipt.contract, address));
+    mk_wipe(&account, sizeof account);
+    mk_buf_done(&data);
+    return status;
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static int command_tail_one(struct coa_tool *t, const struct command_log *log, struct mk_feed *feed,
+                            struct mk_fault *reterr)
+{
+    struct chronicle_entry e;
+    struct mk_arena a = {0};
+    struct mk_bytes item;
+    uint64_t index;
+    int rv;
+
+    do
+        rv = mk_feed_next_wait(feed, &item, &index, log->source.timeout_ms, &a, reterr);
+    while (rv == MK_ETIMEDOUT && coa_tool_word(t, "--count", 0) == NULL);
+    if (rv == 0)
+        rv = mk_decode(&e, &chronicle_entry_type, item, NULL, reterr);
+    if (rv == 0) /* a certificate alone would let a majority speak in the operator's name */
+        rv = chronicle_entry_check(&e, &log->trust.module, reterr);
+    if (rv == 0)
+        command_print_entry(t, &e);
+    mk_arena_done(&a);
+    return rv;
+}
+
+static int command_tail(struct coa_tool *t)
+{
+    struct mk_feed_options o = {coa_tool_word(t, "--oldest", 0) != NULL ? MK_FEED_OLDEST
+                                                                        : MK_FEED_NEWEST};
+    struct mk_fault fault = {{0}};
+    uint64_t count = UINT64_MAX;
+    struct command_log log;
+    struct mk_feed *feed;
+    int rv = 0, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &count);
+
+    if (status == 0)
+        status = command_open(t, &log);
+    if (status == 0)
+        status = coa_tool_fail(
+            t, mk_feed_open(log.source.bond, &feed, chronicle_surfaces, &o, NULL, NULL), NULL);
+    if (status != 0)
+        return status;
+    for (; count > 0 && rv == 0; count--)
+        rv = command_tail_one(t, &log, feed, &fault);
+    mk_feed_close(feed);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int command_list(struct coa_tool *t)
+{
+    struct command_log log;
+    struct mk_fault fault;
+    int status = command_open(t, &log);
+
+    if (status != 0)
+        return status;
+    return coa_tool_fail(t, chronicle_each(&log.trust, &log.source, command_print_entry, t, &fault),
+                         &fault);
+}
+
+static int command_archive(struct coa_tool *t)
+{
+    const char *folder = coa_tool_word(t, "DIR", 0);
+    struct command_log log;
+    struct mk_fault fault;
+    uint64_t size = 0;
+    int status = command_open(t, &log);
+
+    if (status == 0)
+        status = coa_tool_fail(t, chronicle_copy_to(&log.trust, &log.source, &size, folder, &fault),
+                               &fault);
+    if (status == 0)
+        coa_tool_print(
+            t, t->json ? "{\"entries\":%" PRIu64 "}" : "the archive has %" PRIu64 " entries", size);
+    return status;
+}
+
+static int command_keys(struct coa_tool *t)
+{
+    char name[CHRONICLE_KEY_NAME_MAX];
+    const struct mk_roster *roster;
+    struct chronicle_head h;
+    struct command_log log;
+    struct mk_fault fault;
+    int rv, status = command_open(t, &log);
+
+    if (status != 0)
+        return status;
+    rv = chronicle_head_read(&log.source, &h, &t->arena, &fault);
+    if (rv == 0)
+        rv = chronicle_checkpoint_check(h.note, &log.trust.first, h.manifest.changes, &fault);
+    if (rv != 0)
+        return coa_tool_fail(t, rv, &fault);
+    roster = chronicle_roster_after(&log.trust.first, h.manifest.changes, h.manifest.changes.n);
+    for (size_t i = 0; i < roster->peers.n; i++) {
+        struct tlog_key key = chronicle_cosigner(name, &log.trust.module, &roster->peers.v[i]);
+        struct mk_buf text = {0};
+
+        tlog_key_put(&text, &key);
+        coa_tool_print(t, t->json ? "{\"vkey\":\"%.*s\"}" : "%.*s", (int)text.n, (char *)text.p);
+        mk_buf_done(&text);
+    }
+    return 0;
+}
+
+static int command_prove(struct coa_tool *t)
+{
+    struct mk_buf proof = {0}, line = {0};
+    struct command_log log;
+    struct mk_fault fault;
+    uint64_t seq = 0;
+    int status = coa_tool_value(t, "SEQ", 0, &mk_u64_type, &seq);
+
+    if (status == 0)
+        status = command_open(t, &log);
+    if (status == 0)
+        status =
+            coa_tool_fail(t, chronicle_prove(&log.trust, &log.source, &proof, seq, &fault), &fault);
+    if (status == 0 && t->json) {
+        mk_buf_printf(&line, "{\"seq\":%" PRIu64 ",\"proof\":", seq);
+        mk_print_json_str(&line, (struct mk_str){(char *)proof.p, proof.n});
+        mk_buf_put_u8(&line, '}');
+        command_print(t, &line);
+    } else if (status == 0) {
+        proof.n--; /* printing adds the last newline */
+        command_print(t, &proof);
+    }
+    mk_buf_done(&proof);
+    return status;
+}
+
+static int command_check(struct coa_tool *t)
+{
+    struct chronicle_proven proven;
+    struct chronicle_trust trust;
+    struct mk_bytes proof;
+    struct mk_fault fault;
+    int status = command_trust(t, &trust, "FILE", coa_tool_word(t, "--deployment", 0));
+
+    if (status == 0)
+        status = coa_tool_read(t, coa_tool_word(t, "PROOF", 0), false, &proof);
+    if (status == 0)
+        status = coa_tool_fail(t, chronicle_proof_check(&trust, &proven, proof, &t->arena, &fault),
+                               &fault);
+    if (status == 0)
+        command_print_entry(t, &proven.entry);
+    return status;
+}
+
+static void command_print_report(struct coa_tool *t, const struct chronicle_report *r)
+{
+    if (t->json) {
+        coa_tool_say(t, &chronicle_report_type, r);
+        return;
+    }
+    coa_tool_print(t, "%s: entries %" PRIu64 ", segments %u, matching anchors %" PRIu64,
+                   r->verdict.p, r->size, r->segments, r->anchors);
+    for (size_t i = 0; i < r->findings.n; i++) {
+        const struct chronicle_finding *f = &r->findings.v[i];
+        struct mk_buf line = {0};
+
+        mk_buf_printf(&line, f->seq != 0 ? "entry %" PRIu64 : "the log", f->seq);
+        mk_buf_printf(&line, " %s: %s (evidence: %s, from %s)", f->what.p, f->detail.p, f->by.p,
+                      f->source.p);
+        command_print(t, &line);
+    }
+    for (size_t i = 0; i < r->warnings.n; i++)
+        coa_tool_print(t, "warning: %s", r->warnings.v[i].p);
+}
+
+static int command_verify(struct coa_tool *t)
+{
+    static const char *const options[] = {[CHRONICLE_ARCHIVE] = "--archive",
+                                          [CHRONICLE_EARLIER] = "--earlier",
+                                          [CHRONICLE_ANCHORS] = "--anchors",
+                                          [CHRONICLE_RPC] = "--rpc",
+                                          [CHRONICLE_PROOF] = "--proof"};
+    struct mk_buf witnesses = {0};
+    struct chronicle_report report;
+    struct chronicle_witness w;
+    struct command_log log;
+    struct mk_fault fault;
+    const char *location;
+    int rv, status = command_open(t, &log);
+
+    if (status != 0)
+        return status;
+    for (w.kind = 0; w.kind < sizeof options / sizeof *options; w.kind++) {
+        for (unsigned i = 0; (location = coa_tool_word(t, options[w.kind], i)) != NULL; i++) {
+            command_source(t, &w.source, location); /* cannot fail: the loop is open */
+            mk_buf_put(&witnesses, &w, sizeof w);
+        }
+    }
+    rv = chronicle_verify(&log.trust, &log.source, &report, (const void *)witnesses.p,
+                          witnesses.n / sizeof w, &t->arena, &fault);
+    mk_buf_done(&witnesses);
+    if (rv != 0)
+        return coa_tool_fail(t, rv, &fault);
+    command_print_report(t, &report);
+    return report.findings.n > 0;
+}
+
+#define COMMAND_SOURCE " [--from SOURCE] [--deployment FILE]"
+#define COMMAND_ENTRY_KEYS "the fields of an entry, value, authoritative"
+
+static const char *const help[] = {
+    "--from: Read the log from this folder or URL instead of the committee",
+    "--deployment: The operator's record, if FILE states no committee",
+    "--nonce: Unique among the author's entries; default: random",
+    "--tick: An Almanac tick to note in the entry",
+    "--notes: Release notes, or their hash",
+    "--oldest: Begin with the oldest entry that the stream retains",
+    "--count: Stop after so many entries",
+    "--archive: The folder or URL of an archive to compare with",
+    "--earlier: The folder or URL of a segment that this log continues",
+    "--anchors: An anchor file",
+    "--proof: A proof that `chronicle prove` gave earlier",
+    "--rpc: A node of the anchor contract's chain",
+    "--account: The account file that pays for the contract and owns it",
+    "--writer: An address that may anchor besides the owner",
+    NULL,
+};
+
+const struct coa_command chronicle_commands[] = {
+    {"chronicle append", "FILE KIND PAYLOAD --key FILE [--nonce N] [--tick N] [--trace]",
+     "Sign an entry and append it.\nKIND is advisory or other:TAG with any text, or a kind such as "
+     "member-added with JSON. PAYLOAD - reads standard input.",
+     "seq", command_append, help},
+    {"chronicle tail", "FILE [--oldest] [-n/--count N]", "Print entries as they are certified.",
+     COMMAND_ENTRY_KEYS, command_tail, help},
+    {"chronicle list", "FILE" COMMAND_SOURCE, "Verify the log and print all its entries.",
+     COMMAND_ENTRY_KEYS, command_list, help},
+    {"chronicle verify",
+     "FILE" COMMAND_SOURCE " [--archive SOURCE...] [--anchors FILE...] [--rpc URL] "
+     "[--proof FILE...] [--earlier SOURCE...]",
+     "Audit the log against archives and anchors.\nIt names the entry that was forged and the "
+     "evidence, and then ends with 1.",
+     "verdict, size, root, digest, segments, anchors, findings, warnings", command_verify, help},
+    {"chronicle prove", "FILE SEQ" COMMAND_SOURCE, "Print the .tlog-proof of an entry.",
+     "seq, proof", command_prove, help},
+    {"chronicle check", "FILE PROOF [--deployment FILE]",
+     "Check a proof offline and print its entry.", COMMAND_ENTRY_KEYS, command_check, help, true},
+    {"chronicle archive", "FILE DIR" COMMAND_SOURCE, "Verify the log and copy it into a folder.",
+     "entries", command_archive, help},
+    {"chronicle keys", "FILE" COMMAND_SOURCE, "Print the verifier keys of the log's cosigners.",
+     "vkey", command_keys, help},
+    {"chronicle seal", "FILE NEXT --key FILE [--notes TEXT] [--nonce N] [--deployment FILE]",
+     "Seal the log before a republication.\nIt prints the `continues` line for the coalition file "
+     "NEXT.",
+     "module, size, root, digest", command_seal, help},
+    {"chronicle contract", "--rpc URL --account FILE [--writer ADDRESS...]",
+     "Deploy the anchor contract and print the `anchor` line.", "anchor", command_contract, help,
+     true},
+    {0},
+};

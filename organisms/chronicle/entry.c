@@ -1,0 +1,275 @@
+/* entry.c - one entry: its payload, its author's signature, and how people write and read it. */
+#include "chronicle/chronicle.h"
+#include "tlog/tlog.h"
+
+#include <coalition/service.h>
+#include <ctype.h>
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#define ENTRY_OTHER "other:"
+
+const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kind)
+{
+    static const struct mk_type *const types[] = {
+        [chronicle_kind_Published] = &chronicle_published_type,
+        [chronicle_kind_MemberAdded] = &coa_atlas_member_type,
+        [chronicle_kind_MemberRemoved] = &coa_atlas_member_type,
+        [chronicle_kind_MemberRotated] = &chronicle_member_rotated_type,
+        [chronicle_kind_OrganismRetired] = &chronicle_retired_type,
+        [chronicle_kind_ModuleShipped] = &chronicle_module_changed_type,
+        [chronicle_kind_ModuleUpgraded] = &chronicle_module_changed_type,
+        [chronicle_kind_ModuleRetired] = &chronicle_retired_type,
+        [chronicle_kind_TicketIssuerRotated] = &chronicle_issuer_rotated_type,
+        [chronicle_kind_CoalitionRetired] = &chronicle_coalition_retired_type,
+        [chronicle_kind_Advisory] = &chronicle_advisory_type,
+        [chronicle_kind_BeaconChallenge] = &chronicle_challenge_type,
+    };
+
+    if (kind->tag != chronicle_kind_Other)
+        return types[kind->tag];
+    if (mk_str_is(kind->u.other.tag, "agent-heartbeat"))
+        return &chronicle_agent_heartbeat_type;
+    if (mk_str_is(kind->u.other.tag, "provider-heartbeat"))
+        return &chronicle_provider_heartbeat_type;
+    return mk_str_is(kind->u.other.tag, "source-catalog") ? &chronicle_source_catalog_type : NULL;
+}
+
+/** The decoded payload; NULL if it has no type or is not of it. */
+static const void *entry_value(const struct chronicle_entry *e, struct mk_arena *a)
+{
+    const struct mk_type *type = chronicle_payload_type_of(&e->kind);
+    void *value = type != NULL ? mk_arena_take(a, type->size) : NULL;
+
+    return value != NULL && mk_decode(value, type, e->payload, a, NULL) == 0 ? value : NULL;
+}
+
+/* --- signatures ------------------------------------------------------------------------------- */
+
+static void entry_message(struct mk_buf *out, const struct chronicle_draft *d,
+                          const struct mk_id *module)
+{
+    mk_buf_put_str(out, "chronicle.entry.v1");
+    mk_buf_put(out, module->b, sizeof module->b);
+    mk_encode(out, &chronicle_kind_type, &d->kind);
+    mk_buf_put(out, d->coalition.b, sizeof d->coalition.b);
+    mk_buf_put_u64le(out, d->author_nonce);
+    mk_buf_put(out, d->payload.p, d->payload.n);
+}
+
+void chronicle_draft_sign(struct chronicle_draft *io, const struct mk_id *module,
+                          const struct mk_key *key)
+{
+    struct mk_buf message = {0};
+
+    io->author = key->peer;
+    entry_message(&message, io, module);
+    mk_sign(key, mk_buf_bytes(&message), &io->author_signature);
+    mk_buf_done(&message);
+}
+
+int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *module,
+                          struct mk_fault *reterr)
+{
+    const struct chronicle_draft d = {e->kind, e->coalition, .payload = e->payload,
+                                      .author_nonce = e->author_nonce};
+    const struct mk_type *type = chronicle_payload_type_of(&e->kind);
+    struct mk_buf message = {0};
+    struct mk_arena a = {0};
+    int rv = 0;
+
+    entry_message(&message, &d, module);
+    if (mk_verify(&e->author, mk_buf_bytes(&message), &e->author_signature) != 0)
+        rv = mk_fault(reterr, MK_ESIGNATURE,
+                      "author_signature: not the author's over this entry and this module");
+    else if (type != NULL && entry_value(e, &a) == NULL)
+        rv = mk_fault(reterr, MK_EMALFORMED, "payload: not of the type %s", type->name);
+    mk_buf_done(&message);
+    mk_arena_done(&a);
+    return rv;
+}
+
+int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq, const struct chronicle_draft *d,
+                          uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct mk_buf command = {0};
+    struct mk_outcome outcome;
+    struct mk_arena a = {0};
+    int rv;
+
+    mk_encode(&command, &chronicle_command_type,
+              &(struct chronicle_command){chronicle_command_Append, .u.append = *d});
+    rv = mk_execute_wait(b, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED, timeout_ms, &a,
+                         reterr);
+    if (rv == 0)
+        rv = mk_decode(ret_seq, &mk_u64_type, outcome.answer, NULL, reterr);
+    mk_buf_done(&command);
+    mk_arena_done(&a);
+    return rv;
+}
+
+/* --- from text -------------------------------------------------------------------------------- */
+
+/** Appends "MemberAdded" as "member-added". */
+static void entry_put_kind(struct mk_buf *out, uint32_t tag)
+{
+    const char *name = chronicle_kind_type.fields[tag].name;
+
+    for (const char *c = name; *c != '\0'; c++)
+        mk_buf_printf(out, "%s%c", c != name && isupper(*c) ? "-" : "", tolower(*c));
+}
+
+static int entry_parse_kind(struct chronicle_kind *ret, const char *text, struct mk_fault *reterr)
+{
+    struct mk_buf names = {0};
+    int rv = MK_EMALFORMED;
+
+    if (strncasecmp(text, ENTRY_OTHER, strlen(ENTRY_OTHER)) == 0) {
+        ret->tag = chronicle_kind_Other;
+        ret->u.other.tag = mk_str_of(text + strlen(ENTRY_OTHER));
+        return mk_validate(&chronicle_kind_type, ret, reterr);
+    }
+    for (uint32_t tag = 0; tag < chronicle_kind_Other; tag++) {
+        size_t start = names.n;
+
+        entry_put_kind(&names, tag);
+        if (mk_str_is((struct mk_str){(char *)names.p + start, names.n - start}, text) ||
+            strcasecmp(text, chronicle_kind_type.fields[tag].name) == 0) {
+            ret->tag = tag;
+            rv = 0;
+        }
+        mk_buf_put_str(&names, ", ");
+    }
+    if (rv != 0)
+        mk_fault(reterr, rv, "the kind must be %.*sor " ENTRY_OTHER "TAG", (int)names.n, names.p);
+    mk_buf_done(&names);
+    return rv;
+}
+
+static int entry_parse_value(struct mk_buf *out, const struct mk_type *type,
+                             const struct mk_id *coalition, struct mk_str text, struct mk_arena *a,
+                             struct mk_fault *reterr)
+{
+    void *value = mk_arena_take(a, type->size);
+    struct mk_buf layout = {0};
+    struct mk_fault why;
+    int rv;
+
+    if (type == &chronicle_advisory_type && text.p[0] != '{') {
+        *(struct chronicle_advisory *)value = (struct chronicle_advisory){
+            {MK_COMPONENT_COALITION, MK_STR("coalition"), *coalition}, {text.p, text.n - 1}};
+        rv = mk_validate(type, value, &why);
+    } else {
+        rv = coa_read_json(value, type, "payload", text, a, &why);
+    }
+    if (rv == 0) {
+        mk_encode(out, type, value);
+        return 0;
+    }
+    mk_layout(&layout, type);
+    mk_fault(reterr, rv, "%s; wanted is the JSON of %.*s", why.text, (int)layout.n, layout.p);
+    mk_buf_done(&layout);
+    return rv;
+}
+
+int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalition,
+                          const char *kind, struct mk_bytes payload, struct mk_arena *a,
+                          struct mk_fault *reterr)
+{
+    int rv = entry_parse_kind(&io->kind, kind, reterr);
+    const struct mk_type *type = rv == 0 ? chronicle_payload_type_of(&io->kind) : NULL;
+    struct mk_buf encoded = {0};
+
+    io->coalition = *coalition;
+    io->payload = payload;
+    if (type != NULL)
+        rv = entry_parse_value(&encoded, type, coalition, tlog_text_clean(payload, a), a, reterr);
+    if (encoded.n > 0)
+        io->payload = MK_BYTES(mk_arena_copy(a, encoded.p, encoded.n), encoded.n);
+    mk_buf_done(&encoded);
+    if (rv == 0 && io->payload.n > CHRONICLE_PAYLOAD_MAX)
+        return mk_fault(reterr, MK_ELIMIT,
+                        "the payload has %zu bytes and the limit is %u; append its hash instead",
+                        io->payload.n, CHRONICLE_PAYLOAD_MAX);
+    return rv;
+}
+
+/* --- for readers ------------------------------------------------------------------------------ */
+
+static bool entry_is_by(const struct chronicle_entry *e, const struct mk_opt_peer *peer)
+{
+    return peer->some && mk_peer_eq(&peer->v, &e->author);
+}
+
+static bool entry_is_by_member(const struct chronicle_entry *e, const struct coa_coalition_file *f,
+                               const struct mk_id *member)
+{
+    for (size_t i = 0; f->lattices != NULL && i < f->config.lattices.n; i++) {
+        if (mk_id_eq(&f->config.lattices.v[i].stable_id, member))
+            return entry_is_by(e, &f->lattices[i].operator);
+    }
+    for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
+        const struct coa_notes *notes = &f->organisms[i];
+
+        if (!notes->operator.some && notes->organism != NULL)
+            notes = &notes->organism->notes;
+        if (mk_id_eq(&f->config.organisms.v[i].stable_id, member))
+            return entry_is_by(e, &notes->operator);
+    }
+    return false;
+}
+
+bool chronicle_is_authoritative(const struct chronicle_entry *e, const struct coa_coalition_file *f)
+{
+    struct chronicle_member_rotated rotated;
+    struct chronicle_retired retired;
+
+    if (e->kind.tag <= chronicle_kind_CoalitionRetired && entry_is_by(e, &f->operator))
+        return true;
+    if (e->kind.tag == chronicle_kind_MemberRotated)
+        return mk_decode(&rotated, &chronicle_member_rotated_type, e->payload, NULL, NULL) == 0 &&
+               entry_is_by_member(e, f, &rotated.stable_id);
+    return e->kind.tag == chronicle_kind_OrganismRetired &&
+           mk_decode(&retired, &chronicle_retired_type, e->payload, NULL, NULL) == 0 &&
+           entry_is_by_member(e, f, &retired.component.stable_id);
+}
+
+static void entry_put_heading(struct mk_buf *out, const struct chronicle_entry *e,
+                              bool authoritative)
+{
+    char author[MK_ID_HEX];
+
+    mk_buf_printf(out, "%" PRIu64 "  %" PRIu64 "  %.16s  ", e->seq, e->unix_ms,
+                  mk_peer_hex(&e->author, author));
+    entry_put_kind(out, e->kind.tag);
+    if (e->kind.tag == chronicle_kind_Other)
+        mk_buf_printf(out, ":%.*s", (int)e->kind.u.other.tag.n, e->kind.u.other.tag.p);
+    if (e->kind.tag <= chronicle_kind_CoalitionRetired)
+        mk_buf_put_str(out, authoritative ? " (authoritative)" : " (NOT by an operator)");
+    mk_buf_put_str(out, "  ");
+}
+
+void chronicle_entry_print(struct mk_buf *out, const struct chronicle_entry *e,
+                           const struct coa_coalition_file *f, bool json)
+{
+    bool authoritative = chronicle_is_authoritative(e, f);
+    struct mk_arena a = {0};
+    const void *value = entry_value(e, &a);
+
+    if (json) {
+        mk_print_json(out, &chronicle_entry_type, e);
+        out->n--; /* reopens the object */
+        mk_buf_printf(out, ",\"authoritative\":%s,\"value\":", authoritative ? "true" : "false");
+    } else {
+        entry_put_heading(out, e, authoritative);
+    }
+    if (value != NULL)
+        mk_print_json(out, chronicle_payload_type_of(&e->kind), value);
+    else if (mk_utf8_valid(e->payload.p, e->payload.n))
+        mk_print_json_str(out, (struct mk_str){(const char *)e->payload.p, e->payload.n});
+    else
+        mk_buf_put_str(out, json ? "null" : "(binary)");
+    mk_buf_put_str(out, json ? "}" : "");
+    mk_arena_done(&a);
+}

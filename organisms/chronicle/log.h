@@ -1,0 +1,90 @@
+/* log.h - one segment of the log in memory, as the machine and an auditor both hold it; its
+ * checkpoints; its archive on a disk. An index counts from 0 within the segment. */
+#ifndef CHRONICLE_LOG_H
+#define CHRONICLE_LOG_H
+
+#include "chronicle/chronicle.h"
+#include "tlog/tlog.h"
+
+#define CHRONICLE_NOWHERE UINT64_MAX
+#define CHRONICLE_FILE_MAX (8u << 20) /* more than the largest bundle or manifest */
+
+struct chronicle_log {
+    struct mk_id module;
+    struct coa_continuation before; /* zero in the first segment */
+    struct tlog_tree tree;
+    struct mk_buf bundles; /* all entry bundles in a row */
+    struct mk_buf slots;
+};
+
+struct chronicle_log chronicle_log_new(const struct mk_id *module,
+                                       const struct coa_opt_continuation *continues);
+/** Frees the entries; the log is empty again. */
+void chronicle_log_done(struct chronicle_log *l);
+/** Appends pc(entry), which only has to decode. MK_EMALFORMED. */
+int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry);
+/** Appends the entries of bundles up to the first that does not decode. MK_EMALFORMED. */
+int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles);
+
+/** An entry; lent until the next append. */
+struct mk_bytes chronicle_log_bytes(const struct chronicle_log *l, uint64_t index);
+struct chronicle_entry chronicle_log_entry(const struct chronicle_log *l, uint64_t index);
+/** The seq and the `previous` that the entry at an index must have. */
+uint64_t chronicle_log_seq(const struct chronicle_log *l, uint64_t index);
+struct mk_id chronicle_log_previous(const struct chronicle_log *l, uint64_t index);
+/** The index of the first entry with e's author and nonce, or CHRONICLE_NOWHERE. */
+uint64_t chronicle_log_find(const struct chronicle_log *l, const struct chronicle_entry *e);
+/** Last seq, root and digest after `size` entries: what is anchored, and what a successor pins. */
+struct coa_continuation chronicle_log_state(const struct chronicle_log *l, uint64_t size);
+/** Did the log pass through that state, or have that root at that size? */
+bool chronicle_log_has_state(const struct chronicle_log *l, const struct coa_continuation *state);
+bool chronicle_log_has_root(const struct chronicle_log *l, uint64_t size,
+                            const struct mk_b32 *root);
+/** A hash tile or an entry bundle that the log has; lent until the next append. */
+struct mk_bytes chronicle_log_tile(const struct chronicle_log *l, struct tlog_tile tile);
+
+/* --- checkpoint.c ----------------------------------------------------------------------------- */
+
+#define CHRONICLE_ORIGIN "mosaik.chronicle/"
+#define CHRONICLE_KEY_NAME_MAX (sizeof CHRONICLE_ORIGIN + 2 * MK_ID_HEX)
+
+/** A member's verifier key; it borrows name and peer. */
+struct tlog_key chronicle_cosigner(char name[CHRONICLE_KEY_NAME_MAX], const struct mk_id *module,
+                                   const struct mk_peer *peer);
+/** Appends the checkpoint of `size` entries. Without cosignatures it is the text to sign. */
+void chronicle_checkpoint_put(struct mk_buf *out, const struct chronicle_log *l, uint64_t size,
+                              const struct chronicle_cosignature *v, size_t n);
+/** 0 if the changes lead on from `first`, and a majority of a roster cosigned the note while it was
+ * in office. MK_ESIGNATURE otherwise; MK_EINVALID: `first` has no peers. */
+int chronicle_checkpoint_check(struct mk_str note, const struct mk_roster *first,
+                               struct mk_proof_chain changes, struct mk_fault *reterr);
+/** The roster after n changes. */
+const struct mk_roster *chronicle_roster_after(const struct mk_roster *first,
+                                               struct mk_proof_chain changes, size_t n);
+
+/* --- archive.c -------------------------------------------------------------------------------- */
+
+/** A folder that is brought up to date in batches: _plan copies files out of the log, and _write,
+ * which any thread may call, puts them on the disk. The checkpoint is written last. */
+struct chronicle_archive {
+    struct mk_env *loop;
+    const char *folder; /* borrowed */
+    unsigned flags;     /* of mosaik/files.h */
+    uint64_t size;      /* of its checkpoint */
+    /* private */
+    uint64_t written, planned; /* entries whose tiles are on the disk, and are in the batch */
+    struct mk_b32 written_root, planned_root;
+    bool last; /* the batch has the checkpoint */
+    struct mk_buf batch;
+};
+/** Reads how far the folder goes. MK_ECORRUPT, or an error of mk_files_read(). */
+int chronicle_archive_open(struct chronicle_archive *a, struct mk_fault *reterr);
+/** Plans the next batch towards a checkpoint of that size. MK_ESTALE: the archive is longer;
+ * MK_ECONFLICT: it has another history. */
+int chronicle_archive_plan(struct chronicle_archive *a, const struct chronicle_log *l,
+                           uint64_t size, struct mk_bytes checkpoint, struct mk_bytes manifest,
+                           struct mk_fault *reterr);
+/** Writes the batch and frees it. */
+int chronicle_archive_write(struct chronicle_archive *a, struct mk_fault *reterr);
+
+#endif /* CHRONICLE_LOG_H */

@@ -1,0 +1,351 @@
+/* machine.c - the Chronicle's rules (spec/services.md, "Chronicle").
+ *
+ * Whoever the ACL admits may append any entry that its author signed. Members must cosign the same
+ * size for their signatures to add up, so the machine names one pending checkpoint at a time. A
+ * majority publishes it, and the next one covers all that was appended meanwhile. */
+#include "chronicle/member.h"
+
+#include <inttypes.h>
+#include <mosaik/roster.h>
+
+#define MACHINE_ENTRIES 0u
+#define MACHINE_CLOCK_MS 5000u /* an idle group's time stands still, which would backdate entries \
+                                */
+#define MACHINE_SEAL_ROOM (1u << 20) /* the last bytes of a segment are kept for its seal */
+#define MACHINE_OF(base) mk_container_of(base, struct chronicle_machine, machine)
+
+const struct mk_surface_spec chronicle_surfaces[1] = {
+    {.kind = MK_SURFACE_STREAM, .name = "entries", .value = &chronicle_entry_type},
+};
+
+/* --- rosters and checkpoints ------------------------------------------------------------------ */
+
+const struct mk_roster *chronicle_machine_roster(const struct chronicle_machine *m)
+{
+    return chronicle_roster_after(&m->manifest.first, m->manifest.changes, m->manifest.changes.n);
+}
+
+bool chronicle_round_has(const struct chronicle_round *r, const struct mk_peer *peer)
+{
+    for (size_t i = 0; i < r->n; i++) {
+        if (mk_peer_eq(&r->v[i].peer, peer))
+            return true;
+    }
+    return false;
+}
+
+static void machine_open_round(struct chronicle_machine *m)
+{
+    uint64_t epoch = chronicle_machine_roster(m)->epoch, size = m->log.tree.size;
+
+    if (m->pending.epoch != epoch && (m->published.epoch != epoch || m->published.size < size))
+        m->pending = (struct chronicle_round){epoch, size};
+}
+
+static int machine_load_manifest(struct chronicle_machine *m, struct mk_bytes file)
+{
+    mk_arena_done(&m->arena);
+    m->manifest = (struct chronicle_manifest){0};
+    m->manifest_file = (struct mk_bytes){0};
+    if (file.n == 0)
+        return 0;
+    m->manifest_file = MK_BYTES(mk_arena_copy(&m->arena, file.p, file.n), file.n);
+    return mk_decode(&m->manifest, &chronicle_manifest_type, m->manifest_file, &m->arena, NULL);
+}
+
+static void machine_set_rosters(struct chronicle_machine *m, const struct mk_roster *first,
+                                struct mk_proof_chain changes)
+{
+    struct mk_buf file = {0};
+
+    mk_encode(&file, &chronicle_manifest_type,
+              &(struct chronicle_manifest){*first, changes, m->continues});
+    machine_load_manifest(m, mk_buf_bytes(&file));
+    mk_buf_done(&file);
+    machine_open_round(m);
+}
+
+static int machine_rotate(struct chronicle_machine *m, struct mk_apply *a,
+                          const struct mk_roster_change *change)
+{
+    const struct mk_roster *last = chronicle_machine_roster(m);
+    struct mk_proof_chain old = m->manifest.changes;
+    struct mk_buf changes = {0};
+    struct mk_fault fault;
+
+    if (change->roster.epoch <= last->epoch)
+        return 0; /* each member brings it */
+    if (change->roster.epoch > mk_apply_roster(a)->epoch)
+        return mk_refuse(a, "roster: the committee has not reached this epoch");
+    if (old.n == MK_PROOF_CHAIN_MAX)
+        return mk_refuse(a, "roster: a segment has at most %u changes", MK_PROOF_CHAIN_MAX);
+    if (mk_roster_change_check(change, last, &fault) != 0)
+        return mk_refuse(a, "roster: %.120s", fault.text);
+    mk_buf_put(&changes, old.v, old.n * sizeof *change);
+    mk_buf_put(&changes, change, sizeof *change);
+    machine_set_rosters(m, &m->manifest.first,
+                        (struct mk_proof_chain){(void *)changes.p, old.n + 1});
+    mk_buf_done(&changes);
+    return 0;
+}
+
+static bool machine_is_cosigned(const struct chronicle_machine *m,
+                                const struct chronicle_cosignature *c)
+{
+    struct mk_buf message = {0};
+    int rv;
+
+    tlog_cosignature_message(&message, c->unix_s, MK_BYTES("", 0));
+    chronicle_checkpoint_put(&message, &m->log, c->size, NULL, 0);
+    rv = mk_verify(&c->peer, mk_buf_bytes(&message), &c->signature);
+    mk_buf_done(&message);
+    return rv == 0;
+}
+
+static int machine_cosign(struct chronicle_machine *m, struct mk_apply *a,
+                          const struct chronicle_cosignature *c)
+{
+    const struct mk_roster *roster = mk_apply_roster(a);
+    bool pending = m->pending.epoch != 0 && m->pending.size == c->size;
+    struct chronicle_round *r = pending ? &m->pending : &m->published;
+
+    if (r->size != c->size || r->epoch != roster->epoch) {
+        mk_refuse(a, "size: no checkpoint of this size takes cosignatures now");
+        return MK_ESTALE;
+    }
+    if (!mk_roster_has(roster, &c->peer) || !machine_is_cosigned(m, c))
+        return mk_refuse(a, "signature: not a member's cosignature of this checkpoint");
+    if (c->unix_s > INT64_MAX)
+        return mk_refuse(a, "unix_s: a cosignature's time is below 2^63");
+    if (!chronicle_round_has(r, &c->peer) && r->n < MK_ROSTER_MAX)
+        r->v[r->n++] = *c;
+    if (pending && r->n >= mk_roster_majority(roster)) {
+        m->published = m->pending;
+        m->pending = (struct chronicle_round){0};
+        machine_open_round(m);
+    }
+    return 0;
+}
+
+/* --- entries ---------------------------------------------------------------------------------- */
+
+static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
+                         const struct chronicle_entry *e)
+{
+    size_t reserved = e->kind.tag == chronicle_kind_Published ? 0 : MACHINE_SEAL_ROOM;
+    uint64_t earlier = chronicle_log_find(&m->log, e);
+    struct mk_fault fault;
+
+    if (earlier != CHRONICLE_NOWHERE)
+        return mk_refuse(a, "author_nonce: this author used it in entry %" PRIu64,
+                         chronicle_log_seq(&m->log, earlier));
+    if (m->log.bundles.n + reserved >= CHRONICLE_LOG_MAX || e->seq == 0)
+        return mk_refuse(a, "log: this segment is full; continue it with `chronicle seal`");
+    if (chronicle_entry_check(e, &m->log.module, &fault) != 0)
+        return mk_refuse(a, "%.150s", fault.text);
+    return 0;
+}
+
+static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
+                          const struct chronicle_draft *d)
+{
+    const struct chronicle_entry e = {
+        .seq = chronicle_log_seq(&m->log, m->log.tree.size),
+        .kind = d->kind,
+        .coalition = d->coalition,
+        .tick = d->tick,
+        .unix_ms = mk_apply_time_ms(a),
+        .payload = d->payload,
+        .author = d->author,
+        .author_nonce = d->author_nonce,
+        .author_signature = d->author_signature,
+        .previous = chronicle_log_previous(&m->log, m->log.tree.size),
+    };
+    struct mk_buf bytes = {0};
+    int rv = machine_check(m, a, &e);
+
+    if (rv != 0)
+        return rv;
+    mk_encode(&bytes, &chronicle_entry_type, &e);
+    chronicle_log_append(&m->log, mk_buf_bytes(&bytes));
+    mk_stream_append(a, MACHINE_ENTRIES, mk_buf_bytes(&bytes));
+    machine_open_round(m);
+    mk_buf_clear(&bytes);
+    mk_encode(&bytes, &mk_u64_type, &e.seq);
+    mk_answer(a, mk_buf_bytes(&bytes));
+    mk_buf_done(&bytes);
+    return 0;
+}
+
+static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
+{
+    struct mk_arena arena = {0};
+    struct chronicle_command c;
+    struct mk_fault fault;
+    int rv = mk_decode(&c, &chronicle_command_type, command, &arena, &fault);
+
+    if (rv != 0)
+        rv = mk_refuse(a, "command: %.120s", fault.text);
+    else if (c.tag == chronicle_command_Append)
+        rv = machine_append(MACHINE_OF(base), a, &c.u.append);
+    else if (c.tag == chronicle_command_Cosign)
+        rv = machine_cosign(MACHINE_OF(base), a, &c.u.cosign);
+    else
+        rv = machine_rotate(MACHINE_OF(base), a, &c.u.rotate);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static void machine_founded(struct mk_machine *base, struct mk_apply *a)
+{
+    machine_set_rosters(MACHINE_OF(base), &mk_apply_founding(a)->roster,
+                        (struct mk_proof_chain){0});
+}
+
+static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
+{
+    MACHINE_OF(base)->time_ms = mk_apply_time_ms(a);
+}
+
+static uint64_t machine_waits_for(const struct mk_machine *base)
+{
+    return MACHINE_OF(base)->time_ms + MACHINE_CLOCK_MS;
+}
+
+/* --- published files -------------------------------------------------------------------------- */
+
+struct mk_bytes chronicle_machine_file(const struct chronicle_machine *m, struct mk_str path,
+                                       struct mk_buf *scratch)
+{
+    const struct chronicle_round *r = &m->published;
+    struct tlog_tile tile;
+
+    if (mk_str_is(path, "manifest"))
+        return m->manifest_file;
+    if (tlog_tile_parse(&tile, path) == 0 &&
+        tile.width <= tlog_tile_of(tile.level, tile.index, m->log.tree.size).width)
+        return chronicle_log_tile(&m->log, tile);
+    if (mk_str_is(path, "checkpoint") && r->epoch != 0)
+        chronicle_checkpoint_put(scratch, &m->log, r->size, r->v, r->n);
+    else if (mk_str_is(path, "size"))
+        mk_buf_printf(scratch, "%" PRIu64, m->log.tree.size);
+    else
+        return (struct mk_bytes){0};
+    return mk_buf_bytes(scratch);
+}
+
+static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
+{
+    struct mk_buf scratch = {0};
+    struct chronicle_query q;
+    struct mk_bytes file;
+
+    (void)s;
+    if (mk_decode(&q, &chronicle_query_type, query, NULL, reterr) != 0)
+        return MK_EMALFORMED;
+    file = chronicle_machine_file(MACHINE_OF(base), q.path, &scratch);
+    if (q.offset < file.n)
+        mk_buf_put(answer, file.p + q.offset,
+                   file.n - q.offset < MK_ANSWER_MAX ? file.n - q.offset : MK_ANSWER_MAX);
+    mk_buf_done(&scratch);
+    return 0;
+}
+
+/* --- snapshots: the tree and the index are rebuilt from the entries --------------------------- */
+
+static void machine_put_round(struct mk_buf *out, const struct chronicle_round *r)
+{
+    mk_put_varint(out, r->epoch);
+    mk_put_varint(out, r->size);
+    mk_put_varint(out, r->n);
+    for (size_t i = 0; i < r->n; i++) {
+        mk_put_varint(out, mk_encoded_len(&chronicle_cosignature_type, &r->v[i]));
+        mk_encode(out, &chronicle_cosignature_type, &r->v[i]);
+    }
+}
+
+static struct chronicle_round machine_read_round(struct mk_reader *in)
+{
+    struct chronicle_round r = {.epoch = mk_read_varint(in)};
+
+    r.size = mk_read_varint(in);
+    for (uint64_t n = mk_read_varint(in); r.n < n && !in->failed;) {
+        struct mk_bytes bytes = mk_read_bytes(in, mk_read_varint(in));
+
+        in->failed |= r.n == MK_ROSTER_MAX ||
+                      mk_decode(&r.v[r.n++], &chronicle_cosignature_type, bytes, NULL, NULL) != 0;
+    }
+    return r;
+}
+
+static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
+{
+    const struct chronicle_machine *m = MACHINE_OF(base);
+
+    mk_put_varint(out, m->time_ms);
+    machine_put_round(out, &m->published);
+    machine_put_round(out, &m->pending);
+    mk_put_varint(out, m->manifest_file.n);
+    mk_buf_put(out, m->manifest_file.p, m->manifest_file.n);
+    mk_buf_put(out, m->log.bundles.p, m->log.bundles.n);
+}
+
+static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
+                           struct mk_fault *reterr)
+{
+    struct chronicle_machine *m = MACHINE_OF(base);
+    struct mk_reader in = {snapshot.p, snapshot.n, false};
+
+    chronicle_log_done(&m->log);
+    m->time_ms = mk_read_varint(&in);
+    m->published = machine_read_round(&in);
+    m->pending = machine_read_round(&in);
+    if (machine_load_manifest(m, mk_read_bytes(&in, mk_read_varint(&in))) == 0 && !in.failed &&
+        chronicle_log_append_all(&m->log, MK_BYTES(in.p, in.n)) == 0 &&
+        m->published.size <= m->log.tree.size && m->pending.size <= m->log.tree.size)
+        return 0;
+    m->published = m->pending = (struct chronicle_round){0};
+    return mk_fault(reterr, MK_EMALFORMED, "chronicle: the snapshot is malformed");
+}
+
+static void machine_free(struct mk_machine *base)
+{
+    struct chronicle_machine *m = MACHINE_OF(base);
+
+    chronicle_log_done(&m->log);
+    mk_arena_done(&m->arena);
+    mk_free(m);
+}
+
+static const struct mk_machine_ops machine_ops = {
+    .name = "chronicle",
+    .version = 1,
+    .surfaces = chronicle_surfaces,
+    .n_surfaces = 1,
+    .apply = machine_apply,
+    .query = machine_query,
+    .snapshot = machine_snapshot,
+    .restore = machine_restore,
+    .founded = machine_founded,
+    .advanced = machine_advanced,
+    .waits_for = machine_waits_for,
+    .free = machine_free,
+};
+
+int chronicle_machine_new(struct mk_machine **ret, const struct coa_start *s,
+                          struct mk_fault *reterr)
+{
+    const struct coa_chronicle_content *content = s->content;
+    struct chronicle_machine *m;
+
+    if (content->schema != 1)
+        return mk_fault(reterr, MK_ENOTSUP, "chronicle: this build knows schema 1, not %u",
+                        content->schema);
+    m = mk_alloc(sizeof *m);
+    m->machine.ops = &machine_ops;
+    m->continues = content->continues;
+    m->log = chronicle_log_new(&s->deployment, &content->continues);
+    *ret = &m->machine;
+    return 0;
+}

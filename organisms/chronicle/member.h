@@ -1,0 +1,92 @@
+/* member.h - what runs on a member of the committee: the machine, and the parts of its driver. */
+#ifndef CHRONICLE_MEMBER_H
+#define CHRONICLE_MEMBER_H
+
+#include "chronicle/log.h"
+
+#include <coalition/service.h>
+#include <mosaik/driver.h>
+
+/* An empty text is not stated. */
+#define CHRONICLE_SETTINGS_TABLE(F, S)           \
+    F(S, mk_text, archive) /* a folder */        \
+    F(S, mk_text, path)    /* the anchor file */ \
+    F(S, mk_text, rpc_url)                       \
+    F(S, mk_text, account)
+MK_STRUCT_DECLARE(chronicle_settings, CHRONICLE_SETTINGS_TABLE)
+
+/* --- machine.c -------------------------------------------------------------------------------- */
+
+/** A checkpoint and the cosignatures that it has so far. */
+struct chronicle_round {
+    uint64_t epoch; /* 0: there is none */
+    uint64_t size;
+    struct chronicle_cosignature v[MK_ROSTER_MAX];
+    size_t n;
+};
+
+struct chronicle_machine {
+    struct mk_machine machine;
+    struct chronicle_log log;
+    struct chronicle_round published, pending;
+    uint64_t time_ms;
+    struct coa_opt_continuation continues;
+    struct chronicle_manifest manifest;
+    struct mk_bytes manifest_file; /* empty before the founding */
+    struct mk_arena arena;         /* holds these two */
+};
+
+int chronicle_machine_new(struct mk_machine **ret, const struct coa_start *s,
+                          struct mk_fault *reterr);
+/** The newest roster of the manifest. */
+const struct mk_roster *chronicle_machine_roster(const struct chronicle_machine *m);
+bool chronicle_round_has(const struct chronicle_round *r, const struct mk_peer *peer);
+/** A published file, lent from the machine or from scratch. p is NULL if there is none. */
+struct mk_bytes chronicle_machine_file(const struct chronicle_machine *m, struct mk_str path,
+                                       struct mk_buf *scratch);
+
+/* --- duty.c ----------------------------------------------------------------------------------- */
+
+/** A recurring job of the driver. One attempt runs at a time; a failed one is counted and repeated
+ * after a pause that doubles. It is the first member of its owner's struct. */
+struct chronicle_duty {
+    const char *name;
+    uint64_t pace_ns; /* between two attempts that succeed */
+    bool (*due)(const struct chronicle_duty *d);
+    void (*attempt)(struct chronicle_duty *d); /* ends with chronicle_duty_end(), now or later */
+    void (*cancel)(struct chronicle_duty *d);
+    struct mk_host *host;
+    const struct chronicle_machine *machine;
+    uint64_t entries; /* that it has dealt with */
+    uint64_t failures;
+    int status; /* of the last attempt, as is the fault */
+    struct mk_fault fault;
+    /* private */
+    bool busy;
+    uint64_t retry_ns, next_ns;
+    struct mk_timer timer;
+};
+/** Plans an attempt if one is due. */
+void chronicle_duty_wake(struct chronicle_duty *d);
+void chronicle_duty_end(struct chronicle_duty *d, int status, const struct mk_fault *fault);
+void chronicle_duty_free(struct chronicle_duty *d);
+
+/** The duties; given. Paths are borrowed, and flags are those of mosaik/files.h. */
+struct chronicle_duty *chronicle_cosigning_new(void);
+struct chronicle_duty *chronicle_archiving_new(const char *folder, unsigned flags);
+struct chronicle_duty *chronicle_file_anchoring_new(uint32_t every, const char *path,
+                                                    unsigned flags);
+struct chronicle_contract;
+/** url or account NULL: each attempt fails and says what is missing. */
+struct chronicle_duty *chronicle_evm_anchoring_new(uint32_t every,
+                                                   const struct chronicle_contract *c,
+                                                   const char *url, const char *account);
+
+/* --- driver.c, commands.c --------------------------------------------------------------------- */
+
+int chronicle_driver_new(struct mk_driver **ret, const struct coa_start *s,
+                         struct mk_fault *reterr);
+extern const struct mk_metric chronicle_metrics[];
+extern const struct coa_command chronicle_commands[];
+
+#endif /* CHRONICLE_MEMBER_H */

@@ -1,0 +1,39 @@
+/* service.c - the Chronicle as a service (coalition/service.h). */
+#include "chronicle/member.h"
+
+MK_STRUCT_DEFINE(chronicle_settings, "ChronicleSettings", CHRONICLE_SETTINGS_TABLE)
+
+static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
+                                 struct mk_arena *a)
+{
+    (void)content;
+    (void)a;
+    ret[0] = chronicle_surfaces[0];
+    return 1;
+}
+
+/* A node file's [anchor] calls the account `key`. */
+static int service_shorten(struct coa_tree *table, struct mk_fault *reterr)
+{
+    (void)reterr;
+    coa_tree_move(table, "key", "account");
+    return 0;
+}
+
+static const struct coa_chronicle_content defaults = {1, MK_STR_INIT("none"), 64};
+
+const struct coa_service chronicle_service = {
+    .type = "chronicle",
+    .about = "The coalition's tamper-evident log, cosigned by its committee and anchored outside.",
+    .content = {&coa_chronicle_content_type, &defaults},
+    .settings = {&chronicle_settings_type, .shorten = service_shorten},
+    .surfaces = service_surfaces,
+    .machine = chronicle_machine_new,
+    .driver = chronicle_driver_new,
+    .command = &chronicle_command_type,
+    .query = &chronicle_query_type,
+    .commands = chronicle_commands,
+    .metrics = chronicle_metrics,
+    .values = (const struct mk_type *const[]){&chronicle_entry_type, NULL},
+    .signs = (const char *const[]){"chronicle.", NULL},
+};
