@@ -15,6 +15,16 @@
     ADD(price_feed)   \
     ADD(randomness)   \
     ADD(tlog)         \
+    ADD(board)        \
+    ADD(collections)  \
+    ADD(compute)      \
+    ADD(correlate)    \
+    ADD(market)       \
+    ADD(oracle)       \
+    ADD(price_feed)   \
+    ADD(randomness)   \
+    ADD(reputation)   \
+    ADD(swarm)        \
     /* the end */
 /* clang-format on */
 

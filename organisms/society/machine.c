@@ -84,6 +84,16 @@ void society_set(const struct society_machine *m, struct mk_apply *a, unsigned s
     mk_buf_done(&v);
 }
 
+void society_set_newest(const struct society_machine *m, struct mk_apply *a, unsigned surface,
+                        struct society_table *keys, const void *key, const void *value)
+{
+    society_table_put(keys, key);
+    society_set(m, a, surface, key, value);
+    if (keys->n > SOCIETY_KEYS_MAX)
+        society_set(m, a, surface, society_table_oldest(keys), NULL);
+    society_table_trim(keys, SOCIETY_KEYS_MAX);
+}
+
 void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value)
 {
     struct mk_buf b = {0};
@@ -95,8 +105,7 @@ void society_answer(struct mk_apply *a, const struct mk_type *type, const void *
 
 void society_machine_heard(struct society_machine *m, struct society_table *heard)
 {
-    society_machine_table(m, heard, &society_heard_type,
-                          sizeof(struct mk_member_id) + sizeof(struct mk_id));
+    society_machine_table(m, heard, &society_heard_type, SOCIETY_KEY(society_heard, deployment));
 }
 
 bool society_hear(struct society_table *heard, void *ret, enum voice_stream stream,

@@ -12,6 +12,9 @@
 extern "C" {
 #endif
 
+/** The key_size of a struct whose key ends with this field. */
+#define SOCIETY_KEY(name, field) (offsetof(struct name, field) + sizeof(((struct name *)0)->field))
+
 /** Empty when type and key_size are set and the rest is zero. */
 struct society_table {
     const struct mk_type *type;

@@ -44,6 +44,20 @@ static int command_read_dismiss(struct coa_tool *t, const char *word, struct spa
     return status;
 }
 
+int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
+                      const void *command, struct mk_outcome *ret)
+{
+    struct mk_buf own = {0};
+    struct mk_fault fault;
+    int rv;
+
+    span_own_put(&own, type, command);
+    rv = mk_execute_wait(bond, ret, mk_buf_bytes(&own), MK_STEP_CERTIFIED, coa_tool_left_ms(t),
+                         &t->arena, &fault);
+    mk_buf_done(&own);
+    return coa_tool_fail(t, rv, &fault);
+}
+
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c)
 {
     struct span_result result =

@@ -82,6 +82,20 @@ int span_check(const void *content, struct mk_fault *reterr)
     return 0;
 }
 
+int span_check_roles(const struct span_frame *f, unsigned roles, struct mk_fault *reterr)
+{
+    for (size_t i = 0; i < f->members.n; i++) {
+        unsigned role = f->members.v[i].role;
+
+        if (role < SPAN_FABRIC && (roles & 1u << role) == 0)
+            return mk_fault(
+                reterr, MK_EMALFORMED,
+                "frame.members.%zu: this content has no use for a member with role = \"%s\"", i,
+                span_role_name(role));
+    }
+    return span_check(f, reterr);
+}
+
 int span_check_span(const void *content, const struct coa_organism_config *config,
                     struct mk_fault *reterr)
 {

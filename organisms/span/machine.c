@@ -28,6 +28,8 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     s->progress.time_ms = mk_apply_time_ms(a);
     if (s->frame.clock.tag == coa_clock_Millis)
         span_advance(s, s->progress.time_ms);
+    if (s->rules.advanced != NULL)
+        s->rules.advanced(s->inner, s, a);
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *m)
@@ -35,7 +37,11 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
     const struct span *s = span_of(m);
     const struct span_progress *p = &s->progress;
     uint64_t due = s->frame.clock.tag == coa_clock_Millis ? span_cases_next(s) : UINT64_MAX;
+    uint64_t own =
+        s->inner->ops->waits_for != NULL ? s->inner->ops->waits_for(s->inner) : UINT64_MAX;
 
+    if (own < due)
+        due = own;
     return p->wake_ms > p->time_ms && p->wake_ms < due ? p->wake_ms : due;
 }
 
@@ -54,6 +60,16 @@ void span_command_put(struct mk_buf *out, const struct span_command *c,
     mk_encode(&command, &span_command_type, c);
     mk_evidenced_put(out, mk_buf_bytes(&command), evidence, machine_cites(c));
     mk_buf_done(&command);
+}
+
+void span_own_put(struct mk_buf *out, const struct mk_type *type, const void *command)
+{
+    struct mk_buf own = {0};
+
+    mk_encode(&own, type, command);
+    span_command_put(out, &(struct span_command){span_command_Own, .u.own = {mk_buf_bytes(&own)}},
+                     NULL);
+    mk_buf_done(&own);
 }
 
 static bool machine_from_roster(const struct mk_apply *a)

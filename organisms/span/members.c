@@ -27,6 +27,24 @@ struct span_seat *span_seat_find(const struct span *s, const struct mk_member_id
     return NULL;
 }
 
+size_t span_member_count(const struct span *s)
+{
+    return s->n_seats;
+}
+
+const struct span_member *span_member_at(const struct span *s, size_t number)
+{
+    return number < s->n_seats && s->seats[number].activity.bars == 0 ? &s->seats[number].member
+                                                                      : NULL;
+}
+
+const struct span_member *span_member_find(const struct span *s, const struct mk_member_id *id)
+{
+    const struct span_seat *seat = span_seat_find(s, id);
+
+    return seat != NULL ? span_member_at(s, (size_t)(seat - s->seats)) : NULL;
+}
+
 void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record)
 {
     struct mk_buf b = {0};
@@ -89,7 +107,7 @@ const char *span_seat_state(const struct span *s, const struct span_seat *seat)
 
 /* --- enrolment -------------------------------------------------------------------------------- */
 
-static bool member_sent_by_our_operator(const struct mk_apply *a)
+bool span_sent_by_operator(const struct mk_apply *a)
 {
     const struct mk_founding *f = mk_apply_founding(a);
 
@@ -100,7 +118,7 @@ static bool member_sent_by_our_operator(const struct mk_apply *a)
 /* The bars that the sender may set and lift. */
 static uint8_t member_bars_of_sender(const struct mk_apply *a, const struct span_seat *seat)
 {
-    return (member_sent_by_our_operator(a) ? SPAN_DISMISSED : 0) |
+    return (span_sent_by_operator(a) ? SPAN_DISMISSED : 0) |
            (mk_peer_eq(mk_apply_sender(a), &seat->member.operator) ? SPAN_LEFT : 0);
 }
 
@@ -145,7 +163,7 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
     if (e->role >= SPAN_FABRIC || s->rules.cited[e->role][0].spec == NULL)
         return mk_refuse(a, "role: this organism enrols nobody in that role");
     if ((s->frame.enrol != span_enrolment_Open || e->role != SPAN_VOICE) &&
-        !member_sent_by_our_operator(a))
+        !span_sent_by_operator(a))
         return mk_refuse(a, "enrol: only this organism's operator adds a %s; use its key",
                          span_role_name(e->role));
     return member_check_voices(s, a, e);

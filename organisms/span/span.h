@@ -84,7 +84,13 @@ void span_complete(void *content, struct coa_tree *table);         /* patience: 
 int span_check(const void *content, struct mk_fault *reterr);
 int span_check_span(const void *content, const struct coa_organism_config *config,
                     struct mk_fault *reterr);
+/** span_check(), and that each member is the fabric, the clock, or has a role of the mask `roles`.
+ */
+int span_check_roles(const struct span_frame *f, unsigned roles, struct mk_fault *reterr);
 extern const struct coa_command span_commands[]; /* `enrol` and `dismiss` */
+/** Like coa_tool_execute(), for one of the organism's own commands. */
+int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
+                      const void *command, struct mk_outcome *ret);
 
 /* --- commands: each travels as pc(Evidenced) -------------------------------------------------- */
 
@@ -109,6 +115,9 @@ MK_ENUM_DECLARE(span_command, SPAN_COMMAND_TABLE)
 /** Appends a command as it travels. evidence: one exhibit a pointer of an Observe; else NULL. */
 void span_command_put(struct mk_buf *out, const struct span_command *c,
                       const struct mk_exhibit *evidence);
+
+/** The same of pc(*command), one of the organism's own. */
+void span_own_put(struct mk_buf *out, const struct mk_type *type, const void *command);
 
 /** What became of observed commits. */
 #define SPAN_COUNTS_TABLE(F, S)                                           \
@@ -158,7 +167,7 @@ struct span_rules {
      * wanted; MK_ESTALE: that case is over. It may publish, and must not refuse. */
     int (*key)(struct mk_machine *m, struct span *s, struct mk_apply *a, const struct span_datum *d,
                struct mk_buf *ret_key);
-    /** Adds d to c->kept. */
+    /** Adds d to c->kept. May be NULL if key() never returns 0. */
     void (*fold)(struct mk_machine *m, struct span_case *c, const struct span_datum *d);
     /** Publishes a case that has ended, with or without a quorum. The frame then forgets it. */
     void (*seal)(struct mk_machine *m, struct span *s, struct mk_apply *a, struct span_case *c);
@@ -168,6 +177,8 @@ struct span_rules {
     /** Reports the organism's own metrics. May be NULL. */
     void (*metrics)(const struct mk_machine *m, const struct mk_surfaces *s,
                     struct mk_metrics *out);
+    /** Machine time has moved; the machine's own waits_for() can ask for that. May be NULL. */
+    void (*advanced)(struct mk_machine *m, struct span *s, struct mk_apply *a);
 };
 
 /** The time in the clock's unit. Machine time moves once a second, so it lags the wall clock. */
@@ -175,8 +186,16 @@ uint64_t span_now(const struct span *s);
 /** Opens a case, or moves its end. key is copied. False: SPAN_CASES_MAX are open. */
 bool span_open(struct span *s, struct mk_bytes key, uint64_t due);
 
+/** How many members there have been. Each keeps its number, and new ones get the next. */
+size_t span_member_count(const struct span *s);
+/** A member by number or by id; NULL if it is unknown, dismissed or forked. */
+const struct span_member *span_member_at(const struct span *s, size_t number);
+const struct span_member *span_member_find(const struct span *s, const struct mk_member_id *id);
+/** Did the organism's operator send this command? */
+bool span_sent_by_operator(const struct mk_apply *a);
+
 /** Puts the frame around an organism's machine, of which it uses name, version, surfaces, query,
- * snapshot, restore and free. machine is taken, rules are borrowed, frame is copied.
+ * snapshot, restore, waits_for and free. machine is taken, rules are borrowed, frame is copied.
  * MK_EMALFORMED: the frame breaks a rule, or names a role that the rules do not cite. */
 int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                      const struct span_rules *rules, const struct span_frame *frame,

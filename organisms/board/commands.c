@@ -1,0 +1,177 @@
+/* commands.c - `coalition board ...`. */
+#include "board/state.h"
+
+#include "society/options.h"
+
+#include <string.h>
+
+#define RESULT_KEYS "task, state, fence, strength, body"
+#define RESULT_TABLE(F, S)   \
+    F(S, mk_id, task)        \
+    F(S, board_state, state) \
+    F(S, mk_u32, fence)      \
+    F(S, mk_u64, strength)   \
+    F(S, board_opt_text, body) /* none: empty, or not UTF-8 */
+MK_OPTION_DECLARE(board_opt_text, mk_text)
+MK_OPTION_DEFINE(board_opt_text, mk_text)
+MK_STRUCT_DECLARE(board_result, RESULT_TABLE)
+MK_STRUCT_DEFINE(board_result, "BoardResult", RESULT_TABLE)
+
+static void command_print(struct coa_tool *t, const struct board_entry *e)
+{
+    const struct board_opt_text body = {e->body.n > 0 && mk_utf8_valid(e->body.p, e->body.n),
+                                        {(const char *)e->body.p, e->body.n}};
+
+    coa_tool_say(
+        t, &board_result_type,
+        &(struct board_result){e->id, e->task.state, e->task.fence, e->task.strength, body});
+}
+
+static int command_deliver(struct coa_tool *t, const struct board_entry *e)
+{
+    const char *path = coa_tool_word(t, "-o", 0);
+
+    command_print(t, e);
+    return path != NULL ? coa_tool_write(t, path, /* secret= */ false, e->body) : 0;
+}
+
+static int command_send(struct coa_tool *t, enum board_command_tag tag)
+{
+    struct board_command *c = mk_arena_take(&t->arena, sizeof *c);
+    struct mk_bond *bond = NULL;
+    struct mk_outcome outcome;
+    struct board_entry e;
+    int status = society_read_options(t, board_command_type.fields[tag].type, &c->u, NULL);
+
+    c->tag = tag;
+    if (status == 0)
+        status = society_bind(t, "board", &bond);
+    if (status == 0)
+        status = coa_tool_execute(t, bond, &board_command_type, c, &outcome);
+    if (status == 0)
+        status = society_read_answer(t, &outcome, &board_entry_type, &e);
+    if (status == 0)
+        command_print(t, &e);
+    return status;
+}
+
+static int command_post(struct coa_tool *t)
+{
+    return command_send(t, board_command_Post);
+}
+
+static int command_mark(struct coa_tool *t)
+{
+    return command_send(t, board_command_Mark);
+}
+
+static int command_renew(struct coa_tool *t)
+{
+    return command_send(t, board_command_Renew);
+}
+
+static int command_release(struct coa_tool *t)
+{
+    return command_send(t, board_command_Release);
+}
+
+static int command_done(struct coa_tool *t)
+{
+    return command_send(t, board_command_Done);
+}
+
+/* Returns an MK_E code, since a refusal is not yet the command's end. */
+static int command_try_claim(struct coa_tool *t, struct mk_bond *bond, const struct mk_id *task,
+                             struct board_entry *ret, struct mk_fault *reterr)
+{
+    struct mk_buf command = {0};
+    struct mk_outcome outcome;
+    int rv;
+
+    mk_encode(&command, &board_command_type,
+              &(struct board_command){board_command_Claim, .u.claim = {*task}});
+    rv = mk_execute_wait(bond, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED,
+                         coa_tool_left_ms(t), &t->arena, reterr);
+    mk_buf_done(&command);
+    if (rv == 0)
+        rv = mk_decode(ret, &board_entry_type, outcome.answer, &t->arena, reterr);
+    if (rv == 0 && ret->task.state.tag != board_state_Held)
+        return mk_fault(reterr, MK_EREFUSED, "parked: the task's last attempt has lapsed");
+    return rv;
+}
+
+static int command_claim(struct coa_tool *t)
+{
+    struct mk_id named = {{0}};
+    struct mk_ids tasks = {&named, 1};
+    const struct mk_key *key = NULL;
+    struct mk_bond *bond = NULL;
+    struct board_entry e;
+    struct mk_fault fault;
+    int rv = mk_fault(&fault, MK_EREFUSED, "no task is open");
+    int status = coa_tool_value(t, "--task", 0, &mk_id_type, &named);
+
+    if (status == 0)
+        status = coa_tool_key(t, 0, &key);
+    if (status == 0)
+        status = society_bind(t, "board", &bond);
+    if (status == 0 && coa_tool_word(t, "--task", 0) == NULL)
+        status = society_ask(t, bond, &board_query_type,
+                             &(struct board_query){board_query_Next, .u.next = {key->peer}},
+                             &mk_ids_type, &tasks);
+    if (status != 0)
+        return status;
+    for (size_t i = 0; i < tasks.n && rv == MK_EREFUSED; i++)
+        rv = command_try_claim(t, bond, &tasks.v[i], &e, &fault);
+    return rv != 0 ? coa_tool_fail(t, rv, &fault) : command_deliver(t, &e);
+}
+
+static int command_show(struct coa_tool *t)
+{
+    struct board_query q = {board_query_Show};
+    struct mk_bond *bond = NULL;
+    struct board_entry e;
+    int status = coa_tool_value(t, "--task", 0, &mk_id_type, &q.u.show.task);
+
+    if (status == 0)
+        status = society_bind(t, "board", &bond);
+    if (status == 0)
+        status = society_ask(t, bond, &board_query_type, &q, &board_entry_type, &e);
+    return status != 0 ? status : command_deliver(t, &e);
+}
+
+static const char *const options[] = {
+    "--body: The task, up to 16 KiB",
+    "--result: The result, up to 16 KiB",
+    "--file: Read it from this file; - is standard input",
+    "--nonce: Posting again with the same key and nonce changes nothing (default: random)",
+    "--cites: A JSON list of evidence pointers",
+    "--task: The task's id",
+    "--amount: What the mark adds to the task's strength",
+    "--fence: The fence that `board claim` printed",
+    "-o: Also write the body to this file",
+    NULL};
+
+const struct coa_command board_commands[] = {
+    {"board post", "COALITION [ROLE] (--body TEXT | --file FILE) [--nonce N] [--cites JSON]",
+     "Post a task.", RESULT_KEYS, command_post, options},
+    {"board mark", "COALITION [ROLE] --task ID --amount N [--cites JSON]",
+     "Draw agents to a task.\nStronger tasks are taken first, and strength fades.", RESULT_KEYS,
+     command_mark, options},
+    {"board claim", "COALITION [ROLE] [--task ID] [-o FILE] --key FILE",
+     "Take a task for one lease.\nWithout --task it takes the strongest, and of equal ones the "
+     "nearest to the key.",
+     RESULT_KEYS, command_claim, options},
+    {"board renew", "COALITION [ROLE] --task ID --fence N --key FILE",
+     "Start the lease of a held task again.", RESULT_KEYS, command_renew, options},
+    {"board release", "COALITION [ROLE] --task ID [--fence N] --key FILE",
+     "Give a held task back.\nWith its author's key this opens a parked task, and needs no fence.",
+     RESULT_KEYS, command_release, options},
+    {"board done",
+     "COALITION [ROLE] --task ID --fence N [--result TEXT | --file FILE] [--cites JSON] --key FILE",
+     "Finish a held task.", RESULT_KEYS, command_done, options},
+    {"board show", "COALITION [ROLE] --task ID [-o FILE]",
+     "Print a task's state and its body, or its result once it is done.", RESULT_KEYS, command_show,
+     options},
+    {0},
+};

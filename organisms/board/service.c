@@ -1,0 +1,112 @@
+/* service.c - the board as a service (coalition/service.h). Its driver only reports. */
+#include "board/state.h"
+
+#include <mosaik/driver.h>
+#include <string.h>
+
+enum { METRIC_TASKS, METRIC_LAPSED };
+static const struct mk_metric metrics[] = {
+    {"board_tasks", "state", "Tasks on the board.", false},
+    {"board_lapsed_total", "", "Leases that ended and were taken over.", true},
+    {0},
+};
+
+struct reporter {
+    struct mk_driver driver;
+    const struct board_machine *board;
+};
+
+static int service_check(const void *content, struct mk_fault *reterr)
+{
+    const struct board *b = content;
+
+    if (b->half_life == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "half_life: half_life must be above 0");
+    if (b->lease < SOCIETY_SECOND_MS)
+        return mk_fault(reterr, MK_EMALFORMED, "lease: lease must be at least \"1s\"");
+    if (b->attempts == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "attempts: attempts must be at least 1");
+    if (b->claims == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "claims: claims must be at least 1");
+    if (b->open == 0 || b->open > BOARD_OPEN_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "open: open must be 1 to %u", BOARD_OPEN_MAX);
+    return 0;
+}
+
+static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
+                                 struct mk_arena *a)
+{
+    (void)content;
+    (void)a;
+    memcpy(ret, board_surfaces, sizeof board_surfaces);
+    return BOARD_SURFACES;
+}
+
+static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
+{
+    static const char *const states[] = {"open", "held", "done", "parked"};
+    const struct board_machine *b = mk_container_of(d, struct reporter, driver)->board;
+    const size_t counts[] = {b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n};
+
+    for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
+        mk_metric_put(out, &metrics[METRIC_TASKS], &states[i], counts[i]);
+    mk_metric_put(out, &metrics[METRIC_LAPSED], NULL, b->progress.lapsed);
+}
+
+static void service_status(const struct mk_driver *d, struct mk_buf *json)
+{
+    const struct board_machine *b = mk_container_of(d, struct reporter, driver)->board;
+
+    mk_buf_printf(json, "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu",
+                  b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n);
+}
+
+static int service_start(struct mk_driver *d, struct mk_host *h, struct mk_fault *reterr)
+{
+    (void)d;
+    (void)h;
+    (void)reterr;
+    return 0;
+}
+
+static void service_stop(struct mk_driver *d)
+{
+    mk_free(mk_container_of(d, struct reporter, driver));
+}
+
+static int service_driver(struct mk_driver **ret, const struct coa_start *s,
+                          struct mk_fault *reterr)
+{
+    static const struct mk_driver_ops ops = {.start = service_start,
+                                             .status = service_status,
+                                             .metrics = service_metrics,
+                                             .stop = service_stop};
+    const struct reporter r = {{&ops}, board_machine_of(s->machine)};
+
+    (void)reterr;
+    *ret = s->member ? mk_memdup(&r, sizeof r) : NULL;
+    return 0;
+}
+
+static const struct board defaults = {.half_life = 10 * SOCIETY_MINUTE_MS,
+                                      .lease = 30 * SOCIETY_SECOND_MS,
+                                      .attempts = 3,
+                                      .claims = 4,
+                                      .open = 1000,
+                                      .mark = 1000,
+                                      .keep = 7 * SOCIETY_DAY_MS};
+static const struct mk_type *const values[] = {&board_task_type, &board_trace_type, NULL};
+
+const struct coa_service board_service = {
+    .type = "board",
+    .about = "Holds tasks that agents post, claim under a lease and finish.",
+    .content = {.type = &board_type, .defaults = &defaults, .check = service_check},
+    .surfaces = service_surfaces,
+    .machine = board_machine_open,
+    .driver = service_driver,
+    .values = values,
+    .commands = board_commands,
+    .metrics = metrics,
+    .command = &board_command_type,
+    .query = &board_query_type,
+};

@@ -1,0 +1,51 @@
+/* types.c - the board's types, and the order in which agents take tasks (board.h). */
+#include "board/board.h"
+
+#include "society/numbers.h"
+
+MK_BLOB_DEFINE(board_body, BOARD_BODY_MAX)
+MK_STRUCT_DEFINE(board, "Board", BOARD_TABLE)
+MK_STRUCT_DEFINE(board_held, "BoardHeld", BOARD_HELD_TABLE)
+MK_STRUCT_DEFINE(board_finished, "BoardFinished", BOARD_FINISHED_TABLE)
+MK_ENUM_DEFINE(board_state, "BoardState", BOARD_STATE_TABLE)
+MK_STRUCT_DEFINE(board_task, "Task", BOARD_TASK_TABLE)
+MK_STRUCT_DEFINE(board_marked, "BoardMarked", BOARD_MARKED_TABLE)
+MK_ENUM_DEFINE(board_event, "BoardEvent", BOARD_EVENT_TABLE)
+MK_STRUCT_DEFINE(board_trace, "Trace", BOARD_TRACE_TABLE)
+MK_STRUCT_DEFINE(board_post, "BoardPost", BOARD_POST_TABLE)
+MK_STRUCT_DEFINE(board_mark, "BoardMark", BOARD_MARK_TABLE)
+MK_STRUCT_DEFINE(board_claim, "BoardClaim", BOARD_CLAIM_TABLE)
+MK_STRUCT_DEFINE(board_fenced, "BoardFenced", BOARD_FENCED_TABLE)
+MK_STRUCT_DEFINE(board_done, "BoardDone", BOARD_DONE_TABLE)
+MK_ENUM_DEFINE(board_command, "BoardCommand", BOARD_COMMAND_TABLE)
+MK_STRUCT_DEFINE(board_entry, "BoardEntry", BOARD_ENTRY_TABLE)
+MK_STRUCT_DEFINE(board_next, "BoardNext", BOARD_NEXT_TABLE)
+MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
+
+const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {
+    {.kind = MK_SURFACE_MAP, .name = "tasks", .key = &mk_id_type, .value = &board_task_type},
+    {.kind = MK_SURFACE_STREAM, .name = "traces", .value = &board_trace_type},
+};
+
+uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)
+{
+    return (uint64_t)society_fade(task->strength, now_ms > task->at_ms ? now_ms - task->at_ms : 0,
+                                  half_life);
+}
+
+struct board_order board_order(const struct mk_id *id, const struct board_task *task,
+                               const struct mk_peer *agent, uint64_t now_ms, uint64_t half_life)
+{
+    struct board_order order = {
+        (uint8_t)(64 - society_bits(board_strength(task, now_ms, half_life)))};
+
+    for (size_t i = 0; i < sizeof order.distance; i++)
+        order.distance[i] = id->b[i] ^ agent->b[i];
+    return order;
+}
+
+bool board_claimable(const struct board_task *task, uint64_t now_ms)
+{
+    return task->state.tag == board_state_Open ||
+           (task->state.tag == board_state_Held && task->state.u.held.until_ms <= now_ms);
+}

@@ -1,0 +1,286 @@
+/* machine.c - a lot's way through its phases (state.h).
+ *
+ * Each phase is timed from when the one before was sealed. So after an outage bidders still have
+ * their whole opening, and nobody is benched for the committee's absence at `closes`. */
+#include "market/state.h"
+
+#include "reputation/reputation.h"
+
+MK_STRUCT_DEFINE(market_lot, "MarketLot", MARKET_LOT_TABLE)
+MK_STRUCT_DEFINE(market_tender, "MarketTender", MARKET_TENDER_TABLE)
+MK_STRUCT_DEFINE(market_debt, "MarketDebt", MARKET_DEBT_TABLE)
+MK_STRUCT_DEFINE(market_benched, "MarketBenched", MARKET_BENCHED_TABLE)
+MK_STRUCT_DEFINE(market_progress, "MarketProgress", MARKET_PROGRESS_TABLE)
+
+/* An idle market's time stands still. It moves this often, so that `closes` can be judged. */
+#define IDLE_STEP_MS SOCIETY_DAY_MS
+
+enum { METRIC_LOTS, METRIC_SETTLED };
+const struct mk_metric market_metrics[] = {
+    {"market_lots", "state", "Lots that are under way.", false},
+    {"market_settled_total", "", "Payments that their payee confirmed.", true},
+    SPAN_METRICS,
+    {0},
+};
+
+static void machine_enter(struct span *s, struct market_lot *lot, enum market_phase phase,
+                          uint64_t length)
+{
+    lot->phase = (uint8_t)phase;
+    lot->until = society_add(span_now(s), length);
+    span_open(s, MK_ID_BYTES(&lot->id), lot->until);
+}
+
+static void machine_bench(struct market_machine *m, const struct span *s,
+                          const struct mk_peer *peer)
+{
+    society_table_put(&m->bench,
+                      &(struct market_benched){*peer, society_add(span_now(s), m->content.bench)});
+    society_table_trim(&m->bench, SOCIETY_KEYS_MAX);
+}
+
+/* --- clearing --------------------------------------------------------------------------------- */
+
+/* In a pool only the difference between payout and stake changes hands. */
+static void machine_owe(struct market_machine *m, const struct market_record *r, size_t i)
+{
+    const struct market_award *award = &r->cleared.awards.v[i];
+    const struct mk_peer *poster = &r->posted.poster;
+    bool poster_pays = r->posted.reverse;
+    uint64_t amount = award->pays;
+
+    if (r->clearing == market_clearing_Pool) {
+        uint64_t stake = market_stake(&r->cleared.bids.v[i].entries);
+
+        poster_pays = award->pays >= stake;
+        amount = poster_pays ? award->pays - stake : stake - award->pays;
+    }
+    society_table_put(&m->debts,
+                      &(struct market_debt){r->lot, poster_pays ? *poster : award->peer,
+                                            poster_pays ? award->peer : *poster, amount});
+}
+
+static void machine_clear(struct market_machine *m, struct span *s, struct mk_apply *a,
+                          struct market_lot *lot)
+{
+    struct society_range tenders = market_rows(&m->tenders, &lot->id);
+    struct market_bid bids[MARKET_BIDS_MAX];
+    struct mk_peer unopened[MARKET_BIDS_MAX];
+    uint64_t merits[MARKET_BIDS_MAX];
+    struct market_record r = {lot->id,
+                              m->content.clearing,
+                              m->content.bound,
+                              lot->posted,
+                              {.bids = {bids}, .unopened = {unopened}, .matched = {merits}}};
+    struct market_cleared *c = &r.cleared;
+    struct mk_arena arena = {0};
+
+    for (size_t i = tenders.first; i < tenders.end && i - tenders.first < MARKET_BIDS_MAX; i++) {
+        const struct market_tender *t = society_table_at(&m->tenders, i);
+
+        if (t->opened) {
+            bids[c->bids.n++] = (struct market_bid){t->peer, t->entries};
+            merits[c->matched.n++] = market_merit(t->fresh_bps);
+        } else {
+            unopened[c->unopened.n++] = t->peer;
+            machine_bench(m, s, &t->peer);
+        }
+    }
+    if (market_record_rule(&r) == NULL) /* a snapshot can hold anything */
+        market_clear(&r, &arena);
+    society_publish(&m->base, a, MARKET_ROUNDS,
+                    &(struct market_event){0, lot->id, {market_step_Cleared, .u.cleared = *c}});
+    for (size_t i = 0; i < c->awards.n; i++)
+        machine_owe(m, &r, i);
+    machine_enter(s, lot, MARKET_SETTLING, c->awards.n > 0 ? m->content.settling : 0);
+    society_table_remove_range(&m->tenders, tenders);
+    mk_arena_done(&arena);
+}
+
+static void machine_end(struct market_machine *m, const struct span *s, struct mk_apply *a,
+                        const struct market_lot *lot)
+{
+    struct society_range debts = market_rows(&m->debts, &lot->id);
+
+    for (size_t i = debts.first; i < debts.end; i++) {
+        const struct market_debt *d = society_table_at(&m->debts, i);
+        struct market_event failed = {
+            0, lot->id, {market_step_Failed, .u.failed = {d->payer, d->payee, d->claimed}}};
+
+        if (d->amount == 0)
+            continue;
+        society_publish(&m->base, a, MARKET_ROUNDS, &failed);
+        if (!d->claimed)
+            machine_bench(m, s, &d->payer);
+    }
+    society_table_remove_range(&m->debts, debts);
+    society_table_put(&m->over, &lot->id);
+    society_table_trim(&m->over, SOCIETY_KEYS_MAX);
+    society_table_remove(&m->lots, lot);
+}
+
+static void machine_seal(struct mk_machine *machine, struct span *s, struct mk_apply *a,
+                         struct span_case *c)
+{
+    struct market_machine *m = market_machine_of(machine);
+    struct market_lot *lot =
+        c->key.n == sizeof lot->id ? society_table_find(&m->lots, c->key.p) : NULL;
+
+    if (lot == NULL)
+        return;
+    if (lot->phase < MARKET_OPENING && m->content.sealed)
+        machine_enter(s, lot, MARKET_OPENING, m->content.opening);
+    else if (lot->phase < MARKET_SCORING && m->content.clearing == market_clearing_Pool &&
+             !lot->scored)
+        machine_enter(s, lot, MARKET_SCORING, m->content.settling);
+    else if (lot->phase < MARKET_SETTLING)
+        machine_clear(m, s, a, lot);
+    else
+        machine_end(m, s, a, lot);
+}
+
+/* --- ranks ------------------------------------------------------------------------------------ */
+
+/* A key that signs for several members has the worst of their rounds. */
+static int32_t machine_fresh(const struct reputation_entries *entries, const struct mk_peer *key)
+{
+    const struct reputation_entry *worst = NULL;
+
+    for (size_t i = 0; i < entries->n; i++) {
+        const struct reputation_entry *e = &entries->v[i];
+
+        if (e->key.some && mk_peer_eq(&e->key.v, key) &&
+            (worst == NULL || e->fresh_bps < worst->fresh_bps))
+            worst = e;
+    }
+    return worst != NULL ? worst->fresh_bps : SOCIETY_NEUTRAL_BPS;
+}
+
+static void machine_score(struct market_machine *m, struct span *s, struct market_lot *lot,
+                          const struct reputation_ranks *ranks)
+{
+    struct society_range tenders = market_rows(&m->tenders, &lot->id);
+
+    if (lot->scored || span_now(s) < lot->posted.closes)
+        return;
+    for (size_t i = tenders.first; i < tenders.end; i++) {
+        struct market_tender *t = society_table_at(&m->tenders, i);
+
+        t->fresh_bps = machine_fresh(&ranks->entries, &t->peer);
+    }
+    lot->scored = true;
+    if (lot->phase == MARKET_SCORING)
+        machine_enter(s, lot, MARKET_SCORING, 0);
+}
+
+static int machine_key(struct mk_machine *machine, struct span *s, struct mk_apply *a,
+                       const struct span_datum *d, struct mk_buf *ret_key)
+{
+    struct market_machine *m = market_machine_of(machine);
+    struct mk_arena arena = {0};
+    struct reputation_ranks ranks;
+
+    (void)a;
+    (void)ret_key;
+    if (mk_decode(&ranks, &reputation_ranks_type, d->commit->payload, &arena, NULL) == 0)
+        for (size_t i = 0; i < m->lots.n; i++)
+            machine_score(m, s, society_table_at(&m->lots, i), &ranks);
+    mk_arena_done(&arena);
+    return MK_ENOTFOUND;
+}
+
+/* --- time, reports, opening ------------------------------------------------------------------- */
+
+static void machine_advanced(struct mk_machine *machine, struct span *s, struct mk_apply *a)
+{
+    struct market_machine *m = market_machine_of(machine);
+    const struct market_benched *b;
+
+    m->progress.time_ms = mk_apply_time_ms(a);
+    while ((b = society_table_oldest(&m->bench)) != NULL && b->until <= span_now(s))
+        society_table_remove(&m->bench, b);
+}
+
+static uint64_t machine_waits_for(const struct mk_machine *machine)
+{
+    const struct market_machine *m = market_machine_of(machine);
+    const struct market_benched *b = society_table_oldest(&m->bench);
+    uint64_t due = society_add(m->progress.time_ms, IDLE_STEP_MS);
+
+    return b != NULL && m->cadence_ms == 0 && b->until > m->progress.time_ms && b->until < due
+               ? b->until
+               : due;
+}
+
+static int machine_query(struct mk_machine *machine, const struct mk_surfaces *s,
+                         struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
+{
+    const struct market_machine *m = market_machine_of(machine);
+    const struct market *c = &m->content;
+
+    if (query.n > 0)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "a market answers only the empty query, with its terms");
+    mk_encode(answer, &market_terms_type,
+              &(struct market_terms){c->clearing, c->sealed, c->opening, c->settling, c->bound,
+                                     m->cadence_ms, mk_surface_index(s, MARKET_ROUNDS)});
+    return 0;
+}
+
+static void machine_metrics(const struct mk_machine *machine, const struct mk_surfaces *s,
+                            struct mk_metrics *out)
+{
+    static const char *const phases[MARKET_PHASES] = {"bidding", "opening", "scoring", "settling"};
+    const struct market_machine *m = market_machine_of(machine);
+
+    (void)s;
+    for (unsigned phase = 0; phase < MARKET_PHASES; phase++) {
+        size_t n = 0;
+
+        for (size_t i = 0; i < m->lots.n; i++)
+            n += ((const struct market_lot *)society_table_at(&m->lots, i))->phase == phase;
+        mk_metric_put(out, &market_metrics[METRIC_LOTS], &phases[phase], n);
+    }
+    mk_metric_put(out, &market_metrics[METRIC_SETTLED], NULL, m->progress.settled);
+}
+
+int market_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
+{
+    static const struct mk_machine_ops ops = {.name = "market",
+                                              .version = 1,
+                                              .surfaces = market_surfaces,
+                                              .n_surfaces = MARKET_SURFACES,
+                                              .query = machine_query,
+                                              .snapshot = society_machine_snapshot,
+                                              .restore = society_machine_restore,
+                                              .waits_for = machine_waits_for,
+                                              .free = society_machine_free};
+    static const struct span_rules rules = {
+        .cited[SPAN_RANKS] = {{&reputation_surfaces[REPUTATION_RANKS], "seq"}},
+        .key = machine_key,
+        .seal = machine_seal,
+        .command = market_apply,
+        .metrics = machine_metrics,
+        .advanced = machine_advanced};
+    const struct market *c = s->content;
+    struct market_machine *m = mk_alloc(sizeof *m);
+    int rv;
+
+    m->base = (struct society_machine){{&ops}, &market_progress_type, &m->progress};
+    m->content = *c;
+    m->content.frame.members = (struct span_members){0};
+    m->content.payees.v =
+        mk_arena_copy(&m->base.arena, c->payees.v, c->payees.n * sizeof *c->payees.v);
+    m->cadence_ms = c->frame.clock.tag == coa_clock_Tick ? c->frame.clock.u.tick.cadence_ms : 0;
+    society_machine_table(&m->base, &m->lots, &market_lot_type, sizeof(struct mk_id));
+    society_machine_table(&m->base, &m->tenders, &market_tender_type,
+                          SOCIETY_KEY(market_tender, peer));
+    society_machine_table(&m->base, &m->debts, &market_debt_type, SOCIETY_KEY(market_debt, payee));
+    society_machine_table(&m->base, &m->bench, &market_benched_type, sizeof(struct mk_peer));
+    society_machine_table(&m->base, &m->over, &mk_id_type, sizeof(struct mk_id));
+    society_machine_table(&m->base, &m->cards, &mk_peer_type, sizeof(struct mk_peer));
+    rv = span_machine_new(ret, &m->base.machine, &rules, &c->frame, reterr);
+    if (rv != 0)
+        society_machine_free(&m->base.machine);
+    return rv;
+}

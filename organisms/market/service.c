@@ -1,0 +1,58 @@
+/* service.c - the market as a service (coalition/service.h). */
+#include "market/state.h"
+
+#include <mosaik/standing.h>
+#include <string.h>
+
+static int service_check(const void *content, struct mk_fault *reterr)
+{
+    const struct market *m = content;
+    const char *rule = market_record_rule(
+        &(struct market_record){.clearing = m->clearing, .bound = m->bound, .posted.units = 1});
+
+    if (rule != NULL)
+        return mk_fault(reterr, MK_EMALFORMED, "%s", rule);
+    if (m->sealed && m->opening == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "opening: sealed bids need an opening above 0");
+    if (m->settling == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "settling: settling must be above 0");
+    return span_check_roles(&m->frame, 1u << SPAN_RANKS, reterr);
+}
+
+static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
+                                 struct mk_arena *a)
+{
+    (void)content;
+    (void)a;
+    memcpy(ret, market_surfaces, sizeof market_surfaces);
+    return MARKET_SURFACES;
+}
+
+static const struct market defaults = {.frame = {.per_operator = 1},
+                                       .clearing = market_clearing_Uniform,
+                                       .sealed = true,
+                                       .opening = 10 * SOCIETY_SECOND_MS,
+                                       .settling = SOCIETY_HOUR_MS,
+                                       .valid_ms = 30 * SOCIETY_DAY_MS,
+                                       .bench = SOCIETY_DAY_MS,
+                                       .bound = 1000000};
+static const struct mk_type *const values[] = {&market_event_type, &mk_settlement_type, NULL};
+
+const struct coa_service market_service = {
+    .type = "market",
+    .about = "Clears the lots that peers post, and certifies who has paid.",
+    .content = {.type = &market_type,
+                .defaults = &defaults,
+                .shorten = span_shorten,
+                .complete = span_complete,
+                .check = service_check},
+    .check_span = span_check_span,
+    .surfaces = service_surfaces,
+    .machine = market_machine_open,
+    .driver = span_service_driver,
+    .values = values,
+    .commands = market_commands,
+    .metrics = market_metrics,
+    .command = &span_command_type,
+    .evidenced = true,
+};

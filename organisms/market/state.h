@@ -1,0 +1,90 @@
+/* state.h - the market's replicated state, shared by its files.
+ *
+ *   rules.c    the four commands
+ *   machine.c  what time and ranks do to a lot. Each lot is a case of the frame, and the case is
+ *              due when the lot's phase ends. */
+#ifndef ORGANISMS_MARKET_STATE_H
+#define ORGANISMS_MARKET_STATE_H
+
+#include "market/market.h"
+#include "society/machine.h"
+#include "society/numbers.h"
+
+enum market_phase {
+    MARKET_BIDDING,
+    MARKET_OPENING,
+    MARKET_SCORING,
+    MARKET_SETTLING,
+    MARKET_PHASES
+};
+
+#define MARKET_LOT_TABLE(F, S)                      \
+    F(S, mk_id, id)                                 \
+    F(S, market_posted, posted)                     \
+    F(S, mk_u8, phase)                              \
+    F(S, mk_u64, until)   /* when the phase ends */ \
+    F(S, mk_bool, scored) /* a pool has seen its ranks */
+MK_STRUCT_DECLARE(market_lot, MARKET_LOT_TABLE)
+
+/** An envelope, or a bid. */
+#define MARKET_TENDER_TABLE(F, S) \
+    F(S, mk_id, lot)              \
+    F(S, mk_peer, peer)           \
+    F(S, mk_id, digest)           \
+    F(S, mk_bool, opened)         \
+    F(S, market_entries, entries) \
+    F(S, mk_i32, fresh_bps)
+MK_STRUCT_DECLARE(market_tender, MARKET_TENDER_TABLE)
+
+#define MARKET_DEBT_TABLE(F, S) \
+    F(S, mk_id, lot)            \
+    F(S, mk_peer, payer)        \
+    F(S, mk_peer, payee)        \
+    F(S, mk_u64, amount)        \
+    F(S, mk_bool, claimed)
+MK_STRUCT_DECLARE(market_debt, MARKET_DEBT_TABLE)
+
+#define MARKET_BENCHED_TABLE(F, S) \
+    F(S, mk_peer, peer)            \
+    F(S, mk_u64, until)
+MK_STRUCT_DECLARE(market_benched, MARKET_BENCHED_TABLE)
+
+#define MARKET_PROGRESS_TABLE(F, S) \
+    F(S, mk_u64, time_ms)           \
+    F(S, mk_u64, settled)
+MK_STRUCT_DECLARE(market_progress, MARKET_PROGRESS_TABLE)
+
+struct market_machine {
+    struct society_machine base;
+    struct market content; /* without the frame's members */
+    uint32_t cadence_ms;   /* 0: the clock is machine time */
+    struct market_progress progress;
+    struct society_table lots, tenders, debts, bench;
+    struct society_table over;  /* the ids of past lots */
+    struct society_table cards; /* the keys of `settlements` */
+};
+
+static inline struct market_machine *market_machine_of(const struct mk_machine *m)
+{
+    return mk_container_of((struct mk_machine *)(uintptr_t)m, struct market_machine, base.machine);
+}
+
+/** The tenders or the debts of a lot. */
+static inline struct society_range market_rows(const struct society_table *t,
+                                               const struct mk_id *lot)
+{
+    return society_table_range(t, lot, sizeof *lot);
+}
+
+int market_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,
+                 struct mk_bytes command);
+int market_machine_open(struct mk_machine **ret, const struct coa_start *s,
+                        struct mk_fault *reterr);
+extern const struct mk_metric market_metrics[];
+
+/* commands.c, records.c */
+extern const struct coa_command market_commands[];
+int market_command_records(struct coa_tool *t);
+int market_command_check(struct coa_tool *t);
+
+#endif /* ORGANISMS_MARKET_STATE_H */

@@ -1,0 +1,112 @@
+/* cards.c - the map `scores`: which key has which card, and until when (state.h).
+ *
+ * A key's card has the lowest score of all members that it has signed for. Dismissed ones count
+ * too, or dismissing a bad member would clear its key. */
+#include "reputation/state.h"
+
+#include <mosaik/standing.h>
+
+#define MEMBER_KEYS_MAX 64u /* the newest keys of one member that are remembered */
+
+#define CLAIM_TABLE(F, S)   \
+    F(S, mk_peer, key)      \
+    F(S, mk_u16, score_bps) \
+    F(S, mk_bool, earned) /* one of its members is present and has enough samples */
+MK_STRUCT_DECLARE(reputation_claim, CLAIM_TABLE)
+MK_STRUCT_DEFINE(reputation_claim, "ReputationClaim", CLAIM_TABLE)
+
+bool reputation_add_signer(struct reputation_machine *r, const struct mk_member_id *member,
+                           const struct mk_peer *key)
+{
+    const struct reputation_signer signer = {*member, *key};
+
+    if (society_table_find(&r->signers, &signer) != NULL)
+        return false;
+    society_table_put(&r->signers, &signer);
+    society_table_trim_range(&r->signers, society_table_range(&r->signers, member, sizeof *member),
+                             MEMBER_KEYS_MAX);
+    society_table_trim(&r->signers, SOCIETY_KEYS_MAX);
+    return true;
+}
+
+/* Fills `claims` with every key that has a card or may get one. */
+static void cards_gather(struct society_table *claims, const struct reputation_machine *r,
+                         const struct span *s, const struct mk_surfaces *surfaces)
+{
+    struct reputation_claim holder = {.score_bps = SOCIETY_BPS};
+    struct mk_id cursor = {{0}};
+    struct mk_bytes key, value;
+
+    while (mk_map_next(surfaces, REPUTATION_SCORES, &cursor, &key, &value))
+        if (mk_decode(&holder.key, &mk_peer_type, key, NULL, NULL) == 0)
+            society_table_put(claims, &holder);
+    for (size_t i = 0; i < r->signers.n; i++) {
+        const struct reputation_signer *signer = society_table_at(&r->signers, i);
+        const struct reputation_subject *subject =
+            society_table_find(&r->subjects, &signer->member);
+        struct reputation_claim *claim;
+
+        if (subject == NULL)
+            continue;
+        claim = society_table_ensure(claims, &(struct reputation_claim){signer->key, SOCIETY_BPS});
+        if (subject->entry.score_bps < claim->score_bps)
+            claim->score_bps = subject->entry.score_bps;
+        if (subject->entry.samples >= r->content.least && reputation_present(r, s, &signer->member))
+            claim->earned = true;
+    }
+    for (size_t i = 0; i < r->staff.n; i++) {
+        const struct mk_peer *peer = society_table_at(&r->staff, i);
+
+        society_table_put(claims, &(struct reputation_claim){*peer, SOCIETY_BPS, true});
+    }
+}
+
+/* Writes, renews or removes one card. Returns when it must be looked at again. */
+static uint64_t cards_update(const struct reputation_machine *r, struct mk_apply *a,
+                             const struct reputation_claim *claim)
+{
+    uint64_t now = mk_apply_time_ms(a), half = r->content.valid_ms / 2;
+    struct mk_score card = {0};
+    struct mk_bytes value;
+
+    if (mk_map_get(mk_apply_surfaces(a), REPUTATION_SCORES, MK_ID_BYTES(&claim->key), &value) == 0)
+        mk_decode(&card, &mk_score_type, value, NULL, NULL);
+    if (!claim->earned && card.valid_until_ms > now)
+        return card.valid_until_ms;
+    if (!claim->earned) {
+        society_set(&r->base, a, REPUTATION_SCORES, &claim->key, NULL);
+        return UINT64_MAX;
+    }
+    if (card.score_bps != claim->score_bps || card.valid_until_ms <= society_add(now, half)) {
+        card = (struct mk_score){claim->score_bps, society_add(now, r->content.valid_ms)};
+        society_set(&r->base, a, REPUTATION_SCORES, &claim->key, &card);
+    }
+    return card.valid_until_ms - half;
+}
+
+void reputation_issue_cards(struct reputation_machine *r, const struct span *s, struct mk_apply *a)
+{
+    struct society_table claims = {&reputation_claim_type, sizeof(struct mk_peer)};
+
+    cards_gather(&claims, r, s, mk_apply_surfaces(a));
+    r->progress.renew_ms = UINT64_MAX;
+    for (size_t i = 0; i < claims.n; i++) {
+        uint64_t again = cards_update(r, a, society_table_at(&claims, i));
+
+        if (again < r->progress.renew_ms)
+            r->progress.renew_ms = again;
+    }
+    society_table_clear(&claims);
+}
+
+int reputation_set_staff(struct reputation_machine *r, const struct span *s, struct mk_apply *a,
+                         const struct reputation_peers *peers)
+{
+    if (!span_sent_by_operator(a))
+        return mk_refuse(a, "sender: only this organism's operator names its staff; use its key");
+    society_table_clear(&r->staff);
+    for (size_t i = 0; i < peers->n; i++)
+        society_table_put(&r->staff, &peers->v[i]);
+    reputation_issue_cards(r, s, a);
+    return 0;
+}

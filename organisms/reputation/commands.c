@@ -1,0 +1,87 @@
+/* commands.c - `coalition reputation ...`. */
+#include "reputation/state.h"
+
+#include "society/options.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int command_staff(struct coa_tool *t)
+{
+    struct mk_peer peers[REPUTATION_STAFF_MAX];
+    struct reputation_command c = {reputation_command_Staff, .u.staff = {{peers}}};
+    struct mk_bond *bond = NULL;
+    int status = 0;
+
+    if (coa_tool_word(t, "--peers", REPUTATION_STAFF_MAX) != NULL)
+        return coa_tool_misuse(t, "the staff has at most %u keys", REPUTATION_STAFF_MAX);
+    for (unsigned i = 0; status == 0 && coa_tool_word(t, "--peers", i) != NULL; i++)
+        status = coa_tool_value(t, "--peers", i, &mk_peer_type, &peers[c.u.staff.peers.n++]);
+    if (status == 0)
+        status = society_bind(t, "reputation", &bond);
+    if (status == 0)
+        status = span_tool_execute(t, bond, &reputation_command_type, &c, NULL);
+    if (status == 0)
+        coa_tool_say(t, &reputation_staff_type, &c.u.staff);
+    return status;
+}
+
+static int command_best_first(const void *x, const void *y)
+{
+    const struct reputation_entry *a = x, *b = y;
+
+    if ((a->rank == 0) != (b->rank == 0))
+        return a->rank == 0 ? 1 : -1;
+    return a->score_bps != b->score_bps ? b->score_bps - a->score_bps
+                                        : memcmp(&a->member, &b->member, sizeof a->member);
+}
+
+static void command_print_table(struct coa_tool *t, const struct reputation_entries *entries)
+{
+    struct reputation_entry *v = mk_arena_copy(&t->arena, entries->v, entries->n * sizeof *v);
+    char member[MK_ID_HEX], rank[sizeof "65535"];
+
+    qsort(v, entries->n, sizeof *v, command_best_first);
+    coa_tool_print(t, "rank  score  last round  samples  member");
+    for (size_t i = 0; i < entries->n; i++) {
+        mk_hex(member, &v[i].member, sizeof v[i].member);
+        snprintf(rank, sizeof rank, "%u", v[i].rank);
+        coa_tool_print(t, "%4s  %5u  %10d  %7u  %s", v[i].rank > 0 ? rank : "-", v[i].score_bps,
+                       v[i].fresh_bps, v[i].samples, member);
+    }
+}
+
+static int command_ranks(struct coa_tool *t)
+{
+    struct reputation_ranks ranks;
+    struct mk_bond *bond = NULL;
+    int status = society_bind(t, "reputation", &bond);
+
+    if (status == 0)
+        status = society_ask(t, bond, &mk_unit_type, &(struct mk_unit){0}, &reputation_ranks_type,
+                             &ranks);
+    if (status != 0)
+        return status;
+    if (t->json)
+        coa_tool_say(t, &reputation_ranks_type, &ranks);
+    else if (ranks.entries.n == 0)
+        coa_tool_print(t, "nobody has been scored yet");
+    else
+        command_print_table(t, &ranks.entries);
+    return 0;
+}
+
+static const char *const staff_options[] = {"--peers: A key of the staff; repeat it for each",
+                                            "--none: Have no staff", NULL};
+
+const struct coa_command reputation_commands[] = {
+    {"reputation ranks", "COALITION [ROLE]", "Print the scores and ranks of the last round.",
+     "seq, at_ms, staff, entries", command_ranks},
+    {"reputation staff", "COALITION [ROLE] (--peers PEER... | --none) --key FILE",
+     "Name the keys that have a full score without earning it.\nThe committee of an organism that "
+     "this reputation gates needs such cards. The list replaces the one before. The key is that of "
+     "the reputation's operator.",
+     "peers", command_staff, staff_options},
+    {0},
+};

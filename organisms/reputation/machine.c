@@ -1,0 +1,253 @@
+/* machine.c - the reputation's rules for the frame, with the samples of forecasts and games
+ * (state.h). */
+#include "reputation/state.h"
+
+MK_STRUCT_DEFINE(reputation_subject, "ReputationSubject", REPUTATION_SUBJECT_TABLE)
+MK_STRUCT_DEFINE(reputation_signer, "ReputationSigner", REPUTATION_SIGNER_TABLE)
+MK_STRUCT_DEFINE(reputation_progress, "ReputationProgress", REPUTATION_PROGRESS_TABLE)
+
+enum { METRIC_RANKED, METRIC_ANSWERS };
+const struct mk_metric reputation_metrics[] = {
+    {"reputation_ranked", "", "Members that had a rank in the last round.", false},
+    {"reputation_answers_total", "", "Questions that a majority of the judges answered.", true},
+    SPAN_METRICS,
+    {0},
+};
+
+static struct reputation_machine *machine_of(const struct mk_machine *m)
+{
+    return mk_container_of((struct mk_machine *)(uintptr_t)m, struct reputation_machine,
+                           base.machine);
+}
+
+/* --- forecasts and games ---------------------------------------------------------------------- */
+
+/* Silence scores like knowing nothing, so answering only easy questions gains nothing. */
+static void machine_score_voice(struct reputation_machine *r, struct span *s,
+                                const struct span_member *voice,
+                                const struct society_statement *answer)
+{
+    const struct society_statement *said =
+        society_questions_said(&r->questions, &answer->question, voice);
+    struct mk_member_id id = mk_member_id_of(&voice->stable_id);
+
+    if (said == NULL || said->p.n < 2 || answer->outcome >= said->p.n)
+        reputation_sample(r, s, &id, SOCIETY_NEUTRAL_BPS, 1, &answer->pointer);
+    else if (r->content.rule == reputation_rule_Log)
+        reputation_sample(r, s, &id, reputation_log(&said->p, answer->outcome), 1, &said->pointer);
+    else
+        reputation_sample(r, s, &id, reputation_brier(&said->p, answer->outcome), 1,
+                          &said->pointer);
+}
+
+static int machine_hear_question(struct reputation_machine *r, struct span *s, struct mk_apply *a,
+                                 const struct span_datum *d)
+{
+    struct society_statement answer = {.pointer = d->commit->pointer};
+    const struct society_question *q;
+    int rv = society_questions_hear(&r->questions, &q, s, a, d);
+
+    if (rv != 0)
+        return rv;
+    if (d->role != SPAN_JUDGE ||
+        !society_questions_decided(&r->questions, &answer.outcome, s, &q->id))
+        return MK_ENOTFOUND;
+    answer.question = q->id;
+    if (answer.outcome != SOCIETY_VOID) {
+        r->progress.answers++;
+        for (size_t i = 0; i < span_member_count(s); i++)
+            if (society_question_asked(q, i) && span_member_at(s, i) != NULL)
+                machine_score_voice(r, s, span_member_at(s, i), &answer);
+    }
+    society_questions_end(&r->questions, &answer.question);
+    return MK_ENOTFOUND;
+}
+
+static void machine_hear_game(struct reputation_machine *r, struct span *s,
+                              const struct span_datum *d)
+{
+    struct voice_game game;
+
+    if (d->role != SPAN_JUDGE || !society_hear(&r->heard, &game, VOICE_GAMES, d->commit, NULL) ||
+        !reputation_present(r, s, &game.a) || !reputation_present(r, s, &game.b))
+        return;
+    reputation_sample(r, s, &game.a, game.a_bps, 1, &d->commit->pointer);
+    reputation_sample(r, s, &game.b, SOCIETY_BPS - game.a_bps, 1, &d->commit->pointer);
+    reputation_elo_play(&reputation_subject(r, &game.a)->elo, &reputation_subject(r, &game.b)->elo,
+                        game.a_bps);
+}
+
+/* --- the frame's calls ------------------------------------------------------------------------ */
+
+static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                       const struct span_datum *d, struct mk_buf *ret_key)
+{
+    struct reputation_machine *r = machine_of(m);
+    bool new_signer = false;
+
+    (void)ret_key;
+    for (size_t i = 0; i < d->n_signers && d->role == SPAN_VOICE; i++)
+        new_signer |= reputation_add_signer(r, &d->commit->pointer.member, &d->signers[i]);
+    switch ((enum reputation_rule_number)r->content.rule) {
+    case reputation_rule_Brier:
+    case reputation_rule_Log:
+        return machine_hear_question(r, s, a, d);
+    case reputation_rule_Share:
+    case reputation_rule_Trust:
+        reputation_ratings_hear(r, s, d, new_signer);
+        break;
+    case reputation_rule_Elo:
+        machine_hear_game(r, s, d);
+        break;
+    case reputation_rule_Served:
+        reputation_served_hear(r, s, d);
+        break;
+    }
+    return MK_ENOTFOUND;
+}
+
+static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                         struct span_case *c)
+{
+    if (c->key.n == 0)
+        reputation_end_round(machine_of(m), s, a);
+    else
+        reputation_served_end(machine_of(m), s, c->key);
+}
+
+static int machine_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                           struct mk_bytes command)
+{
+    struct mk_arena arena = {0};
+    struct reputation_command c;
+    struct mk_fault fault;
+    int rv;
+
+    if (mk_decode(&c, &reputation_command_type, command, &arena, &fault) != 0)
+        rv = mk_refuse(a, "command: %.140s", fault.text);
+    else
+        rv = reputation_set_staff(machine_of(m), s, a, &c.u.staff.peers);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static uint64_t machine_waits_for(const struct mk_machine *m)
+{
+    return machine_of(m)->progress.renew_ms;
+}
+
+static void machine_advanced(struct mk_machine *m, struct span *s, struct mk_apply *a)
+{
+    if (mk_apply_time_ms(a) >= machine_waits_for(m))
+        reputation_issue_cards(machine_of(m), s, a);
+}
+
+static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
+                         struct mk_buf *answer, struct mk_fault *reterr)
+{
+    uint64_t last = mk_surface_index(s, REPUTATION_RANKS);
+    struct mk_bytes item;
+
+    (void)m;
+    if (query.n > 0)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "a reputation answers only the empty query, with its ranks");
+    if (last > 0 && mk_stream_get(s, REPUTATION_RANKS, last, &item) == 0)
+        mk_buf_put(answer, item.p, item.n);
+    else
+        mk_encode(answer, &reputation_ranks_type, &(struct reputation_ranks){0});
+    return 0;
+}
+
+static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
+                            struct mk_metrics *out)
+{
+    const struct reputation_machine *r = machine_of(m);
+    size_t ranked = 0;
+
+    (void)s;
+    for (size_t i = 0; i < r->subjects.n; i++)
+        ranked +=
+            ((const struct reputation_subject *)society_table_at(&r->subjects, i))->entry.rank > 0;
+    mk_metric_put(out, &reputation_metrics[METRIC_RANKED], NULL, ranked);
+    mk_metric_put(out, &reputation_metrics[METRIC_ANSWERS], NULL, r->progress.answers);
+}
+
+static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
+{
+    const struct reputation_machine *r = machine_of(m);
+    int rv = society_machine_restore(m, snapshot, reterr);
+
+    if (rv == 0 && (r->subjects.n > REPUTATION_SUBJECTS_MAX || r->staff.n > REPUTATION_STAFF_MAX))
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: it has too many members or staff");
+    return rv;
+}
+
+/* --- opening ---------------------------------------------------------------------------------- */
+
+static void machine_follow(struct reputation_machine *r, enum voice_stream of_voices,
+                           enum voice_stream of_judges)
+{
+    r->rules.cited[SPAN_VOICE][0] = (struct mk_evidence_surface){&voice_surfaces[of_voices], "seq"};
+    r->rules.cited[SPAN_JUDGE][0] = (struct mk_evidence_surface){&voice_surfaces[of_judges], "seq"};
+}
+
+static void machine_init_rule(struct reputation_machine *r)
+{
+    switch ((enum reputation_rule_number)r->content.rule) {
+    case reputation_rule_Brier:
+    case reputation_rule_Log:
+        machine_follow(r, VOICE_FORECASTS, VOICE_QUESTIONS);
+        society_questions_init(&r->base, &r->questions);
+        break;
+    case reputation_rule_Share:
+    case reputation_rule_Trust:
+        reputation_ratings_init(r);
+        break;
+    case reputation_rule_Elo:
+        machine_follow(r, VOICE_ACTS, VOICE_GAMES); /* acts only show which keys are a player's */
+        break;
+    case reputation_rule_Served:
+        reputation_served_init(r);
+        break;
+    }
+}
+
+int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
+                            struct mk_fault *reterr)
+{
+    static const struct mk_machine_ops ops = {.name = "reputation",
+                                              .version = 1,
+                                              .surfaces = reputation_surfaces,
+                                              .n_surfaces = REPUTATION_SURFACES,
+                                              .query = machine_query,
+                                              .snapshot = society_machine_snapshot,
+                                              .restore = machine_restore,
+                                              .waits_for = machine_waits_for,
+                                              .free = society_machine_free};
+    const struct reputation *c = s->content;
+    struct reputation_machine *r = mk_alloc(sizeof *r);
+    int rv;
+
+    r->base = (struct society_machine){{&ops}, &reputation_progress_type, &r->progress};
+    r->content = *c;
+    r->content.frame.members = (struct span_members){0};
+    r->content.seeds.v = mk_arena_copy(&r->base.arena, c->seeds.v, c->seeds.n * sizeof *c->seeds.v);
+    r->rules = (struct span_rules){.key = machine_key,
+                                   .seal = machine_seal,
+                                   .command = machine_command,
+                                   .metrics = machine_metrics,
+                                   .advanced = machine_advanced};
+    r->progress.renew_ms = UINT64_MAX;
+    society_machine_table(&r->base, &r->subjects, &reputation_subject_type,
+                          sizeof(struct mk_member_id));
+    society_machine_table(&r->base, &r->signers, &reputation_signer_type,
+                          SOCIETY_KEY(reputation_signer, key));
+    society_machine_table(&r->base, &r->staff, &mk_peer_type, sizeof(struct mk_peer));
+    society_machine_heard(&r->base, &r->heard);
+    machine_init_rule(r);
+    rv = span_machine_new(ret, &r->base.machine, &r->rules, &c->frame, reterr);
+    if (rv != 0)
+        society_machine_free(&r->base.machine);
+    return rv;
+}

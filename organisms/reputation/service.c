@@ -1,0 +1,70 @@
+/* service.c - the reputation as a service (coalition/service.h). */
+#include "reputation/state.h"
+
+#include <mosaik/standing.h>
+#include <string.h>
+
+#define JUDGED (1u << SPAN_VOICE | 1u << SPAN_JUDGE)
+#define RATED (1u << SPAN_VOICE | 1u << SPAN_MARKET)
+
+static int service_check(const void *content, struct mk_fault *reterr)
+{
+    static const unsigned roles[] = {
+        [reputation_rule_Brier] = JUDGED, [reputation_rule_Log] = JUDGED,
+        [reputation_rule_Share] = RATED,  [reputation_rule_Trust] = RATED,
+        [reputation_rule_Elo] = JUDGED,   [reputation_rule_Served] = 1u << SPAN_MARKET};
+    const struct reputation *c = content;
+
+    if (c->rule > reputation_rule_Served)
+        return mk_fault(reterr, MK_EMALFORMED, "rule: there is no such rule");
+    if (c->frame.window == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "frame.window: a round needs a window above 0");
+    if (c->half_life == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "half_life: half_life must be at least 1 round");
+    if (c->prior_bps > SOCIETY_BPS || c->seed_bps > SOCIETY_BPS)
+        return mk_fault(reterr, MK_EMALFORMED, "prior_bps and seed_bps are at most 10000");
+    if (c->valid_ms < SOCIETY_SECOND_MS)
+        return mk_fault(reterr, MK_EMALFORMED, "valid_ms: a card must last at least a second");
+    if ((c->rule == reputation_rule_Trust) != (c->seeds.n > 0))
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "rule = \"trust\" and seeds go together; state both or neither");
+    return span_check_roles(&c->frame, roles[c->rule], reterr);
+}
+
+static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
+                                 struct mk_arena *a)
+{
+    (void)content;
+    (void)a;
+    memcpy(ret, reputation_surfaces, sizeof reputation_surfaces);
+    return REPUTATION_SURFACES;
+}
+
+static const struct reputation defaults = {
+    .frame = {.per_operator = 1, .window = SOCIETY_MINUTE_MS, .patience = 10 * SOCIETY_MINUTE_MS},
+    .half_life = 30,
+    .prior_bps = SOCIETY_NEUTRAL_BPS,
+    .prior_weight = 5,
+    .least = 10,
+    .valid_ms = 10 * SOCIETY_MINUTE_MS,
+    .seed_bps = 2000};
+static const struct mk_type *const values[] = {&mk_score_type, &reputation_ranks_type, NULL};
+
+const struct coa_service reputation_service = {
+    .type = "reputation",
+    .about = "Scores and ranks its members by what came true, and issues cards for gates.",
+    .content = {.type = &reputation_type,
+                .defaults = &defaults,
+                .shorten = span_shorten,
+                .complete = span_complete,
+                .check = service_check},
+    .check_span = span_check_span,
+    .surfaces = service_surfaces,
+    .machine = reputation_machine_open,
+    .driver = span_service_driver,
+    .values = values,
+    .commands = reputation_commands,
+    .metrics = reputation_metrics,
+    .command = &span_command_type,
+    .evidenced = true,
+};

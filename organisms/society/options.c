@@ -1,0 +1,88 @@
+/* options.c - see options.h. */
+#include "society/options.h"
+
+#include <mosaik/world.h>
+#include <stdio.h>
+#include <string.h>
+
+static int options_random(struct coa_tool *t, void *ret, size_t size)
+{
+    struct mk_env *loop;
+    int status = coa_tool_loop(t, &loop);
+
+    if (status == 0)
+        mk_entropy(loop, ret, size);
+    return status;
+}
+
+static int options_field(struct coa_tool *t, const struct mk_field *f, void *io)
+{
+    char option[MK_NAME_MAX];
+    struct mk_fault fault;
+    const char *word;
+
+    snprintf(option, sizeof option, "--%s", f->name);
+    word = coa_tool_word(t, option, 0);
+    if (f->type->kind == MK_KIND_BYTES && coa_tool_word(t, "--file", 0) != NULL)
+        return coa_tool_read(t, coa_tool_word(t, "--file", 0), /* secret= */ false, io);
+    if (word == NULL)
+        return strcmp(f->name, "nonce") == 0 ? options_random(t, io, f->type->size) : 0;
+    if (f->type->kind == MK_KIND_SEQ)
+        return coa_tool_fail(
+            t, coa_read_json(io, f->type, option, mk_str_of(word), &t->arena, &fault), &fault);
+    if (f->type->kind == MK_KIND_BYTES)
+        *(struct mk_bytes *)io = MK_BYTES(word, strlen(word));
+    else if (f->type->kind == MK_KIND_BOOL)
+        *(bool *)io = true;
+    else
+        return coa_tool_value(t, option, 0, f->type, io);
+    return 0;
+}
+
+int society_read_options(struct coa_tool *t, const struct mk_type *type, void *io,
+                         const char *except)
+{
+    struct mk_fault fault;
+    int status = 0;
+
+    for (size_t i = 0; i < type->n_fields && status == 0; i++)
+        if (except == NULL || strcmp(type->fields[i].name, except) != 0)
+            status = options_field(t, &type->fields[i], (char *)io + type->fields[i].offset);
+    return status != 0 ? status : coa_tool_fail(t, mk_validate(type, io, &fault), &fault);
+}
+
+int society_bind(struct coa_tool *t, const char *type, struct mk_bond **ret)
+{
+    int status =
+        coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "ROLE", 0), ret);
+
+    if (status == 0 && t->organism != NULL && t->organism->service != NULL &&
+        strcmp(t->organism->service->type, type) != 0)
+        return coa_tool_error(t, MK_EINVALID, "that organism is of type %s; name one of type %s",
+                              t->organism->service->type, type);
+    return status;
+}
+
+int society_read_answer(struct coa_tool *t, const struct mk_outcome *outcome,
+                        const struct mk_type *type, void *ret)
+{
+    struct mk_fault fault;
+
+    return coa_tool_fail(t, mk_decode(ret, type, outcome->answer, &t->arena, &fault), &fault);
+}
+
+int society_ask(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *query_type,
+                const void *query, const struct mk_type *answer_type, void *ret)
+{
+    struct mk_buf encoded = {0};
+    struct mk_outcome outcome;
+    struct mk_fault fault;
+    int rv;
+
+    mk_encode(&encoded, query_type, query);
+    rv = mk_query_wait(bond, &outcome, mk_buf_bytes(&encoded), MK_READ_LINEAR, coa_tool_left_ms(t),
+                       &t->arena, &fault);
+    mk_buf_done(&encoded);
+    return rv != 0 ? coa_tool_fail(t, rv, &fault)
+                   : society_read_answer(t, &outcome, answer_type, ret);
+}

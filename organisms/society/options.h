@@ -1,0 +1,23 @@
+/* options.h - for commands of the form `COALITION ROLE --FIELD VALUE...` (coalition/tool.h).
+ *
+ * Each function returns an exit status. */
+#ifndef ORGANISMS_SOCIETY_OPTIONS_H
+#define ORGANISMS_SOCIETY_OPTIONS_H
+
+#include <coalition/service.h>
+
+/** Reads each field of a struct from the option of its name, where that is given. Bytes are the
+ * option's text, or the content of --file. A list is JSON, a bool is a flag, and a `nonce` that is
+ * left out is random. `except` names a field that the caller reads itself, or is NULL. */
+int society_read_options(struct coa_tool *t, const struct mk_type *type, void *io,
+                         const char *except);
+/** Binds ROLE of COALITION, or the organism of an organism file, which must be of this type. */
+int society_bind(struct coa_tool *t, const char *type, struct mk_bond **ret);
+/** Decodes what a machine answered. */
+int society_read_answer(struct coa_tool *t, const struct mk_outcome *outcome,
+                        const struct mk_type *type, void *ret);
+/** Sends pc(*query) as a linearizable query, and decodes the answer. */
+int society_ask(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *query_type,
+                const void *query, const struct mk_type *answer_type, void *ret);
+
+#endif /* ORGANISMS_SOCIETY_OPTIONS_H */

@@ -1,0 +1,171 @@
+/* questions.c - see questions.h. */
+#include "society/questions.h"
+
+#include "society/numbers.h"
+
+MK_STRUCT_DEFINE(society_question, "SocietyQuestion", SOCIETY_QUESTION_TABLE)
+MK_STRUCT_DEFINE(society_statement, "SocietyStatement", SOCIETY_STATEMENT_TABLE)
+
+#define WAITING_TABLE(F, S)    \
+    F(S, mk_member_id, member) \
+    F(S, mk_id, question)      \
+    F(S, society_statement, statement)
+MK_STRUCT_DECLARE(society_waiting, WAITING_TABLE)
+MK_STRUCT_DEFINE(society_waiting, "SocietyWaiting", WAITING_TABLE)
+
+/* Machine time lags the judge's clock, so a punctual answer can seem this much too early. */
+#define ANSWER_AHEAD_MS 2500u
+
+void society_questions_init(struct society_machine *m, struct society_questions *q)
+{
+    society_machine_table(m, &q->open, &society_question_type, sizeof(struct mk_id));
+    society_machine_table(m, &q->statements, &society_statement_type,
+                          SOCIETY_KEY(society_statement, pointer.member));
+    society_machine_table(m, &q->waiting, &society_waiting_type,
+                          SOCIETY_KEY(society_waiting, question));
+    society_machine_table(m, &q->over, &mk_id_type, sizeof(struct mk_id));
+    society_machine_heard(m, &q->heard);
+}
+
+const struct society_statement *society_questions_said(const struct society_questions *q,
+                                                       const struct mk_id *question,
+                                                       const struct span_member *member)
+{
+    return society_table_find(
+        &q->statements,
+        &(struct society_statement){*question, {mk_member_id_of(&member->stable_id)}});
+}
+
+bool society_question_asked(const struct society_question *question, size_t number)
+{
+    return (question->voices.b[number / 8] >> number % 8 & 1) != 0;
+}
+
+void society_questions_end(struct society_questions *q, const struct mk_id *question)
+{
+    society_table_put(&q->over, question);
+    society_table_trim(&q->over, SOCIETY_KEYS_MAX);
+    society_table_remove_range(&q->statements,
+                               society_table_range(&q->statements, question, sizeof *question));
+    society_table_remove(&q->open, question);
+}
+
+bool society_questions_decided(const struct society_questions *q, uint8_t *ret,
+                               const struct span *s, const struct mk_id *question)
+{
+    unsigned votes[SOCIETY_VOID + 1] = {0}, judges = 0;
+
+    *ret = 0;
+    for (size_t i = 0; i < span_member_count(s); i++) {
+        const struct span_member *judge = span_member_at(s, i);
+        const struct society_statement *answer;
+
+        if (judge == NULL || judge->role != SPAN_JUDGE)
+            continue;
+        judges++;
+        answer = society_questions_said(q, question, judge);
+        if (answer == NULL)
+            continue;
+        votes[answer->outcome]++;
+        if (votes[answer->outcome] > votes[*ret])
+            *ret = answer->outcome;
+    }
+    return 2 * votes[*ret] > judges;
+}
+
+static bool questions_answer_fits(const struct society_question *question,
+                                  const struct society_statement *answer)
+{
+    return answer->outcome == SOCIETY_VOID ||
+           (answer->outcome < question->outcomes &&
+            society_add(answer->observed_ms, ANSWER_AHEAD_MS) >= question->closes_ms);
+}
+
+/* A voice's last forecast counts, and a judge's first answer. */
+static int questions_record(struct society_questions *q, const struct society_question *question,
+                            const struct society_statement *said)
+{
+    if (said->p.n > 0 && said->observed_ms >= question->closes_ms)
+        return MK_ESTALE;
+    if (said->p.n == question->outcomes)
+        society_table_put(&q->statements, said);
+    else if (said->p.n == 0 && questions_answer_fits(question, said))
+        society_table_ensure(&q->statements, said);
+    else
+        return MK_ENOTFOUND;
+    return 0;
+}
+
+static int questions_state(struct society_questions *q, const struct society_question **ret,
+                           const struct society_statement *said)
+{
+    const struct society_waiting w = {said->pointer.member, said->question, *said};
+
+    *ret = society_table_find(&q->open, &said->question);
+    if (*ret != NULL)
+        return questions_record(q, *ret, said);
+    if (society_table_find(&q->over, &said->question) != NULL)
+        return MK_ESTALE;
+    society_table_put(&q->waiting, &w);
+    society_table_trim_range(&q->waiting,
+                             society_table_range(&q->waiting, &w.member, sizeof w.member),
+                             SOCIETY_WAITING_MAX);
+    return MK_ENOTFOUND;
+}
+
+static int questions_ask(struct society_questions *q, const struct society_question **ret,
+                         const struct span *s, const struct mk_id *id, const struct voice_ask *ask)
+{
+    struct society_question question = {*id, ask->outcomes, ask->closes_ms};
+
+    if (society_table_find(&q->open, id) != NULL || society_table_find(&q->over, id) != NULL)
+        return MK_ENOTFOUND;
+    if (q->open.n >= SOCIETY_QUESTIONS_MAX)
+        society_questions_end(q, society_table_oldest(&q->open));
+    for (size_t i = 0; i < span_member_count(s); i++) {
+        const struct span_member *m = span_member_at(s, i);
+        const struct society_waiting *w;
+
+        if (m == NULL)
+            continue;
+        if (m->role == SPAN_VOICE)
+            question.voices.b[i / 8] |= (uint8_t)(1u << i % 8);
+        w = society_table_find(&q->waiting,
+                               &(struct society_waiting){mk_member_id_of(&m->stable_id), *id});
+        if (w != NULL) {
+            questions_record(q, &question, &w->statement);
+            society_table_remove(&q->waiting, w);
+        }
+    }
+    *ret = society_table_put(&q->open, &question);
+    return 0;
+}
+
+int society_questions_hear(struct society_questions *q, const struct society_question **ret,
+                           const struct span *s, const struct mk_apply *a,
+                           const struct span_datum *d)
+{
+    struct society_statement said = {.pointer = d->commit->pointer,
+                                     .observed_ms = mk_apply_time_ms(a)};
+    struct mk_arena arena = {0};
+    struct voice_forecast forecast;
+    struct voice_question judged;
+    int rv = MK_ENOTFOUND;
+
+    if (d->role == SPAN_VOICE &&
+        society_hear(&q->heard, &forecast, VOICE_FORECASTS, d->commit, &arena)) {
+        said.question = forecast.question;
+        said.p = forecast.p;
+        rv = questions_state(q, ret, &said);
+    } else if (d->role == SPAN_JUDGE &&
+               society_hear(&q->heard, &judged, VOICE_QUESTIONS, d->commit, &arena)) {
+        const struct voice_event *e = &judged.event;
+
+        said.question = judged.question;
+        said.outcome = e->tag == voice_event_Answer ? e->u.answer.outcome : SOCIETY_VOID;
+        rv = e->tag == voice_event_Ask ? questions_ask(q, ret, s, &judged.question, &e->u.ask)
+                                       : questions_state(q, ret, &said);
+    }
+    mk_arena_done(&arena);
+    return rv;
+}

@@ -1,0 +1,3 @@
+organisms_src += files('combine.c', 'machine.c', 'service.c')
+organisms_headers += 'swarm/swarm.h'
+organisms_vectors += files('test/vectors.c')

@@ -1,0 +1,48 @@
+/* service.c - the swarm as a service (coalition/service.h). */
+#include "swarm/swarm.h"
+
+#include <string.h>
+
+static int service_check(const void *content, struct mk_fault *reterr)
+{
+    const struct swarm *c = content;
+
+    if (c->rule > swarm_rule_Mean)
+        return mk_fault(reterr, MK_EMALFORMED, "rule: rule is \"median\" or \"mean\"");
+    if (c->frame.clock.tag != coa_clock_Millis)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "frame.clock: questions close at a unix time, so clock must be \"millis\"");
+    return span_check_roles(&c->frame, 1u << SPAN_VOICE | 1u << SPAN_JUDGE | 1u << SPAN_RANKS,
+                            reterr);
+}
+
+static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
+                                 struct mk_arena *a)
+{
+    (void)content;
+    (void)a;
+    memcpy(ret, swarm_surfaces, sizeof swarm_surfaces);
+    return SWARM_SURFACES;
+}
+
+static const struct swarm defaults = {.frame = {.per_operator = 1, .quorum = 3}};
+static const struct mk_type *const values[] = {&swarm_forecast_type, NULL};
+
+const struct coa_service swarm_service = {
+    .type = "swarm",
+    .about = "Makes one forecast of many, weighted by reputation.",
+    .content = {.type = &swarm_type,
+                .defaults = &defaults,
+                .shorten = span_shorten,
+                .complete = span_complete,
+                .check = service_check},
+    .check_span = span_check_span,
+    .surfaces = service_surfaces,
+    .machine = swarm_machine_open,
+    .driver = span_service_driver,
+    .values = values,
+    .commands = span_commands,
+    .metrics = swarm_metrics,
+    .command = &span_command_type,
+    .evidenced = true,
+};
