@@ -115,6 +115,17 @@ struct coa_service {
     bool (*show)(struct mk_buf *out, const struct mk_type *type, const void *value, bool json);
 };
 
+/** Defines a static function for coa_service.surfaces that lists the array `specs`. */
+#define COA_FIXED_SURFACES(function, specs)                                                        \
+    static unsigned function(const void *content, struct mk_surface_spec *ret, struct mk_arena *a) \
+    {                                                                                              \
+        (void)content;                                                                             \
+        (void)a;                                                                                   \
+        for (size_t i = 0; i < sizeof specs / sizeof specs[0]; i++)                                \
+            ret[i] = specs[i];                                                                     \
+        return sizeof specs / sizeof specs[0];                                                     \
+    }
+
 /** All services of this build (organisms/all.c). */
 extern const struct coa_service *const coa_services[];
 

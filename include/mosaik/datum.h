@@ -287,6 +287,8 @@ int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes in, struct mk_
 /** Checks a value that did not come through mk_decode (a config from a file or
  * compiled in): limits, sortedness, names, UTF-8. */
 int mk_validate(const struct mk_type *t, const void *value, struct mk_fault *reterr);
+/** A deep copy of a valid value; what it points to is lent from the arena. */
+void mk_datum_copy(void *ret, const struct mk_type *t, const void *value, struct mk_arena *arena);
 
 /** One JSON value: ids and bytes as hex strings, 128-bit integers and those
  * above 2^53 as decimal strings, options as null, enums as "Variant" or

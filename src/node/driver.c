@@ -230,7 +230,7 @@ int mk_driver_start(struct mk_host *h, const struct mk_component_options *o,
     h->notice.cb = driver_notice;
     mk_list_init(&h->quotes);
     mk_list_add_tail(&h->of->driven, &h->driven);
-    return h->driver->ops->start(h->driver, h, reterr);
+    return h->driver->ops->start != NULL ? h->driver->ops->start(h->driver, h, reterr) : 0;
 }
 
 void mk_driver_stop(struct mk_host *h)

@@ -286,17 +286,6 @@ int mk_network_hint(struct mk_network *n, struct mk_str hint, struct mk_fault *r
     return 0;
 }
 
-void mk_datum_copy(void *ret, const struct mk_type *t, const void *value, struct mk_arena *arena)
-{
-    struct mk_buf b = {0};
-    int rv;
-
-    mk_encode(&b, t, value);
-    rv = mk_decode(ret, t, MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n), arena, NULL);
-    MK_ASSERT(rv == 0);
-    mk_buf_done(&b);
-}
-
 bool mk_wait_done(void *wait)
 {
     return ((struct mk_wait *)wait)->done;
