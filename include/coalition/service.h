@@ -219,6 +219,8 @@ struct coa_tree *coa_tree_at(struct coa_tree *t, const char *path);
 size_t coa_tree_count(const struct coa_tree *t);
 /** A text; p NULL: it is none. Terminated. */
 struct mk_str coa_tree_text(const struct coa_tree *t);
+/** Turns a TOML date into the number of its unix ms. False: it is no date since 1970. */
+bool coa_tree_date_to_ms(struct coa_tree *t);
 /** Takes the value at a path out of t and appends it to the array `to` of another table. False: it
  * is not there. */
 bool coa_tree_append(struct coa_tree *t, const char *path, struct coa_tree *table, const char *to);

@@ -1,4 +1,4 @@
-/* base64.h - standard base64 with padding (RFC 4648 section 4). */
+/* base64.h - base64 (RFC 4648): the standard form with padding, and the URL form without. */
 #ifndef MOSAIK_BASE64_H
 #define MOSAIK_BASE64_H
 
@@ -13,6 +13,9 @@ extern "C" {
 void mk_base64_put(struct mk_buf *out, struct mk_bytes in);
 /** Appends the bytes, or nothing: MK_EMALFORMED unless mk_base64_put() would give this text. */
 int mk_base64_get(struct mk_buf *out, struct mk_str text);
+/** The same two with the URL alphabet and no padding (RFC 7515 section 2). */
+void mk_base64url_put(struct mk_buf *out, struct mk_bytes in);
+int mk_base64url_get(struct mk_buf *out, struct mk_str text);
 
 #ifdef __cplusplus
 }

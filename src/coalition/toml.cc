@@ -20,6 +20,7 @@
 #include <cmath>
 #include <cstdint>
 #include <cstring>
+#include <ctime>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -106,6 +107,23 @@ void convert_array(coa_tree *out, const toml::array &in, mk_arena *arena)
         convert(&out->children[i], in[i], out->at, arena);
 }
 
+// A date without an offset counts as UTC. A time of day alone is no instant: -1.
+int64_t unix_ms(const toml::node &in)
+{
+    if (in.is_time())
+        return -1;
+    toml::date_time at = in.is_date() ? toml::date_time(in.as_date()->get()) : in.as_date_time()->get();
+    std::tm parts = {};
+
+    parts.tm_year = at.date.year - 1900;
+    parts.tm_mon = at.date.month - 1;
+    parts.tm_mday = at.date.day;
+    parts.tm_hour = at.time.hour;
+    parts.tm_min = at.time.minute - (at.offset ? at.offset->minutes : 0);
+    parts.tm_sec = at.time.second;
+    return int64_t{timegm(&parts)} * 1000 + at.time.nanosecond / 1000000;
+}
+
 void convert(coa_tree *out, const toml::node &in, const toml_place &around, mk_arena *arena)
 {
     out->at = place(in.source().begin, around);
@@ -127,6 +145,7 @@ void convert(coa_tree *out, const toml::node &in, const toml_place &around, mk_a
         out->flag = b->get();
     } else {
         out->kind = TOML_DATE;
+        out->integer = unix_ms(in);
     }
 }
 

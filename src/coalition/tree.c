@@ -68,6 +68,14 @@ struct mk_str coa_tree_text(const struct coa_tree *t)
     return t->kind == TOML_TEXT ? t->text : (struct mk_str){0};
 }
 
+bool coa_tree_date_to_ms(struct coa_tree *t)
+{
+    if (t->kind != TOML_DATE || t->integer < 0)
+        return false;
+    t->kind = TOML_INTEGER;
+    return true;
+}
+
 struct coa_tree *coa_tree_add(struct coa_tree *t, const struct coa_tree *child)
 {
     struct coa_tree *children = mk_arena_take(t->doc->arena, (t->n + 1) * sizeof *children);

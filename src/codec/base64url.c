@@ -3,8 +3,6 @@
  * Lenient decoders let one signature wear many texts; a token is then "another"
  * token to whoever compares or revokes by text. So each byte sequence has
  * exactly one accepted text here, and everything else is malformed. */
-#include "codec/base64url.h"
-
 #include <mosaik/base64.h>
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";

@@ -3,7 +3,7 @@
 #define NODE_EVIDENCE_H
 
 #include "node/network.h"
-#include <mosaik/evidence.h>
+#include <mosaik/proof.h>
 
 /** Fills in whose commit it is, and what leads from the operator to the certificate. Lent from the
  * bond, c and arena. */
@@ -11,5 +11,8 @@ void mk_exhibit_certify(struct mk_exhibit *e, struct mk_bond *b, const struct mk
                         struct mk_arena *arena);
 struct mk_chain_link mk_exhibit_link(const struct mk_surface_spec *spec, struct mk_bytes payload,
                                      bool marker);
+/** Checks the way from the anchor to a proof's certificate (proof_check.c). */
+int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
+                       const struct mk_reference *anchor, struct mk_fault *reterr);
 
 #endif

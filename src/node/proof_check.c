@@ -7,6 +7,7 @@
 
 #include "collections/certificate.h"
 #include "collections/view.h"
+#include "node/evidence.h"
 
 #include <mosaik/deployment.h>
 
@@ -150,8 +151,8 @@ static int proof_first_roster(const struct mk_roster **ret, const struct mk_proo
     return 0;
 }
 
-static int proof_certificate(const struct mk_proof *p, const struct mk_reference *anchor,
-                             struct mk_fault *reterr)
+int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
+                       const struct mk_reference *anchor, struct mk_fault *reterr)
 {
     const struct mk_roster *first, *roster;
     int rv = proof_first_roster(&first, p, anchor, reterr);
@@ -166,6 +167,7 @@ static int proof_certificate(const struct mk_proof *p, const struct mk_reference
             return MK_ESIGNATURE;
         roster = &p->chain.v[i].roster;
     }
+    *ret_members = (unsigned)roster->peers.n;
     return mk_certificate_check(&p->certificate, roster, reterr);
 }
 
@@ -199,6 +201,7 @@ int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof, const struct mk
     static const struct mk_proof_rules none;
     struct mk_proven proven = {0};
     struct mk_proof p;
+    unsigned members;
     int rv;
 
     if (!anchor->has_version0 && !anchor->operator_.some)
@@ -217,7 +220,7 @@ int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof, const struct mk
     if (rv == 0)
         rv = proof_entry(&proven, &p, reterr);
     if (rv == 0)
-        rv = proof_certificate(&p, anchor, reterr);
+        rv = mk_proof_certified(&members, &p, anchor, reterr);
     if (rv == 0 && rules->max_age_ms > 0)
         rv = mk_reader_fresh(&p.certificate, rules->now_ms, rules->max_age_ms, reterr);
     if (rv == 0)

@@ -6,7 +6,7 @@
 #include <mosaik/jwt.h>
 
 #include "base/utf8.h"
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 #include "crypto/ecdsa.h"
 #include "crypto/rsa.h"
 #include "tickets/json.h"

@@ -9,7 +9,7 @@
  * a key of another, and a public key can never become a shared secret. */
 #include <mosaik/jws.h>
 
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 #include "crypto/ecdsa.h"
 #include "tickets/json.h"
 #include "tickets/jws.h"

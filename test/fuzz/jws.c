@@ -1,5 +1,5 @@
 /* jws.c - what a bearer shows: base64url, compact tokens, the claims of a ticket. */
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 #include "targets.h"
 
 #include <mosaik/jws.h>

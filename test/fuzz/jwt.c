@@ -1,5 +1,5 @@
 /* jwt.c - keys of other people, and their tokens under a secret. */
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 #include "targets.h"
 
 #include <mosaik/jwt.h>

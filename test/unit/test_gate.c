@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 #include <mosaik/issuers.h>
 #include <mosaik/standing.h>
 

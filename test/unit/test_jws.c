@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 #include <stdio.h>
 
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 #include "crypto/ecdsa.h"
 #include <mosaik/jws.h>
 #include <mosaik/key.h>

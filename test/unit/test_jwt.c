@@ -2,7 +2,7 @@
  * cases of others (skipped where they are not there). */
 #include "vectors.h"
 
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 #include "crypto/hmac.h"
 #include "crypto/rsa.h"
 #include <mosaik/jwt.h>

@@ -2,7 +2,7 @@
  * digest is a service's to make, it is taken from the file, and its inputs stay not judged. */
 #include "judge.h"
 
-#include "codec/base64url.h"
+#include <mosaik/base64.h>
 
 #include <mosaik/crypto.h>
 #include <string.h>

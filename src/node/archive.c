@@ -1,0 +1,382 @@
+/* archive.c - a verified copy of a surface that proves its pages (mosaik/archive.h).
+ *
+ * Members keep only their newest certificate, and a proof grows by a link for each commit between
+ * its page and its certificate. So a stream keeps some of the certificates that pass as
+ * checkpoints. The states of a collection are forks of the follower's trie and share its nodes. */
+#include <mosaik/archive.h>
+
+#include "node/evidence.h"
+
+#include <string.h>
+
+#define CHECKPOINT_EVERY 32u /* commits */
+
+struct item {
+    struct mk_id before, commit;
+    struct mk_chain_link link;
+    struct mk_certificate *checkpoint; /* of this very commit, or NULL */
+    size_t n;
+    uint8_t payload[];
+};
+
+struct mk_archive_state {
+    struct mk_certificate *certificate; /* NULL: the place is free */
+    struct mk_trie map;
+};
+
+struct mk_archive {
+    struct mk_bond_part part;
+    struct mk_bond *bond;
+    const struct mk_surface_spec *spec;
+    struct mk_id schema;
+    struct mk_follow *follow;
+    struct mk_archive_status status;
+    struct mk_certificate *newest;
+    struct item **items; /* a ring, by index */
+    size_t bytes;
+    uint64_t checkpoint;         /* index of the last one */
+    struct mk_chain_link marker; /* the commit after the last item, once it is retired */
+    struct mk_archive_state states[MK_ARCHIVE_STATES_MAX];
+    unsigned present; /* of states */
+    struct mk_task tell;
+    void (*changed)(void *arg);
+    void *arg;
+};
+
+/* One allocation, with the signatures behind the certificate. */
+static struct mk_certificate *archive_copy(const struct mk_certificate *c)
+{
+    size_t size = c->signatures.n * sizeof *c->signatures.v;
+    struct mk_certificate *copy = mk_alloc(sizeof *copy + size);
+
+    *copy = *c;
+    copy->signatures.v = memcpy(copy + 1, c->signatures.v, size);
+    return copy;
+}
+
+static struct item *archive_at(const struct mk_archive *a, uint64_t index)
+{
+    bool held = index >= a->status.first && index <= a->status.last;
+
+    return held ? a->items[index % MK_ARCHIVE_ITEMS_MAX] : NULL;
+}
+
+static void archive_drop_oldest(struct mk_archive *a)
+{
+    struct item *item = archive_at(a, a->status.first);
+
+    a->status.first++;
+    a->bytes -= item->n;
+    mk_free(item->checkpoint);
+    mk_free(item);
+}
+
+static void archive_begin_at(struct mk_archive *a, uint64_t index)
+{
+    while (a->status.first <= a->status.last)
+        archive_drop_oldest(a);
+    a->status.first = index;
+    a->status.last = a->checkpoint = index - 1;
+}
+
+static void archive_drop_state(struct mk_archive_state *s)
+{
+    mk_free(s->certificate);
+    mk_trie_done(&s->map);
+    *s = (struct mk_archive_state){0};
+}
+
+static void archive_clear(struct mk_archive *a)
+{
+    archive_begin_at(a, 1);
+    for (unsigned i = 0; i < MK_ARCHIVE_STATES_MAX; i++)
+        archive_drop_state(&a->states[i]);
+    mk_follow_close(a->follow);
+    mk_free(a->newest);
+    a->follow = NULL;
+    a->newest = NULL;
+    a->status = (struct mk_archive_status){.first = 1};
+}
+
+/* --- following -------------------------------------------------------------------------------- */
+
+static void archive_certified(struct mk_follow *f, const struct mk_certificate *c)
+{
+    struct mk_archive *a = mk_follow_owner(f);
+    const struct mk_head *old = a->newest != NULL ? &a->newest->head : NULL;
+    struct item *item = old != NULL && old->time_ms != 0 ? archive_at(a, old->index) : NULL;
+
+    /* Keeping one whenever time moves dates each item to when it was first seen certified. */
+    if (item != NULL && item->checkpoint == NULL &&
+        (old->time_ms != c->head.time_ms || old->index >= a->checkpoint + CHECKPOINT_EVERY)) {
+        item->checkpoint = a->newest;
+        a->checkpoint = old->index;
+    } else {
+        mk_free(a->newest);
+    }
+    a->status.newest = a->newest = archive_copy(c);
+    a->status.heard_ns = mk_now(a->bond->network->env);
+    mk_bond_remember(a->bond, false);
+    mk_later(a->bond->network->env, &a->tell);
+}
+
+static void archive_commit(struct mk_follow *f, uint64_t index, struct mk_bytes payload,
+                           bool marker)
+{
+    struct mk_archive *a = mk_follow_owner(f);
+    struct item *item;
+
+    if (mk_surface_keyed(a->spec->kind))
+        return;
+    if (index != a->status.last + 1)
+        archive_begin_at(a, index);
+    if (marker) {
+        a->marker = mk_exhibit_link(a->spec, payload, true);
+        return;
+    }
+    while (index - a->status.first >= MK_ARCHIVE_ITEMS_MAX ||
+           a->bytes + payload.n > MK_ARCHIVE_BYTES_MAX)
+        archive_drop_oldest(a);
+    item = mk_alloc(sizeof *item + payload.n);
+    item->before = *mk_follow_before(f);
+    item->commit = *mk_follow_hash(f);
+    item->link = (struct mk_chain_link){a->schema, mk_hash(payload)};
+    item->n = payload.n;
+    if (payload.n > 0)
+        memcpy(item->payload, payload.p, payload.n);
+    a->items[index % MK_ARCHIVE_ITEMS_MAX] = item;
+    a->bytes += payload.n;
+    a->status.last = index;
+}
+
+static void archive_gap(struct mk_follow *f, uint64_t from, uint64_t to)
+{
+    (void)from;
+    archive_begin_at(mk_follow_owner(f), to + 1);
+}
+
+static void archive_fail(struct mk_archive *a, int status, const struct mk_fault *fault)
+{
+    a->status.error =
+        mk_fault(&a->status.fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_later(a->bond->network->env, &a->tell);
+}
+
+static void archive_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
+{
+    archive_fail(mk_follow_owner(f), status, fault);
+}
+
+static void archive_rebind(struct mk_bond_part *part)
+{
+    static const struct mk_follow_cbs cbs = {.certified = archive_certified,
+                                             .gap = archive_gap,
+                                             .commit = archive_commit,
+                                             .failed = archive_failed};
+    struct mk_archive *a = mk_container_of(part, struct mk_archive, part);
+    struct mk_bond *b = a->bond;
+    bool keyed = mk_surface_keyed(a->spec->kind);
+    struct mk_follow_options o = {.surface = mk_surface_id(a->spec, &b->reference.stable_id),
+                                  .kind = a->spec->kind,
+                                  .schema = a->schema,
+                                  .from = keyed ? mk_from_Snapshot : mk_from_Oldest};
+    int rv;
+
+    archive_clear(a);
+    rv = mk_follow_open(b->network->env, b->network->net, &a->follow, &b->component, b->memory, &o,
+                        &cbs, a, &b->report);
+    if (rv != 0)
+        archive_fail(a, rv, NULL);
+}
+
+static void archive_unbound(struct mk_bond_part *part, int status, const struct mk_fault *fault)
+{
+    struct mk_archive *a = mk_container_of(part, struct mk_archive, part);
+
+    archive_clear(a);
+    archive_fail(a, status, fault);
+}
+
+static void archive_tell(struct mk_task *t)
+{
+    struct mk_archive *a = mk_container_of(t, struct mk_archive, tell);
+
+    a->changed(a->arg);
+}
+
+struct mk_archive *mk_archive_open(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                   void (*changed)(void *arg), void *arg)
+{
+    struct mk_archive *a = mk_alloc(sizeof *a);
+
+    *a = (struct mk_archive){.part = {.rebind = archive_rebind, .end = archive_unbound},
+                             .bond = b,
+                             .spec = spec,
+                             .schema = mk_surface_schema(spec),
+                             .status.first = 1,
+                             .tell.cb = archive_tell,
+                             .changed = changed,
+                             .arg = arg};
+    if (!mk_surface_keyed(spec->kind)) /* not zeroed, so a short stream touches few pages */
+        a->items = mk_realloc(NULL, MK_ARCHIVE_ITEMS_MAX * sizeof *a->items);
+    mk_list_add_tail(&b->parts, &a->part.node);
+    if (b->state == MK_BOND_FAILED)
+        archive_fail(a, b->error, &b->why);
+    else if (b->bound)
+        archive_rebind(&a->part);
+    return a;
+}
+
+void mk_archive_close(struct mk_archive *a)
+{
+    if (a == NULL)
+        return;
+    archive_clear(a);
+    mk_list_del(&a->part.node);
+    mk_later_cancel(&a->tell);
+    mk_free(a->items);
+    mk_free(a);
+}
+
+const struct mk_archive_status *mk_archive_status(const struct mk_archive *a)
+{
+    return &a->status;
+}
+
+unsigned mk_archive_members(const struct mk_archive *a, const struct mk_certificate *c)
+{
+    return (unsigned)mk_reader_roster(a->bond->memory, c->head.epoch)->peers.n;
+}
+
+/* --- streams ---------------------------------------------------------------------------------- */
+
+bool mk_archive_item(const struct mk_archive *a, uint64_t index, struct mk_bytes *ret_payload,
+                     struct mk_id *ret_commit)
+{
+    const struct item *item = archive_at(a, index);
+
+    if (item != NULL && ret_payload != NULL)
+        *ret_payload = MK_BYTES(item->payload, item->n);
+    if (item != NULL && ret_commit != NULL)
+        *ret_commit = item->commit;
+    return item != NULL;
+}
+
+struct mk_evidence_pointer mk_archive_pointer(const struct mk_archive *a, uint64_t index)
+{
+    const struct mk_evidence_surface by_seq = {a->spec, "seq"};
+    const struct item *item = archive_at(a, index);
+    struct mk_evidence_pointer p = {.member = mk_member_id_of(&a->bond->reference.stable_id),
+                                    .surface = a->newest->head.surface,
+                                    .commit = item->commit};
+
+    if (mk_evidence_clock(&by_seq, index, false, MK_BYTES(item->payload, item->n), &p.clock) != 0)
+        p.clock = index;
+    return p;
+}
+
+static const struct mk_certificate *archive_covering(const struct mk_archive *a, uint64_t index)
+{
+    for (; index <= a->checkpoint; index++) {
+        if (archive_at(a, index)->checkpoint != NULL)
+            return archive_at(a, index)->checkpoint;
+    }
+    return a->newest;
+}
+
+void mk_archive_prove_items(const struct mk_archive *a, struct mk_answer_proof *ret, uint64_t first,
+                            uint64_t last, struct mk_arena *arena)
+{
+    const struct mk_certificate *c = archive_covering(a, last);
+    const struct item *item = archive_at(a, first);
+    size_t n_links = c->head.index - first, n_payloads = last - first;
+    struct mk_chain_link *links = mk_arena_take(arena, n_links * sizeof *links);
+    struct mk_bytes *payloads = mk_arena_take(arena, n_payloads * sizeof *payloads);
+    struct mk_exhibit trust;
+
+    for (size_t i = 0; i < n_links; i++) {
+        const struct item *later = archive_at(a, first + 1 + i);
+
+        links[i] = later != NULL ? later->link : a->marker;
+    }
+    for (size_t i = 0; i < n_payloads; i++)
+        mk_archive_item(a, first + 1 + i, &payloads[i], NULL);
+    mk_exhibit_certify(&trust, a->bond, c, arena);
+    ret->tag = mk_answer_proof_Items;
+    ret->u.items.payloads = (struct mk_page_payloads){payloads, n_payloads};
+    ret->u.items.first = (struct mk_page_exhibit){.pointer = mk_archive_pointer(a, first),
+                                                  .stable_id = trust.stable_id,
+                                                  .record = trust.record,
+                                                  .chain = trust.chain,
+                                                  .index = first,
+                                                  .before = item->before,
+                                                  .payload = MK_BYTES(item->payload, item->n),
+                                                  .between = {links, n_links},
+                                                  .certificate = *c};
+}
+
+/* --- states ----------------------------------------------------------------------------------- */
+
+static struct mk_archive_state *archive_present(struct mk_archive *a)
+{
+    struct mk_archive_state *s = &a->states[a->present];
+
+    if (s->certificate == NULL || s->certificate->head.index != a->newest->head.index) {
+        a->present = (a->present + 1) % MK_ARCHIVE_STATES_MAX;
+        s = &a->states[a->present];
+        archive_drop_state(s);
+        if (mk_surface_keyed(a->spec->kind))
+            mk_trie_fork(&s->map, mk_follow_map(a->follow));
+    }
+    if (s->certificate == NULL || s->certificate->head.time_ms != a->newest->head.time_ms ||
+        s->certificate->head.epoch != a->newest->head.epoch) {
+        mk_free(s->certificate);
+        s->certificate = archive_copy(a->newest);
+    }
+    return s;
+}
+
+struct mk_archive_state *mk_archive_state(struct mk_archive *a, uint64_t index)
+{
+    if (a->newest != NULL && a->newest->head.index == index)
+        return archive_present(a);
+    for (unsigned i = 0; i < MK_ARCHIVE_STATES_MAX; i++) {
+        if (a->states[i].certificate != NULL && a->states[i].certificate->head.index == index)
+            return &a->states[i];
+    }
+    return NULL;
+}
+
+const struct mk_head *mk_archive_head(const struct mk_archive_state *s)
+{
+    return &s->certificate->head;
+}
+
+int mk_archive_get(const struct mk_archive_state *s, struct mk_bytes key, struct mk_bytes *ret)
+{
+    return mk_trie_get(&s->map, key, ret);
+}
+
+bool mk_archive_each(const struct mk_archive_state *s, struct mk_id *cursor,
+                     struct mk_bytes *ret_key, struct mk_bytes *ret_value)
+{
+    return mk_trie_next(&s->map, cursor, ret_key, ret_value);
+}
+
+void mk_archive_prove_entries(const struct mk_archive *a, struct mk_archive_state *s,
+                              struct mk_answer_proof *ret, const struct mk_bytes *keys, size_t n,
+                              struct mk_arena *arena)
+{
+    struct mk_page_entry *entries = mk_arena_take(arena, n * sizeof *entries);
+    struct mk_exhibit trust;
+
+    for (size_t i = 0; i < n; i++) {
+        entries[i].key = keys[i];
+        entries[i].value.some = mk_trie_get(&s->map, keys[i], &entries[i].value.v) == 0;
+        mk_trie_prove(&s->map, &entries[i].proof, keys[i], arena);
+    }
+    mk_exhibit_certify(&trust, a->bond, s->certificate, arena);
+    ret->tag = mk_answer_proof_Entries;
+    ret->u.entries = (struct mk_answer_entries){
+        trust.stable_id, trust.record, trust.chain, *s->certificate, {entries, n}};
+}
