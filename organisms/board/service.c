@@ -2,7 +2,6 @@
 #include "board/state.h"
 
 #include <mosaik/driver.h>
-#include <string.h>
 
 enum { METRIC_TASKS, METRIC_LAPSED };
 static const struct mk_metric metrics[] = {
@@ -33,14 +32,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return 0;
 }
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    memcpy(ret, board_surfaces, sizeof board_surfaces);
-    return BOARD_SURFACES;
-}
+COA_FIXED_SURFACES(service_surfaces, board_surfaces)
 
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 {

@@ -2,7 +2,6 @@
 #include "market/state.h"
 
 #include <mosaik/standing.h>
-#include <string.h>
 
 static int service_check(const void *content, struct mk_fault *reterr)
 {
@@ -19,14 +18,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return span_check_roles(&m->frame, 1u << SPAN_RANKS, reterr);
 }
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    memcpy(ret, market_surfaces, sizeof market_surfaces);
-    return MARKET_SURFACES;
-}
+COA_FIXED_SURFACES(service_surfaces, market_surfaces)
 
 static const struct market defaults = {.frame = {.per_operator = 1},
                                        .clearing = market_clearing_Uniform,

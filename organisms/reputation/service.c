@@ -2,7 +2,6 @@
 #include "reputation/state.h"
 
 #include <mosaik/standing.h>
-#include <string.h>
 
 #define JUDGED (1u << SPAN_VOICE | 1u << SPAN_JUDGE)
 #define RATED (1u << SPAN_VOICE | 1u << SPAN_MARKET)
@@ -31,14 +30,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return span_check_roles(&c->frame, roles[c->rule], reterr);
 }
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    memcpy(ret, reputation_surfaces, sizeof reputation_surfaces);
-    return REPUTATION_SURFACES;
-}
+COA_FIXED_SURFACES(service_surfaces, reputation_surfaces)
 
 static const struct reputation defaults = {
     .frame = {.per_operator = 1, .window = SOCIETY_MINUTE_MS, .patience = 10 * SOCIETY_MINUTE_MS},

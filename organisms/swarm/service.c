@@ -1,8 +1,6 @@
 /* service.c - the swarm as a service (coalition/service.h). */
 #include "swarm/swarm.h"
 
-#include <string.h>
-
 static int service_check(const void *content, struct mk_fault *reterr)
 {
     const struct swarm *c = content;
@@ -16,14 +14,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
                             reterr);
 }
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    memcpy(ret, swarm_surfaces, sizeof swarm_surfaces);
-    return SWARM_SURFACES;
-}
+COA_FIXED_SURFACES(service_surfaces, swarm_surfaces)
 
 static const struct swarm defaults = {.frame = {.per_operator = 1, .quorum = 3}};
 static const struct mk_type *const values[] = {&swarm_forecast_type, NULL};

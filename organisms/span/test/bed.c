@@ -34,22 +34,32 @@ struct span_member bed_listed(const struct bed_member *m, enum span_role role)
     return (struct span_member){m->stable_id, role, m->operator_.peer};
 }
 
+static struct mk_bytes bed_encode(struct bed *b, const struct mk_type *type, const void *value)
+{
+    struct mk_buf out = {0};
+    struct mk_bytes copy;
+
+    mk_encode(&out, type, value);
+    copy = MK_BYTES(mk_arena_copy(&b->arena, out.p, out.n), out.n);
+    mk_buf_done(&out);
+    return copy;
+}
+
 struct mk_exhibit bed_commit(struct bed *b, struct bed_member *m, const void *value)
 {
     static const struct mk_retirement_marker marker = {.reason.tag = mk_retirement_reason_Retired};
-    const struct mk_type *type =
-        value != NULL ? m->surface.spec->value : &mk_retirement_marker_type;
+    const struct mk_surface_spec *spec = m->surface.spec;
+    const struct mk_type *type = value == NULL       ? &mk_retirement_marker_type
+                                 : spec->key != NULL ? &mk_map_op_type
+                                                     : spec->value;
     struct mk_exhibit e = {.stable_id = m->stable_id,
                            .index = ++m->index,
                            .before = m->commit,
                            .marker = value == NULL};
     struct mk_peer_signature *signature = mk_arena_take(&b->arena, sizeof *signature);
-    struct mk_id schema = mk_schema_digest(type), hash;
-    struct mk_buf payload = {0};
+    struct mk_id schema = value != NULL ? mk_surface_schema(spec) : mk_schema_digest(type), hash;
 
-    mk_encode(&payload, type, value != NULL ? value : &marker);
-    e.payload = MK_BYTES(mk_arena_copy(&b->arena, payload.p, payload.n), payload.n);
-    mk_buf_done(&payload);
+    e.payload = bed_encode(b, type, value != NULL ? value : &marker);
     hash = mk_hash(e.payload);
     m->commit = mk_commit_hash(&e.before, e.index, &schema, &hash);
     e.pointer =
@@ -62,6 +72,17 @@ struct mk_exhibit bed_commit(struct bed *b, struct bed_member *m, const void *va
     signature->peer = m->key.peer;
     mk_head_sign(&m->key, &e.certificate.head, &signature->signature);
     return e;
+}
+
+struct mk_exhibit bed_insert(struct bed *b, struct bed_member *m, const void *key,
+                             const void *value)
+{
+    const struct mk_surface_spec *spec = m->surface.spec;
+
+    return bed_commit(
+        b, m,
+        &(struct mk_map_op){mk_map_op_Insert, .u.insert = {bed_encode(b, spec->key, key),
+                                                           bed_encode(b, spec->value, value)}});
 }
 
 /* --- the log ---------------------------------------------------------------------------------- */
@@ -94,6 +115,7 @@ void bed_advance(struct bed *b, uint64_t ms_since_start)
                           .u.advance = {b->node.peer, BED_START_MS + ms_since_start}};
     struct mk_buf message = {0};
 
+    b->now_ms = e.u.advance.unix_ms;
     mk_buf_put_str(&message, "mosaik.time.v1");
     mk_buf_put(&message, &organism, sizeof organism);
     mk_buf_put_u64le(&message, e.u.advance.unix_ms);
@@ -114,10 +136,27 @@ void bed_open(struct bed *b, struct mk_machine *first, struct mk_machine *second
     mk_key_from_seed(&b->operator_, (uint8_t[32]){4});
     e.u.genesis.default_operator = (struct mk_opt_peer){true, b->operator_.peer};
     assert_non_null(first);
+    b->surfaces = first->ops->surfaces;
     b->replicas[0] = mk_state_new(&(struct mk_state_options){organism, organism, &roster, first});
     b->replicas[1] = mk_state_new(&(struct mk_state_options){organism, organism, &roster, second});
     bed_apply(b, &e);
     bed_advance(b, 0);
+}
+
+void bed_start(struct bed *b, const struct coa_service *service, const char *content)
+{
+    struct mk_arena arena = {0};
+    void *value = mk_arena_take(&arena, service->content.type->size);
+    const struct coa_start start = {value, .stable_id = organism, .deployment = organism};
+    struct mk_machine *machines[2];
+    struct mk_fault fault;
+
+    if (coa_read(value, &service->content, "content", mk_str_of(content), &arena, &fault) != 0)
+        fail_msg("%s", fault.text);
+    for (unsigned i = 0; i < 2; i++)
+        assert_int_equal(service->machine(&machines[i], &start, &fault), 0);
+    mk_arena_done(&arena);
+    bed_open(b, machines[0], machines[1]);
 }
 
 void bed_close(struct bed *b)
@@ -143,9 +182,19 @@ int bed_execute(struct bed *b, const struct mk_key *by, const struct span_comman
     mk_buf_done(&command);
     snprintf(b->rule, sizeof b->rule, "%.*s", (int)o.rule.n, o.rule.n > 0 ? o.rule.p : "");
     b->counts = (struct span_counts){0};
-    if (o.answer.n > 0)
+    b->answer = o.answer;
+    if (o.answer.n > 0 && c->tag == span_command_Observe)
         assert_int_equal(mk_decode(&b->counts, &span_counts_type, o.answer, NULL, NULL), 0);
     return -(int)o.status;
+}
+
+int bed_send(struct bed *b, const struct mk_key *by, const struct mk_type *type,
+             const void *own_command)
+{
+    return bed_execute(
+        b, by,
+        &(struct span_command){span_command_Own, .u.own = {bed_encode(b, type, own_command)}},
+        NULL);
 }
 
 int bed_observe(struct bed *b, const struct mk_exhibit *v, size_t n)
@@ -197,4 +246,59 @@ int bed_dismiss(struct bed *b, const struct mk_key *by, const struct bed_member 
                              .u.dismiss = {mk_member_id_of(&m->stable_id)}};
 
     return bed_execute(b, by, &c, NULL);
+}
+
+struct bed_member bed_join(struct bed *b, unsigned number, const struct mk_surface_spec *spec,
+                           enum span_role role)
+{
+    bool numbered = strcmp(spec->value->fields[0].name, "seq") == 0;
+    struct bed_member m =
+        bed_member(number, (struct mk_evidence_surface){spec, numbered ? "seq" : NULL});
+
+    bed_done(b, bed_enrol(b, &b->operator_, &m, role));
+    return m;
+}
+
+void bed_speak(struct bed *b, struct bed_member *m, void *item)
+{
+    *(uint64_t *)item = m->index + 1;
+    bed_done(b, bed_say(b, m, item));
+}
+
+void bed_pass(struct bed *b, uint64_t ms)
+{
+    bed_advance(b, b->now_ms + ms - BED_START_MS);
+    bed_done(b, bed_seal(b));
+}
+
+/* --- what was published ----------------------------------------------------------------------- */
+
+static const void *bed_decode(struct bed *b, unsigned surface, struct mk_bytes bytes)
+{
+    const struct mk_type *type = b->surfaces[surface].value;
+    void *value = mk_arena_take(&b->arena, type->size);
+
+    bytes.p = mk_arena_copy(&b->arena, bytes.p, bytes.n);
+    assert_int_equal(mk_decode(value, type, bytes, &b->arena, NULL), 0);
+    return value;
+}
+
+const void *bed_item(struct bed *b, unsigned surface, uint64_t index)
+{
+    const struct mk_surfaces *s = mk_state_surfaces(b->replicas[0]);
+    struct mk_bytes item;
+
+    if (mk_stream_get(s, surface, index > 0 ? index : mk_surface_index(s, surface), &item) != 0)
+        return NULL;
+    return bed_decode(b, surface, item);
+}
+
+const void *bed_entry(struct bed *b, unsigned surface, const void *key)
+{
+    struct mk_bytes value;
+
+    if (mk_map_get(mk_state_surfaces(b->replicas[0]), surface,
+                   bed_encode(b, b->surfaces[surface].key, key), &value) != 0)
+        return NULL;
+    return bed_decode(b, surface, value);
 }

@@ -24,9 +24,11 @@ struct bed {
     struct mk_key node, operator_; /* of the organism */
     struct mk_state *replicas[2];
     struct mk_arena arena;
-    uint64_t index;
+    const struct mk_surface_spec *surfaces;
+    uint64_t index, now_ms;
     char rule[MK_RULE_MAX];    /* that refused the last command */
     struct span_counts counts; /* the last Observe's answer */
+    struct mk_bytes answer;    /* of the last command */
 };
 
 /** Members are sorted by their number. */
@@ -37,13 +39,21 @@ void bed_redeploy(struct bed_member *m);
 /** Commits and certifies a value of its surface's type, or a marker if value is NULL. */
 struct mk_exhibit bed_commit(struct bed *b, struct bed_member *m, const void *value);
 
+/** The same of an insertion, where its surface is a map. */
+struct mk_exhibit bed_insert(struct bed *b, struct bed_member *m, const void *key,
+                             const void *value);
+
 /** Founds it on two machines of one kind, at BED_START_MS. */
 void bed_open(struct bed *b, struct mk_machine *first, struct mk_machine *second);
+/** The same for a service, with these lines of TOML as its content. */
+void bed_start(struct bed *b, const struct coa_service *service, const char *content);
 void bed_close(struct bed *b);
 void bed_advance(struct bed *b, uint64_t ms_since_start);
 /** These return 0, or the refusal with b->rule. */
 int bed_execute(struct bed *b, const struct mk_key *by, const struct span_command *c,
                 const struct mk_exhibit *evidence);
+int bed_send(struct bed *b, const struct mk_key *by, const struct mk_type *type,
+             const void *own_command);
 int bed_observe(struct bed *b, const struct mk_exhibit *v, size_t n);
 int bed_say(struct bed *b, struct bed_member *m, const void *value); /* commits and observes */
 int bed_seal(struct bed *b);
@@ -51,6 +61,21 @@ struct span_command bed_enrolment(const struct bed_member *m, enum span_role rol
 int bed_enrol(struct bed *b, const struct mk_key *by, const struct bed_member *m,
               enum span_role role);
 int bed_dismiss(struct bed *b, const struct mk_key *by, const struct bed_member *m);
+
+/** A new member, enrolled by the organism's operator. A stream's clock is its `seq`, if it has one.
+ */
+struct bed_member bed_join(struct bed *b, unsigned number, const struct mk_surface_spec *spec,
+                           enum span_role role);
+/** Observes an item whose first field is `seq`, which is set to the next; it must not be refused.
+ */
+void bed_speak(struct bed *b, struct bed_member *m, void *item);
+/** Moves time on by ms, and seals what is due. */
+void bed_pass(struct bed *b, uint64_t ms);
+
+/** What the organism has published; lent until the bed closes. index 0 is a stream's last item.
+ * NULL: there is no such item or key. */
+const void *bed_item(struct bed *b, unsigned surface, uint64_t index);
+const void *bed_entry(struct bed *b, unsigned surface, const void *key);
 
 #define bed_done(b, call)                       \
     do {                                        \
