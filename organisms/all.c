@@ -25,6 +25,11 @@
     ADD(randomness)   \
     ADD(reputation)   \
     ADD(swarm)        \
+    ADD(fabric)       \
+    ADD(roll)         \
+    ADD(shards)       \
+    ADD(vote)         \
+    ADD(watchdog)     \
     /* the end */
 /* clang-format on */
 

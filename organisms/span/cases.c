@@ -114,6 +114,18 @@ static void case_seal(struct span *s, struct mk_apply *a, struct span_open_case 
     case_free(c);
 }
 
+static unsigned case_quorum(const struct span *s)
+{
+    struct span_voice voice;
+    unsigned n = 0;
+
+    if (s->frame.quorum > 0 || !s->rules.majority)
+        return s->frame.quorum;
+    for (size_t at = 0; span_next_voice(s, &at, &voice);)
+        n++;
+    return n / 2 + 1;
+}
+
 bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
                     const struct span_seat *seat, const struct span_datum *d)
 {
@@ -135,7 +147,7 @@ bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
     all = case_view(s, c, &view);
     s->rules.fold(s->inner, &view, d);
     /* A case that outgrew its room ends at once, which bounds the state without cutting it. */
-    if (c->kept.n > SPAN_KEPT_MAX || (s->rules.early && all && view.spoke >= s->frame.quorum))
+    if (c->kept.n > SPAN_KEPT_MAX || (s->rules.early && all && view.spoke >= case_quorum(s)))
         case_seal(s, a, c);
     return true;
 }

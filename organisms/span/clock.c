@@ -8,8 +8,12 @@ uint64_t span_now(const struct span *s)
 
 void span_advance(struct span *s, uint64_t now)
 {
-    for (size_t i = 0; s->progress.now == 0 && i < s->n_seats; i++)
+    bool first = s->progress.now == 0 && now > 0;
+
+    for (size_t i = 0; first && i < s->n_seats; i++)
         s->seats[i].activity.heard = now;
     if (now > s->progress.now)
         s->progress.now = now;
+    if (first && s->rules.started != NULL)
+        s->rules.started(s->inner, s);
 }

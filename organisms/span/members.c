@@ -27,6 +27,20 @@ struct span_seat *span_seat_find(const struct span *s, const struct mk_member_id
     return NULL;
 }
 
+bool span_next_voice(const struct span *s, size_t *cursor, struct span_voice *ret)
+{
+    while (*cursor < s->n_seats) {
+        const struct span_seat *seat = &s->seats[(*cursor)++];
+
+        if (seat->member.role != SPAN_VOICE || (seat->activity.bars & ~SPAN_FORKED) != 0)
+            continue;
+        *ret =
+            (struct span_voice){mk_member_id_of(&seat->member.stable_id), seat->activity.bars != 0};
+        return true;
+    }
+    return false;
+}
+
 size_t span_member_count(const struct span *s)
 {
     return s->n_seats;
@@ -47,13 +61,8 @@ const struct span_member *span_member_find(const struct span *s, const struct mk
 
 void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record)
 {
-    struct mk_buf b = {0};
-
-    mk_encode(&b, &mk_deployment_type, record);
     mk_arena_done(&seat->arena);
-    mk_decode(&seat->record, &mk_deployment_type,
-              MK_BYTES(mk_arena_copy(&seat->arena, b.p, b.n), b.n), &seat->arena, NULL);
-    mk_buf_done(&b);
+    mk_datum_copy(&seat->record, &mk_deployment_type, record, &seat->arena);
 }
 
 struct span_history *span_seat_history(const struct span_seat *seat, const struct mk_id *deployment)

@@ -163,6 +163,8 @@ struct span_rules {
     struct mk_evidence_surface cited[SPAN_ROLES][SPAN_CITED_MAX];
     /** A case ends before its window once a quorum and all that are waited for have spoken. */
     bool early;
+    /** With `early`: a quorum of 0 stands for more than half of all voices. */
+    bool majority;
     /** Which case does d belong to? 0 and its key; MK_ENOTFOUND: none, or the machine took what it
      * wanted; MK_ESTALE: that case is over. It may publish, and must not refuse. */
     int (*key)(struct mk_machine *m, struct span *s, struct mk_apply *a, const struct span_datum *d,
@@ -174,6 +176,8 @@ struct span_rules {
     /** Applies the organism's own command, like mk_machine_ops.apply. May be NULL. */
     int (*command)(struct mk_machine *m, struct span *s, struct mk_apply *a,
                    struct mk_bytes command);
+    /** The clock has its first reading. May be NULL. */
+    void (*started)(struct mk_machine *m, struct span *s);
     /** Reports the organism's own metrics. May be NULL. */
     void (*metrics)(const struct mk_machine *m, const struct mk_surfaces *s,
                     struct mk_metrics *out);
@@ -191,6 +195,13 @@ size_t span_member_count(const struct span *s);
 /** A member by number or by id; NULL if it is unknown, dismissed or forked. */
 const struct span_member *span_member_at(const struct span *s, size_t number);
 const struct span_member *span_member_find(const struct span *s, const struct mk_member_id *id);
+/** A voice that was not dismissed. */
+struct span_voice {
+    struct mk_member_id member;
+    bool forked;
+};
+/** Goes through the voices in the order of their numbers; *cursor starts at 0. False at the end. */
+bool span_next_voice(const struct span *s, size_t *cursor, struct span_voice *ret);
 /** Did the organism's operator send this command? */
 bool span_sent_by_operator(const struct mk_apply *a);
 

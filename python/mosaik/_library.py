@@ -131,6 +131,7 @@ _SIGNATURES = {
     'unlock': (c_int, [_A, _A, _S, c_size_t, c_uint32, _S]),
     'execute': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'query': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
+    'fabric_claim': (c_int, [_A, _A, _S, _S, c_uint32, POINTER(Bytes), _S]),
     'voice_add': (c_int, [_A, POINTER(_A), _S, _S, c_uint64, POINTER(Bytes), _S]),
     'voice_layout': (c_int, [_A, _S, POINTER(Bytes), _S]),
     'voice_say': (c_int, [_A, _S, _S, c_size_t, c_uint32, POINTER(Bytes), _S]),

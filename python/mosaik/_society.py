@@ -6,7 +6,7 @@ from typing import Any, Callable, Optional, TypeVar
 
 from ._library import NotFound, Refused, fail
 from .agent import Bond, Surface
-from .codec import Type
+from .codec import U64, Type
 from .collections import lookup
 from .span import POINTER as POINTER  # noqa: F401
 from .streams import Feed
@@ -40,13 +40,31 @@ def poll(bond: Bond, look: Callable[[], Optional[T]], timeout: float, otherwise:
     return found
 
 
-def card(bond: Bond, surface: Surface, peer: str, timeout: float) -> Optional[dict[str, Any]]:
-    """A peer's proven card, unless it has none or that has ended."""
+def entry(bond: Bond, surface: Surface | str, key: Any, timeout: float) -> Optional[dict[str, Any]]:
+    """A map's proven entry, or None."""
     try:
-        found = dict(lookup(bond.wait(timeout), surface, peer, timeout=timeout))
+        return dict(lookup(bond.wait(timeout), surface, key, timeout=timeout))
     except NotFound:
         return None
-    return found if found['valid_until_ms'] > time.time() * 1000 else None
+
+
+def card(bond: Bond, surface: Surface, peer: str, timeout: float) -> Optional[dict[str, Any]]:
+    """A peer's proven card, unless it has none or that has ended."""
+    found = entry(bond, surface, peer, timeout)
+    return found if found and found['valid_until_ms'] > time.time() * 1000 else None
+
+
+class Recent:
+    """The newest items of a stream whose machine tells its length. Each is fetched once."""
+
+    def __init__(self, bond: Bond, stream: str) -> None:
+        self._bond, self._stream = bond, stream
+        self._index = Index(bond, bond.surface(stream), lambda item: item['seq'])
+
+    def items(self, timeout: float) -> list[Any]:
+        if length := ask(self._bond, self._stream.encode(), U64, timeout):
+            self._index.get(length, timeout)
+        return list(self._index._items.values())
 
 
 class Index:

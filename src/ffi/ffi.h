@@ -112,6 +112,10 @@ struct mkf_voice; /* goes with its agent */
 MKF int mkf_voice_add(struct mkf_agent *a, struct mkf_voice **ret_voice, const char *name,
                       const uint8_t *operator_seed, uint64_t version, struct mkf_bytes *ret,
                       char *err);
+/** Gets the agent a fabric's card; ret: pc(Score). seed and measured are an emulator's, or NULL. */
+MKF int mkf_fabric_claim(struct mkf_agent *a, struct mk_bond *b, const uint8_t *seed,
+                         const char *measured, uint32_t timeout_ms, struct mkf_bytes *ret,
+                         char *err);
 MKF int mkf_voice_layout(struct mkf_agent *a, const char *stream, struct mkf_bytes *ret, char *err);
 /** Appends an item under the next seq. ret: pc(EvidencePointer). MK_EMALFORMED names a rule for
  * which observers would pass the item over. */

@@ -2,4 +2,4 @@ mosaik_src += files('bond.c', 'build_id.c', 'collection.c', 'collections_machine
 mosaik_src += files('evidence_feed.c', 'evidence_page.c', 'probe.c', 'proof_check.c', 'prove.c', 'retention.c', 'succession.c', 'survey.c')
 mosaik_src += files('answer_check.c', 'archive.c')
 mosaik_src += files('driver.c', 'driver_metrics.c', 'driver_page.c', 'notes.c', 'series.c')
-mosaik_src += files('lease.c', 'request.c', 'transaction.c')
+mosaik_src += files('lease.c', 'quoting.c', 'request.c', 'transaction.c')

@@ -412,6 +412,9 @@ int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *ans
 {
     if (mk_state_over(s))
         return mk_retired_fault(reterr, mk_state_marker(s));
+    if (s->machine->ops->query == NULL)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "this component answers no queries; read its surfaces");
     return s->machine->ops->query(s->machine, &s->surfaces, query, answer, reterr);
 }
 

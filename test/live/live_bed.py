@@ -118,6 +118,9 @@ class Up:
                 elif event['event'] == 'ready':
                     self.ready = True
                 self.changed.notify_all()
+        self.process.wait()
+        with self.changed:
+            self.changed.notify_all()
 
     def wait(self, condition, what, seconds=PATIENCE):
         with self.changed:

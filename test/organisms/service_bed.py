@@ -3,7 +3,7 @@ import os
 import signal
 
 from frame import write
-from live_bed import Up, checked, nodes, unharmed
+from live_bed import Up, ask, checked, nodes, unharmed
 from tap import on_term
 
 signal.signal(signal.SIGTERM, on_term)
@@ -45,3 +45,18 @@ class Running(Up):
         said = [c['driver'] for n in nodes(self) for c in n['components'] if c['component'] == name]
         assert said, f'nobody runs {name}'
         return said
+
+
+def organism(folder, name, service, content='', keys=''):
+    """Writes NAME.toml, with these lines in [content] and these keys before it; returns its path."""
+    return write(folder, name + '.toml', f'schema_version = 1\nkind = "organism"\nname = "{name}"\n{keys}\n'
+                                         f'[content]\ntype = "{service}"\n{content}\n')
+
+
+def coalition_of(folder, files, *options):
+    """A Running coalition of organism files. The role of each is its file's name."""
+    text = 'schema_version = 1\ninstance_name = "example.test"\n'
+    for file in files:
+        role = os.path.basename(file).removesuffix('.toml')
+        text += f'[[organism]]\nrole = "{role}"\nstable_id = "{ask("organism", file)["stable_id"]}"\n'
+    return Running(folder, write(folder, 'coalition.toml', text), *(w for f in files for w in ('--with', f)), *options)

@@ -37,8 +37,8 @@ def refused(status, part, *args, cwd=None):
 
 def write(folder, name, text, mode=0o644):
     path = os.path.join(folder, name)
-    with open(path, 'w', encoding='utf-8') as f:
-        f.write(text)
+    with open(path, 'wb') as f:
+        f.write(text if isinstance(text, bytes) else text.encode())
     os.chmod(path, mode)
     return path
 

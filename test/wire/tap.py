@@ -12,7 +12,7 @@ import threading
 import time
 import traceback
 
-PATIENCE = 60  # seconds for what should take one or two; reached only by a failure
+PATIENCE = int(os.environ.get('PATIENCE', 60))  # seconds for what should take one or two; reached only by a failure
 HELD = []  # the names of ports that this test was given
 
 

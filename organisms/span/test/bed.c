@@ -168,24 +168,38 @@ void bed_close(struct bed *b)
 
 /* --- commands --------------------------------------------------------------------------------- */
 
+static int bed_deliver(struct bed *b, const struct mk_key *by, struct mk_bytes command)
+{
+    struct mk_logged e = {
+        .tag = mk_logged_Execute,
+        .u.execute = {.sender = by->peer, .session = b->index, .number = 1, .command = command}};
+    struct mk_outcome o;
+
+    assert_int_equal(mk_decode(&o, &mk_outcome_type, bed_apply(b, &e), &b->arena, NULL), 0);
+    snprintf(b->rule, sizeof b->rule, "%.*s", (int)o.rule.n, o.rule.n > 0 ? o.rule.p : "");
+    b->answer = o.answer;
+    return -(int)o.status;
+}
+
+int bed_command(struct bed *b, const struct mk_key *by, const struct mk_type *type,
+                const void *command)
+{
+    return bed_deliver(b, by, bed_encode(b, type, command));
+}
+
 int bed_execute(struct bed *b, const struct mk_key *by, const struct span_command *c,
                 const struct mk_exhibit *evidence)
 {
-    struct mk_logged e = {.tag = mk_logged_Execute,
-                          .u.execute = {.sender = by->peer, .session = b->index, .number = 1}};
     struct mk_buf command = {0};
-    struct mk_outcome o;
+    int rv;
 
     span_command_put(&command, c, evidence);
-    e.u.execute.command = mk_buf_bytes(&command);
-    assert_int_equal(mk_decode(&o, &mk_outcome_type, bed_apply(b, &e), &b->arena, NULL), 0);
+    rv = bed_deliver(b, by, mk_buf_bytes(&command));
     mk_buf_done(&command);
-    snprintf(b->rule, sizeof b->rule, "%.*s", (int)o.rule.n, o.rule.n > 0 ? o.rule.p : "");
     b->counts = (struct span_counts){0};
-    b->answer = o.answer;
-    if (o.answer.n > 0 && c->tag == span_command_Observe)
-        assert_int_equal(mk_decode(&b->counts, &span_counts_type, o.answer, NULL, NULL), 0);
-    return -(int)o.status;
+    if (b->answer.n > 0 && c->tag == span_command_Observe)
+        assert_int_equal(mk_decode(&b->counts, &span_counts_type, b->answer, NULL, NULL), 0);
+    return rv;
 }
 
 int bed_send(struct bed *b, const struct mk_key *by, const struct mk_type *type,
@@ -301,4 +315,9 @@ const void *bed_entry(struct bed *b, unsigned surface, const void *key)
                    bed_encode(b, b->surfaces[surface].key, key), &value) != 0)
         return NULL;
     return bed_decode(b, surface, value);
+}
+
+uint64_t bed_length(struct bed *b, unsigned surface)
+{
+    return mk_surface_index(mk_state_surfaces(b->replicas[0]), surface);
 }

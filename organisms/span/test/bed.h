@@ -52,6 +52,9 @@ void bed_advance(struct bed *b, uint64_t ms_since_start);
 /** These return 0, or the refusal with b->rule. */
 int bed_execute(struct bed *b, const struct mk_key *by, const struct span_command *c,
                 const struct mk_exhibit *evidence);
+/** A command of an organism that is not on the frame. */
+int bed_command(struct bed *b, const struct mk_key *by, const struct mk_type *type,
+                const void *command);
 int bed_send(struct bed *b, const struct mk_key *by, const struct mk_type *type,
              const void *own_command);
 int bed_observe(struct bed *b, const struct mk_exhibit *v, size_t n);
@@ -76,6 +79,8 @@ void bed_pass(struct bed *b, uint64_t ms);
  * NULL: there is no such item or key. */
 const void *bed_item(struct bed *b, unsigned surface, uint64_t index);
 const void *bed_entry(struct bed *b, unsigned surface, const void *key);
+/** A surface's commits so far. */
+uint64_t bed_length(struct bed *b, unsigned surface);
 
 #define bed_done(b, call)                       \
     do {                                        \

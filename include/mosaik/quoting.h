@@ -1,0 +1,22 @@
+/* quoting.h - a quote of this machine, for a client. A driver has mk_host_quote(). */
+#ifndef MOSAIK_QUOTING_H
+#define MOSAIK_QUOTING_H
+
+#include <mosaik/network.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** Appends a quote of `data`, from the source that the bond's network was opened with, or else from
+ * configfs-tsm. It blocks. Let data be a hash under a tag of the service and never a stranger's
+ * choice, because quotes also attest links. MK_ENOTFOUND: this is no TDX guest; MK_EIO;
+ * MK_ETIMEDOUT. */
+int mk_bond_quote_wait(struct mk_bond *b, const uint8_t data[64], struct mk_buf *out,
+                       uint32_t timeout_ms, struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* MOSAIK_QUOTING_H */

@@ -1,0 +1,66 @@
+/* client.c - how a peer gets its card (fabric.h). */
+#include "fabric/fabric.h"
+
+#include <mosaik/attest.h>
+#include <string.h>
+
+struct fabric_data fabric_report_data(const struct mk_id *deployment, const struct mk_peer *peer,
+                                      const struct mk_id *nonce)
+{
+    struct fabric_data data = {{0}};
+    struct mk_hasher h;
+    struct mk_id hash;
+
+    mk_hasher_init(&h);
+    mk_hasher_put_str(&h, "attested|");
+    mk_hasher_put(&h, deployment, sizeof *deployment);
+    mk_hasher_put(&h, peer, sizeof *peer);
+    mk_hasher_put(&h, nonce, sizeof *nonce);
+    hash = mk_hasher_end(&h);
+    memcpy(data.b, hash.b, sizeof hash.b);
+    return data;
+}
+
+static int client_execute(struct mk_bond *b, void *ret, const struct mk_type *type,
+                          const struct fabric_command *c, uint32_t timeout_ms,
+                          struct mk_fault *reterr)
+{
+    struct mk_buf command = {0};
+    struct mk_arena arena = {0};
+    struct mk_outcome outcome;
+    int rv;
+
+    mk_encode(&command, &fabric_command_type, c);
+    rv = mk_execute_wait(b, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED, timeout_ms, &arena,
+                         reterr);
+    if (rv == 0)
+        rv = mk_decode(ret, type, outcome.answer, NULL, reterr);
+    mk_buf_done(&command);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int fabric_challenge_wait(struct mk_bond *b, struct fabric_data *ret, const struct mk_peer *self,
+                          uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct mk_bond_status status;
+    struct mk_id nonce;
+    int rv = client_execute(b, &nonce, &mk_id_type,
+                            &(struct fabric_command){fabric_command_Challenge}, timeout_ms, reterr);
+
+    if (rv != 0)
+        return rv;
+    mk_bond_status(b, &status);
+    *ret = fabric_report_data(&status.deployment, self, &nonce);
+    return 0;
+}
+
+int fabric_claim_wait(struct mk_bond *b, struct mk_score *ret, struct mk_bytes quote,
+                      uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    if (quote.n > MK_QUOTE_MAX)
+        return mk_fault(reterr, MK_ELIMIT, "a quote has at most %u bytes", MK_QUOTE_MAX);
+    return client_execute(b, ret, &mk_score_type,
+                          &(struct fabric_command){fabric_command_Claim, .u.claim = {quote}},
+                          timeout_ms, reterr);
+}

@@ -1,0 +1,122 @@
+/* commands.c - `coalition fabric ...`. */
+#include "fabric/internal.h"
+
+#include "society/options.h"
+
+#include <mosaik/quoting.h>
+
+#define TO_QUOTE_TABLE(F, S) F(S, mk_blob, report_data)
+MK_STRUCT_DECLARE(fabric_to_quote, TO_QUOTE_TABLE)
+MK_STRUCT_DEFINE(fabric_to_quote, "FabricToQuote", TO_QUOTE_TABLE)
+
+static int command_collateral(struct coa_tool *t)
+{
+    struct mk_bytes docs[FABRIC_DOCS_MAX];
+    struct mk_bond *bond = NULL;
+    const char *path;
+    unsigned n = 0;
+    int status = 0;
+
+    if (coa_tool_word(t, "--docs", FABRIC_DOCS_MAX) != NULL)
+        return coa_tool_misuse(t, "at most %u files go in one command", FABRIC_DOCS_MAX);
+    for (; status == 0 && (path = coa_tool_word(t, "--docs", n)) != NULL; n++)
+        status = coa_tool_read(t, path, /* secret= */ false, &docs[n]);
+    if (status == 0)
+        status = society_bind(t, "fabric", &bond);
+    if (status == 0)
+        status = coa_tool_execute(
+            t, bond, &fabric_command_type,
+            &(struct fabric_command){fabric_command_Collateral, .u.collateral = {{docs, n}}}, NULL);
+    if (status == 0)
+        coa_tool_print(t, t->json ? "{\"documents\":%u}" : "documents %u", n);
+    return status;
+}
+
+static int command_ask(struct coa_tool *t, struct mk_bond **ret_bond, struct fabric_data *ret)
+{
+    const struct mk_key *key = NULL;
+    struct mk_fault fault;
+    int status = coa_tool_key(t, 0, &key);
+
+    if (status == 0)
+        status = society_bind(t, "fabric", ret_bond);
+    if (status != 0)
+        return status;
+    return coa_tool_fail(
+        t, fabric_challenge_wait(*ret_bond, ret, &key->peer, coa_tool_left_ms(t), &fault), &fault);
+}
+
+static int command_challenge(struct coa_tool *t)
+{
+    struct fabric_data data;
+    struct mk_bond *bond;
+    int status = command_ask(t, &bond, &data);
+
+    if (status == 0)
+        coa_tool_say(t, &fabric_to_quote_type,
+                     &(struct fabric_to_quote){MK_BYTES(data.b, sizeof data.b)});
+    return status;
+}
+
+static int command_hand_in(struct coa_tool *t, struct mk_bond *bond, struct mk_bytes quote)
+{
+    struct mk_fault fault;
+    struct mk_score card;
+    int rv = fabric_claim_wait(bond, &card, quote, coa_tool_left_ms(t), &fault);
+
+    if (rv == 0)
+        coa_tool_say(t, &mk_score_type, &card);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int command_claim_here(struct coa_tool *t)
+{
+    struct mk_bond *bond = NULL;
+    struct mk_buf quote = {0};
+    struct mk_fault fault;
+    struct fabric_data data;
+    int rv, status = command_ask(t, &bond, &data);
+
+    if (status != 0)
+        return status;
+    rv = mk_bond_quote_wait(bond, data.b, &quote, coa_tool_left_ms(t), &fault);
+    if (rv == 0)
+        status = command_hand_in(t, bond, mk_buf_bytes(&quote));
+    else
+        status = coa_tool_error(t, rv, "%s; run this inside a TD, or pass --attest or --quote",
+                                fault.text);
+    mk_buf_done(&quote);
+    return status;
+}
+
+static int command_claim(struct coa_tool *t)
+{
+    const char *path = coa_tool_word(t, "--quote", 0);
+    struct mk_bond *bond = NULL;
+    struct mk_bytes quote;
+    int status;
+
+    if (path == NULL)
+        return command_claim_here(t);
+    status = coa_tool_read(t, path, /* secret= */ false, &quote);
+    if (status == 0)
+        status = society_bind(t, "fabric", &bond);
+    return status != 0 ? status : command_hand_in(t, bond, quote);
+}
+
+static const char *const options[] = {
+    "--docs: A file of collateral; together they include their issuer chains",
+    "--quote: A binary quote that answers `fabric challenge` (default: ask and quote here)", NULL};
+
+const struct coa_command fabric_commands[] = {
+    {"fabric collateral", "COALITION [ROLE] --docs FILE...",
+     "Give a fabric the collateral by which it judges quotes.", "documents", command_collateral,
+     options},
+    {"fabric challenge", "COALITION [ROLE] --key FILE",
+     "Print the report data that this key's next quote must carry.", "report_data",
+     command_challenge, options},
+    {"fabric claim", "COALITION [ROLE] [--quote FILE] --key FILE",
+     "Show a quote and get a card for this key.", "score_bps, valid_until_ms", command_claim,
+     options},
+    {0},
+};

@@ -1,0 +1,49 @@
+/* internal.h - what the fabric's files share with each other and with the roll. */
+#ifndef ORGANISMS_FABRIC_INTERNAL_H
+#define ORGANISMS_FABRIC_INTERNAL_H
+
+#include "fabric/fabric.h"
+#include "society/map.h"
+
+#include <mosaik/attest.h>
+
+/** What became of a claim: accepted, or the step that refused it. */
+enum fabric_reason {
+    FABRIC_OK,
+    FABRIC_CHALLENGE,
+    FABRIC_QUOTE,
+    FABRIC_REPORT_DATA,
+    FABRIC_MEASUREMENTS,
+    FABRIC_REASONS
+};
+
+struct fabric_machine {
+    struct society_machine base;
+    struct fabric content;
+    struct mk_quote_root *root;
+    uint64_t now_ms;
+    struct society_table challenges, batches;
+    struct society_map scores;
+    struct mk_collateral *collateral; /* follows from the batches */
+    uint64_t claims[FABRIC_REASONS];  /* for metrics alone */
+};
+
+/* machine.c */
+int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
+                        struct mk_fault *reterr);
+/** The root that a content trusts; given. MK_EMALFORMED. */
+int fabric_root_new(struct mk_quote_root **ret, const struct fabric *content,
+                    struct mk_fault *reterr);
+/** Publishes a card on both surfaces. One that ends at 0 leaves the map. */
+void fabric_publish(struct society_map *scores, struct mk_apply *a, struct span_attested *card);
+
+/* collateral.c */
+void fabric_collateral_open(struct fabric_machine *f);
+void fabric_collateral_rebuild(struct fabric_machine *f);
+int fabric_collateral_apply(struct fabric_machine *f, struct mk_apply *a,
+                            const struct fabric_docs *docs);
+
+/* commands.c */
+extern const struct coa_command fabric_commands[];
+
+#endif /* ORGANISMS_FABRIC_INTERNAL_H */

@@ -1,0 +1,90 @@
+/* service.c - the fabric as a service (coalition/service.h). Its driver only reports. */
+#include "fabric/internal.h"
+
+#include "society/observer.h"
+
+static const struct mk_metric metrics[] = {
+    {"fabric_claims_total", "reason", "Claims that this process has judged.", true},
+    {0},
+};
+
+struct reporter {
+    struct mk_driver driver;
+    const struct fabric_machine *fabric;
+};
+
+static int service_check(const void *content, struct mk_fault *reterr)
+{
+    const struct fabric *c = content;
+    struct mk_quote_root *root = NULL;
+    int rv;
+
+    if (c->challenge_ms < 5 * SOCIETY_SECOND_MS || c->challenge_ms > SOCIETY_HOUR_MS)
+        return mk_fault(reterr, MK_EMALFORMED, "challenge_ms: challenge must be \"5s\" to \"1h\"");
+    if (c->valid_ms < c->challenge_ms)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "valid_ms: valid must be at least as long as challenge");
+    if (c->statuses >= 1u << MK_TCB_Revoked)
+        return mk_fault(reterr, MK_EMALFORMED, "statuses: statuses must be below %u",
+                        1u << MK_TCB_Revoked);
+    rv = fabric_root_new(&root, c, reterr);
+    mk_quote_root_free(root);
+    return rv;
+}
+
+static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
+{
+    static const char *const reasons[FABRIC_REASONS] = {"ok", "challenge", "quote", "report_data",
+                                                        "measurements"};
+
+    for (size_t i = 0; i < FABRIC_REASONS; i++)
+        mk_metric_put(out, &metrics[0], &reasons[i],
+                      mk_container_of(d, struct reporter, driver)->fabric->claims[i]);
+}
+
+static void service_status(const struct mk_driver *d, struct mk_buf *json)
+{
+    const struct fabric_machine *f = mk_container_of(d, struct reporter, driver)->fabric;
+
+    mk_buf_printf(json, "\"cards\":%zu,\"root\":\"%s\"", f->scores.keys.n,
+                  mk_quote_root_is_intel(f->root) ? "Intel" : "not Intel");
+    if (f->batches.n > 0)
+        mk_buf_printf(json, ",\"collateral_expires_s\":%llu",
+                      (unsigned long long)mk_collateral_expires_s(f->collateral));
+}
+
+static void service_stop(struct mk_driver *d)
+{
+    mk_free(mk_container_of(d, struct reporter, driver));
+}
+
+static int service_driver(struct mk_driver **ret, const struct coa_start *s,
+                          struct mk_fault *reterr)
+{
+    static const struct mk_driver_ops ops = {
+        .status = service_status, .metrics = service_metrics, .stop = service_stop};
+
+    (void)reterr;
+    *ret = s->member ? mk_memdup(&(struct reporter){{&ops}, SOCIETY_OF(s->machine, fabric_machine)},
+                                 sizeof(struct reporter))
+                     : NULL;
+    return 0;
+}
+
+COA_FIXED_SURFACES(service_surfaces, fabric_surfaces)
+
+static const struct fabric defaults = {.challenge_ms = SOCIETY_MINUTE_MS,
+                                       .valid_ms = SOCIETY_DAY_MS};
+
+const struct coa_service fabric_service = {
+    .type = "fabric",
+    .about = "Verifies TDX quotes in its own log, and publishes which keys are attested.",
+    .content = {.type = &fabric_type, .defaults = &defaults, .check = service_check},
+    .surfaces = service_surfaces,
+    .machine = fabric_machine_open,
+    .driver = service_driver,
+    .values = (const struct mk_type *const[]){&mk_score_type, &span_attested_type, NULL},
+    .commands = fabric_commands,
+    .metrics = metrics,
+    .command = &fabric_command_type,
+};

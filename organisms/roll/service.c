@@ -1,0 +1,118 @@
+/* service.c - the roll's rules for the frame (roll.h). It has no cases: each card that a fabric
+ * publishes is at once compared with those that the other fabrics gave that peer. */
+#include "roll/roll.h"
+
+#include "fabric/internal.h"
+#include "society/observer.h"
+
+MK_STRUCT_DEFINE(roll, "Roll", ROLL_TABLE)
+
+#define CARD_TABLE(F, S)       \
+    F(S, mk_member_id, fabric) \
+    F(S, mk_peer, peer)        \
+    F(S, mk_score, score)      \
+    F(S, mk_evidence_pointer, evidence)
+MK_STRUCT_DECLARE(roll_card, CARD_TABLE)
+MK_STRUCT_DEFINE(roll_card, "RollCard", CARD_TABLE)
+
+struct roll_machine {
+    struct society_machine base;
+    unsigned quorum;
+    struct society_table cards;
+    struct society_map scores;
+};
+
+bool roll_agree(struct mk_score *ret, const struct mk_score *cards, size_t n, unsigned quorum)
+{
+    uint64_t values[SPAN_DEPLOYMENTS_MAX] = {0};
+
+    if (n < quorum)
+        return false;
+    for (size_t i = 0; i < n; i++)
+        values[i] = cards[i].score_bps;
+    ret->score_bps = (uint16_t)society_kth_greatest(values, n, quorum);
+    for (size_t i = 0; i < n; i++)
+        values[i] = cards[i].score_bps >= ret->score_bps ? cards[i].valid_until_ms : 0;
+    ret->valid_until_ms = society_kth_greatest(values, n, quorum);
+    return true;
+}
+
+/* What the fabrics' present cards amount to; without a quorum, a score of 0 that has ended. */
+static struct span_attested roll_call(const struct roll_machine *r, const struct span *s,
+                                      const struct mk_peer *peer, uint64_t now_ms)
+{
+    struct mk_score scores[SPAN_DEPLOYMENTS_MAX] = {{0}}, agreed = {0};
+    struct mk_buf pointers = {0};
+    struct span_voice voice;
+    struct mk_id evidence;
+    size_t n = 0;
+
+    for (size_t at = 0; span_next_voice(s, &at, &voice);) {
+        const struct roll_card *card =
+            society_table_find(&r->cards, &(struct roll_card){voice.member, *peer});
+
+        if (voice.forked || card == NULL || card->score.valid_until_ms <= now_ms)
+            continue;
+        scores[n++] = card->score;
+        mk_encode(&pointers, &mk_evidence_pointer_type, &card->evidence);
+    }
+    evidence = mk_hash(mk_buf_bytes(&pointers));
+    mk_buf_done(&pointers);
+    roll_agree(&agreed, scores, n, r->quorum);
+    return (struct span_attested){0, *peer, agreed.score_bps, agreed.valid_until_ms,
+                                  .evidence = evidence};
+}
+
+static int roll_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                    const struct span_datum *d, struct mk_buf *ret_key)
+{
+    const struct mk_member_id *fabric = &d->commit->pointer.member;
+    struct roll_machine *r = SOCIETY_OF(m, roll_machine);
+    struct span_attested said, agreed;
+    struct mk_score before = {0};
+
+    (void)ret_key;
+    if (mk_decode(&said, &span_attested_type, d->commit->payload, NULL, NULL) != 0 ||
+        said.score_bps > SOCIETY_BPS)
+        return MK_ENOTFOUND;
+    society_table_put(&r->cards, &(struct roll_card){*fabric,
+                                                     said.peer,
+                                                     {said.score_bps, said.valid_until_ms},
+                                                     d->commit->pointer});
+    society_table_trim_range(&r->cards, society_table_range(&r->cards, fabric, sizeof *fabric),
+                             ROLL_CARDS_MAX);
+    agreed = roll_call(r, s, &said.peer, mk_apply_time_ms(a));
+    society_map_get(&r->scores, a, &said.peer, &before);
+    if (agreed.score_bps != before.score_bps || agreed.valid_until_ms != before.valid_until_ms)
+        fabric_publish(&r->scores, a, &agreed);
+    return MK_ENOTFOUND;
+}
+
+static int roll_open(struct mk_machine **ret, const struct coa_start *start,
+                     struct mk_fault *reterr)
+{
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("roll", fabric_surfaces)};
+    static const struct span_rules rules = {
+        .cited[SPAN_VOICE] = {{&fabric_surfaces[FABRIC_ATTESTED], "seq"}}, .key = roll_key};
+    const struct roll *content = start->content;
+    struct roll_machine *r = mk_alloc(sizeof *r);
+
+    *r = (struct roll_machine){{{&ops}}, content->frame.quorum};
+    society_machine_table(&r->base, &r->cards, &roll_card_type, SOCIETY_KEY(roll_card, peer));
+    society_machine_map(&r->base, &r->scores, FABRIC_SCORES);
+    return society_observe(ret, &r->base, &rules, &content->frame, reterr);
+}
+
+COA_FIXED_SURFACES(roll_list_surfaces, fabric_surfaces)
+
+const struct coa_service roll_service = {
+    .type = "roll",
+    .about = "Calls a peer attested when a quorum of fabrics does.",
+    .content =
+        SOCIETY_FORM(roll, society_check_quorum, .frame = SOCIETY_FRAME(10 * SOCIETY_SECOND_MS, 2)),
+    .surfaces = roll_list_surfaces,
+    .machine = roll_open,
+    .values = (const struct mk_type *const[]){&mk_score_type, &span_attested_type, NULL},
+    .metrics = (const struct mk_metric[]){SPAN_METRICS, {0}},
+    SOCIETY_OBSERVER,
+};

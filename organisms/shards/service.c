@@ -1,0 +1,122 @@
+/* service.c - the rules of shards for the frame (shards.h). It has no cases: layers take a blob at
+ * their own pace, and it is listed as soon as a quorum holds it. */
+#include "shards/shards.h"
+
+#include "society/map.h"
+#include "society/observer.h"
+
+MK_STRUCT_DEFINE(shards, "Shards", SHARDS_TABLE)
+MK_STRUCT_DEFINE(shards_held, "Held", SHARDS_HELD_TABLE)
+
+#define CLAIM_TABLE(F, S)     \
+    F(S, mk_member_id, voice) \
+    F(S, mk_id, blob)         \
+    F(S, mk_u64, bytes)       \
+    F(S, mk_u64, until_ms)    \
+    F(S, mk_evidence_pointer, evidence)
+MK_STRUCT_DECLARE(shards_claim, CLAIM_TABLE)
+MK_STRUCT_DEFINE(shards_claim, "ShardsClaim", CLAIM_TABLE)
+
+const struct mk_surface_spec shards_surfaces[SHARDS_SURFACES] = {
+    {MK_SURFACE_MAP, "available", &mk_id_type, &shards_held_type},
+};
+
+static const struct mk_metric metrics[] = {
+    {"shards_held", "", "Blobs that are listed.", false},
+    SPAN_METRICS,
+    {0},
+};
+
+struct shards_machine {
+    struct society_machine base;
+    unsigned quorum;
+    struct society_table heard, claims;
+    struct society_map available;
+};
+
+/* Only claims that agree on the size count together, so one voice cannot change it. */
+static void shards_list(struct shards_machine *x, const struct span *s, struct mk_apply *a,
+                        const struct voice_available *said)
+{
+    struct mk_evidence_pointer of[SPAN_DEPLOYMENTS_MAX];
+    uint64_t ends[SPAN_DEPLOYMENTS_MAX] = {0};
+    struct span_voice voice;
+    size_t n = 0;
+
+    for (size_t at = 0; span_next_voice(s, &at, &voice);) {
+        const struct shards_claim *c =
+            society_table_find(&x->claims, &(struct shards_claim){voice.member, said->blob});
+
+        if (voice.forked || c == NULL || c->bytes != said->bytes)
+            continue;
+        ends[n] = c->until_ms;
+        of[n++] = c->evidence;
+    }
+    if (n >= x->quorum) {
+        const struct shards_held held = {society_map_seq(&x->available, a),
+                                         said->bytes,
+                                         society_kth_greatest(ends, n, x->quorum),
+                                         {of, n}};
+
+        society_map_set(&x->available, a, &said->blob,
+                        held.until_ms > mk_apply_time_ms(a) ? &held : NULL);
+    }
+}
+
+static int shards_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                      const struct span_datum *d, struct mk_buf *ret_key)
+{
+    const struct mk_member_id *voice = &d->commit->pointer.member;
+    struct shards_machine *x = SOCIETY_OF(m, shards_machine);
+    struct voice_available said;
+
+    (void)ret_key;
+    if (society_hear(&x->heard, &said, VOICE_SHARDS, d->commit, NULL)) {
+        society_table_put(&x->claims, &(struct shards_claim){*voice, said.blob, said.bytes,
+                                                             said.until_ms, d->commit->pointer});
+        society_table_trim_range(&x->claims, society_table_range(&x->claims, voice, sizeof *voice),
+                                 SHARDS_CLAIMS_MAX);
+        shards_list(x, s, a, &said);
+    }
+    return MK_ENOTFOUND;
+}
+
+static void shards_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
+                           struct mk_metrics *out)
+{
+    (void)m;
+    mk_metric_put(out, &metrics[0], NULL, mk_map_count(s, SHARDS_AVAILABLE));
+}
+
+static int shards_open(struct mk_machine **ret, const struct coa_start *start,
+                       struct mk_fault *reterr)
+{
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("shards", shards_surfaces)};
+    static const struct span_rules rules = {
+        .cited[SPAN_VOICE] = {{&voice_surfaces[VOICE_SHARDS], "seq"}},
+        .key = shards_key,
+        .metrics = shards_metrics};
+    const struct shards *content = start->content;
+    struct shards_machine *x = mk_alloc(sizeof *x);
+
+    *x = (struct shards_machine){{{&ops}}, content->frame.quorum};
+    society_machine_heard(&x->base, &x->heard);
+    society_machine_table(&x->base, &x->claims, &shards_claim_type,
+                          SOCIETY_KEY(shards_claim, blob));
+    society_machine_map(&x->base, &x->available, SHARDS_AVAILABLE);
+    return society_observe(ret, &x->base, &rules, &content->frame, reterr);
+}
+
+COA_FIXED_SURFACES(shards_list_surfaces, shards_surfaces)
+
+const struct coa_service shards_service = {
+    .type = "shards",
+    .about = "Lists the blobs that a quorum of availability layers holds.",
+    .content =
+        SOCIETY_FORM(shards, society_check_quorum, .frame = SOCIETY_FRAME(SOCIETY_MINUTE_MS, 2)),
+    .surfaces = shards_list_surfaces,
+    .machine = shards_open,
+    .values = (const struct mk_type *const[]){&shards_held_type, NULL},
+    .metrics = metrics,
+    SOCIETY_OBSERVER,
+};

@@ -1,0 +1,56 @@
+/* observer.c - what the services of societies on the frame have in common (observer.h). */
+#include "society/observer.h"
+
+int society_check_window(const void *content, struct mk_fault *reterr)
+{
+    if (((const struct span_frame *)content)->window == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "frame.window: window must be above 0");
+    return span_check_roles(content, 1u << SPAN_VOICE, reterr);
+}
+
+int society_check_quorum(const void *content, struct mk_fault *reterr)
+{
+    if (((const struct span_frame *)content)->quorum == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "frame.quorum: quorum must be at least 1");
+    return span_check_roles(content, 1u << SPAN_VOICE, reterr);
+}
+
+int society_observe(struct mk_machine **ret, struct society_machine *m,
+                    const struct span_rules *rules, const struct span_frame *frame,
+                    struct mk_fault *reterr)
+{
+    int rv = span_machine_new(ret, &m->machine, rules, frame, reterr);
+
+    if (rv != 0)
+        m->machine.ops->free(&m->machine);
+    return rv;
+}
+
+int society_query_length(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
+                         struct mk_buf *answer, struct mk_fault *reterr)
+{
+    for (unsigned i = 0; i < m->ops->n_surfaces; i++) {
+        struct mk_str name = mk_str_of(m->ops->surfaces[i].name);
+
+        if (mk_bytes_eq(query, MK_BYTES(name.p, name.n))) {
+            mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, i)});
+            return 0;
+        }
+    }
+    return mk_fault(reterr, MK_EMALFORMED, "query: expected the name of a surface");
+}
+
+uint64_t society_kth_greatest(const uint64_t *values, size_t n, unsigned k)
+{
+    uint64_t best = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        unsigned reach = 0;
+
+        for (size_t j = 0; j < n; j++)
+            reach += values[j] >= values[i];
+        if (reach >= k && values[i] > best)
+            best = values[i];
+    }
+    return best;
+}
