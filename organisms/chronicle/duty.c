@@ -162,7 +162,7 @@ static void duty_archive_run(struct mk_work *w)
     a->status = chronicle_archive_write(&a->archive, &a->fault);
 }
 
-static void duty_archive_batch(struct duty_archiving *a)
+static int duty_archive_plan(struct duty_archiving *a)
 {
     const struct chronicle_machine *m = a->duty.machine;
     struct mk_buf scratch = {0};
@@ -173,6 +173,13 @@ static void duty_archive_batch(struct duty_archiving *a)
                                 chronicle_machine_file(m, MK_STR("checkpoint"), &scratch),
                                 m->manifest_file, &a->fault);
     mk_buf_done(&scratch);
+    return rv;
+}
+
+static void duty_archive_batch(struct duty_archiving *a)
+{
+    int rv = duty_archive_plan(a);
+
     if (rv == 0)
         mk_work_start(a->archive.loop, &a->work);
     else /* MK_ESTALE: a member that replays its log is behind its own archive for a while */
@@ -207,12 +214,16 @@ static void duty_archive(struct chronicle_duty *d)
         chronicle_duty_end(d, rv, &a->fault);
 }
 
+/* A member may be stopping for good, so it writes one last batch. */
 static void duty_archive_cancel(struct chronicle_duty *d)
 {
     struct duty_archiving *a = mk_container_of(d, struct duty_archiving, duty);
 
     mk_work_cancel(&a->work);
     mk_buf_done(&a->archive.batch);
+    if (a->archive.loop != NULL && duty_archive_due(d) &&
+        chronicle_archive_open(&a->archive, NULL) == 0 && duty_archive_plan(a) == 0)
+        chronicle_archive_write(&a->archive, NULL);
 }
 
 struct chronicle_duty *chronicle_archiving_new(const char *folder, unsigned flags)

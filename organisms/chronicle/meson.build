@@ -2,3 +2,7 @@ organisms_src += files('anchor.c', 'anchoring.c', 'archive.c', 'checkpoint.c', '
                        'driver.c', 'duty.c', 'entry.c', 'log.c', 'machine.c', 'proof.c', 'service.c',
                        'source.c', 'types.c', 'verify.c')
 organisms_headers += ['chronicle/chronicle.h', 'chronicle/audit.h']
+organisms_tests += {'chronicle': files('test/test_chronicle.c'),
+                    'chronicle_forgeries': files('test/test_forgeries.c')}
+organisms_live += {'chronicle': files('test/live_chronicle.py')}
+organisms_bench += {'chronicle_append': files('bench/append.c'), 'chronicle_proof': files('bench/proof.c')}

@@ -3,14 +3,7 @@
 
 MK_STRUCT_DEFINE(chronicle_settings, "ChronicleSettings", CHRONICLE_SETTINGS_TABLE)
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    ret[0] = chronicle_surfaces[0];
-    return 1;
-}
+COA_FIXED_SURFACES(service_surfaces, chronicle_surfaces)
 
 /* A node file's [anchor] calls the account `key`. */
 static int service_shorten(struct coa_tree *table, struct mk_fault *reterr)

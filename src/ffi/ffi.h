@@ -329,6 +329,34 @@ MKF void mkf_jwt_ticket(struct mkf_agent *a, const char *token, struct mkf_bytes
 MKF int mkf_acl_json(struct mkf_agent *a, const uint8_t *acl, size_t n, struct mkf_bytes *ret,
                      char *err);
 
+/* --- a coalition's Chronicle (chronicle.c) ---------------------------------------------------- */
+
+struct mkf_chronicle;
+/** record: see chronicle_trust_open(). */
+MKF int mkf_chronicle_open(struct mkf_agent *a, struct mkf_chronicle **ret, const char *path,
+                           const char *expect, const uint8_t *record, size_t n, char *err);
+MKF void mkf_chronicle_close(struct mkf_chronicle *c);
+/** Signs with the agent's key; kind and payload are those of chronicle_draft_parse(). */
+MKF int mkf_chronicle_append(struct mkf_chronicle *c, struct mk_bond *b, const char *kind,
+                             const uint8_t *payload, size_t n, uint64_t nonce, uint32_t timeout_ms,
+                             uint64_t *ret_seq, char *err);
+/** The calls below read the log at location, or through b if that is NULL. Entries come back as
+ * lines of JSON. */
+MKF int mkf_chronicle_entries(struct mkf_chronicle *c, struct mk_bond *b, const char *location,
+                              uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+MKF int mkf_chronicle_archive(struct mkf_chronicle *c, struct mk_bond *b, const char *location,
+                              uint32_t timeout_ms, const char *folder, uint64_t *ret_size,
+                              char *err);
+MKF int mkf_chronicle_prove(struct mkf_chronicle *c, struct mk_bond *b, const char *location,
+                            uint32_t timeout_ms, uint64_t seq, struct mkf_bytes *ret, char *err);
+MKF int mkf_chronicle_check(struct mkf_chronicle *c, const uint8_t *proof, size_t n,
+                            struct mkf_bytes *ret, char *err);
+/** A witness is an enum chronicle_witness_kind and a location. The report is JSON. */
+MKF int mkf_chronicle_verify(struct mkf_chronicle *c, struct mk_bond *b, const char *location,
+                             uint32_t timeout_ms, const uint8_t *kinds,
+                             const char *const *locations, size_t n, struct mkf_bytes *ret,
+                             char *err);
+
 /* --- between the files ------------------------------------------------------------------------ */
 
 static inline struct mk_fault *mkf_fault(char *err)
@@ -342,6 +370,10 @@ static inline struct mkf_bytes mkf_bytes(struct mk_bytes b)
 /** Makes the agent lend it. */
 void mkf_lend(struct mkf_agent *a, struct mk_bytes b, struct mkf_bytes *ret);
 int mkf_parse_id(struct mk_id *ret, const char *what, const char *hex, char *err);
+struct coa_coalition_file;
+/** Reads a file and compares its fingerprint unless expect is NULL. End it with _done in any case.
+ */
+int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err);
 /** A roster and addresses out of "<peer>@host:port" texts, in arena. */
 int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struct mk_id *deployment,
                const char *const *addresses, size_t n, struct mk_arena *arena, char *err);

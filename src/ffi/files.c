@@ -78,6 +78,13 @@ static int files_expect(const struct coa_coalition_file *f, const char *path, co
     return rv;
 }
 
+int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err)
+{
+    int rv = coa_file_open(ret, path, &files_disk.loader, mkf_fault(err));
+
+    return rv == 0 && expect != NULL ? files_expect(ret, path, expect, err) : rv;
+}
+
 static int files_bind(struct mkf_agent *a, struct mk_bond **ret, const struct coa_coalition_file *f,
                       const char *component, struct mk_fault *fault)
 {
@@ -109,10 +116,8 @@ int mkf_bind_file(struct mkf_agent *a, struct mk_bond **ret, const char *path,
                   const char *component, const char *expect, char *err)
 {
     struct coa_coalition_file f;
-    int rv = coa_file_open(&f, path, &files_disk.loader, mkf_fault(err));
+    int rv = mkf_file_open(&f, path, expect, err);
 
-    if (rv == 0 && expect != NULL)
-        rv = files_expect(&f, path, expect, err);
     if (rv == 0)
         rv = coa_file_locate(&f, path, &files_disk.loader, mkf_fault(err));
     if (rv == 0)

@@ -6,6 +6,7 @@ fuzz_src = files(
   'chain.c',
   'curves.c',
   'datum.c',
+  'evm.c',
   'files.c',
   'frame.c',
   'gossip.c',
@@ -23,6 +24,7 @@ fuzz_src = files(
   'services.c', '../organisms/script.c', '../organisms/twins.c',
   'surfaces.c',
   'targets.c',
+  'tlog.c',
   'transactions.c', '../unit/log_bed.c',
 )
 

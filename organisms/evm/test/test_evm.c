@@ -1,0 +1,167 @@
+/* test_evm.c - the encodings against what anvil signs, and JSON-RPC against a node that misbehaves.
+ */
+#include "unit.h"
+#include "world.h"
+
+#include "evm/rpc.h"
+
+/* From anvil's eth_signTransaction, one of each type; the last two have an access list. */
+static const char *const signed_by_anvil[] = {
+    "f86e81800982c3509411111111111111111111111111111111111111118940000000000000000083c0ffee82f4f5"
+    "a054268a6066e23408eacc13828199b51ddbb2ada2dd26e42c9213aa3ef89a53f1a04621204c58f8d923e91344ce"
+    "834292d21f3af9e77eafdf2fa5e4a1795d127ee3",
+    "01f8a9827a6981800982c3509411111111111111111111111111111111111111118940000000000000000083c0ff"
+    "eef838f7942222222222222222222222222222222222222222e1a033333333333333333333333333333333333333"
+    "3333333333333333333333333380a058ba3451a56124e225b639ae1e8af5bedc121f06a33b8c88fd218dafddd151"
+    "a2a07cb35be131c0bfb51ecd37d6503df5f6ac5e0246c689b875f92c1a870880f9f9",
+    "02f8aa827a698180020982c3509411111111111111111111111111111111111111118940000000000000000083c0"
+    "ffeef838f7942222222222222222222222222222222222222222e1a0333333333333333333333333333333333333"
+    "333333333333333333333333333380a0899cbb2a264efdf2b1539e9e98b5c87d93f231461844f91e9aee0b1c34e6"
+    "04bca05dac3d8e1ac0efbab974d49b0934feb027c852c75b1d366c10a56a118e4f74c7",
+};
+static const char anvil_sender[] = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
+
+static void test_transactions_of_another_signer_decode(void **state)
+{
+    char text[EVM_ADDRESS_TEXT];
+    struct evm_address sender;
+    struct evm_tx tx;
+
+    (void)state;
+    for (unsigned type = 0; type < 3; type++) {
+        struct mk_buf raw = unit_unhex(signed_by_anvil[type]);
+
+        assert_int_equal(evm_tx_decode(&tx, &sender, mk_buf_bytes(&raw), NULL), 0);
+        assert_string_equal(evm_address_text(&sender, text), anvil_sender);
+        assert_true(tx.type == type && tx.chain_id == 31337 && tx.nonce == 128 && tx.gas == 50000);
+        assert_true(tx.value == (evm_wei)1 << 70 && tx.max_fee == 9 && tx.to.b[0] == 0x11);
+        assert_true(tx.max_priority_fee == (type == EVM_TX_DYNAMIC_FEE ? 2 : 9));
+        unit_assert_hex(tx.data.p, tx.data.n, "c0ffee");
+        mk_buf_put_u8(&raw, 0);
+        for (size_t n = 0; n <= raw.n; n++)
+            assert_int_equal(evm_tx_decode(&tx, &sender, MK_BYTES(raw.p, n), NULL),
+                             n == raw.n - 1 ? 0 : MK_EMALFORMED);
+        mk_buf_done(&raw);
+    }
+}
+
+static void test_rlp_has_one_form(void **state)
+{
+    static const char *const bad[] = {
+        "8105", "b80180", "00", "820001", "c0", "83010203", "bfffffffffffffffff"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        struct mk_buf b = unit_unhex(bad[i]);
+        struct mk_reader r = {b.p, b.n, false};
+
+        evm_rlp_number(&r, 2);
+        assert_true(r.failed);
+        mk_buf_done(&b);
+    }
+}
+
+static void test_abi_offsets_count_from_their_tuple(void **state)
+{
+    const struct evm_abi pair[] = {evm_abi_uint(7), evm_abi_int(-1)};
+    const struct evm_abi texts[] = {evm_abi_bytes(MK_BYTES("", 0)),
+                                    evm_abi_bytes(MK_BYTES("ab", 2))};
+    const struct evm_abi args[] = {evm_abi_tuple(pair, 2), evm_abi_array(texts, 2), texts[1]};
+    const uint64_t from_third[] = {4 * 32, 10 * 32, 2, 2 * 32, 3 * 32, 0, 2};
+    struct mk_buf out = {0};
+    struct mk_bytes last;
+    uint64_t word;
+
+    (void)state;
+    evm_abi_encode(&out, args, 3);
+    assert_true(out.n == 12 * 32 && out.p[31] == 7 && out.p[32] == 0xff && out.p[63] == 0xff);
+    for (size_t i = 0; i < sizeof from_third / sizeof word; i++) {
+        assert_int_equal(evm_abi_get_u64(&word, mk_buf_bytes(&out), 2 + i), 0);
+        assert_int_equal(word, from_third[i]);
+    }
+    assert_int_equal(evm_abi_get_dynamic(&last, mk_buf_bytes(&out), 3, 1), 0);
+    unit_assert_hex(last.p, last.n, "6162");
+    assert_int_equal(evm_abi_get_dynamic(&last, mk_buf_bytes(&out), 3, 32), MK_EMALFORMED);
+    mk_buf_done(&out);
+}
+
+/* --- a scripted node -------------------------------------------------------------------------- */
+
+#define RESULT(json) "{\"id\":1,\"result\":" json "}"
+#define RECEIPT(status) \
+    RESULT("{\"status\":\"" status "\",\"blockNumber\":\"0x2\",\"gasUsed\":\"0x3\"}")
+enum { STEP_CHAIN, STEP_NONCE, STEP_PRICE, STEP_BLOCK, STEP_GAS, STEP_SEND, STEP_RECEIPT };
+
+static struct {
+    unsigned step, odd_step;
+    const char *odd_answer;
+    int status;
+} node;
+
+static void node_asked(struct mk_http_server *s, struct mk_http_asked *a,
+                       const struct mk_http_message *m)
+{
+    const char *answers[] = {RESULT("\"0x5\""), RESULT("\"0x0\""),    RESULT("\"0x9\""),
+                             RESULT("{}"),      RESULT("\"0x5208\""), RESULT("\"0x\""),
+                             RECEIPT("0x1")};
+    const char *text = node.step == node.odd_step ? node.odd_answer : answers[node.step];
+
+    (void)s;
+    (void)m;
+    node.step += node.step < STEP_RECEIPT;
+    mk_http_answer(a, &(struct mk_http_message){.body = MK_BYTES(text, strlen(text))}, false);
+}
+
+static void node_sent(struct evm_send *s, int status, const struct mk_fault *fault)
+{
+    (void)s;
+    assert_null(strstr(fault->text, "api-key"));
+    node.status = status;
+}
+
+static int send_with(unsigned odd_step, const char *odd_answer)
+{
+    static const struct evm_account account = {{1}};
+    struct mk_http_server server = {node_asked};
+    struct evm_send send = {node_sent};
+    struct world *w = world_new(1);
+
+    node.step = 0;
+    node.odd_step = odd_step;
+    node.odd_answer = odd_answer;
+    node.status = MK_EUNKNOWN;
+    assert_int_equal(mk_http_listen(world_node(w, 1), &server, "n1:80", NULL), 0);
+    evm_send_start(world_node(w, 0), &send,
+                   &(struct evm_send_options){"http://n1/api-key", &account, 5, &account.address,
+                                              .timeout_ms = 5000});
+    world_run(w, 6000);
+    mk_http_close(&server);
+    world_free(w);
+    return node.status;
+}
+
+static void test_a_send_says_what_went_wrong(void **state)
+{
+    (void)state;
+    assert_int_equal(send_with(STEP_RECEIPT, RECEIPT("0x1")), 0);
+    assert_int_equal(send_with(STEP_RECEIPT, RECEIPT("0x0")), MK_EREFUSED);
+    assert_int_equal(send_with(STEP_RECEIPT, RESULT("null")), MK_ETIMEDOUT);
+    assert_int_equal(send_with(STEP_CHAIN, RESULT("\"0x1\"")), MK_EIDENTITY);
+    assert_int_equal(send_with(STEP_NONCE, RESULT("\"0x10000000000000000\"")), MK_EPROTOCOL);
+    for (unsigned step = 0; step <= STEP_RECEIPT; step++) {
+        assert_int_equal(send_with(step, "<html>"), MK_EPROTOCOL);
+        assert_int_equal(send_with(step, "{\"error\":{\"message\":\"no\"}}"), MK_EREFUSED);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_transactions_of_another_signer_decode),
+        cmocka_unit_test(test_rlp_has_one_form),
+        cmocka_unit_test(test_abi_offsets_count_from_their_tuple),
+        cmocka_unit_test(test_a_send_says_what_went_wrong),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,42 @@
+/* evm.c - signed transactions and ABI results: what decodes lies within its input, and a
+ * transaction has one encoding. */
+#include "targets.h"
+
+#include "evm/evm.h"
+
+#include <mosaik/crypto.h>
+
+static const struct evm_account signer = {{1}};
+
+bool fuzz_evm_tx(const uint8_t *p, size_t n)
+{
+    struct evm_address sender, ours;
+    struct mk_buf again = {0};
+    struct mk_bytes content;
+    struct evm_tx tx;
+
+    if (evm_abi_get_dynamic(&content, MK_BYTES(p, n), 0, 1) == 0)
+        FUZZ_CHECK(content.p + content.n <= p + n);
+    if (evm_tx_decode(&tx, &sender, MK_BYTES(p, n), NULL) != 0)
+        return false;
+    evm_tx_sign(&again, &tx, &signer);
+    mk_evm_address(ours.b, signer.key);
+    FUZZ_CHECK(mk_bytes_eq(mk_buf_bytes(&again), MK_BYTES(p, n)) ==
+               mk_bytes_eq(MK_ID_BYTES(&sender), MK_ID_BYTES(&ours)));
+    mk_buf_done(&again);
+    return true;
+}
+
+void fuzz_make_evm_tx(struct fuzz_random *r, struct mk_buf *out)
+{
+    static const uint8_t data[300];
+    struct evm_tx tx = {.type = (enum evm_tx_type)fuzz_below(r, 3)};
+
+    tx.chain_id = fuzz_odd_number(r);
+    tx.nonce = fuzz_odd_number(r);
+    tx.max_fee = fuzz_odd_number(r);
+    tx.value = tx.max_fee * tx.nonce;
+    tx.creates = fuzz_below(r, 2) == 0;
+    tx.data = MK_BYTES(data, fuzz_below(r, sizeof data));
+    evm_tx_sign(out, &tx, &signer);
+}
