@@ -155,6 +155,8 @@ struct mk_evidence_hooks {
  * machine sees the command. Its name is the inner one's with "+evidence". inner is taken. */
 struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
                                             const struct mk_evidence_hooks *hooks);
+/** The inner machine of one that was made so, for its driver. */
+const struct mk_machine *mk_evidenced_machine_inner(const struct mk_machine *m);
 /** For the inner machine, during apply: what the command's pointers resolved to, in its order. */
 const struct mk_resolved *mk_apply_evidence(const struct mk_apply *a, size_t *ret_n);
 /** Appends pc(Evidenced). */

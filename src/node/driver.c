@@ -56,12 +56,17 @@ static bool driver_tag_begins(const char *tag, const char *beginning)
 
 /* Besides the substrate's records the key signs TLS handshakes, its certificate and JWTs; none of
  * those begins with a lower-case word and a dot. */
+static bool driver_tag_of_service(const char *tag)
+{
+    size_t word = strspn(tag, "abcdefghijklmnopqrstuvwxyz0123456789-_");
+
+    return word > 0 && tag[word] == '.' && !driver_tag_begins(tag, SUBSTRATE_TAGS);
+}
+
 int mk_driver_check(const struct mk_component_options *o, struct mk_fault *reterr)
 {
     for (const char *const *s = o->signs; s != NULL && *s != NULL; s++) {
-        size_t word = strspn(*s, "abcdefghijklmnopqrstuvwxyz0123456789-_");
-
-        if (word == 0 || (*s)[word] != '.' || driver_tag_begins(*s, SUBSTRATE_TAGS))
+        if (!driver_tag_of_service(*s))
             return mk_fault(reterr, MK_EINVALID,
                             "%.*s: signs \"%s\": a service's tags begin with a lower-case word of "
                             "its own and a dot, as \"zipnet.\"",
@@ -81,17 +86,27 @@ static bool driver_may_sign(const struct mk_host *h, const char *tag)
 void mk_host_sign(struct mk_host *h, const char *tag, struct mk_bytes record,
                   struct mk_signature *ret)
 {
-    struct mk_buf message = {0};
-
     if (!driver_may_sign(h, tag)) {
         *ret = (struct mk_signature){{0}};
         mk_host_log(h, "not signed: the tag \"%s\" begins with none of the service's `signs`", tag);
         return;
     }
+    mk_network_sign(h->of->network, tag, &h->deployment, record, ret);
+}
+
+void mk_network_sign(const struct mk_network *n, const char *tag, const struct mk_id *deployment,
+                     struct mk_bytes record, struct mk_signature *ret)
+{
+    struct mk_buf message = {0};
+
+    if (!driver_tag_of_service(tag)) {
+        *ret = (struct mk_signature){{0}};
+        return;
+    }
     mk_buf_put_str(&message, tag);
-    mk_buf_put(&message, h->deployment.b, sizeof h->deployment.b);
+    mk_buf_put(&message, deployment->b, sizeof deployment->b);
     mk_buf_put(&message, record.p, record.n);
-    mk_sign(&h->of->network->key, mk_buf_bytes(&message), ret);
+    mk_sign(&n->key, mk_buf_bytes(&message), ret);
     mk_buf_done(&message);
 }
 

@@ -234,6 +234,11 @@ struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
     return &x->machine;
 }
 
+const struct mk_machine *mk_evidenced_machine_inner(const struct mk_machine *m)
+{
+    return evidenced_of(m)->inner;
+}
+
 /* --- the hands -------------------------------------------------------------------------------- */
 
 const struct mk_resolved *mk_apply_evidence(const struct mk_apply *a, size_t *ret_n)
