@@ -1,0 +1,2 @@
+organisms_src += files('types.c')
+organisms_headers += 'atelier/atelier.h'

@@ -1,0 +1,17 @@
+/* types.c - the descriptors of atelier.h. */
+#include "atelier/atelier.h"
+
+MK_STRUCT_DEFINE(atelier_content, "AtelierContent", ATELIER_CONTENT_TABLE)
+MK_STRUCT_DEFINE(atelier_order, "AtelierOrder", ATELIER_ORDER_TABLE)
+MK_SEQ_DEFINE(atelier_orders, atelier_order, LATTICE_LIST_MAX, 0)
+MK_STRUCT_DEFINE(atelier_candidate, "Candidate", ATELIER_CANDIDATE_TABLE)
+MK_STRUCT_DEFINE(atelier_block, "Block", ATELIER_BLOCK_TABLE)
+MK_STRUCT_DEFINE(atelier_take, "AtelierTake", ATELIER_TAKE_TABLE)
+MK_STRUCT_DEFINE(atelier_built, "Built", ATELIER_BUILT_TABLE)
+MK_ENUM_DEFINE(atelier_command, "AtelierCommand", ATELIER_COMMAND_TABLE)
+
+const struct mk_surface_spec atelier_surfaces[ATELIER_SURFACES] = {
+    {MK_SURFACE_STREAM, "candidates", NULL, &atelier_candidate_type, LATTICE_RETAINED},
+    {MK_SURFACE_STREAM, "blocks", NULL, &atelier_block_type, LATTICE_RETAINED},
+};
+const struct mk_evidence_surface atelier_evidence = {&atelier_surfaces[ATELIER_CANDIDATES], "slot"};

@@ -1,0 +1,75 @@
+/* slot.c - the clock, reports and bitmaps of lattice.h. */
+#include "lattice/lattice.h"
+
+#define SLOT_MIN_MS 100u
+
+uint64_t lattice_time_ms(const struct lattice_clock *c, uint64_t slot, uint32_t before_ms)
+{
+    mk_i128_d at = (mk_i128_d)slot * c->slot_ms + c->genesis_ms - before_ms;
+
+    return at < 0 ? 0 : at > UINT64_MAX ? UINT64_MAX : (uint64_t)at;
+}
+
+uint64_t lattice_slot_at(const struct lattice_clock *c, uint64_t now_ms, uint32_t before_ms)
+{
+    return now_ms + before_ms < c->genesis_ms ? 0
+                                              : (now_ms + before_ms - c->genesis_ms) / c->slot_ms;
+}
+
+int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms, size_t n,
+                        const char *names, struct mk_fault *reterr)
+{
+    if (c->slot_ms < SLOT_MIN_MS)
+        return mk_fault(reterr, MK_EMALFORMED, "clock.slot_ms: a slot has at least %u ms",
+                        SLOT_MIN_MS);
+    for (size_t i = 0; i < n; i++) {
+        if (i == 0 ? before_ms[i] > c->slot_ms : before_ms[i] >= before_ms[i - 1])
+            return mk_fault(
+                reterr, MK_EMALFORMED,
+                "times count back from the end of a slot, so they must fall: slot_ms, %s", names);
+    }
+    return 0;
+}
+
+const char *lattice_cause_name(uint32_t tag)
+{
+    return lattice_cause_type.fields[tag].name;
+}
+
+int lattice_report_wait(struct mk_bond *b, struct lattice_report *ret, uint64_t slot,
+                        uint32_t timeout_ms, struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct mk_buf query = {0};
+    struct mk_outcome outcome;
+    int rv;
+
+    mk_buf_put_u64le(&query, slot);
+    rv = mk_query_wait(b, &outcome, mk_buf_bytes(&query), MK_READ_LINEAR, timeout_ms, a, reterr);
+    mk_buf_done(&query);
+    return rv != 0 ? rv : mk_decode(ret, &lattice_report_type, outcome.answer, a, reterr);
+}
+
+bool lattice_bit(struct mk_bytes bitmap, size_t i)
+{
+    return i / 8 < bitmap.n && (bitmap.p[i / 8] >> (i % 8) & 1) != 0;
+}
+
+void lattice_bit_set(uint8_t *bitmap, size_t i)
+{
+    bitmap[i / 8] |= (uint8_t)(1u << (i % 8));
+}
+
+size_t lattice_bit_count(struct mk_bytes bitmap)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < bitmap.n; i++)
+        n += (size_t)__builtin_popcount(bitmap.p[i]);
+    return n;
+}
+
+bool lattice_bitmap_fits(struct mk_bytes bitmap, size_t bits)
+{
+    return bitmap.n == LATTICE_BITMAP_LEN(bits) &&
+           (bits % 8 == 0 || bitmap.p[bits / 8] >> (bits % 8) == 0);
+}

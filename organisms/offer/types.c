@@ -1,0 +1,22 @@
+/* types.c - the descriptors of offer.h. */
+#include "offer/offer.h"
+
+MK_ENUM_DEFINE(offer_rule, "OfferRule", OFFER_RULE_TABLE)
+MK_STRUCT_DEFINE(offer_content, "OfferContent", OFFER_CONTENT_TABLE)
+MK_STRUCT_DEFINE(offer_bundle, "Bundle", OFFER_BUNDLE_TABLE)
+MK_STRUCT_DEFINE(offer_entry, "OfferEntry", OFFER_ENTRY_TABLE)
+MK_SEQ_DEFINE(offer_entries, offer_entry, OFFER_BIDS_MAX, MK_SEQ_KEYED)
+MK_STRUCT_DEFINE(offer_bids, "Bids", OFFER_BIDS_TABLE)
+MK_STRUCT_DEFINE(offer_winner, "Winner", OFFER_WINNER_TABLE)
+MK_OPTION_DEFINE(offer_opt_winner, offer_winner)
+MK_STRUCT_DEFINE(offer_outcome, "AuctionOutcome", OFFER_OUTCOME_TABLE)
+MK_STRUCT_DEFINE(offer_sealed, "OfferSealed", OFFER_SEALED_TABLE)
+MK_OPTION_DEFINE(offer_opt_sealed, offer_sealed)
+MK_STRUCT_DEFINE(offer_bid, "Bid", OFFER_BID_TABLE)
+MK_ENUM_DEFINE(offer_command, "OfferCommand", OFFER_COMMAND_TABLE)
+
+const struct mk_surface_spec offer_surfaces[OFFER_SURFACES] = {
+    {MK_SURFACE_STREAM, "bids", NULL, &offer_bids_type, LATTICE_RETAINED},
+    {MK_SURFACE_STREAM, "outcomes", NULL, &offer_outcome_type, LATTICE_RETAINED},
+};
+const struct mk_evidence_surface offer_evidence = {&offer_surfaces[OFFER_OUTCOMES], "slot"};
