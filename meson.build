@@ -69,7 +69,7 @@ mosaik_src = []
 foreach layer : ['base', 'codec', 'crypto', 'env', 'uv', 'net', 'attest', 'emulator', 'discovery',
                  'tickets', 'witness', 'store', 'consensus', 'collections', 'state', 'reader',
                  'group', 'streams',
-                 'http', 'node', 'coalition', 'linear']
+                 'http', 'node', 'issuance', 'coalition', 'linear']
   subdir('src' / layer)
 endforeach
 mosaik_lib = static_library('mosaik', mosaik_src, include_directories: inc, install: true,

@@ -144,6 +144,9 @@ struct mk_component_options {
                        * NULL: it has no pages */
     const char *const *signs; /* beginnings of the tags that mk_host_sign() signs for the driver,
                                * "zipnet."; ends with NULL. Borrowed; NULL: none */
+    /** The Almanac that a retirement marker's AtTick may name, with `deployment` set. Copied; NULL:
+     * such a retirement never takes effect on this member. */
+    const struct mk_reference *almanac;
 };
 /** MK_EINVALID besides: roster, acl or machine is NULL, roster->deployment differs from deployment,
  * a word of `signs` is malformed or the substrate's, or a replica is asked for where the first

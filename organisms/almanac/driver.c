@@ -190,8 +190,8 @@ static void driver_metrics(const struct mk_driver *driver, struct mk_metrics *m)
 {
     const struct almanac_driver *d = DRIVER_OF(driver);
 
-    mk_metric_put(m, &almanac_metrics[0], NULL, (double)d->round->seq);
-    mk_metric_put(m, &almanac_metrics[1], NULL, (double)d->deadlines);
+    mk_metric_put(m, &almanac_metrics[0], NULL, d->round->seq);
+    mk_metric_put(m, &almanac_metrics[1], NULL, d->deadlines);
     mk_metric_took(m, &almanac_metrics[2], NULL, &d->lateness);
 }
 

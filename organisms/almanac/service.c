@@ -1,14 +1,7 @@
 /* service.c - Almanac as a service (coalition/service.h). */
 #include "almanac/internal.h"
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    ret[0] = almanac_surfaces[ALMANAC_TICKS];
-    return 1;
-}
+COA_FIXED_SURFACES(service_surfaces, almanac_surfaces)
 
 static bool service_show(struct mk_buf *out, const struct mk_type *type, const void *value,
                          bool json)

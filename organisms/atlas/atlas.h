@@ -8,6 +8,7 @@
 #define ORGANISMS_ATLAS_H
 
 #include <coalition/modules.h>
+#include <mosaik/certified.h>
 #include <mosaik/machine.h>
 #include <mosaik/map.h>
 
@@ -72,6 +73,27 @@ MK_ENUM_DECLARE(atlas_command, ATLAS_COMMAND_TABLE)
 void atlas_set_operator_sign(struct atlas_set_operator *s, const struct mk_id *module_id,
                              const struct mk_key *before);
 
+/** The answer to a query that is a member's stable id: who may publish its card, and the version
+ * of its last SetOperator. A query that is a member id is answered with the card. */
+#define ATLAS_MEMBER_STATE_TABLE(F, S) \
+    F(S, mk_opt_peer, operator)        \
+    F(S, mk_u64, version)
+MK_STRUCT_DECLARE(atlas_member_state, ATLAS_MEMBER_STATE_TABLE)
+
+/* --- the directory ---------------------------------------------------------------------------- */
+
+/** What a node serves as /atlas.json; coa_read_json() reads it. */
+MK_SEQ_DECLARE(atlas_cards, atlas_card)
+#define ATLAS_DIRECTORY_TABLE(F, S) \
+    F(S, atlas_cards, cards)        \
+    F(S, mk_certified, proof)
+MK_STRUCT_DECLARE(atlas_directory, ATLAS_DIRECTORY_TABLE)
+
+/** Did this Atlas certify exactly these cards, and did the operator that each names sign it? Pure.
+ * Errors as mk_certified_map_check(). */
+int atlas_directory_check(const struct atlas_directory *d, const struct mk_reference *atlas,
+                          struct mk_fault *reterr);
+
 /* --- running it --------------------------------------------------------------------------- */
 
 /** Surface number 0. */
@@ -104,6 +126,13 @@ int atlas_successor(const struct mk_map *m, const struct mk_id *stable_id,
  * stored card's version is as high, read it again. */
 int atlas_publish_wait(struct mk_bond *b, const struct atlas_card *card, uint32_t timeout_ms,
                        struct mk_fault *reterr);
+/** Hands a member's card to another operator; certified; blocks, for each of two steps at most
+ * timeout_ms. If `next` is its operator already, nothing changes. MK_EREFUSED: `present` is not its
+ * operator; MK_ENOTFOUND: it is not in the catalogue. */
+int atlas_set_operator_wait(struct mk_bond *b, struct atlas_member_state *ret,
+                            const struct mk_id *stable_id, const struct mk_peer *next,
+                            const struct mk_key *present, uint32_t timeout_ms,
+                            struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

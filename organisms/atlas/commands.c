@@ -1,5 +1,7 @@
-/* commands.c - `coalition atlas list|get|publish`. */
+/* commands.c - the commands `coalition atlas ...`. */
 #include "atlas/internal.h"
+
+#include <mosaik/world.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -24,15 +26,36 @@ static int command_bond(struct coa_tool *t, struct mk_bond **ret)
     return coa_tool_bond(t, coa_tool_word(t, "FILE", 0), "atlas", ret);
 }
 
+/** A hint is a stranger's text, so one that could drive the terminal is shown as a JSON string. */
+static void command_print_hint(struct coa_tool *t, struct mk_str hint)
+{
+    struct mk_buf quoted = {0};
+
+    for (size_t i = 0; i < hint.n && quoted.n == 0; i++) {
+        if ((unsigned char)hint.p[i] < ' ')
+            mk_print_json_str(&quoted, hint);
+    }
+    if (quoted.n > 0)
+        hint = (struct mk_str){(const char *)quoted.p, quoted.n};
+    coa_tool_print(t, "    %.*s", (int)hint.n, hint.p);
+    mk_buf_done(&quoted);
+}
+
 static void command_print_card(struct coa_tool *t, const struct atlas_card *c)
 {
-    char hex[2 * sizeof c->member_id.b + 1];
+    char hex[MK_ID_HEX];
 
+    if (t->json) {
+        coa_tool_say(t, &atlas_card_type, c);
+        return;
+    }
     mk_hex(hex, c->member_id.b, sizeof c->member_id.b);
     coa_tool_print(t, "%s  %-10.*s %-8s version %" PRIu64, hex, (int)c->role.n, c->role.p,
                    atlas_status_type.fields[c->status.tag].name, c->version);
     for (size_t i = 0; i < c->endpoint_hints.n; i++)
-        coa_tool_print(t, "    %.*s", (int)c->endpoint_hints.v[i].n, c->endpoint_hints.v[i].p);
+        command_print_hint(t, c->endpoint_hints.v[i]);
+    if (c->successor_hint.some)
+        coa_tool_print(t, "    successor %s", mk_id_hex(&c->successor_hint.v, hex));
 }
 
 static void command_print_cards(struct coa_tool *t, const struct mk_map *m)
@@ -56,22 +79,53 @@ static void command_print_cards(struct coa_tool *t, const struct mk_map *m)
     mk_buf_done(&json);
 }
 
-static int command_list(struct coa_tool *t)
+/** Fills in what the catalogue says of the card's member. */
+static int command_entry(struct coa_tool *t, const char *word, struct atlas_card *io)
+{
+    const struct coa_coalition_config *c = &t->coalition->config;
+    struct coa_atlas_members m = coa_atlas_catalogue(&c->lattices, &c->organisms, &t->arena);
+
+    for (size_t i = 0; i < m.n; i++) {
+        struct mk_member_id id = mk_member_id_of(&m.v[i].stable_id);
+
+        if (memcmp(id.b, io->member_id.b, sizeof id.b) == 0) {
+            io->stable_id = m.v[i].stable_id;
+            io->kind = m.v[i].kind;
+            io->role = m.v[i].role;
+            return 0;
+        }
+    }
+    return coa_tool_error(t, MK_ENOTFOUND, "%s: not in this coalition's catalogue",
+                          coa_tool_word(t, word, 0));
+}
+
+/** Binds Atlas and waits for a verified copy of the cards, which the caller closes. */
+static int command_cards(struct coa_tool *t, struct mk_map **ret)
 {
     struct mk_fault fault = {{0}};
     struct mk_bond *bond;
-    struct mk_map *m;
     int rv, status = command_bond(t, &bond);
 
     if (status == 0)
-        status = coa_tool_fail(t, atlas_read(bond, &m, NULL, NULL), NULL);
+        status = coa_tool_fail(t, atlas_read(bond, ret, NULL, NULL), NULL);
     if (status != 0)
         return status;
-    rv = mk_map_wait(m, t->max_age_ms, coa_tool_left_ms(t), &fault);
-    if (rv == 0)
-        command_print_cards(t, m);
-    mk_map_close(m);
+    rv = mk_map_wait(*ret, t->max_age_ms, coa_tool_left_ms(t), &fault);
+    if (rv != 0)
+        mk_map_close(*ret);
     return coa_tool_fail(t, rv, &fault);
+}
+
+static int command_list(struct coa_tool *t)
+{
+    struct mk_map *m = NULL;
+    int status = command_cards(t, &m);
+
+    if (status != 0)
+        return status;
+    command_print_cards(t, m);
+    mk_map_close(m);
+    return 0;
 }
 
 static int command_get(struct coa_tool *t)
@@ -91,15 +145,175 @@ static int command_get(struct coa_tool *t)
     if (rv == MK_ENOTFOUND)
         return coa_tool_error(t, rv, "%s: there is no card, and the committee proved it",
                               coa_tool_word(t, "MEMBER", 0));
-    if (rv == 0 && t->json)
-        coa_tool_say(t, &atlas_card_type, &card);
-    else if (rv == 0)
+    if (rv == 0)
         command_print_card(t, &card);
     return coa_tool_fail(t, rv, &fault);
 }
 
+#define SUCCESSOR_TABLE(F, S) \
+    F(S, mk_id, stable_id)    \
+    F(S, mk_bool, has_card)
+MK_STRUCT_DECLARE(atlas_last_successor, SUCCESSOR_TABLE)
+MK_STRUCT_DEFINE(atlas_last_successor, "LastSuccessor", SUCCESSOR_TABLE)
+
+static int command_successor(struct coa_tool *t)
+{
+    struct atlas_last_successor last = {0};
+    struct mk_fault fault = {{0}};
+    struct atlas_card first = {0};
+    struct mk_map *m = NULL;
+    int rv, status = command_member(t, "MEMBER", &first.member_id);
+
+    if (status == 0)
+        status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
+    if (status == 0)
+        status = command_entry(t, "MEMBER", &first);
+    if (status == 0)
+        status = command_cards(t, &m);
+    if (status != 0)
+        return status;
+    rv = atlas_successor(m, &first.stable_id, &last.stable_id, &fault);
+    mk_map_close(m);
+    if (rv != 0 && rv != MK_ENOTFOUND)
+        return coa_tool_fail(t, MK_EREFUSED, &fault);
+    last.has_card = rv == 0;
+    coa_tool_say(t, &atlas_last_successor_type, &last);
+    return 0;
+}
+
+static int command_check_age(struct coa_tool *t, const char *path, uint64_t time_ms)
+{
+    struct mk_env *loop = NULL;
+    uint32_t max_s = 0;
+    int status = coa_tool_value(t, "--max-age", 0, &mk_u32_type, &max_s);
+
+    if (status == 0 && max_s > 0)
+        status = coa_tool_loop(t, &loop);
+    if (status != 0 || max_s == 0 || mk_wall_ms(loop) <= time_ms + max_s * 1000ull)
+        return status;
+    return coa_tool_error(t, MK_EREFUSED,
+                          "%s: it is valid, but %" PRIu64 " s old; download it again", path,
+                          (mk_wall_ms(loop) - time_ms) / 1000);
+}
+
+static int command_verify(struct coa_tool *t)
+{
+    const char *path = coa_tool_word(t, "DIRECTORY", 0);
+    struct atlas_directory d = {0};
+    const struct mk_head *head = &d.proof.certificate.head;
+    struct mk_fault fault = {{0}};
+    struct mk_bytes text = {0};
+    struct coa_component atlas;
+    int rv, status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
+
+    if (status == 0)
+        status = coa_tool_read(t, path, /* secret= */ false, &text);
+    if (status != 0)
+        return status;
+    rv = coa_file_component(&atlas, t->coalition, "atlas", &t->arena, &fault);
+    if (rv == 0)
+        rv = coa_read_json(&d, &atlas_directory_type, path,
+                           (struct mk_str){(const char *)text.p, text.n}, &t->arena, &fault);
+    if (rv != 0)
+        return coa_tool_fail(t, rv, &fault);
+    rv = atlas_directory_check(&d, &atlas.reference, &fault);
+    if (rv != 0)
+        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    status = command_check_age(t, path, head->time_ms);
+    if (status != 0)
+        return status;
+    coa_tool_print(t,
+                   t->json ? "{\"cards\":%zu,\"version\":%" PRIu64 ",\"time_ms\":%" PRIu64 "}"
+                           : "valid: %zu cards, version %" PRIu64 ", certified at %" PRIu64,
+                   d.cards.n, head->index, head->time_ms);
+    return 0;
+}
+
+/* --- watch ------------------------------------------------------------------------------------ */
+
+struct watch {
+    struct coa_tool *tool;
+    uint64_t left; /* cards to print */
+    int status;
+    struct mk_fault fault;
+};
+
+static void watch_changed_cb(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
+                             uint64_t version)
+{
+    struct watch *w = mk_map_owner(m);
+    struct mk_arena arena = {0};
+    struct atlas_card card;
+
+    (void)key;
+    (void)version;
+    if (w->left > 0 && mk_decode(&card, &atlas_card_type, value, &arena, NULL) == 0) {
+        command_print_card(w->tool, &card);
+        w->left--;
+    }
+    mk_arena_done(&arena);
+}
+
+static void watch_synced_cb(struct mk_map *m)
+{
+    struct mk_id cursor = {{0}};
+    struct mk_bytes key, value;
+
+    while (mk_map_each(m, &cursor, &key, &value))
+        watch_changed_cb(m, key, value, mk_map_version(m));
+}
+
+static void watch_ended_cb(struct mk_map *m, int status, const struct mk_fault *fault)
+{
+    struct watch *w = mk_map_owner(m);
+
+    w->status = mk_fault(&w->fault, status, "%s", fault != NULL ? fault->text : "");
+}
+
+static int command_watch(struct coa_tool *t)
+{
+    static const struct mk_map_cbs cbs = {watch_synced_cb, watch_changed_cb, watch_ended_cb};
+    struct watch w = {.tool = t, .left = UINT64_MAX};
+    struct mk_bond *bond = NULL;
+    struct mk_env *loop = NULL;
+    struct mk_map *m = NULL;
+    int rv, status = coa_tool_value(t, "-n", 0, &mk_u64_type, &w.left);
+
+    if (status == 0)
+        status = coa_tool_loop(t, &loop);
+    if (status == 0)
+        status = command_bond(t, &bond);
+    if (status == 0)
+        status = coa_tool_fail(t, atlas_read(bond, &m, &cbs, &w), NULL);
+    if (status != 0)
+        return status;
+    rv = mk_map_wait(m, 0, coa_tool_left_ms(t), &w.fault);
+    while (rv == 0 && w.left > 0 && (rv = w.status) == 0)
+        mk_loop_turn(loop, UINT16_MAX);
+    mk_map_close(m);
+    return coa_tool_fail(t, rv, &w.fault);
+}
+
 /* --- publish -----------------------------------------------------------------------------------
  */
+
+/** The ids and measurements that a card may state. */
+static int publish_pins(struct coa_tool *t, struct atlas_card *io)
+{
+    const char *json = coa_tool_word(t, "--measurements", 0);
+    struct mk_fault fault = {{0}};
+    int rv, status = coa_tool_value(t, "--successor", 0, &mk_opt_id_type, &io->successor_hint);
+
+    if (status == 0)
+        status = coa_tool_value(t, "--content-hash", 0, &mk_opt_id_type, &io->content_hash);
+    if (status == 0)
+        status = coa_tool_value(t, "--issuer", 0, &mk_opt_id_type, &io->ticket_root);
+    if (status != 0 || json == NULL)
+        return status;
+    rv = coa_read_json(&io->measurements, &mk_opt_measurements_type, "--measurements",
+                       mk_str_of(json), &t->arena, &fault);
+    return coa_tool_fail(t, rv, &fault);
+}
 
 /** Puts into a card what the options change. */
 static int publish_options(struct coa_tool *t, struct atlas_card *io)
@@ -124,27 +338,7 @@ static int publish_options(struct coa_tool *t, struct atlas_card *io)
             break;
         }
     }
-    return coa_tool_value(t, "--successor", 0, &mk_opt_id_type, &io->successor_hint);
-}
-
-/** Fills in what the catalogue says of the card's member. */
-static int publish_entry(struct coa_tool *t, struct atlas_card *io)
-{
-    const struct coa_coalition_config *c = &t->coalition->config;
-    struct coa_atlas_members m = coa_atlas_catalogue(&c->lattices, &c->organisms, &t->arena);
-
-    for (size_t i = 0; i < m.n; i++) {
-        struct mk_member_id id = mk_member_id_of(&m.v[i].stable_id);
-
-        if (memcmp(id.b, io->member_id.b, sizeof id.b) == 0) {
-            io->stable_id = m.v[i].stable_id;
-            io->kind = m.v[i].kind;
-            io->role = m.v[i].role;
-            return 0;
-        }
-    }
-    return coa_tool_error(t, MK_ENOTFOUND, "%s: not in this coalition's catalogue",
-                          coa_tool_word(t, "--member", 0));
+    return publish_pins(t, io);
 }
 
 static int publish_complain(struct coa_tool *t, int err, const struct mk_fault *fault)
@@ -204,7 +398,7 @@ static int command_publish(struct coa_tool *t)
     if (status == 0)
         status = command_bond(t, &bond);
     if (status == 0)
-        status = publish_entry(t, &card);
+        status = command_entry(t, "--member", &card);
     if (status == 0)
         status = publish_next(t, bond, key, loop, &card);
     if (status != 0)
@@ -217,12 +411,51 @@ static int command_publish(struct coa_tool *t)
     return 0;
 }
 
+static int command_set_operator(struct coa_tool *t)
+{
+    struct atlas_member_state state;
+    struct mk_fault fault = {{0}};
+    struct atlas_card member = {0};
+    const struct mk_key *key = NULL;
+    struct mk_bond *bond = NULL;
+    struct mk_peer next = {{0}};
+    int rv, status = command_member(t, "--member", &member.member_id);
+
+    if (status == 0)
+        status = coa_tool_value(t, "--to", 0, &mk_peer_type, &next);
+    if (status == 0)
+        status = coa_tool_key(t, 0, &key);
+    if (status == 0)
+        status = command_bond(t, &bond);
+    if (status == 0)
+        status = command_entry(t, "--member", &member);
+    if (status != 0)
+        return status;
+    rv = atlas_set_operator_wait(bond, &state, &member.stable_id, &next, key, coa_tool_left_ms(t),
+                                 &fault);
+    if (rv == 0)
+        coa_tool_say(t, &atlas_member_state_type, &state);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static const char *const verify_help[] = {"--max-age: Refuse a certificate older than S seconds",
+                                          NULL};
+static const char *const watch_help[] = {"-n: Stop after N cards", NULL};
+static const char *const set_operator_help[] = {
+    "--member: The member's stable id, or member id",
+    "--to: The peer id of the new operator",
+    "--key: The key of the member's present operator",
+    NULL,
+};
 static const char *const publish_help[] = {
     "--member: The member's stable id, or member id",
     "--key: Whom we bind as; to publish, the operator's key",
     "--hint: An endpoint hint; may be repeated",
     "--status: Active, Retiring or Retired",
     "--successor: The successor's stable id",
+    "--content-hash: The content that the member runs",
+    "--issuer: The root of the issuer whose tickets the member takes",
+    "--measurements: Its TDX registers, as {\"mr_td\": \"HEX\", ...}",
     NULL,
 };
 
@@ -233,8 +466,20 @@ const struct coa_command atlas_commands[] = {
     {"atlas get", "FILE MEMBER [--max-age S]", "Print one card, or prove that it is absent.",
      "the fields of a card", command_get},
     {"atlas publish",
-     "FILE --member ID --key FILE [-H/--hint TEXT...] [--status S] [--successor ID] [--trace]",
+     "FILE --member ID --key FILE [-H/--hint TEXT...] [--status S] [--successor ID] "
+     "[--content-hash ID] [--issuer ID] [--measurements JSON] [--trace]",
      "Publish the next version of a member's card.", "member_id, version", command_publish,
      publish_help},
+    {"atlas watch", "FILE [-n N]", "Print all cards, then each new version as it is certified.",
+     "the fields of a card", command_watch, watch_help},
+    {"atlas successor", "FILE MEMBER [--max-age S]",
+     "Follow a member's successor hints to the last one.\nA member without a hint is its own.",
+     "stable_id, has_card", command_successor},
+    {"atlas set-operator", "FILE --member ID --to PEER --key FILE",
+     "Hand a member's card to another operator.\nOnly the new operator can hand it back.",
+     "operator, version", command_set_operator, set_operator_help},
+    {"atlas verify", "FILE DIRECTORY [--max-age S]",
+     "Check a downloaded /atlas.json offline.\nDIRECTORY may be - for standard input.",
+     "cards, version, time_ms", command_verify, verify_help, .offline = true},
     {0},
 };

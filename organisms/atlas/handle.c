@@ -70,16 +70,51 @@ out:
     return rv;
 }
 
-int atlas_publish_wait(struct mk_bond *b, const struct atlas_card *card, uint32_t timeout_ms,
-                       struct mk_fault *reterr)
+static int handle_execute(struct mk_bond *b, const struct atlas_command *c, uint32_t timeout_ms,
+                          struct mk_fault *reterr)
 {
-    struct atlas_command c = {.tag = atlas_command_Publish, .u.publish = *card};
     struct mk_buf command = {0};
     int rv;
 
-    mk_encode(&command, &atlas_command_type, &c);
+    mk_encode(&command, &atlas_command_type, c);
     rv = mk_execute_wait(b, NULL, mk_buf_bytes(&command), MK_STEP_CERTIFIED, timeout_ms, NULL,
                          reterr);
     mk_buf_done(&command);
+    return rv;
+}
+
+int atlas_publish_wait(struct mk_bond *b, const struct atlas_card *card, uint32_t timeout_ms,
+                       struct mk_fault *reterr)
+{
+    const struct atlas_command c = {.tag = atlas_command_Publish, .u.publish = *card};
+
+    return handle_execute(b, &c, timeout_ms, reterr);
+}
+
+int atlas_set_operator_wait(struct mk_bond *b, struct atlas_member_state *ret,
+                            const struct mk_id *stable_id, const struct mk_peer *next,
+                            const struct mk_key *present, uint32_t timeout_ms,
+                            struct mk_fault *reterr)
+{
+    struct atlas_command c = {atlas_command_SetOperator, .u.set_operator = {*stable_id, *next}};
+    struct atlas_member_state state = {0};
+    struct mk_arena arena = {0};
+    struct mk_bond_status bond;
+    struct mk_outcome outcome;
+    int rv = mk_query_wait(b, &outcome, MK_ID_BYTES(stable_id), MK_READ_LINEAR, timeout_ms, &arena,
+                           reterr);
+
+    if (rv == 0)
+        rv = mk_decode(&state, &atlas_member_state_type, outcome.answer, NULL, reterr);
+    mk_arena_done(&arena);
+    if (rv == 0 && !(state.operator.some && mk_peer_eq(&state.operator.v, next))) {
+        state = (struct atlas_member_state){{true, *next}, state.version + 1};
+        c.u.set_operator.version = state.version;
+        mk_bond_status(b, &bond);
+        atlas_set_operator_sign(&c.u.set_operator, &bond.deployment, present);
+        rv = handle_execute(b, &c, timeout_ms, reterr);
+    }
+    if (rv == 0)
+        *ret = state;
     return rv;
 }

@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ATLAS_CARDS 0u
-
 const struct mk_surface_spec atlas_surfaces[1] = {
     {.kind = MK_SURFACE_MAP, .name = "cards", .key = &mk_member_id_type, .value = &atlas_card_type},
 };
@@ -33,10 +31,6 @@ struct atlas {
 };
 
 /* What a snapshot carries beside the map: members in catalogue order. */
-#define ATLAS_MEMBER_STATE_TABLE(F, S) \
-    F(S, mk_opt_peer, operator)        \
-    F(S, mk_u64, version)
-MK_STRUCT_DECLARE(atlas_member_state, ATLAS_MEMBER_STATE_TABLE)
 MK_SEQ_DECLARE(atlas_member_states, atlas_member_state)
 #define ATLAS_STATE_TABLE(F, S)         \
     F(S, mk_opt_peer, default_operator) \
@@ -261,14 +255,32 @@ static int atlas_restore(struct mk_machine *machine, struct mk_bytes snapshot,
     return rv;
 }
 
+static int atlas_query_operator(struct atlas *a, const struct mk_id *stable_id,
+                                struct mk_buf *answer, struct mk_fault *reterr)
+{
+    const struct member *m = find_member(a, stable_id);
+    struct atlas_member_state state = {0};
+
+    if (m == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND, "member: not in this coalition's catalogue");
+    state.version = m->version;
+    if (operator_of(a, m) != NULL)
+        state.operator=(struct mk_opt_peer){true, *operator_of(a, m)};
+    mk_encode(answer, &atlas_member_state_type, &state);
+    return 0;
+}
+
 static int atlas_query(struct mk_machine *machine, const struct mk_surfaces *s,
                        struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
 {
     struct mk_bytes value;
+    struct mk_id stable_id;
 
-    (void)machine;
+    if (mk_decode(&stable_id, &mk_id_type, query, NULL, NULL) == 0)
+        return atlas_query_operator(mk_container_of(machine, struct atlas, machine), &stable_id,
+                                    answer, reterr);
     if (query.n != sizeof(struct mk_member_id))
-        return mk_fault(reterr, MK_EMALFORMED, "query: a member id of 20 bytes");
+        return mk_fault(reterr, MK_EMALFORMED, "query: a member id of 20 bytes, or a stable id");
     if (mk_map_get(s, ATLAS_CARDS, query, &value) != 0)
         return mk_fault(reterr, MK_ENOTFOUND, "no card of this member");
     mk_buf_put(answer, value.p, value.n);

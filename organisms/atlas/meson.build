@@ -1,2 +1,3 @@
-organisms_src += files('card.c', 'commands.c', 'handle.c', 'machine.c', 'service.c')
+organisms_src += files('card.c', 'commands.c', 'directory.c', 'handle.c', 'machine.c', 'service.c')
 organisms_headers += 'atlas/atlas.h'
+organisms_live += {'atlas': files('test/live_atlas.py')}

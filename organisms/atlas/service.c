@@ -2,8 +2,6 @@
  * coalition that ships it. */
 #include "atlas/internal.h"
 
-#include <coalition/service.h>
-
 static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
                                  struct mk_arena *a)
 {
@@ -35,6 +33,7 @@ const struct coa_service atlas_service = {
     .content = {.type = &coa_atlas_content_type},
     .surfaces = service_surfaces,
     .machine = service_machine,
+    .driver = atlas_driver_new,
     .founding = service_founding,
     .command = &atlas_command_type,
     .query = &mk_member_id_type,

@@ -1,6 +1,7 @@
 /* cmd_node.c - `coalition node CONFIG`: one node in the foreground. */
 #include "attest.h"
 #include "components.h"
+#include "issuer_remote.h"
 #include "program.h"
 
 #include <mosaik/loop.h>
@@ -18,7 +19,7 @@
 struct input {
     const char *config;
     const char *http;
-    bool found, join, set_aside, log_json;
+    bool found, join, set_aside, renew_tickets, log_json;
 };
 
 struct running {
@@ -29,9 +30,12 @@ struct running {
     struct mk_env *loop;
     struct mk_node *node;
     struct attest attest; /* empty without [attest] */
-    bool found, join, set_aside, log_json;
+    bool found, join, set_aside, renew_tickets, log_json;
     struct mk_fault failed;              /* why the node ended by itself */
     struct stat tickets[MK_TICKETS_MAX]; /* as they were when they were read */
+    uint64_t retry_s[MK_TICKETS_MAX];    /* when to ask their issuers again */
+    struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
+    unsigned n_signers;
     bool stop;
 };
 
@@ -184,9 +188,25 @@ static void node_renew_tickets(struct running *r)
     mk_arena_done(&arena);
 }
 
+static void node_request_tickets(struct running *r)
+{
+    struct mk_arena arena = {0};
+    struct mk_fault fault = {{0}};
+
+    for (size_t i = 0; i < r->file.n_tickets && !r->stop; i++) {
+        const char *path = path_beside(&arena, r->config, r->file.tickets[i]);
+
+        if (remote_renew(mk_node_network(r->node), path, &r->retry_s[i], &fault) != 0)
+            node_warn(r, "tickets", "a ticket is due and was not renewed", fault.text);
+    }
+    mk_arena_done(&arena);
+}
+
 static void node_run_until_stopped(struct running *r)
 {
     while (!mk_loop_run_until(r->loop, node_is_stopped, r, TICKETS_LOOK_MS)) {
+        if (r->renew_tickets)
+            node_request_tickets(r);
         if (node_tickets_changed(r))
             node_renew_tickets(r);
     }
@@ -201,6 +221,24 @@ static int node_add_component(void *arg, struct mk_component_options *o, struct 
     o->found = r->found;
     o->join = r->join;
     return mk_node_add(r->node, o, fault);
+}
+
+static void node_log_signer(void *arg, bool warning, const char *text)
+{
+    node_log_line(arg, &(struct mk_log_line){"tickets", MK_STR("ticket_issuer"), warning, text});
+}
+
+/* A network knows at most MK_ISSUER_ROOTS_MAX roots, and has one signer for each. */
+static int node_add_signer(void *arg, struct mk_issuer_options *o, struct mk_fault *fault)
+{
+    struct running *r = arg;
+    int rv;
+
+    o->log = node_log_signer;
+    o->log_arg = r;
+    rv = mk_issuer_signer_open(mk_node_network(r->node), r->signers + r->n_signers, o, fault);
+    r->n_signers += rv == 0;
+    return rv;
 }
 
 static int node_open(struct running *r, struct mk_fault *fault)
@@ -250,6 +288,8 @@ static int node_open(struct running *r, struct mk_fault *fault)
 
 static void node_close_all(struct running *r)
 {
+    while (r->n_signers > 0)
+        mk_issuer_signer_close(r->signers[--r->n_signers]);
     mk_node_close(r->node);
     if (r->loop != NULL)
         mk_loop_turn(r->loop, 0); /* what closing left for the end of a turn */
@@ -262,7 +302,8 @@ static void node_close_all(struct running *r)
 
 static int node_open_all(struct running *r, struct mk_fault *fault)
 {
-    struct component_use use = {.use = node_add_component, .arg = r, .drives = true};
+    struct component_use use = {
+        .use = node_add_component, .sign = node_add_signer, .arg = r, .drives = true};
     int rv = node_open(r, fault);
 
     if (rv != 0)
@@ -336,6 +377,10 @@ static void node_parse(struct input *in, int argc, char **argv)
          "If the log is damaged, move it away and refill it from the other members; safe only "
          "while a majority of each committee is healthy",
          .given = &in->set_aside},
+        {"renew-tickets", 0, NULL,
+         "Replace each ticket file with a new ticket from its running issuer, after two thirds of "
+         "its life",
+         .given = &in->renew_tickets},
         {0},
     };
     const struct syntax syntax = {
@@ -382,6 +427,7 @@ int cmd_node(int argc, char **argv)
     r.found = in.found;
     r.join = in.join;
     r.log_json = in.log_json;
+    r.renew_tickets = in.renew_tickets;
     r.set_aside = in.set_aside;
     rv = read_file(in.config, &b, &fault);
     if (rv == 0)

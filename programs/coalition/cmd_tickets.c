@@ -1,12 +1,12 @@
-/* cmd_tickets.c - `coalition tickets issue`, `tickets revoke` (revoke.c), `tickets show`
+/* cmd_tickets.c - `coalition tickets`; see also revoke.c and issuer_remote.c
  * (spec/services.md, "Ticket issuer").
  *
- * An issuer is a roster of signers. Here its members come together with their key files:
+ * An issuer is a roster of signers. For `issue` its members come together with their key files:
  * each signs the same claims, a majority makes the ticket, and the ticket is judged as a
  * component would judge it before it is handed out. `show` reads any ticket; with the
  * issuer's coalition file it also says whether the ticket holds. */
 #include "issuer.h"
-#include "revoke.h"
+#include "issuer_remote.h"
 
 #include <mosaik/issuers.h>
 #include <mosaik/ticket.h>
@@ -24,38 +24,42 @@ struct input {
     const char *keys[MK_ROSTER_MAX];
     unsigned n_keys;
     const char *sub, *aud, *scope, *out;
-    const char *issuer; /* show: the coalition file to judge by */
+    const char *issuer;        /* show: the coalition file to judge by */
+    struct mk_opt_peer bearer; /* --sub */
+    struct reach reach;
     struct revoke revoke;
     uint64_t days, life_s, from;
     bool json;
 };
 
-static bool tickets_is_issue(const struct input *in)
+static bool tickets_is(const struct input *in, const char *verb)
 {
-    return strcmp(in->verb, "issue") == 0;
-}
-
-static bool tickets_is_revoke(const struct input *in)
-{
-    return strcmp(in->verb, "revoke") == 0;
+    return strcmp(in->verb, verb) == 0;
 }
 
 static void tickets_check_input(const struct input *in)
 {
-    if (!tickets_is_issue(in) && !tickets_is_revoke(in))
+    const bool issues = tickets_is(in, "issue"), requests = tickets_is(in, "request");
+    const bool revokes = tickets_is(in, "revoke");
+
+    if (tickets_is(in, "show"))
         return;
     if (in->n_keys == 0)
         wrong_usage("--key is missing");
-    if (tickets_is_revoke(in) && in->revoke.n_jti == 0 && in->revoke.list == NULL)
+    if (!issues && !revokes && in->n_keys > 1)
+        wrong_usage("%s takes one --key, your own", in->verb);
+    if (revokes && in->revoke.n_jti == 0 && in->revoke.list == NULL && in->sub == NULL)
         wrong_usage("--jti is missing");
-    if (tickets_is_revoke(in) && in->revoke.offline && in->out == NULL)
+    if (revokes && in->revoke.offline && in->out == NULL)
         wrong_usage("--offline needs --output, the file for the list");
-    if (tickets_is_issue(in) && in->sub == NULL)
+    if (issues && in->sub == NULL)
         wrong_usage("--sub is missing");
     if (in->days != 0 && in->life_s != 0)
         wrong_usage("--days and --seconds exclude each other");
-    if (tickets_is_issue(in) && in->aud == NULL)
+    if ((issues || requests) && in->aud == NULL)
         wrong_usage("--aud is missing");
+    if (requests && in->from != 0)
+        wrong_usage("--from is for issue; a requested ticket is valid at once");
 }
 
 static void tickets_take_jti(const struct cli_option *o, const char *value)
@@ -69,23 +73,23 @@ static void tickets_take_jti(const struct cli_option *o, const char *value)
 static void tickets_parse(struct input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"key", 'k', "FILE",
-         "issue, revoke: the key of a member of the issuer's roster; may be repeated",
+        {"key", 'k', "FILE", "Your own key; or, repeated, those of members of the issuer's roster",
          .text = in->keys, .count = &in->n_keys, .max = MK_ROSTER_MAX},
-        {"sub", 's', "PEER", "issue: the bearer's peer id", .text = &in->sub},
+        {"sub", 's', "PEER",
+         "The bearer's peer id (request: by default your own; revoke: all its tickets)",
+         .text = &in->sub},
         {"aud", 'a', "ID",
-         "issue: the component's stable id, or the kind of a module that FILE ships",
+         "issue, request: the component's stable id, or the kind of a module that FILE ships",
          .text = &in->aud},
-        {"scope", 'c', "SCOPE", "issue: read, write, or \"read write\" (default)",
+        {"scope", 'c', "SCOPE", "issue, request: read, write, or \"read write\" (default)",
          .text = &in->scope},
-        {"days", 'd', "N", "issue: the lifetime, 1 to 90 days (default: 30)", .number = &in->days,
-         .min = 1, .max = MK_TICKET_DAYS_MAX},
-        {"seconds", 'e', "N", "issue: the lifetime in seconds", .number = &in->life_s, .min = 1,
-         .max = MK_TICKET_DAYS_MAX * DAY_SECONDS},
+        {"days", 'd', "N", "issue, request: the lifetime, 1 to 90 days (default: 30)",
+         .number = &in->days, .min = 1, .max = MK_TICKET_DAYS_MAX},
+        {"seconds", 'e', "N", "issue, request: the lifetime in seconds", .number = &in->life_s,
+         .min = 1, .max = MK_TICKET_DAYS_MAX * DAY_SECONDS},
         {"from", 'f', "UNIX_SECONDS", "issue: when it becomes valid (default: now)",
          .number = &in->from, .min = 1, .max = UINT64_C(1) << 40},
-        {"output", 'o', "OUT", "issue, revoke: write the ticket or the list to this file",
-         .text = &in->out},
+        {"output", 'o', "OUT", "Write the ticket or the list to this file", .text = &in->out},
         {"jti", 'r', "HEX", "revoke: the ticket's jti, as issue and show print it; may be repeated",
          .take = tickets_take_jti, .to = in->revoke.jti, .count = &in->revoke.n_jti,
          .max = REVOKE_MAX},
@@ -97,19 +101,24 @@ static void tickets_parse(struct input *in, int argc, char **argv)
          .given = &in->revoke.replace},
         {"offline", 'n', NULL, "revoke: write the list without spreading it",
          .given = &in->revoke.offline},
-        OPTION_TIMEOUT(&in->revoke, "a node to receive the revocation"),
+        {"ticket", 0, "FILE", "request: present this ticket to the issuer; may be repeated",
+         .text = in->reach.tickets, .count = &in->reach.n_tickets, .max = MK_TICKETS_MAX},
+        {"attest", 0, "FILE", "request: settings for presenting a TDX quote",
+         .text = &in->reach.attest},
+        OPTION_TIMEOUT(&in->revoke, "the signers, or for a node to receive the revocation"),
         {"issuer", 'i', "FILE", "show: verify the ticket against this coalition file's issuer",
          .text = &in->issuer},
         {0},
     };
     const struct syntax syntax = {
-        .usage = "issue FILE\nrevoke FILE\nshow TICKET",
-        .about = "Issue or revoke tickets with the keys of a majority of the issuer's roster, or "
-                 "print a ticket.\vFILE is the coalition file that ships the issuer and states its "
-                 "committee. The bearer must hold the key of --sub.",
+        .usage = "request FILE\nissue FILE\nlist FILE\nrevoke FILE\nshow TICKET",
+        .about = "Request a ticket from a running issuer, or issue one with the keys of a majority "
+                 "of its roster. List, revoke or print tickets.\vFILE is the coalition file that "
+                 "ships the issuer and states its committee. list needs the operator's key; revoke "
+                 "needs that key, or those of a majority of the roster.",
         .options = options,
         .json = JSON_ONE,
-        .verbs = (const char *const[]){"issue", "revoke", "show", NULL},
+        .verbs = (const char *const[]){"request", "issue", "list", "revoke", "show", NULL},
         .least = 2,
         .most = 2,
     };
@@ -179,10 +188,7 @@ static int tickets_take_claims(struct mk_claims *ret, const struct input *in,
         status = tickets_take_audience(&c, i, in->aud);
     if (status != 0)
         return status;
-    if (mk_peer_unhex(&c.sub, mk_str_of(in->sub)) != 0)
-        return complain(STATUS_USAGE,
-                        "--sub is \"%s\"; it must be a peer id of 64 hex digits, without 0x",
-                        in->sub);
+    c.sub = in->bearer.v;
     if (getrandom(c.jti, sizeof c.jti, 0) != (ssize_t)sizeof c.jti)
         return complain(STATUS_CHECK, "no randomness: %s", strerror(errno));
     c.nbf = in->from != 0 ? in->from : c.iat;
@@ -278,14 +284,67 @@ static int tickets_issue_by(const struct input *in, const struct issuer *i)
     return status;
 }
 
-static int tickets_issue(const struct input *in)
+/* --- a running issuer ------------------------------------------------------------------------- */
+
+static int tickets_request(const struct input *in, const struct issuer *i)
+{
+    struct mk_buf ticket = {0};
+    struct mk_claims c = {0};
+    int status = tickets_take_claims(&c, in, i);
+    const struct mk_ticket_request r = {c.iss, c.aud, in->bearer, c.read, c.write, c.exp - c.iat};
+
+    if (status == 0)
+        status = remote_request(&ticket, in->file, &in->reach, &r);
+    if (status == 0 && mk_ticket_claims(&c, mk_buf_bytes(&ticket)))
+        status = tickets_hand_out(in, &c, mk_buf_bytes(&ticket));
+    mk_buf_done(&ticket);
+    return status;
+}
+
+/** Is the only key the operator's, and not a majority by itself? Then running signers are asked. */
+static bool tickets_by_operator(const struct input *in, const struct issuer *i)
+{
+    const struct mk_opt_peer *stated =
+        i->f.issuer.operator.some ? &i->f.issuer.operator: & i->f.operator;
+    struct mk_key key;
+    bool is;
+
+    if (in->n_keys != 1 || !stated->some || load_key(&key, in->keys[0], NULL) != 0)
+        return false;
+    is = mk_peer_eq(&key.peer, &stated->v) &&
+         !(i->roster.peers.n == 1 && mk_peer_eq(&key.peer, i->roster.peers.v));
+    mk_key_done(&key);
+    return is;
+}
+
+static int tickets_revoke(const struct input *in, const struct issuer *i)
+{
+    const struct revoke *r = &in->revoke;
+
+    if (!r->offline && !r->replace && r->list == NULL && tickets_by_operator(in, i))
+        return remote_revoke(r, &in->reach, in->bearer.some ? &in->bearer.v : NULL);
+    if (in->bearer.some)
+        return complain(STATUS_USAGE, "--sub needs the running signers' records: give the "
+                                      "operator's key alone, or name each --jti");
+    return revoke(r);
+}
+
+static int tickets_run(const struct input *in)
 {
     struct issuer i;
     int status = issuer_open(&i, in->file);
 
     if (status != 0)
         return status;
-    status = tickets_issue_by(in, &i);
+    if (tickets_is(in, "issue"))
+        status = tickets_issue_by(in, &i);
+    else if (tickets_is(in, "request"))
+        status = tickets_request(in, &i);
+    else if (tickets_is(in, "revoke"))
+        status = tickets_revoke(in, &i);
+    else
+        status =
+            remote_list(in->file, &in->reach, in->bearer.some ? &in->bearer.v : NULL, in->json);
     issuer_done(&i);
     return status;
 }
@@ -399,14 +458,19 @@ int cmd_tickets(int argc, char **argv)
     struct input in = {.revoke.timeout_ms = TIMEOUT_MS_DEFAULT};
 
     tickets_parse(&in, argc, argv);
-    if (tickets_is_issue(&in))
-        return tickets_issue(&in);
-    if (!tickets_is_revoke(&in))
+    if (tickets_is(&in, "show"))
         return tickets_show(&in);
+    in.bearer.some = in.sub != NULL;
+    if (in.bearer.some && mk_peer_unhex(&in.bearer.v, mk_str_of(in.sub)) != 0)
+        return complain(STATUS_USAGE,
+                        "--sub is \"%s\"; it must be a peer id of 64 hex digits, without 0x",
+                        in.sub);
+    in.reach.key = in.keys[0];
+    in.reach.timeout_ms = in.revoke.timeout_ms;
     in.revoke.file = in.file;
     in.revoke.keys = in.keys;
     in.revoke.n_keys = in.n_keys;
     in.revoke.out = in.out;
     in.revoke.json = in.json;
-    return revoke(&in.revoke);
+    return tickets_run(&in);
 }

@@ -157,9 +157,10 @@ static int up_run(struct up *u)
 
     snprintf(attest, sizeof attest, "%s/attest.toml", u->emulator);
     r.attest = u->emulator[0] != '\0' ? attest : NULL;
-    if (up_issues(u)) { /* a gated Atlas takes cards from who shows a ticket */
-        r.key = up_below(u, "operator.key");
-        r.tickets[r.n_tickets++] = up_below(u, "operator.ticket");
+    r.key = u->issues ? up_below(u, "operator.key") : NULL;
+    for (unsigned i = 0; i < u->n_parts && r.n_tickets < MK_TICKETS_MAX; i++) {
+        if (up_needs_ticket(u, &u->parts[i]))
+            r.tickets[r.n_tickets++] = up_operator_ticket(u, &u->parts[i]);
     }
     u->started_ms = monotonic_ms();
     rv = up_start_members(u);
@@ -204,6 +205,9 @@ static void up_parse(struct up_input *in, int argc, char **argv)
          "For development: members present emulated TDX quotes, which prove nothing; DIR is "
          "created if needed",
          .text = &in->emulator},
+        {"ticket-seconds", 0, "N",
+         "The life of the tickets that it issues and renews (default: 90 days)",
+         .number = &in->ticket_s, .min = 3, .max = TICKET_LIFE_S},
         {"http", 0, NULL, "Each node serves its metrics and pages on a loopback port",
          .given = &in->http},
         {0},
@@ -248,6 +252,7 @@ int cmd_up(int argc, char **argv)
     int rv;
 
     u->dir_fd = -1;
+    u->in.ticket_s = TICKET_LIFE_S;
     up_parse(&u->in, argc, argv);
     sigaction(SIGINT, &sa, NULL);
     sigaction(SIGTERM, &sa, NULL);

@@ -259,8 +259,12 @@ static int components_use(struct adding *a, const struct coa_service *service, s
                           const struct coa_notes *notes, struct mk_component_options *o,
                           struct mk_fault *fault)
 {
+    struct coa_component *almanac = mk_arena_take(a->arena, sizeof *almanac);
     int rv;
 
+    if (a->coalition != NULL && a->coalition->config.almanac != NULL &&
+        coa_file_component(almanac, a->coalition, "almanac", a->arena, NULL) == 0)
+        o->almanac = &almanac->reference;
     founding->deployment = roster->deployment;
     founding->roster = *roster;
     o->roster = roster;
@@ -345,6 +349,42 @@ static int components_add_organism(struct adding *a, struct mk_component_options
     return rv;
 }
 
+const struct coa_service ticket_issuer_service = {
+    .type = "ticket_issuer", .settings = {&mk_issuer_policy_type, &MK_ISSUER_POLICY_DEFAULT}};
+
+/** record: its Deployment, or empty. */
+static int components_add_issuer(struct adding *a, struct mk_bytes record, struct mk_fault *fault)
+{
+    struct mk_issuer_options o = {.record = record};
+    const struct coa_coalition_file *f;
+    struct coa_coalition_ids ids;
+    struct coa_start s = {0};
+    int rv = components_load_beside(a, a->c->file, &a->coalition, &ids, fault);
+
+    if (rv != 0 || a->use.sign == NULL)
+        return rv;
+    f = a->coalition;
+    if (f->config.ticket_issuer == NULL || f->issuer.committee.n == 0)
+        return mk_fault(
+            fault, MK_EINVALID,
+            "%s: the coalition file ships no ticket_issuer, or states no committee for it",
+            a->config);
+    rv = load_settings(&s, &ticket_issuer_service, a->config, a->c, a->arena, fault);
+    if (rv != 0)
+        return rv;
+    o.root = ids.tickets_root;
+    o.acl = f->config.ticket_issuer->acl;
+    o.operator_ = f->issuer.operator.some ? f->issuer.operator: f->operator;
+    o.policy = *(const struct mk_issuer_policy *)s.settings;
+    for (size_t i = 0; i < f->issuer.committee.n; i++)
+        mk_network_hint(a->use.net, f->issuer.committee.v[i].address, NULL);
+    for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) /* they need its revocations */
+        for (size_t i = 0; i < f->modules[kind].committee.n; i++)
+            mk_network_hint(a->use.net, f->modules[kind].committee.v[i].address, NULL);
+    rv = components_follow(a, f, &o.acl, fault);
+    return rv != 0 ? rv : a->use.sign(a->use.arg, &o, fault);
+}
+
 int each_component(const char *config, const struct coa_node_file *file, struct component_use u,
                    struct mk_arena *arena, struct mk_fault *fault)
 {
@@ -356,7 +396,9 @@ int each_component(const char *config, const struct coa_node_file *file, struct 
 
         if (a.c->deployment.p != NULL)
             rv = load_kept(arena, path_beside(arena, config, a.c->deployment), &o.record, fault);
-        if (rv == 0)
+        if (rv == 0 && mk_str_is(a.c->component, ticket_issuer_service.type))
+            rv = components_add_issuer(&a, o.record, fault);
+        else if (rv == 0)
             rv = a.c->component.p != NULL ? components_add_module(&a, &o, fault)
                                           : components_add_organism(&a, &o, fault);
         if (a.coalition != NULL)

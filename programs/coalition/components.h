@@ -3,6 +3,7 @@
 #define PROGRAMS_COMPONENTS_H
 
 #include <coalition/service.h>
+#include <mosaik/issuance.h>
 #include <mosaik/node.h>
 
 /** What is done with each component of a node file. */
@@ -13,12 +14,17 @@ struct component_use {
     struct mk_network *net; /* learns issuers, and the organisms that ACLs name; NULL: none */
     bool drives;            /* components get their drivers */
     bool restless;          /* their machines are those of restless.h */
+    /** Takes the place of `use` for a ticket issuer; o is lent. NULL: issuers are skipped. */
+    int (*sign)(void *arg, struct mk_issuer_options *o, struct mk_fault *fault);
 };
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What
  * components borrow for their life is taken from arena. */
 int each_component(const char *config, const struct coa_node_file *file, struct component_use u,
                    struct mk_arena *arena, struct mk_fault *fault);
+
+/** A signer is no service, but its settings are read like those of one. */
+extern const struct coa_service ticket_issuer_service;
 
 /** Sets io->settings, from the component's file or table or else the defaults, and io->folder. Lent
  * from arena. config: the node file. MK_EMALFORMED, MK_EINVALID with the place. */

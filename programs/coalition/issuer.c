@@ -3,7 +3,7 @@
 
 int issuer_open(struct issuer *i, const char *path)
 {
-    int status = load_coalition(&i->f, path);
+    int status = load_bindable(&i->f, path);
 
     i->arena = (struct mk_arena){0};
     if (status != 0)

@@ -46,6 +46,7 @@ coalition_src = files(
   'handshake_page.c',
   'health.c',
   'issuer.c',
+  'issuer_remote.c',
   'json_values.c',
   'keyfile.c',
   'main.c',

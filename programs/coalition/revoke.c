@@ -246,14 +246,14 @@ static int revoke_spread(struct members *m, const struct list *l, uint64_t deadl
 
 /* --- the command ----------------------------------------------------------------------- */
 
-static void revoke_report(const struct revoke *r, const struct list *l, unsigned having)
+void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, unsigned having)
 {
     if (r->json)
-        print_json(json_pack("{s:I, s:I, s:s?, s:i}", "version", (json_int_t)l->version, "revoked",
-                             (json_int_t)l->n, "file", r->out, "nodes", (int)having));
+        print_json(json_pack("{s:I, s:I, s:s?, s:i}", "version", (json_int_t)version, "revoked",
+                             (json_int_t)revoked, "file", r->out, "nodes", (int)having));
     else
-        printf("%zu on the list of %llu, which %u nodes have%s%s\n", l->n,
-               (unsigned long long)l->version, having, r->out != NULL ? ", in " : "",
+        printf("%zu on the list of %llu, which %u nodes have%s%s\n", revoked,
+               (unsigned long long)version, having, r->out != NULL ? ", in " : "",
                r->out != NULL ? r->out : "");
 }
 
@@ -286,7 +286,7 @@ int revoke(const struct revoke *r)
     if (status == 0 && !r->offline)
         status = revoke_spread(&m, &l, deadline);
     if (status == 0)
-        revoke_report(r, &l, m.having);
+        revoke_report(r, l.version, l.n, m.having);
     mk_survey_free(m.survey);
     agent_close(&m.agent);
     mk_buf_done(&l.bytes);

@@ -17,5 +17,7 @@ struct revoke {
 };
 /** A status. */
 int revoke(const struct revoke *r);
+/** Prints the result. having: nodes that are known to have the list. */
+void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, unsigned having);
 
 #endif

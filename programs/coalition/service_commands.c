@@ -193,6 +193,15 @@ static bool parser_is_atlas(const struct parser *p)
     return strcmp(p->words[0], "atlas") == 0;
 }
 
+/** The first three commands of Atlas ignore what they do not need; later ones are strict. */
+static bool parser_is_lenient(const struct parser *p)
+{
+    const char *name = p->call.command->name;
+
+    return strcmp(name, "atlas list") == 0 || strcmp(name, "atlas get") == 0 ||
+           strcmp(name, "atlas publish") == 0;
+}
+
 static int parser_options(struct parser *p)
 {
     const struct usage *u = &p->call.usage;
@@ -267,7 +276,7 @@ static void parser_take(struct parser *p, const struct given *g)
         option_store(common, g->value);
     else if (strcmp(name, "--json") == 0 && call->command->keys != NULL)
         call->json = true;
-    else if (at < 0 && !parser_is_atlas(p))
+    else if (at < 0 && !parser_is_lenient(p))
         wrong_usage("%s: `%s` has no such option", name, call->command->name);
 }
 
@@ -283,7 +292,7 @@ static void parser_end(struct parser *p)
     for (unsigned i = 0; i < p->n_given; i++)
         parser_take(p, &p->given[i]);
     call->reach.trace &= usage_find(&call->usage, "--trace") >= 0;
-    if (parser_is_atlas(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)
+    if (parser_is_lenient(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)
         p->n_words--;
     if (usage_match(&call->usage, p->words + n, p->n_words - n, &fault) != 0)
         wrong_usage("%s: %s %s", fault.text, call->command->name, call->command->usage);

@@ -24,6 +24,7 @@
 #define MEMBERS_DEFAULT 3u
 #define WITH_MAX 64u
 #define PUBLISH_MS 20000u
+#define TICKET_LIFE_S (MK_TICKET_DAYS_MAX * 86400u)
 #define PROBE_MS 5000u
 
 struct up_input {
@@ -31,6 +32,7 @@ struct up_input {
     const char *with[WITH_MAX], *sources[WITH_MAX];
     unsigned n_with, n_sources;
     const char *emulator; /* a TDX emulator's directory; NULL: none */
+    uint64_t ticket_s;    /* the life of the tickets that it issues */
     bool json, http;
 };
 
@@ -71,8 +73,12 @@ struct up {
     struct place *places; /* while it is laid out */
     struct children children;
     bool fresh;
-    uint16_t port;           /* that was given last; 0: none */
-    char emulator[PATH_MAX]; /* absolute; "" without */
+    bool issues;                 /* the members of parts[0] are the signers of a ticket issuer */
+    const char *issuer_settings; /* their path, or NULL */
+    const struct issuer *issuer; /* while tickets are signed */
+    uint64_t renew_s;            /* when they are due, unix; 0: there are none */
+    uint16_t port;               /* that was given last; 0: none */
+    char emulator[PATH_MAX];     /* absolute; "" without */
     uint64_t started_ms, first_card_ms;
     struct mk_arena arena;
 };
@@ -121,10 +127,15 @@ int up_each_node(struct up *u, int (*visit)(struct up *u, const char *node, cons
 int up_renew_source(struct up *u, const char *node, const struct part *p);
 /** A new directory, whole; coalition.id comes last. */
 int up_lay_out(struct up *u);
-/** Does the file ship an issuer, whose roster the Atlas members are? */
-bool up_issues(const struct up *u);
-/** A ticket to write to Atlas for each of its members and for the operator, anew at each start. */
+/** Does its ACL ask for tickets of this coalition's issuer? */
+bool up_needs_ticket(const struct up *u, const struct part *p);
+/** The name of a ticket for it in a node's folder; lent from the arena. */
+const char *up_ticket_name(struct up *u, const struct part *p);
+/** The path of the operator's ticket for it, or NULL; lent from the arena. */
+const char *up_operator_ticket(struct up *u, const struct part *p);
+/** Writes new tickets for all nodes and for the operator; _renew does so when they are due. */
 int up_issue_tickets(struct up *u);
+void up_renew_tickets(struct up *u);
 /** Starts every member. */
 int up_start_members(struct up *u);
 /** Has each member's folder what it starts with? */

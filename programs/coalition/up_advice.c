@@ -137,7 +137,7 @@ void up_say_ready(struct up *u)
 
     mk_id_hex(&u->ids.coalition_id, hex);
     roles = advice_absent_of(u, &absent);
-    if (up_issues(u))
+    if (u->file.config.atlas != NULL && up_needs_ticket(u, &u->parts[0]))
         mk_buf_printf(&as, " --key %s --ticket %s", up_below(u, "operator.key"),
                       up_below(u, "operator.ticket"));
     mk_buf_put_u8(&as, 0);

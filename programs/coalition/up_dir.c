@@ -95,6 +95,7 @@ static int dir_take_over(struct up *u)
             coa_organism_file_done(&o);
         }
     }
+    u->issues = local.issuer.committee.n > 0;
     coa_coalition_file_done(&local);
     if (rv == 0)
         rv = up_check_members(u);

@@ -84,7 +84,8 @@ static int layout_write_local(struct up *u)
     e.n_peers = u->parts[0].n;
     for (const struct part *p = u->parts; p < u->parts + u->n_parts && p->organism == NULL; p++)
         e.modules[p->kind] = layout_anchors_of(u, p);
-    e.issuer = e.modules[COA_ATLAS];
+    e.issuer = layout_anchors_of(u, &u->parts[0]);
+    e.issuer.operator_ = e.operator_;
     emit_coalition(&b, &e);
     rv = up_put_file(up_below(u, "local.toml"), &b);
     if (rv == 0)

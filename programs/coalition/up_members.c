@@ -203,5 +203,6 @@ int up_start_members(struct up *u)
 
 void up_tend(struct up *u)
 {
+    up_renew_tickets(u);
     children_tend(&u->children, member_report_end, member_report_start, u);
 }

@@ -3,6 +3,7 @@
  * Each member, and each replica that a service wants `beside` its committee, has a place
  * DIR/<name>. That is the folder of a node; but a key can live in one process only, so where a key
  * of seats/ has several places, the later ones are files that name the first. */
+#include "components.h"
 #include "up.h"
 
 #include <stdio.h>
@@ -101,8 +102,13 @@ static int nodes_plan_part(struct up *u, struct part *p)
 
 int up_plan_nodes(struct up *u)
 {
+    const struct part issuer = {"ticket_issuer", .path = u->in.file,
+                                .service = &ticket_issuer_service};
     int status = 0;
 
+    u->issues = u->file.config.ticket_issuer != NULL;
+    if (u->issues)
+        status = up_find_settings(u, &issuer, NULL, &u->issuer_settings);
     for (unsigned i = 0; status == 0 && i < u->n_parts; i++)
         status = nodes_plan_part(u, &u->parts[i]);
     return status;
@@ -117,6 +123,15 @@ void up_forget_plan(struct up *u)
 /* --- node files --------------------------------------------------------------------------------
  */
 
+static void node_end_component(struct mk_buf *b, const char *settings)
+{
+    if (settings != NULL) {
+        mk_buf_put_str(b, ", settings = ");
+        mk_print_json_str(b, mk_str_of(settings));
+    }
+    mk_buf_put_str(b, " }");
+}
+
 static void node_put_component(struct mk_buf *b, const struct place *x)
 {
     const struct part *p = x->part;
@@ -130,11 +145,31 @@ static void node_put_component(struct mk_buf *b, const struct place *x)
         mk_buf_printf(b, ", replica = true, role = \"%s\"", x->role);
     else if (p->source != NULL)
         mk_buf_printf(b, ", source = '%s'", p->source);
-    if (x->settings != NULL) {
-        mk_buf_put_str(b, ", settings = ");
-        mk_print_json_str(b, mk_str_of(x->settings));
+    node_end_component(b, x->settings);
+}
+
+static bool node_runs(const struct place *home, const struct part *p)
+{
+    for (const struct place *x = home; x != NULL; x = x->next) {
+        if (x->home == home && x->part == p)
+            return true;
     }
-    mk_buf_put_str(b, " }");
+    return false;
+}
+
+/** For what it runs, and then, while there is room, for what its drivers may bind. */
+static void node_put_tickets(struct up *u, struct mk_buf *b, const struct place *home)
+{
+    unsigned n = 0;
+
+    for (int own = 1; own >= 0; own--) {
+        for (const struct part *p = u->parts; p < u->parts + u->n_parts; p++) {
+            if (up_needs_ticket(u, p) && node_runs(home, p) == own && n < MK_TICKETS_MAX)
+                mk_buf_printf(b, "%s\"%s\"", n++ == 0 ? "tickets = [" : ", ", up_ticket_name(u, p));
+        }
+    }
+    if (n > 0)
+        mk_buf_put_str(b, "]\n");
 }
 
 /** An organism's driver may bind any other part, also one that is enrolled later. */
@@ -158,8 +193,7 @@ static void node_put_file(struct up *u, struct mk_buf *b, const struct place *ho
 
     mk_buf_printf(b, "key = \"node.key\"\nlisten = \"127.0.0.1:%u\"\ndir = \"state\"\n",
                   home->port);
-    if (up_issues(u) && home->part == &u->parts[0])
-        mk_buf_put_str(b, "tickets = [\"ticket\"]\n");
+    node_put_tickets(u, b, home);
     for (const struct place *x = home; x != NULL; x = x->next) {
         if (x->home != home)
             continue;
@@ -168,6 +202,11 @@ static void node_put_file(struct up *u, struct mk_buf *b, const struct place *ho
         binds |= x->part->service->driver != NULL;
         outside |= x->part->looks_outside;
         organisms |= x->part->organism != NULL;
+    }
+    if (u->issues && home->part == &u->parts[0] && home->role == NULL) {
+        mk_buf_put_str(
+            b, ",\n              { file = \"../local.toml\", component = \"ticket_issuer\"");
+        node_end_component(b, u->issuer_settings);
     }
     mk_buf_put_str(b, "]\n");
     if (organisms)

@@ -1,23 +1,58 @@
-/* up_tickets.c - tickets of `coalition up`: where the file ships a ticket issuer, the Atlas
- * members' keys are its roster, and they issue what this coalition needs to begin with: a ticket to
- * write to Atlas for each of its members (DIR/atlas-<n>/ticket) and for the operator
- * (DIR/operator.ticket), anew at each start, since they end after 90 days. More are issued by
+/* up_tickets.c - the tickets of `coalition up`, where the file ships a ticket issuer.
  *
- *   coalition tickets issue DIR/local.toml --key DIR/atlas-1/node.key --key DIR/atlas-2/node.key
- * ... */
+ * The members of the first component are the issuer's signers. `up` has their key files, so it
+ * signs the first tickets before anything runs, and new ones when two thirds of their life are
+ * over. Nodes notice the changed files. */
 #include "issuer.h"
 #include "up.h"
 
-#include <stdio.h>
-#include <string.h>
+#include <mosaik/issuance.h>
+
 #include <sys/random.h>
 #include <time.h>
 
-#define DAY_SECONDS 86400u
+#define RETRY_S 60u
 
-bool up_issues(const struct up *u)
+static bool tickets_clause_names(const struct mk_acl_clause *c, const struct mk_id *root)
 {
-    return u->file.config.ticket_issuer != NULL && u->file.config.atlas != NULL;
+    const struct mk_issuer_roots *any = &c->u.recognise_any_issuer.roots;
+
+    for (size_t i = 0; c->tag == mk_acl_clause_RecogniseAnyIssuer && i < any->n; i++) {
+        if (mk_id_eq(&any->v[i], root))
+            return true;
+    }
+    return c->tag == mk_acl_clause_RecogniseOwnIssuer ||
+           (c->tag == mk_acl_clause_RecogniseIssuer && mk_id_eq(&c->u.recognise_issuer.root, root));
+}
+
+static bool tickets_is_atlas(const struct part *p)
+{
+    return p->organism == NULL && p->kind == COA_ATLAS;
+}
+
+bool up_needs_ticket(const struct up *u, const struct part *p)
+{
+    const struct mk_acl_composition *acl = p->organism != NULL
+                                               ? &p->organism->config.acl
+                                               : &coa_module_body(&u->file.config, p->kind)->acl;
+
+    for (size_t i = 0; u->issues && i < acl->clauses.n; i++) {
+        if (tickets_clause_names(&acl->clauses.v[i], &u->ids.tickets_root))
+            return true;
+    }
+    return false;
+}
+
+const char *up_ticket_name(struct up *u, const struct part *p)
+{
+    return tickets_is_atlas(p) ? "ticket" : text_of_format(&u->arena, "%s.ticket", p->name);
+}
+
+const char *up_operator_ticket(struct up *u, const struct part *p)
+{
+    if (!u->issues || !(tickets_is_atlas(p) || up_needs_ticket(u, p)))
+        return NULL;
+    return up_below(u, text_of_format(&u->arena, "operator.%s", up_ticket_name(u, p)));
 }
 
 static void tickets_sign(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,
@@ -26,74 +61,90 @@ static void tickets_sign(const struct mk_key *key, const struct issuer *i, struc
     mk_ticket_sign(key, &i->ids.tickets_root, i->roster.epoch, claims, ret);
 }
 
-static int tickets_issue_to(struct up *u, const struct issuer *i, const char *const *keys,
-                            unsigned n, const struct mk_peer *sub, const char *path)
+static int tickets_issue(struct up *u, const struct part *p, const struct mk_peer *sub,
+                         const char *path)
 {
+    const struct part *signers = &u->parts[0];
     struct mk_peer_signature shares[MK_ROSTER_MAX];
-    struct mk_claims c = {.iss = i->ids.tickets_root,
-                          .sub = *sub,
-                          .aud = u->ids.modules[COA_ATLAS].module_root,
-                          .read = true,
-                          .write = true,
-                          .iat = (uint64_t)time(NULL)};
+    const char *keys[MK_ROSTER_MAX];
+    struct mk_claims c = {u->ids.tickets_root, *sub, p->ids.stable_id, .read = true, .write = true};
     struct mk_buf claims = {0}, ticket = {0};
     struct mk_fault fault = {{0}};
-    int status, rv;
+    int status;
 
-    c.nbf = c.iat;
-    c.exp = c.iat + (uint64_t)MK_TICKET_DAYS_MAX * DAY_SECONDS;
+    c.nbf = c.iat = (uint64_t)time(NULL);
+    c.exp = c.iat + u->in.ticket_s;
+    u->renew_s = mk_ticket_renewal_s(&c);
     if (getrandom(c.jti, sizeof c.jti, 0) != (ssize_t)sizeof c.jti)
         return complain(STATUS_CHECK, "no randomness");
+    for (unsigned k = 0; k < signers->n; k++)
+        keys[k] = up_node_file(u, up_place_name(u, signers, NULL, k), "node.key");
     mk_claims_format(&c, &claims);
-    status = issuer_sign(i, shares, keys, n, tickets_sign, mk_buf_bytes(&claims));
-    if (status == 0) {
-        rv = mk_ticket_build(&ticket, &i->ids.tickets_root, i->roster.epoch, mk_buf_bytes(&claims),
-                             shares, n, &fault);
-        if (rv == 0)
-            rv = write_file(path, mk_buf_bytes(&ticket), 0600, &fault);
-        status = rv != 0 ? complain_of(rv, &fault) : 0;
-    }
+    status = issuer_sign(u->issuer, shares, keys, signers->n, tickets_sign, mk_buf_bytes(&claims));
+    if (status == 0 && mk_ticket_build(&ticket, &c.iss, u->issuer->roster.epoch,
+                                       mk_buf_bytes(&claims), shares, signers->n, &fault) != 0)
+        status = complain(STATUS_CHECK, "%s", fault.text);
     mk_buf_done(&claims);
-    mk_buf_done(&ticket);
-    return status;
+    return status != 0 ? status : up_put_file(path, &ticket);
 }
 
-static int tickets_issue_all(struct up *u, const struct issuer *i)
+/** Those that its node file names; a ticket that the user added there is left alone. */
+static int tickets_issue_node(struct up *u, const char *node, const struct part *unused)
 {
-    const struct part *p = &u->parts[0];
-    const char *keys[MK_ROSTER_MAX];
-    int status = 0;
+    const char *path = up_node_file(u, node, "node.toml");
+    struct coa_node_file file;
+    struct mk_key key = {0};
+    struct mk_bytes text;
+    int status;
 
-    for (unsigned k = 0; k < p->n; k++)
-        keys[k] = up_node_file(u, up_place_name(u, p, NULL, k), "node.key");
-    for (unsigned k = 0; status == 0 && k < p->n; k++) {
-        struct mk_fault fault = {{0}};
-        struct mk_key key;
-        int rv = load_key(&key, keys[k], &fault);
-
-        if (rv != 0)
-            return complain_of(rv, &fault);
-        status = tickets_issue_to(u, i, keys, p->n, &key.peer,
-                                  up_node_file(u, up_place_name(u, p, NULL, k), "ticket"));
-        mk_key_done(&key);
+    (void)unused;
+    if (load_kept(&u->arena, path, &text, NULL) != 0 ||
+        coa_node_file_parse(&file, path, text, NULL) != 0)
+        return 0; /* the node reports it */
+    status = up_take_key(&key, up_node_file(u, node, "node.key"));
+    for (size_t i = 0; i < file.n_tickets; i++) {
+        for (const struct part *p = u->parts; status == 0 && p < u->parts + u->n_parts; p++) {
+            if (up_operator_ticket(u, p) != NULL &&
+                mk_str_is(file.tickets[i], up_ticket_name(u, p)))
+                status = tickets_issue(u, p, &key.peer, up_node_file(u, node, file.tickets[i].p));
+        }
     }
-    if (status == 0)
-        status =
-            tickets_issue_to(u, i, keys, p->n, &u->operator_.peer, up_below(u, "operator.ticket"));
+    mk_key_done(&key);
+    coa_node_file_done(&file);
     return status;
 }
 
 int up_issue_tickets(struct up *u)
 {
-    struct issuer i;
+    const struct mk_arena lasting = u->arena;
+    struct issuer issuer;
     int status;
 
-    if (!up_issues(u))
+    if (!u->issues)
         return 0;
-    status = issuer_open(&i, up_below(u, "local.toml"));
-    if (status != 0)
-        return status;
-    status = tickets_issue_all(u, &i);
-    issuer_done(&i);
+    u->arena = (struct mk_arena){0}; /* this runs again and again, so its paths must not pile up */
+    status = issuer_open(&issuer, up_below(u, "local.toml"));
+    if (status == 0) {
+        u->issuer = &issuer;
+        status = up_each_node(u, tickets_issue_node);
+        for (const struct part *p = u->parts; status == 0 && p < u->parts + u->n_parts; p++) {
+            if (up_operator_ticket(u, p) != NULL)
+                status = tickets_issue(u, p, &u->operator_.peer, up_operator_ticket(u, p));
+        }
+        u->issuer = NULL;
+        issuer_done(&issuer);
+    }
+    mk_arena_done(&u->arena);
+    u->arena = lasting;
     return status;
+}
+
+void up_renew_tickets(struct up *u)
+{
+    if (u->renew_s == 0 || (uint64_t)time(NULL) < u->renew_s)
+        return;
+    if (up_issue_tickets(u) == 0)
+        up_say(u, up_event("tickets"), "renewed    the tickets of the members and the operator");
+    else
+        u->renew_s = (uint64_t)time(NULL) + RETRY_S;
 }

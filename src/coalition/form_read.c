@@ -631,7 +631,7 @@ int coa_read(void *ret, const struct coa_form *f, const char *file, struct mk_st
 int coa_read_json(void *ret, const struct mk_type *t, const char *what, struct mk_str text,
                   struct mk_arena *a, struct mk_fault *reterr)
 {
-    struct reader r = {.file = what, .arena = a, .reterr = reterr};
+    struct reader r = {.file = what, .arena = a, .reterr = reterr, .allows_zero = true};
     void *value = mk_arena_take(a, t->size);
     struct coa_tree root = {0};
     int rv = coa_json_parse(&root, what, MK_BYTES(text.p, text.n), a, reterr);

@@ -316,7 +316,7 @@ static int reader_read_nonzero(struct reader *r, const struct coa_tree *n, const
 {
     int rv = coa_read_digits(r, n, what, out, 32);
 
-    if (rv == 0 && memcmp(out, MK_ZERO_ID.b, 32) == 0)
+    if (rv == 0 && !r->allows_zero && memcmp(out, MK_ZERO_ID.b, 32) == 0)
         return coa_reader_fail(r, n->at,
                                "%s is all zero, which stands for an absent id; give the id "
                                "or leave the key out",

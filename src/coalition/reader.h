@@ -20,6 +20,7 @@ struct reader {
     struct mk_buf warnings; /* struct mk_str */
     struct mk_buf foreign;  /* struct coa_foreign_issuer */
     struct mk_buf *spanned; /* struct reader_spanned; NULL: nobody asks */
+    bool allows_zero;       /* ids: in data, unlike in a configuration, all zero is a value */
 };
 
 /** A stable id in a content that must stand in [[span.organism]], too. */

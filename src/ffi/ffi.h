@@ -67,6 +67,26 @@ MKF void mkf_agent_status(struct mkf_agent *a, struct mkf_bytes *ret);
 MKF void mkf_id(const char *text, char hex[MK_ID_HEX]);
 MKF void mkf_key_peer(const uint8_t seed[32], char hex[MK_ID_HEX]);
 
+/* --- Atlas and the ticket issuer (atlas.c, tickets.c) ---------------------------------------- */
+
+struct coa_coalition_file;
+/** coa_file_open(); expect as in mkf_bind_file(). End the file in any case. */
+int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err);
+/** Signs pc(MemberCard) with the operator's key, and publishes it. */
+MKF int mkf_atlas_publish(struct mk_bond *b, const uint8_t seed[32], const uint8_t *card, size_t n,
+                          uint32_t timeout_ms, char *err);
+MKF int mkf_atlas_set_operator(struct mk_bond *b, const uint8_t seed[32],
+                               const struct mk_id *member, const struct mk_peer *next,
+                               uint32_t timeout_ms, char *err);
+/** Checks the text of /atlas.json against the coalition file at path. ret: what was verified, as
+ * JSON again, so that no second parser reads a stranger's text; given: mkf_free(). */
+MKF int mkf_atlas_directory_check(const char *json, size_t n, const char *path,
+                                  struct mkf_bytes *ret, char *err);
+/** A ticket for the agent from the running issuer of the coalition file at path. */
+MKF int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
+                           const char *component, bool read, bool write, uint64_t life_s,
+                           uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+
 /* --- bonds ---------------------------------------------------------------------------------- */
 
 /** By what a file (coa_file_open) says of the component (coa_file_component). Hints of

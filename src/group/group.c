@@ -30,7 +30,10 @@ static void group_host_judge(struct mk_serve_host *h, struct mk_verdict *ret,
 
 static bool group_host_lingers(struct mk_serve_host *h)
 {
-    return !mk_state_over(mk_container_of(h, struct mk_group, serve_host)->st);
+    bool over;
+
+    mk_group_marker(mk_container_of(h, struct mk_group, serve_host), &over);
+    return !over;
 }
 
 static uint64_t group_host_epoch(struct mk_serve_host *h)

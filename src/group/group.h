@@ -316,6 +316,10 @@ struct mk_id mk_group_state_hash(struct mk_group *g);
 int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fault *reterr);
 /** As mk_state_marker() and mk_state_over(). */
 struct mk_bytes mk_group_marker(const struct mk_group *g, bool *ret_over);
+/** The marker's AtTick has come: this member answers as one whose state is over. */
+void mk_group_tick_reached(struct mk_group *g);
+/** Has the members sign their heads again with the present time, as a reader would. */
+void mk_group_renew_heads(struct mk_group *g);
 
 /* --- pieces shared with replay: apply a committed log without a group ----------------------- */
 struct mk_state; /* see state.h: machine + surfaces + sessions + time, from the log alone */

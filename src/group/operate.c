@@ -114,8 +114,18 @@ int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fau
 
 struct mk_bytes mk_group_marker(const struct mk_group *g, bool *ret_over)
 {
-    *ret_over = mk_state_over(g->st);
+    *ret_over = g->operate.tick_reached || mk_state_over(g->st);
     return mk_state_marker(g->st);
+}
+
+void mk_group_tick_reached(struct mk_group *g)
+{
+    g->operate.tick_reached = true;
+}
+
+void mk_group_renew_heads(struct mk_group *g)
+{
+    mk_time_want(g);
 }
 
 int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)

@@ -147,6 +147,7 @@ struct mk_level_part {
 
 /** Handing over the lead. */
 struct mk_operate_part {
+    bool tick_reached;   /* that of a retirement at a tick; not replicated */
     uint64_t yielded_ns; /* when a leader whose disk hangs last did */
 };
 

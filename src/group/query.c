@@ -9,6 +9,7 @@
  *
  * A change of role or link sends everything back to WAITS: a read can be repeated. */
 #include "group/exec.h"
+#include "state/retirement.h"
 
 #define QUERY_LIFE_NS (10 * MK_S)
 #define QUERY_RETRY_NS (100 * MK_MS) /* and the client is told that it waits */
@@ -85,7 +86,8 @@ static void query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_
 {
     struct mk_buf answer = {0};
     struct mk_fault f = {{0}};
-    int rv = mk_state_query(g->st, query, &answer, &f);
+    int rv = g->operate.tick_reached ? mk_retired_fault(&f, mk_state_marker(g->st))
+                                     : mk_state_query(g->st, query, &answer, &f);
 
     if (rv == 0 && answer.n > MK_ANSWER_MAX)
         rv = mk_fault(&f, MK_ELIMIT, "the answer is over %u bytes", MK_ANSWER_MAX);

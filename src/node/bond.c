@@ -325,24 +325,25 @@ static const struct mk_str *bond_copy_texts(struct mk_arena *arena, const struct
     return copy;
 }
 
-static void bond_copy_reference(struct mk_bond *b, const struct mk_reference *r)
+void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
+                       struct mk_arena *arena)
 {
-    struct mk_str *addresses = mk_arena_take(&b->arena, (r->n_addresses + 1) * sizeof *addresses);
+    struct mk_str *addresses = mk_arena_take(arena, (r->n_addresses + 1) * sizeof *addresses);
 
-    b->reference = *r;
-    b->reference.label = mk_arena_str(&b->arena, r->label);
+    *ret = *r;
+    ret->label = mk_arena_str(arena, r->label);
     for (size_t i = 0; i < r->n_addresses; i++)
-        addresses[i] = mk_arena_str(&b->arena, r->addresses[i]);
-    b->reference.addresses = addresses;
-    b->reference.through = bond_copy_texts(&b->arena, r->through, r->n_through);
+        addresses[i] = mk_arena_str(arena, r->addresses[i]);
+    ret->addresses = addresses;
+    ret->through = bond_copy_texts(arena, r->through, r->n_through);
     if (r->acl != NULL) {
-        struct mk_acl_composition *acl = mk_arena_take(&b->arena, sizeof *acl);
+        struct mk_acl_composition *acl = mk_arena_take(arena, sizeof *acl);
 
-        mk_datum_copy(acl, &mk_acl_composition_type, r->acl, &b->arena);
-        b->reference.acl = acl;
+        mk_datum_copy(acl, &mk_acl_composition_type, r->acl, arena);
+        ret->acl = acl;
     }
     if (r->has_version0)
-        mk_datum_copy(&b->reference.roster, &mk_roster_type, &r->roster, &b->arena);
+        mk_datum_copy(&ret->roster, &mk_roster_type, &r->roster, arena);
 }
 
 int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_reference *r,
@@ -374,7 +375,7 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     mk_bond_probe_init(b);
     mk_list_init(&b->parts);
     mk_list_add_tail(&n->bonds, &b->node);
-    bond_copy_reference(b, r);
+    mk_reference_copy(&b->reference, r, &b->arena);
     mk_bond_advance(b);
     *ret = b;
     return 0;

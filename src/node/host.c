@@ -5,6 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
+#include "node/countdown.h"
 #include "node/node.h"
 
 #include <mosaik/standing.h>
@@ -488,6 +489,7 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
     host_want_members(h, o);
     h->watch.changed = host_group_changed;
     mk_group_watch(h->group, &h->watch);
+    h->countdown = mk_countdown_open(h, o->almanac);
     rv = o->driver != NULL ? mk_driver_start(h, o, reterr) : 0;
     if (rv != 0)
         mk_host_close(h);
@@ -523,6 +525,7 @@ void mk_host_stop(struct mk_host *h)
 
 void mk_host_close(struct mk_host *h)
 {
+    mk_countdown_close(h->countdown);
     mk_group_unwatch(&h->watch);
     mk_host_stop(h);
     mk_group_close(h->group);

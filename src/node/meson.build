@@ -3,3 +3,4 @@ mosaik_src += files('evidence_feed.c', 'evidence_page.c', 'probe.c', 'proof_chec
 mosaik_src += files('answer_check.c', 'archive.c')
 mosaik_src += files('driver.c', 'driver_metrics.c', 'driver_page.c', 'notes.c', 'series.c')
 mosaik_src += files('lease.c', 'quoting.c', 'request.c', 'transaction.c')
+mosaik_src += files('certified.c', 'countdown.c')

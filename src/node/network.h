@@ -158,12 +158,16 @@ void mk_network_renewals_end(struct mk_network *n);
 /** Keeps new revocation lists and judges by them; reads those of an earlier run (revocations.c). */
 void mk_network_lists_changed(struct mk_network *n);
 void mk_network_lists_recall(struct mk_network *n);
+/** The list of a root that is on disk, however old; not verified. */
+int mk_network_stored_list(struct mk_network *n, struct mk_buf *out, const struct mk_id *root);
 
 struct mk_standings *mk_standings_new(void);
 struct mk_standing *mk_standings_standing(struct mk_standings *s);
 /** Closes the bonds: before those of the network end. */
 void mk_standings_free(struct mk_standings *s);
 
+void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
+                       struct mk_arena *arena);
 /** A deep copy of any datum into arena. */
 void mk_datum_copy(void *ret, const struct mk_type *t, const void *value, struct mk_arena *arena);
 

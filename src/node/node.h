@@ -22,6 +22,7 @@ struct mk_host {
     struct mk_driver *driver;
     struct mk_group *group;   /* NULL: it hosts a replica's driver, and is not of of->hosts */
     struct mk_mirror *mirror; /* NULL: it is a member's */
+    struct mk_countdown *countdown;
     struct mk_group_watch watch;
     struct mk_signal signal;
     struct mk_arena arena; /* label, roster */

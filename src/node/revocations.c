@@ -16,6 +16,14 @@ static void revocations_path_of(char out[96], const struct mk_id *root)
     snprintf(out, 96, "revocations/%s", mk_id_hex(root, hex));
 }
 
+int mk_network_stored_list(struct mk_network *n, struct mk_buf *out, const struct mk_id *root)
+{
+    char path[96];
+
+    revocations_path_of(path, root);
+    return mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, out);
+}
+
 /** Writes what is not on disk yet. */
 static void revocations_keep_lists(struct mk_network *n)
 {
@@ -55,10 +63,8 @@ static void revocations_recall_cb(struct mk_task *t)
 
     for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &st, mk_wall_ms(n->env)); i++) {
         struct mk_buf list = {0};
-        char path[96];
 
-        revocations_path_of(path, &st.root);
-        if (mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, &list) == 0)
+        if (mk_network_stored_list(n, &list, &st.root) == 0)
             mk_discovery_revoke(n->discovery, mk_buf_bytes(&list), NULL); /* or it is too old */
         mk_buf_done(&list);
     }

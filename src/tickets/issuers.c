@@ -14,8 +14,6 @@
 
 MK_STRUCT_DEFINE(mk_signed_revocations, "SignedRevocations", MK_SIGNED_REVOCATIONS_TABLE)
 
-#define REVOCATIONS_TAG "mosaik.revocations.v1"
-
 struct issuer {
     struct mk_id root;
     struct mk_roster rosters[MK_ISSUER_EPOCHS_MAX]; /* by epoch; peers owned */
@@ -178,7 +176,7 @@ void mk_revocations_sign(const struct mk_key *signer, const struct mk_id *root, 
 {
     struct mk_buf message = {0};
 
-    mk_quorum_message(&message, REVOCATIONS_TAG, root, epoch, list);
+    mk_quorum_message(&message, MK_REVOCATIONS_TAG, root, epoch, list);
     mk_sign(signer, mk_buf_bytes(&message), ret);
     mk_buf_done(&message);
 }
@@ -222,7 +220,7 @@ static int issuers_signed(const struct mk_issuer_book *b, const struct mk_signed
 
     if (roster == NULL)
         return mk_fault(reterr, MK_EREFUSED, "issuer unknown");
-    mk_quorum_message(&message, REVOCATIONS_TAG, &list->root, list->epoch, body->list);
+    mk_quorum_message(&message, MK_REVOCATIONS_TAG, &list->root, list->epoch, body->list);
     rv = mk_quorum_check(roster, mk_buf_bytes(&message), body->signatures.v, body->signatures.n,
                          reterr);
     mk_buf_done(&message);

@@ -5,6 +5,9 @@
 
 #include <mosaik/records.h>
 
+#define MK_TICKET_TAG "mosaik.ticket.v1"
+#define MK_REVOCATIONS_TAG "mosaik.revocations.v1"
+
 /** tag || root || u64le epoch || body: what an issuer's roster signs. */
 void mk_quorum_message(struct mk_buf *out, const char *tag, const struct mk_id *root,
                        uint64_t epoch, struct mk_bytes body);

@@ -13,14 +13,12 @@
 #include "tickets/times.h"
 #include <mosaik/key.h>
 
-#define TICKET_TAG "mosaik.ticket.v1"
-
 void mk_ticket_sign(const struct mk_key *signer, const struct mk_id *root, uint64_t epoch,
                     struct mk_bytes claims, struct mk_signature *ret)
 {
     struct mk_buf message = {0};
 
-    mk_quorum_message(&message, TICKET_TAG, root, epoch, claims);
+    mk_quorum_message(&message, MK_TICKET_TAG, root, epoch, claims);
     mk_sign(signer, mk_buf_bytes(&message), ret);
     mk_buf_done(&message);
 }
@@ -64,7 +62,7 @@ static int ticket_signatures(const struct mk_signed_ticket *t, struct mk_issuers
         return mk_fault(reterr, MK_EREFUSED, "issuer unknown: no roster of %s for epoch %llu",
                         mk_id_hex(root, hex), (unsigned long long)t->epoch);
     MK_ASSERT(roster->epoch == t->epoch);
-    mk_quorum_message(&message, TICKET_TAG, root, t->epoch, t->claims);
+    mk_quorum_message(&message, MK_TICKET_TAG, root, t->epoch, t->claims);
     rv = mk_quorum_check(roster, mk_buf_bytes(&message), t->signatures.v, t->signatures.n, reterr);
     mk_buf_done(&message);
     return rv;

@@ -20,13 +20,15 @@ starter_exe = executable('coalition-starter', starter[0], starter[1], starter[3]
 organisms_tests += {'services': [files('test_services.c'), starter[0], starter[1], starter[2]],
                     'starter': [starter[0], starter[1], starter[4]]}
 
+organisms_tests += {'issuer': files('test_issuer.c')}
+
 foreach name, sources : organisms_tests
   test(name, executable('test_' + name, sources, include_directories: organisms_test_inc,
                         dependencies: organisms_test_deps),
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
 
-organisms_live += {'examples': files('live_examples.py')}
+organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}
 # A live test gets the program as its argument and can import the beds and the package `mosaik`.
 organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 'test/live',
                                            root / 'test/wire', root / 'test/program', root / 'python'])

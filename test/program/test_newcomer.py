@@ -123,7 +123,7 @@ def words(folder):
 def hints(folder):
     """a wrong verb, id or folder is found before anybody is asked, with the hint"""
     none = os.path.join(folder, 'none')
-    for command, words in (('atlas', 'list, get or publish'), ('map', 'get, list or watch'),
+    for command, words in (('atlas', 'list, get, publish, watch, successor, set-operator or verify'), ('map', 'get, list or watch'),
                            ('stream', 'tail or publish')):
         refused(2, f'no command "foo"; expected {words}; see `coalition {command} --help`',
                 command, 'foo', SUPERCHAIN, 'a', *(['b'] if command != 'atlas' else []))

@@ -1,0 +1,170 @@
+/* issuer_remote.c - see issuer_remote.h. */
+#include "issuer_remote.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#define RENEW_TIMEOUT_MS 5000u
+#define RETRY_UNANSWERED_S 30u
+/* Of a ticket's life. A refused attempt may leave a record at a signer that agreed. */
+#define RETRY_PART 50u
+
+static int remote_open(struct agent *a, const char *file, const struct reach *reach)
+{
+    int status = agent_open(a, file, reach);
+
+    for (size_t i = 0; status == 0 && i < a->file.issuer.committee.n; i++)
+        mk_network_hint(a->net, a->file.issuer.committee.v[i].address, NULL);
+    return status;
+}
+
+int remote_request(struct mk_buf *out, const char *file, const struct reach *reach,
+                   const struct mk_ticket_request *r)
+{
+    struct mk_fault fault = {{0}};
+    struct agent a;
+    int status = remote_open(&a, file, reach);
+    int rv = status == 0 ? mk_issuer_request_wait(a.net, out, r, reach->timeout_ms, &fault) : 0;
+
+    agent_close(&a);
+    return rv != 0 ? complain_of(rv, &fault) : status;
+}
+
+/* --- records ---------------------------------------------------------------------------------- */
+
+static int remote_records(struct agent *a, struct mk_issued_list *ret, const struct mk_peer *sub,
+                          uint32_t timeout_ms)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_issued_list all;
+    struct mk_issued *v;
+    size_t n = 0;
+    int rv = mk_issuer_list_wait(a->net, &all, &a->ids.tickets_root, timeout_ms, &a->arena, &fault);
+
+    if (rv != 0)
+        return complain_of(rv, &fault);
+    v = mk_arena_take(&a->arena, (all.n + 1) * sizeof *v);
+    for (size_t i = 0; i < all.n; i++) {
+        if (sub == NULL || mk_peer_eq(sub, &all.v[i].sub))
+            v[n++] = all.v[i];
+    }
+    *ret = (struct mk_issued_list){v, n};
+    return 0;
+}
+
+static void remote_print_record(struct agent *a, const struct mk_issued *r)
+{
+    char jti[MK_ID_HEX], sub[MK_ID_HEX], hex[MK_ID_HEX], until[32] = "";
+    const char *scope = !r->write ? "read" : r->read ? "read write" : "write";
+    struct mk_str aud = mk_str_of(mk_id_hex(&r->aud, hex));
+    const time_t end = (time_t)r->exp;
+    struct mk_arena arena = {0};
+    struct coa_component c;
+    struct tm utc;
+
+    if (coa_file_component(&c, &a->file, hex, &arena, NULL) == 0)
+        aud = c.reference.label;
+    if (gmtime_r(&end, &utc) != NULL)
+        strftime(until, sizeof until, "%Y-%m-%dT%H:%M:%SZ", &utc);
+    mk_hex(jti, r->jti.b, sizeof r->jti.b);
+    printf("%s  %s  %s  %-10s  %.*s%s\n", jti, mk_peer_hex(&r->sub, sub), until, scope, (int)aud.n,
+           aud.p, r->revoked ? "  revoked" : "");
+    mk_arena_done(&arena);
+}
+
+int remote_list(const char *file, const struct reach *reach, const struct mk_peer *sub, bool json)
+{
+    struct mk_issued_list list = {0};
+    struct mk_buf text = {0};
+    struct agent a;
+    int status = remote_open(&a, file, reach);
+
+    if (status == 0)
+        status = remote_records(&a, &list, sub, reach->timeout_ms);
+    if (status == 0 && json) {
+        mk_print_json(&text, &mk_issued_list_type, &list);
+        printf("{\"tickets\":%.*s}\n", (int)text.n, (const char *)text.p);
+    } else if (status == 0) {
+        printf("%-32s  %-64s  %-20s  %-10s  %s\n", "JTI", "BEARER", "EXPIRES", "SCOPE", "FOR");
+        for (size_t i = 0; i < list.n; i++)
+            remote_print_record(&a, &list.v[i]);
+    }
+    mk_buf_done(&text);
+    agent_close(&a);
+    return status;
+}
+
+/* --- revoking --------------------------------------------------------------------------------- */
+
+static int remote_revoke_these(struct agent *a, const struct revoke *r,
+                               const struct mk_issued_list *held, uint32_t timeout_ms)
+{
+    struct mk_b16 *v = mk_arena_take(&a->arena, (r->n_jti + held->n) * sizeof *v);
+    const struct mk_jtis jtis = {v, r->n_jti + held->n};
+    struct mk_ticket_revocations list;
+    struct mk_signed_revocations body;
+    struct mk_fault fault = {{0}};
+    struct mk_buf bytes = {0};
+    int rv;
+
+    for (size_t i = 0; i < jtis.n; i++)
+        v[i] = i < r->n_jti ? r->jti[i] : held->v[i - r->n_jti].jti;
+    rv = mk_issuer_revoke_wait(a->net, &bytes, &a->ids.tickets_root, &jtis, timeout_ms, &fault);
+    if (rv == 0)
+        rv = mk_decode(&body, &mk_signed_revocations_type, mk_buf_bytes(&bytes), &a->arena, &fault);
+    if (rv == 0)
+        rv = mk_decode(&list, &mk_ticket_revocations_type, body.list, &a->arena, &fault);
+    if (rv == 0 && r->out != NULL)
+        rv = write_file(r->out, mk_buf_bytes(&bytes), 0644, &fault);
+    if (rv == 0)
+        revoke_report(r, list.version, list.jti.n, (unsigned)a->file.issuer.committee.n / 2 + 1);
+    mk_buf_done(&bytes);
+    return rv != 0 ? complain_of(rv, &fault) : 0;
+}
+
+int remote_revoke(const struct revoke *r, const struct reach *reach, const struct mk_peer *sub)
+{
+    const uint64_t deadline = deadline_in(reach->timeout_ms);
+    struct mk_issued_list held = {0};
+    struct agent a;
+    int status = remote_open(&a, r->file, reach);
+
+    if (status == 0 && sub != NULL)
+        status = remote_records(&a, &held, sub, left_until(deadline));
+    if (status == 0 && r->n_jti + held.n == 0)
+        status = complain(STATUS_CHECK, "--sub: no unexpired ticket of this peer is on record; "
+                                        "revoke one that was signed with key files by its --jti");
+    if (status == 0)
+        status = remote_revoke_these(&a, r, &held, left_until(deadline));
+    agent_close(&a);
+    return status;
+}
+
+/* --- a node's own tickets --------------------------------------------------------------------- */
+
+int remote_renew(struct mk_network *net, const char *path, uint64_t *io_retry_s,
+                 struct mk_fault *reterr)
+{
+    const uint64_t now_s = (uint64_t)time(NULL);
+    struct mk_buf ticket = {0};
+    struct mk_claims c;
+    int rv = 0;
+
+    if (now_s >= *io_retry_s && read_file(path, &ticket, NULL) == 0 &&
+        mk_ticket_claims(&c, mk_buf_bytes(&ticket)) && now_s >= mk_ticket_renewal_s(&c)) {
+        const struct mk_ticket_request r = {
+            .root = c.iss, .aud = c.aud, .read = c.read, .write = c.write, .life_s = c.exp - c.iat};
+        uint64_t pause_s = r.life_s / RETRY_PART;
+
+        mk_buf_clear(&ticket);
+        rv = mk_issuer_request_wait(net, &ticket, &r, RENEW_TIMEOUT_MS, reterr);
+        if (rv == 0)
+            rv = write_file(path, mk_buf_bytes(&ticket), 0600, reterr);
+        if (rv == MK_EUNREACHABLE && pause_s > RETRY_UNANSWERED_S)
+            pause_s = RETRY_UNANSWERED_S;
+        *io_retry_s = rv != 0 ? now_s + pause_s : 0;
+    }
+    mk_buf_done(&ticket);
+    return rv;
+}

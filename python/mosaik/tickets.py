@@ -1,0 +1,30 @@
+"""Tickets from a coalition's running issuer (docs/tickets.md).
+
+    agent.renew([tickets.request(agent, 'local.toml', 'atlas')])
+"""
+from __future__ import annotations
+
+import os
+from ctypes import byref
+from typing import Optional
+
+from ._checked import checked, whole
+from ._library import Bytes, check, library, text
+from .agent import Agent, Path, milliseconds
+
+__all__ = ['request']
+
+
+@checked
+def request(agent: Agent, path: Path, component: str, *, scope: str = 'read write', seconds: int = 86400,
+            expect: Optional[str] = None, timeout: float = 10) -> bytes:
+    """A ticket that admits this agent to a component: a module, a role or a stable id.
+
+    path and expect are as in Agent.bind_file(). Refused gives a signer's reason.
+    """
+    if scope not in ('read', 'write', 'read write'):
+        raise ValueError(f'request(): scope: "read", "write" or "read write", not "{scope}"')
+    out = Bytes()
+    check(library.ticket_request, agent.handle, text(os.fspath(path)), text(expect), text(component),
+          'read' in scope, 'write' in scope, whole('request', 'seconds', seconds), milliseconds(timeout), byref(out))
+    return out.take()

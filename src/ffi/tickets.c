@@ -1,0 +1,49 @@
+/* tickets.c - asking a running ticket issuer, for other languages (ffi.h). */
+#include "ffi/ffi.h"
+
+#include <coalition/bind.h>
+#include <mosaik/issuance.h>
+
+/** Tells the agent's network of the file's issuer, and fills in the root and the audience. */
+static int tickets_address(struct mkf_agent *a, struct mk_ticket_request *io,
+                           const struct coa_coalition_file *f, const char *component,
+                           struct mk_fault *fault)
+{
+    struct coa_coalition_ids ids;
+    struct mk_arena arena = {0};
+    struct coa_component c = {0};
+    int rv;
+
+    if (f->config.ticket_issuer == NULL)
+        return mk_fault(fault, MK_ENOTFOUND, "this coalition ships no ticket issuer");
+    coa_coalition_derive(&f->config, &ids, NULL);
+    io->root = ids.tickets_root;
+    for (size_t i = 0; i < f->issuer.committee.n; i++)
+        mk_network_hint(a->net, f->issuer.committee.v[i].address, NULL);
+    rv = coa_know_issuers(f, &ids, mk_network_issuers(a->net), fault);
+    if (rv == 0 && mk_id_unhex(&io->aud, mk_str_of(component)) != 0) {
+        rv = coa_file_component(&c, f, component, &arena, fault);
+        io->aud = c.reference.stable_id;
+    }
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
+                       const char *component, bool read, bool write, uint64_t life_s,
+                       uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+{
+    struct mk_ticket_request r = {.read = read, .write = write, .life_s = life_s};
+    struct coa_coalition_file file;
+    int rv = mkf_file_open(&file, path, expect, err);
+
+    mk_buf_clear(&a->lent);
+    if (rv == 0)
+        rv = tickets_address(a, &r, &file, component, mkf_fault(err));
+    if (rv == 0)
+        rv = mk_issuer_request_wait(a->net, &a->lent, &r, timeout_ms, mkf_fault(err));
+    if (rv == 0)
+        *ret = mkf_bytes(mk_buf_bytes(&a->lent));
+    coa_coalition_file_done(&file);
+    return rv;
+}

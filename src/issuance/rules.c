@@ -1,0 +1,167 @@
+/* rules.c - what a signer signs, and for whom. */
+#include "issuance/signer.h"
+
+#include "collections/certificate.h"
+#include "tickets/times.h"
+
+#include <mosaik/standing.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define CLOCKS_APART_S 300u   /* between a request's iat and the signer's clock */
+#define AWAIT_NS (5 * MK_S)   /* for a list that the operator is collecting signatures for */
+#define SIGNATURES_ROOM 2048u /* bytes that a signed list has more than the list */
+
+int mk_signer_judge_operator(const struct mk_issuer_signer *s, const struct mk_peer *asker,
+                             struct mk_fault *reterr)
+{
+    if (s->options.operator_.some && mk_peer_eq(asker, &s->options.operator_.v))
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED, "this needs the key of the issuer's operator");
+}
+
+/* --- tickets ---------------------------------------------------------------------------------- */
+
+static int rules_acl(struct mk_issuer_signer *s, const struct mk_bearer *asker,
+                     struct mk_fault *reterr)
+{
+    struct mk_network *n = s->network;
+    const struct mk_gate gate = {.acl = &s->options.acl,
+                                 .stable_id = s->options.root,
+                                 .issuers = mk_issuer_book_issuers(n->issuers),
+                                 .attestation = n->streams.attestation,
+                                 .standing = mk_network_standing(n)};
+    struct mk_verdict verdict;
+
+    mk_gate_judge(&gate, &verdict, asker, MK_SCOPE_WRITE, mk_wall_ms(n->env));
+    if (verdict.admitted)
+        return 0;
+    return mk_fault(reterr, verdict.pending ? MK_EFULL : MK_EREFUSED, "%s", verdict.reason);
+}
+
+static int rules_policy(const struct mk_issuer_policy *p, const struct mk_claims *c,
+                        struct mk_fault *reterr)
+{
+    bool serves = p->audiences.n == 0;
+
+    for (size_t i = 0; i < p->deny.n; i++) {
+        if (mk_peer_eq(&p->deny.v[i], &c->sub))
+            return mk_fault(reterr, MK_EREFUSED, "deny: it issues no tickets to this peer");
+    }
+    for (size_t i = 0; i < p->audiences.n; i++)
+        serves |= mk_id_eq(&p->audiences.v[i], &c->aud);
+    if (!serves)
+        return mk_fault(reterr, MK_EREFUSED, "audiences: it issues no tickets for this component");
+    if (c->write && p->read_only)
+        return mk_fault(reterr, MK_EREFUSED, "read_only: ask for the scope \"read\"");
+    if (c->exp - c->iat > p->max_life_s)
+        return mk_fault(reterr, MK_EREFUSED, "max_life: ask for at most %" PRIu64 " seconds",
+                        p->max_life_s);
+    return 0;
+}
+
+/** A revocation would be pointless if the bearer could fetch another ticket. */
+static int rules_not_revoked(struct mk_issuer_signer *s, const struct mk_peer *bearer,
+                             uint64_t now_s, struct mk_fault *reterr)
+{
+    struct mk_issued_list held = {0};
+    char until[32];
+    int rv = mk_ledger_read(&s->ledger, &held, mk_ledger_shard_of(bearer), now_s, reterr);
+
+    for (size_t i = 0; rv == 0 && i < held.n; i++) {
+        if (mk_peer_eq(&held.v[i].sub, bearer) && mk_issuer_list_has(&s->list, &held.v[i].jti))
+            rv = mk_fault(reterr, MK_EREFUSED,
+                          "a ticket of this peer was revoked; until %s only the issuer's operator "
+                          "can get it another",
+                          mk_ticket_utc(held.v[i].exp, until));
+    }
+    return rv;
+}
+
+static int rules_applicant(struct mk_issuer_signer *s, const struct mk_bearer *asker,
+                           const struct mk_claims *c, uint64_t now_s, struct mk_fault *reterr)
+{
+    int rv;
+
+    if (mk_signer_judge_operator(s, &asker->peer, NULL) == 0)
+        return 0;
+    if (!mk_peer_eq(&c->sub, &asker->peer))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "sub: only the issuer's operator may ask for another peer");
+    rv = rules_acl(s, asker, reterr);
+    if (rv == 0)
+        rv = rules_policy(&s->options.policy, c, reterr);
+    return rv != 0 ? rv : rules_not_revoked(s, &c->sub, now_s, reterr);
+}
+
+int mk_signer_judge_issue(struct mk_issuer_signer *s, struct mk_issued *ret,
+                          const struct mk_peer *asker, const struct mk_issuer_issue *x,
+                          struct mk_fault *reterr)
+{
+    const struct mk_bearer bearer = {*asker, x->tickets.v, x->tickets.n};
+    const uint64_t now_s = mk_wall_ms(s->network->env) / 1000;
+    struct mk_claims c;
+    struct mk_b16 jti;
+    int rv = mk_claims_parse(&c, x->claims, reterr);
+
+    if (rv != 0)
+        return rv;
+    jti = mk_issuer_jti(&c.sub, &x->nonce);
+    if (!mk_id_eq(&c.iss, &s->options.root))
+        return mk_fault(reterr, MK_EREFUSED, "iss: it names another issuer");
+    if (memcmp(jti.b, c.jti, sizeof jti.b) != 0)
+        return mk_fault(reterr, MK_EREFUSED, "jti: it does not follow from sub and the nonce");
+    if (c.iat > now_s + CLOCKS_APART_S || c.iat + CLOCKS_APART_S < now_s)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "iat: your clock and the signer's are more than %u s apart",
+                        CLOCKS_APART_S);
+    rv = rules_applicant(s, &bearer, &c, now_s, reterr);
+    if (rv == 0)
+        *ret = (struct mk_issued){jti, c.sub, c.aud, c.read, c.write, c.iat, c.exp};
+    return rv;
+}
+
+/* --- revocation lists ------------------------------------------------------------------------- */
+
+/** Of two lists that extend one base, the later would undo the earlier. So after signing one that
+ * adds tickets, a signer signs no other until that one has arrived or is overdue. */
+static int rules_version(struct mk_issuer_signer *s, uint64_t base, uint64_t version,
+                         struct mk_fault *reterr)
+{
+    struct mk_env *e = s->network->env;
+
+    if (base < s->list.version)
+        return mk_fault(reterr, MK_ESTALE, "it has a newer revocation list");
+    if (base < s->awaited_version && mk_now(e) < s->awaited_ns)
+        return mk_fault(reterr, MK_EFULL, "another revocation is under way");
+    if (version <= base || version > mk_wall_ms(e) + MK_TICKET_SKEW_MS)
+        return mk_fault(reterr, MK_EREFUSED, "version: your clock and the signer's differ");
+    return 0;
+}
+
+int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
+                           const struct mk_peer *asker, const struct mk_issuer_extend *x,
+                           struct mk_fault *reterr)
+{
+    const bool renews = x->added.n == 0 && x->base.n > 0 && mk_roster_has(&s->roster, asker);
+    struct mk_ticket_revocations base = {0};
+    struct mk_arena arena = {0};
+    int rv = renews ? 0 : mk_signer_judge_operator(s, asker, reterr);
+
+    if (rv == 0)
+        rv = mk_issuer_read_list(s->network, &base, &s->options.root, x->base, &arena, reterr);
+    if (rv == 0)
+        rv = rules_version(s, base.version, x->version, reterr);
+    if (rv == 0)
+        mk_issuer_next_list(out, &base, s->roster.epoch, x);
+    mk_arena_done(&arena);
+    if (rv != 0 || renews)
+        return rv;
+    if (out->n + SIGNATURES_ROOM > MK_REVOCATIONS_BYTES_MAX)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "the revocation list is full; start a new one with the signers' key files");
+    s->awaited_version = x->version;
+    s->awaited_ns = mk_now(s->network->env) + AWAIT_NS;
+    return 0;
+}

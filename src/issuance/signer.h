@@ -1,0 +1,55 @@
+/* signer.h - one running signer: signer.c takes requests, rules.c judges them, and renewal.c keeps
+ * the revocation list fresh. */
+#ifndef ISSUANCE_SIGNER_H
+#define ISSUANCE_SIGNER_H
+
+#include "issuance/ledger.h"
+#include "issuance/poll.h"
+
+struct mk_issuer_signer {
+    struct mk_network *network;
+    struct mk_issuer_options options;
+    struct mk_roster roster;
+    struct mk_arena arena; /* of those two */
+    char protocol[MK_NET_PROTO_MAX];
+    struct mk_service service;
+    struct mk_ledger ledger;
+    struct mk_list calls; /* that wait for the disk */
+    unsigned n_calls;
+
+    /* The newest revocation list, which stays here after it has lapsed. */
+    struct mk_ticket_revocations list;
+    struct mk_bytes signed_list;
+    struct mk_arena list_arena;
+    /* The last list that it signed for the operator, and until when it waits to see that one. */
+    uint64_t awaited_version, awaited_ns;
+
+    struct mk_timer renewal_timer;
+    struct mk_poll renewal;
+    struct mk_buf renewed; /* pc(TicketRevocations) of that poll */
+};
+
+void mk_signer_log(struct mk_issuer_signer *s, bool warning, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/** A node has no link to itself, so its polls call its own signer. s may be NULL in _forget. */
+void mk_signer_ask_own(struct mk_service *s, struct mk_ballot *b, struct mk_bytes request);
+void mk_signer_forget_own(struct mk_service *s, const struct mk_ballot *b);
+
+/* The rules: 0, MK_EFULL (ask again), or a refusal. */
+
+int mk_signer_judge_operator(const struct mk_issuer_signer *s, const struct mk_peer *asker,
+                             struct mk_fault *reterr);
+int mk_signer_judge_issue(struct mk_issuer_signer *s, struct mk_issued *ret,
+                          const struct mk_peer *asker, const struct mk_issuer_issue *x,
+                          struct mk_fault *reterr);
+/** Appends the list to sign. MK_ESTALE: the base is not the newest list. */
+int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
+                           const struct mk_peer *asker, const struct mk_issuer_extend *x,
+                           struct mk_fault *reterr);
+
+/** Brings s->list up to what discovery has. */
+void mk_signer_refresh_list(struct mk_issuer_signer *s);
+void mk_signer_renewal_start(struct mk_issuer_signer *s);
+void mk_signer_renewal_stop(struct mk_issuer_signer *s);
+
+#endif

@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""A running ticket issuer as real processes.
+
+  live_issuer.py PROGRAM
+"""
+import json
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+import mosaik
+from frame import PATIENCE, PROGRAM, facts, free_port, main, refused, run, until, write
+from live_bed import GATED, nodes
+from mosaik import tickets
+from mosaik.atlas import Atlas
+from service_bed import Running
+
+WAIT = ('--timeout', int(PATIENCE))
+ONE = f'committee = ["{"1" * 64}@127.0.0.1:1"]\n'  # `up` then runs one member
+
+
+def new_key(folder, name):
+    return facts('key', 'new', f'{folder}/{name}.key')['peer']
+
+
+def requests(folder):
+    """tickets are requested, listed and revoked while a signer is stopped and after all were killed"""
+    secret, ann = mosaik.new_key(), new_key(folder, 'ann')
+    ben = new_key(folder, 'ben')
+    acl = f'acl = [{{ require = "peers", peers = {json.dumps(sorted([ann, mosaik.peer_of(secret)]))} }}]'
+    write(folder, 'ticket_issuer.settings.toml', 'max_life = "30d"\nrenew_list = "1s"\n')
+    with Running(folder, write(folder, 'gated.toml', GATED.replace('acl = []', acl))) as up:
+        def request(name, *options):
+            return ('tickets', 'request', up.dir, '--aud', 'atlas', '--key', f'{folder}/{name}.key',
+                    '-o', f'{folder}/{name}.ticket', *WAIT, *options)
+
+        def read():
+            return run('atlas', 'list', up.dir, '--key', f'{folder}/ann.key', '--ticket', f'{folder}/ann.ticket', *WAIT)
+
+        refused(1, 'clause 0 PeerList', *request('ben'))
+        refused(1, 'max_life', *request('ann', '--days', 31))
+        up.signal('atlas-1', signal.SIGSTOP)
+        jti = facts(*request('ann'))['claims']['jti']
+        up.signal('atlas-2', signal.SIGSTOP)
+        refused(3, 'no majority', *request('ann', '--timeout', '200ms'))
+        up.kill(list(up.members))
+        assert read()[0] == 0
+        operator = (up.dir, '--key', up.key, *WAIT)
+        assert [t['jti'] for t in facts('tickets', 'list', *operator)['tickets']] == [jti]
+        assert facts('tickets', 'request', *operator, '--aud', 'atlas', '--sub', ben)['claims']['sub'] == ben
+
+        version = facts('tickets', 'revoke', *operator, '--sub', ann)['version']
+        until(lambda: all(n['issuers'][0]['list_ms'] > version for n in nodes(up)), 'the list to be renewed')
+        assert 'revoked by its issuer' in str(read()[2])
+        refused(1, 'was revoked', *request('ann'))
+        assert 'atlas  revoked' in run('tickets', 'list', *operator, '--sub', ann)[1]
+        with mosaik.Agent(key=secret) as agent:
+            agent.renew([tickets.request(agent, up.dir, 'atlas', scope='read', timeout=PATIENCE)])
+            assert len(Atlas(agent.bind_file(up.dir, 'atlas'), timeout=PATIENCE).cards()) == 1
+
+
+def under_up(folder):
+    """`up` gives tickets to a gated module and a gated organism, and both outlive their first ones"""
+    gate = '{ require = "readers" }'
+    file = write(folder, 'c.toml', 'schema_version = 1\ninstance_name = "c"\n[ticket_issuer]\nname = "t"\nacl = []\n'
+                 f'[almanac]\ninstance = "a"\nacl = [{{ require = "own-issuer" }}, {gate}]\n')
+    board = write(folder, 'board.toml', f'schema_version = 1\nkind = "organism"\nname = "board"\n{ONE}'
+                  f'acl = [{{ require = "issuer", root = "{facts("freeze", file)["tickets_root"]}" }}]\n'
+                  '[[surface]]\nkind = "map"\nname = "notes"\nlayout = "str>str"\n')
+    with Running(folder, file, '--with', board, '--ticket-seconds', '6') as up:
+        def works(name, *command):
+            return run(*command, '--key', up.key, '--ticket', f'{up.dir}/operator.{name}.ticket')[0] == 0
+
+        first_end = facts('tickets', 'show', f'{up.dir}/operator.board.ticket')['claims']['exp']
+        refused(1, 'no ticket', 'almanac', 'tail', up.dir, '-n', 1, *WAIT)
+        until(lambda: time.time() > first_end, 'the first tickets to end')
+        until(lambda: works('almanac', 'almanac', 'tail', up.dir, '-n', 1), 'a tick')
+        until(lambda: works('board', 'put', up.organism('board'), 'k', 'v'), 'a write')
+
+
+def rotation(folder):
+    """one node signs for an old and a new issuer, and renews its own ticket; old tickets name the rotation"""
+    peer, listen = new_key(folder, 'node'), f'127.0.0.1:{free_port()}'
+    new_key(folder, 'ann')
+    text = GATED.replace('acl =', f'committee = ["{peer}@{listen}"]\nacl =')
+    old, new = (write(folder, f'{name}.toml', text.replace('gated.tickets', name)) for name in ('old', 'new'))
+    own = Path(folder, 'own.ticket')
+    facts('tickets', 'issue', old, '--key', f'{folder}/node.key', '--sub', peer, '--aud', 'atlas', '--seconds', 1, '-o', own)
+    first = own.read_bytes()
+    config = write(folder, 'node.toml', f'key = "node.key"\nlisten = "{listen}"\ndir = "state"\ntickets = ["own.ticket"]\n'
+                   'components = [{ file = "old.toml", component = "ticket_issuer" },\n'
+                   '  { file = "new.toml", component = "ticket_issuer" }, { file = "new.toml", component = "atlas" }]\n')
+    with subprocess.Popen([PROGRAM, 'node', config, '--found', '--renew-tickets'], stderr=subprocess.DEVNULL) as node:
+        try:
+            ann = ('--key', f'{folder}/ann.key', *WAIT)
+            for file in old, new:
+                facts('tickets', 'request', file, '--aud', 'atlas', *ann, '-o', file + '.ticket')
+            assert facts('atlas', 'list', new, *ann, '--ticket', new + '.ticket')['cards'] == []
+            refused(1, 'rotated', 'atlas', 'list', new, *ann, '--ticket', old + '.ticket')
+            until(lambda: own.read_bytes() != first, 'the node to renew its ticket')
+            assert facts('tickets', 'show', own)['claims']['sub'] == peer
+        finally:
+            node.terminate()
+    assert node.returncode == 0
+
+
+main(requests, under_up, rotation)

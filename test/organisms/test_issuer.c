@@ -1,0 +1,257 @@
+/* test_issuer.c - three running signers in the simulated world: what they refuse, what they
+ * remember after a power cut, and a revocation list that stays fresh for days. */
+#include "unit.h"
+#include "world.h"
+
+#include "issuance/signer.h"
+
+#define SIGNERS 3u
+enum { OPERATOR = SIGNERS, ANN, DENIED, NODES };
+#define HOUR_MS 3600000u
+#define LIFE_S 600u
+
+static const struct mk_id ROOT = {{'r'}}, SERVED = {{'a'}};
+
+static struct {
+    struct world *w;
+    struct mk_key keys[NODES];
+    struct mk_peer peers[NODES];
+    char addresses[SIGNERS][MK_ADDRESS_MAX];
+    struct mk_roster roster;
+    struct party {
+        struct mk_network *network;
+        struct mk_issuer_signer *signer;
+    } parties[NODES];
+    struct mk_poll poll; /* the last one */
+} t;
+
+static void *boot(struct mk_env *e, unsigned i, void *arg)
+{
+    struct mk_issuer_options o = {.root = ROOT,
+                                  .operator_ = {true, t.peers[OPERATOR]},
+                                  .policy = {LIFE_S,
+                                             true,
+                                             {&SERVED, 1},
+                                             {&t.peers[DENIED], 1},
+                                             MK_ISSUER_POLICY_DEFAULT.renew_list_ms}};
+    struct mk_network_options net = {.key = &t.keys[i], .vouched = true};
+    struct party *p = &t.parties[i];
+
+    (void)arg;
+    mk_env_vouch(e, &t.peers[i]);
+    net.listen = i < SIGNERS ? strchr(t.addresses[i], '@') + 1 : NULL;
+    assert_int_equal(mk_network_open(e, &p->network, &net, NULL), 0);
+    assert_int_equal(mk_issuer_book_add(p->network->issuers, &ROOT, &t.roster, NULL), 0);
+    for (unsigned k = 0; k < SIGNERS; k++)
+        mk_network_hint(p->network, mk_str_of(t.addresses[k]), NULL);
+    assert_int_equal(mk_issuer_signer_open(p->network, &p->signer, &o, NULL),
+                     i < SIGNERS ? 0 : MK_EINVALID);
+    return p;
+}
+
+static void destroy(void *party)
+{
+    struct party *p = party;
+
+    if (p->signer != NULL)
+        mk_issuer_signer_close(p->signer);
+    mk_network_close(p->network);
+}
+
+static int by_peer(const void *a, const void *b)
+{
+    return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
+}
+
+static int set_up(void **state)
+{
+    static const struct world_program program = {boot, destroy};
+    char hex[MK_ID_HEX];
+
+    (void)state;
+    t.w = world_new(1);
+    for (uint8_t i = 0; i < NODES; i++)
+        mk_key_from_seed(&t.keys[i], (uint8_t[32]){i});
+    qsort(t.keys, SIGNERS, sizeof *t.keys, by_peer);
+    for (unsigned i = 0; i < NODES; i++)
+        t.peers[i] = t.keys[i].peer;
+    for (unsigned i = 0; i < SIGNERS; i++)
+        snprintf(t.addresses[i], MK_ADDRESS_MAX, "%s@n%u:7000", mk_peer_hex(&t.peers[i], hex), i);
+    t.roster = (struct mk_roster){.epoch = 1, .peers = {t.peers, SIGNERS}};
+    for (unsigned i = 0; i < NODES; i++)
+        world_boot(t.w, i, &program, NULL);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    mk_poll_done(&t.poll);
+    world_free(t.w);
+    return 0;
+}
+
+static uint64_t now_ms(void)
+{
+    return mk_wall_ms(world_node(t.w, ANN));
+}
+
+static void ask(unsigned who, struct mk_issuer_request r, uint32_t timeout_ms)
+{
+    mk_poll_done(&t.poll);
+    mk_poll_start(&t.poll, t.parties[who].network, &ROOT, &t.roster, &r, timeout_ms);
+    assert_true(world_run_until(t.w, mk_wait_done, &t.poll.result, 2 * timeout_ms));
+}
+
+/** refusal: a part of the reason; NULL: a majority agreed. */
+static void expect(const char *refusal)
+{
+    const struct mk_wait *r = &t.poll.result;
+
+    if (refusal == NULL ? r->status != 0 : strstr(r->fault.text, refusal) == NULL)
+        fail_msg("expected %s, got \"%s\"", refusal != NULL ? refusal : "consent", r->fault.text);
+}
+
+static struct mk_claims claims_of(unsigned who, uint8_t nonce)
+{
+    struct mk_claims c = {ROOT, t.peers[who], SERVED, .read = true, .iat = now_ms() / 1000};
+    struct mk_b16 jti = mk_issuer_jti(&c.sub, &(struct mk_b16){{nonce}});
+
+    c.nbf = c.iat;
+    c.exp = c.iat + LIFE_S;
+    memcpy(c.jti, jti.b, sizeof c.jti);
+    return c;
+}
+
+static void issue(unsigned who, struct mk_claims c, uint8_t nonce, const char *refusal)
+{
+    struct mk_buf text = {0};
+
+    mk_claims_format(&c, &text);
+    ask(who, (struct mk_issuer_request){.u.issue = {mk_buf_bytes(&text), {{nonce}}}}, 100000);
+    mk_buf_done(&text);
+    expect(refusal);
+}
+
+static void cut_power(void)
+{
+    for (unsigned i = 0; i < SIGNERS; i++)
+        world_crash(t.w, i);
+    for (unsigned i = 0; i < SIGNERS; i++)
+        world_restart(t.w, i);
+}
+
+#define REFUSED_WITH(change, refusal)           \
+    do {                                        \
+        struct mk_claims c = claims_of(ANN, 0); \
+                                                \
+        change;                                 \
+        issue(ANN, c, 0, refusal);              \
+    } while (0)
+
+static void test_each_rule_refuses_by_name(void **state)
+{
+    (void)state;
+    REFUSED_WITH(c.write = true, "read_only");
+    REFUSED_WITH(c.exp++, "max_life");
+    REFUSED_WITH(c.aud = ROOT, "audiences");
+    REFUSED_WITH(c.iss = SERVED, "iss");
+    REFUSED_WITH(c.jti[0]++, "jti");
+    REFUSED_WITH((c.iat += 999, c.nbf += 999, c.exp += 999), "iat");
+    issue(ANN, claims_of(DENIED, 0), 0, "sub");
+    issue(DENIED, claims_of(DENIED, 0), 0, "deny");
+    issue(OPERATOR, claims_of(DENIED, 0), 0, NULL);
+    issue(ANN, claims_of(ANN, 0), 0, NULL);
+    REFUSED_WITH(c.exp -= LIFE_S / 2, "another ticket");
+    ask(ANN, (struct mk_issuer_request){mk_issuer_request_Records}, 1000);
+    expect("operator");
+}
+
+static void test_nothing_is_signed_without_a_durable_record(void **state)
+{
+    (void)state;
+    world_isolate(t.w, 2);
+    world_disk_fail(t.w, 0, "issued", MK_ENOSPACE, 1);
+    issue(0, claims_of(0, 0), 0, "cannot");
+    for (uint8_t i = 0; i < MK_ISSUED_BEARER_MAX; i++)
+        issue(ANN, claims_of(ANN, i), i, NULL);
+    cut_power();
+    world_heal(t.w);
+    issue(ANN, claims_of(ANN, 99), 99, "unexpired tickets");
+    world_run(t.w, LIFE_S * 1000);
+    issue(ANN, claims_of(ANN, 99), 99, NULL);
+}
+
+/** Asks for a first list that names one ticket. */
+static struct mk_issuer_extend extend(unsigned who, const struct mk_b16 *jti, const char *refusal)
+{
+    struct mk_issuer_extend x = {.version = now_ms(), .added = {jti, 1}};
+
+    ask(who, (struct mk_issuer_request){mk_issuer_request_Extend, .u.extend = x}, 1000);
+    expect(refusal);
+    return x;
+}
+
+static void revoke_ticket(const struct mk_b16 *jti)
+{
+    struct mk_issuer_extend x = extend(OPERATOR, jti, NULL);
+    struct mk_peer_signature shares[MK_ROSTER_MAX];
+    struct mk_buf list = {0}, whole = {0};
+
+    mk_issuer_next_list(&list, &(struct mk_ticket_revocations){ROOT}, 1, &x);
+    mk_revocations_build(&whole, mk_buf_bytes(&list), shares, mk_poll_shares(&t.poll, shares),
+                         NULL);
+    extend(OPERATOR, jti, "under way");
+    assert_int_equal(mk_network_revoke(t.parties[0].network, mk_buf_bytes(&whole), NULL), 0);
+    mk_buf_done(&list);
+    mk_buf_done(&whole);
+    world_run(t.w, 5000);
+}
+
+static bool is_revoked(void *jti)
+{
+    struct mk_issuers *view = mk_issuer_book_issuers(t.parties[ANN].network->issuers);
+
+    return view->revoked(view, &ROOT, jti, now_ms());
+}
+
+static void test_a_revocation_outlasts_days_and_an_outage(void **state)
+{
+    struct mk_b16 jti = {{7}};
+
+    (void)state;
+    extend(ANN, &jti, "operator");
+    extend(0, &jti, "operator");
+    revoke_ticket(&jti);
+    extend(OPERATOR, &jti, "newer revocation list");
+    mk_poll_done(&t.poll);
+    for (unsigned i = 2; i < NODES; i++) {
+        if (i != ANN)
+            world_kill(t.w, i);
+    }
+    for (unsigned hour = 0; hour < (getenv("TEST_LONG") != NULL ? 91 * 24 : 26); hour++) {
+        world_run(t.w, HOUR_MS);
+        assert_true(is_revoked(&jti));
+    }
+    world_kill(t.w, 0);
+    world_kill(t.w, 1);
+    for (unsigned i = 0; i < NODES; i++)
+        world_clock_jump(t.w, i, 48 * HOUR_MS);
+    assert_false(is_revoked(&jti));
+    world_restart(t.w, 1);
+    world_restart(t.w, 2);
+    assert_true(world_run_until(t.w, is_revoked, &jti, 120000));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_each_rule_refuses_by_name, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_nothing_is_signed_without_a_durable_record, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_revocation_outlasts_days_and_an_outage, set_up,
+                                        tear_down),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
