@@ -282,7 +282,7 @@ static int committee_wait_done(struct agent *a, const struct component *c, struc
             return complain(
                 STATUS_TIMEOUT,
                 "the change was accepted, but not done within %u ms: %s; follow it with --wait",
-                in->timeout_ms, v->health.why);
+                in->timeout_ms, v->health.verdict.why);
         committee_pause_before_asking(a);
     }
     return 0;
@@ -294,16 +294,16 @@ static int committee_wait_done(struct agent *a, const struct component *c, struc
 static bool committee_healthy(struct agent *a, const struct component *c, struct view *v,
                               bool patient, uint64_t deadline)
 {
-    long long entry = 0;
+    uint64_t entry = 0;
 
     for (;;) {
-        bool well = v->health.why[0] == '\0';
+        bool well = v->health.verdict.why[0] == '\0';
 
         if (!well)
             entry = 0;
         else if (entry == 0)
-            entry = number_of(v->component, "commit");
-        if (well && health_caught_up(&v->health, entry))
+            entry = v->health.verdict.commit;
+        if (well && mk_health_caught_up(&v->health.verdict, entry))
             return true;
         if ((!well && !patient) || left_until(deadline) <= 1)
             return false;
@@ -452,21 +452,21 @@ static void committee_print_view(const struct input *in, const struct view *v)
                               json_object_get(c, "leader"), "roster", json_object_get(c, "roster"),
                               "why", text_at(c, "why"), "members", json_object_get(c, "members"));
 
-        json_object_set_new(o, "healthy", json_boolean(h->why[0] == '\0'));
+        json_object_set_new(o, "healthy", json_boolean(h->verdict.why[0] == '\0'));
         if (v->recovery != NULL)
             json_object_set(o, "recovery", v->recovery);
-        json_object_set_new(o, "voting", json_integer(h->voting));
-        json_object_set_new(o, "problems", json_string(h->why));
+        json_object_set_new(o, "voting", json_integer(h->verdict.voting));
+        json_object_set_new(o, "problems", json_string(h->verdict.why));
         if (in->trace)
             json_object_set(o, "trace", v->course);
         print_json(o);
         return;
     }
     printf("%s: epoch %lld, ", text_at(c, "component"), number_of(c, "epoch"));
-    if (h->why[0] == '\0')
+    if (h->verdict.why[0] == '\0')
         printf("every member votes\n");
     else
-        printf("not healthy: %u of %u members vote; %s\n", h->voting, h->n, h->why);
+        printf("not healthy: %u of %u members vote; %s\n", h->verdict.voting, h->n, h->verdict.why);
     if (text_at(c, "why")[0] != '\0')
         printf("  %.16s says: %s\n", v->address.p, text_at(c, "why"));
     json_array_foreach(json_object_get(c, "members"), i, m)

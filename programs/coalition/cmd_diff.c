@@ -1,17 +1,9 @@
 /* cmd_diff.c - `coalition diff`: which rotation is this, and what does it take? */
-#include "diff.h"
+#include "program.h"
+
+#include <coalition/report.h>
 
 #include <stdio.h>
-
-/* A conservative coalition republishes for any member's content change. */
-static const char *diff_republish(const struct diff *d)
-{
-    if (d->folded)
-        return "required";
-    if (d->content)
-        return d->new->f.config.retirement_policy == COA_LENIENT ? "optional" : "required";
-    return d->anchors ? "optional" : "no";
-}
 
 static void diff_print_list(const char *title, const json_t *list)
 {
@@ -23,27 +15,44 @@ static void diff_print_list(const char *title, const json_t *list)
     json_array_foreach(list, i, text) printf("  %zu. %s\n", i + 1, json_string_value(text));
 }
 
-static void diff_print_text(const struct diff *d)
+static void diff_print_text(const json_t *d)
 {
     size_t i;
     json_t *o;
 
-    if (d->stop)
-        printf("stop: %s\n", DIFF_STOP);
-    printf("fingerprint: %s\nrepublish: %s\n", d->folded ? "changes" : "stands", diff_republish(d));
-    json_array_foreach(d->rotations, i, o)
-        printf("  %s: %s\n", json_string_value(json_object_get(o, "kind")),
-               json_string_value(json_object_get(o, "component")));
-    json_array_foreach(d->moves, i, o)
+    if (json_is_string(json_object_get(d, "stop")))
+        printf("stop: %s\n", text_at(d, "stop"));
+    printf("fingerprint: %s\nrepublish: %s\n",
+           json_is_true(json_object_get(d, "fingerprint_changes")) ? "changes" : "stands",
+           text_at(d, "republish"));
+    json_array_foreach(json_object_get(d, "rotations"), i, o)
+        printf("  %s: %s\n", text_at(o, "kind"), text_at(o, "component"));
+    json_array_foreach(json_object_get(d, "moves"), i, o)
     {
         const char *old = json_string_value(json_object_get(o, "old"));
         const char *new = json_string_value(json_object_get(o, "new"));
 
-        printf("%s\n  - %s\n  + %s\n", json_string_value(json_object_get(o, "id")),
-               old != NULL ? old : "none", new != NULL ? new : "none");
+        printf("%s\n  - %s\n  + %s\n", text_at(o, "id"), old != NULL ? old : "none",
+               new != NULL ? new : "none");
     }
-    diff_print_list("note", d->advise);
-    diff_print_list("steps", d->steps);
+    diff_print_list("note", json_object_get(d, "advise"));
+    diff_print_list("steps", json_object_get(d, "steps"));
+}
+
+static int diff_print(const struct coa_coalition_file *before,
+                      const struct coa_coalition_file *after, bool json)
+{
+    struct mk_buf text = {0};
+    enum coa_diff verdict = coa_file_diff(&text, before, after);
+    json_t *d = json_loadb((const char *)text.p, text.n, 0, NULL);
+
+    if (json)
+        print_json(json_incref(d));
+    else
+        diff_print_text(d);
+    json_decref(d);
+    mk_buf_done(&text);
+    return verdict == COA_DIFF_STOP ? STATUS_CHECK : STATUS_DONE;
 }
 
 int cmd_diff(int argc, char **argv)
@@ -57,37 +66,16 @@ int cmd_diff(int argc, char **argv)
         .most = 2,
     };
     struct words in = {0};
-    struct side sides[2] = {0};
-    struct diff d = {.old = &sides[0], .new = &sides[1]};
-    int status = 0;
+    struct coa_coalition_file before = {0}, after = {0};
+    int status;
 
     parse_command(&in, &syntax, argc, argv);
-    for (unsigned i = 0; i < 2 && status == 0; i++) {
-        status = load_coalition(&sides[i].f, in.v[i]);
-        if (status == 0)
-            coa_coalition_derive(&sides[i].f.config, &sides[i].ids, NULL);
-    }
-    if (status == 0) {
-        d.rotations = json_array();
-        d.moves = json_array();
-        d.advise = json_array();
-        d.steps = json_array();
-        diff_find(&d);
-        diff_advise(&d);
-        if (in.json)
-            print_json(json_pack("{s:b, s:s, s:O, s:O, s:O, s:O, s:s?}", "fingerprint_changes",
-                                 d.folded, "republish", diff_republish(&d), "rotations",
-                                 d.rotations, "moves", d.moves, "advise", d.advise, "steps",
-                                 d.steps, "stop", d.stop ? DIFF_STOP : NULL));
-        else
-            diff_print_text(&d);
-        status = d.stop ? STATUS_CHECK : STATUS_DONE;
-        json_decref(d.rotations);
-        json_decref(d.moves);
-        json_decref(d.advise);
-        json_decref(d.steps);
-    }
-    coa_coalition_file_done(&sides[0].f);
-    coa_coalition_file_done(&sides[1].f);
+    status = load_coalition(&before, in.v[0]);
+    if (status == 0)
+        status = load_coalition(&after, in.v[1]);
+    if (status == 0)
+        status = diff_print(&before, &after, in.json);
+    coa_coalition_file_done(&before);
+    coa_coalition_file_done(&after);
     return status;
 }

@@ -1,7 +1,10 @@
 /* cmd_freeze.c - `coalition freeze`: every id that follows from a coalition file. */
-#include "print_c.h"
 #include "program.h"
 
+#include <coalition/bind.h>
+#include <coalition/report.h>
+
+#include <dirent.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,7 +28,9 @@ static void freeze_parse(struct input *in, int argc, char **argv)
         .about =
             "Print every id of a coalition file (TOML, or the output of --hex).\vThe fingerprint "
             "covers schema_version, instance_name, stable ids, roles, pins, modules and the ticket "
-            "issuer. The anchors digest covers operators and first rosters.",
+            "issuer. The anchors digest covers operators and first rosters. Exits with 1 if a "
+            "*.deployment file beside FILE shows that `committee` was edited after it was "
+            "deployed.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,
@@ -206,6 +211,59 @@ static void freeze_print_serialised(const struct coa_coalition_config *c)
     mk_buf_done(&serial);
 }
 
+/* --- first rosters ----------------------------------------------------------------------- */
+
+static int freeze_check_deployment(const char *path, const struct coa_component *v, size_t n,
+                                   struct mk_arena *arena)
+{
+    struct mk_deployment d;
+    struct mk_bytes bytes;
+
+    if (load_kept(arena, path, &bytes, NULL) != 0 ||
+        mk_decode(&d, &mk_deployment_type, bytes, arena, NULL) != 0)
+        return STATUS_DONE;
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_reference *r = &v[i].reference;
+        struct mk_peers stated = r->roster.peers;
+
+        if (!r->has_version0 || !mk_id_eq(&r->deployment, &d.deployment))
+            continue;
+        if (stated.n != d.roster.peers.n ||
+            memcmp(stated.v, d.roster.peers.v, stated.n * sizeof *stated.v) != 0)
+            return complain(STATUS_CHECK,
+                            "stop: `committee` of %.*s is not the first roster that %s states. "
+                            "Restore it, and put the addresses of later members into `peers`; if "
+                            "that committee was never founded, run `coalition deploy` again",
+                            (int)r->label.n, r->label.p, path);
+    }
+    return STATUS_DONE;
+}
+
+/* The fingerprint does not show an edited `committee`. Offline, the only record of the first roster
+ * is a Deployment that was signed earlier. */
+static int freeze_check_rosters(const char *path, const struct coa_coalition_file *f,
+                                const struct coa_coalition_ids *ids)
+{
+    struct mk_arena arena = {0};
+    struct coa_component *v;
+    size_t n = coa_file_components(f, ids, &v, &arena);
+    DIR *folder = opendir(path_beside(&arena, path, MK_STR(".")));
+    const struct dirent *e;
+    int status = STATUS_DONE;
+
+    while (folder != NULL && status == STATUS_DONE && (e = readdir(folder)) != NULL) {
+        const char *suffix = strrchr(e->d_name, '.');
+
+        if (suffix != NULL && strcmp(suffix, ".deployment") == 0)
+            status = freeze_check_deployment(path_beside(&arena, path, mk_str_of(e->d_name)), v, n,
+                                             &arena);
+    }
+    if (folder != NULL)
+        closedir(folder);
+    mk_arena_done(&arena);
+    return status;
+}
+
 int cmd_freeze(int argc, char **argv)
 {
     struct input in = {0};
@@ -222,7 +280,7 @@ int cmd_freeze(int argc, char **argv)
     if (in.words.json) {
         print_json(freeze_json(&f, &ids));
     } else if (in.c) {
-        print_c(&out, &f.config);
+        coa_print_header(&out, &f.config);
         freeze_print_buf(&out);
     } else if (in.hex) {
         freeze_print_serialised(&f.config);
@@ -231,6 +289,8 @@ int cmd_freeze(int argc, char **argv)
     } else {
         freeze_print(&f, &ids);
     }
+    if (!f.serialised)
+        status = freeze_check_rosters(in.words.v[0], &f, &ids);
     coa_coalition_file_done(&f);
-    return STATUS_DONE;
+    return status;
 }

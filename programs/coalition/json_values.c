@@ -105,3 +105,15 @@ json_t *json_lossy_pack(const char *format, ...)
     va_end(p.args);
     return v;
 }
+
+const char *text_at(const json_t *o, const char *key)
+{
+    const char *s = json_string_value(json_object_get(o, key));
+
+    return s != NULL ? s : "";
+}
+
+long long number_of(const json_t *o, const char *key)
+{
+    return (long long)json_integer_value(json_object_get(o, key));
+}

@@ -15,6 +15,10 @@ json_t *json_lossy_string(const char *terminated);
  * with `*` it is left out. */
 json_t *json_lossy_pack(const char *format, ...);
 
+/** A field of an object: "" or 0 when it is absent, or when o is NULL. */
+const char *text_at(const json_t *o, const char *key);
+long long number_of(const json_t *o, const char *key);
+
 #define json_stringn(p, n) json_lossy_stringn(p, n)
 #define json_string(terminated) json_lossy_string(terminated)
 #define json_pack(...) json_lossy_pack(__VA_ARGS__)

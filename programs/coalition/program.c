@@ -233,7 +233,7 @@ struct coa_loader *disk_loader(void)
     return &disk.loader;
 }
 
-static void program_print_warnings(const struct coa_warnings *w)
+void print_warnings(const struct coa_warnings *w)
 {
     for (size_t i = 0; i < w->n; i++)
         complain(STATUS_DONE, "warning: %.*s", (int)w->v[i].n, w->v[i].p);
@@ -250,7 +250,7 @@ int load_coalition(struct coa_coalition_file *ret, const char *path)
     mk_buf_done(&b);
     if (rv != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    program_print_warnings(&ret->warnings);
+    print_warnings(&ret->warnings);
     return 0;
 }
 
@@ -260,7 +260,7 @@ int load_bindable(struct coa_coalition_file *ret, const char *path)
 
     if (coa_file_open(ret, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    program_print_warnings(&ret->warnings);
+    print_warnings(&ret->warnings);
     return 0;
 }
 
@@ -275,7 +275,7 @@ int load_organism(struct coa_organism_file *ret, const char *path)
     mk_buf_done(&b);
     if (rv != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    program_print_warnings(&ret->warnings);
+    print_warnings(&ret->warnings);
     return 0;
 }
 
@@ -290,18 +290,8 @@ int load_lattice(struct coa_lattice_file *ret, const char *path)
     mk_buf_done(&b);
     if (rv != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    program_print_warnings(&ret->warnings);
+    print_warnings(&ret->warnings);
     return 0;
-}
-
-/* A serialised config, which is no TOML, is hex digits alone. */
-static bool program_is_hex(const struct mk_buf *b)
-{
-    for (size_t i = 0; i < b->n; i++) {
-        if (b->p[i] == 0 || strchr("0123456789abcdefABCDEF \t\r\n", b->p[i]) == NULL)
-            return false;
-    }
-    return b->n > 0;
 }
 
 int load_kind(enum coa_file_kind *ret, const char *path)
@@ -313,9 +303,7 @@ int load_kind(enum coa_file_kind *ret, const char *path)
     if (strcmp(path, "-") == 0)
         return complain(STATUS_USAGE, "FILE is -; this command reads it from a path");
     rv = read_file(path, &b, &fault);
-    if (rv == 0 && program_is_hex(&b))
-        *ret = COA_FILE_COALITION;
-    else if (rv == 0)
+    if (rv == 0)
         rv = coa_file_kind(ret, path, mk_buf_bytes(&b), &fault);
     mk_buf_done(&b);
     return rv == 0 ? 0 : complain(STATUS_USAGE, "%s", fault.text);

@@ -87,6 +87,7 @@ int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
 const char *path_beside(struct mk_arena *arena, const char *file, struct mk_str path);
 /** A loader that reads from the disk. */
 struct coa_loader *disk_loader(void);
+void print_warnings(const struct coa_warnings *w);
 /** Reads and parses; prints warnings on standard error. A status; 0 fills ret. */
 int load_coalition(struct coa_coalition_file *ret, const char *path);
 int load_bindable(struct coa_coalition_file *ret, const char *path); /* coa_file_open() */

@@ -21,7 +21,7 @@ int recover_choose(const struct health *h, const struct health_member **ret)
 {
     const struct health_member *best = NULL;
 
-    if (h->majority || h->with_log > h->n / 2)
+    if (h->verdict.majority || h->verdict.with_log > h->n / 2)
         return complain(STATUS_CHECK, "a majority has its logs: the committee needs no recovery");
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
         const json_t *has_log = json_object_get(m->component, "has_log");

@@ -11,6 +11,7 @@ import unittest
 
 import mosaik
 from committee import PATIENCE, free_port, until
+from mosaik import reports
 
 PROGRAM = os.path.abspath(os.environ['COALITION'])
 ENVIRONMENT = {k: v for k, v in os.environ.items() if k not in ('LD_PRELOAD', 'ASAN_OPTIONS')}
@@ -77,6 +78,37 @@ class Served(OnCommittee):
 
     def prove(self, name, key=None, **more):
         return mosaik.prove(self.bond, name, key, timeout=PATIENCE, **more)
+
+    def test_2_health(self):
+        """Python and `status -v` name the same members; a short id is enough for --remove."""
+        def health():
+            return reports.health(self.bond.agent, 'work.toml', timeout=PATIENCE)
+        until(lambda: health()['healthy'], 'a healthy committee')
+        self.assertEqual([m['peer'] for m in health()['members']], sorted(self.peers))
+        peer = self.peers[0]
+        self.assertIn(f'node {peer[:16]} at', run('status', 'work.toml', *WAIT))
+        self.assertIn(f'member     {peer}  ', run('status', '-v', 'work.toml', *WAIT))
+        remove = ('committee', 'work.toml', '-c', 'work', '--message', *WAIT, '--remove')
+        self.assertEqual(run(*remove, peer[:16].upper()), run(*remove, peer))
+        self.assertIn('matches 0 members', run(*remove, '0' * 16, status=2))
+
+    def test_2_reports(self):
+        """Python's reports equal the program's, and both diff and freeze notice an edited committee."""
+        operator, port = run('key', 'new', 'reports.key').strip(), free_port()
+        old, new = (write(f'{digit}.toml', f'schema_version = 1\ninstance_name = "é/x"\noperator = "{operator}"\n'
+                          f'[atlas]\ninstance = "a"\nacl = []\ncommittee = ["{digit * 64}@127.0.0.1:{port}"]')
+                    for digit in '12')
+        self.assertEqual(reports.diff(old, new), json.loads(run('diff', old, new, '--json', status=1)))
+        self.assertEqual(reports.c_header(new), run('freeze', '--c', new))
+        run('handshake', old)
+        handshake = reports.handshake(old)
+        self.assertEqual(handshake.page, pathlib.Path(handshake.name + '.html').read_text())
+        self.assertIn('atlas.description', handshake.facts['missing'])
+        self.assertRaisesRegex(mosaik.MosaikError, 'give a coalition file', reports.diff, old, 'work.toml')
+        self.assertFalse(reports.health(self.bond.agent, old, 'atlas', timeout=0.1)['available'])
+        run('deploy', old, '-c', 'atlas', '-k', 'reports.key', '-o', 'atlas.deployment')
+        run('freeze', old)
+        self.assertIn('stop: `committee` of atlas', run('freeze', new, status=1))
 
     def test_1_both_sides_read_what_the_other_wrote(self):
         self.assertEqual(len(self.peers), 3)

@@ -4,6 +4,8 @@
 
 #include "coalition/reader.h"
 
+#include <string.h>
+
 #define TEXT(S, name, member, required)                             \
     {                                                               \
         name, coa_read_text, offsetof(S, member), required, 1, 4096 \
@@ -283,6 +285,16 @@ static int node_kind_of(struct reader *r, const struct coa_tree *root, enum coa_
     return 0;
 }
 
+/* A serialised config, which is no TOML, is hex digits alone. */
+static bool node_is_hex(struct mk_bytes b)
+{
+    for (size_t i = 0; i < b.n; i++) {
+        if (b.p[i] == 0 || strchr("0123456789abcdefABCDEF \t\r\n", b.p[i]) == NULL)
+            return false;
+    }
+    return b.n > 0;
+}
+
 int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes bytes,
                   struct mk_fault *reterr)
 {
@@ -291,6 +303,10 @@ int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes byt
     struct coa_tree root;
     int rv;
 
+    if (node_is_hex(bytes)) {
+        *ret = COA_FILE_COALITION;
+        return 0;
+    }
     rv = coa_toml_parse(&root, name, bytes, &arena, reterr);
     if (rv == 0)
         rv = node_kind_of(&r, &root, ret);

@@ -205,6 +205,13 @@ MKF int mkf_prove(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surfa
 /** coa_proof_check() by the file at path; needs no agent. ret: a JSON object, given: mkf_free(). */
 MKF int mkf_proof_check(const uint8_t *proof, size_t n, const char *path, const char *component,
                         uint64_t max_age_ms, uint64_t now_ms, struct mkf_bytes *ret, char *err);
+/** The documents of coalition/report.h, from paths. Results are given: mkf_free(). */
+MKF int mkf_file_diff(const char *before, const char *after, struct mkf_bytes *ret, char *err);
+MKF int mkf_file_header(const char *path, struct mkf_bytes *ret, char *err);
+MKF int mkf_file_handshake(const char *path, struct mkf_bytes *ret, char *err);
+/** Surveys a component of a file; ret: mk_health_json(), lent. */
+MKF int mkf_file_health(struct mkf_agent *a, const char *path, const char *component,
+                        uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 MKF void mkf_free(void *given);
 /** One entry with a proof, without following; key as in mk_collection_lookup_wait(). MK_ENOTFOUND:
  * proven absent. */

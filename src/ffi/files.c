@@ -3,7 +3,9 @@
 #include "ffi/ffi.h"
 
 #include <coalition/bind.h>
+#include <coalition/report.h>
 #include <coalition/service.h>
+#include <mosaik/health.h>
 #include <mosaik/proof.h>
 
 #include <inttypes.h>
@@ -191,6 +193,100 @@ int mkf_proof_check(const uint8_t *proof, size_t n, const char *path, const char
         *ret = files_proven(&proven);
     coa_coalition_file_done(&f);
     mk_arena_done(&arena);
+    return rv;
+}
+
+/* --- reports ------------------------------------------------------------------------------ */
+
+static int files_read_coalition(struct coa_coalition_file *ret, const char *path, char *err)
+{
+    int rv = coa_file_open(ret, path, &files_disk.loader, mkf_fault(err));
+
+    if (rv == 0 && ret->alone != NULL)
+        rv = mk_fault(mkf_fault(err), MK_EINVALID, "%s is an organism file; give a coalition file",
+                      path);
+    return rv;
+}
+
+int mkf_file_diff(const char *before, const char *after, struct mkf_bytes *ret, char *err)
+{
+    struct coa_coalition_file a = {0}, b = {0};
+    struct mk_buf out = {0};
+    int rv = files_read_coalition(&a, before, err);
+
+    if (rv == 0)
+        rv = files_read_coalition(&b, after, err);
+    if (rv == 0) {
+        coa_file_diff(&out, &a, &b);
+        *ret = mkf_bytes(mk_buf_bytes(&out));
+    }
+    coa_coalition_file_done(&a);
+    coa_coalition_file_done(&b);
+    return rv;
+}
+
+int mkf_file_header(const char *path, struct mkf_bytes *ret, char *err)
+{
+    struct coa_coalition_file f;
+    struct mk_buf out = {0};
+    int rv = files_read_coalition(&f, path, err);
+
+    if (rv == 0) {
+        coa_print_header(&out, &f.config);
+        *ret = mkf_bytes(mk_buf_bytes(&out));
+    }
+    coa_coalition_file_done(&f);
+    return rv;
+}
+
+int mkf_file_handshake(const char *path, struct mkf_bytes *ret, char *err)
+{
+    struct coa_handshake h;
+    struct mk_buf out = {0};
+    int rv = coa_handshake_make(&h, path, &files_disk.loader, mkf_fault(err));
+
+    if (rv != 0)
+        return rv;
+    mk_buf_printf(&out, "{\"facts\":%s", h.json.p);
+    files_put_field(&out, "name", &mk_text_type, &h.name);
+    files_put_field(&out, "page", &mk_text_type, &h.page);
+    mk_buf_put_u8(&out, '}');
+    *ret = mkf_bytes(mk_buf_bytes(&out));
+    coa_handshake_done(&h);
+    return 0;
+}
+
+static struct mkf_bytes files_survey(struct mkf_agent *a, const struct mk_reference *r,
+                                     uint32_t timeout_ms)
+{
+    struct mk_survey *survey = mk_survey_new(a->net);
+    struct mk_health health;
+
+    mk_survey_add(survey, r);
+    mk_survey_ask(survey, timeout_ms);
+    mk_survey_health(survey, &health, 0, r, /* any_deployment= */ !r->has_version0);
+    mk_survey_free(survey);
+    mk_buf_clear(&a->lent);
+    mk_health_json(&a->lent, &health);
+    return mkf_bytes(mk_buf_bytes(&a->lent));
+}
+
+int mkf_file_health(struct mkf_agent *a, const char *path, const char *component,
+                    uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+{
+    struct coa_coalition_file f;
+    struct coa_component c;
+    int rv = coa_file_open(&f, path, &files_disk.loader, mkf_fault(err));
+
+    if (rv == 0)
+        rv = coa_file_locate(&f, path, &files_disk.loader, mkf_fault(err));
+    if (rv == 0)
+        rv = coa_file_component(&c, &f, component, &f.arena, mkf_fault(err));
+    for (size_t i = 0; rv == 0 && i < f.peers.n; i++)
+        mk_network_hint(a->net, f.peers.v[i].address, NULL);
+    if (rv == 0)
+        *ret = files_survey(a, &c.reference, timeout_ms);
+    coa_coalition_file_done(&f);
     return rv;
 }
 

@@ -1,11 +1,13 @@
 /* diff.h - what changed between two coalition files, in the operators' words. */
-#ifndef PROGRAMS_DIFF_H
-#define PROGRAMS_DIFF_H
+#ifndef COALITION_DIFF_H
+#define COALITION_DIFF_H
 
-#include "program.h"
+#include "coalition/json_out.h"
+
+#include <coalition/report.h>
 
 struct side {
-    struct coa_coalition_file f;
+    const struct coa_coalition_file *f;
     struct coa_coalition_ids ids;
 };
 
@@ -28,9 +30,7 @@ struct diff {
     "fail with any other. Restore it, change members with `coalition committee --add --remove`, "  \
     "and put their addresses into `peers`"
 
-/** Finds rotations and moves. */
-void diff_find(struct diff *d);
-/** Then what to do about them. */
-void diff_advise(struct diff *d);
+/** Fills advise and steps from what was found. */
+void coa_diff_advise(struct diff *d);
 
 #endif

@@ -1,6 +1,5 @@
-/* print_c.c - a coalition's config as a C header. */
-#include "print_c.h"
-
+/* print_header.c - a coalition's config as a C header. */
+#include <coalition/report.h>
 #include <coalition/service.h>
 
 #include <ctype.h>
@@ -55,7 +54,7 @@ static void print_identifier(struct mk_buf *out, struct mk_str name)
         mk_buf_printf(out, "%02X", (unsigned char)name.p[i]);
 }
 
-void print_c(struct mk_buf *out, const struct coa_coalition_config *c)
+void coa_print_header(struct mk_buf *out, const struct coa_coalition_config *c)
 {
     struct mk_id id = coa_coalition_id(c);
     struct mk_buf name = {0};

@@ -3,7 +3,7 @@
  * Members are matched by stable id; what is left over is matched by name or role in
  * declared order, which is a retirement with a replacement; what is still left was
  * added or removed. */
-#include "diff.h"
+#include "coalition/diff.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,8 +27,8 @@ static void diff_move(struct diff *d, const char *id, const struct mk_id *old,
     if (old == NULL && new == NULL)
         return;
     json_array_append_new(d->moves, json_pack("{s:s, s:o, s:o}", "id", id, "old",
-                                              old != NULL ? json_id(old) : json_null(), "new",
-                                              new != NULL ? json_id(new) : json_null()));
+                                              old != NULL ? coa_json_id(old) : json_null(), "new",
+                                              new != NULL ? coa_json_id(new) : json_null()));
 }
 
 /* --- members ------------------------------------------------------------------------- */
@@ -51,25 +51,25 @@ struct members {
 
 static struct members diff_lattices_of(const struct side *s)
 {
-    const struct coa_lattice_refs *l = &s->f.config.lattices;
+    const struct coa_lattice_refs *l = &s->f->config.lattices;
     struct members m = {mk_alloc(l->n * sizeof *m.v), l->n, "lattice", false};
 
     for (size_t i = 0; i < l->n; i++) {
         m.v[i] = (struct member){.name = l->v[i].name,
                                  .stable_id = l->v[i].stable_id,
                                  .content = l->v[i].content_hash,
-                                 .notes = s->f.lattices != NULL ? &s->f.lattices[i] : NULL};
+                                 .notes = s->f->lattices != NULL ? &s->f->lattices[i] : NULL};
     }
     return m;
 }
 
 static struct members diff_organisms_of(const struct side *s)
 {
-    const struct coa_organism_refs *o = &s->f.config.organisms;
+    const struct coa_organism_refs *o = &s->f->config.organisms;
     struct members m = {mk_alloc(o->n * sizeof *m.v), o->n, "organism", true};
 
     for (size_t i = 0; i < o->n; i++) {
-        const struct coa_notes *notes = s->f.organisms != NULL ? &s->f.organisms[i] : NULL;
+        const struct coa_notes *notes = s->f->organisms != NULL ? &s->f->organisms[i] : NULL;
 
         m.v[i] = (struct member){.name = o->v[i].role,
                                  .stable_id = o->v[i].stable_id,
@@ -278,7 +278,7 @@ static void diff_members(struct diff *d, struct members old, struct members new)
 static void diff_anchors(struct diff *d, const char *what, const struct coa_notes *a,
                          const struct coa_notes *b)
 {
-    if (d->old->f.serialised || d->new->f.serialised)
+    if (d->old->f->serialised || d->new->f->serialised)
         return;
     if (!diff_same_operator(&a->operator, & b->operator))
         diff_rotation(d, "operator-changed", what, (struct mk_str){0});
@@ -331,15 +331,15 @@ static void diff_module(struct diff *d, enum coa_module_kind kind)
         d->folded = true;
     }
     if (a->shipped && b->shipped)
-        diff_anchors(d, name, &d->old->f.modules[kind], &d->new->f.modules[kind]);
+        diff_anchors(d, name, &d->old->f->modules[kind], &d->new->f->modules[kind]);
     diff_move_module(d, kind);
 }
 
 static void diff_issuer(struct diff *d)
 {
     const struct coa_coalition_ids *a = &d->old->ids, *b = &d->new->ids;
-    bool had = d->old->f.config.ticket_issuer != NULL;
-    bool has = d->new->f.config.ticket_issuer != NULL;
+    bool had = d->old->f->config.ticket_issuer != NULL;
+    bool has = d->new->f->config.ticket_issuer != NULL;
 
     if (had != has) {
         diff_rotation(d, has ? "ticket-issuer-added" : "ticket-issuer-removed", "ticket_issuer",
@@ -350,7 +350,7 @@ static void diff_issuer(struct diff *d)
         d->folded = true;
     }
     if (had && has)
-        diff_anchors(d, "ticket_issuer", &d->old->f.issuer, &d->new->f.issuer);
+        diff_anchors(d, "ticket_issuer", &d->old->f->issuer, &d->new->f->issuer);
     diff_move(d, "tickets_root", &a->tickets_root, &b->tickets_root);
     diff_move(d, "ticket_issuer_fp", had ? &a->ticket_issuer_fp : NULL,
               has ? &b->ticket_issuer_fp : NULL);
@@ -360,7 +360,7 @@ static void diff_issuer(struct diff *d)
 
 static void diff_rest(struct diff *d)
 {
-    const struct coa_coalition_file *a = &d->old->f, *b = &d->new->f;
+    const struct coa_coalition_file *a = d->old->f, *b = d->new->f;
 
     if (a->config.retirement_policy != b->config.retirement_policy)
         diff_rotation(d, "policy-changed", "coalition", (struct mk_str){0});
@@ -376,16 +376,26 @@ static void diff_rest(struct diff *d)
         diff_rotation(d, "links-changed", "coalition", (struct mk_str){0});
 }
 
-void diff_find(struct diff *d)
+/* A conservative coalition republishes for any member's content change. */
+static const char *diff_republish(const struct diff *d)
 {
-    if (!mk_str_eq(d->old->f.config.instance_name, d->new->f.config.instance_name)) {
-        diff_rotation(d, "coalition-renamed", "coalition", d->new->f.config.instance_name);
+    if (d->folded)
+        return "required";
+    if (d->content)
+        return d->new->f->config.retirement_policy == COA_LENIENT ? "optional" : "required";
+    return d->anchors ? "optional" : "no";
+}
+
+static void diff_find(struct diff *d)
+{
+    if (!mk_str_eq(d->old->f->config.instance_name, d->new->f->config.instance_name)) {
+        diff_rotation(d, "coalition-renamed", "coalition", d->new->f->config.instance_name);
         d->folded = d->renamed = true;
     }
     diff_move(d, "coalition_id", &d->old->ids.coalition_id, &d->new->ids.coalition_id);
-    if (!d->old->f.serialised && !d->new->f.serialised) {
-        struct mk_id old = coa_file_anchors_digest(&d->old->f, &d->old->ids, NULL);
-        struct mk_id new = coa_file_anchors_digest(&d->new->f, &d->new->ids, NULL);
+    if (!d->old->f->serialised && !d->new->f->serialised) {
+        struct mk_id old = coa_file_anchors_digest(d->old->f, &d->old->ids, NULL);
+        struct mk_id new = coa_file_anchors_digest(d->new->f, &d->new->ids, NULL);
 
         diff_move(d, "anchors_digest", &old, &new);
     }
@@ -397,111 +407,26 @@ void diff_find(struct diff *d)
     diff_rest(d);
 }
 
-/* --- what to do ------------------------------------------------------------------------------ */
-
-static void diff_add_step(json_t *list, const char *text)
+enum coa_diff coa_file_diff(struct mk_buf *json, const struct coa_coalition_file *before,
+                            const struct coa_coalition_file *after)
 {
-    json_array_append_new(list, json_string(text));
-}
+    struct side old = {before}, new = {after};
+    struct diff d = {.old = &old,
+                     .new = &new,
+                     .rotations = json_array(),
+                     .moves = json_array(),
+                     .advise = json_array(),
+                     .steps = json_array()};
+    json_t *all;
 
-static bool diff_both_ship(const struct diff *d, enum coa_module_kind kind)
-{
-    return d->old->ids.modules[kind].shipped && d->new->ids.modules[kind].shipped;
-}
-
-static bool diff_ships_any(const struct side *s)
-{
-    for (unsigned i = 0; i < COA_MODULE_KINDS; i++) {
-        if (s->ids.modules[i].shipped)
-            return true;
-    }
-    return false;
-}
-
-static void diff_advise_folded(struct diff *d)
-{
-    diff_add_step(d->advise,
-                  "the fingerprint changes: integrators compiled against the old one time out on "
-                  "every module until they recompile");
-    if (diff_ships_any(d->new))
-        diff_add_step(d->advise, "every module re-derives, including those whose own config is "
-                                 "unchanged; their logs start empty under new ids");
-    if (diff_both_ship(d, COA_CHRONICLE))
-        diff_add_step(d->advise,
-                      "the Chronicle continues only through `continues`: seal the old log first "
-                      "and put its checkpoint into the new file");
-    if (diff_both_ship(d, COA_ATLAS))
-        diff_add_step(d->advise,
-                      "each operator must sign their card again: a card is tied to its module id");
-    if (d->old->f.config.ticket_issuer != NULL)
-        diff_add_step(d->advise,
-                      "TICKETS_ROOT moves: tickets of the old root are refused by the new "
-                      "deployments");
-    if (d->retired)
-        diff_add_step(d->advise,
-                      "organisms that span a retired member re-derive too; ask their operators");
-    if (d->renamed)
-        diff_add_step(d->advise, "never reuse the old instance name for another composition");
-}
-
-static void diff_steps_folded(struct diff *d)
-{
-    bool issuer = d->new->f.config.ticket_issuer != NULL;
-
-    if (diff_both_ship(d, COA_CHRONICLE))
-        diff_add_step(d->steps, "seal the old Chronicle with an entry Published that names the new "
-                                "coalition, and put its checkpoint into `continues`; freeze again");
-    diff_add_step(d->steps, "freeze the new file and record its fingerprint and anchors digest");
-    if (issuer)
-        diff_add_step(d->steps,
-                      "start the ticket issuer under its new root and re-issue every ticket, "
-                      "before any cutover");
-    if (diff_ships_any(d->new))
-        diff_add_step(d->steps,
-                      "sign a Deployment for each component and bring up the new committees "
-                      "beside the old ones");
-    if (d->new->ids.modules[COA_ATLAS].shipped)
-        diff_add_step(d->steps, "publish the members' cards in the new Atlas");
-    diff_add_step(d->steps,
-                  "publish the new handshake and announce it on the change channel, with the old "
-                  "and the new ids and the cutover time");
-    diff_add_step(d->steps, "wait until the integrators that matter have recompiled");
-    if (diff_ships_any(d->old))
-        diff_add_step(d->steps, "retire the old deployments, each marker naming its replacement");
-}
-
-void diff_advise(struct diff *d)
-{
-    bool lenient = d->new->f.config.retirement_policy == COA_LENIENT;
-
-    if (d->stop)
-        diff_add_step(d->steps, "go on only if that committee was never founded");
-    if (d->folded) {
-        diff_advise_folded(d);
-        diff_steps_folded(d);
-        return;
-    }
-    if (d->content) {
-        diff_add_step(d->advise,
-                      lenient ? "a member's content changed: the lenient policy leaves the "
-                                "fingerprint's publication to you"
-                              : "a member's content changed: the conservative policy republishes "
-                                "the handshake, although the fingerprint stands");
-        diff_add_step(d->advise,
-                      "readers that pinned the old content hash refuse the new deployment, by "
-                      "name");
-        diff_add_step(d->steps,
-                      "check the member's new content hash against its operator's handshake");
-        diff_add_step(d->steps,
-                      "publish the handshake again and announce it on the change channel");
-    }
-    if (d->anchors) {
-        diff_add_step(d->advise,
-                      "the anchors digest changes: integrators that compare it must be told; a "
-                      "first roster in a file is never edited for a running deployment, later "
-                      "rosters come from its chain");
-        diff_add_step(d->steps, "publish the new anchors digest beside the standing fingerprint");
-    }
-    if (!d->content && !d->anchors && json_array_size(d->rotations) > 0)
-        diff_add_step(d->advise, "nothing that integrators compiled in changes");
+    coa_coalition_derive(&before->config, &old.ids, NULL);
+    coa_coalition_derive(&after->config, &new.ids, NULL);
+    diff_find(&d);
+    coa_diff_advise(&d);
+    all = json_pack("{s:b, s:s, s:o, s:o, s:o, s:o, s:s?}", "fingerprint_changes", d.folded,
+                    "republish", diff_republish(&d), "rotations", d.rotations, "moves", d.moves,
+                    "advise", d.advise, "steps", d.steps, "stop", d.stop ? DIFF_STOP : NULL);
+    coa_json_dump(json, all, JSON_COMPACT);
+    json_decref(all);
+    return d.stop ? COA_DIFF_STOP : d.folded ? COA_DIFF_ROTATION : COA_DIFF_STANDS;
 }

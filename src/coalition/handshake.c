@@ -6,9 +6,7 @@
  * (peers) and where changes are announced. What must be stated and is not becomes null and
  * a line of `missing`; silence would be ambiguous. There is no time in it: the same files
  * give the same bytes. */
-#include "handshake.h"
-#include "print_c.h"
-#include "program.h"
+#include "coalition/handshake.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -58,7 +56,12 @@ static void handshake_state(struct part *p, const char *key, json_t *value, bool
         json_object_set_new(p->o, key, value != NULL ? value : json_null());
 }
 
-static json_t *handshake_text_or_none(struct mk_str a, struct mk_str b)
+static json_t *handshake_text(struct mk_str s)
+{
+    return s.p != NULL ? json_stringn(s.p, s.n) : json_null();
+}
+
+static json_t *handshake_either(struct mk_str a, struct mk_str b)
 {
     struct mk_str s = a.p != NULL ? a : b;
 
@@ -67,10 +70,10 @@ static json_t *handshake_text_or_none(struct mk_str a, struct mk_str b)
 
 static void handshake_set_id(json_t *o, const char *key, const struct mk_id *id)
 {
-    json_object_set_new(o, key, json_id(id));
+    json_object_set_new(o, key, coa_json_id(id));
 }
 
-static json_t *handshake_json_datum(const struct mk_type *t, const void *value)
+static json_t *handshake_datum(const struct mk_type *t, const void *value)
 {
     struct mk_buf text = {0};
     json_t *o;
@@ -81,27 +84,26 @@ static json_t *handshake_json_datum(const struct mk_type *t, const void *value)
     return o;
 }
 
-static json_t *handshake_json_contacts(const struct coa_contacts *c)
+static json_t *handshake_contacts(const struct coa_contacts *c)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < c->n; i++)
-        json_array_append_new(list, json_text(c->v[i].address));
+        json_array_append_new(list, handshake_text(c->v[i].address));
     return list;
 }
 
-static json_t *handshake_json_surface_list(const struct coa_surfaces *s,
-                                           const struct mk_id *stable_id)
+static json_t *handshake_surface_list(const struct coa_surfaces *s, const struct mk_id *stable_id)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < s->n; i++) {
         struct mk_id id = coa_surface_id_of(&s->v[i], stable_id);
 
-        json_array_append_new(list,
-                              json_pack("{s:o, s:o, s:o, s:o}", "kind", json_text(s->v[i].kind),
-                                        "name", json_text(s->v[i].name), "surface_id", json_id(&id),
-                                        "layout", json_text(s->v[i].layout)));
+        json_array_append_new(
+            list, json_pack("{s:o, s:o, s:o, s:o}", "kind", handshake_text(s->v[i].kind), "name",
+                            handshake_text(s->v[i].name), "surface_id", coa_json_id(&id), "layout",
+                            handshake_text(s->v[i].layout)));
     }
     return list;
 }
@@ -110,7 +112,7 @@ static json_t *handshake_json_surface_list(const struct coa_surfaces *s,
 
 static json_t *handshake_roll_entry(json_t *roll, const struct mk_peer *peer)
 {
-    json_t *wanted = peer != NULL ? json_id(peer) : json_null(), *entry;
+    json_t *wanted = peer != NULL ? coa_json_id(peer) : json_null(), *entry;
     size_t i;
 
     json_array_foreach(roll, i, entry)
@@ -149,13 +151,13 @@ static void handshake_add_measurements(json_t *list, const struct mk_acl_clause 
     const struct mk_type *t = &mk_measurements_type;
 
     if (c->tag == mk_acl_clause_RequireTdx)
-        json_array_append_new(list, handshake_json_datum(t, &c->u.require_tdx.measurements));
+        json_array_append_new(list, handshake_datum(t, &c->u.require_tdx.measurements));
     if (c->tag == mk_acl_clause_VerifyPeerTdx)
-        json_array_append_new(list, handshake_json_datum(t, &c->u.verify_peer_tdx.measurements));
+        json_array_append_new(list, handshake_datum(t, &c->u.verify_peer_tdx.measurements));
     for (size_t i = 0; c->tag == mk_acl_clause_TdxInSet && i < c->u.tdx_in_set.set.n; i++)
-        json_array_append_new(list, handshake_json_datum(t, &c->u.tdx_in_set.set.v[i]));
+        json_array_append_new(list, handshake_datum(t, &c->u.tdx_in_set.set.v[i]));
     for (size_t i = 0; c->tag == mk_acl_clause_PeerTdxInSet && i < c->u.peer_tdx_in_set.set.n; i++)
-        json_array_append_new(list, handshake_json_datum(t, &c->u.peer_tdx_in_set.set.v[i]));
+        json_array_append_new(list, handshake_datum(t, &c->u.peer_tdx_in_set.set.v[i]));
 }
 
 /* A gate whose measurements stand in no clause needs them stated beside it. */
@@ -167,7 +169,7 @@ static void handshake_describe_tdx(struct part *p)
     bool gated = m->some;
 
     if (m->some)
-        json_array_append_new(list, handshake_json_datum(&mk_measurements_type, &m->v));
+        json_array_append_new(list, handshake_datum(&mk_measurements_type, &m->v));
     for (size_t i = 0; p->acl != NULL && i < p->acl->clauses.n; i++) {
         gated |= handshake_gated_by_tdx(&p->acl->clauses.v[i]);
         if (!m->some)
@@ -186,9 +188,10 @@ static void handshake_describe_operator(struct part *p)
     const struct mk_peer *owner =
         p->notes->operator.some ? &p->notes->operator.v : p->other->operator.some
         ? &p->other->operator.v : p->owner;
-    json_t *name = handshake_text_or_none(p->notes->operator_name, p->other->operator_name);
+    json_t *name = handshake_either(p->notes->operator_name, p->other->operator_name);
 
-    handshake_state(p, "operator", owner != NULL ? json_id(owner) : NULL, p->needs & NEED_OPERATOR);
+    handshake_state(p, "operator", owner != NULL ? coa_json_id(owner) : NULL,
+                    p->needs & NEED_OPERATOR);
     if (p->role[0] != '\0')
         handshake_enlist(p->h, owner, name, p->role);
     handshake_state(p, "operator_name", name, false);
@@ -200,25 +203,23 @@ static void handshake_describe(struct part *p)
     const struct coa_contacts *committee = n->committee.n > 0 ? &n->committee : &m->committee;
     const struct mk_opt_id *root = n->ticket_root.some ? &n->ticket_root : &m->ticket_root;
 
-    handshake_state(p, "description", handshake_text_or_none(n->description, m->description),
+    handshake_state(p, "description", handshake_either(n->description, m->description),
                     p->needs & NEED_DESCRIPTION);
     handshake_describe_operator(p);
-    handshake_state(p, "handshake", handshake_text_or_none(n->handshake, m->handshake),
+    handshake_state(p, "handshake", handshake_either(n->handshake, m->handshake),
                     p->needs & NEED_HANDSHAKE);
-    handshake_state(p, "ticket_root", root->some ? json_id(&root->v) : NULL,
+    handshake_state(p, "ticket_root", root->some ? coa_json_id(&root->v) : NULL,
                     p->needs & NEED_TICKET_ROOT);
     if (p->acl != NULL)
-        json_object_set_new(p->o, "acl",
-                            handshake_json_datum(&mk_acl_clauses_type, &p->acl->clauses));
+        json_object_set_new(p->o, "acl", handshake_datum(&mk_acl_clauses_type, &p->acl->clauses));
     handshake_describe_tdx(p);
-    handshake_state(p, "committee", committee->n > 0 ? handshake_json_contacts(committee) : NULL,
+    handshake_state(p, "committee", committee->n > 0 ? handshake_contacts(committee) : NULL,
                     p->needs & NEED_COMMITTEE);
-    handshake_state(p, "state_machine", handshake_text_or_none(n->state_machine, m->state_machine),
+    handshake_state(p, "state_machine", handshake_either(n->state_machine, m->state_machine),
                     p->needs & NEED_STATE_MACHINE);
-    handshake_state(p, "failure_policy",
-                    handshake_text_or_none(n->failure_policy, m->failure_policy),
+    handshake_state(p, "failure_policy", handshake_either(n->failure_policy, m->failure_policy),
                     p->needs & NEED_FAILURE_POLICY);
-    handshake_state(p, "retention", handshake_text_or_none(n->retention, m->retention),
+    handshake_state(p, "retention", handshake_either(n->retention, m->retention),
                     p->needs & NEED_RETENTION);
 }
 
@@ -227,31 +228,30 @@ static void handshake_publish(struct handshake *h, const struct coa_publish *p)
     struct part whole = {.h = h, .o = h->facts, .where = "publish"};
     struct mk_str none = {0};
 
-    handshake_state(&whole, "change_channel", handshake_text_or_none(p->change_channel, none),
-                    true);
-    handshake_state(&whole, "contact", handshake_text_or_none(p->contact, none), false);
-    handshake_state(&whole, "notes", handshake_text_or_none(p->notes, none), false);
+    handshake_state(&whole, "change_channel", handshake_either(p->change_channel, none), true);
+    handshake_state(&whole, "contact", handshake_either(p->contact, none), false);
+    handshake_state(&whole, "notes", handshake_either(p->notes, none), false);
 }
 
 /* --- organisms and lattices ------------------------------------------------------------------ */
 
-static json_t *handshake_json_spanned_lattices(const struct coa_lattice_refs *l)
+static json_t *handshake_spanned_lattices(const struct coa_lattice_refs *l)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < l->n; i++)
-        json_array_append_new(list, json_pack("{s:o, s:o}", "name", json_text(l->v[i].name),
-                                              "stable_id", json_id(&l->v[i].stable_id)));
+        json_array_append_new(list, json_pack("{s:o, s:o}", "name", handshake_text(l->v[i].name),
+                                              "stable_id", coa_json_id(&l->v[i].stable_id)));
     return list;
 }
 
-static json_t *handshake_json_spanned_organisms(const struct coa_organism_refs *o)
+static json_t *handshake_spanned_organisms(const struct coa_organism_refs *o)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < o->n; i++)
-        json_array_append_new(list, json_pack("{s:o, s:o}", "role", json_text(o->v[i].role),
-                                              "stable_id", json_id(&o->v[i].stable_id)));
+        json_array_append_new(list, json_pack("{s:o, s:o}", "role", handshake_text(o->v[i].role),
+                                              "stable_id", coa_json_id(&o->v[i].stable_id)));
     return list;
 }
 
@@ -266,24 +266,23 @@ static void handshake_organism_ids(json_t *o, const struct coa_organism_file *f)
 
     coa_organism_file_ids(f, &ids);
     handshake_set_id(o, "stable_id", &ids.stable_id);
-    json_object_set_new(o, "member_id", json_id(&ids.member_id));
+    json_object_set_new(o, "member_id", coa_json_id(&ids.member_id));
     handshake_set_id(o, "content_hash", &ids.content_hash);
     handshake_set_id(o, "organism_id", &ids.organism_id);
     handshake_set_id(o, "committee_id", &ids.committee);
-    json_object_set_new(o, "surfaces", handshake_json_surface_list(&f->surfaces, &ids.stable_id));
+    json_object_set_new(o, "surfaces", handshake_surface_list(&f->surfaces, &ids.stable_id));
     json_object_set_new(o, "composite", json_boolean(handshake_is_composite(f)));
     if (f->config.lattices.n > 0)
-        json_object_set_new(o, "spanned_lattices",
-                            handshake_json_spanned_lattices(&f->config.lattices));
+        json_object_set_new(o, "spanned_lattices", handshake_spanned_lattices(&f->config.lattices));
     if (f->config.organisms.n > 0)
         json_object_set_new(o, "spanned_organisms",
-                            handshake_json_spanned_organisms(&f->config.organisms));
+                            handshake_spanned_organisms(&f->config.organisms));
 }
 
 static void handshake_begin(struct handshake *ret, const char *kind, struct mk_str name)
 {
     ret->facts = json_pack("{s:s, s:s, s:o, s:i}", "format", "mosaik.handshake.v1", "kind", kind,
-                           "name", json_text(name), "schema_version", (int)COA_SCHEMA_VERSION);
+                           "name", handshake_text(name), "schema_version", (int)COA_SCHEMA_VERSION);
     ret->missing = json_array();
 }
 
@@ -295,7 +294,7 @@ static unsigned handshake_organism_needs(const struct coa_organism_file *f)
     return f->config.acl.clauses.n > 0 ? needs | NEED_TICKET_ROOT : needs; /* open: no ticket */
 }
 
-void handshake_organism(struct handshake *ret, const struct coa_organism_file *f)
+void coa_handshake_organism(struct handshake *ret, const struct coa_organism_file *f)
 {
     struct part p = {.h = ret,
                      .notes = &f->notes,
@@ -307,9 +306,9 @@ void handshake_organism(struct handshake *ret, const struct coa_organism_file *f
     p.o = ret->facts;
     handshake_organism_ids(p.o, f);
     handshake_set_id(p.o, "network", &f->network);
-    handshake_state(&p, "content_type", handshake_text_or_none(f->content_type, (struct mk_str){0}),
+    handshake_state(&p, "content_type", handshake_either(f->content_type, (struct mk_str){0}),
                     false);
-    json_object_set_new(p.o, "content", json_hex(f->config.content.p, f->config.content.n));
+    json_object_set_new(p.o, "content", coa_json_hex(f->config.content.p, f->config.content.n));
     handshake_describe(&p);
     handshake_publish(ret, &f->publish);
 }
@@ -328,13 +327,13 @@ static void handshake_lattice_organism(struct handshake *h, const struct coa_lat
     snprintf(p.where, sizeof p.where, "%s", COA_LATTICE_ORGANISM_NAMES[i]);
     snprintf(p.role, sizeof p.role, "%s", COA_LATTICE_ORGANISM_NAMES[i]);
     json_object_set_new(p.o, "role", json_string(COA_LATTICE_ORGANISM_NAMES[i]));
-    json_object_set_new(p.o, "organism", json_text(organism->config.name));
+    json_object_set_new(p.o, "organism", handshake_text(organism->config.name));
     handshake_organism_ids(p.o, organism);
     handshake_describe(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
 }
 
-void handshake_lattice(struct handshake *ret, const struct coa_lattice_file *f)
+void coa_handshake_lattice(struct handshake *ret, const struct coa_lattice_file *f)
 {
     struct part p = {.h = ret,
                      .role = "lattice",
@@ -350,7 +349,7 @@ void handshake_lattice(struct handshake *ret, const struct coa_lattice_file *f)
     p.o = ret->facts;
     json_object_set_new(p.o, "chain_id", json_integer((json_int_t)f->config.chain_id));
     handshake_set_id(p.o, "stable_id", &stable_id);
-    json_object_set_new(p.o, "member_id", json_id(&member));
+    json_object_set_new(p.o, "member_id", coa_json_id(&member));
     handshake_set_id(p.o, "content_hash", &id);
     operators = json_array();
     json_object_set_new(p.o, "operators", operators);
@@ -377,9 +376,9 @@ static void handshake_coalition_lattice(struct handshake *h, const struct coa_co
 
     snprintf(p.where, sizeof p.where, "lattice[%zu]", i);
     snprintf(p.role, sizeof p.role, "lattice %.*s", (int)l->name.n, l->name.p);
-    json_object_set_new(p.o, "name", json_text(l->name));
+    json_object_set_new(p.o, "name", handshake_text(l->name));
     handshake_set_id(p.o, "stable_id", &l->stable_id);
-    json_object_set_new(p.o, "member_id", json_id(&member));
+    json_object_set_new(p.o, "member_id", coa_json_id(&member));
     if (l->content_hash.some)
         handshake_set_id(p.o, "content_hash", &l->content_hash.v);
     handshake_describe(&p);
@@ -407,9 +406,9 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
         p.needs |= NEED_STATE_MACHINE;
     snprintf(p.where, sizeof p.where, "organism[%zu]", i);
     snprintf(p.role, sizeof p.role, "organism %.*s", (int)r->role.n, r->role.p);
-    json_object_set_new(p.o, "role", json_text(r->role));
+    json_object_set_new(p.o, "role", handshake_text(r->role));
     handshake_set_id(p.o, "stable_id", &r->stable_id);
-    json_object_set_new(p.o, "member_id", json_id(&member));
+    json_object_set_new(p.o, "member_id", coa_json_id(&member));
     json_object_set_new(p.o, "pinned", json_boolean(r->content_hash.some));
     if (r->content_hash.some)
         handshake_set_id(p.o, "content_hash", &r->content_hash.v);
@@ -429,7 +428,7 @@ static void handshake_module_parameters(json_t *o, enum coa_module_kind kind,
     void *value = mk_arena_take(&arena, t->size);
 
     if (kind != COA_ATLAS && mk_decode(value, t, content, &arena, NULL) == 0)
-        json_object_set_new(o, "parameters", handshake_json_datum(t, value));
+        json_object_set_new(o, "parameters", handshake_datum(t, value));
     if (kind == COA_CHRONICLE) {
         const struct coa_chronicle_content *c = value;
 
@@ -448,7 +447,7 @@ static void handshake_module_ids(json_t *o, enum coa_module_kind kind,
     handshake_set_id(o, "module_fp", &ids->module_fp);
     handshake_set_id(o, "content_hash", &ids->content_hash);
     handshake_set_id(o, "committee_id", &ids->committee);
-    json_object_set_new(o, "surfaces", handshake_json_surface_list(&surfaces, &ids->module_root));
+    json_object_set_new(o, "surfaces", handshake_surface_list(&surfaces, &ids->module_root));
 }
 
 static void handshake_coalition_module(struct handshake *h, const struct coa_coalition_file *f,
@@ -471,7 +470,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     snprintf(p.where, sizeof p.where, "%s", name);
     snprintf(p.role, sizeof p.role, "module %s", name);
     p.acl = &body->acl;
-    json_object_set_new(p.o, "instance", json_text(body->instance));
+    json_object_set_new(p.o, "instance", handshake_text(body->instance));
     handshake_module_ids(p.o, kind, &ids->modules[kind]);
     handshake_module_parameters(p.o, kind, body->content);
     handshake_describe(&p);
@@ -494,7 +493,7 @@ static void handshake_coalition_issuer(struct handshake *h, const struct coa_coa
     if (t == NULL)
         return;
     p.acl = &t->acl;
-    json_object_set_new(p.o, "name", json_text(t->name));
+    json_object_set_new(p.o, "name", handshake_text(t->name));
     handshake_set_id(p.o, "root", &ids->tickets_root);
     handshake_set_id(p.o, "fingerprint", &ids->ticket_issuer_fp);
     handshake_describe(&p);
@@ -505,10 +504,10 @@ static void handshake_definition(json_t *facts, const struct coa_coalition_confi
 {
     struct mk_buf header = {0}, serial = {0};
 
-    print_c(&header, c);
+    coa_print_header(&header, c);
     coa_coalition_encode(c, &serial);
     json_object_set_new(facts, "config_c", json_stringn((const char *)header.p, header.n));
-    json_object_set_new(facts, "config_hex", json_hex(serial.p, serial.n));
+    json_object_set_new(facts, "config_hex", coa_json_hex(serial.p, serial.n));
     mk_buf_done(&header);
     mk_buf_done(&serial);
 }
@@ -527,10 +526,10 @@ static void handshake_coalition_head(struct handshake *h, const struct coa_coali
     json_object_set_new(
         whole.o, "retirement_policy",
         json_string(f->config.retirement_policy == COA_LENIENT ? "lenient" : "conservative"));
-    handshake_state(&whole, "operator", f->operator.some ? json_id(&f->operator.v) : NULL, true);
-    handshake_publish(h, &f->publish);
-    handshake_state(&whole, "peers", f->peers.n > 0 ? handshake_json_contacts(&f->peers) : NULL,
+    handshake_state(&whole, "operator", f->operator.some ? coa_json_id(&f->operator.v) : NULL,
                     true);
+    handshake_publish(h, &f->publish);
+    handshake_state(&whole, "peers", f->peers.n > 0 ? handshake_contacts(&f->peers) : NULL, true);
     for (size_t i = 0; i < 4; i++) {
         static const char *const lists[] = {"lattices", "organisms", "modules", "operators"};
 
@@ -539,7 +538,7 @@ static void handshake_coalition_head(struct handshake *h, const struct coa_coali
     handshake_enlist(h, f->operator.some ? &f->operator.v : NULL, NULL, "coalition");
 }
 
-void handshake_coalition(struct handshake *ret, const struct coa_coalition_file *f)
+void coa_handshake_coalition(struct handshake *ret, const struct coa_coalition_file *f)
 {
     struct coa_coalition_ids ids;
 
@@ -554,11 +553,4 @@ void handshake_coalition(struct handshake *ret, const struct coa_coalition_file 
         handshake_coalition_module(ret, f, &ids, (enum coa_module_kind)i);
     handshake_coalition_issuer(ret, f, &ids);
     handshake_definition(ret->facts, &f->config);
-}
-
-void handshake_done(struct handshake *h)
-{
-    json_decref(h->facts);
-    json_decref(h->missing);
-    *h = (struct handshake){0};
 }

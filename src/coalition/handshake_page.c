@@ -4,7 +4,7 @@
  * nothing: it can be mailed, archived, printed. Whatever comes from the file is escaped, and
  * only http and https texts become links. Ids break anywhere, so that a narrow screen never
  * scrolls sideways; in print the text is small and in two columns, for one sheet. */
-#include "handshake.h"
+#include "coalition/handshake.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -320,7 +320,7 @@ static void page_put_head(struct mk_buf *out, const struct handshake *h, const c
     mk_buf_put_str(out, "</dl></section>\n");
 }
 
-void handshake_page(struct mk_buf *out, const struct handshake *h, const char *name)
+void coa_handshake_page(struct mk_buf *out, const struct handshake *h, const char *name)
 {
     page_put_head(out, h, name);
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++)

@@ -1,0 +1,47 @@
+/* report.h - documents that follow from files alone: the output of `coalition diff`,
+ * `coalition handshake` and `coalition freeze --c`. The same files always give the same bytes. */
+#ifndef COALITION_REPORT_H
+#define COALITION_REPORT_H
+
+#include <coalition/file.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+enum coa_diff {
+    COA_DIFF_STANDS,   /* the fingerprint stays the same */
+    COA_DIFF_ROTATION, /* it changes */
+    COA_DIFF_STOP,     /* a first roster was edited, which breaks a committee that is founded */
+};
+/** Compares two coalition files, and appends the object of `coalition diff --json` (docs/cli.md).
+ */
+enum coa_diff coa_file_diff(struct mk_buf *json, const struct coa_coalition_file *before,
+                            const struct coa_coalition_file *after);
+
+/** Appends a C header that defines the config as a static constant, named after the instance in
+ * capitals. */
+void coa_print_header(struct mk_buf *out, const struct coa_coalition_config *c);
+
+/** What an operator publishes about a coalition, an organism or a lattice. Texts are terminated. */
+struct coa_handshake {
+    struct mk_str name; /* safe as a file name; the page links to NAME.json */
+    struct mk_str json;
+    struct mk_str page;           /* HTML that has no script and loads nothing */
+    const struct mk_str *missing; /* keys that the file should state, as "atlas.description" */
+    size_t n_missing;
+    struct coa_warnings warnings; /* about the file */
+    struct mk_arena arena;        /* holds all of it */
+};
+/** Reads a file of any of the three kinds through the loader. ret is given: coa_handshake_done().
+ * The errors are those of the loader and of the file's parser. */
+int coa_handshake_make(struct coa_handshake *ret, const char *path, struct coa_loader *loader,
+                       struct mk_fault *reterr);
+/** Frees it; a zeroed one is fine. */
+void coa_handshake_done(struct coa_handshake *h);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,271 @@
+/* status_print.c - see status_print.h. */
+#include "status_print.h"
+#include "status_driver.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is told of */
+
+static const char *status_text_of(const json_t *o, const char *key)
+{
+    const char *s = json_string_value(json_object_get(o, key));
+
+    return s != NULL ? s : "-";
+}
+
+static const char *status_why_separator(const json_t *c)
+{
+    return status_text_of(c, "why")[0] != '\0' ? "; " : "";
+}
+
+static void status_print_refused(const json_t *refused)
+{
+    const json_t *r;
+    size_t i;
+
+    json_array_foreach(refused, i, r)
+        printf("    refused (%lld): %s\n", number_of(r, "count"), status_text_of(r, "reason"));
+}
+
+static void status_print_bonds(const json_t *c)
+{
+    const json_t *bonds = json_object_get(c, "bonds"), *m;
+    size_t i;
+
+    printf("    %lld members, %lld clients, %lld readers bound\n", number_of(bonds, "members"),
+           number_of(bonds, "clients"), number_of(bonds, "readers"));
+    status_print_refused(json_object_get(bonds, "refused"));
+    json_array_foreach(json_object_get(c, "members"), i, m)
+    {
+        if (number_of(m, "lag") > 0)
+            printf("    member %.16s is %lld entries behind\n", status_text_of(m, "peer"),
+                   number_of(m, "lag"));
+    }
+}
+
+/** What is still there, and what is promised. */
+static void status_print_retention(const json_t *s)
+{
+    const json_t *r = json_object_get(s, "retention");
+
+    if (r == NULL)
+        return;
+    printf("      kept from commit %lld on; promised: the newest %lld", number_of(s, "oldest"),
+           number_of(r, "commits"));
+    if (number_of(r, "ms") > 0)
+        printf(", and %lld s", number_of(r, "ms") / 1000);
+    printf(", within %lld KiB%s\n", number_of(r, "bytes") / 1024,
+           json_is_true(json_object_get(r, "cut")) ? " (which cut it short)" : "");
+}
+
+/** What the disk turned, and whether the others have given it again. */
+static void status_print_damage(const json_t *c)
+{
+    if (number_of(c, "damages") > 0)
+        printf("    damaged (%lld), filled again from the others (%lld): %s\n",
+               number_of(c, "damages"), number_of(c, "mended"), status_text_of(c, "damage"));
+}
+
+static void status_print_component(const json_t *c)
+{
+    const json_t *s;
+    size_t i;
+
+    printf("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
+           status_text_of(c, "component"), status_text_of(c, "state"), number_of(c, "term"),
+           number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
+           status_why_separator(c), status_text_of(c, "why"));
+    json_array_foreach(json_object_get(c, "surfaces"), i, s)
+    {
+        printf("    %-6s %-14s %lld commits, certified to %lld by %lld members\n",
+               status_text_of(s, "kind"), status_text_of(s, "name"), number_of(s, "index"),
+               number_of(s, "certified_index"), number_of(s, "signatures"));
+        status_print_retention(s);
+    }
+    status_print_driver(json_object_get(c, "driver"));
+    if (json_is_object(json_object_get(c, "retired")))
+        printf("    retired: it takes no more commands\n");
+    if (json_is_string(json_object_get(c, "warning")))
+        printf("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
+    status_print_damage(c);
+    status_print_bonds(c);
+}
+
+static const char *status_short_of(const json_t *o, const char *key, char out[17])
+{
+    snprintf(out, 17, "%.16s", status_text_of(o, key));
+    return out;
+}
+
+static void status_print_producer(const json_t *p)
+{
+    const json_t *s;
+    char hex[17];
+    size_t i;
+
+    printf("  produces %s: %lld items, %lld subscribers%s, %lld retained\n",
+           status_short_of(p, "surface", hex), number_of(p, "sent"), number_of(p, "subscribed"),
+           json_is_true(json_object_get(p, "online")) ? "" : " (offline)",
+           number_of(p, "retained_items"));
+    json_array_foreach(json_object_get(p, "subscribers"), i, s)
+    {
+        if (number_of(s, "lag_items") > 0)
+            printf("    subscriber %s is %lld items behind (%lld ms)%s\n",
+                   status_short_of(s, "peer", hex), number_of(s, "lag_items"),
+                   number_of(s, "lag_ms"),
+                   json_is_true(json_object_get(s, "stalled")) ? ", and does not read" : "");
+    }
+    if (number_of(p, "dropped") + number_of(p, "closed_slow") > 0)
+        printf("    slow subscribers: %lld items dropped, %lld closed\n", number_of(p, "dropped"),
+               number_of(p, "closed_slow"));
+    status_print_refused(json_object_get(p, "refused"));
+}
+
+static void status_print_consumer(const json_t *c)
+{
+    char surface[17], producer[17];
+
+    printf("  consumes %s of %s: ", status_short_of(c, "surface", surface),
+           status_short_of(c, "producer", producer));
+    if (json_is_true(json_object_get(c, "subscribed")))
+        printf("%lld items, %lld behind, %lld lost\n", number_of(c, "items"),
+               number_of(c, "lag_items"), number_of(c, "lost"));
+    else
+        printf("not subscribed: %s\n", status_text_of(c, "why"));
+}
+
+static void status_print_bond(const json_t *b)
+{
+    printf("  bound to %-12s %s, %lld of %lld members linked", status_text_of(b, "component"),
+           status_text_of(b, "state"), number_of(b, "linked"), number_of(b, "members"));
+    if (json_is_integer(json_object_get(b, "lag_ms")))
+        printf(", newest certificate read is %.1f s old", (double)number_of(b, "lag_ms") / 1000);
+    printf("%s%s\n", status_text_of(b, "why")[0] != '\0' ? "; " : "", status_text_of(b, "why"));
+}
+
+static void status_print_replica(const json_t *r)
+{
+    printf("  replica of %-9s ", status_text_of(r, "component"));
+    if (json_is_integer(json_object_get(r, "age_ms")))
+        printf("what it serves is %.1f s old", (double)number_of(r, "age_ms") / 1000);
+    else
+        printf("nothing certified yet");
+    printf(", %lld readers", number_of(r, "readers"));
+    if (number_of(r, "refused") > 0)
+        printf(", %lld refused (%s)", number_of(r, "refused"), status_text_of(r, "reason"));
+    printf("%s%s\n", status_text_of(r, "why")[0] != '\0' ? "; " : "", status_text_of(r, "why"));
+    status_print_driver(json_object_get(r, "driver"));
+}
+
+static void status_print_streams(const json_t *node)
+{
+    const json_t *o;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "replicas"), i, o) status_print_replica(o);
+    json_array_foreach(json_object_get(node, "bonds"), i, o) status_print_bond(o);
+    json_array_foreach(json_object_get(node, "producers"), i, o) status_print_producer(o);
+    json_array_foreach(json_object_get(node, "consumers"), i, o) status_print_consumer(o);
+    if (number_of(node, "not_shown") > 0)
+        printf("  and %lld more\n", number_of(node, "not_shown"));
+}
+
+/** In the largest unit that it has two of. */
+static void status_print_left(const char *jti, long long s)
+{
+    long long n = s >= 7200 ? s / 3600 : s >= 120 ? s / 60 : s;
+
+    printf("  ticket %s expires in %lld %s%s\n", jti, n,
+           s >= 7200  ? "hour"
+           : s >= 120 ? "minute"
+                      : "second",
+           n == 1 ? "" : "s");
+}
+
+/** What will refuse somebody soon, or does not refuse whom it should. */
+static void status_print_admission(const json_t *node)
+{
+    const json_t *o;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "issuers"), i, o)
+    {
+        if (json_is_true(json_object_get(o, "fresh")))
+            printf("  issuer %.16s: tickets revoked: %lld\n", status_text_of(o, "root"),
+                   number_of(o, "revoked"));
+        else
+            printf("  issuer %.16s: no fresh revocation list, so each ticket counts until it "
+                   "expires\n",
+                   status_text_of(o, "root"));
+    }
+    json_array_foreach(json_object_get(node, "tickets"), i, o)
+    {
+        long long left = number_of(o, "expires_ms") - number_of(node, "unix_ms");
+
+        if (number_of(o, "expires_ms") > 0 && left <= 0)
+            printf("  ticket %s has expired\n", status_text_of(o, "jti"));
+        else if (number_of(o, "expires_ms") > 0 && left < NEAR_MS)
+            status_print_left(status_text_of(o, "jti"), left / 1000);
+    }
+}
+
+/* What an emulator proves is nothing, and nobody shall overlook that it is on. */
+static void status_print_attestation(const json_t *a)
+{
+    const json_t *p;
+    size_t i;
+
+    if (!json_is_object(a))
+        return;
+    if (json_is_true(json_object_get(a, "emulated")))
+        printf(
+            "  !!! TDX IS EMULATED OR UNDER A ROOT THAT IS NOT INTEL'S: QUOTES HERE PROVE NOTHING "
+            "!!!\n");
+    printf("  quotes           source %s, root %s%s%s\n", status_text_of(a, "source"),
+           status_text_of(a, "root"), status_text_of(a, "fault")[0] != '\0' ? "; " : "",
+           status_text_of(a, "fault"));
+    json_array_foreach(json_object_get(a, "peers"), i, p)
+    {
+        printf("    %.16s %s%s%s\n", status_text_of(p, "peer"), status_text_of(p, "quote"),
+               status_text_of(p, "reason")[0] != '\0' ? ": " : "", status_text_of(p, "reason"));
+    }
+}
+
+static void status_print_roster(const json_t *c)
+{
+    const json_t *m;
+    size_t i;
+
+    printf("    stable id  %s\n    deployment %s\n", text_at(c, "stable_id"),
+           text_at(c, "deployment"));
+    json_array_foreach(json_object_get(c, "members"), i, m)
+        printf("    member     %s  %s, %s\n", text_at(m, "peer"), text_at(m, "place"),
+               json_is_true(json_object_get(m, "linked")) ? "linked" : "away");
+}
+
+void status_print_node(const json_t *o, bool verbose)
+{
+    const json_t *c;
+    size_t i;
+
+    printf("node %.*s at %s%s%s\n", verbose ? 64 : 16, status_text_of(o, "peer"),
+           strchr(status_text_of(o, "address"), '@') != NULL
+               ? strchr(status_text_of(o, "address"), '@') + 1
+               : "an unknown address",
+           json_object_get(o, "error") != NULL ? ": " : "",
+           json_object_get(o, "error") != NULL ? status_text_of(o, "error") : "");
+    if (json_is_string(json_object_get(o, "build")))
+        printf("  build %s\n", status_text_of(o, "build"));
+    if (json_is_string(json_object_get(o, "damaged")))
+        printf("  a log was put away: %s\n", status_text_of(o, "damaged"));
+    status_print_attestation(json_object_get(o, "attestation"));
+    json_array_foreach(json_object_get(o, "components"), i, c)
+    {
+        status_print_component(c);
+        if (verbose)
+            status_print_roster(c);
+    }
+    status_print_streams(o);
+    status_print_admission(o);
+}

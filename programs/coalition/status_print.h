@@ -1,0 +1,10 @@
+/* status_print.h - a node's status as text. */
+#ifndef PROGRAMS_STATUS_PRINT_H
+#define PROGRAMS_STATUS_PRINT_H
+
+#include "program.h"
+
+/** node: as health_node() gives it. Ids have 16 digits, unless verbose. */
+void status_print_node(const json_t *node, bool verbose);
+
+#endif

@@ -1,0 +1,128 @@
+/* handshake_make.c - from a file to the finished texts of its handshake. */
+#include "coalition/handshake.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define FILE_NAME_BYTES (MK_NAME_MAX + 18)
+
+/* A file name out of a name. An ASCII character that is no letter, digit, dot, dash or underscore
+ * becomes a dash, as does a dot in front; then a hash of the name follows, to keep names apart. */
+static void handshake_file_name(char out[FILE_NAME_BYTES], const char *name)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+    struct mk_id hash = mk_hash(MK_BYTES(name, strlen(name)));
+    char hex[MK_ID_HEX];
+
+    snprintf(out, MK_NAME_MAX + 1, "%s", name);
+    for (char *c = out; *c != '\0'; c++) {
+        if (((unsigned char)*c < 0x80 && strchr(plain, *c) == NULL) || (c == out && *c == '.'))
+            *c = '-';
+    }
+    if (strcmp(out, name) != 0)
+        snprintf(out + strlen(out), FILE_NAME_BYTES - MK_NAME_MAX, "-%.16s", mk_id_hex(&hash, hex));
+}
+
+/* Moves the text to the handshake's arena. */
+static struct mk_str handshake_keep(struct coa_handshake *h, struct mk_buf *text)
+{
+    struct mk_str kept = mk_arena_str(&h->arena, (struct mk_str){(const char *)text->p, text->n});
+
+    mk_buf_done(text);
+    return kept;
+}
+
+/* The facts are taken. */
+static void handshake_render(struct coa_handshake *ret, struct handshake *h)
+{
+    char name[FILE_NAME_BYTES], link[FILE_NAME_BYTES + sizeof ".json"];
+    size_t n = json_array_size(h->missing);
+    struct mk_str *missing = mk_arena_take(&ret->arena, (n + 1) * sizeof *missing);
+    struct mk_buf page = {0}, json = {0};
+
+    handshake_file_name(name, json_string_value(json_object_get(h->facts, "name")));
+    snprintf(link, sizeof link, "%s.json", name);
+    coa_handshake_page(&page, h, link);
+    json_object_set_new(h->facts, "missing", h->missing);
+    coa_json_dump(&json, h->facts, JSON_INDENT(2));
+    mk_buf_put_u8(&json, '\n');
+    for (size_t i = 0; i < n; i++)
+        missing[i] =
+            mk_arena_str(&ret->arena, mk_str_of(json_string_value(json_array_get(h->missing, i))));
+    ret->name = mk_arena_str(&ret->arena, mk_str_of(name));
+    ret->page = handshake_keep(ret, &page);
+    ret->json = handshake_keep(ret, &json);
+    ret->missing = missing;
+    ret->n_missing = n;
+    json_decref(h->facts);
+}
+
+static void handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w)
+{
+    struct mk_arena arena = {0};
+    struct mk_str *copies = mk_arena_take(&arena, (w.n + 1) * sizeof *copies);
+
+    for (size_t i = 0; i < w.n; i++)
+        copies[i] = mk_arena_str(&arena, w.v[i]);
+    *ret = (struct coa_handshake){.warnings = {copies, w.n}, .arena = arena};
+    handshake_render(ret, h);
+}
+
+static int handshake_parse(struct coa_handshake *ret, const char *path, struct mk_bytes bytes,
+                           struct coa_loader *loader, struct mk_fault *reterr)
+{
+    struct coa_coalition_file coalition;
+    struct coa_organism_file organism;
+    struct coa_lattice_file lattice;
+    struct handshake h;
+    enum coa_file_kind kind;
+    int rv = coa_file_kind(&kind, path, bytes, reterr);
+
+    if (rv != 0)
+        return rv;
+    switch (kind) {
+    case COA_FILE_COALITION:
+        rv = coa_coalition_file_parse(&coalition, path, bytes, loader, reterr);
+        if (rv != 0)
+            return rv;
+        coa_handshake_coalition(&h, &coalition);
+        handshake_finish(ret, &h, coalition.warnings);
+        coa_coalition_file_done(&coalition);
+        break;
+    case COA_FILE_ORGANISM:
+        rv = coa_organism_file_read(&organism, path, bytes, loader, reterr);
+        if (rv != 0)
+            return rv;
+        coa_handshake_organism(&h, &organism);
+        handshake_finish(ret, &h, organism.warnings);
+        coa_organism_file_done(&organism);
+        break;
+    case COA_FILE_LATTICE:
+        rv = coa_lattice_file_parse(&lattice, path, bytes, loader, reterr);
+        if (rv != 0)
+            return rv;
+        coa_handshake_lattice(&h, &lattice);
+        handshake_finish(ret, &h, lattice.warnings);
+        coa_lattice_file_done(&lattice);
+        break;
+    }
+    return 0;
+}
+
+int coa_handshake_make(struct coa_handshake *ret, const char *path, struct coa_loader *loader,
+                       struct mk_fault *reterr)
+{
+    struct mk_buf bytes = {0};
+    int rv = loader->load(loader, path, &bytes, reterr);
+
+    if (rv == 0)
+        rv = handshake_parse(ret, path, mk_buf_bytes(&bytes), loader, reterr);
+    mk_buf_done(&bytes);
+    return rv;
+}
+
+void coa_handshake_done(struct coa_handshake *h)
+{
+    mk_arena_done(&h->arena);
+    *h = (struct coa_handshake){0};
+}

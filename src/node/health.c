@@ -1,0 +1,228 @@
+/* health.c - see mosaik/health.h.
+ *
+ * "Healthy" means that one more member may be stopped. The Raft configuration cannot tell that: it
+ * lists a stopped member as a voter. So each member must answer for itself, and the leader must
+ * hear it too. */
+#include <mosaik/health.h>
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+struct health_member {
+    struct mk_str address;   /* begins with the peer id */
+    json_t *node;            /* its status; NULL: no answer */
+    const json_t *component; /* in node; NULL: the node does not run it */
+};
+
+static const char *health_text(const json_t *o, const char *key)
+{
+    const char *s = json_string_value(json_object_get(o, key));
+
+    return s != NULL ? s : "";
+}
+
+static uint64_t health_number(const json_t *o, const char *key)
+{
+    return (uint64_t)json_integer_value(json_object_get(o, key));
+}
+
+/* The index of the item whose key holds these 64 hex digits; -1: none. */
+static int health_find(const json_t *list, const char *key, const char *hex)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strncmp(health_text(json_array_get(list, i), key), hex, 64) == 0)
+            return (int)i;
+    return -1;
+}
+
+static bool health_leads(const struct health_member *m)
+{
+    return strcmp(health_text(m->component, "state"), "leading") == 0;
+}
+
+static bool health_votes(const struct health_member *m)
+{
+    return health_leads(m) || strcmp(health_text(m->component, "state"), "following") == 0;
+}
+
+static bool health_knows_more(const struct health_member *a, const struct health_member *b)
+{
+    static const char *const keys[] = {"epoch", "term", "applied", "last"};
+
+    if (health_leads(a) != health_leads(b))
+        return health_leads(a);
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+        if (health_number(a->component, keys[i]) != health_number(b->component, keys[i]))
+            return health_number(a->component, keys[i]) > health_number(b->component, keys[i]);
+    return false;
+}
+
+static void health_say(struct mk_health *h, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static void health_say(struct mk_health *h, const char *fmt, ...)
+{
+    size_t n = strlen(h->why);
+    va_list ap;
+
+    if (n > 0 && n + 2 < sizeof h->why)
+        n += (size_t)snprintf(h->why + n, sizeof h->why - n, "; ");
+    va_start(ap, fmt);
+    vsnprintf(h->why + n, sizeof h->why - n, fmt, ap);
+    va_end(ap);
+}
+
+static void health_judge_member(struct mk_health *h, const struct health_member *m,
+                                const struct health_member *best)
+{
+    const char *peer = m->address.p;
+    const json_t *known = json_object_get(best->component, "members");
+    const json_t *seen = json_array_get(known, (size_t)health_find(known, "peer", peer));
+
+    if (m->node == NULL)
+        health_say(h, "%.16s does not answer", peer);
+    else if (m->component == NULL)
+        health_say(h, "%.16s does not run it", peer);
+    else if (!health_votes(m))
+        health_say(h, "%.16s has no vote (%s)", peer, health_text(m->component, "state"));
+    else if (health_leads(best) &&
+             (!json_is_true(json_object_get(seen, "linked")) ||
+              strncmp(health_text(m->component, "leader"), best->address.p, 64) != 0))
+        health_say(h, "%.16s is not in touch with the leader", peer);
+}
+
+/* A node of an earlier build does not name its first roster. */
+static bool health_edited(const json_t *component, const struct mk_reference *r)
+{
+    const json_t *first = json_object_get(component, "first_roster");
+    char hex[MK_ID_HEX];
+    json_t *file;
+    bool equal;
+
+    if (first == NULL || !r->has_version0 ||
+        strcmp(health_text(component, "deployment"), mk_id_hex(&r->deployment, hex)) != 0)
+        return false;
+    file = json_array();
+    for (size_t i = 0; i < r->roster.peers.n; i++)
+        json_array_append_new(file, json_string(mk_peer_hex(&r->roster.peers.v[i], hex)));
+    equal = json_equal(first, file);
+    json_decref(file);
+    return !equal;
+}
+
+static void health_judge(struct mk_health *h, const struct health_member *members,
+                         const struct mk_reference *r)
+{
+    const struct health_member *best = &members[h->best];
+
+    h->epoch = health_number(best->component, "epoch");
+    h->commit = health_number(best->component, "commit");
+    h->retired =
+        json_is_true(json_object_get(json_object_get(best->component, "retired"), "in_effect"));
+    h->edited = health_edited(best->component, r);
+    if (h->edited)
+        health_say(h, "the members have another first roster than the file: restore `committee`, "
+                      "and put the addresses of later members into `peers`");
+    if (!h->majority)
+        health_say(h, "no majority");
+    else if (!health_leads(best))
+        health_say(h, "it has no leader");
+    else if (!json_is_true(json_object_get(best->component, "settled")))
+        health_say(h, "a member is being added or removed");
+    for (unsigned i = 0; i < h->n; i++)
+        health_judge_member(h, &members[i], best);
+    if (!health_leads(best) && h->n - h->lost <= h->n / 2)
+        health_say(h, "too few have a log: `committee --recover` shows what can be done");
+}
+
+static struct health_member health_read(struct mk_health_member *ret,
+                                        const struct mk_status_answer *a, const char *key,
+                                        const char *hex)
+{
+    struct health_member m = {a->address};
+    const json_t *components;
+
+    if (a->status == 0)
+        m.node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
+    components = json_object_get(m.node, "components");
+    ret->component = health_find(components, key, hex);
+    m.component = json_array_get(components, (size_t)ret->component);
+    (void)mk_peer_unhex(&ret->peer, (struct mk_str){a->address.p, 64});
+    ret->votes = health_votes(&m);
+    ret->leads = health_leads(&m);
+    ret->applied = health_number(m.component, "applied");
+    return m;
+}
+
+void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t committee,
+                      const struct mk_reference *r, bool any_deployment)
+{
+    struct health_member members[MK_ROSTER_MAX];
+    const struct mk_status_answer *a;
+    unsigned connected = 0;
+    char hex[MK_ID_HEX];
+
+    *ret = (struct mk_health){.best = -1};
+    mk_id_hex(any_deployment ? &r->stable_id : &r->deployment, hex);
+    for (; (a = mk_survey_member(s, committee, ret->n)) != NULL; ret->n++) {
+        struct health_member *m = &members[ret->n];
+
+        *m =
+            health_read(&ret->members[ret->n], a, any_deployment ? "stable_id" : "deployment", hex);
+        if (m->component != NULL && (ret->best < 0 || health_knows_more(m, &members[ret->best])))
+            ret->best = (int)ret->n;
+        ret->with_log += json_is_true(json_object_get(m->component, "has_log"));
+        ret->lost += json_is_false(json_object_get(m->component, "has_log")) &&
+                     strcmp(health_text(m->component, "state"), "blank") != 0;
+        ret->voting += health_votes(m);
+        connected +=
+            health_votes(m) && strstr(health_text(m->component, "why"), "no majority") == NULL;
+    }
+    ret->majority = connected > ret->n / 2;
+    if (ret->best >= 0)
+        health_judge(ret, members, r);
+    else
+        health_say(ret, "no member answered");
+    for (unsigned i = 0; i < ret->n; i++)
+        json_decref(members[i].node);
+}
+
+bool mk_health_caught_up(struct mk_health *h, uint64_t entry)
+{
+    char hex[MK_ID_HEX];
+
+    for (const struct mk_health_member *m = h->members; m < h->members + h->n; m++) {
+        if (m->applied < entry) {
+            health_say(h, "%.16s is %" PRIu64 " entries behind", mk_peer_hex(&m->peer, hex),
+                       entry - m->applied);
+            return false;
+        }
+    }
+    return true;
+}
+
+static const char *health_bool(bool b)
+{
+    return b ? "true" : "false";
+}
+
+void mk_health_json(struct mk_buf *out, const struct mk_health *h)
+{
+    char hex[MK_ID_HEX];
+
+    mk_buf_printf(out, "{\"healthy\":%s,\"available\":%s,\"retired\":%s,",
+                  health_bool(h->why[0] == '\0'), health_bool(h->majority && !h->edited),
+                  health_bool(h->retired));
+    mk_buf_printf(out, "\"epoch\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"members\":[", h->epoch,
+                  h->commit);
+    for (const struct mk_health_member *m = h->members; m < h->members + h->n; m++)
+        mk_buf_printf(out, "%s{\"peer\":\"%s\",\"votes\":%s,\"leads\":%s,\"applied\":%" PRIu64 "}",
+                      m > h->members ? "," : "", mk_peer_hex(&m->peer, hex), health_bool(m->votes),
+                      health_bool(m->leads), m->applied);
+    mk_buf_put_str(out, "],\"problems\":");
+    mk_print_json_str(out, mk_str_of(h->why));
+    mk_buf_put_u8(out, '}');
+}
