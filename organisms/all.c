@@ -30,6 +30,8 @@
     ADD(shards)       \
     ADD(vote)         \
     ADD(watchdog)     \
+    ADD(intents)      \
+    ADD(ledger)       \
     /* the end */
 /* clang-format on */
 

@@ -226,6 +226,8 @@ bool coa_tree_date_to_ms(struct coa_tree *t);
 bool coa_tree_append(struct coa_tree *t, const char *path, struct coa_tree *table, const char *to);
 /** Sorts an array by qsort(): x and y are struct coa_tree. */
 void coa_tree_sort(struct coa_tree *array, int (*order)(const void *x, const void *y));
+/** For complete(), which sees arrays sorted: did item x stand before item y in the file? */
+bool coa_tree_precedes(const struct coa_tree *array, size_t x, size_t y);
 /** MK_EMALFORMED with the value's place before the text. */
 int coa_tree_fail(const struct coa_tree *t, struct mk_fault *reterr, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -34,8 +34,8 @@ bool span_next_voice(const struct span *s, size_t *cursor, struct span_voice *re
 
         if (seat->member.role != SPAN_VOICE || (seat->activity.bars & ~SPAN_FORKED) != 0)
             continue;
-        *ret =
-            (struct span_voice){mk_member_id_of(&seat->member.stable_id), seat->activity.bars != 0};
+        *ret = (struct span_voice){mk_member_id_of(&seat->member.stable_id),
+                                   seat->activity.bars != 0, span_seat_waited_for(s, seat)};
         return true;
     }
     return false;

@@ -198,7 +198,7 @@ const struct span_member *span_member_find(const struct span *s, const struct mk
 /** A voice that was not dismissed. */
 struct span_voice {
     struct mk_member_id member;
-    bool forked;
+    bool forked, waited_for;
 };
 /** Goes through the voices in the order of their numbers; *cursor starts at 0. False at the end. */
 bool span_next_voice(const struct span *s, size_t *cursor, struct span_voice *ret);

@@ -224,3 +224,10 @@ int coa_tree_fail(const struct coa_tree *t, struct mk_fault *reterr, const char 
     return mk_fault(reterr, MK_EMALFORMED, "%s:%u:%u: %s", t->doc->file, t->at.line, t->at.column,
                     text);
 }
+
+bool coa_tree_precedes(const struct coa_tree *array, size_t x, size_t y)
+{
+    const struct coa_tree *a = &array->children[x], *b = &array->children[y];
+
+    return a->at.line != b->at.line ? a->at.line < b->at.line : a->at.column < b->at.column;
+}

@@ -1,0 +1,392 @@
+/* service.c - the router's rules for the frame (intents.h). While intents are open, so is one case:
+ * the window at whose end they are routed. */
+#include "intents/intents.h"
+
+#include "society/observer.h"
+#include "unseal/unseal.h"
+
+#include <string.h>
+
+#define HEAD_TABLE(F, S)                                                   \
+    F(S, mk_member_id, lattice)                                            \
+    F(S, mk_u64, slot)            /* of its last pool */                   \
+    F(S, intents_entries, routed) /* to the slot that lies `lead` ahead */ \
+    F(S, mk_u64, total)
+MK_STRUCT_DECLARE(intents_head, HEAD_TABLE)
+MK_STRUCT_DEFINE(intents_head, "IntentsHead", HEAD_TABLE)
+
+#define DONE_TABLE(F, S) \
+    F(S, mk_id, id)      \
+    F(S, society_at, at)
+MK_STRUCT_DECLARE(intents_done, DONE_TABLE)
+MK_STRUCT_DEFINE(intents_done, "IntentsDone", DONE_TABLE)
+
+static const struct mk_metric metrics[] = {
+    {"intents_routed_total", "target", "Intents that were routed to a lattice.", true},
+    SPAN_METRICS,
+    {0},
+};
+
+struct router {
+    struct society_machine base;
+    struct intents content;
+    struct society_table heads, open, offers, done;
+};
+
+/* --- intents and quotes come in --------------------------------------------------------------- */
+
+static bool router_may_send(const struct router *r, const struct intents_intent *intent,
+                            const struct mk_member_id *target)
+{
+    bool wanted = false, served = false;
+
+    for (size_t i = 0; i < intent->targets.n; i++)
+        wanted |= memcmp(&intent->targets.v[i], target, sizeof *target) == 0;
+    for (size_t i = 0; i < r->content.lattices.n; i++)
+        served |= memcmp(&r->content.lattices.v[i], target, sizeof *target) == 0;
+    return wanted && served;
+}
+
+static void router_open_window(const struct router *r, struct span *s)
+{
+    span_open(s, MK_BYTES("w", 1), society_add(span_now(s), r->content.frame.window));
+}
+
+/* Fills in io->id. Returns the rule that refuses the intent, or NULL. */
+static const char *router_admit(struct router *r, struct span *s, const struct mk_apply *a,
+                                struct intents_open *io)
+{
+    bool routable = false;
+
+    io->id = intents_id(mk_apply_deployment(a), &io->intent);
+    if (society_table_find(&r->open, io) != NULL || society_table_find(&r->done, io) != NULL)
+        return NULL;
+    for (size_t i = 0; i < io->intent.targets.n; i++)
+        routable |= router_may_send(r, &io->intent, &io->intent.targets.v[i]);
+    if (!routable)
+        return "targets: name one of this organism's lattices, by the first 20 bytes of its stable "
+               "id";
+    if (io->intent.open_deadline < mk_apply_time_ms(a))
+        return "open_deadline: it has passed; it is a unix time in milliseconds";
+    if (r->open.n >= INTENTS_OPEN_MAX)
+        return "full: too many intents are open; try again later";
+    if (r->open.n == 0)
+        router_open_window(r, s);
+    society_table_put(&r->open, io);
+    return NULL;
+}
+
+static struct society_range router_offers(const struct router *r, const struct mk_id *intent)
+{
+    return society_table_range(&r->offers, intent, sizeof *intent);
+}
+
+static int router_quote(struct router *r, struct mk_apply *a, const struct intents_quote *q)
+{
+    const struct intents_offer offer = {q->intent, *mk_apply_sender(a), q->target, q->amount};
+    const struct intents_open *open = society_table_find(&r->open, &q->intent);
+    const struct society_range known = router_offers(r, &q->intent);
+    const struct intents_offer *lowest = &offer;
+
+    if (open == NULL)
+        return mk_refuse(a, "intent: it is not open");
+    if (!router_may_send(r, &open->intent, &q->target))
+        return mk_refuse(a, "target: the intent cannot go to that lattice");
+    if (open->intent.min_received.n > 0 && q->amount < open->intent.min_received.v[0].amount)
+        return mk_refuse(a, "amount: offer at least the first of min_received");
+    if (known.end - known.first >= INTENTS_QUOTES_MAX &&
+        society_table_find(&r->offers, &offer) == NULL) {
+        for (size_t i = known.first; i < known.end; i++) {
+            const struct intents_offer *other = society_table_at(&r->offers, i);
+
+            lowest = other->amount < lowest->amount ? other : lowest;
+        }
+        if (lowest == &offer)
+            return mk_refuse(a, "amount: %u quotes offer as much or more", INTENTS_QUOTES_MAX);
+        society_table_remove(&r->offers, lowest);
+    }
+    society_table_put(&r->offers, &offer);
+    return 0;
+}
+
+static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
+                          const struct intents_intent *intent)
+{
+    struct intents_open open = {.intent = *intent};
+    const char *rule = router_admit(r, s, a, &open);
+
+    if (rule != NULL)
+        return mk_refuse(a, "%s", rule);
+    society_answer(a, &mk_id_type, &open.id);
+    return 0;
+}
+
+static int router_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                          struct mk_bytes command)
+{
+    struct mk_arena arena = {0};
+    struct intents_command c;
+    struct mk_fault why;
+    int rv;
+
+    if (mk_decode(&c, &intents_command_type, command, &arena, &why) != 0)
+        rv = mk_refuse(a, "command: %.140s", why.text);
+    else if (c.tag == intents_command_Publish)
+        rv = router_publish(SOCIETY_OF(m, router), s, a, &c.u.publish);
+    else
+        rv = router_quote(SOCIETY_OF(m, router), a, &c.u.quote);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+/* A lattice has reached a slot. Those more than `keep` before it leave the map. */
+static void router_advance(struct router *r, struct mk_apply *a, struct mk_member_id lattice,
+                           uint64_t slot)
+{
+    const struct intents_head *head =
+        society_table_ensure(&r->heads, &(struct intents_head){lattice, slot});
+    uint64_t keep = r->content.keep, newest = society_add(head->slot, r->content.lead);
+    struct society_at old = {lattice, head->slot > keep ? head->slot - keep : 0};
+
+    if (slot <= head->slot)
+        return;
+    for (; old.slot <= newest && slot - old.slot > keep; old.slot++)
+        society_set(&r->base, a, INTENTS_ROUTED, &old, NULL);
+    society_table_put(&r->heads, &(struct intents_head){lattice, slot, .total = head->total});
+}
+
+static int router_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                      const struct span_datum *d, struct mk_buf *ret_key)
+{
+    const size_t prefix = strlen(INTENTS_PREFIX);
+    struct intents_open open = {.seen = {true, d->commit->pointer}};
+    struct router *r = SOCIETY_OF(m, router);
+    struct mk_arena arena = {0};
+    struct unseal_pool pool;
+
+    (void)ret_key;
+    if (mk_decode(&pool, &unseal_pool_type, d->commit->payload, &arena, NULL) != 0)
+        pool.orders.n = 0;
+    router_advance(r, a, mk_member_id_of(society_lattice_of(&r->content, &open.seen.v.member)),
+                   open.seen.v.clock);
+    for (size_t i = 0; i < pool.orders.n; i++) {
+        struct mk_bytes tx = pool.orders.v[i].tx;
+
+        if (tx.n > prefix && memcmp(tx.p, INTENTS_PREFIX, prefix) == 0 &&
+            mk_decode(&open.intent, &intents_intent_type, MK_BYTES(tx.p + prefix, tx.n - prefix),
+                      &arena, NULL) == 0)
+            router_admit(r, s, a, &open);
+    }
+    mk_arena_done(&arena);
+    return MK_ENOTFOUND;
+}
+
+/* --- a window ends ---------------------------------------------------------------------------- */
+
+static void router_close(struct router *r, struct mk_id id)
+{
+    society_table_remove_range(&r->offers, router_offers(r, &id));
+    society_table_remove(&r->open, &id);
+}
+
+/* The next slot of each lattice that has not stalled. */
+static size_t router_slots(const struct router *r, const struct span *s, struct intents_slot *ret)
+{
+    struct span_voice voice;
+    size_t n = 0;
+
+    for (size_t at = 0; span_next_voice(s, &at, &voice);) {
+        const struct intents_head *head =
+            society_table_find(&r->heads, society_lattice_of(&r->content, &voice.member));
+
+        if (voice.waited_for && head != NULL && head->routed.n < r->content.room)
+            ret[n++] =
+                (struct intents_slot){{head->lattice, society_add(head->slot, r->content.lead)},
+                                      r->content.room - (unsigned)head->routed.n};
+    }
+    return n;
+}
+
+/* Closes the intents that have expired, and lists the others. */
+static size_t router_orders(struct router *r, uint64_t now_ms, struct intents_order *ret)
+{
+    size_t n = 0;
+
+    while (n < r->open.n) {
+        const struct intents_open *open = society_table_at(&r->open, n);
+        struct society_range offers = router_offers(r, &open->id);
+
+        if (open->intent.open_deadline < now_ms) {
+            router_close(r, open->id);
+            continue;
+        }
+        ret[n] = (struct intents_order){open->id, open->intent.targets};
+        for (size_t i = 0; offers.first + i < offers.end && i < INTENTS_QUOTES_MAX; i++)
+            ret[n].offers[i] = society_table_at(&r->offers, offers.first + i);
+        n++;
+    }
+    return n;
+}
+
+static void router_fill(struct router *r, struct mk_apply *a, const struct intents_slot *slot,
+                        const struct intents_order *orders, size_t n)
+{
+    const struct intents_head *head = society_table_find(&r->heads, &slot->at.member);
+    struct intents_entry entries[INTENTS_ROOM_MAX];
+    struct intents_entries all = {entries, head->routed.n};
+
+    for (size_t i = 0; i < all.n; i++)
+        entries[i] = head->routed.v[i];
+    for (const struct intents_order *o = orders; o < orders + n; o++) {
+        const struct intents_open *open;
+
+        if (o->slot != slot)
+            continue;
+        open = society_table_find(&r->open, &o->id);
+        entries[all.n++] = o->offer != NULL ? (struct intents_entry){open->intent,
+                                                                     open->seen,
+                                                                     {true, o->offer->solver},
+                                                                     o->offer->amount}
+                                            : (struct intents_entry){open->intent, open->seen};
+    }
+    if (all.n == head->routed.n)
+        return;
+    society_set(
+        &r->base, a, INTENTS_ROUTED, &slot->at,
+        &(struct intents_routed){mk_surface_index(mk_apply_surfaces(a), INTENTS_ROUTED) + 1, all});
+    society_table_put(&r->heads, &(struct intents_head){head->lattice, head->slot, all,
+                                                        head->total + all.n - head->routed.n});
+}
+
+static void router_seal(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                        struct span_case *c)
+{
+    struct router *r = SOCIETY_OF(m, router);
+    struct intents_order *orders = mk_alloc((r->open.n + 1) * sizeof *orders);
+    struct intents_slot slots[SOCIETY_LATTICES_MAX];
+    size_t n = router_orders(r, mk_apply_time_ms(a), orders), n_slots = router_slots(r, s, slots);
+
+    (void)c;
+    intents_route(orders, n, slots, n_slots);
+    for (size_t i = 0; i < n_slots; i++)
+        router_fill(r, a, &slots[i], orders, n);
+    for (size_t i = 0; i < n; i++) {
+        if (orders[i].slot == NULL)
+            continue;
+        society_table_put(&r->done, &(struct intents_done){orders[i].id, orders[i].slot->at});
+        router_close(r, orders[i].id);
+    }
+    mk_free(orders);
+    society_table_trim(&r->done, SOCIETY_KEYS_MAX);
+    if (r->open.n > 0)
+        router_open_window(r, s);
+}
+
+/* --- the service ------------------------------------------------------------------------------ */
+
+static void router_list(const struct router *r, const struct mk_id *after, struct mk_buf *answer)
+{
+    struct intents_open page[INTENTS_PAGE_MAX];
+    size_t at = society_table_range(&r->open, after, sizeof *after).end, n = 0;
+
+    for (; at < r->open.n && n < INTENTS_PAGE_MAX; at++)
+        page[n++] = *(const struct intents_open *)society_table_at(&r->open, at);
+    mk_encode(answer, &intents_page_type, &(struct intents_page){page, n});
+}
+
+static int router_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
+                        struct mk_buf *answer, struct mk_fault *reterr)
+{
+    const struct router *r = SOCIETY_OF(m, router);
+    const struct intents_done *done;
+    struct intents_query q;
+
+    (void)s;
+    if (mk_decode(&q, &intents_query_type, query, NULL, reterr) != 0)
+        return MK_EMALFORMED;
+    if (q.tag == intents_query_Open)
+        router_list(r, &q.u.open.id, answer);
+    else if ((done = society_table_find(&r->done, &q.u.where.id)) != NULL)
+        mk_encode(answer, &society_at_type, &done->at);
+    else if (society_table_find(&r->open, &q.u.where.id) == NULL)
+        return mk_fault(reterr, MK_EREFUSED, "intent: it is unknown, or its open_deadline passed");
+    return 0;
+}
+
+static void router_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
+                           struct mk_metrics *out)
+{
+    const struct society_table *heads = &SOCIETY_OF(m, router)->heads;
+    char hex[MK_ID_HEX];
+
+    (void)s;
+    for (size_t i = 0; i < heads->n; i++) {
+        const struct intents_head *head = society_table_at(heads, i);
+
+        mk_hex(hex, &head->lattice, sizeof head->lattice);
+        mk_metric_put(out, &metrics[0], &(const char *){hex}, head->total);
+    }
+}
+
+static int router_check(const void *content, struct mk_fault *reterr)
+{
+    const struct intents *c = content;
+
+    if (c->room == 0 || c->room > INTENTS_ROOM_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "room: room must be 1 to %u", INTENTS_ROOM_MAX);
+    if (c->keep > INTENTS_KEEP_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "keep: keep is at most %u slots", INTENTS_KEEP_MAX);
+    if (society_check_window(c, reterr) != 0)
+        return MK_EMALFORMED;
+    return society_lattices_check(c, reterr);
+}
+
+static int router_new(struct mk_machine **ret, const struct coa_start *start,
+                      struct mk_fault *reterr)
+{
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("intents", intents_surfaces),
+                                              .query = router_query};
+    static const struct span_rules rules = {
+        .cited[SPAN_VOICE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
+        .key = router_key,
+        .seal = router_seal,
+        .command = router_command,
+        .metrics = router_metrics};
+    struct router *r;
+
+    if (router_check(start->content, reterr) != 0)
+        return MK_EMALFORMED;
+    r = mk_alloc(sizeof *r);
+    r->base.machine.ops = &ops;
+    mk_datum_copy(&r->content, &intents_type, start->content, &r->base.arena);
+    society_machine_table(&r->base, &r->heads, &intents_head_type,
+                          SOCIETY_KEY(intents_head, lattice));
+    society_machine_table(&r->base, &r->open, &intents_open_type, SOCIETY_KEY(intents_open, id));
+    society_machine_table(&r->base, &r->offers, &intents_offer_type,
+                          SOCIETY_KEY(intents_offer, target));
+    society_machine_table(&r->base, &r->done, &intents_done_type, SOCIETY_KEY(intents_done, id));
+    return society_observe(ret, &r->base, &rules, &r->content.frame, reterr);
+}
+
+COA_FIXED_SURFACES(router_surfaces, intents_surfaces)
+
+static const struct intents defaults = {SOCIETY_FRAME(2 * SOCIETY_SECOND_MS, 0), .lead = 1,
+                                        .room = 64, .keep = 1000};
+
+const struct coa_service intents_service = {
+    .type = "intents",
+    .about = "Routes what users want to a slot of a lattice, by the best solver's quote.",
+    .content = {&intents_type, &defaults, "lattices", span_shorten, router_check,
+                society_lattices_complete},
+    .check_span = society_lattices_check_span,
+    .surfaces = router_surfaces,
+    .machine = router_new,
+    .driver = span_service_driver,
+    .values = (const struct mk_type *const[]){&society_at_type, &intents_routed_type,
+                                              &intents_intent_type, NULL},
+    .commands = span_commands,
+    .metrics = metrics,
+    .command = &span_command_type,
+    .query = &intents_query_type,
+    .evidenced = true,
+};

@@ -1,0 +1,147 @@
+/* test_intents.c - the router's rules. Cheats are numbered as in spec/society.md. */
+#include "span/test/bed.h"
+
+#include "intents/intents.h"
+#include "society/test/lattices.h"
+#include "unseal/unseal.h"
+
+#define WINDOW_MS 2000u
+#define OPEN_MS 60000u
+
+static const struct mk_member_id lattices[2] = {{{0xa1}}, {{0xa2}}};
+static const struct intents_output wanted = {.amount = 100};
+static struct bed_member unseals[2];
+static struct bed b;
+
+static struct intents_intent intent(uint64_t nonce)
+{
+    return (struct intents_intent){.nonce = nonce,
+                                   .open_deadline = BED_START_MS + OPEN_MS,
+                                   .min_received = {&wanted, 1},
+                                   .targets = {lattices, 2}};
+}
+
+/* A pool with the intent of this nonce, or with a cut one if the nonce is 0. */
+static void pool(unsigned lattice, uint64_t slot, uint64_t nonce)
+{
+    const struct intents_intent x = intent(nonce);
+    struct unseal_order order = {0};
+    const struct unseal_pool item = {slot, .orders = {&order, 1}};
+    struct mk_buf tx = {0};
+
+    mk_buf_put_str(&tx, INTENTS_PREFIX);
+    mk_encode(&tx, &intents_intent_type, &x);
+    order.tx = MK_BYTES(tx.p, tx.n - (nonce == 0));
+    bed_done(&b, bed_say(&b, &unseals[lattice], &item));
+    mk_buf_done(&tx);
+}
+
+static void open_router(const char *keys)
+{
+    lattices_start(&b, &intents_service, keys, &unseal_evidence, lattices, unseals, 2);
+    pool(0, 10, 0);
+    pool(1, 50, 0);
+}
+
+static int publish(struct intents_intent x)
+{
+    return bed_send(&b, &b.operator_, &intents_command_type,
+                    &(struct intents_command){intents_command_Publish, .u.publish = x});
+}
+
+/* Each amount comes from a solver of its own. */
+static int quote(struct mk_id id, struct mk_member_id target, uint8_t amount)
+{
+    return bed_send(
+        &b, &(struct mk_key){.peer = {{amount}}}, &intents_command_type,
+        &(struct intents_command){intents_command_Quote, .u.quote = {id, target, amount}});
+}
+
+static struct intents_entries routed(unsigned lattice, uint64_t slot)
+{
+    const struct intents_routed *r =
+        bed_entry(&b, INTENTS_ROUTED, &(struct society_at){lattices[lattice], slot});
+
+    return r != NULL ? r->intents : (struct intents_entries){0};
+}
+
+static void the_best_quote_wins_among_many(void **state)
+{
+    struct mk_id id;
+
+    (void)state;
+    open_router("");
+    bed_done(&b, publish(intent(1)));
+    assert_int_equal(mk_decode(&id, &mk_id_type, b.answer, NULL, NULL), 0);
+    bed_refused(&b, quote(id, lattices[0], 99), "amount:");
+    bed_refused(&b, quote(id, (struct mk_member_id){{1}}, 200), "target:");
+    for (uint8_t i = 1; i <= INTENTS_QUOTES_MAX; i++)
+        bed_done(&b, quote(id, lattices[0], 100 + i));
+    bed_refused(&b, quote(id, lattices[0], 100), "amount:");
+    bed_done(&b, quote(id, lattices[1], 150));
+    bed_pass(&b, WINDOW_MS);
+    assert_int_equal(routed(1, 51).v[0].amount, 150);
+    assert_int_equal(routed(1, 51).v[0].solver.v.b[0], 150);
+    bed_refused(&b, quote(id, lattices[1], 200), "intent:");
+    bed_close(&b);
+}
+
+static void intents_wait_for_room_until_their_deadline(void **state)
+{
+    (void)state;
+    open_router("room = 2\nkeep = 3");
+    bed_done(&b, publish(intent(1)));
+    bed_pass(&b, WINDOW_MS);
+    for (uint64_t nonce = 2; nonce <= 7; nonce++)
+        bed_done(&b, publish(intent(nonce)));
+    bed_pass(&b, WINDOW_MS);
+    assert_true(routed(0, 11).n == 2 && routed(1, 51).n == 2);
+    pool(0, 11, 0);
+    bed_pass(&b, WINDOW_MS);
+    assert_int_equal(routed(0, 12).n, 2);
+    bed_advance(&b, OPEN_MS + 1);
+    pool(0, 15, 0);
+    bed_pass(&b, WINDOW_MS);
+    assert_true(routed(0, 16).n == 0 && routed(0, 12).n == 2 && routed(0, 11).n == 0);
+    bed_refused(&b, publish(intent(8)), "open_deadline:");
+    bed_refused(&b, publish((struct intents_intent){.open_deadline = UINT64_MAX}), "targets:");
+    bed_close(&b);
+}
+
+static void cheat_41_one_intent_on_two_lattices(void **state)
+{
+    (void)state;
+    open_router("");
+    pool(1, 51, 1);
+    pool(0, 11, 1);
+    bed_pass(&b, WINDOW_MS);
+    assert_true(routed(0, 12).n == 1 && routed(0, 12).v[0].seen.v.clock == 51);
+    pool(0, 12, 1);
+    bed_done(&b, publish(intent(1)));
+    bed_pass(&b, WINDOW_MS);
+    assert_int_equal(bed_length(&b, INTENTS_ROUTED), 1);
+    bed_close(&b);
+}
+
+static void cheat_42_a_target_stalls(void **state)
+{
+    (void)state;
+    open_router("");
+    bed_advance(&b, 10 * WINDOW_MS);
+    pool(1, 60, 1);
+    bed_pass(&b, WINDOW_MS);
+    assert_true(routed(0, 11).n == 0 && routed(1, 61).n == 1);
+    bed_close(&b);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_best_quote_wins_among_many),
+        cmocka_unit_test(intents_wait_for_room_until_their_deadline),
+        cmocka_unit_test(cheat_41_one_intent_on_two_lattices),
+        cmocka_unit_test(cheat_42_a_target_stalls),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,84 @@
+/* lattices.c - which voice speaks for which lattice (lattices.h). */
+#include "society/lattices.h"
+
+#include <string.h>
+
+MK_STRUCT_DEFINE(society_lattices, "Ledger", SOCIETY_LATTICES_TABLE)
+MK_STRUCT_DEFINE(society_at, "At", SOCIETY_AT_TABLE)
+
+const struct mk_id *society_lattice_of(const void *content, const struct mk_member_id *voice)
+{
+    const struct society_lattices *c = content;
+
+    for (size_t i = 0, place = 0; i < c->frame.members.n && place < c->lattices.n; i++) {
+        const struct span_member *m = &c->frame.members.v[i];
+
+        if (m->role == SPAN_VOICE && memcmp(&m->stable_id, voice, sizeof *voice) == 0)
+            return &c->lattices.v[place];
+        place += m->role == SPAN_VOICE;
+    }
+    return NULL;
+}
+
+void society_lattices_complete(void *content, struct coa_tree *table)
+{
+    const struct coa_tree *listed = coa_tree_at(table, "frame.members");
+    const struct society_lattices *c = content;
+    const struct span_members *members = &c->frame.members;
+    struct mk_id stated[SOCIETY_LATTICES_MAX], *next = (struct mk_id *)c->lattices.v;
+
+    span_complete(content, table);
+    if (society_lattices_check(c, NULL) != 0)
+        return;
+    memcpy(stated, c->lattices.v, c->lattices.n * sizeof stated[0]);
+    for (size_t i = 0; i < members->n; i++) {
+        size_t place = 0;
+
+        for (size_t k = 0; k < members->n; k++)
+            place += members->v[k].role == SPAN_VOICE && coa_tree_precedes(listed, k, i);
+        if (members->v[i].role == SPAN_VOICE)
+            *next++ = stated[place];
+    }
+}
+
+int society_lattices_check(const void *content, struct mk_fault *reterr)
+{
+    const struct society_lattices *c = content;
+    size_t voices = 0;
+
+    for (size_t i = 0; i < c->frame.members.n; i++)
+        voices += c->frame.members.v[i].role == SPAN_VOICE;
+    if (c->frame.enrol != span_enrolment_Fixed)
+        return mk_fault(
+            reterr, MK_EMALFORMED,
+            "frame.enrol: enrol must be \"fixed\", because the content names each voice's lattice");
+    if (voices == 0 || voices > SOCIETY_LATTICES_MAX || voices != c->lattices.n)
+        return mk_fault(
+            reterr, MK_EMALFORMED,
+            "lattices: name 1 to %u lattices, one for each voice of members and in their order",
+            SOCIETY_LATTICES_MAX);
+    for (size_t i = 0; i < voices; i++)
+        for (size_t k = 0; k < i; k++)
+            if (memcmp(&c->lattices.v[i], &c->lattices.v[k], sizeof(struct mk_member_id)) == 0)
+                return mk_fault(reterr, MK_EMALFORMED, "lattices: a lattice appears twice");
+    return span_check_roles(&c->frame, 1u << SPAN_VOICE, reterr);
+}
+
+int society_lattices_check_span(const void *content, const struct coa_organism_config *config,
+                                struct mk_fault *reterr)
+{
+    const struct span_members *members = &((const struct society_lattices *)content)->frame.members;
+
+    for (size_t i = 0; i < members->n; i++) {
+        struct mk_member_id member = mk_member_id_of(&members->v[i].stable_id);
+        const struct mk_id *lattice = society_lattice_of(content, &member);
+        bool spanned = false;
+
+        for (size_t k = 0; lattice != NULL && k < config->lattices.n && !spanned; k++)
+            spanned = mk_id_eq(&config->lattices.v[k].stable_id, lattice);
+        if (!spanned &&
+            span_check_span(&(struct span_frame){{&members->v[i], 1}}, config, reterr) != 0)
+            return MK_EMALFORMED;
+    }
+    return 0;
+}
