@@ -64,15 +64,17 @@ extern const struct mk_evidence_surface almanac_evidence;
 
 /* --- commands and queries --------------------------------------------------------------------- */
 
-/** Adds an observation to the round of the next tick. The first opens the round, and its due_ms
- * tells later leaders when the round was planned. A majority of the roster closes it. */
-#define ALMANAC_REPORT_TABLE(F, S) \
-    F(S, mk_u64, seq)              \
-    F(S, mk_u64, due_ms)           \
-    F(S, almanac_observation, observation)
+#define ALMANAC_OPEN_MAX 64u /* rounds that are open at once */
+MK_SEQ_DECLARE(almanac_readings, almanac_observation)
+/** Adds observations to the rounds seq, seq + 1, ... The first observation opens a round; a
+ * majority of the roster closes it, once those before it are closed. */
+#define ALMANAC_REPORT_TABLE(F, S)                                                  \
+    F(S, mk_u64, seq)                                                               \
+    F(S, mk_u64, due_ms) /* when the last of them was planned, for later leaders */ \
+    F(S, almanac_readings, readings)
 MK_STRUCT_DECLARE(almanac_report, ALMANAC_REPORT_TABLE)
 
-/** Tick adds its observations and closes the round with those that there are. */
+/** Tick adds its observations and closes the oldest round with those that there are. */
 #define ALMANAC_COMMAND_TABLE(F, S)   \
     F(S, Tick, 0, almanac_tick, tick) \
     F(S, Observe, 1, almanac_report, observe)

@@ -2,30 +2,41 @@
  * answer with theirs, and the leader closes a round that no majority has answered in time.
  *
  * A round is due one cadence after the previous one was due, however late that one ran, so delays
- * do not add up. The log carries the due time, so a new leader continues the same schedule. */
+ * do not add up. The log carries the due time, so a new leader continues the same schedule. A round
+ * opens without waiting for the one before, and observations are sent in batches, so the cadence
+ * may be shorter than a commit takes. */
 #include "almanac/internal.h"
 
 #include <inttypes.h>
 
 #define CATCH_UP_MS 10000u   /* the ticks of a longer outage are not made up */
+#define AHEAD_MS 1000u       /* how far the leader opens rounds ahead of the last tick */
+#define HICCUP_MS 100u       /* a shorter delay is made up at once */
 #define DEADLINE_MIN_MS 250u /* a round stays open for half a cadence, within these bounds */
 #define DEADLINE_MAX_MS 1000u
 #define RETRY_MS 100u
 
+/** A leader's schedule, by the loop's clock. */
+struct plan {
+    uint64_t seq;   /* the round to open next */
+    int64_t due_ns; /* may be before that clock began */
+    uint64_t open_ns;
+    uint64_t readings[ALMANAC_OPEN_MAX]; /* of rounds that the log lacks yet, by seq modulo that */
+    uint64_t last_due_ms;
+    uint64_t close_before, close_ns; /* at close_ns, close all rounds before close_before */
+};
+
 struct almanac_driver {
     struct mk_driver driver;
     struct mk_host *host;
-    const struct almanac_round *round;
+    const struct almanac_rounds *rounds;
     uint32_t cadence_ms;
     struct mk_timer timer;
+    uint64_t wake_ns;
     struct mk_exec exec;
-    bool sending, retired;
-    uint64_t sent_seq, retry_ns;
-    /* While this member leads: its plan for one round, by the loop's clock. */
-    bool planned;
-    uint64_t planned_seq;
-    int64_t due_ns; /* may be before that clock began */
-    uint64_t open_ns, close_ns;
+    bool sending, retired, leads;
+    uint64_t sent_end, retry_ns; /* rounds before sent_end are repeated only at retry_ns */
+    struct plan plan;
     uint64_t deadlines;
     struct mk_took lateness;
 };
@@ -36,107 +47,136 @@ static uint64_t driver_now(const struct almanac_driver *d)
     return mk_now(mk_host_loop(d->host));
 }
 
-/** True when that time has come; otherwise the timer is set for it. */
-static bool driver_reached(struct almanac_driver *d, uint64_t at_ns)
+static uint64_t driver_clamp(uint64_t value, uint64_t least, uint64_t most)
 {
-    if (driver_now(d) >= at_ns)
-        return true;
-    mk_timer_start(mk_host_loop(d->host), &d->timer, at_ns);
-    return false;
+    return value < least ? least : value > most ? most : value;
 }
 
-static void driver_send(struct almanac_driver *d, enum almanac_command_tag tag)
+/** True when that time has come; otherwise the driver will wake for it. */
+static bool driver_reached(struct almanac_driver *d, uint64_t at_ns)
 {
-    struct almanac_observation o = {*mk_host_peer(d->host), mk_host_time_ms(d->host)};
-    struct mk_b16 record = almanac_observation_record(d->round->seq, o.unix_ms);
-    int64_t late_ms = d->planned ? ((int64_t)driver_now(d) - d->due_ns) / (int64_t)MK_MS : 0;
+    if (at_ns > driver_now(d) && at_ns < d->wake_ns)
+        d->wake_ns = at_ns;
+    return at_ns <= driver_now(d);
+}
+
+/* --- the schedule ----------------------------------------------------------------------------- */
+
+static void driver_schedule(struct almanac_driver *d, int64_t due_ns, uint64_t earliest_ns)
+{
+    d->plan.due_ns = due_ns;
+    d->plan.open_ns = due_ns > (int64_t)earliest_ns ? (uint64_t)due_ns : earliest_ns;
+}
+
+/** Continues the schedule that the log has. If the last leader's clock was ahead of this one, the
+ * wait is still at most one cadence. */
+static void driver_take_over(struct almanac_driver *d)
+{
+    const uint64_t now_ms = mk_host_time_ms(d->host), last_ms = d->rounds->due_ms;
+    const int64_t in_ms =
+        (int64_t)d->cadence_ms - (now_ms > last_ms ? (int64_t)(now_ms - last_ms) : 0);
+
+    d->plan = (struct plan){.seq = d->rounds->end};
+    driver_schedule(d, (int64_t)driver_now(d) + in_ms * (int64_t)MK_MS, driver_now(d));
+}
+
+static void driver_open_rounds(struct almanac_driver *d)
+{
+    const uint64_t ahead = driver_clamp(AHEAD_MS / d->cadence_ms, 1, ALMANAC_OPEN_MAX);
+    const uint64_t now = driver_now(d), cadence = d->cadence_ms * MK_MS;
+    struct plan *p = &d->plan;
+
+    while (p->seq - d->rounds->next < ahead && driver_reached(d, p->open_ns)) {
+        const uint64_t ms = mk_host_time_ms(d->host);
+        uint64_t late = now - (uint64_t)p->due_ns;
+
+        if (late > CATCH_UP_MS * MK_MS)
+            late = 0;
+        mk_took(&d->lateness, late);
+        p->readings[p->seq++ % ALMANAC_OPEN_MAX] = ms;
+        p->last_due_ms = ms - late / MK_MS;
+        /* Missed ticks come at twice the rate, so that a deadline in ticks leaves time to act. */
+        driver_schedule(d, (int64_t)(now - late + cadence),
+                        late < HICCUP_MS * MK_MS ? now : now + cadence / 2);
+    }
+}
+
+/** Has the oldest round waited long enough for a majority? */
+static bool driver_is_overdue(struct almanac_driver *d)
+{
+    struct plan *p = &d->plan;
+
+    if (d->rounds->next >= p->close_before) {
+        p->close_before = d->rounds->end;
+        p->close_ns = driver_now(d) +
+                      driver_clamp(d->cadence_ms / 2, DEADLINE_MIN_MS, DEADLINE_MAX_MS) * MK_MS;
+    }
+    return d->rounds->next < p->close_before && driver_reached(d, p->close_ns);
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+/** Sends this member's observations of the rounds from `first` to before `end`. */
+static void driver_send(struct almanac_driver *d, enum almanac_command_tag tag, uint64_t first,
+                        uint64_t end)
+{
+    struct almanac_observation v[ALMANAC_OPEN_MAX];
     struct almanac_command c = {.tag = tag};
     struct mk_buf command = {0};
 
-    mk_host_sign(d->host, ALMANAC_OBSERVATION_TAG, MK_BYTES(record.b, sizeof record.b),
-                 &o.signature);
+    if (end <= d->sent_end && !driver_reached(d, d->retry_ns))
+        return;
+    for (uint64_t seq = first; seq < end; seq++) {
+        const uint64_t ms = seq < d->rounds->end ? mk_host_time_ms(d->host)
+                                                 : d->plan.readings[seq % ALMANAC_OPEN_MAX];
+        const struct mk_b16 record = almanac_observation_record(seq, ms);
+
+        v[seq - first] = (struct almanac_observation){*mk_host_peer(d->host), ms};
+        mk_host_sign(d->host, ALMANAC_OBSERVATION_TAG, MK_BYTES(record.b, sizeof record.b),
+                     &v[seq - first].signature);
+    }
     if (tag == almanac_command_Tick)
-        c.u.tick = (struct almanac_tick){d->round->seq, {&o, 1}};
+        c.u.tick = (struct almanac_tick){first, {v, 1}};
     else
-        c.u.observe = (struct almanac_report){d->round->seq, o.unix_ms - (uint64_t)late_ms, o};
+        c.u.observe = (struct almanac_report){first, d->plan.last_due_ms, {v, end - first}};
     mk_encode(&command, &almanac_command_type, &c);
-    d->sent_seq = d->round->seq;
+    d->deadlines += tag == almanac_command_Tick;
+    d->sent_end = end;
     d->sending = mk_host_execute(d->host, &d->exec, mk_buf_bytes(&command)) == 0;
     mk_buf_done(&command);
 }
 
-/** When the present round is due, going by the log. If the last leader's clock was ahead of this
- * one, the wait is still at most one cadence. */
-static int64_t driver_inherited_due(const struct almanac_driver *d)
+static void driver_send_next(struct almanac_driver *d)
 {
-    uint64_t now_ms = mk_host_time_ms(d->host), last_ms = d->round->due_ms;
-    int64_t ago_ms = now_ms > last_ms ? (int64_t)(now_ms - last_ms) : 0;
-    int64_t in_ms = (d->round->n_seen == 0 ? (int64_t)d->cadence_ms : 0) - ago_ms;
+    const struct almanac_rounds *r = d->rounds;
+    const uint64_t end = d->leads ? d->plan.seq : r->end;
+    uint64_t first = r->next;
 
-    return (int64_t)driver_now(d) + (last_ms != 0 ? in_ms * (int64_t)MK_MS : 0);
-}
-
-static void driver_plan(struct almanac_driver *d)
-{
-    const int64_t now = (int64_t)driver_now(d), cadence = (int64_t)(d->cadence_ms * MK_MS);
-    const bool continues = d->planned && d->round->seq == d->planned_seq + 1;
-    /* Missed ticks are made up at twice the rate, so that a deadline in ticks leaves time to act.
-     */
-    const int64_t earliest = continues ? (int64_t)d->open_ns + cadence / 2 : now;
-
-    d->due_ns = continues ? d->due_ns + cadence : driver_inherited_due(d);
-    if (now - d->due_ns > (int64_t)(CATCH_UP_MS * MK_MS))
-        d->due_ns = now;
-    d->open_ns = (uint64_t)(d->due_ns > earliest ? d->due_ns : earliest);
-    d->close_ns = 0;
-    d->planned_seq = d->round->seq;
-    d->planned = true;
-}
-
-static void driver_open_round(struct almanac_driver *d)
-{
-    if (!driver_reached(d, d->open_ns))
-        return;
-    d->open_ns = driver_now(d);
-    mk_took(&d->lateness, (uint64_t)((int64_t)d->open_ns - d->due_ns));
-    driver_send(d, almanac_command_Observe);
-}
-
-static void driver_close_round(struct almanac_driver *d)
-{
-    uint32_t wait_ms = d->cadence_ms / 2;
-
-    if (wait_ms < DEADLINE_MIN_MS)
-        wait_ms = DEADLINE_MIN_MS;
-    if (wait_ms > DEADLINE_MAX_MS)
-        wait_ms = DEADLINE_MAX_MS;
-    if (d->close_ns == 0)
-        d->close_ns = driver_now(d) + wait_ms * MK_MS;
-    if (!driver_reached(d, d->close_ns))
-        return;
-    d->deadlines++;
-    driver_send(d, almanac_command_Tick);
+    while (first < r->end && almanac_has_observed(r, first, mk_host_peer(d->host)))
+        first++;
+    if (d->leads && driver_is_overdue(d))
+        driver_send(d, almanac_command_Tick, r->next, r->next + 1);
+    else if (first < end)
+        driver_send(d, almanac_command_Observe, first, end);
 }
 
 static void driver_changed(struct mk_driver *driver)
 {
     struct almanac_driver *d = DRIVER_OF(driver);
-    const bool leads = mk_host_leads(d->host), open = d->round->n_seen > 0;
+    const bool led = d->leads;
 
-    if (!leads)
-        d->planned = false;
-    else if (!d->planned || d->planned_seq != d->round->seq)
-        driver_plan(d);
-    if (d->sending || d->retired || !mk_host_founded(d->host))
+    d->leads = mk_host_leads(d->host);
+    if (d->retired || !mk_host_founded(d->host))
         return;
-    if (d->sent_seq == d->round->seq && !driver_reached(d, d->retry_ns))
-        return;
-    if (open && !almanac_round_has(d->round, mk_host_peer(d->host)))
-        driver_send(d, almanac_command_Observe);
-    else if (leads && open)
-        driver_close_round(d);
-    else if (leads)
-        driver_open_round(d);
+    d->wake_ns = UINT64_MAX;
+    if (d->leads && (!led || d->plan.seq < d->rounds->end))
+        driver_take_over(d);
+    if (d->leads)
+        driver_open_rounds(d);
+    if (!d->sending)
+        driver_send_next(d);
+    if (d->wake_ns != UINT64_MAX)
+        mk_timer_start(mk_host_loop(d->host), &d->timer, d->wake_ns);
 }
 
 static void driver_timer_cb(struct mk_timer *t)
@@ -155,10 +195,12 @@ static void driver_sent_cb(struct mk_exec *x, int status, const struct mk_outcom
     d->sending = false;
     d->retired = status == MK_ERETIRED;
     /* A follower may get its answer before it has applied the command. */
-    d->retry_ns = status == 0 && d->planned ? 0 : driver_now(d) + RETRY_MS * MK_MS;
+    d->retry_ns = status == 0 && d->leads ? 0 : driver_now(d) + RETRY_MS * MK_MS;
     if (status != MK_ECANCELED)
         driver_changed(&d->driver);
 }
+
+/* --- life cycle ------------------------------------------------------------------------------- */
 
 static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_fault *reterr)
 {
@@ -174,7 +216,7 @@ static void driver_status(const struct mk_driver *driver, struct mk_buf *json)
 {
     const struct almanac_driver *d = DRIVER_OF(driver);
 
-    mk_buf_printf(json, "\"next_tick\":%" PRIu64 ",\"cadence_ms\":%" PRIu32, d->round->seq,
+    mk_buf_printf(json, "\"next_tick\":%" PRIu64 ",\"cadence_ms\":%" PRIu32, d->rounds->next,
                   d->cadence_ms);
 }
 
@@ -190,7 +232,7 @@ static void driver_metrics(const struct mk_driver *driver, struct mk_metrics *m)
 {
     const struct almanac_driver *d = DRIVER_OF(driver);
 
-    mk_metric_put(m, &almanac_metrics[0], NULL, d->round->seq);
+    mk_metric_put(m, &almanac_metrics[0], NULL, d->rounds->next);
     mk_metric_put(m, &almanac_metrics[1], NULL, d->deadlines);
     mk_metric_took(m, &almanac_metrics[2], NULL, &d->lateness);
 }
@@ -216,7 +258,7 @@ int almanac_driver_new(struct mk_driver **ret, const struct coa_start *s, struct
         return 0;
     d = mk_alloc(sizeof *d);
     d->driver.ops = &ops;
-    d->round = almanac_round_of(s->machine);
+    d->rounds = almanac_rounds_of(s->machine);
     d->cadence_ms = content->cadence_ms;
     d->timer.cb = driver_timer_cb;
     d->exec.cb = driver_sent_cb;

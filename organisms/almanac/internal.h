@@ -7,15 +7,17 @@
 #include <coalition/service.h>
 #include <mosaik/driver.h>
 
-/** The round of the next tick. It is open once it has an observation. */
-struct almanac_round {
-    uint64_t seq;
+/** The rounds from `next` to before `end` are open. */
+struct almanac_rounds {
+    uint64_t next, end;
     uint64_t due_ms; /* of the last round that was opened; 0: none was */
-    struct almanac_observation seen[MK_ROSTER_MAX]; /* sorted by peer */
-    size_t n_seen;
+    struct almanac_round {
+        struct almanac_observation seen[MK_ROSTER_MAX]; /* sorted by peer */
+        size_t n;
+    } open[ALMANAC_OPEN_MAX]; /* by seq, modulo that; the others are empty */
 };
-const struct almanac_round *almanac_round_of(const struct mk_machine *m);
-bool almanac_round_has(const struct almanac_round *r, const struct mk_peer *peer);
+const struct almanac_rounds *almanac_rounds_of(const struct mk_machine *m);
+bool almanac_has_observed(const struct almanac_rounds *r, uint64_t seq, const struct mk_peer *peer);
 
 int almanac_machine_new(struct mk_machine **ret, const struct coa_start *s,
                         struct mk_fault *reterr);

@@ -1,15 +1,17 @@
-/* machine.c - Almanac's rules: one round at a time, and look-ups between ticks and times.
+/* machine.c - Almanac's rules: rounds that close in order, and look-ups between ticks and times.
  *
- * Only the round after the last tick takes observations, so no election or restart can skip or
+ * Only the round after the last tick can close, so no election or restart can skip or
  * repeat a number. An observation counts by its signature; who sends it does not matter. */
 #include "almanac/internal.h"
+
+#include <mosaik/roster.h>
 
 #include <inttypes.h>
 
 struct almanac {
     struct mk_machine machine;
     uint64_t first_seq;
-    struct almanac_round round;
+    struct almanac_rounds rounds;
     /* A ring of uint64_t that grows to ALMANAC_RETAINED: the times of the newest ticks. A time
      * depends on all ticks before it, so the retained stream cannot supply it. */
     struct mk_buf times;
@@ -17,15 +19,15 @@ struct almanac {
 };
 #define ALMANAC_OF(m) mk_container_of(m, struct almanac, machine)
 
-MK_SEQ_DECLARE(almanac_seen, almanac_observation)
+MK_SEQ_DECLARE(almanac_open, almanac_observations)
 MK_SEQ_DECLARE(almanac_steps, mk_u64)
 #define ALMANAC_STATE_TABLE(F, S) \
     F(S, mk_u64, seq)             \
     F(S, mk_u64, due_ms)          \
-    F(S, almanac_seen, seen)      \
+    F(S, almanac_open, open)      \
     F(S, almanac_steps, steps) /* each retained time less the one before */
 MK_STRUCT_DECLARE(almanac_state, ALMANAC_STATE_TABLE)
-MK_SEQ_DEFINE(almanac_seen, almanac_observation, MK_ROSTER_MAX, MK_SEQ_KEYED)
+MK_SEQ_DEFINE(almanac_open, almanac_observations, ALMANAC_OPEN_MAX, 0)
 MK_SEQ_DEFINE(almanac_steps, mk_u64, ALMANAC_RETAINED, 0)
 MK_STRUCT_DEFINE(almanac_state, "AlmanacState", ALMANAC_STATE_TABLE)
 
@@ -69,78 +71,101 @@ static const struct almanac_observation *machine_find(struct almanac_observation
     return NULL;
 }
 
-const struct almanac_round *almanac_round_of(const struct mk_machine *m)
+static struct almanac_observations machine_seen(const struct almanac_rounds *r, uint64_t seq)
 {
-    return &ALMANAC_OF(m)->round;
+    const struct almanac_round *round = &r->open[seq % ALMANAC_OPEN_MAX];
+
+    return (struct almanac_observations){round->seen, round->n};
 }
 
-bool almanac_round_has(const struct almanac_round *r, const struct mk_peer *peer)
+const struct almanac_rounds *almanac_rounds_of(const struct mk_machine *m)
 {
-    return machine_find((struct almanac_observations){r->seen, r->n_seen}, peer) != NULL;
+    return &ALMANAC_OF(m)->rounds;
 }
 
-/** Adds observations to the round. A member's first one stays, and those of peers that have left
- * the roster go. */
-static int machine_add(struct almanac *m, struct mk_apply *a, uint64_t seq,
-                       struct almanac_observations added)
+bool almanac_has_observed(const struct almanac_rounds *r, uint64_t seq, const struct mk_peer *peer)
 {
-    const struct almanac_observations had = {m->round.seen, m->round.n_seen};
-    const struct mk_peers *roster = &mk_apply_roster(a)->peers;
-    struct almanac_round next = {.seq = seq, .due_ms = m->round.due_ms};
-    size_t of_members = 0;
+    return machine_find(machine_seen(r, seq), peer) != NULL;
+}
 
-    if (seq != m->round.seq || seq == UINT64_MAX)
-        return mk_refuse(a, "seq: the next tick is %" PRIu64, m->round.seq);
-    for (size_t i = 0; i < roster->n; i++) {
-        const struct almanac_observation *old = machine_find(had, &roster->v[i]);
-        const struct almanac_observation *fresh = machine_find(added, &roster->v[i]);
-
-        if (fresh != NULL && almanac_observation_verify(fresh, mk_apply_deployment(a), seq) != 0)
-            return mk_refuse(a, "signature: not the observer's over this tick and this module");
-        of_members += fresh != NULL;
-        if (old != NULL || fresh != NULL)
-            next.seen[next.n_seen++] = old != NULL ? *old : *fresh;
-    }
-    if (of_members != added.n)
+static int machine_check(struct mk_apply *a, uint64_t seq, const struct almanac_observation *o)
+{
+    if (!mk_roster_has(mk_apply_roster(a), &o->peer))
         return mk_refuse(a, "peer: an observer is not in the committee");
-    m->round = next;
+    if (almanac_observation_verify(o, mk_apply_deployment(a), seq) != 0)
+        return mk_refuse(a, "signature: not the observer's over this tick and this module");
     return 0;
+}
+
+/** Adds checked observations to a round. A member's first one stays, and those of peers that have
+ * left the roster go. */
+static void machine_add(struct almanac_rounds *r, struct mk_apply *a, uint64_t seq,
+                        struct almanac_observations added)
+{
+    const struct mk_peers *roster = &mk_apply_roster(a)->peers;
+    struct almanac_round round = {0};
+
+    for (size_t i = 0; i < roster->n; i++) {
+        const struct almanac_observation *o = machine_find(machine_seen(r, seq), &roster->v[i]);
+
+        if (o != NULL || (o = machine_find(added, &roster->v[i])) != NULL)
+            round.seen[round.n++] = *o;
+    }
+    r->open[seq % ALMANAC_OPEN_MAX] = round;
+    if (seq == r->end)
+        r->end++;
 }
 
 static void machine_close(struct almanac *m, struct mk_apply *a)
 {
-    const struct almanac_tick tick = {m->round.seq, {m->round.seen, m->round.n_seen}};
+    const struct almanac_tick tick = {m->rounds.next, machine_seen(&m->rounds, m->rounds.next)};
     struct mk_buf item = {0};
 
     mk_encode(&item, &almanac_tick_type, &tick);
     mk_stream_append(a, ALMANAC_TICKS, mk_buf_bytes(&item));
     mk_buf_done(&item);
     machine_keep_time(m, almanac_bracket_of(&tick, machine_last_time(m)).time_ms);
-    m->round.seq++;
-    m->round.n_seen = 0;
+    m->rounds.open[m->rounds.next++ % ALMANAC_OPEN_MAX].n = 0;
 }
 
-static int machine_observe(struct almanac *m, struct mk_apply *a, const struct almanac_report *r)
+static void machine_close_observed(struct almanac *m, struct mk_apply *a)
 {
-    bool opens = m->round.n_seen == 0;
-    int rv = machine_add(m, a, r->seq, (struct almanac_observations){&r->observation, 1});
-
-    if (rv != 0)
-        return rv;
-    if (opens)
-        m->round.due_ms = r->due_ms;
-    if (m->round.n_seen > mk_apply_roster(a)->peers.n / 2)
+    while (machine_seen(&m->rounds, m->rounds.next).n > mk_apply_roster(a)->peers.n / 2)
         machine_close(m, a);
+}
+
+/** Readings of rounds that have closed meanwhile are passed over. */
+static int machine_observe(struct almanac *m, struct mk_apply *a, const struct almanac_report *p)
+{
+    struct almanac_rounds *r = &m->rounds;
+    const uint64_t first = p->seq > r->next ? p->seq : r->next, end = p->seq + p->readings.n;
+
+    if (p->seq > r->end || end <= r->next || end - r->next > ALMANAC_OPEN_MAX)
+        return mk_refuse(a, "seq: the next tick is %" PRIu64, r->next);
+    for (uint64_t seq = first; seq < end; seq++) {
+        if (machine_check(a, seq, &p->readings.v[seq - p->seq]) != 0)
+            return MK_EREFUSED;
+    }
+    if (end > r->end)
+        r->due_ms = p->due_ms;
+    for (uint64_t seq = first; seq < end; seq++)
+        machine_add(r, a, seq, (struct almanac_observations){&p->readings.v[seq - p->seq], 1});
+    machine_close_observed(m, a);
     return 0;
 }
 
 static int machine_tick(struct almanac *m, struct mk_apply *a, const struct almanac_tick *t)
 {
-    int rv = machine_add(m, a, t->seq, t->observed_at);
-
-    if (rv == 0)
-        machine_close(m, a);
-    return rv;
+    if (t->seq != m->rounds.next || t->seq == UINT64_MAX)
+        return mk_refuse(a, "seq: the next tick is %" PRIu64, m->rounds.next);
+    for (size_t i = 0; i < t->observed_at.n; i++) {
+        if (machine_check(a, t->seq, &t->observed_at.v[i]) != 0)
+            return MK_EREFUSED;
+    }
+    machine_add(&m->rounds, a, t->seq, t->observed_at);
+    machine_close(m, a);
+    machine_close_observed(m, a);
+    return 0;
 }
 
 static int machine_apply(struct mk_machine *machine, struct mk_apply *a, struct mk_bytes command)
@@ -165,17 +190,17 @@ static int machine_apply(struct mk_machine *machine, struct mk_apply *a, struct 
 static int machine_bracket(const struct almanac *m, const struct mk_surfaces *s, uint64_t seq,
                            struct mk_buf *answer, struct mk_fault *reterr)
 {
-    const uint64_t oldest = m->round.seq - machine_kept(m);
+    const uint64_t oldest = m->rounds.next - machine_kept(m);
     struct mk_arena arena = {0};
     struct almanac_tick tick;
     struct mk_bytes item;
     int rv;
 
-    if (seq < m->first_seq || seq >= m->round.seq)
+    if (seq < m->first_seq || seq >= m->rounds.next)
         return mk_fault(reterr, MK_ENOTFOUND,
                         "there is no tick %" PRIu64 "; the ticks so far are %" PRIu64
                         " to %" PRIu64,
-                        seq, m->first_seq, m->round.seq - 1);
+                        seq, m->first_seq, m->rounds.next - 1);
     if (seq < oldest || mk_stream_get(s, ALMANAC_TICKS, seq - m->first_seq + 1, &item) != 0)
         return mk_fault(reterr, MK_ENOTFOUND, "tick %" PRIu64 " is no longer retained", seq);
     rv = mk_decode(&tick, &almanac_tick_type, item, &arena, reterr);
@@ -191,7 +216,7 @@ static int machine_bracket(const struct almanac *m, const struct mk_surfaces *s,
 static int machine_look_up(const struct almanac *m, const struct mk_surfaces *s, uint64_t unix_ms,
                            struct mk_buf *answer, struct mk_fault *reterr)
 {
-    const uint64_t oldest = m->round.seq - machine_kept(m);
+    const uint64_t oldest = m->rounds.next - machine_kept(m);
     size_t low = 0, high = machine_kept(m);
 
     if (unix_ms > machine_last_time(m))
@@ -233,7 +258,7 @@ static int machine_query(struct mk_machine *machine, const struct mk_surfaces *s
     case almanac_query_Latest:
         break;
     }
-    return machine_bracket(m, s, m->round.seq - 1, answer, reterr);
+    return machine_bracket(m, s, m->rounds.next - 1, answer, reterr);
 }
 
 /* --- life cycle ------------------------------------------------------------------------------- */
@@ -242,9 +267,13 @@ static void machine_snapshot(const struct mk_machine *machine, struct mk_buf *ou
 {
     const struct almanac *m = ALMANAC_OF(machine);
     uint64_t *steps = mk_alloc(m->times.n + sizeof *steps);
+    const struct almanac_rounds *r = &m->rounds;
+    struct almanac_observations open[ALMANAC_OPEN_MAX];
     const struct almanac_state state = {
-        m->round.seq, m->round.due_ms, {m->round.seen, m->round.n_seen}, {steps, machine_kept(m)}};
+        r->next, r->due_ms, {open, r->end - r->next}, {steps, machine_kept(m)}};
 
+    for (size_t i = 0; i < state.open.n; i++)
+        open[i] = machine_seen(r, r->next + i);
     for (size_t i = 0; i < state.steps.n; i++)
         steps[i] = *machine_time(m, i) - (i > 0 ? *machine_time(m, i - 1) : 0);
     mk_encode(out, &almanac_state_type, &state);
@@ -262,9 +291,13 @@ static int machine_restore(struct mk_machine *machine, struct mk_bytes snapshot,
     if (rv == 0 && (state.seq < m->first_seq || state.steps.n > state.seq - m->first_seq))
         rv = mk_fault(reterr, MK_EMALFORMED, "almanac: the snapshot has more times than ticks");
     if (rv == 0) {
-        m->round = (struct almanac_round){.seq = state.seq, .due_ms = state.due_ms};
-        for (size_t i = 0; i < state.seen.n; i++)
-            m->round.seen[m->round.n_seen++] = state.seen.v[i];
+        m->rounds = (struct almanac_rounds){state.seq, state.seq + state.open.n, state.due_ms};
+        for (size_t i = 0; i < state.open.n; i++) {
+            struct almanac_round *round = &m->rounds.open[(state.seq + i) % ALMANAC_OPEN_MAX];
+
+            for (; round->n < state.open.v[i].n; round->n++)
+                round->seen[round->n] = state.open.v[i].v[round->n];
+        }
         mk_buf_clear(&m->times);
         m->oldest = 0;
         for (size_t i = 0; i < state.steps.n; i++)
@@ -298,7 +331,7 @@ int almanac_machine_new(struct mk_machine **ret, const struct coa_start *s, stru
 
     (void)reterr;
     m->machine.ops = &ops;
-    m->first_seq = m->round.seq = content->first_seq;
+    m->first_seq = m->rounds.end = m->rounds.next = content->first_seq;
     *ret = &m->machine;
     return 0;
 }

@@ -10,6 +10,7 @@ MK_SEQ_DEFINE(almanac_observations, almanac_observation, MK_ROSTER_MAX,
               MK_SEQ_KEYED | MK_SEQ_NONEMPTY)
 MK_STRUCT_DEFINE(almanac_tick, "AlmanacTick", ALMANAC_TICK_TABLE)
 MK_STRUCT_DEFINE(almanac_bracket, "AlmanacBracket", ALMANAC_BRACKET_TABLE)
+MK_SEQ_DEFINE(almanac_readings, almanac_observation, ALMANAC_OPEN_MAX, MK_SEQ_NONEMPTY)
 MK_STRUCT_DEFINE(almanac_report, "AlmanacReport", ALMANAC_REPORT_TABLE)
 MK_ENUM_DEFINE(almanac_command, "AlmanacCommand", ALMANAC_COMMAND_TABLE)
 MK_ENUM_DEFINE(almanac_query, "AlmanacQuery", ALMANAC_QUERY_TABLE)

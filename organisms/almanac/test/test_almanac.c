@@ -16,7 +16,7 @@
 
 static int send_report(struct twins *t, uint64_t seq, struct almanac_observation o)
 {
-    struct almanac_command c = {almanac_command_Observe, .u.observe = {seq, o.unix_ms, o}};
+    struct almanac_command c = {almanac_command_Observe, .u.observe = {seq, o.unix_ms, {&o, 1}}};
 
     return twins_send(t, &t->stranger, &almanac_command_type, &c);
 }
@@ -88,6 +88,22 @@ static void test_a_majority_or_the_deadline_closes_a_round(void **state)
     assert_int_equal(tick(t, 9, (uint64_t[]){900, 150}, 2), 0);
     assert_bracket(t, (struct almanac_bracket){9, 200, 150, 200, 900});
     assert_int_equal(ask(t, (struct almanac_query){almanac_query_Latest}).seq, 9);
+    assert_true(twins_close(t));
+}
+
+static void test_open_rounds_close_in_order(void **state)
+{
+    struct twins *t = twins_open(&almanac_service, NULL);
+
+    (void)state;
+    assert_refused(t, observe(t, &t->members[0], 2, 2), "seq");
+    for (uint64_t seq = 1; seq <= ALMANAC_OPEN_MAX; seq++)
+        assert_int_equal(observe(t, &t->members[0], seq, seq), 0);
+    assert_refused(t, observe(t, &t->members[0], ALMANAC_OPEN_MAX + 1, 99), "seq");
+    assert_int_equal(observe(t, &t->members[1], 2, 7), 0);
+    assert_int_equal(t->outcome.commits.n, 0);
+    assert_int_equal(observe(t, &t->members[2], 1, 7), 0);
+    assert_int_equal(mk_surface_index(twins_surfaces(t), ALMANAC_TICKS), 2);
     assert_true(twins_close(t));
 }
 
@@ -216,6 +232,39 @@ static void test_the_cadence_does_not_drift(void **state)
     run_close(&r);
 }
 
+static void test_the_cadence_may_be_shorter_than_a_round_trip(void **state)
+{
+    struct world *w = world_new(4);
+    struct sim_committee *c = sim_committee_open(
+        w, &(struct sim_committee_options){&almanac_service, FILE_WITH("cadence_ms = 10")});
+    const bool past_retention = getenv("TEST_LONG") != NULL;
+    const uint64_t ticks = past_retention ? ALMANAC_RETAINED + 1000 : 200;
+    struct mk_machine *m = sim_committee_host(c, sim_committee_leader(c))->machine;
+    struct almanac_query q = {almanac_query_AtOrAfter};
+    struct mk_buf query = {0}, answer = {0};
+    struct almanac_bracket b;
+
+    (void)state;
+    world_link(w, WORLD_ALL, WORLD_ALL, (struct world_link){.min_us = 20000, .mean_us = 21000});
+    world_run(w, ticks * 10);
+    assert_in_range(almanac_rounds_of(m)->next, ticks - 25, ticks + 2);
+    mk_encode(&query, &almanac_query_type, &q);
+    assert_int_equal(
+        m->ops->query(m, sim_committee_surfaces(c), mk_buf_bytes(&query), &answer, NULL),
+        past_retention ? MK_ENOTFOUND : 0);
+    mk_buf_clear(&query);
+    mk_buf_clear(&answer);
+    q.u.at_or_after.unix_ms = mk_wall_ms(world_node(w, 0)) - 1000;
+    mk_encode(&query, &almanac_query_type, &q);
+    m->ops->query(m, sim_committee_surfaces(c), mk_buf_bytes(&query), &answer, NULL);
+    assert_int_equal(mk_decode(&b, &almanac_bracket_type, mk_buf_bytes(&answer), NULL, NULL), 0);
+    assert_in_range(b.seq, ticks - 100, ticks - 97);
+    mk_buf_done(&query);
+    mk_buf_done(&answer);
+    world_free(w);
+    sim_committee_free(c);
+}
+
 static void test_faults_skip_and_repeat_no_tick_and_keep_the_schedule(void **state)
 {
     (void)state;
@@ -224,10 +273,12 @@ static void test_faults_skip_and_repeat_no_tick_and_keep_the_schedule(void **sta
 
         run_open(&r, seed, 3);
         for (unsigned fault = 0; fault < SIM_FAULTS; fault++) {
+            const struct almanac_rounds *rounds =
+                almanac_rounds_of(sim_committee_host(r.c, 0)->machine);
             uint64_t due;
 
             /* Strike inside of a round. */
-            while (almanac_round_of(sim_committee_host(r.c, 0)->machine)->n_seen == 0)
+            while (rounds->next == rounds->end)
                 assert_true(world_step(r.w));
             world_run(r.w, world_chaos(r.w, 3));
             sim_committee_strike(r.c, fault);
@@ -277,9 +328,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_majority_or_the_deadline_closes_a_round),
+        cmocka_unit_test(test_open_rounds_close_in_order),
         cmocka_unit_test(test_forged_and_misplaced_observations_are_refused),
         cmocka_unit_test(test_look_ups_equal_a_scan_when_clocks_go_back),
         cmocka_unit_test(test_the_cadence_does_not_drift),
+        cmocka_unit_test(test_the_cadence_may_be_shorter_than_a_round_trip),
         cmocka_unit_test(test_faults_skip_and_repeat_no_tick_and_keep_the_schedule),
         cmocka_unit_test(test_a_long_outage_or_a_clock_set_back_causes_no_burst_or_stall),
         cmocka_unit_test(test_the_leader_ticks_alone_when_nobody_else_observes),
