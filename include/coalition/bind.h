@@ -60,8 +60,8 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
                           struct mk_arena *arena);
 
 /** Puts into the book what the file says of issuers: the coalition's own with its first roster, and
- * those that clauses name with a committee beside them. For mk_network_issuers(), before the loop
- * runs. 0; MK_ECONFLICT, MK_ELIMIT, MK_EINVALID as mk_issuer_book_add. */
+ * those that clauses name with a committee or an operator beside them. For mk_network_issuers(),
+ * before the loop runs. 0; MK_ECONFLICT, MK_ELIMIT, MK_EINVALID as mk_issuer_book_add. */
 int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids,
                      struct mk_issuer_book *book, struct mk_fault *reterr);
 

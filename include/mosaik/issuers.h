@@ -51,6 +51,17 @@ struct mk_issuers *mk_issuer_book_issuers(struct mk_issuer_book *b);
 int mk_issuer_book_add(struct mk_issuer_book *b, const struct mk_id *root,
                        const struct mk_roster *roster, struct mk_fault *reterr);
 
+/** An issuer whose roster is to come from the Deployment of its root that this operator signs. */
+struct mk_issuer_source {
+    struct mk_id root;
+    struct mk_peer operator_;
+};
+/** Notes one; the book's network adds the roster when discovery brings it. MK_ELIMIT. */
+int mk_issuer_book_await(struct mk_issuer_book *b, const struct mk_issuer_source *s,
+                         struct mk_fault *reterr);
+/** The i-th that was noted; lent. NULL past the last. */
+const struct mk_issuer_source *mk_issuer_book_source(const struct mk_issuer_book *b, size_t i);
+
 /** Takes a list (pc(SignedRevocations), copied) when it is signed by its epoch's
  * roster and newer than the known one. 0; MK_EEXISTS: that version or a newer one
  * is known; MK_ESIGNATURE: no majority of that roster signed it; MK_EREFUSED (unknown

@@ -86,6 +86,8 @@ int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalit
     for (size_t i = 0; rv == 0 && i < f->foreign.n; i++) {
         const struct coa_foreign_issuer *x = &f->foreign.v[i];
 
+        if (x->committee.n == 0 && x->operator.some)
+            rv = mk_issuer_book_await(book, &(struct mk_issuer_source){x->root, x->operator.v}, reterr);
         if (x->committee.n == 0)
             continue;
         roster = bind_roster_of(&x->committee, &MK_ZERO_ID, &arena);

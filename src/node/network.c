@@ -244,7 +244,7 @@ void mk_network_close(struct mk_network *n)
     mk_standings_free(n->standings);
     mk_bond_end_all(n);
     n->streams.changed = NULL; /* the departure says it all */
-    mk_later_cancel(&n->recall);
+    mk_network_lists_end(n);
     mk_streams_done(&n->streams);
     mk_witness_close(n->witness);
     mk_discovery_unwatch(&n->records);

@@ -26,8 +26,9 @@ struct mk_network {
     struct mk_issuer_book *issuers;
     uint64_t lists_seen; /* of the book's changes: kept, and the streams were judged by them */
     struct mk_task recall;
-    struct mk_wallet wallet; /* our tickets */
-    struct mk_arena arena;   /* of the tickets */
+    struct mk_discovery_sync *list_syncs; /* after a roster came late; may be NULL */
+    struct mk_wallet wallet;              /* our tickets */
+    struct mk_arena arena;                /* of the tickets */
     struct mk_list bonds;
     struct mk_streams streams;
     struct mk_id *surfaces, *deployments; /* what the node's hosts offer */
@@ -158,6 +159,7 @@ void mk_network_renewals_end(struct mk_network *n);
 /** Keeps new revocation lists and judges by them; reads those of an earlier run (revocations.c). */
 void mk_network_lists_changed(struct mk_network *n);
 void mk_network_lists_recall(struct mk_network *n);
+void mk_network_lists_end(struct mk_network *n);
 /** The list of a root that is on disk, however old; not verified. */
 int mk_network_stored_list(struct mk_network *n, struct mk_buf *out, const struct mk_id *root);
 

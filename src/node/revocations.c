@@ -9,6 +9,8 @@
 
 #include <stdio.h>
 
+#define SYNCS_MAX 16u
+
 static void revocations_path_of(char out[96], const struct mk_id *root)
 {
     char hex[MK_ID_HEX];
@@ -44,10 +46,59 @@ static void revocations_keep_lists(struct mk_network *n)
     }
 }
 
+static void revocations_synced_cb(struct mk_discovery_sync *s, int status,
+                                  const struct mk_fault *fault)
+{
+    (void)s;
+    (void)status;
+    (void)fault;
+}
+
+/** Lists that came before their issuer's roster were dropped, so the neighbours are asked again. */
+static void revocations_ask_again(struct mk_network *n)
+{
+    struct mk_link *l = NULL;
+
+    mk_network_lists_end(n);
+    mk_network_lists_recall(n);
+    n->list_syncs = mk_alloc(SYNCS_MAX * sizeof *n->list_syncs);
+    for (unsigned i = 0; i < SYNCS_MAX && (l = mk_net_next_link(n->net, l)) != NULL; i++) {
+        n->list_syncs[i].cb = revocations_synced_cb;
+        mk_discovery_sync(n->discovery, &n->list_syncs[i], mk_link_peer(l), NULL);
+    }
+}
+
+void mk_network_lists_end(struct mk_network *n)
+{
+    mk_later_cancel(&n->recall);
+    for (unsigned i = 0; n->list_syncs != NULL && i < SYNCS_MAX; i++)
+        mk_discovery_sync_cancel(&n->list_syncs[i]);
+    mk_free(n->list_syncs);
+    n->list_syncs = NULL;
+}
+
+static void revocations_learn_rosters(struct mk_network *n)
+{
+    const struct mk_issuer_source *s;
+    struct mk_deployment d;
+
+    for (size_t i = 0; (s = mk_issuer_book_source(n->issuers, i)) != NULL; i++) {
+        if (mk_issuer_book_knows(n->issuers, &s->root) ||
+            mk_discovery_deployment(n->discovery, &d, &s->root, &s->operator_) != 0 ||
+            mk_issuer_book_add(n->issuers, &s->root, &d.roster, NULL) != 0)
+            continue;
+        /* Only peers that know the roster pass its lists on, and the signers do. */
+        for (size_t k = 0; k < d.addresses.n; k++)
+            mk_network_hint(n, d.addresses.v[k], NULL);
+        revocations_ask_again(n);
+    }
+}
+
 void mk_network_lists_changed(struct mk_network *n)
 {
     uint64_t changes = mk_issuer_book_changes(n->issuers);
 
+    revocations_learn_rosters(n);
     if (changes == n->lists_seen)
         return;
     n->lists_seen = changes;

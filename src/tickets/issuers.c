@@ -29,6 +29,7 @@ struct mk_issuer_book {
     struct issuer *issuers[MK_ISSUER_ROOTS_MAX];
     size_t n_issuers;
     uint64_t changes;
+    struct mk_buf sources; /* struct mk_issuer_source */
 };
 
 static struct issuer *issuers_find(const struct mk_issuer_book *b, const struct mk_id *root)
@@ -104,6 +105,8 @@ void mk_issuer_book_free(struct mk_issuer_book *b)
         mk_free(b->issuers[i]->jti);
         mk_free(b->issuers[i]);
     }
+    if (b != NULL)
+        mk_buf_done(&b->sources);
     mk_free(b);
 }
 
@@ -168,6 +171,29 @@ int mk_issuer_book_add(struct mk_issuer_book *b, const struct mk_id *root,
         issuers_drop_roster(s, 0);
     }
     issuers_insert(s, roster);
+    return 0;
+}
+
+const struct mk_issuer_source *mk_issuer_book_source(const struct mk_issuer_book *b, size_t i)
+{
+    const struct mk_issuer_source *v = (const void *)b->sources.p;
+
+    return i < b->sources.n / sizeof *v ? &v[i] : NULL;
+}
+
+int mk_issuer_book_await(struct mk_issuer_book *b, const struct mk_issuer_source *s,
+                         struct mk_fault *reterr)
+{
+    const struct mk_issuer_source *known;
+    size_t n = 0;
+
+    for (; (known = mk_issuer_book_source(b, n)) != NULL; n++) {
+        if (memcmp(known, s, sizeof *s) == 0)
+            return 0;
+    }
+    if (n == MK_ISSUER_ROOTS_MAX)
+        return mk_fault(reterr, MK_ELIMIT, "more than %u issuers", MK_ISSUER_ROOTS_MAX);
+    mk_buf_put(&b->sources, s, sizeof *s);
     return 0;
 }
 

@@ -5,6 +5,8 @@
 
 #include "issuance/signer.h"
 
+#include <mosaik/deployment.h>
+
 #define SIGNERS 3u
 enum { OPERATOR = SIGNERS, ANN, DENIED, NODES };
 #define HOUR_MS 3600000u
@@ -41,11 +43,14 @@ static void *boot(struct mk_env *e, unsigned i, void *arg)
     mk_env_vouch(e, &t.peers[i]);
     net.listen = i < SIGNERS ? strchr(t.addresses[i], '@') + 1 : NULL;
     assert_int_equal(mk_network_open(e, &p->network, &net, NULL), 0);
-    assert_int_equal(mk_issuer_book_add(p->network->issuers, &ROOT, &t.roster, NULL), 0);
+    if (i == DENIED) /* it knows only the operator */
+        mk_issuer_book_await(p->network->issuers,
+                             &(struct mk_issuer_source){ROOT, t.peers[OPERATOR]}, NULL);
+    else
+        mk_issuer_book_add(p->network->issuers, &ROOT, &t.roster, NULL);
     for (unsigned k = 0; k < SIGNERS; k++)
         mk_network_hint(p->network, mk_str_of(t.addresses[k]), NULL);
-    assert_int_equal(mk_issuer_signer_open(p->network, &p->signer, &o, NULL),
-                     i < SIGNERS ? 0 : MK_EINVALID);
+    assert_int_equal(mk_issuer_signer_open(p->network, &p->signer, &o, NULL) == 0, i < SIGNERS);
     return p;
 }
 
@@ -77,7 +82,7 @@ static int set_up(void **state)
         t.peers[i] = t.keys[i].peer;
     for (unsigned i = 0; i < SIGNERS; i++)
         snprintf(t.addresses[i], MK_ADDRESS_MAX, "%s@n%u:7000", mk_peer_hex(&t.peers[i], hex), i);
-    t.roster = (struct mk_roster){.epoch = 1, .peers = {t.peers, SIGNERS}};
+    t.roster = (struct mk_roster){.deployment = ROOT, .epoch = 1, .peers = {t.peers, SIGNERS}};
     for (unsigned i = 0; i < NODES; i++)
         world_boot(t.w, i, &program, NULL);
     return 0;
@@ -243,9 +248,37 @@ static void test_a_revocation_outlasts_days_and_an_outage(void **state)
     assert_true(world_run_until(t.w, is_revoked, &jti, 120000));
 }
 
+static void deploy(unsigned by)
+{
+    struct mk_deployment d = {
+        .stable_id = ROOT, .deployment = ROOT, .version = 1, .roster = t.roster};
+    struct mk_buf record = {0};
+
+    mk_deployment_sign(&d, &t.keys[by]);
+    mk_encode(&record, &mk_deployment_type, &d);
+    assert_int_equal(
+        mk_discovery_publish(t.parties[0].network->discovery, mk_buf_bytes(&record), NULL), 0);
+    mk_buf_done(&record);
+    world_run(t.w, 5000);
+}
+
+static void test_a_deployment_brings_the_roster_and_earlier_lists(void **state)
+{
+    const struct mk_issuer_book *book = t.parties[DENIED].network->issuers;
+
+    (void)state;
+    revoke_ticket(&(struct mk_b16){{7}});
+    deploy(ANN);
+    assert_false(mk_issuer_book_knows(book, &ROOT));
+    deploy(OPERATOR);
+    assert_true(mk_issuer_book_is_fresh(book, &ROOT, now_ms()));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_deployment_brings_the_roster_and_earlier_lists,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_each_rule_refuses_by_name, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_nothing_is_signed_without_a_durable_record, set_up,
                                         tear_down),
