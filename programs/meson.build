@@ -1,1 +1,2 @@
 subdir('coalition')
+subdir('run')

@@ -1,3 +1,10 @@
-organisms_src += files('admission.c', 'auction.c', 'card.c', 'driver.c', 'machine.c', 'round.c', 'service.c',
-                       'state.c', 'types.c')
-organisms_headers += ['compute/card.h', 'compute/compute.h']
+organisms_src += files('access.c', 'admission.c', 'auction.c', 'card.c', 'client.c', 'commands.c',
+                       'driver.c', 'machine.c', 'order.c', 'provider.c', 'renter.c', 'round.c',
+                       'selling.c', 'service.c', 'shell.c', 'ssh.c', 'state.c', 'tenant.c', 'types.c')
+organisms_headers += ['compute/access.h', 'compute/admission.h', 'compute/card.h', 'compute/client.h',
+                      'compute/compute.h', 'compute/provider.h']
+organisms_tests += {'compute': files('test/auction.c', 'test/bed.c', 'test/rules.c', 'test/scenes.c')}
+organisms_live += {'compute': files('test/live_compute.py'),
+                   'compute_provider': files('test/live_provider.py')}
+organisms_vectors += files('test/vectors.c')
+organisms_bench += {'compute': files('bench/clearing.c')}

@@ -1,4 +1,5 @@
 /* service.c - Compute as a service (coalition/service.h). */
+#include "compute/commands.h"
 #include "compute/state.h"
 
 #include <stdlib.h>
@@ -64,5 +65,6 @@ const struct coa_service compute_service = {
     .command = &compute_command_type,
     .query = &compute_query_type,
     .values = service_values,
+    .commands = compute_commands,
     .metrics = compute_metrics,
 };

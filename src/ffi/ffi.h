@@ -87,6 +87,23 @@ MKF int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *ex
                            const char *component, bool read, bool write, uint64_t life_s,
                            uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 
+/* --- the Compute module (compute.c); the agent's key signs ------------------------------------ */
+
+struct compute_renter;
+
+MKF int mkf_compute_layout(struct mkf_agent *a, const char *name, struct mkf_bytes *ret, char *err);
+/** compute_send_wait() of pc(ComputeCommand). */
+MKF int mkf_compute_send(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, size_t n,
+                         uint32_t timeout_ms, char *err);
+/** compute_renter_open() of pc(ComputeAsk); _wait gives pc(ComputeRental). */
+MKF int mkf_renter_open(struct mkf_agent *a, struct mk_bond *b, struct compute_renter **ret,
+                        const uint8_t *ask, size_t n, uint32_t renew_ms, char *err);
+MKF int mkf_renter_wait(struct mkf_agent *a, struct compute_renter *r, uint32_t timeout_ms,
+                        struct mkf_bytes *ret, char *err);
+MKF void mkf_renter_close(struct compute_renter *r);
+/** The stable id of that name, then the fingerprint of an empty ACL. */
+MKF void mkf_workload_ids(struct mkf_agent *a, const char *name, struct mkf_bytes *ret);
+
 /* --- bonds ---------------------------------------------------------------------------------- */
 
 /** By what a file (coa_file_open) says of the component (coa_file_component). Hints of

@@ -10,6 +10,7 @@
 #include <mosaik/issuers.h>
 #include <mosaik/standing.h>
 
+#include <mosaik/world.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,12 +70,13 @@ static int network_agent_start(struct mkf_agent *a, const uint8_t *seed, const c
                                    .n_hints = n_hints,
                                    .tickets = tickets,
                                    .n_tickets = n_tickets};
+    struct mk_id fresh;
     int rv;
 
-    if (seed != NULL) {
-        mk_key_from_seed(&a->key, seed);
-        net.key = node.key = &a->key;
-    }
+    mk_entropy(a->loop, &fresh, sizeof fresh);
+    mk_key_from_seed(&a->key, seed != NULL ? seed : fresh.b);
+    mk_wipe(&fresh, sizeof fresh);
+    net.key = node.key = &a->key;
     if (!components)
         return mk_network_open(a->loop, &a->net, &net, fault);
     if (seed == NULL || listen == NULL)

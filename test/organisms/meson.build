@@ -34,7 +34,7 @@ organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 't
                                            root / 'test/wire', root / 'test/program', root / 'python'])
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
   foreach name, script : organisms_live + organisms_long
-    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [mosaik_ffi],
+    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [mosaik_ffi, run_exe],
          env: organisms_env + python_env + [organisms_path], protocol: 'tap',
          suite: name in organisms_long ? ['live', 'nightly'] : ['live', 'services'], timeout: 600)
   endforeach

@@ -109,6 +109,11 @@ json_t *judge_at(struct judge *j, json_t *v, const char *key)
     return found;
 }
 
+json_t *judge_root(struct judge *j)
+{
+    return j->root;
+}
+
 json_t *judge_lookup(struct judge *j, const char *section, const char *key, struct mk_str name)
 {
     json_t *files[] = {j->root, j->pinned};

@@ -39,6 +39,8 @@ void judge_register(struct judge_section *s);
 
 /* --- inputs ---------------------------------------------------------------------------------- */
 
+/** The whole file, for a section whose inputs stand in another. */
+json_t *judge_root(struct judge *j);
 json_t *judge_at(struct judge *j, json_t *v, const char *key);
 /** NULL where it is missing or null. */
 json_t *judge_optional(struct judge *j, json_t *v, const char *key);

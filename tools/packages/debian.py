@@ -61,7 +61,7 @@ def build(stage: Path, out: Path) -> list[Path]:
         for script in 'postinst', 'prerm':
             run('install', '-m755', ROOT / 'system' / script, runtime / 'DEBIAN')
         run('gzip', '-9nr', runtime / 'usr/share/man')
-        binaries = [runtime / 'usr/bin/coalition', *runtime.rglob('libmosaik_ffi.so')]
+        binaries = [*runtime.glob('usr/bin/*'), *runtime.rglob('libmosaik_ffi.so')]
         run('strip', *binaries)
 
         # libraft goes inside: Debian 12 has a safe version only in its backports.

@@ -1,0 +1,140 @@
+/* access.c - sealed letters and receipts (access.h). */
+#include "compute/access.h"
+
+#include <mosaik/crypto.h>
+#include <string.h>
+
+#define ACCESS_KEY 32u
+#define ACCESS_PLAIN (COMPUTE_ITEM_SIZE - ACCESS_KEY - MK_SEAL_MORE)
+#define ACCESS_LENGTH 2u /* bytes before the encoding; zeros follow it */
+#define ACCESS_LETTER "bridge-letter"
+#define ACCESS_RECEIPT "bridge-receipt"
+
+MK_STRUCT_DEFINE(compute_letter, "Letter", COMPUTE_LETTER_TABLE)
+MK_STRUCT_DEFINE(compute_receipt, "SshAccessReceipt", COMPUTE_RECEIPT_TABLE)
+
+struct mk_id compute_secret(const struct mk_id *secret, const char *what, struct mk_bytes x)
+{
+    const struct mk_bytes parts[] = {MK_ID_BYTES(secret), MK_BYTES(what, strlen(what)), x};
+
+    return mk_tagged("bridge-key", parts, 3);
+}
+
+void compute_grant_key(struct mk_key *ret, const struct mk_id *secret, const char *what,
+                       const struct mk_id *grant)
+{
+    struct mk_id seed = compute_secret(secret, what, MK_ID_BYTES(grant));
+
+    mk_key_from_seed(ret, seed.b);
+    mk_wipe(&seed, sizeof seed);
+}
+
+/* Turns the shared secret into the item's key. */
+static void access_derive(struct mk_id *io, const char *tag, const uint8_t *from, const uint8_t *to)
+{
+    const struct mk_bytes parts[] = {MK_ID_BYTES(io), {from, ACCESS_KEY}, {to, ACCESS_KEY}};
+
+    *io = mk_tagged(tag, parts, 3);
+}
+
+static int access_seal(struct mk_buf *out, const char *tag, struct mk_bytes text, const uint8_t *to,
+                       const uint8_t *ephemeral)
+{
+    uint8_t plain[ACCESS_PLAIN] = {(uint8_t)text.n, (uint8_t)(text.n >> 8)}, from[ACCESS_KEY];
+    struct mk_id key;
+
+    if (text.n > sizeof plain - ACCESS_LENGTH)
+        return MK_ELIMIT;
+    if (mk_x25519(key.b, ephemeral, to) != 0)
+        return MK_EREFUSED;
+    memcpy(plain + ACCESS_LENGTH, text.p, text.n);
+    mk_x25519(from, ephemeral, NULL);
+    access_derive(&key, tag, from, to);
+    mk_buf_put(out, from, sizeof from);
+    mk_seal(out, key.b, MK_BYTES("", 0), MK_BYTES(plain, sizeof plain));
+    mk_wipe(&key, sizeof key);
+    return 0;
+}
+
+/* The encoding in an item; empty if it does not open. */
+static struct mk_bytes access_open(const char *tag, struct mk_bytes item, const uint8_t *secret,
+                                   struct mk_arena *a)
+{
+    static const uint8_t zeros[ACCESS_PLAIN - ACCESS_LENGTH];
+    struct mk_bytes text = {zeros, 0};
+    struct mk_buf plain = {0};
+    struct mk_id key, to;
+
+    if (item.n != COMPUTE_ITEM_SIZE || mk_x25519(key.b, secret, item.p) != 0)
+        return text;
+    mk_x25519(to.b, secret, NULL);
+    access_derive(&key, tag, item.p, to.b);
+    if (mk_unseal(&plain, key.b, MK_BYTES("", 0),
+                  MK_BYTES(item.p + ACCESS_KEY, item.n - ACCESS_KEY)) == 0) {
+        size_t n = plain.p[0] | (size_t)plain.p[1] << 8;
+
+        if (n <= sizeof zeros && memcmp(plain.p + ACCESS_LENGTH + n, zeros, sizeof zeros - n) == 0)
+            text = MK_BYTES(mk_arena_copy(a, plain.p + ACCESS_LENGTH, n), n);
+    }
+    mk_wipe(&key, sizeof key);
+    mk_buf_done(&plain);
+    return text;
+}
+
+int compute_letter_seal(struct mk_buf *out, const struct compute_letter *l, const uint8_t to[32],
+                        const uint8_t ephemeral[32])
+{
+    struct mk_buf text = {0};
+    int rv;
+
+    mk_encode(&text, &compute_letter_type, l);
+    rv = access_seal(out, ACCESS_LETTER, mk_buf_bytes(&text), to, ephemeral);
+    mk_buf_done(&text);
+    return rv;
+}
+
+int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, const uint8_t to[32],
+                         const struct mk_id *secret)
+{
+    struct mk_id context[2], ephemeral;
+    struct mk_buf text = {0};
+    int rv;
+
+    mk_encode(&text, &compute_receipt_type, r);
+    context[0] = mk_hash(mk_buf_bytes(&text));
+    memcpy(&context[1], to, ACCESS_KEY);
+    ephemeral = compute_secret(secret, "seal", MK_BYTES(context, sizeof context));
+    rv = access_seal(out, ACCESS_RECEIPT, mk_buf_bytes(&text), to, ephemeral.b);
+    mk_wipe(&ephemeral, sizeof ephemeral);
+    mk_buf_done(&text);
+    return rv;
+}
+
+int compute_letter_open(struct compute_letter *ret, struct mk_bytes item, const uint8_t secret[32],
+                        struct mk_arena *a)
+{
+    struct mk_bytes text = access_open(ACCESS_LETTER, item, secret, a);
+
+    return mk_decode(ret, &compute_letter_type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
+}
+
+int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
+                         const uint8_t secret[32], struct mk_arena *a)
+{
+    struct mk_bytes text = access_open(ACCESS_RECEIPT, item, secret, a);
+
+    return mk_decode(ret, &compute_receipt_type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
+}
+
+int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *grant,
+                          const struct mk_peer *operator_, const struct mk_id *module_id,
+                          struct mk_fault *reterr)
+{
+    if (!mk_id_eq(&r->grant, grant) ||
+        compute_verify(&compute_receipt_type, r, COMPUTE_RECEIPT_TAG, module_id, operator_) != 0)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "signature: the provider did not sign this receipt for this grant");
+    if (!compute_is_plain(r->host, ".-:") || !compute_is_plain(r->user, ".-_"))
+        return mk_fault(reterr, MK_EREFUSED, "receipt: its host or user is malformed");
+    return 0;
+}

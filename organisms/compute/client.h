@@ -1,0 +1,114 @@
+/* client.h - renting machines from a Compute module.
+ *
+ *     struct compute_client client = {loop, bond, &key};
+ *     struct compute_ask ask = {stable_id, acl_fp, workload, .duration_sec = 3600, .patience_ms =
+ * 30000}; struct compute_rental rental;
+ *
+ *     rv = compute_submit_and_await(&client, &rental, &ask, 40000, &fault);
+ *
+ * Requests are pinned to the workload's content, and a grant is handed over only when it is
+ * certified and passes compute_grant_check(). */
+#ifndef ORGANISMS_COMPUTE_CLIENT_H
+#define ORGANISMS_COMPUTE_CLIENT_H
+
+#include "compute/compute.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** All borrowed. The key signs requests, cards and logs; it need not be the network's. */
+struct compute_client {
+    struct mk_env *loop;
+    struct mk_bond *bond;
+    const struct mk_key *key;
+};
+
+#define COMPUTE_ASK_TABLE(F, S)                           \
+    F(S, mk_id, stable_id) /* of the workload organism */ \
+    F(S, mk_id, acl_fp)                                   \
+    F(S, compute_workload, workload)                      \
+    F(S, mk_u32, duration_sec)                            \
+    F(S, mk_id, settlement)                               \
+    F(S, mk_u32, patience_ms) /* from a request to its deadline */
+MK_STRUCT_DECLARE(compute_ask, COMPUTE_ASK_TABLE)
+
+#define COMPUTE_RENTAL_TABLE(F, S) \
+    F(S, compute_grant, grant)     \
+    F(S, mk_u64, cost_microusd) /* as one member reports it */
+MK_STRUCT_DECLARE(compute_rental, COMPUTE_RENTAL_TABLE)
+
+/** Requests a machine and blocks until it is granted. MK_ENOTFOUND: the deadline passed;
+ * MK_EREFUSED with the rule; MK_ETIMEDOUT: the request may still be granted until its deadline. */
+int compute_submit_and_await(const struct compute_client *c, struct compute_rental *ret,
+                             const struct compute_ask *ask, uint32_t timeout_ms,
+                             struct mk_fault *reterr);
+
+/* --- the same from callbacks, and the top-up loop --------------------------------------------- */
+
+struct compute_renter;
+/** The functions may be NULL. Only `settled` may close the renter. */
+struct compute_renter_options {
+    /** 0: one request. Otherwise it tops up: it asks again this long before a grant ends (but not
+     * before half of it is over), or when the provider ends it early. After a miss it pauses for 1,
+     * 2, 4 ... 64 times the patience. */
+    uint32_t renew_ms;
+    /** Before each request: set money aside and name the settlement. False puts the request off. */
+    bool (*approve)(void *owner, struct mk_id *io_settlement);
+    /** Once for each request: 0 and the rental (lent), or as compute_submit_and_await(). */
+    void (*settled)(void *owner, int status, const struct compute_rental *rental,
+                    const struct mk_fault *fault);
+    void *owner;
+};
+/** Copies its arguments; o may be NULL. It retries through outages without ever asking twice. */
+struct compute_renter *compute_renter_open(const struct compute_client *c,
+                                           const struct compute_ask *ask,
+                                           const struct compute_renter_options *o);
+/** Blocks for the next result, as compute_submit_and_await(). After MK_ETIMEDOUT, call it again. */
+int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, uint32_t timeout_ms,
+                        struct mk_fault *reterr);
+/** Close it before its bond. NULL is fine. */
+void compute_renter_close(struct compute_renter *r);
+
+/* --- single steps ----------------------------------------------------------------------------- */
+
+#define COMPUTE_POLL_MS 250u
+/** Runs the loop for that long, between two tries of a blocking step. */
+void compute_pause(const struct compute_client *c);
+/** The module_id that the bond is bound to. */
+struct mk_id compute_module_id(const struct compute_client *c);
+/** The module's clock now. Machine time lags in an idle module, so `millis` also reads the wall
+ * clock. */
+uint64_t compute_now(const struct compute_client *c, const struct compute_report *report);
+/** Signs a command of any kind that has a signature, and fills in the fields that name the signer.
+ */
+void compute_command_sign(struct compute_command *io, const struct mk_id *module_id,
+                          const struct mk_key *key);
+/** Blocks; lent from a. Fails as mk_query_wait(). */
+int compute_report_wait(const struct compute_client *c, struct compute_report *ret,
+                        const struct compute_query *q, uint32_t timeout_ms, struct mk_arena *a,
+                        struct mk_fault *reterr);
+/** Signs and sends it, and blocks until it is certified. It dates a card or a Deregister first; a
+ * card waits until the module's clock has moved past the last one. Fails as mk_execute_wait(). */
+int compute_send_wait(const struct compute_client *c, struct compute_command *io,
+                      uint32_t timeout_ms, struct mk_fault *reterr);
+
+/** One query or command at a time, which its owner may abandon. Zero but for cb at first. */
+struct compute_call {
+    /** report is lent, and NULL unless a query succeeded. fault is never NULL. */
+    void (*cb)(struct compute_call *call, int status, const struct compute_report *report,
+               const struct mk_fault *fault);
+    struct compute_flight *flight; /* NULL: idle */
+};
+/** 0 and later cb, or as mk_execute(). A command is signed first. */
+int compute_call_query(struct compute_call *call, const struct compute_client *c,
+                       const struct compute_query *q);
+int compute_call_send(struct compute_call *call, const struct compute_client *c,
+                      struct compute_command *io);
+void compute_call_cancel(struct compute_call *call);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* ORGANISMS_COMPUTE_CLIENT_H */

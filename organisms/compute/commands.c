@@ -1,0 +1,246 @@
+/* commands.c - the table of `coalition compute`, and the commands that request and look. */
+#include "compute/commands.h"
+
+#include <mosaik/map.h>
+#include <mosaik/world.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define COMMANDS_WAIT_MS 30000u
+#define COMMANDS_WAIT_MS_MAX 86400000u
+#define COMMANDS_EXPIRY_MS 10000u /* for the module to report that a deadline has passed */
+
+int compute_tool_options(struct coa_tool *t, const struct compute_option *options)
+{
+    int status = 0;
+
+    for (; options->name != NULL && status == 0; options++)
+        status = coa_tool_value(t, options->name, 0, options->type, options->value);
+    return status;
+}
+
+int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare)
+{
+    int status = coa_tool_loop(t, &ret->loop);
+    struct mk_id seed;
+
+    ret->key = spare;
+    if (status == 0 && coa_tool_word(t, "--key", 0) != NULL) {
+        status = coa_tool_key(t, 0, &ret->key);
+    } else if (status == 0 && spare != NULL) {
+        mk_entropy(ret->loop, &seed, sizeof seed);
+        mk_key_from_seed(spare, seed.b);
+        mk_wipe(&seed, sizeof seed);
+    }
+    return status != 0 ? status
+                       : coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), "compute", &ret->bond);
+}
+
+/* A workload is an organism file whose content has the type "workload". No node runs one. */
+static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, const char *path)
+{
+    static const struct coa_service workload = {
+        .type = "workload",
+        .content = {&compute_workload_type, .needs = "min_cpu_millicores min_ram_mib"}};
+    static const struct coa_service *const services[] = {&workload, NULL};
+    struct coa_service_loader loader = COA_SERVICE_LOADER(NULL, services);
+    struct coa_organism_file file;
+    struct mk_fault fault;
+    struct mk_bytes bytes;
+    int rv = coa_tool_read(t, path, false, &bytes);
+
+    if (rv != 0)
+        return rv;
+    rv = coa_organism_file_read(&file, path, bytes, &loader.loader, &fault);
+    if (rv == 0) {
+        bytes = file.config.content;
+        bytes.p = mk_arena_copy(&t->arena, bytes.p, bytes.n);
+        io->stable_id = coa_organism_stable_id(&file.config);
+        io->acl_fp = coa_acl_fp(&file.config.acl);
+        if (mk_decode(&io->workload, &compute_workload_type, bytes, NULL, NULL) != 0)
+            rv = mk_fault(&fault, MK_EMALFORMED,
+                          "%s: a [content] of the type \"workload\" is expected", path);
+    }
+    coa_organism_file_done(&file);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret)
+{
+    uint64_t duration_ms = 1000, wait_ms = COMMANDS_WAIT_MS;
+    const struct compute_option options[] = {{"--for", &coa_ms_type, &duration_ms},
+                                             {"--wait", &coa_ms_type, &wait_ms},
+                                             {"--settlement", &mk_id_type, &ret->settlement},
+                                             {0}};
+    int status = compute_tool_options(t, options);
+
+    if (status != 0)
+        return status;
+    if (duration_ms < 1000 || duration_ms > COMPUTE_DURATION_MAX * 1000ull)
+        return coa_tool_misuse(t, "--for is from 1s to 194d");
+    if (wait_ms < 1000 || wait_ms > COMMANDS_WAIT_MS_MAX)
+        return coa_tool_misuse(t, "--wait is from 1s to 1d");
+    ret->duration_sec = (uint32_t)compute_units(duration_ms, 1000);
+    ret->patience_ms = (uint32_t)wait_ms;
+    return commands_read_workload(t, ret, coa_tool_word(t, "--workload", 0));
+}
+
+int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
+                      const struct compute_client *c, const struct compute_ask *ask)
+{
+    struct mk_fault fault;
+    int rv = compute_submit_and_await(c, ret, ask, ask->patience_ms + COMMANDS_EXPIRY_MS, &fault);
+
+    if (rv == MK_ENOTFOUND)
+        return coa_tool_error(t, rv, "%s; `compute list COALITION providers` shows what is offered",
+                              fault.text);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int commands_request(struct coa_tool *t)
+{
+    char grant[MK_ID_HEX], provider[MK_ID_HEX];
+    struct compute_client client;
+    struct compute_ask ask = {0};
+    struct compute_rental r;
+    struct mk_key spare;
+    int status = compute_tool_ask(t, &ask);
+
+    if (status == 0)
+        status = compute_tool_client(t, &client, &spare);
+    if (status == 0)
+        status = compute_tool_rent(t, &r, &client, &ask);
+    mk_key_done(&spare);
+    if (status != 0)
+        return status;
+    mk_hex(provider, &r.grant.provider, sizeof r.grant.provider);
+    if (t->json)
+        coa_tool_say(t, &compute_rental_type, &r);
+    else
+        coa_tool_print(t, "grant %s: %u s at provider %.16s for $%" PRIu64 ".%06" PRIu64,
+                       mk_id_hex(&r.grant.request_id, grant), ask.duration_sec, provider,
+                       r.cost_microusd / 1000000, r.cost_microusd % 1000000);
+    return 0;
+}
+
+static int commands_show(struct coa_tool *t)
+{
+    struct compute_client client;
+    struct compute_query query = {.request.some = true};
+    struct compute_report report;
+    struct mk_fault fault;
+    int status = coa_tool_value(t, "ID", 0, &mk_id_type, &query.request.v);
+
+    if (status == 0)
+        status = compute_tool_client(t, &client, NULL);
+    if (status == 0)
+        status = coa_tool_fail(
+            t,
+            compute_report_wait(&client, &report, &query, coa_tool_left_ms(t), &t->arena, &fault),
+            &fault);
+    if (status != 0)
+        return status;
+    if (report.jobs.n == 0)
+        return coa_tool_error(t, MK_ENOTFOUND, "the module knows no request of that id");
+    coa_tool_say(t, &compute_job_type, report.jobs.v);
+    return 0;
+}
+
+static int commands_print_map(struct coa_tool *t, struct mk_bond *bond,
+                              const struct mk_surface_spec *spec)
+{
+    void *decoded = mk_arena_take(&t->arena, spec->value->size);
+    struct mk_fault fault = {{0}};
+    struct mk_id cursor = {{0}};
+    struct mk_map *map = NULL;
+    struct mk_bytes key, value;
+    int rv = mk_map_open(bond, &map, spec, NULL, NULL);
+
+    if (rv == 0)
+        rv = mk_map_wait(map, t->max_age_ms, coa_tool_left_ms(t), &fault);
+    while (rv == 0 && mk_map_each(map, &cursor, &key, &value)) {
+        rv = mk_decode(decoded, spec->value, value, &t->arena, &fault);
+        if (rv == 0)
+            coa_tool_say(t, spec->value, decoded);
+    }
+    mk_map_close(map);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int commands_list(struct coa_tool *t)
+{
+    struct compute_client client;
+
+    for (unsigned i = 0; i <= COMPUTE_PROVIDERS; i++) {
+        if (strcmp(coa_tool_word(t, "MAP", 0), compute_surfaces[i].name) == 0) {
+            int status = compute_tool_client(t, &client, NULL);
+
+            return status != 0 ? status : commands_print_map(t, client.bond, &compute_surfaces[i]);
+        }
+    }
+    return coa_tool_misuse(
+        t, "MAP is providers, requests or grants; `stream tail` shows logs and clearings");
+}
+
+#define COMMANDS_ASK_HELP                                                     \
+    "--workload: An organism file whose [content] has the type \"workload\"", \
+        "--for: How long the machine is rented, such as 90s or 1h",           \
+        "--wait: How long the request stays open (30s)",                      \
+        "--settlement: The id of a payment made elsewhere"
+#define COMMANDS_CARD_USAGE                                                               \
+    "COALITION --key FILE --cpu MILLICORES --ram MIB [--core-hour USD] [--gib-hour USD] " \
+    "[--region NAME...]"
+#define COMMANDS_CARD_HELP                                                             \
+    "--cpu: Millicores for all grants together", "--ram: MiB for all grants together", \
+        "--core-hour: Dollars for a core and an hour, such as 0.02 (0)",               \
+        "--gib-hour: Dollars for a GiB and an hour (0)", "--region: A region that the card covers"
+
+const struct coa_command compute_commands[] = {
+    {"compute request",
+     "COALITION --workload TOML --for DURATION [--wait DURATION] [--settlement HEX]",
+     "Request a machine and wait for the grant.\nTo log in later, give --key here and to `compute "
+     "shell --grant`.",
+     "grant, cost_microusd", commands_request, (const char *const[]){COMMANDS_ASK_HELP, NULL}},
+    {"compute shell",
+     "COALITION --workload TOML (--for DURATION | --grant ID) [-c/--command TEXT] [--from URL] "
+     "[--wait DURATION] [--settlement HEX]",
+     "Rent a machine and log in with ssh.\nThe exit status is that of the shell. `kill 1` inside "
+     "ends the grant early.",
+     NULL, compute_tool_shell,
+     (const char *const[]){COMMANDS_ASK_HELP,
+                           "--grant: Log in to an earlier grant, with the --key of its request",
+                           "--command: Run this instead of an interactive shell",
+                           "--from: A store that serves the image at URL/HASH", NULL}},
+    {"compute show", "COALITION ID", "Show what became of a request: its grant, cost and usage.",
+     "id, phase, millicores, ram_mib, deadline, provider_key, cost_microusd, valid_from, valid_to, "
+     "logged_to, used",
+     commands_show},
+    {"compute list", "COALITION MAP [--max-age S]",
+     "List the certified providers, requests or grants.", "the fields of each entry",
+     commands_list},
+    {"compute provide",
+     COMMANDS_CARD_USAGE
+     " [--images STORE...] [--listen IP] [--address HOST] [--port N] [--deny RANGE...] "
+     "[--log-every DURATION] [--patience DURATION] [--runner COMMAND] [--dir DIR]",
+     "Sell this machine: run granted workloads and sign their usage.\nCtrl-C withdraws the card. "
+     "Workloads run on to their end; the next start logs them.",
+     "event, grant, text", compute_tool_provide,
+     (const char *const[]){
+         COMMANDS_CARD_HELP, "--images: An absolute folder or a URL with images under their hashes",
+         "--listen: The IPv4 address to listen on (127.0.0.1)",
+         "--address: The host that requesters are told (that of --listen)",
+         "--port: The port for letters; logins take the next 256 (any free ports)",
+         "--deny: What workloads cannot reach (the link-local and private ranges)",
+         "--log-every: The window of a usage log (10m)",
+         "--patience: When a grant that nobody claims is closed (10m)",
+         "--runner: The sandbox program (coalition-run)",
+         "--dir: The runner's state (" COMPUTE_RUN_DIR ")", NULL}},
+    {"compute register", COMMANDS_CARD_USAGE " [--tdx]",
+     "Post one card, for a provider that runs workloads by other means.", "the fields of the card",
+     compute_tool_register,
+     (const char *const[]){COMMANDS_CARD_HELP, "--tdx: It can run TDX workloads", NULL}},
+    {"compute deregister", "COALITION --key FILE",
+     "Withdraw a provider's card; its grants stay valid.", NULL, compute_tool_deregister},
+    {0},
+};

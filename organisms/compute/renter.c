@@ -1,0 +1,217 @@
+/* renter.c - submit-and-await, and the top-up loop (client.h).
+ *
+ * Each step asks the module what became of the present request and acts on the answer. A request
+ * that the module does not know is sent again with the same bytes, so no outage makes it rent
+ * twice. */
+#include "compute/client.h"
+
+#include <mosaik/map.h>
+#include <mosaik/world.h>
+
+#define RENTER_HOLD_POLL_MS 1000u
+#define RENTER_DOUBLINGS_MAX 6u
+
+MK_STRUCT_DEFINE(compute_ask, "ComputeAsk", COMPUTE_ASK_TABLE)
+MK_STRUCT_DEFINE(compute_rental, "ComputeRental", COMPUTE_RENTAL_TABLE)
+
+struct compute_renter {
+    struct compute_client client;
+    struct compute_renter_options options;
+    uint32_t patience_ms;
+    enum { RENTER_IDLE, RENTER_ASKING, RENTER_HOLDING } phase;
+    struct compute_command command;
+    struct mk_buf content;
+    struct mk_id id; /* of the present request */
+    unsigned misses;
+    struct mk_map *grants; /* followed while asking */
+    struct compute_call call;
+    struct mk_timer timer;
+
+    bool settled; /* the result below has not been taken */
+    int status;
+    struct compute_rental rental;
+    struct mk_fault fault;
+};
+
+static void renter_wake(struct compute_renter *r, uint64_t ms)
+{
+    mk_timer_start(r->client.loop, &r->timer, mk_now(r->client.loop) + ms * MK_MS);
+}
+
+/* The owner may close the renter here, so nothing may follow this call. */
+static void renter_settle(struct compute_renter *r, int status)
+{
+    mk_map_close(r->grants);
+    r->grants = NULL;
+    r->phase = status == 0 ? RENTER_HOLDING : RENTER_IDLE;
+    r->status = status;
+    r->settled = true;
+    mk_timer_stop(&r->timer);
+    if (r->options.renew_ms > 0)
+        renter_wake(r, status == 0 ? RENTER_HOLD_POLL_MS : (uint64_t)r->patience_ms << r->misses);
+    r->misses = status == 0 ? 0 : r->misses + (r->misses < RENTER_DOUBLINGS_MAX);
+    if (r->options.settled != NULL)
+        r->options.settled(r->options.owner, status, status == 0 ? &r->rental : NULL, &r->fault);
+}
+
+static void renter_grants_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
+                                  uint64_t version)
+{
+    struct compute_renter *r = mk_map_owner(m);
+
+    (void)value;
+    (void)version;
+    if (mk_bytes_eq(key, MK_ID_BYTES(&r->id)))
+        renter_wake(r, 0);
+}
+
+static void renter_grants_ended(struct mk_map *m, int status, const struct mk_fault *fault)
+{
+    struct compute_renter *r = mk_map_owner(m);
+
+    compute_call_cancel(&r->call);
+    renter_settle(
+        r, mk_fault(&r->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status)));
+}
+
+static void renter_ask(struct compute_renter *r, const struct compute_report *report)
+{
+    static const struct mk_map_cbs cbs = {NULL, renter_grants_changed, renter_grants_ended};
+    struct compute_request *request = &r->command.u.submit.request;
+    struct mk_id module_id = compute_module_id(&r->client);
+
+    if (report->now == 0 ||
+        (r->options.approve != NULL && !r->options.approve(r->options.owner, &request->settlement)))
+        return;
+    mk_entropy(r->client.loop, &request->nonce, sizeof request->nonce);
+    request->deadline =
+        compute_now(&r->client, report) + compute_units(r->patience_ms, report->unit_ms);
+    compute_call_send(&r->call, &r->client, &r->command);
+    r->id = compute_request_id(request, &module_id);
+    r->phase = RENTER_ASKING;
+    mk_map_open(r->client.bond, &r->grants, &compute_surfaces[COMPUTE_GRANTS], &cbs, r);
+}
+
+static void renter_await(struct compute_renter *r, const struct compute_report *report)
+{
+    struct mk_id module_id = compute_module_id(&r->client);
+    const struct compute_job *job = report->jobs.n > 0 ? report->jobs.v : NULL;
+    struct mk_bytes stored;
+
+    if (job != NULL ? job->phase == compute_phase_Expired
+                    : report->now > r->command.u.submit.request.deadline) {
+        renter_settle(r, mk_fault(&r->fault, MK_ENOTFOUND,
+                                  "no provider could take the request before its deadline"));
+    } else if (job == NULL) {
+        compute_call_send(&r->call, &r->client, &r->command);
+    } else if (job->phase != compute_phase_Open && mk_map_synced(r->grants) &&
+               mk_map_read(r->grants, MK_ID_BYTES(&r->id), &stored) == 0) {
+        int rv = mk_decode(&r->rental.grant, &compute_grant_type, stored, NULL, &r->fault);
+
+        if (rv == 0)
+            rv = compute_grant_check(&r->rental.grant, &r->command.u.submit, &module_id,
+                                     report->unit_ms, &r->fault);
+        r->rental.grant.endpoint_hint = MK_STR(""); /* it pointed into the map */
+        r->rental.cost_microusd = job->cost_microusd;
+        renter_settle(r, rv);
+    }
+}
+
+static bool renter_runs_out(const struct compute_renter *r, const struct compute_report *report)
+{
+    const struct compute_grant *g = &r->rental.grant;
+    uint64_t lead = compute_units(r->options.renew_ms, report->unit_ms),
+             half = (g->valid_to - g->valid_from) / 2;
+
+    return report->jobs.n == 0 || report->jobs.v->phase != compute_phase_Granted ||
+           compute_now(&r->client, report) + (lead < half ? lead : half) >= g->valid_to;
+}
+
+static void renter_answered(struct compute_call *call, int status,
+                            const struct compute_report *report, const struct mk_fault *fault)
+{
+    struct compute_renter *r = mk_container_of(call, struct compute_renter, call);
+
+    if (status != 0)
+        r->fault = *fault;
+    if (status == MK_EREFUSED || status == MK_ERETIRED || status == MK_EMALFORMED)
+        renter_settle(r, status);
+    else if (report != NULL && r->phase == RENTER_ASKING)
+        renter_await(r, report);
+    else if (report != NULL && (r->phase == RENTER_IDLE || renter_runs_out(r, report)))
+        renter_ask(r, report);
+}
+
+static void renter_step(struct mk_timer *t)
+{
+    struct compute_renter *r = mk_container_of(t, struct compute_renter, timer);
+
+    renter_wake(r, r->phase == RENTER_HOLDING ? RENTER_HOLD_POLL_MS : COMPUTE_POLL_MS);
+    if (r->call.flight == NULL)
+        compute_call_query(&r->call, &r->client, &(struct compute_query){.request = {true, r->id}});
+}
+
+struct compute_renter *compute_renter_open(const struct compute_client *c,
+                                           const struct compute_ask *ask,
+                                           const struct compute_renter_options *o)
+{
+    struct compute_renter *r = mk_alloc(sizeof *r);
+    struct compute_submit *s = &r->command.u.submit;
+
+    r->client = *c;
+    r->patience_ms = ask->patience_ms;
+    r->call.cb = renter_answered;
+    r->timer.cb = renter_step;
+    if (o != NULL)
+        r->options = *o;
+    mk_encode(&r->content, &compute_workload_type, &ask->workload);
+    r->command.tag = compute_command_Submit;
+    s->evidence = (struct compute_evidence){mk_buf_bytes(&r->content), ask->acl_fp};
+    s->request = (struct compute_request){
+        .workload = ask->stable_id,
+        .pin = {true, compute_content_hash(s->evidence.content, &ask->acl_fp)},
+        .duration_sec = ask->duration_sec,
+        .settlement = ask->settlement};
+    renter_wake(r, 0);
+    return r;
+}
+
+static bool renter_is_settled(void *arg)
+{
+    return ((struct compute_renter *)arg)->settled;
+}
+
+int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, uint32_t timeout_ms,
+                        struct mk_fault *reterr)
+{
+    if (!r->settled && !mk_loop_run_until(r->client.loop, renter_is_settled, r, timeout_ms))
+        return mk_fault(reterr, MK_ETIMEDOUT, "no grant has come yet%s%.300s",
+                        r->fault.text[0] != '\0' ? ": " : "", r->fault.text);
+    r->settled = false;
+    if (r->status != 0)
+        return mk_fault(reterr, r->status, "%s", r->fault.text);
+    *ret = r->rental;
+    return 0;
+}
+
+void compute_renter_close(struct compute_renter *r)
+{
+    if (r == NULL)
+        return;
+    compute_call_cancel(&r->call);
+    mk_timer_stop(&r->timer);
+    mk_map_close(r->grants);
+    mk_buf_done(&r->content);
+    mk_free(r);
+}
+
+int compute_submit_and_await(const struct compute_client *c, struct compute_rental *ret,
+                             const struct compute_ask *ask, uint32_t timeout_ms,
+                             struct mk_fault *reterr)
+{
+    struct compute_renter *r = compute_renter_open(c, ask, NULL);
+    int rv = compute_renter_wait(r, ret, timeout_ms, reterr);
+
+    compute_renter_close(r);
+    return rv;
+}

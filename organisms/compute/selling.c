@@ -1,0 +1,187 @@
+/* selling.c - a provider's commands: `compute provide`, `register` and `deregister`. */
+#include "compute/commands.h"
+
+#include <string.h>
+
+#define SELLING_PERIOD_MS 600000u
+#define SELLING_FAREWELL_MS 10000u
+
+#define COMPUTE_EVENT_TABLE(F, S) \
+    F(S, mk_text, event)          \
+    F(S, mk_opt_id, grant)        \
+    F(S, mk_text, text)
+MK_STRUCT_DECLARE(compute_event, COMPUTE_EVENT_TABLE)
+MK_STRUCT_DEFINE(compute_event, "ProviderEvent", COMPUTE_EVENT_TABLE)
+
+struct selling {
+    struct coa_tool *tool;
+    struct compute_client client;
+    bool registered;
+    int status;
+};
+
+/* The values of a repeated option; *io stays as it is without any. */
+static int selling_list(struct coa_tool *t, const char *name, struct compute_texts *io)
+{
+    struct mk_str *v = mk_arena_take(&t->arena, COMPUTE_LIST_MAX * sizeof *v);
+    int status = 0;
+
+    for (unsigned i = 0; status == 0 && coa_tool_word(t, name, i) != NULL; i++) {
+        if (i == COMPUTE_LIST_MAX)
+            return coa_tool_misuse(t, "%s may be given %u times at most", name, i);
+        status = coa_tool_value(t, name, i, &compute_text_type, &v[i]);
+        *io = (struct compute_texts){v, i + 1};
+    }
+    return status;
+}
+
+/* Dollars. A file takes a whole number as micro-dollars, which nobody would expect of a flag. */
+static int selling_price(struct coa_tool *t, const char *name, uint64_t *io)
+{
+    const char *word = coa_tool_word(t, name, 0);
+
+    if (word != NULL && strchr(word, '.') == NULL && strcmp(word, "0") != 0)
+        return coa_tool_misuse(t, "%s takes dollars with a decimal point, such as 2.00", name);
+    return coa_tool_value(t, name, 0, &coa_microusd_type, io);
+}
+
+static int selling_card(struct coa_tool *t, struct compute_card *io)
+{
+    struct compute_rate *rate = mk_arena_take(&t->arena, sizeof *rate);
+    const struct compute_option options[] = {
+        {"--cpu", &mk_u64_type, &io->capabilities.max_cpu_millicores},
+        {"--ram", &mk_u64_type, &io->capabilities.max_ram_mib},
+        {0}};
+    int status = compute_tool_options(t, options);
+
+    rate->backend = MK_STR("metal");
+    io->declared_rates = (struct compute_rates){rate, 1};
+    io->capabilities.tdx_capable = coa_tool_word(t, "--tdx", 0) != NULL;
+    if (status == 0)
+        status = selling_price(t, "--core-hour", &rate->core_hour_microusd);
+    if (status == 0)
+        status = selling_price(t, "--gib-hour", &rate->gib_hour_microusd);
+    return status != 0 ? status : selling_list(t, "--region", &io->capabilities.regions);
+}
+
+static int selling_send(struct coa_tool *t, struct compute_command *command)
+{
+    struct compute_client client;
+    struct mk_fault fault;
+    int status = compute_tool_client(t, &client, NULL);
+
+    return status != 0
+               ? status
+               : coa_tool_fail(t, compute_send_wait(&client, command, coa_tool_left_ms(t), &fault),
+                               &fault);
+}
+
+int compute_tool_register(struct coa_tool *t)
+{
+    struct compute_command command = {compute_command_Register, .u.card = {.refreshed_at = 0}};
+    char hex[MK_ID_HEX];
+    int status = selling_card(t, &command.u.card);
+
+    if (status == 0)
+        status = selling_send(t, &command);
+    if (status == 0 && t->json)
+        coa_tool_say(t, &compute_card_type, &command.u.card);
+    else if (status == 0)
+        coa_tool_print(t, "registered provider %s", mk_id_hex(&command.u.card.provider_id, hex));
+    return status;
+}
+
+int compute_tool_deregister(struct coa_tool *t)
+{
+    return selling_send(t, &(struct compute_command){compute_command_Deregister});
+}
+
+static const char *selling_word(struct coa_tool *t, const char *name, const char *otherwise)
+{
+    return coa_tool_word(t, name, 0) != NULL ? coa_tool_word(t, name, 0) : otherwise;
+}
+
+static int selling_options(struct coa_tool *t, struct compute_provider_options *o)
+{
+    static const struct mk_str private_ranges[] = {
+        MK_STR_INIT("169.254.0.0/16"), MK_STR_INIT("10.0.0.0/8"), MK_STR_INIT("100.64.0.0/10"),
+        MK_STR_INIT("172.16.0.0/12"), MK_STR_INIT("192.168.0.0/16")};
+    const struct compute_option options[] = {{"--port", &mk_u16_type, &o->port},
+                                             {"--log-every", &coa_ms_type, &o->log_every_ms},
+                                             {"--patience", &coa_ms_type, &o->patience_ms},
+                                             {0}};
+    const char *listen = selling_word(t, "--listen", "127.0.0.1");
+    int status = compute_tool_options(t, options);
+
+    o->address = selling_word(t, "--address", listen);
+    o->runner = selling_word(t, "--runner", "coalition-run");
+    o->dir = selling_word(t, "--dir", COMPUTE_RUN_DIR);
+    o->order.listen = (struct compute_opt_text){true, mk_str_of(listen)};
+    o->order.deny =
+        (struct compute_texts){private_ranges, sizeof private_ranges / sizeof *private_ranges};
+    if (o->port > UINT16_MAX - COMPUTE_REPORT_JOBS_MAX)
+        return coa_tool_misuse(t, "--port must leave %u ports above it", COMPUTE_REPORT_JOBS_MAX);
+    if (o->port != 0) {
+        o->order.port = o->port + 1;
+        o->order.last_port = o->port + COMPUTE_REPORT_JOBS_MAX;
+    }
+    if (status == 0)
+        status = selling_list(t, "--images", &o->order.from);
+    if (status == 0)
+        status = selling_list(t, "--deny", &o->order.deny);
+    return status != 0 ? status : selling_card(t, &o->card);
+}
+
+static void selling_event(void *owner, const char *event, const struct mk_id *grant,
+                          const char *text)
+{
+    struct compute_event e = {
+        mk_str_of(event), {grant != NULL, grant != NULL ? *grant : MK_ZERO_ID}, mk_str_of(text)};
+    struct selling *s = owner;
+    char hex[MK_ID_HEX];
+
+    s->registered |= strcmp(event, "registered") == 0;
+    if (strcmp(event, "failed") == 0) {
+        s->status = coa_tool_error(s->tool, MK_EIO, "%s", text);
+        mk_loop_stop(s->client.loop);
+    } else if (s->tool->json) {
+        coa_tool_say(s->tool, &compute_event_type, &e);
+    } else if (grant != NULL) {
+        coa_tool_print(s->tool, "%s %.16s: %s", event, mk_id_hex(grant, hex), text);
+    } else {
+        coa_tool_print(s->tool, "%s: %s", event, text);
+    }
+}
+
+static void selling_interrupted(void *loop, int signo)
+{
+    (void)signo;
+    mk_loop_stop(loop);
+}
+
+int compute_tool_provide(struct coa_tool *t)
+{
+    struct selling s = {t};
+    struct compute_provider_options o = {.log_every_ms = SELLING_PERIOD_MS,
+                                         .patience_ms = SELLING_PERIOD_MS,
+                                         .event = selling_event,
+                                         .owner = &s};
+    struct compute_command farewell = {compute_command_Deregister};
+    struct compute_provider *provider;
+    struct mk_fault fault = {{0}};
+    int status = selling_options(t, &o);
+
+    if (status == 0)
+        status = compute_tool_client(t, &s.client, NULL);
+    if (status == 0)
+        status = coa_tool_fail(t, compute_provider_open(&s.client, &provider, &o, &fault), &fault);
+    if (status != 0)
+        return status;
+    mk_loop_on_signal(s.client.loop, selling_interrupted, s.client.loop);
+    mk_loop_run(s.client.loop);
+    compute_provider_close(provider);
+    if (s.status != 0 || !s.registered)
+        return s.status;
+    return coa_tool_fail(t, compute_send_wait(&s.client, &farewell, SELLING_FAREWELL_MS, &fault),
+                         &fault);
+}

@@ -1,0 +1,145 @@
+/* auction.c - random rounds against a reference that tries every provider and shares no code. */
+#include "compute/auction.h"
+#include "bed.h"
+#include "prng.h"
+
+#define PARTIES_MAX 64
+
+static struct {
+    struct prng prng;
+    uint64_t size_max, price_max;
+    struct compute_card cards[PARTIES_MAX];
+    struct compute_rate rates[PARTIES_MAX][3];
+    struct compute_seller sellers[PARTIES_MAX];
+    struct compute_workload workloads[PARTIES_MAX];
+    struct mk_id ids[PARTIES_MAX];
+    struct compute_buyer buyers[PARTIES_MAX];
+} market;
+
+/* "B" and "a" share a bit in the tree's summaries. */
+static const struct mk_str regions[] = {MK_STR_INIT("a"), MK_STR_INIT("eu"), MK_STR_INIT("B"),
+                                        MK_STR_INIT("")};
+
+static uint64_t auction_upto(uint64_t most)
+{
+    return prng_one_in(&market.prng, 8) ? most : prng_below(&market.prng, most + 1);
+}
+
+static void auction_draw_seller(size_t i)
+{
+    for (size_t k = 0; k < 3; k++)
+        market.rates[i][k] = (struct compute_rate){
+            {0}, auction_upto(market.price_max), auction_upto(market.price_max)};
+    market.cards[i] = (struct compute_card){
+        .provider_id = {{(uint8_t)i}},
+        .capabilities = {{regions + auction_upto(2), auction_upto(2)}, auction_upto(1)},
+        .declared_rates = {market.rates[i], auction_upto(3)}};
+    market.sellers[i] = (struct compute_seller){
+        &market.cards[i], auction_upto(market.size_max), auction_upto(market.size_max),
+        auction_upto(9) * PARTIES_MAX + i, (uint16_t)auction_upto(auction_upto(3) ? 10000 : 2)};
+}
+
+static void auction_draw_buyer(size_t i)
+{
+    market.ids[i] = (struct mk_id){{(uint8_t)i, (uint8_t)auction_upto(255)}};
+    market.workloads[i] = (struct compute_workload){
+        .min_cpu_millicores = auction_upto(market.size_max) >> auction_upto(3),
+        .min_ram_mib = auction_upto(market.size_max) >> auction_upto(3),
+        .tdx = !auction_upto(3),
+        .region = {!auction_upto(2), regions[auction_upto(3)]}};
+    market.buyers[i] =
+        (struct compute_buyer){&market.ids[i], &market.workloads[i],
+                               1 + (uint32_t)auction_upto((1u << auction_upto(24)) - 1)};
+}
+
+static mk_u128_d auction_price(const struct compute_buyer *b, const struct compute_rate *r)
+{
+    const mk_u128_d seconds = b->duration_sec, hour = 3686400000u;
+    mk_u128_d sum = seconds * b->workload->min_cpu_millicores * r->core_hour_microusd * 1024 +
+                    seconds * b->workload->min_ram_mib * r->gib_hour_microusd * 1000;
+
+    return sum / hour + (sum % hour > 0);
+}
+
+/* The seller's cheapest rate; NULL if it is not eligible. */
+static const struct compute_rate *auction_quote(const struct compute_buyer *b,
+                                                const struct compute_seller *s)
+{
+    const struct compute_capabilities *c = &s->card->capabilities;
+    const struct compute_workload *w = b->workload;
+    const struct compute_rate *best = NULL, *v = s->card->declared_rates.v;
+    unsigned matches = 0;
+
+    for (size_t i = 0; i < c->regions.n; i++)
+        matches += c->regions.v[i].p == w->region.v.p;
+    if (w->region.some > matches || w->tdx > c->tdx_capable ||
+        w->min_cpu_millicores > s->free_millicores || w->min_ram_mib > s->free_ram_mib)
+        return NULL;
+    for (size_t i = 0; i < s->card->declared_rates.n; i++)
+        if (best == NULL || auction_price(b, &v[i]) < auction_price(b, best))
+            best = &v[i];
+    return best;
+}
+
+static struct mk_id auction_tie(const struct compute_buyer *b, const struct compute_seller *s)
+{
+    uint8_t text[73] = "clearing|";
+
+    memcpy(text + 9, b->id, 32);
+    memcpy(text + 41, &s->card->provider_id, 32);
+    return mk_hash(MK_BYTES(text, sizeof text));
+}
+
+static void auction_expect(unsigned rule, const struct compute_buyer *b, struct compute_seller *v,
+                           size_t n)
+{
+    struct compute_seller *best = NULL;
+    mk_u128_d least = 0;
+
+    for (struct compute_seller *s = v; s < v + n; s++) {
+        const struct compute_rate *rate = auction_quote(b, s);
+        mk_u128_d cost = rate != NULL ? auction_price(b, rate) : 0;
+        mk_u128_d keys[] = {cost, s->registration,
+                            cost * 10000 / (s->score_bps ? s->score_bps : 1)};
+
+        if (rate != NULL && (best == NULL || keys[rule] < least ||
+                             (keys[rule] == least &&
+                              memcmp(auction_tie(b, s).b, auction_tie(b, best).b, 32) < 0))) {
+            best = s;
+            least = keys[rule];
+        }
+    }
+    assert_ptr_equal(b->winner, best != NULL ? &market.sellers[best - v] : NULL);
+    if (best == NULL)
+        return;
+    assert_ptr_equal(b->rate, auction_quote(b, best));
+    best->free_millicores -= b->workload->min_cpu_millicores;
+    best->free_ram_mib -= b->workload->min_ram_mib;
+}
+
+void test_clearings_equal_brute_force(void **state)
+{
+    uint64_t rounds = getenv("TEST_LONG") != NULL ? 1000000 : 10000, won = 0;
+
+    (void)state;
+    for (uint64_t seed = 0; seed < rounds; seed++) {
+        size_t most = seed % 64 == 0 ? PARTIES_MAX : 10, n_sellers, n_buyers;
+        struct compute_seller before[PARTIES_MAX];
+
+        market.prng = prng_of(seed, 1);
+        market.size_max = 1ull << auction_upto(32);
+        market.price_max = 1ull << auction_upto(40);
+        n_sellers = auction_upto(most);
+        n_buyers = auction_upto(most);
+        for (size_t i = 0; i < n_sellers; i++)
+            auction_draw_seller(i);
+        for (size_t i = 0; i < n_buyers; i++)
+            auction_draw_buyer(i);
+        memcpy(before, market.sellers, sizeof before);
+        won +=
+            compute_auction(seed % 3, market.sellers, n_sellers, market.buyers, n_buyers, SIZE_MAX);
+        for (size_t i = 0; i < n_buyers; i++)
+            auction_expect(seed % 3, &market.buyers[i], before, n_sellers);
+    }
+    assert_true(won > 2 * rounds);
+}

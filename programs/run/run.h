@@ -1,0 +1,97 @@
+/* run.h - `coalition-run`: one granted workload in a sandbox (spec/bridge.md, "On the machine").
+ *
+ *     start -> supervisor -+- process 1: new namespaces, the image on a tmpfs, a cgroup
+ *                          +- an sshd for each connection -> `run enter` -> a shell beside process
+ * 1
+ *
+ * Everything but main.c works in the grant's folder. Functions return 0, or an error with
+ * `run_fault`. */
+#ifndef RUN_H
+#define RUN_H
+
+#include "compute/access.h"
+
+#include <sys/types.h>
+
+#define RUN_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define RUN_SSHD "/usr/sbin/sshd"
+#define RUN_SYSTEMD "/run/systemd/system" /* exists where systemd runs */
+#define RUN_NOT_FOUND 127                 /* the exit status when a program cannot be run */
+#define RUN_COUNT(array) (sizeof(array) / sizeof(array)[0])
+
+struct run {
+    struct compute_order order;
+    char name[COMPUTE_NAME_DIGITS + 1];
+    bool unlimited;
+    unsigned slot; /* decides its user ids and its addresses */
+};
+
+/* os.c. Texts and files are terminated, and lent from run_arena. */
+extern struct mk_fault run_fault;
+extern struct mk_arena run_arena;
+/** Sets run_fault; os_fail() adds errno's text. Both return an error. */
+#define run_refuse(...) mk_fault(&run_fault, MK_EREFUSED, __VA_ARGS__)
+int os_fail(const char *what);
+const char *os_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+char *os_read(const char *path); /* "" if it cannot be read */
+int os_send(int fd, const void *p, size_t n);
+int os_write(const char *path, struct mk_bytes content);
+/** Writes to a file of the kernel, which must exist. */
+int os_set(const char *path, const char *text);
+/** The n-th number after `label` in a file; 0 if there is none. */
+uint64_t os_number(const char *path, const char *label, unsigned n);
+/** Starts a program that dies with this process. A descriptor of -1 stands for /dev/null. */
+pid_t os_spawn(const char *const *argv, int input, int output, int errors);
+/** Its exit status, as a shell reports it. */
+int os_wait(pid_t pid);
+/** Waits for a program whose errors go to that memfd, which is closed; they become the fault. */
+int os_finish(pid_t pid, const char *name, int errors);
+int os_run(const char *const *argv, const char *input);
+void os_reset_signals(void);
+
+/* cgroup.c. Without cgroup_create() the later ones do nothing. */
+int cgroup_check(void);
+int cgroup_create(const struct run *r);
+int cgroup_join(pid_t pid);
+uint64_t cgroup_cpu_ns(void);
+uint64_t cgroup_memory_bytes(void);
+bool cgroup_out_of_memory(void);
+void cgroup_remove(void);
+
+/* network.c */
+int network_create(const struct run *r, pid_t init);
+int network_configure(const struct run *r); /* from inside */
+/** For each IPv4 resolver of the machine: before, its address, after. */
+const char *network_resolvers(const char *before, const char *after);
+uint64_t network_bytes(const char *name);
+void network_remove(const char *name);
+
+/* image.c */
+/** Opens the image in each local store, while this process still may; -1 for the others. */
+void image_open(const struct compute_order *o, int ret[COMPUTE_LIST_MAX]);
+/** Leaves the verified image on a new tmpfs, which becomes the working directory. */
+int image_unpack(const struct compute_order *o, const int local[COMPUTE_LIST_MAX]);
+int image_add(const char *path, const char *store);
+
+/* sandbox.c. *ret_channel gives one zero byte when process 1 is ready, or the text of its failure.
+ */
+int sandbox_start(const struct run *r, pid_t *ret_init, int *ret_channel);
+/* confine.c */
+int confine_become_root(void); /* of the user namespace that this process has entered */
+int confine_lock(void);
+/* enter.c: an exit status, or an error. */
+int enter_sandbox(void);
+
+/* door.c */
+int door_open(const struct compute_order *o, int *ret_listener, uint16_t *ret_port);
+void door_accept(int listener);
+void door_close(void);
+
+/* supervisor.c */
+/** Returns when the workload runs or has failed. Nothing happens if it was started before. */
+int supervisor_start(struct run *r);
+struct compute_status supervisor_status(void);
+/** Ends the workload, and removes whatever a killed supervisor has left. */
+void supervisor_stop(const char *name);
+
+#endif /* RUN_H */

@@ -1,0 +1,148 @@
+/* sandbox.c - a workload's namespaces, its root, and its process 1. When that process ends, the
+ * kernel kills everything else in the sandbox and drops its mounts. */
+#include "run.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define SANDBOX_FIRST_ID (1u << 20)
+#define SANDBOX_IDS 65536u
+#define SANDBOX_NAMESPACES \
+    (CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC)
+
+/* The image may have a symbolic link where a mount belongs; it is replaced, not followed. */
+static int sandbox_mount(const char *type, const char *at, const char *options)
+{
+    unlink(at);
+    mkdir(at, 0755);
+    return mount(type, at, type, MS_NOSUID | MS_NOEXEC, options) == 0 ? 0 : os_fail(at);
+}
+
+static int sandbox_devices(void)
+{
+    static const char *const devices[] = {"/dev/null",   "/dev/zero",    "/dev/full",
+                                          "/dev/random", "/dev/urandom", "/dev/tty"};
+    static const char *const links[][2] = {{"pts/ptmx", "dev/ptmx"},
+                                           {"/proc/self/fd", "dev/fd"},
+                                           {"fd/0", "dev/stdin"},
+                                           {"fd/1", "dev/stdout"},
+                                           {"fd/2", "dev/stderr"}};
+
+    if (sandbox_mount("tmpfs", "dev", "mode=755") != 0 ||
+        sandbox_mount("tmpfs", "dev/shm", NULL) != 0 ||
+        sandbox_mount("devpts", "dev/pts", "newinstance,ptmxmode=0666,max=64") != 0)
+        return MK_EIO;
+    for (size_t i = 0; i < RUN_COUNT(devices); i++)
+        if (mknod(devices[i] + 1, S_IFREG, 0) != 0 ||
+            mount(devices[i], devices[i] + 1, NULL, MS_BIND, NULL) != 0)
+            return os_fail(devices[i]);
+    for (size_t i = 0; i < RUN_COUNT(links); i++)
+        if (symlink(links[i][0], links[i][1]) != 0)
+            return os_fail(links[i][1]);
+    return 0;
+}
+
+/* Makes the working directory the root, and lets go of the machine's files. */
+static int sandbox_pivot(void)
+{
+    const char *resolvers = network_resolvers("nameserver ", "\n");
+
+    if (sandbox_devices() != 0 || sandbox_mount("proc", "proc", NULL) != 0)
+        return MK_EIO;
+    if (syscall(SYS_pivot_root, ".", ".") != 0 || umount2(".", MNT_DETACH) != 0 || chdir("/") != 0)
+        return os_fail("pivot_root");
+    mkdir("/root", 0700);
+    if (mkdir("/tmp", 0700) == 0)
+        chmod("/tmp", 01777);
+    mkdir("/etc", 0755);
+    return os_write("/etc/resolv.conf", MK_BYTES(resolvers, strlen(resolvers)));
+}
+
+static int sandbox_build(const struct run *r, const int *images)
+{
+    static const char hostname[] = "grant";
+    struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+
+    umask(022);
+    if (confine_become_root() != 0)
+        return MK_EIO;
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || setsid() < 0 || chdir("/") != 0 ||
+        unshare(CLONE_NEWCGROUP) != 0 || sethostname(hostname, strlen(hostname)) != 0 ||
+        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
+        return os_fail("namespaces");
+    /* From Linux 5.12 on, tar cannot even write to the machine's world-writable folders. */
+    if (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only) != 0 &&
+        errno != ENOSYS)
+        return os_fail("mount_setattr");
+    if (network_configure(r) != 0 || image_unpack(&r->order, images) != 0)
+        return MK_EIO;
+    /* The image's links could lead out through /proc/self/fd, so no other descriptor stays open. */
+    closefrom(STDERR_FILENO + 1);
+    return sandbox_pivot() != 0 ? MK_EIO : confine_lock();
+}
+
+static void sandbox_terminated(int signo)
+{
+    (void)signo;
+    _exit(0);
+}
+
+/* Process 1. Its standard input is the channel to the supervisor. */
+static _Noreturn void sandbox_init(const struct run *r, const int *images)
+{
+    char go;
+
+    if (read(STDIN_FILENO, &go, 1) != 1)
+        _exit(EXIT_FAILURE);
+    if (sandbox_build(r, images) != 0) {
+        os_send(STDIN_FILENO, run_fault.text, strlen(run_fault.text));
+        _exit(EXIT_FAILURE);
+    }
+    signal(SIGCHLD, SIG_IGN); /* the kernel reaps orphans */
+    signal(SIGTERM, sandbox_terminated);
+    os_reset_signals();
+    if (os_send(STDIN_FILENO, "", 1) != 0)
+        _exit(EXIT_FAILURE);
+    for (;;)
+        pause();
+}
+
+int sandbox_start(const struct run *r, pid_t *ret_init, int *ret_channel)
+{
+    const char *ids = os_format("0 %u %u", SANDBOX_FIRST_ID + SANDBOX_IDS * r->slot, SANDBOX_IDS);
+    int channel[2], images[COMPUTE_LIST_MAX];
+    pid_t init;
+
+    image_open(&r->order, images);
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) != 0)
+        return os_fail("socketpair");
+    init = (pid_t)syscall(SYS_clone, SANDBOX_NAMESPACES | SIGCHLD, NULL, NULL, NULL, NULL);
+    if (init == 0) {
+        close(channel[0]);
+        dup2(channel[1], STDIN_FILENO);
+        sandbox_init(r, images);
+    }
+    if (init < 0)
+        return os_fail("new namespaces");
+    close(channel[1]);
+    *ret_init = init; /* also after a failure, so that the caller ends it */
+    *ret_channel = channel[0];
+    /* This descriptor stays open, so that the veth's counters outlast the workload. */
+    if (open(os_format("/proc/%d/ns/net", init), O_RDONLY | O_CLOEXEC) < 0)
+        return os_fail("network namespace");
+    if (os_set(os_format("/proc/%d/uid_map", init), ids) != 0 ||
+        os_set(os_format("/proc/%d/gid_map", init), ids) != 0 || cgroup_join(init) != 0 ||
+        network_create(r, init) != 0)
+        return MK_EIO;
+    return os_send(channel[0], "", 1) == 0 ? 0 : os_fail("process 1");
+}
