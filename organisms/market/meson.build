@@ -2,3 +2,5 @@ organisms_src += files('assignment.c', 'auction.c', 'clear.c', 'commands.c', 'ma
                        'records.c', 'rules.c', 'service.c', 'types.c')
 organisms_headers += 'market/market.h'
 organisms_vectors += files('test/vectors.c')
+organisms_tests += {'market': files('test/test_market.c', '../span/test/bed.c')}
+organisms_tests += {'market_clearing': files('test/test_clearing.c')}

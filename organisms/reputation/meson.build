@@ -2,3 +2,4 @@ organisms_src += files('cards.c', 'commands.c', 'machine.c', 'ratings.c', 'round
                        'served.c', 'service.c', 'types.c')
 organisms_headers += 'reputation/reputation.h'
 organisms_vectors += files('test/vectors.c')
+organisms_tests += {'reputation': files('test/test_reputation.c', '../span/test/bed.c')}

@@ -75,7 +75,7 @@ const struct mk_roster_change *mk_reader_change(const struct mk_reader_memory *m
 int mk_reader_accept(struct mk_reader_memory *m, const struct mk_certificate *c,
                      struct mk_fault *reterr);
 /** As mk_reader_accept(), without checking the signatures of a certificate that is the newest
- * already; a lower one that is valid is 0 too. */
+ * already, signatures included; a lower one that is valid is 0 too. */
 int mk_reader_believes(struct mk_reader_memory *memory, const struct mk_certificate *c,
                        struct mk_fault *reterr);
 /** The newest certificate of a surface; lent. MK_ENOTFOUND. */

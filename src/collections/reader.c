@@ -329,7 +329,9 @@ int mk_reader_believes(struct mk_reader_memory *memory, const struct mk_certific
     int rv;
 
     if (!mk_reader_conflict(memory, &a, &b, &guilty) &&
-        mk_reader_newest(memory, &c->head.surface, &a) == 0 && mk_head_eq(&a->head, &c->head))
+        mk_reader_newest(memory, &c->head.surface, &a) == 0 && mk_head_eq(&a->head, &c->head) &&
+        a->signatures.n == c->signatures.n &&
+        memcmp(a->signatures.v, c->signatures.v, c->signatures.n * sizeof *c->signatures.v) == 0)
         return 0;
     rv = mk_reader_accept(memory, c, reterr);
     return rv == MK_ESTALE ? 0 : rv;

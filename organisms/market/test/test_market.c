@@ -1,0 +1,237 @@
+/* test_market.c - the market's rules. Numbers in comments are the cheats of spec/society.md. */
+#include "span/test/bed.h"
+
+#include "market/market.h"
+#include "reputation/reputation.h"
+
+#include <mosaik/standing.h>
+#include <stdio.h>
+
+#define BIDDING_MS 5000u
+#define OPENING_MS 10000u
+#define HOUR_MS 3600000u
+
+static struct bed the_bed, *const b = &the_bed;
+static struct mk_key seller, ann, bob;
+static struct mk_id lot;
+
+static int setup(void **state)
+{
+    (void)state;
+    mk_key_from_seed(&seller, (uint8_t[32]){10});
+    mk_key_from_seed(&ann, (uint8_t[32]){11});
+    mk_key_from_seed(&bob, (uint8_t[32]){12});
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    bed_close(b);
+    return 0;
+}
+
+#define send(by, Tag, member, ...)        \
+    bed_send(b, by, &market_command_type, \
+             &(struct market_command){market_command_##Tag, .u.member = {__VA_ARGS__}})
+
+static int post(const struct mk_key *by, bool reverse, uint64_t reserve)
+{
+    int rv = send(by, Post, post, b->index, reverse, 1, reserve, b->now_ms + BIDDING_MS);
+
+    if (rv == 0)
+        memcpy(&lot, b->answer.p, sizeof lot);
+    return rv;
+}
+
+static int bid(const struct mk_key *by, uint64_t amount)
+{
+    return send(by, Bid, bid, lot, {&(struct market_entry){1, amount}, 1});
+}
+
+static int envelope(const struct mk_key *by, uint64_t amount)
+{
+    const struct market_offer offer = {lot, {&(struct market_entry){1, amount}, 1}};
+
+    return send(by, Envelope, envelope, lot, market_digest(&offer, &by->peer));
+}
+
+static const struct market_step *last(enum market_step_tag tag)
+{
+    const struct market_event *e = bed_item(b, MARKET_ROUNDS, 0);
+
+    assert_int_equal(e->event.tag, tag);
+    return &e->event;
+}
+
+static bool has_card(const struct mk_key *key)
+{
+    return bed_entry(b, MARKET_SETTLEMENTS, &key->peer) != NULL;
+}
+
+static void sell(const struct mk_key *by, const struct mk_key *to)
+{
+    bed_done(b, post(by, false, 10));
+    bed_done(b, bid(to, 50));
+    bed_pass(b, BIDDING_MS);
+}
+
+static void test_a_sealed_lot_from_post_to_card(void **state) /* 22, 24 */
+{
+    const struct market_awards *awards;
+
+    (void)state;
+    bed_start(b, &market_service, "");
+    bed_done(b, post(&seller, false, 10));
+    bed_refused(b, envelope(&seller, 45), "poster:");
+    bed_done(b, envelope(&ann, 20));
+    bed_done(b, envelope(&ann, 50));
+    bed_done(b, envelope(&bob, 30));
+    bed_refused(b, bid(&ann, 50), "early:");
+    bed_pass(b, HOUR_MS); /* an outage does not take the opening away */
+    bed_refused(b, envelope(&bob, 60), "late:");
+    bed_refused(b, bid(&ann, 20), "envelope:");
+    bed_refused(b, bid(&seller, 45), "envelope:");
+    bed_done(b, bid(&ann, 50));
+    bed_done(b, bid(&bob, 30));
+    bed_pass(b, OPENING_MS);
+    bed_refused(b, bid(&bob, 30), "late:");
+    awards = &last(market_step_Cleared)->u.cleared.awards;
+    assert_true(awards->n == 1 && mk_peer_eq(&awards->v[0].peer, &ann.peer) &&
+                awards->v[0].pays == 30);
+    bed_refused(b, send(&seller, Settle, settle, lot, bob.peer), "with:");
+    bed_done(b, send(&seller, Settle, settle, lot, ann.peer));
+    bed_pass(b, HOUR_MS);
+    assert_int_equal(last(market_step_Settled)->u.settled.amount, 30);
+    assert_true(has_card(&ann) && !has_card(&seller));
+}
+
+static void test_an_unopened_envelope_benches(void **state) /* 23 */
+{
+    (void)state;
+    bed_start(b, &market_service, "bench = '1h'");
+    bed_done(b, post(&seller, false, 10));
+    bed_done(b, envelope(&ann, 50));
+    bed_pass(b, BIDDING_MS);
+    bed_pass(b, OPENING_MS);
+    assert_int_equal(last(market_step_Cleared)->u.cleared.unopened.n, 1);
+    bed_refused(b, post(&ann, false, 10), "benched:");
+    bed_advance(b, BIDDING_MS + OPENING_MS + 1000);
+    assert_int_equal(mk_state_waits_for(b->replicas[0]), b->now_ms - 1000 + HOUR_MS);
+    bed_pass(b, HOUR_MS);
+    bed_done(b, post(&ann, false, 10));
+}
+
+static void test_unpaid_benches_and_contested_does_not(void **state) /* 25, 26 */
+{
+    (void)state;
+    bed_start(b, &market_service, "sealed = false");
+    sell(&seller, &ann);
+    bed_done(b, send(&ann, Settle, settle, lot, seller.peer));
+    bed_pass(b, HOUR_MS);
+    assert_true(last(market_step_Failed)->u.failed.contested && !has_card(&ann));
+    sell(&seller, &ann);
+    bed_pass(b, HOUR_MS);
+    assert_false(last(market_step_Failed)->u.failed.contested);
+    bed_refused(b, send(&seller, Settle, settle, lot, ann.peer), "late:");
+    bed_done(b, post(&seller, false, 10));
+    bed_refused(b, bid(&ann, 50), "benched:");
+}
+
+static void test_only_a_listed_payee_gives_a_card(void **state) /* 27 */
+{
+    char content[128], hex[MK_ID_HEX];
+
+    (void)state;
+    snprintf(content, sizeof content, "sealed = false\npayees = ['%s']",
+             mk_peer_hex(&seller.peer, hex));
+    bed_start(b, &market_service, content);
+    sell(&bob, &ann);
+    bed_done(b, send(&bob, Settle, settle, lot, ann.peer));
+    assert_false(has_card(&ann));
+    bed_done(b, post(&ann, true, 100)); /* reverse, so the poster pays */
+    bed_done(b, bid(&seller, 40));
+    bed_done(b, bid(&bob, 70));
+    bed_pass(b, BIDDING_MS);
+    bed_done(b, send(&seller, Settle, settle, lot, ann.peer));
+    assert_true(last(market_step_Settled)->u.settled.amount == 70 && has_card(&ann));
+}
+
+static void test_limits_of_lots_and_bids(void **state)
+{
+    (void)state;
+    bed_start(b, &market_service, "sealed = false\nclearing = 'items'");
+    bed_refused(b, send(&seller, Post, post, 0, false, 33, 0, b->now_ms + 1), "units:");
+    bed_refused(b, send(&seller, Post, post, 0, false, 1, 0, b->now_ms), "closes:");
+    bed_refused(b, send(&seller, Post, post, 0, false, 1, 0, b->now_ms + 721ull * HOUR_MS),
+                "closes:");
+    for (unsigned i = 0; i < 2; i++)
+        bed_done(b, send(&seller, Post, post, 0, false, 1, 0, b->now_ms + 1));
+    assert_null(bed_item(b, MARKET_ROUNDS, 2));
+    bed_done(b, post(&seller, false, 0));
+    bed_refused(b, bid(&ann, MARKET_AMOUNT_MAX + 1), "entries:");
+    bed_refused(b, envelope(&ann, 1), "sealed:");
+    for (uint8_t i = 0; i < MARKET_BIDS_MAX; i++)
+        bed_done(b, bid(&(struct mk_key){{{i}}}, i));
+    bed_refused(b, bid(&ann, 1), "full:");
+    bed_pass(b, BIDDING_MS);
+    assert_int_equal(last(market_step_Cleared)->u.cleared.bids.n, MARKET_BIDS_MAX);
+}
+
+static void rank_ann(struct bed_member *reputation, int32_t fresh_bps)
+{
+    const struct reputation_entry entry = {.key = {true, ann.peer}, .fresh_bps = fresh_bps};
+
+    bed_speak(b, reputation, &(struct reputation_ranks){.entries = {&entry, 1}});
+}
+
+static void test_a_pool_pays_by_the_first_ranks_after_it_closed(void **state)
+{
+    struct bed_member reputation;
+
+    (void)state;
+    bed_start(b, &market_service, "clearing = 'pool'\nenrol = 'curated'");
+    reputation = bed_join(b, 1, &reputation_surfaces[REPUTATION_RANKS], SPAN_RANKS);
+    bed_done(b, post(&seller, false, 0));
+    bed_done(b, envelope(&ann, 1000));
+    bed_done(b, envelope(&bob, 1000));
+    rank_ann(&reputation, 0);
+    bed_pass(b, BIDDING_MS);
+    rank_ann(&reputation, 9000);
+    rank_ann(&reputation, 0);
+    bed_done(b, bid(&ann, 1000));
+    bed_done(b, bid(&bob, 1000));
+    bed_pass(b, OPENING_MS);
+    bed_done(b, send(&ann, Settle, settle, lot, seller.peer));
+    assert_int_equal(last(market_step_Settled)->u.settled.amount, 100);
+    bed_done(b, send(&seller, Settle, settle, lot, bob.peer));
+    assert_true(has_card(&bob));
+}
+
+static void test_a_pool_without_ranks_treats_all_alike(void **state)
+{
+    (void)state;
+    bed_start(b, &market_service, "clearing = 'pool'\nsealed = false");
+    sell(&seller, &ann);
+    last(market_step_Posted);
+    bed_pass(b, HOUR_MS);
+    assert_int_equal(last(market_step_Cleared)->u.cleared.awards.v[0].pays, 60);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_sealed_lot_from_post_to_card, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_unopened_envelope_benches, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_unpaid_benches_and_contested_does_not, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_only_a_listed_payee_gives_a_card, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_limits_of_lots_and_bids, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_pool_pays_by_the_first_ranks_after_it_closed, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_pool_without_ranks_treats_all_alike, setup,
+                                        teardown),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
