@@ -70,6 +70,9 @@ struct mk_replay_cite {
 size_t mk_replay_cites(const struct mk_replay *r, const struct mk_replay_cite **ret); /* lent */
 /** The stable id of the component. */
 const struct mk_id *mk_replay_stable_id(const struct mk_replay *r);
+/** The hash of the commit that this log makes at an index. MK_ENOTFOUND: it is not stored. */
+int mk_replay_commit(const struct mk_replay *r, struct mk_id *ret, const struct mk_id *surface,
+                     uint64_t index);
 /** Did this log make that commit? 0 and its index. MK_ENOTFOUND: no. MK_ESTALE: what is stored
  * begins at *ret_index, after the surface's first commit, and it is not among it. MK_EINVALID: no
  * such surface. */

@@ -5,9 +5,10 @@
  * was cut. The members of one component are then compared with each other, entry by entry:
  * where two have the same entry they must have come to the same commits. A log that is damaged,
  * or empty, was compared with nothing: it is named, and the others are replayed all the same.
- * Pointers to what other components committed are followed to those (replay_evidence.c). */
+ * Pointers to what other components committed are followed to those (replay_evidence.c).
+ * With --live, what the committees certify is held against their logs (replay_audit.c). */
 #include "components.h"
-#include "replay_evidence.h"
+#include "replay_audit.h"
 #include "restless.h"
 
 #include <mosaik/loop.h>
@@ -321,8 +322,10 @@ static const struct replayed *replay_divergence(const struct replaying *all,
     return NULL;
 }
 
-static int replay_report(struct replaying *all, const struct followed *f, bool json)
+static int replay_report(struct replaying *all, const struct followed *f, json_t *certified,
+                         bool json)
 {
+    const json_t *lie = audit_first_false(certified);
     const struct replayed *b = NULL;
     struct mk_replay_step at;
     const char *what = NULL;
@@ -334,9 +337,10 @@ static int replay_report(struct replaying *all, const struct followed *f, bool j
         if (!json)
             replay_print_result(&all->v[i]);
     }
-    o = json_pack("{s:b, s:o, s:o, s:n, s:o}", "ok",
-                  a == NULL && !f->has_broken && all->n_unread == 0, "replays", v, "unread",
-                  replay_unread_json(all, json), "divergence", "evidence", followed_json(f));
+    o = json_pack("{s:b, s:o, s:o, s:n, s:o, s:O}", "ok",
+                  lie == NULL && a == NULL && !f->has_broken && all->n_unread == 0, "replays", v,
+                  "unread", replay_unread_json(all, json), "divergence", "evidence",
+                  followed_json(f), "certified", certified);
     if (a != NULL)
         json_object_set_new(o, "divergence",
                             json_pack("{s:s, s:I, s:[s,s], s:s}", "component", a->label, "entry",
@@ -346,8 +350,12 @@ static int replay_report(struct replaying *all, const struct followed *f, bool j
         print_json(o);
     else
         json_decref(o);
-    if (!json)
+    if (!json) {
         followed_print(f);
+        audit_print(certified);
+    }
+    if (lie != NULL)
+        return audit_complain(lie);
     if (a != NULL)
         return complain(STATUS_CHECK,
                         "%s: %s and %s have the same entry %" PRIu64 " and come to different %s",
@@ -371,7 +379,8 @@ static void replay_parse(struct input *in, int argc, char **argv)
          "repeated",
          .text = in->with, .count = &in->n_with, .max = WITH_MAX},
         {"live", 0, "FILE",
-         "Ask the running components of this coalition file where no log is at hand",
+         "Compare what the running components of this coalition file certify with their logs, and "
+         "ask them where no log is at hand",
          .text = &in->live},
         {"snapshots", 0, NULL,
          "Test the machine: replay once more, restoring it from a snapshot at each entry",
@@ -412,20 +421,25 @@ int cmd_replay(int argc, char **argv)
 {
     struct input in = {.reach = {.timeout_ms = TIMEOUT_MS_DEFAULT}};
     struct followed f = {0};
+    json_t *certified;
     struct replaying *all;
     struct mk_fault fault = {{0}};
     int rv;
 
     replay_parse(&in, argc, argv);
     all = mk_alloc(sizeof *all);
+    certified = json_array();
     all->snapshots = in.snapshots;
     rv = replay_dirs(all, &in, &fault);
     if (rv != 0)
         rv = complain_of(rv, &fault);
     else
         rv = follow_evidence(&f, all->v, all->n, in.live, &in.reach);
+    if (rv == 0 && in.live != NULL)
+        rv = audit_certified(certified, all->v, all->n, in.live, &in.reach);
     if (rv == 0)
-        rv = replay_report(all, &f, in.words.json);
+        rv = replay_report(all, &f, certified, in.words.json);
+    json_decref(certified);
     for (unsigned i = 0; i < all->n; i++)
         mk_replay_close(all->v[i].r);
     for (unsigned i = 0; i < all->n_loops; i++)

@@ -30,7 +30,7 @@ coalition_src = files(
   'cmd_new.c',
   'cmd_node.c',
   'cmd_organism.c',
-  'cmd_replay.c', 'replay_evidence.c',
+  'cmd_replay.c', 'replay_audit.c', 'replay_evidence.c',
   'cmd_services.c',
   'cmd_retire.c',
   'cmd_status.c',

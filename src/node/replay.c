@@ -254,6 +254,23 @@ const struct mk_id *mk_replay_stable_id(const struct mk_replay *r)
     return &r->stable_id;
 }
 
+int mk_replay_commit(const struct mk_replay *r, struct mk_id *ret, const struct mk_id *surface,
+                     uint64_t index)
+{
+    const struct mk_surfaces *s = mk_state_surfaces(r->state);
+
+    for (unsigned i = 0; i < s->n; i++) {
+        const struct made *m = &r->made[i];
+
+        if (mk_id_eq(&s->v[i].id, surface) && index >= m->first && index - m->first < m->n &&
+            !mk_id_is_zero(&m->v[index - m->first])) {
+            *ret = m->v[index - m->first];
+            return 0;
+        }
+    }
+    return MK_ENOTFOUND;
+}
+
 int mk_replay_find(const struct mk_replay *r, const struct mk_id *surface,
                    const struct mk_id *commit, uint64_t *ret_index)
 {

@@ -49,3 +49,10 @@ foreach name, args : {
   test(name, python, args: [apart] + args, env: [organisms_path, 'PYTHONDONTWRITEBYTECODE=1'],
        protocol: 'tap', suite: 'program', timeout: 600)
 endforeach
+
+# The program with a market that cheats, for `replay` and `check clearing` to catch.
+liar_exe = executable('coalition-liar', files('../../organisms/market/test/liar.c'),
+  objects: coalition_exe.extract_all_objects(recursive: true), dependencies: organisms_test_deps,
+  link_args: ['-Wl,--wrap=market_clear', '-Wl,--wrap=mk_map_insert'])
+test('live_liar', python, args: [apart, files('../../organisms/market/test/live_liar.py'), liar_exe, coalition_exe],
+     env: [organisms_path, 'PYTHONDONTWRITEBYTECODE=1'], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
