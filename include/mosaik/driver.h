@@ -92,6 +92,11 @@ int mk_host_quote(struct mk_host *h, struct mk_quoting *q, const uint8_t data[64
 
 /** Gives the page that is being made this media type (static), whatever its path ends with. */
 void mk_host_page_type(struct mk_host *h, const char *media_type);
+/** Serves the driver's pages below /ALIAS (static) as well as below /TYPE. */
+void mk_host_page_alias(struct mk_host *h, const char *alias);
+/** Does the component's ACL judge readers? Its pages, which no ACL guards, should then not show
+ * what it publishes. */
+bool mk_host_gates_readers(const struct mk_host *h);
 
 /* --- metrics: for mk_driver_ops.metrics ------------------------------------------------------- */
 

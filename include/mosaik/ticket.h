@@ -148,6 +148,9 @@ int mk_jwt_check(struct mk_bytes token, struct mk_str issuer, struct mk_str algo
                  struct mk_bytes key, const struct mk_id *aud, const struct mk_peer *sub,
                  uint64_t now_ms, uint64_t *ret_exp_ms, struct mk_fault *reterr);
 
+/** Does the ACL hold GateReaders, so that it judges readers too? */
+bool mk_acl_gates_readers(const struct mk_acl_composition *acl);
+
 #ifdef __cplusplus
 }
 #endif

@@ -144,17 +144,10 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, stru
 
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {.name = "board",
-                                              .version = 1,
-                                              .surfaces = board_surfaces,
-                                              .n_surfaces = BOARD_SURFACES,
-                                              .apply = board_apply,
-                                              .query = machine_query,
-                                              .snapshot = society_machine_snapshot,
-                                              .restore = society_machine_restore,
-                                              .advanced = machine_advanced,
-                                              .waits_for = machine_waits_for,
-                                              .free = society_machine_free};
+    static const struct mk_machine_ops ops = {
+        SOCIETY_OPS("board", board_surfaces), .apply = board_apply, .query = machine_query,
+
+        .advanced = machine_advanced, .waits_for = machine_waits_for};
     struct board_machine *b = mk_alloc(sizeof *b);
 
     (void)reterr;

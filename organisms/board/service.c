@@ -1,6 +1,8 @@
 /* service.c - the board as a service (coalition/service.h). Its driver only reports. */
 #include "board/state.h"
 
+#include "society/page.h"
+
 #include <mosaik/driver.h>
 
 enum { METRIC_TASKS, METRIC_LAPSED };
@@ -13,6 +15,7 @@ static const struct mk_metric metrics[] = {
 struct reporter {
     struct mk_driver driver;
     const struct board_machine *board;
+    struct society_page *page;
 };
 
 static int service_check(const void *content, struct mk_fault *reterr)
@@ -55,15 +58,22 @@ static void service_status(const struct mk_driver *d, struct mk_buf *json)
 
 static int service_start(struct mk_driver *d, struct mk_host *h, struct mk_fault *reterr)
 {
-    (void)d;
-    (void)h;
     (void)reterr;
+    society_page_start(mk_container_of(d, struct reporter, driver)->page, h);
     return 0;
+}
+
+static bool service_page(struct mk_driver *d, struct mk_str path, struct mk_buf *ret)
+{
+    return society_page_get(mk_container_of(d, struct reporter, driver)->page, path, ret);
 }
 
 static void service_stop(struct mk_driver *d)
 {
-    mk_free(mk_container_of(d, struct reporter, driver));
+    struct reporter *r = mk_container_of(d, struct reporter, driver);
+
+    society_page_free(r->page);
+    mk_free(r);
 }
 
 static int service_driver(struct mk_driver **ret, const struct coa_start *s,
@@ -72,8 +82,10 @@ static int service_driver(struct mk_driver **ret, const struct coa_start *s,
     static const struct mk_driver_ops ops = {.start = service_start,
                                              .status = service_status,
                                              .metrics = service_metrics,
+                                             .page = service_page,
                                              .stop = service_stop};
-    const struct reporter r = {{&ops}, board_machine_of(s->machine)};
+    const struct reporter r = {
+        {&ops}, board_machine_of(s->machine), s->member ? society_page_new(s) : NULL};
 
     (void)reterr;
     *ret = s->member ? mk_memdup(&r, sizeof r) : NULL;

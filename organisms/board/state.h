@@ -6,8 +6,7 @@
 #define ORGANISMS_BOARD_STATE_H
 
 #include "board/board.h"
-#include "society/machine.h"
-#include "society/numbers.h"
+#include "society/observer.h"
 
 /** That a peer holds a task, or when it marked one. */
 #define BOARD_TOUCH_TABLE(F, S) \
@@ -32,7 +31,7 @@ struct board_machine {
 
 static inline struct board_machine *board_machine_of(const struct mk_machine *m)
 {
-    return mk_container_of((struct mk_machine *)(uintptr_t)m, struct board_machine, base.machine);
+    return SOCIETY_OF(m, board_machine);
 }
 
 /* rules.c */

@@ -246,15 +246,10 @@ static void machine_metrics(const struct mk_machine *machine, const struct mk_su
 
 int market_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {.name = "market",
-                                              .version = 1,
-                                              .surfaces = market_surfaces,
-                                              .n_surfaces = MARKET_SURFACES,
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("market", market_surfaces),
                                               .query = machine_query,
-                                              .snapshot = society_machine_snapshot,
-                                              .restore = society_machine_restore,
-                                              .waits_for = machine_waits_for,
-                                              .free = society_machine_free};
+
+                                              .waits_for = machine_waits_for};
     static const struct span_rules rules = {
         .cited[SPAN_RANKS] = {{&reputation_surfaces[REPUTATION_RANKS], "seq"}},
         .key = machine_key,
@@ -264,7 +259,6 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
         .advanced = machine_advanced};
     const struct market *c = s->content;
     struct market_machine *m = mk_alloc(sizeof *m);
-    int rv;
 
     m->base = (struct society_machine){{&ops}, &market_progress_type, &m->progress};
     m->content = *c;
@@ -278,9 +272,6 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
     society_machine_table(&m->base, &m->debts, &market_debt_type, SOCIETY_KEY(market_debt, payee));
     society_machine_table(&m->base, &m->bench, &market_benched_type, sizeof(struct mk_peer));
     society_machine_table(&m->base, &m->over, &mk_id_type, sizeof(struct mk_id));
-    society_machine_table(&m->base, &m->cards, &mk_peer_type, sizeof(struct mk_peer));
-    rv = span_machine_new(ret, &m->base.machine, &rules, &c->frame, reterr);
-    if (rv != 0)
-        society_machine_free(&m->base.machine);
-    return rv;
+    society_machine_map(&m->base, &m->cards, MARKET_SETTLEMENTS);
+    return society_observe(ret, &m->base, &rules, &c->frame, reterr);
 }

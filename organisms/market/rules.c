@@ -129,7 +129,7 @@ static void rules_paid(struct market_machine *m, struct mk_apply *a, const struc
         &m->base, a, MARKET_ROUNDS,
         &(struct market_event){0, debt->lot, {market_step_Settled, .u.settled = settled}});
     if (rules_earns_card(&m->content.payees, &debt->payee))
-        society_set_newest(&m->base, a, MARKET_SETTLEMENTS, &m->cards, &debt->payer, &card);
+        society_map_set(&m->cards, a, &debt->payer, &card);
     m->progress.settled++;
     society_table_remove(&m->debts, debt);
 }

@@ -20,24 +20,15 @@ static int service_check(const void *content, struct mk_fault *reterr)
 
 COA_FIXED_SURFACES(service_surfaces, market_surfaces)
 
-static const struct market defaults = {.frame = {.per_operator = 1},
-                                       .clearing = market_clearing_Uniform,
-                                       .sealed = true,
-                                       .opening = 10 * SOCIETY_SECOND_MS,
-                                       .settling = SOCIETY_HOUR_MS,
-                                       .valid_ms = 30 * SOCIETY_DAY_MS,
-                                       .bench = SOCIETY_DAY_MS,
-                                       .bound = 1000000};
 static const struct mk_type *const values[] = {&market_event_type, &mk_settlement_type, NULL};
 
 const struct coa_service market_service = {
     .type = "market",
     .about = "Clears the lots that peers post, and certifies who has paid.",
-    .content = {.type = &market_type,
-                .defaults = &defaults,
-                .shorten = span_shorten,
-                .complete = span_complete,
-                .check = service_check},
+    .content = SOCIETY_FORM(
+        market, service_check, .frame = {.per_operator = 1}, .clearing = market_clearing_Uniform,
+        .sealed = true, .opening = 10 * SOCIETY_SECOND_MS, .settling = SOCIETY_HOUR_MS,
+        .valid_ms = 30 * SOCIETY_DAY_MS, .bench = SOCIETY_DAY_MS, .bound = 1000000),
     .check_span = span_check_span,
     .surfaces = service_surfaces,
     .machine = market_machine_open,

@@ -7,8 +7,8 @@
 #define ORGANISMS_MARKET_STATE_H
 
 #include "market/market.h"
-#include "society/machine.h"
-#include "society/numbers.h"
+#include "society/map.h"
+#include "society/observer.h"
 
 enum market_phase {
     MARKET_BIDDING,
@@ -60,13 +60,13 @@ struct market_machine {
     uint32_t cadence_ms;   /* 0: the clock is machine time */
     struct market_progress progress;
     struct society_table lots, tenders, debts, bench;
-    struct society_table over;  /* the ids of past lots */
-    struct society_table cards; /* the keys of `settlements` */
+    struct society_table over; /* the ids of past lots */
+    struct society_map cards;
 };
 
 static inline struct market_machine *market_machine_of(const struct mk_machine *m)
 {
-    return mk_container_of((struct mk_machine *)(uintptr_t)m, struct market_machine, base.machine);
+    return SOCIETY_OF(m, market_machine);
 }
 
 /** The tenders or the debts of a lot. */

@@ -16,8 +16,7 @@ const struct mk_metric reputation_metrics[] = {
 
 static struct reputation_machine *machine_of(const struct mk_machine *m)
 {
-    return mk_container_of((struct mk_machine *)(uintptr_t)m, struct reputation_machine,
-                           base.machine);
+    return SOCIETY_OF(m, reputation_machine);
 }
 
 /* --- forecasts and games ---------------------------------------------------------------------- */
@@ -227,7 +226,6 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .free = society_machine_free};
     const struct reputation *c = s->content;
     struct reputation_machine *r = mk_alloc(sizeof *r);
-    int rv;
 
     r->base = (struct society_machine){{&ops}, &reputation_progress_type, &r->progress};
     r->content = *c;
@@ -246,8 +244,5 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
     society_machine_table(&r->base, &r->staff, &mk_peer_type, sizeof(struct mk_peer));
     society_machine_heard(&r->base, &r->heard);
     machine_init_rule(r);
-    rv = span_machine_new(ret, &r->base.machine, &r->rules, &c->frame, reterr);
-    if (rv != 0)
-        society_machine_free(&r->base.machine);
-    return rv;
+    return society_observe(ret, &r->base, &r->rules, &c->frame, reterr);
 }

@@ -32,24 +32,17 @@ static int service_check(const void *content, struct mk_fault *reterr)
 
 COA_FIXED_SURFACES(service_surfaces, reputation_surfaces)
 
-static const struct reputation defaults = {
-    .frame = {.per_operator = 1, .window = SOCIETY_MINUTE_MS, .patience = 10 * SOCIETY_MINUTE_MS},
-    .half_life = 30,
-    .prior_bps = SOCIETY_NEUTRAL_BPS,
-    .prior_weight = 5,
-    .least = 10,
-    .valid_ms = 10 * SOCIETY_MINUTE_MS,
-    .seed_bps = 2000};
 static const struct mk_type *const values[] = {&mk_score_type, &reputation_ranks_type, NULL};
 
 const struct coa_service reputation_service = {
     .type = "reputation",
     .about = "Scores and ranks its members by what came true, and issues cards for gates.",
-    .content = {.type = &reputation_type,
-                .defaults = &defaults,
-                .shorten = span_shorten,
-                .complete = span_complete,
-                .check = service_check},
+    .content = SOCIETY_FORM(reputation, service_check,
+                            .frame = {.per_operator = 1,
+                                      .window = SOCIETY_MINUTE_MS,
+                                      .patience = 10 * SOCIETY_MINUTE_MS},
+                            .half_life = 30, .prior_bps = SOCIETY_NEUTRAL_BPS, .prior_weight = 5,
+                            .least = 10, .valid_ms = 10 * SOCIETY_MINUTE_MS, .seed_bps = 2000),
     .check_span = span_check_span,
     .surfaces = service_surfaces,
     .machine = reputation_machine_open,

@@ -9,7 +9,7 @@
 #define ORGANISMS_REPUTATION_STATE_H
 
 #include "reputation/reputation.h"
-#include "society/numbers.h"
+#include "society/observer.h"
 #include "society/questions.h"
 
 /** Who is scored: a voice, or a provider. */

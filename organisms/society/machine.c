@@ -84,16 +84,6 @@ void society_set(const struct society_machine *m, struct mk_apply *a, unsigned s
     mk_buf_done(&v);
 }
 
-void society_set_newest(const struct society_machine *m, struct mk_apply *a, unsigned surface,
-                        struct society_table *keys, const void *key, const void *value)
-{
-    society_table_put(keys, key);
-    society_set(m, a, surface, key, value);
-    if (keys->n > SOCIETY_KEYS_MAX)
-        society_set(m, a, surface, society_table_oldest(keys), NULL);
-    society_table_trim(keys, SOCIETY_KEYS_MAX);
-}
-
 void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value)
 {
     struct mk_buf b = {0};

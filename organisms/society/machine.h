@@ -37,10 +37,6 @@ void society_publish(const struct society_machine *m, struct mk_apply *a, unsign
 /** Sets an entry of a map of m; value NULL removes it. Both are of the map's types. */
 void society_set(const struct society_machine *m, struct mk_apply *a, unsigned surface,
                  const void *key, const void *value);
-/** Notes in `keys`, a table of bare keys, that this one is the newest; sets it; and removes the
- * oldest entry if the map would have more than SOCIETY_KEYS_MAX. */
-void society_set_newest(const struct society_machine *m, struct mk_apply *a, unsigned surface,
-                        struct society_table *keys, const void *key, const void *value);
 /** Answers the command with pc(*value). */
 void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value);
 

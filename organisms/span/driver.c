@@ -234,6 +234,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     (void)reterr;
     d->host = h;
     d->loop = mk_host_loop(h);
+    society_page_start(d->page, h);
     driver_changed(driver);
     return 0;
 }
@@ -245,7 +246,13 @@ static void driver_stop(struct mk_driver *driver)
     driver_resize(d, 0);
     mk_later_cancel(&d->task);
     mk_timer_stop(&d->timer);
+    society_page_free(d->page);
     mk_free(d);
+}
+
+static bool driver_page(struct mk_driver *driver, struct mk_str path, struct mk_buf *ret)
+{
+    return society_page_get(mk_container_of(driver, struct span_driver, driver)->page, path, ret);
 }
 
 struct mk_driver *span_driver_new(struct mk_machine *of)
@@ -254,6 +261,7 @@ struct mk_driver *span_driver_new(struct mk_machine *of)
                                              .changed = driver_changed,
                                              .status = span_report_status,
                                              .metrics = span_report_metrics,
+                                             .page = driver_page,
                                              .stop = driver_stop};
     struct span_driver *d = mk_alloc(sizeof *d);
 
@@ -269,5 +277,7 @@ int span_service_driver(struct mk_driver **ret, const struct coa_start *s, struc
 {
     (void)reterr;
     *ret = s->member ? span_driver_new(s->machine) : NULL;
+    if (s->member)
+        mk_container_of(*ret, struct span_driver, driver)->page = society_page_new(s);
     return 0;
 }

@@ -6,6 +6,7 @@
 #ifndef ORGANISMS_SPAN_DRIVER_H
 #define ORGANISMS_SPAN_DRIVER_H
 
+#include "society/page.h"
 #include "span/state.h"
 
 #include <mosaik/world.h>
@@ -50,6 +51,7 @@ struct span_driver {
     const struct span *span;
     struct mk_host *host;
     struct mk_env *loop;
+    struct society_page *page; /* NULL: it has none */
     struct span_source *sources[SPAN_DEPLOYMENTS_MAX];
     size_t n_sources, turn; /* turn: the source that is asked first for the next Observe */
     struct mk_task task;

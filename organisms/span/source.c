@@ -15,6 +15,11 @@ static const struct span_seat *source_seat(const struct span_source *src)
     return &src->driver->span->seats[src->seat];
 }
 
+static const struct mk_evidence_surface *source_cited(const struct span_source *src)
+{
+    return src->driver->span->rules.cited[source_seat(src)->member.role];
+}
+
 static void source_wake(struct span_source *src)
 {
     mk_later(src->driver->loop, &src->driver->task);
@@ -73,6 +78,7 @@ static void source_drop_observed(struct span_source *src)
         if ((w->exhibit.index > last.index && !last.retired) ||
             span_contradicts(&last, &w->exhibit))
             return;
+        society_page_observed(src->driver->page, source_cited(src)[w->surface].spec, &w->exhibit);
         source_drop(src, w);
         src->trouble.text[0] = '\0';
     }
@@ -128,8 +134,7 @@ static void source_open_feeds(struct span_source *src)
 {
     static const struct mk_evidence_feed_cbs cbs = {.evidence = source_evidence,
                                                     .ended = source_ended};
-    const struct mk_evidence_surface *cited =
-        src->driver->span->rules.cited[source_seat(src)->member.role];
+    const struct mk_evidence_surface *cited = source_cited(src);
 
     for (unsigned i = 0; i < SPAN_CITED_MAX && cited[i].spec != NULL; i++) {
         struct span_cursor last = span_source_cursor(src, i);

@@ -213,7 +213,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                      struct mk_fault *reterr);
 /** The driver for a machine of span_machine_new(), which is borrowed. */
 struct mk_driver *span_driver_new(struct mk_machine *of);
-/** The same as coa_service.driver; a replica gets none. */
+/** The same with the page /society, as coa_service.driver; a replica gets none. */
 int span_service_driver(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
 
 /** The driver's metrics, as items of a service's list. */

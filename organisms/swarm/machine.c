@@ -2,6 +2,7 @@
 #include "swarm/swarm.h"
 
 #include "reputation/reputation.h"
+#include "society/observer.h"
 #include "society/questions.h"
 
 MK_CHOICE_DEFINE(swarm_rule, SWARM_RULE_TABLE)
@@ -34,7 +35,7 @@ struct swarm_machine {
 
 static struct swarm_machine *machine_of(const struct mk_machine *m)
 {
-    return mk_container_of((struct mk_machine *)(uintptr_t)m, struct swarm_machine, base.machine);
+    return SOCIETY_OF(m, swarm_machine);
 }
 
 static void machine_hear_ranks(struct swarm_machine *w, const struct mk_resolved *commit)
@@ -135,13 +136,7 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
 
 int swarm_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {.name = "swarm",
-                                              .version = 1,
-                                              .surfaces = swarm_surfaces,
-                                              .n_surfaces = SWARM_SURFACES,
-                                              .snapshot = society_machine_snapshot,
-                                              .restore = society_machine_restore,
-                                              .free = society_machine_free};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("swarm", swarm_surfaces)};
     static const struct span_rules rules = {
         .cited = {[SPAN_VOICE] = {{&voice_surfaces[VOICE_FORECASTS], "seq"}},
                   [SPAN_JUDGE] = {{&voice_surfaces[VOICE_QUESTIONS], "seq"}},
@@ -151,15 +146,11 @@ int swarm_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
         .metrics = machine_metrics};
     const struct swarm *c = s->content;
     struct swarm_machine *w = mk_alloc(sizeof *w);
-    int rv;
 
     w->base = (struct society_machine){{&ops}, &mk_opt_evidence_pointer_type, &w->ranks};
     w->rule = c->rule;
     w->quorum = c->frame.quorum;
     society_questions_init(&w->base, &w->questions);
     society_machine_table(&w->base, &w->weights, &swarm_weight_type, sizeof(struct mk_member_id));
-    rv = span_machine_new(ret, &w->base.machine, &rules, &c->frame, reterr);
-    if (rv != 0)
-        society_machine_free(&w->base.machine);
-    return rv;
+    return society_observe(ret, &w->base, &rules, &c->frame, reterr);
 }

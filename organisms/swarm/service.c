@@ -1,6 +1,8 @@
 /* service.c - the swarm as a service (coalition/service.h). */
 #include "swarm/swarm.h"
 
+#include "society/observer.h"
+
 static int service_check(const void *content, struct mk_fault *reterr)
 {
     const struct swarm *c = content;
@@ -16,24 +18,15 @@ static int service_check(const void *content, struct mk_fault *reterr)
 
 COA_FIXED_SURFACES(service_surfaces, swarm_surfaces)
 
-static const struct swarm defaults = {.frame = {.per_operator = 1, .quorum = 3}};
 static const struct mk_type *const values[] = {&swarm_forecast_type, NULL};
 
 const struct coa_service swarm_service = {
     .type = "swarm",
     .about = "Makes one forecast of many, weighted by reputation.",
-    .content = {.type = &swarm_type,
-                .defaults = &defaults,
-                .shorten = span_shorten,
-                .complete = span_complete,
-                .check = service_check},
-    .check_span = span_check_span,
+    .content = SOCIETY_FORM(swarm, service_check, .frame = {.per_operator = 1, .quorum = 3}),
     .surfaces = service_surfaces,
     .machine = swarm_machine_open,
-    .driver = span_service_driver,
     .values = values,
-    .commands = span_commands,
     .metrics = swarm_metrics,
-    .command = &span_command_type,
-    .evidenced = true,
+    SOCIETY_OBSERVER,
 };

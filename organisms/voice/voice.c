@@ -45,6 +45,16 @@ enum voice_stream voice_stream_of(struct mk_str name)
     return stream;
 }
 
+struct voice_cites voice_cites_of(const struct mk_type *type, const void *item)
+{
+    struct voice_cites cites = {0};
+
+    for (size_t i = 0; i < type->n_fields; i++)
+        if (type->fields[i].type == &voice_cites_type)
+            memcpy(&cites, (const char *)item + type->fields[i].offset, sizeof cites);
+    return cites;
+}
+
 /* Each of these returns the rule that is broken, or NULL. */
 
 static const char *voice_question_rule(const struct voice_question *q)

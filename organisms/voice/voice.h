@@ -131,6 +131,9 @@ extern const struct mk_surface_spec voice_surfaces[VOICE_STREAMS];
 /** The stream of that name; VOICE_STREAMS if there is none. */
 enum voice_stream voice_stream_of(struct mk_str name);
 
+/** What an item of this type cites, lent from it; empty if the type has no such field. */
+struct voice_cites voice_cites_of(const struct mk_type *type, const void *item);
+
 /** Checks the rules that one item of a stream can break by itself. MK_EMALFORMED names the rule. */
 int voice_check(enum voice_stream stream, const void *item, struct mk_fault *reterr);
 /** mk_decode() into the stream's type, then voice_check(). */

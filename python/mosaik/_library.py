@@ -137,6 +137,7 @@ _SIGNATURES = {
     'lease_revoke': (c_int, [_A, c_uint64, c_uint32, _S]),
     'lock': (c_int, [_A, _A, _S, c_size_t, _S, c_size_t, POINTER(c_uint64), _S]),
     'unlock': (c_int, [_A, _A, _S, c_size_t, c_uint32, _S]),
+    'hash': (None, [_S, c_size_t, _S]),
     'execute': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'query': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'fabric_claim': (c_int, [_A, _A, _S, _S, c_uint32, POINTER(Bytes), _S]),

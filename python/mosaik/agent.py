@@ -36,6 +36,14 @@ def id_of(name: str) -> str:
 
 
 @checked
+def hash_of(data: bytes) -> str:
+    """BLAKE3, as 64 hex digits."""
+    out = ctypes.create_string_buffer(ID_ROOM)
+    library.hash(data, len(data), out)
+    return out.value.decode()
+
+
+@checked
 def fingerprint(path: Path) -> str:
     """The fingerprint of a coalition file, or the organism id of an organism file: compare it with
     the one you compiled in."""

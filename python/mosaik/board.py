@@ -14,7 +14,7 @@ from typing import Any, Optional, Sequence
 from ._checked import checked
 from ._library import MosaikError, Refused, fail, library
 from ._society import POINTER, REFUSED, ask, poll, refused_for
-from .agent import Bond
+from .agent import Bond, hash_of
 from .layout import type_of
 from .values import decode
 
@@ -29,7 +29,6 @@ _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:p
                  'Done=2{by:peer,result:id},Parked=3),fence:u32,lapsed:u8,strength:u64,at_ms:u64,'
                  'posted:u64,body:bytes}')
 _TERMS = type_of('Board{half_life:u64,lease:u64,attempts:u8,claims:u16,open:u32,mark:u32,keep:u64}')
-_EMPTY_HASH = 'af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262'  # BLAKE3 of no bytes
 _NOT_FOUND = -5
 _RENEWALS_PER_LEASE = 3
 
@@ -80,7 +79,7 @@ class Board:
                 raise fail(REFUSED, f'parked: {entry["lapsed"]} leases of this task lapsed')
             if 'Done' not in entry['state']:
                 return None
-            if not entry['body'] and entry['state']['Done']['result'] != _EMPTY_HASH:
+            if entry['state']['Done']['result'] != hash_of(entry['body']):
                 raise fail(_NOT_FOUND, 'the task is done, but its trace is no longer retained')
             return bytes(entry['body'])
         return poll(self.bond, look, timeout, 'the task is not done')

@@ -9,6 +9,13 @@ void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const voi
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
 }
 
+void mkf_hash(const uint8_t *p, size_t n, char hex[MK_ID_HEX])
+{
+    struct mk_id hash = mk_hash(MK_BYTES(p, n));
+
+    mk_id_hex(&hash, hex);
+}
+
 int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, size_t n,
                 bool certified, uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
 {

@@ -135,6 +135,8 @@ MKF int mkf_layout_check(const char *layout, char *err);
 /** Lends pc(*value). */
 void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const void *value,
                       struct mkf_bytes *ret);
+/** H(bytes), for commands that carry a digest. */
+MKF void mkf_hash(const uint8_t *p, size_t n, char hex[MK_ID_HEX]);
 /** ret: pc(Outcome). */
 MKF int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, size_t n,
                     bool certified, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);

@@ -240,6 +240,7 @@ int mk_driver_start(struct mk_host *h, const struct mk_component_options *o,
 {
     h->driver = o->driver;
     h->type = o->type;
+    h->gates_readers = mk_acl_gates_readers(o->acl);
     h->signs = o->signs;
     h->notes = mk_notes_open(h->of->env, &h->deployment);
     h->notice.cb = driver_notice;

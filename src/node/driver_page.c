@@ -19,7 +19,10 @@ static bool page_belongs(const struct mk_host *h, struct mk_str *path)
 {
     char hex[17];
 
-    if (h->type == NULL || !page_take(path, MK_STR("/")) || !page_take(path, mk_str_of(h->type)))
+    if (h->type == NULL || !page_take(path, MK_STR("/")))
+        return false;
+    if (!page_take(path, mk_str_of(h->type)) &&
+        (h->page_alias == NULL || !page_take(path, mk_str_of(h->page_alias))))
         return false;
     mk_hex(hex, h->deployment.b, 8);
     if (page_take(path, MK_STR("@")) && !page_take(path, mk_str_of(hex)) &&
@@ -67,4 +70,14 @@ const char *mk_drivers_page(struct mk_node *n, struct mk_str target, struct mk_b
 void mk_host_page_type(struct mk_host *h, const char *media_type)
 {
     h->page_type = media_type;
+}
+
+void mk_host_page_alias(struct mk_host *h, const char *alias)
+{
+    h->page_alias = alias;
+}
+
+bool mk_host_gates_readers(const struct mk_host *h)
+{
+    return h->gates_readers;
 }

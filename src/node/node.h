@@ -41,6 +41,8 @@ struct mk_host {
     struct mk_list driven; /* of of->driven */
     const char *type, *const *signs;
     const char *page_type; /* of the page that its driver is making */
+    const char *page_alias;
+    bool gates_readers;
     struct mk_notes *notes;
     struct mk_witness_watch evidence;
     struct mk_task notice;

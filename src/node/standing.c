@@ -17,7 +17,7 @@
 
 struct cards {
     struct mk_map *map; /* NULL: nobody asked */
-    bool ended;
+    bool ended, retired;
     uint64_t opened_ns;
     char why[MK_REASON_MAX];
 };
@@ -47,6 +47,7 @@ static void standing_on_ended(struct mk_map *m, int status, const struct mk_faul
     struct cards *c = mk_map_owner(m);
 
     c->ended = true;
+    c->retired = status == MK_ERETIRED;
     snprintf(c->why, sizeof c->why, ": %.200s", fault != NULL ? fault->text : mk_strerror(status));
 }
 
@@ -77,6 +78,9 @@ static int standing_card(struct mk_standing *base, const struct mk_id *stable_id
                         mk_id_hex(stable_id, hex));
     c = &o->cards[kind];
     standing_follow(c, o->bond, kind, mk_now(o->bond->network->env));
+    if (!mk_map_synced(c->map) && c->retired)
+        return mk_fault(reterr, MK_EREFUSED, "%.*s is retired, so its cards no longer count",
+                        (int)o->bond->reference.label.n, o->bond->reference.label.p);
     if (!mk_map_synced(c->map))
         return mk_fault(reterr, MK_EUNREACHABLE, "nothing that %.*s certified has arrived yet%s",
                         (int)o->bond->reference.label.n, o->bond->reference.label.p, c->why);

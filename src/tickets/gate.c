@@ -357,7 +357,7 @@ static int gate_clause(struct gate_case *c, const struct mk_acl_clause *clause, 
     return mk_fault(reterr, MK_EREFUSED, "a clause that this build does not know");
 }
 
-static bool gate_readers(const struct mk_acl_composition *acl)
+bool mk_acl_gates_readers(const struct mk_acl_composition *acl)
 {
     for (size_t i = 0; i < acl->clauses.n; i++) {
         if (acl->clauses.v[i].tag == mk_acl_clause_GateReaders)
@@ -382,7 +382,7 @@ void mk_gate_judge(const struct mk_gate *g, struct mk_verdict *ret, const struct
     struct mk_fault fault;
 
     *ret = (struct mk_verdict){.admitted = true, .expires_ms = UINT64_MAX, .again_ms = UINT64_MAX};
-    if (scope == MK_SCOPE_READ && !gate_readers(g->acl))
+    if (scope == MK_SCOPE_READ && !mk_acl_gates_readers(g->acl))
         return;
     for (size_t i = 0; i < g->acl->clauses.n; i++) {
         const struct mk_acl_clause *clause = &g->acl->clauses.v[i];
@@ -415,7 +415,7 @@ static bool gate_is_about_quotes(const struct mk_acl_clause *clause)
 
 bool mk_gate_wants_quote(const struct mk_acl_composition *acl, enum mk_scope scope)
 {
-    if (scope == MK_SCOPE_READ && !gate_readers(acl))
+    if (scope == MK_SCOPE_READ && !mk_acl_gates_readers(acl))
         return false;
     for (size_t i = 0; i < acl->clauses.n; i++) {
         if (gate_is_about_quotes(&acl->clauses.v[i]) && gate_speaks_of(&acl->clauses.v[i], scope))

@@ -1,0 +1,133 @@
+"""A market (organisms/market/README.md). Amounts are micro-dollars.
+
+    award = Market(bond).bid(lot, [(1, 40_000)]).wait()
+"""
+from __future__ import annotations
+
+import functools
+import math
+import secrets
+import time
+from typing import Any, Optional, Sequence
+
+from . import span
+from ._checked import checked
+from ._library import Refused
+from ._society import Index, ask, card, poll, refused_for
+from .agent import Bond, Surface, hash_of, id_of, milliseconds
+from .layout import type_of
+
+__all__ = ['Bid', 'Market', 'ROUNDS', 'SETTLEMENTS']
+
+_ENTRIES = '*{item:u16,amount:u64}'
+_LOT = 'reverse:bool,units:u16,reserve:u64,closes:u64,about:id'
+_COMMAND = type_of('MarketCommand(Post=0{nonce:u64,%s},Bid=1{lot:id,entries:%s,salt:id},'
+                   'Envelope=2{lot:id,digest:id},Settle=3{lot:id,with:peer,evidence:id})' % (_LOT, _ENTRIES))
+_SEALED = type_of('Sealed{lot:id,peer:peer,salt:id,entries:%s}' % _ENTRIES)
+_TERMS = type_of('MarketTerms{clearing:u8,sealed:bool,opening:u64,settling:u64,bound:u64,cadence_ms:u32,events:u64}')
+_ENTRIES_MAX, _AMOUNT_MAX = 16, 1 << 40
+_NO_ID = '0' * 64
+
+ROUNDS = Surface.of_layout(
+    'stream', 'rounds',
+    'MarketEvent{seq:u64,lot:id,event:(Posted=0{poster:peer,%s},Cleared=1{draw:id,bids:*{peer:peer,entries:%s},'
+    'unopened:*peer,awards:*{peer:peer,item:u16,quantity:u16,pays:u64},matched:*u64},'
+    'Settled=2{payer:peer,payee:peer,amount:u64,evidence:id},Failed=3{payer:peer,payee:peer,contested:bool})}'
+    % (_LOT, _ENTRIES))
+SETTLEMENTS = Surface.of_layout('map', 'settlements', 'peer>Settlement{evidence:id,valid_until_ms:u64}')
+
+
+class Market:
+    """The market behind a bond. timeout: seconds for each command. Feed(bond, ROUNDS) brings new lots."""
+
+    @checked
+    def __init__(self, bond: Bond, timeout: float = 10) -> None:
+        self.bond, self.timeout = bond, timeout
+        self._events = Index(bond, ROUNDS, lambda e: (e['lot'], *e['event']))
+
+    def _send(self, command: str, fields: dict[str, Any]) -> str:
+        return span.execute(self.bond, _COMMAND.encode({command: fields}), self.timeout).answer.hex()
+
+    @functools.cached_property
+    def _terms(self) -> dict[str, Any]:
+        return dict(ask(self.bond, b'', _TERMS, self.timeout))
+
+    @checked
+    def post(self, seconds: Optional[float] = None, *, closes: Optional[int] = None, units: int = 1,
+             reserve: int = 0, reverse: bool = False, about: str = _NO_ID, nonce: Optional[int] = None) -> str:
+        """Returns the lot's id. It takes bids for `seconds`, or until `closes` on the market's clock.
+        about: an id, or a text that is hashed. Posting again with the same nonce changes nothing."""
+        if (seconds is None) == (closes is None):
+            raise ValueError('post(): give either seconds or closes')
+        if seconds is not None:
+            closes = int(time.time() * 1000) + milliseconds(seconds)
+        return self._send('Post', {'nonce': secrets.randbits(64) if nonce is None else nonce, 'reverse': reverse,
+                                   'units': units, 'reserve': reserve, 'closes': closes, 'about': id_of(about)})
+
+    @checked
+    def bid(self, lot: str, entries: Sequence[Any]) -> Bid:
+        """Bids (item, amount) pairs. In a sealed market this sends only the envelope: call wait() or
+        open() on the result in time, or the key is benched."""
+        if len(entries) > _ENTRIES_MAX or any(amount > _AMOUNT_MAX for _, amount in entries):
+            raise ValueError(f'bid(): a bid has at most {_ENTRIES_MAX} entries, and an amount is at most 2^40')
+        offer = {'lot': lot, 'entries': [{'item': item, 'amount': amount} for item, amount in entries],
+                 'salt': secrets.token_hex(32)}
+        if not self._terms['sealed']:
+            return Bid(self, self._send('Bid', offer))
+        digest = hash_of(b'bid|' + _SEALED.encode({**offer, 'peer': self.bond.agent.peer}))
+        return Bid(self, self._send('Envelope', {'lot': lot, 'digest': digest}), offer)
+
+    @checked
+    def posted(self, lot: str) -> dict[str, Any]:
+        """A lot's poster, reverse, units, reserve, closes and about."""
+        return dict(self._events.get((lot.lower(), 'Posted'), self.timeout)['event']['Posted'])
+
+    @checked
+    def cleared(self, lot: str, timeout: float = math.inf) -> dict[str, Any]:
+        """Waits for a lot's outcome: draw, bids, unopened, awards and matched."""
+        return dict(self._events.get((lot.lower(), 'Cleared'), timeout)['event']['Cleared'])
+
+    @checked
+    def settle(self, lot: str, other: str, evidence: str = _NO_ID) -> None:
+        """As the payee, confirms that `other` has paid. As the payer, claims to have paid `other`."""
+        self._send('Settle', {'lot': lot, 'with': other, 'evidence': id_of(evidence)})
+
+    @checked
+    def card(self, peer: str) -> Optional[dict[str, Any]]:
+        """evidence and valid_until_ms of the peer's last payment; None: it has no card."""
+        return card(self.bond, SETTLEMENTS, peer, self.timeout)
+
+
+class Bid:
+    """A bid that the market has taken. offer: what is still to be opened, or None. An agent that
+    saves it can go on after a restart with Bid(market, lot, offer)."""
+
+    def __init__(self, market: Market, lot: str, offer: Optional[dict[str, Any]] = None) -> None:
+        self.market, self.lot, self.offer = market, lot, offer
+
+    def _try_open(self) -> Optional[bool]:
+        if self.offer is None:
+            return True
+        if not self.market._terms['cadence_ms'] and time.time() * 1000 < self.market.posted(self.lot)['closes']:
+            return None
+        try:
+            self.market._send('Bid', self.offer)
+        except Refused as e:
+            if refused_for(e, 'early'):
+                return None
+            raise
+        self.offer = None
+        return True
+
+    @checked
+    def open(self, timeout: float = math.inf) -> None:
+        """Waits until the lot closes, and opens the envelope if there is one."""
+        poll(self.market.bond, self._try_open, timeout, 'the lot has not closed')
+
+    @checked
+    def wait(self, timeout: float = math.inf) -> Optional[dict[str, Any]]:
+        """open(), then the own award: peer, item, quantity and pays. None: the bid lost."""
+        end = time.monotonic() + timeout
+        self.open(timeout)
+        awards = self.market.cleared(self.lot, end - time.monotonic())['awards']
+        return next((award for award in awards if award['peer'] == self.market.bond.agent.peer), None)
