@@ -8,7 +8,7 @@ from servers import Up
 
 def rows_first_card(b: Bench) -> None:
     def once() -> float:
-        with Up(b, ROOT / 'examples' / 'superchain.toml') as up:
+        with Up(b, ROOT / 'examples' / 'atlas-only.toml') as up:
             return float(up.ready['first_card_ms'])
 
     b.limit('`coalition up` to the first committed card (ms)', [once() for _ in range(b.rounds)], 1000)

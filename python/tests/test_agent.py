@@ -19,7 +19,7 @@ class Quickstart(unittest.TestCase):
         self.state = os.path.join(folder.name, 'run')
         program = {k: v for k, v in os.environ.items() if k != 'LD_PRELOAD'}
         self.up = subprocess.Popen(
-            [PROGRAM, 'up', os.path.join(ROOT, 'examples/superchain.toml'), '--dir', self.state,
+            [PROGRAM, 'up', os.path.join(ROOT, 'examples/atlas-only.toml'), '--dir', self.state,
              '--with', os.path.join(ROOT, 'examples/price-feed.toml'), '--source',
              'price-feed.eur=exec:' + os.path.join(ROOT, 'examples/prices')],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=program,

@@ -20,7 +20,7 @@ from tap import PATIENCE, Unanswered, on_term, play, until  # noqa: E402
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 PROGRAM = os.path.abspath(sys.argv[1])
-FILE = os.path.join(ROOT, 'examples', 'superchain.toml')
+FILE = os.path.join(ROOT, 'examples', 'atlas-only.toml')
 MEMBERS = 3
 
 

@@ -72,7 +72,7 @@ class Scene:
 
     def write_file(self):
         shutil.copy(os.path.join(EXAMPLES, 'price-feed.toml'), os.path.dirname(self.file))
-        with open(os.path.join(EXAMPLES, 'superchain.toml'), encoding='utf-8') as f:
+        with open(os.path.join(EXAMPLES, 'atlas-only.toml'), encoding='utf-8') as f:
             text = f.read()
         clauses = (f'[{{ require = "tdx", mr_td = "{self.mr_td}" }}, '
                    f'{{ require = "peer-tdx", mr_td = "{self.mr_td}" }}, {{ require = "readers" }}]')

@@ -29,19 +29,22 @@ foreach name, sources : organisms_tests
 endforeach
 
 organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}
+organisms_live += {'modules': files('live_modules.py')}
+organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
 # A live test gets the program as its argument and can import the beds and the package `mosaik`.
 organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 'test/live',
                                            root / 'test/wire', root / 'test/program', root / 'python'])
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
   foreach name, script : organisms_live + organisms_long
-    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [mosaik_ffi, run_exe],
-         env: organisms_env + python_env + [organisms_path], protocol: 'tap',
+    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe],
+         env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path()], protocol: 'tap',
          suite: name in organisms_long ? ['live', 'nightly'] : ['live', 'services'], timeout: 600)
   endforeach
 endif
 foreach name, args : {
   'service_commands': [files('test_commands.py'), starter_exe],
   'service_manuals': [files('test_manuals.py'), coalition_exe, root / 'organisms'],
+  'modules_gate_nobody': [files('test_gate_nobody.py'), coalition_exe],
   'service_up': [files('live_up.py'), starter_exe],
   'starter_live': [starter[5], starter_exe],
   'starter_manual': [files('test_manuals.py'), starter_exe, meson.current_build_dir() / 'made'],
