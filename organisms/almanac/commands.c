@@ -8,18 +8,25 @@ static int command_bond(struct coa_tool *t, struct mk_bond **ret)
     return coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), "almanac", ret);
 }
 
-static int command_print_next(struct coa_tool *t, struct mk_feed *feed, uint32_t timeout_ms,
+static int command_print_next(struct coa_tool *t, struct mk_feed *feed,
+                              const struct coa_start *module, uint32_t timeout_ms,
                               struct mk_fault *reterr)
 {
+    const struct coa_almanac_content *content = module->content;
+    /* A cadence longer than the timeout is no failure. */
+    const uint32_t wait_ms =
+        timeout_ms == UINT32_MAX ? timeout_ms : timeout_ms + content->cadence_ms;
     struct mk_arena arena = {0};
     struct almanac_tick tick;
     struct mk_buf line = {0};
     struct mk_bytes item;
     uint64_t index;
-    int rv = mk_feed_next_wait(feed, &item, &index, timeout_ms, &arena, reterr);
+    int rv = mk_feed_next_wait(feed, &item, &index, wait_ms, &arena, reterr);
 
     if (rv == 0)
         rv = mk_decode(&tick, &almanac_tick_type, item, &arena, reterr);
+    if (rv == 0)
+        rv = almanac_tick_check(&tick, index, content->first_seq, &module->deployment, reterr);
     if (rv == 0 && t->json) {
         coa_tool_say(t, &almanac_tick_type, &tick);
     } else if (rv == 0) {
@@ -31,19 +38,6 @@ static int command_print_next(struct coa_tool *t, struct mk_feed *feed, uint32_t
     return rv;
 }
 
-/** How long `tail` waits for one tick: a cadence longer than --timeout is no failure. */
-static uint32_t command_patience_ms(struct coa_tool *t)
-{
-    struct coa_almanac_content content = {0};
-    const struct coa_almanac_config *shipped = t->coalition->config.almanac;
-    uint64_t ms = coa_tool_left_ms(t);
-
-    if (shipped != NULL &&
-        mk_decode(&content, &coa_almanac_content_type, shipped->body.content, NULL, NULL) == 0)
-        ms += content.cadence_ms;
-    return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
-}
-
 static int command_tail(struct coa_tool *t)
 {
     const bool oldest = coa_tool_word(t, "--oldest", 0) != NULL;
@@ -51,7 +45,8 @@ static int command_tail(struct coa_tool *t)
     struct mk_fault fault = {{0}};
     uint64_t count = UINT64_MAX;
     struct mk_bond *bond = NULL;
-    struct mk_feed *feed;
+    struct coa_start module = {0};
+    struct mk_feed *feed = NULL;
     uint32_t patience_ms;
     int rv, status = coa_tool_value(t, "-n", 0, &mk_u64_type, &count);
 
@@ -59,12 +54,14 @@ static int command_tail(struct coa_tool *t)
         status = command_bond(t, &bond);
     if (status != 0)
         return status;
-    patience_ms = count == UINT64_MAX ? UINT32_MAX : command_patience_ms(t);
-    rv = mk_feed_open(bond, &feed, &almanac_surfaces[ALMANAC_TICKS], &from, NULL, NULL);
+    patience_ms = count == UINT64_MAX ? UINT32_MAX : coa_tool_left_ms(t);
+    rv = coa_module_start(&module, &t->coalition->config, COA_ALMANAC, &t->arena, &fault);
+    if (rv == 0)
+        rv = mk_feed_open(bond, &feed, &almanac_surfaces[ALMANAC_TICKS], &from, NULL, NULL);
     if (rv != 0)
-        return coa_tool_fail(t, rv, NULL);
+        return coa_tool_fail(t, rv, &fault);
     for (uint64_t i = 0; i < count && rv == 0; i++)
-        rv = command_print_next(t, feed, patience_ms, &fault);
+        rv = command_print_next(t, feed, &module, patience_ms, &fault);
     mk_feed_close(feed);
     return coa_tool_fail(t, rv, &fault);
 }

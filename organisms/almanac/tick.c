@@ -55,6 +55,23 @@ int almanac_observation_verify(const struct almanac_observation *o, const struct
                             MK_BYTES(record.b, sizeof record.b), &o->signature);
 }
 
+int almanac_tick_check(const struct almanac_tick *t, uint64_t index, uint64_t first_seq,
+                       const struct mk_id *module_id, struct mk_fault *reterr)
+{
+    if (t->seq != first_seq + index - 1)
+        return mk_fault(reterr, MK_ECONFLICT,
+                        "the committee is dishonest: it certified tick %" PRIu64
+                        " in place of %" PRIu64,
+                        t->seq, first_seq + index - 1);
+    for (size_t i = 0; i < t->observed_at.n; i++) {
+        if (almanac_observation_verify(&t->observed_at.v[i], module_id, t->seq) != 0)
+            return mk_fault(reterr, MK_ECONFLICT,
+                            "the committee is dishonest: tick %" PRIu64 " has a forged observation",
+                            t->seq);
+    }
+    return 0;
+}
+
 struct almanac_bracket almanac_bracket_of(const struct almanac_tick *t, uint64_t previous_ms)
 {
     uint64_t sorted[MK_ROSTER_MAX] = {0}, median;

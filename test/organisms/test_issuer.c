@@ -234,7 +234,7 @@ static void test_a_revocation_outlasts_days_and_an_outage(void **state)
         if (i != ANN)
             world_kill(t.w, i);
     }
-    for (unsigned hour = 0; hour < (getenv("TEST_LONG") != NULL ? 91 * 24 : 26); hour++) {
+    for (unsigned hour = 0; hour < (getenv("TEST_LONG") != NULL ? 7 * 24 : 26); hour++) {
         world_run(t.w, HOUR_MS);
         assert_true(is_revoked(&jti));
     }

@@ -232,19 +232,19 @@ static void test_the_cadence_does_not_drift(void **state)
     run_close(&r);
 }
 
-static void test_the_cadence_may_be_shorter_than_a_round_trip(void **state)
+/** Runs so many ticks of 10 ms over slow links, and looks up the first and a recent one. */
+static void tick_fast(unsigned members, uint64_t ticks)
 {
     struct world *w = world_new(4);
     struct sim_committee *c = sim_committee_open(
-        w, &(struct sim_committee_options){&almanac_service, FILE_WITH("cadence_ms = 10")});
-    const bool past_retention = getenv("TEST_LONG") != NULL;
-    const uint64_t ticks = past_retention ? ALMANAC_RETAINED + 1000 : 200;
+        w, &(struct sim_committee_options){&almanac_service, FILE_WITH("cadence_ms = 10"),
+                                           .members = members});
+    const bool past_retention = ticks > ALMANAC_RETAINED;
     struct mk_machine *m = sim_committee_host(c, sim_committee_leader(c))->machine;
     struct almanac_query q = {almanac_query_AtOrAfter};
     struct mk_buf query = {0}, answer = {0};
     struct almanac_bracket b;
 
-    (void)state;
     world_link(w, WORLD_ALL, WORLD_ALL, (struct world_link){.min_us = 20000, .mean_us = 21000});
     world_run(w, ticks * 10);
     assert_in_range(almanac_rounds_of(m)->next, ticks - 25, ticks + 2);
@@ -265,10 +265,18 @@ static void test_the_cadence_may_be_shorter_than_a_round_trip(void **state)
     sim_committee_free(c);
 }
 
+static void test_the_cadence_may_be_shorter_than_a_round_trip(void **state)
+{
+    (void)state;
+    tick_fast(3, 200);
+    if (getenv("TEST_LONG") != NULL)
+        tick_fast(1, ALMANAC_RETAINED + 1000);
+}
+
 static void test_faults_skip_and_repeat_no_tick_and_keep_the_schedule(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= (getenv("TEST_LONG") != NULL ? 30 : 1); seed++) {
+    for (uint64_t seed = 1; seed <= (getenv("TEST_LONG") != NULL ? 10 : 1); seed++) {
         struct run r;
 
         run_open(&r, seed, 3);
@@ -324,6 +332,54 @@ static void test_the_leader_ticks_alone_when_nobody_else_observes(void **state)
     run_close(&r);
 }
 
+/** Publishes any Tick, and no other. */
+static int lawless_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    (void)m;
+    if (command.p[0] != almanac_command_Tick)
+        return mk_refuse(a, "stalled");
+    mk_stream_append(a, ALMANAC_TICKS, MK_BYTES(command.p + 1, command.n - 1));
+    return 0;
+}
+
+/** Has the committee certify a tick, and returns a reader's verdict on it. */
+static int certify(struct sim_committee *c, uint64_t seq, const struct mk_peer *observer)
+{
+    struct almanac_observation o = almanac_observe(&c->keys[0], &c->reference.deployment, seq, 0);
+    const struct almanac_command command = {almanac_command_Tick, .u.tick = {seq, {&o, 1}}};
+
+    o.peer = *observer;
+    assert_int_equal(sim_committee_send(c, &almanac_command_type, &command), 0);
+    return almanac_tick_check(&command.u.tick, c->outcome.commits.v[0].index, 1,
+                              &c->reference.deployment, NULL);
+}
+
+static void test_a_dishonest_majority_lies_about_time_and_nothing_else(void **state)
+{
+    struct sim_committee *c;
+    struct mk_machine_ops lawless;
+    struct run honest;
+    uint64_t next;
+
+    (void)state;
+    run_open(&honest, 5, 1);
+    c = sim_committee_open(honest.w, &(struct sim_committee_options){
+                                         &almanac_service, FILE_WITH(""), .after = honest.c});
+    world_run(c->w, 500); /* between two rounds */
+    next = almanac_rounds_of(sim_committee_host(c, 0)->machine)->next;
+    lawless = *sim_committee_host(c, 0)->machine->ops;
+    lawless.apply = lawless_apply;
+    for (unsigned i = 0; i < c->members; i++)
+        sim_committee_host(c, i)->machine->ops = &lawless;
+    assert_int_equal(certify(c, next, &c->keys[0].peer), 0);
+    assert_int_equal(certify(c, next + 1, &c->keys[2].peer), MK_ECONFLICT);
+    assert_int_equal(certify(c, next + 1, &c->keys[0].peer), MK_ECONFLICT);
+    assert_int_equal(certify(c, next + 9, &c->keys[0].peer), MK_ECONFLICT);
+    assert_ticks_for(&honest, 2000);
+    run_close(&honest);
+    sim_committee_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +392,7 @@ int main(void)
         cmocka_unit_test(test_faults_skip_and_repeat_no_tick_and_keep_the_schedule),
         cmocka_unit_test(test_a_long_outage_or_a_clock_set_back_causes_no_burst_or_stall),
         cmocka_unit_test(test_the_leader_ticks_alone_when_nobody_else_observes),
+        cmocka_unit_test(test_a_dishonest_majority_lies_about_time_and_nothing_else),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,137 @@
+/* test_world.c - Atlas in the simulated world: under every fault, and with a dishonest majority. */
+#include "unit.h"
+
+#include "atlas/internal.h"
+#include "node/node.h"
+#include "sim_committee.h"
+
+extern const struct coa_service atlas_service;
+
+static struct atlas_command card_by(const struct sim_committee *c, const struct mk_key *key,
+                                    uint64_t version)
+{
+    const struct coa_atlas_content *content = c->example.start.content;
+    const struct coa_atlas_member *m = &content->members.v[0];
+    struct atlas_command command = {.u.publish = {mk_member_id_of(&m->stable_id), m->stable_id,
+                                                  m->kind, m->role, .version = version}};
+
+    atlas_card_sign(&command.u.publish, &c->reference.deployment, key);
+    return command;
+}
+
+/** Downloads the leader's directory, and checks it as one who knows only the operator. */
+static int download(struct sim_committee *c, struct atlas_directory *ret)
+{
+    const struct mk_reference anchor = {.stable_id = c->reference.stable_id,
+                                        .operator_ = c->reference.operator_};
+    struct mk_driver *d;
+    struct mk_buf page = {0};
+
+    world_run(c->w, 2000);
+    d = sim_committee_host(c, sim_committee_leader(c))->driver;
+    assert_true(d->ops->page(d, MK_STR(".json?x"), &page));
+    assert_int_equal(coa_read_json(ret, &atlas_directory_type, "page",
+                                   (struct mk_str){(char *)page.p, page.n}, &c->example.arena,
+                                   NULL),
+                     0);
+    mk_buf_done(&page);
+    return atlas_directory_check(ret, &anchor, &c->fault);
+}
+
+static void test_no_card_is_lost_or_committed_twice(void **state)
+{
+    struct world *w = world_new(1);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&atlas_service});
+    struct atlas_directory d;
+
+    (void)state;
+    for (unsigned fault = 0; fault < SIM_FAULTS; fault++) {
+        const struct atlas_command card = card_by(c, &c->operator_, fault + 1);
+        int status;
+
+        sim_committee_post(c, &atlas_command_type, &card, &status);
+        world_run(w, world_chaos(w, 3));
+        sim_committee_strike(c, fault);
+        world_run(w, 3000);
+        sim_committee_recover(c);
+        assert_int_equal(status, 0);
+        assert_int_equal(download(c, &d), 0);
+        assert_int_equal(d.cards.v[0].version, fault + 1);
+        assert_int_equal(d.proof.certificate.head.index, fault + 1);
+    }
+    /* After a quiet hour, one request has the time renewed for the next. */
+    world_run(w, 3600000);
+    download(c, &d);
+    download(c, &d);
+    assert_in_range(mk_wall_ms(world_node(w, 0)) - d.proof.certificate.head.time_ms, 0, 5000);
+    world_free(w);
+    sim_committee_free(c);
+}
+
+static void test_gated_cards_are_not_on_a_page(void **state)
+{
+    struct world *w = world_new(2);
+    struct sim_committee *c = sim_committee_open(
+        w, &(struct sim_committee_options){
+               &atlas_service,
+               "schema_version = 1\ninstance_name = \"t\"\n[ticket_issuer]\nname = \"t\"\nacl = "
+               "[]\n[atlas]\ninstance = \"a\"\n"
+               "acl = [{ require = \"own-issuer\" }, { require = \"readers\" }]\n",
+               .members = 1});
+    struct mk_buf page = {0};
+
+    (void)state;
+    world_run(w, 2000);
+    assert_null(mk_drivers_page(world_state(w, 0), MK_STR("/atlas.json"), &page));
+    world_free(w);
+    sim_committee_free(c);
+}
+
+/** Stores any card. A command is its tag, then the card, which begins with the member id. */
+static int lawless_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    bool changed;
+
+    (void)m;
+    return mk_map_insert(a, ATLAS_CARDS, MK_BYTES(command.p + 1, sizeof(struct mk_member_id)),
+                         MK_BYTES(command.p + 1, command.n - 1), &changed);
+}
+
+static void test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator(void **state)
+{
+    struct world *w = world_new(3);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&atlas_service});
+    struct mk_machine_ops lawless = *sim_committee_host(c, 0)->machine->ops;
+    struct atlas_command card = card_by(c, &c->keys[0], 1);
+    struct atlas_directory d;
+
+    (void)state;
+    assert_int_equal(sim_committee_send(c, &atlas_command_type, &card), MK_EREFUSED);
+    sim_committee_recover(c);
+    lawless.apply = lawless_apply;
+    for (unsigned i = 0; i < c->members; i++)
+        sim_committee_host(c, i)->machine->ops = &lawless;
+    assert_int_equal(sim_committee_send(c, &atlas_command_type, &card), 0);
+    assert_int_equal(download(c, &d), 0);
+    assert_false(mk_peer_eq(&d.cards.v[0].operator, & c->operator_.peer));
+
+    card.u.publish.operator= c->operator_.peer;
+    assert_int_equal(sim_committee_send(c, &atlas_command_type, &card), 0);
+    assert_int_equal(download(c, &d), MK_ESIGNATURE);
+    assert_non_null(strstr(c->fault.text, "operator did not sign"));
+    world_free(w);
+    sim_committee_free(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_no_card_is_lost_or_committed_twice),
+        cmocka_unit_test(test_gated_cards_are_not_on_a_page),
+        cmocka_unit_test(test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
