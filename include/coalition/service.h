@@ -77,6 +77,7 @@ struct coa_start {
     /* A driver's; NULL where the node file does not say. */
     const char *role;                           /* of a replica: one of `beside` */
     const struct coa_coalition_file *coalition; /* `coalition`, or the file that ships a module */
+    const struct coa_organism_config *organism; /* its name and ACL; NULL for a module */
 };
 
 /** Static and borrowed; lists end with a zero. */
@@ -113,6 +114,13 @@ struct coa_service {
     /** Appends a value of one of `values` as `stream tail` prints it: a line without its end, or a
      * JSON object. NULL, or false: as its type has it. */
     bool (*show)(struct mk_buf *out, const struct mk_type *type, const void *value, bool json);
+    /** What is legal but unwise in a content, as a static text; NULL: nothing. */
+    const char *(*warning)(const void *content);
+    /** The size of its committee, where the content states one; for `up`. */
+    unsigned (*members)(const void *content);
+    /** Its file gains content and a new id while it runs (mosaik/member.h). So `up` spreads no
+     * Deployment of it, and starts its directory's copy of the file as it is. */
+    bool succeeds_itself;
 };
 
 /** Defines a static function for coa_service.surfaces that lists the array `specs`. */

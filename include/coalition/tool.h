@@ -55,6 +55,7 @@ struct coa_tool {
     /* Set by coa_tool_bond(), else NULL. */
     const struct coa_coalition_file *coalition;
     const struct coa_organism_file *organism; /* the component's own file, where it is at hand */
+    struct mk_network *network; /* of the file that was opened last, also by coa_tool_coalition() */
 };
 /** A file for coa_tool_spawn(). */
 struct coa_tool_file {
@@ -126,6 +127,8 @@ int coa_tool_fail(struct coa_tool *t, int err, const struct mk_fault *fault);
 /** The same with a text. */
 int coa_tool_error(struct coa_tool *t, int err, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/** Progress or a warning, on standard error. */
+void coa_tool_note(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** Complains of a wrong argument and points to --help; returns 2. */
 int coa_tool_misuse(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 

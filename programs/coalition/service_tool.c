@@ -116,8 +116,10 @@ static int tool_agent(struct coa_tool *t, const char *file, struct agent **ret)
         status = agent_open(&h->agent, file, reach);
         h->file = status == 0 ? mk_arena_str(&t->arena, mk_str_of(file)).p : NULL;
     }
-    if (status == 0)
+    if (status == 0) {
         *ret = &h->agent;
+        t->network = h->agent.net;
+    }
     return status;
 }
 

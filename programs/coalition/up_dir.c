@@ -58,7 +58,7 @@ static int dir_check_unchanged(struct up *u, const struct part *p,
     if (p->organism->service->surfaces != NULL && u->file.alone == NULL)
         return 0; /* a coalition's directory is started as it is */
     coa_organism_file_ids(kept, &ids);
-    if (same && mk_id_eq(&ids.organism_id, &p->ids.organism_id))
+    if (same && (p->service->succeeds_itself || mk_id_eq(&ids.organism_id, &p->ids.organism_id)))
         return 0;
     return complain(
         STATUS_USAGE,

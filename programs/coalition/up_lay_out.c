@@ -112,7 +112,8 @@ int up_lay_out(struct up *u)
         rv = up_write_nodes(u);
     up_forget_plan(u);
     for (unsigned i = 0; rv == 0 && i < u->n_parts; i++) {
-        rv = layout_write_deployment(u, &u->parts[i]);
+        if (!u->parts[i].service->succeeds_itself)
+            rv = layout_write_deployment(u, &u->parts[i]);
         if (rv == 0 && u->parts[i].organism != NULL)
             rv = layout_write_organism(u, &u->parts[i]);
     }

@@ -140,7 +140,8 @@ static void node_put_component(struct mk_buf *b, const struct place *x)
         mk_buf_printf(b, "{ file = \"../local.toml\", component = \"%s\"", p->name);
     else
         mk_buf_printf(b, "{ file = \"../%s\"", p->file_name);
-    mk_buf_printf(b, ", deployment = \"../%s\"", p->record);
+    if (!p->service->succeeds_itself)
+        mk_buf_printf(b, ", deployment = \"../%s\"", p->record);
     if (x->role != NULL)
         mk_buf_printf(b, ", replica = true, role = \"%s\"", x->role);
     else if (p->source != NULL)

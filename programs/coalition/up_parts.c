@@ -19,6 +19,8 @@ static unsigned parts_members_of(const struct part *p)
 {
     if (p->notes->committee.n > 0)
         return (unsigned)p->notes->committee.n;
+    if (p->organism != NULL && p->service->members != NULL)
+        return p->service->members(p->organism->content);
     return p->service->reads_source ? 1 : MEMBERS_DEFAULT;
 }
 

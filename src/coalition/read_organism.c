@@ -250,6 +250,8 @@ static int organism_take_content(struct reader *r, const struct content_input *i
     if (rv == 0 && f->service->check_span != NULL &&
         f->service->check_span(value, &f->config, &rule) != 0)
         rv = coa_reader_fail(r, in->table->at, "%s", rule.text);
+    if (rv == 0 && f->service->warning != NULL && f->service->warning(value) != NULL)
+        coa_reader_warn(r, in->table->at, "%s", f->service->warning(value));
     if (rv == 0)
         mk_encode(&bytes, f->service->content.type, value);
     if (bytes.n > COA_CONTENT_MAX)
@@ -514,7 +516,8 @@ void coa_organism_file_done(struct coa_organism_file *f)
 
 void coa_organism_file_ids(const struct coa_organism_file *f, struct coa_organism_ids *ret)
 {
-    struct coa_start s = {.content = f->content, .encoded = f->config.content};
+    struct coa_start s = {
+        .content = f->content, .encoded = f->config.content, .organism = &f->config};
 
     coa_organism_derive(&f->config, ret, NULL);
     if (f->service == NULL || f->service->derive == NULL)

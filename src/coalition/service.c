@@ -94,6 +94,7 @@ void coa_organism_start(struct coa_start *io, const struct coa_organism_file *f)
     io->encoded = f->config.content;
     io->stable_id = ids.stable_id;
     io->deployment = ids.organism_id;
+    io->organism = &f->config;
     io->declared = f->declared;
     io->n_declared = f->n_declared;
 }

@@ -150,6 +150,17 @@ int coa_tool_error(struct coa_tool *t, int err, const char *fmt, ...)
     return coa_tool_fail(t, mk_fault(&fault, err, "%s", raw.text), &fault);
 }
 
+void coa_tool_note(struct coa_tool *t, const char *fmt, ...)
+{
+    char text[MK_FAULT_MAX];
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    coa_tool_error(t, MK_EREFUSED, "%s", text); /* the same channel; the status is dropped */
+}
+
 int coa_tool_misuse(struct coa_tool *t, const char *fmt, ...)
 {
     char rule[MK_FAULT_MAX * 3 / 4];

@@ -355,3 +355,13 @@ void mk_group_snap_stats(const struct mk_group *g, struct mk_group_snap_stats *r
         .kept_bytes = g->snap_fetch.kept_bytes,
     };
 }
+
+const struct mk_gate *mk_group_gate(const struct mk_group *g)
+{
+    return &g->gate;
+}
+
+const struct mk_founding *mk_group_plan(const struct mk_group *g)
+{
+    return &g->plan;
+}

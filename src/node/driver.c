@@ -6,6 +6,7 @@
 #include "node/node.h"
 #include "node/notes.h"
 
+#include <mosaik/member.h>
 #include <string.h>
 
 #define SUBSTRATE_TAGS "mosaik."
@@ -123,6 +124,11 @@ void mk_host_cosign(struct mk_host *h, uint64_t unix_s, struct mk_bytes body,
 
 void mk_host_secret(const struct mk_host *h, const char *label, uint8_t n, uint8_t ret[32])
 {
+    mk_key_secret(&h->of->network->key, label, n, ret);
+}
+
+void mk_key_secret(const struct mk_key *key, const char *label, uint8_t n, uint8_t ret[32])
+{
     static const uint8_t between[] = {'|', SCHEMA_V, '|'};
     struct mk_hasher hasher;
     struct mk_id secret;
@@ -130,7 +136,7 @@ void mk_host_secret(const struct mk_host *h, const char *label, uint8_t n, uint8
     mk_hasher_init(&hasher);
     mk_hasher_put_str(&hasher, label);
     mk_hasher_put(&hasher, between, sizeof between);
-    mk_hasher_put(&hasher, h->of->network->key.secret, 32); /* the seed */
+    mk_hasher_put(&hasher, key->secret, 32); /* the seed */
     mk_hasher_put(&hasher, &n, 1);
     secret = mk_hasher_end(&hasher);
     memcpy(ret, secret.b, sizeof secret.b);

@@ -1,0 +1,90 @@
+/* member.c - see mosaik/member.h. */
+#include "node/node.h"
+
+#include <mosaik/member.h>
+
+void mk_host_judge(struct mk_host *h, struct mk_verdict *ret, const struct mk_bearer *bearer,
+                   enum mk_scope scope)
+{
+    mk_gate_judge(mk_group_gate(h->group), ret, bearer, scope, mk_host_time_ms(h));
+}
+
+const struct mk_bytes *mk_network_tickets(const struct mk_network *n, size_t *ret_n)
+{
+    *ret_n = n->wallet.n;
+    return n->wallet.v;
+}
+
+struct mk_bytes mk_host_marker(const struct mk_host *h)
+{
+    bool over;
+
+    return h->group != NULL ? mk_group_marker(h->group, &over) : MK_BYTES(NULL, 0);
+}
+
+static struct mk_host *member_find(struct mk_node *n, const struct mk_id *deployment)
+{
+    mk_list_each(p, &n->hosts)
+    {
+        struct mk_host *h = mk_container_of(p, struct mk_host, node);
+
+        if (mk_id_eq(&h->deployment, deployment))
+            return h;
+    }
+    return NULL;
+}
+
+/* mk_node_add() takes a driver on some failures only, so the driver is started apart. */
+static int member_add(struct mk_node *n, struct mk_component_options *o, struct mk_driver *driver,
+                      struct mk_fault *reterr)
+{
+    struct mk_host *added;
+    int rv;
+
+    if (member_find(n, &o->deployment) != NULL) {
+        driver->ops->stop(driver);
+        o->machine->ops->free(o->machine);
+        return mk_fault(reterr, MK_EEXISTS, "this node runs the successor already");
+    }
+    rv = mk_node_add(n, o, reterr);
+    if (rv != 0) {
+        driver->ops->stop(driver);
+        return rv;
+    }
+    added = member_find(n, &o->deployment);
+    o->driver = driver;
+    rv = mk_driver_start(added, o, reterr);
+    if (rv != 0)
+        mk_host_close(added);
+    return rv;
+}
+
+int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, const char *suffix,
+                          struct mk_fault *reterr)
+{
+    const struct mk_gate *gate = mk_group_gate(h->group);
+    struct mk_roster roster = {.deployment = next->deployment, .epoch = 1, .peers = next->peers};
+    struct mk_founding founding = {next->deployment, roster,
+                                   .default_operator = mk_group_plan(h->group)->default_operator};
+    struct mk_component_options o = {.label = h->label,
+                                     .stable_id = h->stable_id,
+                                     .content_hash = next->content_hash,
+                                     .deployment = next->deployment,
+                                     .roster = &roster,
+                                     .founding = &founding,
+                                     .acl = gate->acl,
+                                     .own_issuer = gate->own_issuer,
+                                     .issuers = gate->issuers,
+                                     .machine = next->machine,
+                                     .found = true,
+                                     .type = h->type,
+                                     .signs = h->signs};
+    struct mk_buf label = {0};
+
+    if (h->inner != NULL)
+        o.inner = mk_derive(&next->deployment, MK_STR("private"));
+    mk_buf_printf(&label, "%.*s%s", (int)h->label.n, h->label.p, suffix);
+    h->label = mk_arena_str(&h->arena, (struct mk_str){(const char *)label.p, label.n});
+    mk_buf_done(&label);
+    return member_add(h->of, &o, next->driver, reterr);
+}
