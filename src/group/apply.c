@@ -10,8 +10,10 @@
 #include "group/group_int.h"
 #include "group/serve.h"
 
-#define APPLY_SLICE 2048u /* entries of one turn */
-#define APPLY_WAITS 3u    /* turns that applying waits for consensus */
+#define APPLY_SLICE 2048u           /* entries of one turn */
+#define APPLY_SLICE_NS (25 * MK_MS) /* a machine that verifies signatures reaches this first */
+#define APPLY_CLOCK_EVERY 32u       /* entries */
+#define APPLY_WAITS 3u              /* turns that applying waits for consensus */
 
 static void apply_command(struct mk_group *g, const struct mk_applied *a)
 {
@@ -74,6 +76,13 @@ static uint64_t apply_reordered(struct mk_group *g, uint64_t index)
     return index ^ 1;
 }
 
+/* Applying wakes the group, whose task would run the next slice before any socket is read. */
+static bool apply_must_yield(struct mk_group *g, uint64_t applied)
+{
+    return applied == APPLY_SLICE || (applied % APPLY_CLOCK_EVERY == 0 &&
+                                      mk_clock(g->env) >= mk_now(g->env) + APPLY_SLICE_NS);
+}
+
 void mk_apply_turn(struct mk_group *g)
 {
     uint64_t index = mk_state_index(g->st), from = index;
@@ -83,8 +92,7 @@ void mk_apply_turn(struct mk_group *g)
         return; /* turn_founded_deadline() asks for a turn at once */
     }
     g->apply.waited = 0;
-    while (index < g->drive.commit && index - from < APPLY_SLICE &&
-           g->life.state != MK_GROUP_FAILED) {
+    while (index < g->drive.commit && !g->apply.yielded && g->life.state != MK_GROUP_FAILED) {
         const struct mk_entry *e = mk_consensus_entry(
             g->drive.raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
 
@@ -93,6 +101,7 @@ void mk_apply_turn(struct mk_group *g)
         apply_entry(g, ++index, e);
         if (g->options.applied != NULL)
             g->options.applied(g->options.applied_arg, index);
+        g->apply.yielded = index < g->drive.commit && apply_must_yield(g, index - from);
     }
     if (index == from)
         return;

@@ -240,6 +240,32 @@ static void test_an_entry_after_a_quiet_time_is_not_backdated(void **state)
     committee_close(c);
 }
 
+/* Replay verifies every signature again, which takes seconds; the links must live meanwhile. */
+static void test_a_long_log_is_replayed_over_several_turns(void **state)
+{
+    enum { LOGGED = 3000, IN_FLIGHT = 250 };
+    const struct chronicle_command cheap = {chronicle_command_Cosign, .u.cosign.size = 1};
+    struct sim_committee *c = committee_open(1);
+    struct mk_group_status seen = {0};
+    int status;
+
+    (void)state;
+    for (unsigned i = 1; i <= LOGGED; i++) {
+        sim_committee_post(c, &chronicle_command_type, &cheap, &status);
+        if (i % IN_FLIGHT == 0)
+            sim_committee_recover(c);
+    }
+    sim_committee_strike(c, SIM_KILL_ALL);
+    for (unsigned i = 0; i < c->members; i++)
+        world_restart(c->w, i);
+    while (seen.applied < IN_FLIGHT && world_step(c->w))
+        mk_group_glance(sim_committee_host(c, 0)->group, &seen);
+    assert_in_range(seen.applied, IN_FLIGHT, LOGGED - 1);
+    assert_int_equal(committee_append(c, 0), 0);
+    sim_committee_recover(c);
+    committee_close(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +275,7 @@ int main(void)
         cmocka_unit_test(test_kills_and_partitions_lose_no_entry_and_no_anchor),
         cmocka_unit_test(test_failed_writes_are_reported_and_made_up_for),
         cmocka_unit_test(test_an_entry_after_a_quiet_time_is_not_backdated),
+        cmocka_unit_test(test_a_long_log_is_replayed_over_several_turns),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
