@@ -11,12 +11,13 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.error
 import urllib.request
 from pathlib import Path
 
 from evm_bed import Anvil, RpcError
 from frame import facts, refused, write
-from live_bed import ask, checked, run
+from live_bed import GATED, ask, checked, run
 from service_bed import Running, example
 from tap import PATIENCE, Missing, play, until
 
@@ -87,13 +88,15 @@ def proves(up):
 
 def survives(up):
     """after kill -9 of all members the log agrees with its archives, anchors, proofs and HTTP"""
+    with Path(up.dir, 'chronicle-1', 'node.toml').open('a') as node:
+        node.write('[anchor]\npath = "../../moved.anchors"\n')
     up.kill(list(up.members))
     assert append(up, 'advisory', 'back again') == SIZE
     until(lambda: {(d['archived'], d['anchored']) for d in up.drivers('chronicle')} == {(SIZE, 256)}, 'archives')
     url = up.members['chronicle-1']['http'] + '/chronicle'
     report = verify(up, '--archive', url, '--archive', kept(up, 'chronicle-2', 'chronicle'), '--proof', 'proof',
-                    '--anchors', kept(up, 'chronicle-3', 'anchors'))
-    assert (report['size'], report['anchors']) == (SIZE, 4), report
+                    '--anchors', kept(up, 'chronicle-3', 'anchors'), '--anchors', 'moved.anchors')
+    assert (report['size'], report['anchors']) == (SIZE, 8), report
     assert fetch(up, '/chronicle/tile/entries/000')[0] == 'application/octet-stream'
     assert lines('archive', up.file, 'kept', '--from', url) == [{'entries': SIZE}]
     assert sorted(os.listdir('kept/tile/entries')) == ['000', '001.p']
@@ -168,7 +171,16 @@ def continues(up):
             assert (found['seq'], found['what'], found['by']) == (SIZE + 3, 'rewritten', 'anchor'), found
 
 
+def gated(_):
+    """HTTP serves no file of a log whose readers are gated"""
+    os.mkdir('gated')
+    with Running('gated', write('gated', 'x.toml', GATED.replace('[atlas]', '[chronicle]')), '--http') as up:
+        until(lambda: b'chronicle_entries' in fetch(up, '/metrics')[1], 'the driver')
+        with raises(urllib.error.HTTPError, '404'):
+            fetch(up, '/chronicle/size')
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     os.chdir(folder)
     with Running(folder, example(folder, 'chronicle'), '--http') as running:
-        sys.exit(1 if play([appends, proves, survives, foreign, convicts, rotates, continues], running) else 0)
+        sys.exit(1 if play([appends, proves, survives, foreign, convicts, rotates, continues, gated], running) else 0)
