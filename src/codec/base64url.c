@@ -1,4 +1,4 @@
-/* base64url.c - see the header, and mosaik/base64.h for the standard alphabet.
+/* base64url.c - both alphabets of mosaik/base64.h.
  *
  * Lenient decoders let one signature wear many texts; a token is then "another"
  * token to whoever compares or revokes by text. So each byte sequence has

@@ -2,9 +2,11 @@
  * retries under one (session, number) and checks the proofs. */
 #include "node/network.h"
 
+#include <mosaik/embed.h>
+
 struct exec_call {
     struct mk_call call;
-    struct mk_exec *x;
+    struct mk_exec *x; /* NULL: its caller stopped waiting */
     struct mk_bond *bond;
 };
 
@@ -17,7 +19,8 @@ static void exec_call_cb(struct mk_call *call, int status, const struct mk_outco
     if (status == 0)
         mk_bond_remember(c->bond, false);
     mk_free(c);
-    x->cb(x, status, outcome, fault);
+    if (x != NULL)
+        x->cb(x, status, outcome, fault);
 }
 
 static struct exec_call *exec_call_new(struct mk_bond *b, struct mk_exec *x)
@@ -26,6 +29,7 @@ static struct exec_call *exec_call_new(struct mk_bond *b, struct mk_exec *x)
 
     c->call.cb = exec_call_cb;
     c->x = x;
+    x->impl = c;
     c->bond = b;
     return c;
 }
@@ -84,12 +88,26 @@ static void exec_wait_cb(struct mk_exec *x, int status, const struct mk_outcome 
         mk_datum_copy(w->ret, &mk_outcome_type, outcome, w->arena);
 }
 
+void mk_network_on_wait(struct mk_network *n, bool (*interrupted)(void *arg), void *arg)
+{
+    n->interrupted = interrupted;
+    n->interrupted_arg = arg;
+}
+
 /** The call itself ends at timeout_ms, so the loop runs until its callback. */
 static int exec_wait_for(struct mk_bond *b, struct exec_wait *w, uint32_t timeout_ms,
                          struct mk_fault *reterr)
 {
-    while (!w->wait.done)
-        mk_loop_run_until(b->network->env, mk_wait_done, &w->wait, timeout_ms);
+    struct mk_network *n = b->network;
+    uint32_t slice_ms = n->interrupted != NULL ? MK_INTERRUPT_EVERY_MS : timeout_ms;
+    struct exec_call *call = w->x.impl;
+
+    while (!mk_loop_run_until(n->env, mk_wait_done, &w->wait, slice_ms > 0 ? slice_ms : 1)) {
+        if (n->interrupted != NULL && n->interrupted(n->interrupted_arg) && !w->wait.done) {
+            call->x = NULL;
+            return mk_fault(reterr, MK_ECANCELED, "interrupted; the outcome is not known");
+        }
+    }
     if (reterr != NULL)
         *reterr = w->wait.fault;
     return w->wait.status;

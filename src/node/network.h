@@ -47,7 +47,9 @@ struct mk_network {
     struct mk_timer renewing;
     /** A peer shows other tickets; NULL: no components here. */
     void (*retake)(void *arg, const struct mk_peer *peer, const struct mk_wire_tickets *tickets);
-    void *tell_arg; /* of both */
+    void *tell_arg;                 /* of both */
+    bool (*interrupted)(void *arg); /* mk_network_on_wait() */
+    void *interrupted_arg;
 };
 
 /** What hangs on a bond and must be told when the bond moves to a deployment. */

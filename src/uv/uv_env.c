@@ -15,7 +15,7 @@
 #include "base/assert.h"
 #include <errno.h>
 #include <malloc.h>
-#include <mosaik/loop.h>
+#include <mosaik/embed.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -284,12 +284,32 @@ static bool env_is_due(struct mk_uv_env *e)
     return top != NULL && top->at <= env_now(&e->base) + 1;
 }
 
+static bool env_is_busy(struct mk_uv_env *e)
+{
+    return !mk_list_empty(&e->deferred) || !mk_list_empty(&e->base.tasks) ||
+           !mk_list_empty(&e->dirty) || !mk_list_empty(&e->writes) || env_is_due(e);
+}
+
+int mk_loop_fd(struct mk_env *base)
+{
+    return uv_backend_fd(&mk_uv_env_of(base)->loop);
+}
+
+int mk_loop_timeout(struct mk_env *base)
+{
+    struct mk_uv_env *e = mk_uv_env_of(base);
+    bool busy = env_is_busy(e);
+
+    e->now_stale = true; /* the caller is about to wait */
+    uv_update_time(&e->loop);
+    env_arm(e, UINT32_MAX);
+    return busy ? 0 : uv_backend_timeout(&e->loop);
+}
+
 void mk_loop_turn(struct mk_env *base, uint32_t wait_ms_max)
 {
     struct mk_uv_env *e = mk_uv_env_of(base);
-    bool busy = !mk_list_empty(&e->deferred) || !mk_list_empty(&base->tasks) ||
-                !mk_list_empty(&e->dirty) || !mk_list_empty(&e->writes) || wait_ms_max == 0 ||
-                env_is_due(e);
+    bool busy = wait_ms_max == 0 || env_is_busy(e);
 
     uv_update_time(&e->loop); /* libuv since 1.45 would count from before the last turn's work */
     env_arm(e, wait_ms_max);
@@ -504,6 +524,30 @@ static void env_end_writes(struct mk_uv_env *e)
         mk_loop_turn(&e->base, 1000);
 }
 
+static void env_close_dir(struct mk_uv_env *e)
+{
+    if (e->dirfd >= 0)
+        close(e->dirfd);
+    if (e->lockfd >= 0)
+        close(e->lockfd);
+}
+
+/* Not uv_close(): that would take the socket out of the epoll set that the parent shares. */
+static void env_abandon_handle(uv_handle_t *h, void *arg)
+{
+    uv_os_fd_t fd;
+
+    (void)arg;
+    if (uv_fileno(h, &fd) == 0 && fd > STDERR_FILENO)
+        close(fd);
+}
+
+void mk_loop_abandon(struct mk_env *base)
+{
+    uv_walk(&mk_uv_env_of(base)->loop, env_abandon_handle, NULL);
+    env_close_dir(mk_uv_env_of(base));
+}
+
 void mk_loop_free(struct mk_env *base)
 {
     struct mk_uv_env *e;
@@ -534,10 +578,7 @@ void mk_loop_free(struct mk_env *base)
     mk_heap_done(&e->timers);
     pthread_cond_destroy(&e->finished);
     pthread_mutex_destroy(&e->done_lock);
-    if (e->dirfd >= 0)
-        close(e->dirfd);
-    if (e->lockfd >= 0)
-        close(e->lockfd);
+    env_close_dir(e);
     mk_free(e->read_buf);
     mk_free(e);
 }
