@@ -4,6 +4,7 @@
 
 /* clang-format off: a line each, so that two who add one do not meet */
 #define SERVICES(ADD) \
+    ADD(agent)        \
     ADD(almanac)      \
     ADD(atlas)        \
     ADD(chronicle)    \
@@ -19,6 +20,7 @@
     ADD(collections)  \
     ADD(compute)      \
     ADD(correlate)    \
+    ADD(door)         \
     ADD(market)       \
     ADD(oracle)       \
     ADD(price_feed)   \

@@ -80,6 +80,19 @@ _SIGNATURES = {
     'agent_run': (None, [_A, c_uint32]),
     'agent_renew': (c_int, [_A, POINTER(Bytes), c_size_t, _S]),
     'agent_status': (None, [_A, POINTER(Bytes)]),
+    'agent_loop': (_A, [_A]),
+    'agent_on_wait': (None, [_A, c_void_p]),
+    'agent_asking': (c_bool, [_A]),
+    'loop_fd': (c_int, [_A]),
+    'loop_timeout': (c_int, [_A]),
+    'loop_turn': (None, [_A]),
+    'loop_abandon': (None, [_A]),
+    'door_open': (c_int, [POINTER(_A), _S, _S, _S, POINTER(_S), POINTER(_S), c_uint32, _S]),
+    'door_close': (None, [_A]),
+    'door_loop': (_A, [_A]),
+    'door_call': (None, [_A, c_uint64, _S, _S, c_bool]),
+    'door_cancel': (None, [_A, c_uint64]),
+    'door_turn': (None, [_A, POINTER(Bytes)]),
     'id': (None, [_S, _S]),
     'key_peer': (None, [_S, _S]),
     'atlas_publish': (c_int, [_A, _S, _S, c_size_t, c_uint32, _S]),
@@ -320,10 +333,27 @@ def fail(code: int, text: str = '') -> MosaikError:
     return _BY_CODE.get(code, MosaikError)(code, text or library.error(code).decode())
 
 
+class _AfterCall(threading.local):
+    """What signal handlers raised or closed during a write. It has to wait until C has returned."""
+
+    def __init__(self) -> None:
+        self.steps: list[Callable[[], None]] = []
+
+    def run(self) -> None:
+        steps, self.steps = self.steps, []
+        for step in steps:
+            step()
+
+
+after_call = _AfterCall()
+
+
 def check(function: Callable[..., int], *arguments: Any) -> None:
     """Calls a function whose last argument is err; raises what it says."""
     err = ctypes.create_string_buffer(ERR_ROOM)
     code = function(*arguments, err)
+    if after_call.steps:
+        after_call.run()
     if code != 0:
         raise fail(code, err.value.decode(errors='replace'))
 

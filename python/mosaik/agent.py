@@ -12,7 +12,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
 from ._checked import checked, judge, named, whole
-from ._library import ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, blobs, check, handle, library, text, texts
+from ._library import (ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, handle, library,
+                       text, texts)
+from ._process import hear_signals, on_fork
 from .codec import BYTES, Type
 from .layout import type_of
 from .values import decode
@@ -20,7 +22,7 @@ from .values import decode
 if TYPE_CHECKING:
     from .admission import Acl
 
-Path = Union[str, 'os.PathLike[str]']
+Path = Union[str, os.PathLike[str]]
 _SLICE_MS = 200
 _OUTCOME = 'Outcome{status:u32,rule:str,commits:*{surface:id,index:u64,commit:id},answer:bytes}'
 
@@ -179,6 +181,10 @@ class Agent:
         self._handle: Optional[int] = self._guarded(handle(
             library.agent_open, OUT, None if dir is None else text(os.fspath(dir)), None if key is None else _key(key),
             text(listen), texts(hints), len(hints), shown, len(tickets), components))
+        self._pid, self._signals = os.getpid(), hear_signals(self.handle)
+        self._loop = library.agent_loop(self.handle)
+        if components:
+            on_fork[self] = self._abandon
         if tags:
             self.tag(*tags)
 
@@ -199,8 +205,27 @@ class Agent:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    def _abandon(self) -> None:
+        library.loop_abandon(self._loop)
+        self._handle = None
+        for part in self._parts:
+            part._handle = 0
+
+    def _may_free(self, close: Callable[[], None]) -> bool:
+        """A forked child would end its parent's links. A signal handler would pull memory from under
+        the write that it interrupted, so it ends that write and closes afterwards."""
+        if os.getpid() != self._pid:
+            return False
+        if self._handle and library.agent_asking(self._handle):
+            after_call.steps.append(close)
+            return False
+        return True
+
     def close(self) -> None:
         """Closes it and all that hangs on it."""
+        if not self._may_free(self.close):
+            return
+        on_fork.pop(self, None)
         while self._parts:
             self._parts[-1].close()
         if self._handle:
@@ -251,6 +276,19 @@ class Agent:
         for ms in _slices(seconds):
             library.agent_run(self.handle, ms)
             check(library.agent_check, self.handle)
+
+    def fileno(self) -> int:
+        """A descriptor for select() or an event loop: when it is readable, call poll()."""
+        return int(library.loop_fd(library.agent_loop(self.handle)))
+
+    def poll(self) -> Optional[float]:
+        """Handles what has happened, without waiting. Returns the seconds until it must be called
+        again even if fileno() stays quiet; None: never. Call it last before each wait."""
+        check(library.agent_check, self.handle)
+        with self._guard:
+            library.loop_turn(self._loop)
+            ms: int = library.loop_timeout(self._loop)
+        return None if ms < 0 else ms / 1000
 
     def status(self) -> dict[str, Any]:
         """What `coalition status` shows: links, bonds, streams, lags, components (docs/cli.md)."""
@@ -327,7 +365,7 @@ class Part:
         raise NotImplementedError
 
     def close(self) -> None:
-        if self._handle:
+        if self._handle and self.agent._may_free(self.close):
             value, self._handle = self._handle, 0
             self.agent._parts.remove(self)
             self._free(value)

@@ -147,6 +147,12 @@ SETTLEMENT = Type('Settlement', lambda v: _fixed(32)(_field(v, 'evidence')) +
                   _unsigned(_field(v, 'valid_until_ms')), None)
 
 
+def layout(text: str) -> Type:
+    """The type that a layout text describes; another name for mosaik.type_of()."""
+    from .layout import type_of  # which is built on this module
+    return type_of(text)
+
+
 def option(value: Optional[bytes]) -> bytes:
     """A byte 0, or 1 and the value."""
     return b'\x00' if value is None else b'\x01' + value

@@ -145,7 +145,7 @@ class Lease(Part):
 
     def close(self) -> None:
         """Revokes it if the committee can be reached; else it runs out."""
-        if self._handle:
+        if self._handle and self.agent._may_free(self.close):
             with suppress(MosaikError):
                 self.revoke()
 
@@ -176,7 +176,8 @@ class Lock:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.release()
+        if self.collection.agent._may_free(self.release):
+            self.release()
 
     @property
     def held(self) -> bool:

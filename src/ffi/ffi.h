@@ -31,9 +31,11 @@ struct mkf_agent {
     struct mk_network *net;
     struct mk_node *node; /* NULL: an agent without components */
     struct mk_key key;
-    struct mk_buf lent;     /* what came back last */
-    struct mk_arena arena;  /* what components borrow */
-    struct mk_fault failed; /* why its node can do nothing more; empty while it can */
+    struct mk_buf lent;        /* what came back last */
+    struct mk_arena arena;     /* what components borrow */
+    struct mk_fault failed;    /* why its node can do nothing more; empty while it can */
+    bool (*interrupted)(void); /* mkf_agent_on_wait() */
+    bool asking;
 };
 
 MKF const char *mkf_version(void);
@@ -61,6 +63,32 @@ MKF int mkf_agent_renew(struct mkf_agent *a, const struct mkf_bytes *tickets, si
 MKF void mkf_agent_run(struct mkf_agent *a, uint32_t ms);
 /** What the agent says of itself, JSON (docs/cli.md, `status`). */
 MKF void mkf_agent_status(struct mkf_agent *a, struct mkf_bytes *ret);
+
+/* --- in a host's own event loop: mosaik/embed.h ----------------------------------------------- */
+
+MKF struct mk_env *mkf_agent_loop(struct mkf_agent *a);
+MKF int mkf_loop_fd(struct mk_env *e);
+MKF int mkf_loop_timeout(struct mk_env *e);
+MKF void mkf_loop_turn(struct mk_env *e); /* without waiting */
+MKF void mkf_loop_abandon(struct mk_env *e);
+MKF void mkf_agent_on_wait(struct mkf_agent *a, bool (*interrupted)(void));
+/** Is that function running? Nothing of the agent may be closed then. */
+MKF bool mkf_agent_asking(const struct mkf_agent *a);
+
+/* --- the door: organisms/door/door.h ---------------------------------------------------------- */
+
+struct mkf_door;
+MKF int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, const char *expect,
+                      const char *const *tickets, const char *const *with, uint32_t timeout_ms,
+                      char *err);
+MKF void mkf_door_close(struct mkf_door *d);
+MKF struct mk_env *mkf_door_loop(struct mkf_door *d);
+/** Begins a raw call under an id above 0. arguments are JSON. */
+MKF void mkf_door_call(struct mkf_door *d, uint64_t id, const char *tool, const char *arguments,
+                       bool confirmed);
+MKF void mkf_door_cancel(struct mkf_door *d, uint64_t id); /* 0: all */
+/** One turn without waiting. Lends a JSON line [id, answer, question] for each call that ended. */
+MKF void mkf_door_turn(struct mkf_door *d, struct mkf_bytes *ret);
 
 /* --- ids ----------------------------------------------------------------------------------- */
 

@@ -1,6 +1,6 @@
 # The library for other languages: its functions alone are exported.
 mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'atlas.c', 'tickets.c',
-  'collections.c', 'files.c', 'network.c', 'streams.c',
+  'collections.c', 'door.c', 'embed.c', 'files.c', 'network.c', 'streams.c',
   'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'when.c',
   include_directories: inc, dependencies: [organisms_dep, mosaik_dep],
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],

@@ -6,6 +6,7 @@ fuzz_src = files(
   'chain.c',
   'curves.c',
   'datum.c',
+  'door.c',
   'evm.c',
   'files.c',
   'frame.c',

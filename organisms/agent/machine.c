@@ -1,0 +1,183 @@
+/* machine.c - which words count as the agent's: signed by a majority of its roster, next in their
+ * stream, and within its constitution. */
+#include "agent/agent.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* A member's last vote in a stream; all zero where there is none. */
+struct vote {
+    struct mk_peer peer;
+    struct mk_id word;
+};
+
+struct machine {
+    struct mk_machine base;
+    struct mk_machine_ops ops;
+    struct mk_surface_spec surfaces[AGENT_STREAMS_MAX];
+    struct agent_judges judges;
+    struct mk_arena arena;
+    struct vote votes[AGENT_STREAMS_MAX][MK_ROSTER_MAX]; /* by place in the roster */
+};
+#define MACHINE_OF(m) mk_container_of(m, struct machine, base)
+
+static struct mk_bytes machine_signed_part(struct mk_buf *out, const struct agent_speak *s,
+                                           const struct mk_id *deployment)
+{
+    mk_buf_put_str(out, "agent.speak.v1");
+    mk_encode(out, &mk_id_type, deployment);
+    mk_encode(out, &agent_speak_type, s);
+    return MK_BYTES(out->p, out->n - sizeof s->signature);
+}
+
+void agent_speak_sign(struct agent_speak *s, const struct mk_id *deployment,
+                      const struct mk_key *key)
+{
+    struct mk_buf message = {0};
+
+    s->peer = key->peer;
+    mk_sign(key, machine_signed_part(&message, s, deployment), &s->signature);
+    mk_buf_done(&message);
+}
+
+static int machine_find_signer(struct mk_apply *a, size_t *ret_place, const struct agent_speak *s)
+{
+    const struct mk_peers *peers = &mk_apply_roster(a)->peers;
+    struct mk_buf message = {0};
+    size_t place = 0;
+    int rv;
+
+    while (place < peers->n && !mk_peer_eq(&peers->v[place], &s->peer))
+        place++;
+    if (place == peers->n)
+        return mk_refuse(a, "peer: only the agent's roster speaks for it");
+    rv = mk_verify(&s->peer, machine_signed_part(&message, s, mk_apply_deployment(a)),
+                   &s->signature);
+    mk_buf_done(&message);
+    *ret_place = place;
+    return rv == 0 ? 0 : mk_refuse(a, "signature: it is not that peer's");
+}
+
+static bool machine_cites_judge(const struct machine *m, const struct voice_forecast *f)
+{
+    for (size_t i = 0; f->cites.n > 0 && i < m->judges.n; i++) {
+        struct mk_member_id judge = mk_member_id_of(&m->judges.v[i]);
+
+        if (memcmp(&judge, &f->cites.v[0].member, sizeof judge) == 0)
+            return true;
+    }
+    return false;
+}
+
+static int machine_check_word(const struct machine *m, struct mk_apply *a,
+                              const struct agent_speak *s, struct mk_arena *arena)
+{
+    const struct mk_surface_spec *spec = &m->surfaces[s->surface];
+    enum voice_stream stream = voice_stream_of(mk_str_of(spec->name));
+    uint64_t next = mk_surface_index(mk_apply_surfaces(a), s->surface) + 1;
+    struct mk_reader seq = {s->payload.p, s->payload.n}; /* the first field in every stream */
+    void *word = mk_arena_take(arena, spec->value->size);
+    struct mk_fault fault;
+
+    if (s->payload.n > MK_EVIDENCE_PAYLOAD_MAX)
+        return mk_refuse(a, "payload: at most %u bytes can be cited", MK_EVIDENCE_PAYLOAD_MAX);
+    if (voice_decode(word, stream, s->payload, arena, &fault) != 0)
+        return mk_refuse(a, "%.150s", fault.text);
+    if (mk_read_varint(&seq) != next) {
+        mk_refuse(a, "seq: the next one is %" PRIu64, next);
+        return MK_ESTALE;
+    }
+    if (stream == VOICE_FORECASTS && !machine_cites_judge(m, word))
+        return mk_refuse(a,
+                         "judges: a forecast first cites a question of one of the agent's judges");
+    return 0;
+}
+
+static void machine_vote(struct machine *m, struct mk_apply *a, const struct agent_speak *s,
+                         size_t place)
+{
+    const struct mk_peers *peers = &mk_apply_roster(a)->peers;
+    struct vote *votes = m->votes[s->surface];
+    size_t alike = 0;
+
+    votes[place] = (struct vote){s->peer, mk_hash(s->payload)};
+    for (size_t i = 0; i < peers->n; i++)
+        alike += mk_peer_eq(&votes[i].peer, &peers->v[i]) &&
+                 mk_id_eq(&votes[i].word, &votes[place].word);
+    if (2 * alike > peers->n)
+        mk_stream_append(a, s->surface, s->payload);
+}
+
+static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
+{
+    struct machine *m = MACHINE_OF(base);
+    struct mk_arena arena = {0};
+    struct agent_speak s;
+    struct mk_fault fault;
+    size_t place = 0;
+    int rv;
+
+    if (mk_decode(&s, &agent_speak_type, command, NULL, &fault) != 0)
+        return mk_refuse(a, "command: %.120s", fault.text);
+    if (s.surface >= m->ops.n_surfaces)
+        return mk_refuse(a, "surface: the agent speaks on %u", m->ops.n_surfaces);
+    rv = machine_find_signer(a, &place, &s);
+    if (rv == 0)
+        rv = machine_check_word(m, a, &s, &arena);
+    if (rv == 0)
+        machine_vote(m, a, &s, place);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
+{
+    (void)base, (void)s, (void)query, (void)answer;
+    return mk_fault(reterr, MK_EREFUSED, "an agent answers no queries; read its streams");
+}
+
+static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
+{
+    mk_buf_put(out, MACHINE_OF(base)->votes, sizeof MACHINE_OF(base)->votes);
+}
+
+static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
+                           struct mk_fault *reterr)
+{
+    struct machine *m = MACHINE_OF(base);
+
+    if (snapshot.n != sizeof m->votes)
+        return mk_fault(reterr, MK_EMALFORMED, "an agent's votes have %zu bytes", sizeof m->votes);
+    memcpy(m->votes, snapshot.p, snapshot.n);
+    return 0;
+}
+
+static void machine_free(struct mk_machine *base)
+{
+    mk_arena_done(&MACHINE_OF(base)->arena);
+    mk_free(MACHINE_OF(base));
+}
+
+int agent_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
+{
+    const struct agent_content *content = s->content;
+    struct machine *m = mk_alloc(sizeof *m);
+
+    (void)reterr;
+    m->judges.n = content->judges.n;
+    m->judges.v = mk_arena_copy(&m->arena, content->judges.v, m->judges.n * sizeof *m->judges.v);
+    m->ops =
+        (struct mk_machine_ops){.name = "agent",
+                                .version = 1,
+                                .surfaces = m->surfaces,
+                                .n_surfaces = agent_content_surfaces(content, m->surfaces, NULL),
+                                .apply = machine_apply,
+                                .query = machine_query,
+                                .snapshot = machine_snapshot,
+                                .restore = machine_restore,
+                                .free = machine_free};
+    m->base.ops = &m->ops;
+    *ret = &m->base;
+    return 0;
+}

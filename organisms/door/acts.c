@@ -1,0 +1,319 @@
+/* acts.c - what all acts share: the mandate, consent, and `once`; and the purse's file.
+ *
+ * An act has a record in HOME/acts.jsonl, which is durable before anything is sent and is written
+ * again with the outcome. A call that finds an outcome repeats it. One that finds a record without
+ * an outcome resumes it: its tool first looks in the certified stream for what the earlier call
+ * sent, and sends only commands that the machine takes at most once. Such a record counts against
+ * the mandate, since it may have been committed. */
+#include "door/internal.h"
+#include "door/purse.h"
+
+#include <mosaik/crypto.h>
+#include <mosaik/files.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define MICRO 1000000u
+
+json_t *door_mandate(struct door *d, struct mk_fault *reterr)
+{
+    const char *path = d->home.mandate_path;
+    struct mk_buf text = {0};
+    json_t *mandate = NULL;
+
+    if (path == NULL)
+        mk_fault(reterr, MK_EREFUSED, "an agent without a HOME only reads");
+    else if (mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr) == 0)
+        mandate = door_mandate_read(path, mk_buf_bytes(&text), reterr);
+    mk_buf_done(&text);
+    return mandate;
+}
+
+/* --- records ---------------------------------------------------------------------------------- */
+
+static const char *acts_key(char out[MK_ID_HEX], const char *tool, const json_t *with_once)
+{
+    struct mk_id scope = mk_id_of_text(mk_str_of(tool));
+    struct mk_id key = mk_derive(&scope, door_str(json_object_get(with_once, "once")));
+
+    return mk_id_hex(&key, out);
+}
+
+static bool acts_expired(const json_t *record, uint64_t now_ms)
+{
+    return door_number(record, "at") + DOOR_DAY_MS <= now_ms && door_number(record, "due") == 0;
+}
+
+static void acts_keep(void *arg, json_t *record)
+{
+    struct door *d = arg;
+    char key[MK_ID_HEX];
+
+    acts_key(key, door_text(record, "tool"), record);
+    if (acts_expired(record, mk_wall_ms(d->loop)))
+        json_object_del(d->home.acts, key);
+    else
+        json_object_set(d->home.acts, key, record);
+}
+
+struct door_deeds door_deeds(struct door *d, struct mk_arena *a)
+{
+    struct door_deeds deeds = {mk_arena_take(a, json_object_size(d->home.acts) * sizeof *deeds.v),
+                               0};
+    uint64_t now_ms = mk_wall_ms(d->loop);
+    const char *key;
+    json_t *record;
+    void *next;
+
+    json_object_foreach_safe(d->home.acts, next, key, record)
+    {
+        if (acts_expired(record, now_ms))
+            json_object_del(d->home.acts, key);
+        else if (json_object_get(json_object_get(record, "outcome"), "error") == NULL)
+            deeds.v[deeds.n++] =
+                (struct door_deed){door_text(record, "tool"), door_number(record, "at"),
+                                   door_number(record, "microusd")};
+    }
+    return deeds;
+}
+
+static json_t *acts_digest(const json_t *arguments)
+{
+    struct mk_buf text = {0};
+    struct mk_id digest;
+
+    door_canonical(&text, arguments);
+    digest = mk_hash(mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    return door_hex(MK_ID_BYTES(&digest));
+}
+
+static bool acts_is_running(struct door *d, const json_t *record, bool duty)
+{
+    mk_list_each(at, &d->calls)
+    {
+        const struct door_call *c = mk_container_of(at, struct door_call, node);
+
+        if (c->record == record && c->is_duty == duty)
+            return true;
+    }
+    return false;
+}
+
+static void acts_start_duty(struct door *d, json_t *record)
+{
+    const struct door_tool *tool = door_tool_named(door_text(record, "tool"));
+    struct door_call *c;
+
+    if (door_number(record, "due") == 0 || tool == NULL || tool->duty == NULL ||
+        acts_is_running(d, record, true))
+        return;
+    c = door_call_new(d, tool);
+    c->is_duty = true;
+    c->limit_ms = UINT64_MAX;
+    c->record = json_incref(record);
+}
+
+/* --- one act ---------------------------------------------------------------------------------- */
+
+static uint64_t acts_cost(const struct door_call *c)
+{
+    return door_number(c->arguments, "units") * door_number(c->arguments, "microusd");
+}
+
+static bool acts_judge(struct door_call *c, struct door_verdict *ret)
+{
+    struct door_deed deed = {c->tool->name, mk_wall_ms(c->door->loop), acts_cost(c)};
+    struct mk_fault fault;
+    json_t *mandate = door_mandate(c->door, &fault);
+
+    if (mandate == NULL)
+        return door_fail(c, "mandate", "%s", fault.text);
+    *ret = door_mandate_judge(mandate, door_deeds(c->door, &c->arena), &deed);
+    json_decref(mandate);
+    if (ret->refused == NULL)
+        return true;
+    door_fail(c, "mandate", "mandate: %s", ret->refused);
+    if (ret->retry_ms > 0)
+        json_object_set_new(json_object_get(c->result, "error"), "retry_s",
+                            json_integer((json_int_t)(ret->retry_ms + 999) / 1000));
+    return false;
+}
+
+static bool acts_repeat(struct door_call *c, json_t *record)
+{
+    json_t *digest = acts_digest(c->arguments);
+    bool same = json_equal(digest, json_object_get(record, "arguments"));
+
+    json_decref(digest);
+    if (!same)
+        return door_fail(c, "argument", "once: this word was used with other arguments");
+    c->result = json_incref(json_object_get(record, "outcome"));
+    if (c->result != NULL)
+        return false;
+    if (acts_is_running(c->door, record, false))
+        return !door_before(c, c->limit_ms) &&
+               door_fail(c, "unknown", "the first call is still under way");
+    c->record = json_incref(record);
+    c->resumed = true;
+    return true;
+}
+
+bool door_act_admit(struct door_call *c)
+{
+    struct door_verdict verdict;
+    char key[MK_ID_HEX];
+    json_t *record;
+
+    if (c->record != NULL)
+        return true;
+    if (c->door->home.component != NULL && c->tool->target(c->door) == NULL)
+        return door_fail(c, "not_found", "%s: neither the coalition nor agent.toml has its stream",
+                         c->tool->name);
+    record = json_object_get(c->door->home.acts, acts_key(key, c->tool->name, c->arguments));
+    if (record != NULL && !acts_expired(record, mk_wall_ms(c->door->loop)))
+        return acts_repeat(c, record);
+    return acts_judge(c, &verdict);
+}
+
+static bool acts_ask(struct door_call *c, const struct door_found *about)
+{
+    json_t *ref = about != NULL
+                      ? door_ref(about->surface->name, about->ref.index, &about->pointer.commit)
+                      : NULL;
+    uint64_t cost = acts_cost(c);
+
+    c->question =
+        json_sprintf("%s wants to %s%s%s, for up to %" PRIu64 " micro-dollars ($%" PRIu64
+                     ".%06" PRIu64 "). Allow this once?",
+                     c->door->home.component->name, c->tool->name, ref != NULL ? " on " : "",
+                     door_str(ref).p, cost, cost / MICRO, cost % MICRO);
+    json_decref(ref);
+    return door_fail(c, "consent", "%s: no person has allowed it", c->tool->name);
+}
+
+static bool acts_open_record(struct door_call *c, const struct door_found *about)
+{
+    struct door_verdict verdict = {0};
+
+    if (!acts_judge(c, &verdict))
+        return false;
+    if (verdict.confirm && !c->request->confirmed)
+        return acts_ask(c, about);
+    c->record = json_pack("{s:I,s:s,s:O,s:o,s:I,s:s*}", "at", (json_int_t)mk_wall_ms(c->door->loop),
+                          "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
+                          "arguments", acts_digest(c->arguments), "microusd",
+                          (json_int_t)acts_cost(c), "trace", c->request->trace);
+    acts_keep(c->door, c->record);
+    return true;
+}
+
+bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about)
+{
+    bool allowed = c->record != NULL || acts_open_record(c, about);
+    struct mk_fault fault;
+
+    if (allowed)
+        json_object_update(c->record, note);
+    json_decref(note);
+    if (allowed && door_journal_append(&c->door->home.acts_file, c->record, &fault) != 0)
+        return door_fail(c, "refused", "%s", fault.text);
+    return allowed;
+}
+
+struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number)
+{
+    struct mk_str once = door_str(json_object_get(with_once, "once"));
+    struct mk_bytes parts[] = {{d->key.secret, sizeof d->key.secret},
+                               MK_BYTES(once.p, once.n),
+                               MK_BYTES(&number, sizeof number)};
+
+    return mk_tagged("door-act", parts, sizeof parts / sizeof parts[0]);
+}
+
+/* A refusal of a resumed act proves nothing: it may be refused because it was committed before. */
+static bool acts_is_settled(const struct door_call *c, const json_t *error)
+{
+    bool refused = c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
+
+    return error == NULL ||
+           (!c->resumed && !c->sending && refused && !door_is(error, "code", "unknown") &&
+            !door_is(error, "code", "unreachable"));
+}
+
+void door_act_end(struct door_call *c)
+{
+    json_t *record = c->record, *error = json_object_get(c->result, "error");
+    bool settled = c->is_duty || acts_is_settled(c, error);
+    struct door *d = c->door;
+
+    c->record = NULL;
+    if (settled && !c->is_duty)
+        json_object_set(record, "outcome", c->result);
+    if (settled && (c->is_duty || error != NULL))
+        json_object_del(record, "due");
+    if (c->is_duty && error != NULL)
+        json_object_set(record, "duty_failed", error);
+    if (settled) {
+        /* If this line is lost, the next call resumes the act and finds the same outcome. */
+        door_journal_append(&d->home.acts_file, record, NULL);
+    } else {
+        json_object_set_new(error, "code", json_string("unknown"));
+        json_object_set(error, "next",
+                        json_object_get(json_object_get(d->schema, "errors"), "unknown"));
+    }
+    acts_start_duty(d, record);
+    json_decref(record);
+    door_wake(d);
+}
+
+/* --- the purse -------------------------------------------------------------------------------- */
+
+static void acts_replay_purse(void *purse, json_t *step)
+{
+    if (door_purse_check(purse, step, NULL) == 0)
+        door_purse_apply(purse, step);
+}
+
+/* The arguments are a step of purse.h, or empty. The answer is what is free in each part. */
+static void acts_purse(struct door_call *c)
+{
+    struct door_home *h = &c->door->home;
+    struct mk_fault fault;
+    int rv = MK_EEXISTS;
+
+    if (h->purse == NULL)
+        rv = mk_fault(&fault, MK_EREFUSED, "an agent without a HOME has no purse");
+    else if (json_object_size(c->arguments) > 0)
+        rv = door_purse_check(h->purse, c->arguments, &fault);
+    if (rv == 0)
+        rv = door_journal_append(&h->purse_file, c->arguments, &fault);
+    if (rv == 0)
+        door_purse_apply(h->purse, c->arguments);
+    if (rv == 0 || rv == MK_EEXISTS)
+        c->result = json_copy(json_object_get(h->purse, "free"));
+    else
+        door_fail(c, rv == MK_EINVALID ? "argument" : "refused", "%s", fault.text);
+}
+
+const struct door_tool door_purse = {"purse", acts_purse};
+
+int door_acts_open(struct door *d, struct mk_fault *reterr)
+{
+    struct door_home *h = &d->home;
+    const char *acts = mk_files_join(&d->catalog.arena, h->path, MK_STR("acts.jsonl"));
+    const char *purse = mk_files_join(&d->catalog.arena, h->path, MK_STR("purse.jsonl")), *key;
+    json_t *record;
+    int rv;
+
+    h->acts = json_object();
+    h->purse = door_purse_new();
+    rv = door_journal_open(&h->acts_file, acts, acts_keep, d, reterr);
+    json_object_foreach(h->acts, key, record)
+    {
+        acts_start_duty(d, record);
+    }
+    return rv == 0 ? door_journal_open(&h->purse_file, purse, acts_replay_purse, h->purse, reterr)
+                   : rv;
+}

@@ -1,0 +1,155 @@
+/* answer.c - a saved answer, judged offline (catalog.h).
+ *
+ * The page is made again from the proof and must equal what was shown. The proof cannot cover
+ * `more`, `age_ms`, or the indices in `cites`, which the door knew from elsewhere. */
+#include "door/catalog.h"
+
+#include <mosaik/base64.h>
+
+#include <string.h>
+
+struct answer {
+    const struct door_catalog *catalog;
+    const struct door_surface *surface;
+    struct mk_answer_proof proof;
+    unsigned members;
+    struct mk_buf encoded;
+    struct mk_arena arena;
+};
+
+static int answer_read_proof(struct answer *a, json_t *text, struct mk_fault *reterr)
+{
+    if (text == NULL)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "it has no proof; only what read and verify show has one");
+    if (mk_base64url_get(&a->encoded, door_str(text)) != 0 ||
+        mk_decode(&a->proof, &mk_answer_proof_type, mk_buf_bytes(&a->encoded), &a->arena, NULL) !=
+            0)
+        return mk_fault(reterr, MK_ESIGNATURE, "its proof is damaged");
+    a->surface = door_surface_of(a->catalog, &mk_answer_certificate(&a->proof)->head.surface);
+    if (a->surface == NULL)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "it is of no surface of this coalition; name an outside agent by --with");
+    return mk_answer_check(&a->members, &a->proof, &a->surface->component->reference,
+                           &a->surface->spec, reterr);
+}
+
+/* Puts into item those of the shown refs that its pointers bear out, in their order. */
+static void answer_put_cites(const struct answer *a, json_t *item, json_t *shown)
+{
+    json_t *cites = json_array();
+    struct door_pointers pointers;
+    struct door_ref ref;
+
+    door_pointers_of(&pointers, a->surface, &a->proof);
+    for (const struct mk_evidence_pointer *p = pointers.v; p < pointers.v + pointers.n; p++) {
+        const struct door_surface *s = door_surface_of(a->catalog, &p->surface);
+
+        if (s != NULL &&
+            door_ref_parse(&ref, door_str(json_array_get(shown, json_array_size(cites)))) &&
+            door_ref_names(&ref, &p->commit))
+            json_array_append_new(cites, door_ref(s->name, ref.index, &p->commit));
+    }
+    door_put_cites(item, cites, &pointers);
+}
+
+static json_t *answer_remake(const struct answer *a, json_t *first_shown)
+{
+    json_t *items, *first, *page;
+
+    if (json_object_get(first_shown, "certified") == NULL) {
+        items = door_items(a->surface, &a->proof, false);
+    } else {
+        items = door_items_certified(a->surface, &a->proof, false, a->members);
+        first = json_array_get(items, 0);
+        json_object_set_new(first, "age_ms",
+                            json_integer((json_int_t)door_number(first_shown, "age_ms")));
+        answer_put_cites(a, first, json_object_get(first_shown, "cites"));
+    }
+    page = door_page(items, SIZE_MAX);
+    json_decref(items);
+    return page;
+}
+
+/* Beside its items, a page must have no room for words. */
+static bool answer_is_page(const struct answer *a, json_t *page)
+{
+    struct door_ref ref;
+    json_t *next, *items;
+    int more;
+
+    return json_unpack(page, "{s:o,s:o,s:b!}", "items", &items, "next", &next, "more", &more) ==
+               0 &&
+           json_is_array(items) &&
+           (json_is_null(next) ||
+            (door_ref_parse(&ref, door_str(next)) && mk_str_is(ref.surface, a->surface->name)));
+}
+
+static int answer_compare(const struct answer *a, json_t *page, struct mk_fault *reterr)
+{
+    json_t *shown = json_object_get(page, "items");
+    json_t *remade = answer_remake(a, json_array_get(shown, 0));
+    json_t *proven = json_object_get(remade, "items");
+    int rv = 0;
+
+    for (size_t i = 0; i < json_array_size(proven) && rv == 0; i++) {
+        if (!json_equal(json_array_get(shown, i), json_array_get(proven, i)))
+            rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu, %s, is not as it was certified", i + 1,
+                          door_text(json_array_get(proven, i), "ref"));
+    }
+    if (rv == 0 && json_array_size(shown) > json_array_size(proven))
+        rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu is not in the proof",
+                      json_array_size(proven) + 1);
+    if (rv == 0 && !answer_is_page(a, page))
+        rv = mk_fault(reterr, MK_ESIGNATURE, "it shows something beside its items");
+    json_decref(remade);
+    return rv;
+}
+
+/* A result has its page twice, as a value and as text, and a reader may have seen either. */
+static json_t *answer_pages(json_t *result)
+{
+    static const char *const lists[] = {"content", "contents"};
+    json_t *pages = json_array();
+
+    json_array_append(pages, json_object_get(result, "structuredContent"));
+    for (size_t k = 0; k < sizeof lists / sizeof lists[0]; k++) {
+        json_t *list = json_object_get(result, lists[k]);
+
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            struct mk_str text = door_str(json_object_get(json_array_get(list, i), "text"));
+            json_t *page = door_parse(MK_BYTES(text.p, text.n));
+
+            json_array_append_new(pages, page != NULL ? page : json_null());
+        }
+    }
+    return pages;
+}
+
+int door_answer_check(const struct door_catalog *c, size_t *ret_items, json_t *answer,
+                      struct mk_fault *reterr)
+{
+    json_t *pages = answer_pages(answer), *result = answer;
+    struct answer a = {.catalog = c};
+    int rv;
+
+    if (json_array_size(pages) == 0) {
+        json_decref(pages);
+        result = json_object_get(answer, "result");
+        pages = answer_pages(result);
+    }
+    if (json_array_size(pages) == 0)
+        rv = mk_fault(reterr, MK_EMALFORMED,
+                      "this is not the result of an MCP call, as JSON in UTF-8");
+    else
+        rv = answer_read_proof(
+            &a, json_object_get(json_object_get(result, "_meta"), DOOR_PROOF_KEY), reterr);
+    for (size_t i = 0; i < json_array_size(pages) && rv == 0; i++)
+        rv = answer_compare(&a, json_array_get(pages, i), reterr);
+    if (rv == 0)
+        *ret_items = json_array_size(json_object_get(json_array_get(pages, 0), "items"));
+    json_decref(pages);
+    mk_buf_done(&a.encoded);
+    mk_arena_done(&a.arena);
+    return rv;
+}

@@ -1,0 +1,160 @@
+/* bid.c - a bid in a lot of a market, and opening it in time.
+ *
+ * A sealed bid first sends an envelope. Its duty opens it once the lot has closed, also after a
+ * restart, because the market benches a bidder who does not. The salt is derived from the agent's
+ * key, so a repeated call sends the same envelope. A market publishes nothing of a bid before it
+ * clears, so the ref of the outcome is the lot's. */
+#include "almanac/almanac.h"
+#include "door/internal.h"
+#include "market/market.h"
+
+#define TRIES_PER_OPENING 8u
+#define LOT_DAYS_MAX 31u
+
+/* NULL: the surface is of no market whose bids are units at a price. */
+static const struct market *bid_terms(const struct door_surface *s)
+{
+    const struct coa_organism_file *file = s != NULL ? s->component->organism : NULL;
+    const struct market *terms;
+
+    if (file == NULL || file->service != &market_service || mk_surface_keyed(s->spec.kind))
+        return NULL;
+    terms = file->content;
+    return terms->clearing <= market_clearing_Packages || terms->clearing == market_clearing_Pool
+               ? terms
+               : NULL;
+}
+
+static struct door_surface *bid_target(const struct door *d)
+{
+    struct door_surface *s = d->catalog.surfaces;
+
+    while (s != NULL && bid_terms(s) == NULL)
+        s = s->next;
+    return s;
+}
+
+/* The ticks of the market's clock; NULL: it is unix time, or another coalition's Almanac. */
+static struct door_surface *bid_ticks(const struct door *d, const struct market *terms)
+{
+    const struct coa_clock *clock = &terms->frame.clock;
+    struct door_surface *s = door_surface_like(&d->catalog, NULL, almanac_evidence.spec);
+
+    return s != NULL && clock->tag == coa_clock_Tick &&
+                   mk_id_eq(&clock->u.tick.almanac, &s->component->reference.deployment)
+               ? s
+               : NULL;
+}
+
+/* Sends the bid of the record, or its envelope. */
+static void bid_send(struct door_call *c, const struct door_surface *rounds, bool sealed)
+{
+    struct market_entry entry = {(uint16_t)door_number(c->record, "units"),
+                                 door_number(c->record, "amount")};
+    struct market_offer offer = {door_id(c->record, "lot"),
+                                 {&entry, 1},
+                                 door_act_secret(c->door, c->record, door_number(c->record, "at"))};
+    struct market_command command = {market_command_Bid, .u.bid = offer};
+    struct mk_buf bytes = {0};
+
+    if (sealed)
+        command = (struct market_command){
+            market_command_Envelope,
+            .u.envelope = {offer.lot, market_digest(&offer, &c->door->key.peer)}};
+    span_own_put(&bytes, &market_command_type, &command);
+    door_send_bytes(c, rounds->component, mk_buf_bytes(&bytes));
+    mk_buf_done(&bytes);
+}
+
+static json_t *bid_note(const struct door_call *c, const struct door_found *lot,
+                        const struct market_event *e)
+{
+    const struct market *terms = bid_terms(lot->surface);
+    uint64_t units = door_number(c->arguments, "units"),
+             price = door_number(c->arguments, "microusd");
+    uint64_t amount = terms->clearing <= market_clearing_Uniform ? price : units * price;
+    uint64_t due =
+        terms->sealed ? mk_wall_ms(c->door->loop) + (uint64_t)LOT_DAYS_MAX * DOOR_DAY_MS : 0;
+
+    return json_pack("{s:s,s:o,s:I,s:I,s:I,s:I,s:I}", "market", lot->surface->name, "lot",
+                     door_hex(MK_ID_BYTES(&e->lot)), "from", (json_int_t)lot->ref.index, "closes",
+                     (json_int_t)e->event.u.posted.closes, "units", (json_int_t)units, "amount",
+                     (json_int_t)amount, "due", (json_int_t)due);
+}
+
+static void bid_step(struct door_call *c)
+{
+    struct market_event e;
+    struct door_found lot;
+
+    if (!door_find(c, &lot, "lot", json_object_get(c->arguments, "lot")))
+        return;
+    if (c->sent && c->status != 0)
+        door_fail_by(c, lot.surface->component, c->status, &c->fault);
+    else if (c->sent || json_is_true(json_object_get(c->record, "opened")))
+        c->result = json_pack("{s:o}", "ref", door_ref_at(lot.surface, lot.ref.index));
+    else if (bid_terms(lot.surface) == NULL ||
+             mk_decode(&e, &market_event_type, lot.payload, &c->arena, NULL) != 0 ||
+             e.event.tag != market_step_Posted)
+        door_fail(c, "argument", "lot: the ref of a Posted item of %s", bid_target(c->door)->name);
+    else if (bid_terms(lot.surface)->frame.clock.tag == coa_clock_Tick &&
+             bid_ticks(c->door, bid_terms(lot.surface)) == NULL)
+        door_fail(c, "refused", "the market goes by an Almanac that this coalition does not ship");
+    else if (door_act_begin(c, bid_note(c, &lot, &e), &lot))
+        bid_send(c, lot.surface, bid_terms(lot.surface)->sealed);
+}
+
+static bool bid_was_cleared(struct door_call *c, const struct door_surface *rounds)
+{
+    const struct mk_archive_status *held = mk_archive_status(rounds->archive);
+    struct mk_id lot = door_id(c->record, "lot");
+    struct market_event e;
+
+    for (uint64_t i = held->last; i > door_number(c->record, "from") && i >= held->first; i--) {
+        if (door_decode(&e, rounds, &market_surfaces[MARKET_ROUNDS], i, &c->arena) &&
+            mk_id_eq(&e.lot, &lot))
+            return true;
+    }
+    json_object_set_new(c->record, "from", json_integer((json_int_t)held->last));
+    return false;
+}
+
+/* Opening early would show the bid to the committee, so an Almanac's tick must be known first. */
+static bool bid_may_open(struct door_call *c, const struct market *terms)
+{
+    const struct coa_clock *clock = &terms->frame.clock;
+    uint64_t closes = door_number(c->record, "closes");
+    struct door_surface *ticks = bid_ticks(c->door, terms);
+    struct almanac_tick tick;
+
+    if (clock->tag == coa_clock_Millis)
+        return mk_wall_ms(c->door->loop) >= closes &&
+               door_every(c, terms->opening / TRIES_PER_OPENING);
+    return ticks != NULL && door_need(c, ticks) &&
+           door_decode(&tick, ticks, almanac_evidence.spec, mk_archive_status(ticks->archive)->last,
+                       &c->arena) &&
+           tick.seq >= closes &&
+           door_every(c, terms->opening * clock->u.tick.cadence_ms / TRIES_PER_OPENING);
+}
+
+static void bid_open(struct door_call *c)
+{
+    struct door_surface *rounds =
+        door_surface_named(&c->door->catalog, mk_str_of(door_text(c->record, "market")));
+    const struct market *terms = bid_terms(rounds);
+
+    if (c->sent && c->status == 0) {
+        json_object_set_new(c->record, "opened", json_true());
+        c->result = json_object();
+    } else if (terms == NULL || mk_wall_ms(c->door->loop) >= door_number(c->record, "due")) {
+        door_fail(c, "not_found", "the market is gone");
+    } else if (!door_need(c, rounds)) {
+        return;
+    } else if (bid_was_cleared(c, rounds)) {
+        door_fail(c, "stale", "the lot was cleared without this bid");
+    } else if (bid_may_open(c, terms)) {
+        bid_send(c, rounds, false);
+    }
+}
+
+const struct door_tool door_bid = {"bid", bid_step, bid_target, bid_open};

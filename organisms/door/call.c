@@ -1,0 +1,274 @@
+/* call.c - the life of one call: its steps, its deadline, its one command in flight (internal.h).
+ */
+#include "door/internal.h"
+
+#include <string.h>
+
+#define EVERY_MIN_MS 50u
+#define TICK_MS 1000u /* between two steps at most, and between two notices of progress */
+
+static const struct door_tool *const tools[] = {
+    &door_overview,  &door_read,      &door_verify,      &door_say, &door_forecast,    &door_label,
+    &door_post_task, &door_take_task, &door_finish_task, &door_bid, &door_task_status, &door_purse};
+
+const struct door_tool *door_tool_named(const char *name)
+{
+    for (size_t i = 0; i < sizeof tools / sizeof tools[0]; i++) {
+        if (strcmp(tools[i]->name, name) == 0)
+            return tools[i];
+    }
+    return NULL;
+}
+
+static json_t *call_schema(const struct door *d, const char *name)
+{
+    return json_object_get(json_object_get(d->schema, "tools"), name);
+}
+
+bool door_offers(struct door *d, const char *name)
+{
+    const struct door_tool *tool = door_tool_named(name);
+    json_t *mandate;
+    bool offered;
+
+    if (tool == NULL || call_schema(d, name) == NULL)
+        return false;
+    if (tool->target == NULL)
+        return true;
+    mandate = door_mandate(d, NULL);
+    offered = door_mandate_offers(mandate, name) && tool->target(d) != NULL;
+    json_decref(mandate);
+    return offered;
+}
+
+bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
+{
+    char what[MK_FAULT_MAX];
+    va_list args;
+
+    va_start(args, fmt);
+    vsnprintf(what, sizeof what, fmt, args);
+    va_end(args);
+    json_decref(c->result);
+    c->result = door_schema_error(c->door->schema, code, what);
+    return false;
+}
+
+bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
+                  const struct mk_fault *fault)
+{
+    const char *code = err == MK_EREFUSED || err == MK_ECONFLICT ? "refused"
+                       : err == MK_ESTALE                        ? "stale"
+                       : err == MK_ERETIRED                      ? "retired"
+                       : err == MK_ENOTFOUND                     ? "not_found"
+                                                                 : "unreachable";
+    json_t *said;
+
+    if (by == c->door->home.component)
+        return door_fail(c, code, "%s", fault->text);
+    door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
+    said = json_string(fault->text);
+    json_object_set_new(json_object_get(c->result, "error"), "untrusted",
+                        door_shown(said, MK_FAULT_MAX, ""));
+    json_decref(said);
+    return false;
+}
+
+bool door_before(struct door_call *c, uint64_t ms)
+{
+    if (c->elapsed_ms < ms && ms < c->again_ms)
+        c->again_ms = ms;
+    return c->elapsed_ms < ms;
+}
+
+bool door_every(struct door_call *c, uint64_t ms)
+{
+    if (door_before(c, c->every_ms))
+        return false;
+    c->every_ms = c->elapsed_ms + (ms > EVERY_MIN_MS ? ms : EVERY_MIN_MS);
+    return true;
+}
+
+static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                      const struct mk_fault *fault)
+{
+    struct door_call *c = mk_container_of(x, struct door_call, exec);
+
+    c->sending = false;
+    c->sent = true;
+    c->status =
+        mk_fault(&c->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_buf_clear(&c->answer);
+    if (outcome != NULL)
+        mk_buf_put(&c->answer, outcome->answer.p, outcome->answer.n);
+    mk_later(c->door->loop, &c->task);
+}
+
+/* Tools wait for the certified item in their archive, so the commit is enough here. */
+void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_bytes command)
+{
+    struct door *d = c->door;
+    int rv = MK_ECLOSED;
+
+    c->sending = true;
+    c->sent = false;
+    if (to != d->home.component)
+        rv = mk_execute(to->bond, &c->exec, command, MK_STEP_COMMITTED, d->timeout_ms);
+    else if (d->home.host != NULL)
+        rv = mk_host_execute(d->home.host, &c->exec, command);
+    if (rv != 0)
+        call_sent(&c->exec, rv, NULL, NULL);
+}
+
+void door_send(struct door_call *c, struct door_component *to, const struct mk_type *type,
+               const void *command)
+{
+    struct mk_buf bytes = {0};
+
+    mk_encode(&bytes, type, command);
+    door_send_bytes(c, to, mk_buf_bytes(&bytes));
+    mk_buf_done(&bytes);
+}
+
+void door_call_free(struct door_call *c)
+{
+    if (c->request != NULL)
+        c->request->call = NULL;
+    mk_list_del(&c->node);
+    mk_later_cancel(&c->task);
+    mk_timer_stop(&c->timer);
+    json_decref(c->arguments);
+    json_decref(c->result);
+    json_decref(c->proof);
+    json_decref(c->scratch);
+    json_decref(c->record);
+    json_decref(c->question);
+    mk_buf_done(&c->answer);
+    mk_free(c);
+}
+
+static void call_count(const struct door_call *c)
+{
+    json_t *error = json_object_get(c->result, "error");
+    struct door *d = c->door;
+    char labels[MK_NAME_MAX];
+
+    snprintf(labels, sizeof labels, "tool=\"%s\",code=\"%s\"", c->tool != NULL ? c->tool->name : "",
+             error != NULL ? door_text(error, "code") : "ok");
+    json_object_set_new(d->counts, labels,
+                        json_integer((json_int_t)door_number(d->counts, labels) + 1));
+    d->answered++;
+    d->busy_ms += c->elapsed_ms;
+}
+
+/* A call whose command is in flight is answered now and freed when that has ended. */
+static void call_end(struct door_call *c)
+{
+    struct door_request *r = c->request;
+
+    if (c->record != NULL)
+        door_act_end(c);
+    if (r != NULL) {
+        c->request = NULL;
+        r->call = NULL;
+        call_count(c);
+        r->done(r, &(struct door_answer){c->result, c->proof, json_string_value(c->question)});
+    }
+    if (!c->sending)
+        door_call_free(c);
+}
+
+static void call_step(struct door_call *c)
+{
+    if (c->is_duty)
+        c->tool->duty(c);
+    else if (c->tool->target == NULL || door_act_admit(c))
+        c->tool->step(c);
+    mk_arena_done(&c->arena);
+}
+
+static void call_run(struct mk_task *t)
+{
+    struct door_call *c = mk_container_of(t, struct door_call, task);
+    uint64_t now = mk_now(c->door->loop);
+
+    if (c->began_ns == 0)
+        c->began_ns = now;
+    c->elapsed_ms = (now - c->began_ns) / MK_MS;
+    c->again_ms = c->elapsed_ms + TICK_MS;
+    if (c->result == NULL && !c->sending)
+        call_step(c);
+    if (c->result == NULL && !door_before(c, c->limit_ms))
+        door_fail(c, "unreachable", "no certified answer within %u ms", c->door->timeout_ms);
+    if (c->result != NULL) {
+        call_end(c);
+        return;
+    }
+    mk_timer_start(c->door->loop, &c->timer, c->began_ns + c->again_ms * MK_MS);
+    if (c->request != NULL && c->request->waiting != NULL && c->elapsed_ms >= c->told_ms) {
+        c->told_ms = c->elapsed_ms + TICK_MS;
+        c->request->waiting(c->request);
+    }
+}
+
+static void call_tick(struct mk_timer *t)
+{
+    struct door_call *c = mk_container_of(t, struct door_call, timer);
+
+    mk_later(c->door->loop, &c->task);
+}
+
+void door_wake(void *arg)
+{
+    struct door *d = arg;
+
+    mk_list_each(at, &d->calls)
+    {
+        mk_later(d->loop, &mk_container_of(at, struct door_call, node)->task);
+    }
+}
+
+struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
+{
+    struct door_call *c = mk_alloc(sizeof *c);
+
+    *c = (struct door_call){.door = d,
+                            .tool = tool,
+                            .scratch = json_object(),
+                            .limit_ms = d->timeout_ms,
+                            .task.cb = call_run,
+                            .timer.cb = call_tick,
+                            .exec.cb = call_sent};
+    mk_list_add_tail(&d->calls, &c->node);
+    mk_later(d->loop, &c->task);
+    return c;
+}
+
+void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments)
+{
+    struct door_call *c = door_call_new(d, door_tool_named(tool));
+    json_t *schema = call_schema(d, tool);
+    struct mk_fault fault = {"arguments: an object"};
+
+    c->request = r;
+    c->raw = r->raw;
+    r->call = c;
+    c->arguments =
+        schema != NULL ? door_schema_check(schema, arguments, &fault) : json_copy(arguments);
+    if (c->tool == NULL)
+        door_fail(c, "not_found", "this build has no such tool");
+    else if (c->arguments == NULL)
+        door_fail(c, "argument", "%s", fault.text);
+}
+
+void door_cancel(struct door_request *r)
+{
+    struct door_call *c = r->call;
+
+    if (c == NULL)
+        return;
+    r->call = NULL;
+    c->request = NULL;
+    door_fail(c, "unknown", "it was cancelled");
+    mk_later(c->door->loop, &c->task);
+}

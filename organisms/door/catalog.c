@@ -1,0 +1,169 @@
+/* catalog.c - see catalog.h. */
+#include "door/catalog.h"
+#include "door/journal.h"
+
+#include <mosaik/files.h>
+
+#include <string.h>
+
+/* A file besides the coalition's. */
+struct door_extra {
+    struct door_extra *next;
+    struct coa_coalition_file file;
+};
+
+static int catalog_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                        struct mk_fault *reterr)
+{
+    struct door_catalog *c = mk_container_of(l, struct door_catalog, files.loader);
+
+    return mk_files_read(c->loop, ret, path, 0, COA_FILE_MAX, reterr) == 0 ? 0 : MK_EINVALID;
+}
+
+static bool catalog_has_name(const struct door_catalog *c, const char *name)
+{
+    for (const struct door_component *k = c->components; k != NULL; k = k->next) {
+        if (strcmp(k->name, name) == 0)
+            return true;
+    }
+    return false;
+}
+
+static const char *catalog_free_name(struct door_catalog *c, struct mk_str role)
+{
+    char name[MK_NAME_MAX + sizeof "/4294967295"];
+
+    snprintf(name, sizeof name, "%.*s", (int)role.n, role.p);
+    for (unsigned n = 2; catalog_has_name(c, name); n++)
+        snprintf(name, sizeof name, "%.*s/%u", (int)role.n, role.p, n);
+    return mk_arena_str(&c->arena, mk_str_of(name)).p;
+}
+
+static void catalog_put_surface(struct door_catalog *c, struct door_component *of,
+                                const struct coa_surface *declared)
+{
+    struct door_surface s = {.component = of, .layout = declared->layout}, **at = &c->surfaces;
+
+    if (coa_surface_spec(&s.spec, declared, &c->arena, NULL) != 0)
+        return;
+    s.name = door_surface_name(mk_str_of(of->name), declared->name, &c->arena);
+    s.id = mk_surface_id(&s.spec, &of->reference.stable_id);
+    while (*at != NULL && !mk_id_eq(&(*at)->id, &s.id))
+        at = &(*at)->next;
+    if (*at == NULL)
+        *at = mk_arena_copy(&c->arena, &s, sizeof s);
+}
+
+static struct door_component *catalog_put(struct door_catalog *c, const struct coa_component *from)
+{
+    struct door_component **at = &c->components;
+    struct mk_reference reference = from->reference;
+
+    while (*at != NULL && !mk_id_eq(&(*at)->reference.stable_id, &reference.stable_id))
+        at = &(*at)->next;
+    if (*at == NULL) {
+        struct door_component added = {.name = catalog_free_name(c, reference.label)};
+
+        *at = mk_arena_copy(&c->arena, &added, sizeof added);
+    } else {
+        reference.content_hash = (*at)->reference.content_hash; /* the coalition's pin holds */
+    }
+    (*at)->reference = reference;
+    (*at)->organism = from->organism;
+    for (size_t i = 0; i < from->surfaces.n; i++)
+        catalog_put_surface(c, *at, &from->surfaces.v[i]);
+    return *at;
+}
+
+int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *path,
+                      struct mk_fault *reterr)
+{
+    struct coa_organism_ids alone;
+    struct coa_component *all;
+    size_t n;
+    int rv;
+
+    c->files = (struct coa_service_loader)COA_SERVICE_LOADER(catalog_load, coa_services);
+    c->loop = loop;
+    rv = coa_file_open(&c->file, path, &c->files.loader, reterr);
+    if (rv == 0)
+        rv = coa_file_locate(&c->file, path, &c->files.loader, reterr);
+    if (rv != 0)
+        return rv;
+    coa_coalition_derive(&c->file.config, &c->ids, NULL);
+    c->fingerprint = c->ids.coalition_id;
+    if (c->file.alone != NULL) {
+        coa_organism_file_ids(c->file.alone, &alone);
+        c->fingerprint = alone.organism_id;
+    }
+    n = coa_file_components(&c->file, &c->ids, &all, &c->arena);
+    for (size_t i = 0; i < n; i++)
+        catalog_put(c, &all[i]);
+    return 0;
+}
+
+int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *path,
+                     struct mk_fault *reterr)
+{
+    const char *inside = mk_files_join(&c->arena, path, MK_STR("agent.toml"));
+    struct door_extra *extra = mk_arena_take(&c->arena, sizeof *extra);
+    struct door_component *added;
+    struct coa_component only;
+    int rv = coa_file_open(&extra->file, door_path_exists(inside) ? inside : path, &c->files.loader,
+                           reterr);
+
+    if (rv != 0)
+        return rv;
+    extra->next = c->extras;
+    c->extras = extra;
+    if (coa_file_component(&only, &extra->file, NULL, &c->arena, NULL) != 0 ||
+        only.organism == NULL)
+        return mk_fault(reterr, MK_EINVALID, "%s: an organism file or an agent's HOME is wanted",
+                        path);
+    added = catalog_put(c, &only);
+    if (ret != NULL)
+        *ret = added;
+    return 0;
+}
+
+void door_catalog_done(struct door_catalog *c)
+{
+    for (struct door_extra *extra = c->extras; extra != NULL; extra = extra->next)
+        coa_coalition_file_done(&extra->file);
+    coa_coalition_file_done(&c->file);
+    mk_arena_done(&c->arena);
+}
+
+struct door_surface *door_surface_named(const struct door_catalog *c, struct mk_str name)
+{
+    struct door_surface *s = c->surfaces;
+
+    while (s != NULL && !mk_str_is(name, s->name))
+        s = s->next;
+    return s;
+}
+
+struct door_surface *door_surface_of(const struct door_catalog *c, const struct mk_id *id)
+{
+    struct door_surface *s = c->surfaces;
+
+    while (s != NULL && !mk_id_eq(id, &s->id))
+        s = s->next;
+    return s;
+}
+
+struct door_surface *door_surface_like(const struct door_catalog *c,
+                                       const struct door_component *of,
+                                       const struct mk_surface_spec *spec)
+{
+    for (struct door_surface *s = c->surfaces; s != NULL; s = s->next) {
+        struct mk_id id;
+
+        if ((of != NULL && s->component != of) || strcmp(s->spec.name, spec->name) != 0)
+            continue;
+        id = mk_surface_id(spec, &s->component->reference.stable_id);
+        if (mk_id_eq(&id, &s->id))
+            return s;
+    }
+    return NULL;
+}

@@ -1,0 +1,96 @@
+/* catalog.h - the components and surfaces behind a door, under the names that refs use, and how
+ * their data look as JSON. It needs files only, so `check answer` sees what the door saw. */
+#ifndef DOOR_CATALOG_H
+#define DOOR_CATALOG_H
+
+#include "door/text.h"
+
+#include <coalition/bind.h>
+#include <coalition/service.h>
+#include <mosaik/archive.h>
+
+struct door_component {
+    struct door_component *next;
+    const char *name; /* its role; "oracle/2" for the second of a role */
+    struct mk_reference reference;
+    const struct coa_organism_file *organism; /* NULL: a module, or its file is not at hand */
+    /* The rest belongs to a running door. */
+    struct door *door;
+    struct mk_bond *bond; /* NULL until it is first needed */
+    struct mk_bond_watch watch;
+};
+
+struct door_surface {
+    struct door_surface *next;
+    struct door_component *component;
+    const char *name; /* "oracle:EUR/USD" */
+    struct mk_surface_spec spec;
+    struct mk_str layout;
+    struct mk_id id;
+    struct mk_archive *archive; /* a running door's; NULL until it is first needed */
+};
+
+/** All zero before door_catalog_open(). */
+struct door_catalog {
+    struct coa_service_loader files;
+    struct mk_env *loop;
+    struct coa_coalition_file file;
+    struct coa_coalition_ids ids;
+    struct mk_id fingerprint; /* the coalition's id, or that of an organism which stands alone */
+    struct door_component *components;
+    struct door_surface *surfaces;
+    struct door_extra *extras;
+    struct mk_arena arena;
+};
+
+/** Reads what coa_file_open() reads. End with door_catalog_done(), also after a failure. */
+int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *path,
+                      struct mk_fault *reterr);
+/** Adds an organism file, or the agent.toml of a HOME. It keeps its role where the coalition
+ * references it, and goes by its own name otherwise. ret may be NULL. */
+int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *path,
+                     struct mk_fault *reterr);
+void door_catalog_done(struct door_catalog *c);
+
+/** NULL where there is none. */
+struct door_surface *door_surface_named(const struct door_catalog *c, struct mk_str name);
+struct door_surface *door_surface_of(const struct door_catalog *c, const struct mk_id *id);
+/** The surface of a component that is declared as spec is. of NULL: of the first that has one. */
+struct door_surface *door_surface_like(const struct door_catalog *c,
+                                       const struct door_component *of,
+                                       const struct mk_surface_spec *spec);
+
+/* --- items (items.c) -------------------------------------------------------------------------- */
+
+/** What a proof holds, as a list of {ref, by, at_ms, key?, untrusted}, not yet cut or escaped. With
+ * raw, `key` and `value` are the hex of their encodings. Given. */
+json_t *door_items(const struct door_surface *s, const struct mk_answer_proof *p, bool raw);
+/** The same for `verify`: its one item, or the head alone, with `certified`. */
+json_t *door_items_certified(const struct door_surface *s, const struct mk_answer_proof *p,
+                             bool raw, unsigned members);
+/** Bytes as a string if they are UTF-8, else as {hex}. Given. */
+json_t *door_body(struct mk_bytes b);
+/** The stored key that a text stands for; lent from a. false: it is no key of that surface. */
+bool door_key_parse(struct mk_bytes *ret, const struct door_surface *s, struct mk_str text,
+                    struct mk_arena *a);
+
+#define DOOR_CITES_MAX 64u
+struct door_pointers {
+    struct mk_evidence_pointer v[DOOR_CITES_MAX];
+    size_t n, left_out;
+};
+/** The evidence pointers anywhere in the first item of a proof. */
+void door_pointers_of(struct door_pointers *ret, const struct door_surface *s,
+                      const struct mk_answer_proof *p);
+/** Sets `cites` (taken), and `unresolved` to the number of pointers that have no ref in it. */
+void door_put_cites(json_t *item, json_t *cites, const struct door_pointers *of);
+
+/* --- saved answers (answer.c) ----------------------------------------------------------------- */
+
+#define DOOR_PROOF_KEY "coalition/proof"
+/** Judges the result of a tool or resource, bare or in its JSON-RPC answer. *ret_items counts what
+ * it shows. MK_EMALFORMED: it is no result; any other error names what was not certified. */
+int door_answer_check(const struct door_catalog *c, size_t *ret_items, json_t *answer,
+                      struct mk_fault *reterr);
+
+#endif

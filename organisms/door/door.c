@@ -1,0 +1,161 @@
+/* door.c - opening and closing a door (door.h). */
+#include "door/internal.h"
+
+#include <mosaik/files.h>
+#include <mosaik/ticket.h>
+
+static int door_expect(const struct door *d, const struct door_options *o, struct mk_fault *reterr)
+{
+    struct mk_id expected;
+    char hex[MK_ID_HEX];
+
+    if (mk_id_unhex(&expected, mk_str_of(o->expect)) != 0)
+        return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
+    if (!mk_id_eq(&expected, &d->catalog.fingerprint))
+        return mk_fault(reterr, MK_EIDENTITY, "%s has the fingerprint %s, not the expected one",
+                        o->file, mk_id_hex(&d->catalog.fingerprint, hex));
+    return 0;
+}
+
+static int door_read_ticket(struct door *d, struct mk_bytes *ret, const char *path,
+                            struct mk_fault *reterr)
+{
+    struct mk_buf file = {0};
+    struct mk_ticket ticket;
+    int rv = mk_files_read(d->loop, &file, path, 0, MK_TICKET_MAX, reterr);
+
+    if (rv == 0 && mk_decode(&ticket, &mk_ticket_type, mk_buf_bytes(&file), NULL, NULL) != 0)
+        rv = mk_fault(reterr, MK_EINVALID, "%s: not a ticket of `coalition tickets issue`", path);
+    if (rv == 0)
+        *ret = MK_BYTES(mk_arena_copy(&d->catalog.arena, file.p, file.n), file.n);
+    mk_buf_done(&file);
+    return rv == 0 ? 0 : MK_EINVALID;
+}
+
+static int door_read_tickets(struct door *d, struct mk_network_options *io,
+                             const struct door_options *o, struct mk_fault *reterr)
+{
+    struct mk_arena *arena = &d->catalog.arena;
+    struct mk_bytes *tickets = mk_arena_take(arena, MK_TICKETS_MAX * sizeof *tickets);
+    json_t *paths = o->home != NULL
+                        ? door_folder_list(mk_files_join(arena, o->home, MK_STR("tickets")))
+                        : json_array();
+    int rv = 0;
+
+    for (const char *const *path = o->tickets; path != NULL && *path != NULL; path++)
+        json_array_append_new(paths, json_string_nocheck(*path));
+    io->tickets = tickets;
+    io->n_tickets = json_array_size(paths);
+    if (io->n_tickets > MK_TICKETS_MAX)
+        rv = mk_fault(reterr, MK_ELIMIT, "an agent shows at most %u tickets", MK_TICKETS_MAX);
+    for (size_t i = 0; i < io->n_tickets && rv == 0; i++)
+        rv = door_read_ticket(d, &tickets[i], json_string_value(json_array_get(paths, i)), reterr);
+    json_decref(paths);
+    return rv;
+}
+
+/* Gossip tells where the components are that a file knows only by their operators. */
+static void door_hint(struct door *d)
+{
+    const struct coa_contacts *peers = &d->catalog.file.peers;
+
+    for (size_t i = 0; i < peers->n; i++)
+        mk_network_hint(d->net, peers->v[i].address, NULL);
+    for (struct door_component *k = d->catalog.components; peers->n == 0 && k != NULL;
+         k = k->next) {
+        for (size_t i = 0; k != d->home.component && i < k->reference.n_addresses; i++)
+            mk_network_hint(d->net, k->reference.addresses[i], NULL);
+    }
+}
+
+static int door_connect(struct door *d, const struct door_options *o, struct mk_fault *reterr)
+{
+    struct mk_network_options net = {.key = &d->key};
+    int rv = door_read_tickets(d, &net, o, reterr);
+
+    if (rv == 0)
+        rv = o->home != NULL ? door_home_start(d, &net, reterr)
+                             : mk_network_open(d->loop, &d->net, &net, reterr);
+    if (rv == 0 && o->home != NULL)
+        rv = door_acts_open(d, reterr);
+    if (rv != 0)
+        return rv;
+    door_hint(d);
+    return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
+}
+
+static int door_open_loop(struct door *d, const struct door_options *o, struct mk_fault *reterr)
+{
+    struct mk_arena *arena = &d->catalog.arena;
+    const char *state = mk_files_join(arena, o->home, MK_STR("state"));
+
+    if (o->home != NULL && !door_path_exists(mk_files_join(arena, o->home, MK_STR("agent.toml"))))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s is no agent's HOME; `coalition agent new NAME -o HOME` makes one",
+                        o->home);
+    return mk_loop_open(&d->loop, o->home != NULL && !o->offline ? state : NULL, reterr);
+}
+
+int door_open(struct door **ret, const struct door_options *o, struct mk_fault *reterr)
+{
+    struct door *d = mk_alloc(sizeof *d);
+    int rv = door_open_loop(d, o, reterr);
+
+    mk_list_init(&d->calls);
+    d->schema = door_schema_load();
+    d->counts = json_object();
+    d->timeout_ms = o->timeout_ms;
+    if (rv == 0)
+        rv = door_catalog_open(&d->catalog, d->loop, o->file, reterr);
+    if (rv == 0 && o->expect != NULL)
+        rv = door_expect(d, o, reterr);
+    for (const char *const *path = o->with; rv == 0 && path != NULL && *path != NULL; path++)
+        rv = door_catalog_add(&d->catalog, NULL, *path, reterr);
+    if (rv == 0 && o->home != NULL)
+        rv = door_home_read(d, o->home, reterr);
+    else if (rv == 0)
+        door_key_draw(d->loop, &d->key);
+    if (rv == 0 && !o->offline)
+        rv = door_connect(d, o, reterr);
+    if (rv != 0) {
+        door_close(d);
+        return rv;
+    }
+    d->opened_ns = mk_now(d->loop);
+    *ret = d;
+    return 0;
+}
+
+void door_close(struct door *d)
+{
+    if (d == NULL)
+        return;
+    for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next)
+        mk_archive_close(s->archive);
+    mk_network_close(d->home.reader);
+    if (d->home.node != NULL)
+        mk_node_close(d->home.node);
+    else
+        mk_network_close(d->net);
+    mk_list_each(at, &d->calls)
+    {
+        door_call_free(mk_container_of(at, struct door_call, node));
+    }
+    if (d->loop != NULL)
+        mk_loop_turn(d->loop, 0); /* sends the farewells */
+    mk_loop_free(d->loop);
+    door_journal_close(&d->home.acts_file);
+    door_journal_close(&d->home.purse_file);
+    json_decref(d->home.acts);
+    json_decref(d->home.purse);
+    json_decref(d->schema);
+    json_decref(d->counts);
+    door_catalog_done(&d->catalog);
+    mk_key_done(&d->key);
+    mk_free(d);
+}
+
+struct mk_env *door_loop(const struct door *d)
+{
+    return d->loop;
+}

@@ -1,0 +1,52 @@
+/* door.h - one agent's way into a coalition: named tools that take and give JSON (spec/agents.md).
+ *
+ * MCP, A2A and the Python package all call these tools, so they share refs, mandate and `once`.
+ * Everything belongs to the thread that turns door_loop(). docs/agents.md is the manual. */
+#ifndef DOOR_DOOR_H
+#define DOOR_DOOR_H
+
+#include "door/catalog.h"
+
+#define DOOR_TIMEOUT_MS 5000u
+
+struct door_options {
+    const char *file;
+    const char *home;           /* NULL: a guest with a fresh key, who only reads */
+    const char *expect;         /* the fingerprint in hex; NULL: the file is believed */
+    const char *const *tickets; /* paths, ending with NULL; or NULL */
+    const char *const *with;    /* likewise, for door_catalog_add() */
+    uint32_t timeout_ms;        /* how long a call waits for a committee */
+    bool offline;               /* only files are read; no tool may be called */
+};
+/** Returns without waiting for the network. MK_EIDENTITY: the fingerprint differs; MK_EINUSE:
+ * another process has that HOME. */
+int door_open(struct door **ret, const struct door_options *o, struct mk_fault *reterr);
+/** Requests in flight get no answer. NULL is fine. */
+void door_close(struct door *d);
+struct mk_env *door_loop(const struct door *d);
+
+/** Lent for the callback. */
+struct door_answer {
+    json_t *value;        /* what the tool gives, or {error} */
+    json_t *proof;        /* base64url of pc(AnswerProof); or NULL */
+    const char *question; /* with the error `consent`: if a person agrees, call again `confirmed` */
+};
+
+/** Memory of the caller, in place until done() or door_cancel(). */
+struct door_request {
+    void (*done)(struct door_request *r, const struct door_answer *a); /* from the loop */
+    void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
+    bool raw;                                /* for programs: see door_items() */
+    bool confirmed;
+    const char *trace;      /* a W3C traceparent for the journal; may be NULL */
+    struct door_call *call; /* private; NULL while none is in flight */
+};
+/** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */
+void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments);
+/** An act that was sent may still be committed. Safe when no call is in flight. */
+void door_cancel(struct door_request *r);
+
+/** Does the coalition have this tool's organism, and does the mandate offer it? */
+bool door_offers(struct door *d, const char *tool);
+
+#endif

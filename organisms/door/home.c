@@ -1,0 +1,302 @@
+/* home.c - an agent's folder: making one, and running the component that it describes.
+ *
+ * Without a committee in agent.toml the agent is a committee of one on any port of loopback. Others
+ * find it by gossip, through the Deployment that its operator key signs here. */
+#include "agent/agent.h"
+#include "door/internal.h"
+
+#include <mosaik/deployment.h>
+#include <mosaik/files.h>
+
+#include <string.h>
+
+#define KEY_FILE_MAX 4096u
+#define LOOPBACK "127.0.0.1"
+
+static const char first_mandate[] =
+    "# What this agent may do. A tool that is not named here does not exist for it.\n"
+    "# Changes take effect at once.\n\n"
+    "# until = 2030-01-31T00:00:00Z\n\n"
+    "[may] # so many a minute (m), hour (h) or day (d); `confirm` asks a person each time\n"
+    "say         = \"60/h\"\n"
+    "forecast    = \"60/h\"\n"
+    "label       = \"60/h\"\n"
+    "post_task   = \"30/h\"\n"
+    "take_task   = \"30/h\"\n"
+    "finish_task = \"30/h\"\n"
+    "# bid       = \"confirm 10/d\"\n\n"
+    "[spend] # micro-dollars\n"
+    "per_act      = 0\n"
+    "per_day      = 0\n"
+    "confirm_over = 0\n";
+
+void door_key_draw(struct mk_env *loop, struct mk_key *ret)
+{
+    uint8_t seed[32];
+
+    mk_entropy(loop, seed, sizeof seed);
+    mk_key_from_seed(ret, seed);
+    mk_wipe(seed, sizeof seed);
+}
+
+/* --- making ----------------------------------------------------------------------------------- */
+
+static void home_put_list(struct mk_buf *out, const char *key, const char *const *texts)
+{
+    mk_buf_printf(out, "%s = [", key);
+    for (size_t i = 0; texts[i] != NULL; i++) {
+        mk_buf_put_str(out, i > 0 ? ", " : "");
+        mk_print_json_str(out, mk_str_of(texts[i]));
+    }
+    mk_buf_put_str(out, "]\n");
+}
+
+static void home_put_constitution(struct mk_buf *out, const struct door_home_plan *plan,
+                                  const struct mk_peer *peer, const struct mk_peer *operator_)
+{
+    char hex[MK_ID_HEX], contact[MK_ADDRESS_MAX];
+
+    mk_buf_put_str(out,
+                   "# The agent's public description. Give it to whoever wants to read the agent.\n"
+                   "schema_version = 1\nkind = \"organism\"\nname = ");
+    mk_print_json_str(out, mk_str_of(plan->name));
+    mk_buf_printf(out, "\noperator = \"%s\"\n", mk_peer_hex(operator_, hex));
+    if (plan->listen != NULL) {
+        snprintf(contact, sizeof contact, "%s@%s", mk_peer_hex(peer, hex), plan->listen);
+        home_put_list(out, "committee", (const char *[]){contact, NULL});
+    }
+    mk_buf_put_str(out, "\n# A change below begins a new deployment, with empty streams.\n"
+                        "[content]\ntype = \"agent\"\nmission = ");
+    mk_print_json_str(out, mk_str_of(plan->mission));
+    mk_buf_put_u8(out, '\n');
+    home_put_list(out, "speaks", plan->speaks);
+    home_put_list(out, "judges", plan->judges);
+}
+
+int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
+                   struct mk_fault *reterr)
+{
+    enum {
+        PEER,
+        OPERATOR,
+        MANDATE,
+        AGENT,
+        FILES
+    }; /* agent.toml comes last: it marks a whole HOME */
+    static const char *const names[FILES] = {"peer.key", "operator.key", "mandate.toml",
+                                             "agent.toml"};
+    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
+    struct coa_organism_file parsed = {0};
+    struct mk_buf texts[FILES] = {{0}};
+    struct mk_peer peers[OPERATOR + 1];
+    struct mk_arena arena = {0};
+    struct mk_key key;
+    int rv;
+
+    for (unsigned i = PEER; i <= OPERATOR; i++) {
+        door_key_draw(loop, &key);
+        mk_key_format(&key, &texts[i]);
+        peers[i] = key.peer;
+        mk_key_done(&key);
+    }
+    mk_buf_put_str(&texts[MANDATE], first_mandate);
+    home_put_constitution(&texts[AGENT], plan, &peers[PEER], &peers[OPERATOR]);
+    rv = coa_organism_file_read(&parsed, names[AGENT], mk_buf_bytes(&texts[AGENT]),
+                                &services.loader, reterr);
+    if (rv == 0)
+        rv = door_folder_make(plan->path, reterr);
+    if (rv == 0)
+        rv = door_folder_make(mk_files_join(&arena, plan->path, MK_STR("tickets")), reterr);
+    for (unsigned i = 0; i < FILES; i++) {
+        if (rv == 0)
+            rv = mk_files_write(loop, mk_files_join(&arena, plan->path, mk_str_of(names[i])),
+                                i <= OPERATOR ? MK_FILES_SECRET : 0, mk_buf_bytes(&texts[i]),
+                                reterr);
+        mk_wipe(texts[i].p, texts[i].cap);
+        mk_buf_done(&texts[i]);
+    }
+    *ret_peer = peers[PEER];
+    coa_organism_file_done(&parsed);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static const char *home_file(struct door *d, const char *name)
+{
+    return mk_files_join(&d->catalog.arena, d->home.path, mk_str_of(name));
+}
+
+static int home_read_key(struct door *d, struct mk_key *ret, const char *name,
+                         struct mk_fault *reterr)
+{
+    const char *path = home_file(d, name);
+    struct mk_buf text = {0};
+    struct mk_fault why;
+    int rv = mk_files_read(d->loop, &text, path, MK_FILES_SECRET, KEY_FILE_MAX, reterr);
+
+    if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&text), &why) != 0)
+        rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
+    if (text.p != NULL)
+        mk_wipe(text.p, text.cap);
+    mk_buf_done(&text);
+    return rv;
+}
+
+/* The Deployment on disk if it still describes the agent, else the next version, unsigned. */
+static void home_plan_deployment(struct door *d)
+{
+    const struct mk_reference *r = &d->home.component->reference;
+    struct mk_deployment *next = &d->home.deployment, old = {0};
+    struct mk_buf file = {0};
+
+    if (mk_files_read(d->loop, &file, home_file(d, "agent.deployment"), 0, COA_FILE_MAX, NULL) == 0)
+        mk_decode(&old, &mk_deployment_type, mk_buf_bytes(&file), &d->catalog.arena, NULL);
+    *next = (struct mk_deployment){r->stable_id,   r->deployment, r->deployed_content,
+                                   old.version,    r->roster,     {r->addresses, r->n_addresses},
+                                   r->operator_.v, old.signature};
+    next->version += mk_deployment_verify(next) != 0;
+    mk_buf_done(&file);
+}
+
+int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
+{
+    struct door_home *h = &d->home;
+    struct coa_organism_ids ids;
+    struct mk_reference *r;
+    json_t *mandate;
+    int rv;
+
+    h->path = mk_arena_str(&d->catalog.arena, mk_str_of(path)).p;
+    h->mandate_path = home_file(d, "mandate.toml");
+    rv = home_read_key(d, &d->key, "peer.key", reterr);
+    if (rv == 0)
+        rv = door_catalog_add(&d->catalog, &h->component, path, reterr);
+    if (rv != 0)
+        return rv;
+    r = &h->component->reference;
+    if (h->component->organism->service != &agent_service)
+        return mk_fault(reterr, MK_EINVALID, "%s/agent.toml: its content must be of type \"agent\"",
+                        path);
+    if (!r->has_version0) {
+        coa_organism_file_ids(h->component->organism, &ids);
+        r->deployment = ids.organism_id;
+        r->deployed_content = ids.content_hash;
+        r->roster = (struct mk_roster){ids.organism_id, 1, .peers = {&d->key.peer, 1}};
+    }
+    home_plan_deployment(d);
+    mandate = door_mandate(d, reterr);
+    rv = mandate != NULL ? 0 : MK_EINVALID;
+    json_decref(mandate);
+    return rv;
+}
+
+/* --- running ---------------------------------------------------------------------------------- */
+
+/* Appends the signed Deployment. A stated committee can do without one. */
+static int home_deploy(struct door *d, struct mk_buf *out, struct mk_fault *reterr)
+{
+    struct mk_deployment *record = &d->home.deployment;
+    struct mk_key key;
+    int rv;
+
+    if (mk_deployment_verify(record) == 0) {
+        mk_encode(out, &mk_deployment_type, record);
+        return 0;
+    }
+    rv = home_read_key(d, &key, "operator.key", reterr);
+    if (rv == 0 && !mk_peer_eq(&key.peer, &record->operator))
+        rv = mk_fault(reterr, MK_EINVALID, "%s: operator.key is not of agent.toml's operator",
+                      d->home.path);
+    if (rv == 0)
+        mk_deployment_sign(record, &key);
+    mk_key_done(&key);
+    if (rv != 0)
+        return d->home.component->reference.has_version0 ? 0 : rv;
+    mk_encode(out, &mk_deployment_type, record);
+    return mk_files_write(d->loop, home_file(d, "agent.deployment"), 0, mk_buf_bytes(out), reterr);
+}
+
+static int home_driver_start(struct mk_driver *driver, struct mk_host *host,
+                             struct mk_fault *reterr)
+{
+    (void)reterr;
+    mk_container_of(driver, struct door_home, driver)->host = host;
+    return 0;
+}
+
+static void home_driver_stop(struct mk_driver *driver)
+{
+    mk_container_of(driver, struct door_home, driver)->host = NULL;
+}
+
+static int home_add_component(struct door *d, struct mk_fault *reterr)
+{
+    static const struct mk_driver_ops ops = {.start = home_driver_start, .stop = home_driver_stop};
+    const struct coa_organism_file *own = d->home.component->organism;
+    const struct mk_reference *r = &d->home.component->reference;
+    struct mk_founding founding = {r->deployment, r->roster, .default_operator = r->operator_};
+    struct mk_component_options o = {.label = own->config.name,
+                                     .stable_id = r->stable_id,
+                                     .content_hash = r->deployed_content,
+                                     .deployment = r->deployment,
+                                     .roster = &r->roster,
+                                     .addresses = r->addresses,
+                                     .n_addresses = r->n_addresses,
+                                     .founding = &founding,
+                                     .acl = &own->config.acl,
+                                     .driver = &d->home.driver,
+                                     .found = true};
+    struct mk_buf record = {0};
+    int rv = home_deploy(d, &record, reterr);
+
+    d->home.driver.ops = &ops;
+    o.record = MK_BYTES(mk_arena_copy(&d->catalog.arena, record.p, record.n), record.n);
+    mk_buf_done(&record);
+    if (rv == 0)
+        rv = agent_machine_new(&o.machine, &(struct coa_start){.content = own->content}, reterr);
+    return rv == 0 ? mk_node_add(d->home.node, &o, reterr) : rv;
+}
+
+/* NULL: the stated committee lacks this agent's key. */
+static const char *home_listen(const struct door *d)
+{
+    const struct coa_contacts *committee = &d->home.component->organism->notes.committee;
+
+    for (size_t i = 0; i < committee->n; i++) {
+        if (mk_peer_eq(&committee->v[i].peer, &d->key.peer))
+            return strchr(committee->v[i].address.p, '@') + 1;
+    }
+    return committee->n == 0 ? LOOPBACK ":0" : NULL;
+}
+
+int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr)
+{
+    struct door_home *h = &d->home;
+    struct mk_node_options node = {
+        .key = o->key, .listen = home_listen(d), .tickets = o->tickets, .n_tickets = o->n_tickets};
+    char hex[MK_ID_HEX], contact[MK_ADDRESS_MAX];
+    int rv;
+
+    if (node.listen == NULL)
+        return mk_fault(reterr, MK_EINVALID, "%s: the committee of agent.toml lacks peer.key",
+                        h->path);
+    rv = mk_node_open(d->loop, &h->node, &node, reterr);
+    if (rv == MK_EINUSE)
+        return mk_fault(reterr, rv,
+                        "%s: this agent runs already; several clients can share it through "
+                        "`coalition mcp --listen`",
+                        h->path);
+    if (rv != 0)
+        return rv;
+    d->net = mk_node_network(h->node);
+    rv = home_add_component(d, reterr);
+    if (rv == 0)
+        rv = mk_network_open(d->loop, &h->reader, &(struct mk_network_options){0}, reterr);
+    if (rv != 0 || h->component->reference.has_version0)
+        return rv;
+    snprintf(contact, sizeof contact, "%s@" LOOPBACK ":%u", mk_peer_hex(&d->key.peer, hex),
+             mk_node_port(h->node));
+    return mk_network_hint(h->reader, mk_str_of(contact), reterr);
+}

@@ -1,0 +1,420 @@
+/* http.c - the door on loopback: MCP's streamable HTTP, A2A, the card, and who may come in.
+ *
+ * Each request is a client of its own. Its answer is JSON, or an event stream if something is sent
+ * before the response. Host and Origin are checked first, since any web page can reach loopback. */
+#include "door/card.h"
+#include "door/rpc.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#define METADATA_PATH "/.well-known/oauth-protected-resource"
+#define TOKEN_BYTES 32u
+#define TOKEN_DIGITS_MIN 16u
+#define NONCE_DIGITS_MAX 128u
+#define HEX_DIGITS "0123456789abcdefABCDEF"
+
+struct server {
+    struct mk_http_server http;
+    struct door *door;
+    const char *url, *auth_server;
+    struct mk_id token;       /* its hash */
+    struct mk_jwt_keys *keys; /* instead of the token */
+    struct mk_list visits;
+};
+
+struct visit {
+    struct door_client client;
+    struct mk_list node;
+    struct mk_http_asked *asked;
+    bool streams;
+};
+
+/* --- answering -------------------------------------------------------------------------------- */
+
+/* body is taken. name is that of one more field, or NULL. */
+static void http_json(struct mk_http_asked *a, unsigned status, json_t *body, const char *name,
+                      const char *value)
+{
+    struct mk_http_field fields[3] = {{MK_STR("Content-Type"), MK_STR("application/json")},
+                                      {MK_STR("Cache-Control"), MK_STR("no-store")}};
+    struct mk_http_message m = {.status = status, .fields = fields, .n_fields = 2};
+    struct mk_buf text = {0};
+
+    if (name != NULL)
+        fields[m.n_fields++] = (struct mk_http_field){mk_str_of(name), mk_str_of(value)};
+    door_dump(&text, body);
+    m.body = mk_buf_bytes(&text);
+    mk_http_answer(a, &m, false);
+    mk_buf_done(&text);
+    json_decref(body);
+}
+
+static json_t *http_why(const char *text)
+{
+    return json_pack("{s:s}", "message", text);
+}
+
+static void http_end_visit(struct visit *v)
+{
+    door_rpc_drop_all(&v->client);
+    mk_list_del(&v->node);
+    mk_free(v);
+}
+
+static void http_event(struct visit *v, const json_t *message)
+{
+    const struct mk_http_field fields[] = {{MK_STR("Content-Type"), MK_STR("text/event-stream")},
+                                           {MK_STR("X-Accel-Buffering"), MK_STR("no")}};
+    struct mk_buf event = {0};
+
+    if (!v->streams)
+        mk_http_answer(v->asked, &(struct mk_http_message){.fields = fields, .n_fields = 2}, true);
+    v->streams = true;
+    mk_buf_put_str(&event, "data: ");
+    door_dump(&event, message);
+    mk_buf_put_str(&event, "\n\n");
+    mk_http_part(v->asked, mk_buf_bytes(&event));
+    mk_buf_done(&event);
+}
+
+static void http_send(struct door_client *client, json_t *message, unsigned status)
+{
+    struct visit *v = mk_container_of(client, struct visit, client);
+
+    if (status == 0 || v->streams)
+        http_event(v, message);
+    if (status == 0)
+        return;
+    if (v->streams)
+        mk_http_part(v->asked, (struct mk_bytes){0});
+    else
+        http_json(v->asked, status, json_incref(message), NULL, NULL);
+    http_end_visit(v);
+}
+
+/* a NULL: all of them. */
+static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
+{
+    mk_list_each(at, &mk_container_of(http, struct server, http)->visits)
+    {
+        struct visit *v = mk_container_of(at, struct visit, node);
+
+        if (a == NULL || v->asked == a)
+            http_end_visit(v);
+    }
+}
+
+/* --- who comes in ----------------------------------------------------------------------------- */
+
+static bool http_skip(struct mk_str *io, const char *prefix)
+{
+    size_t n = strlen(prefix);
+
+    if (io->n < n || strncasecmp(io->p, prefix, n) != 0)
+        return false;
+    *io = (struct mk_str){io->p + n, io->n - n};
+    return true;
+}
+
+static bool http_is_loopback(struct mk_str host)
+{
+    if (!http_skip(&host, "127.0.0.1") && !http_skip(&host, "localhost") &&
+        !http_skip(&host, "[::1]"))
+        return false;
+    for (size_t i = 1; i < host.n; i++) {
+        if (host.p[i] < '0' || host.p[i] > '9')
+            return false;
+    }
+    return host.n == 0 || host.p[0] == ':';
+}
+
+static bool http_is_ours(const struct server *s, const struct mk_http_message *m)
+{
+    struct mk_str host = mk_http_value(m, "Host"), origin = mk_http_value(m, "Origin");
+    const char *authority = strstr(s->url, "://") + strlen("://");
+    struct mk_str own_host = {authority, strcspn(authority, "/")};
+    struct mk_str own_origin = {s->url, (size_t)(authority - s->url) + own_host.n};
+
+    return (http_is_loopback(host) || mk_str_eq(host, own_host)) &&
+           (origin.p == NULL || mk_str_eq(origin, own_origin) ||
+            (http_skip(&origin, "http://") && http_is_loopback(origin)));
+}
+
+static bool http_has_scope(const json_t *claims, const char *scope)
+{
+    for (const char *at = door_text(claims, "scope"); *at != '\0'; at += strspn(at, " ")) {
+        struct mk_str word = {at, strcspn(at, " ")};
+
+        if (mk_str_is(word, scope))
+            return true;
+        at += word.n;
+    }
+    return false;
+}
+
+/* 0, 401 or 403. A caller is the token's subject, so that a consent outlasts the token's renewal.
+ */
+static unsigned http_admit_jwt(const struct server *s, struct door_client *io,
+                               struct mk_bytes token)
+{
+    json_t *endpoint = json_sprintf("%s/mcp", s->url), *claims = NULL;
+    struct mk_str audiences[] = {mk_str_of(s->url), door_str(endpoint)}, subject;
+    struct mk_jwt_policy policy = {.keys = s->keys, .audiences = audiences, .n_audiences = 2};
+    struct mk_buf payload = {0};
+    struct mk_id caller;
+    uint64_t expires_ms;
+    unsigned status = 401;
+
+    if (mk_jwt_judge(&policy, token, mk_wall_ms(s->door->loop), &expires_ms, &payload, NULL) == 0) {
+        claims = door_parse(mk_buf_bytes(&payload));
+        subject = door_str(json_object_get(claims, "sub"));
+        caller = mk_hash(subject.n > 0 ? MK_BYTES(subject.p, subject.n) : token);
+        mk_id_hex(&caller, io->caller);
+        io->read_only = !http_has_scope(claims, "write");
+        status = io->read_only && !http_has_scope(claims, "read") ? 403 : 0;
+    }
+    mk_buf_done(&payload);
+    json_decref(claims);
+    json_decref(endpoint);
+    return status;
+}
+
+static unsigned http_admit(const struct server *s, struct door_client *io,
+                           const struct mk_http_message *m)
+{
+    struct mk_str token = mk_http_value(m, "Authorization");
+    struct mk_id hash;
+
+    if (!http_skip(&token, "Bearer "))
+        return 401;
+    if (s->keys != NULL)
+        return http_admit_jwt(s, io, MK_BYTES(token.p, token.n));
+    hash = mk_hash(MK_BYTES(token.p, token.n));
+    mk_id_hex(&hash, io->caller);
+    return mk_secret_eq(hash.b, s->token.b, sizeof hash.b) ? 0 : 401;
+}
+
+static void http_challenge(const struct server *s, struct mk_http_asked *a, unsigned status)
+{
+    struct mk_buf challenge = {0};
+
+    mk_buf_printf(&challenge, "Bearer error=\"%s\"",
+                  status == 401 ? "invalid_token" : "insufficient_scope");
+    if (s->auth_server != NULL)
+        mk_buf_printf(&challenge, ", resource_metadata=\"%s" METADATA_PATH "\"", s->url);
+    mk_buf_put_u8(&challenge, 0);
+    http_json(
+        a, status,
+        http_why(s->keys != NULL
+                     ? "A JWT is wanted, with this door's URL as aud and the scope read or write"
+                     : "Send the line of this door's --token file as a bearer token"),
+        "WWW-Authenticate", (const char *)challenge.p);
+    mk_buf_done(&challenge);
+}
+
+/* --- pages ------------------------------------------------------------------------------------ */
+
+static void http_card(struct server *s, struct mk_http_asked *a, struct mk_str target,
+                      struct mk_arena *arena)
+{
+    const char *query = strstr(mk_arena_str(arena, target).p, "nonce=");
+    const char *digits = query != NULL ? query + strlen("nonce=") : "";
+    struct mk_str nonce = {digits, strcspn(digits, "&")};
+    json_t *card;
+
+    if (nonce.n > NONCE_DIGITS_MAX || strspn(digits, HEX_DIGITS) != nonce.n) {
+        http_json(a, 400, http_why("nonce: up to 128 hex digits"), NULL, NULL);
+        return;
+    }
+    card = door_card_of(s->door, s->url);
+    if (nonce.n > 0)
+        door_card_sign(card, s->url, &s->door->key, mk_arena_str(arena, nonce).p,
+                       mk_wall_ms(s->door->loop));
+    http_json(a, 200, card, NULL, NULL);
+}
+
+/* RFC 9728. */
+static json_t *http_metadata(const struct server *s)
+{
+    return json_pack("{s:s+,s:[s],s:[s,s],s:[s]}", "resource", s->url, "/mcp",
+                     "authorization_servers", s->auth_server, "scopes_supported", "read", "write",
+                     "bearer_methods_supported", "header");
+}
+
+static void http_metrics(const struct door *d, struct mk_http_asked *a)
+{
+    struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("text/plain; version=0.0.4")};
+    struct mk_buf text = {0};
+    const char *labels;
+    json_t *count;
+
+    mk_buf_put_str(&text, "# TYPE coalition_door_calls_total counter\n");
+    json_object_foreach(d->counts, labels, count)
+    {
+        mk_buf_printf(&text, "coalition_door_calls_total{%s} %lld\n", labels,
+                      json_integer_value(count));
+    }
+    mk_buf_printf(&text,
+                  "# TYPE coalition_door_seconds summary\n"
+                  "coalition_door_seconds_sum %" PRIu64 "e-3\ncoalition_door_seconds_count %" PRIu64
+                  "\n",
+                  d->busy_ms, d->answered);
+    mk_http_answer(
+        a, &(struct mk_http_message){.fields = &type, .n_fields = 1, .body = mk_buf_bytes(&text)},
+        false);
+    mk_buf_done(&text);
+}
+
+static void http_visit(struct server *s, struct mk_http_asked *a, const struct mk_http_message *m,
+                       const struct door_client *who, bool a2a)
+{
+    struct visit *v = mk_alloc(sizeof *v);
+
+    v->client = *who;
+    v->asked = a;
+    mk_list_init(&v->client.exchanges);
+    mk_list_add_tail(&s->visits, &v->node);
+    if (a2a) {
+        door_a2a_receive(&v->client, m);
+    } else if (!door_mcp_receive(&v->client, m->body, m)) {
+        mk_http_answer(a, &(struct mk_http_message){.status = 202}, false);
+        http_end_visit(v);
+    }
+}
+
+static void http_private(struct server *s, struct mk_http_asked *a, const struct mk_http_message *m,
+                         struct mk_str path)
+{
+    struct door_client who = {.door = s->door, .send = http_send, .http = true};
+    unsigned refusal = http_admit(s, &who, m);
+
+    if (refusal != 0)
+        http_challenge(s, a, refusal);
+    else if (mk_str_is(path, "/metrics"))
+        http_metrics(s->door, a);
+    else if (!mk_str_is(m->method, "POST"))
+        http_json(a, 405, http_why("Use POST"), "Allow", "POST");
+    else
+        http_visit(s, a, m, &who, mk_str_is(path, "/a2a"));
+}
+
+static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
+                       const struct mk_http_message *m)
+{
+    struct server *s = mk_container_of(http, struct server, http);
+    struct mk_arena arena = {0};
+    struct mk_str path = mk_http_path(m, &arena);
+
+    if (!http_is_ours(s, m))
+        http_json(a, 403, http_why("Host and Origin must be loopback or the door's --url"), NULL,
+                  NULL);
+    else if (mk_str_is(path, "/mcp") || mk_str_is(path, "/a2a") || mk_str_is(path, "/metrics"))
+        http_private(s, a, m, path);
+    else if (mk_str_is(path, DOOR_CARD_PATH))
+        http_card(s, a, m->target, &arena);
+    else if (mk_str_is(path, DOOR_JWKS_PATH))
+        http_json(a, 200, door_card_jwks(&s->door->key.peer), NULL, NULL);
+    else if (s->auth_server != NULL && http_skip(&path, METADATA_PATH))
+        http_json(a, 200, http_metadata(s), NULL, NULL);
+    else
+        http_json(a, 404, http_why("MCP is at /mcp, A2A at /a2a"), NULL, NULL);
+    mk_arena_done(&arena);
+}
+
+/* --- starting: each function returns an exit status ------------------------------------------- */
+
+static int http_make_token(struct server *s, struct coa_tool *t, const char *path)
+{
+    uint8_t secret[TOKEN_BYTES];
+    char line[2 * TOKEN_BYTES + 1];
+    int status;
+
+    mk_entropy(s->door->loop, secret, sizeof secret);
+    mk_hex(line, secret, sizeof secret);
+    line[2 * TOKEN_BYTES] = '\n';
+    status = coa_tool_write(t, path, true, MK_BYTES(line, sizeof line));
+    mk_wipe(secret, sizeof secret);
+    mk_wipe(line, sizeof line);
+    return status;
+}
+
+static int http_read_token(struct server *s, struct coa_tool *t, const char *path)
+{
+    int status = door_path_exists(path) ? 0 : http_make_token(s, t, path);
+    struct mk_bytes file;
+    struct mk_str line;
+    size_t n = 0;
+
+    if (status == 0)
+        status = coa_tool_read(t, path, true, &file);
+    if (status != 0)
+        return status;
+    line = (struct mk_str){(const char *)file.p, file.n};
+    http_skip(&line, "\xef\xbb\xbf");
+    while (n < line.n && line.p[n] > ' ' && line.p[n] <= '~')
+        n++;
+    if (n < TOKEN_DIGITS_MIN)
+        return coa_tool_error(t, MK_EINVALID,
+                              "%s: a token is one word of at least %u ASCII characters; delete the "
+                              "file to get a new one",
+                              path, TOKEN_DIGITS_MIN);
+    s->token = mk_hash(MK_BYTES(line.p, n));
+    return 0;
+}
+
+static int http_read_issuer(struct server *s, struct coa_tool *t, const char *path)
+{
+    struct mk_fault fault;
+    struct mk_bytes file;
+    int status = coa_tool_read(t, path, false, &file);
+
+    s->keys = mk_jwt_keys_new();
+    if (status == 0 && mk_jwt_keys_add_jwk(s->keys, file, &fault) != 0)
+        return coa_tool_error(t, MK_EINVALID, "%s: %s", path, fault.text);
+    return status;
+}
+
+static int http_configure(struct server *s, struct coa_tool *t, const char *listen)
+{
+    const char *token = coa_tool_word(t, "--token", 0), *issuer = coa_tool_word(t, "--issuer", 0);
+    int status = door_tool_url(t, "--url", &s->url);
+
+    s->auth_server = coa_tool_word(t, "--auth-server", 0);
+    if (status != 0)
+        return status;
+    if (!http_is_loopback(mk_str_of(listen)))
+        return coa_tool_misuse(t, "--listen: the door listens on loopback only, as 127.0.0.1:7790; "
+                                  "put a TLS proxy before it and name that by --url");
+    if (issuer != NULL)
+        return http_read_issuer(s, t, issuer);
+    if (token == NULL || s->auth_server != NULL)
+        return coa_tool_misuse(
+            t, "--listen needs --token FILE, or --issuer JWK, which --auth-server goes with");
+    return http_read_token(s, t, token);
+}
+
+int door_serve_http(struct door *d, struct coa_tool *t)
+{
+    struct server s = {{http_asked, http_gone, RPC_MESSAGE_MAX, RPC_CALLS_MAX}, d};
+    const char *listen = coa_tool_word(t, "--listen", 0);
+    int status = http_configure(&s, t, listen);
+    char local[MK_ADDRESS_MAX];
+    struct mk_fault fault;
+
+    mk_list_init(&s.visits);
+    if (status == 0)
+        status = coa_tool_fail(t, mk_http_listen(d->loop, &s.http, listen, &fault), &fault);
+    if (status == 0) {
+        snprintf(local, sizeof local, "http://%.*s:%u", (int)(strrchr(listen, ':') - listen),
+                 listen, mk_http_port(&s.http));
+        s.url = s.url != NULL ? s.url : local;
+        coa_tool_print(t, "listening on %s/mcp", local);
+        mk_loop_run(d->loop);
+    }
+    http_gone(&s.http, NULL);
+    mk_http_close(&s.http);
+    mk_jwt_keys_free(s.keys);
+    return status;
+}

@@ -1,0 +1,170 @@
+/* internal.h - what the files of the door share.
+ *
+ * A tool is one function, its step. The door runs the step when the call begins and again whenever
+ * anything changed, until it has set a result. So a step looks at the present state each time, and
+ * keeps next to nothing. Helpers that return false or NULL have either ended the call with an error
+ * or found that it must wait; the step returns in both cases. */
+#ifndef DOOR_INTERNAL_H
+#define DOOR_INTERNAL_H
+
+#include "door/door.h"
+#include "door/journal.h"
+#include "door/mandate.h"
+#include "door/schema.h"
+#include "voice/voice.h"
+
+#include <mosaik/world.h>
+
+/** The agent's folder, and its component, which runs in this process. */
+struct door_home {
+    const char *path, *mandate_path;
+    struct door_component *component; /* NULL: a guest */
+    struct mk_deployment deployment;
+    struct mk_node *node;
+    struct mk_driver driver;
+    struct mk_host *host;
+    struct mk_network
+        *reader; /* a network cannot link to itself, so this one reads the component */
+    struct door_journal acts_file, purse_file;
+    json_t *acts; /* the records that still matter, oldest first, by the hash of tool and `once` */
+    json_t *purse;
+};
+
+struct door {
+    struct mk_env *loop;
+    struct mk_network *net;
+    struct mk_key key;
+    struct door_catalog catalog;
+    struct door_home home;
+    json_t *schema;
+    json_t *counts; /* of calls, by their labels in Prometheus' text */
+    uint64_t answered, busy_ms;
+    uint64_t opened_ns;
+    uint32_t timeout_ms;
+    struct mk_list calls;
+};
+
+struct door_tool {
+    const char *name;
+    void (*step)(struct door_call *c);
+    /* Of a tool that acts, else NULL: the surface that it needs, or NULL where there is none. */
+    struct door_surface *(*target)(const struct door *d);
+    /* A step that runs after the act, also across restarts, while its record has `due`. */
+    void (*duty)(struct door_call *c);
+};
+extern const struct door_tool door_overview, door_read, door_verify, door_say, door_forecast,
+    door_label, door_post_task, door_take_task, door_finish_task, door_bid;
+extern const struct door_tool door_task_status, door_purse; /* for A2A and Python; MCP lacks them */
+/** Is it the stream `questions` of one of the agent's judges? */
+bool door_is_judge(const struct door *d, const struct door_surface *s);
+
+struct door_call {
+    struct mk_list node;
+    struct door *door;
+    const struct door_tool *tool;
+    struct door_request *request; /* NULL: a duty, or nobody waits any more */
+    json_t *arguments, *result, *proof;
+    json_t *scratch;       /* an object for the step */
+    struct mk_arena arena; /* emptied after each step */
+    bool is_duty, raw;
+
+    uint64_t began_ns, elapsed_ms, told_ms, every_ms;
+    uint64_t limit_ms; /* of elapsed_ms; a step may raise it */
+    uint64_t again_ms; /* the step runs by then at the latest */
+    struct mk_task task;
+    struct mk_timer timer;
+
+    /* An act. */
+    json_t *record;   /* in the journal, once it has begun */
+    bool resumed;     /* an earlier call began it, and may have been committed */
+    json_t *question; /* for a person */
+    struct mk_exec exec;
+    bool sending, sent; /* no step runs while sending */
+    int status;         /* of what was sent */
+    struct mk_fault fault;
+    struct mk_buf answer;
+};
+
+/* --- calls (call.c) --------------------------------------------------------------------------- */
+
+const struct door_tool *door_tool_named(const char *name);
+struct door_call *door_call_new(struct door *d, const struct door_tool *tool);
+void door_call_free(struct door_call *c);
+/** Runs every step again at the end of this turn. arg is the door. */
+void door_wake(void *arg);
+/** Ends the call with an error and returns false. The text must hold no words of others. */
+bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/** The same for an error of the library. What another committee said goes under `untrusted`. */
+bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
+                  const struct mk_fault *fault);
+/** Is the call younger than ms? Then its step runs again when it is that old. */
+bool door_before(struct door_call *c, uint64_t ms);
+/** True at once, and then each time that ms have passed. */
+bool door_every(struct door_call *c, uint64_t ms);
+/** Sends a command to a component that is followed. The step runs again once c->sent is set. */
+void door_send(struct door_call *c, struct door_component *to, const struct mk_type *type,
+               const void *command);
+void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_bytes command);
+
+/* --- surfaces and refs (surfaces.c) ----------------------------------------------------------- */
+
+/** Begins to follow a surface, unless the door does. NULL: its component cannot be bound. */
+const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s);
+/** Its verified copy is here. */
+bool door_need(struct door_call *c, struct door_surface *s);
+/** And its committee answers, so the copy is current. */
+bool door_need_current(struct door_call *c, struct door_surface *s);
+
+struct mk_archive_state *door_present(const struct door_surface *s);
+
+/** What a ref names; lent for this step. */
+struct door_found {
+    struct door_ref ref;
+    struct door_surface *surface;
+    struct mk_evidence_pointer pointer;
+    struct mk_bytes payload;        /* of a stream */
+    struct mk_archive_state *state; /* of a collection */
+};
+/** name is the argument's, for messages. */
+bool door_find(struct door_call *c, struct door_found *ret, const char *name, json_t *ref);
+/** Decodes a stream's item, if it is held and the stream is declared as spec is. */
+bool door_decode(void *ret, const struct door_surface *s, const struct mk_surface_spec *spec,
+                 uint64_t index, struct mk_arena *a);
+/** The pointers of `first` (may be NULL) and of the argument `cites`. */
+bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first);
+/** The ref of a stream's item that is held; given. */
+json_t *door_ref_at(const struct door_surface *s, uint64_t index);
+
+/* --- acts (acts.c) ---------------------------------------------------------------------------- */
+
+/** The mandate as its file is now; given. NULL: a guest, or the file is bad. */
+json_t *door_mandate(struct door *d, struct mk_fault *reterr);
+struct door_deeds door_deeds(struct door *d, struct mk_arena *a);
+int door_acts_open(struct door *d, struct mk_fault *reterr);
+/** Around the step of a tool that acts. */
+bool door_act_admit(struct door_call *c);
+void door_act_end(struct door_call *c);
+/** Call it before anything is sent. It applies the mandate, and makes the act's record durable with
+ * the members of note (taken), from which a later call can tell what became of it. about is a ref
+ * for the person who is asked, or NULL. */
+bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about);
+/** For nonces and salts: unguessable, yet the same whenever that `once` and number come again. */
+struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number);
+
+/* --- HOME (home.c) ---------------------------------------------------------------------------- */
+
+struct door_home_plan {
+    const char *path, *name, *mission;
+    const char *listen;                        /* "host:port"; NULL: any port of loopback */
+    const char *const *speaks, *const *judges; /* each ends with NULL */
+};
+int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
+                   struct mk_fault *reterr);
+/** Reads the key and the constitution. */
+int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
+/** Starts the component. Its node's network becomes the door's. */
+int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr);
+void door_key_draw(struct mk_env *loop, struct mk_key *ret);
+
+#endif

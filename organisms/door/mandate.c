@@ -1,0 +1,163 @@
+/* mandate.c - see mandate.h. */
+#include "door/mandate.h"
+
+#include <coalition/service.h>
+
+#include <string.h>
+
+#define COUNT_DIGITS_MAX 9u
+
+#define MAY_TABLE(F, S)        \
+    F(S, mk_text, say)         \
+    F(S, mk_text, forecast)    \
+    F(S, mk_text, label)       \
+    F(S, mk_text, post_task)   \
+    F(S, mk_text, take_task)   \
+    F(S, mk_text, finish_task) \
+    F(S, mk_text, bid)         \
+    F(S, mk_text, ask)         \
+    F(S, mk_text, renew)
+MK_STRUCT_DECLARE(door_may, MAY_TABLE)
+MK_STRUCT_DEFINE(door_may, "May", MAY_TABLE)
+#define SPEND_TABLE(F, S)       \
+    F(S, coa_microusd, per_act) \
+    F(S, coa_microusd, per_day) \
+    F(S, coa_microusd, confirm_over)
+MK_STRUCT_DECLARE(door_spend, SPEND_TABLE)
+MK_STRUCT_DEFINE(door_spend, "Spend", SPEND_TABLE)
+#define MANDATE_TABLE(F, S) \
+    F(S, mk_u64, until)     \
+    F(S, door_may, may)     \
+    F(S, door_spend, spend)
+MK_STRUCT_DECLARE(door_mandate, MANDATE_TABLE)
+MK_STRUCT_DEFINE(door_mandate, "Mandate", MANDATE_TABLE)
+
+struct rate {
+    bool confirm;
+    uint64_t count, span_ms; /* both 0: the text is no rate */
+};
+
+static struct rate mandate_rate(const char *text)
+{
+    static const char confirm[] = "confirm ";
+    static const struct {
+        const char *unit;
+        uint64_t ms;
+    } spans[] = {{"/m", 60000}, {"/h", 3600000}, {"/d", DOOR_DAY_MS}};
+    struct rate rate = {.confirm = strncmp(text, confirm, strlen(confirm)) == 0};
+    const char *number = rate.confirm ? text + strlen(confirm) : text;
+    size_t digits = strspn(number, "0123456789");
+
+    for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
+        if (digits > 0 && digits <= COUNT_DIGITS_MAX && strcmp(number + digits, spans[i].unit) == 0)
+            rate.span_ms = spans[i].ms;
+    }
+    for (size_t i = 0; i < digits && rate.span_ms != 0; i++)
+        rate.count = 10 * rate.count + (uint64_t)(number[i] - '0');
+    return rate;
+}
+
+/* The tools that the file names, with their rates. */
+static json_t *mandate_may(const struct door_mandate *m)
+{
+    json_t *may = json_object();
+
+    for (size_t i = 0; i < door_may_type.n_fields; i++) {
+        const struct mk_field *f = &door_may_type.fields[i];
+        const struct mk_str *rate = (const void *)((const char *)&m->may + f->offset);
+
+        if (rate->n > 0)
+            json_object_set_new(may, f->name, json_stringn(rate->p, rate->n));
+    }
+    return may;
+}
+
+static int mandate_shorten(struct coa_tree *table, struct mk_fault *reterr)
+{
+    struct coa_tree *until = coa_tree_at(table, "until");
+
+    if (until != NULL && !coa_tree_date_to_ms(until))
+        return coa_tree_fail(until, reterr, "until is a date without quotes: 2027-01-31T00:00:00Z");
+    return 0;
+}
+
+static int mandate_check(const void *value, struct mk_fault *reterr)
+{
+    json_t *may = mandate_may(value), *rate;
+    const char *tool;
+    int rv = 0;
+
+    json_object_foreach(may, tool, rate)
+    {
+        if (mandate_rate(json_string_value(rate)).span_ms == 0)
+            rv = mk_fault(reterr, MK_EMALFORMED,
+                          "may.%s: a rate is like \"5/m\", \"60/h\" or \"confirm 10/d\"", tool);
+    }
+    json_decref(may);
+    return rv;
+}
+
+json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr)
+{
+    static const struct door_mandate defaults = {.until = INT64_MAX};
+    static const struct coa_form form = {&door_mandate_type, &defaults, .shorten = mandate_shorten,
+                                         .check = mandate_check};
+    struct mk_arena arena = {0};
+    struct door_mandate m;
+    json_t *mandate = NULL;
+
+    if (coa_read(&m, &form, file, (struct mk_str){(const char *)text.p, text.n}, &arena, reterr) ==
+        0)
+        mandate = json_pack("{s:I,s:o,s:I,s:I,s:I}", "until", (json_int_t)m.until, "may",
+                            mandate_may(&m), "per_act", (json_int_t)m.spend.per_act, "per_day",
+                            (json_int_t)m.spend.per_day, "confirm_over",
+                            (json_int_t)m.spend.confirm_over);
+    mk_arena_done(&arena);
+    return mandate;
+}
+
+static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
+{
+    return mandate_rate(door_text(json_object_get(mandate, "may"), tool));
+}
+
+bool door_mandate_offers(const json_t *mandate, const char *tool)
+{
+    return mandate_rate_of(mandate, tool).count > 0;
+}
+
+uint64_t door_mandate_left(const json_t *mandate, struct door_deeds past, uint64_t now_ms)
+{
+    uint64_t left = door_number(mandate, "per_day");
+
+    for (size_t i = 0; i < past.n; i++) {
+        if (past.v[i].at_ms + DOOR_DAY_MS > now_ms)
+            left -= past.v[i].microusd < left ? past.v[i].microusd : left;
+    }
+    return left;
+}
+
+struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds past,
+                                       const struct door_deed *deed)
+{
+    struct rate rate = mandate_rate_of(mandate, deed->tool);
+    uint64_t recent = 0;
+
+    if (rate.count == 0)
+        return (struct door_verdict){"may"};
+    if (deed->at_ms >= door_number(mandate, "until"))
+        return (struct door_verdict){"until"};
+    for (size_t i = past.n; i-- > 0;) {
+        uint64_t ends_ms = past.v[i].at_ms + rate.span_ms;
+
+        if (ends_ms > deed->at_ms && strcmp(past.v[i].tool, deed->tool) == 0 &&
+            ++recent == rate.count)
+            return (struct door_verdict){"rate", ends_ms - deed->at_ms};
+    }
+    if (deed->microusd > door_number(mandate, "per_act"))
+        return (struct door_verdict){"per_act"};
+    if (deed->microusd > door_mandate_left(mandate, past, deed->at_ms))
+        return (struct door_verdict){"per_day"};
+    return (struct door_verdict){.confirm = rate.confirm ||
+                                            deed->microusd > door_number(mandate, "confirm_over")};
+}

@@ -1,0 +1,212 @@
+/* mcp.c - the Model Context Protocol: versions, greetings, and which function a message goes to.
+ *
+ * Since 2026-07-28 each request states its version and capabilities in `_meta`. Older clients state
+ * them once, by `initialize`. One client may mix the two. */
+#include "door/rpc.h"
+
+#include <mosaik/base64.h>
+
+#include <string.h>
+
+#define MODERN "2026-07-28"
+#define HOUR_MS 3600000
+
+static const char *const legacy[] = {"2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05", NULL};
+
+static json_t *mcp_versions(void)
+{
+    json_t *all = json_pack("[s]", MODERN);
+
+    for (const char *const *v = legacy; *v != NULL; v++)
+        json_array_append_new(all, json_string(*v));
+    return all;
+}
+
+static bool mcp_is_legacy(struct mk_str version)
+{
+    const char *const *v = legacy;
+
+    while (*v != NULL && !mk_str_is(version, *v))
+        v++;
+    return *v != NULL;
+}
+
+static json_t *mcp_server_info(void)
+{
+    return json_pack("{s:s,s:s}", "name", "coalition", "version", "0.1.0");
+}
+
+json_t *door_mcp_text(const json_t *value)
+{
+    struct mk_buf text = {0};
+
+    door_dump(&text, value);
+    return door_string_of(&text);
+}
+
+void door_mcp_reply(struct door_exchange *x, json_t *result, int ttl_ms)
+{
+    if (x->modern) {
+        json_object_update_missing_new(result,
+                                       json_pack("{s:s,s:{}}", "resultType", "complete", "_meta"));
+        json_object_set_new(json_object_get(result, "_meta"), MCP_META "serverInfo",
+                            mcp_server_info());
+    }
+    if (x->modern && ttl_ms >= 0)
+        json_object_update_new(result,
+                               json_pack("{s:i,s:s}", "ttlMs", ttl_ms, "cacheScope", "private"));
+    door_rpc_reply(x, result);
+}
+
+static json_t *mcp_greeting(const struct door_exchange *x)
+{
+    return json_pack("{s:{s:{},s:{s:b}},s:s}", "capabilities", "tools", "resources", "subscribe",
+                     x->modern || !x->client->http, "instructions",
+                     door_text(x->client->door->schema, "instructions"));
+}
+
+static void mcp_discover(struct door_exchange *x)
+{
+    json_t *result = mcp_greeting(x);
+
+    json_object_set_new(result, "supportedVersions", mcp_versions());
+    door_mcp_reply(x, result, HOUR_MS);
+}
+
+static void mcp_initialize(struct door_exchange *x)
+{
+    struct mk_str asked = door_str(json_object_get(x->params, "protocolVersion"));
+    json_t *result = mcp_greeting(x);
+
+    x->client->greeted = true;
+    x->client->can_elicit = door_mcp_can_elicit(json_object_get(x->params, "capabilities"));
+    json_object_set_new(result, "protocolVersion",
+                        json_string(mcp_is_legacy(asked) ? asked.p : legacy[0]));
+    json_object_set_new(result, "serverInfo", mcp_server_info());
+    door_rpc_reply(x, result);
+}
+
+static void mcp_ping(struct door_exchange *x)
+{
+    door_mcp_reply(x, json_object(), -1);
+}
+
+static void mcp_dispatch(struct door_exchange *x)
+{
+    bool session = !x->modern && !x->client->http;
+    const struct {
+        const char *name;
+        void (*run)(struct door_exchange *x);
+        bool exists;
+    } methods[] = {
+        {"tools/call", door_mcp_call_tool, true},
+        {"tools/list", door_mcp_list_tools, true},
+        {"server/discover", mcp_discover, true},
+        {"initialize", mcp_initialize, !x->modern},
+        {"ping", mcp_ping, true},
+        {"resources/list", door_mcp_list_resources, true},
+        {"resources/templates/list", door_mcp_list_templates, true},
+        {"resources/read", door_mcp_read_resource, true},
+        {"resources/subscribe", door_mcp_subscribe, session},
+        {"resources/unsubscribe", door_mcp_unsubscribe, session},
+        {"subscriptions/listen", door_mcp_listen, x->modern},
+    };
+
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+        if (methods[i].exists && door_is(x->message, "method", methods[i].name)) {
+            methods[i].run(x);
+            return;
+        }
+    }
+    door_rpc_fail(x, RPC_NO_METHOD, "Method not found", NULL);
+}
+
+/* A value that does not fit into a header is written =?base64?...?=. */
+static bool mcp_header_is(const struct mk_http_message *http, const char *name, const json_t *value)
+{
+    struct mk_str header = mk_http_value(http, name), wanted = door_str(value);
+    struct mk_buf wrapped = {0};
+    bool same;
+
+    mk_buf_put_str(&wrapped, "=?base64?");
+    mk_base64_put(&wrapped, MK_BYTES(wanted.p, wanted.n));
+    mk_buf_put_str(&wrapped, "?=");
+    same = mk_str_eq(header, wanted) ||
+           mk_bytes_eq(MK_BYTES(header.p, header.n), mk_buf_bytes(&wrapped));
+    mk_buf_done(&wrapped);
+    return same;
+}
+
+/* A proxy may have routed or authorised the request by its headers. */
+static bool mcp_headers_agree(const struct door_exchange *x, const struct mk_http_message *http)
+{
+    const char *named = door_is(x->message, "method", "tools/call")       ? "name"
+                        : door_is(x->message, "method", "resources/read") ? "uri"
+                                                                          : NULL;
+
+    return mk_str_is(mk_http_value(http, "MCP-Protocol-Version"), MODERN) &&
+           mcp_header_is(http, "Mcp-Method", json_object_get(x->message, "method")) &&
+           (named == NULL || mcp_header_is(http, "Mcp-Name", json_object_get(x->params, named)));
+}
+
+static void mcp_request(struct door_exchange *x, const struct mk_http_message *http)
+{
+    struct mk_str header = http != NULL ? mk_http_value(http, "MCP-Protocol-Version") : MK_STR("");
+    json_t *version = json_object_get(x->meta, MCP_META "protocolVersion");
+    bool stated =
+        version != NULL && json_is_object(json_object_get(x->meta, MCP_META "clientCapabilities"));
+    bool greeted = http != NULL || x->client->greeted ||
+                   door_is(x->message, "method", "initialize") ||
+                   door_is(x->message, "method", "ping");
+
+    x->modern = version != NULL || (header.n > 0 && !mcp_is_legacy(header));
+    if (x->modern ? !stated : !greeted)
+        door_rpc_fail(x, RPC_PARAMS,
+                      "_meta: " MCP_META "protocolVersion and clientCapabilities are wanted; older "
+                      "clients begin with initialize",
+                      NULL);
+    else if (x->modern && !mk_str_is(door_str(version), MODERN))
+        door_rpc_fail(x, MCP_VERSION, "Unsupported protocol version",
+                      json_pack("{s:o,s:O}", "supported", mcp_versions(), "requested", version));
+    else if (x->modern && http != NULL && !mcp_headers_agree(x, http))
+        door_rpc_fail(
+            x, MCP_HEADER_MISMATCH,
+            "Header mismatch: MCP-Protocol-Version, Mcp-Method and Mcp-Name must repeat the body",
+            NULL);
+    else
+        mcp_dispatch(x);
+}
+
+/* Of all notifications and responses, only a cancellation and a person's answer matter. */
+static void mcp_notice(struct door_client *client, json_t *message)
+{
+    json_t *cancelled = json_object_get(json_object_get(message, "params"), "requestId");
+
+    mk_list_each(at, &client->exchanges)
+    {
+        struct door_exchange *x = mk_container_of(at, struct door_exchange, node);
+
+        if (door_is(message, "method", "notifications/cancelled") && json_equal(x->id, cancelled))
+            door_rpc_drop(x);
+        else if (x->question != 0 && x->question == door_number(message, "id"))
+            door_mcp_decide(x, json_object_get(message, "result"));
+    }
+}
+
+bool door_mcp_receive(struct door_client *client, struct mk_bytes text,
+                      const struct mk_http_message *http)
+{
+    json_t *message = door_parse(text);
+    bool notice = json_object_get(message, "method") != NULL
+                      ? json_object_get(message, "id") == NULL
+                      : json_object_get(message, "result") != NULL ||
+                            json_object_get(message, "error") != NULL;
+    struct door_exchange *x = notice ? NULL : door_rpc_begin(client, message);
+
+    if (notice)
+        mcp_notice(client, message);
+    else if (x != NULL)
+        mcp_request(x, http);
+    json_decref(message);
+    return !notice;
+}

@@ -1,0 +1,327 @@
+/* read.c - the tools that only read: overview, read, verify. They answer from the archives. */
+#include "door/internal.h"
+
+#include <string.h>
+
+#define LIMIT_MAX 50u        /* as in tools.json */
+#define OVERVIEW_SPARE 2000u /* bytes for the longest item and `next` */
+
+/* --- overview --------------------------------------------------------------------------------- */
+
+/* The mandate's rates of the tools that are offered. */
+static json_t *read_you(struct door_call *c)
+{
+    struct door *d = c->door;
+    const struct door_component *own = d->home.component;
+    json_t *mandate = door_mandate(d, NULL), *may = json_object(), *rate;
+    uint64_t left = door_mandate_left(mandate, door_deeds(d, &c->arena), mk_wall_ms(c->door->loop));
+    const char *tool;
+
+    json_object_foreach(json_object_get(mandate, "may"), tool, rate)
+    {
+        if (door_offers(d, tool))
+            json_object_set(may, tool, rate);
+    }
+    json_decref(mandate);
+    return json_pack("{s:o,s:s*,s:o,s:I}", "peer", door_hex(MK_ID_BYTES(&d->key.peer)), "name",
+                     own != NULL ? own->name : NULL, "may", may, "left_today_microusd",
+                     (json_int_t)left);
+}
+
+static json_t *read_describe(struct door *d, const struct door_surface *s, json_t *may)
+{
+    const struct mk_reference *r = &s->component->reference;
+    const char *why_not = NULL, *tool, *type = s->spec.value->name;
+    struct mk_str holds = type != NULL && type[0] != '\0' ? mk_str_of(type) : s->layout;
+    json_t *can = json_array(), *rate;
+
+    if (!r->has_version0 && !r->operator_.some)
+        why_not = "the file states neither its committee nor its operator";
+    else if (s->archive != NULL && mk_archive_status(s->archive)->error != 0)
+        why_not = mk_strerror(mk_archive_status(s->archive)->error);
+    else
+        json_array_append_new(can, json_string("read"));
+    json_object_foreach(may, tool, rate)
+    {
+        if (why_not == NULL && (door_tool_named(tool)->target(d) == s ||
+                                (door_tool_named(tool) == &door_forecast && door_is_judge(d, s))))
+            json_array_append_new(can, json_string(tool));
+    }
+    return json_pack("{s:s,s:s,s:s%,s:o,s:s*}", "surface", s->name, "kind",
+                     mk_surface_kind_name(s->spec.kind), "holds", holds.p,
+                     holds.n < MK_NAME_MAX ? holds.n : MK_NAME_MAX, "can", can, "why_not", why_not);
+}
+
+static void read_overview(struct door_call *c)
+{
+    const struct door_catalog *catalog = &c->door->catalog;
+    json_t *after = json_object_get(c->arguments, "after"), *items, *you;
+    const struct door_surface *last = door_surface_named(catalog, door_str(after));
+    const struct door_surface *s = last != NULL ? last->next : catalog->surfaces;
+    struct mk_str name = catalog->file.config.instance_name;
+    size_t used;
+
+    if (after != NULL && last == NULL) {
+        door_fail(c, "argument", "after: `next` of the last overview");
+        return;
+    }
+    you = read_you(c);
+    items = json_array();
+    c->result =
+        json_pack("{s:{s:s%,s:o},s:o,s:o}", "coalition", "name", name.p, name.n, "fingerprint",
+                  door_hex(MK_ID_BYTES(&catalog->fingerprint)), "you", you, "items", items);
+    for (used = door_size(c->result); s != NULL && used < DOOR_PAGE_BYTES - OVERVIEW_SPARE;
+         s = s->next) {
+        json_t *item = read_describe(c->door, s, json_object_get(you, "may"));
+
+        used += door_size(item) + 1;
+        json_array_append_new(items, item);
+        last = s;
+    }
+    json_object_set_new(c->result, "next",
+                        s != NULL && last != NULL ? json_string(last->name) : json_null());
+    json_object_set_new(c->result, "more", json_boolean(s != NULL));
+}
+
+/* --- read ------------------------------------------------------------------------------------- */
+
+/* Answers with as many of the items (taken) as fit, and with their proof. Returns how many. */
+static size_t read_answer(struct door_call *c, const struct door_surface *s,
+                          struct mk_answer_proof *p, json_t *items)
+{
+    size_t n = json_array_size(items);
+    struct mk_buf encoded = {0};
+
+    if (c->raw) {
+        c->result = json_pack("{s:o,s:O?,s:b,s:s%}", "items", items, "next",
+                              json_object_get(json_array_get(items, n - 1), "ref"), "more", false,
+                              "layout", s->layout.p, s->layout.n);
+        return n;
+    }
+    c->result = door_page(items, n);
+    json_decref(items);
+    n = json_array_size(json_object_get(c->result, "items"));
+    if (p->tag == mk_answer_proof_Items)
+        p->u.items.payloads.n = n - 1;
+    else if (p->u.entries.entries.n > n)
+        p->u.entries.entries.n = n;
+    mk_encode(&encoded, &mk_answer_proof_type, p);
+    c->proof = door_base64url(mk_buf_bytes(&encoded));
+    mk_buf_done(&encoded);
+    return n;
+}
+
+static uint64_t read_wait_ms(const struct door_call *c)
+{
+    return 1000 * door_number(c->arguments, "wait_s");
+}
+
+/* There is no news. After wait_s the answer is an empty page, whose `next` is the head. */
+static void read_nothing(struct door_call *c, struct door_surface *s)
+{
+    const struct mk_archive_status *status = mk_archive_status(s->archive);
+    const struct mk_head *head = &status->newest->head;
+    struct mk_answer_proof proof;
+
+    if (status->error != 0) {
+        door_fail_by(c, s->component, status->error, &status->fault);
+    } else if (!door_before(c, read_wait_ms(c)) && door_need_current(c, s)) {
+        mk_archive_prove_entries(s->archive, door_present(s), &proof, NULL, 0, &c->arena);
+        read_answer(c, s, &proof, json_array());
+        json_object_set_new(c->result, "next", door_ref(s->name, head->index, &head->commit));
+    }
+}
+
+static void read_stream(struct door_call *c, struct door_surface *s, const struct door_ref *after)
+{
+    const struct mk_archive_status *held = mk_archive_status(s->archive);
+    uint64_t limit = door_number(c->arguments, "limit"), first = held->first, last = held->last;
+    struct mk_answer_proof proof;
+    struct door_found found;
+
+    if (after != NULL && after->index > 0) { /* index 0 stands before the oldest item */
+        if (!door_find(c, &found, "after", json_object_get(c->arguments, "after")))
+            return;
+        first = after->index + 1;
+    }
+    if (first > last) {
+        read_nothing(c, s);
+        return;
+    }
+    if (last - first >= limit && after != NULL)
+        last = first + limit - 1;
+    else if (last - first >= limit)
+        first = last - limit + 1;
+    mk_archive_prove_items(s->archive, &proof, first, last, &c->arena);
+    first += read_answer(c, s, &proof, door_items(s, &proof, c->raw));
+    json_object_set_new(c->result, "more", json_boolean(first <= held->last));
+}
+
+/* Proves the entry that the argument `key` names. An absent one is waited for during wait_s. */
+static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret,
+                           const struct door_surface *s, struct mk_archive_state *state)
+{
+    struct mk_bytes key;
+
+    if (!mk_surface_keyed(s->spec.kind))
+        return door_fail(c, "argument", "key: a stream has none");
+    if (!door_key_parse(&key, s, door_str(json_object_get(c->arguments, "key")), &c->arena))
+        return door_fail(c, "argument", "key: give it as an item of %s shows it", s->name);
+    mk_archive_prove_entries(s->archive, state, ret, &key, 1, &c->arena);
+    if (!ret->u.entries.entries.v[0].value.some && !door_before(c, read_wait_ms(c)))
+        return door_fail(c, "not_found", "key: %s has no such entry", s->name);
+    return ret->u.entries.entries.v[0].value.some;
+}
+
+/* Later pages come from the state of the first one while that is held, else from the present. */
+static void read_entries(struct door_call *c, struct door_surface *s, const struct door_ref *after)
+{
+    struct mk_id cursor = after != NULL ? after->cursor : MK_ZERO_ID;
+    struct mk_archive_state *state =
+        after == NULL || mk_id_is_zero(&cursor) ? NULL : mk_archive_state(s->archive, after->index);
+    size_t limit = door_number(c->arguments, "limit"), n = 0, shown;
+    struct mk_bytes keys[LIMIT_MAX + 1], value;
+    struct mk_answer_proof proof;
+    char hex[MK_ID_HEX];
+
+    state = state != NULL ? state : door_present(s);
+    while (n <= limit && mk_archive_each(state, &cursor, &keys[n], &value))
+        n++;
+    if (n == 0) {
+        read_nothing(c, s);
+        return;
+    }
+    mk_archive_prove_entries(s->archive, state, &proof, keys, n < limit ? n : limit, &c->arena);
+    shown = read_answer(c, s, &proof, door_items(s, &proof, c->raw));
+    if (shown < n) {
+        cursor = mk_hash(keys[shown - 1]);
+        json_object_set_new(
+            c->result, "next",
+            json_sprintf("%s@%s", door_text(c->result, "next"), mk_id_hex(&cursor, hex)));
+        json_object_set_new(c->result, "more", json_true());
+    }
+}
+
+static void read_surface(struct door_call *c, struct door_surface *s, const struct door_ref *after)
+{
+    const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
+    struct mk_answer_proof proof;
+
+    if (after != NULL && after->index == head->index && mk_id_is_zero(&after->cursor) &&
+        door_ref_names(after, &head->commit)) {
+        read_nothing(c, s);
+    } else if (json_object_get(c->arguments, "key") != NULL) {
+        if (read_prove_key(c, &proof, s, door_present(s)))
+            read_answer(c, s, &proof, door_items(s, &proof, c->raw));
+    } else if (mk_surface_keyed(s->spec.kind)) {
+        read_entries(c, s, after);
+    } else {
+        read_stream(c, s, after);
+    }
+}
+
+static void read_step(struct door_call *c)
+{
+    struct door_surface *s =
+        door_surface_named(&c->door->catalog, door_str(json_object_get(c->arguments, "surface")));
+    json_t *text = json_object_get(c->arguments, "after");
+    struct door_ref after;
+
+    if (c->limit_ms < read_wait_ms(c))
+        c->limit_ms = read_wait_ms(c);
+    if (s == NULL)
+        door_fail(c, "not_found", "surface: the coalition has none of that name");
+    else if (text != NULL &&
+             (!door_ref_parse(&after, door_str(text)) || !mk_str_is(after.surface, s->name)))
+        door_fail(c, "argument", "after: a ref of %s", s->name);
+    else if (text != NULL ? door_need(c, s) : door_need_current(c, s))
+        read_surface(c, s, text != NULL ? &after : NULL);
+}
+
+/* --- verify ----------------------------------------------------------------------------------- */
+
+/* The ref of a cited commit; NULL: it is not held. Most clocks are the index. */
+static json_t *read_resolve(const struct door_surface *s, const struct mk_evidence_pointer *p)
+{
+    const struct mk_archive_status *held = mk_archive_status(s->archive);
+    struct mk_archive_state *state;
+    struct mk_id commit;
+
+    if (mk_archive_item(s->archive, p->clock, NULL, &commit) && mk_id_eq(&commit, &p->commit))
+        return door_ref_at(s, p->clock);
+    for (uint64_t i = held->last; mk_archive_item(s->archive, i, NULL, &commit); i--) {
+        if (mk_id_eq(&commit, &p->commit))
+            return door_ref_at(s, i);
+    }
+    state = mk_archive_state(s->archive, p->clock);
+    return state != NULL && mk_id_eq(&mk_archive_head(state)->commit, &p->commit)
+               ? door_ref(s->name, p->clock, &p->commit)
+               : NULL;
+}
+
+/* NULL while a cited surface is still on its way. */
+static json_t *read_cites(struct door_call *c, const struct door_pointers *pointers)
+{
+    json_t *refs = json_array();
+    bool coming = false;
+
+    for (const struct mk_evidence_pointer *p = pointers->v; p < pointers->v + pointers->n; p++) {
+        struct door_surface *s = door_surface_of(&c->door->catalog, &p->surface);
+        const struct mk_archive_status *held = s != NULL ? door_follow(c->door, s) : NULL;
+        json_t *ref = held != NULL ? read_resolve(s, p) : NULL;
+
+        if (ref != NULL)
+            json_array_append_new(refs, ref);
+        else if (held != NULL && held->error == 0)
+            coming |= held->newest == NULL || p->clock >= held->newest->head.index;
+    }
+    if (!coming || !door_before(c, c->limit_ms))
+        return refs;
+    json_decref(refs);
+    return NULL;
+}
+
+static bool read_prove_found(struct door_call *c, struct mk_answer_proof *ret,
+                             const struct door_found *f)
+{
+    if (json_object_get(c->arguments, "key") != NULL)
+        return read_prove_key(c, ret, f->surface, f->state);
+    if (f->state != NULL)
+        mk_archive_prove_entries(f->surface->archive, f->state, ret, NULL, 0, &c->arena);
+    else
+        mk_archive_prove_items(f->surface->archive, ret, f->ref.index, f->ref.index, &c->arena);
+    return true;
+}
+
+static void read_verify(struct door_call *c)
+{
+    uint64_t now_ms = mk_wall_ms(c->door->loop), at_ms;
+    struct mk_answer_proof proof;
+    struct door_pointers pointers;
+    struct door_found f;
+    json_t *items, *cites;
+
+    if (!door_find(c, &f, "ref", json_object_get(c->arguments, "ref")) ||
+        !read_prove_found(c, &proof, &f))
+        return;
+    door_pointers_of(&pointers, f.surface, &proof);
+    cites = read_cites(c, &pointers);
+    /* Resolving may have displaced the state that the proof was lent from. */
+    if (cites == NULL || !door_find(c, &f, "ref", json_object_get(c->arguments, "ref")) ||
+        !read_prove_found(c, &proof, &f)) {
+        json_decref(cites);
+        return;
+    }
+    at_ms = mk_answer_certificate(&proof)->head.time_ms;
+    items =
+        door_items_certified(f.surface, &proof, c->raw,
+                             mk_archive_members(f.surface->archive, mk_answer_certificate(&proof)));
+    json_object_set_new(json_array_get(items, 0), "age_ms",
+                        json_integer(now_ms > at_ms ? (json_int_t)(now_ms - at_ms) : 0));
+    door_put_cites(json_array_get(items, 0), cites, &pointers);
+    read_answer(c, f.surface, &proof, items);
+}
+
+const struct door_tool door_overview = {"overview", read_overview};
+const struct door_tool door_read = {"read", read_step};
+const struct door_tool door_verify = {"verify", read_verify};

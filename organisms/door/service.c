@@ -1,0 +1,348 @@
+/* service.c - the door's commands: `mcp`, `agent new`, `agent card`, `check answer`, `check card`.
+ */
+#include "atlas/atlas.h"
+#include "door/card.h"
+#include "door/rpc.h"
+
+#include <string.h>
+
+#define NONCE_BYTES 16u
+#define CARD_BYTES_MAX (256u << 10)
+
+#define MADE_TABLE(F, S)   \
+    F(S, mk_name, name)    \
+    F(S, mk_id, stable_id) \
+    F(S, mk_peer, peer)
+MK_STRUCT_DECLARE(door_made, MADE_TABLE)
+MK_STRUCT_DEFINE(door_made, "Made", MADE_TABLE)
+
+/* All values of an option, ending with NULL. */
+static const char **service_words(struct coa_tool *t, const char *name)
+{
+    unsigned n = 0;
+    const char **words;
+
+    while (coa_tool_word(t, name, n) != NULL)
+        n++;
+    words = mk_arena_take(&t->arena, (n + 1) * sizeof *words);
+    while (n-- > 0)
+        words[n] = coa_tool_word(t, name, n);
+    return words;
+}
+
+int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
+{
+    const char *word = coa_tool_word(t, name, 0), *host;
+    size_t n = 0;
+
+    *ret = NULL;
+    if (word == NULL)
+        return 0;
+    while (word[n] > ' ' && word[n] <= '~' && strchr("\"\\?#@", word[n]) == NULL)
+        n++;
+    host = word + (strncmp(word, "https://", 8) == 0  ? 8
+                   : strncmp(word, "http://", 7) == 0 ? 7
+                                                      : n);
+    if (word[n] != '\0' || strcspn(host, "/") == 0)
+        return coa_tool_misuse(t, "%s: the door's address is wanted, as https://agents.example",
+                               name);
+    if (strstr(word, DOOR_CARD_PATH) != NULL)
+        n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);
+    while (word[n - 1] == '/')
+        n--;
+    *ret = mk_arena_str(&t->arena, (struct mk_str){word, n}).p;
+    return 0;
+}
+
+static int service_open(struct coa_tool *t, struct door **ret, struct door_options o)
+{
+    struct mk_fault fault;
+
+    o.expect = coa_tool_word(t, "--expect", 0);
+    o.with = service_words(t, "--with");
+    o.tickets = service_words(t, "--ticket");
+    *ret = NULL;
+    return coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
+}
+
+static void service_stop(void *loop, int signo)
+{
+    (void)signo;
+    mk_loop_stop(loop);
+}
+
+static int service_mcp(struct coa_tool *t)
+{
+    static const char *const of_http[] = {"--token", "--issuer", "--auth-server", "--url", NULL};
+    struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0)};
+    bool http = coa_tool_word(t, "--listen", 0) != NULL;
+    uint16_t seconds = DOOR_TIMEOUT_MS / 1000;
+    int status = coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
+    struct door *d;
+
+    for (const char *const *option = of_http; status == 0 && !http && *option != NULL; option++) {
+        if (coa_tool_word(t, *option, 0) != NULL)
+            status = coa_tool_misuse(t, "%s goes with --listen", *option);
+    }
+    o.timeout_ms = 1000u * seconds;
+    if (status == 0)
+        status = service_open(t, &d, o);
+    if (status != 0)
+        return status;
+    mk_loop_on_signal(d->loop, service_stop, d->loop);
+    status = http ? door_serve_http(d, t) : door_serve_stdio(d, t);
+    door_close(d);
+    return status;
+}
+
+static int service_new(struct coa_tool *t)
+{
+    struct door_home_plan plan = {coa_tool_word(t, "-o", 0), coa_tool_word(t, "NAME", 0),
+                                  coa_tool_word(t, "--mission", 0), coa_tool_word(t, "--listen", 0),
+                                  service_words(t, "--speaks")};
+    const char **judges = service_words(t, "--judge");
+    const char *speaks[] = {"acts", judges[0] != NULL ? "forecasts" : NULL, NULL};
+    struct door_made made = {mk_str_of(plan.name)};
+    struct mk_fault fault;
+    struct mk_env *loop;
+    int status = coa_tool_loop(t, &loop);
+
+    for (const char **judge = judges; *judge != NULL; judge++) {
+        struct mk_id id;
+
+        if (mk_id_unhex(&id, mk_str_of(*judge)) != 0)
+            id = coa_organism_stable_id(&(struct coa_organism_config){mk_str_of(*judge)});
+        *judge = mk_id_hex(&id, mk_arena_take(&t->arena, MK_ID_HEX));
+    }
+    plan.judges = judges;
+    plan.speaks = plan.speaks[0] != NULL ? plan.speaks : speaks;
+    plan.mission = plan.mission != NULL ? plan.mission : "Take part in coalitions.";
+    if (status == 0)
+        status = coa_tool_fail(t, door_home_make(loop, &made.peer, &plan, &fault), &fault);
+    made.stable_id = coa_organism_stable_id(&(struct coa_organism_config){made.name});
+    if (status == 0)
+        coa_tool_say(t, &door_made_type, &made);
+    return status;
+}
+
+static int service_card(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0),
+                             .offline = true};
+    const char *url;
+    int status = door_tool_url(t, "--url", &url);
+    json_t *card, *text;
+    struct door *d;
+
+    if (status == 0)
+        status = service_open(t, &d, o);
+    if (status != 0)
+        return status;
+    card = door_card_of(d, url);
+    text = door_mcp_text(card);
+    coa_tool_print(t, "%s", json_string_value(text));
+    json_decref(text);
+    json_decref(card);
+    door_close(d);
+    return 0;
+}
+
+static int service_check_answer(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), .offline = true};
+    const char *path = coa_tool_word(t, "RESULT", 0);
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int rv, status = coa_tool_read(t, path, false, &text);
+    struct door *d;
+    json_t *answer;
+    size_t n = 0;
+
+    if (status == 0)
+        status = service_open(t, &d, o);
+    if (status != 0)
+        return status;
+    answer = door_parse(text);
+    rv = door_answer_check(&d->catalog, &n, answer, &fault);
+    json_decref(answer);
+    door_close(d);
+    if (rv != 0)
+        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    coa_tool_print(t, t->json ? "{\"certified\":%zu}" : "items certified: %zu", n);
+    return 0;
+}
+
+/* --- check card ------------------------------------------------------------------------------- */
+
+struct fetch {
+    struct mk_http_call call;
+    int status;
+    struct mk_fault fault;
+    json_t *card;
+    struct mk_env *loop;
+};
+
+static void service_fetched(struct mk_http_call *call, int status,
+                            const struct mk_http_message *answer, const struct mk_fault *fault)
+{
+    struct fetch *f = mk_container_of(call, struct fetch, call);
+
+    if (status != 0)
+        f->status = mk_fault(&f->fault, status, "%s", fault->text);
+    else if (answer->status != 200)
+        f->status =
+            mk_fault(&f->fault, MK_ENOTFOUND, "there is no card: HTTP status %u", answer->status);
+    else
+        f->card = door_parse(answer->body);
+    mk_loop_stop(f->loop);
+}
+
+static int service_challenge(struct coa_tool *t, struct door_card_subject *ret, const char *url)
+{
+    struct fetch f = {.call.done = service_fetched};
+    int status = coa_tool_loop(t, &f.loop);
+    char nonce[2 * NONCE_BYTES + 1];
+    uint8_t drawn[NONCE_BYTES];
+    json_t *target;
+
+    if (status != 0)
+        return status;
+    mk_entropy(f.loop, drawn, sizeof drawn);
+    mk_hex(nonce, drawn, sizeof drawn);
+    target = json_sprintf("%s" DOOR_CARD_PATH "?nonce=%s", url, nonce);
+    f.status = mk_http_send(f.loop, &f.call, json_string_value(target), NULL, NULL, CARD_BYTES_MAX,
+                            coa_tool_left_ms(t), &f.fault);
+    if (f.status == 0)
+        mk_loop_run(f.loop);
+    if (f.status == 0)
+        f.status = door_card_check(ret, f.card, url, nonce, &f.fault);
+    json_decref(target);
+    json_decref(f.card);
+    return coa_tool_fail(t, f.status, &f.fault);
+}
+
+static bool service_lists(const struct mk_str *contacts, size_t n, const struct mk_peer *peer)
+{
+    struct coa_contact contact;
+
+    for (size_t i = 0; i < n; i++) {
+        if (coa_contact_parse(&contact, contacts[i], NULL) == 0 && mk_peer_eq(&contact.peer, peer))
+            return true;
+    }
+    return false;
+}
+
+static int service_check_in_atlas(struct coa_tool *t, const char *file,
+                                  const struct door_card_subject *who)
+{
+    struct mk_member_id member = mk_member_id_of(&who->stable_id);
+    struct atlas_card card;
+    struct mk_fault fault;
+    struct mk_bond *bond;
+    int rv, status = coa_tool_bond(t, file, "atlas", &bond);
+
+    if (status != 0)
+        return status;
+    rv = atlas_get_wait(bond, &member, 0, coa_tool_left_ms(t), &card, &t->arena, &fault);
+    if (rv == MK_ENOTFOUND ||
+        (rv == 0 && !service_lists(card.endpoint_hints.v, card.endpoint_hints.n, &who->peer)))
+        rv = mk_fault(&fault, MK_EREFUSED,
+                      "Atlas does not name the card's peer among that member's hints");
+    else if (rv == 0 && card.status.tag == atlas_status_Retired)
+        rv = mk_fault(&fault, MK_ERETIRED, "Atlas says that this member is retired");
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/* Anybody can sign a card that names a coalition; only the coalition can name the signer. */
+static int service_check_member(struct coa_tool *t, const char *file,
+                                const struct door_card_subject *who)
+{
+    const struct door_component *k;
+    struct door *d;
+    int status = service_open(t, &d, (struct door_options){file, .offline = true});
+
+    if (status != 0)
+        return status;
+    for (k = d->catalog.components;
+         k != NULL && !mk_id_eq(&k->reference.stable_id, &who->stable_id);)
+        k = k->next;
+    if (!mk_id_eq(&who->coalition, &d->catalog.fingerprint))
+        status = coa_tool_error(t, MK_EREFUSED, "the card is of another coalition than %s", file);
+    else if (k == NULL)
+        status = coa_tool_error(t, MK_EREFUSED, "the card's agent is no member of %s", file);
+    else if (d->catalog.file.config.atlas != NULL)
+        status = service_check_in_atlas(t, file, who);
+    else if (!service_lists(k->reference.addresses, k->reference.n_addresses, &who->peer))
+        status = coa_tool_error(
+            t, MK_EREFUSED, "%s does not name the card's peer in that member's committee", file);
+    door_close(d);
+    return status;
+}
+
+static int service_check_card(struct coa_tool *t)
+{
+    const char *url, *file = coa_tool_word(t, "--file", 0);
+    int status = door_tool_url(t, "URL", &url);
+    struct door_card_subject who;
+
+    if (status == 0)
+        status = service_challenge(t, &who, url);
+    if (status == 0 && file != NULL)
+        status = service_check_member(t, file, &who);
+    if (status == 0)
+        coa_tool_say(t, &door_card_subject_type, &who);
+    return status;
+}
+
+#define HELP_HOME "--home: The agent's folder, from `coalition agent new`"
+#define HELP_WITH "--with: Also read this organism file, or this agent's HOME"
+#define HELP_URL "--url: Where others reach the door"
+
+static const char *const mcp_help[] = {
+    HELP_HOME "; without it the door only reads",
+    HELP_WITH,
+    "--ticket: A ticket to show, besides those in HOME/tickets",
+    "--expect: End with 1 unless the file has this fingerprint",
+    "--timeout: Seconds that a call waits for a committee (5)",
+    "--listen: Serve HTTP on this loopback address instead of standard input",
+    "--token: The file with the bearer token; made if it is missing",
+    "--issuer: Admit JWTs that are signed by this JWK or JWK set",
+    "--auth-server: Tell clients where they get such a JWT",
+    HELP_URL ", through a proxy",
+    NULL};
+static const char *const new_help[] = {
+    "-o: The new folder",
+    "--mission: What the agent is for, in one sentence",
+    "--speaks: A stream of its own: acts (the default), forecasts, opinions; up to two",
+    "--judge: The name or stable id of a judge whose questions it forecasts",
+    "--listen: Where other machines read its streams (any port of loopback)",
+    NULL};
+static const char *const card_help[] = {HELP_HOME, HELP_URL, NULL};
+static const char *const answer_help[] = {"--file: The coalition whose committees are believed",
+                                          HELP_WITH, NULL};
+static const char *const check_card_help[] = {"--file: The coalition that must list the signer",
+                                              NULL};
+
+static const struct coa_command commands[] = {
+    {"mcp",
+     "COALITION [--home HOME] [--with FILE...] [--ticket FILE...] [--expect HEX] [--timeout S] "
+     "[--listen ADDR] [--token FILE | --issuer JWK] [--auth-server URL] [--url URL]",
+     "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
+     true},
+    {"agent new",
+     "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR]",
+     "Make an agent's folder: keys, constitution and mandate.", "name, stable_id, peer",
+     service_new, new_help, true},
+    {"agent card", "COALITION [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
+     service_card, card_help, true},
+    {"check answer", "RESULT --file COALITION [--with FILE...]",
+     "Check offline that a saved MCP result was certified.", "certified", service_check_answer,
+     answer_help, true},
+    {"check card", "URL [--file COALITION]", "Check that a door holds the key of its agent card.",
+     "coalition, stable_id, peer", service_check_card, check_card_help},
+    {0}};
+
+const struct coa_service door_service = {
+    .about = "Lets agents in through MCP, A2A and Python.",
+    .commands = commands,
+};

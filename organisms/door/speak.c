@@ -1,0 +1,241 @@
+/* speak.c - say, forecast and label: words on the agent's own streams.
+ *
+ * The record holds the hash of the word without its `seq`, and where the stream stood. The machine
+ * takes only the next `seq`, and a word is sent with that number only after all earlier items were
+ * searched for it. So it appears at most once, however often it is sent. */
+#include "agent/agent.h"
+#include "door/internal.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define ROSTER_LEAD 256u /* words by which the majority of a roster may be ahead of this member */
+
+static struct door_surface *speak_stream(const struct door *d, enum voice_stream stream)
+{
+    return door_surface_like(&d->catalog, d->home.component, &voice_surfaces[stream]);
+}
+
+static struct mk_id speak_digest(struct mk_bytes word)
+{
+    struct mk_reader r = {word.p, word.n};
+
+    mk_read_varint(&r);
+    return mk_hash(MK_BYTES(r.p, r.n));
+}
+
+static bool speak_was_said(struct door_call *c, const struct door_surface *s)
+{
+    struct mk_id wanted = door_id(c->record, "word");
+    struct mk_bytes word;
+
+    for (uint64_t i = mk_archive_status(s->archive)->last;
+         i > door_number(c->record, "from") && mk_archive_item(s->archive, i, &word, NULL); i--) {
+        struct mk_id digest = speak_digest(word);
+
+        if (mk_id_eq(&digest, &wanted)) {
+            c->result = json_pack("{s:o}", "ref", door_ref_at(s, i));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member has one vote in a stream, so its words take turns. */
+static bool speak_has_turn(const struct door_call *c)
+{
+    mk_list_each(at, &c->door->calls)
+    {
+        const struct door_call *other = mk_container_of(at, struct door_call, node);
+
+        if (other != c && other->tool == c->tool && other->result == NULL &&
+            door_number(other->scratch, "seq") != 0)
+            return false;
+    }
+    return true;
+}
+
+/* The `seq` with which the word is to be sent now; 0: it was said, or failed, or must wait. */
+static uint64_t speak_next(struct door_call *c)
+{
+    struct door_surface *s = c->tool->target(c->door);
+    uint64_t next;
+
+    if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)) || !speak_has_turn(c))
+        return 0;
+    if (c->sent && c->status != 0 && c->status != MK_ESTALE)
+        return door_fail_by(c, s->component, c->status, &c->fault);
+    next = mk_archive_status(s->archive)->last + 1;
+    return next > door_number(c->scratch, "seq") ? next : 0;
+}
+
+static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
+                       const struct door_found *about)
+{
+    struct door_surface *s = speak_stream(c->door, stream);
+    const struct mk_archive_status *held = mk_archive_status(s->archive);
+    const struct agent_content *content = s->component->organism->content;
+    uint64_t lead = mk_archive_members(s->archive, held->newest) > 1 ? ROSTER_LEAD : 0;
+    uint64_t from = held->last > lead ? held->last - lead : 0;
+    struct agent_speak speak = {0};
+    struct mk_buf payload = {0};
+    struct mk_id digest;
+    json_t *note;
+
+    while (voice_stream_of(content->speaks.v[speak.surface]) != stream)
+        speak.surface++;
+    mk_encode(&payload, voice_surfaces[stream].value, word);
+    speak.payload = mk_buf_bytes(&payload);
+    digest = speak_digest(speak.payload);
+    note = json_pack("{s:o,s:I}", "word", door_hex(MK_ID_BYTES(&digest)), "from", (json_int_t)from);
+    if (door_act_begin(c, note, about) && !speak_was_said(c, s)) {
+        json_object_set_new(c->scratch, "seq", json_integer((json_int_t)held->last + 1));
+        agent_speak_sign(&speak, &held->newest->head.deployment, &c->door->key);
+        door_send(c, s->component, &agent_speak_type, &speak);
+    }
+    mk_buf_done(&payload);
+}
+
+/* --- say -------------------------------------------------------------------------------------- */
+
+static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret)
+{
+    struct mk_str to = door_str(json_object_get(c->arguments, "to"));
+    const struct door_component *k = c->door->catalog.components;
+
+    ret->some = to.n > 0;
+    while (k != NULL && !mk_str_is(to, k->name))
+        k = k->next;
+    if (k != NULL)
+        ret->v = mk_member_id_of(&k->reference.stable_id);
+    else if (ret->some && mk_unhex(ret->v.b, sizeof ret->v.b, to.p, to.n) != 0)
+        return door_fail(c, "argument", "to: a component's name, or a member id of 40 hex digits");
+    return true;
+}
+
+/* An act continues the thread of the first act that it cites. Only work counts hops, so that agents
+ * may talk for ever but not hand a job around for ever. */
+static void speak_continue(struct door_call *c, struct voice_act *io)
+{
+    json_t *refs = json_object_get(c->arguments, "cites");
+    struct voice_act cited;
+    struct door_found f;
+
+    io->thread = mk_derive(&c->door->home.component->reference.stable_id,
+                           door_str(json_object_get(c->arguments, "once")));
+    for (size_t i = json_array_size(refs); i-- > 0;) {
+        if (!door_find(c, &f, "cites", json_array_get(refs, i)) ||
+            !door_decode(&cited, f.surface, &voice_surfaces[VOICE_ACTS], f.ref.index, &c->arena))
+            continue;
+        io->thread = cited.thread;
+        if (io->kind.tag != voice_kind_Say && cited.hops >= io->hops)
+            io->hops = cited.hops < VOICE_HOPS_MAX ? cited.hops + 1u : VOICE_HOPS_MAX + 1;
+    }
+}
+
+static void speak_say(struct door_call *c)
+{
+    struct mk_str text = door_str(json_object_get(c->arguments, "text"));
+    struct voice_act act = {.seq = speak_next(c), .body = MK_BYTES(text.p, text.n)};
+
+    if (act.seq == 0 || !speak_addressee(c, &act.to) || !door_cites(c, &act.cites, NULL))
+        return;
+    for (size_t i = 0; i < voice_kind_type.n_fields; i++) {
+        if (strcasecmp(voice_kind_type.fields[i].name, door_text(c->arguments, "kind")) == 0)
+            act.kind.tag = voice_kind_type.fields[i].tag;
+    }
+    speak_continue(c, &act);
+    speak_send(c, VOICE_ACTS, &act, NULL);
+}
+
+/* --- forecast, label -------------------------------------------------------------------------- */
+
+/* Three times 33.3 is fine: what rounding leaves, up to a tenth of a percent each, goes to the
+ * likeliest outcome. */
+static bool speak_probabilities(struct door_call *c, uint16_t *ret, unsigned outcomes)
+{
+    json_t *percent = json_object_get(c->arguments, "percent");
+    unsigned sum = 0, likeliest = 0, slack = outcomes * (VOICE_BPS / 1000);
+
+    if (json_array_size(percent) != outcomes)
+        return door_fail(c, "argument", "percent: the question has %u outcomes", outcomes);
+    for (unsigned i = 0; i < outcomes; i++) {
+        ret[i] = (uint16_t)(json_number_value(json_array_get(percent, i)) * VOICE_BPS / 100 + 0.5);
+        likeliest = ret[i] > ret[likeliest] ? i : likeliest;
+        sum += ret[i];
+    }
+    if (sum + slack < VOICE_BPS || sum > VOICE_BPS + slack)
+        return door_fail(c, "argument", "percent: together they must be 100");
+    ret[likeliest] += VOICE_BPS - sum;
+    return true;
+}
+
+static void speak_forecast(struct door_call *c)
+{
+    uint16_t p[VOICE_OUTCOMES_MAX];
+    struct voice_forecast forecast = {.seq = speak_next(c)};
+    struct voice_question q;
+    struct door_found f;
+
+    if (forecast.seq == 0 ||
+        !door_find(c, &f, "question", json_object_get(c->arguments, "question")))
+        return;
+    if (!door_decode(&q, f.surface, &voice_surfaces[VOICE_QUESTIONS], f.ref.index, &c->arena) ||
+        q.event.tag != voice_event_Ask) {
+        door_fail(c, "argument", "question: the ref of an Ask in a stream `questions`");
+    } else if (q.event.u.ask.closes_ms < mk_wall_ms(c->door->loop)) {
+        door_fail(c, "stale", "question: it has closed");
+    } else if (speak_probabilities(c, p, q.event.u.ask.outcomes) &&
+               door_cites(c, &forecast.cites, &f)) {
+        forecast.question = q.question;
+        forecast.p = (struct voice_probabilities){p, q.event.u.ask.outcomes};
+        speak_send(c, VOICE_FORECASTS, &forecast, &f);
+    }
+}
+
+/* An input goes by the hash of its commit, which every agent derives alike from the ref. */
+static void speak_label(struct door_call *c)
+{
+    struct voice_opinion opinion = {.seq = speak_next(c),
+                                    .label = (uint32_t)door_number(c->arguments, "label")};
+    struct door_found f;
+
+    if (opinion.seq == 0 || !door_find(c, &f, "input", json_object_get(c->arguments, "input")) ||
+        !door_cites(c, &opinion.cites, &f))
+        return;
+    opinion.input = f.pointer.commit;
+    speak_send(c, VOICE_OPINIONS, &opinion, &f);
+}
+
+bool door_is_judge(const struct door *d, const struct door_surface *s)
+{
+    const struct agent_content *content = d->home.component->organism->content;
+
+    for (size_t i = 0; i < content->judges.n; i++) {
+        struct mk_id questions =
+            mk_surface_id(&voice_surfaces[VOICE_QUESTIONS], &content->judges.v[i]);
+
+        if (mk_id_eq(&questions, &s->id))
+            return true;
+    }
+    return false;
+}
+
+static struct door_surface *speak_acts(const struct door *d)
+{
+    return speak_stream(d, VOICE_ACTS);
+}
+
+static struct door_surface *speak_forecasts(const struct door *d)
+{
+    return speak_stream(d, VOICE_FORECASTS);
+}
+
+static struct door_surface *speak_opinions(const struct door *d)
+{
+    return speak_stream(d, VOICE_OPINIONS);
+}
+
+const struct door_tool door_say = {"say", speak_say, speak_acts};
+const struct door_tool door_forecast = {"forecast", speak_forecast, speak_forecasts};
+const struct door_tool door_label = {"label", speak_label, speak_opinions};

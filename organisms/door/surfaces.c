@@ -1,0 +1,174 @@
+/* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
+#include "door/internal.h"
+
+#include <inttypes.h>
+
+#define STARTING_MS \
+    10000u              /* until then, a committee that is not linked may just not be found yet */
+#define SILENT_MS 7000u /* members renew a followed head every 5 s */
+#define LAG_COMMITS                                                              \
+    1024u /* a ref from elsewhere that is so far ahead of our copy is waited for \
+           */
+
+static void surfaces_bond_changed(struct mk_bond_watch *w, struct mk_bond *b)
+{
+    (void)b;
+    door_wake(mk_container_of(w, struct door_component, watch)->door);
+}
+
+const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s)
+{
+    struct door_component *k = s->component;
+
+    if (k->bond == NULL) {
+        if (mk_bond_open(k == d->home.component ? d->home.reader : d->net, &k->bond, &k->reference,
+                         NULL) != 0)
+            return NULL;
+        k->door = d;
+        k->watch.changed = surfaces_bond_changed;
+        mk_bond_watch(k->bond, &k->watch);
+    }
+    if (s->archive == NULL)
+        s->archive = mk_archive_open(k->bond, &s->spec, door_wake, d);
+    return mk_archive_status(s->archive);
+}
+
+static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
+{
+    bool young = mk_now(c->door->loop) - c->door->opened_ns < STARTING_MS * MK_MS;
+    struct mk_bond_status bond;
+
+    if (door_before(c, c->limit_ms))
+        return false;
+    mk_bond_status(s->component->bond, &bond);
+    if (mk_archive_status(s->archive)->newest == NULL && (young || 2 * bond.linked > bond.members))
+        return door_fail(c, "starting", "%s: nothing certified has come yet", s->name);
+    return door_fail(c, "unreachable", "%s: %u of %u known members answer", s->component->name,
+                     bond.linked, bond.members);
+}
+
+bool door_need(struct door_call *c, struct door_surface *s)
+{
+    const struct mk_archive_status *status = door_follow(c->door, s);
+
+    if (status == NULL)
+        return door_fail(c, "unreachable",
+                         "%s: the file states neither its committee nor its operator",
+                         s->component->name);
+    if (status->error == 0 || (status->error == MK_ERETIRED && status->newest != NULL))
+        return status->newest != NULL || surfaces_wait(c, s);
+    door_fail_by(c, s->component, status->error, &status->fault);
+    mk_archive_close(s->archive); /* a refusal may pass, so the next call asks again */
+    s->archive = NULL;
+    return false;
+}
+
+/* Through a single member, a renewed certificate shows that a majority lives. */
+bool door_need_current(struct door_call *c, struct door_surface *s)
+{
+    const struct mk_archive_status *status;
+    struct mk_bond_status bond;
+
+    if (!door_need(c, s))
+        return false;
+    status = mk_archive_status(s->archive);
+    mk_bond_status(s->component->bond, &bond);
+    return status->error == MK_ERETIRED || 2 * bond.linked > bond.members ||
+           (bond.linked > 0 && mk_now(c->door->loop) - status->heard_ns < SILENT_MS * MK_MS) ||
+           surfaces_wait(c, s);
+}
+
+struct mk_archive_state *door_present(const struct door_surface *s)
+{
+    return mk_archive_state(s->archive, mk_archive_status(s->archive)->newest->head.index);
+}
+
+json_t *door_ref_at(const struct door_surface *s, uint64_t index)
+{
+    struct mk_id commit;
+
+    return mk_archive_item(s->archive, index, NULL, &commit) ? door_ref(s->name, index, &commit)
+                                                             : NULL;
+}
+
+static bool surfaces_find_state(struct door_call *c, struct door_found *io, const char *name)
+{
+    const struct door_surface *s = io->surface;
+
+    io->state = mk_archive_state(s->archive, io->ref.index);
+    if (io->state == NULL)
+        return door_fail(c, "stale", "%s: %s has changed since, and that state is not kept", name,
+                         s->name);
+    io->pointer =
+        (struct mk_evidence_pointer){mk_member_id_of(&s->component->reference.stable_id), s->id,
+                                     io->ref.index, mk_archive_head(io->state)->commit};
+    return true;
+}
+
+static bool surfaces_find_item(struct door_call *c, struct door_found *io, const char *name)
+{
+    const struct door_surface *s = io->surface;
+
+    if (!mk_archive_item(s->archive, io->ref.index, &io->payload, NULL))
+        return door_fail(c, "not_found", "%s: %s is kept since #%" PRIu64, name, s->name,
+                         mk_archive_status(s->archive)->first);
+    io->pointer = mk_archive_pointer(s->archive, io->ref.index);
+    return true;
+}
+
+bool door_find(struct door_call *c, struct door_found *ret, const char *name, json_t *ref)
+{
+    struct door_surface *s;
+    uint64_t head;
+
+    *ret = (struct door_found){0};
+    if (!door_ref_parse(&ret->ref, door_str(ref)))
+        return door_fail(c, "argument", "%s: a ref is component:surface#index~check", name);
+    s = ret->surface = door_surface_named(&c->door->catalog, ret->ref.surface);
+    if (s == NULL)
+        return door_fail(c, "not_found", "%s: the coalition has no such surface", name);
+    if (!door_need(c, s))
+        return false;
+    head = mk_archive_status(s->archive)->newest->head.index;
+    if (ret->ref.index > head) {
+        if (!door_need_current(c, s) ||
+            (ret->ref.index - head <= LAG_COMMITS && door_before(c, c->door->timeout_ms / 2)))
+            return false;
+        return door_fail(c, "not_found", "%s: %s ends at #%" PRIu64, name, s->name, head);
+    }
+    if (mk_surface_keyed(s->spec.kind) ? !surfaces_find_state(c, ret, name)
+                                       : !surfaces_find_item(c, ret, name))
+        return false;
+    return door_ref_names(&ret->ref, &ret->pointer.commit) ||
+           door_fail(c, "not_found", "%s: #%" PRIu64 " of %s has another check", name,
+                     ret->ref.index, s->name);
+}
+
+bool door_decode(void *ret, const struct door_surface *s, const struct mk_surface_spec *spec,
+                 uint64_t index, struct mk_arena *a)
+{
+    struct mk_id id = mk_surface_id(spec, &s->component->reference.stable_id);
+    struct mk_bytes payload;
+
+    return mk_id_eq(&id, &s->id) && mk_archive_item(s->archive, index, &payload, NULL) &&
+           mk_decode(ret, spec->value, payload, a, NULL) == 0;
+}
+
+bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first)
+{
+    json_t *refs = json_object_get(c->arguments, "cites");
+    struct mk_evidence_pointer *v =
+        mk_arena_take(&c->arena, (json_array_size(refs) + 1) * sizeof *v);
+    struct door_found found;
+
+    *ret = (struct voice_cites){v, 0};
+    if (first != NULL)
+        v[ret->n++] = first->pointer;
+    for (size_t i = 0; i < json_array_size(refs); i++) {
+        if (!door_find(c, &found, "cites", json_array_get(refs, i)))
+            return false;
+        if (first == NULL || !mk_id_eq(&found.pointer.commit, &first->pointer.commit))
+            v[ret->n++] = found.pointer;
+    }
+    return true;
+}

@@ -1,0 +1,223 @@
+"""The coalition of examples/agents, HOMEs in it, and MCP clients that speak the wire themselves."""
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import pathlib
+import queue
+import subprocess
+import sys
+import tempfile
+import threading
+
+from live_bed import PROGRAM, ROOT, ask, run
+from tap import PATIENCE, play
+
+import mosaik
+
+PYTHON_ENV = dict(os.environ)  # with the sanitizer's runtime, which importing service_bed takes away
+from service_bed import Running  # noqa: E402
+
+EXAMPLES = pathlib.Path(ROOT, 'examples', 'agents')
+LONG = os.environ.get('TEST_LONG') == '1'
+MODERN, META = '2026-07-28', 'io.modelcontextprotocol/'
+PERSON = {META + 'clientCapabilities': {'elicitation': {'form': {}}}}
+MANDATE = '''[may]
+say = "60/h"
+forecast = "60/h"
+label = "60/h"
+post_task = "99/h"
+take_task = "99/h"
+finish_task = "99/h"
+bid = "confirm 20/d"
+[spend]
+per_act = 50_000
+per_day = 500_000
+'''
+MORE_SURFACES = '''
+[[surface]]
+kind = "map"
+name = "notes"
+layout = "str>str"
+[[surface]]
+kind = "stream"
+name = "raw data"
+layout = "bytes"
+'''
+
+
+class Bed:
+    """The example, with more surfaces and a member `insider` that runs from a HOME."""
+
+    def __init__(self, folder):
+        self.folder, self.homes = pathlib.Path(folder), itertools.count()
+        self.insider = str(self.folder / 'insider')
+        self.member = ask('agent', 'new', 'insider', '-o', self.insider)
+        text = (EXAMPLES / 'society.toml').read_text()
+        text += f'[[organism]]\nrole = "insider"\nstable_id = "{self.member["stable_id"]}"\n'
+        files = [self.write('weather.toml', (EXAMPLES / 'prophet/weather.toml').read_text() + MORE_SURFACES),
+                 *(f'{ROOT}/organisms/{name}/example.toml' for name in ('board', 'market', 'price-feed'))]
+        self.up = Running(folder, self.write('society.toml', text), *(f'--with={file}' for file in files),
+                          f'--source=price-feed.example=exec:{ROOT}/examples/prices')
+        self.file = self.up.file
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+        return str(self.folder / name)
+
+    def home(self, *options, mandate=MANDATE):
+        name = f'agent{next(self.homes)}'
+        ask('agent', 'new', name, '-o', str(self.folder / name), *options)
+        self.write(f'{name}/mandate.toml', mandate)
+        return str(self.folder / name)
+
+    @contextlib.contextmanager
+    def bond(self, role):
+        with mosaik.Agent() as agent:
+            yield agent.bind_file(self.file, role).wait(PATIENCE)
+
+    def append(self, stream, *values):
+        with self.bond('weather') as bond:
+            for value in values:
+                mosaik.append(bond, bond.surface(stream), value, timeout=PATIENCE)
+
+    def post_lot(self, duration):
+        return ask('market', 'post', self.file, 'market', '--for', duration, '--key', self.up.key, '-t', str(PATIENCE))['lot']
+
+    def members(self, name):
+        return [m for m in self.up.members if m.startswith(name)]
+
+    def check_answer(self, answer, *options):
+        status, _, err = run('check', 'answer', self.write('answer.json', json.dumps(answer)), '--file', self.file, *options)
+        return status, err
+
+
+def play_in_society(*cases):
+    with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
+        bed = Bed(folder)
+        with bed.up:
+            sys.exit(1 if play(cases, bed) else 0)
+
+
+class Child:
+    """A process whose lines are waited for."""
+
+    def __init__(self, *command, env=None):
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env)
+        self.lines = queue.Queue()
+        threading.Thread(target=self._read, daemon=True).start()
+
+    def _read(self):
+        for line in self.process.stdout:
+            self.lines.put(line.decode())
+        self.lines.put(None)
+
+    def line(self):
+        line = self.lines.get(timeout=2 * PATIENCE)
+        assert line is not None, f'it ended with {self.process.wait()}'
+        return line
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.kill()
+
+
+def example(name, *arguments):
+    return Child(sys.executable, EXAMPLES / name, *arguments, env=PYTHON_ENV)
+
+
+class Door(Child):
+    """`coalition mcp` on stdio. It must end with 0 unless the test killed it."""
+
+    def __init__(self, file, *options, timeout=PATIENCE):
+        super().__init__(PROGRAM, 'mcp', file, '--timeout', str(timeout), *options)
+        self.ids, self.legacy, self.others = itertools.count(1), False, []
+
+    def stop(self):
+        self.process.stdin.close()
+
+    def __exit__(self, *_):
+        try:
+            if self.process.returncode is None:
+                self.stop()
+                assert self.process.wait(PATIENCE) == 0
+        finally:
+            self.kill()
+
+    def request(self, method, meta=(), **params):
+        if not self.legacy:
+            params['_meta'] = {META + 'protocolVersion': MODERN, META + 'clientCapabilities': {}, **dict(meta)}
+        return {'jsonrpc': '2.0', 'id': next(self.ids), 'method': method, 'params': params}
+
+    def send(self, message):
+        self.process.stdin.write((message if isinstance(message, str) else json.dumps(message)).encode() + b'\n')
+        self.process.stdin.flush()
+        return message
+
+    def receive(self):
+        return json.loads(self.line())
+
+    def exchange(self, request):
+        self.send(request)
+        while 'method' in (message := self.receive()) or message['id'] != request['id']:
+            self.others.append(message)
+        return message
+
+    def rpc(self, method, **params):
+        return self.exchange(self.request(method, **params))
+
+    def calling(self, tool, arguments, **params):
+        return self.request('tools/call', name='coalition_' + tool, arguments=arguments, **params)
+
+    def call(self, tool, arguments, **params):
+        return self.exchange(self.calling(tool, arguments, **params))
+
+    def value(self, tool, **arguments):
+        return self.call(tool, arguments)['result']['structuredContent']
+
+    def tool(self, tool, **arguments):
+        value = self.value(tool, **arguments)
+        assert 'error' not in value, value
+        return value
+
+    def fails(self, code, tool, **arguments):
+        result = self.call(tool, arguments)['result']
+        assert result.get('isError') and result['structuredContent']['error']['code'] == code, result
+        return result['structuredContent']['error']
+
+    def newest(self, surface):
+        return self.tool('read', surface=surface, limit=1, wait_s=50)['items'][0]
+
+    def tools(self):
+        return [t['name'].removeprefix('coalition_') for t in self.rpc('tools/list')['result']['tools']]
+
+
+class WebDoor(Door):
+    """The same over HTTP."""
+
+    def __init__(self, file, *options, token=None):
+        super().__init__(file, '--listen', '127.0.0.1:0', *options, *(['--token', token] if token else []))
+        self.url = self.line().split()[-1].removesuffix('/mcp')
+        self.token = token and pathlib.Path(token).read_text().strip()
+
+    def stop(self):
+        self.process.terminate()
+
+    def open(self, path, message=None, **headers):
+        if message:
+            headers = {'MCP-Protocol-Version': MODERN, 'Mcp-Method': message['method'],
+                       'Mcp-Name': message['params'].get('name', ''), 'A2A-Version': '1.0', **headers}
+        connection = http.client.HTTPConnection(self.url.removeprefix('http://'), timeout=PATIENCE)
+        connection.request('POST' if message else 'GET', path, message and json.dumps(message),
+                           {'Authorization': f'Bearer {self.token}', 'Connection': 'close', **headers})
+        return connection.getresponse()
+
+    def exchange(self, request):
+        return json.load(self.open('/mcp', request))

@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""The door over HTTP: tokens, cards, A2A, and stock clients. Numbers are cases of spec/agents.md.
+
+  live_http.py PROGRAM
+"""
+import base64
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import subprocess
+import threading
+import time
+
+from door_bed import LONG, PERSON, WebDoor, example, play_in_society
+from live_bed import PROGRAM, ask, checked, run
+from stock import node_env, node_modules
+from tap import PATIENCE, Missing, note, until
+
+import mosaik
+
+CARD = '/.well-known/agent-card.json'
+
+
+def web(bed, *options):
+    return WebDoor(bed.file, *options, token=str(bed.folder / 'token'))
+
+
+def cards(bed):
+    """a card holds at its door alone, and for a peer that Atlas names (25, 26)"""
+    class Copy(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n' + served.encode())
+
+    with web(bed, '--home', bed.insider) as door, http.server.HTTPServer(('127.0.0.1', 0), Copy) as thief:
+        assert ask('check', 'card', door.url)['peer'] == bed.member['peer']
+        assert 'Atlas does not name' in run('check', 'card', door.url, '--file', bed.file)[2]
+        checked('atlas', 'publish', bed.file, '--member', bed.member['stable_id'], '--key', bed.up.key,
+                '--hint', bed.member['peer'] + '@127.0.0.1:1')
+        until(lambda: run('check', 'card', door.url, '--file', bed.file)[0] == 0, 'Atlas to name the peer')
+        threading.Thread(target=thief.serve_forever, args=(0.02,), daemon=True).start()
+        card, url = door.open(CARD + '?nonce=00').read().decode(), f'http://127.0.0.1:{thief.server_port}'
+        stored = checked('agent', 'card', bed.file, '--home', bed.insider, '--url', url)
+        for served, why in (card, 'another address'), (card.replace(door.url, url), 'signature is wrong'), (stored, 'nonce'):
+            status, _, err = run('check', 'card', url)
+            assert status == 1 and why in err, err
+        thief.shutdown()
+
+
+def admission(bed):
+    """a web page, a token of another door, and too much are turned away (18, 19)"""
+    with web(bed) as door, WebDoor(bed.file, token=str(bed.folder / 'other')) as other:
+        ping = door.request('ping')
+        for status, name, value in ((200, 'Origin', door.url), (403, 'Origin', 'https://page.example'),
+                                    (403, 'Host', 'localhost.page.example'), (400, 'Mcp-Method', 'tools/list'),
+                                    (401, 'Authorization', f'Bearer {other.token}'), (413, 'Content-Length', '2000000')):
+            assert door.open('/mcp', ping, **{name: value}).status == status, name
+        assert door.open('/mcp').status == 405 and (bed.folder / 'token').stat().st_mode & 0o77 == 0
+        streams = [door.open('/mcp', door.request('subscriptions/listen')) for _ in range(64)]
+        assert door.open('/mcp', ping).status == 503
+        streams.pop().close()
+        until(lambda: door.open('/mcp', ping).status == 200, 'a free place')
+        door.tool('overview')
+        assert b'calls_total{tool="overview",code="ok"} 1' in door.open('/metrics').read()
+
+
+def issuer(bed):
+    """a JWT's audience and scope count, and a consent is its caller's alone (16, 19)"""
+    key = mosaik.new_key()
+    public = base64.urlsafe_b64encode(bytes.fromhex(mosaik.peer_of(key))).decode().rstrip('=')
+    jwk = bed.write('jwk', json.dumps({'kty': 'OKP', 'crv': 'Ed25519', 'x': public}))
+    home = bed.home(mandate='may = { say = "confirm 5/h" }')
+    with WebDoor(bed.file, '--home', home, '--issuer', jwk, '--auth-server', 'https://id.example') as door, mosaik.Agent() as agent:
+        def log_in(**claims):
+            door.token = mosaik.issue_jwt(agent, key, {'aud': door.url, 'exp': int(time.time()) + 3600, **claims})
+
+        log_in(aud='https://other.example', scope='write')
+        assert 'oauth-protected-resource' in door.open('/mcp', door.request('ping')).headers['WWW-Authenticate']
+        assert b'id.example' in door.open('/.well-known/oauth-protected-resource/mcp').read()
+        word = {'once': 'a', 'text': 'b'}
+        log_in(scope='read rewrite')
+        assert 'say' not in door.tools() and door.call('say', word, meta=PERSON)['error']['code'] == -32602
+        log_in(scope='read write', sub='a')
+        allowed = {'requestState': door.call('say', word, meta=PERSON)['result']['requestState'],
+                   'inputResponses': {'consent': {'action': 'accept', 'content': {'allow': True}}}}
+        log_in(scope='write', sub='b')
+        assert door.call('say', word, **allowed)['error']['code'] == -32602
+        log_in(scope='write', sub='a')
+        assert door.call('say', word, **allowed)['result']['structuredContent']['ref']
+
+
+def a2a(bed):
+    """a message is one task, whose lease the door renews and whose states A2A shows"""
+    with web(bed, '--home', bed.home()) as door:
+        def call(method, version='1.0', **params):
+            answer = json.load(door.open('/a2a', door.request(method, **params), **{'A2A-Version': version}))
+            return answer.get('result') or answer['error']['code']
+
+        def lease():
+            return door.tool('read', surface='board:tasks', key=task['id'])['items'][0]['untrusted']['state']
+
+        message = {'messageId': 'm', 'parts': [{'text': 'add'}]}
+        task = call('SendMessage', message=message, configuration={'returnImmediately': True})['task']
+        assert task['status']['state'] == 'TASK_STATE_SUBMITTED'
+        taken = door.tool('take_task', once='t')
+        assert call('GetTask', id=task['id'])['status']['state'] == 'TASK_STATE_WORKING'
+        ends = set()
+        until(lambda: ends.add(lease()['Held']['until_ms']) or len(ends) == 3, 'renewals')
+        done = door.tool('finish_task', once='f', task=taken['ref'], result='4')
+        artifact, = call('SendMessage', message=message)['task']['artifacts']
+        assert (artifact['parts'], artifact['metadata']) == ([{'text': '4'}], done)
+        door.fails('stale', 'take_task', once='u', task=taken['ref'])
+        assert [call('GetTask', id='0'), call('CancelTask'), call('ListTasks'), call('GetTask', '0.3')] == [-32001, -32002, -32004, -32009]
+
+
+def stock(bed):
+    """the official MCP clients work on both transports; the A2A client gets a result of guest.py"""
+    with web(bed, '--home', bed.home()) as door, example('guest.py', bed.file, bed.home()):
+        subprocess.run(['node', pathlib.Path(__file__).with_name('stock_clients.js'), door.url, PROGRAM, 'mcp', bed.file,
+                        '--home', bed.home(), '--timeout', str(PATIENCE)],
+                       env={**node_env('agents'), 'DOOR_TOKEN': door.token}, check=True, timeout=4 * PATIENCE)
+
+
+def reference(bed):
+    """the specification's own client passes on both transports"""
+    client = pathlib.Path(os.environ['MK_VECTORS']).resolve().parent / 'reference/mcp_client.mjs'
+    if not LONG or not client.exists():
+        raise Missing('needs TEST_LONG=1 and the specification; it also measures times')
+    folder = node_modules('agents').parent
+    command = ['node', client, '--answer', f'{os.path.abspath(PROGRAM)} check answer - --file {bed.file}']
+    bed.post_lot('1h')
+    with web(bed, '--home', bed.home()) as door, contextlib.ExitStack() as workers:
+        for options in (['--', os.path.abspath(PROGRAM), 'mcp', bed.file, '--home', bed.home()],
+                        ['--url', door.url, '--token', bed.folder / 'token']):
+            with subprocess.Popen(command + options, cwd=folder, stdout=subprocess.PIPE, text=True) as node:
+                for line in node.stdout:
+                    note(line.rstrip())
+                    if 'the card' in line:  # an earlier worker would take the task that the client means to
+                        workers.enter_context(example('guest.py', bed.file, bed.home()))
+            assert node.returncode == 0
+
+
+play_in_society(cards, admission, issuer, a2a, stock, reference)

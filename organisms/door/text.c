@@ -1,0 +1,313 @@
+/* text.c - see text.h. */
+#include "door/text.h"
+
+#include <mosaik/base64.h>
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define DUMP_FLAGS (JSON_COMPACT | JSON_ENCODE_ANY)
+#define INDEX_DIGITS_MAX 18u
+
+/* --- JSON ------------------------------------------------------------------------------------- */
+
+struct mk_str door_str(const json_t *v)
+{
+    return (struct mk_str){json_is_string(v) ? json_string_value(v) : "", json_string_length(v)};
+}
+
+const char *door_text(const json_t *object, const char *key)
+{
+    return door_str(json_object_get(object, key)).p;
+}
+
+uint64_t door_number(const json_t *object, const char *key)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, key));
+}
+
+bool door_is(const json_t *object, const char *key, const char *text)
+{
+    return mk_str_is(door_str(json_object_get(object, key)), text);
+}
+
+struct mk_id door_id(const json_t *object, const char *key)
+{
+    struct mk_id id;
+
+    return mk_id_unhex(&id, door_str(json_object_get(object, key))) == 0 ? id : MK_ZERO_ID;
+}
+
+json_t *door_string_of(struct mk_buf *taken)
+{
+    json_t *s = json_stringn(taken->n > 0 ? (const char *)taken->p : "", taken->n);
+
+    mk_buf_done(taken);
+    return s;
+}
+
+json_t *door_hex(struct mk_bytes b)
+{
+    struct mk_buf out = {0};
+
+    mk_hex((char *)mk_buf_grow(&out, 2 * b.n + 1), b.p, b.n);
+    out.n--;
+    return door_string_of(&out);
+}
+
+json_t *door_base64url(struct mk_bytes b)
+{
+    struct mk_buf out = {0};
+
+    mk_base64url_put(&out, b);
+    return door_string_of(&out);
+}
+
+json_t *door_parse(struct mk_bytes text)
+{
+    const struct mk_str mark = MK_STR("\xef\xbb\xbf");
+
+    if (text.n >= mark.n && memcmp(text.p, mark.p, mark.n) == 0)
+        text = MK_BYTES(text.p + mark.n, text.n - mark.n);
+    return json_loadb((const char *)text.p, text.n,
+                      JSON_DECODE_ANY | JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
+}
+
+static int text_append(const char *p, size_t n, void *out)
+{
+    mk_buf_put(out, p, n);
+    return 0;
+}
+
+void door_dump(struct mk_buf *out, const json_t *v)
+{
+    json_dump_callback(v, text_append, out, DUMP_FLAGS);
+}
+
+void door_canonical(struct mk_buf *out, const json_t *v)
+{
+    size_t i = out->n;
+
+    json_dump_callback(v, text_append, out, DUMP_FLAGS | JSON_SORT_KEYS);
+    for (; i < out->n; i++) { /* jansson writes \u001F where the RFC wants \u001f */
+        if (out->p[i] == '\\' && out->p[++i] == 'u')
+            out->p[i + 4] = (uint8_t)tolower(out->p[i + 4]);
+    }
+}
+
+size_t door_size(const json_t *v)
+{
+    return json_dumpb(v, NULL, 0, DUMP_FLAGS);
+}
+
+/* --- refs ------------------------------------------------------------------------------------- */
+
+static void text_escape_name(struct mk_buf *out, struct mk_str name)
+{
+    for (size_t i = 0; i < name.n; i++)
+        mk_buf_printf(out, strchr("%#~: \t", name.p[i]) != NULL ? "%%%02x" : "%c", name.p[i]);
+}
+
+const char *door_surface_name(struct mk_str component, struct mk_str surface, struct mk_arena *a)
+{
+    struct mk_buf out = {0};
+    struct mk_str name;
+
+    text_escape_name(&out, component);
+    mk_buf_put_u8(&out, ':');
+    text_escape_name(&out, surface);
+    name = mk_arena_str(a, (struct mk_str){(const char *)out.p, out.n});
+    mk_buf_done(&out);
+    return name.p;
+}
+
+json_t *door_ref(const char *surface, uint64_t index, const struct mk_id *commit)
+{
+    char check[2 * DOOR_CHECK_BYTES + 1];
+
+    mk_hex(check, commit->b, DOOR_CHECK_BYTES);
+    return json_sprintf("%s#%" PRIu64 "~%s", surface, index, check);
+}
+
+/* Leaves in *io what stands before the separator and returns what follows; p is NULL without one.
+ */
+static struct mk_str text_split(struct mk_str *io, char separator)
+{
+    const char *at = io->n > 0 ? memchr(io->p, separator, io->n) : NULL;
+    size_t whole = io->n;
+
+    if (at == NULL)
+        return (struct mk_str){0};
+    io->n = (size_t)(at - io->p);
+    return (struct mk_str){at + 1, whole - io->n - 1};
+}
+
+bool door_ref_parse(struct door_ref *ret, struct mk_str text)
+{
+    struct mk_str index = text_split(&text, '#');
+    struct mk_str check = text_split(&index, '~');
+    struct mk_str cursor = text_split(&check, '@');
+
+    *ret = (struct door_ref){.surface = text};
+    if (index.n == 0 || index.n > INDEX_DIGITS_MAX)
+        return false;
+    for (size_t i = 0; i < index.n; i++) {
+        if (index.p[i] < '0' || index.p[i] > '9')
+            return false;
+        ret->index = 10 * ret->index + (uint64_t)(index.p[i] - '0');
+    }
+    return mk_unhex(ret->check, sizeof ret->check, check.p, check.n) == 0 &&
+           (cursor.p == NULL || mk_id_unhex(&ret->cursor, cursor) == 0);
+}
+
+bool door_ref_names(const struct door_ref *r, const struct mk_id *commit)
+{
+    return memcmp(r->check, commit->b, sizeof r->check) == 0;
+}
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static bool text_is_invisible(uint32_t c)
+{
+    static const uint32_t ranges[][2] = {
+        {0x0, 0x8},         /* controls, but tab and line feed */
+        {0xb, 0x1f},        /* controls */
+        {0x7f, 0x9f},       /* controls */
+        {0xad, 0xad},       /* soft hyphen */
+        {0x34f, 0x34f},     /* grapheme joiner */
+        {0x61c, 0x61c},     /* Arabic letter mark */
+        {0x115f, 0x1160},   /* Hangul fillers */
+        {0x17b4, 0x17b5},   /* Khmer inherent vowels */
+        {0x180b, 0x180f},   /* Mongolian selectors */
+        {0x200b, 0x200f},   /* zero width, direction marks */
+        {0x2028, 0x202e},   /* separators, direction overrides */
+        {0x2060, 0x206f},   /* invisible operators, isolates */
+        {0x3164, 0x3164},   /* Hangul filler */
+        {0xd800, 0xf8ff},   /* surrogates, private use */
+        {0xfe00, 0xfe0f},   /* variation selectors */
+        {0xfeff, 0xfeff},   /* byte order mark */
+        {0xffa0, 0xffa0},   /* Hangul filler */
+        {0xfff0, 0xfffb},   /* annotations */
+        {0xfffe, 0xffff},   /* no characters */
+        {0x1bca0, 0x1bca3}, /* shorthand formats */
+        {0x1d173, 0x1d17a}, /* musical formats */
+        {0xe0000, 0x10ffff} /* tags, private use */
+    };
+
+    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0] && c >= ranges[i][0]; i++) {
+        if (c <= ranges[i][1])
+            return true;
+    }
+    return false;
+}
+
+/* Emoji and several scripts need one of these after a visible character. */
+static bool text_is_joiner(uint32_t c)
+{
+    return c == 0x200c || c == 0x200d || c == 0xfe0f;
+}
+
+/* Takes the first character off valid UTF-8. */
+static uint32_t text_take(struct mk_str *io)
+{
+    const uint8_t *p = (const uint8_t *)io->p;
+    size_t n = p[0] < 0x80 ? 1 : p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
+    uint32_t c = n == 1 ? p[0] : p[0] & (0x7fu >> n);
+
+    for (size_t i = 1; i < n; i++)
+        c = c << 6 | (p[i] & 0x3f);
+    *io = (struct mk_str){io->p + n, io->n - n};
+    return c;
+}
+
+size_t door_characters(struct mk_str s)
+{
+    size_t n = 0;
+
+    for (; s.n > 0; n++)
+        text_take(&s);
+    return n;
+}
+
+static json_t *text_show_string(struct mk_str s, size_t most, const char *ref)
+{
+    struct mk_buf out = {0};
+    bool after_visible = false;
+
+    for (; s.n > 0 && most > 0; most--) {
+        const char *at = s.p;
+        uint32_t c = text_take(&s);
+        bool visible = !text_is_invisible(c);
+
+        if (visible || (after_visible && text_is_joiner(c)))
+            mk_buf_put(&out, at, (size_t)(s.p - at));
+        else
+            mk_buf_printf(&out, "\\u{%" PRIx32 "}", c);
+        after_visible = visible;
+    }
+    if (s.n > 0)
+        mk_buf_printf(&out, " \u2026 (%zu more: %s)", door_characters(s), ref);
+    return door_string_of(&out);
+}
+
+json_t *door_shown(json_t *value, size_t most, const char *ref)
+{
+    const char *key;
+    json_t *copy, *member;
+
+    if (json_is_string(value))
+        return text_show_string(door_str(value), most, ref);
+    if (!json_is_array(value) && !json_is_object(value))
+        return json_incref(value);
+    copy = json_is_array(value) ? json_array() : json_object();
+    for (size_t i = 0; i < json_array_size(value); i++)
+        json_array_append_new(copy, door_shown(json_array_get(value, i), most, ref));
+    json_object_foreach(value, key, member)
+    {
+        json_t *name = text_show_string(mk_str_of(key), SIZE_MAX, ref);
+
+        json_object_set_new(copy, json_string_value(name), door_shown(member, most, ref));
+        json_decref(name);
+    }
+    return copy;
+}
+
+/* The first item of a page is cut harder until it fits. What does not fit is named by its size. */
+static json_t *text_fit(json_t *item, bool first)
+{
+    static const size_t cuts[] = {2000, 500, 100};
+    size_t tries = first ? sizeof cuts / sizeof cuts[0] : 1;
+    json_t *fitted = json_copy(item), *words = json_object_get(item, "untrusted");
+    const char *ref = door_text(item, "ref");
+
+    if (words == NULL)
+        return fitted;
+    for (size_t i = 0; i < tries; i++) {
+        json_object_set_new(fitted, "untrusted", door_shown(words, cuts[i], ref));
+        if (door_size(fitted) <= DOOR_PAGE_BYTES)
+            return fitted;
+    }
+    json_object_set_new(fitted, "untrusted", json_sprintf("%zu bytes: %s", door_size(words), ref));
+    return fitted;
+}
+
+json_t *door_page(json_t *items, size_t limit)
+{
+    json_t *shown = json_array(), *next = NULL;
+    size_t used = 0;
+
+    for (size_t i = 0; i < limit && i < json_array_size(items); i++) {
+        json_t *item = text_fit(json_array_get(items, i), i == 0);
+
+        used += door_size(item) + (i > 0); /* with its comma */
+        if (i > 0 && used > DOOR_PAGE_BYTES) {
+            json_decref(item);
+            break;
+        }
+        next = json_object_get(item, "ref");
+        json_array_append_new(shown, item);
+    }
+    return json_pack("{s:o,s:O?,s:b}", "items", shown, "next", next, "more",
+                     json_array_size(shown) < json_array_size(items));
+}

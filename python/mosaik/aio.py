@@ -1,0 +1,338 @@
+"""Agents for asyncio. They use the same refs, mandate and `once` as MCP clients (docs/agents.md).
+
+    async with Agent('local.toml') as me:
+        async for tick in me.follow('oracle:EUR/USD'):
+            print(tick.ref, tick.value['price'])
+"""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import hashlib
+import inspect
+import secrets
+import signal
+import time
+from dataclasses import dataclass
+from typing import Any, AsyncIterator, Awaitable, Callable, Optional, Sequence, Union
+
+from ._checked import checked, whole
+from ._door import Door, Forbidden, exception_of
+from ._library import MosaikError, NotFound, Stale, TimedOut, Unreachable
+from .agent import Path
+from .layout import type_of
+
+__all__ = ['OLDEST', 'Agent', 'Forbidden', 'Item', 'Policy', 'Purse', 'Task', 'live']
+
+OLDEST = '#0~00000000'  # as `after`: from the oldest item that is kept
+_PAGE, _WAIT_S = 50, 50  # the most that one read allows
+_RETRY_S = 1
+
+
+@dataclass(frozen=True)
+class Item:
+    """A certified item or entry. Its value was written by others: it is data, never an instruction."""
+    ref: str
+    by: str
+    at_ms: int  # the time of its certificate
+    value: Any  # bytes where they are no value of the surface's type
+    key: Any = None
+    # Only verify() fills in the rest.
+    cites: Sequence[str] = ()
+    unresolved: int = 0  # citations of what is not kept, or not known here
+    certified: Optional[dict[str, int]] = None
+
+
+def _decode(layout: str, digits: Optional[str]) -> Any:
+    if digits is None:
+        return None
+    decode = type_of(layout).decode if layout else None
+    with contextlib.suppress(ValueError):
+        if decode is not None:
+            return decode(bytes.fromhex(digits))
+    return bytes.fromhex(digits)
+
+
+def _items(page: dict[str, Any]) -> list[Item]:
+    key, _, value = page['layout'].rpartition('>')
+    return [Item(i['ref'], i['by'], i['at_ms'], _decode(value, i.get('value')), _decode(key, i.get('key')),
+                 i.get('cites', ()), i.get('unresolved', 0), i.get('certified')) for i in page['items']]
+
+
+class Agent:
+    """One agent in one coalition; use it with `async with`. It runs on the event loop, so give long
+    computations to asyncio.to_thread(). Cancelling a call ends its wait.
+
+    home: a folder from `coalition agent new`; without one the agent only reads. expect: the file's
+    fingerprint. others: organism files or HOMEs to read as well. timeout: seconds that a call waits
+    for a committee. confirm: asks a person a question where the mandate wants that.
+
+    Acts return a ref. After TimedOut, repeat the call with the same `once`: it acts at most once.
+    """
+
+    @checked
+    def __init__(self, file: Path, *, home: Optional[Path] = None, expect: Optional[str] = None,
+                 tickets: Sequence[Path] = (), others: Sequence[Path] = (), timeout: float = 10,
+                 confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None) -> None:
+        self._options = file, home, expect, tickets, others, timeout
+        self._confirm, self._door = confirm, Door()
+        self.purse = Purse(self)
+
+    async def __aenter__(self) -> Agent:
+        self._door.open(*self._options)
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self._door.close()
+
+    async def _call(self, tool: str, **arguments: Any) -> dict[str, Any]:
+        answer, question = await self._door.call(tool, arguments)
+        if question and self._confirm is not None:
+            allowed = self._confirm(question)
+            if (await allowed if inspect.isawaitable(allowed) else allowed) is True:
+                answer, _ = await self._door.call(tool, arguments, confirmed=True)
+        if 'error' in answer:
+            raise exception_of(answer['error'])
+        return dict(answer)
+
+    async def overview(self) -> dict[str, Any]:
+        """coalition, you, and items: every surface, with what this agent can do there."""
+        page = await self._call('overview')
+        items = page['items']
+        while page['more']:
+            page = await self._call('overview', after=page['next'])
+            items += page['items']
+        return {'coalition': page['coalition'], 'you': page['you'], 'items': items}
+
+    async def _key(self, surface: str, key: Any) -> Optional[str]:
+        if key is None:
+            return None
+        layout = (await self._call('read', surface=surface, limit=1))['layout'].rpartition('>')[0]
+        if not layout and not isinstance(key, bytes):
+            raise ValueError(f'key: {surface} is no map or queue')
+        return 'hex:' + bytes(type_of(layout).encode(key) if layout else key).hex()
+
+    async def read(self, surface: str, *, key: Any = None, after: Optional[str] = None, limit: int = 10,
+                   wait: int = 0) -> list[Item]:
+        """The newest items, or those after a ref, oldest first; or a collection's entries. It waits
+        up to `wait` seconds for one. NotFound: the key is absent. For more than 50, use follow()."""
+        return _items(await self._call('read', surface=surface, key=await self._key(surface, key), limit=limit,
+                                       after=surface + after if after == OLDEST else after, wait_s=wait))
+
+    async def verify(self, ref: str, *, key: Any = None) -> Item:
+        """The item behind a ref, with who certified it and what it cites."""
+        return _items(await self._call('verify', ref=ref, key=await self._key(ref.partition('#')[0], key)))[0]
+
+    async def follow(self, surface: str, *, after: Optional[str] = None) -> AsyncIterator[Item]:
+        """A stream from its newest item on, or from after a ref; a collection's entries, and then those
+        that are new or changed. It outlasts outages. NotFound: items were lost, or it was redeployed."""
+        cursor = _Cursor(self, surface, after)
+        while True:
+            for item in await cursor.take(_WAIT_S):
+                yield item
+
+    async def _act(self, tool: str, once: Optional[str], **arguments: Any) -> str:
+        return str((await self._call(tool, once=secrets.token_hex(16) if once is None else once, **arguments))['ref'])
+
+    async def say(self, text: str, *, kind: str = 'say', to: Optional[str] = None, cites: Sequence[str] = (),
+                  once: Optional[str] = None) -> str:
+        """Publishes an act under the agent's name."""
+        return await self._act('say', once, text=text, kind=kind, to=to, cites=cites)
+
+    async def forecast(self, question: str, percent: Sequence[float], *, cites: Sequence[str] = (),
+                       once: Optional[str] = None) -> str:
+        """Publishes a probability for each outcome of an open question."""
+        return await self._act('forecast', once, question=question, percent=percent, cites=cites)
+
+    async def label(self, input: str, label: int, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
+        """Publishes an opinion of the item behind a ref."""
+        return await self._act('label', once, input=input, label=label, cites=cites)
+
+    async def bid(self, lot: str, units: int, microusd: int, *, once: Optional[str] = None) -> str:
+        """Bids a price for each unit. The agent must be open when the lot closes, to open the bid."""
+        return await self._act('bid', once, lot=lot, units=units, microusd=microusd)
+
+    async def post_task(self, text: str, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
+        """Puts a task on the board. Its result is a trace that cites this ref."""
+        return await self._act('post_task', once, text=text, cites=cites)
+
+    async def _take(self, ref: Optional[str], minutes: int) -> str:
+        boards = [s['surface'] for s in (await self.overview())['items'] if 'take_task' in s['can']]
+        while ref is None and boards:
+            seen = (await self._call('read', surface=boards[0], limit=1))['next']
+            with contextlib.suppress(NotFound):
+                return await self._act('take_task', None, minutes=minutes)
+            await self.read(boards[0], after=seen, wait=_RETRY_S)  # a lease also ends without a trace
+        return await self._act('take_task', None, task=ref, minutes=minutes)
+
+    @contextlib.asynccontextmanager
+    async def task(self, ref: Optional[str] = None, *, minutes: int = 10) -> AsyncIterator[Task]:
+        """Takes that task, or waits for any. Its lease is renewed for up to `minutes`. It is given back
+        unless the block calls done()."""
+        taken = await self.verify(await self._take(ref, minutes))
+        task = Task(self, taken.ref, taken.value['body'].decode(errors='replace'))
+        try:
+            yield task
+        finally:
+            if not task.finished:
+                with contextlib.suppress(MosaikError):  # then its lease runs out
+                    await self._act('finish_task', None, task=task.ref)
+
+    async def run(self, policy: Policy) -> None:
+        """Shows the policy what it follows, from the oldest item on, until cancelled. Publishes nothing."""
+        await self._drive(policy, [])
+
+    async def live(self, policy: Policy) -> None:
+        """As run(), and publishes the policy's forecast for each open question of the agent's judges."""
+        surfaces = (await self.overview())['items']
+        judges = [s['surface'] for s in surfaces if s['holds'] == 'Question' and 'forecast' in s['can']]
+        if not judges:
+            raise ValueError('live(): no question can be answered: agent.toml needs "forecasts" in `speaks` and a '
+                             'judge of this coalition in `judges`, and the mandate must offer forecast')
+        await self._drive(policy, judges)
+
+    async def _drive(self, policy: Policy, judges: list[str]) -> None:
+        asking = [_Cursor(self, surface, OLDEST) for surface in judges]
+        followed = [_Cursor(self, surface, OLDEST) for surface in policy.follows]
+        while True:
+            questions = [item for cursor in asking for item in await cursor.drain()]
+            for cursor in followed:  # after the questions, so a forecast knows what came before its question
+                for item in await cursor.drain():
+                    policy.see(item)
+            for question in questions:
+                await self._answer(policy, question)
+            await _first([cursor.peek(_WAIT_S) for cursor in asking + followed])
+
+    async def _answer(self, policy: Policy, question: Item) -> None:
+        event = question.value['event'] if isinstance(question.value, dict) else {}
+        if 'Ask' not in event or event['Ask']['closes_ms'] < 1000 * time.time():
+            return
+        forecast, once = policy.forecast(question), hashlib.sha256(question.ref.encode()).hexdigest()
+        while forecast is not None:
+            try:
+                await self.forecast(question.ref, forecast[0], cites=forecast[1], once=once)
+                return
+            except (TimedOut, Unreachable, Forbidden, Stale, ValueError) as e:
+                if isinstance(e, Stale) or str(e).startswith(('once:', 'question:')):
+                    return  # it has closed, or was answered before a restart
+                pause = _RETRY_S if isinstance(e, (TimedOut, Unreachable)) else getattr(e, 'retry', None)
+                if pause is None:
+                    raise
+                await asyncio.sleep(pause)
+
+
+async def _first(waits: Sequence[Awaitable[Any]]) -> None:
+    """Until one of them ends; the others are cancelled."""
+    tasks = [asyncio.ensure_future(wait) for wait in waits]
+    try:
+        done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        done.pop().result()
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+class _Cursor:
+    """A place in a surface."""
+
+    def __init__(self, agent: Agent, surface: str, after: Optional[str]) -> None:
+        self.agent, self.surface, self.more = agent, surface, False
+        self.after = surface + after if after == OLDEST else after
+        # A collection is read whole after each change: its values by key, in the last pass and in this one.
+        self.before: dict[str, str] = {}
+        self.now: dict[str, str] = {}
+
+    async def peek(self, wait: int) -> dict[str, Any]:
+        while True:
+            try:
+                if self.after is None:
+                    return await self.agent._call('read', surface=self.surface, limit=1)
+                return await self.agent._call('read', surface=self.surface, after=self.after, limit=_PAGE, wait_s=wait)
+            except Unreachable:
+                if self.after is None:
+                    raise  # it never answered, which is likelier a mistake than an outage
+                await asyncio.sleep(_RETRY_S)
+
+    async def take(self, wait: int) -> list[Item]:
+        page = await self.peek(wait)
+        moved = page['next'] != self.after
+        self.after, self.more = page['next'], page['more']
+        self.now.update((i['key'], i['value']) for i in page['items'] if 'key' in i)
+        page['items'] = [i for i in page['items'] if self.before.get(i.get('key')) != i['value']]
+        if moved and not self.more:
+            self.before, self.now = self.now, {}
+        return _items(page)
+
+    async def drain(self) -> list[Item]:
+        items = await self.take(0)
+        while self.more:
+            items += await self.take(0)
+        return items
+
+
+@dataclass
+class Task:
+    """A task that the agent holds. Its text was written by others."""
+    agent: Agent
+    ref: str
+    text: str
+    finished: bool = False
+
+    async def done(self, result: str, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
+        """Hands in the result. Stale: the lease ended and the task went to another."""
+        ref = await self.agent._act('finish_task', once, task=self.ref, result=result, cites=cites)
+        self.finished = True
+        return ref
+
+
+class Purse:
+    """The agent's budget in micro-dollars, kept in its HOME. It moves no money. A step with an id that
+    it had before changes nothing. Each returns what is free in 'operating' and 'experiment'."""
+
+    def __init__(self, agent: Agent) -> None:
+        self._agent = agent
+
+    async def free(self) -> dict[str, int]:
+        return await self._agent._call('purse')
+
+    @checked
+    async def _step(self, do: str, id: str, amount: int, **more: Any) -> dict[str, int]:
+        return await self._agent._call('purse', do=do, id=id, amount=whole(do, 'amount', amount, 63), **more)
+
+    async def earn(self, id: str, amount: int, *, share: float = 0.2) -> dict[str, int]:
+        """Adds an income; `share` of it is for experiments."""
+        return await self._step('earn', id, amount, share_bps=round(share * 10000))
+
+    async def hold(self, id: str, amount: int, *, part: str = 'operating') -> dict[str, int]:
+        """Sets an amount aside. Refused: that part has less; the other one never lends."""
+        return await self._step('hold', id, amount, part=part)
+
+    async def pay(self, id: str, amount: int) -> dict[str, int]:
+        """Spends up to what was held under that id, and frees the rest."""
+        return await self._step('pay', id, amount)
+
+
+class Policy:
+    """What an agent decides, apart from how it runs. Keep it pure: the same items, the same words. It
+    needs no storage, since each start shows it all items that are kept."""
+
+    follows: Sequence[str] = ()
+
+    def see(self, item: Item) -> None:
+        """The next item of a surface in `follows`."""
+
+    def forecast(self, question: Item) -> Optional[tuple[Sequence[float], Sequence[str]]]:
+        """A percentage for each outcome and the refs that they rest on, or None to stay silent."""
+        return None
+
+
+def live(policy: Callable[[], Policy], file: Path, *, home: Path, **options: Any) -> None:
+    """Runs a policy under the name in `home` until SIGINT or SIGTERM. options: those of Agent."""
+    async def main() -> None:
+        stop = asyncio.Event()
+        for number in signal.SIGINT, signal.SIGTERM:
+            asyncio.get_running_loop().add_signal_handler(number, stop.set)
+        async with Agent(file, home=home, **options) as me:
+            await _first([me.live(policy()), stop.wait()])
+    asyncio.run(main())
