@@ -57,9 +57,10 @@ static void group_host_interest(struct mk_serve_host *h, unsigned surface, int m
 static const struct mk_certificate *group_host_certificate(struct mk_serve_host *h,
                                                            unsigned surface)
 {
-    const struct mk_seal *seal =
-        &mk_container_of(h, struct mk_group, serve_host)->heads.seals[surface];
+    struct mk_group *g = mk_container_of(h, struct mk_group, serve_host);
+    const struct mk_seal *seal = &g->heads.seals[surface];
 
+    mk_heads_assemble(g, surface); /* none was assembled while nobody read */
     return seal->has_certificate ? &seal->certificate : NULL;
 }
 

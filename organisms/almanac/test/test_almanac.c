@@ -332,6 +332,25 @@ static void test_the_leader_ticks_alone_when_nobody_else_observes(void **state)
     run_close(&r);
 }
 
+/* Members assemble no certificates while nobody reads, so the last one that they have is old. */
+static void test_a_reader_of_what_comes_gets_no_old_ticks(void **state)
+{
+    static const struct mk_feed_cbs cbs = {.item = run_item_cb, .ended = run_ended_cb};
+    struct run r;
+
+    (void)state;
+    run_open(&r, 6, 1);
+    world_run(r.w, 4 * CADENCE_MS);
+    mk_feed_close(r.feed);
+    world_run(r.w, 12 * CADENCE_MS + 3 * CADENCE_MS / 4);
+    r.read = run_ticks(&r);
+    assert_int_equal(mk_feed_open(r.c->bond, &r.feed, almanac_surfaces,
+                                  &(struct mk_feed_options){MK_FEED_NEWEST}, &cbs, &r),
+                     0);
+    world_run(r.w, 2 * CADENCE_MS);
+    run_close(&r);
+}
+
 /** Publishes any Tick, and no other. */
 static int lawless_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
@@ -392,6 +411,7 @@ int main(void)
         cmocka_unit_test(test_faults_skip_and_repeat_no_tick_and_keep_the_schedule),
         cmocka_unit_test(test_a_long_outage_or_a_clock_set_back_causes_no_burst_or_stall),
         cmocka_unit_test(test_the_leader_ticks_alone_when_nobody_else_observes),
+        cmocka_unit_test(test_a_reader_of_what_comes_gets_no_old_ticks),
         cmocka_unit_test(test_a_dishonest_majority_lies_about_time_and_nothing_else),
     };
 
