@@ -143,7 +143,7 @@ static int commands_show(struct coa_tool *t)
         return status;
     if (report.jobs.n == 0)
         return coa_tool_error(t, MK_ENOTFOUND, "the module knows no request of that id");
-    coa_tool_say(t, &compute_job_type, report.jobs.v);
+    compute_tool_say(t, &compute_job_type, report.jobs.v);
     return 0;
 }
 
@@ -162,7 +162,7 @@ static int commands_print_map(struct coa_tool *t, struct mk_bond *bond,
     while (rv == 0 && mk_map_each(map, &cursor, &key, &value)) {
         rv = mk_decode(decoded, spec->value, value, &t->arena, &fault);
         if (rv == 0)
-            coa_tool_say(t, spec->value, decoded);
+            compute_tool_say(t, spec->value, decoded);
     }
     mk_map_close(map);
     return coa_tool_fail(t, rv, &fault);
@@ -213,7 +213,8 @@ const struct coa_command compute_commands[] = {
                            "--command: Run this instead of an interactive shell",
                            "--from: A store that serves the image at URL/HASH", NULL}},
     {"compute show", "COALITION ID", "Show what became of a request: its grant, cost and usage.",
-     "id, phase, millicores, ram_mib, deadline, provider_key, cost_microusd, valid_from, valid_to, "
+     "id, phase (0 to 4: open, expired, granted, ended, closed), millicores, ram_mib, deadline, "
+     "provider_key, cost_microusd, valid_from, valid_to, "
      "logged_to, used",
      commands_show},
     {"compute list", "COALITION MAP [--max-age S]",

@@ -20,6 +20,8 @@ int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct m
 int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret);
 int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
                       const struct compute_client *c, const struct compute_ask *ask);
+/** coa_tool_say(), with a shorter line for a card, a grant or a job. */
+void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value);
 
 int compute_tool_shell(struct coa_tool *t);
 int compute_tool_provide(struct coa_tool *t);

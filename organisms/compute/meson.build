@@ -1,5 +1,5 @@
 organisms_src += files('access.c', 'admission.c', 'auction.c', 'card.c', 'client.c', 'commands.c',
-                       'driver.c', 'machine.c', 'order.c', 'provider.c', 'renter.c', 'round.c',
+                       'driver.c', 'machine.c', 'order.c', 'print.c', 'provider.c', 'renter.c', 'round.c',
                        'selling.c', 'service.c', 'shell.c', 'ssh.c', 'state.c', 'tenant.c', 'types.c')
 organisms_headers += ['compute/access.h', 'compute/admission.h', 'compute/card.h', 'compute/client.h',
                       'compute/compute.h', 'compute/provider.h']

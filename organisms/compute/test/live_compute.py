@@ -40,6 +40,8 @@ def commands(up, *_):
     assert rental['cost_microusd'] == 11000 and card['provider_id'].startswith(rental['grant']['provider']), rental
     assert ask('compute', 'show', up.file, rental['grant']['request_id'])['provider_key'] == card['operator']
     until(lambda: rental['grant']['request_id'] in checked('compute', 'list', up.file, 'grants'), 'the list')
+    assert checked('compute', 'show', up.file, rental['grant']['request_id']).startswith('Granted: 500 millicores')
+    assert 'core-hour $0.020000' in checked('compute', 'list', up.file, 'providers')
     checked('compute', 'deregister', up.file, '--key', up.key)
     status, _, err = answered('compute', 'request', up.file, '--workload', FILE, '--for', '1h', '--wait', '1s')
     assert status == 1 and 'deadline' in err, (status, err)

@@ -149,7 +149,8 @@ def images(b):
 
 def ends(b):
     """a session ends with its grant or its process 1, and nothing is left behind"""
-    assert b.shell('sleep 600', '--for', '4s').returncode != 0
+    p = b.shell('sleep 600', '--for', '4s')
+    assert p.returncode in (137, 255) or 'grant' in p.stderr or 'in time' in p.stderr, p  # killed, or too late
     b.shell('kill 1', '--for', '5m')
     b.closed('process 1')
     until(lambda: not workloads(), 'the workloads to be removed')

@@ -1,0 +1,79 @@
+/* print.c - cards, grants and jobs as lines for people. With --json a command prints all fields. */
+#include "compute/commands.h"
+
+#include <inttypes.h>
+
+#define PRINT_ID_BYTES 8
+#define PRINT_MICRO 1000000u
+
+static void print_id(struct mk_buf *out, const char *before, const void *id, size_t n)
+{
+    char hex[MK_ID_HEX];
+
+    mk_hex(hex, id, n);
+    mk_buf_printf(out, "%s%s", before, hex);
+}
+
+static void print_dollars(struct mk_buf *out, const char *before, uint64_t microusd)
+{
+    mk_buf_printf(out, "%s$%" PRIu64 ".%06" PRIu64, before, microusd / PRINT_MICRO,
+                  microusd % PRINT_MICRO);
+}
+
+static void print_card(struct mk_buf *out, const struct compute_card *card)
+{
+    const struct compute_capabilities *c = &card->capabilities;
+
+    print_id(out, "provider ", &card->provider_id, PRINT_ID_BYTES);
+    mk_buf_printf(out, ": %" PRIu64 " millicores, %" PRIu64 " MiB%s", c->max_cpu_millicores,
+                  c->max_ram_mib, c->tdx_capable ? ", TDX" : "");
+    for (size_t i = 0; i < c->regions.n; i++) {
+        mk_buf_put_str(out, i == 0 ? " in " : ", ");
+        mk_print_json_str(out, c->regions.v[i]);
+    }
+    for (size_t i = 0; i < card->declared_rates.n; i++) {
+        print_dollars(out, "; core-hour ", card->declared_rates.v[i].core_hour_microusd);
+        print_dollars(out, ", GiB-hour ", card->declared_rates.v[i].gib_hour_microusd);
+    }
+}
+
+static void print_grant(struct mk_buf *out, const struct compute_grant *g)
+{
+    print_id(out, "grant ", &g->request_id, sizeof g->request_id);
+    print_id(out, ": provider ", &g->provider, PRINT_ID_BYTES);
+    mk_buf_printf(out, ", valid from %" PRIu64 " to %" PRIu64, g->valid_from, g->valid_to);
+}
+
+static void print_job(struct mk_buf *out, const struct compute_job *job)
+{
+    struct mk_id provider = compute_provider_id(&job->provider_key);
+    bool known = job->phase < compute_phase_type.n_fields;
+
+    mk_buf_printf(out, "%s: %" PRIu64 " millicores, %" PRIu64 " MiB",
+                  known ? compute_phase_type.fields[job->phase].name : "Unknown", job->millicores,
+                  job->ram_mib);
+    if (job->phase < compute_phase_Granted)
+        return;
+    print_id(out, " at provider ", &provider, PRINT_ID_BYTES);
+    print_dollars(out, " for ", job->cost_microusd);
+    mk_buf_printf(out,
+                  "; used %" PRIu64 " core-seconds, %" PRIu64 " MiB-seconds, %" PRIu64 " bytes",
+                  job->used.cpu_core_seconds, job->used.ram_mib_seconds, job->used.net_bytes);
+}
+
+void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value)
+{
+    struct mk_buf line = {0};
+
+    if (type == &compute_card_type)
+        print_card(&line, value);
+    else if (type == &compute_grant_type)
+        print_grant(&line, value);
+    else if (type == &compute_job_type)
+        print_job(&line, value);
+    if (t->json || line.n == 0)
+        coa_tool_say(t, type, value);
+    else
+        coa_tool_print(t, "%.*s", (int)line.n, (const char *)line.p);
+    mk_buf_done(&line);
+}
