@@ -111,3 +111,8 @@ void mk_apply_turn(struct mk_group *g)
     mk_snap_turn(g);
     mk_group_changed(g);
 }
+
+void mk_apply_resume(struct mk_group *g)
+{
+    g->apply.yielded = false;
+}

@@ -411,6 +411,8 @@ uint64_t mk_quiet_deadline(const struct mk_group *g);
 void mk_quiet_close(struct mk_group *g);
 
 void mk_apply_turn(struct mk_group *g);
+/** A new turn of the loop has begun, so the next slice may be applied. */
+void mk_apply_resume(struct mk_group *g);
 
 void mk_time_open(struct mk_group *g);
 void mk_time_want(struct mk_group *g);              /* asks for one Advance */

@@ -142,7 +142,7 @@ static void turn_timer_cb(struct mk_timer *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, turn.timer);
 
-    g->apply.yielded = false;
+    mk_apply_resume(g);
     mk_group_wake(g);
 }
 
