@@ -1,0 +1,136 @@
+/* source.c - a reader's clock, and the states of its sources. */
+#include "sources/source.h"
+
+#include <string.h>
+
+#define SLEW_DIVISOR 10u /* 100 ms a second */
+#define BACKOFF_MAX_NS (60 * MK_S)
+
+uint64_t sources_now_ms(struct sources_reader *r)
+{
+    uint64_t elapsed = mk_now(r->env) - r->clock_read_ns, wall = mk_wall_ms(r->env) * MK_MS;
+    uint64_t least = r->clock_ns + elapsed - elapsed / SLEW_DIVISOR;
+    uint64_t most = r->clock_ns + elapsed + elapsed / SLEW_DIVISOR;
+
+    if (r->clock_ns == 0 || (wall >= least && wall <= most))
+        r->clock_ns = wall;
+    else
+        r->clock_ns = wall < least ? least : most;
+    r->clock_read_ns += elapsed;
+    return r->clock_ns / MK_MS;
+}
+
+struct mk_http_trust sources_trust(const struct sources_reader *r, const struct sources_endpoint *e)
+{
+    struct mk_http_trust trust = {(const void *)e->pins.v, e->pins.n, NULL};
+    struct sources_url url = sources_url_split(e->url);
+    struct mk_buf name = {0};
+
+    mk_buf_printf(&name, "%.*s:%.*s", (int)url.host.n, url.host.p, (int)url.port.n, url.port.p);
+    for (size_t i = 0; i < r->settings.resolve.n; i++)
+        if (mk_str_eq(r->settings.resolve.v[i].name, (struct mk_str){(char *)name.p, name.n}))
+            trust.address = r->settings.resolve.v[i].value.p;
+    mk_buf_done(&name);
+    return trust;
+}
+
+/* Takes the text before the first of these characters. */
+static struct mk_str source_take(struct mk_str *rest, const char *until)
+{
+    struct mk_str taken = {rest->p, 0};
+
+    for (; rest->n > 0 && strchr(until, *rest->p) == NULL; rest->p++, rest->n--)
+        taken.n++;
+    return taken;
+}
+
+static bool source_skip(struct mk_str *rest, const char *prefix)
+{
+    size_t n = strlen(prefix);
+
+    if (rest->n < n || memcmp(rest->p, prefix, n) != 0)
+        return false;
+    *rest = (struct mk_str){rest->p + n, rest->n - n};
+    return true;
+}
+
+struct sources_url sources_url_split(struct mk_str text)
+{
+    struct sources_url url = {.scheme = source_take(&text, ":"), .host = MK_STR_INIT("")};
+
+    url.tls = mk_str_is(url.scheme, "https") || mk_str_is(url.scheme, "wss");
+    url.port = url.tls ? MK_STR("443") : MK_STR("80");
+    if (!source_skip(&text, "://"))
+        return url;
+    url.host = source_take(&text, text.n > 0 && text.p[0] == '[' ? "]" : ":/?#");
+    url.host.n += source_skip(&text, "]");
+    if (source_skip(&text, ":"))
+        url.port = source_take(&text, "/?#");
+    return url;
+}
+
+uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures)
+{
+    uint64_t pause = MK_S, jitter;
+
+    for (; failures > 1 && pause < BACKOFF_MAX_NS; failures--)
+        pause = 2 * pause < BACKOFF_MAX_NS ? 2 * pause : BACKOFF_MAX_NS;
+    mk_entropy(r->env, &jitter, sizeof jitter);
+    return pause / 2 + jitter % pause;
+}
+
+const char *sources_time_rule(uint64_t time_ms, uint64_t now_ms, uint32_t max_age_ms)
+{
+    if (time_ms == SOURCES_NO_TIME)
+        return NULL;
+    if (time_ms > now_ms + SOURCES_AHEAD_MS)
+        return "time: in the future";
+    return time_ms + max_age_ms < now_ms ? "time: too old" : NULL;
+}
+
+void sources_set_state(struct sources_source *s, enum sources_state state, const char *why)
+{
+    if (s->state == state && strcmp(s->why.text, why) == 0)
+        return;
+    s->state = state;
+    mk_fault(&s->why, 0, "%s", why);
+    if (s->reader->changed != NULL)
+        s->reader->changed(s->reader, s);
+}
+
+void sources_count_refusal(struct sources_reader *r, const char *rule)
+{
+    struct sources_refusals *at = r->refused, *last = &r->refused[SOURCES_RULES_MAX - 1];
+
+    while (at < last && at->rule != NULL && strcmp(at->rule, rule) != 0)
+        at++;
+    at->rule = at < last ? rule : "other";
+    at->count++;
+}
+
+void sources_refuse(struct sources_source *s, const char *rule)
+{
+    sources_count_refusal(s->reader, rule);
+    if (s->state != SOURCES_FRESH)
+        sources_set_state(s, s->state, rule);
+}
+
+bool sources_quote(struct sources_source *s, const struct sources_ratio *price, uint64_t time_ms,
+                   struct mk_bytes raw)
+{
+    uint64_t now_ms = sources_now_ms(s->reader);
+    const char *rule = sources_time_rule(time_ms, now_ms, s->max_age_ms);
+
+    if (rule == NULL)
+        rule = sources_mantissa(&s->price, price, s->scale, s->inverse);
+    if (rule != NULL) {
+        sources_refuse(s, rule);
+        return false;
+    }
+    s->time_ms = time_ms < now_ms ? time_ms : now_ms;
+    mk_buf_clear(&s->raw);
+    mk_buf_put(&s->raw, raw.p, raw.n);
+    s->reader->quotes++;
+    sources_set_state(s, SOURCES_FRESH, "");
+    return true;
+}
