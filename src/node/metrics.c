@@ -4,6 +4,7 @@
  * number is which metric. So a metric's samples stand together, as the format wants them, and a
  * name stands once. Everything is read where it lies: a scrape costs what `coalition status` costs.
  */
+#include "collections/certificate.h"
 #include "group/serve.h"
 #include "node/node.h"
 #include "node/series.h"
@@ -144,7 +145,7 @@ static const struct metric node_metrics[] = {
      "Requests for announced records that timed out."},
     {"store_healthy", GAUGE, FACT(store_healthy), "0 after a write to the log has failed."},
     {"store_frames_total", COUNTER, FACT(frames), "Frames written to the log, each with one sync."},
-    {"store_written_bytes_total", COUNTER, FACT(written), "Bytes of them."},
+    {"store_written_bytes_total", COUNTER, FACT(written), "Bytes written to the log."},
     {"store_segments", GAUGE, FACT(segments), "Files of the log."},
     {"quote_verifications_total", COUNTER, FACT(verifications), "Quotes of peers verified."},
     {"quotes_made_total", COUNTER, FACT(quotes), "Quotes made here."},
@@ -282,7 +283,7 @@ struct component_facts {
     const struct mk_subject *subject;
     uint64_t leading, has_leader, failed, term, commit, applied, last, snapshot, epoch, time_s;
     uint64_t commits, certificates, certified_s, executed, answered;
-    uint64_t members, clients, readers, expires_s, queued;
+    uint64_t roster, on_roster, members, refused, clients, readers, expires_s, queued;
     uint64_t damages, mended, forgot;
     uint64_t commits_sent, snapshots_sent, lookups, fell_behind;
 };
@@ -313,6 +314,9 @@ static const struct metric component_metrics[] = {
      "Machine time of the newest certificate."},
     {"component_executed_total", COUNTER, FACT(executed), "Commands applied since the start."},
     {"component_answered_total", COUNTER, FACT(answered), "Commands answered here."},
+    {"component_members", GAUGE, FACT(roster), "Size of the present roster."},
+    {"component_on_roster", GAUGE, FACT(on_roster), "1 when this node is on that roster."},
+    {"component_members_refused", GAUGE, FACT(refused), "Other members that the ACL refuses now."},
     {"component_members_linked", GAUGE, FACT(members), "Other members that are linked."},
     {"component_clients", GAUGE, FACT(clients), "Clients admitted."},
     {"component_readers", GAUGE, FACT(readers), "Readers admitted."},
@@ -329,6 +333,7 @@ static const struct metric component_metrics[] = {
 static void metrics_gather(struct component_facts *f, const struct mk_subject *subject)
 {
     const struct mk_host *h = subject->of;
+    const struct mk_roster *roster = mk_group_roster(h->group);
     uint64_t expires_ms = mk_group_expires_ms(h->group);
     struct mk_serve_stats serve;
     struct mk_group_status st;
@@ -340,6 +345,10 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
                                   .leading = st.state == MK_GROUP_LEADING,
                                   .has_leader = st.has_leader,
                                   .failed = st.state == MK_GROUP_FAILED,
+                                  .roster = roster->peers.n,
+                                  .on_roster =
+                                      mk_roster_has(roster, mk_network_peer(h->of->network)),
+                                  .refused = st.refused,
                                   .term = st.term,
                                   .commit = st.commit,
                                   .applied = st.applied,
@@ -489,7 +498,7 @@ struct stream_facts {
 #define FACT(field) offsetof(struct stream_facts, field)
 static const struct metric stream_metrics[] = {
     {"stream_items_total", COUNTER, FACT(st.sent), "Items sent."},
-    {"stream_bytes_total", COUNTER, FACT(st.bytes), "Bytes of them."},
+    {"stream_bytes_total", COUNTER, FACT(st.bytes), "Bytes of the items sent."},
     {"stream_delivered_total", COUNTER, FACT(st.delivered), "Items handed to subscribers' links."},
     {"stream_dropped_total", COUNTER, FACT(st.dropped), "Items skipped for slow subscribers."},
     {"stream_closed_slow_total", COUNTER, FACT(st.closed_slow),

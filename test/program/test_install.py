@@ -128,7 +128,8 @@ def completion(folder):
 
 
 def unit(folder):
-    """systemd accepts and enables the unit, and creates its user"""
+    """systemd accepts and enables the unit, and creates its user; the alert rules are installed"""
+    only('share/coalition/alerts.yml')
     if not shutil.which('systemd-analyze') or os.getuid() != 0:
         raise frame.Missing('needs systemd and root')
     root = '--root=' + TREE.name

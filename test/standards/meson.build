@@ -4,5 +4,7 @@ foreach name, extra : {'durable': files('../../programs/coalition/durable.c'), '
     executable('test_' + name, 'test_' + name + '.c', extra, dependencies: [mosaik_dep, cmocka_dep]),
     protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit', timeout: 300)
 endforeach
-test('standards_formats', python, args: [files('test_formats.py'), coalition_exe], protocol: 'tap',
-     suite: 'program', timeout: 300)
+foreach name : ['alerts', 'formats']
+  test('standards_' + name, python, args: [files('test_' + name + '.py'), coalition_exe], protocol: 'tap',
+       suite: 'program', timeout: 300)
+endforeach

@@ -1,0 +1,95 @@
+# Prometheus alert rules for coalition nodes. They expect a scrape job named "coalition".
+# Each rule judges one node by its own view, so none depends on the size of a committee.
+groups:
+  - name: coalition
+    rules:
+      - alert: MajorityLost
+        expr: coalition_component_members_linked + 1 <= coalition_component_members / 2 and coalition_component_on_roster == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: This member reaches no majority. Run `coalition status FILE`, and start or reconnect the others.
+      - alert: NoLeader
+        expr: coalition_component_has_leader == 0 and coalition_component_on_roster == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: This member knows no leader. Its /readyz says what it waits for.
+      - alert: MemberFailed
+        expr: coalition_component_failed == 1 or coalition_store_healthy == 0
+        labels: {severity: critical}
+        annotations:
+          summary: This member has stopped. Its log names the write that failed.
+      - alert: MemberAway
+        expr: coalition_component_members_linked + 1 < coalition_component_members and coalition_component_on_roster == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Another member is not linked. Stop no further member until it is back.
+      - alert: MemberRefused
+        expr: coalition_component_members_refused > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The ACL refuses another member. `coalition status FILE` names the clause.
+      - alert: NodeDown
+        expr: up{job="coalition"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The node does not answer. Check its process and its `http` address.
+      - alert: NodeRestartsOften
+        expr: resets(coalition_node_up_seconds[15m]) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: The node keeps restarting. Read its log, and look for the OOM killer.
+      - alert: NotReady
+        expr: coalition_node_ready == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The node is not ready. Its /readyz says why.
+      - alert: CommitsUncertified
+        expr: coalition_surface_uncertified_seconds > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Readers wait for a certificate. Compare the members with `coalition committee --check`.
+      - alert: DiskCorrupt
+        expr: increase(coalition_component_damages_total[1d]) > 0 or (coalition_component_damages_total > 0 and on (instance) coalition_node_up_seconds < 86400)
+        labels: {severity: warning}
+        annotations:
+          summary: Stored data was damaged. Replace this disk.
+      - alert: LogWentBack
+        expr: increase(coalition_component_forgot_total[1d]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A member lost entries that it had acknowledged. This node's log names it.
+      - alert: SlowDisk
+        expr: histogram_quantile(0.99, rate(coalition_store_sync_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Syncs take over 100 ms. Move the data directory to a faster disk.
+      - alert: MemberBehind
+        expr: coalition_component_member_lag > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A member does not keep up. Check its disk and its link.
+      - alert: ElectionsOften
+        expr: delta(coalition_component_term[15m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: The leader changes often. Check the links and disks of the members.
+      - alert: TicketEnds
+        expr: (coalition_ticket_end_seconds > 0) - time() < 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: A ticket of this node expires within three weeks. Issue another and replace its file.
+      - alert: RevocationsStale
+        expr: coalition_issuer_list_fresh == 0 and coalition_issuer_list_timestamp_seconds > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The revocation list has expired, so revoked tickets are admitted again. Sign it again.
