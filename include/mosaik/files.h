@@ -19,6 +19,10 @@ struct mk_env;
 /** The file is written with mode 0600, and is not read if others may read it. */
 #define MK_FILES_SECRET 2u
 
+/** May a file with this mode and owner hold a secret? Only its owner may have access, except that
+ * root's file may have mode 0440: that is how Kubernetes and systemd hand a secret to a service. */
+bool mk_files_is_private(unsigned mode, unsigned owner);
+
 /** path as seen from folder, unless it is absolute or folder is NULL. Lent from a. */
 const char *mk_files_join(struct mk_arena *a, const char *folder, struct mk_str path);
 

@@ -8,6 +8,7 @@
 
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
+#include <mosaik/id.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -18,9 +19,16 @@ struct mk_env;
 enum mk_input_kind {
     MK_INPUT_FD,      /* fd: read until its end; stays open when the input is closed */
     MK_INPUT_FILE,    /* path: read, then followed as it grows; begun anew when it is
-                       * truncated or replaced. It never ends by itself. */
+                       * truncated, rewritten or replaced. It never ends by itself. */
     MK_INPUT_COMMAND, /* command: run by /bin/sh -c; its standard output is read, its
                        * standard input is empty; killed when the input is closed */
+};
+
+/** A place in a file, just past a line. It has no padding, and may be stored as it is. */
+struct mk_input_position {
+    uint64_t offset;
+    uint64_t length;     /* of that line, with its end */
+    struct mk_id digest; /* of those bytes */
 };
 
 struct mk_input_spec {
@@ -29,6 +37,8 @@ struct mk_input_spec {
     const char *path; /* as the user wrote it, not below the env's directory */
     const char *command;
     size_t line_max; /* bytes; 0 means MK_INPUT_LINE_MAX */
+    /** A file is read from here if it still has that line there, and otherwise from its start. */
+    struct mk_input_position from;
 };
 
 #define MK_INPUT_LINE_MAX 65536u
@@ -56,6 +66,8 @@ int mk_input_open(struct mk_env *e, struct mk_input *in, const struct mk_input_s
 /** While paused no line is delivered and, past one buffer, nothing is read: the writer
  * at the other end waits. May be called from inside line(). */
 void mk_input_pause(struct mk_input *in, bool paused);
+/** From inside line(): the place after that line. All zero unless the input is a real file. */
+struct mk_input_position mk_input_tell(const struct mk_input *in);
 /** No callback follows. Safe on a zeroed or closed input. */
 void mk_input_close(struct mk_input *in);
 

@@ -380,8 +380,11 @@ static int stream_publish(const struct input *in)
         rv =
             mk_input_open(p.d.loop, &p.input, &(struct mk_input_spec){.kind = MK_INPUT_FD}, &fault);
     if (rv == 0) {
-        printf("%s@127.0.0.1:%u\n", mk_peer_hex(mk_network_peer(p.d.net), hex),
-               mk_network_port(p.d.net));
+        struct mk_arena arena = {0};
+
+        printf("%s@%s\n", mk_peer_hex(mk_network_peer(p.d.net), hex),
+               mk_network_address(p.d.net, &arena).p);
+        mk_arena_done(&arena);
         flush_output();
         mk_loop_on_signal(p.d.loop, stream_stop_cb, p.d.loop);
         mk_loop_run(p.d.loop);

@@ -111,6 +111,9 @@ void mk_discovery_hint(struct mk_discovery *d, const struct mk_peer *peer, const
  * contact, no more (lan.c). interface: its name, or "*" for all. MK_EEXISTS: it is on; and as
  * mk_cast_open. */
 int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fault *reterr);
+/** The addresses for our entry, with a wildcard replaced by the machine's own. Lent from arena. */
+struct mk_entry_addresses mk_discovery_addresses(const struct mk_discovery *d,
+                                                 struct mk_arena *arena);
 
 /** What our own entry says; re-signed and spread with a higher version. Copied, sorted
  * here. Surfaces that do not fit into an entry are left out. */

@@ -4,7 +4,9 @@
  * comes back from others (take.c): then an earlier run of this node had a clock ahead of ours, and
  * we go on above its version. */
 #include "discovery/discovery_int.h"
+#include "env/address.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,21 +32,55 @@ static size_t entry_ids(struct mk_id *out, size_t max, const struct mk_id *ids, 
     return kept;
 }
 
+/* A peer that dials a wildcard address reaches itself, so the machine's addresses stand for it. */
+static size_t entry_expand(struct mk_env *env, struct mk_str *out, size_t room,
+                           struct mk_str address, struct mk_arena *arena)
+{
+    char host[MK_HOST_MAX], text[MK_ENTRY_ADDRESS_MAX + 1];
+    struct mk_buf hosts = {0};
+    uint16_t port;
+    size_t n = 0;
+
+    out[0] = mk_arena_str(arena, address);
+    if (mk_address_split(out[0].p, host, &port) != 0 || host[strspn(host, "0.:")] != '\0')
+        return 1;
+    mk_local_hosts(env, &hosts, strchr(host, ':') != NULL);
+    if (hosts.n == 0)
+        mk_buf_put(&hosts, "127.0.0.1", sizeof "127.0.0.1");
+    for (size_t at = 0; at < hosts.n && n < room; at += strlen((char *)hosts.p + at) + 1) {
+        snprintf(text, sizeof text, "%s:%u", (char *)hosts.p + at, port);
+        out[n++] = mk_arena_str(arena, mk_str_of(text));
+    }
+    mk_buf_done(&hosts);
+    return n;
+}
+
+struct mk_entry_addresses mk_discovery_addresses(const struct mk_discovery *d,
+                                                 struct mk_arena *arena)
+{
+    struct mk_str *v = mk_arena_take(arena, MK_ENTRY_ADDRESSES_MAX * sizeof *v);
+    size_t n = 0;
+
+    for (size_t i = 0; i < d->n_addresses && n < MK_ENTRY_ADDRESSES_MAX; i++) {
+        struct mk_str given = {(const char *)d->addresses[i].p, d->addresses[i].n};
+
+        n += entry_expand(d->env, v + n, MK_ENTRY_ADDRESSES_MAX - n, given, arena);
+    }
+    return (struct mk_entry_addresses){v, n};
+}
+
 /* What our entry says now, but for version, life and signature; tickets decoded. */
 static void entry_compose(struct mk_discovery *d, struct mk_peer_entry *e, struct mk_arena *arena)
 {
-    struct mk_str *addresses = mk_arena_take(arena, (d->n_addresses + 1) * sizeof *addresses);
     struct mk_ticket *tickets = mk_arena_take(arena, (d->n_tickets + 1) * sizeof *tickets);
     int rv = 0;
 
-    for (size_t i = 0; i < d->n_addresses; i++)
-        addresses[i] = (struct mk_str){(char *)d->addresses[i].p, d->addresses[i].n};
     for (size_t i = 0; i < d->n_tickets; i++)
         rv |= mk_decode(&tickets[i], &mk_ticket_type, mk_buf_bytes(&d->tickets[i]), arena, NULL);
     MK_ASSERT(rv == 0); /* mk_discovery_show has read them */
     *e = (struct mk_peer_entry){.network = d->network,
                                 .peer = d->self,
-                                .addresses = {addresses, d->n_addresses},
+                                .addresses = mk_discovery_addresses(d, arena),
                                 .tags = {d->tags, d->n_tags},
                                 .surfaces = {d->surfaces, d->n_surfaces},
                                 .deployments = {d->deployments, d->n_deployments},

@@ -1,26 +1,25 @@
 /* lan.c - neighbours on the local network, by multicast DNS (RFC 6762) and DNS-SD (RFC 6763).
  *
- * Happy path. A node that others may dial announces itself twice when it opens; everybody asks who
- * is there, soon, then ever less often, and says whom he knows already; whoever is not among them
- * answers after a short random while, once a second at most. What is heard is a hint like those of
- * a configuration: somebody is dialed, his certificate says who he is, his entry is signed. An
- * address is the one that the answer names, else the one that it came from.
+ * A node that can be dialed announces itself twice, at its start and when an interface comes up.
+ * Every node queries at growing intervals, and lists the peers that it knows. The others respond
+ * after a short random delay, at most once a second. A response is only a hint: it causes a dial,
+ * and TLS establishes who answered.
  *
- * Who answers with nonsense, or for others, costs us dials that fail: at most
- * MK_DISCOVERY_LAN_MAX at a time, none to peers that are known, forgotten when the answer's life
- * ends. Datagrams above a rate are not looked at.
+ * False responses cost at most MK_DISCOVERY_LAN_MAX failing dials, until their lifetime ends.
+ * Datagrams above a rate are ignored.
  *
- * Left out of RFC 6762: probing for the name (it begins with the peer id, so it is nobody else's),
- * IPv6, and answers to one asker alone. */
+ * Left out of RFC 6762: probing (the name begins with the peer id, so it is unique), IPv6, and
+ * negative responses. A QU question is answered by multicast. */
 #include "discovery/discovery_int.h"
 #include "discovery/lan_wire.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define LAN_ASK_FIRST_MS 1000u /* between the first two questions; then twice as long, ... */
-#define LAN_ASK_LAST_MS 60000u /* ... up to this */
-#define LAN_DELAY_MIN_MS 20u   /* an answer waits, by chance: RFC 6762 section 6 */
+#define LAN_ASK_FIRST_MS 1000u   /* between the first two questions; then twice as long, ... */
+#define LAN_ASK_LAST_MS 3600000u /* ... up to this: RFC 6762 section 5.2 */
+#define LAN_COUNT_NS (60 * MK_S) /* between two checks for lost peers */
+#define LAN_DELAY_MIN_MS 20u     /* an answer waits, by chance: RFC 6762 section 6 */
 #define LAN_DELAY_MAX_MS 120u
 #define LAN_ANSWER_GAP_NS (1 * MK_S)
 #define LAN_ANNOUNCEMENTS 2u
@@ -38,6 +37,7 @@ struct mk_lan {
     struct mk_timer timer;
     struct mk_lan_peer self; /* port 0: we are not dialed, and only ask */
     uint64_t ask_ns, ask_gap_ms;
+    size_t n_entries;   /* that discovery held at the last check */
     uint64_t answer_ns; /* UINT64_MAX: nobody asked */
     uint64_t answered_ns;
     unsigned announcements; /* still to be made */
@@ -57,19 +57,38 @@ static uint64_t lan_chance_ns(struct mk_lan *l)
 static void lan_arm(struct mk_lan *l)
 {
     uint64_t at = l->ask_ns < l->answer_ns ? l->ask_ns : l->answer_ns;
+    uint64_t count = mk_now(l->d->env) + LAN_COUNT_NS;
 
-    mk_timer_start(l->d->env, &l->timer, at);
+    mk_timer_start(l->d->env, &l->timer, at < count ? at : count);
 }
 
 /* --- sending ----------------------------------------------------------------------------- */
+
+/* A node without a fixed IPv4 address gives that of the interface. */
+static struct mk_lan_peer lan_self_on(const struct mk_lan *l, const struct mk_cast_route *route,
+                                      uint32_t ttl_s)
+{
+    struct mk_lan_peer self = l->self;
+
+    self.ttl_s = ttl_s;
+    if (!self.has_address && route->local[0] != 0) {
+        self.has_address = true;
+        memcpy(self.address, route->local, sizeof self.address);
+    }
+    return self;
+}
 
 static void lan_answer(struct mk_lan *l, uint32_t ttl_s)
 {
     struct mk_buf m = {0};
 
-    l->self.ttl_s = ttl_s;
-    mk_lan_put_answer(&m, &l->self);
-    mk_cast_send(&l->cast, mk_buf_bytes(&m));
+    for (size_t i = 0; i < l->cast.n_routes; i++) {
+        struct mk_lan_peer self = lan_self_on(l, &l->cast.routes[i], ttl_s);
+
+        mk_buf_clear(&m);
+        mk_lan_put_answer(&m, &self);
+        mk_cast_send(&l->cast, &l->cast.routes[i], mk_buf_bytes(&m));
+    }
     mk_buf_done(&m);
     l->answered_ns = mk_now(l->d->env);
     l->answer_ns = UINT64_MAX;
@@ -87,7 +106,8 @@ static void lan_ask(struct mk_lan *l)
             known[n++] = l->known[i].peer;
     }
     mk_lan_put_question(&m, known, n);
-    mk_cast_send(&l->cast, mk_buf_bytes(&m));
+    for (size_t i = 0; i < l->cast.n_routes; i++)
+        mk_cast_send(&l->cast, &l->cast.routes[i], mk_buf_bytes(&m));
     mk_buf_done(&m);
     l->ask_ns = now + l->ask_gap_ms * MK_MS;
     l->ask_gap_ms = 2 * l->ask_gap_ms < LAN_ASK_LAST_MS ? 2 * l->ask_gap_ms : LAN_ASK_LAST_MS;
@@ -103,6 +123,11 @@ static void lan_timer_cb(struct mk_timer *t)
         if (l->announcements > 0 && --l->announcements > 0)
             l->answer_ns = now + LAN_ANSWER_GAP_NS;
     }
+    if (mk_discovery_size(l->d) < l->n_entries) { /* perhaps a partition, which may heal soon */
+        l->ask_gap_ms = LAN_ASK_FIRST_MS;
+        l->ask_ns = now;
+    }
+    l->n_entries = mk_discovery_size(l->d);
     if (now >= l->ask_ns)
         lan_ask(l);
     lan_arm(l);
@@ -115,7 +140,8 @@ static bool lan_admits(struct mk_lan *l)
     uint64_t now = mk_now(l->d->env), gone_ms = (now - l->filled_ns) / MK_MS;
 
     l->filled_ns += gone_ms * MK_MS;
-    l->tokens += gone_ms * LAN_RATE;
+    /* Each interface returns a copy of what this node sends. */
+    l->tokens += gone_ms * (LAN_RATE + 2 * (l->cast.n_routes - 1));
     if (l->tokens > LAN_BURST * 1000)
         l->tokens = LAN_BURST * 1000;
     if (l->tokens < 1000)
@@ -124,14 +150,30 @@ static bool lan_admits(struct mk_lan *l)
     return true;
 }
 
-static void lan_asked(struct mk_lan *l, const struct mk_lan_said *said)
+static bool lan_is_sought(const struct mk_lan *l, const struct mk_lan_said *said)
 {
-    uint64_t now = mk_now(l->d->env), at = now + lan_chance_ns(l);
-
     for (unsigned i = 0; i < said->n_known; i++) {
         if (memcmp(said->known[i].b, l->self.peer.b, 20) == 0)
-            return;
+            return false;
     }
+    return said->asks;
+}
+
+static void lan_reply(struct mk_lan *l, struct mk_bytes query, const struct mk_cast_route *from)
+{
+    struct mk_lan_peer self = lan_self_on(l, from, MK_LAN_TTL_S);
+    struct mk_buf m = {0};
+
+    mk_lan_put_reply(&m, &self, query);
+    if (m.n > 0 && self.port != 0)
+        mk_cast_send(&l->cast, from, mk_buf_bytes(&m));
+    mk_buf_done(&m);
+}
+
+static void lan_asked(struct mk_lan *l)
+{
+    uint64_t at = mk_now(l->d->env) + lan_chance_ns(l);
+
     if (l->self.port == 0 || l->answer_ns != UINT64_MAX)
         return;
     if (l->answered_ns != 0 && at < l->answered_ns + LAN_ANSWER_GAP_NS)
@@ -157,7 +199,7 @@ static void lan_remember(struct mk_lan *l, const struct mk_peer *peer, uint64_t 
     l->known[oldest] = (struct lan_known){*peer, until_ns};
 }
 
-/* Somebody says that he is there, or that he leaves. */
+/* A peer announces itself, or its departure. */
 static void lan_told(struct mk_lan *l, const struct mk_lan_peer *p, const char *from)
 {
     struct mk_discovery *d = l->d;
@@ -181,7 +223,7 @@ static void lan_told(struct mk_lan *l, const struct mk_lan_peer *p, const char *
     mk_contacts_lan(d, &p->peer, address, now + ttl_s * MK_S);
 }
 
-static void lan_got(struct mk_cast *c, struct mk_bytes datagram, const char *from)
+static void lan_got(struct mk_cast *c, struct mk_bytes datagram, const struct mk_cast_route *from)
 {
     struct mk_lan *l = mk_container_of(c, struct mk_lan, cast);
     struct mk_lan_said said;
@@ -190,10 +232,15 @@ static void lan_got(struct mk_cast *c, struct mk_bytes datagram, const char *fro
         l->d->stats.lan_ignored++;
         return;
     }
-    if (said.asks)
-        lan_asked(l, &said);
+    if (from->port != 0) { /* a plain DNS client; RFC 6762 section 6 forbids taking its responses */
+        l->d->stats.lan_ignored += said.n_peers;
+        lan_reply(l, datagram, from);
+        return;
+    }
+    if (lan_is_sought(l, &said) || mk_lan_asks_details(datagram, &l->self.peer))
+        lan_asked(l);
     for (unsigned i = 0; i < said.n_peers; i++)
-        lan_told(l, &said.peers[i], from);
+        lan_told(l, &said.peers[i], from->host);
 }
 
 /* --- opening ----------------------------------------------------------------------------- */
@@ -212,6 +259,18 @@ static void lan_self(struct mk_lan *l)
     mk_lan_place(&l->self, address);
 }
 
+static void lan_begin(struct mk_cast *c)
+{
+    struct mk_lan *l = mk_container_of(c, struct mk_lan, cast);
+    uint64_t now = mk_now(l->d->env);
+
+    l->announcements = l->self.port != 0 ? LAN_ANNOUNCEMENTS : 0;
+    l->answer_ns = l->self.port != 0 ? now + lan_chance_ns(l) : UINT64_MAX;
+    l->ask_ns = now + lan_chance_ns(l);
+    l->ask_gap_ms = LAN_ASK_FIRST_MS;
+    lan_arm(l);
+}
+
 int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fault *reterr)
 {
     struct mk_lan *l;
@@ -223,6 +282,7 @@ int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fa
     l = mk_alloc(sizeof *l);
     l->d = d;
     l->cast.got = lan_got;
+    l->cast.changed = lan_begin;
     l->timer.cb = lan_timer_cb;
     l->tokens = LAN_BURST * 1000;
     l->filled_ns = now;
@@ -232,12 +292,8 @@ int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fa
         return rv;
     }
     lan_self(l);
-    l->announcements = l->self.port != 0 ? LAN_ANNOUNCEMENTS : 0;
-    l->answer_ns = l->self.port != 0 ? now + lan_chance_ns(l) : UINT64_MAX;
-    l->ask_ns = now + lan_chance_ns(l);
-    l->ask_gap_ms = LAN_ASK_FIRST_MS;
     d->lan = l;
-    lan_arm(l);
+    lan_begin(&l->cast);
     return 0;
 }
 

@@ -13,7 +13,10 @@
 #include <string.h>
 
 #define SERVICE "_coalition._tcp.local"
+#define SERVICE_TYPES "_services._dns-sd._udp.local"
 #define NAME_HEX 40u
+#define FLAG_RESPONSE 0x8000u
+#define REPLY_TTL_S 10u /* for a plain DNS client, which hears no goodbye */
 
 /* What was said of one instance. */
 struct instance {
@@ -150,7 +153,7 @@ static void wire_take_addresses(struct gathered *g, struct mk_dns_reader r)
     }
 }
 
-/* Known answers of a question name instances alone. */
+/* Known answers of a question name only instances, and count for half of their lifetime. */
 static void wire_take_known(struct mk_lan_said *ret, const struct mk_dns_reader *r,
                             const struct gathered *g, const struct mk_dns_record *rec)
 {
@@ -159,9 +162,10 @@ static void wire_take_known(struct mk_lan_said *ret, const struct mk_dns_reader 
     struct mk_id id;
     size_t at = rec->data_at;
 
-    if (rec->type != MK_DNS_PTR || !mk_dns_name_eq(&rec->name, &g->service) ||
-        ret->n_known == MK_LAN_PEERS_MAX || mk_dns_read_name(r, &at, &name) != 0 ||
-        !wire_is_instance(g, &name) || name.b[0] != NAME_HEX)
+    if (rec->type != MK_DNS_PTR || rec->ttl < MK_LAN_TTL_S / 2 ||
+        !mk_dns_name_eq(&rec->name, &g->service) || ret->n_known == MK_LAN_PEERS_MAX ||
+        mk_dns_read_name(r, &at, &name) != 0 || !wire_is_instance(g, &name) ||
+        name.b[0] != NAME_HEX)
         return;
     memset(hex, '0', sizeof hex);
     memcpy(hex, name.b + 1, NAME_HEX);
@@ -181,13 +185,13 @@ int mk_lan_read(struct mk_lan_said *ret, struct mk_bytes message)
     if (rv != 0)
         return rv;
     while (mk_dns_question(&r, &q))
-        ret->asks |= mk_dns_name_eq(&q.name, &g.service) && q.class == MK_DNS_IN &&
-                     (q.type == MK_DNS_PTR || q.type == MK_DNS_ANY);
+        ret->asks |= (r.flags & FLAG_RESPONSE) == 0 && mk_dns_name_eq(&q.name, &g.service) &&
+                     q.class == MK_DNS_IN && (q.type == MK_DNS_PTR || q.type == MK_DNS_ANY);
     records = r;
     while (mk_dns_record(&r, &rec)) {
         if (rec.class != MK_DNS_IN)
             continue;
-        if ((r.flags & 0x8000) == 0)
+        if ((r.flags & FLAG_RESPONSE) == 0)
             wire_take_known(ret, &r, &g, &rec);
         else
             wire_take_record(&r, &g, &rec);
@@ -225,30 +229,123 @@ static void wire_put_string(struct mk_buf *out, const char *key, const char *hex
     mk_buf_put(out, hex, strlen(hex));
 }
 
-void mk_lan_put_answer(struct mk_buf *out, const struct mk_lan_peer *p)
+enum wire_record { WIRE_PTR, WIRE_SRV, WIRE_TXT, WIRE_A, WIRE_TYPE, WIRE_RECORDS };
+static const unsigned wire_types[WIRE_RECORDS] = {MK_DNS_PTR, MK_DNS_SRV, MK_DNS_TXT, MK_DNS_A,
+                                                  MK_DNS_PTR};
+
+static struct mk_dns_name wire_owner(enum wire_record which, const struct mk_peer *peer)
 {
-    const struct mk_dns_name service = mk_dns_name_of(SERVICE), name = wire_instance_name(&p->peer),
-                             host = wire_host_name(&p->peer);
-    struct mk_buf srv = {0}, txt = {0};
+    if (wire_types[which] == MK_DNS_PTR)
+        return mk_dns_name_of(which == WIRE_PTR ? SERVICE : SERVICE_TYPES);
+    return which == WIRE_A ? wire_host_name(peer) : wire_instance_name(peer);
+}
+
+static void wire_put_data(struct mk_buf *out, enum wire_record which, const struct mk_lan_peer *p)
+{
+    struct mk_dns_name target = {.n = 0};
     char hex[MK_ID_HEX];
 
-    mk_dns_put_header(out, MK_DNS_RESPONSE, 0, 3, p->has_address);
-    mk_dns_put_record(out, &service, MK_DNS_PTR, MK_DNS_IN, p->ttl_s, MK_BYTES(name.b, name.n));
-    mk_dns_put_u16(&srv, 0); /* priority, weight */
-    mk_dns_put_u16(&srv, 0);
-    mk_dns_put_u16(&srv, p->port);
-    mk_buf_put(&srv, host.b, host.n);
-    mk_dns_put_record(out, &name, MK_DNS_SRV, MK_DNS_IN | MK_DNS_FLUSH, p->ttl_s,
-                      mk_buf_bytes(&srv));
-    wire_put_string(&txt, "peer=", mk_peer_hex(&p->peer, hex));
-    wire_put_string(&txt, "universe=", mk_id_hex(&p->universe, hex));
-    mk_dns_put_record(out, &name, MK_DNS_TXT, MK_DNS_IN | MK_DNS_FLUSH, p->ttl_s,
-                      mk_buf_bytes(&txt));
-    if (p->has_address)
-        mk_dns_put_record(out, &host, MK_DNS_A, MK_DNS_IN | MK_DNS_FLUSH, p->ttl_s,
-                          MK_BYTES(p->address, 4));
-    mk_buf_done(&srv);
-    mk_buf_done(&txt);
+    switch (which) {
+    case WIRE_PTR:
+        target = wire_instance_name(&p->peer);
+        break;
+    case WIRE_SRV:
+        mk_dns_put_u16(out, 0); /* priority, weight */
+        mk_dns_put_u16(out, 0);
+        mk_dns_put_u16(out, p->port);
+        target = wire_host_name(&p->peer);
+        break;
+    case WIRE_TXT:
+        wire_put_string(out, "peer=", mk_peer_hex(&p->peer, hex));
+        wire_put_string(out, "universe=", mk_id_hex(&p->universe, hex));
+        break;
+    case WIRE_A:
+        mk_buf_put(out, p->address, sizeof p->address);
+        break;
+    case WIRE_TYPE:
+        target = mk_dns_name_of(SERVICE);
+        break;
+    case WIRE_RECORDS:
+        break;
+    }
+    mk_buf_put(out, target.b, target.n);
+}
+
+/* set has a bit for each wire_record. */
+static void wire_put_records(struct mk_buf *out, const struct mk_lan_peer *p, unsigned set,
+                             bool multicast)
+{
+    for (enum wire_record i = 0; i < WIRE_RECORDS; i++) {
+        struct mk_dns_name name = wire_owner(i, &p->peer);
+        unsigned flush = multicast && wire_types[i] != MK_DNS_PTR ? MK_DNS_FLUSH : 0;
+        struct mk_buf data = {0};
+
+        if ((set & 1u << i) == 0)
+            continue;
+        wire_put_data(&data, i, p);
+        mk_dns_put_record(out, &name, wire_types[i], MK_DNS_IN | flush,
+                          multicast ? p->ttl_s : REPLY_TTL_S, mk_buf_bytes(&data));
+        mk_buf_done(&data);
+    }
+}
+
+/* The set of the peer's records that a query asks for; *ret_last: the last question that does. */
+static unsigned wire_asked(struct mk_dns_question *ret_last, struct mk_bytes query,
+                           const struct mk_peer *peer)
+{
+    struct mk_dns_reader r;
+    struct mk_dns_question q;
+    unsigned set = 0;
+
+    if (mk_dns_open(&r, query) != 0 || (r.flags & FLAG_RESPONSE) != 0)
+        return 0;
+    while (mk_dns_question(&r, &q)) {
+        for (enum wire_record i = 0; i < WIRE_RECORDS; i++) {
+            struct mk_dns_name name = wire_owner(i, peer);
+
+            if ((q.class == MK_DNS_IN || q.class == MK_DNS_ANY) &&
+                (q.type == wire_types[i] || q.type == MK_DNS_ANY) &&
+                mk_dns_name_eq(&q.name, &name)) {
+                set |= 1u << i;
+                *ret_last = q;
+            }
+        }
+    }
+    return set;
+}
+
+/* A peer that leaves does not withdraw the service type, which others share. */
+static unsigned wire_held(const struct mk_lan_peer *p)
+{
+    return 1u << WIRE_PTR | 1u << WIRE_SRV | 1u << WIRE_TXT | (p->has_address ? 1u << WIRE_A : 0) |
+           (p->ttl_s > 0 ? 1u << WIRE_TYPE : 0);
+}
+
+bool mk_lan_asks_details(struct mk_bytes query, const struct mk_peer *peer)
+{
+    struct mk_dns_question q;
+
+    return (wire_asked(&q, query, peer) & ~(1u << WIRE_PTR)) != 0;
+}
+
+void mk_lan_put_reply(struct mk_buf *out, const struct mk_lan_peer *p, struct mk_bytes query)
+{
+    struct mk_dns_question q = {0};
+    unsigned set = wire_asked(&q, query, &p->peer) & wire_held(p);
+    size_t start = out->n;
+
+    if (set == 0)
+        return;
+    mk_dns_put_header(out, MK_DNS_RESPONSE, 1, (unsigned)__builtin_popcount(set), 0);
+    memcpy(out->p + start, query.p, 2); /* the query's id */
+    mk_dns_put_question(out, &q.name, q.type);
+    wire_put_records(out, p, set, /* multicast= */ false);
+}
+
+void mk_lan_put_answer(struct mk_buf *out, const struct mk_lan_peer *p)
+{
+    mk_dns_put_header(out, MK_DNS_RESPONSE, 0, (unsigned)__builtin_popcount(wire_held(p)), 0);
+    wire_put_records(out, p, wire_held(p), /* multicast= */ true);
 }
 
 /* "a.b.c.d", and nothing else. */

@@ -1,6 +1,7 @@
 /* lan_wire.h - what peers of one local network tell each other by DNS-SD (RFC 6763):
  *
  *   PTR  _coalition._tcp.local -> <40 hex>._coalition._tcp.local
+ *   PTR  _services._dns-sd._udp.local -> _coalition._tcp.local
  *   SRV  <40 hex>._coalition._tcp.local -> port, <40 hex>.local
  *   TXT  the same name: "peer=<64 hex>" "universe=<64 hex>"
  *   A    <40 hex>.local -> address, when it is one and known
@@ -41,6 +42,13 @@ void mk_lan_put_question(struct mk_buf *out, const struct mk_peer *known, unsign
 /** Sets port and address from "host:port" where it says one that others can use: a name, 0.0.0.0
  * and loopback set the port alone. What is no address sets nothing. */
 void mk_lan_place(struct mk_lan_peer *p, const char *address);
+/** Does a query ask for a record of this peer other than the PTR: SRV, TXT, A, or the service type?
+ */
+bool mk_lan_asks_details(struct mk_bytes query, const struct mk_peer *peer);
+/** The reply to a plain DNS client (RFC 6762 section 6.7); nothing if it asks for no record of p.
+ */
+void mk_lan_put_reply(struct mk_buf *out, const struct mk_lan_peer *p, struct mk_bytes query);
+/** All records of p. */
 void mk_lan_put_answer(struct mk_buf *out, const struct mk_lan_peer *p);
 
 #endif

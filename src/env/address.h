@@ -4,8 +4,8 @@
 
 #include <mosaik/bytes.h>
 
-#define MK_HOST_MAX 256u    /* with the terminator */
-#define MK_ADDRESS_MAX 264u /* host, colon, port, terminator */
+#define MK_HOST_MAX 256u     /* with the terminator */
+#define MK_ENDPOINT_MAX 264u /* host, colon, port, terminator */
 
 /** Takes an address apart; brackets are not part of ret_host. Port 0 is allowed.
  * MK_EINVALID: no colon, an empty or too long host, a port that is no number below

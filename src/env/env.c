@@ -130,6 +130,11 @@ int mk_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uin
 
 /* --- whole files ------------------------------------------------------------ */
 
+bool mk_files_is_private(unsigned mode, unsigned owner)
+{
+    return (mode & 077) == 0 || (owner == 0 && (mode & 0777) == 0440);
+}
+
 const char *mk_files_join(struct mk_arena *a, const char *folder, struct mk_str path)
 {
     struct mk_buf b = {0};
@@ -413,6 +418,12 @@ void mk_listener_close(struct mk_listener *l)
     l->impl = NULL;
 }
 
+void mk_local_hosts(struct mk_env *e, struct mk_buf *out, bool ipv6)
+{
+    if (e->ops->local_hosts != NULL)
+        e->ops->local_hosts(e, out, ipv6);
+}
+
 int mk_connect(struct mk_env *e, struct mk_connect *c, const char *address)
 {
     MK_ASSERT(c->cb != NULL);
@@ -452,6 +463,13 @@ void mk_input_pause(struct mk_input *in, bool paused)
     ((struct mk_input_impl *)in->impl)->pause(in, paused);
 }
 
+struct mk_input_position mk_input_tell(const struct mk_input *in)
+{
+    const struct mk_input_impl *impl = in->impl;
+
+    return impl->tell != NULL ? impl->tell(in) : (struct mk_input_position){0};
+}
+
 void mk_input_close(struct mk_input *in)
 {
     if (in->env == NULL || in->impl == NULL)
@@ -478,11 +496,11 @@ int mk_cast_open(struct mk_env *e, struct mk_cast *c, const char *group, const c
     return rv;
 }
 
-void mk_cast_send(struct mk_cast *c, struct mk_bytes datagram)
+void mk_cast_send(struct mk_cast *c, const struct mk_cast_route *route, struct mk_bytes datagram)
 {
     MK_ASSERT(datagram.n <= MK_CAST_MAX);
     if (c->impl != NULL)
-        c->env->ops->cast_send(c, datagram);
+        c->env->ops->cast_send(c, route, datagram);
 }
 
 void mk_cast_close(struct mk_cast *c)

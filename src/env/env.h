@@ -180,25 +180,41 @@ int mk_connect(struct mk_env *e, struct mk_connect *c, const char *address);
 /** cb is not called any more; c may be reused. Safe when idle. */
 void mk_connect_cancel(struct mk_connect *c);
 
+/** Appends this machine's numeric hosts, each with a NUL, those of the default route first.
+ * Loopback is left out. With ipv6 those of IPv6 are included, in brackets. */
+void mk_local_hosts(struct mk_env *e, struct mk_buf *out, bool ipv6);
+
 /* --- datagrams to everybody on the local network ------------------------------------------ */
 
 #define MK_CAST_MAX 9000u /* bytes of one */
 
+/** An interface, and perhaps one host on it. */
+struct mk_cast_route {
+    unsigned interface;
+    uint8_t local[4]; /* this machine's address there; all zero: unknown */
+    char host[16];    /* numeric; "": the whole group */
+    uint16_t port;    /* of that host; 0: the group's */
+};
+
 /** Multicast over IPv4, time to live 255, heard by oneself too. May lose, double and reorder. */
 struct mk_cast {
-    /** A datagram came; lent for the call, as is from, the sender's numeric host. */
-    void (*got)(struct mk_cast *c, struct mk_bytes datagram, const char *from);
+    /** A datagram came; lent for the call, as is from. */
+    void (*got)(struct mk_cast *c, struct mk_bytes datagram, const struct mk_cast_route *from);
+    /** An interface came up, or has another address; may be NULL. */
+    void (*changed)(struct mk_cast *c);
+    const struct mk_cast_route *routes; /* to the group, one per interface; kept by the world */
+    size_t n_routes;
     void *owner;
     struct mk_env *env; /* private, as the next */
     void *impl;
 };
 /** group "a.b.c.d:port", shared with others on this machine. interface: its name, or "*" for all
- * that are up and can multicast now. MK_EINVALID; MK_ENOTFOUND: no such interface; MK_EEXISTS,
+ * that can multicast, now or later. MK_EINVALID; MK_ENOTFOUND: no such interface; MK_EEXISTS,
  * MK_EIO; the reason in reterr. */
 int mk_cast_open(struct mk_env *e, struct mk_cast *c, const char *group, const char *interface,
                  struct mk_fault *reterr);
-/** On each interface; what does not go now is lost. At most MK_CAST_MAX bytes (asserted). */
-void mk_cast_send(struct mk_cast *c, struct mk_bytes datagram);
+/** What cannot be sent now is lost. At most MK_CAST_MAX bytes (asserted). */
+void mk_cast_send(struct mk_cast *c, const struct mk_cast_route *route, struct mk_bytes datagram);
 /** Fine when it is not open. */
 void mk_cast_close(struct mk_cast *c);
 

@@ -12,6 +12,7 @@
 struct mk_input_impl {
     void (*pause)(struct mk_input *in, bool paused);
     void (*close)(struct mk_input *in);
+    struct mk_input_position (*tell)(const struct mk_input *in); /* may be NULL */
 };
 
 /** A child process as a world sees it: bytes both ways. process.c makes texts of them. */
@@ -54,7 +55,8 @@ struct mk_env_ops {
     /* NULL where there is none */
     int (*cast_open)(struct mk_env *e, struct mk_cast *c, const char *group, const char *interface,
                      struct mk_fault *reterr);
-    void (*cast_send)(struct mk_cast *c, struct mk_bytes datagram);
+    void (*cast_send)(struct mk_cast *c, const struct mk_cast_route *route,
+                      struct mk_bytes datagram);
     void (*cast_close)(struct mk_cast *c);
 
     const struct mk_files_ops *files;
@@ -88,6 +90,7 @@ struct mk_env_ops {
     void (*listener_close)(struct mk_listener *l);
     int (*connect)(struct mk_env *e, struct mk_connect *c, const char *address);
     void (*connect_cancel)(struct mk_connect *c);
+    void (*local_hosts)(struct mk_env *e, struct mk_buf *out, bool ipv6); /* may be NULL */
 
     int (*input_open)(struct mk_env *e, struct mk_input *in, const struct mk_input_spec *spec,
                       struct mk_fault *reterr);

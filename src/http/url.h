@@ -7,10 +7,10 @@
 
 struct mk_url {
     bool tls;
-    char host[MK_HOST_MAX];       /* without brackets */
-    char address[MK_ADDRESS_MAX]; /* with the port, also where the scheme implies it */
-    struct mk_str authority;      /* as written; borrowed from the text, as the next */
-    struct mk_str target;         /* path and query, unchecked; may be empty */
+    char host[MK_HOST_MAX];        /* without brackets */
+    char address[MK_ENDPOINT_MAX]; /* with the port, also where the scheme implies it */
+    struct mk_str authority;       /* as written; borrowed from the text, as the next */
+    struct mk_str target;          /* path and query, unchecked; may be empty */
 };
 
 /** MK_EINVALID; the reason does not quote the text, which may hold credentials. */

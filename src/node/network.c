@@ -269,6 +269,13 @@ const struct mk_witness *mk_network_witness(const struct mk_network *n)
     return n->witness;
 }
 
+struct mk_str mk_network_address(const struct mk_network *n, struct mk_arena *arena)
+{
+    struct mk_entry_addresses all = mk_discovery_addresses(n->discovery, arena);
+
+    return all.n > 0 ? all.v[0] : MK_STR("");
+}
+
 uint16_t mk_network_port(const struct mk_network *n)
 {
     return mk_net_port(n->net);

@@ -18,6 +18,7 @@
 
 #include <string.h>
 
+#define RETRY_NS (50 * MK_MS)
 #define SEAL_NS (100 * MK_MS) /* of rest before the last frame gets an empty one behind it */
 
 /* --- telling ------------------------------------------------------------------------- */
@@ -266,7 +267,7 @@ static void append_rotate(struct mk_store *s)
     if (rv != 0) {
         s->file = s->old_file;
         s->old_file = NULL;
-        mk_store_die(s, rv);
+        mk_append_open_failed(s, rv);
         return;
     }
     old->use = MK_SLOT_LIVE;
@@ -335,6 +336,19 @@ void mk_append_wake(struct mk_store *s)
         mk_later(s->env, &s->flush_task);
 }
 
+static void append_retry_cb(struct mk_timer *t)
+{
+    mk_append_wake(mk_container_of(t, struct mk_store, retry_timer));
+}
+
+void mk_append_open_failed(struct mk_store *s, int status)
+{
+    if (status == MK_EFULL)
+        mk_timer_start(s->env, &s->retry_timer, mk_now(s->env) + RETRY_NS);
+    else
+        mk_store_die(s, status);
+}
+
 uint64_t mk_store_durable(const struct mk_store *s)
 {
     return s->durable;
@@ -353,6 +367,7 @@ void mk_append_init(struct mk_store *s)
     mk_list_init(&s->sweeps);
     s->flush_task.cb = append_flush_cb;
     s->ready_task.cb = append_ready_cb;
+    s->retry_timer.cb = append_retry_cb;
     s->seal_timer.cb = append_seal_cb;
     append_gather_reset(s);
 }

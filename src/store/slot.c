@@ -68,19 +68,18 @@ void mk_slot_note(struct mk_slot *slot, struct mk_store_group *g, uint64_t index
     slot->extents[slot->n_extents++] = (struct mk_extent){g->number, index};
 }
 
-static bool slot_holds(const struct mk_store_group *g, const struct mk_extent *e)
+/* The group of this extent, if it still needs an entry there. */
+static struct mk_store_group *slot_holder(const struct mk_store *s, const struct mk_extent *e)
 {
-    return g != NULL && g->first <= g->last && e->last >= g->first;
+    struct mk_store_group *g = e->group < s->state.n_numbers ? s->state.by_number[e->group] : NULL;
+
+    return g != NULL && g->first <= g->last && e->last >= g->first ? g : NULL;
 }
 
 bool mk_slot_needed(const struct mk_store *s, const struct mk_slot *slot)
 {
     for (size_t i = 0; i < slot->n_extents; i++) {
-        uint32_t number = slot->extents[i].group;
-        const struct mk_store_group *g =
-            number < s->state.n_numbers ? s->state.by_number[number] : NULL;
-
-        if (slot_holds(g, &slot->extents[i]))
+        if (slot_holder(s, &slot->extents[i]) != NULL)
             return true;
     }
     return false;
@@ -90,6 +89,19 @@ bool mk_slot_needed(const struct mk_store *s, const struct mk_slot *slot)
 #define PRESSED_MIN 8u  /* of those that write all the time so many, and */
 #define PRESSED_PART 8u /* of those that hold the slot such a part */
 
+/* A component that this node no longer runs keeps its entries, in case it returns. No snapshot of
+ * the others frees its slots, so those must not hide the younger slots that can be freed. */
+static bool slot_is_parked(const struct mk_store *s, const struct mk_slot *slot)
+{
+    for (size_t i = 0; i < slot->n_extents; i++) {
+        const struct mk_store_group *g = slot_holder(s, &slot->extents[i]);
+
+        if (g != NULL && g->behind == NULL)
+            return true;
+    }
+    return false;
+}
+
 static struct mk_slot *slot_oldest_of(struct mk_store *s, unsigned *ret_live)
 {
     struct mk_slot *oldest = NULL;
@@ -98,7 +110,7 @@ static struct mk_slot *slot_oldest_of(struct mk_store *s, unsigned *ret_live)
     for (size_t i = 0; i < s->n_slots; i++) {
         struct mk_slot *slot = &s->slots[i];
 
-        if (slot->use != MK_SLOT_LIVE)
+        if (slot->use != MK_SLOT_LIVE || slot_is_parked(s, slot))
             continue;
         ++*ret_live;
         if (oldest == NULL || slot->segment < oldest->segment)
@@ -117,10 +129,9 @@ void mk_slot_tell_behind(struct mk_store *s)
     if (live > MK_STORE_SLOTS_MANY)
         pressed = PRESSED_MIN + (unsigned)oldest->n_extents / PRESSED_PART;
     for (size_t i = 0; i < oldest->n_extents && told < BEHIND_MAX; i++) {
-        uint32_t number = oldest->extents[i].group;
-        struct mk_store_group *g = number < s->state.n_numbers ? s->state.by_number[number] : NULL;
+        struct mk_store_group *g = slot_holder(s, &oldest->extents[i]);
 
-        if (!slot_holds(g, &oldest->extents[i]) || g->behind == NULL)
+        if (g == NULL || g->behind == NULL)
             continue;
         told += g->behind(g->behind_arg, told < pressed);
     }
@@ -171,7 +182,7 @@ static void slot_prep_end(struct mk_store *s, int status)
     if (status == 0)
         status = mk_dir_sync(s->env, "log");
     if (status != 0) {
-        mk_store_die(s, status);
+        mk_append_open_failed(s, status);
         return;
     }
     mk_slot_add(s, s->prep_number, s->prep_size);
@@ -205,15 +216,16 @@ void mk_slot_prepare(struct mk_store *s, uint64_t size)
 
     if (s->preparing || s->status != 0 || mk_slot_spare(s, size) != NULL)
         return;
-    s->prep_number = s->next_file++;
+    s->prep_number = s->next_file;
     s->prep_size = mk_slot_next_size(s, size);
     s->prep_done = 0;
     mk_slot_path(path, s->prep_number);
     rv = mk_file_open(s->env, &s->prep_file, path, MK_OPEN_CREATE);
     if (rv != 0) {
-        mk_store_die(s, rv);
+        mk_append_open_failed(s, rv);
         return;
     }
+    s->next_file++;
     s->zeros = mk_alloc(MK_SLOT_CHUNK);
     s->preparing = true;
     slot_prep_next(s);

@@ -114,6 +114,7 @@ void mk_store_close(struct mk_store *s, void (*cb)(void *arg), void *arg)
     MK_ASSERT(!s->closing);
     s->closing = true;
     mk_timer_stop(&s->seal_timer);
+    mk_timer_stop(&s->retry_timer);
     mk_scrub_close(s);
     s->close_cb = cb;
     s->close_arg = arg;

@@ -77,6 +77,7 @@ struct mk_store {
     uint64_t write_ns;    /* when it began */
     bool sealed, sealing; /* the last frame is an empty one; the one in flight is */
     struct mk_timer seal_timer;
+    struct mk_timer retry_timer; /* a slot could not be opened for lack of descriptors */
     struct mk_store_stats stats;
     struct mk_file *old_file; /* the slot before, closed when the rotation is durable */
     bool rotating;            /* the frame in flight begins a slot */
@@ -162,6 +163,9 @@ void mk_append_opened(struct mk_store *s);
 void mk_store_die(struct mk_store *s, int status);
 /** Something changed that a flush may have waited for. */
 void mk_append_wake(struct mk_store *s);
+/** A slot could not be opened. A lack of descriptors passes, and the batch waits; anything else
+ * ends the store. */
+void mk_append_open_failed(struct mk_store *s, int status);
 /** A slot's first frame, unsealed: the whole state, then what is gathered. */
 void mk_append_checkpoint(struct mk_store *s, struct mk_buf *out);
 

@@ -98,9 +98,9 @@ int mk_uv_file_open(struct mk_env *base, struct mk_file **ret, const char *path,
         flags |= O_RDWR | O_CREAT | O_EXCL;
         break;
     }
-    fd = openat(e->dirfd, path, flags, 0600);
+    fd = mk_uv_reserve_open(e, path, flags);
     if (fd < 0)
-        return mk_uv_errno(errno);
+        return fd;
     f = mk_alloc(sizeof(*f));
     f->base.env = base;
     f->fd = fd;
@@ -116,6 +116,7 @@ void mk_uv_file_close(struct mk_file *base)
     mk_uv_bulk_done(&f->reads);
     mk_uv_bulk_done(&f->writes);
     close(f->fd);
+    mk_uv_reserve_fill(mk_uv_env_of(base->env));
     mk_free(f);
 }
 
@@ -227,9 +228,10 @@ static int disk_dir_open(struct mk_env *base, const char *path, int *ret)
 
     if (d < 0)
         return MK_ENOTSUP;
-    d = openat(d, *path == 0 ? "." : path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    d = mk_uv_reserve_open(mk_uv_env_of(base), *path == 0 ? "." : path,
+                           O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (d < 0)
-        return mk_uv_errno(errno);
+        return d;
     *ret = d;
     return 0;
 }
@@ -242,6 +244,7 @@ int mk_uv_disk_dir_sync(struct mk_env *base, const char *path)
         return rv;
     rv = disk_sync_fd(d, /* data_only= */ false);
     close(d);
+    mk_uv_reserve_fill(mk_uv_env_of(base));
     return rv;
 }
 
@@ -288,6 +291,7 @@ int mk_uv_disk_dir_list(struct mk_env *base, const char *path,
     }
     n = disk_dir_names(d, &names, &rv);
     closedir(d);
+    mk_uv_reserve_fill(mk_uv_env_of(base));
     for (size_t i = 0; i < n; i++) {
         if (rv == 0)
             cb(arg, names[i]);

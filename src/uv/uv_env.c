@@ -400,6 +400,7 @@ static const struct mk_env_ops mk_uv_ops = {
     .work_start = env_work_start,
     .work_cancel = env_work_cancel,
     .tsm_quote = mk_uv_tsm_quote,
+    .local_hosts = mk_uv_local_hosts,
     .cast_open = mk_uv_cast_open,
     .cast_send = mk_uv_cast_send,
     .cast_close = mk_uv_cast_close,
@@ -484,6 +485,7 @@ int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
     mk_uv_pool_init(&e->disk, e, MK_UV_DISK_THREADS);
     mk_uv_pool_init(&e->work, e, MK_UV_WORK_THREADS);
     e->read_buf = mk_realloc(NULL, MK_UV_READ_CHUNK); /* not zeroed: only what is read is touched */
+    mk_uv_reserve_fill(e);
     *ret = &e->base;
     return 0;
 
@@ -563,6 +565,7 @@ void mk_loop_free(struct mk_env *base)
     mk_uv_pool_done(&e->work);
     mk_uv_lookups_abandon(e);
     mk_uv_children_reap(e);
+    mk_uv_reserve_done(e);
     env_drop_done(e);
     mk_env_drop_tasks(base);
     uv_walk(&e->loop, env_check_closed, NULL);

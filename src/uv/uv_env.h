@@ -92,6 +92,8 @@ struct mk_uv_deferred {
     struct mk_list node; /* zero or in env->deferred */
 };
 
+#define MK_UV_SPARES 8u
+
 struct mk_uv_env {
     struct mk_env base; /* first */
     uv_loop_t loop;
@@ -116,8 +118,10 @@ struct mk_uv_env {
     void (*signal_cb)(void *arg, int signo);
     void *signal_arg;
     bool signals_on;
-    int dirfd;  /* -1: no disk */
-    int lockfd; /* on NFS: the file that stands for the directory's lock; else -1 */
+    int dirfd;                /* -1: no disk */
+    int lockfd;               /* on NFS: the file that stands for the directory's lock; else -1 */
+    int spares[MK_UV_SPARES]; /* of uv_reserve.c; under done_lock */
+    unsigned n_spares;
     uint8_t *read_buf;
 };
 
@@ -125,6 +129,17 @@ static inline struct mk_uv_env *mk_uv_env_of(struct mk_env *e)
 {
     return mk_container_of(e, struct mk_uv_env, base);
 }
+
+/* uv_reserve.c */
+void mk_uv_reserve_fill(struct mk_uv_env *e);
+void mk_uv_reserve_done(struct mk_uv_env *e);
+/** A descriptor for a path in the loop's directory, or an error. MK_EFULL: none is free now. */
+int mk_uv_reserve_open(struct mk_uv_env *e, const char *path, int flags);
+/** May one more connection be accepted? */
+bool mk_uv_reserve_admits(struct mk_uv_env *e, int any_fd);
+
+/* uv_hosts.c */
+void mk_uv_local_hosts(struct mk_env *e, struct mk_buf *out, bool ipv6);
 
 /* uv_tsm.c */
 int mk_uv_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uint8_t data[64],
@@ -180,7 +195,8 @@ void mk_uv_net_format(const struct sockaddr_storage *a, char *out, size_t n);
 
 int mk_uv_cast_open(struct mk_env *e, struct mk_cast *c, const char *group, const char *interface,
                     struct mk_fault *reterr);
-void mk_uv_cast_send(struct mk_cast *c, struct mk_bytes datagram);
+void mk_uv_cast_send(struct mk_cast *c, const struct mk_cast_route *route,
+                     struct mk_bytes datagram);
 void mk_uv_cast_close(struct mk_cast *c);
 
 /* --- disk: uv_disk.c --------------------------------------------------------------- */

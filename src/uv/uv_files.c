@@ -50,7 +50,7 @@ static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, un
         return files_fail(path, reterr);
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
         rv = mk_fault(reterr, MK_EINVALID, "%s: not a regular file", path);
-    else if ((flags & MK_FILES_SECRET) != 0 && (st.st_mode & 077) != 0)
+    else if ((flags & MK_FILES_SECRET) != 0 && !mk_files_is_private(st.st_mode, st.st_uid))
         rv = mk_fault(reterr, MK_EINVALID, "%s: others may read this secret; make it 0600", path);
     else if ((uint64_t)st.st_size > max)
         rv = mk_fault(reterr, MK_ELIMIT, "%s: larger than %zu bytes", path, max);

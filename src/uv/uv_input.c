@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #define INPUT_CHUNK (64u << 10)
+#define INPUT_TAIL 4096u /* bytes that are compared to notice a rewritten file */
 #define INPUT_RECHECK_MS 1000u
 
 struct mk_uv_input {
@@ -39,6 +40,8 @@ struct mk_uv_input {
     unsigned handles;  /* libuv's, still open */
     char *path, *name; /* followed file; its name in its directory */
     uint64_t off;
+    struct mk_buf tail; /* of a followed file: the last bytes before off */
+    const char *line;   /* being delivered; in lines.acc */
     uv_poll_t poll;
     uv_fs_event_t watch;
     uv_timer_t recheck; /* every input has it, so none is freed inside its own callback */
@@ -52,6 +55,7 @@ static void input_free(struct mk_uv_input *u)
     if (u->handles > 0)
         return;
     mk_lines_done(&u->lines);
+    mk_buf_done(&u->tail);
     mk_free(u->path);
     mk_free(u->name);
     mk_free(u);
@@ -96,6 +100,7 @@ static void input_deliver(struct mk_uv_input *u)
         rv = mk_lines_next(&u->lines, &line, /* at_end= */ u->eof);
         if (rv == MK_ENOTFOUND)
             return;
+        u->line = line.p;
         u->in->line(u->in, line, rv);
     }
 }
@@ -108,25 +113,58 @@ static void input_check_end(struct mk_uv_input *u)
     u->in->end(u->in, u->status);
 }
 
-/* A followed file may have been cut or replaced behind our back: then it begins anew.
- * Returns true when there is something to read again. */
-static bool input_follow_check(struct mk_uv_input *u)
+/* The followed file has been read up to off, and ends there with these bytes. */
+static void input_advance(struct mk_uv_input *u, uint64_t off, const uint8_t *p, size_t n)
+{
+    size_t kept = n < INPUT_TAIL ? n : INPUT_TAIL;
+
+    u->off = off;
+    mk_buf_clear(&u->tail);
+    mk_buf_put(&u->tail, p + n - kept, kept);
+}
+
+static void input_rewind(struct mk_uv_input *u)
+{
+    u->off = 0;
+    mk_buf_clear(&u->tail);
+    mk_lines_done(&u->lines);
+}
+
+/* Switches to another file if the path now names one. */
+static bool input_reopen(struct mk_uv_input *u)
 {
     struct stat now, ours;
     int fd;
 
-    if (fstat(u->fd, &ours) == 0 && (uint64_t)ours.st_size < u->off) {
-        u->off = 0;
-        return true;
-    }
-    if (stat(u->path, &now) != 0 || (now.st_ino == ours.st_ino && now.st_dev == ours.st_dev))
+    if (fstat(u->fd, &ours) != 0 || stat(u->path, &now) != 0 ||
+        (now.st_ino == ours.st_ino && now.st_dev == ours.st_dev))
         return false;
-    fd = open(u->path, O_RDONLY | O_CLOEXEC);
+    fd = open(u->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return false;
     close(u->fd);
     u->fd = fd;
-    u->off = 0;
+    input_rewind(u);
+    return true;
+}
+
+/* Each read overlaps the previous one. The size alone does not show that a file was rewritten. */
+static bool input_read_file(struct mk_uv_input *u)
+{
+    uint8_t *buf = u->env->read_buf;
+    size_t known = u->tail.n;
+    ssize_t n = pread(u->fd, buf, INPUT_CHUNK, (off_t)(u->off - known));
+
+    if (n < 0)
+        return false;
+    if ((size_t)n < known || !mk_bytes_eq(MK_BYTES(buf, known), mk_buf_bytes(&u->tail))) {
+        input_rewind(u);
+        return true;
+    }
+    if ((size_t)n == known)
+        return input_reopen(u);
+    mk_lines_put(&u->lines, buf + known, (size_t)n - known);
+    input_advance(u, u->off + (size_t)n - known, buf, (size_t)n);
     return true;
 }
 
@@ -134,18 +172,14 @@ static bool input_follow_check(struct mk_uv_input *u)
 static bool input_read(struct mk_uv_input *u)
 {
     uint8_t *buf = u->env->read_buf;
-    ssize_t n = u->kind == MK_INPUT_FILE ? pread(u->fd, buf, INPUT_CHUNK, (off_t)u->off)
-                                         : read(u->fd, buf, INPUT_CHUNK);
+    ssize_t n = read(u->fd, buf, INPUT_CHUNK);
 
     if (n > 0) {
-        u->off += (uint64_t)n;
         mk_lines_put(&u->lines, buf, (size_t)n);
         return u->regular;
     }
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return false;
-    if (u->kind == MK_INPUT_FILE)
-        return n == 0 && input_follow_check(u);
     u->eof = true;
     if (n < 0)
         u->status = MK_EIO;
@@ -163,7 +197,7 @@ static void input_step(struct mk_uv_input *u)
 
     input_deliver(u);
     if (u->in != NULL && !u->paused && !u->eof && !input_would_block(u)) {
-        more = input_read(u);
+        more = u->kind == MK_INPUT_FILE ? input_read_file(u) : input_read(u);
         input_deliver(u);
     }
     if (u->in == NULL)
@@ -245,12 +279,32 @@ static void input_watch(struct mk_uv_input *u)
     (void)uv_fs_event_start(&u->watch, input_watch_cb, real, 0);
 }
 
-static int input_open_file(struct mk_uv_input *u, const char *path, struct mk_fault *reterr)
+static void input_resume(struct mk_uv_input *u, const struct mk_input_position *at)
 {
+    struct mk_buf line = {0};
+    struct mk_id digest;
+
+    if (at->length == 0 || at->length > at->offset || at->length > u->lines.max + INPUT_CHUNK)
+        return;
+    if (pread(u->fd, mk_buf_grow(&line, at->length), at->length,
+              (off_t)(at->offset - at->length)) == (ssize_t)at->length) {
+        digest = mk_hash(mk_buf_bytes(&line));
+        if (mk_id_eq(&digest, &at->digest))
+            input_advance(u, at->offset, line.p, line.n);
+    }
+    mk_buf_done(&line);
+}
+
+static int input_open_file(struct mk_uv_input *u, const struct mk_input_spec *spec,
+                           struct mk_fault *reterr)
+{
+    const char *path = spec->path;
+
     u->path = mk_strdup(path);
     u->fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (u->fd < 0)
         return mk_fault(reterr, mk_uv_errno(errno), "cannot read %s: %s", path, strerror(errno));
+    input_resume(u, &spec->from);
     input_watch(u);
     uv_timer_start(&u->recheck, input_recheck_cb, INPUT_RECHECK_MS, INPUT_RECHECK_MS);
     return input_begin(u, reterr);
@@ -295,6 +349,16 @@ static void input_pause(struct mk_input *in, bool paused)
         mk_uv_defer(u->env, &u->more);
 }
 
+static struct mk_input_position input_tell(const struct mk_input *in)
+{
+    const struct mk_uv_input *u = in->impl;
+    const struct mk_lines *l = &u->lines;
+    size_t n = (size_t)((const char *)l->acc.p + l->head - u->line);
+
+    return (struct mk_input_position){u->off - (l->acc.n - l->head), n,
+                                      mk_hash(MK_BYTES(u->line, n))};
+}
+
 static void input_close(struct mk_input *in)
 {
     struct mk_uv_input *u = in->impl;
@@ -316,7 +380,8 @@ int mk_uv_input_open(struct mk_env *base, struct mk_input *in, const struct mk_i
     struct mk_uv_input *u = mk_alloc(sizeof(*u));
     int rv;
 
-    u->base = (struct mk_input_impl){input_pause, input_close};
+    u->base = (struct mk_input_impl){input_pause, input_close,
+                                     spec->kind == MK_INPUT_FILE ? input_tell : NULL};
     u->in = in;
     u->env = mk_uv_env_of(base);
     u->kind = spec->kind;
@@ -325,7 +390,7 @@ int mk_uv_input_open(struct mk_env *base, struct mk_input *in, const struct mk_i
     uv_timer_init(&u->env->loop, &u->recheck);
     u->handles = 1;
     in->impl = u;
-    rv = spec->kind == MK_INPUT_FILE ? input_open_file(u, spec->path, reterr)
+    rv = spec->kind == MK_INPUT_FILE ? input_open_file(u, spec, reterr)
                                      : input_open_fd(u, spec->fd, reterr);
     if (rv != 0)
         input_close(in);

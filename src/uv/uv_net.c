@@ -64,6 +64,12 @@ struct mk_uv_listener {
     struct mk_timer retry;
 };
 
+static void listener_pause(struct mk_uv_listener *ul)
+{
+    uv_poll_stop(&ul->poll);
+    mk_timer_start(&ul->env->base, &ul->retry, mk_now(&ul->env->base) + LISTEN_PAUSE);
+}
+
 static void listener_poll_cb(uv_poll_t *p, int status, int events)
 {
     struct mk_uv_listener *ul = mk_container_of(p, struct mk_uv_listener, poll);
@@ -73,8 +79,13 @@ static void listener_poll_cb(uv_poll_t *p, int status, int events)
     for (unsigned i = 0; i < LISTEN_ACCEPTS_A_TURN && ul->l != NULL; i++) {
         struct sockaddr_storage a;
         socklen_t n = sizeof(a);
-        int fd = accept4(ul->fd, (struct sockaddr *)&a, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd;
 
+        if (!mk_uv_reserve_admits(ul->env, ul->fd)) {
+            listener_pause(ul);
+            return;
+        }
+        fd = accept4(ul->fd, (struct sockaddr *)&a, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
             struct mk_uv_sock *s = mk_uv_sock_new(ul->env, fd, &a);
 
@@ -82,10 +93,8 @@ static void listener_poll_cb(uv_poll_t *p, int status, int events)
             MK_ASSERT(s->closed || s->base.cbs != NULL);
             continue;
         }
-        if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            uv_poll_stop(&ul->poll);
-            mk_timer_start(&ul->env->base, &ul->retry, mk_now(&ul->env->base) + LISTEN_PAUSE);
-        }
+        if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)
+            listener_pause(ul);
         if (errno != ECONNABORTED && errno != EINTR)
             return;
     }

@@ -7,6 +7,16 @@
 
 #include <string.h>
 
+static void check_reply(struct mk_bytes query)
+{
+    struct mk_lan_said said;
+    struct mk_buf m = {0};
+
+    mk_lan_put_reply(&m, &(struct mk_lan_peer){.port = 1, .ttl_s = 1}, query);
+    FUZZ_CHECK(m.n == 0 || (mk_lan_read(&said, mk_buf_bytes(&m)) == 0 && !said.asks));
+    mk_buf_done(&m);
+}
+
 static void check_peer(const struct mk_lan_peer *p)
 {
     struct mk_lan_said said;
@@ -47,6 +57,7 @@ bool fuzz_lan(const uint8_t *p, size_t n)
     struct mk_lan_said said;
 
     check_names(p, n);
+    check_reply(MK_BYTES(p, n));
     if (mk_lan_read(&said, MK_BYTES(p, n)) != 0)
         return false;
     FUZZ_CHECK(said.n_peers <= MK_LAN_PEERS_MAX && said.n_known <= MK_LAN_PEERS_MAX);

@@ -2,6 +2,7 @@
  * and the C library (--wrap), for failures that a test cannot bring about without privileges. */
 #include "env_fixture.h"
 #include "http_bed.h"
+#include "store/store_int.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -11,6 +12,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <sys/resource.h>
 #include <sys/vfs.h>
 
 #define WRAP(name) __typeof__(name) __real_##name, __wrap_##name
@@ -292,6 +294,84 @@ static void a_shared_descriptor_stays_blocking(void **state)
     }
 }
 
+static void a_file_rewritten_at_equal_length_is_read_again(void **state)
+{
+    struct fixture *f = *state;
+    struct reader r;
+    int fd;
+
+    assert_int_equal(chdir(f->dir), 0);
+    fd = creat("price", 0600);
+    reader_open(&r, f, (struct mk_input_spec){.kind = MK_INPUT_FILE, .path = "price"});
+    reader_gets(&r, f, fd, "1.01");
+    lseek(fd, 0, SEEK_SET);
+    reader_gets(&r, f, fd, "1.02");
+    mk_input_close(&r.in);
+    assert_true(close(fd) == 0 && chdir("/") == 0);
+}
+
+/* --- descriptors ------------------------------------------------------------------------------ */
+
+#define FEW_DESCRIPTORS 96
+
+struct writer {
+    struct mk_store *store;
+    uint64_t lsn;
+    bool closed;
+};
+
+/* A write that has to open another slot. */
+static void writer_put(struct writer *w)
+{
+    struct mk_store_group *g = mk_store_group(w->store, &(struct mk_id){{1}});
+
+    w->store->rotate_now = true;
+    assert_int_equal(mk_store_put(g, &w->lsn, "k", MK_BYTES("v", 1)), 0);
+}
+
+static bool writer_is_durable(void *arg)
+{
+    const struct writer *w = arg;
+
+    assert_int_equal(mk_store_status(w->store), 0);
+    return mk_store_durable(w->store) >= w->lsn && !w->store->preparing;
+}
+
+static void writer_closed(void *arg)
+{
+    ((struct writer *)arg)->closed = true;
+}
+
+static void the_log_outlives_a_lack_of_descriptors(void **state)
+{
+    struct fixture *f = *state;
+    struct mk_file *files[FEW_DESCRIPTORS];
+    int held[FEW_DESCRIPTORS], n = 0, n_files = 0;
+    struct writer w = {0};
+    struct rlimit before;
+
+    assert_int_equal(
+        mk_store_open(f->a, &w.store, &(struct mk_store_options){.segment_bytes = 16384}, NULL), 0);
+    getrlimit(RLIMIT_NOFILE, &before);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){FEW_DESCRIPTORS, before.rlim_max});
+    while ((held[n] = dup(1)) >= 0)
+        n++;
+    writer_put(&w); /* with the spare descriptors */
+    assert_true(fixture_run_until(f, writer_is_durable, &w));
+    while (mk_file_open(f->a, &files[n_files], "log/key", MK_OPEN_READ) == 0)
+        n_files++;
+    writer_put(&w); /* without them it waits */
+    assert_false(mk_loop_run_until(f->a, writer_is_durable, &w, 100));
+    while (n > 0)
+        close(held[--n]);
+    while (n_files > 0)
+        mk_file_close(files[--n_files]);
+    setrlimit(RLIMIT_NOFILE, &before);
+    assert_true(fixture_run_until(f, writer_is_durable, &w));
+    mk_store_close(w.store, writer_closed, &w);
+    assert_true(fixture_run_until(f, bed_is_set, &w.closed));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -304,6 +384,8 @@ int main(void)
         REAL(on_nfs_a_file_is_locked),
         REAL(a_file_is_followed_through_a_link),
         REAL(a_shared_descriptor_stays_blocking),
+        REAL(a_file_rewritten_at_equal_length_is_read_again),
+        REAL(the_log_outlives_a_lack_of_descriptors),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

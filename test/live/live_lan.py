@@ -7,6 +7,7 @@ import json
 import os
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -15,6 +16,8 @@ from live_bed import PROGRAM, run
 from tap import PATIENCE, play, until
 
 PORT = 7700
+GROUP = ('224.0.0.251', 5353)
+A, PTR, TXT, SRV = 1, 12, 16, 33
 
 
 def inside():
@@ -32,10 +35,10 @@ class Node:
         self.number, self.address = number, f'10.7.0.{number}'
         self.dir = os.path.join(lan.dir, f'node-{number}')
         os.mkdir(self.dir)
-        assert run('key', 'new', os.path.join(self.dir, 'node.key'))[0] == 0
+        self.peer = run('key', 'new', os.path.join(self.dir, 'node.key'))[1].strip()
         with open(os.path.join(self.dir, 'node.toml'), 'w', encoding='utf-8') as f:
             f.write('key = "node.key"\n'
-                    f'listen = "{self.address}:{PORT}"\ndir = "state"\ncomponents = []\n'
+                    f'listen = "{"0.0.0.0" if number == 3 else self.address}:{PORT}"\ndir = "state"\ncomponents = []\n'
                     'http = "127.0.0.1:9464"\n' + ('lan = "*"\n' if takes_part else ''))
         self.process, self.starts = None, 0
         self.start()
@@ -118,7 +121,7 @@ def garbage(lan):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
         s.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, socket.inet_aton('10.7.0.254'))
         for i in range(2000):
-            s.sendto(os.urandom(12 + i % 400), ('224.0.0.251', 5353))
+            s.sendto(os.urandom(12 + i % 400), GROUP)
     until(lambda: all(n.metric('discovery_lan_ignored_total') > 0 for n in lan.nodes), 'garbage')
     until(lambda: lan.all_know(2), 'three that know each other')
 
@@ -130,6 +133,59 @@ def left_and_back(lan):
     until(lambda: all(n.known() == 1 for n in rest), 'two that know each other')
     lan.nodes[1].start()
     until(lambda: lan.all_know(2), 'three again')
+
+
+def multicaster(address, port):
+    s, interface = socket.socket(socket.AF_INET, socket.SOCK_DGRAM), socket.inet_aton(address)
+    s.bind(('', port))
+    s.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, interface)
+    s.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, socket.inet_aton(GROUP[0]) + interface)
+    s.settimeout(PATIENCE)
+    return s
+
+
+def response_with(s, part):
+    return until(lambda: (m := s.recv(9000))[2] & 0x80 and part in m and m, f'a response with {part}')
+
+
+def questions(lan):
+    """each record is answered, by multicast or to a plain DNS client; a response from another port is ignored"""
+    node = lan.nodes[2]
+    instance = node.peer[:40] + '._coalition._tcp.local'
+    for port, name, kind, part in ((0, node.peer[:40] + '.local', A, socket.inet_aton(node.address)),
+                                   (0, '_services._dns-sd._udp.local', PTR, b'_coalition'),
+                                   (0, instance, SRV, struct.pack('>HHH', 0, 0, PORT)),
+                                   *[(GROUP[1], instance, TXT, node.peer.encode())] * 3):  # outlasts announcements
+        labels = b''.join(bytes([len(label)]) + label.encode() for label in name.split('.'))
+        with multicaster('10.7.0.254', port) as s:
+            s.sendto(struct.pack('>6H', 77, 0, 1, 0, 0, 0) + labels + struct.pack('>BHH', 0, kind, 1), GROUP)
+            response = response_with(s, part)
+            assert response[1] == (0 if port else 77)
+    ignored = lan.nodes[0].metric('discovery_lan_ignored_total')
+    with multicaster('10.7.0.254', 0) as s:
+        s.sendto(response, GROUP)
+    until(lambda: lan.nodes[0].metric('discovery_lan_ignored_total') > ignored, 'an ignored response')
+
+
+def wildcard(lan):
+    """a wildcard listener advertises the machine's address"""
+    for listen, advertised in (('0.0.0.0', '10.7.0.254'), ('127.0.0.9', '127.0.0.9')):
+        with subprocess.Popen([PROGRAM, 'stream', 'publish', '--surface', 's', '--listen', f'{listen}:{PORT}'],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as p:
+            line = p.stdout.readline()
+            p.terminate()
+        assert line.endswith(f'@{advertised}:{PORT}\n'), line
+
+
+def late_interface(lan):
+    """a node announces itself on the last of 24 interfaces that come up after its start"""
+    pid, numbers = str(lan.nodes[2].process.pid), range(24)
+    outer = ''.join(f'link add o{i} up type veth peer name i{i} netns {pid}\n' for i in numbers)
+    inner = ''.join(f'addr add 10.8.{i}.1/24 dev i{i}\nlink set i{i} up\n' for i in numbers)
+    subprocess.run(['ip', '-batch', '-'], input=outer + 'addr add 10.8.23.2/24 dev o23\n', text=True, check=True)
+    with multicaster('10.8.23.2', GROUP[1]) as s:
+        subprocess.run(['nsenter', '-t', pid, '-n', 'ip', '-batch', '-'], input=inner, text=True, check=True)
+        response_with(s, socket.inet_aton('10.8.23.1'))
 
 
 def possible():
@@ -147,7 +203,7 @@ def main():
             return
         os.execvpe('unshare', ['unshare', '-Urn', sys.executable, *sys.argv],
                    {**os.environ, 'LIVE_LAN': 'inside'})
-    cases = (found, garbage, left_and_back)
+    cases = (found, questions, wildcard, garbage, left_and_back, late_interface)
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
         lan = Lan(folder)
         try:

@@ -19,7 +19,7 @@ struct flight {
     struct sim_event ev;
     struct sim_cast *to;
     struct mk_buf bytes;
-    char from[16];
+    struct mk_cast_route from;
 };
 
 static void flight_free(struct flight *f)
@@ -37,7 +37,7 @@ static void flight_fire(struct sim_event *ev)
 
     sim_trace(to->life->w, SIM_READ, to->life->node->index, f->bytes.n, 0);
     mk_list_del(&f->node);
-    to->c->got(to->c, mk_buf_bytes(&f->bytes), f->from);
+    to->c->got(to->c, mk_buf_bytes(&f->bytes), &f->from);
     mk_buf_done(&f->bytes);
     mk_free(f);
 }
@@ -45,6 +45,7 @@ static void flight_fire(struct sim_event *ev)
 int sim_cast_open(struct mk_env *e, struct mk_cast *c, const char *group, const char *interface,
                   struct mk_fault *reterr)
 {
+    static const struct mk_cast_route only;
     struct sim_cast *u;
 
     if (strcmp(interface, "*") != 0)
@@ -56,6 +57,8 @@ int sim_cast_open(struct mk_env *e, struct mk_cast *c, const char *group, const 
     mk_list_init(&u->flights);
     mk_list_add_tail(&u->life->casts, &u->node);
     c->impl = u;
+    c->routes = &only;
+    c->n_routes = 1;
     return 0;
 }
 
@@ -71,16 +74,17 @@ static void send_to(struct sim_cast *from, struct sim_cast *to, struct mk_bytes 
     f->to = to;
     f->ev = (struct sim_event){.kind = SIM_READ, .fire = flight_fire};
     mk_buf_put(&f->bytes, datagram.p, datagram.n);
-    snprintf(f->from, sizeof f->from, "n%u", from->life->node->index);
+    snprintf(f->from.host, sizeof f->from.host, "n%u", from->life->node->index);
     mk_list_add_tail(&to->flights, &f->node);
     sim_event_at(w, to->life, &f->ev,
                  w->now_ns + sim_net_delay(w, from->life->node, to->life->node));
 }
 
-void sim_cast_send(struct mk_cast *c, struct mk_bytes datagram)
+void sim_cast_send(struct mk_cast *c, const struct mk_cast_route *route, struct mk_bytes datagram)
 {
     struct sim_cast *u = c->impl;
 
+    (void)route; /* there is one interface, and nobody asks from another port */
     for (unsigned i = 0; i < WORLD_NODES_MAX && !u->life->dead; i++) {
         struct sim_node *n = u->life->w->nodes[i];
 

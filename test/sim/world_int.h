@@ -190,7 +190,7 @@ void sim_connect_cancel(struct mk_connect *c);
 
 int sim_cast_open(struct mk_env *e, struct mk_cast *c, const char *group, const char *interface,
                   struct mk_fault *reterr);
-void sim_cast_send(struct mk_cast *c, struct mk_bytes datagram);
+void sim_cast_send(struct mk_cast *c, const struct mk_cast_route *route, struct mk_bytes datagram);
 void sim_cast_close(struct mk_cast *c);
 void sim_casts_free(struct sim_life *l);
 

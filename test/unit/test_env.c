@@ -1264,7 +1264,7 @@ static void real_no_descriptors(void **state)
     }
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     few = before;
-    few.rlim_cur = (rlim_t)fds[19] + 5;
+    few.rlim_cur = ((rlim_t)fds[19] + 6) * 4 / 3; /* a quarter is kept for files */
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
     assert_true(fixture_run_until(f, crowd_some, x));
     assert_false(mk_loop_run_until(f->a, rested_cb, &turns, 250));

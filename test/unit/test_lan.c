@@ -249,11 +249,33 @@ static void test_a_reader_on_a_lan(void **state)
     bed_free(b);
 }
 
-static void ignore(struct mk_cast *c, struct mk_bytes datagram, const char *from)
+static unsigned n_questions;
+
+static void count_questions(struct mk_cast *c, struct mk_bytes datagram,
+                            const struct mk_cast_route *from)
 {
+    struct mk_lan_said said;
+
     (void)c;
-    (void)datagram;
     (void)from;
+    n_questions += mk_lan_read(&said, datagram) == 0 && said.asks;
+}
+
+/* After 0, 1, 3, 7, ... 4095 seconds, and then once an hour. */
+static void test_questions_get_rarer(void **state)
+{
+    struct bed *b = bed_new(13);
+    struct mk_cast ear = {.got = count_questions};
+
+    (void)state;
+    n_questions = 0;
+    bed_start(b, 0, BED_NONE, 0);
+    on_lan(b, 0);
+    assert_int_equal(mk_cast_open(world_node(b->w, 20), &ear, MK_LAN_GROUP, "*", NULL), 0);
+    world_run(b->w, 4 * 3600 * 1000);
+    assert_int_equal(n_questions, 13 + 2);
+    mk_cast_close(&ear);
+    bed_free(b);
 }
 
 /* One that shouts garbage, and speaks for a thousand peers that are not there: a bounded number is
@@ -261,7 +283,7 @@ static void ignore(struct mk_cast *c, struct mk_bytes datagram, const char *from
 static void test_a_liar_on_a_lan(void **state)
 {
     struct bed *b = bed_new(11);
-    struct mk_cast shout = {.got = ignore};
+    struct mk_cast shout = {.got = count_questions};
     struct mk_discovery_stats st;
 
     (void)state;
@@ -275,7 +297,7 @@ static void test_a_liar_on_a_lan(void **state)
         mk_lan_put_answer(&m, &p);
         if (i % 3 == 0)
             m.p[world_workload(b->w, m.n)] ^= 0x55;
-        mk_cast_send(&shout, mk_buf_bytes(&m));
+        mk_cast_send(&shout, shout.routes, mk_buf_bytes(&m));
         mk_buf_done(&m);
         world_run(b->w, 5);
         assert_true(bed_d(b, 0)->n_lan <= MK_DISCOVERY_LAN_MAX);
@@ -332,6 +354,7 @@ int main(void)
         cmocka_unit_test(test_a_lan_that_loses),
         cmocka_unit_test(test_a_reader_on_a_lan),
         cmocka_unit_test(test_a_liar_on_a_lan),
+        cmocka_unit_test(test_questions_get_rarer),
         cmocka_unit_test(test_leaving_a_lan),
     };
 

@@ -1425,6 +1425,40 @@ static void every_bit_but_padding_is_checked(void **state)
     mk_buf_done(&b);
 }
 
+static bool drop_entries(void *group, bool pressed)
+{
+    (void)pressed;
+    return mk_store_remove(group, NULL) == 0;
+}
+
+/* Group 0 has an entry in the oldest slot and no owner. Group 1 compacts only when it is asked. */
+static void a_group_that_is_not_run_does_not_pin_the_log(void **state)
+{
+    static const uint8_t bytes[20000];
+    struct mk_store_entry e = {1, 1, 1, {bytes, sizeof bytes}};
+    struct mk_id absent = group_id(0), running = group_id(1);
+    struct world *w = world_new(1);
+    struct mk_store_state st;
+    struct mk_store_group *g;
+    struct mk_store *s;
+
+    (void)state;
+    segment_bytes = 64u << 10;
+    s = boot(w)->store;
+    assert_int_equal(mk_store_append(mk_store_group(s, &absent), NULL, &e), 0);
+    g = mk_store_group(s, &running);
+    mk_store_on_behind(g, drop_entries, g);
+    for (; e.index < 150; e.index++) {
+        assert_int_equal(mk_store_append(g, NULL, &e), 0);
+        world_run(w, 50);
+    }
+    assert_in_range(s->n_slots, 1, MK_STORE_SLOTS_FEW + MK_SLOT_SPARES + 2);
+    world_crash(w, 0);
+    mk_store_state(mk_store_group(restart(w)->store, &absent), &st);
+    assert_int_equal(st.last_index, 1);
+    world_free(w);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -1452,6 +1486,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(every_bit_but_padding_is_checked),
         cmocka_unit_test(a_turn_is_one_write),
         cmocka_unit_test(another_format_is_refused_by_name),
+        cmocka_unit_test(a_group_that_is_not_run_does_not_pin_the_log),
     };
 
     if (argc == 3) {
