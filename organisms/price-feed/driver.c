@@ -2,15 +2,18 @@
  *
  * Lines that come while a batch is being committed gather in the next one; when that
  * one is full the input is paused, so a fast source waits instead of filling memory. A
- * line that breaks a rule is counted, said once a second at most, and skipped. What was
- * read but not committed when the process dies is lost: the source is not a log. A command
+ * line that breaks a rule is counted and skipped. A file is resumed after its last committed line;
+ * what other sources gave and was not committed when the process died is lost. A command
  * that fails is run again, after a pause that doubles for as long as it keeps failing soon. */
 #include "price-feed/price_feed.h"
 
-#include <mosaik/world.h>
+#include <mosaik/driver.h>
 #include <string.h>
 
 #define RERUN_PAUSE_MAX_S 32u
+#define SKIPS_LOGGED_MAX 10u /* skipped lines that are logged in one period */
+#define SKIPS_PERIOD_NS (60 * MK_S)
+#define POSITION_NOTE "position"
 
 struct price_driver {
     struct mk_driver driver;
@@ -30,9 +33,43 @@ struct price_driver {
     bool committing;
     uint64_t committed, refused, lines;
     char last_refusal[200];
+    uint64_t skips_until_ns; /* the end of the period */
+    unsigned skips_logged;
+    /* In a file: after the last line that was batched, sent, answered, and given to the note. */
+    struct mk_input_position batched, sent, answered, noted;
+    struct mk_note note;
+    bool noting;
 };
 
 static void commit_batch(struct price_driver *d);
+
+static void position_save(struct price_driver *d)
+{
+    if (d->noting || memcmp(&d->noted, &d->answered, sizeof d->noted) == 0)
+        return;
+    d->noted = d->answered;
+    d->noting = true;
+    mk_host_note(d->host, &d->note, POSITION_NOTE, MK_BYTES(&d->noted, sizeof d->noted));
+}
+
+/* A note that failed costs only repeated ticks after a restart, and the next batch tries again. */
+static void position_saved_cb(struct mk_note *n, int status)
+{
+    struct price_driver *d = mk_container_of(n, struct price_driver, note);
+
+    (void)status;
+    d->noting = false;
+    position_save(d);
+}
+
+static void position_load(struct price_driver *d)
+{
+    struct mk_buf b = {0};
+
+    if (mk_host_noted(d->host, POSITION_NOTE, &b) == 0 && b.n == sizeof d->spec.from)
+        memcpy(&d->spec.from, b.p, b.n);
+    mk_buf_done(&b);
+}
 
 static void exec_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                     const struct mk_fault *fault)
@@ -48,6 +85,8 @@ static void exec_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
     } else {
         d->committed += outcome->commits.n;
     }
+    d->answered = d->sent;
+    position_save(d);
     if (d->open && !d->ended)
         mk_input_pause(&d->input, false);
     commit_batch(d);
@@ -68,7 +107,27 @@ static void commit_batch(struct price_driver *d)
     if (rv != 0)
         return; /* one command at a time is far below the host's queue: cannot be full */
     d->committing = true;
+    d->sent = d->batched;
     d->n_batch = 0;
+}
+
+static void input_skip(struct price_driver *d, const struct mk_fault *why)
+{
+    uint64_t now = mk_now(mk_host_loop(d->host));
+
+    d->refused++;
+    if (now >= d->skips_until_ns) {
+        d->skips_until_ns = now + SKIPS_PERIOD_NS;
+        d->skips_logged = 0;
+    }
+    if (d->skips_logged == SKIPS_LOGGED_MAX ||
+        strncmp(d->last_refusal, why->text, sizeof d->last_refusal - 1) == 0)
+        return;
+    memcpy(d->last_refusal, why->text, sizeof d->last_refusal - 1);
+    mk_host_log(d->host, "line %llu skipped: %s", (unsigned long long)d->lines, why->text);
+    if (++d->skips_logged == SKIPS_LOGGED_MAX)
+        mk_host_log(d->host,
+                    "further bad lines are only counted for a minute; see `coalition status`");
 }
 
 static void input_line(struct mk_input *in, struct mk_str line, int status)
@@ -83,12 +142,10 @@ static void input_line(struct mk_input *in, struct mk_str line, int status)
     else
         rv = price_feed_parse(&d->batch[d->n_batch], &d->content, line, &fault);
     if (rv != 0) {
-        d->refused++;
-        if (strncmp(d->last_refusal, fault.text, sizeof d->last_refusal - 1) != 0)
-            mk_host_log(d->host, "line %llu skipped: %s", (unsigned long long)d->lines, fault.text);
-        memcpy(d->last_refusal, fault.text, sizeof d->last_refusal - 1);
+        input_skip(d, &fault);
         return;
     }
+    d->batched = mk_input_tell(in);
     if (++d->n_batch == PRICE_FEED_BATCH_MAX)
         mk_input_pause(&d->input, true);
     commit_batch(d);
@@ -148,6 +205,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     if (strncmp(d->source, "file:", 5) == 0) {
         d->spec.kind = MK_INPUT_FILE;
         d->spec.path = d->source + 5;
+        position_load(d);
     } else if (strncmp(d->source, "exec:", 5) == 0) {
         d->spec.kind = MK_INPUT_COMMAND;
         d->spec.command = d->source + 5;
@@ -156,6 +214,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     }
     d->input.line = input_line;
     d->input.end = input_end;
+    d->note.cb = position_saved_cb;
     d->rerun.cb = input_rerun_cb;
     return input_open(d, reterr);
 }

@@ -2,6 +2,7 @@
 #include "attest.h"
 #include "components.h"
 #include "issuer_remote.h"
+#include "node_log.h"
 #include "program.h"
 
 #include <mosaik/loop.h>
@@ -12,8 +13,8 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <time.h>
 
+#define LOG_RETRY_MS 50u
 #define YIELD_MS 2000u /* to hand over leadership before it stops */
 
 struct input {
@@ -30,7 +31,7 @@ struct running {
     struct mk_env *loop;
     struct mk_node *node;
     struct attest attest; /* empty without [attest] */
-    bool found, join, set_aside, renew_tickets, log_json;
+    bool found, join, set_aside, renew_tickets;
     struct mk_fault failed;              /* why the node ended by itself */
     struct stat tickets[MK_TICKETS_MAX]; /* as they were when they were read */
     uint64_t retry_s[MK_TICKETS_MAX];    /* when to ask their issuers again */
@@ -38,56 +39,6 @@ struct running {
     unsigned n_signers;
     bool stop;
 };
-
-static void node_log_json(const struct mk_log_line *line)
-{
-    struct timespec now;
-    json_t *o, *text = json_string(line->text);
-    char *dumped;
-
-    if (text == NULL) { /* cut inside a character, or a path that is not UTF-8 */
-        char ascii[1024];
-
-        snprintf(ascii, sizeof ascii, "%s", line->text);
-        for (char *c = ascii; *c != '\0'; c++)
-            if ((unsigned char)*c > 127)
-                *c = '?';
-        text = json_string(ascii);
-    }
-    clock_gettime(CLOCK_REALTIME, &now);
-    o = json_pack("{s:I, s:s, s:s, s:s%, s:o}", "unix_ms",
-                  (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000, "level",
-                  line->warning ? "warning" : "info", "event", line->event, "component",
-                  line->component.p != NULL ? line->component.p : "", line->component.n, "text",
-                  text);
-    dumped = json_dumps(o, JSON_COMPACT);
-    fprintf(stderr, "%s\n", dumped != NULL ? dumped : "{}");
-    free(dumped);
-    json_decref(o);
-}
-
-static void node_log_complaint(const char *event, const char *text)
-{
-    node_log_json(&(struct mk_log_line){.event = event, .warning = true, .text = text});
-}
-
-/** For people and for machines: `time component: text`, or one JSON object. */
-static void node_log_line(void *arg, const struct mk_log_line *line)
-{
-    const struct running *r = arg;
-    struct timespec now;
-    struct tm utc;
-    char when[32];
-
-    if (r->log_json) {
-        node_log_json(line);
-        return;
-    }
-    clock_gettime(CLOCK_REALTIME, &now);
-    strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r(&now.tv_sec, &utc));
-    fprintf(stderr, "%s.%03ldZ %.*s%s%s\n", when, now.tv_nsec / 1000000, (int)line->component.n,
-            line->component.p, line->component.n > 0 ? ": " : "", line->text);
-}
 
 static void node_say(struct running *r, const char *event, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
@@ -159,9 +110,12 @@ static bool node_tickets_changed(struct running *r)
 {
     for (size_t i = 0; i < r->file.n_tickets; i++) {
         const struct stat *was = &r->tickets[i];
+        struct mk_arena path = {0};
         struct stat is;
+        bool found = stat(path_beside(&path, r->config, r->file.tickets[i]), &is) == 0;
 
-        if (stat(path_beside(&r->arena, r->config, r->file.tickets[i]), &is) != 0)
+        mk_arena_done(&path);
+        if (!found)
             continue; /* it is being replaced, or gone: what we have counts on */
         if (is.st_ino != was->st_ino || is.st_size != was->st_size ||
             is.st_mtim.tv_sec != was->st_mtim.tv_sec || is.st_mtim.tv_nsec != was->st_mtim.tv_nsec)
@@ -204,7 +158,8 @@ static void node_request_tickets(struct running *r)
 
 static void node_run_until_stopped(struct running *r)
 {
-    while (!mk_loop_run_until(r->loop, node_is_stopped, r, TICKETS_LOOK_MS)) {
+    while (!mk_loop_run_until(r->loop, node_is_stopped, r,
+                              node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS)) {
         if (r->renew_tickets)
             node_request_tickets(r);
         if (node_tickets_changed(r))
@@ -420,13 +375,11 @@ int cmd_node(int argc, char **argv)
     int rv;
 
     node_parse(&in, argc, argv);
-    if (in.log_json)
-        complain_through(node_log_complaint);
+    node_log_open(in.log_json);
     node_use_all_descriptors();
     r.config = in.config;
     r.found = in.found;
     r.join = in.join;
-    r.log_json = in.log_json;
     r.renew_tickets = in.renew_tickets;
     r.set_aside = in.set_aside;
     rv = read_file(in.config, &b, &fault);

@@ -4,6 +4,8 @@
  * The secret is wiped as soon as the file is durable. */
 #include "program.h"
 
+#include <mosaik/files.h>
+
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
@@ -44,12 +46,11 @@ int make_key(struct mk_key *ret, const char *path, struct mk_fault *reterr)
     return rv;
 }
 
-/** A file of keys is for its owner alone. */
 static int keyfile_check_mode(const char *path, struct mk_fault *reterr)
 {
     struct stat st;
 
-    if (stat(path, &st) == 0 && (st.st_mode & 077) != 0)
+    if (stat(path, &st) == 0 && !mk_files_is_private(st.st_mode, st.st_uid))
         return mk_fault(reterr, MK_EINVALID,
                         "%s: others may read this key (mode %04o); make it 0600", path,
                         (unsigned)st.st_mode & 0777);

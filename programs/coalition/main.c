@@ -1,4 +1,5 @@
 /* main.c - the program `coalition`: one binary, one file a command. */
+#include "init.h"
 #include "program.h"
 #include "service_commands.h"
 
@@ -100,6 +101,7 @@ int main(int argc, char **argv)
     if (argc < 2)
         return complain(STATUS_USAGE,
                         "coalition: a command is missing; `coalition --help` lists them");
+    init_if_first();
     main_aliases(argc, argv);
     matched = service_commands_match(argc - 1, argv + 1);
     if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 ||

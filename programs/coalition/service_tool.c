@@ -2,6 +2,8 @@
 #include "service_commands.h"
 #include "trace.h"
 
+#include <mosaik/files.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -56,7 +58,7 @@ static int tool_read(struct coa_tool *t, const char *path, bool secret, struct m
     struct mk_fault fault = {{0}};
     struct stat st;
 
-    if (secret && stat(path, &st) == 0 && (st.st_mode & 077) != 0)
+    if (secret && stat(path, &st) == 0 && !mk_files_is_private(st.st_mode, st.st_uid))
         return complain(STATUS_USAGE, "%s: others may read this secret; make it 0600", path);
     if (secret)
         mk_buf_reserve(&h->bytes, 256u << 10); /* a buffer that grows leaves copies behind */

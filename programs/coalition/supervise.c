@@ -11,6 +11,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,6 +58,31 @@ struct child *children_add(struct children *c, const char *name, const char *log
     return ch;
 }
 
+/* Children are outside the terminal's foreground group, so reading it would stop them. They read
+ * this pipe instead. */
+static int typed[2] = {-1, -1};
+
+static void supervise_forward_typed(void)
+{
+    struct pollfd ends[2] = {{STDIN_FILENO, POLLIN}, {typed[1], POLLOUT}};
+    char bytes[PIPE_BUF];
+
+    while (typed[1] >= 0 && poll(ends, 2, 0) == 2) {
+        pid_t foreground = tcgetpgrp(STDIN_FILENO);
+        ssize_t n;
+
+        if (foreground >= 0 && foreground != getpgrp())
+            return; /* `up &`: the input is the shell's */
+        n = read(STDIN_FILENO, bytes, sizeof bytes);
+        if (n < 0 && (errno == EINTR || errno == EAGAIN))
+            return;
+        if (n <= 0 || write(typed[1], bytes, (size_t)n) != n) {
+            close(typed[1]);
+            typed[1] = -1;
+        }
+    }
+}
+
 static void supervise_run_child(const struct child *c, int log, pid_t parent)
 {
     int null = open("/dev/null", O_RDONLY);
@@ -63,11 +90,12 @@ static void supervise_run_child(const struct child *c, int log, pid_t parent)
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (getppid() != parent)
         _exit(0); /* it died before we asked */
-    setpgid(
-        0,
-        0); /* Ctrl-C at the terminal reaches the supervisor alone, which then stops us in order */
+    /* Ctrl-C reaches only the supervisor, which then stops its children in order. */
+    setpgid(0, 0);
     if (!c->keep_stdin && null >= 0)
         dup2(null, 0);
+    else if (typed[0] >= 0)
+        dup2(typed[0], 0);
     dup2(log, 1);
     dup2(log, 2);
     execv(c->argv[0], c->argv);
@@ -85,6 +113,8 @@ int child_start(struct child *c, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EIO, "%s: %s", c->log_path, strerror(errno));
     c->log_from = fstat(log, &st) == 0 ? (uint64_t)st.st_size : 0;
     c->started_ms = monotonic_ms();
+    if (c->keep_stdin && typed[0] < 0 && isatty(STDIN_FILENO) && pipe2(typed, O_CLOEXEC) != 0)
+        c->keep_stdin = false;
     pid = fork();
     if (pid == 0)
         supervise_run_child(c, log, parent);
@@ -172,6 +202,7 @@ void children_tend(struct children *c, void (*ended)(void *arg, struct child *c)
     uint64_t now = monotonic_ms();
     struct mk_fault fault = {{0}};
 
+    supervise_forward_typed();
     for (unsigned i = 0; i < c->n; i++) {
         struct child *ch = &c->v[i];
 
