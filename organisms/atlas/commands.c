@@ -16,7 +16,7 @@ static int command_member(struct coa_tool *t, const char *name, struct mk_member
     if (mk_id_unhex(&id, text) == 0)
         *ret = mk_member_id_of(&id);
     else if (mk_unhex(ret->b, sizeof ret->b, text.p, text.n) != 0)
-        return coa_tool_misuse(t, "%s: a member id (40 hex digits) or stable id (64) is wanted",
+        return coa_tool_misuse(t, "%s: expected a member id (40 hex digits) or stable id (64)",
                                name);
     return 0;
 }

@@ -271,7 +271,7 @@ int price_feed_driver_new(struct mk_driver **ret, struct mk_bytes content, const
     if (strcmp(source, "-") != 0 && strncmp(source, "file:", 5) != 0 &&
         strncmp(source, "exec:", 5) != 0)
         return mk_fault(reterr, MK_EINVALID,
-                        "source: \"-\", \"file:PATH\" or \"exec:COMMAND\" is wanted");
+                        "source: expected \"-\", \"file:PATH\" or \"exec:COMMAND\"");
     d = mk_alloc(sizeof *d);
     d->driver.ops = &driver_ops;
     d->source = mk_arena_str(&d->arena, mk_str_of(source)).p;

@@ -36,7 +36,7 @@ static int parse_decimal(mk_i128_d *ret, const char *s, unsigned scale, struct m
             continue;
         }
         if (*s < '0' || *s > '9')
-            return mk_fault(reterr, MK_EMALFORMED, "price: a plain decimal above zero is wanted");
+            return mk_fault(reterr, MK_EMALFORMED, "price: expected a plain decimal above zero");
         some = true;
         if (m != 0 || *s != '0')
             digits++;
@@ -82,7 +82,7 @@ static int find_pair(uint16_t *ret, const struct coa_price_feed_content *c, cons
     struct mk_str a, b;
 
     if (slash == NULL || strchr(slash + 1, '/') != NULL)
-        return mk_fault(reterr, MK_EMALFORMED, "pair: \"base/quote\" is wanted");
+        return mk_fault(reterr, MK_EMALFORMED, "pair: expected \"base/quote\"");
     a = (struct mk_str){pair, (size_t)(slash - pair)};
     b = mk_str_of(slash + 1);
     for (size_t i = 0; i < c->pairs.n; i++) {
@@ -111,7 +111,7 @@ static int read_price(mk_i128_d *ret, const json_t *price, unsigned scale, struc
         return parse_decimal(ret, text, scale, reterr);
     }
     if (!json_is_real(price))
-        return mk_fault(reterr, MK_EMALFORMED, "price: a number or a decimal string is wanted");
+        return mk_fault(reterr, MK_EMALFORMED, "price: expected a number or a decimal string");
     shortest(json_real_value(price), text);
     return parse_decimal(ret, text, scale, reterr);
 }
@@ -130,9 +130,9 @@ int price_feed_parse(struct price_quote *ret, const struct coa_price_feed_conten
         rv = mk_fault(reterr, MK_EMALFORMED, "not a JSON object: %.100s",
                       o == NULL ? error.text : "another value");
     else if (json_object_size(o) != 3 || !json_is_string(pair) || price == NULL || time_ms == NULL)
-        rv = mk_fault(reterr, MK_EMALFORMED, "exactly the keys pair, price and time_ms are wanted");
+        rv = mk_fault(reterr, MK_EMALFORMED, "expected exactly the keys pair, price and time_ms");
     else if (!json_is_integer(time_ms) || json_integer_value(time_ms) <= 0)
-        rv = mk_fault(reterr, MK_EMALFORMED, "time_ms: unix milliseconds are wanted");
+        rv = mk_fault(reterr, MK_EMALFORMED, "time_ms: expected unix milliseconds");
     else
         rv = find_pair(&q.pair, content, json_string_value(pair), reterr);
     if (rv == 0) {

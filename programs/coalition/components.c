@@ -187,8 +187,8 @@ int load_settings(struct coa_start *io, const struct coa_service *service, const
 
     io->folder = path_beside(arena, file, MK_STR("."));
     if (form->type == NULL && (c->settings.p != NULL || c->settings_table != NULL))
-        return mk_fault(fault, MK_EINVALID, "%s: the service %s has no settings", file,
-                        service->type);
+        return mk_fault(fault, MK_EINVALID, "%s: the service %s has no settings; remove `settings`",
+                        file, service->type);
     if (form->type == NULL)
         return 0;
     io->settings = value = mk_arena_take(arena, form->type->size);
@@ -293,7 +293,9 @@ static int components_add_module(struct adding *a, struct mk_component_options *
     if (rv != 0)
         return rv;
     if (coa_module_kind_of(&kind, a->c->component) != 0 || service == NULL)
-        return mk_fault(fault, MK_ENOTSUP, "%s: component \"%.*s\": this build does not have it",
+        return mk_fault(fault, MK_ENOTSUP,
+                        "%s: component \"%.*s\": this build does not have it; `coalition services` "
+                        "lists what it has",
                         a->config, (int)a->c->component.n, a->c->component.p);
     body = coa_module_body(&f->config, kind);
     if (body == NULL || !coa_first_roster(f, &ids, kind, &roster, a->arena))
@@ -328,7 +330,9 @@ static int components_add_organism(struct adding *a, struct mk_component_options
         return MK_EMALFORMED;
     coa_organism_file_ids(f, &ids);
     if (!coa_organism_first_roster(f, &ids.organism_id, &roster, a->arena)) {
-        rv = mk_fault(fault, MK_EINVALID, "%.*s: the organism file states no committee",
+        rv = mk_fault(fault, MK_EINVALID,
+                      "%.*s: the organism file states no committee; add `committee`, or run it "
+                      "with `coalition up`",
                       (int)a->c->file.n, a->c->file.p);
     } else if (f->service == NULL || f->service->machine == NULL) {
         rv = mk_fault(fault, MK_ENOTSUP,

@@ -95,7 +95,7 @@ def _fixed(size: int) -> Callable[[Any], bytes]:
 
 def _field(value: Any, name: str) -> Any:
     if name not in _a('a dict', value, dict):
-        raise ValueError(f'a dict with "{name}" is wanted')
+        raise ValueError(f'expected a dict with "{name}"')
     return value[name]
 
 

@@ -156,8 +156,7 @@ static void module_warn_lone_vrf(struct reader *r, const struct module_input *in
     }
     if (in->randomness.sources.n == 1)
         coa_reader_warn(r, in->at,
-                        "[randomness] has one vrf source alone; its provider can withhold "
-                        "a round");
+                        "[randomness] has only one vrf source; its provider can withhold a round");
 }
 
 /* The params of threshold-bls begin with a scheme, a key, the genesis and the period in seconds. */

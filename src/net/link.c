@@ -94,7 +94,7 @@ static void link_recv_pong(struct mk_link *l, const struct mk_frame *f)
     uint64_t now = mk_now(l->net->env);
 
     if (!l->ping_out || f->token != l->ping_ns) {
-        mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "a pong that nobody asked for");
+        mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "an unsolicited pong");
         return;
     }
     l->ping_out = false;
@@ -115,8 +115,8 @@ static void link_recv(struct mk_link *l, const struct mk_frame *f)
     bool early = f->type != MK_FRAME_HELLO && f->type != MK_FRAME_GOAWAY;
 
     if (early && l->state != LINK_UP && !(f->type == MK_FRAME_READY && l->state == LINK_WAITING)) {
-        mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "a frame of type %u before its time",
-                     (unsigned)f->type);
+        mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true,
+                     "a frame of type %u before the link was ready", (unsigned)f->type);
         return;
     }
     switch (f->type) {

@@ -72,7 +72,7 @@ static void link_refuse_protocols(struct mk_link *l)
         of_b = l->net->protocols;
     }
     mk_link_fail(l, MK_CLOSE_OTHER_VERSION, /* tell= */ true,
-                 "node %.8s speaks protocols %u to %u, node %.8s %u to %u", mk_peer_hex(a, hex_a),
+                 "node %.16s speaks protocols %u to %u, node %.16s %u to %u", mk_peer_hex(a, hex_a),
                  of_a.oldest, of_a.newest, mk_peer_hex(b, hex_b), of_b.oldest, of_b.newest);
 }
 
@@ -190,7 +190,7 @@ void mk_link_recv_ready(struct mk_link *l)
     struct mk_link *old;
 
     if (l->state != LINK_WAITING || mk_peer_cmp(&l->net->key->peer, &l->peer) < 0) {
-        mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "a ready out of turn");
+        mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "an unexpected ready frame");
         return;
     }
     old = mk_net_table_find(l->net, &l->peer);

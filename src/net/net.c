@@ -202,10 +202,11 @@ static void net_evict_handshake(struct mk_net *net, const char *remote)
         other = other == NULL && !same ? l : other;
     }
     if (oldest != NULL && now - oldest->since_ns >= NET_EVICT_MS * MK_MS)
-        mk_link_fail(oldest, MK_CLOSE_BUSY, /* tell= */ false, "others wait for its place");
+        mk_link_fail(oldest, MK_CLOSE_BUSY, /* tell= */ false,
+                     "closed to make room for other connections");
     else if (other != NULL && mine < NET_FEW && now - other->since_ns >= NET_PROBATION_MS * MK_MS)
         mk_link_fail(other, MK_CLOSE_BUSY, /* tell= */ false,
-                     "another address waits for its place");
+                     "closed to make room for another address");
 }
 
 /* An address over its limit: one of its handshakes may go on all the same, if there is a place; the
@@ -475,7 +476,7 @@ int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256], stru
         return mk_fault(reterr, MK_EMALFORMED, "an address of more than 255 characters");
     for (size_t i = 0; i < host.n; i++)
         if (host.p[i] <= ' ' || host.p[i] > '~' || host.p[i] == '@')
-            return mk_fault(reterr, MK_EMALFORMED, "a host with other characters");
+            return mk_fault(reterr, MK_EMALFORMED, "invalid characters in the host");
     for (colon = host.n; colon > 0 && host.p[colon - 1] != ':';)
         colon--;
     if (colon < 2 || !net_port_is_valid((struct mk_str){host.p + colon, host.n - colon}))

@@ -87,7 +87,7 @@ int mk_answer_check(unsigned *ret_members, const struct mk_answer_proof *p,
     int rv;
 
     if (!mk_id_eq(&surface, &trust.certificate.head.surface))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another surface");
+        return mk_fault(reterr, MK_EREFUSED, "it is for another surface");
     rv = items ? answer_check_items(&p->u.items, spec, reterr)
                : answer_check_entries(&p->u.entries, spec, reterr);
     return rv != 0 ? rv : mk_proof_certified(ret_members, &trust, anchor, reterr);

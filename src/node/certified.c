@@ -61,7 +61,7 @@ int mk_certified_map_check(const struct mk_certified *c, const struct mk_referen
     bool same;
 
     if (!mk_id_eq(&surface, &c->certificate.head.surface))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another component or surface");
+        return mk_fault(reterr, MK_EREFUSED, "it is for another component or surface");
     for (size_t i = 0; i < n; i++)
         mk_trie_set(&trie, v[i].key, v[i].value);
     root = mk_trie_root(&trie);

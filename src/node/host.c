@@ -220,7 +220,7 @@ static void host_log_roles(struct mk_host *h, const struct mk_group_status *s)
     if (refusals == h->refusals_logged ||
         (h->refused_ns != 0 && now - h->refused_ns < REFUSED_EVERY_NS))
         return;
-    mk_node_log(h->of, h, "refused", /* warning= */ true, "%llu since the line before; %s",
+    mk_node_log(h->of, h, "refused", /* warning= */ true, "%llu since the previous line; %s",
                 (unsigned long long)(refusals - h->refusals_logged), last.reason);
     h->refusals_logged = refusals;
     h->refused_ns = now;
@@ -307,7 +307,7 @@ static bool host_admits_inner(void *arg, const struct mk_peer *peer, char why[MK
     if (h->group == NULL || mk_group_expects(h->group, peer))
         return true;
     snprintf(why, MK_REASON_MAX,
-             "the network is private to the committee of %.*s, and %.16s is none of it",
+             "the network is private to the committee of %.*s, and %.16s is not a member",
              (int)h->label.n, h->label.p, mk_peer_hex(peer, hex));
     return false;
 }
@@ -481,8 +481,7 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
         goto err_host;
     if (mk_group_adopted(h->group))
         mk_node_log(n, h, "adopted", /* warning= */ false,
-                    "an earlier build wrote the log and named no machine: taken for one of %s "
-                    "version %u",
+                    "an earlier build wrote the log and named no machine: assuming %s version %u",
                     h->machine->ops->name, h->machine->ops->version);
     mk_list_add_tail(&n->hosts, &h->node);
     n->n_hosts++;

@@ -91,7 +91,7 @@ static int proof_surface(struct mk_surface_spec *ret, const struct mk_proof *p,
     id = mk_surface_id(ret, &p->stable_id);
     if (!mk_id_eq(&id, &p->certificate.head.surface))
         return mk_fault(reterr, MK_ESIGNATURE,
-                        "its certificate is of another surface than it names");
+                        "its certificate is for another surface than it names");
     return 0;
 }
 
@@ -113,15 +113,15 @@ static int proof_subject(const struct mk_proof *p, const struct mk_reference *an
     char hex[MK_ID_HEX];
 
     if (!mk_id_eq(&p->stable_id, &anchor->stable_id))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another component, %s",
+        return mk_fault(reterr, MK_EREFUSED, "it is for another component, %s",
                         mk_id_hex(&p->stable_id, hex));
     if (rules->surface != NULL)
         wanted = mk_surface_id(rules->surface, &p->stable_id);
     if (!mk_id_eq(&wanted, &p->certificate.head.surface))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another surface, \"%.*s\"",
+        return mk_fault(reterr, MK_EREFUSED, "it is for another surface, \"%.*s\"",
                         (int)p->surface.n, p->surface.p);
     if (rules->key != NULL && !mk_bytes_eq(*rules->key, p->key))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another key");
+        return mk_fault(reterr, MK_EREFUSED, "it is for another key");
     return 0;
 }
 
@@ -137,16 +137,16 @@ static int proof_first_roster(const struct mk_roster **ret, const struct mk_proo
 
     *ret = by_operator ? &d->roster : &anchor->roster;
     if (!by_operator && !anchor->has_version0)
-        return mk_fault(reterr, MK_EREFUSED, "it has no Deployment of the operator who is trusted");
+        return mk_fault(reterr, MK_EREFUSED, "it has no Deployment signed by the trusted operator");
     if (by_operator && (!mk_id_eq(&d->stable_id, &p->stable_id) ||
                         !mk_id_eq(&d->deployment, &d->roster.deployment)))
         return mk_fault(reterr, MK_EREFUSED, "its Deployment is of another component");
     if (by_operator && mk_deployment_verify(d) != 0)
         return mk_fault(reterr, MK_ESIGNATURE, "its Deployment is not signed by the operator");
     if (anchor->content_hash.some && !mk_id_eq(&anchor->content_hash.v, content))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another content than the pinned one");
+        return mk_fault(reterr, MK_EREFUSED, "it is for another content than the pinned one");
     if (!mk_id_eq(&(*ret)->deployment, &p->certificate.head.deployment))
-        return mk_fault(reterr, MK_EREFUSED, "it is of another deployment, %s",
+        return mk_fault(reterr, MK_EREFUSED, "it is for another deployment, %s",
                         mk_id_hex(&p->certificate.head.deployment, hex));
     return 0;
 }

@@ -751,7 +751,7 @@ static void test_slow_crowd_elsewhere(void **state)
     assert_int_equal(p->n_up, 1);
     mk_net_stats(p->net, &s);
     assert_int_equal(s.refused_by[MK_CLOSE_BUSY], 1);
-    assert_non_null(strstr(s.last_refusal, "another address waits for its place"));
+    assert_non_null(strstr(s.last_refusal, "closed to make room for another address"));
     for (unsigned i = 0; i < MK_NET_HANDSHAKES_MAX; i++)
         rogue_free(crowd[i]);
     teardown(r);
