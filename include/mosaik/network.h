@@ -59,9 +59,6 @@ const struct mk_peer *mk_network_peer(const struct mk_network *n);
 /** Lent; NULL: none was asked for. */
 const struct mk_witness *mk_network_witness(const struct mk_network *n);
 uint16_t mk_network_port(const struct mk_network *n); /* listened on; 0 when not */
-/** The first "host:port" that is advertised; for a wildcard listener, one of the machine's own.
- * Empty without a listener. Terminated, and lent from arena. */
-struct mk_str mk_network_address(const struct mk_network *n, struct mk_arena *arena);
 /** One JSON object, for people and monitors: links, bonds and why one is not ready, producers with
  * their subscribers and lags, consumers, whom a clause refused, tickets. Its keys are in
  * docs/cli.md. Who listens answers `coalition status --node` with it. */

@@ -4,6 +4,7 @@
 #include "agent.h"
 #include "collection.h"
 
+#include <mosaik/address.h>
 #include <coalition/service.h>
 #include <mosaik/feed.h>
 #include <mosaik/input.h>

@@ -5,6 +5,7 @@
  * announces the departure, then closes the links. */
 #include "node/network.h"
 
+#include <mosaik/address.h>
 #include <stdio.h>
 #include <string.h>
 
