@@ -12,6 +12,10 @@ endforeach
 foreach name, sources : organisms_bench
   benchmarks += executable(name + '_bench', sources, dependencies: [organisms_dep, measure_dep])
 endforeach
+# Its baseline is blst itself, whose names the library hides.
+benchmarks += executable('threshold_bench', '../organisms/threshold/bench/arithmetic.c',
+                         dependencies: [organisms_dep, measure_dep], link_with: bls_libs[1],
+                         c_args: '-isystem' + meson.project_source_root() / 'build-deps/blst/bindings')
 # Only `make bench` installs nghttp2, perhaps after this directory was configured.
 benchmarks += executable('etcd_load', 'etcd_load.c', dependencies: measure_dep,
                          link_args: '-lnghttp2', build_by_default: false)

@@ -26,6 +26,7 @@
     ADD(price_feed)   \
     ADD(randomness)   \
     ADD(reputation)   \
+    ADD(signer)       \
     ADD(swarm)        \
     ADD(fabric)       \
     ADD(roll)         \

@@ -2,3 +2,4 @@ organisms_src += files('commands.c', 'consumer.c', 'drand.c', 'drand_json.c', 'd
                        'mirror.c', 'offline.c', 'service.c', 'sources.c', 'supplier.c')
 organisms_headers += ['randomness/drand.h', 'randomness/randomness.h']
 organisms_tests += {'randomness': files('test/rules.c')}
+organisms_live += {'randomness': files('test/live.py')}

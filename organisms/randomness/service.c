@@ -1,8 +1,6 @@
 /* service.c - the types of Randomness, and the table by which everything else knows it. */
 #include "randomness/internal.h"
 
-#include <string.h>
-
 #define SERVICE_URLS_MAX 16u
 
 MK_BLOB_DEFINE(randomness_proof, RANDOMNESS_PROOF_MAX)
@@ -24,14 +22,7 @@ const struct mk_surface_spec randomness_surfaces[] = {
     [RANDOMNESS_PROVIDERS] = {MK_SURFACE_MAP, "providers", &mk_id_type, &compute_card_type},
 };
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    memcpy(ret, randomness_surfaces, sizeof randomness_surfaces);
-    return RANDOMNESS_SURFACES;
-}
+COA_FIXED_SURFACES(service_surfaces, randomness_surfaces)
 
 static const struct coa_randomness_content service_defaults = {.period_ms = 3000, .first_round = 1};
 

@@ -60,6 +60,17 @@ void threshold_hash(const struct mk_suite *s, struct mk_scalar *ret, const char 
     mk_wipe(halves, sizeof halves);
 }
 
+void threshold_reduce_big_endian(const struct mk_suite *s, struct mk_scalar *ret,
+                                 struct mk_bytes number)
+{
+    uint8_t reversed[64] = {0};
+
+    for (size_t i = 0; i < number.n; i++)
+        reversed[i] = number.p[number.n - 1 - i];
+    mk_scalar_reduce(s, ret, MK_BYTES(reversed, number.n));
+    mk_wipe(reversed, sizeof reversed);
+}
+
 void threshold_add_product(const struct mk_suite *s, struct mk_scalar *io,
                            const struct mk_scalar *a, const struct mk_scalar *b)
 {
@@ -117,6 +128,11 @@ void threshold_read_point(const struct mk_suite *s, struct mk_reader *r, struct 
 
     memset(ret, 0, sizeof *ret);
     r->failed = r->failed || mk_point_decode(s, ret, b.p) != 0;
+}
+
+int threshold_scalar(const struct mk_suite *s, struct mk_scalar *ret, struct mk_bytes in)
+{
+    return in.n == THRESHOLD_SCALAR_LEN ? mk_scalar_decode(s, ret, in.p) : MK_EMALFORMED;
 }
 
 int threshold_points(const struct mk_suite *s, struct mk_point *ret, size_t n, struct mk_bytes in)

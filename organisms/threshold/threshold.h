@@ -17,6 +17,8 @@ extern "C" {
 #define THRESHOLD_HOLDERS_MAX MK_ROSTER_MAX
 #define THRESHOLD_SLOTS (THRESHOLD_HOLDERS_MAX + 1u)
 #define THRESHOLD_SCALAR_LEN 32u
+#define THRESHOLD_SEC1_LEN 33u /* a point of secp256k1 */
+#define THRESHOLD_SEC1_EVEN 2u /* its first byte where y is even */
 
 /* --- sets of holders -------------------------------------------------------------------------- */
 
@@ -47,6 +49,9 @@ unsigned threshold_number(struct mk_peers holders, const struct mk_peer *peer);
 /** S(tag, parts...): a uniform scalar, of up to THRESHOLD_PARTS_MAX parts. */
 void threshold_hash(const struct mk_suite *s, struct mk_scalar *ret, const char *tag,
                     const struct mk_bytes *parts, size_t n);
+/** A big-endian number of up to 64 bytes, modulo the order. */
+void threshold_reduce_big_endian(const struct mk_suite *s, struct mk_scalar *ret,
+                                 struct mk_bytes number);
 /** *io += a * b. */
 void threshold_add_product(const struct mk_suite *s, struct mk_scalar *io,
                            const struct mk_scalar *a, const struct mk_scalar *b);
@@ -65,7 +70,8 @@ void threshold_put_point(const struct mk_suite *s, struct mk_buf *out, const str
 /** These give zero and set r->failed where the next bytes do not decode. */
 void threshold_read_scalar(const struct mk_suite *s, struct mk_reader *r, struct mk_scalar *ret);
 void threshold_read_point(const struct mk_suite *s, struct mk_reader *r, struct mk_point *ret);
-/** Decodes exactly n points. MK_EMALFORMED. */
+/** These decode exactly one scalar, or n points. MK_EMALFORMED. */
+int threshold_scalar(const struct mk_suite *s, struct mk_scalar *ret, struct mk_bytes in);
 int threshold_points(const struct mk_suite *s, struct mk_point *ret, size_t n, struct mk_bytes in);
 /** Wipes and frees a buffer. Reserve its room first: growing leaves copies behind. */
 void threshold_buf_wipe(struct mk_buf *secret);
@@ -116,8 +122,9 @@ enum threshold_kind {
     THRESHOLD_CREATE,  /* all holders deal, and the deals add up to a new key */
     THRESHOLD_RESHARE, /* holders deal their shares, and the deals are interpolated */
     THRESHOLD_CARRY,   /* the same, by the holders of another deployment */
-    THRESHOLD_IMPORT,  /* one dealer, number 1, deals a whole key */
+    THRESHOLD_IMPORT,  /* one dealer deals a whole key */
 };
+#define THRESHOLD_IMPORTER 1u /* that dealer's number */
 
 /** What all parties of one attempt agree on. */
 struct threshold_ceremony {

@@ -80,11 +80,15 @@ int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, co
                                      .type = h->type,
                                      .signs = h->signs};
     struct mk_buf label = {0};
+    int rv;
 
     if (h->inner != NULL)
         o.inner = mk_derive(&next->deployment, MK_STR("private"));
     mk_buf_printf(&label, "%.*s%s", (int)h->label.n, h->label.p, suffix);
     h->label = mk_arena_str(&h->arena, (struct mk_str){(const char *)label.p, label.n});
     mk_buf_done(&label);
-    return member_add(h->of, &o, next->driver, reterr);
+    rv = member_add(h->of, &o, next->driver, reterr);
+    mk_list_del(&h->node); /* whoever looks for the stable id finds the successor first */
+    mk_list_add_tail(&h->of->hosts, &h->node);
+    return rv;
 }

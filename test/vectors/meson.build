@@ -4,7 +4,6 @@ vectors_src = files(
   'judge.c',
   'layouts.c',
   'primitives.c',
-  'signer.c',
   'values.c',
 )
 vectors_exe = executable('vectors', 'main.c', vectors_src, get_variable('organisms_vectors', []),

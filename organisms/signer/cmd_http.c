@@ -1,0 +1,382 @@
+/* cmd_http.c - `coalition signer http`: Ethereum's remote signing API for validators' keys, and
+ * drand's HTTP API for beacons. It is a requester like any other and holds no share. */
+#include "signer/commands.h"
+
+#include <inttypes.h>
+#include <mosaik/http.h>
+#include <mosaik/world.h>
+#include <string.h>
+
+#define HTTP_LISTEN "127.0.0.1:9000"
+#define HTTP_DEADLINE_MS 8000u
+#define HTTP_CALLS_MAX 1024u
+#define HTTP_BODY_MAX (256u << 10)
+#define HTTP_SKEW_MS 1000u /* a round that is due so soon is awaited: clients' clocks differ */
+#define HTTP_ROUND_MS 50u  /* the committee gets so long to sign a due round by itself */
+
+struct served {
+    struct signer_client *client;
+    const struct signer_key *key;
+    struct mk_id hash; /* of a beacon's chain */
+};
+
+struct server {
+    struct mk_http_server http;
+    struct mk_env *loop;
+    struct served *signers;
+    size_t n;
+    uint32_t deadline_ms;
+    uint8_t floor;
+    struct signer_b4 genesis_fork;
+    struct mk_list waiting;
+};
+
+/* One HTTP request while it is handled. */
+struct exchange {
+    struct server *server;
+    struct mk_http_asked *asked;
+    const struct mk_http_message *message;
+    struct mk_str path; /* what is left of it */
+    struct mk_arena arena;
+};
+
+/* One that waits for a signature. */
+struct waiting {
+    struct mk_list node;
+    struct mk_http_asked *asked;
+    struct signer_call call;
+    struct mk_timer start;
+    struct mk_buf body;
+    bool wants_json;
+};
+
+static void http_reply(struct mk_http_asked *a, unsigned status, const char *type,
+                       struct mk_bytes body, bool to_any_page)
+{
+    const struct mk_http_field fields[] = {{MK_STR("Content-Type"), mk_str_of(type)},
+                                           {MK_STR("X-Content-Type-Options"), MK_STR("nosniff")},
+                                           {MK_STR("Access-Control-Allow-Origin"), MK_STR("*")}};
+
+    mk_http_answer(
+        a,
+        &(struct mk_http_message){
+            .status = status, .fields = fields, .n_fields = to_any_page ? 3 : 2, .body = body},
+        false);
+}
+
+static void http_text(struct mk_http_asked *a, unsigned status, const char *text)
+{
+    http_reply(a, status, "text/plain; charset=utf-8", MK_BYTES(text, strlen(text)), false);
+}
+
+static void http_json(struct mk_http_asked *a, enum signer_type of, struct mk_buf *taken)
+{
+    http_reply(a, 200, "application/json", mk_buf_bytes(taken), of == SIGNER_BEACON);
+    mk_buf_done(taken);
+}
+
+/* Takes a beginning off the path, if it has it. */
+static bool http_take(struct exchange *x, const char *prefix)
+{
+    size_t n = strlen(prefix);
+
+    if (x->path.n < n || memcmp(x->path.p, prefix, n) != 0)
+        return false;
+    x->path = (struct mk_str){x->path.p + n, x->path.n - n};
+    return true;
+}
+
+/* --- waiting for the committee ---------------------------------------------------------------- */
+
+static void http_forget(struct waiting *w)
+{
+    signer_call_cancel(&w->call);
+    mk_timer_stop(&w->start);
+    mk_list_del(&w->node);
+    mk_buf_done(&w->body);
+    mk_free(w);
+}
+
+static void http_deliver(const struct waiting *w)
+{
+    char signature[2 * SIGNER_SIGNATURE_MAX + sizeof "0x"] = "0x", hex[MK_ID_HEX];
+    enum signer_type type = signer_client_key(w->call.client)->type;
+    struct mk_buf json = {0};
+    struct mk_id value;
+
+    mk_hex(signature + 2, w->call.signature, w->call.signature_len);
+    mk_sha256(value.b, MK_BYTES(w->call.signature, w->call.signature_len));
+    if (type == SIGNER_BEACON)
+        mk_buf_printf(&json, "{\"round\":%" PRIu64 ",\"randomness\":\"%s\",\"signature\":\"%s\"}",
+                      signer_beacon_round(w->call.body), mk_id_hex(&value, hex), signature + 2);
+    else if (w->wants_json)
+        mk_buf_printf(&json, "{\"signature\":\"%s\"}", signature);
+    if (json.n > 0)
+        http_json(w->asked, type, &json);
+    else
+        http_text(w->asked, 200, signature);
+}
+
+static void http_ended(struct signer_call *call)
+{
+    struct waiting *w = mk_container_of(call, struct waiting, call);
+
+    if (call->status == 0)
+        http_deliver(w);
+    else
+        http_text(w->asked, call->status == MK_EREFUSED ? 412 : 503, call->fault.text);
+    http_forget(w);
+}
+
+static void http_start(struct mk_timer *t)
+{
+    signer_call_start(&mk_container_of(t, struct waiting, start)->call);
+}
+
+static void http_await(struct exchange *x, const struct served *signer, struct mk_buf body_taken,
+                       uint64_t delay_ms)
+{
+    const char *accept = mk_arena_str(&x->arena, mk_http_value(x->message, "Accept")).p;
+    struct waiting *w = mk_alloc(sizeof *w);
+    struct server *s = x->server;
+
+    *w = (struct waiting){.asked = x->asked, .start.cb = http_start, .body = body_taken};
+    w->wants_json = strstr(accept, "application/json") != NULL || strstr(accept, "*/*") != NULL;
+    w->call = (struct signer_call){signer->client, mk_buf_bytes(&w->body), s->floor, s->deadline_ms,
+                                   http_ended};
+    mk_list_add_tail(&s->waiting, &w->node);
+    mk_timer_start(s->loop, &w->start, mk_now(s->loop) + delay_ms * MK_MS);
+}
+
+static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
+{
+    mk_list_each(at, &mk_container_of(http, struct server, http)->waiting)
+    {
+        if (mk_container_of(at, struct waiting, node)->asked == a)
+            http_forget(mk_container_of(at, struct waiting, node));
+    }
+}
+
+/* A beacon is named by its chain's hash, a validator by its key. */
+static struct mk_bytes http_name(const struct served *s)
+{
+    return s->key->type == SIGNER_BEACON ? MK_ID_BYTES(&s->hash) : s->key->content.key;
+}
+
+/* name NULL: the first of that type. */
+static const struct served *http_find(const struct server *s, enum signer_type type,
+                                      const struct mk_bytes *name)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (s->signers[i].key->type == type &&
+            (name == NULL || mk_bytes_eq(*name, http_name(&s->signers[i]))))
+            return &s->signers[i];
+    return NULL;
+}
+
+static void http_list(struct exchange *x, enum signer_type type, const char *prefix)
+{
+    struct mk_buf json = {0};
+
+    mk_buf_put_u8(&json, '[');
+    for (const struct served *s = x->server->signers; s < x->server->signers + x->server->n; s++)
+        if (s->key->type == type)
+            mk_buf_printf(&json, "%s\"%s%s\"", json.n > 1 ? "," : "", prefix,
+                          threshold_hex(http_name(s), &x->arena));
+    mk_buf_put_u8(&json, ']');
+    http_json(x->asked, type, &json);
+}
+
+/* --- Ethereum --------------------------------------------------------------------------------- */
+
+/* Browsers send Origin with every POST, and no web page may have a validator sign. */
+static void http_sign(struct exchange *x)
+{
+    const struct served *signer;
+    struct mk_bytes key = {0};
+    struct signer_duty duty;
+    struct mk_buf body = {0};
+    struct mk_fault fault;
+
+    threshold_unhex(&key, x->path, &x->arena);
+    signer = http_find(x->server, SIGNER_ETH2, &key);
+    if (!mk_str_is(x->message->method, "POST")) {
+        http_text(x->asked, 405, "use POST");
+    } else if (mk_http_value(x->message, "Origin").p != NULL) {
+        http_text(x->asked, 403, "requests from web pages are not signed");
+    } else if (signer == NULL) {
+        http_text(x->asked, 404, "no such key");
+    } else if (signer_duty_parse(&duty, x->message->body, x->server->genesis_fork, &fault) != 0) {
+        http_text(x->asked, 400, fault.text);
+    } else {
+        mk_encode(&body, &signer_duty_type, &duty);
+        http_await(x, signer, body, 0);
+    }
+}
+
+/* --- drand ------------------------------------------------------------------------------------ */
+
+/* As drand hashes a chain. The stable id is its group's hash, so that it outlasts a carry. */
+static struct mk_id http_chain_hash(const struct signer_key *k)
+{
+    struct mk_buf info = {0};
+    struct mk_id hash;
+
+    mk_buf_put_u32le(&info, __builtin_bswap32(k->content.rounds.v.period_s));
+    mk_buf_put_u64le(&info, __builtin_bswap64(k->content.rounds.v.genesis_s));
+    mk_buf_put(&info, k->content.key.p, k->content.key.n);
+    mk_encode(&info, &mk_id_type, &k->stable_id);
+    if (strcmp(k->name, "default") != 0)
+        mk_buf_put_str(&info, k->name);
+    mk_sha256(hash.b, mk_buf_bytes(&info));
+    mk_buf_done(&info);
+    return hash;
+}
+
+static void http_info(struct exchange *x, const struct served *beacon)
+{
+    struct randomness_chain chain = signer_beacon_chain(beacon->key);
+    struct mk_buf json = {0};
+    char hex[MK_ID_HEX];
+
+    mk_buf_printf(&json, "{\"public_key\":\"%s\",\"period\":%" PRIu32 ",\"genesis_time\":%" PRIu64,
+                  threshold_hex(chain.public_key, &x->arena), chain.period, chain.genesis);
+    mk_buf_printf(&json, ",\"hash\":\"%s\"", mk_id_hex(&beacon->hash, hex));
+    mk_buf_printf(&json, ",\"groupHash\":\"%s\"", mk_id_hex(&beacon->key->stable_id, hex));
+    mk_buf_printf(&json, ",\"schemeID\":\"%s\",\"metadata\":{\"beaconID\":", chain.scheme.p);
+    mk_print_json_str(&json, mk_str_of(beacon->key->name));
+    mk_buf_put_str(&json, "}}");
+    http_json(x->asked, SIGNER_BEACON, &json);
+}
+
+static void http_round(struct exchange *x, const struct served *beacon)
+{
+    struct randomness_chain chain = signer_beacon_chain(beacon->key);
+    uint64_t round = 0, now = mk_wall_ms(x->server->loop), ready_ms;
+    struct mk_buf body = {0};
+
+    if (!mk_str_is(x->path, "latest") && threshold_decimal(&round, x->path) != 0) {
+        http_text(x->asked, 400, "a round is a number, or latest");
+        return;
+    }
+    if (round == 0)
+        round = randomness_drand_round_at(&chain, now);
+    ready_ms = randomness_drand_time_ms(&chain, round) + HTTP_ROUND_MS;
+    if (ready_ms > now + HTTP_SKEW_MS) {
+        http_text(x->asked, 404, "that round is still to come");
+        return;
+    }
+    signer_beacon_body(mk_buf_grow(&body, sizeof round), round);
+    http_await(x, beacon, body, ready_ms > now ? ready_ms - now : 0);
+}
+
+static void http_drand(struct exchange *x)
+{
+    struct mk_id hash;
+    bool named = x->path.n > MK_ID_HEX &&
+                 mk_id_unhex(&hash, (struct mk_str){x->path.p + 1, MK_ID_HEX - 1}) == 0;
+    const struct served *beacon =
+        http_find(x->server, SIGNER_BEACON, named ? &MK_ID_BYTES(&hash) : NULL);
+
+    if (named)
+        x->path = (struct mk_str){x->path.p + MK_ID_HEX, x->path.n - MK_ID_HEX};
+    if (beacon != NULL && mk_str_is(x->path, "/info"))
+        http_info(x, beacon);
+    else if (beacon != NULL && http_take(x, "/public/"))
+        http_round(x, beacon);
+    else
+        http_text(x->asked, 404, "not found");
+}
+
+/* --- the server ------------------------------------------------------------------------------- */
+
+static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
+                       const struct mk_http_message *m)
+{
+    struct exchange x = {mk_container_of(http, struct server, http), a, m};
+
+    x.path = mk_http_path(m, &x.arena);
+    if (http_take(&x, "/api/v1/eth2/sign/"))
+        http_sign(&x);
+    else if (!mk_str_is(m->method, "GET") && !mk_str_is(m->method, "HEAD"))
+        http_text(a, 405, "use GET");
+    else if (mk_str_is(x.path, "/upcheck"))
+        http_text(a, 200, "OK");
+    else if (mk_str_is(x.path, "/api/v1/eth2/publicKeys"))
+        http_list(&x, SIGNER_ETH2, "0x");
+    else if (mk_str_is(x.path, "/chains"))
+        http_list(&x, SIGNER_BEACON, "");
+    else
+        http_drand(&x);
+    mk_arena_done(&x.arena);
+}
+
+static int http_add(struct coa_tool *t, struct server *server, const char *path)
+{
+    struct signer_session *s;
+    struct signer_client *client;
+    struct mk_fault fault;
+    int status = signer_session_open(t, &s, path);
+
+    if (status == 0 && s->key.type != SIGNER_ETH2 && s->key.type != SIGNER_BEACON)
+        return coa_tool_error(t, MK_EINVALID,
+                              "%s: only eth2-validator.v1 and beacon-round.v1 have an HTTP API",
+                              path);
+    if (status == 0)
+        status = coa_tool_fail(
+            t, signer_client_open(&client, s->loop, t->network, &s->file, &fault), &fault);
+    if (status != 0)
+        return status;
+    server->loop = s->loop;
+    server->signers = mk_realloc(server->signers, (server->n + 1) * sizeof *server->signers);
+    server->signers[server->n++] = (struct served){client, &s->key, http_chain_hash(&s->key)};
+    return 0;
+}
+
+static int http_configure(struct coa_tool *t, struct server *s)
+{
+    const char *path, *fork = coa_tool_word(t, "--genesis-fork", 0);
+    struct mk_bytes version;
+    int status = signer_read_call_options(t, &s->floor, &s->deadline_ms);
+
+    if (status == 0 && fork != NULL &&
+        (threshold_unhex(&version, mk_str_of(fork), &t->arena) != 0 ||
+         mk_decode(&s->genesis_fork, &signer_b4_type, version, NULL, NULL) != 0))
+        return coa_tool_misuse(t, "--genesis-fork takes 8 hex digits");
+    for (unsigned i = 0; status == 0 && (path = coa_tool_word(t, "ORGANISM", i)) != NULL; i++)
+        status = http_add(t, s, path);
+    return status;
+}
+
+static void http_stop(void *loop, int signo)
+{
+    (void)signo;
+    mk_loop_stop(loop);
+}
+
+int signer_cmd_http(struct coa_tool *t)
+{
+    struct server s = {.http = {http_asked, http_gone, HTTP_BODY_MAX, HTTP_CALLS_MAX},
+                       .deadline_ms = HTTP_DEADLINE_MS};
+    const char *address = coa_tool_word(t, "--listen", 0);
+    struct mk_fault fault;
+    int status = http_configure(t, &s);
+
+    mk_list_init(&s.waiting);
+    if (status == 0)
+        status = coa_tool_fail(
+            t, mk_http_listen(s.loop, &s.http, address != NULL ? address : HTTP_LISTEN, &fault),
+            &fault);
+    if (status == 0) {
+        mk_loop_on_signal(s.loop, http_stop, s.loop);
+        coa_tool_print(t, t->json ? "{\"port\":%u}" : "listening on port %u; Ctrl-C stops it",
+                       mk_http_port(&s.http));
+        mk_loop_run(s.loop);
+    }
+    mk_http_close(&s.http);
+    mk_list_each(at, &s.waiting) http_forget(mk_container_of(at, struct waiting, node));
+    for (size_t i = 0; i < s.n; i++)
+        signer_client_close(s.signers[i].client);
+    mk_free(s.signers);
+    return status;
+}

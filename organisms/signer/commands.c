@@ -1,0 +1,365 @@
+/* commands.c - the table of `coalition signer`, and the commands that ask and look. */
+#include "signer/commands.h"
+
+#include <inttypes.h>
+#include <mosaik/feed.h>
+#include <mosaik/map.h>
+#include <string.h>
+
+/* --- signatures ------------------------------------------------------------------------------- */
+
+static int command_hex(struct coa_tool *t, struct mk_bytes *ret, const char *option)
+{
+    if (threshold_unhex(ret, mk_str_of(coa_tool_word(t, option, 0)), &t->arena) != 0)
+        return coa_tool_misuse(t, "%s takes an even number of hex digits", option);
+    return 0;
+}
+
+static int command_body(struct coa_tool *t, struct mk_bytes *ret)
+{
+    const char *text = coa_tool_word(t, "--text", 0), *file = coa_tool_word(t, "--file", 0);
+
+    if (text == NULL)
+        return file != NULL ? coa_tool_read(t, file, false, ret) : command_hex(t, ret, "--body");
+    *ret = MK_BYTES(text, strlen(text));
+    return 0;
+}
+
+int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io_deadline_ms)
+{
+    const char *deadline = coa_tool_word(t, "--deadline", 0);
+    uint64_t seconds;
+
+    if (deadline != NULL) {
+        if (threshold_decimal(&seconds, mk_str_of(deadline)) != 0 || seconds == 0 ||
+            seconds > SIGNER_DEADLINE_MS_MAX / 1000)
+            return coa_tool_misuse(t, "--deadline takes 1 to 600 seconds");
+        *io_deadline_ms = (uint32_t)seconds * 1000;
+    }
+    return coa_tool_value(t, "--floor", 0, &signer_level_type, io_floor);
+}
+
+#define COMMAND_SIGNED_TABLE(F, S) \
+    F(S, signer_value, signature)  \
+    F(S, signer_value, key)        \
+    F(S, mk_id, request)           \
+    F(S, mk_u8, level)             \
+    F(S, mk_u64, epoch)
+MK_STRUCT_DECLARE(signer_signed_facts, COMMAND_SIGNED_TABLE)
+MK_STRUCT_DEFINE(signer_signed_facts, "SignerSignedFacts", COMMAND_SIGNED_TABLE)
+
+/* Of a fleet, each signature comes with its key, as --signature of other commands takes it. */
+static void command_say_signature(struct coa_tool *t, const struct signer_call *c, bool of_fleet)
+{
+    struct signer_signed_facts facts = {{c->signature, c->signature_len},
+                                        signer_client_key(c->client)->content.key,
+                                        c->request,
+                                        c->level,
+                                        c->epoch};
+
+    if (t->json)
+        coa_tool_say(t, &signer_signed_facts_type, &facts);
+    else if (of_fleet)
+        coa_tool_print(t, "%s=%s", threshold_hex(facts.key, &t->arena),
+                       threshold_hex(facts.signature, &t->arena));
+    else
+        coa_tool_print(t, "%s", threshold_hex(facts.signature, &t->arena));
+}
+
+static int command_ask(struct coa_tool *t, struct signer_call *calls, unsigned n)
+{
+    uint16_t needed = 1;
+    int rv, status = coa_tool_value(t, "--need", 0, &mk_u16_type, &needed);
+
+    if (status != 0)
+        return status;
+    if (needed == 0 || needed > n)
+        return coa_tool_misuse(t, "--need is from 1 to the number of signers");
+    rv = signer_request_any(calls, n, needed);
+    for (unsigned i = 0; i < n; i++) {
+        if (rv == 0 && calls[i].status == 0)
+            command_say_signature(t, &calls[i], n > 1);
+        else if (rv != 0 && calls[i].status != 0 &&
+                 (calls[i].status != MK_ECANCELED || rv == MK_ECANCELED))
+            status = coa_tool_error(t, rv, "%s: %s", signer_client_key(calls[i].client)->name,
+                                    calls[i].fault.text);
+    }
+    return status;
+}
+
+static int command_request(struct coa_tool *t)
+{
+    struct signer_call *calls = NULL, call = {.timeout_ms = coa_tool_left_ms(t)};
+    unsigned n = 0;
+    int status = command_body(t, &call.body);
+
+    if (call.timeout_ms > SIGNER_DEADLINE_MS_MAX / 2)
+        call.timeout_ms = SIGNER_DEADLINE_MS_MAX / 2;
+    if (status == 0)
+        status = signer_read_call_options(t, &call.floor, &call.timeout_ms);
+    for (; status == 0 && coa_tool_word(t, "ORGANISM", n) != NULL; n++) {
+        struct signer_session *s;
+        struct mk_fault fault;
+
+        calls = mk_realloc(calls, (n + 1) * sizeof *calls);
+        calls[n] = call;
+        status = signer_session_open(t, &s, coa_tool_word(t, "ORGANISM", n));
+        if (status == 0)
+            status = coa_tool_fail(
+                t, signer_client_open(&calls[n].client, s->loop, t->network, &s->file, &fault),
+                &fault);
+    }
+    if (status == 0)
+        status = command_ask(t, calls, n);
+    while (n-- > 0)
+        signer_client_close(calls[n].client);
+    mk_free(calls);
+    return status;
+}
+
+static int command_verify(struct coa_tool *t)
+{
+    struct mk_bytes body, signature;
+    struct signer_session *s;
+    int status = signer_session_read(t, &s, coa_tool_word(t, "ORGANISM", 0));
+
+    if (status == 0 && s->key.content.key.n == 0)
+        return coa_tool_error(t, MK_EINVALID, "%s states no key", s->path);
+    if (status == 0)
+        status = command_body(t, &body);
+    if (status == 0)
+        status = command_hex(t, &signature, "--signature");
+    if (status != 0)
+        return status;
+    status = signer_verify(&s->key, body, signature) != 0;
+    coa_tool_print(t, t->json ? "{\"verdict\":\"%s\"}" : "%s", status == 0 ? "ok" : "refused");
+    return status;
+}
+
+/* --- streams ---------------------------------------------------------------------------------- */
+
+/* floor NULL: every item. */
+static int command_say_item(struct coa_tool *t, const struct mk_type *type, struct mk_bytes item,
+                            const uint8_t *floor, struct mk_arena *a, struct mk_fault *reterr)
+{
+    void *value = mk_arena_take(a, type->size);
+    struct mk_buf line = {0};
+    int rv = mk_decode(value, type, item, a, reterr);
+
+    if (rv != 0 || (floor != NULL && !signer_admissible(value, *floor)))
+        return rv;
+    mk_print_json(&line, type, value);
+    coa_tool_print(t, "%.*s", (int)line.n, (const char *)line.p);
+    mk_buf_done(&line);
+    return 0;
+}
+
+static int command_stream(struct coa_tool *t, unsigned surface, const uint8_t *floor)
+{
+    bool follows = coa_tool_word(t, "--follow", 0) != NULL;
+    struct signer_session *s;
+    struct mk_fault fault;
+    struct mk_feed *feed;
+    uint64_t index = 0;
+    int rv, status = signer_session_begin(t, &s);
+
+    if (status != 0)
+        return status;
+    rv = mk_feed_open(s->bond, &feed, &signer_surfaces[surface], NULL, NULL, NULL);
+    if (rv != 0)
+        return coa_tool_error(t, rv, "%s: %s", signer_surfaces[surface].name, mk_strerror(rv));
+    while (rv == 0 &&
+           (follows || index < (surface == SIGNER_EVENTS ? s->view.events : s->view.outcomes))) {
+        struct mk_arena arena = {0};
+        struct mk_bytes item;
+
+        rv = mk_feed_next_wait(feed, &item, &index, follows ? UINT32_MAX : coa_tool_left_ms(t),
+                               &arena, &fault);
+        if (rv == 0)
+            rv = command_say_item(t, signer_surfaces[surface].value, item, floor, &arena, &fault);
+        mk_arena_done(&arena);
+    }
+    mk_feed_close(feed);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int command_events(struct coa_tool *t)
+{
+    return command_stream(t, SIGNER_EVENTS, NULL);
+}
+
+static int command_outcomes(struct coa_tool *t)
+{
+    uint8_t floor = 0;
+    int status = coa_tool_value(t, "--floor", 0, &signer_level_type, &floor);
+
+    return status != 0 ? status
+                       : command_stream(t, SIGNER_OUTCOMES,
+                                        coa_tool_word(t, "--floor", 0) != NULL ? &floor : NULL);
+}
+
+/* --- providers -------------------------------------------------------------------------------- */
+
+#define COMMAND_PROVIDER_TABLE(F, S)                                      \
+    F(S, mk_peer, peer)                                                   \
+    F(S, mk_peer, operator)                                               \
+    F(S, mk_u8, claimed)                                                  \
+    F(S, signer_opt_u64, attested) /* none: no majority has reached it */ \
+    F(S, mk_u128, fee_wei)                                                \
+    F(S, mk_u32, capacity)                                                \
+    F(S, mk_address, address)
+MK_STRUCT_DECLARE(signer_provider_facts, COMMAND_PROVIDER_TABLE)
+MK_STRUCT_DEFINE(signer_provider_facts, "SignerProviderFacts", COMMAND_PROVIDER_TABLE)
+
+static void command_say_provider(struct coa_tool *t, struct mk_bytes value)
+{
+    struct signer_provider p;
+
+    if (mk_decode(&p, &signer_provider_type, value, &t->arena, NULL) == 0)
+        coa_tool_say(t, &signer_provider_facts_type,
+                     &(struct signer_provider_facts){p.card.peer,
+                                                     p.card.operator,
+                                                     p.card.level,
+                                                     {p.until_ms > 0, p.attested},
+                                                     p.card.fee_wei,
+                                                     p.card.capacity,
+                                                     p.card.address});
+}
+
+/* Those with these ids, in that order; NULL: all. */
+static int command_say_providers(struct signer_session *s, const struct mk_ids *ids)
+{
+    struct mk_id cursor = {{0}};
+    struct mk_bytes key, value;
+    struct mk_fault fault;
+    struct mk_map *map;
+    int rv = mk_map_open(s->bond, &map, &signer_surfaces[SIGNER_PROVIDERS], NULL, NULL);
+
+    if (rv != 0)
+        return coa_tool_error(s->tool, rv, "providers: %s", mk_strerror(rv));
+    rv = mk_map_wait(map, 0, coa_tool_left_ms(s->tool), &fault);
+    while (rv == 0 && ids == NULL && mk_map_each(map, &cursor, &key, &value))
+        command_say_provider(s->tool, value);
+    for (size_t i = 0; rv == 0 && ids != NULL && i < ids->n; i++)
+        if (mk_map_read(map, MK_ID_BYTES(&ids->v[i]), &value) == 0)
+            command_say_provider(s->tool, value);
+    mk_map_close(map);
+    return coa_tool_fail(s->tool, rv, &fault);
+}
+
+static int command_providers(struct coa_tool *t)
+{
+    struct signer_session *s;
+    int status = signer_session_begin(t, &s);
+
+    return status != 0 ? status : command_say_providers(s, NULL);
+}
+
+static int command_elect(struct coa_tool *t)
+{
+    struct signer_elected elected;
+    struct mk_outcome outcome;
+    struct signer_session *s;
+    struct mk_fault fault;
+    int status = signer_session_begin(t, &s);
+
+    if (status == 0)
+        status = signer_session_order(
+            s, (struct signer_order){signer_order_Elect, .u.elect = {s->view.orders + 1}},
+            &outcome);
+    if (status == 0)
+        status = coa_tool_fail(
+            t, mk_decode(&elected, &signer_elected_type, outcome.answer, &t->arena, &fault),
+            &fault);
+    if (status == 0 && elected.seats.n < s->key.content.committee_size)
+        coa_tool_note(t, "warning: eligible providers fill only %zu of %u seats", elected.seats.n,
+                      s->key.content.committee_size);
+    return status != 0 ? status : command_say_providers(s, &elected.seats);
+}
+
+/* --- the table -------------------------------------------------------------------------------- */
+
+/* One list serves all commands: each shows the lines of its own options. */
+static const char *const command_options[] = {
+    "--body: The body, in hex",
+    "--text: The body, as text",
+    "--file: A file with the body; - is standard input",
+    "--signature: The signature, in hex",
+    "--floor: The level of attestation that each signer must have, as 2 or tdx-remote",
+    "--deadline: Seconds that a request stays open, up to 600",
+    "--need: Of several signers, wait for so many (default 1)",
+    "--follow: Go on with new items",
+    "--overlap: How long both generations sign (default 1h)",
+    "--node: The provider's node file, whose settings have a `card`",
+    "--listen: Where to serve (default 127.0.0.1:9000); whoever reaches it gets signatures",
+    "--genesis-fork: The chain's GENESIS_FORK_VERSION, for registrations (default 00000000)",
+    "--password-file: A file whose first line is the password",
+    "--key-file: The `key_file` of the member's settings",
+    "--new-password-file: Lock it with this password",
+    "--new-key-file: Lock it with this file's bytes",
+    NULL,
+};
+
+#define COMMAND_BODY "(--body HEX | --text TEXT | --file FILE)"
+#define COMMAND_LOCK "(--key FILE | --key-file FILE | --password-file FILE)"
+#define COMMAND_KEY_FACTS "key, epoch, deployment, file"
+#define COMMAND_PROVIDER_FACTS "peer, operator, claimed, attested, fee_wei, capacity, address"
+
+const struct coa_command signer_commands[] = {
+    {"signer create", "ORGANISM",
+     "Wait until the members have generated the key, and write it into the file.\nThe members must "
+     "run the keyless file. With the operator's --key, its twin is retired.",
+     COMMAND_KEY_FACTS, signer_cmd_create},
+    {"signer request", "ORGANISM... " COMMAND_BODY " [--floor L] [--deadline S] [--need K]",
+     "Ask for a signature, verify it, and print it.", "signature, key, request, level, epoch",
+     command_request, command_options},
+    {"signer verify", "ORGANISM " COMMAND_BODY " --signature HEX",
+     "Verify a signature under the file's key.", "verdict", command_verify, command_options, true},
+    {"signer reshare", "ORGANISM --key FILE", "Give the members new shares of the same key.",
+     COMMAND_KEY_FACTS, signer_cmd_reshare},
+    {"signer rotate", "ORGANISM --key FILE [--overlap DURATION]",
+     "Make the next generation's key, then retire this one.", COMMAND_KEY_FACTS, signer_cmd_rotate,
+     command_options},
+    {"signer carry", "OLD NEW --key FILE...",
+     "Retire a signer for good and move its key to another committee.\nThe old members deal only "
+     "if their settings name NEW as `successor`. Give the key of NEW's operator first, then that "
+     "of OLD's.",
+     COMMAND_KEY_FACTS, signer_cmd_carry},
+    {"signer import", "ORGANISM KEYSTORE [--password-file FILE]",
+     "Deal an existing key to the members.\nKEYSTORE is an EIP-2335 keystore, 64 hex digits or a "
+     "key file. The first run writes the public key into ORGANISM. Start the members, then run it "
+     "again with the operator's --key.",
+     COMMAND_KEY_FACTS, signer_cmd_import, command_options},
+    {"signer interchange import", "ORGANISM JSON --key FILE",
+     "Raise the slashing guard to an EIP-3076 file.", "slot, source, target",
+     signer_cmd_interchange_import},
+    {"signer interchange export", "ORGANISM JSON",
+     "Write a retired validator's guard as an EIP-3076 file.", "slot, source, target",
+     signer_cmd_interchange_export},
+    {"signer http", "ORGANISM... [--listen ADDR] [--floor L] [--deadline S] [--genesis-fork HEX]",
+     "Serve validators as a remote signer, and beacons by drand's API.", "port", signer_cmd_http,
+     command_options},
+    {"signer outcomes", "ORGANISM [--floor L] [--follow]", "List what became of the requests.",
+     "seq, request, result, at_ms", command_outcomes, command_options},
+    {"signer events", "ORGANISM [--follow]", "List ceremonies, faults and elections.",
+     "Begun, Ended, Fault, Elected", command_events, command_options},
+    {"signer providers", "ORGANISM",
+     "List who offers to hold a share, with claimed and attested levels.", COMMAND_PROVIDER_FACTS,
+     command_providers},
+    {"signer card", "ORGANISM --node NODE",
+     "Publish a provider's card; a running node does so by itself.",
+     "peer, operator, address, schemes, level, quote, capacity, fee_wei, refreshed_ms, until_ms, "
+     "successor, signature",
+     signer_cmd_card, command_options},
+    {"signer elect", "ORGANISM --key FILE", "Propose the next committee from the providers.",
+     COMMAND_PROVIDER_FACTS, command_elect},
+    {"signer share show", "SHARE " COMMAND_LOCK,
+     "Say what a share file holds, without a secret.\n--key is the node's key, which locks the "
+     "file unless the settings say otherwise.",
+     "deployment, scheme, key, epochs, ceremony", signer_cmd_share_show, command_options, true},
+    {"signer share passwd",
+     "SHARE " COMMAND_LOCK " (--new-password-file FILE | --new-key-file FILE)",
+     "Lock a stopped member's share file with another secret.", NULL, signer_cmd_share_passwd,
+     command_options, true},
+    {0},
+};

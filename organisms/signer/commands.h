@@ -1,0 +1,84 @@
+/* commands.h - what the files of `coalition signer` share. An int is an exit status (tool.h). */
+#ifndef ORGANISMS_SIGNER_COMMANDS_H
+#define ORGANISMS_SIGNER_COMMANDS_H
+
+#include "signer/client.h"
+#include "signer/wire.h"
+#include "threshold/json.h"
+
+/* --- session.c -------------------------------------------------------------------------------- */
+
+/** A command's hold on one deployment. It lives in the tool's arena. */
+struct signer_session {
+    struct coa_tool *tool;
+    const char *path;
+    struct coa_organism_file file;
+    struct signer_key key;
+    struct mk_env *loop;
+    struct mk_bond *bond;
+    struct signer_view view; /* as it was last asked for */
+    uint64_t extended_ns;    /* waits may last until then, beyond --timeout */
+};
+
+/** Reads an organism file, without a network. */
+int signer_session_read(struct coa_tool *t, struct signer_session **ret, const char *path);
+/** The same with the network. A command's first path may also be a directory of `up`, or a
+ * coalition file with one signer. */
+int signer_session_open(struct coa_tool *t, struct signer_session **ret, const char *path);
+/** Opens ORGANISM and asks for its view. */
+int signer_session_begin(struct coa_tool *t, struct signer_session **ret);
+/** The same file with another key, which must be valid or empty. */
+struct signer_session *signer_session_with(const struct signer_session *s, struct mk_bytes key);
+void signer_session_pause(struct signer_session *s, uint32_t ms);
+/** Asks for the view until `holds` (NULL: any) accepts it. `what` is awaited, for messages. */
+int signer_session_await(struct signer_session *s, bool (*holds)(const struct signer_session *s),
+                         const char *what);
+bool signer_has_shares(const struct signer_session *s);
+/** The --key of the file's operator, or NULL. */
+const struct mk_key *signer_session_operator(const struct signer_session *s);
+int signer_session_need_operator(const struct signer_session *s);
+/** Signs and sends an order that follows the view. ret may be NULL. */
+int signer_session_order(struct signer_session *s, struct signer_order order,
+                         struct mk_outcome *ret);
+/** Writes the file to `path` with a key of [content] set to a TOML value, or removed for NULL. */
+int signer_session_edit(const struct signer_session *s, const char *path,
+                        const char *const edits[][2], size_t n);
+
+/** What the members say of a deployment in their status. */
+struct signer_census {
+    unsigned running, retired;
+    struct mk_str address;      /* of one that runs it */
+    unsigned legacies;          /* from retired members; of them: */
+    struct signer_adopt shares; /* the newest valid record */
+    struct signer_guard guard;  /* the maxima */
+};
+struct signer_census signer_session_census(struct signer_session *s);
+/** Retires it in favour of another, unless it is retired. */
+int signer_session_retire(struct signer_session *s, const struct signer_session *replacement);
+/** Waits for the legacies of enough retired members that every signature had one of them. */
+int signer_session_legacy(struct signer_session *s, struct signer_census *ret);
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+extern const struct coa_command signer_commands[];
+/** --floor and --deadline; each keeps its value where it is not given. */
+int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io_deadline_ms);
+
+/* cmd_keys.c */
+int signer_cmd_create(struct coa_tool *t);
+int signer_cmd_rotate(struct coa_tool *t);
+int signer_cmd_reshare(struct coa_tool *t);
+int signer_cmd_carry(struct coa_tool *t);
+int signer_cmd_import(struct coa_tool *t);
+/* cmd_files.c */
+int signer_cmd_interchange_import(struct coa_tool *t);
+int signer_cmd_interchange_export(struct coa_tool *t);
+int signer_cmd_share_show(struct coa_tool *t);
+int signer_cmd_share_passwd(struct coa_tool *t);
+int signer_cmd_card(struct coa_tool *t);
+/** The secret key in KEYSTORE. */
+int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret);
+/* cmd_http.c */
+int signer_cmd_http(struct coa_tool *t);
+
+#endif

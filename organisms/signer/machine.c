@@ -1,0 +1,263 @@
+/* machine.c - a signer's commands, its time and its queries (machine.h).
+ *
+ * The log only orders. Words, requests and orders count by their own signatures, whoever sent them.
+ */
+#include "signer/machine.h"
+
+#include <string.h>
+
+const struct signer_record *signer_record_of(const struct signer_machine *m, enum signer_role role)
+{
+    const struct signer_kept_record *kept = society_table_find(&m->records, &(uint8_t){role});
+
+    return kept != NULL ? &kept->record : NULL;
+}
+
+void signer_announce(struct signer_machine *m, struct signer_event event)
+{
+    struct mk_buf item = {0};
+
+    mk_encode(&item, &signer_event_type, &event);
+    mk_stream_append(m->apply, SIGNER_EVENTS, mk_buf_bytes(&item));
+    mk_buf_done(&item);
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+static const char *machine_obey(struct signer_machine *m, const struct signer_order *o)
+{
+    switch ((enum signer_order_tag)o->tag) {
+    case signer_order_Elect:
+        signer_market_elect(m, o->u.elect.round);
+        break;
+    case signer_order_Import:
+        return signer_ceremony_import(m, &o->u.import);
+    case signer_order_Guard:
+        if (m->key.type != SIGNER_ETH2)
+            return "guard: only a signer of eth2-validator.v1 has one";
+        signer_guard_raise(&m->state.guard, &o->u.guard);
+        signer_guard_raise(&m->state.imported, &o->u.guard);
+        m->state.guarded = true;
+        break;
+    case signer_order_Reshare:
+        if (m->key.content.key.n == 0)
+            return "key: a twin makes one key and nothing else";
+        m->state.ordered = true;
+        break;
+    }
+    return NULL;
+}
+
+static const char *machine_order(struct signer_machine *m, const struct signer_signed_order *o)
+{
+    const struct mk_opt_peer *operator_ = &mk_apply_founding(m->apply)->default_operator;
+    struct mk_buf text = {0};
+    const char *rule;
+
+    signer_numbered(&text, o->number, &signer_order_type, &o->order);
+    if (!operator_->some || mk_verify_record(&operator_->v, SIGNER_TAG_ORDER, &m->key.deployment,
+                                             mk_buf_bytes(&text), &o->signature) != 0)
+        rule = "signature: an order needs the key of the file's operator";
+    else if (o->number <= m->state.orders)
+        rule = "number: a later order was given meanwhile";
+    else if ((rule = machine_obey(m, &o->order)) == NULL)
+        m->state.orders = o->number;
+    mk_buf_done(&text);
+    return rule;
+}
+
+static void machine_hear_all(struct signer_machine *m, struct signer_word_list words)
+{
+    const char *first = NULL;
+
+    signer_follow_roster(m);
+    for (size_t i = 0; i < words.n; i++) {
+        const char *rule;
+
+        signer_settle(m);
+        rule = signer_hear(m, &words.v[i], /* spend= */ true);
+        first = first != NULL ? first : rule;
+    }
+    if (first != NULL)
+        mk_answer(m->apply, MK_BYTES(first, strlen(first)));
+}
+
+static const char *machine_dispatch(struct signer_machine *m, const struct signer_command *c)
+{
+    switch ((enum signer_command_tag)c->tag) {
+    case signer_command_Card:
+        return signer_market_card(m, &c->u.card);
+    case signer_command_Request:
+        return signer_jobs_request(m, &c->u.request);
+    case signer_command_Word:
+        return signer_hear(m, &c->u.word, /* spend= */ false);
+    case signer_command_Order:
+        return machine_order(m, &c->u.order);
+    case signer_command_Adopt:
+        return signer_ceremony_adopt(m, &c->u.adopt);
+    case signer_command_Words:
+        machine_hear_all(m, c->u.words.list);
+        break;
+    }
+    return NULL;
+}
+
+static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
+{
+    struct signer_machine *m = SIGNER_MACHINE_OF(base);
+    struct mk_arena arena = {0};
+    struct signer_command c;
+    struct mk_fault fault;
+    const char *rule = fault.text;
+
+    m->apply = a;
+    if (mk_decode(&c, &signer_command_type, command, &arena, &fault) == 0)
+        rule = machine_dispatch(m, &c);
+    mk_arena_done(&arena);
+    if (rule != NULL) {
+        mk_refuse(a, "%.150s", rule);
+        return rule == signer_rule_too_early ? MK_ESTALE : MK_EREFUSED;
+    }
+    signer_follow_roster(m);
+    signer_settle(m);
+    return 0;
+}
+
+/* --- time ------------------------------------------------------------------------------------- */
+
+static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
+{
+    struct signer_machine *m = SIGNER_MACHINE_OF(base);
+
+    m->apply = a;
+    m->state.time_ms = mk_apply_time_ms(a);
+    m->unsettled = true; /* vouchers expire */
+    signer_follow_roster(m);
+    signer_ceremony_advance(m);
+    signer_market_advance(m);
+    signer_batches_advance(m);
+    signer_jobs_advance(m);
+    signer_settle(m);
+}
+
+/* Deadlines are judged by machine time, so it keeps moving while nothing happens. */
+static uint64_t machine_waits_for(const struct mk_machine *base)
+{
+    const struct signer_machine *m = SIGNER_MACHINE_OF(base);
+    uint64_t next = m->state.time_ms + SIGNER_HEARTBEAT_MS;
+    bool has_shares = signer_record_of(m, SIGNER_CURRENT) != NULL;
+
+    if (m->key.content.key.n == 0 && has_shares)
+        return UINT64_MAX;
+    if (m->key.type == SIGNER_BEACON && has_shares) {
+        struct randomness_chain chain = signer_beacon_chain(&m->key);
+        uint64_t due = m->state.round > 0 ? randomness_drand_time_ms(&chain, m->state.round) : 0;
+
+        next = due < next ? due : next;
+    }
+    for (size_t i = 0; i < m->jobs.n; i++) {
+        const struct signer_job *job = society_table_at(&m->jobs, i);
+
+        next = job->request.deadline_ms < next ? job->request.deadline_ms : next;
+    }
+    return next > m->state.time_ms ? next : m->state.time_ms + 1;
+}
+
+/* --- queries ---------------------------------------------------------------------------------- */
+
+struct signer_view signer_view_of(const struct signer_machine *m, struct mk_arena *a)
+{
+    const struct signer_record *current = signer_record_of(m, SIGNER_CURRENT);
+    struct signer_seat *seats = mk_arena_take(a, (m->seats.n + 1) * sizeof *seats);
+    struct signer_view v = {m->state.time_ms,
+                            m->state.orders,
+                            m->state.created_ms,
+                            .ordered = m->state.ordered,
+                            .attempt = m->state.attempt,
+                            .seats = {seats, m->seats.n}};
+
+    for (size_t i = 0; i < m->seats.n; i++)
+        seats[i] = *(struct signer_seat *)society_table_at(&m->seats, i);
+    if (current != NULL)
+        v.record = (struct signer_opt_record){true, *current};
+    return v;
+}
+
+static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
+{
+    const struct signer_machine *m = SIGNER_MACHINE_OF(base);
+    const struct signer_signed_round *round;
+    const struct signer_finished *finished;
+    struct mk_arena arena = {0};
+    struct signer_query q;
+    struct signer_view view;
+
+    if (mk_decode(&q, &signer_query_type, query, NULL, reterr) != 0)
+        return MK_EMALFORMED;
+    switch ((enum signer_query_tag)q.tag) {
+    case signer_query_Deliver:
+        finished = society_table_find(&m->finished, &q.u.deliver.request);
+        if (finished == NULL || finished->signature.n == 0)
+            return mk_fault(reterr, MK_EREFUSED, "request: it was not signed within the last hour");
+        signer_envelope_seal(answer, &finished->id, &finished->reply, finished->signature);
+        break;
+    case signer_query_Round:
+        round = society_table_find(&m->rounds, &q.u.round.round);
+        if (round != NULL)
+            mk_buf_put(answer, round->signature.p, round->signature.n);
+        break;
+    case signer_query_View:
+        view = signer_view_of(m, &arena);
+        view.events = mk_surface_index(s, SIGNER_EVENTS);
+        view.outcomes = mk_surface_index(s, SIGNER_OUTCOMES);
+        mk_encode(answer, &signer_view_type, &view);
+        mk_arena_done(&arena);
+        break;
+    }
+    return 0;
+}
+
+static const struct mk_machine_ops machine_ops = {
+    .name = "signer",
+    .version = 1,
+    .surfaces = signer_surfaces,
+    .n_surfaces = SIGNER_SURFACES,
+    .apply = machine_apply,
+    .query = machine_query,
+    .snapshot = society_machine_snapshot,
+    .restore = signer_restore,
+    .advanced = machine_advanced,
+    .waits_for = machine_waits_for,
+    .free = society_machine_free,
+};
+
+/* A table whose key ends with that field. */
+#define MACHINE_TABLE(m, table, row, last)                      \
+    society_machine_table(&(m)->base, &(m)->table, &row##_type, \
+                          offsetof(struct row, last) + sizeof(((struct row *)0)->last))
+
+struct mk_machine *signer_machine_new(const struct signer_key *k)
+{
+    struct signer_machine *m = mk_alloc(sizeof *m);
+    struct signer_key twin;
+
+    m->base = (struct society_machine){{&machine_ops}, &signer_state_type, &m->state};
+    signer_key_with(&m->key, k, k->content.key, NULL);
+    signer_key_with(&twin, k, MK_BYTES(NULL, 0), NULL);
+    m->twin = twin.deployment;
+    MACHINE_TABLE(m, speakers, signer_speaker, peer);
+    MACHINE_TABLE(m, pairs, signer_pair, number);
+    MACHINE_TABLE(m, records, signer_kept_record, role);
+    MACHINE_TABLE(m, seats, signer_seat, peer);
+    MACHINE_TABLE(m, deals, signer_dealt, dealer);
+    MACHINE_TABLE(m, jobs, signer_job, id);
+    MACHINE_TABLE(m, finished, signer_finished, id);
+    MACHINE_TABLE(m, rounds, signer_signed_round, round);
+    MACHINE_TABLE(m, batches, signer_batch, context);
+    MACHINE_TABLE(m, said, signer_said, holder);
+    MACHINE_TABLE(m, listings, signer_listing, id);
+    MACHINE_TABLE(m, vouchers, signer_voucher, judge);
+    MACHINE_TABLE(m, tallies, signer_tally, key);
+    return &m->base.machine;
+}

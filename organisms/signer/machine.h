@@ -1,0 +1,293 @@
+/* machine.h - the state of a signer's machine, which its driver reads too.
+ *
+ *   machine.c    commands, time, queries        speakers.c  members: words, boots, faults
+ *   ceremony.c   keys and new shares            jobs.c      requests, from acceptance to outcome
+ *   binding.c    who signs, with which nonces   batches.c   ECDSA presignatures
+ *   market.c     providers and their levels     signing.c   one job's arithmetic, in any scheme
+ *
+ * A function that returns a text returns NULL, or the rule by which it refused and changed nothing.
+ */
+#ifndef ORGANISMS_SIGNER_MACHINE_H
+#define ORGANISMS_SIGNER_MACHINE_H
+
+#include "signer/wire.h"
+#include "society/machine.h"
+#include "threshold/ecdsa.h"
+
+#define SIGNER_NONCES_WORD_MAX 128u
+#define SIGNER_NONCES_STOCK_MAX 1024u
+#define SIGNER_PROOF_MS (10000u + SIGNER_HEARTBEAT_MS) /* for a Reveal or a Prove */
+
+/* --- rows; each begins with its key ----------------------------------------------------------- */
+
+#define SIGNER_SPEAKER_TABLE(F, S)                    \
+    F(S, mk_peer, peer)                               \
+    F(S, mk_u64, number) /* of its last word */       \
+    F(S, signer_boot, boot)                           \
+    F(S, mk_bool, booted)                             \
+    F(S, mk_bool, absent)                             \
+    F(S, mk_bool, faulty)                             \
+    F(S, mk_u64, offered) /* nonces since its Boot */ \
+    F(S, mk_u64, used)
+MK_STRUCT_DECLARE(signer_speaker, SIGNER_SPEAKER_TABLE)
+
+#define SIGNER_PAIR_TABLE(F, S) \
+    F(S, mk_peer, peer)         \
+    F(S, mk_u64, number)        \
+    F(S, signer_value, pair)
+MK_STRUCT_DECLARE(signer_pair, SIGNER_PAIR_TABLE)
+
+#define SIGNER_DEALT_TABLE(F, S) \
+    F(S, mk_u8, dealer)          \
+    F(S, threshold_deal, deal)
+MK_STRUCT_DECLARE(signer_dealt, SIGNER_DEALT_TABLE)
+
+enum signer_role { SIGNER_CURRENT, SIGNER_DRAFT, SIGNER_SOURCE };
+#define SIGNER_KEPT_RECORD_TABLE(F, S) \
+    F(S, mk_u8, role)                  \
+    F(S, mk_id, deployment)            \
+    F(S, signer_record, record)
+MK_STRUCT_DECLARE(signer_kept_record, SIGNER_KEPT_RECORD_TABLE)
+
+/** An open request. */
+#define SIGNER_JOB_TABLE(F, S)                                                                 \
+    F(S, mk_id, id)                                                                            \
+    F(S, mk_u64, seq) /* its place in the order of requests */                                 \
+    F(S, signer_request, request)                                                              \
+    F(S, mk_u16, bound)            /* who is to sign. Empty: it waits for holders or nonces */ \
+    F(S, mk_id, binding)           /* what partials, Prove, Absent and Decline name */         \
+    F(S, mk_u32, bindings)         /* so far */                                                \
+    F(S, threshold_blob, material) /* the bound holders' pairs, or a threshold_presignature */ \
+    F(S, mk_u16, declined)                                                                     \
+    F(S, mk_text, rule)             /* of the first Decline */                                 \
+    F(S, signer_partials, disputed) /* ECDSA partials that gave no signature */                \
+    F(S, mk_u16, proved)                                                                       \
+    F(S, mk_u64, prove_by_ms)
+MK_STRUCT_DECLARE(signer_job, SIGNER_JOB_TABLE)
+
+#define SIGNER_FINISHED_TABLE(F, S) \
+    F(S, mk_id, id)                 \
+    F(S, mk_u64, at_ms)             \
+    F(S, signer_opt_kex, reply)     \
+    F(S, signer_value, signature) /* empty: it was not signed */
+MK_STRUCT_DECLARE(signer_finished, SIGNER_FINISHED_TABLE)
+
+#define SIGNER_SIGNED_ROUND_TABLE(F, S) \
+    F(S, mk_u64, round)                 \
+    F(S, signer_value, signature)
+MK_STRUCT_DECLARE(signer_signed_round, SIGNER_SIGNED_ROUND_TABLE)
+
+enum { SIGNER_BATCH_READY = THRESHOLD_PRESIGN_STEPS + 1, SIGNER_BATCH_SPOILT };
+#define SIGNER_BATCH_TABLE(F, S)                           \
+    F(S, mk_id, context)                                   \
+    F(S, mk_u64, number)                                   \
+    F(S, mk_u16, signers)                                  \
+    F(S, mk_u8, step)    /* 1 to 3, or one of the above */ \
+    F(S, mk_u16, spoken) /* who has, in this step */       \
+    F(S, mk_u8, used)    /* items */                       \
+    F(S, mk_u8, complainer)                                \
+    F(S, mk_u64, reveal_by_ms)                             \
+    F(S, threshold_blob, nonces)
+MK_STRUCT_DECLARE(signer_batch, SIGNER_BATCH_TABLE)
+
+#define SIGNER_SAID_TABLE(F, S)                                     \
+    F(S, mk_id, context)                                            \
+    F(S, mk_u8, step) /* SIGNER_BATCH_SPOILT: the data is a seed */ \
+    F(S, mk_u8, holder)                                             \
+    F(S, signer_data, data)
+MK_STRUCT_DECLARE(signer_said, SIGNER_SAID_TABLE)
+
+#define SIGNER_LISTING_TABLE(F, S) \
+    F(S, mk_id, id)                \
+    F(S, signer_provider, provider)
+MK_STRUCT_DECLARE(signer_listing, SIGNER_LISTING_TABLE)
+
+#define SIGNER_VOUCHER_TABLE(F, S) \
+    F(S, mk_id, provider)          \
+    F(S, mk_peer, judge)           \
+    F(S, mk_u8, level)             \
+    F(S, mk_u64, until_ms)
+MK_STRUCT_DECLARE(signer_voucher, SIGNER_VOUCHER_TABLE)
+
+#define SIGNER_TALLY_TABLE(F, S) \
+    F(S, mk_id, key)             \
+    F(S, mk_name, rule)          \
+    F(S, mk_u64, faults)
+MK_STRUCT_DECLARE(signer_tally, SIGNER_TALLY_TABLE)
+
+#define SIGNER_STATE_TABLE(F, S)                               \
+    F(S, mk_u64, time_ms)                                      \
+    F(S, mk_u64, roster_epoch)                                 \
+    F(S, mk_u64, orders)                                       \
+    F(S, mk_bool, ordered) /* the operator wants a ceremony */ \
+    F(S, signer_attempt, attempt)                              \
+    F(S, mk_u64, created_ms)   /* of the first shares here */  \
+    F(S, mk_u64, refreshed_ms) /* of the present ones */       \
+    F(S, mk_u64, requests)     /* ever accepted */             \
+    F(S, mk_u64, successes)                                    \
+    F(S, mk_u64, timeouts)                                     \
+    F(S, mk_u64, failures)                                     \
+    F(S, mk_u8, turn)     /* the holder who was picked last */ \
+    F(S, mk_u64, batches) /* ever opened */                    \
+    F(S, mk_u64, round)   /* the last that a beacon opened */  \
+    F(S, signer_guard, guard)                                  \
+    F(S, signer_guard, imported) /* of Guard orders alone */   \
+    F(S, mk_bool, guarded)       /* the guard knows the key's whole past */
+MK_STRUCT_DECLARE(signer_state, SIGNER_STATE_TABLE)
+
+struct signer_machine {
+    struct society_machine base;
+    struct signer_key key;
+    struct mk_id twin; /* its deployment */
+    struct signer_state state;
+    struct society_table speakers, pairs, records, seats, deals, jobs, finished, rounds, batches,
+        said, listings, vouchers, tallies;
+    uint64_t guard_refusals; /* for a metric; no part of the state */
+    /* While a command is applied. */
+    struct mk_apply *apply;
+    const struct signer_word *word;
+    bool unsettled; /* who can sign may have changed */
+};
+#define SIGNER_MACHINE_OF(m) mk_container_of(m, struct signer_machine, base.machine)
+
+struct mk_machine *signer_machine_new(const struct signer_key *k);
+/** NULL: there is none. */
+const struct signer_record *signer_record_of(const struct signer_machine *m, enum signer_role role);
+/** Lent from m and a. */
+struct signer_view signer_view_of(const struct signer_machine *m, struct mk_arena *a);
+void signer_announce(struct signer_machine *m, struct signer_event event);
+/** For mk_machine_ops.restore: do the rows fit each other as the code relies on (snapshot.c)? */
+int signer_restore(struct mk_machine *base, struct mk_bytes snapshot, struct mk_fault *reterr);
+
+/* --- speakers.c ------------------------------------------------------------------------------- */
+
+/** The holders of the present shares. */
+struct signer_holders {
+    uint16_t faulty;
+    uint16_t sound; /* on the roster and not at fault */
+    uint16_t awake; /* sound, booted and not absent */
+    uint8_t levels[THRESHOLD_SLOTS];
+    struct signer_speaker *speakers[THRESHOLD_SLOTS]; /* may be NULL unless awake */
+};
+struct signer_holders signer_holders_of(const struct signer_machine *m, struct mk_peers roster);
+/** A peer's number among them, or 0. */
+unsigned signer_holder_number(const struct signer_machine *m, const struct mk_peer *peer);
+struct mk_peers signer_roster(const struct signer_machine *m);
+bool signer_is_faulty(const struct signer_machine *m, const struct mk_peer *peer);
+/** With `spend`, an authentic word uses up its number even if it is refused. */
+const char *signer_hear(struct signer_machine *m, const struct signer_signed_word *w, bool spend);
+/** Commits a Fault, and ends a ceremony. */
+void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rule);
+void signer_blame_holders(struct signer_machine *m, uint16_t holders, const char *rule);
+void signer_follow_roster(struct signer_machine *m);
+
+/* --- ceremony.c ------------------------------------------------------------------------------- */
+
+/** Should this roster begin one, and of which kind? */
+bool signer_ceremony_due(const struct signer_machine *m, enum threshold_kind *ret,
+                         struct mk_peers roster);
+/** The number under which a peer deals in the present one, or 0. */
+unsigned signer_dealer_number(const struct signer_machine *m, const struct mk_peer *peer);
+/** The deals so far, by dealer. */
+void signer_ceremony_deals(const struct signer_machine *m, struct threshold_deal *ret);
+const char *signer_ceremony_join(struct signer_machine *m, const struct signer_signed_word *w);
+const char *signer_ceremony_deal(struct signer_machine *m, const struct mk_peer *peer,
+                                 const struct signer_deal *w);
+const char *signer_ceremony_good(struct signer_machine *m, const struct mk_peer *peer,
+                                 const struct signer_good *w);
+const char *signer_ceremony_complain(struct signer_machine *m,
+                                     const struct signer_signed_word *said);
+const char *signer_ceremony_open(struct signer_machine *m, const struct mk_peer *peer,
+                                 const struct signer_open *w);
+const char *signer_ceremony_import(struct signer_machine *m, const struct threshold_deal *deal);
+const char *signer_ceremony_adopt(struct signer_machine *m, const struct signer_adopt *adopt);
+void signer_ceremony_end(struct signer_machine *m);
+void signer_ceremony_advance(struct signer_machine *m);
+
+/* --- jobs.c ----------------------------------------------------------------------------------- */
+
+extern const char signer_rule_too_early[]; /* a later machine time may lift it */
+/** All jobs in the order of their requests, then NULL; given. */
+struct signer_job **signer_jobs_in_order(const struct signer_machine *m);
+const char *signer_jobs_request(struct signer_machine *m, const struct signer_request *r);
+const char *signer_jobs_combined(struct signer_machine *m, const struct signer_combined *w);
+const char *signer_jobs_prove(struct signer_machine *m, unsigned holder,
+                              const struct signer_prove *w);
+const char *signer_jobs_decline(struct signer_machine *m, unsigned holder,
+                                const struct signer_decline *w);
+const char *signer_jobs_reopen(struct signer_machine *m, uint64_t round);
+void signer_job_fail(struct signer_machine *m, struct signer_job *job, struct mk_str rule,
+                     uint16_t at_fault);
+void signer_jobs_advance(struct signer_machine *m);
+
+/* --- binding.c -------------------------------------------------------------------------------- */
+
+const char *signer_offer_nonces(struct signer_machine *m, struct signer_speaker *s,
+                                const struct signer_nonces *w);
+const char *signer_name_absent(struct signer_machine *m, const struct signer_absent *w);
+/** The next `threshold` of these holders in turn; 0: they are too few. */
+uint16_t signer_pick(struct signer_machine *m, uint16_t among);
+/** Binds a job anew where it must be, or fails it. The job's row may move. */
+void signer_bind(struct signer_machine *m, struct signer_job *job, const struct signer_holders *h);
+/** The job with this binding, or NULL. */
+struct signer_job *signer_job_bound_as(const struct signer_machine *m, const struct mk_id *binding);
+void signer_unbind(struct signer_job *job);
+/** Drops every binding and batch that one of these holders is part of. */
+void signer_release(struct signer_machine *m, uint16_t holders);
+/** Does what `unsettled` asks for. */
+void signer_settle(struct signer_machine *m);
+
+/* --- batches.c -------------------------------------------------------------------------------- */
+
+/** A batch as ecdsa.h takes it; lent from m. */
+void signer_batch_course(const struct signer_machine *m, struct threshold_batch *ret,
+                         const struct signer_batch *b);
+const char *signer_batches_presign(struct signer_machine *m, unsigned holder,
+                                   const struct signer_presign *w);
+const char *signer_batches_reveal(struct signer_machine *m, unsigned holder,
+                                  const struct signer_reveal *w);
+/** Appends a presignature of holders among these and returns them; 0: one is being made. */
+uint16_t signer_batches_take(struct signer_machine *m, struct mk_buf *out, uint16_t among);
+unsigned signer_batches_stock(const struct signer_machine *m);
+void signer_batches_restock(struct signer_machine *m, uint16_t awake);
+void signer_batches_drop(struct signer_machine *m, uint16_t holders);
+void signer_batches_advance(struct signer_machine *m);
+
+/* --- market.c --------------------------------------------------------------------------------- */
+
+/** The highest level that a majority of the roster without the peer vouches for, and until when. */
+uint8_t signer_attested(const struct signer_machine *m, uint64_t *ret_until_ms,
+                        struct mk_peers roster, const struct mk_peer *peer);
+const char *signer_market_card(struct signer_machine *m, const struct signer_card *card);
+const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *judge,
+                                const struct signer_judge *w);
+void signer_market_elect(struct signer_machine *m, uint64_t round);
+void signer_market_advance(struct signer_machine *m);
+/** Ranks eligible providers, fills in the seats, and returns how many there are. */
+size_t signer_elect(const struct signer_key *k, struct mk_id ret[MK_ROSTER_MAX],
+                    const struct signer_listing *eligible, size_t n, uint64_t round);
+
+/* --- signing.c -------------------------------------------------------------------------------- */
+
+struct signer_signing {
+    const struct signer_key *key;
+    struct mk_buf message;
+    uint16_t garbled; /* holders whose pair does not decode; then nothing can be signed */
+    struct threshold_pair pairs[THRESHOLD_SLOTS];
+    struct threshold_session session;
+    struct threshold_presignature presignature;
+};
+/** Of a bound job; given. */
+struct signer_signing *signer_signing_new(const struct signer_key *k, const struct signer_job *job);
+void signer_signing_free(struct signer_signing *s);
+/** Appends what partials of distinct holders combine to, or nothing if one does not decode. */
+void signer_signing_combine(const struct signer_signing *s, struct mk_buf *out,
+                            struct signer_partials partials);
+/** The holders of wrong partials. An ECDSA partial is only known to be wrong if it is no scalar. */
+uint16_t signer_signing_culprits(const struct signer_signing *s, const struct signer_record *r,
+                                 struct signer_partials partials);
+struct threshold_claim signer_signing_claim(const struct signer_signing *s,
+                                            const struct signer_record *r, unsigned holder,
+                                            struct mk_bytes partial);
+
+#endif

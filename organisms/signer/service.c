@@ -1,0 +1,85 @@
+/* service.c - the table by which everything else knows the signer. */
+#include "signer/commands.h"
+#include "signer/driver.h"
+
+#define SERVICE_DAY_MS 86400000ull
+
+const struct mk_surface_spec signer_surfaces[] = {
+    [SIGNER_KEYS] = {MK_SURFACE_MAP, "keys", &mk_u64_type, &signer_record_type},
+    [SIGNER_PROVIDERS] = {MK_SURFACE_MAP, "providers", &mk_id_type, &signer_provider_type},
+    [SIGNER_EVENTS] = {MK_SURFACE_STREAM, "events", NULL, &signer_event_type},
+    [SIGNER_OUTCOMES] = {MK_SURFACE_STREAM, "outcomes", NULL, &signer_outcome_type},
+};
+COA_FIXED_SURFACES(service_surfaces, signer_surfaces)
+
+static const struct signer_content service_defaults = {.type_tag = MK_STR_INIT("opaque-bytes.v1"),
+                                                       .generation = 1,
+                                                       .refresh_ms = 7 * SERVICE_DAY_MS,
+                                                       .card_max_age_ms = SERVICE_DAY_MS};
+
+static int service_check_settings(const void *value, struct mk_fault *reterr)
+{
+    const struct signer_settings *s = value;
+
+    if (s->key_file.some && s->password_command.some)
+        return mk_fault(reterr, MK_EMALFORMED, "key_file: state either this or password_command");
+    if (s->card.some && s->card.v.operator_key.n == 0)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "card: it needs operator_key, the file of the key that signs it");
+    return 0;
+}
+
+static const char *service_warning(const void *content)
+{
+    const struct signer_content *c = content;
+
+    if (2 * signer_quorum(c->scheme, c->threshold) <= c->committee_size)
+        return "the shares of half the committee, or fewer, make this signer's key";
+    return NULL;
+}
+
+static unsigned service_members(const void *content)
+{
+    return ((const struct signer_content *)content)->committee_size;
+}
+
+static void service_derive(struct coa_organism_ids *io, const struct coa_start *s)
+{
+    struct signer_key key;
+
+    if (signer_key_init(&key, s->organism, NULL) != MK_EMALFORMED)
+        io->organism_id = key.deployment;
+}
+
+static int service_machine(struct mk_machine **ret, const struct coa_start *s,
+                           struct mk_fault *reterr)
+{
+    struct signer_key key;
+    int rv = signer_key_init(&key, s->organism, reterr);
+
+    if (rv == 0)
+        *ret = signer_machine_new(&key);
+    return rv;
+}
+
+const struct coa_service signer_service = {
+    .type = "signer",
+    .about = "Signs with one key that no member of its committee holds.",
+    .content = {&signer_content_type, &service_defaults, "scheme threshold committee_size",
+                .check = signer_content_check},
+    .settings = {&signer_settings_type, .check = service_check_settings},
+    .surfaces = service_surfaces,
+    .machine = service_machine,
+    .driver = signer_driver_new,
+    .derive = service_derive,
+    .values = (const struct mk_type *const[]){&signer_record_type, &signer_provider_type,
+                                              &signer_event_type, &signer_outcome_type, NULL},
+    .signs = (const char *const[]){"signer.", NULL},
+    .commands = signer_commands,
+    .metrics = signer_metrics,
+    .command = &signer_command_type,
+    .query = &signer_query_type,
+    .warning = service_warning,
+    .members = service_members,
+    .succeeds_itself = true,
+};
