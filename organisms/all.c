@@ -35,6 +35,10 @@
     ADD(watchdog)     \
     ADD(intents)      \
     ADD(ledger)       \
+    ADD(lattice)      \
+    ADD(offer)        \
+    ADD(unseal)       \
+    ADD(zipnet)       \
     /* the end */
 /* clang-format on */
 

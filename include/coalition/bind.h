@@ -11,8 +11,9 @@ extern "C" {
 #endif
 
 /** Reads what a user names to bind through: a coalition file; an organism file, as a coalition of
- * that one member under its own name; or a directory of `coalition up`, as its local.toml. Fails as
- * the loader and coa_coalition_file_parse() do. End with coa_coalition_file_done(). */
+ * that one member under its own name; a lattice file, as one of its six; or a directory of
+ * `coalition up`, as its local.toml. Fails as the loader and coa_coalition_file_parse() do. End
+ * with coa_coalition_file_done(). */
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr);
 /** Where f is an organism file that states neither committee nor operator, replaces it with what
@@ -32,7 +33,8 @@ struct coa_component {
     enum coa_module_kind kind;                /* of a module */
     const struct coa_organism_file *organism; /* of an organism whose file is at hand */
 };
-/** Shipped modules, then organisms; returns how many. Lent from f and arena. */
+/** Shipped modules, organisms, then the organisms of lattices whose files are at hand; returns how
+ * many. Lent from f and arena. */
 size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids,
                            struct coa_component **ret, struct mk_arena *arena);
 /** The one with that module kind, role, name or stable id in hex; name NULL: the file's only one.

@@ -44,6 +44,7 @@ struct coa_notes {
     struct mk_opt_measurements measurements;
     struct mk_str config;                     /* path as written */
     const struct coa_organism_file *organism; /* what config names, when there was a loader */
+    const struct coa_lattice_file *lattice;   /* the same of a [[lattice]] */
 };
 
 struct coa_publish {
@@ -84,6 +85,8 @@ struct coa_coalition_file {
     struct mk_arena arena; /* holds all of it */
     /** The organism file that coa_file_open() presents as this coalition; else NULL. */
     const struct coa_organism_file *alone;
+    /** The same of a lattice file, whose organisms have their types as roles. */
+    const struct coa_lattice_file *lattice;
 };
 
 /** bytes: TOML, or the hex of a serialised config. name is for messages and for the folder of

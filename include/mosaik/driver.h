@@ -37,8 +37,11 @@ struct mk_bond *mk_host_bond(const struct mk_host *h);
  * A machine checks it with mk_verify_record() of crypto.h. */
 void mk_host_sign(struct mk_host *h, const char *tag, struct mk_bytes record,
                   struct mk_signature *ret);
-/** The same for a client of another component, which signs for that deployment with the key of its
- * network handle. The tag must have the form of a service's; for any other, ret is all zero. */
+/** The handle on which a bond was opened; lent. */
+struct mk_network *mk_bond_network(const struct mk_bond *b);
+/** mk_host_sign() for a client of another component, which signs for that deployment with the key
+ * of its network handle. The tag must have the form of a service's; for any other, ret is all zero.
+ */
 void mk_network_sign(const struct mk_network *n, const char *tag, const struct mk_id *deployment,
                      struct mk_bytes record, struct mk_signature *ret);
 /** Cosigns a transparency log's checkpoint with the node's key (C2SP tlog-cosignature): the message

@@ -50,11 +50,12 @@ struct lattice_driver {
     const struct lattice_machine *machine; /* on a replica it applies nothing */
     struct lattice_clock clock;
     uint32_t stage_ms[LATTICE_STAGES_MAX]; /* the organism sets them from its content */
-    struct lattice_seat seat;              /* from start() on; number 0: it has none */
-    struct mk_arena arena;                 /* goes with the driver */
+    const char *seat_path;
+    struct lattice_seat seat; /* from start() on; number 0: it has none */
+    struct mk_arena arena;    /* goes with the driver */
     /* private */
     const struct lattice_driver_ops *ops;
-    const char *seat_path;
+
     bool retired;
     struct mk_list inputs;
     struct mk_task task;

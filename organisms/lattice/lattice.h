@@ -57,6 +57,10 @@ uint64_t lattice_slot_at(const struct lattice_clock *c, uint64_t now_ms, uint32_
 int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms, size_t n,
                         const char *names, struct mk_fault *reterr);
 
+/** Checks a number of a content. MK_EMALFORMED names the key and the range. */
+int lattice_range_check(const char *key, unsigned value, unsigned least, unsigned most,
+                        struct mk_fault *reterr);
+
 /** How a slot ended in an organism. */
 #define LATTICE_CAUSE_TABLE(F, S)       \
     F(S, Done, 0, mk_unit, done)        \
@@ -144,6 +148,10 @@ int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file, const cha
 /** Reads a file of mode 0600. Errors as above and as mk_files_read(). */
 int lattice_seat_read(struct mk_env *e, struct lattice_seat *ret, const char *path,
                       const char *organism, struct mk_fault *reterr);
+
+/** The settings of zipnet, unseal and offer. */
+#define LATTICE_SETTINGS_TABLE(F, S) F(S, mk_text, seat) /* its path; empty: none */
+MK_STRUCT_DECLARE(lattice_settings, LATTICE_SETTINGS_TABLE)
 
 #define MK_KEYWORD_public , public_
 /** Any `threshold` seats together open what is sealed to `public` (seal.h). */

@@ -31,6 +31,14 @@ int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms
     return 0;
 }
 
+int lattice_range_check(const char *key, unsigned value, unsigned least, unsigned most,
+                        struct mk_fault *reterr)
+{
+    if (value < least || value > most)
+        return mk_fault(reterr, MK_EMALFORMED, "%s: it must be %u to %u", key, least, most);
+    return 0;
+}
+
 const char *lattice_cause_name(uint32_t tag)
 {
     return lattice_cause_type.fields[tag].name;

@@ -1,2 +1,2 @@
-organisms_src += files('types.c')
-organisms_headers += 'offer/offer.h'
+organisms_src += files('bid.c', 'driver.c', 'machine.c', 'service.c', 'types.c')
+organisms_headers += ['offer/bid.h', 'offer/offer.h']

@@ -26,6 +26,7 @@ MK_ENUM_DECLARE(offer_rule, OFFER_RULE_TABLE)
     F(S, mk_u32, close_ms)                                          \
     F(S, mk_u32, done_ms)
 MK_STRUCT_DECLARE(offer_content, OFFER_CONTENT_TABLE)
+extern const struct offer_content offer_defaults;
 
 /* --- surfaces --------------------------------------------------------------------------------- */
 

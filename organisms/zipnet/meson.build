@@ -1,2 +1,5 @@
-organisms_src += files('types.c')
-organisms_headers += 'zipnet/zipnet.h'
+organisms_src += files('aggregator.c', 'client.c', 'cover.c', 'machine.c', 'round.c', 'server.c',
+                       'service.c', 'types.c')
+organisms_headers += ['zipnet/client.h', 'zipnet/round.h', 'zipnet/zipnet.h']
+organisms_tests += {'zipnet': lattice_beds + files('test/test_zipnet.c')}
+organisms_live += {'zipnet': files('test/live_zipnet.py')}

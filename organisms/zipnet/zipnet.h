@@ -39,6 +39,9 @@ MK_SEQ_DECLARE(zipnet_aggregators, mk_peer)
     F(S, mk_u32, fold_ms)                                        \
     F(S, mk_u32, done_ms)
 MK_STRUCT_DECLARE(zipnet_content, ZIPNET_CONTENT_TABLE)
+extern const struct zipnet_content zipnet_defaults;
+/** Checks a struct zipnet_content. MK_EMALFORMED with the rule. */
+int zipnet_content_check(const void *content, struct mk_fault *reterr);
 
 /* --- surfaces --------------------------------------------------------------------------------- */
 
@@ -59,6 +62,7 @@ MK_STRUCT_DECLARE(zipnet_round, ZIPNET_ROUND_TABLE)
     F(S, mk_u16, lost)         /* places that could not be read */      \
     F(S, lattice_blobs, items) /* the messages, sorted */
 MK_STRUCT_DECLARE(zipnet_broadcast, ZIPNET_BROADCAST_TABLE)
+bool zipnet_broadcast_has(const struct zipnet_broadcast *b, struct mk_bytes message);
 
 enum { ZIPNET_CLIENTS, ZIPNET_ROUND, ZIPNET_BROADCASTS, ZIPNET_SURFACES };
 extern const struct mk_surface_spec zipnet_surfaces[ZIPNET_SURFACES];

@@ -271,8 +271,7 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
         emit_key_id(out, "stable_id", &c->lattices.v[i].stable_id);
         if (c->lattices.v[i].content_hash.some)
             emit_key_id(out, "content_hash", &c->lattices.v[i].content_hash.v);
-        if (e->operator_ != NULL)
-            emit_key_text(out, "operator", mk_str_of(e->operator_));
+        emit_anchors(out, e->lattices != NULL ? &e->lattices[i] : NULL);
     }
     for (size_t i = 0; i < c->organisms.n; i++)
         emit_organism_ref(out, &c->organisms.v[i], e->organisms != NULL ? &e->organisms[i] : NULL);

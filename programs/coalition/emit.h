@@ -19,6 +19,7 @@ struct emit_coalition {
     const struct mk_str *peers; /* cold-start hints */
     size_t n_peers;
     const struct emit_component *organisms; /* as config->organisms; NULL: none */
+    const struct emit_component *lattices;  /* the same of config->lattices */
     struct emit_component modules[COA_MODULE_KINDS], issuer;
 };
 

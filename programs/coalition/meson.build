@@ -66,7 +66,7 @@ coalition_src = files(
   'trace.c',
   'up_advice.c',
   'up_dir.c',
-  'up_lay_out.c',
+  'up_lattices.c', 'up_lay_out.c',
   'up_members.c',
   'up_nodes.c',
   'up_operators.c',

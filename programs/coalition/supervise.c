@@ -270,7 +270,7 @@ void children_free(struct children *c)
     *c = (struct children){0};
 }
 
-static bool supervise_is_free(uint16_t port)
+bool port_is_free(uint16_t port)
 {
     struct sockaddr_in a = {
         .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK), .sin_port = htons(port)};
@@ -310,7 +310,7 @@ uint16_t free_port(uint16_t before)
     for (unsigned i = 0; i < n; i++) {
         uint16_t port = (uint16_t)(PORT_MIN + (at + i) % n);
 
-        if (port != before && supervise_is_free(port))
+        if (port != before && port_is_free(port))
             return port;
     }
     return 0;

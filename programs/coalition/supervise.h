@@ -50,5 +50,7 @@ void children_free(struct children *c);
  * Where there is one it lies below those that the kernel gives to connections, so that none of
  * these takes it before its owner listens, or while that is started again. 0: none. */
 uint16_t free_port(uint16_t before);
+/** Can a member listen there, on loopback? */
+bool port_is_free(uint16_t port);
 
 #endif

@@ -2,6 +2,7 @@
  *
  *   cmd_up.c      the options; running: from the first start to Ctrl-C
  *   up_parts.c    what is to run: the file's modules and the organisms of --with
+ *   up_lattices.c  the organisms of its lattices
  *   up_seats.c    keys and settings that lie beside their files
  *   up_operators.c  an operator for each, put into the contents that name it
  *   up_nodes.c    the nodes: keys, ports, node files
@@ -102,6 +103,11 @@ const struct part *up_part_of(const struct up *u, const struct mk_id *stable_id)
 
 /** Fills u->parts from the file and --with. */
 int up_collect_parts(struct up *u);
+int up_add_organism(struct up *u, const char *path);
+int up_collect_lattices(struct up *u);
+struct emit_coalition;
+/** Writes DIR/lattice-N.toml for the N-th [[lattice]] if it runs here, and names it in io. */
+int up_write_lattices(struct up *u, struct emit_coalition *io);
 /** Makes DIR, holds its lock, and lays it out or takes it over. */
 int up_open_directory(struct up *u);
 int up_make_dir(const char *path);

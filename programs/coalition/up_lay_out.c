@@ -86,6 +86,9 @@ static int layout_write_local(struct up *u)
         e.modules[p->kind] = layout_anchors_of(u, p);
     e.issuer = layout_anchors_of(u, &u->parts[0]);
     e.issuer.operator_ = e.operator_;
+    rv = up_write_lattices(u, &e);
+    if (rv != 0)
+        return rv;
     emit_coalition(&b, &e);
     rv = up_put_file(up_below(u, "local.toml"), &b);
     if (rv == 0)

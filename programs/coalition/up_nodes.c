@@ -36,6 +36,36 @@ const char *up_node_file(struct up *u, const char *node, const char *file)
 /* --- the plan ----------------------------------------------------------------------------------
  */
 
+static bool nodes_port_is_planned(const struct up *u, uint16_t port)
+{
+    for (const struct place *x = u->places; x != NULL; x = x->next) {
+        if (x->port == port)
+            return true;
+    }
+    return false;
+}
+
+/** A member that keeps its key also keeps a port on loopback that the file states, so that clients
+ * can bind through the user's own file. stated may be NULL. */
+static uint16_t nodes_choose_port(struct up *u, const char *stated)
+{
+    static const char loopback[] = "@127.0.0.1:";
+    const char *at = stated != NULL ? strstr(stated, loopback) : NULL;
+    uint64_t port;
+
+    if (at != NULL && parse_u64(&port, at + strlen(loopback), UINT16_MAX) == 0) {
+        if (!nodes_port_is_planned(u, (uint16_t)port) && port_is_free((uint16_t)port))
+            return (uint16_t)port;
+        complain(STATUS_DONE,
+                 "warning: %s is taken, so that member gets another port; bind through %s", at + 1,
+                 u->dir);
+    }
+    do
+        u->port = free_port(u->port);
+    while (u->port != 0 && nodes_port_is_planned(u, u->port));
+    return u->port;
+}
+
 /** Appends a place, with the key of that seat or a new one. */
 static int nodes_place_add(struct up *u, struct part *p, const char *role, unsigned i,
                            const char *seat)
@@ -55,7 +85,8 @@ static int nodes_place_add(struct up *u, struct part *p, const char *role, unsig
     }
     *end = x;
     if (x->home == x)
-        x->port = u->port = free_port(u->port);
+        x->port = nodes_choose_port(
+            u, role == NULL && seat != NULL ? p->notes->committee.v[i].address.p : NULL);
     if (role == NULL) {
         p->peers[i] = x->key.peer;
         snprintf(p->addresses[i], sizeof p->addresses[i], "%s@127.0.0.1:%u",

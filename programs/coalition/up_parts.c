@@ -44,10 +44,14 @@ static int parts_add_module(struct up *u, enum coa_module_kind kind)
     return 0;
 }
 
-static int parts_add_organism(struct up *u, const char *path)
+int up_add_organism(struct up *u, const char *path)
 {
-    struct part *p = &u->parts[u->n_parts++];
+    struct part *p = &u->parts[u->n_parts];
     int rv;
+
+    if (u->n_parts == sizeof u->parts / sizeof *p)
+        return complain(STATUS_USAGE, "%s: `up` runs at most %u components", path, u->n_parts);
+    u->n_parts++;
 
     p->organism = mk_arena_take(&u->arena, sizeof *p->organism);
     rv = load_organism(p->organism, path);
@@ -122,9 +126,11 @@ int up_collect_parts(struct up *u)
             rv = parts_add_module(u, k);
     }
     if (rv == 0 && u->file.alone != NULL)
-        rv = parts_add_organism(u, u->in.file);
+        rv = up_add_organism(u, u->in.file);
+    if (rv == 0)
+        rv = up_collect_lattices(u);
     for (unsigned i = 0; rv == 0 && i < u->in.n_with; i++)
-        rv = parts_add_organism(u, u->in.with[i]);
+        rv = up_add_organism(u, u->in.with[i]);
     for (unsigned i = 0; rv == 0 && i < u->in.n_sources; i++)
         rv = parts_give_source(u, u->in.sources[i]);
     if (rv == 0 && u->n_parts == 0)

@@ -1,7 +1,8 @@
 /* open.c - from the path that a user names to a coalition that can be bound (coalition/bind.h).
  *
  * Everything that binds works on a coalition file. So an organism file is presented as a coalition
- * with that one member, and the directory of `coalition up` as the local.toml in it. */
+ * with that one member, a lattice file as one with its six, and the directory of `coalition up` as
+ * the local.toml in it. */
 #include <coalition/bind.h>
 
 #include <stdio.h>
@@ -37,13 +38,55 @@ static int open_organism(struct coa_coalition_file *ret, const char *path, struc
     return 0;
 }
 
+/** Gives io the lattice's organisms as its own, pinned, and their members as its peers. */
+static void open_lattice_members(struct coa_coalition_file *io, const struct coa_lattice_file *l,
+                                 struct mk_arena *a)
+{
+    struct coa_organism_ref *refs = mk_arena_take(a, COA_LATTICE_ORGANISMS * sizeof *refs);
+    struct coa_notes *notes = mk_arena_take(a, COA_LATTICE_ORGANISMS * sizeof *notes);
+
+    for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++) {
+        refs[i] = coa_organism_reference(&l->organisms[i]->config,
+                                         mk_str_of(COA_LATTICE_ORGANISM_NAMES[i]), true);
+        notes[i] = l->organisms[i]->notes;
+        notes[i].organism = l->organisms[i];
+        if (io->peers.n == 0)
+            io->peers = notes[i].committee;
+    }
+    io->config.organisms = (struct coa_organism_refs){refs, COA_LATTICE_ORGANISMS};
+    io->organisms = notes;
+}
+
+static int open_lattice(struct coa_coalition_file *ret, const char *path, struct mk_bytes bytes,
+                        struct coa_loader *loader, struct mk_fault *reterr)
+{
+    struct coa_lattice_file *l = mk_alloc(sizeof *l);
+    int rv = coa_lattice_file_parse(l, path, bytes, loader, reterr);
+
+    if (rv != 0) {
+        mk_free(l);
+        return rv;
+    }
+    *ret = (struct coa_coalition_file){.config = {.schema_version = COA_SCHEMA_VERSION,
+                                                  .seed = COA_ROOT_SEED,
+                                                  .instance_name = l->config.name},
+                                       .warnings = l->warnings,
+                                       .lattice = l};
+    open_lattice_members(ret, l, &ret->arena);
+    return 0;
+}
+
 static int open_bytes(struct coa_coalition_file *ret, const char *path, struct mk_bytes bytes,
                       struct coa_loader *loader, struct mk_fault *reterr)
 {
     enum coa_file_kind kind;
     struct mk_fault ignored; /* the parser that follows reports it */
 
-    if (coa_file_kind(&kind, path, bytes, &ignored) == 0 && kind == COA_FILE_ORGANISM)
+    if (coa_file_kind(&kind, path, bytes, &ignored) != 0)
+        kind = COA_FILE_COALITION;
+    if (kind == COA_FILE_LATTICE)
+        return open_lattice(ret, path, bytes, loader, reterr);
+    if (kind == COA_FILE_ORGANISM)
         return open_organism(ret, path, bytes, loader, reterr);
     return coa_coalition_file_parse(ret, path, bytes, loader, reterr);
 }
@@ -118,11 +161,29 @@ int coa_file_locate(struct coa_coalition_file *f, const char *path, struct coa_l
     return 0;
 }
 
+/** Appends a lattice's organisms to v, labelled by their names; returns how many. l may be NULL. */
+static size_t open_lattice_components(struct coa_component *v, const struct coa_lattice_file *l,
+                                      struct mk_arena *arena)
+{
+    struct coa_coalition_file six = {0};
+
+    if (l != NULL)
+        open_lattice_members(&six, l, arena);
+    for (size_t i = 0; i < six.config.organisms.n; i++) {
+        v[i] = (struct coa_component){.surfaces = l->organisms[i]->surfaces,
+                                      .organism = l->organisms[i]};
+        coa_organism_binding(&six, i, &v[i].reference, arena);
+        v[i].reference.label = l->organisms[i]->config.name;
+    }
+    return six.config.organisms.n;
+}
+
 size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids,
                            struct coa_component **ret, struct mk_arena *arena)
 {
     size_t n = 0, n_organisms = f->config.organisms.n;
-    struct coa_component *v = mk_arena_take(arena, (COA_MODULE_KINDS + n_organisms) * sizeof *v);
+    size_t room = COA_MODULE_KINDS + n_organisms + COA_LATTICE_ORGANISMS * f->config.lattices.n;
+    struct coa_component *v = mk_arena_take(arena, room * sizeof *v);
 
     for (unsigned k = 0; k < COA_MODULE_KINDS; k++) {
         if (coa_module_reference(f, ids, k, &v[n].reference, arena) != 0)
@@ -137,6 +198,8 @@ size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_
         if (v[n].organism != NULL)
             v[n].surfaces = v[n].organism->surfaces;
     }
+    for (size_t i = 0; f->lattices != NULL && i < f->config.lattices.n; i++)
+        n += open_lattice_components(v + n, f->lattices[i].lattice, arena);
     *ret = v;
     return n;
 }

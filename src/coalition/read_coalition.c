@@ -16,15 +16,8 @@ struct placed_id {
     struct toml_place at;
 };
 
-struct lattice_input {
-    struct mk_str name;
-    struct placed_id stable_id;
-    struct mk_opt_id content_hash;
-    struct coa_notes notes;
-};
-
-struct organism_input {
-    struct mk_str role;
+struct member_input {
+    struct mk_str role; /* of a lattice: its name */
     struct placed_id stable_id;
     struct mk_opt_id content_hash;
     struct coa_notes notes;
@@ -38,12 +31,8 @@ struct issuer_input {
     struct coa_notes notes;
 };
 
-struct lattice_inputs {
-    struct lattice_input *v;
-    size_t n;
-};
-struct organism_inputs {
-    struct organism_input *v;
+struct member_inputs {
+    struct member_input *v;
     size_t n;
 };
 
@@ -52,8 +41,8 @@ struct input {
     enum coa_retirement_policy policy;
     struct mk_opt_peer operator;
     struct coa_contacts peers;
-    struct lattice_inputs lattices;
-    struct organism_inputs organisms;
+    struct member_inputs lattices;
+    struct member_inputs organisms;
     struct module_input modules[COA_MODULE_KINDS];
     struct issuer_input issuer;
     struct coa_publish publish;
@@ -74,7 +63,7 @@ static int coalition_read_config(struct reader *r, const struct coa_tree *n, con
                                  void *ret)
 {
     static const struct field path = {.min = 1, .max = 4096};
-    struct organism_input *o = ret;
+    struct member_input *o = ret;
 
     (void)f;
     o->config_at = n->at;
@@ -85,14 +74,14 @@ static int coalition_read_lattices(struct reader *r, const struct coa_tree *n,
                                    const struct field *f, void *ret)
 {
     static const struct field fields[] = {
-        {"name", coa_read_name, offsetof(struct lattice_input, name), true, 0, 0},
-        {"stable_id", coalition_read_placed_id, offsetof(struct lattice_input, stable_id), true, 0,
+        {"name", coa_read_name, offsetof(struct member_input, role), true, 0, 0},
+        {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true, 0,
          0},
-        {"content_hash", coa_read_opt_id, offsetof(struct lattice_input, content_hash), false, 0,
-         0},
-        NOTES_FIELDS(struct lattice_input),
+        {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false, 0, 0},
+        {"config", coalition_read_config, 0, false, 0, 0},
+        NOTES_FIELDS(struct member_input),
     };
-    struct lattice_inputs *l = ret;
+    struct member_inputs *l = ret;
     void *v = NULL;
     int rv;
 
@@ -107,15 +96,14 @@ static int coalition_read_organisms(struct reader *r, const struct coa_tree *n,
                                     const struct field *f, void *ret)
 {
     static const struct field fields[] = {
-        {"role", coa_read_name, offsetof(struct organism_input, role), true, 0, 0},
-        {"stable_id", coalition_read_placed_id, offsetof(struct organism_input, stable_id), true, 0,
+        {"role", coa_read_name, offsetof(struct member_input, role), true, 0, 0},
+        {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true, 0,
          0},
-        {"content_hash", coa_read_opt_id, offsetof(struct organism_input, content_hash), false, 0,
-         0},
+        {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false, 0, 0},
         {"config", coalition_read_config, 0, false, 0, 0},
-        NOTES_FIELDS(struct organism_input),
+        NOTES_FIELDS(struct member_input),
     };
-    struct organism_inputs *o = ret;
+    struct member_inputs *o = ret;
     void *v = NULL;
     int rv;
 
@@ -250,14 +238,24 @@ static int coalition_take_members(struct reader *r, const struct input *in,
     struct coa_notes *notes = mk_arena_take(r->arena, n_organisms * sizeof *notes);
     int rv;
 
+    f->config.lattices = (struct coa_lattice_refs){lattices, n_lattices};
+    f->config.organisms = (struct coa_organism_refs){organisms, n_organisms};
+    f->lattices = lattice_notes;
+    f->organisms = notes;
     for (size_t i = 0; i < n_lattices; i++) {
-        const struct lattice_input *l = &in->lattices.v[i];
+        const struct member_input *l = &in->lattices.v[i];
 
-        lattices[i] = (struct coa_lattice_ref){l->name, l->stable_id.id, l->content_hash};
+        lattices[i] = (struct coa_lattice_ref){l->role, l->stable_id.id, l->content_hash};
         lattice_notes[i] = l->notes;
+        if (l->notes.config.p == NULL || r->loader == NULL)
+            continue;
+        rv = coa_referenced_lattice(r, l->config_at, l->notes.config, &lattices[i],
+                                    &lattice_notes[i].lattice);
+        if (rv != 0)
+            return rv;
     }
     for (size_t i = 0; i < n_organisms; i++) {
-        const struct organism_input *o = &in->organisms.v[i];
+        const struct member_input *o = &in->organisms.v[i];
 
         organisms[i] = (struct coa_organism_ref){o->role, o->stable_id.id, o->content_hash};
         notes[i] = o->notes;
@@ -268,10 +266,6 @@ static int coalition_take_members(struct reader *r, const struct input *in,
         if (rv != 0)
             return rv;
     }
-    f->config.lattices = (struct coa_lattice_refs){lattices, n_lattices};
-    f->config.organisms = (struct coa_organism_refs){organisms, n_organisms};
-    f->lattices = lattice_notes;
-    f->organisms = notes;
     return 0;
 }
 
@@ -431,7 +425,12 @@ static void coalition_done_notes(const struct coa_notes *notes, size_t n)
 
 void coa_coalition_file_done(struct coa_coalition_file *f)
 {
-    coalition_done_notes(f->organisms, f->organisms == NULL ? 0 : f->config.organisms.n);
+    for (size_t i = 0; f->lattices != NULL && i < f->config.lattices.n; i++)
+        coa_referenced_lattice_done(f->lattices[i].lattice);
+    if (f->lattice != NULL)
+        coa_referenced_lattice_done(f->lattice); /* which owns the organisms */
+    else
+        coalition_done_notes(f->organisms, f->organisms == NULL ? 0 : f->config.organisms.n);
     mk_arena_done(&f->arena);
     *f = (struct coa_coalition_file){0};
 }

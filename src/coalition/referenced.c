@@ -44,26 +44,35 @@ int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str pa
     return 0;
 }
 
+static int referenced_check(struct reader *r, struct toml_place at, struct mk_str path,
+                            const struct coa_organism_ids *ids, const struct mk_id *stable_id,
+                            const struct mk_opt_id *pin)
+{
+    char hex[MK_ID_HEX];
+
+    if (!mk_id_eq(&ids->stable_id, stable_id))
+        return coa_reader_fail(r, at, "%s has a different stable id than this entry; it is %s",
+                               path.p, mk_id_hex(&ids->stable_id, hex));
+    if (pin->some && !mk_id_eq(&ids->content_hash, &pin->v))
+        return coa_reader_fail(r, at,
+                               "%s has a different content hash than this entry pins; it is %s",
+                               path.p, mk_id_hex(&ids->content_hash, hex));
+    return 0;
+}
+
 int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_str path,
                             const struct coa_organism_ref *ref,
                             const struct coa_organism_file **ret)
 {
     const struct coa_organism_file *f;
     struct coa_organism_ids ids;
-    char hex[MK_ID_HEX];
     int rv;
 
     rv = coa_referenced_load(r, at, path, &f);
     if (rv != 0)
         return rv;
     coa_organism_file_ids(f, &ids);
-    if (!mk_id_eq(&ids.stable_id, &ref->stable_id))
-        rv = coa_reader_fail(r, at, "%s has a different stable id than this entry; it is %s",
-                             path.p, mk_id_hex(&ids.stable_id, hex));
-    else if (ref->content_hash.some && !mk_id_eq(&ids.content_hash, &ref->content_hash.v))
-        rv =
-            coa_reader_fail(r, at, "%s has a different content hash than this entry pins; it is %s",
-                            path.p, mk_id_hex(&ids.content_hash, hex));
+    rv = referenced_check(r, at, path, &ids, &ref->stable_id, &ref->content_hash);
     if (rv != 0)
         coa_referenced_done(f);
     else
@@ -76,5 +85,37 @@ void coa_referenced_done(const struct coa_organism_file *f)
     if (f == NULL)
         return;
     coa_organism_file_done((struct coa_organism_file *)(uintptr_t)f);
+    mk_free((void *)(uintptr_t)f);
+}
+
+int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str path,
+                           const struct coa_lattice_ref *ref, const struct coa_lattice_file **ret)
+{
+    const char *full = referenced_join(r, path);
+    struct coa_lattice_file *f = mk_alloc(sizeof *f);
+    struct coa_organism_ids ids;
+    struct mk_buf bytes = {0};
+    struct mk_fault why = {{0}};
+    int rv;
+
+    *ret = f;
+    if (r->loader->load(r->loader, full, &bytes, &why) != 0)
+        rv = coa_reader_fail(r, at, "cannot read %s: %s; name a lattice file relative to this one",
+                             full, why.text);
+    else
+        rv = coa_lattice_file_parse(f, full, mk_buf_bytes(&bytes), r->loader, r->reterr);
+    mk_buf_done(&bytes);
+    if (rv != 0)
+        return rv;
+    ids = (struct coa_organism_ids){coa_lattice_stable_id(&f->config),
+                                    .content_hash = coa_lattice_id(&f->config)};
+    return referenced_check(r, at, path, &ids, &ref->stable_id, &ref->content_hash);
+}
+
+void coa_referenced_lattice_done(const struct coa_lattice_file *f)
+{
+    if (f == NULL)
+        return;
+    coa_lattice_file_done((struct coa_lattice_file *)(uintptr_t)f);
     mk_free((void *)(uintptr_t)f);
 }

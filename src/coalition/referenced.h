@@ -1,4 +1,4 @@
-/* referenced.h - organism files that another file names. */
+/* referenced.h - organism and lattice files that another file names. */
 #ifndef COALITION_REFERENCED_H
 #define COALITION_REFERENCED_H
 
@@ -13,6 +13,10 @@ int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_st
                             const struct coa_organism_ref *ref,
                             const struct coa_organism_file **ret);
 void coa_referenced_done(const struct coa_organism_file *f); /* NULL is fine */
+/** The same two of a lattice file. *ret may be set after a failure too. */
+int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str path,
+                           const struct coa_lattice_ref *ref, const struct coa_lattice_file **ret);
+void coa_referenced_lattice_done(const struct coa_lattice_file *f);
 
 bool coa_roster_of(const struct coa_contacts *committee, const struct mk_id *deployment,
                    struct mk_roster *ret, struct mk_arena *arena);

@@ -132,6 +132,23 @@ MKF void mkf_renter_close(struct compute_renter *r);
 /** The stable id of that name, then the fingerprint of an empty ACL. */
 MKF void mkf_workload_ids(struct mkf_agent *a, const char *name, struct mkf_bytes *ret);
 
+/* --- a zipnet client (zipnet.c) --------------------------------------------------------------- */
+
+struct mkf_zipnet;
+
+/** b is what mkf_bind_file() gave for the same file and component. */
+MKF int mkf_zipnet_open(struct mkf_agent *a, struct mk_bond *b, struct mkf_zipnet **ret,
+                        const char *path, const char *component, const char *expect, char *err);
+/** Leaves; it runs the loop for up to 2 s. */
+MKF void mkf_zipnet_close(struct mkf_zipnet *z);
+/** One attempt, in the place of any that is under way. refund: an address, or NULL. */
+MKF int mkf_zipnet_post(struct mkf_zipnet *z, const uint8_t *message, size_t n, char *err);
+MKF int mkf_zipnet_post_order(struct mkf_zipnet *z, const char *unseal, const uint8_t *tx, size_t n,
+                              const char *refund, char *err);
+MKF void mkf_zipnet_cancel(struct mkf_zipnet *z);
+/** JSON. Once `sending` is false, `sent` is the attempt's slot, or 0 if it was lost. */
+MKF void mkf_zipnet_status(struct mkf_zipnet *z, struct mkf_bytes *ret);
+
 /* --- bonds ---------------------------------------------------------------------------------- */
 
 /** By what a file (coa_file_open) says of the component (coa_file_component). Hints of

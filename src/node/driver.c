@@ -95,6 +95,11 @@ void mk_host_sign(struct mk_host *h, const char *tag, struct mk_bytes record,
     mk_network_sign(h->of->network, tag, &h->deployment, record, ret);
 }
 
+struct mk_network *mk_bond_network(const struct mk_bond *b)
+{
+    return b->network;
+}
+
 void mk_network_sign(const struct mk_network *n, const char *tag, const struct mk_id *deployment,
                      struct mk_bytes record, struct mk_signature *ret)
 {

@@ -1,0 +1,131 @@
+/* command_new.c - `coalition lattice new`. */
+#include "lattice/commands.h"
+
+#include <string.h>
+
+#define ENDPOINT_DEFAULT "http://127.0.0.1:18550"
+
+/** The text as a string of TOML and of JSON. */
+static const char *new_quote(struct lattice_plan *p, const char *text)
+{
+    struct mk_buf b = {0};
+
+    mk_print_json_str(&b, mk_str_of(text));
+    text = lattice_plan_text(p, "%.*s", (int)b.n, (const char *)b.p);
+    mk_buf_done(&b);
+    return text;
+}
+
+/** How many organisms are asked for. */
+static int new_count(struct coa_tool *t, unsigned *ret)
+{
+    static const char *const of_chain[] = {"--rpc", "--proposer", "--settlement"};
+    const char *only = coa_tool_word(t, "--only", 0);
+
+    for (size_t i = 0; i < sizeof of_chain / sizeof of_chain[0]; i++) {
+        if ((coa_tool_word(t, of_chain[i], 0) == NULL) == (only == NULL))
+            return coa_tool_misuse(t, only == NULL ? "--chain needs %s" : "--only takes no %s",
+                                   of_chain[i]);
+    }
+    if (only == NULL)
+        *ret = COA_LATTICE_ORGANISMS;
+    else if (strcmp(only, "zipnet") == 0)
+        *ret = LATTICE_ZIPNET + 1;
+    else if (strcmp(only, "zipnet,unseal") == 0)
+        *ret = LATTICE_UNSEAL + 1;
+    else
+        return coa_tool_misuse(t, "--only: expected zipnet or zipnet,unseal");
+    return 0;
+}
+
+static int new_begin(struct coa_tool *t, struct lattice_plan *ret, struct mk_env *loop)
+{
+    lattice_preset_d preset =
+        coa_tool_word(t, "--only", 0) != NULL ? lattice_preset_L2 : lattice_preset_Trials;
+    coa_ms_d slot_ms = 0;
+    uint32_t genesis_s = 0;
+    unsigned n = 0;
+    int status = new_count(t, &n);
+
+    if (status == 0)
+        status = coa_tool_value(t, "--preset", 0, &lattice_preset_type, &preset);
+    if (status == 0)
+        status = coa_tool_value(t, "--slot", 0, &coa_ms_type, &slot_ms);
+    if (status == 0)
+        status = coa_tool_value(t, "--genesis", 0, &mk_u32_type, &genesis_s);
+    if (status == 0 && (slot_ms > UINT32_MAX || preset > lattice_preset_Trials))
+        status = coa_tool_misuse(t, "--slot or --preset is out of range");
+    if (status != 0)
+        return status;
+    lattice_plan_init(ret, loop, coa_tool_word(t, "NAME", 0), n, preset, (uint32_t)slot_ms);
+    if (coa_tool_word(t, "--genesis", 0) != NULL)
+        ret->zipnet.clock.genesis_ms = 1000ull * genesis_s;
+    status = coa_tool_value(t, "--port", 0, &mk_u16_type, &ret->port);
+    if (status == 0 && (ret->port == 0 || ret->port > UINT16_MAX - LATTICE_PLAN_MEMBERS))
+        status = coa_tool_misuse(t, "--port: it and the next two must be ports");
+    return status != 0 ? status
+                       : coa_tool_value(t, "--payload", 0, &mk_u16_type, &ret->zipnet.payload);
+}
+
+static int new_chain(struct coa_tool *t, struct lattice_plan *p)
+{
+    const char *endpoint = coa_tool_word(t, "--endpoint", 0);
+    struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
+    int status = coa_tool_value(t, "--chain", 0, &mk_u64_type, &p->atelier.chain_id);
+
+    if (status == 0)
+        status = lattice_tool_address(t, "--proposer", proposer);
+    p->relay.proposers = (struct relay_proposers){proposer, 1};
+    p->atelier.builder = *proposer;
+    if (status == 0)
+        status = lattice_tool_address(t, "--builder", &p->atelier.builder);
+    if (status == 0)
+        status = lattice_tool_address(t, "--settlement", &p->atelier.settlement);
+    p->settings[LATTICE_ATELIER] =
+        lattice_plan_text(p, "rpc_url = %s\n", new_quote(p, coa_tool_word(t, "--rpc", 0)));
+    p->settings[LATTICE_TALLY] = p->settings[LATTICE_ATELIER];
+    p->settings[LATTICE_RELAY] = lattice_plan_text(
+        p, "endpoints = [%s]\n", new_quote(p, endpoint != NULL ? endpoint : ENDPOINT_DEFAULT));
+    return status;
+}
+
+static void new_report(struct coa_tool *t, struct lattice_plan *p, const char *dir)
+{
+    const bool whole = p->n == COA_LATTICE_ORGANISMS;
+    const char *file = lattice_plan_text(p, "%s/%s.toml", dir, whole ? "lattice" : "coalition");
+    const char *with = "";
+
+    for (unsigned o = 0; !whole && o < p->n; o++)
+        with =
+            lattice_plan_text(p, "%s --with %s/%s.toml", with, dir, COA_LATTICE_ORGANISM_NAMES[o]);
+    if (t->json)
+        coa_tool_print(t, "{\"file\":%s}", new_quote(p, file));
+    else
+        coa_tool_print(t,
+                       "Wrote %s. Its secrets are in %s/seats. Run it with\n\n  coalition up %s%s",
+                       file, dir, file, with);
+}
+
+int lattice_command_new(struct coa_tool *t)
+{
+    const char *dir = coa_tool_word(t, "-o", 0);
+    struct lattice_plan plan = {0};
+    struct mk_env *loop = NULL;
+    struct mk_fault fault;
+    int status = coa_tool_loop(t, &loop);
+
+    if (status == 0)
+        status = new_begin(t, &plan, loop);
+    if (status == 0)
+        status = coa_tool_fail(t, lattice_plan_check_dir(loop, dir, &fault), &fault);
+    if (status == 0 && plan.n == COA_LATTICE_ORGANISMS)
+        status = new_chain(t, &plan);
+    if (status == 0)
+        status = coa_tool_fail(t, lattice_plan_link(&plan, &fault), &fault);
+    if (status == 0)
+        status = coa_tool_fail(t, lattice_plan_write(&plan, loop, dir, &fault), &fault);
+    if (status == 0)
+        new_report(t, &plan, dir);
+    lattice_plan_done(&plan);
+    return status;
+}

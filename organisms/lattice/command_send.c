@@ -1,0 +1,213 @@
+/* command_send.c - `coalition lattice send`: joins zipnet, sends one order until a pool has it, and
+ * leaves, also after Ctrl-C. Where the pool is closed to readers, a broadcast that has it suffices.
+ */
+#include "lattice/commands.h"
+#include "unseal/wallet.h"
+
+#include <mosaik/feed.h>
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define PATIENCE_SLOTS 16u
+#define LEAVE_MS 3000u
+#define TURN_MS 100u
+
+struct sending {
+    struct coa_tool *tool;
+    struct lattice_files files;
+    struct mk_env *loop;
+    struct mk_buf tx;
+    struct zipnet_client *client;
+    struct unseal_letter letter;
+    struct mk_feed *pools;
+    uint16_t cover; /* rounds besides that of the order */
+    bool queued, interrupted, pool_closed;
+    unsigned attempts;
+    size_t crowd;
+    struct mk_fault noted;
+    uint64_t broadcast_slot, pooled_slot, newest_pool; /* 0: none yet */
+};
+
+static int send_read_tx(struct sending *s)
+{
+    const struct coa_organism_file *atelier = s->files.organisms[LATTICE_ATELIER];
+    const char *word = coa_tool_word(s->tool, "TX", 0);
+    struct mk_bytes hex = MK_BYTES(word, strlen(word));
+    struct evm_address sender;
+    struct mk_fault fault;
+    struct evm_tx tx;
+    int status = strcmp(word, "-") == 0 ? coa_tool_read(s->tool, word, false, &hex) : 0;
+
+    if (status != 0)
+        return status;
+    while (hex.n > 0 && isspace(hex.p[hex.n - 1]))
+        hex.n--;
+    if (evm_unhex(&s->tx, (struct mk_str){(const char *)hex.p, hex.n}) != 0 || s->tx.n == 0)
+        return coa_tool_misuse(s->tool, "TX: expected hex digits, with or without 0x");
+    if (atelier == NULL)
+        return 0;
+    if (evm_tx_decode(&tx, &sender, mk_buf_bytes(&s->tx), &fault) != 0)
+        return coa_tool_error(s->tool, MK_EMALFORMED, "TX: %s", fault.text);
+    if (tx.chain_id != ((const struct atelier_content *)atelier->content)->chain_id)
+        return coa_tool_error(s->tool, MK_EINVALID,
+                              "TX: it is signed for chain %" PRIu64 ", which is not this lattice's",
+                              tx.chain_id);
+    return 0;
+}
+
+static void send_broadcast(struct zipnet_letter *l, int status, uint64_t slot)
+{
+    struct sending *s = mk_container_of(l, struct sending, letter.letter);
+
+    s->queued = false;
+    s->attempts += l->attempts;
+    s->crowd = zipnet_client_status(s->client)->crowd;
+    s->broadcast_slot = status == 0 ? slot : 0;
+}
+
+static void send_pool(struct mk_feed *f, uint64_t index, struct mk_bytes item)
+{
+    struct sending *s = mk_feed_owner(f);
+    struct mk_arena arena = {0};
+    struct unseal_pool pool;
+
+    (void)index;
+    if (mk_decode(&pool, &unseal_pool_type, item, &arena, NULL) == 0) {
+        s->newest_pool = pool.slot;
+        if (s->pooled_slot == 0 && unseal_orders_have(pool.orders, mk_buf_bytes(&s->tx)))
+            s->pooled_slot = pool.slot;
+    }
+    mk_arena_done(&arena);
+}
+
+static void send_pool_ended(struct mk_feed *f, int status, const struct mk_fault *fault)
+{
+    (void)status;
+    (void)fault;
+    ((struct sending *)mk_feed_owner(f))->pool_closed = true;
+}
+
+static void send_interrupt(void *sending, int signo)
+{
+    (void)signo;
+    ((struct sending *)sending)->interrupted = true;
+}
+
+static int send_open(struct sending *s)
+{
+    static const struct mk_feed_cbs cbs = {.item = send_pool, .ended = send_pool_ended};
+    struct coa_tool *t = s->tool;
+    struct unseal_order order = {mk_buf_bytes(&s->tx), {coa_tool_word(t, "--refund", 0) != NULL}};
+    struct mk_bond *zipnet = NULL, *unseal = NULL;
+    struct mk_fault fault;
+    int rv, status = lattice_tool_address(t, "--refund", &order.refund.v);
+
+    if (status == 0)
+        status = lattice_tool_bond(t, &s->files, LATTICE_UNSEAL, &unseal);
+    if (status == 0)
+        status = lattice_tool_bond(t, &s->files, LATTICE_ZIPNET, &zipnet);
+    if (status != 0)
+        return status;
+    rv = unseal_letter_init(&s->letter, s->loop, &s->files.ids[LATTICE_UNSEAL].organism_id,
+                            s->files.organisms[LATTICE_UNSEAL]->content, &order, &fault);
+    s->letter.letter.done = send_broadcast;
+    if (rv == 0)
+        rv = zipnet_client_open(&s->client,
+                                &(struct zipnet_client_options){
+                                    s->loop, zipnet, s->files.organisms[LATTICE_ZIPNET]->content},
+                                &fault);
+    if (rv == 0)
+        mk_feed_open(unseal, &s->pools, &unseal_surfaces[UNSEAL_POOL],
+                     &(struct mk_feed_options){MK_FEED_NEWEST}, &cbs, s);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/** The slot in which the order has arrived, or 0. */
+static uint64_t send_arrival(const struct sending *s)
+{
+    return s->queued ? 0 : s->pool_closed ? s->broadcast_slot : s->pooled_slot;
+}
+
+static void send_note_progress(struct sending *s, const struct zipnet_client_status *client)
+{
+    if (!s->tool->json && strcmp(s->noted.text, client->why.text) != 0)
+        coa_tool_note(s->tool, "%s", client->why.text);
+    s->noted = client->why;
+}
+
+static int send_run(struct sending *s)
+{
+    const struct zipnet_content *c = s->files.organisms[LATTICE_ZIPNET]->content;
+    const struct zipnet_client_status *client = zipnet_client_status(s->client);
+    const uint64_t patience_ms = coa_tool_word(s->tool, "--timeout", 0) != NULL
+                                     ? coa_tool_left_ms(s->tool)
+                                     : (uint64_t)(PATIENCE_SLOTS + s->cover) * c->clock.slot_ms;
+    const uint64_t deadline_ns = mk_now(s->loop) + patience_ms * MK_MS;
+    uint64_t quiet; /* rounds before the first attempt */
+
+    mk_entropy(s->loop, &quiet, sizeof quiet);
+    quiet %= s->cover + 1u;
+    mk_loop_on_signal(s->loop, send_interrupt, s);
+    /* With cover it leaves only after its last round, so that this one looks like the others. */
+    while ((send_arrival(s) == 0 || (s->cover > 0 && client->envelopes <= s->cover + 1u)) &&
+           !s->interrupted && client->error == 0 && mk_now(s->loop) < deadline_ns) {
+        if (!s->queued && send_arrival(s) == 0 && s->newest_pool >= s->broadcast_slot &&
+            client->envelopes >= quiet)
+            s->queued = zipnet_client_send(s->client, &s->letter.letter) == 0;
+        mk_loop_turn(s->loop, TURN_MS);
+        send_note_progress(s, client);
+    }
+    if (send_arrival(s) != 0)
+        return 0;
+    return coa_tool_error(
+        s->tool,
+        s->interrupted       ? MK_ECANCELED
+        : client->error != 0 ? client->error
+                             : MK_ETIMEDOUT,
+        "no pool has the order yet (%s); `coalition lattice slot` shows what is missing",
+        s->broadcast_slot != 0 ? "zipnet carried it, but unseal has not opened it"
+                               : client->why.text);
+}
+
+static void send_report(const struct sending *s)
+{
+    struct mk_id hash;
+    char hex[MK_ID_HEX];
+
+    mk_keccak256(hash.b, mk_buf_bytes(&s->tx));
+    coa_tool_print(s->tool,
+                   s->tool->json ? "{\"slot\":%" PRIu64
+                                   ",\"hash\":\"0x%s\",\"attempts\":%u,\"crowd\":%zu}"
+                                 : "slot %" PRIu64 ", hash 0x%s, attempts %u, crowd %zu",
+                   send_arrival(s), mk_id_hex(&hash, hex), s->attempts, s->crowd);
+}
+
+int lattice_command_send(struct coa_tool *t)
+{
+    struct sending *s =
+        mk_arena_take(&t->arena, sizeof *s); /* the signal hook outlives this call */
+    int status = lattice_tool_open(t, &s->files);
+
+    s->tool = t;
+    if (status == 0)
+        status = coa_tool_loop(t, &s->loop);
+    if (status == 0)
+        status = coa_tool_value(t, "--cover", 0, &mk_u16_type, &s->cover);
+    if (status == 0)
+        status = send_read_tx(s);
+    if (status == 0)
+        status = send_open(s);
+    if (status == 0)
+        status = send_run(s);
+    if (status == 0)
+        send_report(s);
+    if (s->client != NULL)
+        zipnet_client_leave_wait(s->client, LEAVE_MS);
+    zipnet_client_close(s->client);
+    mk_feed_close(s->pools);
+    unseal_letter_done(&s->letter);
+    mk_buf_done(&s->tx);
+    return status;
+}

@@ -1,0 +1,112 @@
+/* command_slot.c - `coalition lattice slot`: asks each organism in turn, up to the first that still
+ * works on the slot. */
+#include "lattice/commands.h"
+
+#include <mosaik/world.h>
+
+#include <inttypes.h>
+
+#define STATION_TABLE(F, S)                         \
+    F(S, mk_text, organism)                         \
+    F(S, mk_text, state) /* done, empty or waits */ \
+    F(S, lattice_opt_cause, cause)                  \
+    F(S, mk_text, text)                             \
+    F(S, mk_text, surface)                          \
+    F(S, mk_u64, index)
+MK_STRUCT_DECLARE(lattice_station, STATION_TABLE)
+MK_SEQ_DECLARE(lattice_stations, lattice_station)
+MK_OPTION_DECLARE(lattice_opt_text, mk_text)
+#define WALK_TABLE(F, S)              \
+    F(S, mk_u64, slot)                \
+    F(S, lattice_opt_text, stands_at) \
+    F(S, lattice_stations, organisms)
+MK_STRUCT_DECLARE(lattice_walk, WALK_TABLE)
+MK_STRUCT_DEFINE(lattice_station, "LatticeStation", STATION_TABLE)
+MK_SEQ_DEFINE(lattice_stations, lattice_station, COA_LATTICE_ORGANISMS, 0)
+MK_OPTION_DEFINE(lattice_opt_text, mk_text)
+MK_STRUCT_DEFINE(lattice_walk, "LatticeWalk", WALK_TABLE)
+
+static int slot_ask(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o,
+                    uint64_t slot, struct lattice_station *ret)
+{
+    static const char *const surfaces[] = {"broadcasts", "pool",     "outcomes",
+                                           "candidates", "accepted", "attestations"};
+    struct lattice_report r;
+    struct mk_fault fault;
+    struct mk_bond *bond;
+    const char *state;
+    int status = lattice_tool_bond(t, f, o, &bond);
+
+    if (status == 0)
+        status = coa_tool_fail(
+            t, lattice_report_wait(bond, &r, slot, coa_tool_left_ms(t), &t->arena, &fault), &fault);
+    if (status != 0)
+        return status;
+    state = !r.cause.some ? "waits" : r.cause.v.tag == lattice_cause_Done ? "done" : "empty";
+    *ret = (struct lattice_station){mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]),
+                                    mk_str_of(state),
+                                    r.cause,
+                                    r.text,
+                                    mk_str_of(surfaces[o]),
+                                    r.index};
+    return 0;
+}
+
+static void slot_print(struct coa_tool *t, const struct lattice_station *s)
+{
+    const bool empty = s->cause.some && s->cause.v.tag != lattice_cause_Done;
+    struct mk_fault text, commit = {{0}};
+
+    /* The text is a member's, and mk_fault() replaces its control characters. */
+    mk_fault(&text, 0, "%s%s%.*s", empty ? lattice_cause_name(s->cause.v.tag) : "",
+             empty ? ": " : "", (int)s->text.n, s->text.p);
+    if (s->index != 0)
+        mk_fault(&commit, 0, " (%s %" PRIu64 ")", s->surface.p, s->index);
+    coa_tool_print(t, "%-8s %-6s %s%s", s->organism.p, s->state.p, text.text, commit.text);
+}
+
+static int slot_choose(struct coa_tool *t, const struct lattice_files *f, uint64_t *ret)
+{
+    struct mk_env *loop = NULL;
+    int status = coa_tool_loop(t, &loop);
+
+    for (unsigned o = 0; status == 0 && o < COA_LATTICE_ORGANISMS; o++) {
+        /* Every content begins with its clock. */
+        const struct lattice_clock *clock =
+            f->organisms[o] != NULL ? f->organisms[o]->content : NULL;
+
+        if (clock != NULL)
+            *ret = lattice_slot_at(clock, mk_wall_ms(loop), clock->slot_ms);
+    }
+    return status != 0 ? status : coa_tool_value(t, "SLOT", 0, &mk_u64_type, ret);
+}
+
+int lattice_command_slot(struct coa_tool *t)
+{
+    struct lattice_station stations[COA_LATTICE_ORGANISMS] = {0};
+    struct lattice_walk walk = {.organisms.v = stations};
+    struct lattice_files f;
+    int status = lattice_tool_open(t, &f);
+
+    if (status == 0)
+        status = slot_choose(t, &f, &walk.slot);
+    if (status == 0 && !t->json)
+        coa_tool_print(t, "slot %" PRIu64, walk.slot);
+    for (unsigned o = 0; status == 0 && o < COA_LATTICE_ORGANISMS && !walk.stands_at.some; o++) {
+        struct lattice_station *s = &stations[walk.organisms.n];
+
+        if (f.organisms[o] == NULL)
+            continue;
+        status = slot_ask(t, &f, o, walk.slot, s);
+        if (status == 0 && !t->json)
+            slot_print(t, s);
+        walk.organisms.n++;
+        /* Without a candidate there is nothing for relay and tally to do. */
+        walk.stands_at = (struct lattice_opt_text){
+            !s->cause.some || (o >= LATTICE_ATELIER && s->cause.v.tag != lattice_cause_Done),
+            s->organism};
+    }
+    if (status == 0 && t->json)
+        coa_tool_say(t, &lattice_walk_type, &walk);
+    return status;
+}

@@ -1,0 +1,52 @@
+/* opening.h - how a committee opens ciphertexts of the present slot, for unseal and offer. The
+ * machine lists them, each driver with a seat proposes its Shares, and `threshold` of those open
+ * the list. */
+#ifndef ORGANISMS_LATTICE_OPENING_H
+#define ORGANISMS_LATTICE_OPENING_H
+
+#include "lattice/driver.h"
+#include "lattice/seal.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define LATTICE_OPENING_MAX 256u /* ciphertexts */
+
+/** A part of a machine's state. */
+struct lattice_opening {
+    struct lattice_machine *machine;
+    struct lattice_key key;
+    struct society_table sealed, shares;
+};
+/** key is copied. */
+void lattice_opening_init(struct lattice_opening *o, struct lattice_machine *m,
+                          const struct lattice_key *key);
+void lattice_opening_clear(struct lattice_opening *o);
+/** Lists a ciphertext that has passed lattice_sealed_check(). All of a list are of one kind. */
+void lattice_opening_add(struct lattice_opening *o, const struct lattice_label *l,
+                         struct mk_bytes ciphertext);
+/** Applies a Shares command: 0, or its refusal. */
+int lattice_opening_take(struct lattice_opening *o, struct mk_apply *a,
+                         const struct lattice_shares *s);
+bool lattice_opening_complete(const struct lattice_opening *o);
+/** The label of the i-th ciphertext. */
+struct lattice_label lattice_opening_label(const struct lattice_opening *o, size_t i);
+/** Its plaintext, lent until the command ends; empty if it does not open. */
+struct mk_bytes lattice_opening_read(struct lattice_opening *o, size_t i);
+/** Appends "waits for shares: 1 of 2". */
+void lattice_opening_describe(const struct lattice_opening *o, struct mk_buf *text);
+
+/** For a driver's start(). MK_EINVALID: its seat is not of this key. */
+int lattice_opening_check_seat(const struct lattice_opening *o, struct lattice_driver *d,
+                               struct mk_fault *reterr);
+/** For step(): true if this member should propose *ret through p now. ret is lent from a. */
+bool lattice_opening_due(const struct lattice_opening *o, struct lattice_driver *d,
+                         struct lattice_proposal *p, struct lattice_shares *ret,
+                         struct mk_arena *a);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* ORGANISMS_LATTICE_OPENING_H */

@@ -1,0 +1,197 @@
+/* plan.c - the keys and contents of plan.h. */
+#include "lattice/plan.h"
+#include "lattice/ceremony.h"
+
+#include <mosaik/world.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+#define MAJORITY (LATTICE_PLAN_MEMBERS / 2 + 1)
+#define PORT_FIRST 20000u /* below the ports that Linux hands out to clients */
+#define PORTS 10000u
+
+MK_CHOICE_DEFINE(lattice_preset, LATTICE_PRESET_TABLE)
+
+const struct mk_type *const lattice_content_types[COA_LATTICE_ORGANISMS] = {
+    &zipnet_content_type,  &unseal_content_type, &offer_content_type,
+    &atelier_content_type, &relay_content_type,  &tally_content_type};
+
+static void plan_set_times(struct lattice_plan *p, enum lattice_preset_number preset,
+                           uint32_t slot_ms)
+{
+    static const uint16_t confirmations[] = {64, 12, 1};
+    const struct {
+        uint32_t *time, by_preset[3];
+    } times[] = {
+        {&p->zipnet.clock.slot_ms, {12000, 2000, 8000}}, {&p->zipnet.open_ms, {12000, 2000, 8000}},
+        {&p->zipnet.fold_ms, {6000, 1300, 5500}},        {&p->zipnet.done_ms, {5200, 1100, 4800}},
+        {&p->unseal.done_ms, {4400, 900, 4000}},         {&p->offer.open_ms, {12000, 2000, 8000}},
+        {&p->offer.close_ms, {2000, 500, 2000}},         {&p->offer.done_ms, {1400, 350, 1400}},
+        {&p->atelier.inputs_ms, {1300, 330, 1300}},      {&p->atelier.done_ms, {500, 120, 400}},
+    };
+    const uint64_t usual_ms = times[0].by_preset[preset];
+
+    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
+        *times[i].time =
+            (uint32_t)(times[i].by_preset[preset] * (slot_ms != 0 ? slot_ms : usual_ms) / usual_ms);
+    p->tally.confirmations = confirmations[preset];
+}
+
+/* --- keys ------------------------------------------------------------------------------------- */
+
+static void plan_draw(struct mk_env *e, struct mk_key *ret, size_t n)
+{
+    uint8_t seed[32];
+
+    for (size_t i = 0; i < n; i++) {
+        mk_entropy(e, seed, sizeof seed);
+        mk_key_from_seed(&ret[i], seed);
+    }
+    mk_wipe(seed, sizeof seed);
+}
+
+static int plan_member_order(const void *a, const void *b)
+{
+    return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
+}
+
+static void plan_seat_servers(struct lattice_plan *p, struct mk_env *e)
+{
+    struct zipnet_server *servers =
+        mk_arena_take(&p->arena, LATTICE_PLAN_MEMBERS * sizeof *servers);
+
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
+        struct lattice_seat *seat = &p->seats[LATTICE_ZIPNET][i];
+
+        seat->number = i + 1;
+        mk_entropy(e, seat->secret, sizeof seat->secret);
+        servers[i].peer = p->peers[i];
+        mk_x25519(servers[i].dh.b, seat->secret, NULL);
+    }
+    p->zipnet.servers = (struct zipnet_servers){servers, LATTICE_PLAN_MEMBERS};
+    p->zipnet.aggregators = (struct zipnet_aggregators){&p->aggregator.peer, 1};
+}
+
+static void plan_hold_ceremony(struct lattice_plan *p, struct mk_env *e, enum lattice_organism o,
+                               struct lattice_key *ret)
+{
+    const struct lattice_ceremony c = {COA_LATTICE_ORGANISM_NAMES[o],
+                                       coa_organism_stable_id(&p->configs[o]),
+                                       {p->peers, LATTICE_PLAN_MEMBERS},
+                                       MAJORITY,
+                                       1};
+    struct lattice_deal deals[LATTICE_PLAN_MEMBERS];
+    uint8_t seed[32];
+
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
+        mk_entropy(e, seed, sizeof seed);
+        lattice_deal_make(&c, &deals[i], &p->members[i], seed, &p->arena, NULL);
+    }
+    mk_wipe(seed, sizeof seed);
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
+        lattice_deals_join(&c, ret, &p->seats[o][i], &p->members[i], deals, LATTICE_PLAN_MEMBERS,
+                           &p->arena, NULL);
+}
+
+static void plan_seat_signers(struct lattice_plan *p, struct mk_env *e)
+{
+    struct evm_address drawn[LATTICE_PLAN_MEMBERS],
+        *sorted = mk_arena_take(&p->arena, sizeof drawn);
+    struct lattice_seat *seats = p->seats[LATTICE_TALLY];
+
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
+        while (mk_evm_address(drawn[i].b, seats[i].secret) != 0)
+            mk_entropy(e, seats[i].secret, sizeof seats[i].secret);
+    }
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
+        for (unsigned k = 0; k < LATTICE_PLAN_MEMBERS; k++)
+            seats[i].number += memcmp(&drawn[k], &drawn[i], sizeof drawn[i]) <= 0;
+        sorted[seats[i].number - 1] = drawn[i];
+    }
+    p->tally.signers = (struct tally_signers){sorted, LATTICE_PLAN_MEMBERS};
+    p->tally.threshold = MAJORITY;
+}
+
+void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *name, unsigned n,
+                       enum lattice_preset_number preset, uint32_t slot_ms)
+{
+    *p = (struct lattice_plan){
+        name,
+        n,
+        .zipnet = zipnet_defaults,
+        .offer = offer_defaults,
+        .atelier = {.gas_limit = 30000000, .flow_bps = 9000, .builder_bps = 200},
+        .contents = {&p->zipnet, &p->unseal, &p->offer, &p->atelier, &p->relay, &p->tally}};
+    for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++)
+        p->configs[o].name =
+            mk_str_of(lattice_plan_text(p, "%s.%s", name, COA_LATTICE_ORGANISM_NAMES[o]));
+    plan_set_times(p, preset, slot_ms);
+    p->zipnet.clock.genesis_ms = mk_wall_ms(e) / 1000 * 1000;
+    mk_entropy(e, &p->port, sizeof p->port);
+    p->port = (uint16_t)(PORT_FIRST + p->port % PORTS);
+
+    plan_draw(e, &p->operator_, 1);
+    plan_draw(e, &p->aggregator, 1);
+    plan_draw(e, p->covers, LATTICE_PLAN_COVERS);
+    plan_draw(e, p->members, LATTICE_PLAN_MEMBERS);
+    qsort(p->members, LATTICE_PLAN_MEMBERS, sizeof p->members[0], plan_member_order);
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
+        p->peers[i] = p->members[i].peer;
+    plan_seat_servers(p, e);
+    plan_hold_ceremony(p, e, LATTICE_UNSEAL, &p->unseal.key);
+    plan_hold_ceremony(p, e, LATTICE_OFFER, &p->offer.key);
+    plan_seat_signers(p, e);
+}
+
+/* --- contents --------------------------------------------------------------------------------- */
+
+/** Derives the ids of an organism whose content is complete. */
+static struct lattice_source plan_settle(struct lattice_plan *p, enum lattice_organism o)
+{
+    struct mk_buf b = {0};
+
+    mk_encode(&b, lattice_content_types[o], p->contents[o]);
+    p->configs[o].content = MK_BYTES(mk_arena_copy(&p->arena, b.p, b.n), b.n);
+    mk_buf_done(&b);
+    coa_organism_derive(&p->configs[o], &p->ids[o], NULL);
+    return (struct lattice_source){p->ids[o].stable_id, p->ids[o].organism_id, p->operator_.peer};
+}
+
+int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr)
+{
+    int rv = 0;
+
+    if (p->zipnet.places * (unsigned)p->zipnet.payload > ZIPNET_BYTES_MAX &&
+        p->zipnet.payload <= ZIPNET_PAYLOAD_MAX)
+        p->zipnet.places = (uint16_t)(ZIPNET_BYTES_MAX / p->zipnet.payload);
+    p->unseal.payload = p->zipnet.payload;
+    p->unseal.clock = p->offer.clock = p->atelier.clock = p->zipnet.clock;
+    p->relay.clock = p->tally.clock = p->zipnet.clock;
+    p->relay.chain_id = p->tally.chain_id = p->atelier.chain_id;
+    p->tally.settlement = p->atelier.settlement;
+    if (!p->atelier.payer)
+        p->atelier.fee_recipient = p->atelier.settlement;
+
+    p->unseal.zipnet = plan_settle(p, LATTICE_ZIPNET);
+    p->atelier.unseal = plan_settle(p, LATTICE_UNSEAL);
+    p->atelier.offer = plan_settle(p, LATTICE_OFFER);
+    p->relay.atelier = p->tally.atelier = plan_settle(p, LATTICE_ATELIER);
+    p->tally.relay = plan_settle(p, LATTICE_RELAY);
+    plan_settle(p, LATTICE_TALLY);
+    for (unsigned o = 0; rv == 0 && o < p->n; o++) {
+        const struct coa_service *s =
+            coa_service_of(coa_services, mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]));
+
+        rv = coa_organism_check(&p->configs[o], reterr);
+        if (rv == 0 && s != NULL && s->content.check != NULL)
+            rv = s->content.check(p->contents[o], reterr);
+    }
+    return rv;
+}
+
+void lattice_plan_done(struct lattice_plan *p)
+{
+    mk_arena_done(&p->arena);
+    mk_wipe(p, sizeof *p);
+}

@@ -1,0 +1,93 @@
+/* plan.h - a new lattice of one operator: its keys, seats and six contents that fit.
+ *
+ *     lattice_plan_init(&plan, loop, "dev", 2, lattice_preset_L2, 0);      zipnet and unseal alone
+ *     plan.zipnet.payload = 4096;                                          any other parameters
+ *     lattice_plan_link(&plan, &fault);
+ *     lattice_plan_write(&plan, loop, "dev", &fault);
+ *     lattice_plan_done(&plan); */
+#ifndef ORGANISMS_LATTICE_PLAN_H
+#define ORGANISMS_LATTICE_PLAN_H
+
+#include "atelier/atelier.h"
+#include "offer/offer.h"
+#include "relay/relay.h"
+#include "tally/tally.h"
+#include "unseal/unseal.h"
+#include "zipnet/zipnet.h"
+
+#include <coalition/service.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define LATTICE_PLAN_MEMBERS 3u
+#define LATTICE_PLAN_COVERS 3u
+
+/** In the order of COA_LATTICE_ORGANISM_NAMES. */
+enum lattice_organism {
+    LATTICE_ZIPNET,
+    LATTICE_UNSEAL,
+    LATTICE_OFFER,
+    LATTICE_ATELIER,
+    LATTICE_RELAY,
+    LATTICE_TALLY
+};
+extern const struct mk_type *const lattice_content_types[COA_LATTICE_ORGANISMS];
+
+/** Times for slots of 12, 2 and 8 seconds. */
+#define LATTICE_PRESET_TABLE(F, S) \
+    F(S, L1, 0)                    \
+    F(S, L2, 1)                    \
+    F(S, Trials, 2)
+MK_CHOICE_DECLARE(lattice_preset, LATTICE_PRESET_TABLE)
+
+struct lattice_plan {
+    const char *name; /* borrowed */
+    unsigned n;       /* it has the first n organisms */
+    struct mk_key operator_, aggregator, covers[LATTICE_PLAN_COVERS];
+    struct mk_key members[LATTICE_PLAN_MEMBERS]; /* sorted; each is in every committee */
+    struct mk_peer peers[LATTICE_PLAN_MEMBERS];
+    struct lattice_seat seats[COA_LATTICE_ORGANISMS][LATTICE_PLAN_MEMBERS]; /* number 0: none */
+    uint16_t port;                               /* on loopback, of the first member */
+    const char *settings[COA_LATTICE_ORGANISMS]; /* TOML besides the seat; borrowed, or NULL */
+
+    struct zipnet_content zipnet;
+    struct unseal_content unseal;
+    struct offer_content offer;
+    struct atelier_content atelier;
+    struct relay_content relay;
+    struct tally_content tally;
+
+    /* Set by lattice_plan_link(). */
+    const void *contents[COA_LATTICE_ORGANISMS];
+    struct coa_organism_config configs[COA_LATTICE_ORGANISMS];
+    struct coa_organism_ids ids[COA_LATTICE_ORGANISMS];
+    struct mk_arena arena;
+};
+
+/** Draws all keys and holds both ceremonies. The clock begins in this second. A slot_ms other than
+ * 0 scales the preset's times. The plan must not be moved afterwards. */
+void lattice_plan_init(struct lattice_plan *ret, struct mk_env *e, const char *name, unsigned n,
+                       enum lattice_preset_number preset, uint32_t slot_ms);
+/** Makes the contents fit, and derives the ids. The clock and the payload come from zipnet's, the
+ * chain and the settlement from atelier's. MK_EMALFORMED: a name or a content breaks a rule. */
+int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr);
+/** Appends an organism's file. */
+void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o);
+/** MK_EEXISTS if writing there would replace another lattice's files. */
+int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *reterr);
+/** Writes ORGANISM.toml, seats/ and lattice.toml; for fewer than six, coalition.toml instead. */
+int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
+                       struct mk_fault *reterr);
+/** A text, such as settings, that is lent until the plan is done. */
+const char *lattice_plan_text(struct lattice_plan *p, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/** Wipes it. */
+void lattice_plan_done(struct lattice_plan *p);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* ORGANISMS_LATTICE_PLAN_H */

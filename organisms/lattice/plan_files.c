@@ -1,0 +1,171 @@
+/* plan_files.c - a plan as the files that `coalition up` and `coalition node` run (plan.h). */
+#include "lattice/plan.h"
+#include "threshold/threshold.h"
+
+#include <mosaik/files.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define KEY_FILE_MAX 256u
+
+/* After the first error nothing more is written. */
+struct writer {
+    struct lattice_plan *plan;
+    struct mk_env *loop;
+    const char *dir;
+    struct mk_fault *fault;
+    struct mk_buf text; /* of the next file */
+    int error;
+};
+
+const char *lattice_plan_text(struct lattice_plan *p, const char *fmt, ...)
+{
+    va_list measuring, printing;
+    size_t size;
+    char *text;
+
+    va_start(measuring, fmt);
+    va_copy(printing, measuring);
+    size = (size_t)vsnprintf(NULL, 0, fmt, measuring) + 1;
+    text = mk_arena_take(&p->arena, size);
+    vsnprintf(text, size, fmt, printing);
+    va_end(printing);
+    va_end(measuring);
+    return text;
+}
+
+static void files_put_head(const struct lattice_plan *p, struct mk_buf *out, const char *keys,
+                           struct mk_str name)
+{
+    char hex[MK_ID_HEX];
+
+    mk_buf_printf(out, "schema_version = %u\n%s = ", COA_SCHEMA_VERSION, keys);
+    mk_print_json_str(out, name);
+    mk_buf_printf(out, "\noperator = \"%s\"\n", mk_peer_hex(&p->operator_.peer, hex));
+}
+
+static void files_put_members(const struct lattice_plan *p, struct mk_buf *out, const char *key)
+{
+    char hex[MK_ID_HEX];
+
+    mk_buf_printf(out, "%s = [\n", key);
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
+        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", mk_peer_hex(&p->peers[i], hex),
+                      p->port + i);
+    mk_buf_put_str(out, "]\n");
+}
+
+void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o)
+{
+    files_put_head(p, out, "kind = \"organism\"\nname", p->configs[o].name);
+    files_put_members(p, out, "committee");
+    mk_buf_printf(out, "\n[content]\ntype = \"%s\"\n", COA_LATTICE_ORGANISM_NAMES[o]);
+    coa_print_toml(out, &(struct coa_form){lattice_content_types[o]}, p->contents[o]);
+}
+
+static void files_save(struct writer *w, unsigned flags, const char *name)
+{
+    if (w->error == 0)
+        w->error = mk_files_write(w->loop, mk_files_join(&w->plan->arena, w->dir, mk_str_of(name)),
+                                  flags, mk_buf_bytes(&w->text), w->fault);
+    threshold_buf_wipe(&w->text);
+}
+
+static void files_save_keys(struct writer *w, const char *role, const struct mk_key *keys,
+                            unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        mk_buf_reserve(&w->text, KEY_FILE_MAX);
+        mk_key_format(&keys[i], &w->text);
+        files_save(w, MK_FILES_SECRET, lattice_plan_text(w->plan, "seats/%s-%u.key", role, i + 1));
+    }
+}
+
+static void files_save_organism(struct writer *w, enum lattice_organism o)
+{
+    const char *name = COA_LATTICE_ORGANISM_NAMES[o];
+    struct lattice_plan *p = w->plan;
+
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
+        const char *stem = lattice_plan_text(p, "member-%u.%s", i + 1, name);
+
+        if (p->seats[o][i].number != 0) {
+            lattice_seat_format(&w->text, &p->seats[o][i], name);
+            files_save(w, MK_FILES_SECRET, lattice_plan_text(p, "seats/%s.seat", stem));
+            mk_buf_printf(&w->text, "seat = \"%s.seat\"\n", stem);
+        }
+        if (p->settings[o] != NULL)
+            mk_buf_put_str(&w->text, p->settings[o]);
+        /* The URL of a chain's node often has a token in it. */
+        files_save(w, MK_FILES_SECRET, lattice_plan_text(p, "seats/%s.settings.toml", stem));
+    }
+    lattice_plan_print(p, &w->text, o);
+    files_save(w, 0, lattice_plan_text(p, "%s.toml", name));
+}
+
+static void files_save_lattice(struct writer *w)
+{
+    files_put_head(w->plan, &w->text, "kind = \"lattice\"\nname", mk_str_of(w->plan->name));
+    mk_buf_printf(&w->text, "chain_id = %" PRIu64 "\n\n", w->plan->atelier.chain_id);
+    for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++)
+        mk_buf_printf(&w->text, "%s = \"%s.toml\"\n", COA_LATTICE_ORGANISM_NAMES[o],
+                      COA_LATTICE_ORGANISM_NAMES[o]);
+    files_save(w, 0, "lattice.toml");
+}
+
+static void files_save_coalition(struct writer *w)
+{
+    char stable_id[MK_ID_HEX], content_hash[MK_ID_HEX];
+
+    files_put_head(w->plan, &w->text, "instance_name", mk_str_of(w->plan->name));
+    files_put_members(w->plan, &w->text, "peers");
+    for (unsigned o = 0; o < w->plan->n; o++)
+        mk_buf_printf(
+            &w->text,
+            "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = \"%s\"\nconfig = "
+            "\"%s.toml\"\n",
+            COA_LATTICE_ORGANISM_NAMES[o], mk_id_hex(&w->plan->ids[o].stable_id, stable_id),
+            mk_id_hex(&w->plan->ids[o].content_hash, content_hash), COA_LATTICE_ORGANISM_NAMES[o]);
+    files_save(w, 0, "coalition.toml");
+}
+
+int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *reterr)
+{
+    static const char *const names[] = {"lattice.toml", "coalition.toml", "zipnet.toml",
+                                        "seats/operator-1.key", "seats/member-1.key"};
+    struct mk_arena arena = {0};
+    struct mk_buf nothing = {0};
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < sizeof names / sizeof names[0]; i++) {
+        const char *path = mk_files_join(&arena, dir, mk_str_of(names[i]));
+
+        rv = mk_files_read(e, &nothing, path, 0, 0, reterr);
+        if (rv == 0 || rv == MK_ELIMIT)
+            rv = mk_fault(reterr, MK_EEXISTS, "%s exists; choose another directory", path);
+        if (rv == MK_ENOTFOUND)
+            rv = 0;
+    }
+    mk_buf_done(&nothing);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
+                       struct mk_fault *reterr)
+{
+    struct writer w = {p, e, dir, reterr, .error = lattice_plan_check_dir(e, dir, reterr)};
+
+    files_save_keys(&w, "operator", &p->operator_, 1);
+    files_save_keys(&w, "member", p->members, LATTICE_PLAN_MEMBERS);
+    files_save_keys(&w, "aggregator", &p->aggregator, 1);
+    files_save_keys(&w, "cover", p->covers, LATTICE_PLAN_COVERS);
+    for (unsigned o = 0; o < p->n; o++)
+        files_save_organism(&w, o);
+    if (p->n == COA_LATTICE_ORGANISMS)
+        files_save_lattice(&w);
+    else
+        files_save_coalition(&w);
+    return w.error;
+}

@@ -1,0 +1,55 @@
+/* bid.h - a searcher's side of offer: making and sending a sealed bid, and the auction's rule.
+ *
+ *     uint64_t now = mk_wall_ms(loop);
+ *
+ *     offer_bid_make(&bid, &me, offer_open_slot(me.content, now), now, wei, &bundle, &arena, &f);
+ *     offer_bid_wait(loop, bond, &bid, 5000, &f);
+ *
+ * A driver sends the bytes of offer_bid_put() with mk_execute() instead. The result is on the
+ * stream `outcomes`, where winner.bid is offer_bid_id(). */
+#ifndef ORGANISMS_OFFER_BID_H
+#define ORGANISMS_OFFER_BID_H
+
+#include "offer/offer.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define OFFER_PRICE_LEN 16u
+#define OFFER_AMOUNT_LIMIT ((evm_wei)1 << 96) /* every amount is below it */
+
+/** All borrowed. */
+struct offer_bidder {
+    struct mk_env *loop;
+    struct lattice_signer signer;
+    struct mk_id deployment;
+    const struct offer_content *content;
+};
+
+/** The first slot whose bids have not closed at that unix time. It may not have opened yet. */
+uint64_t offer_open_slot(const struct offer_content *c, uint64_t now_ms);
+/** Seals and signs a bid; bundle NULL withdraws. Use the time in ms as the version. ret is lent
+ * from a. MK_ELIMIT: the bundle is longer than bundle_bytes; MK_EINVALID: such an offer takes no
+ * part. */
+int offer_bid_make(struct offer_bid *ret, const struct offer_bidder *by, uint64_t slot,
+                   uint64_t version, evm_wei offered, const struct offer_bundle *bundle,
+                   struct mk_arena *a, struct mk_fault *reterr);
+struct mk_id offer_bid_id(const struct mk_id *deployment, const struct offer_bid *bid);
+/** Appends the command. */
+void offer_bid_put(struct mk_buf *out, const struct offer_bid *bid);
+/** Waits for the bid's slot to open, and sends it; blocks. MK_ESTALE: the slot has closed. Other
+ * errors as mk_execute_wait(). */
+int offer_bid_wait(struct mk_env *loop, struct mk_bond *b, const struct offer_bid *bid,
+                   uint32_t timeout_ms, struct mk_fault *reterr);
+
+/** Picks the winner among opened bids, of which `bid` and `offered` count, and sets its `price`.
+ * NULL: none takes part. */
+struct offer_winner *offer_auction(const struct offer_content *c, struct offer_winner *bids,
+                                   size_t n);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* ORGANISMS_OFFER_BID_H */

@@ -1,0 +1,271 @@
+/* machine.c - offer's rules. Bids are taken between stages 0 and 1. Then the committee opens all
+ * prices, and after that the highest bid's bundle. */
+#include "offer/internal.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define STAGE_CLOSE 1u
+#define SPOILED_MAX 3u /* winners whose bundle does not open give way to the next so often */
+#define SEARCHERS_MAX (4 * OFFER_BIDS_MAX) /* of a slot, with those who have withdrawn */
+
+/* A searcher's bid of the highest version. */
+#define STANDING_TABLE(F, S)       \
+    F(S, mk_peer, searcher)        \
+    F(S, mk_u64, version)          \
+    F(S, mk_id, bid)               \
+    F(S, offer_opt_sealed, sealed) \
+    F(S, mk_u128, offered) /* 0 until it is opened, and again if its bundle is spoiled */
+MK_STRUCT_DECLARE(offer_standing, STANDING_TABLE)
+MK_STRUCT_DEFINE(offer_standing, "OfferStanding", STANDING_TABLE)
+
+#define OFFER_OF(m) mk_container_of(m, struct offer, base)
+
+static struct offer_standing *machine_at(const struct offer *m, size_t i)
+{
+    return society_table_at(&m->bids, i);
+}
+
+static struct offer_standing *machine_find(const struct offer *m, const struct mk_peer *searcher)
+{
+    return society_table_find(&m->bids, searcher);
+}
+
+static size_t machine_count(const struct offer *m)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < m->bids.n; i++)
+        n += machine_at(m, i)->sealed.some;
+    return n;
+}
+
+static struct lattice_label machine_label(const struct offer *m, uint8_t kind,
+                                          const struct mk_peer *searcher)
+{
+    return (struct lattice_label){m->base.deployment, kind, m->base.slot, *searcher};
+}
+
+/* --- bidding ---------------------------------------------------------------------------------- */
+
+static int machine_check_sealed(const struct offer *m, struct mk_apply *a,
+                                const struct offer_bid *b, uint8_t kind)
+{
+    const struct lattice_label label = machine_label(m, kind, &b->peer);
+    const bool price = kind == LATTICE_PRICE;
+    const struct mk_bytes sealed = price ? b->sealed.v.price : b->sealed.v.bundle;
+    const size_t due = (price ? OFFER_PRICE_LEN : m->content.bundle_bytes) + LATTICE_SEAL_MORE;
+    const char *field = price ? "price" : "bundle";
+
+    if (sealed.n != due)
+        return mk_refuse(a, "%s: %zu bytes, %zu are due", field, sealed.n, due);
+    return lattice_sealed_check(&label, sealed)
+               ? 0
+               : mk_refuse(a, "%s: not sealed by its sender", field);
+}
+
+static int machine_bid(struct offer *m, struct mk_apply *a, const struct offer_bid *b)
+{
+    const struct offer_standing *known = machine_find(m, &b->peer);
+    const size_t others = machine_count(m) - (known != NULL && known->sealed.some);
+    int rv;
+
+    if (b->slot == m->base.slot && m->base.stages > STAGE_CLOSE) {
+        mk_refuse(a, "slot: %" PRIu64 " is closed", b->slot);
+        return MK_ESTALE;
+    }
+    rv = lattice_check_slot(&m->base, a, b->slot);
+    if (rv == 0)
+        rv = lattice_check_signed(&m->base, a, &offer_bid_type, b);
+    if (rv != 0)
+        return rv;
+    if (known != NULL && b->version <= known->version)
+        return mk_refuse(a, "version: %" PRIu64 " is known", known->version);
+    if (others >= m->content.max_bids || (known == NULL && m->bids.n >= SEARCHERS_MAX))
+        return mk_refuse(a, "bid: the slot is full");
+    if (b->sealed.some && (machine_check_sealed(m, a, b, LATTICE_PRICE) != 0 ||
+                           machine_check_sealed(m, a, b, LATTICE_BUNDLE) != 0))
+        return MK_EREFUSED;
+    society_table_put(&m->bids,
+                      &(struct offer_standing){b->peer, b->version,
+                                               offer_bid_id(&m->base.deployment, b), b->sealed});
+    m->taken += b->sealed.some;
+    return 0;
+}
+
+/* --- closing ---------------------------------------------------------------------------------- */
+
+static int machine_entry_order(const void *a, const void *b)
+{
+    return mk_id_cmp(&((const struct offer_entry *)a)->bid, &((const struct offer_entry *)b)->bid);
+}
+
+static struct offer_entries machine_publish_bids(struct offer *m, struct mk_apply *a)
+{
+    struct offer_entry *v = mk_arena_take(&m->base.scratch, (m->bids.n + 1) * sizeof *v);
+    struct offer_bids all = {m->base.slot, {v, 0}};
+
+    for (size_t i = 0; i < m->bids.n; i++) {
+        const struct offer_standing *s = machine_at(m, i);
+
+        if (s->sealed.some)
+            v[all.bids.n++] =
+                (struct offer_entry){s->bid, s->searcher, mk_hash(s->sealed.v.bundle)};
+    }
+    qsort(v, all.bids.n, sizeof *v, machine_entry_order);
+    lattice_publish(&m->base, a, OFFER_BIDS, &all);
+    return all.bids;
+}
+
+static void machine_finish(struct offer *m, struct mk_apply *a, enum lattice_cause_tag cause,
+                           const struct offer_winner *winner)
+{
+    struct offer_outcome outcome = {m->base.slot, {cause}, (uint16_t)machine_count(m)};
+
+    if (winner != NULL)
+        outcome.winner = (struct offer_opt_winner){true, *winner};
+    lattice_finish(&m->base, a, &outcome);
+    society_table_clear(&m->bids);
+    lattice_opening_clear(&m->opening);
+    m->spoiled = 0;
+}
+
+static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
+                            enum lattice_cause_tag cause)
+{
+    if (base->stages <= STAGE_CLOSE)
+        machine_publish_bids(OFFER_OF(base), a);
+    machine_finish(OFFER_OF(base), a, cause, NULL);
+}
+
+static void machine_stage(struct lattice_machine *base, struct mk_apply *a, unsigned stage)
+{
+    struct offer *m = OFFER_OF(base);
+    struct offer_entries bids;
+
+    if (stage != STAGE_CLOSE)
+        return;
+    bids = machine_publish_bids(m, a);
+    for (size_t i = 0; i < bids.n; i++) {
+        const struct lattice_label label = machine_label(m, LATTICE_PRICE, &bids.v[i].searcher);
+
+        lattice_opening_add(&m->opening, &label, machine_find(m, &label.who)->sealed.v.price);
+    }
+    if (bids.n == 0)
+        machine_finish(m, a, lattice_cause_NoInput, NULL);
+}
+
+/* --- opening ---------------------------------------------------------------------------------- */
+
+/** Who leads by the opened prices, or NULL; lent until the command ends. */
+static struct offer_winner *machine_leader(struct offer *m)
+{
+    struct offer_winner *v = mk_arena_take(&m->base.scratch, m->bids.n * sizeof *v);
+
+    for (size_t i = 0; i < m->bids.n; i++)
+        v[i] = (struct offer_winner){machine_at(m, i)->bid, machine_at(m, i)->searcher,
+                                     machine_at(m, i)->offered};
+    return offer_auction(&m->content, v, m->bids.n);
+}
+
+static void machine_ask_for_bundle(struct offer *m, struct mk_apply *a)
+{
+    const struct offer_winner *leader = machine_leader(m);
+    struct lattice_label label;
+
+    if (leader == NULL || m->spoiled > SPOILED_MAX) {
+        machine_finish(m, a, lattice_cause_TooFew, NULL);
+        return;
+    }
+    label = machine_label(m, LATTICE_BUNDLE, &leader->searcher);
+    lattice_opening_clear(&m->opening);
+    lattice_opening_add(&m->opening, &label, machine_find(m, &label.who)->sealed.v.bundle);
+}
+
+static void machine_read_prices(struct offer *m, struct mk_apply *a)
+{
+    for (size_t i = 0; i < m->opening.sealed.n; i++) {
+        const struct lattice_label label = lattice_opening_label(&m->opening, i);
+        const struct mk_bytes plain = lattice_opening_read(&m->opening, i);
+        struct offer_standing *s = machine_find(m, &label.who);
+
+        for (size_t at = plain.n; s != NULL && at-- > 0;)
+            s->offered = s->offered << 8 | plain.p[at];
+    }
+    machine_ask_for_bundle(m, a);
+}
+
+static void machine_read_bundle(struct offer *m, struct mk_apply *a, struct offer_winner *leader)
+{
+    if (lattice_unpad(&leader->bundle, &offer_bundle_type, lattice_opening_read(&m->opening, 0),
+                      &m->base.scratch) == 0) {
+        machine_finish(m, a, lattice_cause_Done, leader);
+        return;
+    }
+    machine_find(m, &leader->searcher)->offered = 0;
+    m->spoiled++;
+    machine_ask_for_bundle(m, a);
+}
+
+static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const void *command)
+{
+    const struct offer_command *c = command;
+    struct offer *m = OFFER_OF(base);
+    struct offer_winner *leader;
+    int rv;
+
+    if (c->tag == offer_command_Bid)
+        return machine_bid(m, a, &c->u.bid);
+    rv = lattice_opening_take(&m->opening, a, &c->u.shares);
+    if (rv != 0 || !lattice_opening_complete(&m->opening))
+        return rv;
+    leader = machine_leader(m);
+    if (leader == NULL)
+        machine_read_prices(m, a);
+    else
+        machine_read_bundle(m, a, leader);
+    return 0;
+}
+
+static void machine_describe(const struct lattice_machine *base, struct mk_buf *text, uint64_t slot,
+                             const void *item)
+{
+    const struct offer_outcome *o = item;
+    char hex[MK_ID_HEX];
+
+    (void)slot;
+    if (o == NULL && base->stages <= STAGE_CLOSE)
+        mk_buf_printf(text, "waits for the close; bids so far %zu", machine_count(OFFER_OF(base)));
+    else if (o == NULL)
+        lattice_opening_describe(&OFFER_OF(base)->opening, text);
+    else if (o->winner.some)
+        mk_buf_printf(text, "bids %u, won by %.16s", o->bids,
+                      mk_peer_hex(&o->winner.v.searcher, hex));
+    else
+        mk_buf_printf(text, "bids %u, no winner", o->bids);
+}
+
+int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
+{
+    static const struct lattice_rules rules = {.name = "offer",
+                                               .version = 1,
+                                               .surfaces = offer_surfaces,
+                                               .n_surfaces = OFFER_SURFACES,
+                                               .result = OFFER_OUTCOMES,
+                                               .command = &offer_command_type,
+                                               .apply = machine_apply,
+                                               .describe = machine_describe,
+                                               .n_stages = 3,
+                                               .stage = machine_stage,
+                                               .abandon = machine_abandon};
+    struct offer *m = lattice_machine_new(sizeof *m, &rules, s);
+
+    (void)reterr;
+    mk_datum_copy(&m->content, &offer_content_type, s->content, &m->base.state.arena);
+    m->base.state.scalars_type = &mk_u8_type;
+    m->base.state.scalars = &m->spoiled;
+    society_machine_table(&m->base.state, &m->bids, &offer_standing_type, sizeof(struct mk_peer));
+    lattice_opening_init(&m->opening, &m->base, &m->content.key);
+    *ret = lattice_machine_ready(&m->base);
+    return 0;
+}

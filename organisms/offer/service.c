@@ -1,0 +1,39 @@
+/* service.c - offer as a service (coalition/service.h). */
+#include "offer/internal.h"
+
+#define BUNDLE_BYTES_MIN 256u
+#define BUNDLE_BYTES_MAX 49152u /* so that an outcome fits into evidence */
+
+static int service_check(const void *value, struct mk_fault *reterr)
+{
+    const struct offer_content *c = value;
+
+    if (lattice_range_check("bundle_bytes", c->bundle_bytes, BUNDLE_BYTES_MIN, BUNDLE_BYTES_MAX,
+                            reterr) != 0 ||
+        lattice_range_check("max_bids", c->max_bids, 1, OFFER_BIDS_MAX, reterr) != 0 ||
+        lattice_key_check(&c->key, reterr) != 0)
+        return MK_EMALFORMED;
+    if (c->reserve >= OFFER_AMOUNT_LIMIT)
+        return mk_fault(reterr, MK_EMALFORMED, "reserve: an amount is below 2^96 wei");
+    return lattice_times_check(&c->clock, (const uint32_t[]){c->open_ms, c->close_ms, c->done_ms},
+                               3, "open_ms, close_ms, done_ms", reterr);
+}
+
+COA_FIXED_SURFACES(service_surfaces, offer_surfaces)
+
+const struct offer_content offer_defaults = {.bundle_bytes = 16384, .max_bids = 64};
+
+const struct coa_service offer_service = {
+    .type = "offer",
+    .about = "A sealed-bid auction for the place behind each slot's orders.",
+    .content = {&offer_content_type, &offer_defaults, "clock key open_ms close_ms done_ms",
+                .check = service_check},
+    .settings = {&lattice_settings_type},
+    .surfaces = service_surfaces,
+    .machine = offer_machine_new,
+    .driver = offer_driver_new,
+    .command = &offer_command_type,
+    .values = (const struct mk_type *const[]){&offer_bids_type, &offer_outcome_type, NULL},
+    .signs = (const char *const[]){"offer.", NULL},
+    .metrics = offer_metrics,
+};

@@ -1,0 +1,33 @@
+/* service.c - unseal as a service (coalition/service.h). */
+#include "unseal/internal.h"
+
+static int service_check(const void *value, struct mk_fault *reterr)
+{
+    const struct unseal_content *c = value;
+
+    if (lattice_range_check("payload", c->payload, ZIPNET_PAYLOAD_MIN, ZIPNET_PAYLOAD_MAX,
+                            reterr) != 0 ||
+        lattice_key_check(&c->key, reterr) != 0)
+        return MK_EMALFORMED;
+    return lattice_times_check(&c->clock, &c->done_ms, 1, "done_ms", reterr);
+}
+
+COA_FIXED_SURFACES(service_surfaces, unseal_surfaces)
+
+static const struct unseal_content defaults = {.payload = 1024};
+
+const struct coa_service unseal_service = {
+    .type = "unseal",
+    .about = "Opens the sealed orders of each zipnet broadcast with a threshold key.",
+    .content = {&unseal_content_type, &defaults, "clock zipnet key done_ms",
+                .check = service_check},
+    .settings = {&lattice_settings_type},
+    .surfaces = service_surfaces,
+    .machine = unseal_machine_new,
+    .driver = unseal_driver_new,
+    .command = &unseal_command_type,
+    .evidenced = true,
+    .values = (const struct mk_type *const[]){&unseal_pool_type, NULL},
+    .signs = (const char *const[]){"unseal.", NULL},
+    .metrics = unseal_metrics,
+};

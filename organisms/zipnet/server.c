@@ -1,0 +1,190 @@
+/* server.c - a member's driver. With a seat it is a server, and answers each aggregate with a
+ * partial.
+ *
+ * Two partials for different sets of one round would expose the clients in which the sets differ.
+ * So a server notes the set on its disk before the partial exists, and opens no other set of that
+ * slot or an earlier one. A corrupt majority can hand it any log or snapshot, so it checks the set
+ * against the round itself and does not rely on the machine having done so. */
+#include "threshold/threshold.h"
+#include "zipnet/internal.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define NOTE "opened"
+#define NOTE_AGAIN_MS 200u
+
+#define OPENED_TABLE(F, S) \
+    F(S, mk_u64, slot)     \
+    F(S, mk_id, set) /* covers the aggregate, the round and who is present */
+MK_STRUCT_DECLARE(zipnet_opened, OPENED_TABLE)
+MK_STRUCT_DEFINE(zipnet_opened, "ZipnetOpened", OPENED_TABLE)
+
+struct server {
+    struct lattice_driver base;
+    const struct zipnet *machine;
+    struct zipnet_keyring keyring;
+    uint64_t first_slot; /* it opens none before this one */
+    struct zipnet_opened opened;
+    bool noting, durable; /* of `opened` */
+    struct mk_note note;
+    uint64_t note_again_ms, logged_slot;
+    struct lattice_proposal partial;
+};
+#define SERVER_OF(d) mk_container_of(d, struct server, base)
+
+static void server_complain(struct server *s, uint64_t slot, const char *why)
+{
+    if (s->logged_slot != slot)
+        mk_host_log(s->base.host, "slot %" PRIu64 ": %s", slot, why);
+    s->logged_slot = slot;
+}
+
+static void server_noted(struct mk_note *n, int status)
+{
+    struct server *s = mk_container_of(n, struct server, note);
+
+    s->noting = false;
+    s->durable = status == 0;
+    if (status != 0) {
+        s->note_again_ms = mk_host_time_ms(s->base.host) + NOTE_AGAIN_MS;
+        server_complain(s, s->opened.slot, "the disk did not take the note, so no partial is sent");
+    }
+    lattice_wake(&s->base);
+}
+
+/** True once the disk says that this is the one set of its slot. */
+static bool server_commit_to(struct server *s, const struct zipnet_opened *asked)
+{
+    const bool same = asked->slot == s->opened.slot && mk_id_eq(&asked->set, &s->opened.set);
+    struct mk_buf note = {0};
+
+    if (!same && asked->slot <= s->opened.slot) {
+        server_complain(s, asked->slot, "another set was opened");
+        return false;
+    }
+    if (same && s->durable)
+        return true;
+    if (s->noting || !lattice_reached(&s->base, s->note_again_ms))
+        return false;
+    s->opened = *asked;
+    s->durable = false;
+    s->noting = true;
+    mk_encode(&note, &zipnet_opened_type, asked);
+    mk_host_note(s->base.host, &s->note, NOTE, mk_buf_bytes(&note));
+    mk_buf_done(&note);
+    return false;
+}
+
+static void server_answer(struct server *s, const struct zipnet_round *round,
+                          const struct zipnet_set *set)
+{
+    const struct zipnet_frame frame =
+        zipnet_frame_of(&s->machine->content, &s->machine->base.deployment, round);
+    const struct zipnet_opened asked = {
+        round->slot, mk_hash_many(THRESHOLD_PARTS(MK_ID_BYTES(&set->aggregate),
+                                                  MK_ID_BYTES(&frame.round), set->present))};
+    struct zipnet_command c = {zipnet_command_Partial, .u.partial = {round->slot, set->aggregate}};
+    struct mk_buf sum = {0};
+
+    if (!server_commit_to(s, &asked) || !lattice_due(&s->base, &s->partial, round->slot, 0) ||
+        zipnet_partial_put(&sum, &frame, &s->keyring, round->clients, set->present) != 0)
+        return;
+    c.u.partial.sum = mk_buf_bytes(&sum);
+    lattice_sign(&s->base, &zipnet_partial_type, &c.u.partial);
+    lattice_propose(&s->base, &s->partial, &c, NULL, 0);
+    mk_buf_done(&sum);
+}
+
+static void server_step(struct lattice_driver *d)
+{
+    struct server *s = SERVER_OF(d);
+    const struct zipnet_set *set = society_table_oldest(&s->machine->set);
+    struct mk_arena arena = {0};
+    struct zipnet_round round;
+    struct mk_fault fault;
+
+    if (d->seat.number == 0 || set == NULL || threshold_has(set->spoken, d->seat.number))
+        return;
+    round = zipnet_round_of(mk_host_surfaces(d->host), &arena);
+    if (round.slot < s->first_slot)
+        server_complain(s, round.slot, "it began before this server started, and is not opened");
+    else if (zipnet_present_check(&s->machine->content, round.clients.n, set->present, &fault) != 0)
+        server_complain(s, round.slot, fault.text);
+    else
+        server_answer(s, &round, set);
+    mk_arena_done(&arena);
+}
+
+/* The note may be lost, or be an old one from a backup, so the clock bounds the past as well. */
+static void server_recall(struct server *s)
+{
+    struct lattice_driver *d = &s->base;
+    struct mk_buf note = {0};
+
+    s->durable = mk_host_noted(d->host, NOTE, &note) == 0 &&
+                 mk_decode(&s->opened, &zipnet_opened_type, mk_buf_bytes(&note), NULL, NULL) == 0;
+    s->first_slot = lattice_slot_at(&d->clock, mk_host_time_ms(d->host), d->stage_ms[0]);
+    if (!s->durable || s->opened.slot + 1 < s->first_slot)
+        s->first_slot++;
+    mk_buf_done(&note);
+}
+
+static int server_start(struct lattice_driver *d, struct mk_fault *reterr)
+{
+    struct server *s = SERVER_OF(d);
+    const struct zipnet_content *c = &s->machine->content;
+    const unsigned number = zipnet_server_number(c, mk_host_peer(d->host));
+    struct mk_b32 dh;
+
+    if (d->seat.number == 0 && number == 0)
+        return 0;
+    if (d->seat.number == 0)
+        return mk_fault(reterr, MK_EINVALID,
+                        "this node is server %u of zipnet, so its settings must name its `seat`",
+                        number);
+    mk_x25519(dh.b, d->seat.secret, NULL);
+    if (d->seat.number != number || zipnet_key_order(&dh, &c->servers.v[number - 1].dh) != 0)
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: the content's `servers` do not give this seat to this node",
+                        d->seat_path);
+    memcpy(s->keyring.secret, d->seat.secret, sizeof s->keyring.secret);
+    server_recall(s);
+    return 0;
+}
+
+static void server_stop(struct lattice_driver *d)
+{
+    zipnet_keyring_done(&SERVER_OF(d)->keyring);
+}
+
+const struct mk_metric zipnet_metrics[] = {
+    {"zipnet_clients", NULL, "Clients that have joined.", false},
+    {"zipnet_present", NULL, "Clients whose envelopes were in the last round.", false},
+    {"zipnet_lost_total", NULL, "Places that could not be read.", true},
+    {0},
+};
+
+static void server_metrics(const struct lattice_driver *d, struct mk_metrics *m)
+{
+    if (mk_host_founded(d->host))
+        mk_metric_put(m, &zipnet_metrics[0], NULL,
+                      (double)mk_map_count(mk_host_surfaces(d->host), ZIPNET_CLIENTS));
+    mk_metric_put(m, &zipnet_metrics[1], NULL, (double)SERVER_OF(d)->machine->present);
+    mk_metric_put(m, &zipnet_metrics[2], NULL, (double)SERVER_OF(d)->machine->lost);
+}
+
+struct mk_driver *zipnet_server_new(const struct coa_start *start)
+{
+    static const struct lattice_driver_ops ops = {server_start, server_step, server_stop,
+                                                  server_metrics};
+    const struct zipnet_content *c = start->content;
+    const struct lattice_settings *settings = start->settings;
+    struct server *s = lattice_driver_new(sizeof *s, &ops, start, &c->clock, settings->seat);
+
+    s->machine = lattice_machine_of(start->machine);
+    s->note.cb = server_noted;
+    s->base.stage_ms[0] = c->open_ms;
+    s->base.stage_ms[1] = c->done_ms;
+    return &s->base.driver;
+}

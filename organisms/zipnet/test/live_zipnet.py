@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""zipnet and unseal alone, by the commands and the Python client that a user has.
+
+  live_zipnet.py PROGRAM
+
+Speaks TAP.
+"""
+import re
+from pathlib import Path
+
+import mosaik
+from frame import facts, main, refused, run, until
+from mosaik.zipnet import Client
+from service_bed import Running
+
+PATIENCE = 200
+ORDER = b'a text that only the pool may show'
+REFUND = '0x' + '11' * 20
+
+
+def new(folder):
+    facts('lattice', 'new', 'mix', '--only', 'zipnet,unseal', '--payload', 256, '-o', Path(folder, 'mix'))
+    return Path(folder, 'mix')
+
+
+def item(agent, file, component, stream, slot):
+    """The slot's commit."""
+    feed = agent.bind_file(file, component).open(stream, PATIENCE)
+    while (found := feed.next(PATIENCE).value)['slot'] < slot:
+        pass
+    return found
+
+
+def hold_ceremony(mix):
+    """Gives unseal a new key, as three operators would."""
+    def member(i):
+        return mix / 'unseal.toml', 'unseal', '--key', mix / f'seats/member-{i}.key'
+
+    deals = [mix / f'{i}.deal' for i in (1, 2, 3)]
+    for i, deal in enumerate(deals, 1):
+        facts('lattice', 'deal', *member(i), '-o', deal)
+    deals[0].write_bytes(b'\xef\xbb\xbf' + deals[0].read_bytes().replace(b'\n', b'\r\n'))
+    refused(1, 'is missing', 'lattice', 'join', *member(1), *deals[:2], '-o', mix / 'seat')
+    refused(1, 'attempt', 'lattice', 'join', *member(1), *deals, '--attempt', 2, '-o', mix / 'seat')
+    keys = set()
+    for i in (1, 2, 3):
+        seat = mix / f'seats/member-{i}.unseal.seat'
+        seat.unlink()
+        keys.add(run('lattice', 'join', *member(i), *reversed(deals), '-o', seat)[1])
+        assert seat.stat().st_mode & 0o777 == 0o600
+    (key,) = keys
+    edit(mix / 'unseal.toml', r'^key = .*\n', key)
+
+
+def edit(path, pattern, replacement):
+    text, n = re.subn(pattern, replacement, path.read_text(), flags=re.M)
+    assert n, pattern
+    path.write_text(text)
+
+
+def files(folder):
+    """new refuses what cannot work and replaces nothing; check names what does not fit"""
+    mix = new(folder)
+    refused(1, 'exists', 'lattice', 'new', 'mix', '--only', 'zipnet', '-o', mix)
+    refused(2, '256 to 4096', 'lattice', 'new', 'mix', '--only', 'zipnet', '--payload', 9000, '-o', mix / 'other')
+    assert facts('lattice', 'check', mix / 'coalition.toml')['problems'] == []
+    dh = facts('lattice', 'seat', 'zipnet', 1, '-o', mix / 'server.seat')['public']
+    edit(mix / 'coalition.toml', r'^content_hash.*\n', '')
+    edit(mix / 'zipnet.toml', r'dh = "\w+" },\n]', f'dh = "{dh}" }},\n]')
+    report = facts('lattice', 'check', mix / 'coalition.toml', status=1)
+    assert report['problems'] == ['unseal: zipnet.deployment must be ' + report['organisms'][0]['deployment']]
+
+
+def messages(folder):
+    """after a ceremony of files, orders and messages come out, also after -9; no log has an order"""
+    mix = new(folder)
+    file = mix / 'coalition.toml'
+    hold_ceremony(mix)
+    edit(file, r'^content_hash.*\n', '')
+    with Running(folder, file, '--with', mix / 'zipnet.toml', '--with', mix / 'unseal.toml') as up, \
+            mosaik.Agent() as agent, Client(file) as client:
+        refused(2, 'needs a payload', 'lattice', 'send', file, '00' * 200)
+        slot = facts('lattice', 'send', file, '0x' + ORDER.hex(), '--refund', REFUND, '--timeout', 110)['slot']
+        assert [o['tx'] for o in item(agent, file, 'unseal', 'pool', slot)['orders']] == [ORDER]
+        assert [o['state'] for o in facts('lattice', 'slot', file, slot)['organisms']] == ['done', 'done']
+        assert facts('lattice', 'slot', up.dir, slot + 9999)['stands_at'] == 'zipnet'
+
+        up.kill(['mix.zipnet-1', 'mix.zipnet.aggregator-1'])
+        slot = client.send(lambda: b'in the clear', PATIENCE)
+        assert item(agent, file, 'zipnet', 'broadcasts', slot)['items'] == [b'in the clear'.ljust(256, b'\0')]
+        until(lambda: item(agent, file, 'unseal', 'pool', client.order(ORDER, timeout=PATIENCE))['orders'], 'a pool')
+
+        stored = b''.join(p.read_bytes() for p in Path(up.dir, 'mix.zipnet-2').rglob('*') if p.is_file())
+        assert b'in the clear' in stored and ORDER not in stored
+        until(lambda: run('replay', up.dir)[0] == 0, 'every pointer to resolve')
+
+
+main(files, messages)
