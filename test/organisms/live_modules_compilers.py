@@ -37,8 +37,7 @@ def roots(s):
 
 
 CASES = (founded, faults, intact, roots)
-compilers = json.loads((Path(PROGRAM).parents[2] / 'meson-info/intro-compilers.json').read_text())
-cc, cxx = ('gcc', 'g++') if compilers['host']['c']['id'] == 'clang' else ('clang', 'clang++')
+cc, cxx = ('gcc', 'g++') if b'clang version' in Path(PROGRAM).read_bytes() else ('clang', 'clang++')
 if not shutil.which(cc):
     skip_all(CASES, f'{cc} is missing')
 subprocess.run([f'{ROOT}/tools/build', f'build-{cc}', '-Doptimization=2', '-Ddebug=false', '-Dcpp_args=-O0', TARGET],
