@@ -7,37 +7,31 @@
     ADD(agent)        \
     ADD(almanac)      \
     ADD(atlas)        \
+    ADD(board)        \
     ADD(chronicle)    \
     ADD(collections)  \
     ADD(compute)      \
     ADD(correlate)    \
-    ADD(evm)          \
-    ADD(oracle)       \
-    ADD(price_feed)   \
-    ADD(randomness)   \
-    ADD(tlog)         \
-    ADD(board)        \
-    ADD(collections)  \
-    ADD(compute)      \
-    ADD(correlate)    \
     ADD(door)         \
+    ADD(evm)          \
+    ADD(fabric)       \
+    ADD(intents)      \
+    ADD(lattice)      \
+    ADD(ledger)       \
     ADD(market)       \
+    ADD(offer)        \
     ADD(oracle)       \
     ADD(price_feed)   \
     ADD(randomness)   \
     ADD(reputation)   \
-    ADD(signer)       \
-    ADD(swarm)        \
-    ADD(fabric)       \
     ADD(roll)         \
     ADD(shards)       \
+    ADD(signer)       \
+    ADD(swarm)        \
+    ADD(tlog)         \
+    ADD(unseal)       \
     ADD(vote)         \
     ADD(watchdog)     \
-    ADD(intents)      \
-    ADD(ledger)       \
-    ADD(lattice)      \
-    ADD(offer)        \
-    ADD(unseal)       \
     ADD(zipnet)       \
     /* the end */
 /* clang-format on */
