@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define DRIVER_IDLE_MS 1000u
-#define DRIVER_BACKOFF_MS 20u /* after a refused word, which mostly lost a race */
+#define DRIVER_BACKOFF_MS 20u /* after a refused word, which mostly lost a race; then longer */
 #define DRIVER_CLOCK_GAP_MS                                              \
     5000 /* between wall and monotonic clock: a memory image was resumed \
           */
@@ -125,8 +125,12 @@ static void driver_sent(struct mk_exec *x, int status, const struct mk_outcome *
     d->sending = false;
     if (status != 0)
         d->awaited = 0;
-    if (status != 0 || outcome->answer.n > 0)
-        d->quiet_until_ms = mk_host_time_ms(d->host) + DRIVER_BACKOFF_MS;
+    if (status == 0 && outcome->answer.n == 0)
+        d->backoff_ms = 0;
+    else if (d->backoff_ms < DRIVER_IDLE_MS / 2)
+        d->backoff_ms = 2 * d->backoff_ms + DRIVER_BACKOFF_MS;
+    if (d->quiet_until_ms < mk_host_time_ms(d->host) + d->backoff_ms)
+        d->quiet_until_ms = mk_host_time_ms(d->host) + d->backoff_ms;
     signer_wake(d);
 }
 

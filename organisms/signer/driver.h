@@ -149,7 +149,7 @@ struct signer_driver {
     struct mk_buf words;
     unsigned n_words;
     uint64_t number, awaited; /* of its last word; of the last that it sent */
-    uint64_t quiet_until_ms, vouch_ms;
+    uint64_t quiet_until_ms, backoff_ms, vouch_ms;
     struct mk_exec exec;
     bool sending;
     struct mk_buf adoption; /* the command, where a twin started this driver */

@@ -2,3 +2,4 @@ organisms_src += files('bls.c', 'box.c', 'deal.c', 'ecdsa.c', 'frost.c', 'group.
                        'presign.c', 'share_file.c')
 organisms_headers += ['threshold/bls.h', 'threshold/ecdsa.h', 'threshold/frost.h', 'threshold/share_file.h',
                       'threshold/threshold.h']
+organisms_tests += {'threshold': files('test/schemes.c', '../../test/unit/vectors.c')}

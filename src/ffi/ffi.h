@@ -448,6 +448,21 @@ MKF int mkf_chronicle_verify(struct mkf_chronicle *c, struct mk_bond *b, const c
                              const char *const *locations, size_t n, struct mkf_bytes *ret,
                              char *err);
 
+/* --- signers (organisms/signer/client.h) ------------------------------------------------------ */
+
+struct signer_client;
+MKF int mkf_signer_open(struct mkf_agent *a, struct signer_client **ret, const char *path,
+                        const char *component, const char *expect, struct mkf_bytes *ret_key,
+                        char *err);
+MKF void mkf_signer_close(struct signer_client *c);
+MKF bool mkf_signer_verify(struct signer_client *c, const uint8_t *body, size_t n,
+                           const uint8_t *signature, size_t signature_len);
+/** ret: for each signer {signature:bytes,request:id,level:u8,epoch:u64}, as a list; lent. The
+ * signature is empty where that one has not signed. */
+MKF int mkf_signer_request(struct mkf_agent *a, struct signer_client *const *signers,
+                           size_t n_signers, size_t needed, const uint8_t *body, size_t n,
+                           uint8_t floor, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+
 /* --- between the files ------------------------------------------------------------------------ */
 
 static inline struct mk_fault *mkf_fault(char *err)

@@ -3,6 +3,7 @@ mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'atlas.c', 'tickets.c',
   'collections.c', 'door.c', 'embed.c', 'files.c', 'network.c', 'streams.c',
   'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'when.c',
   'zipnet.c',
+  'signer.c',
   include_directories: inc, dependencies: [organisms_dep, mosaik_dep],
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],
   link_depends: files('exports.map'), install: true)
