@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#define AGE_MAX_MS (1ll << 53)
+
 struct answer {
     const struct door_catalog *catalog;
     const struct door_surface *surface;
@@ -53,6 +55,13 @@ static void answer_put_cites(const struct answer *a, json_t *item, json_t *shown
     door_put_cites(item, cites, &pointers);
 }
 
+static json_t *answer_age(const json_t *shown)
+{
+    bool possible = json_number_value(shown) >= 0 && json_number_value(shown) < AGE_MAX_MS;
+
+    return json_integer(possible ? (json_int_t)json_number_value(shown) : 0);
+}
+
 static json_t *answer_remake(const struct answer *a, json_t *first_shown)
 {
     json_t *items, *first, *page;
@@ -62,8 +71,7 @@ static json_t *answer_remake(const struct answer *a, json_t *first_shown)
     } else {
         items = door_items_certified(a->surface, &a->proof, false, a->members);
         first = json_array_get(items, 0);
-        json_object_set_new(first, "age_ms",
-                            json_integer((json_int_t)door_number(first_shown, "age_ms")));
+        json_object_set_new(first, "age_ms", answer_age(json_object_get(first_shown, "age_ms")));
         answer_put_cites(a, first, json_object_get(first_shown, "cites"));
     }
     page = door_page(items, SIZE_MAX);
@@ -85,11 +93,23 @@ static bool answer_is_page(const struct answer *a, json_t *page)
             (door_ref_parse(&ref, door_str(next)) && mk_str_is(ref.surface, a->surface->name)));
 }
 
+/* Some JSON libraries save 47 as 47.0. Items hold no integer that this reading would round. */
+static json_t *answer_as_reals(const json_t *v)
+{
+    struct mk_buf text = {0};
+    json_t *copy;
+
+    door_dump(&text, v);
+    copy = json_loadb((const char *)text.p, text.n, JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+    mk_buf_done(&text);
+    return copy;
+}
+
 static int answer_compare(const struct answer *a, json_t *page, struct mk_fault *reterr)
 {
-    json_t *shown = json_object_get(page, "items");
+    json_t *shown = answer_as_reals(json_object_get(page, "items"));
     json_t *remade = answer_remake(a, json_array_get(shown, 0));
-    json_t *proven = json_object_get(remade, "items");
+    json_t *proven = answer_as_reals(json_object_get(remade, "items"));
     int rv = 0;
 
     for (size_t i = 0; i < json_array_size(proven) && rv == 0; i++) {
@@ -102,7 +122,9 @@ static int answer_compare(const struct answer *a, json_t *page, struct mk_fault 
                       json_array_size(proven) + 1);
     if (rv == 0 && !answer_is_page(a, page))
         rv = mk_fault(reterr, MK_ESIGNATURE, "it shows something beside its items");
+    json_decref(proven);
     json_decref(remade);
+    json_decref(shown);
     return rv;
 }
 

@@ -78,7 +78,7 @@ static int service_mcp(struct coa_tool *t)
     bool http = coa_tool_word(t, "--listen", 0) != NULL;
     uint16_t seconds = DOOR_TIMEOUT_MS / 1000;
     int status = coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
-    struct door *d;
+    struct door *d = NULL;
 
     for (const char *const *option = of_http; status == 0 && !http && *option != NULL; option++) {
         if (coa_tool_word(t, *option, 0) != NULL)
@@ -132,7 +132,7 @@ static int service_card(struct coa_tool *t)
     const char *url;
     int status = door_tool_url(t, "--url", &url);
     json_t *card, *text;
-    struct door *d;
+    struct door *d = NULL;
 
     if (status == 0)
         status = service_open(t, &d, o);
@@ -154,7 +154,7 @@ static int service_check_answer(struct coa_tool *t)
     struct mk_fault fault;
     struct mk_bytes text;
     int rv, status = coa_tool_read(t, path, false, &text);
-    struct door *d;
+    struct door *d = NULL;
     json_t *answer;
     size_t n = 0;
 
@@ -258,7 +258,7 @@ static int service_check_member(struct coa_tool *t, const char *file,
                                 const struct door_card_subject *who)
 {
     const struct door_component *k;
-    struct door *d;
+    struct door *d = NULL;
     int status = service_open(t, &d, (struct door_options){file, .offline = true});
 
     if (status != 0)

@@ -171,7 +171,7 @@ static void tasks_finish(struct door_call *c)
     struct board_trace trace;
     struct board_task task;
     struct door_found found;
-    struct mk_id id;
+    struct mk_id id = {0};
     struct view v;
 
     if (!tasks_view(&v, c))

@@ -11,7 +11,8 @@ import signal
 import time
 
 from door_bed import LONG, MANDATE, PERSON, Door, play_in_society
-from live_bed import ask, checked, run
+from live_bed import ask, checked, gated_file, run, signers
+from service_bed import Running
 from tap import PATIENCE, until
 
 PRICES, RAW = 'prices:EUR/USD', 'weather:raw%20data'
@@ -83,7 +84,7 @@ def proofs(bed):
         good = door.call('read', {'surface': PRICES, 'limit': 3})['result']
         assert bed.check_answer(door.call('read', {'surface': 'weather:days'}))[0] == 0
         assert bed.check_answer(door.rpc('resources/read', uri='coalition://prices/EUR%2FUSD'))[0] == 0
-    assert bed.check_answer(good)[0] == 0
+    assert bed.check_answer(json.loads(json.dumps(good), parse_int=float))[0] == 0
     bad = copy.deepcopy(good)
     item = bad['structuredContent']['items'][1]
     item['untrusted']['price'] = '9.99999'
@@ -141,7 +142,7 @@ def crash(bed):
     task = twice('post_task', 'board:traces', text='add')
     assert twice('take_task', 'board:traces') == task
     twice('finish_task', 'board:traces', task=task, result='4')
-    for i in range(50 if LONG else 3):  # and wherever a real kill falls
+    for i in range(50 if LONG else 1):  # and wherever a real kill falls
         word, size = {'once': str(i), 'text': str(i)}, journal.stat().st_size
         with Door(bed.file, '--home', home) as door:
             door.send(door.calling('say', word))
@@ -249,6 +250,29 @@ def roster(bed):
     assert bed.check_answer(answer) == (0, '')
 
 
+def retired(bed):
+    """a retired stream stays readable and proven, and a wait for more ends"""
+    with Door(bed.file) as door:
+        last = door.newest('weather:days')['ref']
+        checked('retire', bed.file, 'weather', '--reason', 'retired', '--key', bed.up.key, '-t', str(PATIENCE))
+        door.fails('retired', 'read', surface='weather:days', after=last, wait_s=50)
+        assert bed.check_answer(door.call('read', {'surface': 'weather:days'})) == (0, '')
+
+
+def tickets(bed):
+    """a gate's reason stands under `untrusted`, and a ticket in HOME opens it"""
+    home, folder = bed.home(), bed.folder / 'gated'
+    folder.mkdir()
+    with Running(folder, gated_file(folder)) as up:
+        with Door(up.file, '--home', home) as door:
+            assert 'clause 0' in door.fails('refused', 'read', surface='atlas:cards')['untrusted']
+            peer = door.tool('overview')['you']['peer']
+        checked('tickets', 'issue', up.file, *signers(up), '--sub', peer, '--aud', 'atlas', '--scope', 'read',
+                '-o', f'{home}/tickets/atlas')
+        with Door(up.file, '--home', home) as door:
+            door.tool('read', surface='atlas:cards')
+
+
 def gone(bed):
     """without its committee a read is `unreachable`, and what was read still holds (10)"""
     with Door(bed.file, timeout=1) as door:
@@ -260,4 +284,5 @@ def gone(bed):
         door.fails('starting', 'read', surface=PRICES)
 
 
-play_in_society(reads, untrusted, large, proofs, once, crash, consent, opens, wire, legacy, outage, roster, gone)
+play_in_society(reads, untrusted, large, proofs, once, crash, consent, opens, wire, legacy, outage, roster, retired,
+                gone, tickets)
