@@ -24,16 +24,16 @@ extern "C" {
 
 /* An Exhibit (evidence.h) whose certified head may be a whole archive away. */
 MK_SEQ_DECLARE(mk_page_links, mk_chain_link)
-#define MK_PAGE_EXHIBIT_TABLE(F, S)    \
-    F(S, mk_evidence_pointer, pointer) \
-    F(S, mk_id, stable_id)             \
-    F(S, mk_opt_deployment, record)    \
-    F(S, mk_roster_changes, chain)     \
-    F(S, mk_u64, index)                \
-    F(S, mk_id, before)                \
-    F(S, mk_bool, marker)              \
-    F(S, mk_blob, payload)             \
-    F(S, mk_page_links, between)       \
+#define MK_PAGE_EXHIBIT_TABLE(F, S)                       \
+    F(S, mk_evidence_pointer, pointer)                    \
+    F(S, mk_id, stable_id)                                \
+    F(S, mk_opt_deployment, record)                       \
+    F(S, mk_roster_changes, chain)                        \
+    F(S, mk_u64, index)                                   \
+    F(S, mk_id, before)                                   \
+    F(S, mk_bool, marker)                                 \
+    F(S, mk_blob, payload) /* of the page's first item */ \
+    F(S, mk_page_links, between)                          \
     F(S, mk_certificate, certificate)
 MK_STRUCT_DECLARE(mk_page_exhibit, MK_PAGE_EXHIBIT_TABLE)
 
