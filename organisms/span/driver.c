@@ -1,8 +1,10 @@
-/* driver.c - decides which command goes next, one at a time (driver.h).
+/* driver.c - decides which commands go next (driver.h).
  *
  * The leader sends at once. The roster's other peers send what they have had for two seconds and
  * the state still lacks, so a member that the leader cannot reach or leaves out is heard anyway.
- * An Observe takes one commit of each member in turn, so a flood delays nobody else. */
+ *
+ * Commands go in waves, and the next wave waits for all answers. A member has a place in only one
+ * command of a wave. So a flood delays nobody else, and a refusal leaves no gap in its commits. */
 #include "span/driver.h"
 
 #define GRACE_NS (2 * MK_S)        /* that the leader has before the others send */
@@ -10,11 +12,15 @@
 #define WAKING_NS (3 * MK_S)       /* data wait so long for it to catch up */
 #define RECHECK_NS (100 * MK_MS)   /* while something waits */
 #define OBSERVE_BYTES (192u << 10) /* of evidence in one command */
+#define WAVE_BYTES (2u << 20)
+#define SHARED_LINKS_MAX \
+    24u /* so that what sharing adds fits between OBSERVE_BYTES and MK_COMMAND_MAX */
 
 struct batch {
     struct mk_exhibit exhibits[MK_EVIDENCE_MAX];
     struct mk_evidence_pointer pointers[MK_EVIDENCE_MAX];
     size_t n, bytes;
+    struct mk_arena arena;
 };
 
 /* --- sending ---------------------------------------------------------------------------------- */
@@ -23,37 +29,44 @@ struct batch {
 static void driver_executed(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                             const struct mk_fault *fault)
 {
-    struct span_driver *d = mk_container_of(x, struct span_driver, exec);
+    struct span_driver *d = mk_container_of(x, struct span_exec, exec)->driver;
 
     (void)outcome;
-    d->executing = false;
-    d->retired = status == MK_ERETIRED;
-    d->retry_ns = status != 0 ? mk_now(d->loop) + RECHECK_NS : 0;
+    d->executing--;
+    d->retired |= status == MK_ERETIRED;
+    if (status != 0)
+        d->retry_ns = mk_now(d->loop) + RECHECK_NS;
     for (size_t i = 0; i < d->n_sources && i < d->span->n_seats; i++) {
         struct span_source *src = d->sources[i];
 
-        if (!src->sent)
+        if (src->sent != x)
             continue;
         if (status != 0 && src->suspect)
             span_source_pause(src, fault->text);
         src->suspect = status != 0;
-        src->sent = false;
+        src->sent = NULL;
     }
     mk_later(d->loop, &d->task);
+}
+
+static struct mk_exec *driver_next_exec(struct span_driver *d)
+{
+    return &d->wave[d->executing].exec;
 }
 
 static void driver_send(struct span_driver *d, const struct span_command *c,
                         const struct mk_exhibit *evidence)
 {
+    struct mk_exec *x = driver_next_exec(d);
     struct mk_buf command = {0};
     struct mk_fault fault;
     int rv;
 
     span_command_put(&command, c, evidence);
-    d->executing = true;
-    rv = mk_host_execute(d->host, &d->exec, mk_buf_bytes(&command));
+    d->wave[d->executing++] = (struct span_exec){{driver_executed}, d};
+    rv = mk_host_execute(d->host, x, mk_buf_bytes(&command));
     if (rv != 0)
-        driver_executed(&d->exec, mk_fault(&fault, rv, "%s", mk_strerror(rv)), NULL, &fault);
+        driver_executed(x, mk_fault(&fault, rv, "%s", mk_strerror(rv)), NULL, &fault);
     mk_buf_done(&command);
 }
 
@@ -75,7 +88,7 @@ static const struct span_waiting *driver_first(const struct span_driver *d,
 {
     const struct span_waiting *w = span_source_next(src, NULL);
 
-    return w != NULL && driver_may_send(d, w->since_ns) ? w : NULL;
+    return w != NULL && src->sent == NULL && driver_may_send(d, w->since_ns) ? w : NULL;
 }
 
 static bool driver_must_enrol(const struct span_driver *d, const struct span_source *src,
@@ -96,32 +109,65 @@ static bool driver_add(struct batch *b, const struct span_waiting *w)
     return true;
 }
 
-/* Goes round the sources from `first`, until the batch is full or a whole round adds nothing. */
-static void driver_observe(struct span_driver *d, const struct span_source *first)
+/* Proves a commit by the certificate of the next one. Replicas then verify one set of signatures
+ * for a run of commits, so observing gets cheaper when it falls behind. */
+static void driver_share_certificate(struct mk_exhibit *e, const struct mk_exhibit *next,
+                                     const struct mk_id *schema, struct mk_arena *arena)
 {
-    const struct span_waiting *next[SPAN_DEPLOYMENTS_MAX] = {0};
+    struct mk_chain_link *links;
+
+    if (!mk_id_eq(&next->before, &e->pointer.commit) || next->marker ||
+        next->between.n >= SHARED_LINKS_MAX ||
+        next->certificate.head.epoch != e->certificate.head.epoch)
+        return;
+    links = mk_arena_take(arena, (next->between.n + 1) * sizeof *links);
+    links[0] = (struct mk_chain_link){*schema, mk_hash(next->payload)};
+    for (size_t i = 0; i < next->between.n; i++)
+        links[i + 1] = next->between.v[i];
+    e->between = (struct mk_evidence_links){links, next->between.n + 1};
+    e->certificate = next->certificate;
+}
+
+/* Adds as many of a member's commits as fit. */
+static void driver_add_run(struct span_driver *d, struct batch *b, struct span_source *src)
+{
+    const struct mk_id *schemas[MK_EVIDENCE_MAX];
+    const struct span_waiting *w = NULL;
+    size_t first = b->n;
+
+    while ((w = span_source_next(src, w)) != NULL && !driver_must_enrol(d, src, w) &&
+           driver_add(b, w)) {
+        schemas[b->n - 1] = &src->feeds[w->surface].schema;
+        src->sent = driver_next_exec(d);
+        d->turn = src->seat + 1;
+    }
+    for (size_t i = b->n; i > first + 1; i--)
+        driver_share_certificate(&b->exhibits[i - 2], &b->exhibits[i - 1], schemas[i - 1],
+                                 &b->arena);
+}
+
+/* Sends commits of `first`, and of the members after it whose whole queue fits. Returns the bytes.
+ */
+static size_t driver_observe(struct span_driver *d, struct span_source *first)
+{
     struct span_command c = {.tag = span_command_Observe};
     struct batch b = {.n = 0};
-    size_t idle = 0;
 
-    for (size_t i = 0; i < d->n_sources; i++)
-        next[i] = driver_first(d, d->sources[i]);
-    for (size_t i = first->seat; idle++ < d->n_sources; i = (i + 1) % d->n_sources) {
-        struct span_source *src = d->sources[i];
+    driver_add_run(d, &b, first);
+    for (size_t i = 1; i < d->n_sources && !first->suspect; i++) {
+        struct span_source *src = d->sources[(first->seat + i) % d->n_sources];
 
-        if (next[i] == NULL)
+        if (driver_first(d, src) == NULL)
             continue;
-        /* What must go alone ends the batch, and is then the first in turn. */
-        if ((src != first && (src->suspect || first->suspect)) ||
-            driver_must_enrol(d, src, next[i]) || !driver_add(&b, next[i]))
-            break;
-        src->sent = true;
-        next[i] = span_source_next(src, next[i]);
-        d->turn = i + 1;
-        idle = 0;
+        if (!src->suspect && b.n + src->queued <= MK_EVIDENCE_MAX)
+            driver_add_run(d, &b, src);
+        if (src->sent == NULL)
+            break; /* it is the first of the next command */
     }
     c.u.observe.pointers = (struct span_pointers){b.pointers, b.n};
     driver_send(d, &c, b.exhibits);
+    mk_arena_done(&b.arena);
+    return b.bytes;
 }
 
 static void driver_enrol(struct span_driver *d, struct span_source *src,
@@ -131,7 +177,7 @@ static void driver_enrol(struct span_driver *d, struct span_source *src,
         .tag = span_command_Enrol,
         .u.enrol = {d->span->seats[src->seat].member.role, w->exhibit.record.v}};
 
-    src->sent = true;
+    src->sent = driver_next_exec(d);
     d->turn = src->seat + 1;
     driver_send(d, &c, NULL);
 }
@@ -147,19 +193,23 @@ static bool driver_waits_for_time(struct span_driver *d, const struct span_waiti
     /* If it moves and still lags, our own clock is ahead, and more waiting would not help. */
     if (now - w->since_ns >= WAKING_NS && now - d->moved_ns < WAKING_NS && p->time_ms > 0)
         return false;
-    if (p->wake_ms <= p->time_ms)
+    if (p->wake_ms <= p->time_ms && d->executing == 0)
         driver_seal(d);
     return true;
 }
 
 static void driver_choose(struct span_driver *d)
 {
+    /* The others send little, since the leader may merely be behind. */
+    unsigned most = mk_host_leads(d->host) ? SPAN_WAVE_MAX : 1;
+    size_t turn = d->turn, bytes = 0;
+
     if (span_cases_due(d->span) && driver_may_send(d, d->due_ns)) {
         driver_seal(d);
         return;
     }
-    for (size_t i = 0; i < d->n_sources && !d->executing; i++) {
-        struct span_source *src = d->sources[(d->turn + i) % d->n_sources];
+    for (size_t i = 0; i < d->n_sources && d->executing < most && bytes < WAVE_BYTES; i++) {
+        struct span_source *src = d->sources[(turn + i) % d->n_sources];
         const struct span_waiting *w = driver_first(d, src);
 
         if (w == NULL || driver_waits_for_time(d, w))
@@ -167,8 +217,7 @@ static void driver_choose(struct span_driver *d)
         if (driver_must_enrol(d, src, w))
             driver_enrol(d, src, w);
         else
-            driver_observe(d, src);
-        return;
+            bytes += driver_observe(d, src);
     }
 }
 
@@ -209,7 +258,7 @@ static void driver_turn(struct mk_task *t)
         span_source_sync(d->sources[i]);
         waits = waits || d->sources[i]->queued > 0 || d->sources[i]->paused_ns > now;
     }
-    if (!d->executing && now >= d->retry_ns)
+    if (d->executing == 0 && now >= d->retry_ns)
         driver_choose(d);
     if (waits)
         mk_timer_start(d->loop, &d->timer, now + RECHECK_NS);
@@ -269,7 +318,6 @@ struct mk_driver *span_driver_new(struct mk_machine *of)
     d->span = span_of(of);
     d->task.cb = driver_turn;
     d->timer.cb = driver_recheck;
-    d->exec.cb = driver_executed;
     return &d->driver;
 }
 

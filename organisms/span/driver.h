@@ -25,7 +25,8 @@ struct span_waiting {
 struct span_feed {
     struct span_source *source;
     struct mk_evidence_feed *feed; /* NULL: closed */
-    uint64_t received;             /* the highest certified index seen */
+    struct mk_id schema;
+    uint64_t received; /* the highest certified index seen */
 };
 
 /** What the driver has of the member in the seat of the same number. */
@@ -39,11 +40,18 @@ struct span_source {
     struct span_feed feeds[SPAN_CITED_MAX];
     struct mk_list queue; /* of span_waiting, oldest first */
     size_t queued, queued_bytes;
-    uint64_t paused_ns;      /* after a failure it is left alone until then */
-    bool failed;             /* a feed has ended with an error */
-    bool sent;               /* the command in flight has something of it */
-    bool suspect;            /* it was part of a refused command, so it goes alone next */
-    struct mk_fault trouble; /* what last went wrong; empty once it is heard again */
+    uint64_t paused_ns;         /* after a failure it is left alone until then */
+    bool failed;                /* a feed has ended with an error */
+    const struct mk_exec *sent; /* the command in flight that has something of it, or NULL */
+    bool suspect;               /* it was part of a refused command, so it goes alone next */
+    struct mk_fault trouble;    /* what last went wrong; empty once it is heard again */
+};
+
+#define SPAN_WAVE_MAX 64u /* commands in flight */
+
+struct span_exec {
+    struct mk_exec exec;
+    struct span_driver *driver;
 };
 
 struct span_driver {
@@ -56,8 +64,9 @@ struct span_driver {
     size_t n_sources, turn; /* turn: the source that is asked first for the next Observe */
     struct mk_task task;
     struct mk_timer timer;
-    struct mk_exec exec;
-    bool executing, retired;
+    struct span_exec wave[SPAN_WAVE_MAX];
+    unsigned executing; /* how many of them are in flight */
+    bool retired;
     uint64_t due, due_ns;       /* the end of the case that is due, and since when it is */
     uint64_t time_ms, moved_ns; /* machine time, and when it last moved */
     uint64_t retry_ns;          /* after a refusal nothing is sent until then */

@@ -140,9 +140,10 @@ static void source_open_feeds(struct span_source *src)
         struct span_cursor last = span_source_cursor(src, i);
         struct span_feed *f = &src->feeds[i];
 
-        if (f->feed == NULL && !last.retired)
-            mk_evidence_feed_open(src->bond, &f->feed, &cited[i], last.index, &last.commit, &cbs,
-                                  f);
+        if (f->feed != NULL || last.retired)
+            continue;
+        f->schema = mk_surface_schema(cited[i].spec);
+        mk_evidence_feed_open(src->bond, &f->feed, &cited[i], last.index, &last.commit, &cbs, f);
     }
 }
 
