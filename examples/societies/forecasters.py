@@ -12,14 +12,14 @@ from __future__ import annotations
 import argparse
 import math
 import random
+import sys
 import time
 from contextlib import suppress
-from multiprocessing.synchronize import Barrier
 from pathlib import Path
-from statistics import mean
+from statistics import fmean
 from typing import Any, Generator
 
-from local import PATIENCE, PROCESSES, coalition, spawn, up
+from local import PATIENCE, coalition, spawn, up
 from mosaik import Agent, Feed, Refused, id_of, new_key, peer_of
 from mosaik.market import Market
 from mosaik.swarm import Swarm
@@ -30,6 +30,7 @@ ROLES = ('reputation', 'market', 'swarm')
 CERTAIN = 10_000                     # basis points
 STAKE, PRIZE = 1_000_000, 5_000_000  # micro-dollars
 LIAR_EVERY = 5
+ROLL_CALLS = 20
 
 Question = dict[str, Any]  # outcome: 0 yes, 1 no; yes: the probability that each agent will state
 
@@ -42,20 +43,20 @@ def invent(agents: int) -> Question:
     return {'outcome': int(random.random() >= chance), 'yes': [round(p * CERTAIN) for p in stated]}
 
 
-def forecast(folder: Path, name: str, key: bytes, judge: dict[str, Any], views: dict[str, int], ready: Barrier) -> None:
+def forecast(folder: Path, name: str, key: bytes, judge: dict[str, Any], views: dict[str, int]) -> None:
     """The whole agent. views stands for its model."""
     with Agent(key=key, dir=folder.parent / name, listen='127.0.0.1:0', components=True) as agent:
         me = Voice(agent, name, 'forecasts')
         for role in ('reputation', 'swarm'):
             me.enrol(agent.bind_file(folder, role), timeout=PATIENCE)
         questions = Feed(agent.bind(**judge).wait(PATIENCE), surface(agent, 'questions'))
-        ready.wait()
         for item in questions.items(math.inf):
-            question, ask = item.value['question'], item.value['event'].get('Ask')
-            if ask is None:
+            question, event = item.value['question'], item.value['event']
+            if 'Ask' not in event:
                 continue
-            me.say(question=question, p=[views[question], CERTAIN - views[question]], cites=[item.pointer])
-            if lot := ask['text'].partition(' Stake in ')[2]:
+            yes = views.get(question, CERTAIN // 2)
+            me.say(question=question, p=[yes, CERTAIN - yes], cites=[item.pointer])
+            if lot := event['Ask']['text'].partition(' Stake in ')[2]:
                 # A gate judges a new bond at once, and an open one only every ten seconds.
                 with agent.bind_file(folder, 'market') as bond, suppress(Refused):
                     Market(bond, PATIENCE).bid(lot, [(0, STAKE)])
@@ -88,13 +89,27 @@ class Judge:
         self.market = Market(agent.bind_file(folder, 'market'), PATIENCE)
         self.swarm = Swarm(agent.bind_file(folder, 'swarm'))
 
+    def ask(self, question: str, closes: int, text: str) -> None:
+        self.voice.say(question=question, event={'Ask': {'outcomes': 2, 'closes_ms': closes, 'text': text}})
+
+    def roll_call(self, agents: int, seconds: float) -> None:
+        """Asks questions that score nobody, until every agent answers in time."""
+        for attempt in range(ROLL_CALLS):
+            question = question_id(0, attempt)
+            self.ask(question, int((time.time() + seconds) * 1000), 'Are you there?')
+            heard = len(self.swarm.item(question, seconds + PATIENCE)['of'])
+            self.voice.say(question=question, event='Void')
+            print(f'{heard} of {agents} agents are heard', file=sys.stderr)
+            if heard == agents:
+                return
+        sys.exit('Not all agents answer in time; give more --seconds or fewer --agents.')
+
     def play(self, number: int, questions: list[Question], seconds: float, peers: list[str]) -> dict[str, Any]:
         closes = int((time.time() + seconds) * 1000)
         lot = self.market.post(closes=closes, reserve=PRIZE, about=f'round {number}')
         ids = [question_id(number, place) for place in range(len(questions))]
         for question in ids:
-            text = 'Will it happen?' + (f' Stake in {lot}' if question == ids[-1] else '')
-            self.voice.say(question=question, event={'Ask': {'outcomes': 2, 'closes_ms': closes, 'text': text}})
+            self.ask(question, closes, 'Will it happen?' + (f' Stake in {lot}' if question == ids[-1] else ''))
         swarm = [self.swarm.forecast(question, seconds + PATIENCE) for question in ids]
         for question, world in zip(ids, questions):
             self.voice.say(question=question, event={'Answer': {'outcome': world['outcome']}})
@@ -112,7 +127,7 @@ class Judge:
 
 def brier(forecasts: list[float], questions: list[Question]) -> int:
     """The mean score, on the reputation's scale."""
-    return round(CERTAIN * mean(1 - 2 * (1 - q['outcome'] - p / CERTAIN) ** 2 for p, q in zip(forecasts, questions)))
+    return round(CERTAIN * fmean(1 - 2 * (1 - q['outcome'] - p / CERTAIN) ** 2 for p, q in zip(forecasts, questions)))
 
 
 def report(results: list[dict[str, Any]], questions: list[Question]) -> None:
@@ -121,7 +136,7 @@ def report(results: list[dict[str, Any]], questions: list[Question]) -> None:
         won = sum(paid - STAKE for r in results for who, paid in zip(r['staked'], r['paid']) if who == i)
         print(f'{i + 1:5} {rank or "-":>5} {score:6} {won / 1e6:8.2f}')
     print(f'\nThe swarm scores {brier([p for r in results for p in r["swarm"]], questions)}, '
-          f'the plain mean of all agents {brier([mean(q["yes"]) for q in questions], questions)}.')
+          f'the plain mean of all agents {brier([fmean(q["yes"]) for q in questions], questions)}.')
 
 
 def society(rounds: list[list[Question]], seconds: float) -> Generator[dict[str, Any], None, None]:
@@ -129,13 +144,13 @@ def society(rounds: list[list[Question]], seconds: float) -> Generator[dict[str,
     keys = sorted((new_key() for _ in rounds[0][0]['yes']), key=peer_of)  # the order of a lot's awards
     with up(FILES / 'coalition.toml', *(f'--with={FILES / role}.toml' for role in ROLES)) as folder, \
             Agent(key=new_key(), dir=folder.parent / 'judge', listen='127.0.0.1:0', components=True) as agent:
-        judge, ready = Judge(agent, folder), PROCESSES.Barrier(len(keys) + 1)
-        reference = {**judge.voice.reference, 'members': [f'{agent.peer}@127.0.0.1:{agent.port}']}
+        judge = Judge(agent, folder)
+        reference: dict[str, Any] = {**judge.voice.reference, 'members': [f'{agent.peer}@127.0.0.1:{agent.port}']}
         for i, key in enumerate(keys):
             views = {question_id(number, place): question['yes'][i] for number, questions in enumerate(rounds, 1)
                      for place, question in enumerate(questions)}
-            spawn(forecast, folder, f'forecasters.agent-{i + 1}', key, reference, views, ready)
-        ready.wait(PATIENCE)
+            spawn(forecast, folder, f'forecasters.agent-{i + 1}', key, reference, views)
+        judge.roll_call(len(keys), seconds)
         for number, questions in enumerate(rounds, 1):
             yield judge.play(number, questions, seconds, [peer_of(key) for key in keys])
 

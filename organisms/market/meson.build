@@ -4,3 +4,4 @@ organisms_headers += 'market/market.h'
 organisms_vectors += files('test/vectors.c')
 organisms_tests += {'market': files('test/test_market.c', '../span/test/bed.c')}
 organisms_tests += {'market_clearing': files('test/test_clearing.c')}
+organisms_bench += {'market_clearing': files('bench/clearing.c')}

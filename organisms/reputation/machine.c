@@ -39,6 +39,13 @@ static void machine_score_voice(struct reputation_machine *r, struct span *s,
                           &said->pointer);
 }
 
+static void machine_await(struct reputation_machine *r, const struct mk_apply *a,
+                          const struct society_question *q)
+{
+    if (q->closes_ms > mk_apply_time_ms(a) && q->closes_ms < r->progress.closes_ms)
+        r->progress.closes_ms = q->closes_ms;
+}
+
 static int machine_hear_question(struct reputation_machine *r, struct span *s, struct mk_apply *a,
                                  const struct span_datum *d)
 {
@@ -48,6 +55,7 @@ static int machine_hear_question(struct reputation_machine *r, struct span *s, s
 
     if (rv != 0)
         return rv;
+    machine_await(r, a, q);
     if (d->role != SPAN_JUDGE ||
         !society_questions_decided(&r->questions, &answer.outcome, s, &q->id))
         return MK_ENOTFOUND;
@@ -132,13 +140,22 @@ static int machine_command(struct mk_machine *m, struct span *s, struct mk_apply
 
 static uint64_t machine_waits_for(const struct mk_machine *m)
 {
-    return machine_of(m)->progress.renew_ms;
+    const struct reputation_progress *p = &machine_of(m)->progress;
+
+    return p->renew_ms < p->closes_ms ? p->renew_ms : p->closes_ms;
 }
 
 static void machine_advanced(struct mk_machine *m, struct span *s, struct mk_apply *a)
 {
-    if (mk_apply_time_ms(a) >= machine_waits_for(m))
-        reputation_issue_cards(machine_of(m), s, a);
+    struct reputation_machine *r = machine_of(m);
+
+    if (mk_apply_time_ms(a) >= r->progress.renew_ms)
+        reputation_issue_cards(r, s, a);
+    if (mk_apply_time_ms(a) < r->progress.closes_ms)
+        return;
+    r->progress.closes_ms = UINT64_MAX;
+    for (size_t i = 0; i < r->questions.open.n; i++)
+        machine_await(r, a, society_table_at(&r->questions.open, i));
 }
 
 static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
@@ -236,7 +253,7 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                    .command = machine_command,
                                    .metrics = machine_metrics,
                                    .advanced = machine_advanced};
-    r->progress.renew_ms = UINT64_MAX;
+    r->progress.renew_ms = r->progress.closes_ms = UINT64_MAX;
     society_machine_table(&r->base, &r->subjects, &reputation_subject_type,
                           sizeof(struct mk_member_id));
     society_machine_table(&r->base, &r->signers, &reputation_signer_type,

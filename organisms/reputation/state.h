@@ -26,9 +26,10 @@ MK_STRUCT_DECLARE(reputation_subject, REPUTATION_SUBJECT_TABLE)
     F(S, mk_peer, key)
 MK_STRUCT_DECLARE(reputation_signer, REPUTATION_SIGNER_TABLE)
 
-#define REPUTATION_PROGRESS_TABLE(F, S)                                    \
-    F(S, mk_bool, in_round)                                                \
-    F(S, mk_u64, renew_ms) /* when a card next needs renewal or removal */ \
+#define REPUTATION_PROGRESS_TABLE(F, S)                                            \
+    F(S, mk_bool, in_round)                                                        \
+    F(S, mk_u64, renew_ms)  /* when a card next needs renewal or removal */        \
+    F(S, mk_u64, closes_ms) /* when a question next closes; time must move then */ \
     F(S, mk_u64, answers)
 MK_STRUCT_DECLARE(reputation_progress, REPUTATION_PROGRESS_TABLE)
 

@@ -3,3 +3,4 @@ organisms_src += files('cards.c', 'cases.c', 'clock.c', 'commands.c', 'driver.c'
 organisms_headers += 'span/span.h'
 organisms_tests += {'span': files('test/test_span.c', 'test/bed.c', 'test/count.c')}
 organisms_vectors += files('test/vectors.c', 'test/count.c')
+organisms_bench += {'voices': files('bench/client.c', 'bench/voices.c')}

@@ -39,7 +39,7 @@ class Reputation:
         if found is None:
             return None
         entries = [entry for entry in self.ranks()['entries'] if entry['key'] == peer.lower()]
-        return {**min(entries, key=lambda entry: entry['score_bps'], default={'rank': 0}), **found}
+        return {**min(entries, key=lambda entry: int(entry['score_bps']), default={'rank': 0}), **found}
 
     @checked
     def staff(self, peers: Sequence[str]) -> None:

@@ -96,7 +96,9 @@ static void test_late_and_malformed_forecasts_count_as_silence(void **state) /* 
                             1, topic, {(uint16_t[]){0, 10000}, 2}})); /* an old seq */
     forecast(1, 9999, 0);
     bed_speak(b, &voices[2], &(struct voice_forecast){0, topic, {(uint16_t[]){10000, 0, 0}, 3}});
-    bed_pass(b, OPEN_MS);
+    bed_advance(b, OPEN_MS / 2);
+    assert_int_equal(mk_state_waits_for(b->replicas[0]), BED_START_MS + OPEN_MS);
+    bed_pass(b, OPEN_MS / 2);
     ask(); /* does not move its end */
     forecast(3, 10000, 0);
     assert_int_equal(b->counts.late, 1);

@@ -10,12 +10,12 @@ import sys
 import tempfile
 
 from live_bed import ROOT, checked
-from service_bed import Running, example
 from tap import Missing, note, play
 
 EXAMPLES = os.path.join(ROOT, 'examples', 'societies')
 sys.path += [EXAMPLES, os.path.join(ROOT, 'test', 'page')]
-OPEN_SECONDS = 6  # of a question. The figures are exact only if every agent is in time
+# How long a question is open. The figures are exact only if every agent is in time.
+OPEN_SECONDS = float(os.environ.get('OPEN_SECONDS', 6))
 
 
 def task_board():
@@ -43,6 +43,7 @@ def forecasters():
 def page():
     """Chromium draws a task, and its markup stays text"""
     from check_page import browser, chromium
+    from service_bed import Running, example  # last, since it ends the sanitizer's preloading for new agents
     if browser() is None:
         raise Missing('no Chromium')
     with tempfile.TemporaryDirectory() as folder, Running(folder, example(folder, 'board'), '--http') as up:
@@ -52,4 +53,4 @@ def page():
 
 
 if __name__ == '__main__':
-    sys.exit(1 if play([page, task_board, forecasters]) else 0)
+    sys.exit(1 if play([task_board, forecasters, page]) else 0)

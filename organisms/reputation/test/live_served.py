@@ -1,0 +1,42 @@
+#!/usr/bin/env python3
+"""The rule `served` on a real Compute module.
+
+  live_served.py PROGRAM
+"""
+import sys
+import tempfile
+from contextlib import suppress
+
+from live_bed import ask
+from service_bed import Running, example, organism
+from tap import PATIENCE, play, until
+
+from mosaik import Agent, Refused, TimedOut
+from mosaik.compute import Compute, Workload
+from mosaik.reputation import Reputation
+
+
+def scored(up, seller, buyer):
+    """a provider that logs three quarters of a grant gets a sample of 7500, and a card for its key"""
+    provider, requester = (Compute(agent.bind_file(up.file, 'compute'), PATIENCE) for agent in (seller, buyer))
+    reputation = Reputation(buyer.bind_file(up.file, 'served'), PATIENCE)
+    ranks = reputation.bond.open('ranks', PATIENCE)
+    until(lambda: ask('enrol', up.file, 'served', f'{up.dir}/compute.deployment', '--as', 'market', '--key', up.key),
+          'the enrolment')
+
+    def serve():
+        """Maps are observed from their present state, so the first card and grant may be missed."""
+        with suppress(Refused, TimedOut):
+            provider.register(1000, 1024, core_hour_microusd=3600)
+            grant = requester.submit_and_await(Workload('job', 'ab' * 32, 100, 64), 2)['grant']
+            provider.log(grant['request_id'], grant['valid_from'], grant['valid_from'] + 1500, final=True, net_bytes=1)
+            return ranks.next(6).value['entries'][0]['fresh_bps'] == 7500 and reputation.of(seller.peer)
+    assert until(serve, 'a card')['key'] == seller.peer
+
+
+with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, Agent() as one, Agent() as other:
+    served = organism(folder, 'served', 'reputation', 'rule = "served"\nenrol = "curated"\nwindow = "1s"\nleast = 1')
+    with open(example(folder, 'compute'), 'a', encoding='utf-8') as file:
+        file.write(f'[[organism]]\nrole = "served"\nstable_id = "{ask("organism", served)["stable_id"]}"\n')
+    with Running(folder, file.name, '--with', served) as running:
+        sys.exit(1 if play([scored], running, one, other) else 0)
