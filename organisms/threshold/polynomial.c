@@ -54,16 +54,43 @@ static void polynomial_scale(const struct mk_suite *s, struct mk_point *io, mk_i
 {
     struct mk_point power = *io;
 
-    if (factor < 0) {
-        mk_point_negate(s, &power, &power);
-        factor = -factor;
-    }
     *io = (struct mk_point){{0}};
     for (; factor > 0; factor >>= 1) {
         if (factor & 1)
             mk_point_add(s, io, io, &power);
         if (factor > 1)
             mk_point_add(s, &power, &power, &power);
+    }
+}
+
+struct term {
+    mk_i128_d factor; /* public, and not negative */
+    struct mk_point point;
+};
+
+/* Bos and Coster's method: with a = qb + r, aP + bQ = rP + b(Q + qP). Applied to the two greatest
+ * factors until one is left, it needs far fewer additions than scaling each point. */
+static struct mk_point polynomial_sum(const struct mk_suite *s, struct term *terms, size_t n)
+{
+    for (;;) {
+        struct term none = {0}, *first = &none, *second = &none;
+        struct mk_point multiple;
+
+        for (struct term *t = terms; t < terms + n; t++) {
+            if (t->factor > first->factor) {
+                second = first;
+                first = t;
+            } else if (t->factor > second->factor) {
+                second = t;
+            }
+        }
+        multiple = first->point;
+        polynomial_scale(s, &multiple,
+                         second == &none ? first->factor : first->factor / second->factor);
+        if (second == &none)
+            return multiple;
+        mk_point_add(s, &second->point, &second->point, &multiple);
+        first->factor %= second->factor;
     }
 }
 
@@ -115,7 +142,8 @@ void threshold_interpolate_points(const struct mk_suite *s, struct mk_point *ret
                                   const struct mk_point *values, unsigned x)
 {
     struct mk_scalar inverse = {{1}};
-    struct mk_point sum = {{0}};
+    struct term terms[THRESHOLD_HOLDERS_MAX], *t = terms;
+    struct mk_point sum;
     int64_t common = 1; /* the least common denominator, which divides 14! */
 
     THRESHOLD_EACH (i, set) {
@@ -125,11 +153,13 @@ void threshold_interpolate_points(const struct mk_suite *s, struct mk_point *ret
     }
     THRESHOLD_EACH (i, set) {
         struct fraction f = polynomial_weight(set, i, x);
-        struct mk_point term = values[i];
 
-        polynomial_scale(s, &term, (mk_i128_d)f.numerator * (common / f.denominator));
-        mk_point_add(s, &sum, &sum, &term);
+        *t = (struct term){(mk_i128_d)llabs(f.numerator) * (common / f.denominator), values[i]};
+        if (f.numerator < 0)
+            mk_point_negate(s, &t->point, &t->point);
+        t++;
     }
+    sum = polynomial_sum(s, terms, (size_t)(t - terms));
     if (common > 1) {
         polynomial_divide(s, &inverse, (uint64_t)common);
         mk_point_mul(s, &sum, &inverse, &sum);

@@ -7,6 +7,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <sodium.h>
 
 static const EVP_MD *hmac_digest(enum mk_sha h)
 {
@@ -26,12 +27,28 @@ size_t mk_sha_len(enum mk_sha h)
     return (size_t)EVP_MD_get_size(hmac_digest(h));
 }
 
+/* OpenSSL spends most of a short HMAC on setting up, and zipnet derives a key for every pad. */
+static void hmac_sha256(struct mk_bytes key, struct mk_bytes message, uint8_t *out)
+{
+    crypto_auth_hmacsha256_state state;
+
+    crypto_auth_hmacsha256_init(&state, key.n > 0 ? key.p : (const uint8_t *)"", key.n);
+    crypto_auth_hmacsha256_update(&state, message.p, message.n);
+    crypto_auth_hmacsha256_final(&state, out);
+    sodium_memzero(&state, sizeof state);
+}
+
 void mk_hmac(enum mk_sha h, struct mk_bytes key, struct mk_bytes message,
              uint8_t out[MK_SHA_LEN_MAX])
 {
     unsigned n = 0;
-    const uint8_t *mac = HMAC(hmac_digest(h), key.p, (int)key.n, message.p, message.n, out, &n);
+    const uint8_t *mac;
 
+    if (h == MK_SHA256) {
+        hmac_sha256(key, message, out);
+        return;
+    }
+    mac = HMAC(hmac_digest(h), key.p, (int)key.n, message.p, message.n, out, &n);
     MK_ASSERT(mac != NULL && n == mk_sha_len(h));
 }
 
