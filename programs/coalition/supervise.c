@@ -275,7 +275,9 @@ bool port_is_free(uint16_t port)
     struct sockaddr_in a = {
         .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK), .sin_port = htons(port)};
     int s = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool bound = s >= 0 && bind(s, (struct sockaddr *)&a, sizeof a) == 0;
+    /* As a node listens, so that connections of an earlier run do not count. */
+    bool bound = s >= 0 && setsockopt(s, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
+                 bind(s, (struct sockaddr *)&a, sizeof a) == 0;
 
     if (s >= 0)
         close(s);

@@ -1,6 +1,7 @@
 /* up_advice.c - what `coalition up` prints once all runs: commands that can be pasted. */
 #include "up.h"
 
+#include <coalition/bind.h>
 #include <coalition/service.h>
 
 #include <ctype.h>
@@ -74,21 +75,17 @@ static const char *advice_file(struct up *u)
 /** local.toml must keep the fingerprint, so it cannot name an organism that the file does not. */
 static void advice_unlisted(struct up *u, const struct part *p)
 {
-    const struct coa_organism_refs *listed = &u->file.config.organisms;
+    struct coa_component listed;
     char hex[MK_ID_HEX];
 
-    if (p->organism == NULL || u->file.alone != NULL)
+    mk_id_hex(&p->ids.stable_id, hex);
+    if (u->file.alone != NULL || coa_file_component(&listed, &u->file, hex, &u->arena, NULL) == 0)
         return;
-    for (size_t i = 0; i < listed->n; i++) {
-        if (mk_id_eq(&listed->v[i].stable_id, &p->ids.stable_id))
-            return;
-    }
     complain(STATUS_DONE,
              "warning: %s does not list %s, so it is reached only through %s. Listing it changes "
              "the fingerprint and so needs another --dir. To list it, add:\n"
              "[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"",
-             u->in.file, p->name, up_below(u, p->file_name), p->name,
-             mk_id_hex(&p->ids.stable_id, hex));
+             u->in.file, p->name, up_below(u, p->file_name), p->name, hex);
 }
 
 static void advice_parts(struct up *u, struct mk_buf *out)
@@ -142,6 +139,8 @@ void up_say_ready(struct up *u)
                       up_below(u, "operator.ticket"));
     mk_buf_put_u8(&as, 0);
     advice_parts(u, &advice);
+    if (u->file.lattice != NULL)
+        mk_buf_printf(&advice, "  coalition lattice slot %s\n", local);
     mk_buf_printf(&advice, "  coalition status %s\n", local);
     if (absent.n == 0)
         mk_buf_printf(&advice, "  coalition bind %s%s\n", local, (const char *)as.p);
