@@ -197,7 +197,7 @@ static void driver_metrics(const struct mk_driver *driver, struct mk_metrics *m)
 
     for (unsigned i = 0; i < LATTICE_CAUSES && mk_host_bond(d->host) == NULL; i++)
         mk_metric_put(m, &lattice_metrics[0], (const char *[]){name, lattice_cause_name(i)},
-                      (double)d->machine->ended[i]);
+                      d->machine->ended[i]);
     for (unsigned i = 0; i <= COMMIT; i++) {
         if (d->timed[i] != 0)
             mk_metric_took(m, &lattice_metrics[1], (const char *[]){name, stages[i]}, &d->took[i]);

@@ -109,6 +109,7 @@ void lattice_finish(struct lattice_machine *m, struct mk_apply *a, const void *i
 {
     lattice_publish(m, a, m->rules->result, item);
     m->ended[machine_cause(m, item).tag]++;
+    m->restored = false;
     m->over = true;
 }
 
@@ -322,6 +323,7 @@ static int machine_restore(struct mk_machine *machine, struct mk_bytes snapshot,
     m->stages = mk_read_u8(&in);
     over = mk_read_u8(&in);
     m->over = over != 0;
+    m->restored = true;
     if (in.failed || m->stages > m->rules->n_stages || over > 1)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the slot of %s is damaged", m->ops.name);
     return society_machine_restore(machine, MK_BYTES(in.p, in.n), reterr);

@@ -54,6 +54,7 @@ struct lattice_machine {
     uint64_t slot;                  /* the present one */
     unsigned stages;                /* how many of its stages have begun */
     bool over;                      /* it has its commit */
+    bool restored;                  /* what it holds of the slot came from a snapshot */
     uint64_t ended[LATTICE_CAUSES]; /* slots, for metrics; not part of the state */
     /* private */
     struct mk_machine_ops ops;

@@ -130,6 +130,19 @@ int lattice_opening_check_seat(const struct lattice_opening *o, struct lattice_d
     return 0;
 }
 
+/* A corrupt leader could put any ciphertext into a snapshot, such as a losing bid of another slot.
+ */
+static bool opening_is_checked(const struct lattice_opening *o)
+{
+    for (size_t i = 0; o->machine->restored && i < o->sealed.n; i++) {
+        const struct lattice_label label = lattice_opening_label(o, i);
+
+        if (!lattice_sealed_check(&label, opening_listed(o, i)->ciphertext))
+            return false;
+    }
+    return true;
+}
+
 bool lattice_opening_due(const struct lattice_opening *o, struct lattice_driver *d,
                          struct lattice_proposal *p, struct lattice_shares *ret, struct mk_arena *a)
 {
@@ -149,7 +162,7 @@ bool lattice_opening_due(const struct lattice_opening *o, struct lattice_driver 
      * must not speak: that would open what has to stay sealed. */
     if (lattice_reached(d, lattice_time_ms(&d->clock, label.slot,
                                            d->stage_ms[d->machine->rules->n_stages - 1])) ||
-        !lattice_due(d, p, label.slot, list))
+        !lattice_due(d, p, label.slot, list) || !opening_is_checked(o))
         return false;
     lattice_scalar_draw(d->loop, &nonce);
     rv = lattice_shares_make(ret, &d->seat, &label, heads, &nonce, a);

@@ -31,7 +31,7 @@ const struct mk_metric offer_metrics[] = {
 
 static void driver_metrics(const struct lattice_driver *d, struct mk_metrics *m)
 {
-    mk_metric_put(m, &offer_metrics[0], NULL, (double)DRIVER_OF(d)->machine->taken);
+    mk_metric_put(m, &offer_metrics[0], NULL, DRIVER_OF(d)->machine->taken);
 }
 
 int offer_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)

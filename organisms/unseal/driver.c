@@ -39,7 +39,7 @@ const struct mk_metric unseal_metrics[] = {
 
 static void driver_metrics(const struct lattice_driver *d, struct mk_metrics *m)
 {
-    mk_metric_put(m, &unseal_metrics[0], NULL, (double)DRIVER_OF(d)->machine->voided);
+    mk_metric_put(m, &unseal_metrics[0], NULL, DRIVER_OF(d)->machine->voided);
 }
 
 int unseal_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)

@@ -169,9 +169,9 @@ static void server_metrics(const struct lattice_driver *d, struct mk_metrics *m)
 {
     if (mk_host_founded(d->host))
         mk_metric_put(m, &zipnet_metrics[0], NULL,
-                      (double)mk_map_count(mk_host_surfaces(d->host), ZIPNET_CLIENTS));
-    mk_metric_put(m, &zipnet_metrics[1], NULL, (double)SERVER_OF(d)->machine->present);
-    mk_metric_put(m, &zipnet_metrics[2], NULL, (double)SERVER_OF(d)->machine->lost);
+                      mk_map_count(mk_host_surfaces(d->host), ZIPNET_CLIENTS));
+    mk_metric_put(m, &zipnet_metrics[1], NULL, SERVER_OF(d)->machine->present);
+    mk_metric_put(m, &zipnet_metrics[2], NULL, SERVER_OF(d)->machine->lost);
 }
 
 struct mk_driver *zipnet_server_new(const struct coa_start *start)

@@ -25,6 +25,7 @@ fuzz_src = files(
   'services.c', '../organisms/script.c', '../organisms/twins.c',
   'surfaces.c',
   'targets.c',
+  'seat.c',
   'tlog.c',
   'transactions.c', '../unit/log_bed.c',
 )

@@ -2,12 +2,13 @@
  */
 #include "bed.h"
 
+#include "unseal/internal.h"
 #include "zipnet/internal.h"
 
 #include <inttypes.h>
 
 #define FRONT (LATTICE_OFFER + 1)
-#define SETTLE_SLOTS 12u /* for links to come back, and restarted clients to join */
+#define SILENT_SLOTS 8u /* until links that broke without a word have timed out */
 
 static const struct unseal_order order = {{(const uint8_t *)"buy ten, quietly", 16}, {true, {{7}}}};
 static const struct mk_bytes bundle_tx = {(const uint8_t *)"sell ten, later", 15};
@@ -40,30 +41,69 @@ static bool run_slot(struct lattice_bed *b)
            outcome != NULL && outcome->winner.some && outcome->winner.v.price == slot;
 }
 
-static void slots_go_on_after_faults_and_no_pad_is_used_twice(void **state)
+static void run_faults(uint64_t seed)
 {
-    struct lattice_bed *b = lattice_bed_new(1, FRONT, 0);
-    const unsigned faults = getenv("TEST_LONG") != NULL ? 25 * BED_FAULTS : BED_FAULTS;
+    struct lattice_bed *b = lattice_bed_new(seed, FRONT, 0);
 
-    (void)state;
     b->secret = order.tx;
     lattice_bed_start(b);
     assert_true(run_slot(b));
-    for (unsigned i = 0; i < faults; i++) {
+    for (unsigned i = 0; i < BED_FAULTS; i++) {
         unsigned lost = 0;
 
         lattice_bed_order(b, &order);
         world_run(b->w, world_chaos(b->w, 60)); /* so that the fault meets a round under way */
-        lattice_bed_strike(b, i % BED_FAULTS);
+        lattice_bed_strike(b, i);
         run_slot(b);
         lattice_bed_heal(b);
         while (!run_slot(b)) {
-            if (++lost > SETTLE_SLOTS)
+            if (++lost > (i == BED_BREAK_LINKS ? SILENT_SLOTS : 1))
                 fail_msg("stuck after fault %u: %s", i, zipnet_client_status(b->client)->why.text);
         }
-        if (lost > 1)
-            print_message("fault %u cost %u slots after healing\n", i, lost);
     }
+    lattice_bed_free(b);
+}
+
+static void slots_go_on_after_faults_and_no_pad_is_used_twice(void **state)
+{
+    (void)state;
+    for (uint64_t seed = getenv("TEST_LONG") != NULL ? 30 : 1; seed > 0; seed--)
+        run_faults(seed);
+}
+
+/* Each member gets a snapshot that lists a ciphertext of an earlier slot too. */
+static void forge_list(struct lattice_bed *b, unsigned member, struct lattice_machine *m)
+{
+    const struct lattice_label earlier = {m->deployment, LATTICE_ORDER, m->slot - 1};
+    struct mk_buf bytes = {0};
+
+    (void)member;
+    if (m->rules->command != &unseal_command_type || m->over || m->restored)
+        return;
+    lattice_seal_with(&bytes, &b->plan.unseal.key.public, &earlier, order.tx,
+                      &(struct mk_scalar){{3}}, &(struct mk_scalar){{5}});
+    lattice_opening_add(&mk_container_of(m, struct unseal, base)->opening, &earlier,
+                        mk_buf_bytes(&bytes));
+    mk_buf_clear(&bytes);
+    m->ops.snapshot(&m->state.machine, &bytes);
+    assert_int_equal(m->ops.restore(&m->state.machine, mk_buf_bytes(&bytes), NULL), 0);
+    mk_buf_done(&bytes);
+}
+
+static void a_forged_snapshot_gets_no_shares(void **state)
+{
+    struct lattice_bed *b = lattice_bed_new(4, LATTICE_UNSEAL + 1, 0);
+    const struct unseal_pool *pool;
+    uint64_t slot;
+
+    (void)state;
+    lattice_bed_start(b);
+    slot = lattice_bed_next_slot(b);
+    b->applied = forge_list;
+    lattice_bed_order(b, &order);
+    assert_int_equal(broadcast_of(b, slot)->items.n, 1);
+    pool = lattice_bed_item(b, LATTICE_UNSEAL, UNSEAL_POOL, slot);
+    assert_int_equal(pool->cause.tag, lattice_cause_Late);
     lattice_bed_free(b);
 }
 
@@ -131,6 +171,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slots_go_on_after_faults_and_no_pad_is_used_twice),
+        cmocka_unit_test(a_forged_snapshot_gets_no_shares),
         cmocka_unit_test(cheat_9_a_server_opens_one_set_and_notes_it_first),
         cmocka_unit_test(cheat_11_a_client_that_is_left_alone_sends_nothing),
     };
