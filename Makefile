@@ -4,6 +4,7 @@
 #     make test     the same, then runs the tests
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/install.md)
+#     make wheel    the wheel alone
 #
 # As root they install what they need; otherwise through sudo, or they print
 # the one command to run and end with 2. SETUP=no installs nothing.
@@ -12,10 +13,11 @@
 BUILD ?= build
 PREFIX ?= /usr/local
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
+LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
-PRODUCT = programs/coalition/coalition src/ffi/libmosaik_ffi.so
+PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 
-.PHONY: all setup build install package demo test nightly soak bench check format clean help
+.PHONY: all setup build install package wheel demo test nightly soak bench check format clean help
 
 all: build
 
@@ -42,6 +44,12 @@ package:
 	@$(MAKE) --no-print-directory install PREFIX=/usr DESTDIR=build-release/stage
 	@tools/package build-release/stage dist
 
+wheel:
+	@tools/setup package
+	@tools/blst try
+	@tools/build build-release -j $(JOBS) --buildtype=release $(LIBRARY)
+	@tools/package --wheel build-release/$(LIBRARY) dist
+
 demo:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
@@ -56,7 +64,7 @@ test:
 
 # The long variants: a night on two cores. docs/testing.md lists the stages and their variables.
 nightly:
-	@tools/setup test format nightly package
+	@tools/setup test format nightly package page sandbox interop
 	@tools/blst try
 	@tools/npm try
 	@SIM_SEEDS=$${SIM_SEEDS:-1000} TXN_SEEDS=$${TXN_SEEDS:-200} LIVE_KILLS=$${LIVE_KILLS:-20} LEASE_ROUNDS=$${LEASE_ROUNDS:-30} \
