@@ -78,6 +78,7 @@ struct coa_start {
     const char *role;                           /* of a replica: one of `beside` */
     const struct coa_coalition_file *coalition; /* `coalition`, or the file that ships a module */
     const struct coa_organism_config *organism; /* its name and ACL; NULL for a module */
+    const char *program; /* the running `coalition`, for child processes; NULL: look in PATH */
 };
 
 /** Static and borrowed; lists end with a zero. */
@@ -121,6 +122,8 @@ struct coa_service {
     /** Its file gains content and a new id while it runs (mosaik/member.h). So `up` spreads no
      * Deployment of it, and starts its directory's copy of the file as it is. */
     bool succeeds_itself;
+    /** One more id of a content, which `coalition organism` shows. Returns its static name. */
+    const char *(*content_id)(struct mk_id *ret, const void *content);
 };
 
 /** Defines a static function for coa_service.surfaces that lists the array `specs`. */
@@ -232,6 +235,13 @@ bool coa_tree_date_to_ms(struct coa_tree *t);
 /** Takes the value at a path out of t and appends it to the array `to` of another table. False: it
  * is not there. */
 bool coa_tree_append(struct coa_tree *t, const char *path, struct coa_tree *table, const char *to);
+/** Turns the table at a path into an array of { name, value }, for keys that the user chooses. */
+void coa_tree_entries(struct coa_tree *table, const char *path);
+/** Replaces an array of exactly n items by n keys beside it: decimals = [6, 18]. */
+void coa_tree_spread(struct coa_tree *table, const char *key, const char *const *names, size_t n);
+/** Turns the text "name" into { name = {} }, which can then take a variant's keys. t may be NULL.
+ */
+void coa_tree_variant(struct coa_tree *t);
 /** Sorts an array by qsort(): x and y are struct coa_tree. */
 void coa_tree_sort(struct coa_tree *array, int (*order)(const void *x, const void *y));
 /** For complete(), which sees arrays sorted: did item x stand before item y in the file? */

@@ -20,6 +20,8 @@ extern "C" {
 void mk_sha256(uint8_t ret[32], struct mk_bytes x);
 void mk_sha512(uint8_t ret[64], struct mk_bytes x);
 void mk_keccak256(uint8_t ret[32], struct mk_bytes x);
+/** SHA-1 is broken. It is here for WebSocket's handshake, which does not rely on it. */
+void mk_sha1(uint8_t ret[20], struct mk_bytes x);
 /** RFC 2104 with SHA-256; a key of any length. */
 void mk_hmac_sha256(uint8_t ret[32], struct mk_bytes key, struct mk_bytes x);
 /** RFC 5869, extract and expand: n bytes, at most 255 * 32. */

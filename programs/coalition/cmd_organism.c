@@ -3,9 +3,36 @@
 
 #include <stdio.h>
 
+#include <coalition/service.h>
+
+/** The name of the id that the service adds; NULL: it adds none. */
+static const char *organism_content_id(struct mk_id *ret, const struct coa_organism_file *f)
+{
+    if (f->content == NULL || f->service == NULL || f->service->content_id == NULL)
+        return NULL;
+    return f->service->content_id(ret, f->content);
+}
+
+static void organism_print_json(const struct coa_organism_file *f,
+                                const struct coa_organism_ids *ids)
+{
+    struct mk_id extra;
+    const char *name = organism_content_id(&extra, f);
+    json_t *o = json_pack("{s:o, s:o, s:o, s:o, s:o}", "stable_id", json_id(&ids->stable_id),
+                          "organism_id", json_id(&ids->organism_id), "content_hash",
+                          json_id(&ids->content_hash), "committee", json_id(&ids->committee),
+                          "surfaces", json_surfaces(f->surfaces, &ids->stable_id));
+
+    if (name != NULL)
+        json_object_set_new(o, name, json_id(&extra));
+    print_json(o);
+}
+
 static void organism_print_text(const struct coa_organism_file *f,
                                 const struct coa_organism_ids *ids)
 {
+    struct mk_id extra;
+    const char *name = organism_content_id(&extra, f);
     char hex[MK_ID_HEX];
 
     printf("name            %s\n", f->config.name.p);
@@ -14,6 +41,8 @@ static void organism_print_text(const struct coa_organism_file *f,
     printf("content_hash    %s\n", mk_id_hex(&ids->content_hash, hex));
     printf("committee       %s\n", mk_id_hex(&ids->committee, hex));
     printf("private network %s\n", mk_id_hex(&ids->private_network, hex));
+    if (name != NULL)
+        printf("%-15s %s\n", name, mk_id_hex(&extra, hex));
     for (size_t i = 0; i < f->surfaces.n; i++) {
         struct mk_id id = coa_surface_id_of(&f->surfaces.v[i], &ids->stable_id);
 
@@ -42,10 +71,7 @@ int cmd_organism(int argc, char **argv)
         return status;
     coa_organism_file_ids(&f, &ids);
     if (in.json)
-        print_json(json_pack("{s:o, s:o, s:o, s:o, s:o}", "stable_id", json_id(&ids.stable_id),
-                             "organism_id", json_id(&ids.organism_id), "content_hash",
-                             json_id(&ids.content_hash), "committee", json_id(&ids.committee),
-                             "surfaces", json_surfaces(f.surfaces, &ids.stable_id)));
+        organism_print_json(&f, &ids);
     else
         organism_print_text(&f, &ids);
     coa_organism_file_done(&f);

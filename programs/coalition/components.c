@@ -10,6 +10,8 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <mosaik/standing.h>
 
 #include <stdlib.h>
@@ -211,6 +213,7 @@ static int components_open_driver(struct adding *a, const struct coa_service *se
                                   struct mk_fault *fault)
 {
     int rv = load_settings(&s, service, a->config, a->c, a->arena, fault);
+    char program[PATH_MAX];
 
     for (const char *const *role = service->beside; role != NULL && *role != NULL; role++) {
         if (mk_str_is(a->c->role, *role))
@@ -221,6 +224,7 @@ static int components_open_driver(struct adding *a, const struct coa_service *se
                       service->type, a->c->role.p);
     s.source = a->c->source.p != NULL ? mk_arena_str(a->arena, a->c->source).p : NULL;
     s.machine = o->machine;
+    s.program = realpath("/proc/self/exe", program);
     return rv == 0 && service->driver != NULL ? service->driver(&o->driver, &s, fault) : rv;
 }
 

@@ -207,6 +207,62 @@ bool coa_tree_append(struct coa_tree *t, const char *path, struct coa_tree *tabl
     return true;
 }
 
+static struct coa_tree tree_table_at(const struct coa_tree *place)
+{
+    return (struct coa_tree){
+        .kind = TOML_TABLE, .key_at = place->key_at, .at = place->at, .doc = place->doc};
+}
+
+static void tree_entries_of_one(struct coa_tree *table, const char *key, const void *unused)
+{
+    struct coa_tree *t = coa_tree_key(table, mk_str_of(key));
+
+    (void)unused;
+    if (t == NULL || t->kind != TOML_TABLE)
+        return;
+    t->kind = TOML_ARRAY;
+    for (struct coa_tree *child = t->children; t->n > 0 && child < t->children + t->n; child++) {
+        struct coa_tree entry = tree_table_at(child), name = entry;
+
+        name.kind = TOML_TEXT;
+        name.text = child->key;
+        tree_put(&entry, "name", name);
+        tree_put(&entry, "value", *child);
+        *child = entry;
+    }
+}
+
+void coa_tree_entries(struct coa_tree *table, const char *path)
+{
+    tree_each(table, path, tree_entries_of_one, NULL);
+}
+
+void coa_tree_spread(struct coa_tree *table, const char *key, const char *const *names, size_t n)
+{
+    const struct coa_tree *array = coa_tree_key(table, mk_str_of(key)), *items;
+
+    if (array == NULL || array->kind != TOML_ARRAY || array->n != n)
+        return;
+    items = array->children;
+    for (size_t i = 0; i < n; i++)
+        if (!tree_put(table, names[i], items[i]))
+            return;
+    coa_tree_drop(table, coa_tree_key(table, mk_str_of(key)));
+}
+
+void coa_tree_variant(struct coa_tree *t)
+{
+    struct coa_tree payload;
+
+    if (t == NULL || t->kind != TOML_TEXT)
+        return;
+    payload = tree_table_at(t);
+    payload.key = t->text;
+    t->kind = TOML_TABLE;
+    t->n = 0;
+    coa_tree_add(t, &payload);
+}
+
 void coa_tree_sort(struct coa_tree *array, int (*order)(const void *x, const void *y))
 {
     if (array->kind == TOML_ARRAY && array->n > 1)

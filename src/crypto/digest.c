@@ -28,6 +28,13 @@ static void digest_compute(_Atomic(EVP_MD *) *kept, const char *name, uint8_t *r
     MK_ASSERT(md != NULL && EVP_Digest(x.p, x.n, ret, NULL, md, NULL) == 1);
 }
 
+void mk_sha1(uint8_t ret[20], struct mk_bytes x)
+{
+    static _Atomic(EVP_MD *) kept;
+
+    digest_compute(&kept, "SHA1", ret, x);
+}
+
 void mk_sha256(uint8_t ret[32], struct mk_bytes x)
 {
     static _Atomic(EVP_MD *) kept;
