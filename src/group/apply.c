@@ -85,13 +85,16 @@ static bool apply_must_yield(struct mk_group *g, uint64_t applied)
 
 void mk_apply_turn(struct mk_group *g)
 {
-    uint64_t index = mk_state_index(g->st), from = index;
+    uint64_t index = mk_state_index(g->st), from = index, began;
 
     if (g->drive.busy && index < g->drive.commit && g->apply.waited < APPLY_WAITS) {
         g->apply.waited++;
         return; /* turn_founded_deadline() asks for a turn at once */
     }
     g->apply.waited = 0;
+    if (index >= g->drive.commit)
+        return;
+    began = mk_clock(g->env);
     while (index < g->drive.commit && !g->apply.yielded && g->life.state != MK_GROUP_FAILED) {
         const struct mk_entry *e = mk_consensus_entry(
             g->drive.raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
@@ -106,6 +109,7 @@ void mk_apply_turn(struct mk_group *g)
     if (index == from)
         return;
     g->apply.moved_ns = mk_now(g->env);
+    mk_snap_spent(g, mk_clock(g->env) - began);
     mk_overdue_applied(g);
     mk_query_applied(g);
     mk_snap_turn(g);

@@ -448,6 +448,7 @@ void mk_rollback_close(struct mk_group *g);
 /* snap_take.c */
 void mk_snap_turn(struct mk_group *g);                  /* takes one when it is time */
 void mk_snap_applied(struct mk_group *g, size_t bytes); /* an entry of that size */
+void mk_snap_spent(struct mk_group *g, uint64_t ns);    /* on applying entries */
 /** The state was replaced by a snapshot of that index and size. */
 void mk_snap_loaded(struct mk_group *g, uint64_t index, uint64_t bytes);
 void mk_snap_vacate(struct mk_group *g); /* the next one keeps no entry below it */

@@ -221,6 +221,7 @@ struct mk_snap_take_part {
     uint64_t index;              /* of the last one */
     uint64_t bytes;              /* its size */
     uint64_t log_bytes;          /* of the entries that were applied since */
+    uint64_t apply_ns;           /* that they took */
     bool again;                  /* the last one is not to be trusted */
     bool behind;                 /* our entries hold the log's oldest slot */
     bool vacates;                /* the next one keeps no entry below it */

@@ -11,6 +11,7 @@
  * also are an eighth of its bytes, so that writing snapshots costs no more than some eight
  * times what writing the log does. While one is being given to a member the next waits (four
  * times as long at most): what it is given must lead to entries that are still there.
+ * Entries that are large or slow to apply make one due sooner, which bounds memory and restarts.
  *
  * Some entries below it are kept for followers that are a little behind; few, where they hold
  * the oldest part of the log that all groups of this process share, and none in a group at rest
@@ -28,6 +29,10 @@
 #define SMALL (16u << 20)      /* bytes of a state up to which entries alone count */
 #define ENTRIES_FACTOR 8u      /* so many times the entries are enough, whatever their bytes */
 #define GIVING_FACTOR 4u
+#define REPLAY_NS (10 * MK_S)   /* of applying, which a restart would repeat */
+#define REPLAY_NS_PER_BYTE 100u /* of the state: a large one takes long to load as well */
+#define LOG_BYTES (256u << 20)
+#define TRAILING_BYTES (64u << 20)
 #define BEHIND_TRAILING 256u /* entries that one keeps which writes, and holds the log */
 #define PHASES 4u /* members take their first at different times: one busy disk at a time */
 
@@ -178,11 +183,19 @@ static void take_drained(void *arg)
 
 /* --- when --------------------------------------------------------------------------------- */
 
+static bool take_log_is_costly(const struct mk_group *g)
+{
+    uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1, bytes = g->snap_take.bytes;
+
+    return g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * bytes) ||
+           g->snap_take.log_bytes >= factor * (LOG_BYTES + bytes);
+}
+
 static bool take_is_due(const struct mk_group *g, uint64_t index)
 {
     uint64_t entries = g->options.snapshot_entries, bytes = 0, since = index - g->snap_take.index;
 
-    if (g->snap_take.again || g->snap_take.behind)
+    if (g->snap_take.again || g->snap_take.behind || take_log_is_costly(g))
         return true;
     if (g->snap_take.bytes > SMALL)
         bytes = g->snap_take.bytes / 8;
@@ -201,11 +214,16 @@ void mk_snap_applied(struct mk_group *g, size_t bytes)
     g->snap_take.log_bytes += bytes;
 }
 
+void mk_snap_spent(struct mk_group *g, uint64_t ns)
+{
+    g->snap_take.apply_ns += ns;
+}
+
 void mk_snap_loaded(struct mk_group *g, uint64_t index, uint64_t bytes)
 {
     g->snap_take.index = index;
     g->snap_take.bytes = bytes;
-    g->snap_take.log_bytes = 0;
+    g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
 }
 
 void mk_snap_vacate(struct mk_group *g)
@@ -239,10 +257,14 @@ bool mk_snap_behind(void *group, bool pressed)
 /* Entries that stay below the snapshot which is taken now. */
 static unsigned take_trailing(const struct mk_group *g)
 {
+    uint64_t since = mk_state_index(g->st) - g->snap_take.index;
+    uint64_t most = g->snap_take.behind
+                        ? BEHIND_TRAILING
+                        : TRAILING_BYTES / (g->snap_take.log_bytes / (since + 1) + 1);
+
     if (g->snap_take.vacates || (g->snap_take.behind && g->quiet.resting))
         return 0;
-    return g->snap_take.behind && g->options.trailing > BEHIND_TRAILING ? BEHIND_TRAILING
-                                                                        : g->options.trailing;
+    return most < g->options.trailing ? (unsigned)most : g->options.trailing;
 }
 
 /* There is one at this very index: only the entries below it go. */
@@ -290,7 +312,7 @@ void mk_snap_turn(struct mk_group *g)
     }
     g->snap_take.index = index;
     g->snap_take.again = g->snap_take.vacates = g->snap_take.behind = false;
-    g->snap_take.log_bytes = 0;
+    g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
     g->snap_take.running = s;
     s->g = g;
     s->image = mk_state_freeze(g->st);

@@ -2,6 +2,7 @@
  * with what is sent again bounded. The checkers compare state hashes at equal indices all the
  * time, so a snapshot that mixed two states would be seen. */
 #include "cluster.h"
+#include "group/group_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -283,6 +284,23 @@ static void test_what_a_failed_sync_left_is_written_again(void **state)
     end(c);
 }
 
+/* Applying takes no simulated time, so the test reports the cost of the entries itself. */
+static void test_slow_or_large_entries_make_one_due_sooner(void **state)
+{
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = 606});
+
+    (void)state;
+    assert_true(cluster_until_ready(c, 20000));
+    mk_snap_spent(cluster_group(c, 0), 11 * MK_S);
+    mk_snap_applied(cluster_group(c, 1), 257u << 20);
+    mk_snap_spent(cluster_group(c, 2), 9 * MK_S);
+    write_some(c, 20);
+    world_run(c->w, 2000);
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(stats(c, i).taken, i < 2);
+    end(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +308,7 @@ int main(void)
         cmocka_unit_test(test_a_lost_link_resumes),
         cmocka_unit_test(test_a_restart_resumes),
         cmocka_unit_test(test_what_a_failed_sync_left_is_written_again),
+        cmocka_unit_test(test_slow_or_large_entries_make_one_due_sooner),
         cmocka_unit_test(test_the_giver_goes),
         cmocka_unit_test(test_a_writer_while_one_is_given),
     };
