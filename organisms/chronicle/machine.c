@@ -9,8 +9,8 @@
 #include <mosaik/roster.h>
 
 #define MACHINE_ENTRIES 0u
-#define MACHINE_CLOCK_MS 5000u /* an idle group's time stands still, which would backdate entries \
-                                */
+/* An idle group's time stands still, which would backdate entries. */
+#define MACHINE_CLOCK_MS 5000u
 #define MACHINE_SEAL_ROOM (1u << 20) /* the last bytes of a segment are kept for its seal */
 #define MACHINE_OF(base) mk_container_of(base, struct chronicle_machine, machine)
 

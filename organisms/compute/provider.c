@@ -12,8 +12,8 @@
 #include <string.h>
 
 #define PROVIDER_METER_NS (2 * MK_S)
-#define PROVIDER_LINGER_NS (60 * MK_S) /* a closed grant's requester can learn why for this long \
-                                        */
+/* A closed grant's requester can learn why for this long. */
+#define PROVIDER_LINGER_NS (60 * MK_S)
 
 static void provider_wake(struct compute_provider *p, uint64_t ms)
 {

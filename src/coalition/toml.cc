@@ -112,7 +112,8 @@ int64_t unix_ms(const toml::node &in)
 {
     if (in.is_time())
         return -1;
-    toml::date_time at = in.is_date() ? toml::date_time(in.as_date()->get()) : in.as_date_time()->get();
+    toml::date_time at =
+        in.is_date() ? toml::date_time(in.as_date()->get()) : in.as_date_time()->get();
     std::tm parts = {};
 
     parts.tm_year = at.date.year - 1900;

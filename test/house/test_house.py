@@ -173,11 +173,11 @@ def counting():
 
 
 def stages_share_the_tests():
-    """Each test runs in exactly one stage of `make test`, and all of them in `asan`."""
+    """Each test runs in either `quick` or `heavy`, and all of them in `asan`."""
     runner = load('run-tests')
     for suites, wanted in ((['unit'], 'quick'), (['new'], 'quick'), (['sim', 'heavy'], 'heavy')):
         test = {'name': 't', 'suite': ['coalition:' + s for s in suites]}
-        stages = [s for s in (*runner.DEFAULT_STAGES, 'asan') if runner.belongs(test, s, None)]
+        stages = [s for s in ('quick', 'heavy', 'asan') if runner.belongs(test, s, None)]
         if stages != [wanted, 'asan']:
             return f'{suites}: {stages}'
     return None
