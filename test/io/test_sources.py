@@ -75,7 +75,7 @@ def resumed():
     prices = pathlib.Path('prices').resolve()
     prices.write_text(price(1))
     with feed('resumed', f'file:{prices}', stderr=subprocess.DEVNULL):
-        until(lambda: list(pathlib.Path('resumed/state').rglob('*position')), 'the position')
+        until(lambda: any(p.stat().st_size for p in pathlib.Path('resumed/state').rglob('*position')), 'the position')
     for numbers, new in (((1, 2, 3), 2), ((4, 5, 6), 3)):
         prices.write_text(''.join(map(price, numbers)))
         with running(PROGRAM, 'node', 'resumed/node.toml', stderr=subprocess.DEVNULL):
