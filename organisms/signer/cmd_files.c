@@ -21,8 +21,8 @@ static int files_password(struct coa_tool *t, struct mk_bytes *ret, const char *
     return 0;
 }
 
-static int files_open_keystore(struct coa_tool *t, uint8_t ret[32], const char *path,
-                               const char *password_path)
+static int files_open_keystore(struct coa_tool *t, uint8_t ret[32], struct mk_bytes *ret_key,
+                               const char *path, const char *password_path)
 {
     struct mk_bytes json, password;
     struct signer_keystore store;
@@ -36,6 +36,7 @@ static int files_open_keystore(struct coa_tool *t, uint8_t ret[32], const char *
     rv = signer_keystore_parse(&store, json, &t->arena, &fault);
     if (rv == 0)
         rv = signer_keystore_open(&store, ret, password, &fault);
+    *ret_key = store.key;
     return rv == 0 ? 0 : coa_tool_error(t, rv, "%s: %s", path, fault.text);
 }
 
@@ -70,12 +71,13 @@ static void files_expand_seed(struct mk_scalar *ret, const uint8_t seed[32])
     mk_key_done(&key);
 }
 
-int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret)
+int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret,
+                       struct mk_bytes *ret_key)
 {
     const char *path = coa_tool_word(s->tool, "KEYSTORE", 0),
                *password = coa_tool_word(s->tool, "--password-file", 0);
     uint8_t raw[THRESHOLD_SCALAR_LEN];
-    int status = password != NULL ? files_open_keystore(s->tool, raw, path, password)
+    int status = password != NULL ? files_open_keystore(s->tool, raw, ret_key, path, password)
                                   : files_open_raw(s->tool, raw, path);
 
     if (status == 0 && s->key.suite == &mk_ed25519)

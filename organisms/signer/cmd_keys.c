@@ -36,13 +36,14 @@ static int keys_write(const struct signer_session *s)
     return signer_session_edit(s, s->path, (const char *const[][2]){{"key", value}}, 1);
 }
 
-/* A command that writes needs the very file that the members run, which a second opening insists
- * on. */
+/* A command that writes needs the very file that the members run. */
 static int keys_open_file(struct coa_tool *t, struct signer_session **ret)
 {
     const char *path = coa_tool_word(t, "ORGANISM", 0);
-    int status = signer_session_open(t, ret, path);
+    int status = signer_session_read(t, ret, path);
 
+    if (status == 0)
+        status = signer_session_need_committee(*ret);
     return status != 0 ? status : signer_session_open(t, ret, path);
 }
 
@@ -307,16 +308,22 @@ int signer_cmd_import(struct coa_tool *t)
     uint8_t key[MK_POINT_LEN_MAX];
     struct signer_session *s;
     struct mk_scalar secret;
+    struct mk_bytes stated = {0};
     struct mk_point point;
     int status = signer_session_read(t, &s, coa_tool_word(t, "ORGANISM", 0));
 
     if (status == 0)
-        status = signer_read_secret(s, &secret);
+        status = signer_read_secret(s, &secret, &stated);
     if (status != 0)
         return status;
     mk_point_mul(s->key.suite, &point, &secret, NULL);
     mk_point_encode(s->key.suite, key, &point);
-    status = keys_import(s, &secret, MK_BYTES(key, mk_point_len(s->key.suite)));
+    if (stated.n > 0 && !mk_bytes_eq(stated, MK_BYTES(key, mk_point_len(s->key.suite))))
+        status = coa_tool_error(
+            t, MK_EREFUSED,
+            "the keystore's pubkey is not its secret's: it is damaged, or of another scheme");
+    else
+        status = keys_import(s, &secret, MK_BYTES(key, mk_point_len(s->key.suite)));
     mk_wipe(&secret, sizeof secret);
     return status;
 }

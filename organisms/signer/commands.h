@@ -22,7 +22,8 @@ struct signer_session {
 
 /** Reads an organism file, without a network. */
 int signer_session_read(struct coa_tool *t, struct signer_session **ret, const char *path);
-/** The same with the network. A command's first path may also be a directory of `up`, or a
+int signer_session_need_committee(const struct signer_session *s);
+/** Reads it and opens the network. The path may also be a directory of `up`, or a
  * coalition file with one signer. */
 int signer_session_open(struct coa_tool *t, struct signer_session **ret, const char *path);
 /** Opens ORGANISM and asks for its view. */
@@ -76,8 +77,9 @@ int signer_cmd_interchange_export(struct coa_tool *t);
 int signer_cmd_share_show(struct coa_tool *t);
 int signer_cmd_share_passwd(struct coa_tool *t);
 int signer_cmd_card(struct coa_tool *t);
-/** The secret key in KEYSTORE. */
-int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret);
+/** The secret key in KEYSTORE. ret_key is set if the file states a public key. */
+int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret,
+                       struct mk_bytes *ret_key);
 /* cmd_http.c */
 int signer_cmd_http(struct coa_tool *t);
 

@@ -111,7 +111,8 @@ void signer_interchange_print(struct mk_buf *out, const struct signer_maxima *m,
 
 /** A keystore before it is decrypted. Bytes are lent from the arena. */
 struct signer_keystore {
-    uint64_t rounds; /* of PBKDF2; 0: scrypt with */
+    struct mk_bytes key; /* the public one, if it is stated */
+    uint64_t rounds;     /* of PBKDF2; 0: scrypt with */
     uint64_t n, r, p;
     struct mk_bytes salt;
     uint8_t checksum[32], iv[16], encrypted[32];

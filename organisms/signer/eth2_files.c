@@ -128,6 +128,8 @@ int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json, str
     threshold_json_open(&j, json, a);
     if (threshold_json_number(&j, j.root, "version") != FILES_KEYSTORE_VERSION)
         threshold_json_fail(&j, "version", "it must be 4, a keystore of EIP-2335");
+    if (threshold_json_has(j.root, "pubkey"))
+        ret->key = threshold_json_hex(&j, j.root, "pubkey");
     crypto = threshold_json_object(&j, j.root, "crypto");
     files_read_kdf(&j, ret, threshold_json_object(&j, crypto, "kdf"));
     checksum = threshold_json_object(&j, crypto, "checksum");

@@ -4,7 +4,8 @@ organisms_src += files(
   'key.c', 'machine.c', 'market.c', 'offer.c', 'records.c', 'relay.c', 'report.c', 'service.c', 'session.c',
   'signing.c', 'snapshot.c', 'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
 organisms_headers += ['signer/client.h', 'signer/signer.h']
-organisms_live += {'beacon': files('test/live_beacon.py')}
+organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
+organisms_long += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',

@@ -4,6 +4,8 @@
  * session binds by the file alone and not by the operator's newest Deployment. */
 #include "signer/commands.h"
 
+#include <coalition/bind.h>
+#include <mosaik/files.h>
 #include <mosaik/survey.h>
 #include <mosaik/world.h>
 #include <string.h>
@@ -55,16 +57,14 @@ int signer_session_read(struct coa_tool *t, struct signer_session **ret, const c
     return status;
 }
 
-static int session_open_first(struct coa_tool *t, struct signer_session **ret, const char *path)
+static int session_pick(struct coa_tool *t, struct signer_session **ret, const char *path,
+                        const struct coa_coalition_file *c)
 {
     const struct coa_organism_file *found = NULL;
     unsigned signers = 0;
-    int status = coa_tool_coalition(t, path);
 
-    if (status != 0)
-        return status;
-    for (size_t i = 0; !t->coalition->serialised && i < t->coalition->config.organisms.n; i++) {
-        const struct coa_organism_file *f = t->coalition->organisms[i].organism;
+    for (size_t i = 0; !c->serialised && i < c->config.organisms.n; i++) {
+        const struct coa_organism_file *f = c->organisms[i].organism;
 
         if (f != NULL && f->service == &signer_service) {
             found = f;
@@ -77,15 +77,58 @@ static int session_open_first(struct coa_tool *t, struct signer_session **ret, c
     return session_new(t, ret, path, found);
 }
 
+/* The first file of a command also gives it its network. */
+static int session_open_first(struct coa_tool *t, struct signer_session **ret, const char *path)
+{
+    int status = coa_tool_coalition(t, path);
+
+    return status != 0 ? status : session_pick(t, ret, path, t->coalition);
+}
+
+struct session_loader {
+    struct coa_service_loader base;
+    struct mk_env *loop;
+};
+
+static int session_load(struct coa_loader *l, const char *path, struct mk_buf *out,
+                        struct mk_fault *reterr)
+{
+    return mk_files_read(mk_container_of(l, struct session_loader, base.loader)->loop, out, path, 0,
+                         COA_FILE_MAX, reterr);
+}
+
+static int session_open_further(struct coa_tool *t, struct signer_session **ret, const char *path)
+{
+    static const struct coa_service *const services[] = {&signer_service, NULL};
+    struct session_loader files = {COA_SERVICE_LOADER(session_load, services)};
+    struct coa_coalition_file file = {0};
+    struct mk_fault fault;
+    int status = coa_tool_loop(t, &files.loop);
+
+    if (status == 0)
+        status = coa_tool_fail(t, coa_file_open(&file, path, &files.base.loader, &fault), &fault);
+    if (status == 0)
+        status = session_pick(t, ret, path, &file);
+    coa_coalition_file_done(&file);
+    return status;
+}
+
+int signer_session_need_committee(const struct signer_session *s)
+{
+    if (s->file.notes.committee.n > 0)
+        return 0;
+    return coa_tool_error(
+        s->tool, MK_EINVALID,
+        "%s states no committee; under `coalition up`, name the file in its directory", s->path);
+}
+
 int signer_session_open(struct coa_tool *t, struct signer_session **ret, const char *path)
 {
     int status =
-        t->network == NULL ? session_open_first(t, ret, path) : signer_session_read(t, ret, path);
+        t->network == NULL ? session_open_first(t, ret, path) : session_open_further(t, ret, path);
 
-    if (status == 0 && (*ret)->file.notes.committee.n == 0)
-        return coa_tool_error(
-            t, MK_EINVALID,
-            "%s states no committee; under `coalition up`, name the file in its directory", path);
+    if (status == 0)
+        status = signer_session_need_committee(*ret);
     return status != 0 ? status : coa_tool_loop(t, &(*ret)->loop);
 }
 

@@ -20,7 +20,7 @@ from .values import decode
 
 __all__ = ['Signature', 'Signer', 'admissible', 'sign_any']
 
-_ANSWERS = '*{value:bytes,request:id,level:u8,epoch:u64}'
+_ANSWERS = '*Answer{value:bytes,request:id,level:u8,epoch:u64}'
 
 
 @dataclass(frozen=True)

@@ -23,6 +23,7 @@ fuzz_src = files(
   'random.c',
   'samples.c', 'shapes.c',
   'services.c', '../organisms/script.c', '../organisms/twins.c',
+  'signer.c',
   'surfaces.c',
   'targets.c',
   'seat.c',

@@ -259,6 +259,27 @@ static void test_nothing_slashable_is_signed(void **state)
     assert_int_equal(sign_vote(4, 5, 1), MK_ETIMEDOUT);
 }
 
+/* --- outcomes --------------------------------------------------------------------------------- */
+
+static void test_a_reader_gets_only_outcomes_at_its_floor(void **state)
+{
+    struct signer_outcomes outcomes;
+    struct signer_outcome got;
+
+    (void)state;
+    bed_start(BED_SCHNORR);
+    assert_int_equal(bed_sign(BED_TEXT("low")), 0);
+    assert_int_equal(signer_outcomes_open(&outcomes, signer_client_bond(bed.client), 1), 0);
+    assert_int_equal(signer_outcomes_next_wait(&outcomes, &got, 1000, &bed.arena, NULL),
+                     MK_ETIMEDOUT);
+    assert_int_equal(outcomes.withheld, 1);
+    outcomes.floor = 0;
+    assert_int_equal(bed_sign(BED_TEXT("enough")), 0);
+    assert_int_equal(signer_outcomes_next_wait(&outcomes, &got, 1000, &bed.arena, NULL), 0);
+    assert_true(mk_id_eq(&got.request, &bed.call.request));
+    signer_outcomes_close(&outcomes);
+}
+
 /* --- a beacon --------------------------------------------------------------------------------- */
 
 static void test_a_round_is_signed_at_its_time_and_not_before(void **state)
@@ -286,6 +307,7 @@ const struct CMUnitTest request_tests[] = {
     cmocka_unit_test(test_a_ticket_revoked_after_the_request_gets_no_partial),
     cmocka_unit_test(test_a_seat_takes_a_majority_and_no_operator_gets_the_key),
     cmocka_unit_test(test_nothing_slashable_is_signed),
+    cmocka_unit_test(test_a_reader_gets_only_outcomes_at_its_floor),
     cmocka_unit_test(test_a_round_is_signed_at_its_time_and_not_before),
     {0},
 };

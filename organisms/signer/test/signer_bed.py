@@ -63,9 +63,9 @@ def background(*args):
 
 
 @contextlib.contextmanager
-def served(file, deadline=int(PATIENCE)):
+def served(file, deadline=int(PATIENCE), options=()):
     """The URL of `signer http`."""
-    with background('signer', 'http', file, '--listen', '127.0.0.1:0', '--deadline', deadline, '--json') as process:
+    with background('signer', 'http', file, '--listen', '127.0.0.1:0', '--deadline', deadline, '--json', *options) as process:
         yield f'http://127.0.0.1:{json.loads(process.stdout.readline())["port"]}'
 
 

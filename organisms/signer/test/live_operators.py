@@ -1,0 +1,136 @@
+"""What operators do with a signer over the years: live_operators.py PROGRAM. Speaks TAP."""
+import contextlib
+import json
+import os
+import time
+from pathlib import Path
+
+import mosaik
+from frame import PATIENCE, Reader, facts, free_port, main, refused, run, until, write
+from service_bed import Running
+from signer_bed import HERE, WAIT, background, created, fetch, listed, sign, signer_file, subfolder
+
+ED25519 = 'frost-schnorr-ed25519'
+VIEW, ADOPT = b'\2', b'\4'
+
+
+class Node:
+    """A node that is set up by hand, in a folder of its own."""
+
+    def __init__(self, folder, name):
+        self.folder = subfolder(folder, name)
+        self.key, self.file = self.folder + '/key', self.folder + '/node.toml'
+        self.peer, self.listen = facts('key', 'new', self.key)['peer'], f'127.0.0.1:{free_port()}'
+
+    def running(self, files, *options, settings='', more=''):
+        components = ', '.join(f'{{ file = "{file}", {more} settings = {{ {settings} }} }}' for file in files)
+        Path(self.file).write_text(f'key = "key"\nlisten = "{self.listen}"\ndir = "state"\ncomponents = [{components}]\n')
+        return background('node', self.file, *options)
+
+
+def file_of(folder, operator, t, nodes):
+    committee = json.dumps([f'{n.peer}@{n.listen}' for n in nodes])
+    return signer_file(folder, 'vault', ED25519, t, len(nodes), f'operator = "{operator}"\ncommittee = {committee}')
+
+
+@contextlib.contextmanager
+def founded(nodes, *files):
+    with contextlib.ExitStack() as stack:
+        for node in nodes:
+            stack.enter_context(node.running(files, '--found'))
+        yield
+
+
+def operator_key(folder):
+    """a signer is the operator of another: it signs a Deployment, a roster that the shares follow, and a marker"""
+    *nodes, newcomer = [Node(folder, name) for name in 'abcd']
+    with created(folder, HERE.parent / 'example.toml') as board:
+        def ordered(*command, prefix=board.public + '='):
+            message = bytes.fromhex(facts(*command, '--message')['message'])
+            return facts(*command, '--signature', prefix + sign(board.dir, message)['signature'])
+
+        file = file_of(folder, board.public, 2, nodes)
+        with founded(nodes[:2], file), contextlib.ExitStack() as later:
+            with founded(nodes[2:], file):
+                facts('signer', 'create', file, *WAIT)
+            ordered('deploy', file, '-c', 'vault', '-o', folder + '/deployment', prefix='')
+            later.enter_context(newcomer.running([file], '--join'))
+            ordered('committee', file, '-c', 'vault', '--add', newcomer.peer, '--remove', nodes[2].peer, *WAIT)
+            until(lambda: sign(file, b'x')['epoch'] == 2, 'shares for the new roster')
+            assert 2 in facts('signer', 'share', 'show', *Path(newcomer.folder).glob('state/shares/*[0-9a-f]'),
+                              '--key', newcomer.key)['epochs']
+            ordered('retire', file, 'vault', '--reason', 'retired', *WAIT)
+            refused(1, 'retired', 'signer', 'request', file, '--text', 'x', *WAIT)
+
+
+def rotation(folder):
+    """a rotation that was interrupted goes on, and ends the old generation"""
+    nodes, following = [Node(folder, name) for name in 'ab'], folder + '/vault.2.toml'
+    operator = facts('key', 'new', folder + '/operator')['peer']
+    file = file_of(folder, operator, 2, nodes)
+    rotate = ('signer', 'rotate', file, '--key', folder + '/operator', '--overlap', '1s')
+    with founded(nodes, file):
+        old = facts('signer', 'create', file, *WAIT)['key']
+        assert run(*rotate, '--timeout', 1)[0] == 3
+    with founded(nodes, file, following):
+        assert sign(file, b'x')['key'] == old
+        assert facts(*rotate, *WAIT)['key'] == sign(following, b'x')['key'] != old
+        refused(1, 'retired', 'signer', 'request', file, '--text', 'x', *WAIT)
+
+
+def locks(folder):
+    """an imported key file signs under its own peer id, with a share locked by a key file and then a password"""
+    node, whole = Node(folder, 'a'), folder + '/whole'
+    public = facts('key', 'new', whole)['peer']
+    file, share = file_of(folder, public, 1, [node]), node.folder + '/share'
+    lock, password = write(node.folder, 'lock', os.urandom(32), 0o600), write(folder, 'password', 'sesame\n', 0o600)
+    assert facts('signer', 'import', file, whole)['key'] == public
+    with node.running([file], '--found', settings='share = "share", key_file = "lock"'):
+        facts('signer', 'import', file, whole, '--key', whole, *WAIT)
+    assert run('signer', 'share', 'show', share, '--key', node.key)[0] == 1
+    assert run('signer', 'share', 'passwd', share, '--key-file', lock, '--new-password-file', password)[0] == 0
+    with node.running([file], settings='share = "share", password_command = "echo sesame"'):
+        assert sign(file, b'x')['key'] == public
+
+
+def adoption(agent, file, deployment):
+    """The command Adopt, with the record from that signer's View."""
+    view = Reader(agent.bind_file(file).query(VIEW, PATIENCE).answer)
+    view.varint(), view.varint(), view.varint(), view.take(1)
+    start = view.at
+    view.take(3), view.text(), view.take(32 * view.varint() + 32), view.take(96 * view.varint())
+    return ADOPT + bytes.fromhex(deployment) + view.data[start:view.at]
+
+
+def no_marker(folder):
+    """while the old deployment signs, its holders deal to nobody"""
+    write(folder, 'old.settings.toml', 'successor = "new/state/new.toml"')
+    with created(folder, signer_file(folder, 'old', ED25519, 1, 1)) as old:
+        with Running(subfolder(folder, 'new'), signer_file(folder, 'new', ED25519, 1, 1, key=old.public)) as new:
+            refused(1, 'its `operator`', 'signer', 'carry', old.dir, new.dir, '--key', new.key, *WAIT)
+            with mosaik.Agent(key=mosaik.(new.key)) as agent:
+                deployment = facts('signer', 'create', old.signer, *WAIT)['deployment']
+                agent.bind_file(new.dir).execute(adoption(agent, old.dir, deployment), PATIENCE)
+            until(lambda: new.drivers('new')[0]['ceremony'], 'the ceremony')
+            time.sleep(1.5)
+            assert new.drivers('new')[0]['epoch'] == 0
+            sign(old.dir, b'x')
+            assert facts('signer', 'carry', old.dir, new.dir, '--key', new.key, '--key', old.key, *WAIT)['key'] == old.public
+
+
+def market(folder):
+    """members sign at the level of their quotes, and a provider counts for what it shows, not what it claims"""
+    provider, file = Node(folder, 'provider'), signer_file(folder, 'vault', ED25519, 2, 3)
+    facts('key', 'new', provider.folder + '/operator')
+    card = f'card = {{ operator_key = "operator", fee_wei = 5, capacity = 1, level = 2, address = "{provider.listen}" }}'
+    with created(folder, file, '--tdx-emulator', folder + '/emulator', '--http') as up:
+        until(lambda: 'signer_epoch' in fetch(up.members['vault-1']['http'] + '/metrics')[1], 'metrics')
+        with provider.running([up.signer], settings=card, more='replica = true,'):
+            until(lambda: [(p['claimed'], p['attested']) for p in listed('providers', up.dir)] == [(2, 0)], 'vouchers')
+            assert [p['peer'] for p in listed('elect', up.dir, '--key', up.key)] == [provider.peer]
+        assert facts('signer', 'card', up.dir, '--node', provider.file, *WAIT)['peer'] == provider.peer
+        assert sign(up.dir, b'x', '--floor', 'tdx-local')['level'] >= 1
+        assert run('signer', 'request', up.dir, '--text', 'x', '--floor', 4, '--deadline', 1)[0] != 0
+
+
+main(operator_key, rotation, locks, no_marker, market)

@@ -1,0 +1,151 @@
+/* signer.c - what signers and Randomness read: drand's answers, a validator's requests,
+ * interchange files, keystores and share files. */
+#include "randomness/drand.h"
+#include "signer/eth2.h"
+#include "targets.h"
+#include "threshold/share_file.h"
+
+#include <inttypes.h>
+
+#define ZEROS_16 "00000000000000000000000000000000"
+#define ROOT "'0x" ZEROS_16 ZEROS_16 "'"
+#define SIGNATURE "'0x" ZEROS_16 ZEROS_16 ZEROS_16 ZEROS_16 ZEROS_16 ZEROS_16 "'"
+#define POINT "{'epoch':'#','root':" ROOT "}"
+#define VOTE \
+    "{'slot':'#','index':'#','beacon_block_root':" ROOT ",'source':" POINT ",'target':" POINT "}"
+#define VALIDATOR MK_BYTES("key", 3)
+
+/* In the pattern ' stands for a double quote and # for any number. */
+static void put_json(struct fuzz_random *r, struct mk_buf *out, const char *pattern)
+{
+    for (const char *c = pattern; *c != '\0'; c++) {
+        if (*c == '#')
+            mk_buf_printf(out, "%" PRIu64, fuzz_odd_number(r) >> 1);
+        else
+            mk_buf_put(out, *c == '\'' ? "\"" : c, 1);
+    }
+}
+
+bool fuzz_drand(const uint8_t *p, size_t n)
+{
+    const struct randomness_round *rounds;
+    struct randomness_chain chain;
+    struct mk_arena a = {0};
+    size_t count = 1;
+    bool accepted = randomness_chain_parse(&chain, MK_BYTES(p, n), &a, NULL) == 0 ||
+                    randomness_rounds_parse(&rounds, &count, MK_BYTES(p, n), &a, NULL) == 0;
+
+    FUZZ_CHECK(!accepted || count > 0);
+    mk_arena_done(&a);
+    return accepted;
+}
+
+void fuzz_make_drand(struct fuzz_random *r, struct mk_buf *out)
+{
+    uint64_t rounds = fuzz_below(r, 3);
+
+    if (rounds == 0)
+        put_json(r, out, "{'schemeID':'x','public_key':'ab','genesis_time':#,'period':3}");
+    while (rounds-- > 0)
+        put_json(r, out,
+                 "{'round':#,'signature':'ab','previous_signature':'cd','randomness':'ef'}\n");
+}
+
+bool fuzz_duty(const uint8_t *p, size_t n)
+{
+    struct signer_guard guard = {0};
+    struct signer_duty duty;
+
+    if (signer_duty_parse(&duty, MK_BYTES(p, n), (struct signer_b4){{0}}, NULL) != 0)
+        return false;
+    if (signer_guard_pass(&guard, &duty) == NULL) {
+        FUZZ_CHECK(signer_guard_pass(&guard, &duty) == NULL);
+        duty.version.b[0] ^= 1;
+        FUZZ_CHECK(duty.duty.tag == signer_object_Other ||
+                   signer_guard_pass(&guard, &duty) != NULL);
+    }
+    return true;
+}
+
+void fuzz_make_duty(struct fuzz_random *r, struct mk_buf *out)
+{
+    static const char *const duties[] = {
+        "'ATTESTATION','attestation':" VOTE "}",
+        "'BLOCK_V2','beacon_block':{'block_header':{'slot':'#','proposer_index':'#','parent_root'"
+        ":" ROOT ",'state_root':" ROOT ",'body_root':" ROOT "}}}",
+        "'AGGREGATE_AND_PROOF','aggregate_and_proof':{'aggregator_index':'#','aggregate':{'"
+        "aggregation_bits':'0x0101','data':" VOTE ",'signature':" SIGNATURE
+        "},'selection_proof':" SIGNATURE "}}",
+    };
+
+    put_json(r, out,
+             "{'fork_info':{'fork':{'previous_version':'0x04000000','current_version':'0x05000000',"
+             "'epoch':'#'},'genesis_validators_root':" ROOT "},'type':");
+    put_json(r, out, duties[fuzz_below(r, sizeof duties / sizeof *duties)]);
+}
+
+bool fuzz_interchange(const uint8_t *p, size_t n)
+{
+    struct signer_maxima read, again;
+    struct mk_buf text = {0};
+
+    if (signer_interchange_parse(&read, MK_BYTES(p, n), &MK_ZERO_ID, VALIDATOR, NULL) != 0)
+        return false;
+    signer_interchange_print(&text, &read, &MK_ZERO_ID, VALIDATOR);
+    FUZZ_CHECK(
+        signer_interchange_parse(&again, mk_buf_bytes(&text), &MK_ZERO_ID, VALIDATOR, NULL) == 0);
+    FUZZ_CHECK(again.slot.v == read.slot.v && again.source.v == read.source.v &&
+               again.target.v == read.target.v);
+    mk_buf_done(&text);
+    return true;
+}
+
+void fuzz_make_interchange(struct fuzz_random *r, struct mk_buf *out)
+{
+    struct signer_maxima m = {{fuzz_below(r, 2) == 0}, {true}, {true}};
+
+    m.slot.v = fuzz_odd_number(r);
+    m.target.v = fuzz_odd_number(r);
+    signer_interchange_print(out, &m, &MK_ZERO_ID, VALIDATOR);
+}
+
+bool fuzz_keystore(const uint8_t *p, size_t n)
+{
+    struct signer_keystore store;
+    struct mk_arena a = {0};
+    uint8_t secret[32];
+    bool accepted = signer_keystore_parse(&store, MK_BYTES(p, n), &a, NULL) == 0;
+
+    if (accepted && (store.rounds | store.n | store.r | store.p) < 16) /* others take long */
+        FUZZ_CHECK(signer_keystore_open(&store, secret, MK_BYTES(p, n), NULL) != 0);
+    mk_arena_done(&a);
+    return accepted;
+}
+
+void fuzz_make_keystore(struct fuzz_random *r, struct mk_buf *out)
+{
+    put_json(r, out,
+             "{'version':4,'crypto':{'checksum':{'function':'sha256','message':" ROOT
+             "},'cipher':{'function':'aes-128-ctr','params':{'iv':'" ZEROS_16 "'},'message':" ROOT
+             "},'kdf':{'params':{'salt':'ab','prf':'hmac-sha256','c':#,'n':#,'r':#,'p':#},");
+    put_json(r, out, fuzz_below(r, 2) == 0 ? "'function':'scrypt'}}}" : "'function':'pbkdf2'}}}");
+}
+
+bool fuzz_share_file(const uint8_t *p, size_t n)
+{
+    struct threshold_shares shares;
+    struct threshold_lock lock;
+
+    if (threshold_lock_parse(&lock, MK_BYTES(p, n), NULL) != 0)
+        return false;
+    lock.master = MK_ZERO_ID;
+    return threshold_shares_open(&lock, &shares, MK_BYTES(p, n), NULL) == 0;
+}
+
+void fuzz_make_share_file(struct fuzz_random *r, struct mk_buf *out)
+{
+    uint8_t fresh[32] = {(uint8_t)fuzz_u64(r)};
+
+    threshold_shares_seal(&(struct threshold_lock){0}, out,
+                          &(struct threshold_share_file){.key = {fresh, sizeof fresh}}, fresh);
+}
