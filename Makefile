@@ -2,6 +2,7 @@
 #
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
+#     make demo-signer      a threshold key is born, signs and moves
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/install.md)
 #     make wheel    the wheel alone
@@ -17,7 +18,7 @@ LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 
-.PHONY: all setup build install package wheel demo test nightly soak bench check format clean help
+.PHONY: all setup build install package wheel demo demo-signer test nightly soak bench check format clean help
 
 all: build
 
@@ -54,6 +55,11 @@ demo:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
 	@tools/demo $(BUILD)
+
+demo-signer:
+	@tools/setup test
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@tools/demo-signer $(BUILD)/programs/coalition/coalition
 
 # STAGES="quick heavy sanitized" is what CI runs: docs/testing.md.
 test:

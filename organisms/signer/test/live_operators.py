@@ -108,8 +108,8 @@ def no_marker(folder):
     with created(folder, signer_file(folder, 'old', ED25519, 1, 1)) as old:
         with Running(subfolder(folder, 'new'), signer_file(folder, 'new', ED25519, 1, 1, key=old.public)) as new:
             refused(1, 'its `operator`', 'signer', 'carry', old.dir, new.dir, '--key', new.key, *WAIT)
-            with mosaik.Agent(key=mosaik.(new.key)) as agent:
-                deployment = facts('signer', 'create', old.signer, *WAIT)['deployment']
+            with mosaik.Agent(key=bytes.fromhex(Path(new.key).read_text().strip()[-64:])) as agent:
+                deployment = facts('signer', 'reshare', old.dir, '--key', old.key, *WAIT)['deployment']
                 agent.bind_file(new.dir).execute(adoption(agent, old.dir, deployment), PATIENCE)
             until(lambda: new.drivers('new')[0]['ceremony'], 'the ceremony')
             time.sleep(1.5)

@@ -265,17 +265,22 @@ static void test_a_reader_gets_only_outcomes_at_its_floor(void **state)
 {
     struct signer_outcomes outcomes;
     struct signer_outcome got;
+    struct signer_request attested;
+    uint64_t arrived;
 
     (void)state;
     bed_start(BED_SCHNORR);
-    assert_int_equal(bed_sign(BED_TEXT("low")), 0);
-    assert_int_equal(signer_outcomes_open(&outcomes, signer_client_bond(bed.client), 1), 0);
-    assert_int_equal(signer_outcomes_next_wait(&outcomes, &got, 1000, &bed.arena, NULL),
-                     MK_ETIMEDOUT);
+    assert_int_equal(signer_outcomes_open(&outcomes, signer_client_bond(bed.client), 0), 0);
+    attested = bed_request("beyond these members");
+    attested.floor = 1;
+    assert_int_equal(bed_send(bed_signed(attested)), 0);
+    assert_int_not_equal(bed_last_outcome().result.tag, signer_result_Signed);
+    assert_int_equal(bed_sign(BED_TEXT("x")), 0);
+    arrived = world_time(bed.w) + 100; /* the simulated loop cannot block */
+    BED_AWAIT(world_time(bed.w) > arrived);
+    assert_int_equal(signer_outcomes_next_wait(&outcomes, &got, 0, &bed.arena, NULL), 0);
     assert_int_equal(outcomes.withheld, 1);
-    outcomes.floor = 0;
-    assert_int_equal(bed_sign(BED_TEXT("enough")), 0);
-    assert_int_equal(signer_outcomes_next_wait(&outcomes, &got, 1000, &bed.arena, NULL), 0);
+    assert_false(signer_admissible(&got, 1));
     assert_true(mk_id_eq(&got.request, &bed.call.request));
     signer_outcomes_close(&outcomes);
 }
