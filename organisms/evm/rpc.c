@@ -58,7 +58,7 @@ int evm_json_get_exact(void *ret, size_t n, const json_t *j)
     return json_is_string(j) ? evm_unhex_exact(ret, n, rpc_text(j)) : MK_EMALFORMED;
 }
 
-int evm_json_get_quantity(mk_u128_d *ret, const json_t *j)
+int evm_json_get_word(struct evm_word *ret, const json_t *j)
 {
     struct mk_str text = rpc_text(j);
     struct evm_word word;
@@ -70,7 +70,15 @@ int evm_json_get_quantity(mk_u128_d *ret, const json_t *j)
     memcpy(padded + sizeof padded - (text.n - 2), text.p + 2, text.n - 2);
     if (mk_unhex(word.b, sizeof word.b, padded, sizeof padded) != 0)
         return MK_EMALFORMED;
-    return evm_word_number(ret, &word) == 0 ? 0 : MK_EMALFORMED;
+    *ret = word;
+    return 0;
+}
+
+int evm_json_get_quantity(mk_u128_d *ret, const json_t *j)
+{
+    struct evm_word word;
+
+    return evm_json_get_word(&word, j) == 0 && evm_word_number(ret, &word) == 0 ? 0 : MK_EMALFORMED;
 }
 
 int evm_json_get_u64(uint64_t *ret, const json_t *j)
@@ -155,7 +163,8 @@ void evm_rpc_start(struct mk_env *e, struct evm_rpc *r, const char *url, const c
     r->method = method;
     r->call.done = rpc_answered;
     r->unsent.cb = rpc_unsent;
-    if (mk_http_send(e, &r->call, url, &post, r->trust, EVM_RPC_ANSWER_MAX, timeout_ms,
+    if (mk_http_send(e, &r->call, url, &post, r->trust,
+                     r->answer_max != 0 ? r->answer_max : EVM_RPC_ANSWER_MAX, timeout_ms,
                      &r->fault) != 0)
         mk_timer_start(e, &r->unsent, mk_now(e));
     mk_buf_done(&body);

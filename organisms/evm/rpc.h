@@ -32,6 +32,7 @@ json_t *evm_json_call(const struct evm_address *to, const char *signature,
 /** The other way; j may be NULL. MK_EMALFORMED: it is no such text, or does not fit. */
 int evm_json_get_data(struct mk_buf *out, const json_t *j);
 int evm_json_get_exact(void *ret, size_t n, const json_t *j);
+int evm_json_get_word(struct evm_word *ret, const json_t *j); /* a quantity of up to 256 bits */
 int evm_json_get_quantity(mk_u128_d *ret, const json_t *j);
 int evm_json_get_u64(uint64_t *ret, const json_t *j);
 
@@ -45,6 +46,7 @@ struct evm_rpc {
      * JSON-RPC answer, MK_EINVALID for a bad URL, or an error of mosaik/http.h. */
     void (*done)(struct evm_rpc *r, int status, json_t *result, const struct mk_fault *fault);
     const struct mk_http_trust *trust; /* pins; may be NULL */
+    size_t answer_max;                 /* bytes; 0: EVM_RPC_ANSWER_MAX */
     /* private */
     const char *method;
     struct mk_http_call call;
