@@ -8,6 +8,7 @@
     ADD(almanac)      \
     ADD(atlas)        \
     ADD(board)        \
+    ADD(chains)       \
     ADD(chronicle)    \
     ADD(collections)  \
     ADD(compute)      \

@@ -7,6 +7,7 @@ fuzz_src = files(
   'curves.c',
   'datum.c',
   'door.c',
+  'ethereum.c',
   'evm.c',
   'files.c',
   'frame.c',

@@ -1,0 +1,129 @@
+/* contract.c - `coalition oracle contract`: deploys aggregator.sol for one pair.
+ *
+ * A member's address is known only from its vouchers, so the command waits for a report that the
+ * whole roster has signed. */
+#include "chains/chains.h"
+
+#include "chains/aggregator.inc"
+#include "chains/reports.h"
+
+#include <inttypes.h>
+
+struct contract {
+    struct chains_reports reports;
+    struct chains_report report;
+    size_t members; /* 0 before the first report */
+};
+
+static bool contract_complete(const struct contract *c)
+{
+    return c->members > 0 && c->report.n == c->members;
+}
+
+static void contract_reported(struct chains_reports *r, const struct chains_report *report,
+                              size_t members)
+{
+    struct contract *c = mk_container_of(r, struct contract, reports);
+
+    if (contract_complete(c))
+        return;
+    c->report = *report;
+    c->members = members;
+}
+
+static bool contract_wait_is_over(void *arg)
+{
+    const struct contract *c = arg;
+
+    return contract_complete(c) || c->reports.ended != 0;
+}
+
+static int contract_wait(struct contract *c)
+{
+    struct chains_reports *r = &c->reports;
+
+    if (mk_loop_run_until(r->loop, contract_wait_is_over, c, coa_tool_left_ms(r->tool)))
+        return coa_tool_fail(r->tool, r->ended, &r->why);
+    if (c->members == 0)
+        return coa_tool_error(r->tool, MK_ETIMEDOUT,
+                              "%s has no report yet: that takes a tick that is not stale", r->pair);
+    return coa_tool_error(r->tool, MK_ETIMEDOUT,
+                          "the report has %zu vouchers for %zu members; each member must run, "
+                          "because its address follows from its voucher",
+                          c->report.n, c->members);
+}
+
+static void contract_code(struct mk_buf *out, const struct contract *c)
+{
+    const struct chains_reports *r = &c->reports;
+    const struct mk_str pair = mk_str_of(r->pair);
+    struct evm_abi signers[MK_ROSTER_MAX] = {0};
+    const struct evm_abi args[] = {evm_abi_word(r->surface.b), evm_abi_word(r->deployment.b),
+                                   evm_abi_uint(c->report.price.scale),
+                                   evm_abi_bytes(MK_BYTES(pair.p, pair.n)),
+                                   evm_abi_array(signers, c->report.n)};
+
+    for (size_t i = 0; i < c->report.n; i++)
+        signers[i] = evm_abi_address(&c->report.vouchers[i].signer);
+    evm_unhex(out, MK_STR(TICK_AGGREGATOR_BYTECODE));
+    evm_abi_encode(out, args, sizeof args / sizeof args[0]);
+}
+
+static void contract_say(const struct contract *c, const struct evm_receipt *receipt)
+{
+    struct coa_tool *t = c->reports.tool;
+    char address[EVM_ADDRESS_TEXT], peer[2 * sizeof(struct mk_peer) + 1];
+    struct mk_buf signers = {0};
+
+    for (size_t i = 0; i < c->report.n; i++) {
+        const struct chains_voucher *v = &c->report.vouchers[i];
+
+        mk_hex(peer, &v->peer, sizeof v->peer);
+        if (t->json && i > 0)
+            mk_buf_put_u8(&signers, ',');
+        mk_buf_printf(&signers, t->json ? "\"%s\":\"%s\"" : "\nmember %s signs as %s", peer,
+                      evm_address_text(&v->signer, address));
+    }
+    coa_tool_print(t,
+                   t->json ? "{\"contract\":\"%s\",\"chain_id\":%" PRIu64
+                             ",\"threshold\":%zu,\"signers\":{%.*s}}"
+                           : "contract %s, chain_id %" PRIu64 ", threshold %zu%.*s",
+                   evm_address_text(&receipt->contract, address), receipt->chain_id,
+                   c->report.n / 2 + 1, (int)signers.n, (const char *)signers.p);
+    mk_buf_done(&signers);
+}
+
+static int contract_deploy(struct contract *c)
+{
+    struct chains_reports *r = &c->reports;
+    struct evm_send_options o = {r->url, &r->account, .timeout_ms = CHAINS_SEND_TIMEOUT_MS};
+    struct evm_receipt receipt;
+    struct mk_buf code = {0};
+    struct mk_fault fault;
+    int rv;
+
+    contract_code(&code, c);
+    o.data = mk_buf_bytes(&code);
+    if (!r->tool->json)
+        coa_tool_note(r->tool, "deploying; this waits for a block");
+    rv = evm_send_wait(r->loop, &receipt, &o, &fault);
+    if (rv == 0)
+        contract_say(c, &receipt);
+    mk_buf_done(&code);
+    return coa_tool_fail(r->tool, rv, &fault);
+}
+
+int chains_command_contract(struct coa_tool *t)
+{
+    struct contract c = {.reports.reported = contract_reported};
+    int status = chains_reports_open(&c.reports, t);
+
+    if (status == 0)
+        status = chains_reports_follow(&c.reports);
+    if (status == 0)
+        status = contract_wait(&c);
+    if (status == 0)
+        status = contract_deploy(&c);
+    chains_reports_close(&c.reports);
+    return status;
+}

@@ -1,0 +1,250 @@
+/* follower.c - see follower.h.
+ *
+ * After the bootstrap, each poll asks for the optimistic update. Every few slots it first asks for
+ * the committees that are missing and for finality. One node is asked until it fails or falls
+ * behind; when all have failed in a row, the follower backs off. */
+#include "chains/follower.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define POLLS_PER_SLOT 4u
+#define FINALITY_EVERY_SLOTS 8u
+#define UPDATES_PER_CALL 16u /* about 1 MB */
+#define HEAD_LAG_SLOTS 2u    /* beyond these two, another node may know more */
+#define FINALITY_LAG_EPOCHS 4u
+#define CHECKPOINT_WARN_DAYS 14u
+#define DAY_S 86400u
+#define HTTP_OK 200u
+#define HTTP_NOT_FOUND 404u
+
+static uint64_t follower_slot(struct chains_follower *f, uint64_t ahead_ms)
+{
+    const struct chains_network *n = &f->store.network;
+    uint64_t time_s = (sources_now_ms(f->reader) + ahead_ms) / 1000;
+
+    return time_s > n->genesis_time ? (time_s - n->genesis_time) / n->seconds_per_slot : 0;
+}
+
+/* The first period whose update would bring a committee that the store lacks. */
+static uint64_t follower_wanted_period(const struct chains_follower *f)
+{
+    return chains_store_period(&f->store, f->store.finalized.slot) + f->store.knows_next;
+}
+
+static void follower_catch_up(struct chains_follower *f)
+{
+    bool behind = follower_wanted_period(f) <= chains_store_period(&f->store, follower_slot(f, 0));
+
+    f->step = behind ? FOLLOWER_UPDATES : FOLLOWER_FINALITY;
+}
+
+static void follower_pause(struct chains_follower *f, uint64_t ns)
+{
+    mk_timer_start(f->reader->env, &f->timer, mk_now(f->reader->env) + ns);
+}
+
+static void follower_next_node(struct chains_follower *f)
+{
+    f->node = (f->node + 1) % (unsigned)f->config->beacon.n;
+}
+
+static void follower_fail(struct chains_follower *f, const struct mk_fault *fault)
+{
+    unsigned nodes = (unsigned)f->config->beacon.n;
+    struct mk_fault why;
+
+    mk_fault(&why, 0, "beacon node %u: %s", f->node, fault->text);
+    follower_next_node(f);
+    if (f->step != FOLLOWER_BOOTSTRAP)
+        follower_catch_up(f);
+    if (++f->failures % nodes != 0) {
+        follower_pause(f, 0);
+        return;
+    }
+    follower_pause(f, sources_backoff_ns(f->reader, f->failures / nodes));
+    f->polled(f, why.text);
+}
+
+static void follower_end_poll(struct chains_follower *f)
+{
+    const struct chains_store *s = &f->store;
+    uint64_t slot = follower_slot(f, 0);
+
+    f->failures = 0;
+    f->reader->light_head_ms = s->supermajority.block.time_s * 1000;
+    if (slot > s->supermajority.slot + HEAD_LAG_SLOTS ||
+        (slot >= f->finality_due &&
+         slot > s->finalized.slot + FINALITY_LAG_EPOCHS * s->network.slots_per_epoch))
+        follower_next_node(f);
+    if (slot >= f->finality_due)
+        follower_catch_up(f);
+    follower_pause(f, s->network.seconds_per_slot * MK_S / POLLS_PER_SLOT);
+    f->polled(f, NULL);
+}
+
+static int follower_bootstrap(struct chains_follower *f, const json_t *body,
+                              struct mk_fault *reterr)
+{
+    struct evm_word checkpoint;
+    struct mk_fault warning;
+    uint64_t now_s = sources_now_ms(f->reader) / 1000, then_s;
+    int rv = chains_message_of_json(&f->message, f->network, CHAINS_BOOTSTRAP, body, reterr);
+
+    memcpy(checkpoint.b, f->config->checkpoint.b, sizeof checkpoint.b);
+    if (rv == 0)
+        rv = chains_store_init(&f->store, f->network, &checkpoint, &f->message, reterr);
+    if (rv != 0)
+        return rv;
+    then_s = f->store.finalized.block.time_s;
+    if (now_s > then_s + CHECKPOINT_WARN_DAYS * DAY_S && f->reader->warn != NULL) {
+        mk_fault(&warning, 0,
+                 "the checkpoint is %" PRIu64 " days old: its committee may have no stake "
+                 "left, and nodes need not serve it after 146 days; deploy a newer one",
+                 (now_s - then_s) / DAY_S);
+        f->reader->warn(f->reader, warning.text);
+    }
+    follower_catch_up(f);
+    return 0;
+}
+
+static int follower_update(struct chains_follower *f, const json_t *body, struct mk_fault *reterr)
+{
+    const struct chains_update *u = &f->message;
+    int rv = chains_message_of_json(&f->message, f->network, CHAINS_UPDATE, body, reterr);
+
+    if (rv != 0)
+        return rv;
+    if (f->step != FOLLOWER_OPTIMISTIC || u->attested.slot > f->store.supermajority.slot)
+        rv = chains_store_update(&f->store, u, follower_slot(f, SOURCES_AHEAD_MS), reterr);
+    f->undersigned = rv == 0 && u->attested.slot > f->store.supermajority.slot;
+    return rv == MK_ESTALE ? 0 : rv;
+}
+
+static int follower_updates(struct chains_follower *f, const json_t *list, struct mk_fault *reterr)
+{
+    uint64_t wanted = follower_wanted_period(f);
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < json_array_size(list) && i < UPDATES_PER_CALL; i++)
+        rv = follower_update(f, json_array_get(list, i), reterr);
+    f->step = FOLLOWER_FINALITY;
+    if (follower_wanted_period(f) > wanted)
+        follower_catch_up(f);
+    return rv;
+}
+
+/* Takes the present step's answer and chooses the next step. body is NULL after a 404. */
+static int follower_take(struct chains_follower *f, const json_t *body, struct mk_fault *reterr)
+{
+    switch (f->step) {
+    case FOLLOWER_BOOTSTRAP:
+        if (body != NULL)
+            return follower_bootstrap(f, body, reterr);
+        return mk_fault(reterr, MK_ENOTFOUND,
+                        "it has no bootstrap for the checkpoint, which may be of "
+                        "another chain, too old, or not an epoch's finalized block");
+    case FOLLOWER_UPDATES:
+        return follower_updates(f, body, reterr);
+    case FOLLOWER_FINALITY: {
+        int rv = body != NULL ? follower_update(f, body, reterr) : 0;
+
+        f->finality_due = follower_slot(f, 0) + FINALITY_EVERY_SLOTS;
+        f->step = FOLLOWER_OPTIMISTIC;
+        return rv;
+    }
+    case FOLLOWER_OPTIMISTIC:
+        break;
+    }
+    return body != NULL ? follower_update(f, body, reterr)
+                        : mk_fault(reterr, MK_ENOTFOUND, "it has no optimistic update");
+}
+
+static void follower_answered(struct mk_http_call *c, int status,
+                              const struct mk_http_message *answer, const struct mk_fault *fault)
+{
+    struct chains_follower *f = mk_container_of(c, struct chains_follower, call);
+    bool last = f->step == FOLLOWER_OPTIMISTIC;
+    struct mk_fault why;
+    json_t *body = NULL;
+
+    if (status != 0)
+        why = *fault;
+    else if (answer->status == HTTP_OK)
+        status = chains_json_parse(&body, answer->body, &why);
+    else if (answer->status != HTTP_NOT_FOUND)
+        status = mk_fault(&why, MK_EPROTOCOL, "HTTP status %u", answer->status);
+    if (status == 0)
+        status = follower_take(f, body, &why);
+    if (status != 0 && body != NULL)
+        sources_count_refusal(f->reader, "light client: invalid message");
+    json_decref(body);
+    if (status != 0)
+        follower_fail(f, &why);
+    else if (last)
+        follower_end_poll(f);
+    else
+        follower_pause(f, 0);
+}
+
+/* The present step's URL, terminated. A query of the base, such as an API key, is kept. */
+static void follower_url(struct mk_buf *out, const struct chains_follower *f, struct mk_str base)
+{
+    const char *query = memchr(base.p, '?', base.n);
+    size_t path = query != NULL ? (size_t)(query - base.p) : base.n;
+    char checkpoint[2 * sizeof f->config->checkpoint.b + 1];
+
+    mk_buf_put(out, base.p, path > 0 && base.p[path - 1] == '/' ? path - 1 : path);
+    mk_buf_put_str(out, "/eth/v1/beacon/light_client/");
+    switch (f->step) {
+    case FOLLOWER_BOOTSTRAP:
+        mk_hex(checkpoint, f->config->checkpoint.b, sizeof f->config->checkpoint.b);
+        mk_buf_printf(out, "bootstrap/0x%s", checkpoint);
+        break;
+    case FOLLOWER_UPDATES:
+        mk_buf_printf(out, "updates?start_period=%" PRIu64 "&count=%u", follower_wanted_period(f),
+                      UPDATES_PER_CALL);
+        break;
+    case FOLLOWER_FINALITY:
+        mk_buf_put_str(out, "finality_update");
+        break;
+    case FOLLOWER_OPTIMISTIC:
+        mk_buf_put_str(out, "optimistic_update");
+        break;
+    }
+    if (query != NULL) {
+        mk_buf_put_u8(out, f->step == FOLLOWER_UPDATES ? '&' : '?');
+        mk_buf_put(out, query + 1, base.n - path - 1);
+    }
+    mk_buf_put_u8(out, 0);
+}
+
+static void follower_ask(struct mk_timer *t)
+{
+    struct chains_follower *f = mk_container_of(t, struct chains_follower, timer);
+    const struct sources_endpoint *node = &f->config->beacon.v[f->node];
+    const struct mk_http_trust trust = sources_trust(f->reader, node);
+    const struct mk_http_field accept = {MK_STR("Accept"), MK_STR("application/json")};
+    const struct mk_http_message get = {.fields = &accept, .n_fields = 1};
+    struct mk_buf url = {0};
+    struct mk_fault fault;
+
+    follower_url(&url, f, node->url);
+    if (mk_http_send(f->reader->env, &f->call, (const char *)url.p, &get, &trust,
+                     SOURCES_ANSWER_MAX, SOURCES_TIMEOUT_MS, &fault) != 0)
+        follower_fail(f, &fault);
+    mk_buf_done(&url);
+}
+
+void chains_follower_start(struct chains_follower *f)
+{
+    f->call.done = follower_answered;
+    f->timer.cb = follower_ask;
+    follower_pause(f, 0);
+}
+
+void chains_follower_stop(struct chains_follower *f)
+{
+    mk_http_cancel(&f->call);
+    mk_timer_stop(&f->timer);
+}

@@ -1,0 +1,212 @@
+/* light.c - reads pools by storage proofs below the headers that a light client has verified.
+ *
+ * Pools with the same checkpoint and beacon nodes share a follower. After each of its polls, a pool
+ * that has no quote of the newest block asks for proofs; a bad answer sends it to the next node. */
+#include "chains/chains.h"
+
+#include "chains/follower.h"
+#include "chains/pool.h"
+#include "chains/proof.h"
+
+#include <string.h>
+
+#define FINALIZED_AGE_EPOCHS 3u /* that a finalized block reaches on a healthy chain */
+
+struct light_pool {
+    struct light_pool *next;
+    struct sources_source *source;
+    const struct sources_light *config;
+    struct evm_address address;
+    struct chains_block block; /* that is being read, or was last */
+    struct chains_storage storage;
+    bool reading;
+    unsigned node, failures;
+    struct evm_rpc rpc;
+};
+
+struct chains_light {
+    struct chains_light *next;
+    struct light_pool *pools;
+    struct chains_follower follower;
+};
+
+static void light_ask(struct light_pool *p)
+{
+    json_t *keys = json_array();
+
+    for (size_t i = p->storage.known; i < p->storage.n; i++) {
+        struct evm_word slot = evm_word_of(p->storage.slots[i]);
+
+        json_array_append_new(keys, evm_json_data(MK_ID_BYTES(&slot)));
+    }
+    p->reading = true;
+    chains_rpc_start(p->source->reader, &p->rpc, &p->config->execution.v[p->node], "eth_getProof",
+                     json_pack("[ooo]", evm_json_address(&p->address), keys,
+                               evm_json_quantity(p->block.number)));
+}
+
+/* Reports the price, or asks for the slots that it still needs. */
+static void light_evaluate(struct light_pool *p)
+{
+    struct chains_storage *s = &p->storage;
+    struct sources_ratio price;
+    const char *rule = chains_price_of_storage(&price, &p->source->from->u.amm, s, p->block.time_s);
+
+    if (s->known < s->n)
+        light_ask(p);
+    else if (rule != NULL)
+        sources_refuse(p->source, rule);
+    else
+        chains_quote(p->source, &price, &p->block.hash, p->block.time_s,
+                     MK_BYTES(s->values, s->n * sizeof s->values[0]));
+}
+
+static const char *light_verify(struct light_pool *p, const json_t *result)
+{
+    const json_t *items = json_object_get(result, "storageProof");
+    struct chains_storage *s = &p->storage;
+    struct evm_word root;
+    const char *rule = chains_proof_account(&root, &p->block.state_root, &p->address, result);
+
+    for (size_t i = s->known; rule == NULL && i < s->n; i++) {
+        struct evm_word slot = evm_word_of(s->slots[i]);
+
+        rule = chains_proof_slot(&s->values[i], &root, &slot, json_array_get(items, i - s->known));
+    }
+    if (rule == NULL)
+        s->known = s->n;
+    return rule;
+}
+
+static void light_answered(struct evm_rpc *r, int status, json_t *result,
+                           const struct mk_fault *fault)
+{
+    struct light_pool *p = mk_container_of(r, struct light_pool, rpc);
+    const char *problem = status == 0 ? light_verify(p, result) : fault->text;
+    struct mk_fault why;
+
+    p->reading = false;
+    if (problem == NULL) {
+        light_evaluate(p);
+        return;
+    }
+    if (status == 0)
+        sources_count_refusal(p->source->reader, problem);
+    mk_fault(&why, 0, "execution node %u: %s", p->node, problem);
+    p->node = (p->node + 1) % (unsigned)p->config->execution.n;
+    if (++p->failures < p->config->execution.n)
+        light_ask(p);
+    else if (status == 0 || status == MK_EREFUSED)
+        chains_explain(p->source, why.text);
+    else
+        sources_set_state(p->source, SOURCES_CONNECTING, why.text);
+}
+
+static void light_read(struct light_pool *p, const struct chains_follower *f)
+{
+    struct sources_source *s = p->source;
+    const struct chains_block *block =
+        p->config->finalized ? &f->store.finalized.block : &f->store.supermajority.block;
+    const char *rule =
+        sources_time_rule(block->time_s * 1000, sources_now_ms(s->reader), s->max_age_ms);
+
+    if (rule != NULL) {
+        chains_explain(s, f->undersigned ? "fewer than two thirds of the sync committee signed"
+                                         : rule);
+        return;
+    }
+    if (memcmp(&block->hash, &p->block.hash, sizeof block->hash) != 0) {
+        p->block = *block;
+        p->storage.known = p->storage.n = 0;
+    } else if (s->state == SOURCES_FRESH && p->storage.known == p->storage.n) {
+        return;
+    }
+    p->storage.n = p->storage.known;
+    p->failures = 0;
+    light_evaluate(p);
+}
+
+static void light_polled(struct chains_follower *f, const char *failure)
+{
+    struct chains_light *l = mk_container_of(f, struct chains_light, follower);
+
+    for (struct light_pool *p = l->pools; p != NULL; p = p->next) {
+        if (failure != NULL)
+            sources_set_state(p->source, SOURCES_CONNECTING, failure);
+        else if (!p->reading)
+            light_read(p, f);
+    }
+}
+
+static bool light_same_chain(const struct sources_light *a, const struct sources_light *b)
+{
+    struct mk_buf of_a = {0}, of_b = {0};
+    bool same;
+
+    mk_encode(&of_a, &sources_endpoints_type, &a->beacon);
+    mk_encode(&of_b, &sources_endpoints_type, &b->beacon);
+    same = mk_bytes_eq(mk_buf_bytes(&of_a), mk_buf_bytes(&of_b));
+    mk_buf_done(&of_a);
+    mk_buf_done(&of_b);
+    return same && mk_id_eq(&a->checkpoint, &b->checkpoint);
+}
+
+static void light_add(struct chains_light **list, struct sources_source *s,
+                      const struct chains_network *network)
+{
+    const struct sources_light *config = &s->from->u.amm.read.u.light;
+    uint64_t epoch_ms = network->slots_per_epoch * network->seconds_per_slot * 1000;
+    struct light_pool *p = mk_alloc(sizeof *p);
+
+    while (*list != NULL && !light_same_chain((*list)->follower.config, config))
+        list = &(*list)->next;
+    if (*list == NULL) {
+        *list = mk_alloc(sizeof **list);
+        (*list)->follower = (struct chains_follower){s->reader, network, config, light_polled};
+        chains_follower_start(&(*list)->follower);
+    }
+    *p = (struct light_pool){(*list)->pools, s, config, .rpc.done = light_answered};
+    memcpy(&p->address, &s->from->u.amm.pool, sizeof p->address);
+    (*list)->pools = p;
+    if (config->finalized && s->max_age_ms < FINALIZED_AGE_EPOCHS * epoch_ms &&
+        s->reader->warn != NULL)
+        s->reader->warn(s->reader, "a finalized block is up to three epochs old (20 minutes on "
+                                   "mainnet): raise max_age_ms of the source that reads it");
+}
+
+struct chains_light *chains_light_start(struct sources_source *const *v, size_t n,
+                                        const struct chains_network *network)
+{
+    struct chains_light *list = NULL;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct sources_amm *amm = &v[i]->from->u.amm;
+
+        if (amm->read.tag != sources_read_Light)
+            continue;
+        if (network->chain_id == 0 || network->chain_id == amm->chain_id)
+            light_add(&list, v[i], network);
+        else
+            chains_explain(v[i], "chain_id is of another chain than the light client follows; "
+                                 "describe that chain with --chain FILE");
+    }
+    return list;
+}
+
+void chains_light_stop(struct chains_light *list)
+{
+    while (list != NULL) {
+        struct chains_light *l = list;
+
+        list = l->next;
+        while (l->pools != NULL) {
+            struct light_pool *p = l->pools;
+
+            l->pools = p->next;
+            evm_rpc_cancel(&p->rpc);
+            mk_free(p);
+        }
+        chains_follower_stop(&l->follower);
+        mk_free(l);
+    }
+}

@@ -1,0 +1,258 @@
+/* relay.c - `coalition oracle relay`: submits a pair's reports to its aggregator.
+ *
+ * It keeps only the newest report that a majority of the contract's signers has signed, and asks
+ * the contract for its round before each attempt. So it needs no state, several relays may run at
+ * once, and a retry never sends an older report. */
+#include "chains/chains.h"
+
+#include "chains/reports.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define CALL_TIMEOUT_MS 10000u
+#define RETRY_FIRST_MS 1000u
+#define RETRY_MAX_MS 60000u
+#define FEE_RAISES_MAX 8u
+
+struct relay {
+    struct chains_reports reports;
+    struct evm_address contract;
+    struct mk_bytes signers;     /* the contract's, an ABI word each */
+    struct chains_report newest; /* with just enough vouchers; seq 0: none yet */
+    uint64_t relayed;            /* the contract has this round, or a later one */
+    unsigned raises;             /* of the fee, to replace a transaction that may be pending */
+    bool stopped, sending;
+    struct evm_send send;
+    int send_status;
+    struct mk_fault fault;
+};
+
+/* Calls a function of the contract that takes no arguments. */
+static int relay_view(struct relay *r, struct mk_buf *out, const char *signature)
+{
+    json_t *result = NULL;
+    int rv =
+        evm_rpc_wait(r->reports.loop, &result, r->reports.url, "eth_call",
+                     evm_json_call(&r->contract, signature, NULL, 0), CALL_TIMEOUT_MS, &r->fault);
+
+    mk_buf_clear(out);
+    if (rv == 0 && (evm_json_get_data(out, result) != 0 || out->n < sizeof(struct evm_word)))
+        rv = mk_fault(&r->fault, MK_EIDENTITY, "this chain has no aggregator at that address");
+    json_decref(result);
+    return rv;
+}
+
+/* Checks that the contract is this pair's, and learns its signers. */
+static int relay_inspect(struct relay *r)
+{
+    struct mk_buf got = {0};
+    struct mk_bytes list = {0};
+    int rv = relay_view(r, &got, "surface()");
+
+    if (rv == 0 && !mk_bytes_eq(mk_buf_bytes(&got), MK_ID_BYTES(&r->reports.surface)))
+        rv = mk_fault(&r->fault, MK_EIDENTITY, "it is of another oracle or pair");
+    if (rv == 0)
+        rv = relay_view(r, &got, "deployment()");
+    if (rv == 0 && !mk_bytes_eq(mk_buf_bytes(&got), MK_ID_BYTES(&r->reports.deployment)))
+        rv = mk_fault(&r->fault, MK_EIDENTITY,
+                      "it is of another deployment; make a new one with `oracle contract`");
+    if (rv == 0)
+        rv = relay_view(r, &got, "signers()");
+    if (rv == 0 && evm_abi_get_dynamic(&list, mk_buf_bytes(&got), 0, sizeof(struct evm_word)) != 0)
+        rv = mk_fault(&r->fault, MK_EPROTOCOL, "it names no signers");
+    if (rv == 0)
+        r->signers = MK_BYTES(mk_arena_copy(&r->reports.tool->arena, list.p, list.n), list.n);
+    mk_buf_done(&got);
+    return rv == 0 ? 0
+                   : coa_tool_error(r->reports.tool, rv, "reading the contract: %s", r->fault.text);
+}
+
+static bool relay_is_signer(const struct relay *r, const struct evm_address *a)
+{
+    struct evm_word word = evm_abi_address(a).word;
+
+    for (size_t at = 0; at < r->signers.n; at += sizeof word)
+        if (memcmp(r->signers.p + at, &word, sizeof word) == 0)
+            return true;
+    return false;
+}
+
+static void relay_reported(struct chains_reports *reports, const struct chains_report *report,
+                           size_t members)
+{
+    struct relay *r = mk_container_of(reports, struct relay, reports);
+    size_t threshold = r->signers.n / sizeof(struct evm_word) / 2 + 1;
+    struct chains_report usable = {report->seq, report->timestamp_ms, report->price};
+
+    if (report->seq <= r->newest.seq)
+        return;
+    for (size_t i = 0; i < report->n && usable.n < threshold; i++)
+        if (relay_is_signer(r, &report->vouchers[i].signer))
+            usable.vouchers[usable.n++] = report->vouchers[i];
+    if (usable.n == threshold)
+        r->newest = usable;
+    else if (report->n >= members)
+        reports->ended = mk_fault(
+            &reports->why, MK_EIDENTITY,
+            "too few members are signers of the contract: a new roster needs a new contract");
+}
+
+static void relay_stop(void *arg, int signo)
+{
+    struct relay *r = arg;
+
+    (void)signo;
+    r->stopped = true;
+}
+
+static bool relay_is_over(void *arg)
+{
+    const struct relay *r = arg;
+
+    return r->stopped || r->reports.ended != 0;
+}
+
+static bool relay_has_news(void *arg)
+{
+    const struct relay *r = arg;
+
+    return relay_is_over(arg) || r->newest.seq > r->relayed;
+}
+
+static void relay_sent(struct evm_send *s, int status, const struct mk_fault *fault)
+{
+    struct relay *r = mk_container_of(s, struct relay, send);
+
+    r->sending = false;
+    r->send_status = status;
+    if (status != 0)
+        r->fault = *fault;
+}
+
+static void relay_calldata(struct mk_buf *out, const struct chains_report *report)
+{
+    uint8_t signatures[MK_ROSTER_MAX][sizeof report->vouchers[0].signature] = {{0}};
+    const struct evm_abi args[] = {
+        evm_abi_uint(report->seq), evm_abi_uint(report->timestamp_ms),
+        evm_abi_int(report->price.mantissa),
+        evm_abi_bytes(MK_BYTES(signatures, report->n * sizeof signatures[0]))};
+
+    for (size_t i = 0; i < report->n; i++)
+        memcpy(signatures[i], report->vouchers[i].signature, sizeof signatures[i]);
+    evm_abi_call(out, "submit(uint64,uint64,int256,bytes)", args, sizeof args / sizeof args[0]);
+}
+
+static void relay_say(const struct relay *r, const struct chains_report *report)
+{
+    const struct evm_receipt *receipt = &r->send.receipt;
+    struct coa_tool *t = r->reports.tool;
+    char price[64], hash[2 * sizeof receipt->hash + 1];
+
+    price_decimal_format(&report->price, price);
+    mk_hex(hash, &receipt->hash, sizeof receipt->hash);
+    coa_tool_print(t,
+                   t->json ? "{\"seq\":%" PRIu64 ",\"price\":\"%s\",\"block\":%" PRIu64
+                             ",\"transaction\":\"0x%s\"}"
+                           : "seq %" PRIu64 ", price %s, block %" PRIu64 ", transaction 0x%s",
+                   report->seq, price, receipt->block, hash);
+}
+
+static int relay_submit(struct relay *r)
+{
+    const struct chains_report report = r->newest; /* a newer one may come while this is sent */
+    struct evm_send_options o = {r->reports.url, &r->reports.account, .to = &r->contract,
+                                 .replace = r->raises, .timeout_ms = CHAINS_SEND_TIMEOUT_MS};
+    struct mk_buf data = {0};
+
+    relay_calldata(&data, &report);
+    o.data = mk_buf_bytes(&data);
+    r->sending = true;
+    r->send_status = MK_ECANCELED;
+    evm_send_start(r->reports.loop, &r->send, &o);
+    mk_buf_done(&data);
+    while (r->sending && !r->stopped)
+        mk_loop_turn(r->reports.loop, CHAINS_SEND_TIMEOUT_MS);
+    evm_send_cancel(&r->send);
+    if (r->send_status == 0) {
+        r->relayed = report.seq;
+        r->raises = 0;
+        relay_say(r, &report);
+    } else if ((r->send_status != MK_EREFUSED || r->raises > 0) && r->raises < FEE_RAISES_MAX) {
+        r->raises++;
+    }
+    return r->send_status;
+}
+
+static int relay_attempt(struct relay *r)
+{
+    struct mk_buf round = {0};
+    int rv = relay_view(r, &round, "latestRound()");
+
+    if (rv == 0 && evm_abi_get_u64(&r->relayed, mk_buf_bytes(&round), 0) != 0)
+        rv = mk_fault(&r->fault, MK_EPROTOCOL, "latestRound(): the result is no round");
+    mk_buf_done(&round);
+    if (rv != 0 || r->stopped)
+        return rv;
+    if (r->newest.seq > r->relayed)
+        return relay_submit(r);
+    coa_tool_print(r->reports.tool,
+                   r->reports.tool->json ? "{\"seq\":%" PRIu64 ",\"transaction\":null}"
+                                         : "seq %" PRIu64 " is in the contract already",
+                   r->relayed);
+    return 0;
+}
+
+static int relay_once(struct relay *r)
+{
+    struct coa_tool *t = r->reports.tool;
+
+    if (!mk_loop_run_until(r->reports.loop, relay_has_news, r, coa_tool_left_ms(t)))
+        return coa_tool_error(t, MK_ETIMEDOUT, "no report of %s has its majority yet",
+                              r->reports.pair);
+    if (r->reports.ended != 0)
+        return coa_tool_fail(t, r->reports.ended, &r->reports.why);
+    return coa_tool_fail(t, relay_attempt(r), &r->fault);
+}
+
+static int relay_until_stopped(struct relay *r)
+{
+    struct mk_env *loop = r->reports.loop;
+    uint32_t pause_ms = RETRY_FIRST_MS;
+
+    mk_loop_on_signal(loop, relay_stop, r);
+    while (!relay_is_over(r)) {
+        if (!relay_has_news(r)) {
+            mk_loop_turn(loop, RETRY_MAX_MS);
+        } else if (relay_attempt(r) == 0) {
+            pause_ms = RETRY_FIRST_MS;
+        } else if (!r->stopped) {
+            coa_tool_note(r->reports.tool, "%s; trying again in %u s", r->fault.text,
+                          pause_ms / 1000);
+            mk_loop_run_until(loop, relay_is_over, r, pause_ms);
+            pause_ms = 2 * pause_ms < RETRY_MAX_MS ? 2 * pause_ms : RETRY_MAX_MS;
+        }
+    }
+    return coa_tool_fail(r->reports.tool, r->reports.ended, &r->reports.why);
+}
+
+int chains_command_relay(struct coa_tool *t)
+{
+    struct relay *r = mk_arena_take(&t->arena, sizeof *r);
+    int status;
+
+    r->reports.reported = relay_reported;
+    r->send.done = relay_sent;
+    if (evm_address_parse(&r->contract, mk_str_of(coa_tool_word(t, "--contract", 0)), &r->fault) !=
+        0)
+        return coa_tool_misuse(t, "--contract: %s", r->fault.text);
+    status = chains_reports_open(&r->reports, t);
+    if (status == 0)
+        status = relay_inspect(r);
+    if (status == 0)
+        status = chains_reports_follow(&r->reports);
+    if (status == 0)
+        status = coa_tool_word(t, "--once", 0) != NULL ? relay_once(r) : relay_until_stopped(r);
+    chains_reports_close(&r->reports);
+    return status;
+}

@@ -1,0 +1,285 @@
+/* test_chains.c - altered proofs and updates, unusual tries, and the search in V3's observations.
+ */
+#include "unit.h"
+
+#include "chains/beacon.h"
+#include "chains/pool.h"
+#include "chains/proof.h"
+#include "fuzz/targets.h"
+
+#include <mosaik/crypto.h>
+#include <stdio.h>
+
+#define SYNC_CASE "electra/light_client_sync/"
+#define FIRST_UPDATE \
+    "update_0xed3633b21718e0ad4f0eafca7349e20d78c2bd1128e9fb52ce63e60732635ade_sf.ssz"
+#define FIRST_SLOT 41u
+
+static uint8_t file[1u << 16];
+
+/* Reads a file of vectors into `file`, or skips the test. */
+static struct mk_bytes load(const char *name)
+{
+    char path[4096];
+    size_t n;
+    FILE *f;
+
+    snprintf(path, sizeof path, "%s/open/light_client/%s", getenv("MK_VECTORS"), name);
+    f = fopen(path, "rb");
+    if (f == NULL)
+        skip();
+    n = fread(file, 1, sizeof file, f);
+    fclose(f);
+    return MK_BYTES(file, n);
+}
+
+static struct evm_word word_at(const json_t *object, const char *key)
+{
+    struct evm_word word;
+
+    assert_int_equal(evm_json_get_word(&word, json_object_get(object, key)), 0);
+    return word;
+}
+
+static void refuse_alterations(struct evm_word root, struct mk_bytes key, const json_t *list)
+{
+    size_t n = json_array_size(list), stride = getenv("TEST_LONG") != NULL ? 1 : 29;
+    struct mk_bytes nodes[16], others[16], value;
+    struct mk_buf bytes[16] = {{0}};
+
+    for (size_t i = 0; i < n; i++) {
+        assert_int_equal(evm_json_get_data(&bytes[i], json_array_get(list, i)), 0);
+        nodes[i] = mk_buf_bytes(&bytes[i]);
+    }
+    assert_null(chains_trie_get(&value, &root, key, nodes, n));
+    for (size_t i = 0; i < n; i++) {
+        for (size_t at = (bytes[i].n - 1) % stride; at < bytes[i].n; at += stride) {
+            bytes[i].p[at] ^= 1;
+            assert_non_null(chains_trie_get(&value, &root, key, nodes, n));
+            bytes[i].p[at] ^= 1;
+        }
+        for (size_t k = 0; k < n - 1; k++) /* node i left out */
+            others[k] = nodes[k + (k >= i)];
+        assert_non_null(chains_trie_get(&value, &root, key, others, n - 1));
+        for (size_t k = 0; k < n + 1; k++) /* node i twice */
+            others[k] = nodes[k - (k > i)];
+        assert_non_null(chains_trie_get(&value, &root, key, others, n + 1));
+    }
+    for (size_t i = 0; i < n; i++)
+        mk_buf_done(&bytes[i]);
+}
+
+/* Returns the number of the account's storage proofs. */
+static size_t refuse_altered_account(const char *name, const char *member)
+{
+    struct evm_word state_root, storage_root;
+    struct evm_address account;
+    json_t *all, *result, *item;
+    size_t i;
+
+    assert_int_equal(chains_json_parse(&all, load(name), NULL), 0);
+    result = json_object_get(all, member);
+    state_root = word_at(json_object_get(all, "block"), "stateRoot");
+    evm_json_get_exact(&account, sizeof account, json_object_get(result, "address"));
+    assert_null(chains_proof_account(&storage_root, &state_root, &account, result));
+    refuse_alterations(state_root, MK_ID_BYTES(&account), json_object_get(result, "accountProof"));
+    json_array_foreach(json_object_get(result, "storageProof"), i, item)
+    {
+        struct evm_word slot = word_at(item, "key");
+
+        refuse_alterations(storage_root, MK_ID_BYTES(&slot), json_object_get(item, "proof"));
+    }
+    account.b[0] ^= 1;
+    assert_non_null(chains_proof_account(&storage_root, &state_root, &account, result));
+    json_decref(all);
+    return i;
+}
+
+static void test_altered_proofs_are_refused(void **state)
+{
+    (void)state;
+    assert_int_equal(refuse_altered_account("proofs/mainnet.json", "proof"), 1);
+    assert_int_equal(refuse_altered_account("proofs/pools.json", "pair"), 2);
+    assert_int_equal(refuse_altered_account("proofs/pools.json", "pool"), 7);
+}
+
+static int process(struct chains_store *s, const struct chains_network *n,
+                   const struct evm_word *checkpoint, enum chains_message kind, struct mk_bytes ssz)
+{
+    struct chains_update m;
+    int rv = chains_message_of_ssz(&m, n, kind, ssz, NULL);
+
+    if (rv != 0)
+        return rv;
+    return kind == CHAINS_BOOTSTRAP ? chains_store_init(s, n, checkpoint, &m, NULL)
+                                    : chains_store_update(s, &m, FIRST_SLOT, NULL);
+}
+
+static void test_each_altered_byte_of_a_message_is_refused(void **state)
+{
+    static struct chains_store store, before;
+    struct mk_bytes meta = load(SYNC_CASE "case.json");
+    struct chains_network n;
+    struct evm_word checkpoint;
+    json_t *j;
+
+    (void)state;
+    if (mk_suite_check(&mk_bls_g1, NULL) != 0)
+        skip();
+    assert_int_equal(chains_network_parse(&n, meta, NULL), 0);
+    assert_int_equal(chains_json_parse(&j, meta, NULL), 0);
+    checkpoint = word_at(j, "trusted_block_root");
+    json_decref(j);
+    for (enum chains_message kind = CHAINS_BOOTSTRAP; kind <= CHAINS_UPDATE; kind++) {
+        struct mk_bytes ssz =
+            load(kind == CHAINS_BOOTSTRAP ? SYNC_CASE "bootstrap.ssz" : SYNC_CASE FIRST_UPDATE);
+
+        memcpy(&before, &store, sizeof store);
+        for (size_t at = 0; at < ssz.n; at += unit_stride()) {
+            file[at] ^= 1u << at % 8;
+            assert_int_not_equal(process(&store, &n, &checkpoint, kind, ssz), 0);
+            file[at] ^= 1u << at % 8;
+            assert_int_not_equal(process(&store, &n, &checkpoint, kind, MK_BYTES(file, at)), 0);
+        }
+        assert_memory_equal(&before, &store, sizeof store);
+        assert_int_equal(process(&store, &n, &checkpoint, kind, ssz), 0);
+    }
+}
+
+/* An extension over 62 nibbles embeds a branch, which embeds the leaf. */
+static void test_embedded_nodes_may_be_listed_or_not(void **state)
+{
+    const struct mk_bytes key = MK_BYTES("key", 3), stored = MK_BYTES("value", 5);
+    struct mk_bytes nodes[2], value;
+    struct mk_buf node = {0};
+    uint8_t path[33] = {0}, rest;
+    struct evm_word root;
+    size_t branch;
+
+    (void)state;
+    mk_keccak256(path + 1, key);
+    rest = 0x30 | (path[32] & 0x0f);
+    evm_rlp_put(&node, MK_BYTES(path, 32));
+    branch = node.n;
+    for (int i = 0; i < 17; i++) {
+        size_t leaf = node.n;
+
+        evm_rlp_put(&node, MK_BYTES(&rest, i == path[32] >> 4));
+        if (i == path[32] >> 4) {
+            evm_rlp_put(&node, stored);
+            evm_rlp_wrap(&node, leaf);
+        }
+    }
+    evm_rlp_wrap(&node, branch);
+    nodes[1].n = node.n - branch;
+    evm_rlp_wrap(&node, 0);
+    nodes[0] = mk_buf_bytes(&node);
+    nodes[1].p = node.p + node.n - nodes[1].n;
+    mk_keccak256(root.b, nodes[0]);
+    for (size_t n = 1; n <= 2; n++) {
+        assert_null(chains_trie_get(&value, &root, key, nodes, n));
+        assert_true(mk_bytes_eq(value, stored));
+    }
+    assert_null(chains_trie_get(&value, &root, MK_BYTES("other", 5), nodes, 1));
+    assert_int_equal(value.n, 0);
+    mk_buf_done(&node);
+}
+
+/* A V3 pool that has written `written` observations, one each STEP seconds from `start` on. After
+ * the k-th, its tick was -k. */
+#define STEP 12
+struct history {
+    int64_t size, written, start;
+};
+
+static int64_t history_cumulative(int64_t elapsed)
+{
+    int64_t k = elapsed / STEP;
+
+    return -k * (k - 1) / 2 * STEP - k * (elapsed % STEP);
+}
+
+static void pack(struct evm_word *w, unsigned offset, unsigned size, int64_t value)
+{
+    for (unsigned i = 0; i < size; i++)
+        w->b[31 - offset - i] = (uint8_t)((uint64_t)value >> 8 * i);
+}
+
+static struct evm_word history_slot(const struct history *h, int64_t slot)
+{
+    int64_t last = h->written - 1, k = last - (last + h->size - (slot - 8)) % h->size;
+    struct evm_word w = evm_word_of(1);
+
+    if (slot == 0) {
+        pack(&w, 20, 3, -last);
+        pack(&w, 23, 2, last % h->size);
+        pack(&w, 25, 2, h->size);
+    } else if (k >= 0) {
+        pack(&w, 0, 4, h->start + k * STEP);
+        pack(&w, 4, 7, history_cumulative(k * STEP));
+        pack(&w, 31, 1, true);
+    }
+    return w;
+}
+
+static void test_any_window_is_found_in_six_round_trips(void **state)
+{
+    static const int64_t sizes[] = {1, 2, 16, 17, 723, 4097, 65535};
+    struct fuzz_random r = {1};
+
+    (void)state;
+    for (unsigned i = 0; i < 2100; i++) {
+        struct history h = {sizes[i % 7], .start = UINT32_MAX - 100}; /* the pool's clock wraps */
+        struct chains_storage s = {0};
+        int64_t now, ago, remembered, got;
+        const char *rule = NULL;
+
+        h.written = 1 + (int64_t)fuzz_below(&r, 3 * (uint64_t)h.size);
+        now = (h.written - 1) * STEP + (int64_t)fuzz_below(&r, STEP);
+        remembered = now - (h.written > h.size ? h.written - h.size : 0) * STEP;
+        ago = i % 5 < 2 ? remembered + i % 5 : (int64_t)fuzz_below(&r, (uint64_t)remembered + 1);
+        for (unsigned trips = 0; trips <= 6; trips++) {
+            for (; s.known < s.n; s.known++)
+                s.values[s.known] = history_slot(&h, s.slots[s.known]);
+            rule = chains_tick_cumulative(&got, &s, (uint64_t)(h.start + now), (uint32_t)ago);
+        }
+        assert_string_equal(rule != NULL ? rule : "",
+                            ago > remembered ? CHAINS_WINDOW_TOO_OLD : "");
+        if (rule == NULL)
+            assert_int_equal(got, history_cumulative(now - ago));
+    }
+}
+
+static void test_the_builtin_mainnet_is_the_recorded_one(void **state)
+{
+    struct chains_network builtin, recorded;
+    struct chains_update bootstrap;
+    json_t *j;
+
+    (void)state;
+    assert_int_equal(chains_network_parse(&builtin, MK_BYTES(NULL, 0), NULL), 0);
+    assert_int_equal(chains_network_parse(&recorded, load("mainnet/case.json"), NULL), 0);
+    assert_memory_equal(&builtin.genesis_validators_root, &recorded.genesis_validators_root, 32);
+    for (unsigned fork = CHAINS_CAPELLA; fork < CHAINS_FORK_UNKNOWN; fork++) {
+        assert_int_equal(builtin.forks[fork].epoch, recorded.forks[fork].epoch);
+        assert_memory_equal(builtin.forks[fork].version, recorded.forks[fork].version, 4);
+    }
+    assert_int_equal(chains_json_parse(&j, load("mainnet/bootstrap.json"), NULL), 0);
+    assert_int_equal(chains_message_of_json(&bootstrap, &builtin, CHAINS_BOOTSTRAP, j, NULL), 0);
+    assert_int_equal(builtin.genesis_time + bootstrap.attested.slot * builtin.seconds_per_slot,
+                     bootstrap.attested.block.time_s);
+    json_decref(j);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_altered_proofs_are_refused),
+        cmocka_unit_test(test_each_altered_byte_of_a_message_is_refused),
+        cmocka_unit_test(test_embedded_nodes_may_be_listed_or_not),
+        cmocka_unit_test(test_any_window_is_found_in_six_round_trips),
+        cmocka_unit_test(test_the_builtin_mainnet_is_the_recorded_one),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
