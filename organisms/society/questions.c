@@ -114,14 +114,18 @@ static int questions_state(struct society_questions *q, const struct society_que
 }
 
 static int questions_ask(struct society_questions *q, const struct society_question **ret,
-                         const struct span *s, const struct mk_id *id, const struct voice_ask *ask)
+                         struct span *s, const struct mk_id *id, const struct voice_ask *ask)
 {
     struct society_question question = {*id, ask->outcomes, ask->closes_ms};
 
     if (society_table_find(&q->open, id) != NULL || society_table_find(&q->over, id) != NULL)
         return MK_ENOTFOUND;
-    if (q->open.n >= SOCIETY_QUESTIONS_MAX)
-        society_questions_end(q, society_table_oldest(&q->open));
+    if (q->open.n >= SOCIETY_QUESTIONS_MAX) {
+        const struct society_question *oldest = society_table_oldest(&q->open);
+
+        span_drop(s, MK_ID_BYTES(&oldest->id)); /* a swarm's case would keep its place */
+        society_questions_end(q, &oldest->id);
+    }
     for (size_t i = 0; i < span_member_count(s); i++) {
         const struct span_member *m = span_member_at(s, i);
         const struct society_waiting *w;
@@ -142,8 +146,7 @@ static int questions_ask(struct society_questions *q, const struct society_quest
 }
 
 int society_questions_hear(struct society_questions *q, const struct society_question **ret,
-                           const struct span *s, const struct mk_apply *a,
-                           const struct span_datum *d)
+                           struct span *s, const struct mk_apply *a, const struct span_datum *d)
 {
     struct society_statement said = {.pointer = d->commit->pointer,
                                      .observed_ms = mk_apply_time_ms(a)};

@@ -39,8 +39,7 @@ void society_questions_init(struct society_machine *m, struct society_questions 
 /** Takes a commit of `questions` or `forecasts`. 0: it concerned the open question *ret, which is
  * lent; MK_ESTALE: it came too late; MK_ENOTFOUND: it waits, or is passed over. */
 int society_questions_hear(struct society_questions *q, const struct society_question **ret,
-                           const struct span *s, const struct mk_apply *a,
-                           const struct span_datum *d);
+                           struct span *s, const struct mk_apply *a, const struct span_datum *d);
 /** What a member said of a question, or NULL. */
 const struct society_statement *society_questions_said(const struct society_questions *q,
                                                        const struct mk_id *question,

@@ -86,6 +86,16 @@ bool span_open(struct span *s, struct mk_bytes key, uint64_t due)
     return true;
 }
 
+void span_drop(struct span *s, struct mk_bytes key)
+{
+    struct span_open_case *c = case_find(s, key);
+
+    if (c == NULL)
+        return;
+    case_unlink(s, c);
+    case_free(c);
+}
+
 /* The case as the organism sees it. Returns whether all that are waited for have spoken. */
 static bool case_view(const struct span *s, struct span_open_case *c, struct span_case *ret)
 {
@@ -126,6 +136,12 @@ static unsigned case_quorum(const struct span *s)
     return n / 2 + 1;
 }
 
+static bool case_ends_early(const struct span *s, const struct span_case *view)
+{
+    return s->rules.early && view->spoke >= case_quorum(s) &&
+           (s->rules.undecided == NULL || !s->rules.undecided(s->inner, s, view));
+}
+
 bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
                     const struct span_seat *seat, const struct span_datum *d)
 {
@@ -147,7 +163,7 @@ bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
     all = case_view(s, c, &view);
     s->rules.fold(s->inner, &view, d);
     /* A case that outgrew its room ends at once, which bounds the state without cutting it. */
-    if (c->kept.n > SPAN_KEPT_MAX || (s->rules.early && all && view.spoke >= case_quorum(s)))
+    if (c->kept.n > SPAN_KEPT_MAX || (all && case_ends_early(s, &view)))
         case_seal(s, a, c);
     return true;
 }

@@ -183,12 +183,16 @@ struct span_rules {
                     struct mk_metrics *out);
     /** Machine time has moved; the machine's own waits_for() can ask for that. May be NULL. */
     void (*advanced)(struct mk_machine *m, struct span *s, struct mk_apply *a);
+    /** With `early`: should a case go on although only silent voices are missing? May be NULL. */
+    bool (*undecided)(const struct mk_machine *m, const struct span *s, const struct span_case *c);
 };
 
 /** The time in the clock's unit. Machine time moves once a second, so it lags the wall clock. */
 uint64_t span_now(const struct span *s);
 /** Opens a case, or moves its end. key is copied. False: SPAN_CASES_MAX are open. */
 bool span_open(struct span *s, struct mk_bytes key, uint64_t due);
+/** Forgets a case without sealing it, if it is open. */
+void span_drop(struct span *s, struct mk_bytes key);
 
 /** How many members there have been. Each keeps its number, and new ones get the next. */
 size_t span_member_count(const struct span *s);

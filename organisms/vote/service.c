@@ -83,37 +83,63 @@ static void vote_fold(struct mk_machine *m, struct span_case *c, const struct sp
     mk_arena_done(&arena);
 }
 
+/* A case's verdict as it stands, and the arrays behind it. */
+struct vote_count {
+    struct mk_id input;
+    struct vote_verdict verdict;
+    struct mk_evidence_pointer votes[SPAN_DEPLOYMENTS_MAX];
+    uint32_t labels[SPAN_DEPLOYMENTS_MAX];
+};
+
+static void vote_count(const struct vote_machine *v, struct vote_count *ret, const struct span *s,
+                       const struct span_case *c)
+{
+    struct vote_verdict verdict = {0};
+    struct span_voice voice;
+
+    mk_decode(&ret->input, &mk_id_type, c->key, NULL, NULL);
+    for (size_t at = 0; span_next_voice(s, &at, &voice); verdict.voices++) {
+        const struct vote_ballot *ballot =
+            society_table_find(&v->ballots, &(struct vote_ballot){ret->input, {voice.member}});
+
+        if (voice.forked || ballot == NULL)
+            continue;
+        ret->votes[verdict.spoke] = ballot->evidence;
+        ret->labels[verdict.spoke++] = ballot->label;
+    }
+    verdict.votes = (struct voice_cites){ret->votes, verdict.spoke};
+    if (verdict.spoke > 0 && verdict.spoke >= v->quorum)
+        verdict.label = vote_decide(ret->labels, verdict.spoke, verdict.voices, v->needs);
+    ret->verdict = verdict;
+}
+
+/* After a pause between inputs every voice counts as silent, also one that is about to break a tie.
+ */
+static bool vote_undecided(const struct mk_machine *m, const struct span *s,
+                           const struct span_case *c)
+{
+    struct vote_count count;
+
+    vote_count(SOCIETY_OF(m, vote_machine), &count, s, c);
+    return !count.verdict.label.some && count.verdict.spoke < count.verdict.voices;
+}
+
 static void vote_seal(struct mk_machine *m, struct span *s, struct mk_apply *a, struct span_case *c)
 {
     struct vote_machine *v = SOCIETY_OF(m, vote_machine);
-    struct mk_evidence_pointer votes[SPAN_DEPLOYMENTS_MAX];
-    struct vote_verdict verdict = {society_map_seq(&v->labels, a)};
-    uint32_t labels[SPAN_DEPLOYMENTS_MAX];
-    struct vote_ballot key = {0};
-    struct span_voice voice;
+    struct vote_count n;
 
-    mk_decode(&key.input, &mk_id_type, c->key, NULL, NULL);
-    for (size_t at = 0; span_next_voice(s, &at, &voice); verdict.voices++) {
-        const struct vote_ballot *ballot;
-
-        key.evidence.member = voice.member;
-        if (voice.forked || (ballot = society_table_find(&v->ballots, &key)) == NULL)
-            continue;
-        votes[verdict.spoke] = ballot->evidence;
-        labels[verdict.spoke++] = ballot->label;
-    }
-    verdict.votes = (struct voice_cites){votes, verdict.spoke};
-    if (verdict.spoke > 0 && verdict.spoke >= v->quorum)
-        verdict.label = vote_decide(labels, verdict.spoke, verdict.voices, v->needs);
-    v->undecided += !verdict.label.some;
-    society_map_set(&v->labels, a, &key.input, &verdict);
-    for (size_t i = 0; i < verdict.spoke; i++)
-        if (!verdict.label.some || labels[i] != verdict.label.v)
+    vote_count(v, &n, s, c);
+    n.verdict.seq = society_map_seq(&v->labels, a);
+    v->undecided += !n.verdict.label.some;
+    society_map_set(&v->labels, a, &n.input, &n.verdict);
+    for (size_t i = 0; i < n.verdict.spoke; i++)
+        if (!n.verdict.label.some || n.labels[i] != n.verdict.label.v)
             society_publish(
                 &v->base, a, VOTE_DISSENTS,
-                &(struct vote_dissent){0, key.input, votes[i].member, labels[i], votes[i]});
+                &(struct vote_dissent){0, n.input, n.votes[i].member, n.labels[i], n.votes[i]});
     society_table_remove_range(&v->ballots,
-                               society_table_range(&v->ballots, &key.input, sizeof key.input));
+                               society_table_range(&v->ballots, &n.input, sizeof n.input));
 }
 
 static void vote_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
@@ -135,6 +161,7 @@ static int vote_open(struct mk_machine **ret, const struct coa_start *start,
         .key = vote_key,
         .fold = vote_fold,
         .seal = vote_seal,
+        .undecided = vote_undecided,
         .metrics = vote_metrics};
     struct vote content = *(const struct vote *)start->content;
     struct vote_machine *v = mk_alloc(sizeof *v);

@@ -4,6 +4,8 @@
 #include "reputation/reputation.h"
 #include "swarm/swarm.h"
 
+#include <stdlib.h>
+
 #define VOICES 9u
 #define OPEN_MS 10000u
 
@@ -84,6 +86,25 @@ static void test_three_top_scorers_cannot_leave_the_honest_range(void **state) /
         6900);
 }
 
+static void test_questions_that_never_close_make_way(void **state)
+{
+    struct voice_question ask = {.event = {voice_event_Ask, .u.ask = {2, UINT64_MAX}}};
+    struct mk_exhibit batch[MK_EVIDENCE_MAX];
+
+    (void)state;
+    if (getenv("TEST_LONG") == NULL)
+        skip();
+    for (ask.seq = 1; ask.seq <= SPAN_CASES_MAX; ask.seq++) {
+        ask.question = mk_hash(MK_BYTES(&ask.seq, sizeof ask.seq));
+        batch[(ask.seq - 1) % MK_EVIDENCE_MAX] = bed_commit(b, &judge, &ask);
+        if (ask.seq % MK_EVIDENCE_MAX == 0)
+            bed_done(b, bed_observe(b, batch, MK_EVIDENCE_MAX));
+        if (ask.seq % SPAN_RATE_MAX == 0)
+            bed_pass(b, 60000);
+    }
+    assert_non_null(forecast((uint16_t[]){1000, 9000, 6000}, 3));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +113,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_liars_and_newcomers_weigh_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(test_three_top_scorers_cannot_leave_the_honest_range, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_questions_that_never_close_make_way, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -98,6 +98,17 @@ static void cheat_37_two_operator_keys_win_only_an_open_vote(void **state)
     bed_close(&b);
 }
 
+static void after_a_long_silence_a_split_waits_for_the_third_voice(void **state)
+{
+    (void)state;
+    open_vote("enrol = 'curated'", 3);
+    bed_advance(&b, 200000);
+    assert_null(say(0, 5));
+    assert_null(say(1, 6));
+    assert_int_equal(say(2, 6)->label.v, 6);
+    bed_close(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -106,6 +117,7 @@ int main(void)
         cmocka_unit_test(a_case_waits_for_as_many_voices_as_a_label_needs),
         cmocka_unit_test(cheat_36_three_labels_give_three_dissents),
         cmocka_unit_test(cheat_37_two_operator_keys_win_only_an_open_vote),
+        cmocka_unit_test(after_a_long_silence_a_split_waits_for_the_third_voice),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
