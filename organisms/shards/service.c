@@ -34,9 +34,10 @@ struct shards_machine {
     struct society_map available;
 };
 
-/* Only claims that agree on the size count together, so one voice cannot change it. */
-static void shards_list(struct shards_machine *x, const struct span *s, struct mk_apply *a,
-                        const struct voice_available *said)
+/* Only claims that agree on the size count together, so one voice cannot change it. False: they are
+ * no quorum. */
+static bool shards_list(struct shards_machine *x, const struct span *s, struct mk_apply *a,
+                        const struct mk_id *blob, uint64_t bytes)
 {
     struct mk_evidence_pointer of[SPAN_DEPLOYMENTS_MAX];
     uint64_t ends[SPAN_DEPLOYMENTS_MAX] = {0};
@@ -45,22 +46,37 @@ static void shards_list(struct shards_machine *x, const struct span *s, struct m
 
     for (size_t at = 0; span_next_voice(s, &at, &voice);) {
         const struct shards_claim *c =
-            society_table_find(&x->claims, &(struct shards_claim){voice.member, said->blob});
+            society_table_find(&x->claims, &(struct shards_claim){voice.member, *blob});
 
-        if (voice.forked || c == NULL || c->bytes != said->bytes)
+        if (voice.forked || c == NULL || c->bytes != bytes)
             continue;
         ends[n] = c->until_ms;
         of[n++] = c->evidence;
     }
     if (n >= x->quorum) {
         const struct shards_held held = {society_map_seq(&x->available, a),
-                                         said->bytes,
+                                         bytes,
                                          society_kth_greatest(ends, n, x->quorum),
                                          {of, n}};
 
-        society_map_set(&x->available, a, &said->blob,
-                        held.until_ms > mk_apply_time_ms(a) ? &held : NULL);
+        society_map_set(&x->available, a, blob, held.until_ms > mk_apply_time_ms(a) ? &held : NULL);
     }
+    return n >= x->quorum;
+}
+
+/* A voice that states another size takes back its claim to the listed one. */
+static void shards_recount(struct shards_machine *x, const struct span *s, struct mk_apply *a,
+                           const struct mk_id *blob, uint64_t bytes)
+{
+    struct mk_arena arena = {0};
+    struct shards_held held;
+    struct mk_bytes stored;
+
+    if (mk_map_get(mk_apply_surfaces(a), SHARDS_AVAILABLE, MK_ID_BYTES(blob), &stored) == 0 &&
+        mk_decode(&held, &shards_held_type, stored, &arena, NULL) == 0 && held.bytes == bytes &&
+        !shards_list(x, s, a, blob, bytes))
+        society_map_set(&x->available, a, blob, NULL);
+    mk_arena_done(&arena);
 }
 
 static int shards_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
@@ -72,11 +88,17 @@ static int shards_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
 
     (void)ret_key;
     if (society_hear(&x->heard, &said, VOICE_SHARDS, d->commit, NULL)) {
-        society_table_put(&x->claims, &(struct shards_claim){*voice, said.blob, said.bytes,
-                                                             said.until_ms, d->commit->pointer});
+        const struct shards_claim claim = {*voice, said.blob, said.bytes, said.until_ms,
+                                           d->commit->pointer};
+        const struct shards_claim *earlier = society_table_find(&x->claims, &claim);
+        uint64_t bytes_before = earlier != NULL ? earlier->bytes : said.bytes;
+
+        society_table_put(&x->claims, &claim);
         society_table_trim_range(&x->claims, society_table_range(&x->claims, voice, sizeof *voice),
                                  SHARDS_CLAIMS_MAX);
-        shards_list(x, s, a, &said);
+        if (bytes_before != said.bytes)
+            shards_recount(x, s, a, &said.blob, bytes_before);
+        shards_list(x, s, a, &said.blob, said.bytes);
     }
     return MK_ENOTFOUND;
 }

@@ -52,11 +52,24 @@ static void cheat_45_one_layer_neither_lists_nor_resizes_a_blob(void **state)
     bed_close(&b);
 }
 
+static void a_withdrawal_counts_whatever_size_it_states(void **state)
+{
+    (void)state;
+    open_shards();
+    hold(0, 100, 3000);
+    hold(1, 100, 9000);
+    hold(2, 100, 9000);
+    assert_int_equal(hold(2, 0, 0)->until_ms, BED_START_MS + 3000);
+    assert_null(hold(1, 7, 0));
+    bed_close(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_blob_is_listed_while_a_quorum_holds_it),
         cmocka_unit_test(cheat_45_one_layer_neither_lists_nor_resizes_a_blob),
+        cmocka_unit_test(a_withdrawal_counts_whatever_size_it_states),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
