@@ -10,7 +10,6 @@
 MK_STRUCT_DEFINE(board_touch, "BoardTouch", BOARD_TOUCH_TABLE)
 MK_STRUCT_DEFINE(board_progress, "BoardProgress", BOARD_PROGRESS_TABLE)
 
-#define STEP_MS 1000u /* by which running machine time moves */
 #define JUMP_MS 2500u /* a longer step means that it had stood still */
 
 /* --- time ------------------------------------------------------------------------------------- */
@@ -22,10 +21,11 @@ static void machine_redate_tasks(struct board_machine *b, struct mk_apply *a,
         struct board_entry *e = society_table_at(t, i);
         struct board_held *held = &e->task.state.u.held;
         bool running = e->task.state.tag == board_state_Held && held->until_ms > before;
-        bool recent = e->task.at_ms == before;
+        bool recent = before - e->task.at_ms < BOARD_STEP_MS;
 
         if (running)
-            held->until_ms = society_add(held->until_ms, b->progress.now_ms - before - STEP_MS);
+            held->until_ms =
+                society_add(held->until_ms, b->progress.now_ms - before - BOARD_STEP_MS);
         if (recent)
             e->task.at_ms = b->progress.now_ms;
         if (running || recent)
@@ -41,7 +41,7 @@ static void machine_redate(struct board_machine *b, struct mk_apply *a, uint64_t
     for (size_t i = 0; i < b->marks.n; i++) {
         struct board_touch *mark = society_table_at(&b->marks, i);
 
-        if (mark->at_ms == before)
+        if (before - mark->at_ms < BOARD_STEP_MS)
             mark->at_ms = b->progress.now_ms;
     }
 }
@@ -50,14 +50,15 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
 {
     struct board_machine *b = board_machine_of(m);
     uint64_t before = b->progress.now_ms;
-    bool jumped = b->progress.awake && mk_apply_time_ms(a) - before > JUMP_MS;
+    bool jumped = before < b->progress.wake_ms && mk_apply_time_ms(a) - before > JUMP_MS;
 
     b->progress.now_ms = mk_apply_time_ms(a);
     if (jumped)
         machine_redate(b, a, before);
     board_sweep(b, a);
-    /* Time may catch up in several jumps, so the board stays awake for one ordinary step. */
-    b->progress.awake = jumped || board_running(b, (struct society_range){0, b->holds.n}) > 0;
+    /* Time catches up one member at a time, so a short step or a jump may precede another jump. */
+    if (jumped || board_running(b, (struct society_range){0, b->holds.n}) > 0)
+        b->progress.wake_ms = b->progress.now_ms + BOARD_STEP_MS;
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *m)
@@ -71,7 +72,7 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
     for (size_t i = 0; i < sizeof ended / sizeof ended[0]; i++)
         if (ended[i] != NULL && society_add(ended[i]->task.at_ms, b->terms.keep) < due)
             due = ended[i]->task.at_ms + b->terms.keep;
-    return b->progress.awake ? b->progress.now_ms + STEP_MS : due;
+    return b->progress.wake_ms > b->progress.now_ms ? b->progress.wake_ms : due;
 }
 
 /* --- queries ---------------------------------------------------------------------------------- */

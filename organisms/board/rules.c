@@ -299,7 +299,7 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
     society_set(&b->base, a, BOARD_TASKS, &id, &answer.task);
     society_answer(a, &board_entry_type, &answer);
     board_sweep(b, a);
-    b->progress.awake = true;
+    b->progress.wake_ms = b->progress.now_ms + BOARD_STEP_MS;
     return 0;
 }
 

@@ -8,6 +8,8 @@
 #include "board/board.h"
 #include "society/observer.h"
 
+#define BOARD_STEP_MS 1000u /* by which running machine time moves */
+
 /** That a peer holds a task, or when it marked one. */
 #define BOARD_TOUCH_TABLE(F, S) \
     F(S, mk_peer, peer)         \
@@ -15,9 +17,9 @@
     F(S, mk_u64, at_ms)
 MK_STRUCT_DECLARE(board_touch, BOARD_TOUCH_TABLE)
 
-#define BOARD_PROGRESS_TABLE(F, S)                                  \
-    F(S, mk_u64, now_ms)                                            \
-    F(S, mk_bool, awake) /* machine time is to move every second */ \
+#define BOARD_PROGRESS_TABLE(F, S)                                     \
+    F(S, mk_u64, now_ms)                                               \
+    F(S, mk_u64, wake_ms) /* machine time is kept moving until then */ \
     F(S, mk_u64, lapsed)
 MK_STRUCT_DECLARE(board_progress, BOARD_PROGRESS_TABLE)
 

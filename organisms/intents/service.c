@@ -31,6 +31,7 @@ struct router {
     struct society_machine base;
     struct intents content;
     struct society_table heads, open, offers, done;
+    uint64_t restart_ms; /* the window begins again when machine time reaches this; 0: never */
 };
 
 /* --- intents and quotes come in --------------------------------------------------------------- */
@@ -50,6 +51,16 @@ static bool router_may_send(const struct router *r, const struct intents_intent 
 static void router_open_window(const struct router *r, struct span *s)
 {
     span_open(s, MK_BYTES("w", 1), society_add(span_now(s), r->content.frame.window));
+}
+
+static void router_advanced(struct mk_machine *m, struct span *s, struct mk_apply *a)
+{
+    struct router *r = SOCIETY_OF(m, router);
+
+    if (r->restart_ms == 0 || mk_apply_time_ms(a) < r->restart_ms)
+        return;
+    r->restart_ms = 0;
+    router_open_window(r, s);
 }
 
 /* Fills in io->id. Returns the rule that refuses the intent, or NULL. */
@@ -113,10 +124,14 @@ static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
                           const struct intents_intent *intent)
 {
     struct intents_open open = {.intent = *intent};
+    bool idle = r->open.n == 0;
     const char *rule = router_admit(r, s, a, &open);
 
     if (rule != NULL)
         return mk_refuse(a, "%s", rule);
+    /* Machine time may have stood still, and catching up would leave no time for quotes. */
+    if (idle && r->open.n > 0)
+        r->restart_ms = mk_apply_time_ms(a) + SOCIETY_SECOND_MS;
     society_answer(a, &mk_id_type, &open.id);
     return 0;
 }
@@ -351,13 +366,14 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
         .key = router_key,
         .seal = router_seal,
         .command = router_command,
+        .advanced = router_advanced,
         .metrics = router_metrics};
     struct router *r;
 
     if (router_check(start->content, reterr) != 0)
         return MK_EMALFORMED;
     r = mk_alloc(sizeof *r);
-    r->base.machine.ops = &ops;
+    r->base = (struct society_machine){{&ops}, &mk_u64_type, &r->restart_ms};
     mk_datum_copy(&r->content, &intents_type, start->content, &r->base.arena);
     society_machine_table(&r->base, &r->heads, &intents_head_type,
                           SOCIETY_KEY(intents_head, lattice));

@@ -14,6 +14,9 @@ MK_STRUCT_DEFINE(market_progress, "MarketProgress", MARKET_PROGRESS_TABLE)
 
 /* An idle market's time stands still. It moves this often, so that `closes` can be judged. */
 #define IDLE_STEP_MS SOCIETY_DAY_MS
+/* A card is dated by machine time. While a payment is open, that moves this often in a card's life.
+ */
+#define STEPS_PER_CARD 100u
 
 enum { METRIC_LOTS, METRIC_SETTLED };
 const struct mk_metric market_metrics[] = {
@@ -205,7 +208,9 @@ static uint64_t machine_waits_for(const struct mk_machine *machine)
 {
     const struct market_machine *m = market_machine_of(machine);
     const struct market_benched *b = society_table_oldest(&m->bench);
-    uint64_t due = society_add(m->progress.time_ms, IDLE_STEP_MS);
+    uint64_t step = m->content.valid_ms / STEPS_PER_CARD + 1;
+    uint64_t due = society_add(m->progress.time_ms,
+                               m->debts.n > 0 && step < IDLE_STEP_MS ? step : IDLE_STEP_MS);
 
     return b != NULL && m->cadence_ms == 0 && b->until > m->progress.time_ms && b->until < due
                ? b->until

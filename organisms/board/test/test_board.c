@@ -206,6 +206,19 @@ static void test_a_claim_outlives_faults_and_then_lapses(void **state)
     sim_committee_free(c);
 }
 
+static void test_a_mark_survives_a_small_step_before_the_jump(void **state)
+{
+    struct mk_id task = post(1);
+
+    (void)state;
+    seconds(2);
+    expect("", ann, Mark, mark, task, 800);
+    twins_advance(t, 3); /* the median first moves to another member's old reading */
+    twins_advance(t, HOUR_MS);
+    expect("", bob, Mark, mark, task, 1);
+    assert_int_equal(last.task.strength, 801);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +233,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_marks_are_limited_fade_and_draw_agents, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_claim_outlives_faults_and_then_lapses, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_mark_survives_a_small_step_before_the_jump, setup,
                                         teardown),
     };
 

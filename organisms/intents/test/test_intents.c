@@ -5,6 +5,7 @@
 #include "society/test/lattices.h"
 #include "unseal/unseal.h"
 
+#define STEP_MS 1000u
 #define WINDOW_MS 2000u
 #define OPEN_MS 60000u
 
@@ -43,6 +44,13 @@ static void open_router(const char *keys)
     pool(1, 50, 0);
 }
 
+/* A command's window begins with the next step of machine time. */
+static void end_window(void)
+{
+    bed_pass(&b, STEP_MS);
+    bed_pass(&b, WINDOW_MS);
+}
+
 static int publish(struct intents_intent x)
 {
     return bed_send(&b, &b.operator_, &intents_command_type,
@@ -79,7 +87,7 @@ static void the_best_quote_wins_among_many(void **state)
         bed_done(&b, quote(id, lattices[0], 100 + i));
     bed_refused(&b, quote(id, lattices[0], 100), "amount:");
     bed_done(&b, quote(id, lattices[1], 150));
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     assert_int_equal(routed(1, 51).v[0].amount, 150);
     assert_int_equal(routed(1, 51).v[0].solver.v.b[0], 150);
     bed_refused(&b, quote(id, lattices[1], 200), "intent:");
@@ -91,17 +99,17 @@ static void intents_wait_for_room_until_their_deadline(void **state)
     (void)state;
     open_router("room = 2\nkeep = 3");
     bed_done(&b, publish(intent(1)));
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     for (uint64_t nonce = 2; nonce <= 7; nonce++)
         bed_done(&b, publish(intent(nonce)));
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     assert_true(routed(0, 11).n == 2 && routed(1, 51).n == 2);
     pool(0, 11, 0);
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     assert_int_equal(routed(0, 12).n, 2);
     bed_advance(&b, OPEN_MS + 1);
     pool(0, 15, 0);
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     assert_true(routed(0, 16).n == 0 && routed(0, 12).n == 2 && routed(0, 11).n == 0);
     bed_refused(&b, publish(intent(8)), "open_deadline:");
     bed_refused(&b, publish((struct intents_intent){.open_deadline = UINT64_MAX}), "targets:");
@@ -114,11 +122,11 @@ static void cheat_41_one_intent_on_two_lattices(void **state)
     open_router("");
     pool(1, 51, 1);
     pool(0, 11, 1);
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     assert_true(routed(0, 12).n == 1 && routed(0, 12).v[0].seen.v.clock == 51);
     pool(0, 12, 1);
     bed_done(&b, publish(intent(1)));
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     assert_int_equal(bed_length(&b, INTENTS_ROUTED), 1);
     bed_close(&b);
 }
@@ -129,8 +137,22 @@ static void cheat_42_a_target_stalls(void **state)
     open_router("");
     bed_advance(&b, 10 * WINDOW_MS);
     pool(1, 60, 1);
-    bed_pass(&b, WINDOW_MS);
+    end_window();
     assert_true(routed(0, 11).n == 0 && routed(1, 61).n == 1);
+    bed_close(&b);
+}
+
+static void an_intent_after_a_rest_has_its_whole_window(void **state)
+{
+    (void)state;
+    open_router("");
+    bed_done(&b, publish(intent(1)));
+    bed_pass(&b, 3); /* the median first moves to another member's old reading */
+    bed_pass(&b, 5 * WINDOW_MS);
+    bed_pass(&b, WINDOW_MS - 1);
+    assert_int_equal(routed(0, 11).n, 0);
+    bed_pass(&b, 1);
+    assert_int_equal(routed(0, 11).n, 1);
     bed_close(&b);
 }
 
@@ -141,6 +163,7 @@ int main(void)
         cmocka_unit_test(intents_wait_for_room_until_their_deadline),
         cmocka_unit_test(cheat_41_one_intent_on_two_lattices),
         cmocka_unit_test(cheat_42_a_target_stalls),
+        cmocka_unit_test(an_intent_after_a_rest_has_its_whole_window),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -218,6 +218,15 @@ static void test_a_pool_without_ranks_treats_all_alike(void **state)
     assert_int_equal(last(market_step_Cleared)->u.cleared.awards.v[0].pays, 60);
 }
 
+static void test_time_moves_while_a_card_can_be_earned(void **state)
+{
+    (void)state;
+    bed_start(b, &market_service, "sealed = false\nvalid = '10m'");
+    sell(&seller, &ann);
+    bed_advance(b, BIDDING_MS + 1000);
+    assert_in_range(mk_state_waits_for(b->replicas[0]) - b->now_ms, 1, 60000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +239,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_pool_pays_by_the_first_ranks_after_it_closed, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_pool_without_ranks_treats_all_alike, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_time_moves_while_a_card_can_be_earned, setup,
                                         teardown),
     };
 
