@@ -83,6 +83,20 @@ int up_add_organism(struct up *u, const char *path)
     return 0;
 }
 
+/** Where nothing else is to run, the file must mean the organisms that it names by `config`. */
+static int parts_add_configured(struct up *u)
+{
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && u->file.organisms != NULL && i < u->file.config.organisms.n;
+         i++) {
+        if (u->file.organisms[i].organism != NULL)
+            rv =
+                up_add_organism(u, path_beside(&u->arena, u->in.file, u->file.organisms[i].config));
+    }
+    return rv;
+}
+
 /** A source that nobody reads is a mistaken name. */
 static int parts_give_source(struct up *u, const char *option)
 {
@@ -131,6 +145,8 @@ int up_collect_parts(struct up *u)
         rv = up_collect_lattices(u);
     for (unsigned i = 0; rv == 0 && i < u->in.n_with; i++)
         rv = up_add_organism(u, u->in.with[i]);
+    if (rv == 0 && u->n_parts == 0)
+        rv = parts_add_configured(u);
     for (unsigned i = 0; rv == 0 && i < u->in.n_sources; i++)
         rv = parts_give_source(u, u->in.sources[i]);
     if (rv == 0 && u->n_parts == 0)
