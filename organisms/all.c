@@ -3,37 +3,39 @@
 #include <coalition/service.h>
 
 /* clang-format off: a line each, so that two who add one do not meet */
-#define SERVICES(ADD) \
-    ADD(agent)        \
-    ADD(almanac)      \
-    ADD(atlas)        \
-    ADD(board)        \
-    ADD(chains)       \
-    ADD(chronicle)    \
-    ADD(collections)  \
-    ADD(compute)      \
-    ADD(correlate)    \
-    ADD(door)         \
-    ADD(evm)          \
-    ADD(fabric)       \
-    ADD(intents)      \
-    ADD(lattice)      \
-    ADD(ledger)       \
-    ADD(market)       \
-    ADD(offer)        \
-    ADD(oracle)       \
-    ADD(price_feed)   \
-    ADD(randomness)   \
-    ADD(reputation)   \
-    ADD(roll)         \
-    ADD(shards)       \
-    ADD(signer)       \
-    ADD(swarm)        \
-    ADD(tlog)         \
-    ADD(unseal)       \
-    ADD(vote)         \
-    ADD(watchdog)     \
-    ADD(zipnet)       \
+#define SERVICES(ADD)  \
+    ADD(agent)         \
+    ADD(almanac)       \
+    ADD(atlas)         \
+    ADD(board)         \
+    ADD(chains)        \
+    ADD(broker)        \
+    ADD(broker_worker) \
+    ADD(chronicle)     \
+    ADD(collections)   \
+    ADD(compute)       \
+    ADD(correlate)     \
+    ADD(door)          \
+    ADD(evm)           \
+    ADD(fabric)        \
+    ADD(intents)       \
+    ADD(lattice)       \
+    ADD(ledger)        \
+    ADD(market)        \
+    ADD(offer)         \
+    ADD(oracle)        \
+    ADD(price_feed)    \
+    ADD(randomness)    \
+    ADD(reputation)    \
+    ADD(roll)          \
+    ADD(shards)        \
+    ADD(signer)        \
+    ADD(swarm)         \
+    ADD(tlog)          \
+    ADD(unseal)        \
+    ADD(vote)          \
+    ADD(watchdog)      \
+    ADD(zipnet)        \
     /* the end */
 /* clang-format on */
 

@@ -8,8 +8,9 @@
 #define TICK_MS 1000u /* between two steps at most, and between two notices of progress */
 
 static const struct door_tool *const tools[] = {
-    &door_overview,  &door_read,      &door_verify,      &door_say, &door_forecast,    &door_label,
-    &door_post_task, &door_take_task, &door_finish_task, &door_bid, &door_task_status, &door_purse};
+    &door_overview, &door_read,        &door_verify,    &door_say,         &door_forecast,
+    &door_label,    &door_post_task,   &door_take_task, &door_finish_task, &door_bid,
+    &door_ask,      &door_task_status, &door_purse};
 
 const struct door_tool *door_tool_named(const char *name)
 {

@@ -81,6 +81,7 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
     if (rv != 0)
         return rv;
     door_hint(d);
+    door_broker_open(d, net.n_tickets > 0);
     return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
 }
 
@@ -130,6 +131,7 @@ void door_close(struct door *d)
 {
     if (d == NULL)
         return;
+    door_broker_close(d);
     for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next)
         mk_archive_close(s->archive);
     mk_network_close(d->home.reader);

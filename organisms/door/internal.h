@@ -36,6 +36,7 @@ struct door {
     struct mk_key key;
     struct door_catalog catalog;
     struct door_home home;
+    struct door_broker *broker; /* NULL: a guest, or the coalition has none */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
     uint64_t answered, busy_ms;
@@ -53,7 +54,7 @@ struct door_tool {
     void (*duty)(struct door_call *c);
 };
 extern const struct door_tool door_overview, door_read, door_verify, door_say, door_forecast,
-    door_label, door_post_task, door_take_task, door_finish_task, door_bid;
+    door_label, door_post_task, door_take_task, door_finish_task, door_bid, door_ask;
 extern const struct door_tool door_task_status, door_purse; /* for A2A and Python; MCP lacks them */
 /** Is it the stream `questions` of one of the agent's judges? */
 bool door_is_judge(const struct door *d, const struct door_surface *s);
@@ -151,6 +152,11 @@ void door_act_end(struct door_call *c);
 bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about);
 /** For nonces and salts: unguessable, yet the same whenever that `once` and number come again. */
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number);
+
+/* --- the broker (ask.c) ----------------------------------------------------------------------- */
+
+void door_broker_open(struct door *d, bool has_tickets);
+void door_broker_close(struct door *d);
 
 /* --- HOME (home.c) ---------------------------------------------------------------------------- */
 

@@ -22,7 +22,7 @@ from ._library import MosaikError, NotFound, Stale, TimedOut, Unreachable
 from .agent import Path
 from .layout import type_of
 
-__all__ = ['OLDEST', 'Agent', 'Forbidden', 'Item', 'Policy', 'Purse', 'Task', 'live']
+__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'Policy', 'Purse', 'Task', 'live']
 
 OLDEST = '#0~00000000'  # as `after`: from the oldest item that is kept
 _PAGE, _WAIT_S = 50, 50  # the most that one read allows
@@ -57,6 +57,13 @@ def _items(page: dict[str, Any]) -> list[Item]:
     key, _, value = page['layout'].rpartition('>')
     return [Item(i['ref'], i['by'], i['at_ms'], _decode(value, i.get('value')), _decode(key, i.get('key')),
                  i.get('cites', ()), i.get('unresolved', 0), i.get('certified')) for i in page['items']]
+
+
+@dataclass(frozen=True)
+class Answer:
+    """What the broker's workers agreed on. The ref names its certified result; citing it shows who asked."""
+    ref: str
+    text: str
 
 
 class Agent:
@@ -151,6 +158,12 @@ class Agent:
     async def bid(self, lot: str, units: int, microusd: int, *, once: Optional[str] = None) -> str:
         """Bids a price for each unit. The agent must be open when the lot closes, to open the bid."""
         return await self._act('bid', once, lot=lot, units=units, microusd=microusd)
+
+    async def ask(self, text: str, *, wait: int = 30, once: Optional[str] = None) -> Answer:
+        """Has the coalition's broker answer a text, for a coupon from HOME/coupons. It waits for up to
+        `wait` seconds, at most 50. Refused: there is no coupon, or the workers declined or disagreed."""
+        answer = await self._call('ask', once=secrets.token_hex(16) if once is None else once, text=text, wait_s=wait)
+        return Answer(answer['ref'], answer['untrusted'])
 
     async def post_task(self, text: str, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
         """Puts a task on the board. Its result is a trace that cites this ref."""

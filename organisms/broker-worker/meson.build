@@ -1,0 +1,1 @@
+organisms_src += files('driver.c', 'service.c')

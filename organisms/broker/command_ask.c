@@ -1,0 +1,150 @@
+/* command_ask.c - `coalition broker ask`: joins zipnet, asks once, and leaves, also after Ctrl-C.
+ */
+#include "broker/commands.h"
+
+#include <string.h>
+
+#define PATIENCE_S 120u
+#define BOM "\xef\xbb\xbf"
+
+MK_OPTION_DECLARE(broker_opt_text, mk_text)
+MK_OPTION_DEFINE(broker_opt_text, mk_text)
+MK_SEQ_DECLARE(broker_texts, mk_text)
+MK_SEQ_DEFINE(broker_texts, mk_text, BROKER_WORKERS_MAX, 0)
+#define ASKED_TABLE(F, S)                      \
+    F(S, broker_opt_text, text)                \
+    F(S, broker_texts, texts) /* of a Split */ \
+    F(S, broker_result, result)
+MK_STRUCT_DECLARE(broker_asked, ASKED_TABLE)
+MK_STRUCT_DEFINE(broker_asked, "BrokerAsked", ASKED_TABLE)
+
+struct asking {
+    struct mk_str text;
+    uint16_t cover;
+    struct broker_client *client;
+    struct broker_ask ask;
+};
+
+static int ask_wait(struct broker_tool *b, const struct asking *a, const char *why)
+{
+    int rv = broker_client_error(a->client, &b->fault);
+
+    return rv != 0 ? rv : broker_tool_wait(b, why);
+}
+
+/* Runs until the client has been in that many rounds. */
+static int ask_linger(struct broker_tool *b, const struct asking *a, uint64_t rounds)
+{
+    const struct zipnet_client_status *status =
+        zipnet_client_status(broker_client_zipnet(a->client));
+    int rv = 0;
+
+    for (uint64_t seen = status->envelopes; rv == 0 && seen < rounds; seen = status->envelopes) {
+        rv = ask_wait(b, a, status->why.text);
+        if (status->envelopes > seen)
+            broker_tool_extend(b, PATIENCE_S);
+    }
+    return rv;
+}
+
+static int ask_once(struct broker_tool *b, struct asking *a, uint64_t quiet_rounds)
+{
+    struct broker_coupon coupon;
+    int rv = broker_wallet_take(&b->wallet, &coupon, &b->fault);
+
+    if (rv != 0)
+        return rv;
+    broker_ask_done(&a->ask);
+    rv = ask_linger(b, a, quiet_rounds);
+    if (rv == 0)
+        rv = broker_client_ask(a->client, &a->ask, a->text, &coupon, NULL, &b->fault);
+    while (rv == 0 && !a->ask.finished)
+        rv = ask_wait(b, a, broker_ask_waits_for(&a->ask));
+    if (broker_ask_keeps_coupon(&a->ask) && broker_wallet_put(&b->wallet, &coupon, &b->fault) != 0)
+        rv = MK_EIO;
+    mk_wipe(&coupon, sizeof coupon);
+    return rv;
+}
+
+/* Others wrote the text, so its control characters must not reach a terminal. */
+static void ask_print(struct coa_tool *t, struct mk_str text)
+{
+    const uint8_t *p = (const uint8_t *)text.p;
+    struct mk_buf shown = {0};
+
+    for (size_t i = 0; i < text.n; i++) {
+        bool c0 = p[i] < ' ' && p[i] != '\n' && p[i] != '\t', c1 = p[i] == 0xc2 && p[i + 1] < 0xa0;
+
+        i += c1;
+        mk_buf_printf(&shown, c0 || c1 ? "\\u{%x}" : "%c", p[i]);
+    }
+    coa_tool_print(t, "%.*s", (int)shown.n, broker_text_of(&shown).p);
+    mk_buf_done(&shown);
+}
+
+static int ask_report(struct broker_tool *b, const struct broker_ask *ask)
+{
+    const struct broker_outcome *o = &ask->result.outcome;
+    struct mk_str texts[BROKER_WORKERS_MAX];
+    struct broker_asked asked = {
+        {o->tag == broker_outcome_Agreed, ask->text}, {texts, 0}, ask->result};
+
+    for (size_t i = 0; o->tag == broker_outcome_Split && i < BROKER_WORKERS_MAX; i++)
+        if (ask->replies[i].some)
+            texts[asked.texts.n++] = broker_text_of(&ask->replies[i].text);
+    if (b->tool->json)
+        coa_tool_say(b->tool, &broker_asked_type, &asked);
+    else if (asked.text.some)
+        ask_print(b->tool, ask->text);
+    for (size_t i = 0; !b->tool->json && i < asked.texts.n; i++)
+        ask_print(b->tool, texts[i]);
+    return asked.text.some ? 0 : mk_fault(&b->fault, MK_EREFUSED, "%s", broker_ask_failure(ask));
+}
+
+static int ask_run(struct broker_tool *b, void *asking)
+{
+    struct mk_network *named = coa_tool_word(b->tool, "--key", 0) != NULL ? b->tool->network : NULL;
+    struct asking *a = asking;
+    uint64_t random;
+    int rv = broker_text_check(a->text, b->parts.content->prompt_bytes, &b->fault);
+
+    if (rv == 0)
+        rv = broker_client_open(&a->client, b->loop, named, &b->parts, &b->fault);
+    if (rv != 0)
+        return rv;
+    mk_entropy(b->loop, &random, sizeof random);
+    /* A coupon that came back after a timeout may have been spent since. */
+    do {
+        rv = ask_once(b, a, random % (a->cover + 1u));
+    } while (rv == 0 && broker_ask_declined(&a->ask, BROKER_RULE_SPENT));
+    /* It leaves only after a whole further round, so that its last one looks like the others. */
+    if (rv == 0 && a->cover > 0)
+        ask_linger(b, a, a->cover + 2u);
+    if (rv == 0)
+        rv = ask_report(b, &a->ask);
+    broker_ask_done(&a->ask);
+    broker_client_leave_wait(a->client);
+    broker_client_close(a->client);
+    return rv;
+}
+
+int broker_command_ask(struct coa_tool *t)
+{
+    const char *word = coa_tool_word(t, "TEXT", 0);
+    struct asking a = {mk_str_of(word != NULL ? word : "-")};
+    struct mk_bytes input = {0};
+    int status = coa_tool_value(t, "--cover", 0, &mk_u16_type, &a.cover);
+
+    broker_forbid_core_files();
+    if (status == 0 && mk_str_is(a.text, "-")) {
+        status = coa_tool_read(t, "-", false, &input);
+        if (input.n >= strlen(BOM) && memcmp(input.p, BOM, strlen(BOM)) == 0)
+            input = MK_BYTES(input.p + strlen(BOM), input.n - strlen(BOM));
+        while (input.n > 0 && (input.p[input.n - 1] == '\n' || input.p[input.n - 1] == '\r'))
+            input.n--;
+        a.text = (struct mk_str){(const char *)input.p, input.n};
+    }
+    if (status == 0 && a.text.n == 0)
+        status = coa_tool_misuse(t, "the text is empty");
+    return status != 0 ? status : broker_tool_run(t, PATIENCE_S, ask_run, &a);
+}

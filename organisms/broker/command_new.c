@@ -1,0 +1,420 @@
+/* command_new.c - `coalition broker new` and `broker seat`.
+ *
+ * A lattice's plan supplies zipnet, unseal and three members, who also run the market and the
+ * broker. Each worker is a node of its own. Every organism file is parsed before anything is
+ * written. */
+#include "broker-worker/worker.h"
+#include "broker/commands.h"
+#include "lattice/plan.h"
+#include "lattice/seal.h"
+#include "threshold/threshold.h"
+
+#include <mosaik/files.h>
+
+#include <glob.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WORKERS 3u
+#define PAYLOAD_MIN 512u
+#define APERTIUM_FILES "/usr/share/apertium/apertium-eng-spa/*eng-spa.[!s]*"
+#define ADAPTER "apertium.py"
+
+extern const char *const broker_embedded[][2];
+
+enum { PART_MARKET = WORKERS, PART_BROKER, PARTS };
+static const char *const roles[PARTS] = {"worker-0", "worker-1", "worker-2", "market", "broker"};
+
+struct making {
+    struct coa_tool *tool;
+    struct mk_env *loop;
+    const char *dir;
+    struct lattice_plan plan;
+    uint64_t window_ms;
+    struct mk_key keys[WORKERS];
+    struct lattice_seat seats[WORKERS], mint;
+    /* The model. */
+    struct broker_worker_content worker;
+    struct broker_worker_settings settings;
+    struct broker_file files[BROKER_MODEL_FILES_MAX];
+    struct mk_str paths[BROKER_MODEL_FILES_MAX];
+    bool adapter;
+    /* The files. */
+    struct mk_buf parts[PARTS], listing;
+    struct mk_fault fault;
+    int error; /* after the first, nothing more is written */
+};
+
+/* A scalar serves as an X25519 secret too. Returns the public key. */
+static struct mk_b32 new_draw_seat(struct mk_env *loop, struct lattice_seat *ret, bool mint)
+{
+    struct mk_scalar secret;
+    struct mk_b32 key;
+
+    lattice_scalar_draw(loop, &secret);
+    ret->number = 1;
+    memcpy(ret->secret, secret.b, sizeof ret->secret);
+    if (mint)
+        key = broker_mint_public(&secret);
+    else
+        mk_x25519(key.b, ret->secret, NULL);
+    mk_wipe(&secret, sizeof secret);
+    return key;
+}
+
+static const char *new_hex(struct making *m, const uint8_t bytes[32])
+{
+    char *hex = mk_arena_take(&m->tool->arena, MK_ID_HEX);
+
+    mk_hex(hex, bytes, 32);
+    return hex;
+}
+
+/* --- the model -------------------------------------------------------------------------------- */
+
+static int new_add_file(struct making *m, const char *path)
+{
+    const size_t i = m->worker.files.n;
+    char whole[PATH_MAX];
+
+    if (i == BROKER_MODEL_FILES_MAX)
+        return mk_fault(&m->fault, MK_ELIMIT, "a model has at most %u files",
+                        BROKER_MODEL_FILES_MAX);
+    m->paths[i] =
+        mk_arena_str(&m->tool->arena, mk_str_of(realpath(path, whole) != NULL ? whole : path));
+    m->worker.files.n++;
+    return broker_file_hash(&m->files[i], m->paths[i].p, &m->fault);
+}
+
+static int new_use_apertium(struct making *m)
+{
+    const char *adapter = broker_embedded[0][1];
+    glob_t found;
+    int rv = 0;
+
+    if (glob(APERTIUM_FILES, 0, NULL, &found) != 0)
+        return mk_fault(&m->fault, MK_ENOTFOUND,
+                        "--model: install Debian's package apertium-eng-spa first");
+    m->adapter = true;
+    m->worker.model = MK_STR("apertium-eng-spa");
+    m->settings.model = MK_STR("exec:python3 " ADAPTER);
+    m->paths[0] = MK_STR(ADAPTER);
+    m->files[m->worker.files.n++] =
+        (struct broker_file){MK_STR(ADAPTER), mk_hash(MK_BYTES(adapter, strlen(adapter)))};
+    for (size_t i = 0; rv == 0 && i < found.gl_pathc; i++)
+        rv = new_add_file(m, found.gl_pathv[i]);
+    globfree(&found);
+    return rv;
+}
+
+static int new_choose_model(struct making *m)
+{
+    const char *model = coa_tool_word(m->tool, "--model", 0),
+               *name = coa_tool_word(m->tool, "--name", 0);
+    const bool own = model != NULL && strncmp(model, "exec:", strlen("exec:")) == 0;
+    int rv = 0;
+
+    m->worker = (struct broker_worker_content){.model = mk_str_of(name != NULL ? name : BROKER_TOY),
+                                               .files.v = m->files};
+    m->settings.model = mk_str_of(own ? model : BROKER_TOY);
+    if (own != (name != NULL) || (!own && coa_tool_word(m->tool, "--file", 0) != NULL))
+        return mk_fault(
+            &m->fault, MK_EINVALID,
+            "--model exec:COMMAND needs --name, and no other model takes --name or --file");
+    if (model == NULL || strcmp(model, "apertium") == 0) {
+        rv = new_use_apertium(m);
+        return model == NULL && rv == MK_ENOTFOUND ? 0 : rv;
+    }
+    if (!own && strcmp(model, BROKER_TOY) != 0)
+        return mk_fault(&m->fault, MK_EINVALID,
+                        "--model: expected apertium, " BROKER_TOY " or exec:COMMAND");
+    for (unsigned i = 0; rv == 0 && coa_tool_word(m->tool, "--file", i) != NULL; i++)
+        rv = new_add_file(m, coa_tool_word(m->tool, "--file", i));
+    return rv;
+}
+
+static const char *new_model_notice(const struct making *m)
+{
+    return mk_str_is(m->worker.model, BROKER_TOY) ? BROKER_TOY_NOTICE : m->worker.model.p;
+}
+
+/* --- organism files --------------------------------------------------------------------------- */
+
+static struct mk_str new_name(struct making *m, const char *role)
+{
+    return mk_str_of(lattice_plan_text(&m->plan, "%s.%s", m->plan.name, role));
+}
+
+static struct mk_id new_stable_id(struct making *m, const char *role)
+{
+    return coa_organism_stable_id(&(struct coa_organism_config){new_name(m, role)});
+}
+
+static struct mk_buf *new_begin_part(struct making *m, unsigned part, const char *type)
+{
+    const bool worker = part < WORKERS;
+    const struct mk_peer *peers = worker ? &m->keys[part].peer : m->plan.peers;
+    const unsigned port = m->plan.port + (worker ? LATTICE_PLAN_MEMBERS + part : 0);
+    struct mk_buf *out = &m->parts[part];
+
+    mk_buf_printf(out, "schema_version = %u\nkind = \"organism\"\nname = ", COA_SCHEMA_VERSION);
+    mk_print_json_str(out, new_name(m, roles[part]));
+    mk_buf_printf(out, "\noperator = \"%s\"\ncommittee = [\n",
+                  new_hex(m, m->plan.operator_.peer.b));
+    for (unsigned i = 0; i < (worker ? 1 : LATTICE_PLAN_MEMBERS); i++)
+        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", new_hex(m, peers[i].b), port + i);
+    mk_buf_printf(out, "]\n\n[content]\ntype = \"%s\"\n", type);
+    return out;
+}
+
+static void new_put_member(struct making *m, const char *role, enum span_role as)
+{
+    const struct mk_id id = new_stable_id(m, role);
+
+    mk_buf_printf(&m->parts[PART_BROKER],
+                  "\n[[content.members]]\nrole = \"%s\"\nstable_id = \"%s\"\noperator = \"%s\"\n"
+                  "[[span.organism]]\nrole = \"%s\"\nstable_id = \"%s\"\n",
+                  span_role_name(as), new_hex(m, id.b), new_hex(m, m->plan.operator_.peer.b), role,
+                  new_hex(m, id.b));
+}
+
+static void new_put_broker(struct making *m)
+{
+    const struct mk_id model = broker_model_id(m->worker.model, m->worker.files);
+    struct mk_b32 key = new_draw_seat(m->loop, &m->mint, true);
+    struct mk_buf *out = new_begin_part(m, PART_BROKER, "broker");
+
+    mk_buf_printf(out,
+                  "model = \"%s\"\nmint = \"%s\"\nwindow = %" PRIu64
+                  "\nprompt_bytes = %zu\nanswer_bytes = %zu\nworkers = [\n",
+                  new_hex(m, model.b), new_hex(m, key.b), m->window_ms,
+                  broker_prompt_room(m->plan.zipnet.payload, WORKERS),
+                  broker_answer_room(m->plan.zipnet.places));
+    for (unsigned i = 0; i < WORKERS; i++) {
+        key = new_draw_seat(m->loop, &m->seats[i], false);
+        mk_buf_printf(out, "    { peer = \"%s\", dh = \"%s\" },\n", new_hex(m, m->keys[i].peer.b),
+                      new_hex(m, key.b));
+    }
+    mk_buf_put_str(out, "]\n");
+    new_put_member(m, "unseal", SPAN_JUDGE);
+    new_put_member(m, roles[PART_MARKET], SPAN_MARKET);
+    for (unsigned i = 0; i < WORKERS; i++)
+        new_put_member(m, roles[i], SPAN_VOICE);
+}
+
+/* Parses a part's file, and pins it in the coalition's. */
+static int new_list_part(struct making *m, unsigned part)
+{
+    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
+    struct coa_organism_file file;
+    struct coa_organism_ids ids;
+    int rv = coa_organism_file_read(&file, roles[part], mk_buf_bytes(&m->parts[part]),
+                                    &services.loader, &m->fault);
+
+    if (rv != 0)
+        return rv;
+    coa_organism_file_ids(&file, &ids);
+    if (part == PART_BROKER)
+        m->worker.broker =
+            ids.stable_id; /* it covers the span, so the name alone does not give it */
+    mk_buf_printf(&m->listing,
+                  "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = "
+                  "\"%s\"\nconfig = \"%s.toml\"\n",
+                  roles[part], new_hex(m, ids.stable_id.b), new_hex(m, ids.content_hash.b),
+                  roles[part]);
+    coa_organism_file_done(&file);
+    return 0;
+}
+
+static int new_compose(struct making *m)
+{
+    struct mk_id seed;
+    int rv;
+
+    for (unsigned i = 0; i < WORKERS; i++) {
+        mk_entropy(m->loop, &seed, sizeof seed);
+        mk_key_from_seed(&m->keys[i], seed.b);
+    }
+    mk_wipe(&seed, sizeof seed);
+    mk_buf_put_str(new_begin_part(m, PART_MARKET, "market"),
+                   "clearing = \"uniform\"\nsealed = false\n");
+    new_put_broker(m);
+    rv = new_list_part(m, PART_BROKER);
+    for (unsigned i = 0; i < WORKERS; i++)
+        coa_print_toml(new_begin_part(m, i, "broker-worker"),
+                       &(struct coa_form){&broker_worker_content_type}, &m->worker);
+    for (unsigned i = 0; rv == 0 && i < PART_BROKER; i++)
+        rv = new_list_part(m, i);
+    mk_buf_put_str(
+        &m->listing,
+        "\n# For `coalition handshake`. Add your contact and change_channel.\n[publish]\nnotes = ");
+    mk_print_json_str(
+        &m->listing,
+        mk_str_of(lattice_plan_text(
+            &m->plan,
+            "A confidential inference broker for texts of up to %zu bytes. Its model is %s. Get "
+            "coupons with `coalition broker buy`, and ask with `coalition broker ask`.",
+            broker_prompt_room(m->plan.zipnet.payload, WORKERS), new_model_notice(m))));
+    mk_buf_put_u8(&m->listing, '\n');
+    return rv;
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+/* Writes DIR/STEM.ENDING, or a secret below seats/, and wipes the text. */
+static void new_save(struct making *m, struct mk_buf *text, bool secret, const char *stem,
+                     const char *ending)
+{
+    const char *path =
+        lattice_plan_text(&m->plan, "%s/%s%s%s", m->dir, secret ? "seats/" : "", stem, ending);
+
+    if (m->error == 0)
+        m->error = mk_files_write(m->loop, path, secret ? MK_FILES_SECRET : 0, mk_buf_bytes(text),
+                                  &m->fault);
+    threshold_buf_wipe(text);
+}
+
+static void new_save_worker(struct making *m, unsigned i)
+{
+    struct mk_buf text = {0};
+
+    mk_buf_reserve(&text, MK_NAME_MAX);
+    mk_key_format(&m->keys[i], &text);
+    new_save(m, &text, true, roles[i], ".key");
+    lattice_seat_format(&text, &m->seats[i], "worker");
+    new_save(m, &text, true, roles[i], ".seat");
+    m->settings.seat = mk_str_of(lattice_plan_text(&m->plan, "seats/%s.seat", roles[i]));
+    m->settings.mint = MK_STR("seats/mint.seat");
+    m->settings.files = (struct broker_worker_paths){m->paths, m->worker.files.n};
+    m->settings.timeout = m->window_ms / 2;
+    coa_print_toml(&text, &(struct coa_form){&broker_worker_settings_type}, &m->settings);
+    new_save(m, &text, false, roles[i], ".settings.toml");
+}
+
+static int new_write(struct making *m, const char *file)
+{
+    struct mk_buf text = {0};
+
+    m->error = lattice_plan_write(&m->plan, m->loop, m->dir, &m->fault);
+    for (unsigned i = 0; i < PARTS; i++)
+        new_save(m, &m->parts[i], false, roles[i], ".toml");
+    for (unsigned i = 0; i < WORKERS; i++)
+        new_save_worker(m, i);
+    lattice_seat_format(&text, &m->mint, "mint");
+    new_save(m, &text, true, "mint", ".seat");
+    if (m->adapter) {
+        mk_buf_put_str(&text, broker_embedded[0][1]);
+        new_save(m, &text, false, ADAPTER, "");
+    }
+    if (m->error == 0)
+        m->error = mk_files_read(m->loop, &text, file, 0, COA_FILE_MAX, &m->fault);
+    mk_buf_put(&text, m->listing.p, m->listing.n);
+    new_save(m, &text, false, "coalition", ".toml");
+    return m->error;
+}
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+#define MADE_TABLE(F, S) \
+    F(S, mk_text, file)  \
+    F(S, mk_text, model) \
+    F(S, mk_u64, prompt_bytes)
+MK_STRUCT_DECLARE(broker_made, MADE_TABLE)
+MK_STRUCT_DEFINE(broker_made, "BrokerMade", MADE_TABLE)
+
+static int new_make(struct making *m)
+{
+    const char *file = lattice_plan_text(&m->plan, "%s/coalition.toml", m->dir);
+    int rv = lattice_plan_link(&m->plan, &m->fault);
+
+    if (rv == 0)
+        rv = new_choose_model(m);
+    if (rv == 0)
+        rv = new_compose(m);
+    if (rv == 0)
+        rv = new_write(m, file);
+    if (rv == 0 && m->tool->json)
+        coa_tool_say(m->tool, &broker_made_type,
+                     &(struct broker_made){mk_str_of(file), m->settings.model,
+                                           broker_prompt_room(m->plan.zipnet.payload, WORKERS)});
+    else if (rv == 0)
+        coa_tool_print(
+            m->tool,
+            "Wrote %s. Its secrets are in %s/seats.\nIts model is %s. Run and test it with\n\n"
+            "  coalition up %s --http\n  coalition broker smoke %s --model '%s'",
+            file, m->dir, new_model_notice(m), file, file,
+            strchr(m->settings.model.p, '\'') == NULL ? m->settings.model.p : "exec:COMMAND");
+    return rv;
+}
+
+static int new_read_options(struct making *m)
+{
+    struct coa_tool *t = m->tool;
+    struct lattice_plan *p = &m->plan;
+    uint64_t slot_ms = 0;
+    int status = coa_tool_value(t, "--slot", 0, &coa_ms_type, &slot_ms);
+
+    if (status != 0 || slot_ms > UINT32_MAX)
+        return status != 0 ? status : coa_tool_misuse(t, "--slot is too long");
+    lattice_plan_init(p, m->loop, coa_tool_word(t, "NAME", 0), LATTICE_UNSEAL + 1,
+                      lattice_preset_L2, (uint32_t)slot_ms);
+    /* No block is built behind them, so zipnet and unseal may take nearly the whole slot. */
+    p->zipnet.fold_ms = p->zipnet.clock.slot_ms / 20 * 11;
+    p->zipnet.done_ms = p->zipnet.clock.slot_ms / 4;
+    p->unseal.done_ms = 1;
+    status = coa_tool_value(t, "--window", 0, &coa_ms_type, &m->window_ms);
+    if (status == 0)
+        status = coa_tool_value(t, "--payload", 0, &mk_u16_type, &p->zipnet.payload);
+    if (status == 0 && (p->zipnet.payload < PAYLOAD_MIN || p->zipnet.payload > ZIPNET_PAYLOAD_MAX))
+        status = coa_tool_misuse(t, "--payload is %u to %u", PAYLOAD_MIN, ZIPNET_PAYLOAD_MAX);
+    if (status == 0)
+        status = coa_tool_value(t, "--port", 0, &mk_u16_type, &p->port);
+    if (status == 0 && (p->port == 0 || p->port > UINT16_MAX - LATTICE_PLAN_MEMBERS - WORKERS))
+        status = coa_tool_misuse(t, "--port: it and the next five must be ports");
+    return status;
+}
+
+int broker_command_new(struct coa_tool *t)
+{
+    const struct broker_content *defaults = broker_service.content.defaults;
+    struct making m = {t, .dir = coa_tool_word(t, "-o", 0), .window_ms = defaults->frame.window};
+    int status = coa_tool_loop(t, &m.loop);
+
+    if (status == 0)
+        status = new_read_options(&m);
+    if (status == 0)
+        status = coa_tool_fail(t, new_make(&m), &m.fault);
+    for (unsigned i = 0; i < PARTS; i++)
+        mk_buf_done(&m.parts[i]);
+    mk_buf_done(&m.listing);
+    lattice_plan_done(&m.plan);
+    mk_wipe(&m, sizeof m);
+    return status;
+}
+
+int broker_command_seat(struct coa_tool *t)
+{
+    const char *kind = coa_tool_word(t, "KIND", 0);
+    const bool mint = strcmp(kind, "mint") == 0;
+    struct mk_buf text = {0};
+    struct lattice_seat seat;
+    struct mk_env *loop = NULL;
+    char hex[MK_ID_HEX];
+    struct mk_b32 key;
+    int status = mint || strcmp(kind, "worker") == 0 ? coa_tool_loop(t, &loop)
+                                                     : coa_tool_misuse(t, "KIND is worker or mint");
+
+    if (status != 0)
+        return status;
+    key = new_draw_seat(loop, &seat, mint);
+    mk_hex(hex, key.b, sizeof key.b);
+    lattice_seat_format(&text, &seat, kind);
+    status = coa_tool_write(t, coa_tool_word(t, "-o", 0), true, mk_buf_bytes(&text));
+    if (status == 0)
+        coa_tool_print(t, t->json ? "{\"public\":\"%s\"}" : "%s", hex);
+    threshold_buf_wipe(&text);
+    mk_wipe(&seat, sizeof seat);
+    return status;
+}

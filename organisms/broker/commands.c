@@ -1,0 +1,208 @@
+/* commands.c - the table of `coalition broker ...`, what its commands share, and `wages`. */
+#include "broker/commands.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define TURN_MS 100u
+#define REACH_MS 10000u
+#define MICRO 1000000u
+
+static void command_interrupt(void *tool, int signo)
+{
+    (void)signo;
+    ((struct broker_tool *)tool)->interrupted = true;
+}
+
+void broker_tool_extend(struct broker_tool *b, unsigned patience_s)
+{
+    bool given = coa_tool_word(b->tool, "--timeout", 0) != NULL;
+
+    if (!given || b->deadline_ns == 0)
+        b->deadline_ns =
+            mk_now(b->loop) + (given ? coa_tool_left_ms(b->tool) * MK_MS : patience_s * MK_S);
+}
+
+int broker_tool_run(struct coa_tool *t, unsigned patience_s,
+                    int (*run)(struct broker_tool *b, void *arg), void *arg)
+{
+    struct broker_tool *b =
+        mk_arena_take(&t->arena, sizeof *b); /* the signal hook outlives this call */
+    int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
+
+    b->tool = t;
+    if (status == 0)
+        status = coa_tool_loop(t, &b->loop);
+    if (status == 0)
+        status = coa_tool_fail(
+            t, broker_parts_find(&b->parts, t->coalition, NULL, &t->arena, &b->fault), &b->fault);
+    if (status != 0)
+        return status;
+    b->wallet =
+        (struct broker_wallet){b->loop, coa_tool_word(t, "--wallet", 0), &b->parts.content->mint};
+    broker_tool_extend(b, patience_s);
+    mk_loop_on_signal(b->loop, command_interrupt, b);
+    return coa_tool_fail(t, run(b, arg), &b->fault);
+}
+
+int broker_tool_wait(struct broker_tool *b, const char *why)
+{
+    if (b->interrupted)
+        return mk_fault(&b->fault, MK_ECANCELED, "interrupted (%s)", why);
+    if (mk_now(b->loop) >= b->deadline_ns)
+        return mk_fault(&b->fault, MK_ETIMEDOUT,
+                        "timed out (%s); see the dashboard, or raise --timeout", why);
+    if (!b->tool->json && strcmp(b->noted.text, why) != 0)
+        coa_tool_note(b->tool, "%s", why);
+    mk_fault(&b->noted, 0, "%s", why);
+    mk_loop_turn(b->loop, TURN_MS);
+    return 0;
+}
+
+int broker_tool_bond(struct broker_tool *b, struct mk_bond **ret, struct mk_network *n,
+                     const struct coa_component *c)
+{
+    const bool given = coa_tool_word(b->tool, "--timeout", 0) != NULL;
+    const uint64_t reach_ns = given ? b->deadline_ns : mk_now(b->loop) + REACH_MS * MK_MS;
+    struct mk_bond_status s = {MK_BOND_CONNECTING};
+    int rv = mk_bond_open(n, ret, &c->reference, &b->fault);
+
+    while (rv == 0 && s.state != MK_BOND_READY) {
+        mk_loop_turn(b->loop, TURN_MS);
+        mk_bond_status(*ret, &s);
+        if (s.state == MK_BOND_FAILED || b->interrupted || mk_now(b->loop) >= reach_ns)
+            rv = mk_fault(&b->fault, MK_EUNREACHABLE, "%.*s is not reachable: %s",
+                          (int)c->reference.label.n, c->reference.label.p, s.text);
+    }
+    return rv;
+}
+
+int broker_tool_next(struct broker_tool *b, void *ret, struct mk_feed *feed,
+                     const struct mk_type *type, const char *why)
+{
+    struct mk_bytes item;
+    uint64_t index;
+    int rv;
+
+    while ((rv = mk_feed_next_wait(feed, &item, &index, TURN_MS, &b->tool->arena, &b->fault)) !=
+           0) {
+        if (rv == MK_ETIMEDOUT || rv == MK_EUNREACHABLE || rv == MK_ENOMAJORITY)
+            rv = broker_tool_wait(b, why);
+        if (rv != 0)
+            return rv;
+    }
+    return mk_decode(ret, type, item, &b->tool->arena, &b->fault);
+}
+
+/* --- wages ------------------------------------------------------------------------------------ */
+
+static void command_print_books(const struct broker_tool *b, const struct broker_books *books)
+{
+    const struct broker_totals *sum = &books->totals;
+
+    coa_tool_print(b->tool, "worker   agreed  dissent   missed        dollars");
+    for (size_t i = 0; i < books->accounts.n; i++) {
+        const struct broker_account *a = &books->accounts.v[i];
+
+        coa_tool_print(
+            b->tool, "%6u %8" PRIu64 " %8" PRIu64 " %8" PRIu64 " %7" PRIu64 ".%06" PRIu64,
+            a->worker, a->agreed, a->dissent, a->missed, a->microusd / MICRO, a->microusd % MICRO);
+    }
+    coa_tool_print(b->tool,
+                   "%" PRIu64 " of %" PRIu64 " coupons are used; $%" PRIu64 ".%06" PRIu64
+                   " is prepaid, and $%" PRIu64 ".%06" PRIu64 " went to no worker",
+                   sum->used, sum->sold, sum->prepaid_microusd / MICRO,
+                   sum->prepaid_microusd % MICRO, sum->kept_microusd / MICRO,
+                   sum->kept_microusd % MICRO);
+}
+
+static int command_read_books(struct broker_tool *b, void *unused)
+{
+    const struct mk_surface_spec *spec = &broker_surfaces[BROKER_BOOKS];
+    struct broker_books books = {0};
+    struct mk_feed *feed = NULL;
+    struct mk_outcome length;
+    struct mk_bond *bond;
+    uint64_t last = 0;
+    int rv = broker_tool_bond(b, &bond, b->tool->network, b->parts.broker);
+
+    (void)unused;
+    if (rv == 0)
+        rv = mk_query_wait(bond, &length, MK_BYTES(spec->name, strlen(spec->name)), MK_READ_LINEAR,
+                           REACH_MS, &b->tool->arena, &b->fault);
+    if (rv == 0)
+        rv = mk_decode(&last, &mk_u64_type, length.answer, NULL, &b->fault);
+    if (rv == 0)
+        rv = mk_feed_open(bond, &feed, spec, NULL, NULL, NULL);
+    while (rv == 0 && books.seq < last)
+        rv = broker_tool_next(b, &books, feed, spec->value, "reading the books");
+    mk_feed_close(feed);
+    if (rv == 0 && b->tool->json)
+        coa_tool_say(b->tool, spec->value, &books);
+    else if (rv == 0)
+        command_print_books(b, &books);
+    return rv;
+}
+
+static int command_wages(struct coa_tool *t)
+{
+    return broker_tool_run(t, REACH_MS / 1000, command_read_books, NULL);
+}
+
+static const char *const new_options[] = {
+    "-o: Where to write",
+    "--model: apertium, toy.v1 or exec:COMMAND (default: apertium if it is installed, else toy.v1)",
+    "--name: The name and version of an exec: model",
+    "--file: A file that determines its answers, such as the weights; repeat it for each",
+    "--payload: Bytes of a zipnet message; 386 fewer are left for the text (default: 1024)",
+    "--slot: How long a round takes (default: 2s)",
+    "--window: How long the workers have for a slot's prompts (default: 10s)",
+    "--port: The first of six loopback ports (default: random)",
+    NULL};
+static const char *const options[] = {
+    "--count: How many coupons, up to 64 (default: 64 to sell, 1 to buy)",
+    "--price: Dollars for one coupon: the seller's lowest, or the buyer's highest",
+    "--for: How long the lot takes bids (default: 30s)",
+    "--lot: The lot (default: the open one that closes first)",
+    "--wallet: The folder of coupons; an agent's is HOME/coupons",
+    "--cover: Stay for this many more rounds, and ask in a random one (default: 0)",
+    "--requests: Prompts in all (default: 1000)",
+    "--clients: Clients, each with a fresh key and one prompt at a time (default: 25)",
+    "--model: exec:COMMAND, run in FILE's folder, gives the expected answers; toy.v1 needs none",
+    "--no-timing: Judge only the answers, not latency, slots and retries",
+    NULL};
+
+const struct coa_command broker_commands[] = {
+    {"broker new",
+     "NAME -o DIR [--model MODEL] [--name TEXT] [--file PATH...] [--payload BYTES] [--slot "
+     "DURATION] [--window DURATION] [--port N]",
+     "Write the files of a broker with three workers, its market, zipnet and unseal.",
+     "file, model, prompt_bytes", broker_command_new, new_options, .offline = true},
+    {"broker seat", "KIND -o FILE",
+     "Make the secret of a worker or of the mint, and print its public key.\nKIND is worker or "
+     "mint.",
+     "public", broker_command_seat, new_options, .offline = true},
+    {"broker sell", "FILE --price DOLLARS [--count N] [--for DURATION] --key FILE",
+     "Offer a lot of coupons, with the operator's key.\nConfirm each payment with `coalition "
+     "market settle`.",
+     "lot", broker_command_sell, options},
+    {"broker buy", "FILE --wallet DIR [--price DOLLARS] [--count N] [--lot ID] --key FILE",
+     "Bid for coupons, and collect them once they are paid.\nWith --lot and without --price it "
+     "goes on after an earlier bid. It waits for up to a day.",
+     "lot, coupons, microusd", broker_command_buy, options},
+    {"broker ask", "FILE [TEXT] --wallet DIR [--cover N]",
+     "Have a text answered for one coupon.\nWithout TEXT it reads standard input, which other "
+     "users of the machine cannot see. It waits for up to two minutes. The status is 1 unless the "
+     "workers agree.",
+     "text, texts, result", broker_command_ask, options},
+    {"broker smoke",
+     "FILE [--requests N] [--clients N] [--model MODEL] [--wallet DIR] [--no-timing]",
+     "Send many prompts, and check each answer and the latency.\nWithout --wallet it sells itself "
+     "free coupons, with --key or else seats/operator-1.key beside FILE. The status is 1 if a "
+     "check fails.",
+     "requests, answered, wrong, repeated, slots, sealed_again, p50_ms, p99_ms",
+     broker_command_smoke, options},
+    {"broker wages", "FILE", "Print what each worker has earned.", "seq, totals, accounts",
+     command_wages},
+    {0},
+};

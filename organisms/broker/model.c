@@ -1,0 +1,170 @@
+/* model.c - see model.h. One timer both bounds the wait for an answer and delivers it. */
+#include "broker/model.h"
+#include "broker/prompt.h"
+#include "threshold/threshold.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define EXEC "exec:"
+
+MK_STRUCT_DEFINE(broker_file, "BrokerFile", BROKER_FILE_TABLE)
+MK_SEQ_DEFINE(broker_files, broker_file, BROKER_MODEL_FILES_MAX, MK_SEQ_KEYED)
+
+static int model_by_name(const void *x, const void *y)
+{
+    const struct broker_file *a = x, *b = y;
+
+    return mk_bytes_cmp(MK_BYTES(a->name.p, a->name.n), MK_BYTES(b->name.p, b->name.n));
+}
+
+struct mk_id broker_model_id(struct mk_str name, struct broker_files files)
+{
+    struct mk_bytes parts[1 + BROKER_MODEL_FILES_MAX] = {MK_BYTES(name.p, name.n)};
+    struct broker_file sorted[BROKER_MODEL_FILES_MAX];
+
+    for (size_t i = 0; i < files.n; i++)
+        sorted[i] = files.v[i];
+    qsort(sorted, files.n, sizeof *sorted, model_by_name);
+    for (size_t i = 0; i < files.n; i++)
+        parts[1 + i] = MK_ID_BYTES(&sorted[i].hash);
+    return mk_tagged("broker-model", parts, 1 + files.n);
+}
+
+bool broker_model_is_toy(const struct mk_id *id)
+{
+    const struct mk_id toy = broker_model_id(MK_STR(BROKER_TOY), (struct broker_files){0});
+
+    return mk_id_eq(id, &toy);
+}
+
+void broker_toy(struct mk_buf *out, struct mk_str text)
+{
+    size_t end = text.n;
+
+    mk_buf_reserve(out, text.n);
+    for (size_t at = end; at > 0; at--) {
+        if (text.p[at - 1] != ' ')
+            continue;
+        mk_buf_put(out, text.p + at, end - at);
+        mk_buf_put_u8(out, ' ');
+        end = at - 1;
+    }
+    mk_buf_put(out, text.p, end);
+}
+
+/* --- the process ------------------------------------------------------------------------------ */
+
+static void model_spawn(struct broker_model *m)
+{
+    if (m->running || m->command.n == 0)
+        return;
+    m->running =
+        mk_process_open(m->loop, &m->process, (const char *)m->command.p, '\0', 0, NULL) == 0;
+    m->ready_ns = mk_now(m->loop) + m->warmup_ms * MK_MS;
+}
+
+static void model_kill(struct broker_model *m)
+{
+    mk_process_close(&m->process);
+    m->running = false;
+}
+
+static void model_conclude(struct broker_model *m, int status)
+{
+    m->waiting = false;
+    m->status = status;
+    mk_timer_start(m->loop, &m->timer, 0);
+}
+
+static void model_deliver(struct mk_timer *t)
+{
+    struct broker_model *m = mk_container_of(t, struct broker_model, timer);
+    struct mk_buf answer = m->answer;
+
+    m->answer = (struct mk_buf){0};
+    m->waiting = false;
+    if (m->status != 0) {
+        model_kill(m);
+        model_spawn(m);
+    }
+    m->answered(m, m->status, broker_text_of(&answer));
+    threshold_buf_wipe(&answer);
+}
+
+/* A model that speaks unasked is out of step, and would give one client another's answer. */
+static void model_text(struct mk_process *p, struct mk_str text, int status)
+{
+    struct broker_model *m = mk_container_of(p, struct broker_model, process);
+
+    if (!m->waiting) {
+        model_kill(m);
+        return;
+    }
+    mk_buf_put(&m->answer, text.p, text.n);
+    model_conclude(m, status);
+}
+
+static void model_end(struct mk_process *p, int status)
+{
+    struct broker_model *m = mk_container_of(p, struct broker_model, process);
+
+    (void)status;
+    model_kill(m);
+    if (m->waiting)
+        model_conclude(m, MK_EIO);
+}
+
+int broker_model_init(struct broker_model *m, struct mk_str setting, const char *folder,
+                      struct mk_fault *reterr)
+{
+    m->process = (struct mk_process){model_text, model_end};
+    m->timer.cb = model_deliver;
+    if (mk_str_is(setting, BROKER_TOY))
+        return 0;
+    if (setting.n <= strlen(EXEC) || memcmp(setting.p, EXEC, strlen(EXEC)) != 0)
+        return mk_fault(reterr, MK_EMALFORMED, "model: expected " EXEC "COMMAND or " BROKER_TOY);
+    /* Its standard error would be the node's log, and models like to echo their input there. */
+    mk_buf_put_str(&m->command, "exec 2>/dev/null; CDPATH= cd -- '");
+    for (const char *c = folder != NULL && *folder != '\0' ? folder : "."; *c != '\0'; c++) {
+        if (*c == '\'')
+            mk_buf_put_str(&m->command, "'\\'");
+        mk_buf_put(&m->command, c, 1);
+    }
+    mk_buf_put_str(&m->command, "' || exit; ");
+    mk_buf_put(&m->command, setting.p + strlen(EXEC), setting.n - strlen(EXEC));
+    mk_buf_put_u8(&m->command, '\0');
+    return 0;
+}
+
+void broker_model_start(struct broker_model *m, struct mk_env *loop)
+{
+    m->loop = loop;
+    model_spawn(m);
+}
+
+void broker_model_ask(struct broker_model *m, struct mk_str text)
+{
+    const uint64_t now = mk_now(m->loop);
+
+    model_spawn(m);
+    if (m->command.n == 0) {
+        broker_toy(&m->answer, text);
+        model_conclude(m, 0);
+    } else if (!m->running || mk_process_write(&m->process, text) != 0) {
+        model_conclude(m, MK_EIO);
+    } else {
+        m->waiting = true;
+        m->status = MK_ETIMEDOUT;
+        mk_timer_start(m->loop, &m->timer,
+                       (now > m->ready_ns ? now : m->ready_ns) + m->timeout_ms * MK_MS);
+    }
+}
+
+void broker_model_done(struct broker_model *m)
+{
+    model_kill(m);
+    mk_timer_stop(&m->timer);
+    mk_buf_done(&m->command);
+    threshold_buf_wipe(&m->answer);
+}

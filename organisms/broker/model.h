@@ -1,0 +1,54 @@
+/* model.h - names a model by its files, and asks it one text at a time. */
+#ifndef ORGANISMS_BROKER_MODEL_H
+#define ORGANISMS_BROKER_MODEL_H
+
+#include <mosaik/datum.h>
+#include <mosaik/process.h>
+#include <mosaik/world.h>
+
+#define BROKER_TOY "toy.v1"
+#define BROKER_TOY_NOTICE BROKER_TOY ", a stand-in that only reverses the words"
+#define BROKER_MODEL_FILES_MAX 256u
+#define BROKER_MODEL_TIMEOUT_MS 5000u
+
+#define BROKER_FILE_TABLE(F, S)                  \
+    F(S, mk_name, name) /* without its folder */ \
+    F(S, mk_id, hash)
+MK_STRUCT_DECLARE(broker_file, BROKER_FILE_TABLE)
+MK_SEQ_DECLARE(broker_files, broker_file)
+
+/** The `model` of a broker's content. The files may come in any order. */
+struct mk_id broker_model_id(struct mk_str name, struct broker_files files);
+bool broker_model_is_toy(const struct mk_id *id);
+void broker_toy(struct mk_buf *out, struct mk_str text);
+
+/** Memory of the caller, who sets the first three fields. */
+struct broker_model {
+    /** text is lent. MK_ETIMEDOUT, MK_EIO: the process hung or ended, and a new one takes over. */
+    void (*answered)(struct broker_model *m, int status, struct mk_str text);
+    uint64_t timeout_ms, warmup_ms; /* for one text; for a new process to load */
+    /* private */
+    struct mk_env *loop;
+    struct mk_buf command, answer;
+    struct mk_process process;
+    bool running, waiting;
+    uint64_t ready_ns;
+    int status;
+    struct mk_timer timer;
+};
+/** setting: "toy.v1", or "exec:COMMAND", which runs in folder (NULL: here). MK_EMALFORMED. */
+int broker_model_init(struct broker_model *m, struct mk_str setting, const char *folder,
+                      struct mk_fault *reterr);
+void broker_model_start(struct broker_model *m, struct mk_env *loop);
+/** answered() comes once, from the loop. Ask again only then. */
+void broker_model_ask(struct broker_model *m, struct mk_str text);
+/** No callback comes after it. All zero is fine. */
+void broker_model_done(struct broker_model *m);
+
+/* os.c */
+/** Hashes a file of any size. The name is lent from path. MK_EINVALID names it. */
+int broker_file_hash(struct broker_file *ret, const char *path, struct mk_fault *reterr);
+/** Keeps this process and its children from leaving prompts in a core file. */
+void broker_forbid_core_files(void);
+
+#endif /* ORGANISMS_BROKER_MODEL_H */

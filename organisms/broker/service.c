@@ -1,0 +1,71 @@
+/* service.c - the broker as a service (coalition/service.h). */
+#include "broker/commands.h"
+#include "broker/driver.h"
+#include "threshold/threshold.h"
+
+static int service_check_workers(const struct broker_content *c, struct mk_fault *reterr)
+{
+    for (size_t i = 0; i < c->workers.n; i++) {
+        if (broker_seat_of(c, &c->workers.v[i].peer) != i)
+            return mk_fault(reterr, MK_EMALFORMED, "workers.%zu: this peer appears twice", i);
+        if (!threshold_kex_valid(&c->workers.v[i].dh))
+            return mk_fault(reterr, MK_EMALFORMED, "workers.%zu: its dh is of small order", i);
+    }
+    return lattice_range_check("needs", c->needs, 0, (unsigned)c->workers.n, reterr);
+}
+
+static int service_check(const void *content, struct mk_fault *reterr)
+{
+    const struct broker_content *c = content;
+    size_t n[SPAN_ROLES] = {0};
+
+    if (span_check_roles(&c->frame, 1u << SPAN_VOICE | 1u << SPAN_JUDGE | 1u << SPAN_MARKET,
+                         reterr) != 0 ||
+        service_check_workers(c, reterr) != 0)
+        return MK_EMALFORMED;
+    for (size_t i = 0; i < c->frame.members.n; i++)
+        n[c->frame.members.v[i].role]++;
+    if (n[SPAN_JUDGE] != 1 || n[SPAN_MARKET] != 1 || n[SPAN_VOICE] != c->workers.n ||
+        c->frame.enrol != span_enrolment_Fixed)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "a broker's members are fixed: an unseal as judge, a market, and a voice "
+                        "for each worker");
+    if (c->frame.clock.tag != coa_clock_Millis || c->frame.window < 2 * SOCIETY_SECOND_MS ||
+        c->frame.window > SOCIETY_HOUR_MS)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "frame.window: the window is 2 s to 1 h of the clock `millis`");
+    if (!broker_points_valid((struct broker_points){&c->mint, 1}))
+        return mk_fault(reterr, MK_EMALFORMED, "mint: it is no point of ristretto255");
+    return 0;
+}
+
+static const char *service_warning(const void *content)
+{
+    const struct broker_content *c = content;
+
+    return 2 * broker_needs(c) > c->workers.n
+               ? NULL
+               : "needs is no majority, so the fastest workers decide each answer";
+}
+
+COA_FIXED_SURFACES(service_surfaces, broker_surfaces)
+
+const struct coa_service broker_service = {
+    .type = "broker",
+    .about =
+        "Has workers answer sealed texts, without learning who asked, and compares their answers.",
+    .content = SOCIETY_FORM(broker_content, service_check,
+                            .frame = SOCIETY_FRAME(10 * SOCIETY_SECOND_MS, 0), .prompt_bytes = 638,
+                            .answer_bytes = 965),
+    .check_span = span_check_span,
+    .warning = service_warning,
+    .surfaces = service_surfaces,
+    .machine = broker_machine_open,
+    .driver = broker_driver_new,
+    .values = (const struct mk_type *const[]){&broker_result_type, &broker_mint_type,
+                                              &broker_job_type, &broker_books_type, NULL},
+    .commands = broker_commands,
+    .metrics = broker_metrics,
+    .command = &span_command_type,
+    .evidenced = true,
+};

@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+"""The broker as its operator and its clients use it. Numbers are those of spec/agents.md, part 7.
+
+  live_broker.py PROGRAM
+
+Speaks TAP.
+"""
+import asyncio
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from broker_bed import PATIENCE, ROOT, SECRET, WORKERS, Broker, ask, run
+from frame import write
+from tap import Missing, play, until
+
+import mosaik
+from mosaik.aio import Agent
+
+
+def buying(b):
+    """coupons are sold, paid and minted, also if the buyer is killed; mistakes are named"""
+    assert 'broker buy' in b.end(b.ask('poor'), 1)
+    assert 'operator' in b.do('sell', '--price', 1, '--key', b.folder / 'buyer.key', status=2)
+    assert run('broker', 'new', 'test', '-o', b.made)[0] == 1
+    b.buy(16)
+
+
+def smoke(b):
+    """45: the smoke test passes with a worker that lies, whose wage goes to the others"""
+    assert b.end(b.smoke(10, 5, '--wallet', b.wallet, '--no-timing'))['answered'] == 10
+    accounts = b.books(10)['accounts']
+    assert sum(a['microusd'] for a in accounts) == 300_000
+    assert [a['dissent'] for a in accounts] == [0, 0, 1] or accounts[2]['missed'], accounts
+    assert b.row('Answers', 'agreed') == {'value': 10} and 'class=red' in b.get('/broker')
+
+
+def outcomes(b):
+    """44, 48, 50: a made-up coupon, three answers, a text that is too long; a crashing model costs nothing"""
+    assert '639 bytes, and 638 fit' in b.do('ask', 'x' * 639, '--wallet', b.wallet, status=2)
+    write(b.folder, b.coupons()[0].name, os.urandom(32), 0o600)
+    children = b.begin('ask', SECRET, '--wallet', b.folder), b.ask('split'), b.ask('crash')
+    forged, split, crash = (b.end(child, 1) for child in children)
+    assert forged['result']['outcome'] == {'Declined': {'rule': 'coupon'}}
+    assert split['texts'] == [f'SPLIT YELLOW BOOKS {i}' for i in range(3)] and split['text'] is None
+    assert crash['result']['outcome'] == {'Declined': {'rule': 'model'}} and len(b.coupons()) == 5
+
+
+async def ask_in_python(b, text):
+    async with Agent(b.file, home=b.home, timeout=PATIENCE) as me:
+        for _ in range(PATIENCE // 30):
+            try:
+                answer = await me.ask(text, once='first')
+                return answer, await me.verify(answer.ref)
+            except mosaik.TimedOut:
+                pass
+
+
+def door(b):
+    """49, 50: a door asks what hangs one model and is killed; Python gets that answer for the same coupon"""
+    text = f'hang {SECRET} \u202e'
+    with b.door() as d:
+        assert d.tools()[-1] == 'ask'
+        d.fails('argument', 'ask', once='long', text='x' * 639)
+        said = until(lambda: (v := d.value('ask', once='first', text=text))['ref'] and v, 'an answer', PATIENCE)
+        assert said['untrusted'] == r'HANG YELLOW BOOKS \u{202e}'
+        d.kill()
+    acts = b.home / 'acts.jsonl'
+    acts.write_text(acts.read_text().splitlines(True)[0])  # as if it had died before the answer
+    answer, result = asyncio.run(ask_in_python(b, text))
+    assert (answer.ref, answer.text, list(result.value['agree'])) == (said['ref'], text.upper(), [1, 2])
+    assert len(b.coupons()) == 4
+    until(lambda: 'did not answer in time' in Path(b.dir, WORKERS[0], 'log').read_text(), 'a new model')
+
+
+def restarts(b):
+    """49: after -9 of a member and a worker, the model that hung outvotes the liar"""
+    asking = b.ask('10')
+    b.kill(['test.zipnet-2', WORKERS[1]])
+    assert b.end(asking)['text'] == '10 YELLOW BOOKS'
+
+
+def secrecy(b):
+    """no log, page, metric or stored byte has a prompt or a name"""
+    b.search()
+
+
+def handshake(b):
+    """the handshake page names the model and every part"""
+    ask('handshake', b.file, '-o', b.folder)
+    assert all(word in (b.folder / 'test.html').read_text() for word in ('capitals', 'worker-2', 'unseal'))
+
+
+def other_file(b):
+    """54: a worker whose model has another file does not start, and names it"""
+    (b.made / 'model.sh').write_text('cat\n')
+    b.signal(WORKERS[2], 9)
+    until(lambda: 'model.sh differs' in Path(b.dir, WORKERS[2], 'log').read_text(), 'the refusal')
+    until(lambda: b.row('Committee members reached', 'worker-2')['advice'], 'a red row')
+
+
+def apertium(_):
+    """the adapter gives the sentences of agents.json, and passes Apertium's markup through"""
+    vectors = Path(ROOT, '../shared/vectors/agents.json')
+    if not vectors.exists() or not Path('/usr/share/apertium/modes/eng-spa.mode').exists():
+        raise Missing('agents.json or apertium-eng-spa is missing')
+    pairs = [[r'\[]{}^$/@<>'] * 2, *json.loads(vectors.read_text())['broker']['says']]
+    asked, expected = (''.join(text + '\0' for text in side).encode() for side in zip(*pairs))
+    assert subprocess.check_output([sys.executable, f'{ROOT}/organisms/broker/apertium.py'], input=asked) == expected
+
+
+with tempfile.TemporaryDirectory() as folder, Broker(folder, '--slot', '1s') as broker:
+    failed = play([buying, smoke, outcomes, door, restarts, secrecy, handshake, other_file, apertium], broker)
+sys.exit(1 if failed else 0)

@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+"""1,000 prompts by 25 clients, three times, and the slow cases of spec/agents.md, part 7.
+
+  long_broker.py PROGRAM
+
+Speaks TAP. Latency is printed here, and judged by bench/rows/broker.py.
+"""
+import signal
+import sys
+import tempfile
+
+from broker_bed import PATIENCE, ROOT, WORKERS, Broker, ask, edit, run
+from door_bed import example
+from tap import note, play, until
+
+REQUESTS, CLIENTS = 1000, 25
+
+
+def with_neighbours(made):
+    """Seals the market's bids, and adds a reputation and Compute."""
+    reputation = f'{ROOT}/organisms/reputation/example.toml'
+    edit(made / 'market.toml', 'sealed = false', 'opening = "5s"')
+    edit(made / 'coalition.toml', r'^content_hash.*\n', '')
+    with open(made / 'coalition.toml', 'a') as file:
+        file.write(f'[[organism]]\nrole = "reputation"\nstable_id = "{ask("organism", reputation)["stable_id"]}"\n')
+        file.write(''.join(run('services', 'compute', '--example')[1].partition('[compute]')[1:]))
+    parts = 'zipnet', 'unseal', 'market', 'broker', 'worker-0', 'worker-1', 'worker-2'
+    return [f'--with={file}' for file in (reputation, *(made / f'{part}.toml' for part in parts))]
+
+
+def slow_cases():
+    """43, 51, 53: a spent coupon, two workers down, collisions; sealed bids; the smoke test can fail"""
+    with tempfile.TemporaryDirectory() as folder, Broker(folder, '--payload', '4096', prepare=with_neighbours) as b:
+        b.buy(1)
+        (coupon,) = b.coupons()
+        saved = coupon.read_bytes()
+        for worker in WORKERS[1:]:
+            b.signal(worker, signal.SIGSTOP)
+        with example('broker/translate.py', b.file, b.home) as asking:
+            asking.process.stdin.write(b'late yellow books\n')
+            asking.process.stdin.flush()
+            until(lambda: b.row('Answers', 'late')['advice'], 'a Late result', PATIENCE)
+            for worker in WORKERS[1:]:
+                b.signal(worker, signal.SIGCONT)
+            assert asking.line() == 'LATE YELLOW BOOKS\n'
+        coupon.touch(0o600)
+        coupon.write_bytes(saved)
+        assert 'no coupon' in b.end(b.ask('again', '--cover', 1), 1) and b.row('Answers', 'declined') == {'value': 1}
+        b.model += ' 2'  # the liar's
+        figures = b.end(b.smoke(32, 16, '--no-timing'), 1)  # there are only 15 places
+        assert (figures['answered'], figures['wrong'], figures['repeated']) == (32, 3, 0) and figures['sealed_again']
+        assert b.row('Compute', 'grants') == {'value': 0} and b.row('Reputation', 'seconds without new ranks')
+        until(lambda: run('replay', b.dir, timeout=PATIENCE)[0] == 0, 'every log to replay')
+
+
+def thousand(faulty, meanwhile=lambda b: None):
+    with tempfile.TemporaryDirectory() as folder, Broker(folder, faulty=faulty) as b:
+        smoke = b.smoke(REQUESTS, CLIENTS, '--no-timing')
+        meanwhile(b)
+        note(f'{b.model}: {b.end(smoke)}')
+        books = b.books(REQUESTS)
+        assert books['totals']['agreed'] == books['totals']['used'] == REQUESTS, books
+        b.search()
+        return [account['dissent'] for account in books['accounts']]
+
+
+def honest():
+    """each prompt is answered once, as the model says"""
+    assert thousand(faulty=False) == [0, 0, 0]
+
+
+def liar():
+    """again with a worker that lies each tenth time"""
+    assert thousand(faulty=True) == [0, 0, REQUESTS // 10]
+
+
+def kill_each(b):
+    for i, member in enumerate(list(b.members), 1):
+        share = i * REQUESTS // (len(b.members) + 2)
+        until(lambda: b.row('Answers', 'agreed')['value'] >= share, f'{share} answers', PATIENCE)
+        b.kill([member])
+
+
+def kills():
+    """again with -9 of each process in turn"""
+    assert thousand(faulty=False, meanwhile=kill_each) == [0, 0, 0]
+
+
+sys.exit(1 if play([slow_cases, honest, liar, kills]) else 0)
