@@ -294,9 +294,10 @@ static int form_list(struct reader *r, const struct mk_type *t, enum form_unit u
 
 /* --- tables -------------------------------------------------------------------------------- */
 
-/* The value of a field, by its name or by what its unit is added to: "delay" for delay_ms. */
-static int form_key(struct reader *r, const struct coa_tree *table, const struct mk_field *f,
-                    struct coa_tree **ret, enum form_unit *ret_unit)
+/* The value of a field, by its name or by what its unit is added to: "delay" for delay_ms, unless
+ * that is the name of another field of t. */
+static int form_key(struct reader *r, const struct mk_type *t, const struct coa_tree *table,
+                    const struct mk_field *f, struct coa_tree **ret, enum form_unit *ret_unit)
 {
     size_t stem;
     enum form_unit unit = coa_form_unit_of(f->name, &stem);
@@ -304,6 +305,10 @@ static int form_key(struct reader *r, const struct coa_tree *table, const struct
 
     if (unit != FORM_PLAIN)
         other = coa_tree_key(table, (struct mk_str){f->name, stem});
+    for (size_t i = 0; other != NULL && i < t->n_fields; i++) {
+        if (mk_str_is(other->key, t->fields[i].name))
+            other = NULL;
+    }
     if (whole != NULL && other != NULL)
         return coa_reader_fail(r, other->key_at, "%s conflicts with %s; state one of them",
                                other->key.p, f->name);
@@ -415,7 +420,7 @@ static int form_struct(struct reader *r, const struct mk_type *t, struct coa_tre
         struct coa_tree *child = NULL;
         struct coa_tree none = {.kind = TOML_TABLE, .key_at = n->at, .at = n->at, .doc = n->doc};
 
-        rv = form_key(r, n, f, &child, &unit);
+        rv = form_key(r, t, n, f, &child, &unit);
         if (rv != 0)
             return rv;
         if (child != NULL)
