@@ -160,3 +160,46 @@ int evm_abi_get_dynamic(struct mk_bytes *ret, struct mk_bytes data, size_t i, si
     *ret = MK_BYTES(data.p + ABI_WORD, count * item_size);
     return 0;
 }
+
+static struct evm_abi abi_text_hash(const char *text)
+{
+    struct evm_word hash;
+
+    mk_keccak256(hash.b, MK_BYTES(text, strlen(text)));
+    return evm_abi_word(hash.b);
+}
+
+struct evm_word evm_typed_hash(const char *type, const struct evm_abi *fields, size_t n)
+{
+    const struct evm_abi parts[] = {abi_text_hash(type), evm_abi_tuple(fields, n)};
+    struct mk_buf encoded = {0};
+    struct evm_word hash;
+
+    evm_abi_encode(&encoded, parts, 2);
+    mk_keccak256(hash.b, mk_buf_bytes(&encoded));
+    mk_buf_done(&encoded);
+    return hash;
+}
+
+struct evm_word evm_typed_digest(const char *name, const char *version, uint64_t chain_id,
+                                 const struct evm_address *contract, struct evm_word hash)
+{
+    struct evm_abi domain[4] = {abi_text_hash(name), abi_text_hash(version),
+                                evm_abi_uint(chain_id)};
+    struct {
+        uint8_t prefix[2];
+        struct evm_word domain, hash;
+    } message = {{0x19, 0x01}, .hash = hash};
+
+    if (contract != NULL) {
+        domain[3] = evm_abi_address(contract);
+        message.domain = evm_typed_hash(
+            "EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)",
+            domain, 4);
+    } else {
+        message.domain =
+            evm_typed_hash("EIP712Domain(string name,string version,uint256 chainId)", domain, 3);
+    }
+    mk_keccak256(hash.b, MK_BYTES(&message, sizeof message));
+    return hash;
+}

@@ -35,6 +35,13 @@ const char *evm_address_text(const struct evm_address *a, char out[EVM_ADDRESS_T
 /** A number as a word, and back. MK_ELIMIT: it needs more than 128 bits. */
 struct evm_word evm_word_of(mk_u128_d number);
 int evm_word_number(mk_u128_d *ret, const struct evm_word *w);
+bool evm_address_eq(const struct evm_address *a, const struct evm_address *b);
+bool evm_word_eq(const struct evm_word *a, const struct evm_word *b);
+
+#define EVM_AMOUNT_TEXT 48u
+/** An amount in decimal: in wei, and exactly in ether ("0.09"). The result lies within out. */
+const char *evm_wei_text(evm_wei amount, char out[EVM_AMOUNT_TEXT]);
+const char *evm_ether_text(evm_wei amount, char out[EVM_AMOUNT_TEXT]);
 
 /* --- RLP -------------------------------------------------------------------------------------- */
 
@@ -76,6 +83,7 @@ enum evm_tx_type {
     EVM_TX_LEGACY = 0,
     EVM_TX_ACCESS_LIST = 1, /* EIP-2930 */
     EVM_TX_DYNAMIC_FEE = 2, /* EIP-1559 */
+    EVM_TX_SET_CODE = 4,    /* EIP-7702 */
 };
 
 struct evm_tx {
@@ -87,17 +95,35 @@ struct evm_tx {
     struct evm_address to;
     evm_wei value;
     struct mk_bytes data;
-    struct mk_bytes access_list; /* the items of its RLP list */
+    struct mk_bytes access_list;    /* the items of its RLP list */
+    struct mk_bytes authorizations; /* likewise */
 };
 
 /** Appends the signed transaction as eth_sendRawTransaction takes it. */
 void evm_tx_sign(struct mk_buf *out, const struct evm_tx *tx, const struct evm_account *by);
-/** Decodes a signed transaction (lent from raw) and recovers its sender. MK_EMALFORMED, also for an
- * amount over 128 bits; MK_ENOTSUP: another type, such as one with blobs; MK_ESIGNATURE. */
+/** The same, lent from a. */
+struct mk_bytes evm_tx_signed(const struct evm_tx *tx, const struct evm_account *by,
+                              struct mk_arena *a);
+/** Decodes a signed transaction (lent from raw) and recovers its sender, unless ret_sender is NULL.
+ * MK_EMALFORMED, also for an amount over 128 bits; MK_ENOTSUP: another type, such as one with
+ * blobs; MK_ESIGNATURE. */
 int evm_tx_decode(struct evm_tx *ret, struct evm_address *ret_sender, struct mk_bytes raw,
                   struct mk_fault *reterr);
 /** The hash by which nodes know a signed transaction. */
 struct evm_word evm_tx_hash(struct mk_bytes raw);
+
+/** An account's consent to run another one's code (EIP-7702). */
+struct evm_authorization {
+    struct evm_word chain_id, r, s;
+    struct evm_address code;
+    uint64_t nonce;
+    uint8_t parity;
+};
+/** Takes the next one from a reader of evm_tx.authorizations; fails as evm_rlp_next(). */
+struct evm_authorization evm_authorization_next(struct mk_reader *r);
+/** Who signed it. An error says that this chain skips it. */
+int evm_authorization_signer(struct evm_address *ret, const struct evm_authorization *a,
+                             uint64_t chain_id);
 
 /* --- the contract ABI ------------------------------------------------------------------------- */
 
@@ -131,6 +157,14 @@ int evm_abi_get_u64(uint64_t *ret, struct mk_bytes data, size_t i);
 /** The content of the bytes, string (item_size 1) or array of static items to which the i-th word
  * points; lent from data. MK_EMALFORMED: it does not lie within data. */
 int evm_abi_get_dynamic(struct mk_bytes *ret, struct mk_bytes data, size_t i, size_t item_size);
+
+/* --- typed data (EIP-712) --------------------------------------------------------------------- */
+
+/** hashStruct() of fields that are one word each. type: "Mail(address to,bytes32 body)". */
+struct evm_word evm_typed_hash(const char *type, const struct evm_abi *fields, size_t n);
+/** What is signed for a struct's hash. contract NULL: the domain has no verifyingContract. */
+struct evm_word evm_typed_digest(const char *name, const char *version, uint64_t chain_id,
+                                 const struct evm_address *contract, struct evm_word hash);
 
 #ifdef __cplusplus
 }

@@ -30,6 +30,18 @@ json_t *evm_json_quantity(mk_u128_d number)
     return json_sprintf("0x%" PRIx64 "%016" PRIx64, (uint64_t)(number >> 64), (uint64_t)number);
 }
 
+json_t *evm_json_decimal(mk_u128_d number)
+{
+    char text[EVM_AMOUNT_TEXT];
+
+    return json_string(evm_wei_text(number, text));
+}
+
+json_t *evm_json_block(const struct evm_word *hash)
+{
+    return json_pack("{so}", "blockHash", evm_json_data(MK_ID_BYTES(hash)));
+}
+
 json_t *evm_json_call(const struct evm_address *to, const char *signature,
                       const struct evm_abi *args, size_t n)
 {
@@ -81,6 +93,24 @@ int evm_json_get_quantity(mk_u128_d *ret, const json_t *j)
     return evm_json_get_word(&word, j) == 0 && evm_word_number(ret, &word) == 0 ? 0 : MK_EMALFORMED;
 }
 
+int evm_json_get_decimal(mk_u128_d *ret, const json_t *j)
+{
+    const struct mk_str text = rpc_text(j);
+    mk_u128_d number = 0;
+
+    if (text.n == 0)
+        return MK_EMALFORMED;
+    for (size_t i = 0; i < text.n; i++) {
+        const unsigned digit = (unsigned)(text.p[i] - '0');
+
+        if (digit > 9 || number > (~(mk_u128_d)0 - digit) / 10)
+            return MK_EMALFORMED;
+        number = 10 * number + digit;
+    }
+    *ret = number;
+    return 0;
+}
+
 int evm_json_get_u64(uint64_t *ret, const json_t *j)
 {
     mk_u128_d number;
@@ -104,9 +134,35 @@ int evm_chain_check(const json_t *result, uint64_t expected, struct mk_fault *re
     return 0;
 }
 
+/** Turns the answers of a batch, which come in any order, into one. answers is taken. */
+static json_t *rpc_merge(json_t *answers, size_t n)
+{
+    json_t *results = json_array(), *error = json_object_get(answers, "error"), *merged;
+    json_t **by_id = mk_alloc(n * sizeof *by_id);
+
+    for (size_t i = 0; i < json_array_size(answers); i++) {
+        const json_t *one = json_array_get(answers, i);
+        const size_t at = (size_t)json_integer_value(json_object_get(one, "id")) - RPC_ID;
+
+        if (at < n)
+            by_id[at] = json_object_get(one, "result");
+        if (!json_is_object(error))
+            error = json_object_get(one, "error");
+    }
+    for (size_t i = 0; i < n && by_id[i] != NULL; i++)
+        json_array_append(results, by_id[i]);
+    merged = json_pack("{sisO*sO*}", "id", RPC_ID, "error", error, "result",
+                       json_array_size(results) == n ? results : NULL);
+    mk_free(by_id);
+    json_decref(results);
+    json_decref(answers);
+    return merged;
+}
+
 static void rpc_deliver(struct evm_rpc *r, const struct mk_http_message *answer)
 {
-    json_t *body = json_loadb((const char *)answer->body.p, answer->body.n, 0, NULL);
+    json_t *parsed = json_loadb((const char *)answer->body.p, answer->body.n, 0, NULL);
+    json_t *body = r->batched > 0 ? rpc_merge(parsed, r->batched) : parsed;
     json_t *error = json_object_get(body, "error"), *result = json_object_get(body, "result");
     const char *message = json_string_value(json_object_get(error, "message"));
     struct mk_fault fault = {{0}};
@@ -149,26 +205,63 @@ static int rpc_gather(const char *text, size_t n, void *out)
     return 0;
 }
 
+void evm_json_put(struct mk_buf *out, json_t *j)
+{
+    json_dump_callback(j, rpc_gather, out, JSON_COMPACT);
+    json_decref(j);
+}
+
+int evm_json_send(struct mk_env *e, struct mk_http_call *c, const char *url, json_t *body,
+                  const struct mk_http_trust *trust, size_t answer_max, uint32_t timeout_ms,
+                  struct mk_fault *reterr)
+{
+    const struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("application/json")};
+    struct mk_http_message request = {.fields = &type, .n_fields = body != NULL};
+    struct mk_buf text = {0};
+    int rv;
+
+    evm_json_put(&text, body);
+    request.body = mk_buf_bytes(&text);
+    rv = mk_http_send(e, c, url, &request, trust, answer_max != 0 ? answer_max : EVM_RPC_ANSWER_MAX,
+                      timeout_ms, reterr);
+    mk_buf_done(&text);
+    return rv;
+}
+
+static json_t *rpc_request(size_t id, const char *method, json_t *params)
+{
+    return json_pack("{sssIssso}", "jsonrpc", "2.0", "id", (json_int_t)id, "method", method,
+                     "params", params != NULL ? params : json_array());
+}
+
+static void rpc_send(struct mk_env *e, struct evm_rpc *r, const char *url, json_t *request,
+                     uint32_t timeout_ms)
+{
+    r->batched = json_array_size(request);
+    r->call.done = rpc_answered;
+    r->unsent.cb = rpc_unsent;
+    if (evm_json_send(e, &r->call, url, request, r->trust, r->answer_max, timeout_ms, &r->fault) !=
+        0)
+        mk_timer_start(e, &r->unsent, mk_now(e));
+}
+
 void evm_rpc_start(struct mk_env *e, struct evm_rpc *r, const char *url, const char *method,
                    json_t *params, uint32_t timeout_ms)
 {
-    const struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("application/json")};
-    json_t *request = json_pack("{sssissso}", "jsonrpc", "2.0", "id", RPC_ID, "method", method,
-                                "params", params != NULL ? params : json_array());
-    struct mk_http_message post = {.fields = &type, .n_fields = 1};
-    struct mk_buf body = {0};
-
-    json_dump_callback(request, rpc_gather, &body, JSON_COMPACT);
-    post.body = mk_buf_bytes(&body);
     r->method = method;
-    r->call.done = rpc_answered;
-    r->unsent.cb = rpc_unsent;
-    if (mk_http_send(e, &r->call, url, &post, r->trust,
-                     r->answer_max != 0 ? r->answer_max : EVM_RPC_ANSWER_MAX, timeout_ms,
-                     &r->fault) != 0)
-        mk_timer_start(e, &r->unsent, mk_now(e));
-    mk_buf_done(&body);
-    json_decref(request);
+    rpc_send(e, r, url, rpc_request(RPC_ID, method, params), timeout_ms);
+}
+
+void evm_batch_add(json_t *batch, const char *method, json_t *params)
+{
+    json_array_append_new(batch, rpc_request(RPC_ID + json_array_size(batch), method, params));
+}
+
+void evm_batch_start(struct mk_env *e, struct evm_rpc *r, const char *url, json_t *batch,
+                     uint32_t timeout_ms)
+{
+    r->method = "a batch of calls";
+    rpc_send(e, r, url, batch, timeout_ms);
 }
 
 void evm_rpc_cancel(struct evm_rpc *r)
@@ -205,4 +298,16 @@ int evm_rpc_wait(struct mk_env *e, json_t **ret, const char *url, const char *me
     while (!w.over)
         mk_loop_turn(e, timeout_ms);
     return w.status;
+}
+
+int evm_chain_wait(struct mk_env *e, const char *url, uint64_t expected, uint32_t timeout_ms,
+                   struct mk_fault *reterr)
+{
+    json_t *id = NULL;
+    int rv = evm_rpc_wait(e, &id, url, "eth_chainId", NULL, timeout_ms, reterr);
+
+    if (rv == 0)
+        rv = evm_chain_check(id, expected, reterr);
+    json_decref(id);
+    return rv;
 }

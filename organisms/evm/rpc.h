@@ -26,6 +26,16 @@ extern "C" {
 json_t *evm_json_data(struct mk_bytes data);
 json_t *evm_json_address(const struct evm_address *a);
 json_t *evm_json_quantity(mk_u128_d number);
+/** A number as decimal text, as REST APIs have it. Given. */
+json_t *evm_json_decimal(mk_u128_d number);
+/** Names a block by its hash where a call takes "latest" (EIP-1898). Given. */
+json_t *evm_json_block(const struct evm_word *hash);
+/** Appends compact JSON; j is taken. */
+void evm_json_put(struct mk_buf *out, json_t *j);
+/** Posts body, which is taken; NULL makes it a GET. Otherwise as mk_http_send(). */
+int evm_json_send(struct mk_env *e, struct mk_http_call *c, const char *url, json_t *body,
+                  const struct mk_http_trust *trust, size_t answer_max, uint32_t timeout_ms,
+                  struct mk_fault *reterr);
 /** The params of an eth_call of a function (see evm_abi_call()) on the latest block. Given. */
 json_t *evm_json_call(const struct evm_address *to, const char *signature,
                       const struct evm_abi *args, size_t n);
@@ -34,6 +44,7 @@ int evm_json_get_data(struct mk_buf *out, const json_t *j);
 int evm_json_get_exact(void *ret, size_t n, const json_t *j);
 int evm_json_get_word(struct evm_word *ret, const json_t *j); /* a quantity of up to 256 bits */
 int evm_json_get_quantity(mk_u128_d *ret, const json_t *j);
+int evm_json_get_decimal(mk_u128_d *ret, const json_t *j);
 int evm_json_get_u64(uint64_t *ret, const json_t *j);
 
 /* --- one call --------------------------------------------------------------------------------- */
@@ -49,6 +60,7 @@ struct evm_rpc {
     size_t answer_max;                 /* bytes; 0: EVM_RPC_ANSWER_MAX */
     /* private */
     const char *method;
+    size_t batched; /* calls; 0: it is a single one */
     struct mk_http_call call;
     struct mk_timer unsent;
     struct mk_fault fault;
@@ -56,6 +68,11 @@ struct evm_rpc {
 /** url is copied, method is static, params is always taken (NULL: none). */
 void evm_rpc_start(struct mk_env *e, struct evm_rpc *r, const char *url, const char *method,
                    json_t *params, uint32_t timeout_ms);
+/** Several calls in one request: batch is a json_array() that evm_batch_add() has filled, and is
+ * taken. The result is the array of their results, in order. One error fails them all. */
+void evm_batch_add(json_t *batch, const char *method, json_t *params);
+void evm_batch_start(struct mk_env *e, struct evm_rpc *r, const char *url, json_t *batch,
+                     uint32_t timeout_ms);
 /** No callback follows. Safe on a zeroed or finished request. */
 void evm_rpc_cancel(struct evm_rpc *r);
 /** Blocks. *ret is given: json_decref(). */
@@ -63,6 +80,9 @@ int evm_rpc_wait(struct mk_env *e, json_t **ret, const char *url, const char *me
                  json_t *params, uint32_t timeout_ms, struct mk_fault *reterr);
 /** Judges the result of eth_chainId. MK_EIDENTITY, naming both ids; MK_EPROTOCOL. */
 int evm_chain_check(const json_t *result, uint64_t expected, struct mk_fault *reterr);
+/** Asks the node and judges its answer; blocks. */
+int evm_chain_wait(struct mk_env *e, const char *url, uint64_t expected, uint32_t timeout_ms,
+                   struct mk_fault *reterr);
 
 /* --- a transaction, from its fees to its receipt ---------------------------------------------- */
 

@@ -1,4 +1,4 @@
-/* tx.c - signed transactions: legacy (with and without EIP-155), EIP-2930 and EIP-1559. */
+/* tx.c - signed transactions: legacy (with and without EIP-155), EIP-2930, EIP-1559, EIP-7702. */
 #include "evm/evm.h"
 
 #include <mosaik/crypto.h>
@@ -7,6 +7,7 @@
 #define TX_V_PLAIN 27u  /* v = 27 + parity, as crypto.h has it too */
 #define TX_V_EIP155 35u /* v = 35 + 2 * chain id + parity */
 #define TX_TYPE_MAX 0x7fu
+#define TX_AUTHORIZATION_MAGIC 5u
 
 /** Laid out as mk_evm_sign() writes it. */
 struct tx_signature {
@@ -33,7 +34,7 @@ static void tx_encode(struct mk_buf *out, const struct evm_tx *tx, const struct 
         evm_rlp_put_number(out, tx->chain_id);
     }
     evm_rlp_put_number(out, tx->nonce);
-    if (tx->type == EVM_TX_DYNAMIC_FEE)
+    if (tx->type >= EVM_TX_DYNAMIC_FEE)
         evm_rlp_put_number(out, tx->max_priority_fee);
     evm_rlp_put_number(out, tx->max_fee);
     evm_rlp_put_number(out, tx->gas);
@@ -43,6 +44,10 @@ static void tx_encode(struct mk_buf *out, const struct evm_tx *tx, const struct 
     if (typed) {
         mk_buf_put(out, tx->access_list.p, tx->access_list.n);
         evm_rlp_wrap(out, out->n - tx->access_list.n);
+    }
+    if (tx->type == EVM_TX_SET_CODE) {
+        mk_buf_put(out, tx->authorizations.p, tx->authorizations.n);
+        evm_rlp_wrap(out, out->n - tx->authorizations.n);
     }
     if (sig != NULL) {
         evm_rlp_put_number(out, tx_v_base(tx) + sig->v - TX_V_PLAIN);
@@ -84,6 +89,18 @@ void evm_tx_sign(struct mk_buf *out, const struct evm_tx *tx, const struct evm_a
     tx_encode(out, tx, &sig);
 }
 
+struct mk_bytes evm_tx_signed(const struct evm_tx *tx, const struct evm_account *by,
+                              struct mk_arena *a)
+{
+    struct mk_buf b = {0};
+    struct mk_bytes raw;
+
+    evm_tx_sign(&b, tx, by);
+    raw = MK_BYTES(mk_arena_copy(a, b.p, b.n), b.n);
+    mk_buf_done(&b);
+    return raw;
+}
+
 static struct mk_bytes tx_read_access_list(struct mk_reader *r)
 {
     struct mk_reader list = evm_rlp_list(r);
@@ -101,6 +118,52 @@ static struct mk_bytes tx_read_access_list(struct mk_reader *r)
     return items;
 }
 
+struct evm_authorization evm_authorization_next(struct mk_reader *r)
+{
+    struct mk_reader fields = evm_rlp_list(r);
+    struct evm_authorization a = {evm_rlp_word(&fields)};
+    const struct mk_bytes code = evm_rlp_string(&fields);
+
+    a.nonce = (uint64_t)evm_rlp_number(&fields, sizeof a.nonce);
+    a.parity = (uint8_t)evm_rlp_number(&fields, sizeof a.parity);
+    a.r = evm_rlp_word(&fields);
+    a.s = evm_rlp_word(&fields);
+    r->failed = fields.failed || fields.n > 0 || code.n != sizeof a.code.b;
+    if (!r->failed)
+        memcpy(a.code.b, code.p, code.n);
+    return a;
+}
+
+int evm_authorization_signer(struct evm_address *ret, const struct evm_authorization *a,
+                             uint64_t chain_id)
+{
+    const struct tx_signature sig = {a->r, a->s, (uint8_t)(TX_V_PLAIN + a->parity)};
+    struct mk_buf message = {0};
+    struct evm_word digest;
+    mk_u128_d named;
+
+    if (evm_word_number(&named, &a->chain_id) != 0 || (named != 0 && named != chain_id))
+        return MK_EIDENTITY;
+    mk_buf_put_u8(&message, TX_AUTHORIZATION_MAGIC);
+    evm_rlp_put_number(&message, named);
+    evm_rlp_put(&message, MK_ID_BYTES(&a->code));
+    evm_rlp_put_number(&message, a->nonce);
+    evm_rlp_wrap(&message, 1);
+    mk_keccak256(digest.b, mk_buf_bytes(&message));
+    mk_buf_done(&message);
+    return mk_evm_recover(ret->b, digest.b, (const uint8_t *)&sig);
+}
+
+static void tx_read_authorizations(struct mk_reader *r, struct evm_tx *io)
+{
+    struct mk_reader list = evm_rlp_list(r);
+
+    io->authorizations = MK_BYTES(list.p, list.n);
+    while (list.n > 0 && !list.failed)
+        evm_authorization_next(&list);
+    r->failed = list.failed || io->authorizations.n == 0 || io->creates;
+}
+
 static void tx_read_fields(struct mk_reader *r, struct evm_tx *io)
 {
     struct mk_bytes to;
@@ -109,7 +172,7 @@ static void tx_read_fields(struct mk_reader *r, struct evm_tx *io)
         io->chain_id = (uint64_t)evm_rlp_number(r, sizeof io->chain_id);
     io->nonce = (uint64_t)evm_rlp_number(r, sizeof io->nonce);
     io->max_fee = io->max_priority_fee = evm_rlp_number(r, sizeof(evm_wei));
-    if (io->type == EVM_TX_DYNAMIC_FEE)
+    if (io->type >= EVM_TX_DYNAMIC_FEE)
         io->max_fee = evm_rlp_number(r, sizeof(evm_wei));
     io->gas = (uint64_t)evm_rlp_number(r, sizeof io->gas);
     to = evm_rlp_string(r);
@@ -122,6 +185,8 @@ static void tx_read_fields(struct mk_reader *r, struct evm_tx *io)
     io->data = evm_rlp_string(r);
     if (io->type != EVM_TX_LEGACY)
         io->access_list = tx_read_access_list(r);
+    if (io->type == EVM_TX_SET_CODE)
+        tx_read_authorizations(r, io);
 }
 
 /** A legacy transaction gets its chain id here. */
@@ -145,10 +210,10 @@ int evm_tx_decode(struct evm_tx *ret, struct evm_address *ret_sender, struct mk_
     struct mk_reader all = {raw.p, raw.n, false}, fields;
     struct evm_tx tx = {0};
     struct tx_signature sig;
-    struct evm_word digest;
 
     if (raw.n > 0 && raw.p[0] <= TX_TYPE_MAX) {
-        if (raw.p[0] != EVM_TX_ACCESS_LIST && raw.p[0] != EVM_TX_DYNAMIC_FEE)
+        if (raw.p[0] != EVM_TX_ACCESS_LIST && raw.p[0] != EVM_TX_DYNAMIC_FEE &&
+            raw.p[0] != EVM_TX_SET_CODE)
             return mk_fault(reterr, MK_ENOTSUP, "transactions of type %u are not supported",
                             raw.p[0]);
         tx.type = mk_read_u8(&all);
@@ -158,8 +223,8 @@ int evm_tx_decode(struct evm_tx *ret, struct evm_address *ret_sender, struct mk_
     sig = tx_read_signature(&fields, &tx);
     if (fields.failed || fields.n > 0 || all.n > 0)
         return mk_fault(reterr, MK_EMALFORMED, "not the RLP of a signed transaction");
-    digest = tx_digest(&tx);
-    if (mk_evm_recover(ret_sender->b, digest.b, (const uint8_t *)&sig) != 0)
+    if (ret_sender != NULL &&
+        mk_evm_recover(ret_sender->b, tx_digest(&tx).b, (const uint8_t *)&sig) != 0)
         return mk_fault(reterr, MK_ESIGNATURE, "the transaction's signature is invalid");
     *ret = tx;
     return 0;

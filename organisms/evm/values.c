@@ -5,6 +5,8 @@
 #include <mosaik/crypto.h>
 #include <string.h>
 
+#define ETHER_DECIMALS 18u
+
 static struct mk_str values_digits(struct mk_str text)
 {
     if (text.n >= 2 && text.p[0] == '0' && (text.p[1] == 'x' || text.p[1] == 'X'))
@@ -108,4 +110,39 @@ int evm_account_parse(struct evm_account *ret, struct mk_bytes file, struct mk_f
         *ret = a;
     mk_wipe(&a, sizeof a);
     return rv;
+}
+
+bool evm_address_eq(const struct evm_address *a, const struct evm_address *b)
+{
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+bool evm_word_eq(const struct evm_word *a, const struct evm_word *b)
+{
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+static const char *values_decimal(evm_wei amount, unsigned decimals, char out[EVM_AMOUNT_TEXT])
+{
+    char *at = out + EVM_AMOUNT_TEXT;
+
+    *--at = 0;
+    for (; decimals > 0 && amount % 10 == 0; decimals--)
+        amount /= 10;
+    for (unsigned i = 0; amount > 0 || i <= decimals; i++, amount /= 10) {
+        if (i == decimals && i > 0)
+            *--at = '.';
+        *--at = (char)('0' + amount % 10);
+    }
+    return at;
+}
+
+const char *evm_wei_text(evm_wei amount, char out[EVM_AMOUNT_TEXT])
+{
+    return values_decimal(amount, 0, out);
+}
+
+const char *evm_ether_text(evm_wei amount, char out[EVM_AMOUNT_TEXT])
+{
+    return values_decimal(amount, ETHER_DECIMALS, out);
 }

@@ -2,7 +2,7 @@
  * transaction has one encoding. */
 #include "targets.h"
 
-#include "evm/evm.h"
+#include "evm/block.h"
 
 #include <mosaik/crypto.h>
 
@@ -17,6 +17,8 @@ bool fuzz_evm_tx(const uint8_t *p, size_t n)
 
     if (evm_abi_get_dynamic(&content, MK_BYTES(p, n), 0, 1) == 0)
         FUZZ_CHECK(content.p + content.n <= p + n);
+    json_decref(evm_header_decode(MK_BYTES(p, n)));
+    json_decref(evm_json_signed_tx(MK_BYTES(p, n)));
     if (evm_tx_decode(&tx, &sender, MK_BYTES(p, n), NULL) != 0)
         return false;
     evm_tx_sign(&again, &tx, &signer);
@@ -29,7 +31,7 @@ bool fuzz_evm_tx(const uint8_t *p, size_t n)
 
 void fuzz_make_evm_tx(struct fuzz_random *r, struct mk_buf *out)
 {
-    static const uint8_t data[300];
+    static const uint8_t data[300], authorization[] = {0xda, 1, 0x94, [23] = 1, 1, 1, 1};
     struct evm_tx tx = {.type = (enum evm_tx_type)fuzz_below(r, 3)};
 
     tx.chain_id = fuzz_odd_number(r);
@@ -38,5 +40,10 @@ void fuzz_make_evm_tx(struct fuzz_random *r, struct mk_buf *out)
     tx.value = tx.max_fee * tx.nonce;
     tx.creates = fuzz_below(r, 2) == 0;
     tx.data = MK_BYTES(data, fuzz_below(r, sizeof data));
+    if (fuzz_below(r, 4) == 0) {
+        tx.type = EVM_TX_SET_CODE;
+        tx.creates = false;
+        tx.authorizations = MK_BYTES(authorization, sizeof authorization);
+    }
     evm_tx_sign(out, &tx, &signer);
 }
