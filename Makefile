@@ -3,6 +3,7 @@
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
 #     make demo-signer      a threshold key is born, signs and moves
+#     make demo-lattice     an order goes from a wallet to its refund, on anvil
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/install.md)
 #     make wheel    the wheel alone
@@ -18,7 +19,7 @@ LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 
-.PHONY: all setup build install package wheel demo demo-signer test nightly soak bench check format clean help
+.PHONY: all setup build install package wheel demo demo-lattice demo-signer test nightly soak bench check format clean help
 
 all: build
 
@@ -60,6 +61,13 @@ demo-signer:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@tools/demo-signer $(BUILD)/programs/coalition/coalition
+
+demo-lattice:
+	@tools/setup test
+	@tools/npm install evm
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
+		organisms/lattice/test/live_lattice.py $(BUILD)/programs/coalition/coalition --demo
 
 # STAGES="quick heavy sanitized" is what CI runs: docs/testing.md.
 test:

@@ -6,6 +6,7 @@
 #define SERVICES(ADD)  \
     ADD(agent)         \
     ADD(almanac)       \
+    ADD(atelier)       \
     ADD(atlas)         \
     ADD(board)         \
     ADD(chains)        \
@@ -26,11 +27,13 @@
     ADD(oracle)        \
     ADD(price_feed)    \
     ADD(randomness)    \
+    ADD(relay)         \
     ADD(reputation)    \
     ADD(roll)          \
     ADD(shards)        \
     ADD(signer)        \
     ADD(swarm)         \
+    ADD(tally)         \
     ADD(tlog)          \
     ADD(unseal)        \
     ADD(vote)          \

@@ -24,6 +24,13 @@ extern "C" {
     F(S, mk_u32, inputs_ms)              \
     F(S, mk_u32, done_ms)
 MK_STRUCT_DECLARE(atelier_content, ATELIER_CONTENT_TABLE)
+extern const struct atelier_content atelier_defaults;
+
+#define ATELIER_SETTINGS_TABLE(F, S)                                        \
+    F(S, mk_text, rpc_url)   /* empty: the null executor */                 \
+    F(S, mk_text, account)   /* payer: the file with fee_recipient's key */ \
+    F(S, mk_text, relay_url) /* payer: it names each slot's proposer */
+MK_STRUCT_DECLARE(atelier_settings, ATELIER_SETTINGS_TABLE)
 
 #define ATELIER_ORDER_TABLE(F, S) \
     F(S, lattice_hash, tx)        \
@@ -58,8 +65,10 @@ MK_STRUCT_DECLARE(atelier_block, ATELIER_BLOCK_TABLE)
 
 enum { ATELIER_CANDIDATES, ATELIER_BLOCKS, ATELIER_SURFACES };
 extern const struct mk_surface_spec atelier_surfaces[ATELIER_SURFACES];
-/** `candidates` as evidence, whose clock is the slot. */
-extern const struct mk_evidence_surface atelier_evidence;
+/** `candidates` and `blocks` as evidence, whose clock is the slot. */
+extern const struct mk_evidence_surface atelier_evidence, atelier_block_evidence;
+/** What a candidate has as its `body`. */
+struct mk_id atelier_block_id(const struct atelier_block *b);
 
 #define ATELIER_TAKE_TABLE(F, S) F(S, mk_evidence_pointer, input)
 MK_STRUCT_DECLARE(atelier_take, ATELIER_TAKE_TABLE)

@@ -2,6 +2,7 @@
 #include "atelier/atelier.h"
 
 MK_STRUCT_DEFINE(atelier_content, "AtelierContent", ATELIER_CONTENT_TABLE)
+MK_STRUCT_DEFINE(atelier_settings, "AtelierSettings", ATELIER_SETTINGS_TABLE)
 MK_STRUCT_DEFINE(atelier_order, "AtelierOrder", ATELIER_ORDER_TABLE)
 MK_SEQ_DEFINE(atelier_orders, atelier_order, LATTICE_LIST_MAX, 0)
 MK_STRUCT_DEFINE(atelier_candidate, "Candidate", ATELIER_CANDIDATE_TABLE)
@@ -15,3 +16,19 @@ const struct mk_surface_spec atelier_surfaces[ATELIER_SURFACES] = {
     {MK_SURFACE_STREAM, "blocks", NULL, &atelier_block_type, LATTICE_RETAINED},
 };
 const struct mk_evidence_surface atelier_evidence = {&atelier_surfaces[ATELIER_CANDIDATES], "slot"};
+const struct mk_evidence_surface atelier_block_evidence = {&atelier_surfaces[ATELIER_BLOCKS],
+                                                           "slot"};
+
+const struct atelier_content atelier_defaults = {
+    .gas_limit = 30000000, .flow_bps = 9000, .builder_bps = 200};
+
+struct mk_id atelier_block_id(const struct atelier_block *b)
+{
+    struct mk_buf encoded = {0};
+    struct mk_id id;
+
+    mk_encode(&encoded, &atelier_block_type, b);
+    id = mk_hash(mk_buf_bytes(&encoded));
+    mk_buf_done(&encoded);
+    return id;
+}

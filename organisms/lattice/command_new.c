@@ -1,9 +1,12 @@
 /* command_new.c - `coalition lattice new`. */
 #include "lattice/commands.h"
+#include "relay/wire.h"
+#include "tally/contract.h"
+#include "threshold/json.h"
 
 #include <string.h>
 
-#define ENDPOINT_DEFAULT "http://127.0.0.1:18550"
+#define ENDPOINT_DEFAULT "http://" RELAY_LISTEN_DEFAULT
 
 /** The text as a string of TOML and of JSON. */
 static const char *new_quote(struct lattice_plan *p, const char *text)
@@ -19,7 +22,7 @@ static const char *new_quote(struct lattice_plan *p, const char *text)
 /** How many organisms are asked for. */
 static int new_count(struct coa_tool *t, unsigned *ret)
 {
-    static const char *const of_chain[] = {"--rpc", "--proposer", "--settlement"};
+    static const char *const of_chain[] = {"--rpc", "--proposer"};
     const char *only = coa_tool_word(t, "--only", 0);
 
     for (size_t i = 0; i < sizeof of_chain / sizeof of_chain[0]; i++) {
@@ -27,6 +30,10 @@ static int new_count(struct coa_tool *t, unsigned *ret)
             return coa_tool_misuse(t, only == NULL ? "--chain needs %s" : "--only takes no %s",
                                    of_chain[i]);
     }
+    if ((only == NULL) !=
+        (coa_tool_word(t, "--account", 0) != NULL || coa_tool_word(t, "--settlement", 0) != NULL))
+        return coa_tool_misuse(t, only == NULL ? "--chain needs --account, to deploy the contract"
+                                               : "--only has no contract");
     if (only == NULL)
         *ret = COA_LATTICE_ORGANISMS;
     else if (strcmp(only, "zipnet") == 0)
@@ -71,6 +78,7 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
 {
     const char *endpoint = coa_tool_word(t, "--endpoint", 0);
     struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
+    struct mk_fault fault;
     int status = coa_tool_value(t, "--chain", 0, &mk_u64_type, &p->atelier.chain_id);
 
     if (status == 0)
@@ -83,9 +91,18 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = lattice_tool_address(t, "--settlement", &p->atelier.settlement);
     p->settings[LATTICE_ATELIER] =
         lattice_plan_text(p, "rpc_url = %s\n", new_quote(p, coa_tool_word(t, "--rpc", 0)));
-    p->settings[LATTICE_TALLY] = p->settings[LATTICE_ATELIER];
-    p->settings[LATTICE_RELAY] = lattice_plan_text(
-        p, "endpoints = [%s]\n", new_quote(p, endpoint != NULL ? endpoint : ENDPOINT_DEFAULT));
+    p->settings[LATTICE_TALLY] =
+        lattice_plan_text(p, "%sbuilder = \"%s\"\n", p->settings[LATTICE_ATELIER],
+                          threshold_hex(MK_ID_BYTES(&p->atelier.builder), &p->arena));
+    /* A plan that breaks a rule should cost no gas. */
+    if (status == 0)
+        status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
+    if (status == 0 && coa_tool_word(t, "--account", 0) != NULL)
+        status = tally_contract_deploy(t, &p->atelier.settlement, &p->tally);
+    p->settings[LATTICE_RELAY] =
+        lattice_plan_text(p, "endpoints = [%s]\nfee_recipient = \"%s\"\n",
+                          new_quote(p, endpoint != NULL ? endpoint : ENDPOINT_DEFAULT),
+                          threshold_hex(MK_ID_BYTES(&p->atelier.settlement), &p->arena));
     return status;
 }
 

@@ -46,7 +46,7 @@ static int send_read_tx(struct sending *s)
         hex.n--;
     if (evm_unhex(&s->tx, (struct mk_str){(const char *)hex.p, hex.n}) != 0 || s->tx.n == 0)
         return coa_tool_misuse(s->tool, "TX: expected hex digits, with or without 0x");
-    if (atelier == NULL)
+    if (atelier == NULL || coa_tool_word(s->tool, "--raw", 0) != NULL)
         return 0;
     if (evm_tx_decode(&tx, &sender, mk_buf_bytes(&s->tx), &fault) != 0)
         return coa_tool_error(s->tool, MK_EMALFORMED, "TX: %s", fault.text);

@@ -18,6 +18,11 @@ struct lattice_files {
 /** Reads the word FILE: a lattice file, a coalition file or a directory of `up` with one lattice or
  * some of its organisms, or the file of one organism. */
 int lattice_tool_open(struct coa_tool *t, struct lattice_files *ret);
+/** Says so if the file lacks this organism. */
+int lattice_tool_need(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o);
+/** What is left of --timeout; without that option, so many slots more. */
+uint32_t lattice_tool_patience_ms(const struct coa_tool *t, const struct lattice_clock *c,
+                                  unsigned slots);
 /** Binds one of them, or says that the file lacks it. */
 int lattice_tool_bond(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o,
                       struct mk_bond **ret);

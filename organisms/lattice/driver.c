@@ -163,6 +163,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     int rv = 0;
 
     d->host = h;
+    mk_host_page_alias(h, "lattice");
     d->loop = mk_host_loop(h);
     if (d->seat_path != NULL)
         rv = lattice_seat_read(d->loop, &d->seat, d->seat_path, d->machine->rules->name, reterr);
@@ -208,9 +209,7 @@ static void driver_metrics(const struct mk_driver *driver, struct mk_metrics *m)
 
 static bool driver_page(struct mk_driver *driver, struct mk_str path, struct mk_buf *ret)
 {
-    struct lattice_driver *d = DRIVER_OF(driver);
-
-    return d->ops->page != NULL && d->ops->page(d, path, ret);
+    return lattice_page(DRIVER_OF(driver), path, ret);
 }
 
 static void driver_stop(struct mk_driver *driver)
@@ -225,6 +224,16 @@ static void driver_stop(struct mk_driver *driver)
     mk_arena_done(&d->arena);
     mk_wipe(&d->seat, sizeof d->seat);
     mk_free(d);
+}
+
+/** An organism is called LATTICE.TYPE. */
+static const char *driver_lattice_name(struct mk_str organism, struct mk_arena *a)
+{
+    size_t n = organism.n;
+
+    while (n > 0 && organism.p[n - 1] != '.')
+        n--;
+    return mk_arena_str(a, (struct mk_str){organism.p, n > 0 ? n - 1 : organism.n}).p;
 }
 
 void *lattice_driver_new(size_t size, const struct lattice_driver_ops *ops,
@@ -243,6 +252,7 @@ void *lattice_driver_new(size_t size, const struct lattice_driver_ops *ops,
     d->ops = ops;
     d->machine = lattice_machine_of(s->machine);
     d->clock = *clock;
+    d->lattice = s->organism != NULL ? driver_lattice_name(s->organism->name, &d->arena) : "";
     d->seat_path = seat.n > 0 ? mk_files_join(&d->arena, s->folder, seat) : NULL;
     d->task.cb = driver_run;
     d->timer.cb = driver_alarm;

@@ -29,7 +29,6 @@ struct lattice_driver_ops {
     /** Closes what the organism opened; the seat is wiped and the struct freed after it. */
     void (*stop)(struct lattice_driver *d);
     void (*metrics)(const struct lattice_driver *d, struct mk_metrics *m);
-    bool (*page)(struct lattice_driver *d, struct mk_str path, struct mk_buf *ret);
 };
 
 /** One command at a time on its way to the log. All zero at first. */
@@ -50,6 +49,7 @@ struct lattice_driver {
     const struct lattice_machine *machine; /* on a replica it applies nothing */
     struct lattice_clock clock;
     uint32_t stage_ms[LATTICE_STAGES_MAX]; /* the organism sets them from its content */
+    const char *lattice;                   /* its name; empty where the organism has no file */
     const char *seat_path;
     struct lattice_seat seat; /* from start() on; number 0: it has none */
     struct mk_arena arena;    /* goes with the driver */
@@ -115,6 +115,7 @@ const struct lattice_item *lattice_input_next(const struct lattice_input *in,
 bool lattice_take_due(struct lattice_driver *d, const struct lattice_item *item);
 
 /** For driver.c. */
+bool lattice_page(const struct lattice_driver *d, struct mk_str path, struct mk_buf *ret);
 void lattice_inputs_sync(struct lattice_driver *d);
 void lattice_inputs_close(struct lattice_driver *d);
 

@@ -218,8 +218,8 @@ static int machine_apply(struct mk_machine *machine, struct mk_apply *a, struct 
     return rv;
 }
 
-static void machine_report(const struct lattice_machine *m, const struct mk_surfaces *s,
-                           struct lattice_report *io, struct mk_buf *text)
+void lattice_machine_report(const struct lattice_machine *m, const struct mk_surfaces *s,
+                            struct lattice_report *io, struct mk_buf *text)
 {
     const struct mk_type *type = m->rules->surfaces[m->rules->result].value;
     struct mk_arena arena = {0};
@@ -241,6 +241,7 @@ static void machine_report(const struct lattice_machine *m, const struct mk_surf
     } else {
         m->rules->describe(m, text, io->slot, NULL);
     }
+    io->text = (struct mk_str){(const char *)text->p, text->n};
     mk_arena_done(&arena);
 }
 
@@ -252,8 +253,7 @@ static int machine_query(struct mk_machine *machine, const struct mk_surfaces *s
 
     if (query.n != sizeof report.slot)
         return mk_fault(reterr, MK_EMALFORMED, "query: a slot is 8 bytes, little-endian");
-    machine_report(MACHINE_OF(machine), s, &report, &text);
-    report.text = (struct mk_str){(const char *)text.p, text.n};
+    lattice_machine_report(MACHINE_OF(machine), s, &report, &text);
     mk_encode(answer, &lattice_report_type, &report);
     mk_buf_done(&text);
     return 0;

@@ -108,6 +108,9 @@ void lattice_finish(struct lattice_machine *m, struct mk_apply *a, const void *i
 uint64_t lattice_find(const struct mk_surfaces *s, unsigned surface, uint64_t slot,
                       struct mk_bytes *ret);
 
+/** Completes a report that has its slot. The text is lent from `text`, an empty buffer. */
+void lattice_machine_report(const struct lattice_machine *m, const struct mk_surfaces *s,
+                            struct lattice_report *io, struct mk_buf *text);
 /** Is the slot before the present one, or has it its commit? */
 bool lattice_is_over(const struct lattice_machine *m, uint64_t slot);
 /** Would this member's Turn tell the machine anything? */

@@ -121,7 +121,7 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
         n,
         .zipnet = zipnet_defaults,
         .offer = offer_defaults,
-        .atelier = {.gas_limit = 30000000, .flow_bps = 9000, .builder_bps = 200},
+        .atelier = atelier_defaults,
         .contents = {&p->zipnet, &p->unseal, &p->offer, &p->atelier, &p->relay, &p->tally}};
     for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++)
         p->configs[o].name =

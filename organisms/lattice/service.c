@@ -35,16 +35,33 @@ int lattice_tool_open(struct coa_tool *t, struct lattice_files *ret)
                                       "%s has no lattice; `coalition lattice new` makes one", file);
 }
 
+int lattice_tool_need(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o)
+{
+    if (f->organisms[o] != NULL)
+        return 0;
+    return coa_tool_error(t, MK_EINVALID, "%s has no %s, which this command needs",
+                          coa_tool_word(t, "FILE", 0), COA_LATTICE_ORGANISM_NAMES[o]);
+}
+
 int lattice_tool_bond(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o,
                       struct mk_bond **ret)
 {
-    const char *file = coa_tool_word(t, "FILE", 0);
     char hex[MK_ID_HEX];
+    int status = lattice_tool_need(t, f, o);
 
-    if (f->organisms[o] == NULL)
-        return coa_tool_error(t, MK_EINVALID, "%s has no %s, which this command needs", file,
-                              COA_LATTICE_ORGANISM_NAMES[o]);
-    return coa_tool_bond(t, file, mk_id_hex(&f->ids[o].stable_id, hex), ret);
+    if (status != 0)
+        return status;
+    return coa_tool_bond(t, coa_tool_word(t, "FILE", 0), mk_id_hex(&f->ids[o].stable_id, hex), ret);
+}
+
+uint32_t lattice_tool_patience_ms(const struct coa_tool *t, const struct lattice_clock *c,
+                                  unsigned slots)
+{
+    uint64_t ms = coa_tool_left_ms(t);
+
+    if (coa_tool_word(t, "--timeout", 0) == NULL)
+        ms += (uint64_t)slots * c->slot_ms;
+    return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
 int lattice_tool_address(struct coa_tool *t, const char *option, struct evm_address *io)
@@ -62,7 +79,8 @@ static const char *const new_options[] = {
     "--only: zipnet, or zipnet,unseal: these alone, without a chain",
     "--chain: The chain's id",
     "--rpc: A node of the chain",
-    "--settlement: Where the settlement contract is going to be",
+    "--account: The account file that pays for deploying the settlement contract",
+    "--settlement: Deploy nothing: `lattice deploy` will put the contract at this address",
     "--proposer: The address whose acknowledgements count",
     "--builder: The address that gets the builder's part (default: the proposer)",
     "--endpoint: Where relay offers blocks (default: http://127.0.0.1:18550)",
@@ -83,13 +101,15 @@ static const char *const ceremony_options[] = {
 };
 static const char *const send_options[] = {
     "--refund: Who gets the order's refund (default: its sender)",
+    "--raw: TX is any bytes for the pool's readers, such as an intent; no block will have it",
     "--cover: Stay for this many more rounds, and send in a random one of them",
     NULL,
 };
 
 static const struct coa_command commands[] = {
     {"lattice new",
-     "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] [--settlement ADDRESS] [--proposer "
+     "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] [--account ACCOUNT | --settlement "
+     "ADDRESS] [--proposer "
      "ADDRESS] [--builder ADDRESS] [--endpoint URL] [--preset NAME] [--slot TIME] [--genesis "
      "SECONDS] [--payload N] [--port N]",
      "Make a lattice of one operator: keys, seats and all files.", "file", lattice_command_new,
@@ -107,7 +127,7 @@ static const struct coa_command commands[] = {
      "public", lattice_command_seat, NULL, true},
     {"lattice check", "FILE", "Print a lattice's ids, and check that its organisms fit.",
      "stable_id, lattice_id, organisms, problems", lattice_command_check, NULL, true},
-    {"lattice send", "FILE TX [--refund ADDRESS] [--cover ROUNDS] [--timeout S]",
+    {"lattice send", "FILE TX [--refund ADDRESS] [--cover ROUNDS] [--raw] [--timeout S]",
      "Send a signed transaction, sealed and anonymously.\nTX is hex, or - for standard input. "
      "Without --timeout it tries for 16 slots.",
      "slot, hash, attempts, crowd", lattice_command_send, send_options},

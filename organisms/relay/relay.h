@@ -50,6 +50,9 @@ MK_STRUCT_DECLARE(relay_take, RELAY_TAKE_TABLE)
     F(S, lattice_address, payee) \
     F(S, lattice_ecdsa, signature)
 MK_STRUCT_DECLARE(relay_ack, RELAY_ACK_TABLE)
+/** What the proposer signs. candidate is the hash of the candidate's commit. */
+struct evm_word relay_ack_digest(uint64_t chain_id, const struct relay_ack *ack,
+                                 const struct mk_id *candidate);
 #define RELAY_DELIVERED_TABLE(F, S) \
     F(S, mk_u64, slot)              \
     F(S, lattice_hash, block)       \

@@ -45,6 +45,8 @@ MK_SEQ_DECLARE(tally_payments, tally_payment)
     F(S, mk_evidence_pointer, candidate) \
     F(S, mk_evidence_pointer, accepted)
 MK_STRUCT_DECLARE(tally_refund, TALLY_REFUND_TABLE)
+/** What the signers sign, and the contract verifies. */
+struct evm_word tally_refund_digest(const struct tally_content *c, const struct tally_refund *r);
 MK_SEQ_DECLARE(tally_signatures, lattice_ecdsa)
 #define TALLY_ATTESTATION_TABLE(F, S) \
     F(S, mk_u64, slot)                \
@@ -62,12 +64,13 @@ extern const struct mk_evidence_surface tally_evidence;
     F(S, mk_evidence_pointer, accepted)
 MK_STRUCT_DECLARE(tally_take, TALLY_TAKE_TABLE)
 MK_SEQ_DECLARE(tally_fees, mk_u128)
-#define TALLY_SEEN_TABLE(F, S) \
-    F(S, mk_u64, slot)         \
-    F(S, mk_u64, number)       \
-    F(S, lattice_hash, block)  \
-    F(S, mk_u128, earned)      \
-    F(S, tally_fees, fees)     \
+#define TALLY_SEEN_TABLE(F, S)                                              \
+    F(S, mk_u64, slot)                                                      \
+    F(S, mk_u64, number)                                                    \
+    F(S, lattice_hash, block)                                               \
+    F(S, mk_u128, earned)                                                   \
+    F(S, tally_fees, fees)                                                  \
+    F(S, lattice_address, builder) /* atelier's, which no commit carries */ \
     LATTICE_SIGNED(F, S)
 MK_STRUCT_DECLARE(tally_seen, TALLY_SEEN_TABLE)
 #define TALLY_ATTEST_TABLE(F, S) \

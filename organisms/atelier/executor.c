@@ -1,0 +1,304 @@
+/* executor.c - see executor.h. */
+#include "atelier/executor.h"
+#include "evm/block.h"
+#include "tally/contract.h"
+
+#define ROUNDS_MAX 3u /* what reverts in the simulation after these stays, and pays */
+#define PROBE_GAS 50000u
+/* A call cannot read a balance, so a payer's simulations put code that returns the fee recipient's
+ * at an unused address: COINBASE BALANCE, PUSH1 0 MSTORE, PUSH1 32 PUSH1 0 RETURN. */
+#define PROBE_ADDRESS "0x000000000000000000000000006c617474696365"
+#define PROBE_CODE "0x413160005260206000f3"
+
+static atelier_step executor_simulated;
+
+void atelier_executor_end(struct atelier_executor *x, const struct mk_fault *fault)
+{
+    x->running = false;
+    x->done(x, fault);
+}
+
+/* --- simulating ------------------------------------------------------------------------------- */
+
+json_t *atelier_executor_block(const struct atelier_executor *x, json_t *calls)
+{
+    const uint64_t due_ms = lattice_time_ms(&x->content->clock, x->run.list.slot, 0);
+
+    return json_pack("{s{sosososo}so}", "blockOverrides", "number",
+                     evm_json_quantity(x->run.built.number), "time",
+                     evm_json_quantity(due_ms / 1000), "feeRecipient",
+                     evm_json_address(&x->content->fee_recipient), "baseFeePerGas",
+                     evm_json_quantity(x->run.base_fee), "calls", calls);
+}
+
+void atelier_executor_simulate(struct atelier_executor *x, json_t *block, atelier_step *next)
+{
+    x->step = next;
+    evm_rpc_start(x->loop, &x->rpc, x->rpc_url, "eth_simulateV1",
+                  json_pack("[{s[o]sb}o]", "blockStateCalls", block, "validation", false,
+                            evm_json_data(MK_ID_BYTES(&x->run.built.parent))),
+                  x->content->clock.slot_ms);
+}
+
+static void executor_add_probe(const struct atelier_content *c, json_t *calls)
+{
+    json_t *call =
+        c->payer ? json_pack("{ss}", "to", PROBE_ADDRESS) : tally_contract_earned(&c->settlement);
+
+    json_object_set_new(call, "gas", evm_json_quantity(PROBE_GAS));
+    json_array_append_new(calls, call);
+}
+
+static void executor_add_kept(const struct atelier_run *r, json_t *calls, size_t first, size_t end)
+{
+    for (size_t i = first; i < end && i < r->tried; i++) {
+        if (lattice_bit(r->built.kept, i))
+            json_array_append_new(calls,
+                                  evm_json_tx(&r->txs[i], &atelier_list_at(&r->list, i)->sender));
+    }
+}
+
+/** Simulates what is kept of the first n entries, and reads the income around the bundle. */
+static void executor_try(struct atelier_executor *x, size_t n)
+{
+    json_t *calls = json_array(), *block = atelier_executor_block(x, calls);
+
+    x->run.tried = n;
+    executor_add_kept(&x->run, calls, 0, x->run.list.orders.n);
+    executor_add_probe(x->content, calls);
+    executor_add_kept(&x->run, calls, x->run.list.orders.n, n);
+    executor_add_probe(x->content, calls);
+    if (x->content->payer)
+        json_object_set_new(block, "stateOverrides",
+                            json_pack("{s{ss}}", PROBE_ADDRESS, "code", PROBE_CODE));
+    atelier_executor_simulate(x, block, executor_simulated);
+}
+
+static void executor_round(struct atelier_executor *x)
+{
+    atelier_screen(x);
+    if (x->rpc_url == NULL || !x->run.list.fixed || lattice_bit_count(x->run.built.kept) == 0)
+        atelier_executor_end(x, NULL);
+    else
+        executor_try(x, atelier_list_len(&x->run.list));
+}
+
+/** One step of the search. MK_EREFUSED: the node fails without any transaction too. */
+static int executor_halve(struct atelier_executor *x, bool failed)
+{
+    struct atelier_run *r = &x->run;
+
+    if (!r->halving)
+        r->low = 0;
+    if (failed)
+        r->high = r->tried;
+    else
+        r->low = r->tried + 1;
+    r->halving = r->low < r->high;
+    if (r->high == 0)
+        return MK_EREFUSED;
+    if (r->halving) {
+        executor_try(x, (r->low + r->high) / 2);
+    } else {
+        atelier_leave_out(r, r->high - 1, atelier_why_error);
+        executor_round(x);
+    }
+    return 0;
+}
+
+static bool executor_read_probe(evm_wei *ret, const json_t *call)
+{
+    return evm_json_succeeded(call) &&
+           evm_json_get_quantity(ret, json_object_get(call, "returnData")) == 0;
+}
+
+static int executor_simulated(struct atelier_executor *x, json_t *result, struct mk_fault *reterr)
+{
+    const json_t *calls = json_object_get(json_array_get(result, 0), "calls");
+    struct atelier_run *r = &x->run;
+    const size_t kept = lattice_bit_count(r->built.kept), bundle = r->list.orders.n;
+    bool bundle_ran = true;
+    evm_wei before;
+    size_t at = 0;
+
+    if (r->halving)
+        return executor_halve(x, /* failed= */ false);
+    if (json_array_size(calls) != kept + 2)
+        return mk_fault(reterr, MK_EPROTOCOL, "eth_simulateV1: the result lacks calls");
+    for (size_t i = 0; i < bundle; i++) {
+        if (lattice_bit(r->built.kept, i) && !evm_json_succeeded(json_array_get(calls, at++)) &&
+            r->rounds < ROUNDS_MAX)
+            atelier_leave_out(r, i, atelier_why_reverted);
+    }
+    if (!executor_read_probe(&before, json_array_get(calls, at++)) ||
+        !executor_read_probe(&r->income, json_array_get(calls, kept + 1)))
+        return mk_fault(reterr, MK_EPROTOCOL, TALLY_CONTRACT_MISSING);
+    if (lattice_bit_count(r->built.kept) < kept) {
+        r->rounds++;
+        executor_round(x);
+        return 0;
+    }
+    while (at <= kept)
+        bundle_ran &= evm_json_succeeded(json_array_get(calls, at++));
+    /* The bundle comes last, so the orders need not run again without it. */
+    if (!bundle_ran || r->income < before + r->list.winner.offered) {
+        atelier_leave_out(r, bundle, bundle_ran ? atelier_why_underpaid : atelier_why_reverted);
+        r->income = before;
+    }
+    if (x->content->payer && lattice_bit_count(r->built.kept) > 0)
+        return atelier_payer_start(x, reterr);
+    atelier_executor_end(x, NULL);
+    return 0;
+}
+
+/* --- the head and the accounts ---------------------------------------------------------------- */
+
+static void executor_ask(struct atelier_executor *x, json_t *batch, atelier_step *next)
+{
+    x->step = next;
+    evm_batch_start(x->loop, &x->rpc, x->rpc_url, batch, x->content->clock.slot_ms);
+}
+
+static int executor_accounts_came(struct atelier_executor *x, json_t *results,
+                                  struct mk_fault *reterr)
+{
+    for (size_t i = 0, at = 0; i < x->accounts.n; i++) {
+        struct atelier_account *a = society_table_at(&x->accounts, i);
+
+        if (a->known)
+            continue;
+        if (evm_json_get_u64(&a->nonce, json_array_get(results, at++)) != 0)
+            return mk_fault(reterr, MK_EPROTOCOL,
+                            "eth_getTransactionCount: the result is no number");
+        /* Test chains have balances of more than 128 bits. */
+        if (evm_json_get_quantity(&a->balance, json_array_get(results, at++)) != 0)
+            a->balance = ~(evm_wei)0;
+        a->known = true;
+    }
+    executor_round(x);
+    return 0;
+}
+
+static void executor_ask_accounts(struct atelier_executor *x)
+{
+    const struct atelier_run *r = &x->run;
+    json_t *batch = json_array();
+
+    if (!evm_word_eq(&x->accounts_at, &r->built.parent))
+        society_table_clear(&x->accounts);
+    x->accounts_at = r->built.parent;
+    if (x->content->payer)
+        society_table_ensure(&x->accounts, &(struct atelier_account){x->payer.address});
+    for (size_t i = 0; i < atelier_list_len(&r->list); i++) {
+        if (lattice_bit(r->built.kept, i))
+            society_table_ensure(&x->accounts,
+                                 &(struct atelier_account){atelier_list_at(&r->list, i)->sender});
+    }
+    for (size_t i = 0; i < x->accounts.n; i++) {
+        const struct atelier_account *a = society_table_at(&x->accounts, i);
+
+        if (!a->known) {
+            json_t *params =
+                json_pack("[oo]", evm_json_address(&a->address), evm_json_block(&x->accounts_at));
+
+            evm_batch_add(batch, "eth_getTransactionCount", json_incref(params));
+            evm_batch_add(batch, "eth_getBalance", params);
+        }
+    }
+    if (json_array_size(batch) > 0) {
+        executor_ask(x, batch, executor_accounts_came);
+    } else {
+        json_decref(batch);
+        executor_round(x);
+    }
+}
+
+static int executor_head_came(struct atelier_executor *x, json_t *results, struct mk_fault *reterr)
+{
+    const json_t *fees = json_array_get(results, 2);
+    struct evm_block head;
+    uint64_t fees_of;
+    int rv = evm_chain_check(json_array_get(results, 0), x->content->chain_id, reterr);
+
+    if (rv == 0)
+        rv = evm_block_read(&head, json_array_get(results, 1), reterr);
+    if (rv != 0)
+        return rv;
+    if (evm_json_get_u64(&fees_of, json_object_get(fees, "oldestBlock")) != 0 ||
+        fees_of != head.number ||
+        evm_json_get_quantity(&x->run.base_fee,
+                              json_array_get(json_object_get(fees, "baseFeePerGas"), 1)) != 0)
+        return mk_fault(reterr, MK_EPROTOCOL, "eth_feeHistory: it lacks the next base fee");
+    x->run.built.parent = head.hash;
+    x->run.built.number = head.number + 1;
+    x->run.parent_gas_limit = head.gas_limit;
+    executor_ask_accounts(x);
+    return 0;
+}
+
+static void executor_ask_head(struct atelier_executor *x)
+{
+    json_t *batch = json_array();
+
+    evm_batch_add(batch, "eth_chainId", NULL);
+    evm_batch_add(batch, "eth_getBlockByNumber", json_pack("[sb]", "latest", false));
+    evm_batch_add(batch, "eth_feeHistory", json_pack("[ss[]]", "0x1", "latest"));
+    executor_ask(x, batch, executor_head_came);
+}
+
+/* --- life cycle ------------------------------------------------------------------------------- */
+
+static void executor_answered(struct evm_rpc *rpc, int status, json_t *result,
+                              const struct mk_fault *why)
+{
+    struct atelier_executor *x = mk_container_of(rpc, struct atelier_executor, rpc);
+    struct mk_fault fault = *why;
+
+    if (status == 0)
+        status = x->step(x, result, &fault);
+    else if (status == MK_EREFUSED && x->step == executor_simulated)
+        status = executor_halve(x, /* failed= */ true);
+    if (status != 0)
+        atelier_executor_end(x, &fault);
+}
+
+static void executor_cancel(struct atelier_executor *x)
+{
+    evm_rpc_cancel(&x->rpc);
+    mk_http_cancel(&x->duty);
+    mk_arena_done(&x->run.arena);
+    x->run = (struct atelier_run){0};
+    x->running = false;
+}
+
+void atelier_executor_start(struct atelier_executor *x, const struct atelier_list *l)
+{
+    const size_t n = atelier_list_len(l);
+    struct atelier_run *r = &x->run;
+
+    executor_cancel(x);
+    x->running = true;
+    x->rpc.done = executor_answered;
+    x->accounts.type = &atelier_account_type;
+    x->accounts.key_size = sizeof(struct evm_address);
+    mk_datum_copy(&r->list, &atelier_list_type, l, &r->arena);
+    r->txs = mk_arena_take(&r->arena, n * sizeof *r->txs);
+    r->kept = mk_arena_take(&r->arena, LATTICE_BITMAP_LEN(n));
+    r->built = (struct atelier_built){l->slot, .kept = {r->kept, LATTICE_BITMAP_LEN(n)}};
+    for (size_t i = 0; i < n; i++) {
+        evm_tx_decode(&r->txs[i], NULL, atelier_list_at(&r->list, i)->raw, NULL);
+        lattice_bit_set(r->kept, i);
+    }
+    if (l->bundle.n > ATELIER_BUNDLE_MAX)
+        atelier_leave_out(r, l->orders.n, atelier_why_gas);
+    if (x->rpc_url != NULL)
+        executor_ask_head(x);
+    else
+        executor_round(x);
+}
+
+void atelier_executor_stop(struct atelier_executor *x)
+{
+    executor_cancel(x);
+    society_table_clear(&x->accounts);
+}

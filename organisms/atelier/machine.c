@@ -1,0 +1,299 @@
+/* machine.c - atelier's rules: take the pool and the outcome, fix the list, and commit the block
+ * that a majority has built from it. */
+#include "atelier/internal.h"
+#include "offer/bid.h"
+
+#include <mosaik/roster.h>
+
+#include <inttypes.h>
+
+#define ATELIER_OF(m) mk_container_of(m, struct atelier, base)
+
+struct atelier_list atelier_list_of(const struct atelier *m)
+{
+    const struct atelier_list *l = society_table_find(&m->list, &m->base.slot);
+
+    return l != NULL ? *l : (struct atelier_list){m->base.slot};
+}
+
+static void machine_finish(struct atelier *m, struct mk_apply *a, const struct atelier_candidate *c)
+{
+    lattice_finish(&m->base, a, c);
+    society_table_clear(&m->list);
+    society_table_clear(&m->votes);
+}
+
+static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
+                            enum lattice_cause_tag cause)
+{
+    const struct atelier_list l = atelier_list_of(ATELIER_OF(base));
+
+    machine_finish(
+        ATELIER_OF(base), a,
+        &(struct atelier_candidate){l.slot, {cause}, .pool = l.pool, .outcome = l.outcome});
+}
+
+/* --- the list --------------------------------------------------------------------------------- */
+
+static bool machine_decode(struct atelier *m, struct atelier_entry *ret, struct mk_bytes raw)
+{
+    struct evm_address sender;
+    struct evm_tx tx;
+
+    if (evm_tx_decode(&tx, &sender, raw, NULL) != 0 || tx.chain_id != m->content.chain_id) {
+        m->invalid++;
+        return false;
+    }
+    *ret = (struct atelier_entry){evm_tx_hash(raw),    sender, sender, tx.nonce,
+                                  tx.max_priority_fee, tx.gas, raw};
+    return true;
+}
+
+static struct atelier_entries machine_orders(struct atelier *m, struct unseal_orders orders)
+{
+    struct atelier_entry *v = mk_arena_take(&m->base.scratch, orders.n * sizeof *v);
+    size_t n = 0;
+
+    for (size_t i = 0; i < orders.n; i++) {
+        if (!machine_decode(m, &v[n], orders.v[i].tx))
+            continue;
+        if (orders.v[i].refund.some)
+            v[n].refund = orders.v[i].refund.v;
+        n++;
+    }
+    atelier_arrange(v, n);
+    return (struct atelier_entries){v, n};
+}
+
+static struct atelier_entries machine_bundle(struct atelier *m, const struct offer_winner *w)
+{
+    struct atelier_entry *v = mk_arena_take(&m->base.scratch, w->bundle.txs.n * sizeof *v);
+    bool valid = w->price <= w->offered && w->offered < OFFER_AMOUNT_LIMIT;
+
+    for (size_t i = 0; valid && i < w->bundle.txs.n; i++)
+        valid = machine_decode(m, &v[i], w->bundle.txs.v[i]);
+    return (struct atelier_entries){v, valid ? w->bundle.txs.n : 0};
+}
+
+static bool machine_bundle_repeats(const struct atelier_list *l)
+{
+    for (size_t i = l->orders.n; i < atelier_list_len(l); i++) {
+        for (size_t k = 0; k < i; k++) {
+            if (evm_word_eq(&atelier_list_at(l, i)->hash, &atelier_list_at(l, k)->hash))
+                return true;
+        }
+    }
+    return false;
+}
+
+static void machine_fix(struct lattice_machine *base, struct mk_apply *a, unsigned stage)
+{
+    struct atelier_list *l = society_table_find(&ATELIER_OF(base)->list, &base->slot);
+
+    (void)stage;
+    if (l != NULL && machine_bundle_repeats(l))
+        l->bundle.n = 0;
+    if (l == NULL || atelier_list_len(l) == 0)
+        machine_abandon(base, a, lattice_cause_NoInput);
+    else
+        l->fixed = true;
+}
+
+static int machine_take(struct atelier *m, struct mk_apply *a,
+                        const struct mk_evidence_pointer *input)
+{
+    size_t n;
+    const struct mk_resolved *cited = mk_apply_evidence(a, &n);
+    const bool is_pool = n > 0 && cited->spec == unseal_evidence.spec;
+    struct atelier_list l = atelier_list_of(m);
+    struct mk_opt_evidence_pointer *taken = is_pool ? &l.pool : &l.outcome;
+    struct offer_outcome outcome = {0};
+    struct unseal_pool pool = {0};
+    int rv = is_pool ? lattice_cited(&m->base, a, &pool, 0, &unseal_evidence, "input")
+                     : lattice_cited(&m->base, a, &outcome, 0, &offer_evidence, "input");
+
+    if (rv == 0 && input->clock == l.slot && (taken->some || l.fixed))
+        rv = mk_refuse(a, taken->some ? "input: it is taken already" : "input: the list is fixed");
+    if (rv == 0)
+        rv = lattice_enter(&m->base, a, input->clock);
+    if (rv != 0)
+        return rv;
+    l = atelier_list_of(m);
+    *taken = (struct mk_opt_evidence_pointer){true, *input};
+    if (is_pool)
+        l.orders = machine_orders(m, pool.orders);
+    if (outcome.winner.some) {
+        l.winner = outcome.winner.v;
+        l.bundle = machine_bundle(m, &l.winner);
+    }
+    society_table_put(&m->list, &l);
+    if (l.pool.some && l.outcome.some)
+        machine_fix(&m->base, a, 0);
+    return 0;
+}
+
+/* --- the block -------------------------------------------------------------------------------- */
+
+static int machine_check_kept(struct mk_apply *a, const struct atelier_list *l,
+                              struct mk_bytes kept)
+{
+    const bool bundled = lattice_bit(kept, l->orders.n);
+
+    if (!l->fixed)
+        return mk_refuse(a, "built: the list is not fixed");
+    if (!lattice_bitmap_fits(kept, atelier_list_len(l)))
+        return mk_refuse(a, "kept: not of a list of %zu", atelier_list_len(l));
+    for (size_t i = l->orders.n; i < atelier_list_len(l); i++) {
+        if (lattice_bit(kept, i) != bundled)
+            return mk_refuse(a, "kept: half a bundle");
+    }
+    return bundled && !atelier_list_satisfies(l, kept)
+               ? mk_refuse(a, "kept: a depends_on is missing")
+               : 0;
+}
+
+/** Decodes the payer's two transfers. False if they are anything else. */
+static bool machine_read_tail(const struct atelier_content *c, struct evm_tx ret[ATELIER_TAIL],
+                              struct lattice_blobs tail, evm_wei earned)
+{
+    const struct evm_tx *first = &ret[ATELIER_TAIL_SETTLEMENT];
+    struct evm_address sender;
+
+    if (tail.n != ATELIER_TAIL)
+        return false;
+    for (size_t i = 0; i < ATELIER_TAIL; i++) {
+        if (evm_tx_decode(&ret[i], &sender, tail.v[i], NULL) != 0 ||
+            !evm_address_eq(&sender, &c->fee_recipient) || ret[i].chain_id != c->chain_id ||
+            ret[i].type != EVM_TX_DYNAMIC_FEE || ret[i].creates || ret[i].data.n > 0 ||
+            ret[i].max_priority_fee > 0 || ret[i].nonce != first->nonce + i)
+            return false;
+    }
+    return evm_address_eq(&first->to, &c->settlement) && first->value == earned;
+}
+
+static int machine_assemble(struct atelier *m, struct mk_apply *a, struct atelier_candidate *ret,
+                            struct atelier_block *ret_block, const struct atelier_built *b)
+{
+    const struct atelier_list l = atelier_list_of(m);
+    struct mk_bytes *txs =
+        mk_arena_take(&m->base.scratch, (atelier_list_len(&l) + ATELIER_TAIL) * sizeof *txs);
+    const bool pays = m->content.payer && lattice_bit_count(b->kept) > 0;
+    struct evm_tx tail[ATELIER_TAIL] = {0};
+    mk_u128_d gas = 0;
+    size_t n = 0;
+
+    *ret = atelier_list_candidate(&l, &m->content, b->kept, &m->base.scratch);
+    if (pays ? !machine_read_tail(&m->content, tail, b->tail, ret->earned) : b->tail.n > 0)
+        return mk_refuse(a, "tail: not the payer's");
+    if (pays != (b->header.n > 0))
+        return mk_refuse(a, "header: a payer's block has one, and no other");
+    for (size_t i = 0; i < atelier_list_len(&l); i++) {
+        if (lattice_bit(b->kept, i)) {
+            txs[n++] = atelier_list_at(&l, i)->raw;
+            gas += atelier_list_at(&l, i)->gas;
+        }
+    }
+    for (size_t i = 0; pays && i < ATELIER_TAIL; i++) {
+        txs[n++] = b->tail.v[i];
+        gas += tail[i].gas;
+    }
+    *ret_block = (struct atelier_block){l.slot, {txs, n}, b->header};
+    if (gas > m->content.gas_limit)
+        return mk_refuse(a, "kept: it may use more than %" PRIu64 " gas", m->content.gas_limit);
+    if (mk_encoded_len(&atelier_block_type, ret_block) > MK_VALUE_MAX)
+        return mk_refuse(a, "built: the block has more than %u bytes", MK_VALUE_MAX);
+    ret->parent = b->parent;
+    ret->number = b->number;
+    ret->gas = (uint64_t)gas;
+    ret->body = atelier_block_id(ret_block);
+    if (pays) {
+        ret->value = tail[ATELIER_TAIL_PROPOSER].value;
+        ret->block.some = true;
+        mk_keccak256(ret->block.v.b, b->header);
+    }
+    return 0;
+}
+
+static int machine_built(struct atelier *m, struct mk_apply *a, const struct atelier_built *b)
+{
+    const struct atelier_list l = atelier_list_of(m);
+    struct atelier_candidate candidate;
+    struct atelier_block block = {0};
+    size_t alike;
+    int rv = lattice_check_slot(&m->base, a, b->slot);
+
+    if (rv == 0)
+        rv = lattice_check_member(&m->base, a, &atelier_built_type, b);
+    if (rv == 0)
+        rv = machine_check_kept(a, &l, b->kept);
+    if (rv == 0)
+        rv = machine_assemble(m, a, &candidate, &block, b);
+    if (rv != 0)
+        return rv;
+    alike = lattice_vote(&m->votes, a, &atelier_built_type, b);
+    m->disagreed += alike < m->votes.n;
+    if (alike < mk_roster_majority(mk_apply_roster(a)))
+        return 0;
+    if (block.txs.n == 0) {
+        machine_abandon(&m->base, a, lattice_cause_NoInput);
+    } else {
+        lattice_publish(&m->base, a, ATELIER_BLOCKS, &block);
+        machine_finish(m, a, &candidate);
+    }
+    return 0;
+}
+
+static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const void *command)
+{
+    const struct atelier_command *c = command;
+
+    if (c->tag == atelier_command_Take)
+        return machine_take(ATELIER_OF(base), a, &c->u.take.input);
+    return machine_built(ATELIER_OF(base), a, &c->u.built);
+}
+
+static void machine_describe(const struct lattice_machine *base, struct mk_buf *text, uint64_t slot,
+                             const void *item)
+{
+    const struct atelier_list l = atelier_list_of(ATELIER_OF(base));
+    const struct atelier_candidate *c = item;
+    char ether[EVM_AMOUNT_TEXT];
+
+    if (c == NULL && !l.fixed)
+        mk_buf_printf(text, "waits for the %s", l.pool.some ? "auction's outcome" : "pool");
+    else if (c == NULL)
+        mk_buf_printf(text, "waits for a majority to build the same block; %zu have built one",
+                      lattice_votes_count(&ATELIER_OF(base)->votes, slot));
+    else if (c->cause.tag == lattice_cause_Done)
+        mk_buf_printf(text, "block %" PRIu64 ", orders %zu, %s bundle, earns %s ether", c->number,
+                      c->orders.n, c->bid.some ? "a" : "no", evm_ether_text(c->earned, ether));
+    else if (c->cause.tag == lattice_cause_NoInput)
+        mk_buf_put_str(text, "no transaction that can run");
+    else
+        mk_buf_put_str(text, "no majority built the same block in time");
+}
+
+int atelier_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
+{
+    static const struct lattice_rules rules = {.name = "atelier",
+                                               .version = 1,
+                                               .surfaces = atelier_surfaces,
+                                               .n_surfaces = ATELIER_SURFACES,
+                                               .result = ATELIER_CANDIDATES,
+                                               .command = &atelier_command_type,
+                                               .apply = machine_apply,
+                                               .describe = machine_describe,
+                                               .n_stages = 2,
+                                               .stage = machine_fix,
+                                               .abandon = machine_abandon};
+    struct atelier *m = lattice_machine_new(sizeof *m, &rules, s);
+
+    (void)reterr;
+    m->content = *(const struct atelier_content *)s->content;
+    society_machine_table(&m->base.state, &m->list, &atelier_list_type, sizeof m->base.slot);
+    lattice_votes_init(&m->base, &m->votes);
+    lattice_machine_reads(&m->base, &m->content.unseal, &unseal_evidence);
+    lattice_machine_reads(&m->base, &m->content.offer, &offer_evidence);
+    *ret = lattice_machine_ready(&m->base);
+    return 0;
+}

@@ -1,0 +1,59 @@
+/* service.c - atelier as a service (coalition/service.h). */
+#include "atelier/internal.h"
+
+#define GAS_LIMIT_MIN \
+    240000u /* so that a transfer fits into an eighth, and the tail into a quarter */
+
+static int service_check(const void *value, struct mk_fault *reterr)
+{
+    const struct atelier_content *c = value;
+
+    if (c->chain_id == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "chain_id: no chain has the id 0");
+    if (c->gas_limit < GAS_LIMIT_MIN)
+        return mk_fault(reterr, MK_EMALFORMED, "gas_limit: it must be at least %u", GAS_LIMIT_MIN);
+    if ((unsigned)c->flow_bps + c->builder_bps > ATELIER_BPS)
+        return mk_fault(reterr, MK_EMALFORMED, "flow_bps: with builder_bps it is at most %u",
+                        ATELIER_BPS);
+    return lattice_times_check(&c->clock, (const uint32_t[]){c->inputs_ms, c->done_ms}, 2,
+                               "inputs_ms, done_ms", reterr);
+}
+
+COA_FIXED_SURFACES(service_surfaces, atelier_surfaces)
+
+static const char *const bid_options[] = {
+    "--pay: The offer, in wei",
+    "--account: The account file that pays it",
+    "--rpc: A node of the chain, for the nonce and the fee (default: the one in seats/ beside "
+    "FILE)",
+    "--tx: A signed transaction of the bundle, in hex",
+    "--depends-on: The hash of an order without which the bundle must not run",
+    "--slot: The slot to bid for (default: the first whose bids have not closed)",
+    NULL,
+};
+static const struct coa_command commands[] = {
+    {"lattice bid",
+     "FILE --pay WEI --account ACCOUNT [--rpc URL] [--tx TX...] [--depends-on HASH...] [--slot N]",
+     "Bid for the place behind a slot's orders.\nThe bundle has these transactions, then a "
+     "transfer of the offer. A later bid with the same --key replaces it.",
+     "slot, bid, payment", atelier_command_bid, bid_options},
+    {0},
+};
+
+const struct coa_service atelier_service = {
+    .type = "atelier",
+    .about = "Builds each slot's block from the pool's orders and the auction's winner.",
+    .content = {&atelier_content_type, &atelier_defaults,
+                "clock unseal offer chain_id settlement fee_recipient builder inputs_ms done_ms",
+                .check = service_check},
+    .settings = {&atelier_settings_type},
+    .surfaces = service_surfaces,
+    .machine = atelier_machine_new,
+    .driver = atelier_driver_new,
+    .command = &atelier_command_type,
+    .evidenced = true,
+    .values = (const struct mk_type *const[]){&atelier_candidate_type, &atelier_block_type, NULL},
+    .signs = (const char *const[]){"atelier.", NULL},
+    .commands = commands,
+    .metrics = atelier_metrics,
+};

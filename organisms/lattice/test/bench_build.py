@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""Times a slot of 60 orders and a bid, from the close of bids until a reader has the certified candidate.
+
+  bench_build.py PROGRAM
+
+Prints `ms`, and as `floor_ms` the node's simulation of the same transfers.
+"""
+import subprocess
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from live_bed import PROGRAM
+from service_bed import Running
+from tap import until
+from trial import SlotLost, Trial, fresh_address, retried
+
+ORDERS = 60
+SLOT_S, CLOSE_S = 6, 1.5
+
+
+def build_ms(t, genesis, txs):
+    until(lambda: 0.3 < (time.time() - genesis) % SLOT_S < 1, 'a slot to begin, in which all wallets can join')
+    with ThreadPoolExecutor(ORDERS) as pool:
+        order = list(pool.map(lambda tx: t.ask('send', t.file, tx), txs))[0]
+    t.bid(order)
+    with subprocess.Popen([PROGRAM, 'stream', 'tail', t.file, 'atelier', 'candidates', '-n', '1', '--json'],
+                          stdout=subprocess.PIPE) as reader:
+        reader.stdout.readline()
+        came = time.time()
+    if len(t.commit('atelier', 'candidates', order['slot'], grace=1)['orders']) != ORDERS:
+        raise SlotLost('not all orders met in one slot')
+    return 1000 * (came - (genesis + order['slot'] * SLOT_S - CLOSE_S))
+
+
+def simulation_ms(chain):
+    calls = [{'from': sender, 'to': fresh_address(), 'value': '0x1', 'gas': hex(21000)} for sender in chain.senders]
+    began = time.monotonic()
+    chain.rpc('eth_simulateV1', {'blockStateCalls': [{'calls': calls}]}, 'latest')
+    return 1000 * (time.monotonic() - began)
+
+
+def main():
+    genesis = int(time.time())
+    with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
+            Trial(folder, '--slot', f'{SLOT_S}s', '--genesis', genesis, '--payload', 288, wallets=ORDERS) as t:
+        t.edit('zipnet', places=210)
+        with Running(folder, t.file, '--http') as up:
+            t.watch(up)
+            txs = [t.sign(wallet) for wallet in range(ORDERS)]
+            print(f'ms={retried(lambda: build_ms(t, genesis, txs)):.1f} floor_ms={simulation_ms(t.chain):.1f}')
+
+
+main()

@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+"""One slot from a wallet to its refund on anvil, in the ten steps of the specification.
+
+  live_lattice.py PROGRAM [--demo]
+
+Speaks TAP; with --demo it narrates. With TEST_LONG=1 each kind of process is killed at each step.
+"""
+import contextlib
+import os
+import signal
+import sys
+import tempfile
+from pathlib import Path
+
+from evm_bed import ETHER
+from live_bed import ask
+from service_bed import Running
+from tap import play
+from trial import GWEI, SlotLost, Trial, fresh_address, payments, retried
+
+DEMO = '--demo' in sys.argv
+LONG = 'TEST_LONG' in os.environ
+
+
+def tell(text):
+    if DEMO:
+        print(f'\n{text.rstrip()}', flush=True)
+
+
+class Story:
+    """victims: {step: the process that is killed after it}."""
+
+    def __init__(self, trial, up, victims):
+        self.trial, self.up, self.victims = trial, up, victims
+        self.killing = bool(victims)
+
+    def passed(self, step):
+        victim = self.victims.pop(step, None)
+        if victim == 'proposer':
+            self.trial.proposer.kill()
+            self.trial.proposer.wait()
+            self.trial.start_proposer()
+        elif victim:
+            tell(f'9. kill -9 of {victim}; `up` starts it again.')
+            self.up.kill([victim])
+
+    def check_secrecy(self, raw):
+        tell('3. The order is in no broadcast, and in no log before the pool that opened it.')
+        pool = self.trial.commit('unseal', 'pool', self.slot)
+        assert raw.hex() not in str(self.trial.commit('zipnet', 'broadcasts', self.slot))
+        # This is how a pool ends its pointer, a few bytes before its only order.
+        in_pool = bytes.fromhex(pool['broadcast']['commit'])
+        for path in Path(self.up.dir).rglob('*'):
+            with contextlib.suppress(FileNotFoundError, IsADirectoryError):
+                before, found, _ = path.read_bytes().partition(raw)
+                assert not found or in_pool in before[-40:], path
+
+    def build(self):
+        t, self.refund = self.trial, fresh_address()
+        tell('2. A wallet signs a transfer of 0.01 ether, and sends it sealed and anonymous.')
+        raw = t.sign()
+        order = t.ask('send', t.file, raw, '--refund', self.refund)
+        self.slot = order['slot']
+        self.passed(2)
+        if not LONG:  # snapshots, which a long run has, hold later commits too
+            self.check_secrecy(bytes.fromhex(raw[2:]))
+        tell(f'4. A searcher bids 0.1 ether for the place behind it in slot {self.slot}.')
+        bid = t.bid(order)
+        self.passed(4)
+        candidate = t.candidate(self.slot)
+        self.passed(5)
+        self.block = t.block(candidate)
+        if self.killing and not self.block['transactions']:
+            raise SlotLost('the proposer died with the block')
+        assert self.block['transactions'] == [order['hash'], bid['payment']], self.block
+        tell(f'5. Block {candidate["number"]} has the transfer, then the bundle, and nothing else.')
+
+    def walk(self):
+        t = self.trial
+        t.proposer.send_signal(signal.SIGSTOP)
+        try:
+            tell('6. Five organisms are done, and tally waits.')
+            lines = t.run('slot', t.file, self.slot, '--timeout', 60)[1]
+            confirmed = t.chain.rpc('eth_blockNumber') != self.block['number']
+        finally:
+            t.proposer.send_signal(signal.SIGCONT)
+        tell(lines)
+        states = [line.split()[1] for line in lines.splitlines()[1:]]
+        assert states[:5] == ['done'] * 5 and (confirmed or states[5] == 'waits'), lines
+        self.passed(6)
+
+    def settle(self):
+        t = self.trial
+        assert payments(t.commit('tally', 'refunds', self.slot)) == {
+            self.refund: ETHER * 9 // 100, t.builder: ETHER * 2 // 1000, t.address.lower(): ETHER * 8 // 1000 + 21000 * GWEI}
+        tell('7. One block later, tally has divided what the block earned.')
+        self.passed(7)
+        t.commit('tally', 'attestations', self.slot)
+        tell('8. The contract pays, once.')
+        status, out, err = t.run('settle', t.file, self.slot, *t.on_chain, '--timeout', 60)
+        tell(out + f'eth_getBalance of the refund address: {t.chain.balance(self.refund)}')
+        assert status == 0 and t.chain.balance(self.refund) == 90000000000000000, err
+        self.passed(8)
+        status, _, err = t.run('settle', t.file, self.slot, *t.on_chain, '--timeout', 60)
+        tell(err)
+        assert status == 1 and 'settled' in err, err
+
+    def play(self):
+        retried(self.build)
+        self.walk()
+        self.settle()
+
+
+def linger(trial, slot):
+    if DEMO and sys.stdin.isatty():
+        with contextlib.suppress(EOFError):
+            input(f'\nIt goes on running: see {trial.pages}/lattice#{slot}. Enter ends it. ')
+
+
+def acceptance():
+    """an order and a bid become a block, and the contract pays the refund; -9 loses slots and nothing else"""
+    tell('1. A fresh chain, a lattice with its contract, and a proposer.')
+    with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
+            Trial(folder, *([] if DEMO else ['--slot', '3s' if LONG else '5s']), verbose=DEMO) as trial:
+        trial.show('up', trial.file, '--http', '&')
+        with Running(folder, trial.file, '--http') as up:
+            trial.start_proposer()
+            member = trial.watch(up)
+            story = Story(trial, up, {6: member})
+            story.play()
+            for victim in [*(m for m in up.members if not m.endswith(('cover-2', 'cover-3'))), 'proposer'] if LONG else []:
+                print('# killing', victim, flush=True)
+                Story(trial, up, dict.fromkeys((2, 4, 5, 6, 7, 8), victim)).play()
+            linger(trial, story.slot)
+        tell('10. The logs of all six replay, and every pointer resolves.')
+        trial.show('replay', up.dir)
+        report = ask('replay', up.dir)
+        evidence = report['evidence']
+        assert report['ok'] and len({r['component'] for r in report['replays']}) == 6, report
+        assert evidence['pointers'] > 0 and evidence['unresolved'] is None, evidence
+        assert LONG or evidence['in_logs'] == evidence['pointers'], evidence
+        tell(f'{evidence["in_logs"]} of {evidence["pointers"]} pointers were found in the logs.')
+
+
+if DEMO:
+    acceptance()
+else:
+    sys.exit(play([acceptance]))

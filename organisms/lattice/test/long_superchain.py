@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Two lattices of examples/superchain.toml, each on a chain of its own, with intents and ledger across them.
+
+  long_superchain.py PROGRAM
+
+Speaks TAP.
+"""
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import mosaik
+from evm_bed import ETHER
+from live_bed import ROOT, ask
+from mosaik.intents import Intents, order_of
+from service_bed import Running, example
+from tap import PATIENCE, play, until
+from trial import Trial, fresh_address, retried
+
+
+def superchain(folder, lattices):
+    """The example's lattices, with these files, and the two organisms as they are shipped."""
+    text, options = Path(ROOT, 'examples/superchain.toml').read_text().split('[[organism]]')[0], ['--http']
+    for lattice in lattices:
+        line = f'config    = "{lattice.name}/lattice.toml"'
+        text = text.replace('# ' + line, line)
+    for role in 'intents', 'ledger':
+        options += ['--with', example(folder, role)]
+        text += f'[[organism]]\nrole = "{role}"\nstable_id = "{ask("organism", options[-1])["stable_id"]}"\n'
+    Path(folder, 'superchain.toml').write_text(text)
+    return Running(folder, str(Path(folder, 'superchain.toml')), *options)
+
+
+def member_of(lattice):
+    return lattice.ask('check', lattice.file)['stable_id'][:40]
+
+
+def intent(*targets):
+    soon = int(time.time() + 10 * PATIENCE) * 1000
+    return {'user': '11' * 32, 'nonce': time.time_ns(), 'open_deadline': soon, 'fill_deadline': soon + 1, 'max_spent': [],
+            'min_received': [{'token': '22' * 32, 'amount': 990, 'recipient': '11' * 32, 'chain_id': 8453}],
+            'targets': [member_of(target) for target in targets]}
+
+
+def check_ledger(bond, lattice):
+    refund = fresh_address()
+    retried(lambda: lattice.build(refund))
+    key = {'member': member_of(lattice), 'account': refund[2:]}
+    assert int(until(lambda: mosaik.lookup(bond, 'balances', key), 'the refund')['amount']) == ETHER * 9 // 100
+
+
+def check_intents(bond, ethereum, base):
+    router, target = Intents(bond, PATIENCE), member_of(base)
+
+    def quoted():
+        """False if the window ended before the quote."""
+        published = router.publish(intent(ethereum, base))
+        try:
+            for waiting in router.open():
+                router.quote(waiting['id'], target, 995)
+        except mosaik.Refused:
+            return False
+        routed = published.wait(PATIENCE)
+        return routed['solver'] and routed
+
+    routed = until(quoted, 'a quoted intent')
+    assert (routed['member'], routed['solver'], int(routed['amount'])) == (target, bond.agent.peer, 995), routed
+
+    anonymous = intent(base)
+    slot = ethereum.ask('send', ethereum.file, order_of(anonymous).hex(), '--raw')['slot']
+    routes = bond.open('routed', PATIENCE)
+
+    def arrived():
+        bond.agent.run(0.2)
+        return [(at['member'], e['seen']['clock']) for at, row in routes.items() for e in row['intents'] if e['seen']]
+    assert until(arrived, 'the anonymous intent') == [(target, slot)]
+
+
+def spanned():
+    """the ledger books the refunds of two chains, and an intent sent through one is routed to the other"""
+    with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
+            Trial(folder, name='ethereum.mainnet', chain_id=1) as ethereum, \
+            Trial(folder, name='base.mainnet', chain_id=8453) as base, \
+            superchain(folder, [ethereum, base]) as up, mosaik.Agent() as agent:
+        for lattice in ethereum, base:
+            lattice.watch(up)
+            lattice.start_proposer()
+            check_ledger(agent.bind_file(up.file, 'ledger').wait(PATIENCE), lattice)
+        check_intents(agent.bind_file(up.file, 'intents').wait(PATIENCE), ethereum, base)
+
+
+sys.exit(play([spanned]))

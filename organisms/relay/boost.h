@@ -1,0 +1,46 @@
+/* boost.h - a builder's side of the public API of MEV-Boost relays, for Deneb and Electra blocks
+ * without blobs, withdrawals or requests. */
+#ifndef ORGANISMS_RELAY_BOOST_H
+#define ORGANISMS_RELAY_BOOST_H
+
+#include "relay/wire.h"
+
+#define RELAY_BOOST_VALIDATORS "/relay/v1/builder/validators"
+#define RELAY_BOOST_BLOCKS "/relay/v1/builder/blocks"
+#define RELAY_BOOST_DELIVERED "/relay/v1/data/bidtraces/proposer_payload_delivered?slot="
+
+/** The registration of a slot's proposer. */
+struct relay_duty {
+    struct mk_b48 proposer;
+    struct evm_address fee_recipient;
+    uint64_t gas_limit;
+};
+/** Reads the answer to RELAY_BOOST_VALIDATORS. MK_ENOTFOUND. */
+int relay_duty_find(struct relay_duty *ret, const json_t *answer, uint64_t slot,
+                    struct mk_fault *reterr);
+
+#define RELAY_BID_TRACE_TABLE(F, S)               \
+    F(S, mk_u64, slot)                            \
+    F(S, lattice_hash, parent_hash)               \
+    F(S, lattice_hash, block_hash)                \
+    F(S, mk_b48, builder_pubkey)                  \
+    F(S, mk_b48, proposer_pubkey)                 \
+    F(S, lattice_address, proposer_fee_recipient) \
+    F(S, mk_u64, gas_limit)                       \
+    F(S, mk_u64, gas_used)                        \
+    F(S, mk_u128, value)
+MK_STRUCT_DECLARE(relay_bid_trace, RELAY_BID_TRACE_TABLE)
+struct relay_roots {
+    struct mk_id trace, domain, signing;
+};
+struct relay_roots relay_bid_trace_roots(const struct relay_bid_trace *t, struct relay_fork fork);
+
+/** The signed body for RELAY_BOOST_BLOCKS; given. MK_EMALFORMED: the block has no whole header. */
+int relay_boost_submission(json_t **ret, const struct relay_offer *o, const struct relay_duty *duty,
+                           const struct mk_scalar *key, struct relay_fork fork,
+                           struct mk_fault *reterr);
+/** Looks for the candidate in the answer to RELAY_BOOST_DELIVERED. */
+bool relay_boost_delivered(struct relay_delivered *ret, const json_t *answer,
+                           const struct atelier_candidate *c);
+
+#endif /* ORGANISMS_RELAY_BOOST_H */

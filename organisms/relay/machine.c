@@ -1,0 +1,112 @@
+/* machine.c - relay's rules: take a candidate, and commit the first proof that a proposer took it.
+ */
+#include "relay/internal.h"
+
+#include <mosaik/roster.h>
+
+MK_STRUCT_DEFINE(relay_open, "RelayOpen", RELAY_OPEN_TABLE)
+
+#define RELAY_OF(m) mk_container_of(m, struct relay, base)
+
+static int machine_take(struct relay *m, struct mk_apply *a, const struct relay_take *t)
+{
+    struct atelier_candidate c;
+    int rv = lattice_cited(&m->base, a, &c, 0, &atelier_evidence, "candidate");
+
+    if (rv != 0)
+        return rv;
+    if (c.cause.tag != lattice_cause_Done)
+        return mk_refuse(a, "candidate: it is empty");
+    return lattice_backlog_take(&m->slots, a, &(struct relay_open){c.slot, t->candidate, c.block});
+}
+
+static void machine_accept(struct relay *m, struct mk_apply *a, struct relay_accepted accepted)
+{
+    lattice_finish(&m->base, a, &accepted);
+    lattice_backlog_close(&m->slots, accepted.slot);
+}
+
+static int machine_ack(struct relay *m, struct mk_apply *a, const struct relay_open *o,
+                       const struct relay_ack *ack)
+{
+    struct evm_address proposer;
+    const char *broken = relay_ack_check(&m->content, &proposer, ack, &o->candidate.commit);
+
+    if (broken != NULL)
+        return mk_refuse(a, "%s", broken);
+    machine_accept(m, a,
+                   (struct relay_accepted){o->slot, o->candidate, MK_ID_BYTES(&proposer),
+                                           ack->payee, MK_ID_BYTES(&ack->signature)});
+    return 0;
+}
+
+static int machine_delivered(struct relay *m, struct mk_apply *a, const struct relay_open *o,
+                             const struct relay_delivered *d)
+{
+    int rv;
+
+    if (m->content.policy.tag != relay_policy_MevBoost)
+        return mk_refuse(a, "delivered: the policy is another");
+    if (!o->block.some || !evm_word_eq(&o->block.v, &d->block))
+        return mk_refuse(a, "block: not the candidate's");
+    rv = lattice_check_member(&m->base, a, &relay_delivered_type, d);
+    if (rv == 0 && lattice_vote(&m->slots.votes, a, &relay_delivered_type, d) >=
+                       mk_roster_majority(mk_apply_roster(a)))
+        machine_accept(
+            m, a,
+            (struct relay_accepted){o->slot, o->candidate, MK_ID_BYTES(&d->proposer), d->payee});
+    return rv;
+}
+
+static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const void *command)
+{
+    const struct relay_command *c = command;
+    struct relay *m = RELAY_OF(base);
+    const struct relay_open *o;
+    uint64_t slot;
+
+    if (c->tag == relay_command_Take)
+        return machine_take(m, a, &c->u.take);
+    slot = c->tag == relay_command_Ack ? c->u.ack.slot : c->u.delivered.slot;
+    o = society_table_find(&m->slots.open, &slot);
+    if (o == NULL)
+        return lattice_backlog_refuse(&m->slots, a, slot, "has no candidate");
+    return c->tag == relay_command_Ack ? machine_ack(m, a, o, &c->u.ack)
+                                       : machine_delivered(m, a, o, &c->u.delivered);
+}
+
+static void machine_describe(const struct lattice_machine *base, struct mk_buf *text, uint64_t slot,
+                             const void *item)
+{
+    const struct lattice_backlog *slots = &RELAY_OF(base)->slots;
+    const struct relay_accepted *accepted = item;
+    char payee[EVM_ADDRESS_TEXT];
+
+    if (accepted != NULL)
+        mk_buf_printf(text, "taken, payee %s", evm_address_text(&accepted->payee, payee));
+    else if (society_table_find(&slots->open, &slot) != NULL)
+        mk_buf_put_str(text, "waits for the proposer to take the block");
+    else
+        mk_buf_put_str(text, lattice_backlog_is_new(slots, slot) ? "waits for a candidate"
+                                                                 : "the slot is too old");
+}
+
+int relay_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
+{
+    static const struct lattice_rules rules = {.name = "relay",
+                                               .version = 1,
+                                               .surfaces = relay_surfaces,
+                                               .n_surfaces = RELAY_SURFACES,
+                                               .result = RELAY_ACCEPTED,
+                                               .command = &relay_command_type,
+                                               .apply = machine_apply,
+                                               .describe = machine_describe};
+    struct relay *m = lattice_machine_new(sizeof *m, &rules, s);
+
+    (void)reterr;
+    mk_datum_copy(&m->content, &relay_content_type, s->content, &m->base.state.arena);
+    lattice_backlog_init(&m->base, &m->slots, &relay_open_type);
+    lattice_machine_reads(&m->base, &m->content.atelier, &atelier_evidence);
+    *ret = lattice_machine_ready(&m->base);
+    return 0;
+}

@@ -1,0 +1,46 @@
+/* service.c - relay as a service (coalition/service.h). */
+#include "relay/internal.h"
+
+MK_SEQ_DEFINE(relay_endpoints, mk_text, RELAY_ENDPOINTS_MAX, 0)
+MK_STRUCT_DEFINE(relay_settings, "RelaySettings", RELAY_SETTINGS_TABLE)
+
+static int service_check(const void *value, struct mk_fault *reterr)
+{
+    const struct relay_content *c = value;
+
+    if (c->policy.tag != relay_policy_MevBoost && c->proposers.n == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "proposers: this policy needs at least one");
+    return lattice_times_check(&c->clock, NULL, 0, "", reterr);
+}
+
+COA_FIXED_SURFACES(service_surfaces, relay_surfaces)
+
+static const char *const proposer_options[] = {
+    "--rpc: An anvil that was started with --no-mining --order fifo",
+    "--account: The account file of one of relay's proposers",
+    "--listen: Where relay's members post their blocks (default: " RELAY_LISTEN_DEFAULT ")",
+    NULL,
+};
+static const struct coa_command commands[] = {
+    {"lattice proposer", "FILE --rpc URL --account ACCOUNT [--listen ADDR]",
+     "Play the chain's proposer, for trials.\nOnce a slot it has anvil mine the lattice's block "
+     "or, without one, what is pending. It runs until Ctrl-C.",
+     "slot, number, txs, lattice", relay_command_proposer, proposer_options, true},
+    {0},
+};
+
+const struct coa_service relay_service = {
+    .type = "relay",
+    .about = "Offers each block to the chain's proposer, and records that it was taken.",
+    .content = {&relay_content_type, NULL, "clock atelier chain_id", .check = service_check},
+    .settings = {&relay_settings_type},
+    .surfaces = service_surfaces,
+    .machine = relay_machine_new,
+    .driver = relay_driver_new,
+    .command = &relay_command_type,
+    .evidenced = true,
+    .values = (const struct mk_type *const[]){&relay_accepted_type, NULL},
+    .signs = (const char *const[]){"relay.", NULL},
+    .commands = commands,
+    .metrics = relay_metrics,
+};

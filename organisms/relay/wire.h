@@ -1,0 +1,45 @@
+/* wire.h - both ends of the HTTP exchange between relay and a proposer, under the policies
+ * Sequencer and Leaders. JSON that a function returns is given. */
+#ifndef ORGANISMS_RELAY_WIRE_H
+#define ORGANISMS_RELAY_WIRE_H
+
+#include "atelier/atelier.h"
+#include "evm/block.h"
+#include "relay/relay.h"
+
+#define RELAY_LISTEN_DEFAULT "127.0.0.1:18550" /* of the trial proposer */
+#define RELAY_BLOCKS_PATH "/lattice/v1/blocks"
+
+/** As evm_json_send(), to a path below the endpoint. */
+int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,
+                  json_t *body, uint32_t timeout_ms, struct mk_fault *reterr);
+/** A message's body; NULL if m is NULL or has no JSON. */
+json_t *relay_json_of(const struct mk_http_message *m);
+
+/** A candidate with its transactions, and the proof that atelier has certified it. */
+struct relay_offer {
+    struct atelier_candidate candidate;
+    struct atelier_block block;
+    struct mk_exhibit proof;
+};
+json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
+                         struct lattice_opt_address fee_recipient);
+/** Believes `proof`, and the `txs` that fit it, and no other key. ret is lent from a.
+ * MK_EMALFORMED, or an error of mk_evidence_resolve(). */
+int relay_offer_verify(struct relay_offer *ret, const json_t *j,
+                       const struct lattice_source *atelier, struct mk_arena *a,
+                       struct mk_fault *reterr);
+
+/** The proposer's answer, with its own address as the payee. */
+json_t *relay_ack_json(const struct relay_offer *o, uint64_t chain_id,
+                       const struct evm_account *proposer);
+/** Sets the payee and the signature. MK_EMALFORMED. */
+int relay_ack_read(struct relay_ack *io, const json_t *j);
+/** NULL if this address may take the slot's block, or the rule against it. */
+const char *relay_proposer_check(const struct relay_content *c, const struct evm_address *who,
+                                 uint64_t slot);
+/** The same of whoever signed an acknowledgement. */
+const char *relay_ack_check(const struct relay_content *c, struct evm_address *ret_signer,
+                            const struct relay_ack *ack, const struct mk_id *candidate);
+
+#endif /* ORGANISMS_RELAY_WIRE_H */

@@ -1,0 +1,205 @@
+/* commands.c - `coalition lattice deploy` and `lattice settle`: transactions for the contract. */
+#include "lattice/commands.h"
+#include "tally/internal.h"
+#include "threshold/json.h"
+
+#include <mosaik/feed.h>
+
+#include <inttypes.h>
+
+#define PATIENCE_SLOTS 16u
+#define NUDGE_MS 250u
+
+struct sending {
+    struct evm_send send;
+    bool over;
+    int status;
+    struct mk_fault fault;
+};
+
+static void commands_sent(struct evm_send *send, int status, const struct mk_fault *fault)
+{
+    struct sending *s = mk_container_of(send, struct sending, send);
+
+    s->over = true;
+    if (status != 0)
+        s->status = mk_fault(&s->fault, status, "%s", fault->text);
+}
+
+static bool commands_is_over(void *sending)
+{
+    return ((struct sending *)sending)->over;
+}
+
+/** An anvil for trials mines only for the proposer, which cannot run before the contract exists.
+ * Returns false for any other node. */
+static bool commands_nudge(struct mk_env *loop, const struct evm_send_options *o)
+{
+    json_t *result = NULL;
+    int rv = evm_rpc_wait(loop, &result, o->url, "anvil_mine", NULL, o->timeout_ms, NULL);
+
+    json_decref(result);
+    return rv == 0;
+}
+
+/** Sends data, which is freed, to the contract; to NULL deploys it. */
+static int commands_send(struct coa_tool *t, struct evm_receipt *ret, const struct tally_content *c,
+                         const struct evm_address *to, struct mk_buf *data)
+{
+    struct evm_account account;
+    const struct evm_send_options o = {coa_tool_word(t, "--rpc", 0),
+                                       &account,
+                                       c->chain_id,
+                                       to,
+                                       .data = mk_buf_bytes(data),
+                                       .timeout_ms =
+                                           lattice_tool_patience_ms(t, &c->clock, PATIENCE_SLOTS)};
+    struct sending s = {{commands_sent}};
+    struct mk_env *loop = NULL;
+    bool nudging = to == NULL;
+    int status = coa_tool_loop(t, &loop);
+
+    if (status == 0)
+        status = evm_tool_account(t, "--account", &account);
+    if (status == 0) {
+        coa_tool_note(t, "%s; this takes a block",
+                      to == NULL ? "deploying the settlement contract" : "sending the attestation");
+        evm_send_start(loop, &s.send, &o);
+        while (!mk_loop_run_until(loop, commands_is_over, &s, NUDGE_MS))
+            nudging = nudging && commands_nudge(loop, &o);
+        status = coa_tool_fail(t, s.status, &s.fault);
+    }
+    *ret = s.send.receipt;
+    mk_wipe(&account, sizeof account);
+    mk_buf_done(data);
+    return status;
+}
+
+int tally_contract_deploy(struct coa_tool *t, struct evm_address *ret,
+                          const struct tally_content *c)
+{
+    struct evm_receipt receipt;
+    struct mk_buf data = {0};
+    int status;
+
+    tally_contract_create(&data, c);
+    status = commands_send(t, &receipt, c, NULL, &data);
+    if (status == 0)
+        *ret = receipt.contract;
+    return status;
+}
+
+static int commands_deploy(struct coa_tool *t)
+{
+    struct evm_address address = {0};
+    struct lattice_files f;
+    int status = lattice_tool_open(t, &f);
+
+    if (status == 0)
+        status = lattice_tool_need(t, &f, LATTICE_TALLY);
+    if (status == 0)
+        status = tally_contract_deploy(t, &address, f.organisms[LATTICE_TALLY]->content);
+    if (status == 0)
+        coa_tool_print(t, t->json ? "{\"settlement\":\"%s\"}" : "settlement = \"%s\"",
+                       threshold_hex(MK_ID_BYTES(&address), &t->arena));
+    return status;
+}
+
+/** Reads the slot's certified commit on one of tally's streams. */
+static int commands_fetch(struct coa_tool *t, struct mk_bond *bond, void *ret, unsigned surface,
+                          uint64_t slot, struct mk_fault *reterr)
+{
+    struct mk_feed *feed;
+    struct mk_bytes item;
+    uint64_t index;
+    int rv;
+
+    mk_feed_open(bond, &feed, &tally_surfaces[surface], NULL, NULL, NULL);
+    do {
+        rv = mk_feed_next_wait(feed, &item, &index, coa_tool_left_ms(t), &t->arena, reterr);
+    } while (rv == 0 && mk_read_varint(&(struct mk_reader){item.p, item.n}) != slot);
+    mk_feed_close(feed);
+    return rv != 0 ? rv : mk_decode(ret, tally_surfaces[surface].value, item, &t->arena, reterr);
+}
+
+static int commands_gather(struct coa_tool *t, struct mk_bond *bond, struct mk_buf *out,
+                           struct tally_refund *ret, uint64_t slot)
+{
+    struct tally_attestation attestation;
+    struct lattice_report report;
+    struct mk_fault fault;
+    int rv = lattice_report_wait(bond, &report, slot, coa_tool_left_ms(t), &t->arena, &fault);
+
+    if (rv == 0 && report.index == 0)
+        rv = mk_fault(&fault, MK_ENOTFOUND, "slot %" PRIu64 " has no attestation (tally: %.*s)",
+                      slot, (int)report.text.n, report.text.p);
+    if (rv == 0)
+        rv = commands_fetch(t, bond, ret, TALLY_REFUNDS, slot, &fault);
+    if (rv == 0)
+        rv = commands_fetch(t, bond, &attestation, TALLY_ATTESTATIONS, slot, &fault);
+    if (rv == 0)
+        tally_contract_settle(out, ret, attestation.signatures);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static void commands_report(struct coa_tool *t, const struct tally_refund *r,
+                            const struct evm_receipt *receipt)
+{
+    const char *hash = threshold_hex(MK_ID_BYTES(&receipt->hash), &t->arena);
+    char to[EVM_ADDRESS_TEXT], ether[EVM_AMOUNT_TEXT];
+    struct mk_buf json = {0};
+
+    if (t->json) {
+        mk_print_json(&json, &tally_payments_type, &r->payments);
+        coa_tool_print(t, "{\"slot\":%" PRIu64 ",\"hash\":\"0x%s\",\"payments\":%.*s}", r->slot,
+                       hash, (int)json.n, (const char *)json.p);
+        mk_buf_done(&json);
+        return;
+    }
+    coa_tool_print(t, "slot %" PRIu64 " is settled by 0x%s", r->slot, hash);
+    for (size_t i = 0; i < r->payments.n; i++) {
+        const struct tally_payment *p = &r->payments.v[i];
+
+        coa_tool_print(t, "%-8s %s %s ether", tally_why_type.fields[p->why.tag].member,
+                       evm_address_text(&p->to, to), evm_ether_text(p->amount, ether));
+    }
+}
+
+static int commands_settle(struct coa_tool *t)
+{
+    const struct tally_content *c;
+    struct tally_refund refund = {0};
+    struct evm_receipt receipt;
+    struct mk_bond *bond = NULL;
+    struct lattice_files f;
+    struct mk_buf data = {0};
+    uint64_t slot = 0;
+    int status = lattice_tool_open(t, &f);
+
+    if (status == 0)
+        status = coa_tool_value(t, "SLOT", 0, &mk_u64_type, &slot);
+    if (status == 0)
+        status = lattice_tool_bond(t, &f, LATTICE_TALLY, &bond);
+    if (status == 0)
+        status = commands_gather(t, bond, &data, &refund, slot);
+    if (status != 0)
+        return status;
+    c = f.organisms[LATTICE_TALLY]->content;
+    status = commands_send(t, &receipt, c, &c->settlement, &data);
+    if (status == 0)
+        commands_report(t, &refund, &receipt);
+    return status;
+}
+
+static const char *const options[] = {"--rpc: A node of the chain",
+                                      "--account: The account file that pays for the gas", NULL};
+
+const struct coa_command tally_commands[] = {
+    {"lattice deploy", "FILE --rpc URL --account ACCOUNT",
+     "Deploy a settlement contract for tally's signers, and print its address.", "settlement",
+     commands_deploy, options, true},
+    {"lattice settle", "FILE SLOT --rpc URL --account ACCOUNT",
+     "Have the contract pay a slot's refunds. Anybody may, once.", "slot, hash, payments",
+     commands_settle, options},
+    {0},
+};

@@ -1,0 +1,45 @@
+/* service.c - tally as a service (coalition/service.h). */
+#include "tally/internal.h"
+
+MK_STRUCT_DEFINE(tally_settings, "TallySettings", TALLY_SETTINGS_TABLE)
+
+static int service_check(const void *value, struct mk_fault *reterr)
+{
+    const struct tally_content *c = value;
+
+    if (lattice_range_check("threshold", c->threshold, 1, (unsigned)c->signers.n, reterr) != 0 ||
+        lattice_range_check("confirmations", c->confirmations, 0, LATTICE_BACKLOG_MAX / 2,
+                            reterr) != 0)
+        return MK_EMALFORMED;
+    return lattice_times_check(&c->clock, NULL, 0, "", reterr);
+}
+
+static int service_check_settings(const void *value, struct mk_fault *reterr)
+{
+    const struct tally_settings *s = value;
+
+    if (s->rpc_url.n > 0 && !s->builder.some)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "rpc_url: it needs `builder` too; copy that line from atelier's file");
+    return 0;
+}
+
+COA_FIXED_SURFACES(service_surfaces, tally_surfaces)
+
+const struct coa_service tally_service = {
+    .type = "tally",
+    .about = "Divides what each block earned, and signs the payments for the settlement contract.",
+    .content = {&tally_content_type, NULL,
+                "clock atelier relay chain_id settlement threshold signers confirmations",
+                .check = service_check},
+    .settings = {&tally_settings_type, .check = service_check_settings},
+    .surfaces = service_surfaces,
+    .machine = tally_machine_new,
+    .driver = tally_driver_new,
+    .command = &tally_command_type,
+    .evidenced = true,
+    .values = (const struct mk_type *const[]){&tally_refund_type, &tally_attestation_type, NULL},
+    .signs = (const char *const[]){"tally.", NULL},
+    .commands = tally_commands,
+    .metrics = tally_metrics,
+};
