@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* --- opening --------------------------------------------------------------------------- */
 
@@ -97,6 +98,7 @@ static int agent_locate(struct agent *a, const char *path)
     if (coa_file_locate(&a->file, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     a->shortcut = path;
+    a->of_up = true;
     if (read_file(path, &text, &fault) == 0 &&
         coa_organism_file_read(&named, path, mk_buf_bytes(&text), disk_loader(), &fault) == 0) {
         if (!agent_same_surfaces(&named, a->file.alone))
@@ -110,6 +112,14 @@ static int agent_locate(struct agent *a, const char *path)
     return 0;
 }
 
+static bool agent_is_of_up(const char *path)
+{
+    struct stat st;
+
+    return strcmp(basename(path), "local.toml") == 0 ||
+           (stat(path, &st) == 0 && S_ISDIR(st.st_mode));
+}
+
 int agent_open(struct agent *a, const char *path, const struct reach *r)
 {
     static const struct reach nobody = {0};
@@ -121,6 +131,7 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
     rv = load_bindable(&a->file, path);
     if (rv != 0)
         return rv;
+    a->of_up = agent_is_of_up(path);
     rv = agent_locate(a, path);
     if (rv != 0)
         return rv;
@@ -223,6 +234,32 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
     return rv;
 }
 
+#define PEERS_ASK_MS 1000u
+#define ADVICE_UP "if `coalition up` runs this file, give up's directory instead"
+#define ADVICE_DOWN "check that the nodes run and are reachable"
+
+const char *agent_silence_advice(struct agent *a)
+{
+    size_t n = a->file.peers.n;
+    struct mk_status_answer *v = mk_arena_take(&a->arena, (n + 1) * sizeof *v);
+    bool answered = false;
+
+    for (size_t i = 0; i < n; i++)
+        v[i].address = a->file.peers.v[i].address;
+    if (n > 0)
+        mk_node_ask_all(a->net, v, n, PEERS_ASK_MS);
+    for (size_t i = 0; i < n; i++) {
+        answered |= v[i].status == 0;
+        mk_buf_done(&v[i].json);
+    }
+    if (answered)
+        return "the file's `peers` answer, but led to no member of this deployment; compare "
+               "the file with theirs, using `coalition diff`";
+    return a->of_up ? ADVICE_DOWN
+                    : ADVICE_DOWN
+               "; if all first members were replaced, name a present one in `peers`; " ADVICE_UP;
+}
+
 int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
                struct component *ret_component, struct mk_bond **ret)
 {
@@ -239,6 +276,8 @@ int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; is `coalition up %s` running?", fault.text,
                         a->shortcut);
+    if (rv == MK_EUNREACHABLE && !a->of_up)
+        return complain(status_of(rv), "%s; " ADVICE_UP, fault.text);
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 

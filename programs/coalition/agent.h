@@ -13,6 +13,7 @@
 struct agent {
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;
+    bool of_up;           /* the file is one that `coalition up` wrote */
     const char *shortcut; /* the file that led to the directory of `up`; NULL: none did */
     struct mk_env *loop;
     bool borrows_loop;
@@ -58,6 +59,8 @@ int agent_find(struct agent *a, const char *name, struct component *ret);
 /** Finds, binds, waits. */
 int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
                struct component *ret_component, struct mk_bond **ret);
+/** What to do when no member answered. It may ask the file's `peers` for a second. */
+const char *agent_silence_advice(struct agent *a);
 /** A surface of a component by name. */
 int agent_surface(const struct component *c, const char *name, enum mk_surface_kind kind,
                   const struct mk_surface_spec **ret);

@@ -312,9 +312,13 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
     }
 }
 
-/* A refusal that passes by itself is asked again: no leader now, a replacement under way. */
-static bool committee_is_passing(int rv)
+/* A refusal that may pass by itself is asked again. A newcomer that is not linked yet and a
+ * replacement under way have no codes of their own on the wire, so their texts identify them. */
+static bool committee_is_passing(const struct input *in, int rv, const struct mk_fault *why)
 {
+    if (rv == MK_EREFUSED && (in->wait || in->timeout_given))
+        return strstr(why->text, "has no link to the leader") != NULL ||
+               strstr(why->text, "is being replaced") != NULL;
     return rv == MK_ENOTLEADER;
 }
 
@@ -354,15 +358,20 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
     struct mk_peer peers[2 * MK_ROSTER_MAX];
     struct mk_fault fault = {{0}};
     struct mk_roster next = {0};
-    bool asked = false;
+    bool asked = false, told = false;
     int rv, status = in->transfer ? 0 : committee_next_roster(in, c, v, &next, peers);
 
     if (status != 0)
         return status;
     do {
         rv = committee_ask_once(a, asker, c, v, in, &next, deadline, &fault);
-        if (rv != 0 && !committee_is_passing(rv))
+        if (rv != 0 && !committee_is_passing(in, rv, &fault))
             break;
+        if (rv == MK_EREFUSED && !told) {
+            complain(STATUS_DONE, "warning: %s (retrying for up to %u ms)", fault.text,
+                     in->timeout_ms);
+            told = true;
+        }
         asked = asked || rv == 0;
     } while (!(in->transfer && asked) &&
              !committee_wait_epoch(a, c, v, in->transfer ? UINT64_MAX : next.epoch,
@@ -572,10 +581,8 @@ static int committee_reach(const struct input *in, struct agent *a, const struct
 {
     while (!committee_survey(c, v, left_until(deadline))) {
         if (!(in->wait || in->timeout_given) || left_until(deadline) <= 1)
-            return complain(STATUS_TIMEOUT,
-                            "no member of %s answers; if all first members were replaced, name a "
-                            "present one in `peers` of %s",
-                            in->component, in->file);
+            return complain(STATUS_TIMEOUT, "no member of %s answers; %s", in->component,
+                            agent_silence_advice(a));
         committee_pause_before_asking(a);
     }
     return 0;
@@ -592,8 +599,9 @@ static int committee_run(struct input *in, struct agent *a)
         return status;
     if (c.reference.n_addresses == 0)
         return complain(STATUS_USAGE,
-                        "%s: %s states no committee; give the file that its members run", in->file,
-                        in->component);
+                        "%s: %s states no committee; give the file that its members run, or the "
+                        "directory of `coalition up`",
+                        in->file, in->component);
     v.survey = mk_survey_new(a->net);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);

@@ -32,9 +32,10 @@ struct running {
     struct mk_node *node;
     struct attest attest; /* empty without [attest] */
     bool found, join, set_aside, renew_tickets;
-    struct mk_fault failed;              /* why the node ended by itself */
-    struct stat tickets[MK_TICKETS_MAX]; /* as they were when they were read */
-    uint64_t retry_s[MK_TICKETS_MAX];    /* when to ask their issuers again */
+    struct mk_fault failed;               /* why the node ended by itself */
+    const struct mk_bytes *first_tickets; /* those read at the start */
+    struct stat tickets[MK_TICKETS_MAX];  /* as they were when they were read */
+    uint64_t retry_s[MK_TICKETS_MAX];     /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
     bool stop;
@@ -169,10 +170,47 @@ static void node_run_until_stopped(struct running *r)
 
 /* --- the node --------------------------------------------------------------------------------- */
 
+static bool node_lacks_ticket(const struct running *r, const struct mk_component_options *o)
+{
+    struct mk_claims claims;
+
+    if (o->replica || o->roster->peers.n == 1)
+        return false;
+    for (size_t i = 0; i < r->file.n_tickets; i++)
+        if (mk_ticket_claims(&claims, r->first_tickets[i]) && mk_id_eq(&claims.aud, &o->stable_id))
+            return false;
+    for (size_t i = 0; i < o->acl->clauses.n; i++)
+        if (o->acl->clauses.v[i].tag == mk_acl_clause_RecogniseOwnIssuer)
+            return true;
+    return false;
+}
+
+/* These are only warnings: the node's other components must run, and tickets can come later. */
+static void node_warn_of_mismatches(struct running *r, const struct mk_component_options *o)
+{
+    struct mk_log_line line = {"mismatch", o->label, .warning = true};
+    struct mk_deployment record;
+
+    if (o->record.n > 0 &&
+        mk_decode(&record, &mk_deployment_type, o->record, &r->arena, NULL) == 0 &&
+        !mk_id_eq(&record.deployment, &o->deployment)) {
+        line.text = "its `deployment` was signed for another deployment than its file describes; "
+                    "restore the file if it was edited, or sign a new one with `coalition deploy`";
+        node_log_line(r, &line);
+    }
+    if (node_lacks_ticket(r, o)) {
+        line.text =
+            "none of the node's `tickets` is for this component, so the other members will refuse "
+            "it; restore the file if it was edited, or get one with `coalition tickets issue`";
+        node_log_line(r, &line);
+    }
+}
+
 static int node_add_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct running *r = arg;
 
+    node_warn_of_mismatches(r, o);
     o->found = r->found;
     o->join = r->join;
     return mk_node_add(r->node, o, fault);
@@ -221,7 +259,7 @@ static int node_open(struct running *r, struct mk_fault *fault)
     rv = node_read_tickets(r, &tickets, &r->arena, fault);
     if (rv != 0)
         return rv;
-    o.tickets = tickets;
+    o.tickets = r->first_tickets = tickets;
     if (r->file.attest != NULL) {
         rv = attest_open(&r->attest, r->file.attest, r->config, /* of_node= */ true, fault);
         if (rv != 0)

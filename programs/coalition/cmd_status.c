@@ -236,8 +236,17 @@ static void status_print_spanned(const json_t *s)
     printf("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
 }
 
+static bool status_none_answered(const json_t *nodes)
+{
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        if (json_object_get(json_array_get(nodes, i), "error") == NULL)
+            return false;
+    return true;
+}
+
 /** Every member of what the file spans; or one of them alone. */
-static int status_ask_of_file(const struct input *in, json_t *nodes, json_t **ret_spanned)
+static int status_ask_of_file(const struct input *in, json_t *nodes, json_t **ret_spanned,
+                              const char **ret_advice)
 {
     struct mk_status_answer one = {0};
     struct agent a;
@@ -249,6 +258,8 @@ static int status_ask_of_file(const struct input *in, json_t *nodes, json_t **re
             status_ask(a.net, &one, 1, in->timeout_ms, nodes);
     } else if (rv == 0) {
         *ret_spanned = status_spanned_of(&a, in->timeout_ms, nodes);
+        if (!in->json && status_none_answered(nodes))
+            *ret_advice = agent_silence_advice(&a);
     }
     agent_close(&a);
     return rv;
@@ -304,12 +315,13 @@ int cmd_status(int argc, char **argv)
 {
     struct input in = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     json_t *nodes = json_array(), *spanned = NULL, *o, *node;
-    size_t i, silent = 0;
+    const char *advice = "check that the node runs and is reachable";
+    size_t i;
     int rv;
 
     status_parse(&in, argc, argv);
-    rv = in.file != NULL ? status_ask_of_file(&in, nodes, &spanned) : status_ask_one(&in, nodes);
-    json_array_foreach(nodes, i, node) silent += json_object_get(node, "error") != NULL;
+    rv = in.file != NULL ? status_ask_of_file(&in, nodes, &spanned, &advice)
+                         : status_ask_one(&in, nodes);
     if (rv == 0 && in.json) {
         o = json_object();
         json_object_set(o, "nodes", nodes);
@@ -320,10 +332,8 @@ int cmd_status(int argc, char **argv)
         json_array_foreach(spanned, i, node) status_print_spanned(node);
         json_array_foreach(nodes, i, node) status_print_node(node, in.verbose);
     }
-    if (rv == 0 && silent == json_array_size(nodes))
-        rv = in.json ? STATUS_TIMEOUT
-                     : complain(STATUS_TIMEOUT, "no node answered; check that the nodes run, and "
-                                                "that their addresses are reachable");
+    if (rv == 0 && status_none_answered(nodes))
+        rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered; %s", advice);
     else if (rv == 0)
         rv = status_verdict(&in, spanned);
     json_decref(nodes);

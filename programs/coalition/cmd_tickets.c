@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include <sys/random.h>
 #include <time.h>
 
@@ -248,7 +249,9 @@ static int tickets_hand_out(const struct input *in, const struct mk_claims *c,
                              tickets_json_claims(c)));
     } else {
         tickets_print_claims(c);
-        tickets_print_hex(ticket);
+        /* Scripts may take the hex from `issue` even with -o. */
+        if (in->out == NULL || (tickets_is(in, "issue") && !isatty(STDOUT_FILENO)))
+            tickets_print_hex(ticket);
     }
     return STATUS_DONE;
 }
@@ -326,7 +329,7 @@ static int tickets_revoke(const struct input *in, const struct issuer *i)
     if (in->bearer.some)
         return complain(STATUS_USAGE, "--sub needs the running signers' records: give the "
                                       "operator's key alone, or name each --jti");
-    return revoke(r);
+    return revoke_run(r);
 }
 
 static int tickets_run(const struct input *in)

@@ -17,7 +17,8 @@ struct parsing {
     struct cli_option *options; /* the command's, and --json */
     struct argp_option *table;  /* the same for argp */
     size_t n_options;
-    char **argv; /* as it was typed */
+    const struct cli_option *repeatable; /* the option just before, if it may be repeated */
+    char **argv;                         /* as it was typed */
     int argc;
 };
 
@@ -218,7 +219,7 @@ static char **options_rewrite(const struct parsing *p)
 
 static error_t options_step(int key, char *arg, struct argp_state *state)
 {
-    const struct parsing *p = state->input;
+    struct parsing *p = state->input;
     const struct cli_option *o = options_by_key(p, key);
 
     if (key == ARGP_KEY_ERROR)
@@ -232,10 +233,14 @@ static error_t options_step(int key, char *arg, struct argp_state *state)
             o->is_value(p->argv[state->next]))
             arg = p->argv[state->next++];
         option_store(o, arg);
+        p->repeatable = o->count != NULL && arg != NULL ? o : NULL;
     } else if (p->syntax->is_complete != NULL && p->syntax->is_complete(p->words)) {
         p->words->rest = p->argv + state->next - 1;
         state->next = p->argc;
+    } else if (p->repeatable != NULL && p->words->n >= p->syntax->most) {
+        option_store(p->repeatable, arg);
     } else {
+        p->repeatable = NULL;
         p->words->v[p->words->n++] = arg;
     }
     return 0;

@@ -50,6 +50,15 @@ void complain_through(void (*print)(const char *event, const char *text))
     complaint_printer = print;
 }
 
+/* A member's refusal arrives as text, and knows nothing of this program's options. */
+static const char *program_advice(const char *complaint)
+{
+    return strstr(complaint, "the peer shows no ticket") != NULL
+               ? "; give a command --ticket FILE with its holder's --key, and a node `tickets` "
+                 "(see `coalition tickets --help`)"
+               : "";
+}
+
 int complain(enum status status, const char *fmt, ...)
 {
     char text[1024];
@@ -62,7 +71,7 @@ int complain(enum status status, const char *fmt, ...)
     if (complaint_printer != NULL)
         complaint_printer(status != STATUS_DONE ? "error" : "file", text);
     else
-        fprintf(stderr, "%s\n", text);
+        fprintf(stderr, "%s%s\n", text, program_advice(text));
     return status;
 }
 

@@ -257,7 +257,7 @@ void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, uns
                r->out != NULL ? r->out : "");
 }
 
-int revoke(const struct revoke *r)
+int revoke_run(const struct revoke *r)
 {
     struct mk_fault fault = {{0}};
     struct issuer i;

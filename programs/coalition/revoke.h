@@ -16,7 +16,7 @@ struct revoke {
     bool offline, replace, json;
 };
 /** A status. */
-int revoke(const struct revoke *r);
+int revoke_run(const struct revoke *r);
 /** Prints the result. having: nodes that are known to have the list. */
 void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, unsigned having);
 

@@ -20,6 +20,7 @@ static const struct cli_option atlas_options[] = {{"member", 0, "ID", .hidden = 
 struct given {
     const struct cli_option *option;
     const char *value;
+    unsigned n_before; /* words before it, with the family's */
 };
 
 struct parser {
@@ -28,6 +29,7 @@ struct parser {
     struct mk_buf options;                  /* struct cli_option */
     const char **words;                     /* the family's is the first */
     const struct cli_option *reach_options; /* those of every command that connects */
+    struct words parsed;                    /* grows while options are noted */
     struct given *given;
     unsigned n_words, n_given;
     struct service_call call;
@@ -141,7 +143,7 @@ static void option_note(const struct cli_option *o, const char *value)
 {
     struct parser *p = o->to;
 
-    p->given[p->n_given++] = (struct given){o, value};
+    p->given[p->n_given++] = (struct given){o, value, 1 + p->parsed.n};
 }
 
 /** Adds an option unless it is there; the table keeps a zeroed entry at its end. */
@@ -261,7 +263,8 @@ static unsigned parser_choose(struct parser *p)
     wrong_usage("expected %s", text);
 }
 
-static void parser_take(struct parser *p, const struct given *g)
+/** Returns the option's place in the usage, or -1. */
+static int parser_take(struct parser *p, const struct given *g)
 {
     struct service_call *call = &p->call;
     const struct cli_option *common = option_find(p->reach_options, g->option->name, 0);
@@ -278,6 +281,29 @@ static void parser_take(struct parser *p, const struct given *g)
         call->json = true;
     else if (at < 0 && !parser_is_lenient(p))
         wrong_usage("%s: `%s` has no such option", name, call->command->name);
+    return at;
+}
+
+/** Takes every option, and moves the further values of `--docs A B C` from the words to it. */
+static void parser_take_all(struct parser *p, unsigned n_name)
+{
+    const struct usage *u = &p->call.usage;
+    unsigned kept = p->n_given > 0 ? p->given[0].n_before : p->n_words;
+
+    for (unsigned i = 0; i < p->n_given; i++) {
+        const struct given *g = &p->given[i];
+        unsigned end = i + 1 < p->n_given ? g[1].n_before : p->n_words;
+        int at = parser_take(p, g);
+        bool more = at >= 0 && kept >= n_name && usage_takes_more(u, &u->v[at], kept - n_name);
+
+        for (unsigned k = g->n_before; k < end; k++) {
+            if (more)
+                parser_take(p, &(struct given){g->option, p->words[k]});
+            else
+                p->words[kept++] = p->words[k];
+        }
+    }
+    p->n_words = kept;
 }
 
 static void parser_end(struct parser *p)
@@ -289,8 +315,7 @@ static void parser_end(struct parser *p)
     parser_usage(p, call->command); /* parser_options() found it sound */
     if (!call->command->offline)
         usage_parse(&call->usage, "[--key FILE]", NULL);
-    for (unsigned i = 0; i < p->n_given; i++)
-        parser_take(p, &p->given[i]);
+    parser_take_all(p, n);
     call->reach.trace &= usage_find(&call->usage, "--trace") >= 0;
     if (parser_is_lenient(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)
         p->n_words--;
@@ -321,11 +346,10 @@ static struct syntax parser_syntax(struct parser *p)
 static void parser_run(struct parser *p, int argc, char **argv)
 {
     struct syntax syntax = parser_syntax(p);
-    struct words w;
 
-    parse_command(&w, &syntax, argc, argv);
-    for (unsigned i = 0; i < w.n; i++)
-        p->words[p->n_words++] = w.v[i];
+    parse_command(&p->parsed, &syntax, argc, argv);
+    for (unsigned i = 0; i < p->parsed.n; i++)
+        p->words[p->n_words++] = p->parsed.v[i];
     parser_end(p);
 }
 

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define STATUS_NAME_MAX (MK_NAME_MAX + MK_ID_HEX)
+
 #define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is told of */
 
 static const char *status_text_of(const json_t *o, const char *key)
@@ -67,13 +69,27 @@ static void status_print_damage(const json_t *c)
                number_of(c, "damages"), number_of(c, "mended"), status_text_of(c, "damage"));
 }
 
-static void status_print_component(const json_t *c)
+/** As in the log: the start of the deployment tells components of one name apart. Returns out. */
+static const char *status_name_among(const json_t *c, const json_t *all, char out[STATUS_NAME_MAX])
 {
+    const char *name = status_text_of(c, "component");
+    unsigned n = 0;
+
+    for (size_t i = 0; i < json_array_size(all); i++)
+        n += strcmp(text_at(json_array_get(all, i), "component"), name) == 0;
+    snprintf(out, STATUS_NAME_MAX, "%s%s%.16s", name, n > 1 ? "@" : "",
+             n > 1 ? text_at(c, "deployment") : "");
+    return out;
+}
+
+static void status_print_component(const json_t *c, const json_t *all)
+{
+    char name[STATUS_NAME_MAX];
     const json_t *s;
     size_t i;
 
     printf("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
-           status_text_of(c, "component"), status_text_of(c, "state"), number_of(c, "term"),
+           status_name_among(c, all, name), status_text_of(c, "state"), number_of(c, "term"),
            number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
            status_why_separator(c), status_text_of(c, "why"));
     json_array_foreach(json_object_get(c, "surfaces"), i, s)
@@ -144,9 +160,11 @@ static void status_print_bond(const json_t *b)
     printf("%s%s\n", status_text_of(b, "why")[0] != '\0' ? "; " : "", status_text_of(b, "why"));
 }
 
-static void status_print_replica(const json_t *r)
+static void status_print_replica(const json_t *r, const json_t *all)
 {
-    printf("  replica of %-9s ", status_text_of(r, "component"));
+    char name[STATUS_NAME_MAX];
+
+    printf("  replica of %-9s ", status_name_among(r, all, name));
     if (json_is_integer(json_object_get(r, "age_ms")))
         printf("what it serves is %.1f s old", (double)number_of(r, "age_ms") / 1000);
     else
@@ -163,7 +181,8 @@ static void status_print_streams(const json_t *node)
     const json_t *o;
     size_t i;
 
-    json_array_foreach(json_object_get(node, "replicas"), i, o) status_print_replica(o);
+    json_array_foreach(json_object_get(node, "replicas"), i, o)
+        status_print_replica(o, json_object_get(node, "replicas"));
     json_array_foreach(json_object_get(node, "bonds"), i, o) status_print_bond(o);
     json_array_foreach(json_object_get(node, "producers"), i, o) status_print_producer(o);
     json_array_foreach(json_object_get(node, "consumers"), i, o) status_print_consumer(o);
@@ -262,7 +281,7 @@ void status_print_node(const json_t *o, bool verbose)
     status_print_attestation(json_object_get(o, "attestation"));
     json_array_foreach(json_object_get(o, "components"), i, c)
     {
-        status_print_component(c);
+        status_print_component(c, json_object_get(o, "components"));
         if (verbose)
             status_print_roster(c);
     }

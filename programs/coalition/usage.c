@@ -166,6 +166,20 @@ static int usage_check_branch(const struct usage *u, unsigned i, unsigned depth,
     return rv;
 }
 
+bool usage_takes_more(const struct usage *u, const struct usage_item *option, unsigned n)
+{
+    unsigned required = 0;
+
+    for (const struct usage_item *item = u->v; item < u->v + u->n; item++) {
+        if (item->mark != 0 || usage_is_option(item))
+            continue;
+        if (item->repeats)
+            return false;
+        required += item->depth == 0;
+    }
+    return option->repeats && n >= required;
+}
+
 int usage_match(struct usage *u, const char **words, unsigned n, struct mk_fault *reterr)
 {
     unsigned spare = n, at = 0; /* spare: words beyond those that must be there */

@@ -33,6 +33,9 @@ bool usage_is_option(const struct usage_item *item);
 int usage_find(const struct usage *u, const char *name);
 /** Records an option; value is borrowed. Of one that does not repeat the last value counts. */
 void usage_give(struct usage *u, struct usage_item *item, const char *value);
+/** Are words that follow this option further values of it, when n words stood before it? They are
+ * if it repeats, no word repeats, and no required word is still missing. */
+bool usage_takes_more(const struct usage *u, const struct usage_item *option, unsigned n);
 /** Deals the words (borrowed) out to their items and judges the whole line. MK_EINVALID with what
  * is missing or too much. */
 int usage_match(struct usage *u, const char **words, unsigned n, struct mk_fault *reterr);

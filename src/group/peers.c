@@ -319,8 +319,8 @@ static void peers_on_closed(struct mk_conv *c, unsigned close, const char *detai
     m->turned_away = close == MK_CLOSE_REFUSED;
     if (m->refused)
         m->clause = UINT32_MAX; /* theirs to name: it is in the text */
-    snprintf(m->detail, sizeof m->detail, "%s%s%.200s", mk_close_text(close),
-             detail != NULL && detail[0] != 0 ? ": " : "", detail != NULL ? detail : "");
+    snprintf(m->detail, sizeof m->detail, "%.*s", (int)sizeof m->detail - 1,
+             mk_close_explain(close, detail).text);
     if (close == MK_CLOSE_OTHER_VERSION && detail != NULL)
         mk_member_estranged(m, close, detail);
     if (close == MK_CLOSE_FORGOT && detail != NULL)

@@ -120,6 +120,29 @@ static void status_why_no_majority(const struct mk_group *g, char *out, size_t n
                  (unsigned)g->reseat.roster.peers.n);
 }
 
+/* A member that was added later is outside of the rosters at the start of the log. Until it has
+ * applied its own, it must not be shown as `outside`, which tells operators that it may be wiped.
+ */
+static bool status_is_before_own_roster(const struct mk_group *g)
+{
+    uint64_t term;
+
+    if (g->life.state != MK_GROUP_OUTSIDE)
+        return false;
+    if (mk_reseat_epoch(g) > g->reseat.roster.epoch)
+        return mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net));
+    return g->drive.leader == 0 && mk_group_has_log(g, &term) &&
+           mk_state_index(g->st) < mk_consensus_commit(g->drive.raft);
+}
+
+/* Such a member, with neither a log nor a leader that would send one. */
+static bool status_is_wiped_newcomer(const struct mk_group *g)
+{
+    uint64_t term;
+
+    return status_is_before_own_roster(g) && g->drive.leader == 0 && !mk_group_has_log(g, &term);
+}
+
 static void status_why_not(const struct mk_group *g, char out[256])
 {
     unsigned reachable = 1;
@@ -145,12 +168,12 @@ static void status_why_not(const struct mk_group *g, char out[256])
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
-    if (g->life.state == MK_GROUP_OUTSIDE) {
+    if (g->life.state == MK_GROUP_OUTSIDE && !status_is_before_own_roster(g)) {
         snprintf(out, 256, "this member is not on the roster of epoch %llu; it has no vote",
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
-    if (g->life.state == MK_GROUP_JOINING) {
+    if (g->life.state == MK_GROUP_JOINING || g->life.state == MK_GROUP_OUTSIDE) {
         snprintf(out, 256, "this member is catching up; it has no vote yet");
         return;
     }
@@ -193,7 +216,7 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
     struct mk_member *leader = mk_member_leader((struct mk_group *)g);
 
     memset(ret, 0, sizeof *ret);
-    ret->state = g->life.state;
+    ret->state = status_is_before_own_roster(g) ? MK_GROUP_JOINING : g->life.state;
     ret->epoch = g->reseat.roster.epoch;
     ret->applied = mk_state_index(g->st);
     ret->time_ms = mk_state_time_ms(g->st);
@@ -223,6 +246,9 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
 void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
 {
     mk_group_glance(g, ret);
+    /* Not in the glance, which is logged: a healthy newcomer can look like this for a moment. */
+    if (status_is_wiped_newcomer(g))
+        ret->state = MK_GROUP_LOST_DISK;
     for (unsigned i = 0; i < g->members.n; i++)
         ret->links += i != g->members.self && status_hears(g->members.v[i]);
     ret->refused = status_count_refused(g);

@@ -73,7 +73,7 @@ static void poll_closed_cb(struct mk_conv *c, unsigned close, const char *detail
 
     b->conv = NULL;
     b->state = MK_BALLOT_UNASKED;
-    mk_fault(&b->fault, 0, "%s%s%s", mk_close_text(close), detail[0] != '\0' ? ": " : "", detail);
+    mk_fault(&b->fault, 0, "%s", mk_close_explain(close, detail).text);
     if (close == MK_CLOSE_NO_PROTOCOL)
         poll_no_signer(b);
 }

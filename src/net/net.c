@@ -30,6 +30,18 @@ const char *mk_close_text(unsigned code)
                                                              : "closed for a reason unknown here";
 }
 
+struct mk_fault mk_close_explain(unsigned code, const char *detail)
+{
+    const char *text = mk_close_text(code);
+    struct mk_fault f;
+
+    if (detail == NULL || detail[0] == '\0' || strcmp(detail, text) == 0)
+        mk_fault(&f, 0, "%s", text);
+    else
+        mk_fault(&f, 0, "%s: %s", text, detail);
+    return f;
+}
+
 /* --- the timer ----------------------------------------------------------------------- */
 
 void mk_net_wake_at(struct mk_net *net, uint64_t at_ns)

@@ -88,6 +88,8 @@ enum mk_close {
 };
 const char *mk_close_name(unsigned code); /* "NO_CREDIT"; "UNKNOWN" for others */
 const char *mk_close_text(unsigned code);
+/** The code's text, followed by the detail (may be NULL) if that adds anything. */
+struct mk_fault mk_close_explain(unsigned code, const char *detail);
 
 #define MK_REASON_MAX 256u /* bytes of the text that travels beside a code */
 

@@ -23,9 +23,9 @@ void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close,
     char hex[MK_ID_HEX];
 
     memmove(b->said[1], b->said[0], sizeof b->said[0] * (MK_BOND_SAID_MAX - 1));
-    snprintf(b->said[0], sizeof b->said[0], "%.16s: %s%s%s", mk_peer_hex(peer, hex),
-             close != MK_CLOSE_NONE ? mk_close_text(close) : "", close != MK_CLOSE_NONE ? ": " : "",
-             text);
+    snprintf(b->said[0], sizeof b->said[0], "%.16s: %.*s", mk_peer_hex(peer, hex),
+             (int)(sizeof b->said[0] - 16 - sizeof ": "),
+             close != MK_CLOSE_NONE ? mk_close_explain(close, text).text : text);
 }
 
 static void bond_report_said(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
@@ -414,6 +414,21 @@ void mk_bond_end_all(struct mk_network *n)
         mk_bond_close(mk_container_of(n->bonds.next, struct mk_bond, node));
 }
 
+/** Are we linked to nodes that run components, while no known peer offers this one? */
+static bool bond_only_others_run(const struct mk_bond *b)
+{
+    struct mk_network *n = b->network;
+    struct mk_link *l = NULL;
+    struct mk_peer_entry e;
+
+    if (mk_discovery_count(n->discovery, &b->component.deployment) > 0)
+        return false;
+    while ((l = mk_net_next_link(n->net, l)) != NULL)
+        if (mk_discovery_entry(n->discovery, &e, mk_link_peer(l)) == 0 && e.deployments.n > 0)
+            return true;
+    return false;
+}
+
 /** What a person should know while it is not ready: each member and how its last dial ended. */
 static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
 {
@@ -437,15 +452,19 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
     }
     out[0] = '\0';
     used = 0;
+    if (bond_only_others_run(b))
+        used = (size_t)snprintf(out, cap,
+                                "other peers answer, but do not run this deployment (%.16s): its "
+                                "members are down, or the file differs from theirs",
+                                mk_id_hex(&b->component.deployment, hex));
     for (size_t i = 0; i < b->n_members && used < cap - 1; i++) {
         const struct mk_peer *p = &b->members[i];
 
         if (mk_net_link(b->network->net, p) != NULL)
             continue;
         mk_discovery_diagnose(b->network->discovery, p, &close, detail);
-        used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s%s%s", used > 0 ? "; " : "",
-                                 mk_peer_hex(p, hex), mk_close_text(close),
-                                 detail[0] != '\0' ? ": " : "", detail);
+        used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s", used > 0 ? "; " : "",
+                                 mk_peer_hex(p, hex), mk_close_explain(close, detail).text);
     }
 }
 

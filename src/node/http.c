@@ -125,9 +125,11 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
 
         mk_group_status(h->group, &st);
         runs = (st.state == MK_GROUP_LEADING || st.state == MK_GROUP_FOLLOWING) && st.has_leader;
-        if (!runs || st.why[0] != '\0')
-            mk_buf_printf(out, "%.*s: %s%s%s\n", (int)h->label.n, h->label.p,
-                          mk_group_state_name(st.state), st.why[0] != '\0' ? ": " : "", st.why);
+        if (!runs || st.why[0] != '\0') {
+            mk_host_put_name(h, out);
+            mk_buf_printf(out, ": %s%s%s\n", mk_group_state_name(st.state),
+                          st.why[0] != '\0' ? ": " : "", st.why);
+        }
         ready &= runs && st.why[0] == '\0';
     }
     mk_buf_done(&unread);

@@ -10,10 +10,27 @@
 
 #include <stdio.h>
 
+void mk_host_put_name(const struct mk_host *h, struct mk_buf *out)
+{
+    char hex[MK_ID_HEX];
+
+    mk_buf_put(out, h->label.p, h->label.n);
+    mk_list_each(p, &h->of->hosts)
+    {
+        const struct mk_host *other = mk_container_of(p, struct mk_host, node);
+
+        if (other != h && mk_str_eq(other->label, h->label)) {
+            mk_buf_printf(out, "@%.16s", mk_id_hex(&h->deployment, hex));
+            return;
+        }
+    }
+}
+
 void mk_node_log(struct mk_node *n, const struct mk_host *h, const char *event, bool warning,
                  const char *fmt, ...)
 {
     struct mk_log_line line = {.event = event, .warning = warning};
+    struct mk_buf name = {0};
     char text[512];
     va_list ap;
 
@@ -24,8 +41,10 @@ void mk_node_log(struct mk_node *n, const struct mk_host *h, const char *event, 
     va_end(ap);
     line.text = text;
     if (h != NULL)
-        line.component = h->label;
+        mk_host_put_name(h, &name);
+    line.component = (struct mk_str){(const char *)name.p, name.n};
     n->log(n->log_arg, &line);
+    mk_buf_done(&name);
 }
 
 /* One log for all: when it is dead, the components that do not know it yet are too. */
@@ -181,6 +200,54 @@ uint16_t mk_node_port(const struct mk_node *n)
     return mk_network_port(n->network);
 }
 
+struct mk_host *mk_node_host_of(struct mk_node *n, const struct mk_id *deployment)
+{
+    mk_list_each(p, &n->hosts)
+    {
+        struct mk_host *h = mk_container_of(p, struct mk_host, node);
+
+        if (mk_id_eq(&h->deployment, deployment))
+            return h;
+    }
+    return NULL;
+}
+
+/** A deployment whose state is in the store and that no component runs, or NULL. */
+static const struct mk_id *node_unused_state(struct mk_node *n)
+{
+    const struct mk_id *id;
+    size_t cursor = 0;
+
+    do
+        id = mk_store_next_used(n->store, &cursor);
+    while (id != NULL && mk_node_host_of(n, id) != NULL);
+    return id;
+}
+
+/* A blank member beside unused state usually means that somebody edited the component's file. */
+static void node_warn_of_unused_state(struct mk_node *n)
+{
+    const struct mk_id *unused = node_unused_state(n);
+    char stored[MK_ID_HEX], named[MK_ID_HEX];
+    struct mk_group_status s;
+
+    if (unused == NULL)
+        return;
+    mk_list_each(p, &n->hosts)
+    {
+        const struct mk_host *h = mk_container_of(p, struct mk_host, node);
+
+        mk_group_glance(h->group, &s);
+        if (s.state == MK_GROUP_BLANK)
+            mk_node_log(n, h, "mismatch", /* warning= */ true,
+                        "the directory holds state of another deployment (%.16s), which is kept "
+                        "but not run, and none of this one (%.16s). If the file was edited, "
+                        "restore it and restart; `coalition diff OLD NEW` shows what changed. To "
+                        "run both, list both files in `components`",
+                        mk_id_hex(unused, stored), mk_id_hex(&h->deployment, named));
+    }
+}
+
 static void node_offer(struct mk_task *t)
 {
     struct mk_node *n = mk_container_of(t, struct mk_node, offer);
@@ -204,6 +271,9 @@ static void node_offer(struct mk_task *t)
     mk_network_offer(n->network, surfaces, n_surfaces, deployments, n_deployments);
     mk_free(surfaces);
     mk_free(deployments);
+    if (!n->offered && n->log != NULL)
+        node_warn_of_unused_state(n);
+    n->offered = true;
 }
 
 /* Once for all that are added in a turn: thousands may be. */

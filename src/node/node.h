@@ -90,6 +90,7 @@ struct mk_node {
     struct mk_list mirrors;
     struct mk_list driven; /* hosts with a driver, of members and of replicas */
     unsigned n_hosts;
+    bool offered;            /* the first components have been added */
     struct mk_service trace; /* protocol "trace" */
     struct mk_service operate;
     struct mk_task offer; /* our entry names all that is here, at the end of the turn */
@@ -105,6 +106,9 @@ struct mk_node {
     struct mk_buf aside; /* why a damaged log was put away; empty: none was */
 };
 
+/** Appends a component's label, and "@" with the start of its deployment if another has that label.
+ */
+void mk_host_put_name(const struct mk_host *h, struct mk_buf *out);
 /** One event of the log; h NULL: of the node itself. */
 void mk_node_log(struct mk_node *n, const struct mk_host *h, const char *event, bool warning,
                  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
@@ -115,6 +119,8 @@ void mk_node_component_failed(struct mk_node *n, const char *why);
 /** Our entry in discovery names the surfaces and deployments of all components, at the end of
  * the turn. */
 void mk_node_offer(struct mk_node *n);
+/** NULL: no member of that deployment runs here. */
+struct mk_host *mk_node_host_of(struct mk_node *n, const struct mk_id *deployment);
 int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct mk_fault *reterr);
 void mk_host_close(struct mk_host *h);
 /** The parts of a host that a replica's has too. Between _stop and _free, whatever carries its

@@ -26,18 +26,6 @@ static void operate_on_closed(struct mk_conv *c, unsigned close, const char *det
 static const struct mk_conv_cbs conv_cbs = {.message = operate_on_message,
                                             .closed = operate_on_closed};
 
-static struct mk_host *operate_host_of(struct mk_node *n, const struct mk_id *deployment)
-{
-    mk_list_each(p, &n->hosts)
-    {
-        struct mk_host *h = mk_container_of(p, struct mk_host, node);
-
-        if (mk_id_eq(&h->deployment, deployment))
-            return h;
-    }
-    return NULL;
-}
-
 static int operate_transfer(struct mk_host *h, struct mk_conv *c, const struct mk_opt_peer *to,
                             struct mk_fault *fault)
 {
@@ -90,7 +78,7 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
 static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct mk_operate *o,
                             struct mk_fault *fault)
 {
-    struct mk_host *h = operate_host_of(n, operate_deployment_of(o));
+    struct mk_host *h = mk_node_host_of(n, operate_deployment_of(o));
 
     if (h == NULL)
         return mk_fault(fault, MK_ENOTFOUND, "that deployment is not run here");

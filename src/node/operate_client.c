@@ -37,8 +37,8 @@ static void operate_answer_closed(struct mk_conv *c, unsigned close, const char 
     if (q->wait.done)
         return;
     q->wait.done = true;
-    q->wait.status = mk_fault(&q->wait.fault, MK_EUNREACHABLE, "%s%s%s", mk_close_text(close),
-                              detail[0] != '\0' ? ": " : "", detail);
+    q->wait.status =
+        mk_fault(&q->wait.fault, MK_EUNREACHABLE, "%s", mk_close_explain(close, detail).text);
 }
 
 static const struct mk_conv_cbs answer_cbs = {.message = operate_answer_message,
@@ -61,8 +61,7 @@ static int operate_ask(struct question *q, struct mk_bytes first, uint32_t timeo
 
     if (!mk_loop_run_until(e, operate_linked, q, timeout_ms)) {
         mk_discovery_diagnose(q->network->discovery, &q->peer, &close, detail);
-        return mk_fault(reterr, MK_EUNREACHABLE, "%s%s%s", mk_close_text(close),
-                        detail[0] != '\0' ? ": " : "", detail);
+        return mk_fault(reterr, MK_EUNREACHABLE, "%s", mk_close_explain(close, detail).text);
     }
     rv = mk_conv_open(mk_net_link(q->network->net, &q->peer), &q->conv, "operate", first,
                       &answer_cbs, q);

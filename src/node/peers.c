@@ -71,8 +71,7 @@ int mk_network_sync_wait(struct mk_network *n, struct mk_str peer, uint32_t time
     if (!mk_loop_run_until(n->env, mk_wait_done, &q, timeout_ms)) {
         mk_discovery_diagnose(n->discovery, &who, &close, detail);
         mk_discovery_sync_cancel(&q.sync);
-        return mk_fault(reterr, MK_EUNREACHABLE, "%s%s%s", mk_close_text(close),
-                        detail[0] != 0 ? ": " : "", detail);
+        return mk_fault(reterr, MK_EUNREACHABLE, "%s", mk_close_explain(close, detail).text);
     }
     if (q.wait.status != 0 && reterr != NULL)
         *reterr = q.wait.fault;
@@ -88,8 +87,7 @@ void mk_network_why_not(struct mk_network *n, const struct mk_peer *peer, char r
     if (mk_net_link(n->net, peer) != NULL)
         return;
     mk_discovery_diagnose(n->discovery, peer, &close, detail);
-    snprintf(ret, MK_FAULT_MAX, "%s%s%s", mk_close_text(close), detail[0] != '\0' ? ": " : "",
-             detail);
+    snprintf(ret, MK_FAULT_MAX, "%s", mk_close_explain(close, detail).text);
 }
 
 /* --- the rule by tags ----------------------------------------------------------------------- */

@@ -35,9 +35,8 @@ static void status_answer_closed(struct mk_conv *c, unsigned close, const char *
 
     q->conv = NULL;
     if (!q->done)
-        status_question_end(q,
-                            mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s%s%s",
-                                     mk_close_text(close), detail[0] != '\0' ? ": " : "", detail));
+        status_question_end(q, mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s",
+                                        mk_close_explain(close, detail).text));
 }
 
 static const struct mk_conv_cbs answer_cbs = {.message = status_answer_message,
@@ -94,9 +93,8 @@ void mk_question_finish(struct mk_question *q, uint32_t timeout_ms)
                                         "linked, but no answer within %u ms", timeout_ms));
     } else if (!q->done) {
         mk_discovery_diagnose(q->network->discovery, &q->peer, &close, detail);
-        status_question_end(q,
-                            mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s%s%s",
-                                     mk_close_text(close), detail[0] != '\0' ? ": " : "", detail));
+        status_question_end(q, mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s",
+                                        mk_close_explain(close, detail).text));
     }
     if (q->conv != NULL)
         mk_conv_close(q->conv, MK_CLOSE_NONE, NULL);

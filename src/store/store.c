@@ -147,6 +147,17 @@ struct mk_store_group *mk_store_find(struct mk_store *s, const struct mk_id *id)
     return mk_stored_find(&s->state, id);
 }
 
+const struct mk_id *mk_store_next_used(const struct mk_store *s, size_t *cursor)
+{
+    while (*cursor < s->state.n) {
+        const struct mk_store_group *g = s->state.groups[(*cursor)++];
+
+        if (g->last > 0 || g->snap_index > 0)
+            return &g->id;
+    }
+    return NULL;
+}
+
 struct mk_store_group *mk_store_group(struct mk_store *s, const struct mk_id *id)
 {
     struct mk_store_group *g = mk_stored_find(&s->state, id);

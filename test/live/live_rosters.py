@@ -81,13 +81,14 @@ class Harbour:
         return json.loads(out)
 
     def replace(self, old, new):
-        self.start(new)
-
-        def linked():
-            result = self.committee('--add', self.peer[new], '--remove', self.peer[old], *self.operator, *WAIT)
-            return 'start it first' not in result[2] and result
-        result = until(linked, 'the new member to be linked')
-        assert result[0] == 0, result
+        """The command is given before the new node runs."""
+        self.healthy()
+        with subprocess.Popen([PROGRAM, 'committee', self.file, '--component', 'atlas', '--add', self.peer[new],
+                               '--remove', self.peer[old], *self.operator, *WAIT],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as command:
+            assert 'retrying' in command.stderr.readline()
+            self.start(new)
+            assert command.wait() == 0, command.stderr.read()
 
     def publish(self, hint):
         checked('atlas', 'publish', self.file, '--member', MEMBER, '--hint', hint, *self.operator, *WAIT)
@@ -139,6 +140,7 @@ def logged(h):
     """the log says when a member left and came back; with --log json an error is JSON too"""
     line = rf'^\d{{4}}-\d\d-\d\dT[\d:.]+Z atlas: member {h.peer["c"][:16]} is '
     until(lambda: re.search(f'{line}away: .*{line}linked', h.log('a'), re.M | re.S), 'both lines')
+    assert 'shuts down: the peer shuts down' not in h.log('a')
     status, _, err = run('node', '--log', 'json', h.path('missing-\udcff.toml'))
     assert status == 2 and json.loads(err)['event'] == 'error', err
 
@@ -257,6 +259,7 @@ def recovered(h):
     h.start('def')
     says(1, 'may be lost', lambda: h.committee('--recover', *h.operator))
     says(1, '--recover', h.committee)
+    says(1, f'{h.peer["d"][:16]} has no vote (lost disk)', lambda: run('status', h.file))
     recover = ('committee', h.file, '--component', 'atlas', '--recover', '--accept-loss', *WAIT)
     status, _, err = answered(*recover, '--key', h.path('stranger.key'))
     assert status == 1 and "the operator's key" in err, (status, err)

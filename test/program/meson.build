@@ -4,6 +4,7 @@ program_tests = {
   'attest': [coalition_exe],
   'check': [coalition_exe],
   'handshake': [coalition_exe],
+  'mistakes': [coalition_exe],
   'newcomer': [coalition_exe],
   'operator': [coalition_exe],
   'shelf': [coalition_exe, shelf_exe],
