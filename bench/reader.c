@@ -49,7 +49,7 @@ static int fill_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes 
 
     (void)m;
     if (r.failed)
-        return mk_refuse(a, "command: a number is wanted");
+        return mk_refuse(a, "command: expected a number");
     value = mk_alloc(value_n);
     for (uint64_t i = first; i < first + BATCH && rv == 0; i++) {
         struct mk_buf k = {0}, v = {0};

@@ -168,7 +168,7 @@ static int serve(const char *path, const char *how)
     must(read_all(path, &b), path);
     must(coa_node_file_parse(&file, path, mk_buf_bytes(&b), &fault), "file");
     if (file.n_components != 1)
-        must(MK_EINVALID, "a node file with the shelf alone is wanted");
+        must(MK_EINVALID, "expected a node file with only the shelf");
     mk_buf_clear(&b);
     must(read_all(beside(&arena, path, file.key), &b), "key");
     must(mk_key_parse(&key, mk_buf_bytes(&b), &fault), "key");
@@ -358,7 +358,7 @@ static uint64_t number(const char *word)
     errno = 0;
     n = strtoull(word, &end, 10); /* tidy: ok, an example */
     if (*word < '0' || *word > '9' || *end != '\0' || errno != 0)
-        must(mk_fault(&fault, MK_EINVALID, "a number is wanted"), word);
+        must(mk_fault(&fault, MK_EINVALID, "expected a number"), word);
     return n;
 }
 

@@ -168,7 +168,7 @@ static int entry_parse_value(struct mk_buf *out, const struct mk_type *type,
         return 0;
     }
     mk_layout(&layout, type);
-    mk_fault(reterr, rv, "%s; wanted is the JSON of %.*s", why.text, (int)layout.n, layout.p);
+    mk_fault(reterr, rv, "%s; expected the JSON of %.*s", why.text, (int)layout.n, layout.p);
     mk_buf_done(&layout);
     return rv;
 }

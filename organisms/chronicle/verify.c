@@ -211,14 +211,18 @@ static void verify_anchor_cover(struct verify *v)
 {
     const struct coa_chronicle_content *content = &v->trust->content;
     const struct chronicle_log *l = &v->subject.log;
+    bool in_file = mk_str_is(content->anchor, "file");
 
     if (mk_str_is(content->anchor, "none"))
         verify_warn(v, "this Chronicle has no external anchor: only an archive or a proof can "
                        "convict a majority that rewrites it");
     else if (v->anchored_seq < l->before.size + l->tree.size)
-        verify_warn(v, "no anchor given with %s covers the entries from %" PRIu64 " on",
-                    mk_str_is(content->anchor, "file") ? "--anchors" : "--rpc",
-                    v->anchored_seq + 1);
+        verify_warn(v,
+                    "no anchor given with %s covers the entries from %" PRIu64
+                    " on; one is due every %u entries%s",
+                    in_file ? "--anchors" : "--rpc", v->anchored_seq + 1,
+                    (unsigned)content->anchor_every,
+                    in_file ? ", by default in the folder `anchors` of each member's `dir`" : "");
 }
 
 struct mk_id chronicle_successor_id(const struct chronicle_trust *t)

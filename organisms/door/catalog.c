@@ -118,7 +118,7 @@ int door_catalog_add(struct door_catalog *c, struct door_component **ret, const 
     c->extras = extra;
     if (coa_file_component(&only, &extra->file, NULL, &c->arena, NULL) != 0 ||
         only.organism == NULL)
-        return mk_fault(reterr, MK_EINVALID, "%s: an organism file or an agent's HOME is wanted",
+        return mk_fault(reterr, MK_EINVALID, "%s: expected an organism file or an agent's HOME",
                         path);
     added = catalog_put(c, &only);
     if (ret != NULL)

@@ -73,6 +73,24 @@ static void home_put_constitution(struct mk_buf *out, const struct door_home_pla
     home_put_list(out, "judges", plan->judges);
 }
 
+/* The first Deployment, so that the agent can be enrolled before it has ever run. */
+static void home_put_deployment(struct mk_buf *out, const struct coa_organism_file *f,
+                                struct mk_peer peer, const struct mk_key *operator_)
+{
+    struct mk_deployment record = {
+        .stable_id = coa_organism_stable_id(&f->config), .version = 1, .operator= operator_->peer };
+    struct coa_organism_ids ids;
+
+    coa_organism_file_ids(f, &ids);
+    record.deployment = ids.organism_id;
+    record.content_hash = ids.content_hash;
+    record.roster = (struct mk_roster){ids.organism_id, 1, .peers = {&peer, 1}};
+    if (f->notes.committee.n > 0)
+        record.addresses = (struct mk_addresses){&f->notes.committee.v[0].address, 1};
+    mk_deployment_sign(&record, operator_);
+    mk_encode(out, &mk_deployment_type, &record);
+}
+
 int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
                    struct mk_fault *reterr)
 {
@@ -80,31 +98,31 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
         PEER,
         OPERATOR,
         MANDATE,
+        DEPLOYMENT,
         AGENT,
         FILES
     }; /* agent.toml comes last: it marks a whole HOME */
     static const char *const names[FILES] = {"peer.key", "operator.key", "mandate.toml",
-                                             "agent.toml"};
+                                             "agent.deployment", "agent.toml"};
     struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
     struct coa_organism_file parsed = {0};
     struct mk_buf texts[FILES] = {{0}};
-    struct mk_peer peers[OPERATOR + 1];
+    struct mk_key keys[OPERATOR + 1];
     struct mk_arena arena = {0};
-    struct mk_key key;
     int rv;
 
     for (unsigned i = PEER; i <= OPERATOR; i++) {
-        door_key_draw(loop, &key);
-        mk_key_format(&key, &texts[i]);
-        peers[i] = key.peer;
-        mk_key_done(&key);
+        door_key_draw(loop, &keys[i]);
+        mk_key_format(&keys[i], &texts[i]);
     }
     mk_buf_put_str(&texts[MANDATE], first_mandate);
-    home_put_constitution(&texts[AGENT], plan, &peers[PEER], &peers[OPERATOR]);
+    home_put_constitution(&texts[AGENT], plan, &keys[PEER].peer, &keys[OPERATOR].peer);
     rv = coa_organism_file_read(&parsed, names[AGENT], mk_buf_bytes(&texts[AGENT]),
                                 &services.loader, reterr);
-    if (rv == 0)
+    if (rv == 0) {
+        home_put_deployment(&texts[DEPLOYMENT], &parsed, keys[PEER].peer, &keys[OPERATOR]);
         rv = door_folder_make(plan->path, reterr);
+    }
     if (rv == 0)
         rv = door_folder_make(mk_files_join(&arena, plan->path, MK_STR("tickets")), reterr);
     for (unsigned i = 0; i < FILES; i++) {
@@ -115,7 +133,9 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
         mk_wipe(texts[i].p, texts[i].cap);
         mk_buf_done(&texts[i]);
     }
-    *ret_peer = peers[PEER];
+    *ret_peer = keys[PEER].peer;
+    mk_key_done(&keys[PEER]);
+    mk_key_done(&keys[OPERATOR]);
     coa_organism_file_done(&parsed);
     mk_arena_done(&arena);
     return rv;

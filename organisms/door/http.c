@@ -208,7 +208,7 @@ static void http_challenge(const struct server *s, struct mk_http_asked *a, unsi
     http_json(
         a, status,
         http_why(s->keys != NULL
-                     ? "A JWT is wanted, with this door's URL as aud and the scope read or write"
+                     ? "A JWT is required, with this door's URL as aud and the scope read or write"
                      : "Send the line of this door's --token file as a bearer token"),
         "WWW-Authenticate", (const char *)challenge.p);
     mk_buf_done(&challenge);

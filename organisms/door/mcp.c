@@ -162,7 +162,8 @@ static void mcp_request(struct door_exchange *x, const struct mk_http_message *h
     x->modern = version != NULL || (header.n > 0 && !mcp_is_legacy(header));
     if (x->modern ? !stated : !greeted)
         door_rpc_fail(x, RPC_PARAMS,
-                      "_meta: " MCP_META "protocolVersion and clientCapabilities are wanted; older "
+                      "_meta: " MCP_META
+                      "protocolVersion and clientCapabilities are required; older "
                       "clients begin with initialize",
                       NULL);
     else if (x->modern && !mk_str_is(door_str(version), MODERN))

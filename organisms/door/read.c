@@ -28,6 +28,14 @@ static json_t *read_you(struct door_call *c)
                      (json_int_t)left);
 }
 
+/* What a model would otherwise misread in items of that type, or NULL. */
+static const char *read_note(struct mk_str holds)
+{
+    return mk_str_is(holds, "PriceTick") ? "A price from one source is always stale=true. Judge "
+                                           "its age by timestamp_ms, not at_ms."
+                                         : NULL;
+}
+
 static json_t *read_describe(struct door *d, const struct door_surface *s, json_t *may)
 {
     const struct mk_reference *r = &s->component->reference;
@@ -47,9 +55,10 @@ static json_t *read_describe(struct door *d, const struct door_surface *s, json_
                                 (door_tool_named(tool) == &door_forecast && door_is_judge(d, s))))
             json_array_append_new(can, json_string(tool));
     }
-    return json_pack("{s:s,s:s,s:s%,s:o,s:s*}", "surface", s->name, "kind",
+    return json_pack("{s:s,s:s,s:s%,s:o,s:s*,s:s*}", "surface", s->name, "kind",
                      mk_surface_kind_name(s->spec.kind), "holds", holds.p,
-                     holds.n < MK_NAME_MAX ? holds.n : MK_NAME_MAX, "can", can, "why_not", why_not);
+                     holds.n < MK_NAME_MAX ? holds.n : MK_NAME_MAX, "can", can, "why_not", why_not,
+                     "note", read_note(holds));
 }
 
 static void read_overview(struct door_call *c)
@@ -158,6 +167,25 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
 }
 
 /* Proves the entry that the argument `key` names. An absent one is waited for during wait_s. */
+/* A ref that is no key as it stands means the hash of its commit, under which `label` files an
+ * input. Finding a ref of s itself could displace the state that is being read. */
+static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct door_surface *s)
+{
+    json_t *key = json_object_get(c->arguments, "key");
+    char hex[MK_ID_HEX];
+    struct door_found f;
+
+    if (door_key_parse(ret, s, door_str(key), &c->arena))
+        return true;
+    if (door_ref_parse(&f.ref, door_str(key)) && !mk_str_is(f.ref.surface, s->name)) {
+        if (!door_find(c, &f, "key", key))
+            return false;
+        if (door_key_parse(ret, s, mk_str_of(mk_id_hex(&f.pointer.commit, hex)), &c->arena))
+            return true;
+    }
+    return door_fail(c, "argument", "key: give it as an item of %s shows it", s->name);
+}
+
 static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret,
                            const struct door_surface *s, struct mk_archive_state *state)
 {
@@ -165,8 +193,8 @@ static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret,
 
     if (!mk_surface_keyed(s->spec.kind))
         return door_fail(c, "argument", "key: a stream has none");
-    if (!door_key_parse(&key, s, door_str(json_object_get(c->arguments, "key")), &c->arena))
-        return door_fail(c, "argument", "key: give it as an item of %s shows it", s->name);
+    if (!read_key(c, &key, s))
+        return false;
     mk_archive_prove_entries(s->archive, state, ret, &key, 1, &c->arena);
     if (!ret->u.entries.entries.v[0].value.some && !door_before(c, read_wait_ms(c)))
         return door_fail(c, "not_found", "key: %s has no such entry", s->name);

@@ -44,7 +44,7 @@ int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
                    : strncmp(word, "http://", 7) == 0 ? 7
                                                       : n);
     if (word[n] != '\0' || strcspn(host, "/") == 0)
-        return coa_tool_misuse(t, "%s: the door's address is wanted, as https://agents.example",
+        return coa_tool_misuse(t, "%s: expected the door's address, such as https://agents.example",
                                name);
     if (strstr(word, DOOR_CARD_PATH) != NULL)
         n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);

@@ -30,7 +30,7 @@ int evm_tool_account(struct coa_tool *t, const char *word, struct evm_account *r
     int status;
 
     if (path == NULL)
-        return coa_tool_misuse(t, "%s ACCOUNT is wanted", word);
+        return coa_tool_misuse(t, "%s ACCOUNT is missing", word);
     status = coa_tool_read(t, path, true, &file);
     if (status == 0 && evm_account_parse(ret, file, &fault) != 0)
         return coa_tool_error(t, MK_EMALFORMED, "%s: %s", path, fault.text);

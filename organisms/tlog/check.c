@@ -54,7 +54,7 @@ static const char *check_inclusion(const json_t *j, const struct tlog_path *path
     if (!check_number(&index, j, "leafIdx") ||
         !(check_number(&tree.end, j, "treeSize") ||
           (check_number(&tree.start, j, "start") && check_number(&tree.end, j, "end"))))
-        return "the numbers leafIdx and treeSize (or start and end) are wanted";
+        return "expected the numbers leafIdx and treeSize (or start and end)";
     if (!check_hash(&tree.root, json_object_get(j, "root")) ||
         !check_hash(&leaf, json_object_get(j, "leafHash")))
         return "root and leafHash must be 32 bytes in base64";
@@ -72,7 +72,7 @@ static const char *check_consistency(const json_t *j, const struct tlog_path *pa
             return "no consistency proof starts from the empty tree";
     } else if (!check_number(&part.start, j, "start") || !check_number(&part.end, j, "end") ||
                !check_number(&tree.end, j, "size")) {
-        return "the numbers size1 and size2 (or start, end and size) are wanted";
+        return "expected the numbers size1 and size2 (or start, end and size)";
     }
     /* A root that is only compared, or not used at all, need not be a SHA-256 hash. */
     if (part.start == 0 && part.end > 0 && part.end == tree.end && path->n == 0)
@@ -91,7 +91,7 @@ static const char *check_proof(const json_t *j)
     struct tlog_path path = {.n = json_array_size(hashes)};
 
     if (!json_is_array(hashes) && !json_is_null(hashes))
-        return "a JSON object in UTF-8 with a list `proof` and numbers below 2^63 is wanted";
+        return "expected a JSON object in UTF-8 with a list `proof` and numbers below 2^63";
     if (path.n > TLOG_PATH_MAX)
         return "the proof is longer than any tree is high";
     for (size_t i = 0; i < path.n; i++) {

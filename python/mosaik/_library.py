@@ -400,5 +400,5 @@ def text(value: Optional[str]) -> Optional[bytes]:
     if value is None:
         return None
     if '\0' in value:
-        raise ValueError('a text without NUL is wanted')
+        raise ValueError('expected a text without NUL')
     return value.encode()

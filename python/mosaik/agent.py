@@ -75,7 +75,7 @@ def _key(key: bytes) -> bytes:
 
 def milliseconds(seconds: float) -> int:
     if math.isnan(seconds):
-        raise ValueError('a time in seconds is wanted, not NaN')
+        raise ValueError('expected a time in seconds, not NaN')
     return int(min(max(seconds * 1000, 0), 0xffffffff))
 
 

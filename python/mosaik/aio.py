@@ -117,7 +117,12 @@ class Agent:
         layout = (await self._call('read', surface=surface, limit=1))['layout'].rpartition('>')[0]
         if not layout and not isinstance(key, bytes):
             raise ValueError(f'key: {surface} is no map or queue')
-        return 'hex:' + bytes(type_of(layout).encode(key) if layout else key).hex()
+        try:
+            return 'hex:' + bytes(type_of(layout).encode(key) if layout else key).hex()
+        except ValueError:
+            if isinstance(key, str) and '#' in key:
+                return key  # a ref, which the door resolves as it does for label()
+            raise
 
     async def read(self, surface: str, *, key: Any = None, after: Optional[str] = None, limit: int = 10,
                    wait: int = 0) -> list[Item]:

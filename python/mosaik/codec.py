@@ -88,7 +88,7 @@ def _fixed(size: int) -> Callable[[Any], bytes]:
         except ValueError:
             raw = b''
         if len(raw) != size:
-            raise ValueError(f'{2 * size} hex digits or {size} bytes are wanted')
+            raise ValueError(f'expected {2 * size} hex digits or {size} bytes')
         return raw
     return encode
 

@@ -1,7 +1,7 @@
 """What a majority of voices says of an input (organisms/vote/README.md)."""
 from __future__ import annotations
 
-from typing import Any, Optional
+from typing import Any, Optional, Union
 
 from ._checked import checked
 from ._society import Recent, entry, poll
@@ -19,19 +19,20 @@ class Vote:
         self._dissents = Recent(bond, 'dissents')
 
     @checked
-    def verdict(self, input: str) -> dict[str, Any]:
+    def verdict(self, input: Union[str, bytes]) -> dict[str, Any]:
         """label, spoke, voices and votes, with a proof. TimedOut: the input is not decided."""
         return poll(self.bond, lambda: entry(self.bond, 'labels', input, self.timeout), self.timeout,
                     'this input has no verdict')
 
     @checked
-    def label(self, input: str) -> Optional[int]:
+    def label(self, input: Union[str, bytes]) -> Optional[int]:
         """None: no label got enough votes."""
         label: Optional[int] = self.verdict(input)['label']
         return label
 
     @checked
-    def dissents(self, input: str) -> list[dict[str, Any]]:
+    def dissents(self, input: Union[str, bytes]) -> list[dict[str, Any]]:
         """member, label and evidence of each voice that said something else, among the last 4,096 dissents."""
         self.verdict(input)
-        return [d for d in self._dissents.items(self.timeout) if d['input'] == input.lower()]
+        digits = input.lower() if isinstance(input, str) else input.hex()
+        return [d for d in self._dissents.items(self.timeout) if d['input'] == digits]

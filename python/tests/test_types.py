@@ -136,8 +136,8 @@ class Types(unittest.TestCase):
         with mosaik.Agent() as agent:
             for call in (lambda: agent.bind_file('a\0b', 'atlas'), lambda: agent.tag('a\0'),
                          lambda: mosaik.id_of('\0')):
-                self.raises('a text without NUL is wanted', call, kind=ValueError)
-            self.raises('a time in seconds is wanted, not NaN', agent.run, float('nan'),
+                self.raises('expected a text without NUL', call, kind=ValueError)
+            self.raises('expected a time in seconds, not NaN', agent.run, float('nan'),
                         kind=ValueError)
 
     def test_a_member_needs(self):

@@ -41,6 +41,10 @@ kind = "map"
 name = "notes"
 layout = "str>str"
 [[surface]]
+kind = "map"
+name = "labels"
+layout = "id>u32"
+[[surface]]
 kind = "stream"
 name = "raw data"
 layout = "bytes"

@@ -51,6 +51,7 @@ async def reads(bed):
             await asyncio.wait_for(me.read('weather:days', wait=50), 0.05)
         first = await me.follow('prices:EUR/USD', after=OLDEST).__anext__()
         assert (await me.follow('prices:EUR/USD', after=first.ref).__anext__()).value['seq'] == first.value['seq'] + 1
+        assert any('stale' in i.get('note', '') for i in (await me.overview())['items'])
         changes = me.follow('weather:notes')
         with bed.bond('weather') as bond:
             notes = bond.open('notes', PATIENCE)
@@ -70,7 +71,8 @@ async def reads(bed):
 @asynchronous
 async def acts(bed):
     """acts go by the mandate and a person; a failed task goes back; the purse is durable"""
-    home, answers = bed.home('--speaks', 'acts', '--speaks', 'opinions'), [False, True]
+    home, answers = bed.home('--speaks', 'acts', 'opinions'), [False, True]
+    record = pathlib.Path(home, 'agent.deployment').read_bytes()
     async with agent(bed, home=home, confirm=lambda _: answers.pop(0)) as me:
         posted = await me.post_task('add')
         with raises(KeyError, 'failed'):
@@ -78,7 +80,11 @@ async def acts(bed):
                 raise KeyError('failed')
         async with me.task(posted) as task:
             assert (await me.verify(await task.done(task.text * 2))).cites == [posted]
-        assert (await me.verify(await me.label(posted, 7))).value['label'] == 7
+        opinion = (await me.verify(await me.label(posted, 7))).value
+        with bed.bond('weather') as bond:
+            bond.open('labels', PATIENCE)[opinion['input']] = opinion['label']
+        assert (await me.read('weather:labels', key=posted, wait=50))[0].value == 7
+        assert pathlib.Path(home, 'agent.deployment').read_bytes() == record
         pathlib.Path(home, 'mandate.toml').write_text('may.say = "confirm 1/h"')
         with raises(Forbidden, 'person'):
             await me.say('x')

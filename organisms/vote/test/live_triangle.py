@@ -29,7 +29,7 @@ def majority(up, agent, voices):
     voices[1].say(stream='opinions', input=SUBJECT, label=3)
     voices[2].say(stream='opinions', input=SUBJECT, label=7)
     vote = Vote(agent.bind_file(up.file, 'vote'), PATIENCE)
-    assert vote.label(SUBJECT) == 7
+    assert vote.label(SUBJECT) == vote.label(bytes.fromhex(SUBJECT)) == 7
     assert [(d['member'], d['label']) for d in vote.dissents(SUBJECT)] == [(voices[1].member, 3)]
 
 
