@@ -8,6 +8,7 @@
     ADD(almanac)       \
     ADD(atelier)       \
     ADD(atlas)         \
+    ADD(best_bid)      \
     ADD(board)         \
     ADD(chains)        \
     ADD(broker)        \
@@ -19,6 +20,8 @@
     ADD(door)          \
     ADD(evm)           \
     ADD(fabric)        \
+    ADD(feed)          \
+    ADD(fleet)         \
     ADD(intents)       \
     ADD(lattice)       \
     ADD(ledger)        \
@@ -26,6 +29,7 @@
     ADD(offer)         \
     ADD(oracle)        \
     ADD(price_feed)    \
+    ADD(price_oracle)  \
     ADD(randomness)    \
     ADD(relay)         \
     ADD(reputation)    \

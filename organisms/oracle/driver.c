@@ -28,6 +28,8 @@ struct oracle_driver {
     struct mk_host *host;
     struct mk_arena arena; /* content, names */
     struct coa_oracle_content content;
+    const struct mk_type *value; /* of the followed streams */
+    bool filters; /* it asks the map `latest` what is news; otherwise the machine decides */
     struct mk_bond *bonds[COA_ORACLE_SOURCES_MAX];
     struct followed *v; /* by source, then pair */
     size_t n;
@@ -48,6 +50,8 @@ static bool is_news(const struct oracle_driver *d, const struct followed *f)
 
     if (f->newest.n == 0 || s == NULL)
         return false;
+    if (!d->filters)
+        return true;
     mk_encode(&key, &oracle_source_type, &f->key);
     if (mk_map_get(s, (unsigned)d->content.pairs.n, mk_buf_bytes(&key), &v) == 0 &&
         mk_decode(&known, &oracle_observed_type, v, &arena, NULL) == 0)
@@ -163,6 +167,7 @@ static int follow_source(struct oracle_driver *d, size_t at, struct mk_fault *re
         f->d = d;
         f->key = (struct oracle_source){mk_member_id_of(&s->stable_id), (uint16_t)i};
         f->spec = price_feed_surface(names[i]);
+        f->spec.value = d->value;
         f->surface = (struct mk_evidence_surface){&f->spec, "seq"};
         rv = mk_evidence_feed_open(d->bonds[at], &f->feed, &f->surface, 0, NULL, &feed_cbs, f);
     }
@@ -248,6 +253,8 @@ int oracle_driver_new(struct mk_driver **ret, struct mk_bytes content, struct mk
     int rv;
 
     d->driver.ops = &driver_ops;
+    d->value = &price_tick_type;
+    d->filters = true;
     rv = mk_decode(&d->content, &coa_oracle_content_type, own, &d->arena, reterr);
     if (rv == 0)
         rv = coa_oracle_check(&d->content, reterr);
@@ -257,4 +264,17 @@ int oracle_driver_new(struct mk_driver **ret, struct mk_bytes content, struct mk
     }
     *ret = &d->driver;
     return 0;
+}
+
+struct mk_driver *oracle_follower_new(struct coa_pairs pairs, struct coa_oracle_sources sources,
+                                      const struct mk_type *value)
+{
+    struct oracle_driver *d = mk_alloc(sizeof *d);
+
+    d->driver.ops = &driver_ops;
+    d->value = value;
+    mk_datum_copy(&d->content.pairs, &coa_pairs_type, &pairs, &d->arena);
+    d->content.sources.v = mk_arena_copy(&d->arena, sources.v, sources.n * sizeof *sources.v);
+    d->content.sources.n = sources.n;
+    return &d->driver;
 }

@@ -23,6 +23,7 @@ struct oracle {
     struct mk_machine_ops ops; /* surfaces differ from oracle to oracle */
     struct mk_arena arena;
     struct coa_oracle_content content;
+    uint64_t max_age_ms;               /* of a fleet; an oracle has UINT64_MAX */
     struct mk_evidence_surface *cited; /* the sources' surfaces: one a pair */
 };
 
@@ -122,7 +123,8 @@ struct said {
     size_t n;
 };
 
-static void gather(const struct oracle *o, const struct mk_apply *a, size_t pair, struct said *s)
+static void gather(const struct oracle *o, const struct mk_apply *a, size_t pair, uint64_t at_ms,
+                   struct said *s)
 {
     for (size_t i = 0; i < o->content.sources.n; i++) {
         const struct coa_oracle_source *source = &o->content.sources.v[i];
@@ -130,7 +132,9 @@ static void gather(const struct oracle *o, const struct mk_apply *a, size_t pair
         struct oracle_observed v;
         size_t at, t;
 
-        if (!latest(o, a, &member, pair, &v))
+        if (!latest(o, a, &member, pair, &v) ||
+            (v.timestamp_ms > at_ms ? v.timestamp_ms - at_ms : at_ms - v.timestamp_ms) >
+                o->max_age_ms)
             continue;
         for (at = s->n; at > 0 && s->prices[at - 1] > v.mantissa; at--)
             s->prices[at] = s->prices[at - 1];
@@ -143,14 +147,15 @@ static void gather(const struct oracle *o, const struct mk_apply *a, size_t pair
     }
 }
 
-static void publish(const struct oracle *o, struct mk_apply *a, size_t pair)
+/** False: no quorum of sources spoke within max_age_ms of that time. */
+static bool publish(const struct oracle *o, struct mk_apply *a, size_t pair, uint64_t at_ms)
 {
     const struct coa_pair *p = &o->content.pairs.v[pair];
     struct said s = {.n = 0};
     struct mk_buf item = {0};
     struct mk_id digest;
 
-    gather(o, a, pair, &s);
+    gather(o, a, pair, at_ms, &s);
     if (s.n >= o->content.quorum) {
         size_t median = (s.n - 1) / 2;
         struct price_tick t = {.timestamp_ms = s.times[median],
@@ -168,6 +173,7 @@ static void publish(const struct oracle *o, struct mk_apply *a, size_t pair)
     }
     mk_buf_done(&s.sources);
     mk_buf_done(&item);
+    return s.n >= o->content.quorum;
 }
 
 static int oracle_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
@@ -200,27 +206,54 @@ static int oracle_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byte
         keep(o, a, &v[i]);
     for (size_t i = 0; i < o->content.pairs.n; i++)
         if (due[i])
-            publish(o, a, i);
+            publish(o, a, i, 0);
+    return 0;
+}
+
+/* A fleet orders a source's ticks by time, since `seq` restarts when the source is rotated. It
+ * skips a tick that it cannot use, so that one source cannot spoil a command for the others. */
+static bool oracle_fleet_observe(const struct oracle *o, struct mk_apply *a,
+                                 const struct mk_resolved *r, struct observation *ret)
+{
+    struct oracle_observed before;
+    struct price_tick t;
+    size_t pair = (size_t)(r->spec - o->ops.surfaces);
+
+    if (r->marker || mk_decode(&t, &price_tick_type, r->payload, NULL, NULL) != 0 ||
+        t.price.scale != o->content.pairs.v[pair].scale || t.price.mantissa <= 0)
+        return false;
+    if (latest(o, a, &r->pointer.member, pair, &before) && t.timestamp_ms <= before.timestamp_ms)
+        return false;
+    *ret = (struct observation){
+        pair, {r->pointer.member, (uint16_t)pair}, {r->pointer, t.price.mantissa, t.timestamp_ms}};
+    keep(o, a, ret);
+    return true;
+}
+
+static int oracle_fleet_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    const struct oracle *o = mk_container_of(m, struct oracle, machine);
+    struct observation v[MK_EVIDENCE_MAX];
+    bool published[COA_PAIRS_MAX] = {false};
+    size_t n, kept = 0;
+    const struct mk_resolved *r = mk_apply_evidence(a, &n);
+
+    (void)command; /* it only lists the evidence */
+    for (size_t i = 0; i < n; i++)
+        kept += oracle_fleet_observe(o, a, &r[i], &v[kept]);
+    if (kept == 0)
+        return mk_refuse(a, "evidence: no newer tick of this fleet's scale");
+    for (size_t i = 0; i < kept; i++)
+        if (!published[v[i].pair])
+            published[v[i].pair] = publish(o, a, v[i].pair, v[i].value.timestamp_ms);
     return 0;
 }
 
 static int oracle_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
                         struct mk_buf *answer, struct mk_fault *reterr)
 {
-    const struct oracle *o = mk_container_of(m, struct oracle, machine);
-    struct mk_bytes item;
-
-    for (unsigned i = 0; i < o->content.pairs.n; i++) {
-        const char *name = o->ops.surfaces[i].name;
-
-        if (query.n != strlen(name) || memcmp(query.p, name, query.n) != 0)
-            continue;
-        if (mk_stream_get(s, i, mk_surface_index(s, i), &item) != 0)
-            return mk_fault(reterr, MK_ENOTFOUND, "no tick of %s yet", name);
-        mk_buf_put(answer, item.p, item.n);
-        return 0;
-    }
-    return mk_fault(reterr, MK_ENOTFOUND, "query: the name of a pair of this oracle");
+    return price_feed_query_last(m, latest_of(mk_container_of(m, struct oracle, machine)), s, query,
+                                 answer, reterr);
 }
 
 static void oracle_free(struct mk_machine *m)
@@ -240,6 +273,21 @@ static const struct mk_machine_ops base_ops = {.name = "oracle",
 /* --- evidence ------------------------------------------------------------------------------------
  */
 
+int oracle_anchor(struct mk_evidence_anchor *ret, struct coa_oracle_sources sources,
+                  const struct mk_id *stable_id, const struct mk_evidence_surface *cited,
+                  size_t n_cited)
+{
+    for (size_t i = 0; i < sources.n; i++) {
+        if (!mk_id_eq(&sources.v[i].stable_id, stable_id))
+            continue;
+        *ret = (struct mk_evidence_anchor){
+            .stable_id = *stable_id, .surfaces = cited, .n_surfaces = n_cited};
+        ret->operator_ = (struct mk_opt_peer){true, sources.v[i].operator};
+        return 0;
+    }
+    return MK_ENOTFOUND;
+}
+
 static int hook_anchor(const struct mk_machine *inner, const struct mk_apply *a,
                        const struct mk_id *stable_id, struct mk_evidence_anchor *ret)
 {
@@ -247,21 +295,11 @@ static int hook_anchor(const struct mk_machine *inner, const struct mk_apply *a,
         mk_container_of((struct mk_machine *)(uintptr_t)inner, struct oracle, machine);
 
     (void)a;
-    for (size_t i = 0; i < o->content.sources.n; i++) {
-        const struct coa_oracle_source *s = &o->content.sources.v[i];
-
-        if (!mk_id_eq(&s->stable_id, stable_id))
-            continue;
-        *ret = (struct mk_evidence_anchor){.stable_id = s->stable_id,
-                                           .operator_ = {true, s->operator}, .surfaces = o->cited,
-                                                         .n_surfaces = o->content.pairs.n};
-        return 0;
-    }
-    return MK_ENOTFOUND;
+    return oracle_anchor(ret, o->content.sources, stable_id, o->cited, o->content.pairs.n);
 }
 
-static int hook_cites(const struct mk_machine *inner, struct mk_bytes command,
-                      struct mk_evidence_pointer ret[MK_EVIDENCE_MAX], size_t *ret_n)
+int oracle_cites(const struct mk_machine *inner, struct mk_bytes command,
+                 struct mk_evidence_pointer ret[MK_EVIDENCE_MAX], size_t *ret_n)
 {
     struct mk_arena arena = {0};
     struct oracle_command c;
@@ -286,9 +324,11 @@ const char *const *oracle_names(const struct coa_pairs *pairs, struct mk_arena *
     return v;
 }
 
-int oracle_machine_new(struct mk_machine **ret, struct mk_bytes content, struct mk_fault *reterr)
+static int oracle_open(struct mk_machine **ret, struct mk_bytes content,
+                       const struct mk_machine_ops *ops, uint64_t max_age_ms,
+                       struct mk_fault *reterr)
 {
-    static const struct mk_evidence_hooks hooks = {hook_anchor, hook_cites};
+    static const struct mk_evidence_hooks hooks = {hook_anchor, oracle_cites};
     struct oracle *o = mk_alloc(sizeof *o);
     struct mk_bytes own = {mk_arena_copy(&o->arena, content.p, content.n), content.n};
     struct mk_surface_spec *surfaces;
@@ -308,10 +348,26 @@ int oracle_machine_new(struct mk_machine **ret, struct mk_bytes content, struct 
     for (size_t i = 0; i < o->content.pairs.n; i++)
         o->cited[i] = (struct mk_evidence_surface){&surfaces[i], "seq"};
     surfaces[o->content.pairs.n] = oracle_latest_spec;
-    o->ops = base_ops;
+    o->max_age_ms = max_age_ms;
+    o->ops = *ops;
     o->ops.surfaces = surfaces;
     o->ops.n_surfaces = (unsigned)o->content.pairs.n + 1;
     o->machine.ops = &o->ops;
     *ret = mk_evidenced_machine_new(&o->machine, &hooks);
     return 0;
+}
+
+int oracle_machine_new(struct mk_machine **ret, struct mk_bytes content, struct mk_fault *reterr)
+{
+    return oracle_open(ret, content, &base_ops, UINT64_MAX, reterr);
+}
+
+int oracle_fleet_machine_new(struct mk_machine **ret, struct mk_bytes content, uint32_t max_age_ms,
+                             struct mk_fault *reterr)
+{
+    struct mk_machine_ops ops = base_ops;
+
+    ops.name = "fleet";
+    ops.apply = oracle_fleet_apply;
+    return oracle_open(ret, content, &ops, max_age_ms, reterr);
 }

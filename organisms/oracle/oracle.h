@@ -44,6 +44,20 @@ int oracle_machine_new(struct mk_machine **ret, struct mk_bytes content, struct 
 /** The driver: follows the sources and, on the member that leads, commits what they say. */
 int oracle_driver_new(struct mk_driver **ret, struct mk_bytes content, struct mk_fault *reterr);
 
+/** The machine of a fleet: as an oracle's, but it leaves out sources that fell silent. */
+int oracle_fleet_machine_new(struct mk_machine **ret, struct mk_bytes content, uint32_t max_age_ms,
+                             struct mk_fault *reterr);
+/** The driver for other machines that take OracleCommand. It commits the newest item, of type
+ * `value`, of each source's stream "base/quote". pairs and sources are copied. */
+struct mk_driver *oracle_follower_new(struct coa_pairs pairs, struct coa_oracle_sources sources,
+                                      const struct mk_type *value);
+/** For the struct mk_evidence_hooks of such machines. */
+int oracle_anchor(struct mk_evidence_anchor *ret, struct coa_oracle_sources sources,
+                  const struct mk_id *stable_id, const struct mk_evidence_surface *cited,
+                  size_t n_cited);
+int oracle_cites(const struct mk_machine *inner, struct mk_bytes command,
+                 struct mk_evidence_pointer ret[MK_EVIDENCE_MAX], size_t *ret_n);
+
 /** The names of the content's surfaces, "base/quote", terminated, in order; from arena. */
 const char *const *oracle_names(const struct coa_pairs *pairs, struct mk_arena *arena);
 

@@ -202,16 +202,8 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     struct price_driver *d = mk_container_of(driver, struct price_driver, driver);
 
     d->host = h;
-    if (strncmp(d->source, "file:", 5) == 0) {
-        d->spec.kind = MK_INPUT_FILE;
-        d->spec.path = d->source + 5;
+    if (d->spec.kind == MK_INPUT_FILE)
         position_load(d);
-    } else if (strncmp(d->source, "exec:", 5) == 0) {
-        d->spec.kind = MK_INPUT_COMMAND;
-        d->spec.command = d->source + 5;
-    } else {
-        d->spec.kind = MK_INPUT_FD; /* standard input */
-    }
     d->input.line = input_line;
     d->input.end = input_end;
     d->note.cb = position_saved_cb;
@@ -261,6 +253,24 @@ static void driver_stop(struct mk_driver *driver)
 static const struct mk_driver_ops driver_ops = {
     .start = driver_start, .status = driver_status, .stop = driver_stop, .metrics = driver_metrics};
 
+int price_feed_source_parse(struct mk_input_spec *io, const char *source, struct mk_fault *reterr)
+{
+    if (strncmp(source, "file:", 5) == 0) {
+        io->kind = MK_INPUT_FILE;
+        io->path = source + 5;
+    } else if (strncmp(source, "exec:", 5) == 0) {
+        io->kind = MK_INPUT_COMMAND;
+        io->command = source + 5;
+    } else if (strcmp(source, "-") == 0) {
+        io->kind = MK_INPUT_FD;
+        io->fd = 0;
+    } else {
+        return mk_fault(reterr, MK_EINVALID,
+                        "source: \"-\", \"file:PATH\" or \"exec:COMMAND\" is wanted");
+    }
+    return 0;
+}
+
 int price_feed_driver_new(struct mk_driver **ret, struct mk_bytes content, const char *source,
                           struct mk_fault *reterr)
 {
@@ -268,15 +278,13 @@ int price_feed_driver_new(struct mk_driver **ret, struct mk_bytes content, const
     struct mk_bytes own;
     int rv;
 
-    if (strcmp(source, "-") != 0 && strncmp(source, "file:", 5) != 0 &&
-        strncmp(source, "exec:", 5) != 0)
-        return mk_fault(reterr, MK_EINVALID,
-                        "source: expected \"-\", \"file:PATH\" or \"exec:COMMAND\"");
     d = mk_alloc(sizeof *d);
     d->driver.ops = &driver_ops;
     d->source = mk_arena_str(&d->arena, mk_str_of(source)).p;
     own = MK_BYTES(mk_arena_copy(&d->arena, content.p, content.n), content.n);
-    rv = mk_decode(&d->content, &coa_price_feed_content_type, own, &d->arena, reterr);
+    rv = price_feed_source_parse(&d->spec, d->source, reterr);
+    if (rv == 0)
+        rv = mk_decode(&d->content, &coa_price_feed_content_type, own, &d->arena, reterr);
     if (rv != 0) {
         driver_stop(&d->driver);
         return rv;

@@ -12,6 +12,7 @@
 
 #include <coalition/modules.h>
 #include <mosaik/feed.h>
+#include <mosaik/input.h>
 #include <mosaik/machine.h>
 #include <mosaik/driver.h>
 
@@ -61,6 +62,12 @@ int price_feed_machine_new(struct mk_machine **ret, struct mk_bytes content,
  * it grows) or "exec:COMMAND"; copied. MK_EINVALID, MK_EMALFORMED. */
 int price_feed_driver_new(struct mk_driver **ret, struct mk_bytes content, const char *source,
                           struct mk_fault *reterr);
+
+/** Sets the kind of such a source, and its path or command, which is lent from it. MK_EINVALID. */
+int price_feed_source_parse(struct mk_input_spec *io, const char *source, struct mk_fault *reterr);
+/** Answers a query that is the name of one of the first n_pairs surfaces with its last item. */
+int price_feed_query_last(const struct mk_machine *m, unsigned n_pairs, const struct mk_surfaces *s,
+                          struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr);
 
 /** One line, as above, into a quote. MK_EMALFORMED with the rule: what the line broke. */
 int price_feed_parse(struct price_quote *ret, const struct coa_price_feed_content *content,

@@ -1,7 +1,7 @@
 /* tick.c - the shapes of a price feed, and a decimal's text. */
 #include "price-feed/price_feed.h"
 
-#include <stdio.h>
+#include <string.h>
 
 MK_STRUCT_DEFINE(price_pair, "Pair", PRICE_PAIR_TABLE)
 MK_STRUCT_DEFINE(price_decimal, "Decimal", PRICE_DECIMAL_TABLE)
@@ -52,6 +52,24 @@ unsigned price_feed_surfaces(const struct coa_pairs *pairs, struct mk_surface_sp
         mk_buf_done(&name);
     }
     return (unsigned)pairs->n;
+}
+
+int price_feed_query_last(const struct mk_machine *m, unsigned n_pairs, const struct mk_surfaces *s,
+                          struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
+{
+    struct mk_bytes item;
+
+    for (unsigned i = 0; i < n_pairs; i++) {
+        const char *name = m->ops->surfaces[i].name;
+
+        if (query.n != strlen(name) || memcmp(query.p, name, query.n) != 0)
+            continue;
+        if (mk_stream_get(s, i, mk_surface_index(s, i), &item) != 0)
+            return mk_fault(reterr, MK_ENOTFOUND, "no tick of %s yet", name);
+        mk_buf_put(answer, item.p, item.n);
+        return 0;
+    }
+    return mk_fault(reterr, MK_ENOTFOUND, "query: the name of a pair of this oracle");
 }
 
 int price_feed_next_wait(struct mk_feed *f, struct price_tick *ret, uint32_t timeout_ms,

@@ -61,6 +61,15 @@ MK_OPTION_DECLARE(price_oracle_opt_evm, price_oracle_evm)
     F(S, price_oracle_opt_evm, evm)
 MK_STRUCT_DECLARE(price_oracle_content, PRICE_ORACLE_CONTENT_TABLE)
 
+/** H(pc(source)). */
+struct mk_id price_oracle_source_id(const struct price_oracle_source *s);
+/** The hash of all pairs with their sources, without weights and policies. */
+struct mk_id price_oracle_catalog_digest(const struct price_oracle_content *c);
+/** Finds the sources behind a tick, as a bit for each of the pair's sources. 0: no subset fits its
+ * digest. */
+unsigned price_oracle_tick_sources(const struct price_oracle_pair *pair,
+                                   const struct price_tick *t);
+
 /* --- commands --- */
 
 #define PRICE_ORACLE_QUOTE_TABLE(F, S) \

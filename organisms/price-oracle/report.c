@@ -1,9 +1,11 @@
 /* report.c - which ticks go to EVM chains, and what members sign for them. */
-#include "price-oracle/price_oracle.h"
+#include "price-oracle/internal.h"
 
 #include "evm/evm.h"
 
 #include <mosaik/crypto.h>
+#include <mosaik/roster.h>
+#include <string.h>
 
 const struct mk_surface_spec price_oracle_reports_spec = {.kind = MK_SURFACE_MAP,
                                                           .name = "reports",
@@ -44,4 +46,98 @@ bool price_oracle_report_due(const struct price_oracle_evm *rule, const struct p
     return (moved < 0 ? -moved : moved) * PRICE_ORACLE_BPS >=
                rule->deviation_bps * last->price.mantissa ||
            t->timestamp_ms - last->timestamp_ms >= rule->heartbeat_ms;
+}
+
+static struct mk_bytes report_key(struct mk_buf *out, const struct price_oracle_machine *m,
+                                  unsigned pair)
+{
+    struct mk_str name = mk_str_of(m->ops.surfaces[pair].name);
+
+    mk_encode(out, &mk_text_type, &name);
+    return mk_buf_bytes(out);
+}
+
+bool price_oracle_report_get(struct price_oracle_report *ret, const struct price_oracle_machine *m,
+                             const struct mk_surfaces *s, unsigned pair, struct mk_arena *arena)
+{
+    unsigned n_pairs = (unsigned)m->content.pairs.n;
+    struct mk_buf key = {0};
+    struct mk_bytes value;
+    bool found = m->content.evm.some && pair < n_pairs &&
+                 mk_map_get(s, n_pairs, report_key(&key, m, pair), &value) == 0;
+
+    mk_buf_done(&key);
+    return found && mk_decode(ret, &price_oracle_report_type, value, arena, NULL) == 0;
+}
+
+static void report_put(const struct price_oracle_machine *m, struct mk_apply *a, unsigned pair,
+                       const struct price_oracle_report *r)
+{
+    struct mk_buf key = {0}, value = {0};
+    bool changed;
+
+    mk_encode(&value, &price_oracle_report_type, r);
+    mk_map_insert(a, (unsigned)m->content.pairs.n, report_key(&key, m, pair), mk_buf_bytes(&value),
+                  &changed);
+    mk_buf_done(&key);
+    mk_buf_done(&value);
+}
+
+void price_oracle_report_tick(const struct price_oracle_machine *m, struct mk_apply *a,
+                              unsigned pair, const struct price_tick *t)
+{
+    struct mk_arena arena = {0};
+    struct price_oracle_report last;
+    bool has_last = price_oracle_report_get(&last, m, mk_apply_surfaces(a), pair, &arena);
+
+    if (m->content.evm.some &&
+        price_oracle_report_due(&m->content.evm.v, t, has_last ? &last.tick : NULL))
+        report_put(m, a, pair, &(struct price_oracle_report){.tick = *t});
+    mk_arena_done(&arena);
+}
+
+bool price_oracle_has_vouched(const struct price_oracle_report *r, const struct mk_peer *peer)
+{
+    for (size_t i = 0; i < r->vouchers.n; i++)
+        if (mk_peer_eq(&r->vouchers.v[i].peer, peer))
+            return true;
+    return false;
+}
+
+/* Only the contract knows the members' addresses, so the machine checks that there is one. */
+static bool report_recovers(const struct price_oracle_machine *m, struct mk_apply *a,
+                            const struct price_oracle_vouch *v, const struct price_tick *t)
+{
+    struct mk_id surface = mk_surface_id(&m->ops.surfaces[v->pair], &m->stable_id);
+    uint8_t digest[32], signature[sizeof v->signature + 1];
+    struct evm_address address;
+
+    price_oracle_evm_digest(digest, &surface, mk_apply_deployment(a), t);
+    memcpy(signature, &v->signature, sizeof v->signature);
+    signature[sizeof v->signature] = v->v;
+    return (v->v == 27 || v->v == 28) && mk_evm_recover(address.b, digest, signature) == 0;
+}
+
+int price_oracle_apply_vouch(const struct price_oracle_machine *m, struct mk_apply *a,
+                             const struct price_oracle_vouch *v, struct mk_arena *arena)
+{
+    struct price_oracle_voucher vouchers[MK_ROSTER_MAX];
+    struct price_oracle_report r;
+    size_t n = 0;
+
+    if (!price_oracle_report_get(&r, m, mk_apply_surfaces(a), v->pair, arena))
+        return mk_refuse(a, "pair: it has no report");
+    if (v->seq != r.tick.seq || price_oracle_has_vouched(&r, mk_apply_sender(a))) {
+        mk_refuse(a, "seq: no such report waits for the sender's voucher");
+        return MK_ESTALE;
+    }
+    if (!report_recovers(m, a, v, &r.tick))
+        return mk_refuse(a, "signature: it recovers no address");
+    for (size_t i = 0; i < r.vouchers.n; i++)
+        if (mk_roster_has(mk_apply_roster(a), &r.vouchers.v[i].peer))
+            vouchers[n++] = r.vouchers.v[i];
+    vouchers[n++] = (struct price_oracle_voucher){*mk_apply_sender(a), v->signature, v->v};
+    r.vouchers = (struct price_oracle_vouchers){vouchers, n};
+    report_put(m, a, v->pair, &r);
+    return 0;
 }

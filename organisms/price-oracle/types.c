@@ -1,5 +1,5 @@
-/* types.c - the tables of price_oracle.h. */
-#include "price-oracle/price_oracle.h"
+/* types.c - the tables of price_oracle.h and internal.h. */
+#include "price-oracle/internal.h"
 
 MK_STRUCT_DEFINE(price_oracle_source, "PriceSource", PRICE_ORACLE_SOURCE_TABLE)
 MK_SEQ_DEFINE(price_oracle_sources, price_oracle_source, PRICE_ORACLE_PAIR_SOURCES_MAX,
@@ -22,3 +22,7 @@ MK_ENUM_DEFINE(price_oracle_command, "PriceOracleCommand", PRICE_ORACLE_COMMAND_
 MK_STRUCT_DEFINE(price_oracle_voucher, "Voucher", PRICE_ORACLE_VOUCHER_TABLE)
 MK_SEQ_DEFINE(price_oracle_vouchers, price_oracle_voucher, MK_ROSTER_MAX, 0)
 MK_STRUCT_DEFINE(price_oracle_report, "TickReport", PRICE_ORACLE_REPORT_TABLE)
+MK_STRUCT_DEFINE(price_oracle_seat, "Seat", PRICE_ORACLE_SEAT_TABLE)
+MK_SEQ_DEFINE(price_oracle_seats, price_oracle_seat, MK_ROSTER_MAX, 0)
+MK_STRUCT_DEFINE(price_oracle_progress, "Progress", PRICE_ORACLE_PROGRESS_TABLE)
+MK_STRUCT_DEFINE(price_oracle_state, "PriceOracleState", PRICE_ORACLE_STATE_TABLE)

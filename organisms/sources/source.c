@@ -79,6 +79,18 @@ uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures)
     return pause / 2 + jitter % pause;
 }
 
+bool sources_status_denies(unsigned status)
+{
+    return status == 403 || status == 418 || status == 429;
+}
+
+struct mk_id sources_fold_evidence(struct mk_id evidence, struct mk_bytes message)
+{
+    const struct mk_id both[] = {evidence, mk_hash(message)};
+
+    return mk_hash(MK_BYTES(both, sizeof both));
+}
+
 const char *sources_time_rule(uint64_t time_ms, uint64_t now_ms, uint32_t max_age_ms)
 {
     if (time_ms == SOURCES_NO_TIME)
@@ -96,6 +108,13 @@ void sources_set_state(struct sources_source *s, enum sources_state state, const
     mk_fault(&s->why, 0, "%s", why);
     if (s->reader->changed != NULL)
         s->reader->changed(s->reader, s);
+}
+
+bool sources_check_age(struct sources_source *s, uint64_t now_ms)
+{
+    if (s->state == SOURCES_FRESH && now_ms - s->time_ms > s->max_age_ms)
+        sources_set_state(s, SOURCES_STALE, "the last quote is too old");
+    return s->state == SOURCES_FRESH;
 }
 
 void sources_count_refusal(struct sources_reader *r, const char *rule)

@@ -14,6 +14,7 @@
 #define SOURCES_ANSWER_MAX (4u << 20) /* bytes of an HTTP answer */
 #define SOURCES_TIMEOUT_MS 10000u     /* of an HTTP call */
 #define SOURCES_AHEAD_MS 5000u        /* by which a message's time may lead the clock */
+#define SOURCES_DENIED_NS (60 * MK_S) /* the pause after a refusal */
 #define SOURCES_RULES_MAX 32u         /* that are counted separately */
 #define SOURCES_NO_TIME UINT64_MAX    /* the message states none, so its arrival counts */
 
@@ -78,6 +79,10 @@ struct mk_http_trust sources_trust(const struct sources_reader *r,
                                    const struct sources_endpoint *e);
 /** The pause after so many failures in a row (from 1): 1 s, doubling to 60 s, give or take half. */
 uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures);
+/** Does an HTTP status tell the client to stay away for SOURCES_DENIED_NS? */
+bool sources_status_denies(unsigned status);
+/** H(evidence || H(message)). */
+struct mk_id sources_fold_evidence(struct mk_id evidence, struct mk_bytes message);
 /** NULL, or the rule that a message of this time breaks. */
 const char *sources_time_rule(uint64_t time_ms, uint64_t now_ms, uint32_t max_age_ms);
 
@@ -89,6 +94,8 @@ bool sources_quote(struct sources_source *s, const struct sources_ratio *price, 
 void sources_count_refusal(struct sources_reader *r, const char *rule);
 /** The same for one source. Its last quote stays until it is too old. */
 void sources_refuse(struct sources_source *s, const char *rule);
+/** Makes a fresh source stale if its quote is too old. Returns whether it is still fresh. */
+bool sources_check_age(struct sources_source *s, uint64_t now_ms);
 /** SOURCES_CONNECTING when the link is lost, SOURCES_STALE when the venue pauses. why is copied. */
 void sources_set_state(struct sources_source *s, enum sources_state state, const char *why);
 

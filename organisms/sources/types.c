@@ -1,5 +1,5 @@
-/* types.c - the tables of sources.h. */
-#include "sources/sources.h"
+/* types.c - the tables of sources.h and child.h. */
+#include "sources/child.h"
 
 MK_OPTION_DEFINE(sources_opt_text, mk_text)
 MK_SEQ_DEFINE(sources_pins, mk_b32, SOURCES_PINS_MAX, 0)
@@ -24,3 +24,4 @@ MK_SEQ_DEFINE(sources_entries, sources_entry, SOURCES_ENTRIES_MAX, 0)
 MK_STRUCT_DEFINE(sources_credential, "Credential", SOURCES_CREDENTIAL_TABLE)
 MK_SEQ_DEFINE(sources_credentials, sources_credential, SOURCES_ENTRIES_MAX, 0)
 MK_STRUCT_DEFINE(sources_settings, "SourceSettings", SOURCES_SETTINGS_TABLE)
+MK_STRUCT_DEFINE(sources_job, "ReaderJob", SOURCES_JOB_TABLE)

@@ -1,0 +1,118 @@
+/* machine.c - checks and numbers what members commit. Its only state is the stream. */
+#include "feed/internal.h"
+
+#include "sources/venue.h"
+
+#include <mosaik/roster.h>
+
+struct feed_machine {
+    struct mk_machine machine;
+    struct mk_machine_ops ops;
+    struct mk_surface_spec stream;
+    struct feed_content content;
+    struct mk_arena arena;
+};
+#define MACHINE_OF(m) mk_container_of(m, struct feed_machine, machine)
+
+static bool machine_repeats_last(const struct mk_surfaces *s, const struct feed_record *r)
+{
+    struct feed_record last;
+    struct mk_bytes item;
+
+    return mk_stream_get(s, 0, mk_surface_index(s, 0), &item) == 0 &&
+           mk_decode(&last, &feed_record_type, item, NULL, NULL) == 0 && last.status == r->status &&
+           mk_id_eq(&last.evidence, &r->evidence);
+}
+
+static int machine_append(const struct feed_machine *m, struct mk_apply *a, const void *value)
+{
+    struct mk_buf item = {0};
+
+    mk_encode(&item, m->stream.value, value);
+    mk_stream_append(a, 0, mk_buf_bytes(&item));
+    mk_buf_done(&item);
+    return 0;
+}
+
+static int machine_record(const struct feed_machine *m, struct mk_apply *a, struct feed_record *r)
+{
+    struct mk_id hash = r->body.some ? mk_hash(r->body.v) : r->evidence;
+
+    if (r->body.some && !m->content.datum.u.record.keep_body)
+        return mk_refuse(a, "body: this feed keeps none");
+    if (!mk_id_eq(&hash, &r->evidence))
+        return mk_refuse(a, "evidence: not the hash of the body");
+    if (machine_repeats_last(mk_apply_surfaces(a), r)) {
+        mk_refuse(a, "record: unchanged");
+        return MK_ESTALE;
+    }
+    r->seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
+    return machine_append(m, a, r);
+}
+
+static int machine_depth(const struct feed_machine *m, struct mk_apply *a, struct feed_depth *d)
+{
+    const char *rule = feed_depth_rule(d, &m->content.datum.u.depth);
+
+    if (rule != NULL)
+        return mk_refuse(a, "%s", rule);
+    if (!mk_str_is(d->venue, sources_venue_name(m->content.from.u.cex.venue.tag)))
+        return mk_refuse(a, "venue: not this feed's");
+    d->seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
+    return machine_append(m, a, d);
+}
+
+static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
+{
+    const struct feed_machine *m = MACHINE_OF(base);
+    const struct mk_peer *sender = mk_apply_sender(a);
+    struct mk_arena arena = {0};
+    struct feed_command c;
+    int rv;
+
+    if (sender == NULL || !mk_roster_has(mk_apply_roster(a), sender))
+        rv = mk_refuse(a, "sender: not a member of the committee");
+    else if (mk_decode(&c, &feed_command_type, command, &arena, NULL) != 0 ||
+             c.tag != m->content.datum.tag)
+        rv = mk_refuse(a, "command: not a %s", m->stream.value->name);
+    else if (c.tag == feed_command_Record)
+        rv = machine_record(m, a, &c.u.record);
+    else
+        rv = machine_depth(m, a, &c.u.depth);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+/* Every query is answered with the stream's length, as a u64. */
+static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
+                         struct mk_buf *answer, struct mk_fault *reterr)
+{
+    (void)m, (void)query, (void)reterr;
+    mk_put_varint(answer, mk_surface_index(s, 0));
+    return 0;
+}
+
+static void machine_free(struct mk_machine *m)
+{
+    mk_arena_done(&MACHINE_OF(m)->arena);
+    mk_free(MACHINE_OF(m));
+}
+
+int feed_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
+{
+    struct feed_machine *m = mk_alloc(sizeof *m);
+
+    (void)reterr;
+    mk_datum_copy(&m->content, &feed_content_type, s->content, &m->arena);
+    m->stream = feed_surface(&m->content.datum, &m->arena);
+    m->ops = (struct mk_machine_ops){.name = "feed",
+                                     .version = 1,
+                                     .surfaces = &m->stream,
+                                     .n_surfaces = 1,
+                                     .apply = machine_apply,
+                                     .query = machine_query,
+                                     .free = machine_free};
+    m->machine.ops = &m->ops;
+    *ret = &m->machine;
+    return 0;
+}

@@ -1,0 +1,3 @@
+organisms_src += files('archive.c', 'audit.c', 'book.c', 'driver.c', 'machine.c', 'reader.c',
+  'service.c', 'types.c')
+organisms_headers += 'feed/feed.h'

@@ -1,0 +1,161 @@
+/* explain.c - `oracle explain`: a certified tick, and the sources behind its digest. */
+#include "price-oracle/internal.h"
+
+#include "sources/form.h"
+
+#include <inttypes.h>
+#include <mosaik/evidence.h>
+#include <string.h>
+
+struct explanation {
+    struct coa_tool *tool;
+    struct mk_bond *bond;
+    struct mk_surface_spec stream;
+    const struct price_oracle_pair *pair;
+    size_t first_source;
+    struct price_tick tick;
+    struct mk_certificate certificate;
+    unsigned counted;
+    int64_t age_ms;
+    char price[64], confidence[64];
+};
+
+static int explain_find_pair(struct explanation *x, const char *name)
+{
+    const struct coa_organism_file *file = x->tool->organism;
+    const struct price_oracle_content *c;
+
+    if (file == NULL || file->service != &price_oracle_service || file->content == NULL)
+        return coa_tool_misuse(x->tool, "ORGANISM must be the file of a price-oracle");
+    c = file->content;
+    x->stream = price_feed_surface(name);
+    for (size_t i = 0; i < c->pairs.n; i++) {
+        x->pair = &c->pairs.v[i];
+        if (mk_str_is(file->surfaces.v[i].name, name))
+            return 0;
+        x->first_source += x->pair->sources.n;
+    }
+    return coa_tool_error(x->tool, MK_EINVALID,
+                          "this oracle has no pair %s; `coalition organism` lists them", name);
+}
+
+/* A tick too far behind the head for one exhibit is verified by following the stream. */
+static int explain_scan(struct explanation *x, uint64_t seq, struct mk_fault *reterr)
+{
+    struct mk_feed *feed = NULL;
+    int rv = mk_feed_open(x->bond, &feed, &x->stream, NULL, NULL, NULL);
+
+    for (x->tick.seq = 0; rv == 0 && x->tick.seq < seq;)
+        rv = price_feed_next_wait(feed, &x->tick, coa_tool_left_ms(x->tool), &x->tool->arena,
+                                  reterr);
+    mk_feed_close(feed);
+    if (rv == 0 && x->tick.seq != seq)
+        return mk_fault(reterr, MK_ENOTFOUND, "the oldest retained tick is %" PRIu64, x->tick.seq);
+    return rv;
+}
+
+static int explain_fetch(struct explanation *x, uint64_t seq, struct mk_fault *reterr)
+{
+    struct mk_evidence_surface surface = {&x->stream, "seq"};
+    struct coa_tool *t = x->tool;
+    struct mk_exhibit exhibit;
+    struct mk_outcome newest;
+    uint64_t proven;
+    int rv = mk_query_wait(x->bond, &newest, MK_BYTES(x->stream.name, strlen(x->stream.name)),
+                           MK_READ_LINEAR, coa_tool_left_ms(t), &t->arena, reterr);
+
+    if (rv != 0 || (rv = mk_decode(&x->tick, &price_tick_type, newest.answer, NULL, reterr)) != 0)
+        return rv;
+    if (seq > x->tick.seq)
+        return mk_fault(reterr, MK_ENOTFOUND, "the newest tick is %" PRIu64, x->tick.seq);
+    proven = seq > 0 && x->tick.seq - seq < MK_EVIDENCE_LINKS_MAX / 2 ? seq : x->tick.seq;
+    rv = mk_evidence_page_wait(x->bond, &surface, proven, proven, coa_tool_left_ms(t), &exhibit,
+                               &t->arena);
+    if (rv != 0)
+        return mk_fault(reterr, rv, "no proof of tick %" PRIu64 ": %s", proven, mk_strerror(rv));
+    x->certificate = exhibit.certificate;
+    if (seq > 0 && seq != proven)
+        return explain_scan(x, seq, reterr);
+    return mk_decode(&x->tick, &price_tick_type, exhibit.payload, NULL, reterr);
+}
+
+static const char *explain_source_name(const struct explanation *x, size_t i)
+{
+    struct mk_buf name = {0};
+    const char *text;
+
+    sources_from_describe(&name, &x->pair->sources.v[i].from);
+    text = mk_arena_str(&x->tool->arena, (struct mk_str){(const char *)name.p, name.n}).p;
+    mk_buf_done(&name);
+    return text;
+}
+
+static void explain_print_text(const struct explanation *x)
+{
+    const struct mk_certificate *c = &x->certificate;
+
+    coa_tool_print(x->tool, "%s %s +/- %s, seq %" PRIu64 ", %" PRId64 " ms old%s", x->stream.name,
+                   x->price, x->confidence, x->tick.seq, x->age_ms, x->tick.stale ? ", stale" : "");
+    for (size_t i = 0; i < x->pair->sources.n; i++)
+        coa_tool_print(x->tool, "  source %zu  %-8s  weight %" PRIu32 "  %s", x->first_source + i,
+                       x->counted >> i & 1 ? "counted" : "left out", x->pair->weights.v[i],
+                       explain_source_name(x, i));
+    coa_tool_print(x->tool,
+                   "certified at index %" PRIu64 " by %zu of the members of epoch %" PRIu64,
+                   c->head.index, c->signatures.n, c->head.epoch);
+}
+
+static void explain_print_json(const struct explanation *x)
+{
+    json_t *sources = json_array();
+    struct mk_buf certificate = {0};
+
+    for (size_t i = 0; i < x->pair->sources.n; i++) {
+        struct mk_id id = price_oracle_source_id(&x->pair->sources.v[i]);
+        char hex[MK_ID_HEX];
+
+        json_array_append_new(
+            sources, json_pack("{si ss ss si sb}", "source", (int)(x->first_source + i), "id",
+                               mk_id_hex(&id, hex), "name", explain_source_name(x, i), "weight",
+                               (int)x->pair->weights.v[i], "counted", x->counted >> i & 1));
+    }
+    mk_print_json(&certificate, &mk_certificate_type, &x->certificate);
+    sources_print(x->tool,
+                  json_pack("{ss ss ss sI sI sI sb so so}", "pair", x->stream.name, "price",
+                            x->price, "confidence", x->confidence, "seq", (json_int_t)x->tick.seq,
+                            "timestamp_ms", (json_int_t)x->tick.timestamp_ms, "age_ms",
+                            (json_int_t)x->age_ms, "stale", x->tick.stale, "sources", sources,
+                            "certificate",
+                            json_loadb((const char *)certificate.p, certificate.n, 0, NULL)));
+    mk_buf_done(&certificate);
+}
+
+int price_oracle_explain(struct coa_tool *t)
+{
+    struct explanation x = {.tool = t};
+    struct mk_fault fault = {""};
+    struct mk_env *loop = NULL;
+    uint64_t seq = 0;
+    int status;
+
+    if ((status = coa_tool_value(t, "--seq", 0, &mk_u64_type, &seq)) != 0 ||
+        (status = coa_tool_loop(t, &loop)) != 0 ||
+        (status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &x.bond)) != 0 ||
+        (status = explain_find_pair(&x, coa_tool_word(t, "PAIR", 0))) != 0 ||
+        (status = coa_tool_fail(t, explain_fetch(&x, seq, &fault), &fault)) != 0)
+        return status;
+    x.counted = price_oracle_tick_sources(x.pair, &x.tick);
+    if (x.counted == 0 || x.tick.price.scale != x.pair->scale ||
+        x.tick.confidence.scale != x.pair->scale)
+        return coa_tool_error(t, MK_ENOTFOUND,
+                              "the tick does not fit this file's sources; if the oracle was "
+                              "rotated, use its new file");
+    x.age_ms = (int64_t)(mk_wall_ms(loop) - x.tick.timestamp_ms);
+    price_decimal_format(&x.tick.price, x.price);
+    price_decimal_format(&x.tick.confidence, x.confidence);
+    if (t->json)
+        explain_print_json(&x);
+    else
+        explain_print_text(&x);
+    return 0;
+}

@@ -1,0 +1,403 @@
+/* hermes.c - `oracle serve`: verified ticks behind the HTTP API of Pyth's Hermes. */
+#include "price-oracle/history.h"
+
+#include "evm/evm.h"
+#include "threshold/json.h"
+
+#include <mosaik/base64.h>
+#include <mosaik/loop.h>
+#include <string.h>
+
+#define UPDATES_PATH "/v2/updates/price/"
+#define STREAMS_MAX 256u
+#define KEEP_ALIVE_NS (15 * MK_S)
+
+struct hermes_pair {
+    struct hermes *server;
+    char id[MK_ID_HEX];
+    struct mk_surface_spec spec;
+    struct mk_evidence_surface surface;
+    struct mk_evidence_feed *feed;
+    struct price_oracle_history history;
+    uint64_t streamed_ms;
+};
+
+struct hermes_request {
+    struct mk_http_asked *asked;
+    struct hermes_pair *pairs[MK_SURFACES_MAX]; /* in the order asked for, each once */
+    size_t n;
+    bool base64, unparsed, has_unknown, ignores_unknown, other_assets;
+    const char *search, *error;
+};
+
+struct hermes {
+    struct coa_tool *tool;
+    struct mk_env *env;
+    struct mk_bond *bond;
+    struct mk_http_server http;
+    struct mk_timer keep_alive;
+    struct hermes_pair pairs[MK_SURFACES_MAX];
+    struct hermes_request streams[STREAMS_MAX];
+    size_t n_pairs, n_streams;
+    int status;
+};
+
+/* --- answers --- */
+
+json_t *price_oracle_hermes_price(mk_i128_d price, mk_i128_d confidence, unsigned scale)
+{
+    int exponent = -(int)scale;
+    mk_i128_d unit = 1;
+
+    for (; (price + unit / 2) / unit > INT64_MAX || (confidence + unit - 1) / unit > UINT64_MAX;
+         exponent++)
+        unit *= 10;
+    return json_pack("{so so si}", "price", sources_json_mantissa((price + unit / 2) / unit),
+                     "conf", sources_json_mantissa((confidence + unit - 1) / unit), "expo",
+                     exponent);
+}
+
+static json_t *hermes_dated_price(mk_i128_d price, mk_i128_d confidence, const struct price_tick *t)
+{
+    json_t *o = price_oracle_hermes_price(price, confidence, t->price.scale);
+
+    json_object_set_new(o, "publish_time", json_integer((json_int_t)(t->timestamp_ms / 1000)));
+    return o;
+}
+
+static json_t *hermes_update_new(const struct hermes_request *r)
+{
+    return json_pack("{s{ss s[]} so*}", "binary", "encoding", r->base64 ? "base64" : "hex", "data",
+                     "parsed", r->unparsed ? NULL : json_array());
+}
+
+static void hermes_update_add(json_t *update, const struct hermes_request *r,
+                              const struct hermes_pair *pair, const struct price_oracle_past *p,
+                              struct mk_bytes proof)
+{
+    const struct price_tick *t = &p->tick;
+    struct mk_buf text = {0};
+
+    if (r->base64) {
+        mk_base64_put(&text, proof);
+        mk_buf_put_u8(&text, 0);
+    } else {
+        mk_hex((char *)mk_buf_grow(&text, 2 * proof.n + 1), proof.p, proof.n);
+    }
+    json_array_append_new(json_object_get(json_object_get(update, "binary"), "data"),
+                          json_string((const char *)text.p));
+    mk_buf_done(&text);
+    if (r->unparsed)
+        return;
+    json_array_append_new(
+        json_object_get(update, "parsed"),
+        json_pack("{ss so sb so s{sI so?}}", "id", pair->id, "price",
+                  hermes_dated_price(t->price.mantissa, t->confidence.mantissa, t), "stale",
+                  t->stale, "ema_price", hermes_dated_price(p->mean_price, p->mean_confidence, t),
+                  "metadata", "slot", (json_int_t)t->seq, "prev_publish_time",
+                  p->previous_ms > 0 ? json_integer((json_int_t)(p->previous_ms / 1000)) : NULL));
+}
+
+static void hermes_answer(const struct hermes_request *r, unsigned status, const char *type,
+                          struct mk_bytes body, bool more)
+{
+    const struct mk_http_field fields[] = {{MK_STR("Content-Type"), mk_str_of(type)},
+                                           {MK_STR("Cache-Control"), MK_STR("no-store")}};
+
+    mk_http_answer(r->asked,
+                   &(struct mk_http_message){.status = status,
+                                             .fields = fields,
+                                             .n_fields = sizeof fields / sizeof *fields,
+                                             .body = body},
+                   more);
+}
+
+static void hermes_answer_text(const struct hermes_request *r, unsigned status, const char *text)
+{
+    hermes_answer(r, status, "text/plain", MK_BYTES(text, strlen(text)), false);
+}
+
+static void hermes_answer_json(const struct hermes_request *r, json_t *taken)
+{
+    struct mk_buf body = {0};
+
+    sources_json_put(&body, taken);
+    hermes_answer(r, 200, "application/json", mk_buf_bytes(&body), false);
+    mk_buf_done(&body);
+}
+
+/* unix_s NULL: the latest. */
+static void hermes_answer_prices(const struct hermes_request *r, const uint64_t *unix_s)
+{
+    json_t *update = hermes_update_new(r);
+
+    for (size_t i = 0; i < r->n; i++) {
+        const struct price_oracle_history *h = &r->pairs[i]->history;
+        const struct price_oracle_past *p =
+            unix_s != NULL ? price_oracle_history_at(h, *unix_s) : h->latest;
+        struct mk_buf proof = {0};
+
+        if (p == NULL) {
+            json_decref(update);
+            hermes_answer_text(r, 404,
+                               unix_s != NULL ? "No tick of that time is kept.\n"
+                                              : "There is no tick yet.\n");
+            return;
+        }
+        price_oracle_history_prove(&proof, p);
+        hermes_update_add(update, r, r->pairs[i], p, mk_buf_bytes(&proof));
+        mk_buf_done(&proof);
+    }
+    hermes_answer_json(r, update);
+}
+
+static void hermes_answer_feeds(const struct hermes *h, const struct hermes_request *r)
+{
+    json_t *feeds = json_array();
+
+    for (const struct hermes_pair *p = h->pairs; p < h->pairs + h->n_pairs && !r->other_assets;
+         p++) {
+        const char *name = p->spec.name, *slash = strchr(name, '/');
+
+        if (strcasestr(name, r->search) != NULL)
+            json_array_append_new(feeds,
+                                  json_pack("{ss s{ss ss% ss ss+ ss}}", "id", p->id, "attributes",
+                                            "asset_type", "Crypto", "base", name,
+                                            (size_t)(slash - name), "quote_currency", slash + 1,
+                                            "symbol", "Crypto.", name, "display_symbol", name));
+    }
+    hermes_answer_json(r, feeds);
+}
+
+/* --- requests --- */
+
+static bool hermes_wants(const struct hermes_request *r, const struct hermes_pair *p)
+{
+    for (size_t i = 0; i < r->n; i++)
+        if (r->pairs[i] == p)
+            return true;
+    return false;
+}
+
+static void hermes_read_id(struct hermes *h, struct hermes_request *r, struct mk_str text)
+{
+    char hex[MK_ID_HEX];
+    struct mk_id id;
+    size_t i = 0;
+
+    if (evm_unhex_exact(id.b, sizeof id.b, text) != 0) {
+        r->error = "A price id has 64 hex digits.\n";
+        return;
+    }
+    mk_id_hex(&id, hex);
+    while (i < h->n_pairs && strcmp(h->pairs[i].id, hex) != 0)
+        i++;
+    if (i == h->n_pairs)
+        r->has_unknown = true;
+    else if (!hermes_wants(r, &h->pairs[i]))
+        r->pairs[r->n++] = &h->pairs[i];
+}
+
+static void hermes_read_parameter(struct hermes *h, struct hermes_request *r, struct mk_str name,
+                                  struct mk_str value)
+{
+    if (mk_str_is(name, "ids[]") || mk_str_is(name, "ids"))
+        hermes_read_id(h, r, value);
+    else if (mk_str_is(name, "encoding") && mk_str_is(value, "base64"))
+        r->base64 = true;
+    else if (mk_str_is(name, "encoding") && !mk_str_is(value, "hex"))
+        r->error = "The encoding is hex or base64.\n";
+    else if (mk_str_is(name, "parsed"))
+        r->unparsed = mk_str_is(value, "false");
+    else if (mk_str_is(name, "ignore_invalid_price_ids"))
+        r->ignores_unknown = mk_str_is(value, "true");
+    else if (mk_str_is(name, "asset_type"))
+        r->other_assets = strcasecmp(value.p, "crypto") != 0;
+    else if (mk_str_is(name, "query"))
+        r->search = value.p;
+}
+
+/* Takes the text before one of these characters, with its %XX decoded; terminated. */
+static struct mk_str hermes_take(const char **p, const char *until, struct mk_arena *a)
+{
+    struct mk_http_message part = {.target = {*p, strcspn(*p, until)}};
+
+    *p += part.target.n;
+    return mk_arena_str(a, mk_http_path(&part, a));
+}
+
+static void hermes_route_update(struct hermes *h, const struct hermes_request *r,
+                                struct mk_str which)
+{
+    uint64_t unix_s;
+
+    if (r->has_unknown && (!r->ignores_unknown || r->n == 0)) {
+        hermes_answer_text(r, 404, "A price id is unknown; /v2/price_feeds lists them.\n");
+    } else if (r->n == 0) {
+        hermes_answer_text(r, 400, "Name the prices with ids[]=ID.\n");
+    } else if (mk_str_is(which, "latest")) {
+        hermes_answer_prices(r, NULL);
+    } else if (threshold_decimal(&unix_s, which) == 0) {
+        hermes_answer_prices(r, &unix_s);
+    } else if (!mk_str_is(which, "stream")) {
+        hermes_answer_text(r, 400, "Ask for latest, stream, or a time in unix seconds.\n");
+    } else if (h->n_streams == STREAMS_MAX) {
+        hermes_answer_text(r, 503, "Too many streams are open.\n");
+    } else {
+        h->streams[h->n_streams++] = *r;
+        hermes_answer(r, 200, "text/event-stream", MK_BYTES("", 0), true);
+    }
+}
+
+static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
+                         const struct mk_http_message *m)
+{
+    struct hermes *h = mk_container_of(s, struct hermes, http);
+    struct hermes_request r = {.asked = a, .search = ""};
+    struct mk_arena arena = {0};
+    const char *p = mk_arena_str(&arena, m->target).p;
+    struct mk_str path = hermes_take(&p, "?", &arena);
+
+    while (*p++ != '\0') {
+        struct mk_str name = hermes_take(&p, "=&", &arena);
+
+        p += *p == '=';
+        hermes_read_parameter(h, &r, name, hermes_take(&p, "&", &arena));
+    }
+    if (!mk_str_is(m->method, "GET"))
+        hermes_answer_text(&r, 405, "Use GET.\n");
+    else if (r.error != NULL)
+        hermes_answer_text(&r, 400, r.error);
+    else if (mk_str_is(path, "/v2/price_feeds"))
+        hermes_answer_feeds(h, &r);
+    else if (strncmp(path.p, UPDATES_PATH, strlen(UPDATES_PATH)) == 0)
+        hermes_route_update(h, &r, mk_str_of(path.p + strlen(UPDATES_PATH)));
+    else
+        hermes_answer_text(&r, 404, "Try /v2/price_feeds.\n");
+    mk_arena_done(&arena);
+}
+
+static void hermes_gone(struct mk_http_server *s, struct mk_http_asked *a)
+{
+    struct hermes *h = mk_container_of(s, struct hermes, http);
+
+    for (size_t i = 0; i < h->n_streams; i++)
+        if (h->streams[i].asked == a)
+            h->streams[i] = h->streams[--h->n_streams];
+}
+
+/* A comment keeps proxies from closing the stream of a slow oracle. */
+static void hermes_keep_alive(struct mk_timer *t)
+{
+    struct hermes *h = mk_container_of(t, struct hermes, keep_alive);
+
+    for (size_t i = 0; i < h->n_streams; i++)
+        mk_http_part(h->streams[i].asked, MK_BYTES(":\n\n", 3));
+    mk_timer_start(h->env, t, mk_now(h->env) + KEEP_ALIVE_NS);
+}
+
+/* --- following the oracle --- */
+
+static void hermes_tick(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+{
+    struct hermes_pair *pair = mk_evidence_feed_owner(feed);
+    const struct price_oracle_past *p = price_oracle_history_add(&pair->history, e);
+    struct hermes *h = pair->server;
+    struct mk_buf proof = {0}, event = {0};
+
+    /* A new deployment replays the rounds in which it ran beside the old one. */
+    if (!p->priced || p->tick.timestamp_ms < pair->streamed_ms)
+        return;
+    pair->streamed_ms = p->tick.timestamp_ms;
+    mk_encode(&proof, &mk_exhibit_type, e);
+    for (const struct hermes_request *r = h->streams; r < h->streams + h->n_streams; r++) {
+        json_t *update;
+
+        if (!hermes_wants(r, pair))
+            continue;
+        update = hermes_update_new(r);
+        hermes_update_add(update, r, pair, p, mk_buf_bytes(&proof));
+        mk_buf_clear(&event);
+        mk_buf_put_str(&event, "data:");
+        sources_json_put(&event, update);
+        mk_buf_put_str(&event, "\n\n");
+        mk_http_part(r->asked, mk_buf_bytes(&event));
+    }
+    mk_buf_done(&proof);
+    mk_buf_done(&event);
+}
+
+/* Serving the last price for ever would hide that the oracle is gone. */
+static void hermes_ended(struct mk_evidence_feed *feed, int status, const struct mk_fault *fault)
+{
+    struct hermes_pair *pair = mk_evidence_feed_owner(feed);
+    struct hermes *h = pair->server;
+
+    if (h->status == 0)
+        h->status = coa_tool_error(h->tool, status, "%s ended: %s", pair->spec.name,
+                                   fault != NULL ? fault->text : mk_strerror(status));
+    mk_loop_stop(h->env);
+}
+
+static void hermes_follow(struct hermes *h, const struct coa_organism_file *file)
+{
+    static const struct mk_evidence_feed_cbs cbs = {.evidence = hermes_tick, .ended = hermes_ended};
+    struct coa_organism_ids ids;
+
+    coa_organism_file_ids(file, &ids);
+    for (size_t i = 0; i < file->surfaces.n && h->n_pairs < MK_SURFACES_MAX; i++) {
+        struct hermes_pair *p = &h->pairs[h->n_pairs];
+        struct mk_id stated = coa_surface_id_of(&file->surfaces.v[i], &ids.stable_id), id;
+
+        p->spec = price_feed_surface(mk_arena_str(&h->tool->arena, file->surfaces.v[i].name).p);
+        id = mk_surface_id(&p->spec, &ids.stable_id);
+        if (!mk_id_eq(&id, &stated) || strchr(p->spec.name, '/') == NULL)
+            continue;
+        p->server = h;
+        p->surface = (struct mk_evidence_surface){&p->spec, "seq"};
+        mk_id_hex(&id, p->id);
+        h->n_pairs += mk_evidence_feed_open(h->bond, &p->feed, &p->surface, 0, NULL, &cbs, p) == 0;
+    }
+}
+
+static int hermes_run(struct hermes *h, const char *address)
+{
+    struct mk_fault fault;
+    int rv;
+
+    h->http = (struct mk_http_server){
+        .asked = hermes_asked, .gone = hermes_gone, .calls_max = STREAMS_MAX + MK_HTTP_CALLS_MAX};
+    rv = mk_http_listen(h->env, &h->http, address, &fault);
+    if (rv != 0)
+        return coa_tool_fail(h->tool, rv, &fault);
+    coa_tool_print(h->tool,
+                   h->tool->json ? "{\"url\":\"http://%.*s:%u\"}" : "listening on http://%.*s:%u",
+                   (int)(strrchr(address, ':') - address), address, mk_http_port(&h->http));
+    h->keep_alive.cb = hermes_keep_alive;
+    hermes_keep_alive(&h->keep_alive);
+    sources_run_until_signal(h->env);
+    mk_timer_stop(&h->keep_alive);
+    mk_http_close(&h->http);
+    return h->status;
+}
+
+int price_oracle_serve(struct coa_tool *t)
+{
+    struct hermes *h = mk_arena_take(&t->arena, sizeof *h);
+    int status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &h->bond);
+
+    if (status != 0 || (status = coa_tool_loop(t, &h->env)) != 0)
+        return status;
+    h->tool = t;
+    if (t->organism != NULL)
+        hermes_follow(h, t->organism);
+    if (h->n_pairs == 0)
+        return coa_tool_misuse(
+            t, "ORGANISM must be the file of an organism that publishes price ticks");
+    status = hermes_run(h, coa_tool_word(t, "--listen", 0));
+    for (size_t i = 0; i < h->n_pairs; i++) {
+        mk_evidence_feed_close(h->pairs[i].feed);
+        price_oracle_history_clear(&h->pairs[i].history);
+    }
+    return status;
+}

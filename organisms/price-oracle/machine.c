@@ -1,0 +1,302 @@
+/* machine.c - collects the members' signed observations and closes rounds.
+ *
+ * A round closes when all members have observed it. With a majority it closes on a Close, or when
+ * one of its observers moves on, because the machine keeps only each member's last observation. */
+#include "price-oracle/internal.h"
+
+#include <mosaik/crypto.h>
+#include <mosaik/roster.h>
+#include <stdlib.h>
+
+#define MACHINE_OF(m) mk_container_of(m, struct price_oracle_machine, machine)
+
+static bool machine_observed(const struct price_oracle_seat *seat, const struct mk_roster *roster,
+                             uint64_t round)
+{
+    return seat->observation.round == round && mk_roster_has(roster, &seat->peer);
+}
+
+size_t price_oracle_observers(const struct price_oracle_machine *m, const struct mk_roster *roster,
+                              uint64_t round)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < m->n_seats; i++)
+        n += machine_observed(&m->seats[i], roster, round);
+    return n;
+}
+
+/* --- closing a round --- */
+
+static int machine_quote_order(const void *source, const void *quote)
+{
+    return *(const uint16_t *)source - ((const struct price_oracle_quote *)quote)->source;
+}
+
+/* The committee's value of a source in the round that has just closed. */
+static mk_i128_d machine_value(const struct price_oracle_machine *m, const struct mk_roster *roster,
+                               uint16_t source)
+{
+    mk_i128_d seen[MK_ROSTER_MAX];
+    size_t n = 0;
+
+    for (size_t i = 0; i < m->n_seats; i++) {
+        const struct price_oracle_quotes *quotes = &m->seats[i].observation.quotes;
+        const struct price_oracle_quote *q;
+
+        if (quotes->n == 0 || !machine_observed(&m->seats[i], roster, m->progress.closed))
+            continue;
+        q = bsearch(&source, quotes->v, quotes->n, sizeof *q, machine_quote_order);
+        if (q != NULL)
+            seen[n++] = q->price;
+    }
+    return price_oracle_agree(seen, n, m->content.seen_by, roster->peers.n);
+}
+
+static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, unsigned surface,
+                            size_t first_source)
+{
+    const struct price_oracle_pair *pair = &m->content.pairs.v[surface];
+    mk_i128_d values[PRICE_ORACLE_PAIR_SOURCES_MAX] = {0};
+    struct price_oracle_result result;
+    struct mk_buf item = {0};
+    struct price_tick tick;
+
+    for (size_t i = 0; i < pair->sources.n; i++)
+        values[i] = machine_value(m, mk_apply_roster(a), (uint16_t)(first_source + i));
+    if (!price_oracle_aggregate(&result, pair, values)) {
+        m->progress.skipped++;
+        return;
+    }
+    tick = price_oracle_tick_of(pair, m->source_ids + first_source, &result);
+    tick.timestamp_ms = m->progress.closed * m->content.cadence_ms;
+    tick.seq = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
+    m->progress.stale += tick.stale;
+    mk_encode(&item, &price_tick_type, &tick);
+    mk_stream_append(a, surface, mk_buf_bytes(&item));
+    mk_buf_done(&item);
+    price_oracle_report_tick(m, a, surface, &tick);
+}
+
+/* False: the round is closed already, or fewer than `needed` members have observed it. */
+static bool machine_close(struct price_oracle_machine *m, struct mk_apply *a, uint64_t round,
+                          size_t needed)
+{
+    size_t observers = price_oracle_observers(m, mk_apply_roster(a), round), first_source = 0;
+
+    if (round <= m->progress.closed || observers < needed)
+        return false;
+    if (m->progress.closed > 0)
+        m->progress.missed += round - m->progress.closed - 1;
+    if (observers == mk_apply_roster(a)->peers.n)
+        m->progress.by_all++;
+    else
+        m->progress.by_majority++;
+    m->progress.closed = round;
+    for (unsigned i = 0; i < m->content.pairs.n; i++) {
+        if (round % m->content.pairs.v[i].every == 0)
+            machine_publish(m, a, i, first_source);
+        first_source += m->content.pairs.v[i].sources.n;
+    }
+    return true;
+}
+
+/* --- observations --- */
+
+void price_oracle_put_unsigned(struct mk_buf *out, const struct price_oracle_observation *o)
+{
+    mk_encode(out, &price_oracle_observation_type, o);
+    out->n -= sizeof o->signature;
+}
+
+static bool machine_is_signed(const struct mk_apply *a, const struct price_oracle_observation *o)
+{
+    struct mk_buf record = {0};
+    int rv;
+
+    price_oracle_put_unsigned(&record, o);
+    rv = mk_verify_record(mk_apply_sender(a), PRICE_ORACLE_OBSERVATION_TAG, mk_apply_deployment(a),
+                          mk_buf_bytes(&record), &o->signature);
+    mk_buf_done(&record);
+    return rv == 0;
+}
+
+static const char *machine_observation_rule(const struct price_oracle_machine *m,
+                                            const struct price_oracle_observation *o)
+{
+    if (o->round > UINT64_MAX / m->content.cadence_ms)
+        return "round: out of range";
+    for (size_t i = 0; i < o->quotes.n; i++) {
+        const struct price_oracle_quote *q = &o->quotes.v[i];
+
+        if (q->source >= m->catalog.n)
+            return "source: unknown";
+        if (i > 0 && q->source <= q[-1].source)
+            return "source: not ascending";
+        if (o->round % m->catalog.v[q->source].pair->every != 0)
+            return "source: not due in this round";
+        if (q->price < 1 || q->price > SOURCES_PRICE_MAX)
+            return "price: out of range";
+        if (q->age_ms > m->catalog.v[q->source].source->max_age_ms)
+            return "age: above the source's max_age_ms";
+    }
+    return NULL;
+}
+
+/* The sender's seat, else that of a peer who has left the roster, else the next free one. */
+static size_t machine_seat_of(const struct price_oracle_machine *m, const struct mk_apply *a)
+{
+    size_t vacant = m->n_seats;
+
+    for (size_t i = 0; i < m->n_seats; i++) {
+        if (mk_peer_eq(&m->seats[i].peer, mk_apply_sender(a)))
+            return i;
+        if (!mk_roster_has(mk_apply_roster(a), &m->seats[i].peer))
+            vacant = i;
+    }
+    return vacant;
+}
+
+static void machine_keep(struct price_oracle_machine *m, size_t at,
+                         const struct price_oracle_seat *seat)
+{
+    const struct price_oracle_quotes *quotes = &seat->observation.quotes;
+
+    mk_buf_clear(&m->quotes[at]);
+    mk_buf_put(&m->quotes[at], quotes->v, quotes->n * sizeof *quotes->v);
+    m->seats[at] = *seat;
+    m->seats[at].observation.quotes.v = (const void *)m->quotes[at].p;
+    m->n_seats += at == m->n_seats;
+}
+
+static int machine_stale(struct mk_apply *a, const char *rule)
+{
+    mk_refuse(a, "%s", rule);
+    return MK_ESTALE;
+}
+
+static int machine_observe(struct price_oracle_machine *m, struct mk_apply *a,
+                           const struct price_oracle_observation *o)
+{
+    const char *rule = machine_observation_rule(m, o);
+    size_t at = machine_seat_of(m, a);
+    bool seated = at < m->n_seats && mk_peer_eq(&m->seats[at].peer, mk_apply_sender(a));
+    uint64_t last = seated ? m->seats[at].observation.round : 0;
+
+    if (!machine_is_signed(a, o))
+        return mk_refuse(a, "signature: not the sender's for this deployment");
+    if (o->round <= m->progress.closed)
+        return machine_stale(a, "round: closed already");
+    if (o->round <= last)
+        return machine_stale(a, "round: not above the sender's last");
+    if (rule != NULL)
+        return mk_refuse(a, "%s", rule);
+    machine_close(m, a, last, mk_roster_majority(mk_apply_roster(a)));
+    machine_keep(m, at, &(struct price_oracle_seat){*mk_apply_sender(a), *o});
+    machine_close(m, a, o->round, mk_apply_roster(a)->peers.n);
+    return 0;
+}
+
+static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
+{
+    struct price_oracle_machine *m = MACHINE_OF(base);
+    struct price_oracle_command c;
+    struct mk_arena arena = {0};
+    struct mk_fault fault;
+    int rv = 0;
+
+    if (mk_apply_sender(a) == NULL || !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
+        return mk_refuse(a, "sender: not a member of the committee");
+    if (mk_decode(&c, &price_oracle_command_type, command, &arena, &fault) != 0)
+        rv = mk_refuse(a, "command: %.120s", fault.text);
+    else if (c.tag == price_oracle_command_Observe)
+        rv = machine_observe(m, a, &c.u.observe.observation);
+    else if (c.tag == price_oracle_command_Vouch)
+        rv = price_oracle_apply_vouch(m, a, &c.u.vouch, &arena);
+    else if (c.u.close.round <= m->progress.closed)
+        rv = machine_stale(a, "round: closed already");
+    else if (!machine_close(m, a, c.u.close.round, mk_roster_majority(mk_apply_roster(a))))
+        rv = mk_refuse(a, "round: no majority has observed it");
+    mk_arena_done(&arena);
+    return rv;
+}
+
+/* --- the rest of a machine --- */
+
+static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
+                         struct mk_buf *answer, struct mk_fault *reterr)
+{
+    return price_feed_query_last(m, (unsigned)MACHINE_OF(m)->content.pairs.n, s, query, answer,
+                                 reterr);
+}
+
+static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
+{
+    const struct price_oracle_machine *m = MACHINE_OF(base);
+
+    mk_encode(out, &price_oracle_state_type,
+              &(struct price_oracle_state){m->progress, {m->seats, m->n_seats}});
+}
+
+static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
+                           struct mk_fault *reterr)
+{
+    struct price_oracle_machine *m = MACHINE_OF(base);
+    struct price_oracle_state state = {0};
+    struct mk_arena arena = {0};
+    int rv = mk_decode(&state, &price_oracle_state_type, snapshot, &arena, reterr);
+
+    m->progress = state.progress;
+    m->n_seats = 0;
+    for (size_t i = 0; rv == 0 && i < state.seats.n; i++) {
+        const char *rule = machine_observation_rule(m, &state.seats.v[i].observation);
+
+        for (size_t k = 0; k < i; k++)
+            if (mk_peer_eq(&m->seats[k].peer, &state.seats.v[i].peer))
+                rule = "a member appears twice";
+        if (rule != NULL)
+            rv = mk_fault(reterr, MK_EMALFORMED, "snapshot: %s", rule);
+        else
+            machine_keep(m, i, &state.seats.v[i]);
+    }
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static void machine_free(struct mk_machine *base)
+{
+    struct price_oracle_machine *m = MACHINE_OF(base);
+
+    for (size_t i = 0; i < MK_ROSTER_MAX; i++)
+        mk_buf_done(&m->quotes[i]);
+    mk_arena_done(&m->arena);
+    mk_free(m);
+}
+
+int price_oracle_machine_new(struct mk_machine **ret, const struct coa_start *s,
+                             struct mk_fault *reterr)
+{
+    struct price_oracle_machine *m = mk_alloc(sizeof *m);
+    struct mk_surface_spec *surfaces = mk_arena_take(&m->arena, MK_SURFACES_MAX * sizeof *surfaces);
+
+    (void)reterr;
+    mk_datum_copy(&m->content, &price_oracle_content_type, s->content, &m->arena);
+    m->stable_id = s->stable_id;
+    m->catalog = price_oracle_catalog_of(&m->content, &m->arena);
+    m->source_ids = mk_arena_take(&m->arena, m->catalog.n * sizeof *m->source_ids);
+    for (size_t i = 0; i < m->catalog.n; i++)
+        m->source_ids[i] = price_oracle_source_id(m->catalog.v[i].source);
+    m->ops = (struct mk_machine_ops){.name = "price-oracle",
+                                     .version = 1,
+                                     .surfaces = surfaces,
+                                     .n_surfaces =
+                                         price_oracle_surfaces(&m->content, surfaces, &m->arena),
+                                     .apply = machine_apply,
+                                     .query = machine_query,
+                                     .snapshot = machine_snapshot,
+                                     .restore = machine_restore,
+                                     .free = machine_free};
+    m->machine.ops = &m->ops;
+    *ret = &m->machine;
+    return 0;
+}

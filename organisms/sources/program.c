@@ -1,0 +1,189 @@
+/* program.c - what the commands `oracle read` and `feed read` share. */
+#include "sources/child.h"
+
+#include <mosaik/loop.h>
+#include <string.h>
+
+#define COUNTS_INTERVAL_NS MK_S
+
+void sources_print(struct coa_tool *t, json_t *j)
+{
+    struct mk_buf line = {0};
+
+    sources_json_put(&line, j);
+    coa_tool_print(t, "%.*s", (int)line.n, (const char *)line.p);
+    mk_buf_done(&line);
+}
+
+/* A fault's text may have been cut inside of a character. */
+static json_t *program_text(const char *text)
+{
+    size_t n = strlen(text);
+
+    while (!mk_utf8_valid(text, n))
+        n--;
+    return json_stringn(text, n);
+}
+
+static void program_changed(struct sources_reader *r, const struct sources_source *s)
+{
+    struct sources_program *p = mk_container_of(r, struct sources_program, reader);
+
+    sources_print(p->tool,
+                  json_pack("{si ss so}", "source", (int)(s - p->first), "state",
+                            sources_state_names[s->state], "why", program_text(s->why.text)));
+}
+
+static void program_warn(struct sources_reader *r, const char *text)
+{
+    struct sources_program *p = mk_container_of(r, struct sources_program, reader);
+
+    if (p->driven)
+        sources_print(p->tool, json_pack("{so}", "warning", program_text(text)));
+    else
+        coa_tool_note(p->tool, "%s", text);
+}
+
+static void program_print_counts(struct mk_timer *t)
+{
+    struct sources_program *p = mk_container_of(t, struct sources_program, counts);
+    const struct sources_reader *r = &p->reader;
+    json_t *refused = json_object();
+
+    for (size_t i = 0; i < SOURCES_RULES_MAX && r->refused[i].rule != NULL; i++)
+        json_object_set_new(refused, r->refused[i].rule,
+                            json_integer((json_int_t)r->refused[i].count));
+    sources_print(p->tool,
+                  json_pack("{s{sI sI sI so sI}}", "counts", "quotes", (json_int_t)r->quotes,
+                            "ignored", (json_int_t)r->ignored, "connects", (json_int_t)r->connects,
+                            "refused", refused, "light_head_ms", (json_int_t)r->light_head_ms));
+    mk_timer_start(r->env, t, mk_now(r->env) + COUNTS_INTERVAL_NS);
+}
+
+struct program_input {
+    struct mk_input input;
+    struct sources_program *program;
+    struct mk_str line;
+};
+
+static void program_input_end(struct mk_input *in, int status)
+{
+    (void)status;
+    mk_loop_stop(mk_container_of(in, struct program_input, input)->program->reader.env);
+}
+
+static void program_input_line(struct mk_input *in, struct mk_str line, int status)
+{
+    struct program_input *job = mk_container_of(in, struct program_input, input);
+
+    job->line = mk_arena_str(&job->program->tool->arena, line);
+    program_input_end(in, status);
+}
+
+static int program_read_job(struct sources_program *p, void *ret_content,
+                            const struct coa_form *form)
+{
+    struct program_input in = {{program_input_line, program_input_end}, p, MK_STR_INIT("")};
+    struct mk_input_spec spec = {.kind = MK_INPUT_FD, .line_max = SOURCES_LINE_MAX};
+    struct mk_arena *arena = &p->tool->arena;
+    struct sources_job job = {0};
+    struct mk_fault fault;
+    int rv = mk_input_open(p->reader.env, &in.input, &spec, &fault);
+
+    if (rv == 0) {
+        mk_loop_run(p->reader.env);
+        mk_input_close(&in.input);
+        rv = coa_read_json(&job, &sources_job_type, "the node's job on standard input", in.line,
+                           arena, &fault);
+    }
+    if (rv == 0)
+        rv = mk_decode(ret_content, form->type, job.content, arena, &fault);
+    if (rv == 0)
+        rv = form->check(ret_content, &fault);
+    p->reader.settings = job.settings;
+    return coa_tool_fail(p->tool, rv, &fault);
+}
+
+static int program_read_content(struct coa_tool *t, void *ret, const char *path,
+                                const struct coa_service *service)
+{
+    struct coa_service_loader loader = COA_SERVICE_LOADER(NULL, coa_services);
+    struct coa_organism_file file;
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int status = coa_tool_read(t, path, false, &text);
+
+    if (status == 0)
+        status = coa_tool_fail(t, coa_organism_file_read(&file, path, text, &loader.loader, &fault),
+                               &fault);
+    if (status != 0)
+        return status;
+    if (file.service == service && file.content != NULL)
+        mk_datum_copy(ret, service->content.type, file.content, &t->arena);
+    else
+        status = coa_tool_error(t, MK_EINVALID, "%s: its content is not of type %s", path,
+                                service->type);
+    if (status == 0 && service->warning != NULL && service->warning(ret) != NULL)
+        coa_tool_note(t, "%s: %s", path, service->warning(ret));
+    coa_organism_file_done(&file);
+    return status;
+}
+
+static int program_read_settings(struct sources_program *p, const char *path,
+                                 const struct coa_form *form)
+{
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int rv, status = coa_tool_read(p->tool, path, false, &text);
+
+    if (status != 0)
+        return status;
+    rv = coa_read(&p->reader.settings, form, path, (struct mk_str){(const char *)text.p, text.n},
+                  &p->tool->arena, &fault);
+    return coa_tool_fail(p->tool, rv, &fault);
+}
+
+int sources_program_open(struct sources_program *p, void *ret_content, struct coa_tool *t,
+                         const struct coa_service *service)
+{
+    const char *path = coa_tool_word(t, "ORGANISM", 0), *chain = coa_tool_word(t, "--chain", 0);
+    const char *settings = coa_tool_word(t, "--settings", 0);
+    int status;
+
+    *p = (struct sources_program){.reader = {.changed = program_changed, .warn = program_warn},
+                                  .tool = t,
+                                  .once = coa_tool_word(t, "--once", 0) != NULL,
+                                  .driven = strcmp(path, "-") == 0,
+                                  .counts.cb = program_print_counts};
+    status = coa_tool_loop(t, &p->reader.env);
+    if (status == 0)
+        status = p->driven ? program_read_job(p, ret_content, &service->content)
+                           : program_read_content(t, ret_content, path, service);
+    if (status == 0 && settings != NULL)
+        status = program_read_settings(p, settings, &service->settings);
+    if (chain == NULL && p->reader.settings.chain.some)
+        chain = p->reader.settings.chain.v.p;
+    if (status == 0 && chain != NULL)
+        status = coa_tool_read(t, chain, false, &p->reader.chain);
+    return status;
+}
+
+static void program_signal(void *loop, int number)
+{
+    (void)number;
+    mk_loop_stop(loop);
+}
+
+void sources_run_until_signal(struct mk_env *e)
+{
+    mk_loop_on_signal(e, program_signal, e);
+    mk_loop_run(e);
+}
+
+void sources_program_run(struct sources_program *p)
+{
+    if (p->driven || coa_tool_word(p->tool, "--counts", 0) != NULL)
+        program_print_counts(&p->counts);
+    sources_run_until_signal(p->reader.env);
+    mk_timer_stop(&p->counts);
+}
