@@ -2,6 +2,8 @@
  */
 #include "price-oracle/internal.h"
 
+#include "chains/chains.h"
+
 #include <mosaik/loop.h>
 
 #define CLOSE_DELAY_MIN_MS 50u
@@ -10,9 +12,8 @@
 
 /* The driver follows other oracles itself. */
 static const struct sources_kind *const kinds[KINDS] = {
-    [sources_from_Cex] = &sources_cex_kind,
-    [sources_from_Http] = &sources_text_kind,
-    [sources_from_Command] = &sources_text_kind,
+    [sources_from_Cex] = &sources_cex_kind,   [sources_from_Amm] = &chains_kind,
+    [sources_from_Http] = &sources_text_kind, [sources_from_Command] = &sources_text_kind,
     [sources_from_File] = &sources_text_kind,
 };
 

@@ -23,6 +23,7 @@ static void fleet_start(const struct coa_service *service, const struct mk_surfa
     mk_buf_printf(&text, "max_age_ms = 1000\n%s = [", content);
     for (unsigned i = 0; i < MEMBERS; i++) {
         members[i] = bed_member(i + 1, (struct mk_evidence_surface){stream, "seq"});
+        bed_redeploy(&members[i]); /* so that its evidence has a Deployment */
         mk_buf_printf(&text, "{stable_id = '%s', operator = '%s'},",
                       mk_id_hex(&members[i].stable_id, id),
                       mk_peer_hex(&members[i].operator_.peer, peer));

@@ -47,7 +47,7 @@ static struct price_oracle_command rounds_signed(const struct mk_key *key,
     mk_buf_put_str(&message, "oracle.obs.v1");
     mk_buf_put(&message, deployment, sizeof *deployment);
     price_oracle_put_unsigned(&message, &o);
-    mk_sign(&o.signature, key, mk_buf_bytes(&message));
+    mk_sign(key, mk_buf_bytes(&message), &o.signature);
     mk_buf_done(&message);
     return (struct price_oracle_command){price_oracle_command_Observe, .u.observe = {o}};
 }
