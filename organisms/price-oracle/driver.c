@@ -132,7 +132,7 @@ static void driver_vouch(struct price_oracle_member *m, uint16_t pair, const str
     uint8_t key[32], address[20], digest[32], signature[sizeof v.signature + 1], attempt = 0;
 
     do
-        mk_host_secret(m->host, "evm-key", attempt++, key);
+        mk_host_secret(m->host, PRICE_ORACLE_EVM_KEY_LABEL, attempt++, key);
     while (mk_evm_address(address, key) != 0);
     price_oracle_evm_digest(digest, &surface, &m->deployment, t);
     mk_evm_sign(signature, key, digest);

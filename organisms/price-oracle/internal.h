@@ -5,6 +5,7 @@
 #include "price-oracle/price_oracle.h"
 #include "sources/child.h"
 
+#define PRICE_ORACLE_EVM_KEY_LABEL "evm-key"
 #define PRICE_ORACLE_DEFAULT_K 3
 #define PRICE_ORACLE_DEFAULT_FLOOR_BPS 10
 

@@ -23,7 +23,6 @@ static void fleet_start(const struct coa_service *service, const struct mk_surfa
     mk_buf_printf(&text, "max_age_ms = 1000\n%s = [", content);
     for (unsigned i = 0; i < MEMBERS; i++) {
         members[i] = bed_member(i + 1, (struct mk_evidence_surface){stream, "seq"});
-        bed_redeploy(&members[i]); /* so that its evidence has a Deployment */
         mk_buf_printf(&text, "{stable_id = '%s', operator = '%s'},",
                       mk_id_hex(&members[i].stable_id, id),
                       mk_peer_hex(&members[i].operator_.peer, peer));
@@ -33,6 +32,14 @@ static void fleet_start(const struct coa_service *service, const struct mk_surfa
     mk_buf_done(&text);
 }
 
+static int fleet_observe(unsigned member, const void *item)
+{
+    struct mk_exhibit e = bed_commit(&bed, &members[member], item);
+
+    e.record = (struct mk_opt_deployment){true, bed_enrolment(&members[member], 0).u.enrol.record};
+    return bed_observe(&bed, &e, 1);
+}
+
 /* The price that the fleet publishes in answer; 0 for none. */
 static uint64_t fleet_tick(unsigned member, uint64_t time_ms, uint64_t price)
 {
@@ -40,7 +47,7 @@ static uint64_t fleet_tick(unsigned member, uint64_t time_ms, uint64_t price)
         time_ms, {MK_STR("A"), MK_STR("B")}, {price, 2}, .seq = members[member].index + 1};
     uint64_t before = bed_length(&bed, 0);
 
-    bed_say(&bed, &members[member], &t);
+    fleet_observe(member, &t);
     return bed_length(&bed, 0) > before
                ? (uint64_t)((const struct price_tick *)bed_item(&bed, 0, 0))->price.mantissa
                : 0;
@@ -72,7 +79,7 @@ static int fleet_book(unsigned member, uint64_t time_ms, uint8_t scale, unsigned
         time_ms,         MK_STR("kraken"), {MK_STR("A"), MK_STR("B")},      scale, 0,
         {&levels[0], 1}, {&levels[1], 1},  .seq = members[member].index + 1};
 
-    return bed_say(&bed, &members[member], &d);
+    return fleet_observe(member, &d);
 }
 
 static void a_best_bid_cites_the_books_that_count(void **state)

@@ -6,6 +6,7 @@
 #include "sources/venue.h"
 
 #include <mosaik/crypto.h>
+#include <mosaik/member.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,11 +15,20 @@
 
 static void oracle_same_evm(struct judge *j, json_t *c, const struct price_tick *tick)
 {
-    uint8_t digest[32];
+    uint8_t digest[32], secret[32], address[20], signature[65];
+    json_t *evm = judge_object(j, c, "evm");
+    struct mk_key key = {0};
 
     price_oracle_evm_digest(digest, judge_id(j, c, "surface_id"), judge_id(j, c, "organism_id"),
                             tick);
-    judge_same_bytes(j, judge_object(j, c, "evm"), "digest", MK_BYTES(digest, sizeof digest));
+    judge_same_bytes(j, evm, "digest", MK_BYTES(digest, sizeof digest));
+    memcpy(key.secret, judge_fixed(j, c, "peer_seed", 32), 32);
+    mk_key_secret(&key, PRICE_ORACLE_EVM_KEY_LABEL, 0, secret);
+    mk_evm_address(address, secret);
+    mk_evm_sign(signature, secret, digest);
+    judge_same_bytes(j, evm, "address", MK_BYTES(address, sizeof address));
+    judge_same_bytes(j, evm, "signature", MK_BYTES(signature, 64));
+    judge_same_integer(j, evm, "v", signature[64]);
 }
 
 static struct price_oracle_observation oracle_observation(struct judge *j, json_t *c)
@@ -116,9 +126,14 @@ static void oracle_ids(struct judge *j, json_t *c)
     judge_same_id(j, c, "organism_id", ids.organism_id);
     judge_same_id(j, c, "surface_id", surface);
     judge_same_id(j, c, "catalog_digest", price_oracle_catalog_digest(content));
-    for (const struct mk_type *const *t = types; *t != NULL; t++)
-        judge_same_id(j, judge_object(j, judge_object(j, c, "schemas"), (*t)->name), "digest",
-                      mk_schema_digest(*t));
+    for (const struct mk_type *const *t = types; *t != NULL; t++) {
+        json_t *schema = judge_object(j, judge_object(j, c, "schemas"), (*t)->name);
+
+        mk_buf_clear(text);
+        mk_layout(text, *t);
+        judge_same_text(j, schema, "layout", (struct mk_str){(const char *)text->p, text->n});
+        judge_same_id(j, schema, "digest", mk_schema_digest(*t));
+    }
 }
 JUDGE_SECTION("digests", "catalog_digest", oracle_ids)
 
