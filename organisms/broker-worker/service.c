@@ -4,10 +4,6 @@
 
 #include <mosaik/files.h>
 
-MK_STRUCT_DEFINE(broker_worker_content, "BrokerWorkerContent", BROKER_WORKER_CONTENT_TABLE)
-MK_SEQ_DEFINE(broker_worker_paths, mk_text, BROKER_MODEL_FILES_MAX, 0)
-MK_STRUCT_DEFINE(broker_worker_settings, "BrokerWorkerSettings", BROKER_WORKER_SETTINGS_TABLE)
-
 static const struct mk_surface_spec surfaces[] = {
     {MK_SURFACE_STREAM, "answers", NULL, &voice_answer_type}};
 COA_FIXED_SURFACES(service_surfaces, surfaces)

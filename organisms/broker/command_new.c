@@ -3,7 +3,6 @@
  * A lattice's plan supplies zipnet, unseal and three members, who also run the market and the
  * broker. Each worker is a node of its own. Every organism file is parsed before anything is
  * written. */
-#include "broker-worker/worker.h"
 #include "broker/commands.h"
 #include "lattice/plan.h"
 #include "lattice/seal.h"

@@ -6,7 +6,6 @@
 #include "broker/client.h"
 #include "broker/model.h"
 #include "broker/wallet.h"
-#include "market/market.h"
 
 struct broker_tool {
     struct coa_tool *tool;

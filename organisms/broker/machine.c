@@ -1,6 +1,5 @@
 /* machine.c - the broker on the frame: unseal is its judge, and the workers are its voices. */
 #include "broker/state.h"
-#include "market/market.h"
 #include "unseal/unseal.h"
 
 MK_STRUCT_DEFINE(broker_vote, "BrokerVote", BROKER_VOTE_TABLE)

@@ -10,6 +10,9 @@
 
 MK_STRUCT_DEFINE(broker_file, "BrokerFile", BROKER_FILE_TABLE)
 MK_SEQ_DEFINE(broker_files, broker_file, BROKER_MODEL_FILES_MAX, MK_SEQ_KEYED)
+MK_STRUCT_DEFINE(broker_worker_content, "BrokerWorkerContent", BROKER_WORKER_CONTENT_TABLE)
+MK_SEQ_DEFINE(broker_worker_paths, mk_text, BROKER_MODEL_FILES_MAX, 0)
+MK_STRUCT_DEFINE(broker_worker_settings, "BrokerWorkerSettings", BROKER_WORKER_SETTINGS_TABLE)
 
 static int model_by_name(const void *x, const void *y)
 {

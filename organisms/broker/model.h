@@ -2,7 +2,7 @@
 #ifndef ORGANISMS_BROKER_MODEL_H
 #define ORGANISMS_BROKER_MODEL_H
 
-#include <mosaik/datum.h>
+#include <coalition/service.h>
 #include <mosaik/process.h>
 #include <mosaik/world.h>
 
@@ -16,6 +16,23 @@
     F(S, mk_id, hash)
 MK_STRUCT_DECLARE(broker_file, BROKER_FILE_TABLE)
 MK_SEQ_DECLARE(broker_files, broker_file)
+
+/** A worker's content and settings (../broker-worker), which `broker new` writes. */
+#define BROKER_WORKER_CONTENT_TABLE(F, S)   \
+    F(S, mk_id, broker) /* its stable id */ \
+    F(S, mk_name, model)                    \
+    F(S, broker_files, files)
+MK_STRUCT_DECLARE(broker_worker_content, BROKER_WORKER_CONTENT_TABLE)
+
+MK_SEQ_DECLARE(broker_worker_paths, mk_text)
+#define BROKER_WORKER_SETTINGS_TABLE(F, S) \
+    F(S, mk_text, seat)                    \
+    F(S, mk_text, mint)                    \
+    F(S, mk_text, model)                   \
+    F(S, broker_worker_paths, files)       \
+    F(S, coa_ms, timeout)                  \
+    F(S, coa_ms, warmup)
+MK_STRUCT_DECLARE(broker_worker_settings, BROKER_WORKER_SETTINGS_TABLE)
 
 /** The `model` of a broker's content. The files may come in any order. */
 struct mk_id broker_model_id(struct mk_str name, struct broker_files files);

@@ -3,7 +3,6 @@
  * A lot sells coupons if the broker's operator posted it and its `about` is the broker's
  * deployment. Otherwise two keys of one owner could sell coupons to each other. */
 #include "broker/state.h"
-#include "market/market.h"
 
 static struct broker_purchase *sales_find(const struct broker_machine *m, const struct mk_id *lot,
                                           const struct mk_peer *buyer)

@@ -3,6 +3,8 @@
 #include "broker/driver.h"
 #include "threshold/threshold.h"
 
+#define WINDOW_MIN_MS 4000u /* it counts from machine time, which may lag by 2.5 s */
+
 static int service_check_workers(const struct broker_content *c, struct mk_fault *reterr)
 {
     for (size_t i = 0; i < c->workers.n; i++) {
@@ -30,10 +32,10 @@ static int service_check(const void *content, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EMALFORMED,
                         "a broker's members are fixed: an unseal as judge, a market, and a voice "
                         "for each worker");
-    if (c->frame.clock.tag != coa_clock_Millis || c->frame.window < 2 * SOCIETY_SECOND_MS ||
+    if (c->frame.clock.tag != coa_clock_Millis || c->frame.window < WINDOW_MIN_MS ||
         c->frame.window > SOCIETY_HOUR_MS)
         return mk_fault(reterr, MK_EMALFORMED,
-                        "frame.window: the window is 2 s to 1 h of the clock `millis`");
+                        "frame.window: the window is 4 s to 1 h of the clock `millis`");
     if (!broker_points_valid((struct broker_points){&c->mint, 1}))
         return mk_fault(reterr, MK_EMALFORMED, "mint: it is no point of ristretto255");
     return 0;

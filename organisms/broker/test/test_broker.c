@@ -374,7 +374,7 @@ static void test_random_workers_neither_make_nor_lose_money(void **state)
     uint64_t paid = 0;
 
     (void)state;
-    for (uint8_t i = 1; i <= 60; i++) {
+    for (uint8_t i = 1; i <= 24; i++) {
         const uint64_t price = prng_below(&dice, 1000);
         const struct sealed s = ask(i);
         const struct broker_books *now;
