@@ -3,6 +3,7 @@
  * Only the round after the last tick can close, so no election or restart can skip or
  * repeat a number. An observation counts by its signature; who sends it does not matter. */
 #include "almanac/internal.h"
+#include "typed.h"
 
 #include <mosaik/roster.h>
 
@@ -119,11 +120,8 @@ static void machine_add(struct almanac_rounds *r, struct mk_apply *a, uint64_t s
 static void machine_close(struct almanac *m, struct mk_apply *a)
 {
     const struct almanac_tick tick = {m->rounds.next, machine_seen(&m->rounds, m->rounds.next)};
-    struct mk_buf item = {0};
 
-    mk_encode(&item, &almanac_tick_type, &tick);
-    mk_stream_append(a, ALMANAC_TICKS, mk_buf_bytes(&item));
-    mk_buf_done(&item);
+    typed_write(a, almanac_surfaces, ALMANAC_TICKS, NULL, &tick);
     machine_keep_time(m, almanac_bracket_of(&tick, machine_last_time(m)).time_ms);
     m->rounds.open[m->rounds.next++ % ALMANAC_OPEN_MAX].n = 0;
 }

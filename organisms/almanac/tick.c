@@ -1,5 +1,6 @@
 /* tick.c - the types of Almanac, and what a reader does with them. */
 #include "almanac/internal.h"
+#include "typed.h"
 
 #include <mosaik/crypto.h>
 
@@ -108,17 +109,7 @@ void almanac_tick_print(struct mk_buf *out, const struct almanac_tick *t)
 int almanac_query_wait(struct mk_bond *b, struct almanac_bracket *ret,
                        const struct almanac_query *q, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct mk_arena arena = {0};
-    struct mk_outcome outcome;
-    struct mk_buf query = {0};
-    int rv;
+    const struct typed_call call = {&almanac_query_type, q, &almanac_bracket_type, ret};
 
-    mk_encode(&query, &almanac_query_type, q);
-    rv = mk_query_wait(b, &outcome, mk_buf_bytes(&query), MK_READ_LINEAR, timeout_ms, &arena,
-                       reterr);
-    if (rv == 0)
-        rv = mk_decode(ret, &almanac_bracket_type, outcome.answer, NULL, reterr);
-    mk_buf_done(&query);
-    mk_arena_done(&arena);
-    return rv;
+    return typed_query(b, call, timeout_ms, reterr);
 }

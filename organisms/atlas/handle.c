@@ -1,5 +1,6 @@
 /* handle.c - Atlas from outside: reading cards, following successors, publishing. */
 #include "atlas/atlas.h"
+#include "typed.h"
 
 int atlas_read(struct mk_bond *b, struct mk_map **ret, const struct mk_map_cbs *cbs, void *owner)
 {
@@ -73,14 +74,7 @@ out:
 static int handle_execute(struct mk_bond *b, const struct atlas_command *c, uint32_t timeout_ms,
                           struct mk_fault *reterr)
 {
-    struct mk_buf command = {0};
-    int rv;
-
-    mk_encode(&command, &atlas_command_type, c);
-    rv = mk_execute_wait(b, NULL, mk_buf_bytes(&command), MK_STEP_CERTIFIED, timeout_ms, NULL,
-                         reterr);
-    mk_buf_done(&command);
-    return rv;
+    return typed_execute(b, (struct typed_call){&atlas_command_type, c}, timeout_ms, reterr);
 }
 
 int atlas_publish_wait(struct mk_bond *b, const struct atlas_card *card, uint32_t timeout_ms,
@@ -98,15 +92,10 @@ int atlas_set_operator_wait(struct mk_bond *b, struct atlas_member_state *ret,
 {
     struct atlas_command c = {atlas_command_SetOperator, .u.set_operator = {*stable_id, *next}};
     struct atlas_member_state state = {0};
-    struct mk_arena arena = {0};
+    const struct typed_call ask = {&mk_id_type, stable_id, &atlas_member_state_type, &state};
     struct mk_bond_status bond;
-    struct mk_outcome outcome;
-    int rv = mk_query_wait(b, &outcome, MK_ID_BYTES(stable_id), MK_READ_LINEAR, timeout_ms, &arena,
-                           reterr);
+    int rv = typed_query(b, ask, timeout_ms, reterr);
 
-    if (rv == 0)
-        rv = mk_decode(&state, &atlas_member_state_type, outcome.answer, NULL, reterr);
-    mk_arena_done(&arena);
     if (rv == 0 && !(state.operator.some && mk_peer_eq(&state.operator.v, next))) {
         state = (struct atlas_member_state){{true, *next}, state.version + 1};
         c.u.set_operator.version = state.version;

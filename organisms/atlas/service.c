@@ -2,14 +2,7 @@
  * coalition that ships it. */
 #include "atlas/internal.h"
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    ret[0] = atlas_surfaces[0];
-    return 1;
-}
+COA_FIXED_SURFACES(service_surfaces, atlas_surfaces)
 
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr)

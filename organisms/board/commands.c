@@ -2,6 +2,7 @@
 #include "board/state.h"
 
 #include "society/options.h"
+#include "typed.h"
 
 #include <string.h>
 
@@ -84,17 +85,10 @@ static int command_done(struct coa_tool *t)
 static int command_try_claim(struct coa_tool *t, struct mk_bond *bond, const struct mk_id *task,
                              struct board_entry *ret, struct mk_fault *reterr)
 {
-    struct mk_buf command = {0};
-    struct mk_outcome outcome;
-    int rv;
+    const struct board_command claim = {board_command_Claim, .u.claim = {*task}};
+    const struct typed_call call = {&board_command_type, &claim, &board_entry_type, ret, &t->arena};
+    int rv = typed_execute(bond, call, coa_tool_left_ms(t), reterr);
 
-    mk_encode(&command, &board_command_type,
-              &(struct board_command){board_command_Claim, .u.claim = {*task}});
-    rv = mk_execute_wait(bond, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED,
-                         coa_tool_left_ms(t), &t->arena, reterr);
-    mk_buf_done(&command);
-    if (rv == 0)
-        rv = mk_decode(ret, &board_entry_type, outcome.answer, &t->arena, reterr);
     if (rv == 0 && ret->task.state.tag != board_state_Held)
         return mk_fault(reterr, MK_EREFUSED, "parked: the task's last attempt has lapsed");
     return rv;

@@ -1,6 +1,7 @@
 /* entry.c - one entry: its payload, its author's signature, and how people write and read it. */
 #include "chronicle/chronicle.h"
 #include "tlog/tlog.h"
+#include "typed.h"
 
 #include <coalition/service.h>
 #include <ctype.h>
@@ -93,20 +94,10 @@ int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *m
 int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq, const struct chronicle_draft *d,
                           uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct mk_buf command = {0};
-    struct mk_outcome outcome;
-    struct mk_arena a = {0};
-    int rv;
+    const struct chronicle_command command = {chronicle_command_Append, .u.append = *d};
+    const struct typed_call call = {&chronicle_command_type, &command, &mk_u64_type, ret_seq};
 
-    mk_encode(&command, &chronicle_command_type,
-              &(struct chronicle_command){chronicle_command_Append, .u.append = *d});
-    rv = mk_execute_wait(b, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED, timeout_ms, &a,
-                         reterr);
-    if (rv == 0)
-        rv = mk_decode(ret_seq, &mk_u64_type, outcome.answer, NULL, reterr);
-    mk_buf_done(&command);
-    mk_arena_done(&a);
-    return rv;
+    return typed_execute(b, call, timeout_ms, reterr);
 }
 
 /* --- from text -------------------------------------------------------------------------------- */

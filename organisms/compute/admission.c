@@ -154,19 +154,14 @@ static int admission_open(struct admission *a, struct mk_network *n,
 {
     const struct coa_module_config *body = &f->config.compute->body;
     struct mk_reference module;
-    struct mk_buf acl = {0};
     int rv;
 
     a->has_issuer = f->config.ticket_issuer != NULL;
     coa_coalition_derive(&f->config, &a->ids, NULL);
     coa_module_reference(f, &a->ids, COA_COMPUTE, &module, &a->arena);
     module.content_hash = (struct mk_opt_id){true, a->ids.modules[COA_COMPUTE].content_hash};
-    mk_encode(&acl, &mk_acl_composition_type, &body->acl);
-    rv = mk_decode(&a->acl, &mk_acl_composition_type,
-                   MK_BYTES(mk_arena_copy(&a->arena, acl.p, acl.n), acl.n), &a->arena, reterr);
-    mk_buf_done(&acl);
-    if (rv == 0)
-        rv = mk_decode(&a->content, &coa_compute_content_type, body->content, NULL, reterr);
+    mk_datum_copy(&a->acl, &mk_acl_composition_type, &body->acl, &a->arena);
+    rv = mk_decode(&a->content, &coa_compute_content_type, body->content, NULL, reterr);
     return rv != 0 ? rv : mk_bond_open(n, &a->bond, &module, reterr);
 }
 

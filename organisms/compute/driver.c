@@ -2,6 +2,7 @@
  * Almanac's newest tick, proves the scores that have changed, and clears when a round is due. It
  * keeps nothing that the next leader would need. */
 #include "compute/state.h"
+#include "almanac/almanac.h"
 
 #include <coalition/bind.h>
 #include <mosaik/map.h>
@@ -186,7 +187,7 @@ static void driver_sync_clock(struct driver *d)
     if (mk_now(d->loop) < d->tick_ns)
         return;
     if (d->ticks == NULL)
-        mk_evidence_feed_open(d->almanac, &d->ticks, &d->state->ticks, 0, NULL, &cbs, d);
+        mk_evidence_feed_open(d->almanac, &d->ticks, &almanac_evidence, 0, NULL, &cbs, d);
     if (d->tick.n > 0 && !d->executing) {
         driver_send(d, compute_command_Tick, &d->tick);
         d->tick_ns = mk_now(d->loop) + DRIVER_PAUSE_NS;

@@ -3,6 +3,9 @@
  * No rule looks at who sent a command. Signatures and proofs in the command say whose it is, and
  * admission is left to the ACL. */
 #include "compute/state.h"
+#include "society/numbers.h"
+#include "almanac/almanac.h"
+#include "typed.h"
 
 #include <mosaik/deployment.h>
 #include <mosaik/proof.h>
@@ -98,7 +101,7 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
         if (compute_entry_add(c, a, &e) == NULL)
             return mk_refuse(a, "full: %zu requests are open of %zu kept; try again later",
                              c->n_open, c->n_entries);
-        compute_publish(a, COMPUTE_REQUESTS, &e.job.id, r);
+        typed_write(a, compute_surfaces, COMPUTE_REQUESTS, &e.job.id, r);
         c->progress.changed = true;
     }
     mk_answer(a, MK_ID_BYTES(&e.job.id));
@@ -126,7 +129,7 @@ static int machine_register(struct compute *c, struct mk_apply *a, const struct 
     if (p->registration == 0)
         p->registration = mk_apply_index(a);
     p->refreshed_at = card->refreshed_at;
-    compute_publish(a, COMPUTE_PROVIDERS, &card->provider_id, card);
+    typed_write(a, compute_surfaces, COMPUTE_PROVIDERS, &card->provider_id, card);
     c->progress.changed = true;
     return 0;
 }
@@ -154,11 +157,6 @@ static int machine_deregister(struct compute *c, struct mk_apply *a,
     return mk_map_remove(a, COMPUTE_PROVIDERS, MK_ID_BYTES(&d->provider), &changed);
 }
 
-static void machine_add(uint64_t *sum, uint64_t more)
-{
-    *sum = more < UINT64_MAX - *sum ? *sum + more : UINT64_MAX;
-}
-
 static int machine_log(struct compute *c, struct mk_apply *a, const struct compute_log *log)
 {
     struct compute_entry *e = compute_entry_of(c, &log->grant_id);
@@ -177,14 +175,15 @@ static int machine_log(struct compute *c, struct mk_apply *a, const struct compu
     if (log->end < log->start || (log->end == log->start && !log->final))
         return mk_refuse(a, "window: it must end after it starts");
     job->logged_to = log->end;
-    machine_add(&job->used.cpu_core_seconds, log->usage.cpu_core_seconds);
-    machine_add(&job->used.ram_mib_seconds, log->usage.ram_mib_seconds);
-    machine_add(&job->used.net_bytes, log->usage.net_bytes);
+    job->used.cpu_core_seconds =
+        society_add(job->used.cpu_core_seconds, log->usage.cpu_core_seconds);
+    job->used.ram_mib_seconds = society_add(job->used.ram_mib_seconds, log->usage.ram_mib_seconds);
+    job->used.net_bytes = society_add(job->used.net_bytes, log->usage.net_bytes);
     if (log->final) {
         compute_job_move(c, job, compute_phase_Closed);
         compute_reschedule(c);
     }
-    compute_publish(a, COMPUTE_LOGS, NULL, log);
+    typed_write(a, compute_surfaces, COMPUTE_LOGS, NULL, log);
     return 0;
 }
 
@@ -226,7 +225,8 @@ static int machine_score(struct compute *c, struct mk_apply *a, struct mk_bytes 
 static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_exhibit *e)
 {
     const struct mk_id *almanac = &c->content.clock.u.tick.almanac;
-    struct mk_evidence_anchor anchor = {e->stable_id, .surfaces = &c->ticks, .n_surfaces = 1};
+    struct mk_evidence_anchor anchor = {e->stable_id, .surfaces = &almanac_evidence,
+                                        .n_surfaces = 1};
     struct mk_resolved tick;
     struct mk_fault fault;
 
@@ -367,12 +367,9 @@ struct mk_machine *compute_machine_new(const struct coa_compute_content *content
         .free = compute_free,
     };
     struct compute *c = mk_alloc(sizeof *c);
-    struct mk_surface_spec *ticks = mk_arena_take(&c->arena, sizeof *ticks);
 
-    coa_surface_spec(ticks, coa_module_surfaces(COA_ALMANAC).v, &c->arena, NULL);
     c->machine.ops = &ops;
     c->content = *content;
     c->next_expiry = UINT64_MAX;
-    c->ticks = (struct mk_evidence_surface){ticks, "seq"};
     return &c->machine;
 }

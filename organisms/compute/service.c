@@ -5,14 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static unsigned service_surfaces(const void *content, struct mk_surface_spec *ret,
-                                 struct mk_arena *a)
-{
-    (void)content;
-    (void)a;
-    memcpy(ret, compute_surfaces, sizeof compute_surfaces);
-    return COMPUTE_SURFACES;
-}
+COA_FIXED_SURFACES(service_surfaces, compute_surfaces)
 
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr)

@@ -19,20 +19,6 @@ MK_SEQ_DEFINE(compute_accounts, compute_account, COMPUTE_PROVIDERS_MAX, MK_SEQ_K
 MK_STRUCT_DECLARE(compute_state, COMPUTE_STATE_TABLE)
 MK_STRUCT_DEFINE(compute_state, "ComputeState", COMPUTE_STATE_TABLE)
 
-void compute_publish(struct mk_apply *a, enum compute_surface surface, const struct mk_id *key,
-                     const void *value)
-{
-    struct mk_buf bytes = {0};
-    bool changed;
-
-    mk_encode(&bytes, compute_surfaces[surface].value, value);
-    if (key != NULL)
-        mk_map_insert(a, surface, MK_ID_BYTES(key), mk_buf_bytes(&bytes), &changed);
-    else
-        mk_stream_append(a, surface, mk_buf_bytes(&bytes));
-    mk_buf_done(&bytes);
-}
-
 /* Opens a gap at place `at` of an array of n items, and returns the array. */
 static void *state_widen(void *array, size_t n, size_t size, size_t at)
 {
@@ -280,8 +266,7 @@ static int state_load(struct compute *c, const struct compute_state *s, struct m
 int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
     struct compute *c = COMPUTE_OF(m);
-    struct compute next = {*m, c->content, .next_expiry = UINT64_MAX, .ticks = c->ticks,
-                           .arena = c->arena};
+    struct compute next = {*m, c->content, .next_expiry = UINT64_MAX};
     struct mk_arena arena = {0};
     struct compute_state s;
     int rv = mk_decode(&s, &compute_state_type, snapshot, &arena, reterr);
@@ -300,6 +285,5 @@ void compute_free(struct mk_machine *m)
     struct compute *c = COMPUTE_OF(m);
 
     state_release(c);
-    mk_arena_done(&c->arena);
     mk_free(c);
 }

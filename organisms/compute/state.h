@@ -54,8 +54,6 @@ struct compute {
     struct compute_account *accounts; /* sorted by key */
     size_t n_accounts;
     struct mk_evidence_book book; /* of the Almanac */
-    struct mk_evidence_surface ticks;
-    struct mk_arena arena;
 };
 #define COMPUTE_OF(m) mk_container_of(m, struct compute, machine)
 
@@ -76,9 +74,6 @@ void compute_advance(struct compute *c, uint64_t now);
 bool compute_fresh(const struct compute *c, const struct compute_account *p);
 bool compute_uses_scores(const struct compute *c);
 bool compute_round_due(const struct compute *c);
-/** Writes a value to a surface; key is NULL for a stream. */
-void compute_publish(struct mk_apply *a, enum compute_surface surface, const struct mk_id *key,
-                     const void *value);
 void compute_snapshot(const struct mk_machine *m, struct mk_buf *out);
 int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr);
 void compute_free(struct mk_machine *m);

@@ -1,5 +1,6 @@
 /* client.c - how a peer gets its card (fabric.h). */
 #include "fabric/fabric.h"
+#include "typed.h"
 
 #include <mosaik/attest.h>
 #include <string.h>
@@ -25,19 +26,9 @@ static int client_execute(struct mk_bond *b, void *ret, const struct mk_type *ty
                           const struct fabric_command *c, uint32_t timeout_ms,
                           struct mk_fault *reterr)
 {
-    struct mk_buf command = {0};
-    struct mk_arena arena = {0};
-    struct mk_outcome outcome;
-    int rv;
+    const struct typed_call call = {&fabric_command_type, c, type, ret};
 
-    mk_encode(&command, &fabric_command_type, c);
-    rv = mk_execute_wait(b, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED, timeout_ms, &arena,
-                         reterr);
-    if (rv == 0)
-        rv = mk_decode(ret, type, outcome.answer, NULL, reterr);
-    mk_buf_done(&command);
-    mk_arena_done(&arena);
-    return rv;
+    return typed_execute(b, call, timeout_ms, reterr);
 }
 
 int fabric_challenge_wait(struct mk_bond *b, struct fabric_data *ret, const struct mk_peer *self,

@@ -1,5 +1,6 @@
 /* consumer.c - reading the module from outside. */
 #include "randomness/randomness.h"
+#include "typed.h"
 
 #include <inttypes.h>
 #include <mosaik/feed.h>
@@ -7,15 +8,10 @@
 int randomness_position_wait(struct mk_bond *b, struct randomness_position *ret,
                              uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct mk_arena arena = {0};
-    struct mk_outcome outcome;
-    int rv =
-        mk_query_wait(b, &outcome, MK_BYTES(NULL, 0), MK_READ_LINEAR, timeout_ms, &arena, reterr);
+    const struct typed_call call = {&mk_unit_type, &(struct mk_unit){0}, &randomness_position_type,
+                                    ret};
 
-    if (rv == 0)
-        rv = mk_decode(ret, &randomness_position_type, outcome.answer, NULL, reterr);
-    mk_arena_done(&arena);
-    return rv;
+    return typed_query(b, call, timeout_ms, reterr);
 }
 
 int randomness_tick_wait(struct mk_bond *b, struct randomness_tick *ret, uint64_t round,

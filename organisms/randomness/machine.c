@@ -1,6 +1,7 @@
 /* machine.c - one round is open at a time. It ends with a value that its source proves, or with a
  * skip after ten periods. Who sends a command never matters. */
 #include "randomness/internal.h"
+#include "typed.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -19,9 +20,8 @@ static int machine_register(struct machine *m, struct mk_apply *a, const struct 
                             struct mk_arena *arena)
 {
     struct mk_bytes key = MK_ID_BYTES(&card->provider_id), stored;
-    bool listed = false, known, changed;
+    bool listed = false, known;
     struct compute_card before;
-    struct mk_buf value = {0};
     struct mk_fault fault;
     int rv;
 
@@ -37,10 +37,7 @@ static int machine_register(struct machine *m, struct mk_apply *a, const struct 
         mk_refuse(a, "%s", fault.text);
         return rv;
     }
-    mk_encode(&value, &compute_card_type, card);
-    rv = mk_map_insert(a, RANDOMNESS_PROVIDERS, key, mk_buf_bytes(&value), &changed);
-    mk_buf_done(&value);
-    return rv;
+    return typed_write(a, randomness_surfaces, RANDOMNESS_PROVIDERS, &card->provider_id, card);
 }
 
 static int machine_check_round(const struct machine *m, struct mk_apply *a, uint64_t round)
@@ -65,7 +62,6 @@ static int machine_commit(struct machine *m, struct mk_apply *a, const struct ra
                                    .value = c->value,
                                    .proof = c->proof,
                                    .committed_at = mk_apply_time_ms(a)};
-    struct mk_buf item = {0};
     struct mk_fault fault;
     int rv = machine_check_round(m, a, c->round);
 
@@ -74,9 +70,7 @@ static int machine_commit(struct machine *m, struct mk_apply *a, const struct ra
     if (randomness_verify(&m->sources, &m->at, c, &m->book, &fault) != 0)
         return mk_refuse(a, "proof: %.150s", fault.text);
     tick.provider = randomness_source_of(&m->sources, c->round)->provider;
-    mk_encode(&item, &randomness_tick_type, &tick);
-    mk_stream_append(a, RANDOMNESS_BEACON, mk_buf_bytes(&item));
-    mk_buf_done(&item);
+    typed_write(a, randomness_surfaces, RANDOMNESS_BEACON, NULL, &tick);
     m->at.previous = c->value;
     machine_open_next(m);
     return 0;

@@ -37,10 +37,7 @@ static const struct mk_type *const values[] = {&mk_score_type, &reputation_ranks
 const struct coa_service reputation_service = {
     .type = "reputation",
     .about = "Scores and ranks its members by what came true, and issues cards for gates.",
-    .content = SOCIETY_FORM(reputation, service_check,
-                            .frame = {.per_operator = 1,
-                                      .window = SOCIETY_MINUTE_MS,
-                                      .patience = 10 * SOCIETY_MINUTE_MS},
+    .content = SOCIETY_FORM(reputation, service_check, .frame = SOCIETY_FRAME(SOCIETY_MINUTE_MS, 0),
                             .half_life = 30, .prior_bps = SOCIETY_NEUTRAL_BPS, .prior_weight = 5,
                             .least = 10, .valid_ms = 10 * SOCIETY_MINUTE_MS, .seed_bps = 2000),
     .check_span = span_check_span,

@@ -1,5 +1,6 @@
 /* machine.c - see machine.h. */
 #include "society/machine.h"
+#include "typed.h"
 
 #define HEARD_TABLE(F, S)                                         \
     F(S, mk_member_id, member)                                    \
@@ -58,30 +59,14 @@ void society_machine_free(struct mk_machine *m)
 void society_publish(const struct society_machine *m, struct mk_apply *a, unsigned surface,
                      void *item)
 {
-    struct mk_buf b = {0};
-
     *(uint64_t *)item = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
-    mk_encode(&b, m->machine.ops->surfaces[surface].value, item);
-    mk_stream_append(a, surface, mk_buf_bytes(&b));
-    mk_buf_done(&b);
+    typed_write(a, m->machine.ops->surfaces, surface, NULL, item);
 }
 
 void society_set(const struct society_machine *m, struct mk_apply *a, unsigned surface,
                  const void *key, const void *value)
 {
-    const struct mk_surface_spec *spec = &m->machine.ops->surfaces[surface];
-    struct mk_buf k = {0}, v = {0};
-    bool changed;
-
-    mk_encode(&k, spec->key, key);
-    if (value != NULL) {
-        mk_encode(&v, spec->value, value);
-        mk_map_insert(a, surface, mk_buf_bytes(&k), mk_buf_bytes(&v), &changed);
-    } else {
-        mk_map_remove(a, surface, mk_buf_bytes(&k), &changed);
-    }
-    mk_buf_done(&k);
-    mk_buf_done(&v);
+    typed_write(a, m->machine.ops->surfaces, surface, key, value);
 }
 
 void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value)

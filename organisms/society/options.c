@@ -1,5 +1,6 @@
 /* options.c - see options.h. */
 #include "society/options.h"
+#include "typed.h"
 
 #include <mosaik/world.h>
 #include <stdio.h>
@@ -74,15 +75,8 @@ int society_read_answer(struct coa_tool *t, const struct mk_outcome *outcome,
 int society_ask(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *query_type,
                 const void *query, const struct mk_type *answer_type, void *ret)
 {
-    struct mk_buf encoded = {0};
-    struct mk_outcome outcome;
+    const struct typed_call call = {query_type, query, answer_type, ret, &t->arena};
     struct mk_fault fault;
-    int rv;
 
-    mk_encode(&encoded, query_type, query);
-    rv = mk_query_wait(bond, &outcome, mk_buf_bytes(&encoded), MK_READ_LINEAR, coa_tool_left_ms(t),
-                       &t->arena, &fault);
-    mk_buf_done(&encoded);
-    return rv != 0 ? coa_tool_fail(t, rv, &fault)
-                   : society_read_answer(t, &outcome, answer_type, ret);
+    return coa_tool_fail(t, typed_query(bond, call, coa_tool_left_ms(t), &fault), &fault);
 }

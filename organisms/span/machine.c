@@ -4,6 +4,9 @@
  * it, and a driver that finds it stale sends a Seal before it sends data. A committee whose members
  * are quiet and whose cases are sealed writes nothing. */
 #include "span/state.h"
+#include "almanac/almanac.h"
+
+#include <mosaik/roster.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -16,8 +19,6 @@ MK_STRUCT_DEFINE(span_own, "Own", SPAN_OWN_TABLE)
 MK_ENUM_DEFINE(span_command, "SpanCommand", SPAN_COMMAND_TABLE)
 
 #define AWAKE_MS 1000u
-/* The frame reads a tick's seq alone, so it needs the layout and no compiled type. */
-#define ALMANAC_TICK "AlmanacTick{seq:u64,observed_at:*{peer:peer,unix_ms:u64,signature:[64]u8}}"
 
 /* --- time ------------------------------------------------------------------------------------- */
 
@@ -72,20 +73,11 @@ void span_own_put(struct mk_buf *out, const struct mk_type *type, const void *co
     mk_buf_done(&own);
 }
 
-static bool machine_from_roster(const struct mk_apply *a)
-{
-    const struct mk_peers *peers = &mk_apply_roster(a)->peers;
-
-    for (size_t i = 0; i < peers->n; i++)
-        if (mk_peer_eq(&peers->v[i], mk_apply_sender(a)))
-            return true;
-    return false;
-}
-
 static int machine_dispatch(struct span *s, struct mk_apply *a, const struct span_command *c,
                             const struct mk_exhibits *evidence)
 {
-    if ((c->tag == span_command_Observe || c->tag == span_command_Seal) && !machine_from_roster(a))
+    if ((c->tag == span_command_Observe || c->tag == span_command_Seal) &&
+        !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only this organism's own committee observes and seals");
     if (evidence->n != machine_cites(c))
         return mk_refuse(a, "evidence: %zu pieces for %zu pointers", evidence->n, machine_cites(c));
@@ -148,7 +140,6 @@ static void machine_free(struct mk_machine *m)
     span_cases_clear(s);
     span_seats_clear(s);
     mk_free(s->cards);
-    mk_arena_done(&s->arena);
     mk_free(s);
 }
 
@@ -162,8 +153,7 @@ static int machine_configure(struct span *s, const struct span_frame *frame,
         return MK_EMALFORMED;
     s->frame = *frame;
     s->frame.members = (struct span_members){0}; /* the seats take their place */
-    s->ticks = (struct mk_surface_spec){.kind = MK_SURFACE_STREAM, .name = "ticks"};
-    s->rules.cited[SPAN_CLOCK][0] = (struct mk_evidence_surface){&s->ticks, "seq"};
+    s->rules.cited[SPAN_CLOCK][0] = almanac_evidence;
     s->rules.cited[SPAN_FABRIC][0] = (struct mk_evidence_surface){&attested, "seq"};
     for (size_t i = 0; i < frame->members.n; i++) {
         const struct span_member *m = &frame->members.v[i];
@@ -174,7 +164,7 @@ static int machine_configure(struct span *s, const struct span_frame *frame,
                             span_role_name(m->role));
         span_seat_add(s, m);
     }
-    return mk_type_of_layout(NULL, &s->ticks.value, MK_STR(ALMANAC_TICK), &s->arena, reterr);
+    return 0;
 }
 
 int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,

@@ -4,6 +4,7 @@
  * change. A member that certified two histories is no reason to refuse: the command succeeds, and
  * marks that member as forked. */
 #include "span/state.h"
+#include "society/machine.h"
 
 #include <string.h>
 
@@ -156,16 +157,13 @@ static void observe_one(struct span *s, struct mk_apply *a, const struct observe
 static void observe_answer(struct span *s, struct mk_apply *a, const struct span_counts *counts)
 {
     struct span_counts *total = &s->progress.counts;
-    struct mk_buf answer = {0};
 
     total->taken += counts->taken;
     total->repeated += counts->repeated;
     total->late += counts->late;
     total->flood += counts->flood;
     total->unattested += counts->unattested;
-    mk_encode(&answer, &span_counts_type, counts);
-    mk_answer(a, mk_buf_bytes(&answer));
-    mk_buf_done(&answer);
+    society_answer(a, &span_counts_type, counts);
 }
 
 int span_apply_observe(struct span *s, struct mk_apply *a, const struct span_pointers *pointers,

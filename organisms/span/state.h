@@ -76,9 +76,7 @@ struct span {
     struct mk_machine_ops ops;
     char name[MK_NAME_MAX];
     struct mk_machine *inner;
-    struct span_rules rules;      /* with the frame's own roles filled in */
-    struct mk_surface_spec ticks; /* an Almanac's */
-    struct mk_arena arena;        /* of its type */
+    struct span_rules rules; /* with the frame's own roles filled in */
     struct span_frame frame;
     /* What follows is in snapshots. */
     struct span_progress progress;

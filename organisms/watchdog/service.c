@@ -93,10 +93,7 @@ static int watchdog_key(struct mk_machine *m, struct span *s, struct mk_apply *a
     (void)a;
     (void)ret_key;
     if (society_hear(&w->heard, &item, w->stream, d->commit, &arena))
-        watchdog_count(w, s, d,
-                       w->stream == VOICE_ACTS        ? item.act.cites
-                       : w->stream == VOICE_FORECASTS ? item.forecast.cites
-                                                      : item.opinion.cites);
+        watchdog_count(w, s, d, voice_cites_of(d->commit->spec->value, &item));
     mk_arena_done(&arena);
     return MK_ENOTFOUND;
 }

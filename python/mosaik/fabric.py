@@ -8,13 +8,13 @@ from typing import Any, Optional
 from ._checked import checked
 from ._library import Bytes, check, library
 from ._society import card
-from .agent import Bond, Path, Surface, _key, milliseconds
+from .agent import Bond, Path, _key, milliseconds
 from .layout import type_of
+from .reputation import SCORES
 from .values import decode
 
 __all__ = ['Fabric']
 
-_SCORES = 'peer>Score{score_bps:u16,valid_until_ms:u64}'
 _COLLATERAL = type_of('FabricCommand(Collateral=0{docs:*bytes})')
 
 
@@ -24,7 +24,6 @@ class Fabric:
     @checked
     def __init__(self, bond: Bond, timeout: float = 10) -> None:
         self.bond, self.timeout = bond, timeout
-        self._scores = Surface.of_layout('map', 'scores', _SCORES)
 
     def collateral(self, *docs: bytes) -> None:
         """Hands over collateral with its issuer chains."""
@@ -41,9 +40,9 @@ class Fabric:
             measured = pathlib.Path(emulator, 'measured.json').read_bytes()
         agent, out = self.bond.wait(self.timeout).agent, Bytes()
         check(library.fabric_claim, agent.handle, self.bond.handle, seed, measured, milliseconds(self.timeout), byref(out))
-        return dict(decode(agent, self._scores.value, out.take()))
+        return dict(decode(agent, SCORES.value, out.take()))
 
     @checked
     def of(self, peer: str) -> Optional[dict[str, Any]]:
         """A peer's proven card, or None if it has none that counts now."""
-        return card(self.bond, self._scores, peer, self.timeout)
+        return card(self.bond, SCORES, peer, self.timeout)

@@ -4,6 +4,7 @@
 #include "count.h"
 
 #include "span/state.h"
+#include "almanac/almanac.h"
 
 #define VOICES 3u
 
@@ -314,34 +315,23 @@ static void test_only_who_dismissed_a_member_takes_it_back(void **state)
 
 static void test_an_almanac_is_the_clock(void **state) /* 10 */
 {
-    struct mk_surface_spec ticks = {.kind = MK_SURFACE_STREAM, .name = "ticks"};
-    struct mk_arena arena = {0};
-    struct bed_member almanac;
-    uint64_t *seq;
+    struct almanac_tick tick = {.observed_at = {&(struct almanac_observation){.unix_ms = 1}, 1}};
+    struct bed_member almanac = bed_member(9, almanac_evidence);
 
     (void)state;
-    assert_int_equal(
-        mk_type_of_layout(
-            NULL, &ticks.value,
-            MK_STR("AlmanacTick{seq:u64,observed_at:*{peer:peer,unix_ms:u64,signature:[64]u8}}"),
-            &arena, NULL),
-        0);
-    seq = mk_arena_take(&arena, ticks.value->size);
-    almanac = bed_member(9, (struct mk_evidence_surface){&ticks, "seq"});
     open_with((struct span_frame){.clock = {coa_clock_Tick, .u.tick = {almanac.deployment, 10}}},
               &almanac, SPAN_CLOCK);
-    for (*seq = 5000; *seq <= 5100; *seq += 50) {
+    for (tick.seq = 5000; tick.seq <= 5100; tick.seq += 50) {
         sealed(0);
-        bed_advance(b, *seq * 10);
-        bed_done(b, bed_say(b, &almanac, seq));
+        bed_advance(b, tick.seq * 10);
+        bed_done(b, bed_say(b, &almanac, &tick));
         assert_becomes(&voices[0], 1, taken);
         bed_done(b, bed_seal(b));
     }
     assert_true(sealed(1).at == 5100 && sealed(1).voices == 3);
     bed_redeploy(&almanac);
     bed_refused(b, bed_enrol(b, &b->node, &almanac, SPAN_CLOCK), "deployment");
-    bed_refused(b, bed_say(b, &almanac, seq), "deployment");
-    mk_arena_done(&arena);
+    bed_refused(b, bed_say(b, &almanac, &tick), "deployment");
 }
 
 static void test_signers_need_a_card_of_the_fabric(void **state)

@@ -1,0 +1,57 @@
+/* typed.c - see typed.h. */
+#include "typed.h"
+
+int typed_write(struct mk_apply *a, const struct mk_surface_spec *specs, unsigned surface,
+                const void *key, const void *value)
+{
+    struct mk_buf k = {0}, v = {0};
+    bool changed;
+    int rv = 0;
+
+    if (key != NULL)
+        mk_encode(&k, specs[surface].key, key);
+    if (value != NULL)
+        mk_encode(&v, specs[surface].value, value);
+    if (key == NULL)
+        mk_stream_append(a, surface, mk_buf_bytes(&v));
+    else if (value != NULL)
+        rv = mk_map_insert(a, surface, mk_buf_bytes(&k), mk_buf_bytes(&v), &changed);
+    else
+        rv = mk_map_remove(a, surface, mk_buf_bytes(&k), &changed);
+    mk_buf_done(&k);
+    mk_buf_done(&v);
+    return rv;
+}
+
+static int typed_wait(struct mk_bond *b, const struct typed_call *c, bool query,
+                      uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct mk_arena scratch = {0}, *arena = c->arena != NULL ? c->arena : &scratch;
+    struct mk_buf sent = {0};
+    struct mk_outcome o;
+    int rv;
+
+    mk_encode(&sent, c->type, c->value);
+    if (query)
+        rv = mk_query_wait(b, &o, mk_buf_bytes(&sent), MK_READ_LINEAR, timeout_ms, arena, reterr);
+    else
+        rv = mk_execute_wait(b, &o, mk_buf_bytes(&sent), MK_STEP_CERTIFIED, timeout_ms, arena,
+                             reterr);
+    if (rv == 0 && c->answer_type != NULL)
+        rv = mk_decode(c->answer, c->answer_type, o.answer, c->arena, reterr);
+    mk_buf_done(&sent);
+    mk_arena_done(&scratch);
+    return rv;
+}
+
+int typed_execute(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
+                  struct mk_fault *reterr)
+{
+    return typed_wait(b, &c, /* query= */ false, timeout_ms, reterr);
+}
+
+int typed_query(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
+                struct mk_fault *reterr)
+{
+    return typed_wait(b, &c, /* query= */ true, timeout_ms, reterr);
+}
