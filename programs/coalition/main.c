@@ -43,6 +43,10 @@ static const struct command commands[] = {
 
 static void main_print_help(void)
 {
+    static char whole[8 * BUFSIZ];
+
+    /* stdio forgets why a write failed, unless that write is the final flush. */
+    setvbuf(stdout, whole, _IOFBF, sizeof whole);
     printf("Usage: coalition COMMAND [ARGUMENT...]\n"
            "Coordination of agents without a central authority.\n\nCommands:\n");
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
