@@ -51,7 +51,8 @@ static uint64_t env_now(struct mk_env *base)
 
     if (e->now_stale) {
         e->now_ns = uv_hrtime();
-        e->now_stale = false;
+        /* Between turns the program may be away for longer than its next call's timeout. */
+        e->now_stale = !e->turning;
     }
     return e->now_ns;
 }
@@ -311,12 +312,14 @@ void mk_loop_turn(struct mk_env *base, uint32_t wait_ms_max)
     struct mk_uv_env *e = mk_uv_env_of(base);
     bool busy = wait_ms_max == 0 || env_is_busy(e);
 
+    e->turning = true;
     uv_update_time(&e->loop); /* libuv since 1.45 would count from before the last turn's work */
     env_arm(e, wait_ms_max);
     uv_run(&e->loop, busy ? UV_RUN_NOWAIT : UV_RUN_ONCE);
     env_run_deferred(e);
     env_fire_timers(e);
     env_end_turn(e);
+    e->turning = false;
 }
 
 void mk_loop_run(struct mk_env *base)

@@ -103,6 +103,7 @@ struct mk_uv_env {
     uv_prepare_t prepare;
     uint64_t now_ns;
     bool now_stale;
+    bool turning;
     bool stopped;
     struct mk_list deferred; /* struct mk_uv_deferred.node */
     struct mk_list dirty;    /* struct mk_uv_sock.dirty: something to send */

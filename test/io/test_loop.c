@@ -372,11 +372,24 @@ static void the_log_outlives_a_lack_of_descriptors(void **state)
     assert_true(fixture_run_until(f, bed_is_set, &w.closed));
 }
 
+static void the_clock_runs_between_turns(void **state)
+{
+    struct fixture *f = *state;
+    uint64_t before;
+
+    mk_loop_turn(f->a, 0);
+    before = mk_now(f->a);
+    while (mk_clock(f->a) == before)
+        continue;
+    assert_true(mk_now(f->a) > before);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         REAL(another_thread_wakes_the_loop),
         REAL(a_timer_counts_the_time_between_turns),
+        REAL(the_clock_runs_between_turns),
         REAL(work_is_done_without_a_thread),
         cmocka_unit_test(a_dead_name_holds_up_nothing),
         REAL(a_silent_address_is_overtaken),
