@@ -13,24 +13,25 @@ from concurrent.futures import ThreadPoolExecutor
 from live_bed import PROGRAM
 from service_bed import Running
 from tap import until
-from trial import SlotLost, Trial, fresh_address, retried
+from trial import SlotLost, Trial, fresh_address, retried, slot_seconds
 
 ORDERS = 60
-SLOT_S, CLOSE_S = 6, 1.5
+SLOT_S = 2 * slot_seconds(3)
+CLOSE_S = SLOT_S / 4
 
 
 def build_ms(t, genesis, txs):
     until(lambda: 0.3 < (time.time() - genesis) % SLOT_S < 1, 'a slot to begin, in which all wallets can join')
-    with ThreadPoolExecutor(ORDERS) as pool:
-        order = list(pool.map(lambda tx: t.ask('send', t.file, tx), txs))[0]
-    t.bid(order)
-    with subprocess.Popen([PROGRAM, 'stream', 'tail', t.file, 'atelier', 'candidates', '-n', '1', '--json'],
-                          stdout=subprocess.PIPE) as reader:
-        reader.stdout.readline()
-        came = time.time()
-    if len(t.commit('atelier', 'candidates', order['slot'], grace=1)['orders']) != ORDERS:
-        raise SlotLost('not all orders met in one slot')
-    return 1000 * (came - (genesis + order['slot'] * SLOT_S - CLOSE_S))
+    slot = int(time.time() - genesis) // SLOT_S + 2
+    tail = [PROGRAM, 'stream', 'tail', t.file, 'atelier', 'candidates', '-n', '2', '-t', '120']
+    with subprocess.Popen(tail, stdout=subprocess.PIPE) as reader, ThreadPoolExecutor(ORDERS + 1) as pool:
+        jobs = [pool.submit(t.ask, 'bid', t.file, '--pay', 10**17, '--account', t.searcher, '--slot', slot, '--timeout', 120),
+                *(pool.submit(t.ask, 'send', t.file, tx, '--timeout', 120) for tx in txs)]
+        came = [time.time() for _ in reader.stdout][-1]
+    candidate = t.commit('atelier', 'candidates', slot, grace=1)
+    if {job.result()['slot'] for job in jobs} != {slot} or len(candidate['orders']) != ORDERS or not candidate['bid']:
+        raise SlotLost(f'{len(candidate["orders"])} orders met in slot {slot}')
+    return 1000 * (came - (genesis + slot * SLOT_S - CLOSE_S))
 
 
 def simulation_ms(chain):

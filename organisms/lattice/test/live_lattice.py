@@ -16,9 +16,10 @@ from evm_bed import ETHER
 from live_bed import ask
 from service_bed import Running
 from tap import play
-from trial import GWEI, SlotLost, Trial, fresh_address, payments, retried
+from trial import GWEI, SlotLost, Trial, fresh_address, payments, retried, slot_seconds
 
 DEMO = '--demo' in sys.argv
+SNAPSHOT_FREE_SLOTS = 30
 LONG = 'TEST_LONG' in os.environ
 
 
@@ -61,9 +62,9 @@ class Story:
         raw = t.sign()
         order = t.ask('send', t.file, raw, '--refund', self.refund)
         self.slot = order['slot']
-        self.passed(2)
-        if not LONG:  # snapshots, which a long run has, hold later commits too
+        if self.slot < SNAPSHOT_FREE_SLOTS:  # a snapshot may hold later commits too
             self.check_secrecy(bytes.fromhex(raw[2:]))
+        self.passed(2)
         tell(f'4. A searcher bids 0.1 ether for the place behind it in slot {self.slot}.')
         bid = t.bid(order)
         self.passed(4)
@@ -121,7 +122,7 @@ def acceptance():
     """an order and a bid become a block, and the contract pays the refund; -9 loses slots and nothing else"""
     tell('1. A fresh chain, a lattice with its contract, and a proposer.')
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
-            Trial(folder, *([] if DEMO else ['--slot', '3s' if LONG else '5s']), verbose=DEMO) as trial:
+            Trial(folder, *([] if DEMO else ['--slot', f'{slot_seconds(3 if LONG else 5)}s']), verbose=DEMO) as trial:
         trial.show('up', trial.file, '--http', '&')
         with Running(folder, trial.file, '--http') as up:
             trial.start_proposer()

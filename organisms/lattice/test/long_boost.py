@@ -20,9 +20,9 @@ from evm_bed import ETHER, RpcError
 from live_bed import ROOT
 from service_bed import Running
 from tap import Missing, play
-from trial import Trial, fresh_address, payments, retried
+from trial import Trial, fresh_address, payments, retried, slot_seconds
 
-SLOT_S = 10
+SLOT_S = slot_seconds(8)
 PROPOSER = {'pubkey': '0x' + 'ab' * 48, 'fee_recipient': fresh_address(), 'gas_limit': '30000000', 'timestamp': '1'}
 DATA = {'parent_hash': 'parentHash', 'fee_recipient': 'miner', 'state_root': 'stateRoot', 'receipts_root': 'receiptsRoot',
         'logs_bloom': 'logsBloom', 'prev_randao': 'mixHash', 'extra_data': 'extraData', 'block_hash': 'hash'}

@@ -5,6 +5,7 @@
 
 Speaks TAP.
 """
+import contextlib
 import sys
 import tempfile
 import time
@@ -16,7 +17,9 @@ from live_bed import ROOT, ask
 from mosaik.intents import Intents, order_of
 from service_bed import Running, example
 from tap import PATIENCE, play, until
-from trial import Trial, fresh_address, retried
+from trial import Trial, fresh_address, retried, slot_seconds
+
+SLOT = '--slot', f'{slot_seconds(5)}s'
 
 
 def superchain(folder, lattices):
@@ -43,11 +46,22 @@ def intent(*targets):
             'targets': [member_of(target) for target in targets]}
 
 
-def check_ledger(bond, lattice):
+def build_block(up, lattice):
+    """Returns the refund address of its order."""
     refund = fresh_address()
+    lattice.watch(up)
+    lattice.start_proposer()
     retried(lambda: lattice.build(refund))
+    return refund
+
+
+def check_ledger(bond, lattice, refund):
     key = {'member': member_of(lattice), 'account': refund[2:]}
-    assert int(until(lambda: mosaik.lookup(bond, 'balances', key), 'the refund')['amount']) == ETHER * 9 // 100
+
+    def booked():
+        with contextlib.suppress(mosaik.NotFound):
+            return mosaik.lookup(bond, 'balances', key)
+    assert int(until(booked, 'the refund')['amount']) == ETHER * 9 // 100
 
 
 def check_intents(bond, ethereum, base):
@@ -80,13 +94,12 @@ def check_intents(bond, ethereum, base):
 def spanned():
     """the ledger books the refunds of two chains, and an intent sent through one is routed to the other"""
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
-            Trial(folder, name='ethereum.mainnet', chain_id=1) as ethereum, \
-            Trial(folder, name='base.mainnet', chain_id=8453) as base, \
+            Trial(folder, *SLOT, name='ethereum.mainnet', chain_id=1) as ethereum, \
+            Trial(folder, *SLOT, name='base.mainnet', chain_id=8453) as base, \
             superchain(folder, [ethereum, base]) as up, mosaik.Agent() as agent:
-        for lattice in ethereum, base:
-            lattice.watch(up)
-            lattice.start_proposer()
-            check_ledger(agent.bind_file(up.file, 'ledger').wait(PATIENCE), lattice)
+        refunds = {lattice: build_block(up, lattice) for lattice in (ethereum, base)}
+        for lattice, refund in refunds.items():
+            check_ledger(agent.bind_file(up.file, 'ledger').wait(PATIENCE), lattice, refund)
         check_intents(agent.bind_file(up.file, 'intents').wait(PATIENCE), ethereum, base)
 
 

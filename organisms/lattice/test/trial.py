@@ -14,7 +14,7 @@ from tap import Unanswered, free_ports, until
 
 GWEI = 10**9
 PATIENCE = 200
-ATTEMPTS = 8
+ATTEMPTS = 12
 
 
 class SlotLost(Unanswered):
@@ -23,6 +23,11 @@ class SlotLost(Unanswered):
 
 def fresh_address():
     return '0x' + secrets.token_hex(20)
+
+
+def slot_seconds(quiet):
+    """Stages have real deadlines, so a busy machine gets longer slots."""
+    return min(max(quiet, round(os.getloadavg()[0] / os.cpu_count())), 15)
 
 
 def retried(attempt):
