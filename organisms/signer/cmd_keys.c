@@ -203,6 +203,25 @@ static bool keys_have_time(const struct signer_session *s)
     return s->view.time_ms > 0;
 }
 
+/* A refusal does not count if an earlier run's ceremony has ended meanwhile. */
+static int keys_adopt(struct signer_session *s, const struct signer_adopt *source)
+{
+    struct mk_buf command = {0};
+    struct mk_outcome outcome;
+    struct mk_fault fault;
+    int rv;
+
+    mk_encode(&command, &signer_command_type,
+              &(struct signer_command){signer_command_Adopt, .u.adopt = *source});
+    rv = mk_execute_wait(s->bond, &outcome, mk_buf_bytes(&command), MK_STEP_COMMITTED,
+                         coa_tool_left_ms(s->tool), &s->tool->arena, &fault);
+    mk_buf_done(&command);
+    if (rv == MK_EREFUSED && signer_session_await(s, NULL, "the new committee") == 0 &&
+        signer_has_shares(s))
+        return 0;
+    return coa_tool_fail(s->tool, rv, &fault);
+}
+
 /* The slashing guard moves with the key. */
 static int keys_hand_over(struct signer_session *old, struct signer_session *next)
 {
@@ -214,11 +233,7 @@ static int keys_hand_over(struct signer_session *old, struct signer_session *nex
     if (status == 0 && old->key.type == SIGNER_ETH2)
         status = signer_session_order(
             next, (struct signer_order){signer_order_Guard, .u.guard = legacy.guard.highest}, NULL);
-    if (status != 0)
-        return status;
-    return coa_tool_execute(
-        next->tool, next->bond, &signer_command_type,
-        &(struct signer_command){signer_command_Adopt, .u.adopt = legacy.shares}, NULL);
+    return status != 0 ? status : keys_adopt(next, &legacy.shares);
 }
 
 int signer_cmd_carry(struct coa_tool *t)
