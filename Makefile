@@ -2,6 +2,7 @@
 #
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
+#     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
@@ -19,7 +20,7 @@ LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 
-.PHONY: all setup build install package wheel demo demo-lattice demo-signer test nightly soak bench check format clean help
+.PHONY: all setup build install package wheel demo demo-oracle demo-lattice demo-signer test nightly soak bench check format clean help
 
 all: build
 
@@ -56,6 +57,13 @@ demo:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
 	@tools/demo $(BUILD)
+
+demo-oracle:
+	@tools/setup test npm
+	@for set in evm chains hermes; do tools/npm install $$set || exit; done
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@PYTHONPATH=test/organisms:test/live:test/wire:test/program \
+	    python3 -B organisms/price-oracle/test/demo.py $(BUILD)/programs/coalition/coalition
 
 demo-signer:
 	@tools/setup test

@@ -5,7 +5,7 @@
  *
  * A fifth argument of `load` spreads its writes and keys over that many groups. With KV_COLLECTIONS
  * in the environment the members run the machine of collections, and this client sends what the
- * variable says: "write" or "transaction". */
+ * variable says: "write" or "transaction". With KV_CERTIFIED a write waits for its certificate. */
 #include "kv.h"
 #include "workload.h"
 
@@ -20,6 +20,7 @@
 static struct workload workload;
 static struct mk_exec execs[WORKLOAD_SLOTS];
 static struct mk_env *loop;
+static enum mk_step step;
 static struct mk_network *net;
 static struct mk_bond *bonds[KV_GROUPS_MAX];
 static unsigned n_groups = 1;
@@ -66,8 +67,8 @@ static bool load_write(unsigned slot, const char *key, const uint8_t *value, siz
     encode(&command,
            &(struct kv_put){MK_BYTES(key, WORKLOAD_KEY_BYTES), MK_BYTES(value, value_bytes)});
     execs[slot].cb = load_answered_cb;
-    return mk_execute(bonds[slot % n_groups], &execs[slot], mk_buf_bytes(&command),
-                      MK_STEP_COMMITTED, TIMEOUT_MS) == 0;
+    return mk_execute(bonds[slot % n_groups], &execs[slot], mk_buf_bytes(&command), step,
+                      TIMEOUT_MS) == 0;
 }
 
 static void load_turn(unsigned ms)
@@ -130,6 +131,7 @@ int main(int argc, char **argv)
             printf("%s\n", c.addresses[i]);
         return 0;
     }
+    step = getenv("KV_CERTIFIED") != NULL ? MK_STEP_CERTIFIED : MK_STEP_COMMITTED;
     if (mk_loop_open(&loop, NULL, &fault) != 0 ||
         mk_network_open(loop, &net, &(struct mk_network_options){0}, &fault) != 0 ||
         load_bind(&c, &fault) != 0) {

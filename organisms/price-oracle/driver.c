@@ -182,14 +182,13 @@ static void driver_changed(struct mk_driver *d)
 
 /* The host chooses mr_config_id, so it proves a content only if the guest refuses to run another.
  */
-static bool driver_launched_for_other_content(const struct price_oracle_member *m,
-                                              const uint8_t config_id[48])
+bool price_oracle_launched_for_other(const struct mk_id *content_fp, const uint8_t config_id[48])
 {
     static const uint8_t zeros[48];
-    size_t n = sizeof m->content_fp.b;
+    size_t n = sizeof content_fp->b;
 
     return memcmp(config_id + n, zeros, sizeof zeros - n) == 0 &&
-           memcmp(config_id, zeros, n) != 0 && memcmp(config_id, m->content_fp.b, n) != 0;
+           memcmp(config_id, zeros, n) != 0 && memcmp(config_id, content_fp->b, n) != 0;
 }
 
 static void driver_quoted(struct mk_quoting *q, int status, struct mk_bytes bytes,
@@ -204,7 +203,7 @@ static void driver_quoted(struct mk_quoting *q, int status, struct mk_bytes byte
         mk_host_log(m->host, "waiting for this guest's own quote: %s",
                     status != 0 ? fault->text : "it is malformed");
         mk_timer_start(e, &m->quote_again, mk_now(e) + QUOTE_RETRY_NS);
-    } else if (driver_launched_for_other_content(m, quote.td.mr_config_id)) {
+    } else if (price_oracle_launched_for_other(&m->content_fp, quote.td.mr_config_id)) {
         mk_host_log(
             m->host,
             "no source is read: launch this guest with an mr_config_id of %s and 16 zero bytes",

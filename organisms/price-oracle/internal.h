@@ -109,6 +109,8 @@ int price_oracle_apply_vouch(const struct price_oracle_machine *m, struct mk_app
 
 /* --- driver.c, and the commands --- */
 
+/** Does a guest's mr_config_id name a content, and not this one? */
+bool price_oracle_launched_for_other(const struct mk_id *content_fp, const uint8_t config_id[48]);
 extern const struct mk_metric price_oracle_metrics[];
 int price_oracle_driver_new(struct mk_driver **ret, const struct coa_start *s,
                             struct mk_fault *reterr);

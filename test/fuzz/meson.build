@@ -9,6 +9,7 @@ fuzz_src = files(
   'door.c',
   'ethereum.c',
   'evm.c',
+  'exchange.c',
   'files.c',
   'frame.c',
   'gossip.c',

@@ -286,6 +286,16 @@ static void ticks_and_vouchers_survive_every_fault(void **state)
     sim_committee_free(c);
 }
 
+static void a_guest_runs_only_the_content_that_it_was_launched_for(void **state)
+{
+    const struct mk_id content = {{1}};
+
+    (void)state;
+    assert_false(price_oracle_launched_for_other(&content, (const uint8_t[48]){0}));
+    assert_false(price_oracle_launched_for_other(&content, (const uint8_t[48]){1}));
+    assert_true(price_oracle_launched_for_other(&content, (const uint8_t[48]){1, [31] = 1}));
+}
+
 static void history_keeps_an_hour_and_rebuilds_proofs(void **state)
 {
     enum { TICKS = 5, SPACING_S = 1200 };
@@ -337,6 +347,7 @@ int main(void)
         ROUNDS_TEST(reports_follow_moves_and_take_one_voucher_each),
         ROUNDS_TEST(dirty_48_a_lone_member_whose_clock_goes_back),
         ROUNDS_TEST(ticks_and_vouchers_survive_every_fault),
+        cmocka_unit_test(a_guest_runs_only_the_content_that_it_was_launched_for),
         ROUNDS_TEST(history_keeps_an_hour_and_rebuilds_proofs),
     };
 
