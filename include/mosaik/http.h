@@ -105,6 +105,8 @@ int mk_http_send(struct mk_env *e, struct mk_http_call *c, const char *url,
 /** Sends bytes (copied) after a 101. MK_EFULL: 4 MiB wait already, and these were not taken;
  * MK_EINVALID: no 101 has come; MK_ECLOSED: the call is over. */
 int mk_http_more(struct mk_http_call *c, struct mk_bytes bytes);
+/** Stops or resumes reading after a 101; otherwise it does nothing. */
+void mk_http_pause(struct mk_http_call *c, bool paused);
 /** Ends the call; no callback follows. Safe on a zeroed one, and on one that is over. */
 void mk_http_cancel(struct mk_http_call *c);
 

@@ -1,4 +1,7 @@
-/* json.c - puts numbers into quotes before jansson sees them, and reads the results. */
+/* json.c - builds jansson's values with numbers as strings, and reads them.
+ *
+ * jansson's own parser turns numbers into floats. Quoting them first would take a second pass
+ * over every message, where parsing is most of a reader's work. */
 #include "sources/json.h"
 
 #include "price-feed/price_feed.h"
@@ -11,8 +14,6 @@
 #define DEPTH_MAX 32
 #define SECONDS_BELOW 100000000000ull /* the year 5138 in seconds, 1973 in ms */
 
-static const char malformed[] = "json: malformed";
-
 static const char *json_skip_digits(const char *p)
 {
     while (*p >= '0' && *p <= '9')
@@ -20,10 +21,35 @@ static const char *json_skip_digits(const char *p)
     return p;
 }
 
-/* The end of the number at p; NULL if it is none, or stands where a key should. */
-static const char *json_skip_number(const char *p)
+struct json_parser {
+    const char *p;    /* into a terminated text */
+    const char *rule; /* that counts if parsing fails */
+    unsigned depth;
+};
+
+/* Skips blanks, and then c if it is next. */
+static bool json_accept(struct json_parser *j, char c)
 {
-    p += *p == '-';
+    while (*j->p == ' ' || *j->p == '\t' || *j->p == '\r' || *j->p == '\n')
+        j->p++;
+    if (*j->p != c)
+        return false;
+    j->p++;
+    return true;
+}
+
+static bool json_accept_word(struct json_parser *j, const char *word)
+{
+    bool there = strncmp(j->p, word, strlen(word)) == 0;
+
+    j->p += there ? strlen(word) : 0;
+    return there;
+}
+
+static json_t *json_read_number(struct json_parser *j)
+{
+    const char *begin = j->p, *p = begin + (*begin == '-');
+
     if (!isdigit((unsigned char)*p))
         return NULL;
     p = *p == '0' ? p + 1 : json_skip_digits(p);
@@ -31,71 +57,103 @@ static const char *json_skip_number(const char *p)
         p = json_skip_digits(p + 1);
     if (*p == 'e' || *p == 'E')
         p = json_skip_digits(p + 1 + (p[1] == '+' || p[1] == '-'));
-    return isdigit((unsigned char)p[-1]) && p[strspn(p, " \t\r\n")] != ':' ? p : NULL;
+    j->p = p;
+    return isdigit((unsigned char)p[-1]) ? json_stringn_nocheck(begin, (size_t)(p - begin)) : NULL;
 }
 
-static const char *json_skip_string(const char *p)
+/* After the opening quote. Escapes and all that is not ASCII are left to jansson. */
+static json_t *json_read_string(struct json_parser *j)
 {
-    for (p++; *p != '"' && *p != '\0'; p++)
+    const char *begin = j->p, *p = begin;
+    bool plain = true;
+
+    for (; *p != '"'; p++) {
+        if (*p == '\0')
+            return NULL;
+        plain &= *p >= ' ' && *p <= '~' && *p != '\\';
         p += *p == '\\' && p[1] != '\0';
-    return p + (*p == '"');
+    }
+    j->p = p + 1;
+    if (plain)
+        return json_stringn_nocheck(begin, (size_t)(p - begin));
+    return json_loadb(begin - 1, (size_t)(p - begin) + 2, JSON_DECODE_ANY, NULL);
 }
 
-static const char *json_quote_numbers(struct mk_buf *out, const char *p)
+static json_t *json_read_value(struct json_parser *j);
+
+static bool json_read_member(struct json_parser *j, json_t *object)
 {
-    const char *uncopied = p;
-    int depth = 0;
+    json_t *key = json_accept(j, '"') ? json_read_string(j) : NULL;
+    size_t before = json_object_size(object);
+    bool stored =
+        key != NULL && json_accept(j, ':') &&
+        json_object_set_new_nocheck(object, json_string_value(key), json_read_value(j)) == 0;
 
-    while (*p != '\0') {
-        if (*p == '"') {
-            p = json_skip_string(p);
-        } else if (*p == '-' || (*p >= '0' && *p <= '9')) {
-            const char *end = json_skip_number(p);
+    json_decref(key);
+    if (stored && json_object_size(object) == before)
+        j->rule = "json: a key stands twice";
+    return json_object_size(object) > before;
+}
 
-            if (end == NULL)
-                return malformed;
-            mk_buf_put(out, uncopied, (size_t)(p - uncopied));
-            mk_buf_put_u8(out, '"');
-            mk_buf_put(out, p, (size_t)(end - p));
-            mk_buf_put_u8(out, '"');
-            uncopied = p = end;
-        } else if (*p == 'N' && strncmp(p, "NaN", 3) == 0) {
-            return "json: NaN";
-        } else {
-            depth += (*p == '[' || *p == '{') - (*p == ']' || *p == '}');
-            if (depth > DEPTH_MAX)
-                return "json: nested too deep";
-            p++;
-        }
+/* After the opening bracket. The container is taken. */
+static json_t *json_read_container(struct json_parser *j, json_t *container, char closing)
+{
+    bool good = ++j->depth <= DEPTH_MAX;
+
+    if (!good)
+        j->rule = "json: nested too deep";
+    for (bool first = true; good && !json_accept(j, closing); first = false) {
+        if (!first && !json_accept(j, ','))
+            good = false;
+        else if (json_is_object(container))
+            good = json_read_member(j, container);
+        else
+            good = json_array_append_new(container, json_read_value(j)) == 0;
     }
-    mk_buf_put_str(out, uncopied);
+    j->depth--;
+    if (good)
+        return container;
+    json_decref(container);
+    return NULL;
+}
+
+static json_t *json_read_value(struct json_parser *j)
+{
+    if (json_accept(j, '"'))
+        return json_read_string(j);
+    if (json_accept(j, '{'))
+        return json_read_container(j, json_object(), '}');
+    if (json_accept(j, '['))
+        return json_read_container(j, json_array(), ']');
+    if (*j->p == '-' || isdigit((unsigned char)*j->p))
+        return json_read_number(j);
+    if (json_accept_word(j, "true"))
+        return json_true();
+    if (json_accept_word(j, "false"))
+        return json_false();
+    if (json_accept_word(j, "null"))
+        return json_null();
+    if (json_accept_word(j, "NaN"))
+        j->rule = "json: NaN";
     return NULL;
 }
 
 const char *sources_json_parse(json_t **ret, struct mk_bytes text)
 {
     struct mk_str trimmed = threshold_trim(text);
-    struct mk_buf terminated = {0}, quoted = {0};
-    json_error_t error;
-    const char *rule;
+    struct json_parser j = {.rule = "json: malformed"};
+    struct mk_buf terminated = {0};
 
-    *ret = NULL;
-    if (trimmed.n == 0 || memchr(trimmed.p, 0, trimmed.n) != NULL)
-        return malformed;
     mk_buf_put(&terminated, trimmed.p, trimmed.n);
     mk_buf_put_u8(&terminated, 0);
-    mk_buf_reserve(&quoted, terminated.n);
-    rule = json_quote_numbers(&quoted, (const char *)terminated.p);
-    if (rule == NULL) {
-        *ret = json_loadb((const char *)quoted.p, quoted.n,
-                          JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, &error);
-        if (*ret == NULL)
-            rule = json_error_code(&error) == json_error_duplicate_key ? "json: a key stands twice"
-                                                                       : malformed;
+    j.p = (const char *)terminated.p;
+    *ret = json_read_value(&j);
+    if (j.p != (const char *)terminated.p + trimmed.n) {
+        json_decref(*ret);
+        *ret = NULL;
     }
     mk_buf_done(&terminated);
-    mk_buf_done(&quoted);
-    return rule;
+    return *ret != NULL ? NULL : j.rule;
 }
 
 struct mk_str sources_json_str(const json_t *j)

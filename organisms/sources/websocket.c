@@ -9,6 +9,8 @@
 
 #define ACCEPT_GUID "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 #define SILENCE_NS (30 * MK_S)
+#define BATCH_NS (10 * MK_MS)
+#define BACKLOG_BYTES (16u << 10) /* in one read, which suggest that more is waiting */
 #define PONG_WAIT_NS (10 * MK_S)
 #define PONG_SPACING_NS (500 * MK_MS) /* Binance counts pongs against its rate limit */
 
@@ -82,6 +84,7 @@ static void websocket_shut(struct sources_websocket *w, unsigned code)
     mk_http_cancel(&w->call);
     mk_timer_stop(&w->silence);
     mk_timer_stop(&w->pong);
+    mk_timer_stop(&w->resume);
 }
 
 void sources_websocket_close(struct sources_websocket *w)
@@ -192,6 +195,19 @@ static void websocket_handshake(struct sources_websocket *w, const struct mk_htt
     }
 }
 
+static void websocket_resume(struct mk_timer *t)
+{
+    mk_http_pause(&mk_container_of(t, struct sources_websocket, resume)->call, false);
+}
+
+/* Waking up costs more than a message does, so a busy connection is read in batches. All
+ * connections resume at the same instants. */
+static void websocket_await_batch(struct sources_websocket *w)
+{
+    mk_http_pause(&w->call, true);
+    mk_timer_start(w->env, &w->resume, (mk_now(w->env) / BATCH_NS + 1) * BATCH_NS);
+}
+
 static void websocket_part(struct mk_http_call *c, const struct mk_http_message *head,
                            struct mk_bytes part)
 {
@@ -216,6 +232,8 @@ static void websocket_part(struct mk_http_call *c, const struct mk_http_message 
         websocket_frame(w, &f);
     }
     mk_buf_drop_front(&w->input, used);
+    if (w->connected && part.n < BACKLOG_BYTES)
+        websocket_await_batch(w);
 }
 
 static void websocket_call_done(struct mk_http_call *c, int status,
@@ -256,6 +274,7 @@ int sources_websocket_open(struct mk_env *e, struct sources_websocket *w, const 
     w->env = e;
     w->call = (struct mk_http_call){.part = websocket_part, .done = websocket_call_done};
     w->silence.cb = websocket_silence_due;
+    w->resume.cb = websocket_resume;
     w->pong.cb = websocket_pong_due;
     w->fragmented = w->pinged = false;
     fields[0].value = websocket_key(w, &key);

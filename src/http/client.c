@@ -321,6 +321,14 @@ int mk_http_more(struct mk_http_call *owner, struct mk_bytes bytes)
     return mk_sock_queued(c->sock) >= MK_SOCK_QUEUE_MAX ? MK_EFULL : client_call_write(c, bytes);
 }
 
+void mk_http_pause(struct mk_http_call *owner, bool paused)
+{
+    struct call *c = owner->impl;
+
+    if (c != NULL && c->upgraded)
+        mk_sock_pause(c->sock, paused);
+}
+
 void mk_http_cancel(struct mk_http_call *owner)
 {
     struct call *c = owner->impl;

@@ -3,8 +3,26 @@
 
 #include "feed/book.h"
 #include "sources/websocket.h"
+#include "threshold/json.h"
 
 #include <string.h>
+
+/* Our parser and jansson's must accept the same texts, apart from their limits. */
+static void exchange_compare_parsers(struct mk_bytes text)
+{
+    struct mk_str trimmed = threshold_trim(text);
+    json_error_t error = {0};
+    json_t *ours, *theirs = json_loadb(trimmed.p, trimmed.n,
+                                       JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, &error);
+    const char *rule = sources_json_parse(&ours, text);
+
+    if (theirs == NULL)
+        FUZZ_CHECK(ours == NULL || json_error_code(&error) == json_error_numeric_overflow);
+    else if (memchr(text.p, 0, text.n) == NULL) /* jansson overlooks one after a number */
+        FUZZ_CHECK(ours != NULL || strstr(rule, "deep") != NULL);
+    json_decref(ours);
+    json_decref(theirs);
+}
 
 static void exchange_message(struct feed_book *book, struct mk_bytes text)
 {
@@ -16,6 +34,7 @@ static void exchange_message(struct feed_book *book, struct mk_bytes text)
     mk_i128_d price;
     uint64_t ms;
 
+    exchange_compare_parsers(text);
     sources_message_parse(&m, book->cex->venue.tag, text);
     v = sources_ticker_judge(&ticker, &m, 0);
     if (v.kind == SOURCES_QUOTE &&
@@ -59,6 +78,7 @@ void fuzz_make_exchange(struct fuzz_random *r, struct mk_buf *out)
         "{'u':#,'s':'X','b':'2#.#e-1#','a':2#.##e-1#,'E':#}",
         "{'type':'ticker','product_id':'X','sequence':#,'best_bid':9#,'best_ask':9#,'time':'197#-0#"
         "-01T00:00:0#.#Z'}",
+        "{'a\\u004#\\n' : [true, false, null, -0.#E+#, {}, [ ], '\\\\']}",
         "[#,{'b':['9#'],'a':['9#']},'ticker','X']",
         "{'channel':'book','type':'snapshot','data':[{'symbol':'X','bids':[{'price':#,'qty':#}],'"
         "asks':[],'checksum':#}]}",

@@ -10,7 +10,7 @@ import os
 import pathlib
 
 from exchange_replay import Exchange
-from frame import facts, free_port, main, refused, run, until, write
+from frame import PATIENCE, facts, free_port, main, refused, run, until, write
 from oracle_bed import PAIR, Following, content_file, toml
 from service_bed import Running
 
@@ -79,14 +79,15 @@ def certified(folder):
         write(folder, 'page.settings.toml', 'archive = "bodies"')
         with Running(folder, best, *(word for file in (*feeds, page) for word in ('--with', file))) as up:
             def tail(name, *words):
-                return json.loads(run('stream', 'tail', up.dir, name, *words, '--json', '-t', 60)[1].splitlines()[-1])
+                out = run('stream', 'tail', up.organism(name), *words, '--json', '-t', PATIENCE)[1]
+                return json.loads(out.splitlines()[-1])['value']
 
             top = until(lambda: (t := tail('best', PAIR, '-n', 1))['feeds'] == 2 and t, 'both books')
             assert int(top['bid']['price']) // 100 == 2004 and int(top['ask']['price']) == 200100
             assert ids[1].startswith(top['bid']['evidence']['member'])
             tail('page', 'records', '--oldest', '-n', 1)
             up.kill(list(up.members))  # its new reader sees the same body, which makes no record
-            until(lambda: up.drivers('page')[0].get('sources') == ['fresh'], 'the page to be read again')
+            until(lambda: any(log.count('page: source 0 is fresh') > 1 for _, log in up.logs()), 'a second reading')
             x.prices['price'] = 7
             record = tail('page', 'records', '--oldest', '-n', 2)
             assert json.loads(bytes.fromhex(record['body'])) == {'data': [{'price': 7}]}

@@ -54,7 +54,7 @@ static void tick_observe(const char *fd, uint64_t round)
 {
     dprintf(atoi(fd),
             "{\"round\":%" PRIu64 ",\"evidence\":\"%064d\",\"quotes\":[[0,\"200000\",1],[1,"
-                                  "\"200010\",1],[2,\"200020\",1]]}\n",
+            "\"200010\",1],[2,\"200020\",1]]}\n",
             round, 0);
 }
 
