@@ -1,4 +1,4 @@
-organisms_src += files('archive.c', 'audit.c', 'book.c', 'driver.c', 'machine.c', 'reader.c',
+organisms_src += files('audit.c', 'book.c', 'disk/archive.c', 'driver.c', 'machine.c', 'reader.c',
   'service.c', 'types.c')
 organisms_headers += 'feed/feed.h'
 organisms_live += {'feed_service': files('test/live_feed.py')}

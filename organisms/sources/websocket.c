@@ -84,6 +84,7 @@ static void websocket_shut(struct sources_websocket *w, unsigned code)
     mk_http_cancel(&w->call);
     mk_timer_stop(&w->silence);
     mk_timer_stop(&w->pong);
+    mk_timer_stop(&w->pause);
     mk_timer_stop(&w->resume);
 }
 
@@ -202,8 +203,10 @@ static void websocket_resume(struct mk_timer *t)
 
 /* Waking up costs more than a message does, so a busy connection is read in batches. All
  * connections resume at the same instants. */
-static void websocket_await_batch(struct sources_websocket *w)
+static void websocket_pause(struct mk_timer *t)
 {
+    struct sources_websocket *w = mk_container_of(t, struct sources_websocket, pause);
+
     mk_http_pause(&w->call, true);
     mk_timer_start(w->env, &w->resume, (mk_now(w->env) / BATCH_NS + 1) * BATCH_NS);
 }
@@ -233,7 +236,7 @@ static void websocket_part(struct mk_http_call *c, const struct mk_http_message 
     }
     mk_buf_drop_front(&w->input, used);
     if (w->connected && part.n < BACKLOG_BYTES)
-        websocket_await_batch(w);
+        mk_timer_start(w->env, &w->pause, mk_now(w->env) + 1); /* after what has arrived */
 }
 
 static void websocket_call_done(struct mk_http_call *c, int status,
@@ -274,6 +277,7 @@ int sources_websocket_open(struct mk_env *e, struct sources_websocket *w, const 
     w->env = e;
     w->call = (struct mk_http_call){.part = websocket_part, .done = websocket_call_done};
     w->silence.cb = websocket_silence_due;
+    w->pause.cb = websocket_pause;
     w->resume.cb = websocket_resume;
     w->pong.cb = websocket_pong_due;
     w->fragmented = w->pinged = false;

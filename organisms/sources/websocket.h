@@ -36,7 +36,7 @@ struct sources_websocket {
 
     struct mk_env *env;
     struct mk_http_call call;
-    struct mk_timer silence, pong, resume;
+    struct mk_timer silence, pong, pause, resume;
     struct mk_buf accept, input, fragments, ping;
     uint64_t heard_ns, next_pong_ns;
     bool connected, fragmented, pinged;
