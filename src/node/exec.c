@@ -1,6 +1,6 @@
 /* exec.c - commands and queries on a bond: a thin layer over the group's client, which
  * retries under one (session, number) and checks the proofs. */
-#include "node/network.h"
+#include "node/interrupt.h"
 
 #include <mosaik/embed.h>
 
@@ -94,16 +94,29 @@ void mk_network_on_wait(struct mk_network *n, bool (*interrupted)(void *arg), vo
     n->interrupted_arg = arg;
 }
 
+bool mk_wait_interrupted(struct mk_network *n, struct mk_wait *w, uint32_t timeout_ms)
+{
+    do {
+        bool sliced = n->interrupted != NULL && timeout_ms > MK_INTERRUPT_EVERY_MS;
+        uint32_t slice_ms = sliced ? MK_INTERRUPT_EVERY_MS : timeout_ms;
+
+        if (mk_loop_run_until(n->env, mk_wait_done, w, slice_ms))
+            return false;
+        if (n->interrupted != NULL && n->interrupted(n->interrupted_arg))
+            return !w->done;
+        timeout_ms -= slice_ms;
+    } while (timeout_ms > 0);
+    return false;
+}
+
 /** The call itself ends at timeout_ms, so the loop runs until its callback. */
 static int exec_wait_for(struct mk_bond *b, struct exec_wait *w, uint32_t timeout_ms,
                          struct mk_fault *reterr)
 {
-    struct mk_network *n = b->network;
-    uint32_t slice_ms = n->interrupted != NULL ? MK_INTERRUPT_EVERY_MS : timeout_ms;
     struct exec_call *call = w->x.impl;
 
-    while (!mk_loop_run_until(n->env, mk_wait_done, &w->wait, slice_ms > 0 ? slice_ms : 1)) {
-        if (n->interrupted != NULL && n->interrupted(n->interrupted_arg) && !w->wait.done) {
+    while (!w->wait.done) {
+        if (mk_wait_interrupted(b->network, &w->wait, timeout_ms > 0 ? timeout_ms : 1)) {
             call->x = NULL;
             return mk_fault(reterr, MK_ECANCELED, "interrupted; the outcome is not known");
         }

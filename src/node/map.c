@@ -3,6 +3,7 @@
  * The follower (src/reader/follow.c) shows only what a certificate covers; here a
  * change is decoded into (key, value) for the owner. When the bond moves to
  * another deployment the follower is opened again there, from a fresh snapshot. */
+#include "node/interrupt.h"
 #include "node/map.h"
 
 static void map_end(struct mk_map *m, int status, const struct mk_fault *fault)
@@ -288,6 +289,7 @@ struct get_wait {
     struct mk_wait wait;
     struct mk_bytes *ret;
     struct mk_arena *arena;
+    bool abandoned; /* its caller was interrupted, so the callback frees it */
 };
 
 static void map_get_cb(struct mk_get *g, int status, struct mk_bytes value,
@@ -296,6 +298,10 @@ static void map_get_cb(struct mk_get *g, int status, struct mk_bytes value,
     struct get_wait *w = mk_container_of(g, struct get_wait, get);
 
     (void)c;
+    if (w->abandoned) {
+        mk_free(w);
+        return;
+    }
     w->wait.done = true;
     w->wait.status = status;
     if (fault != NULL)
@@ -308,18 +314,28 @@ int mk_map_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *spec, st
                        uint64_t max_age_ms, uint32_t timeout_ms, struct mk_bytes *ret,
                        struct mk_arena *arena, struct mk_fault *reterr)
 {
-    struct get_wait w = {.get = {.cb = map_get_cb}, .ret = ret, .arena = arena};
+    struct get_wait *w = mk_alloc(sizeof *w);
     struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
-    int rv = b->bound ? mk_client_get(b->client, &w.get, &surface, key, max_age_ms, timeout_ms)
-                      : MK_EUNREACHABLE;
+    int rv;
 
-    if (rv != 0)
+    *w = (struct get_wait){.get = {.cb = map_get_cb}, .ret = ret, .arena = arena};
+    rv = b->bound ? mk_client_get(b->client, &w->get, &surface, key, max_age_ms, timeout_ms)
+                  : MK_EUNREACHABLE;
+    if (rv != 0) {
+        mk_free(w);
         return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
                         mk_strerror(rv));
-    while (!w.wait.done)
-        mk_loop_run_until(b->network->env, mk_wait_done, &w.wait, timeout_ms);
+    }
+    while (!w->wait.done) {
+        if (mk_wait_interrupted(b->network, &w->wait, timeout_ms)) {
+            w->abandoned = true;
+            return mk_fault(reterr, MK_ECANCELED, "interrupted");
+        }
+    }
     mk_bond_remember(b, false);
     if (reterr != NULL)
-        *reterr = w.wait.fault;
-    return w.wait.status;
+        *reterr = w->wait.fault;
+    rv = w->wait.status;
+    mk_free(w);
+    return rv;
 }

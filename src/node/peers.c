@@ -1,6 +1,6 @@
 /* peers.c - what peers say of themselves, as programs see it: tags, entries, comparing with one
  * peer, and the rule by tags for streams. */
-#include "node/network.h"
+#include "node/interrupt.h"
 #include <mosaik/stream.h>
 
 #include <stdio.h>
@@ -68,7 +68,11 @@ int mk_network_sync_wait(struct mk_network *n, struct mk_str peer, uint32_t time
     if (mk_peer_eq(&who, &n->key.peer))
         return mk_fault(reterr, MK_EINVALID, "that is this agent itself");
     mk_discovery_sync(n->discovery, &q.sync, &who, address);
-    if (!mk_loop_run_until(n->env, mk_wait_done, &q, timeout_ms)) {
+    if (mk_wait_interrupted(n, &q.wait, timeout_ms)) {
+        mk_discovery_sync_cancel(&q.sync);
+        return mk_fault(reterr, MK_ECANCELED, "interrupted");
+    }
+    if (!q.wait.done) {
         mk_discovery_diagnose(n->discovery, &who, &close, detail);
         mk_discovery_sync_cancel(&q.sync);
         return mk_fault(reterr, MK_EUNREACHABLE, "%s", mk_close_explain(close, detail).text);
