@@ -32,6 +32,9 @@ struct compute_client {
     F(S, mk_id, settlement)                               \
     F(S, mk_u32, patience_ms) /* from a request to its deadline */
 MK_STRUCT_DECLARE(compute_ask, COMPUTE_ASK_TABLE)
+/** Fills in the first three from the bytes of a workload file; lent from a. MK_EMALFORMED. */
+int compute_workload_read(struct compute_ask *io, const char *path, struct mk_bytes bytes,
+                          struct mk_arena *a, struct mk_fault *reterr);
 
 #define COMPUTE_RENTAL_TABLE(F, S) \
     F(S, compute_grant, grant)     \

@@ -38,7 +38,8 @@ int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct m
 }
 
 /* A workload is an organism file whose content has the type "workload". No node runs one. */
-static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, const char *path)
+int compute_workload_read(struct compute_ask *io, const char *path, struct mk_bytes bytes,
+                          struct mk_arena *a, struct mk_fault *reterr)
 {
     static const struct coa_service workload = {
         .type = "workload",
@@ -46,24 +47,30 @@ static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, co
     static const struct coa_service *const services[] = {&workload, NULL};
     struct coa_service_loader loader = COA_SERVICE_LOADER(NULL, services);
     struct coa_organism_file file;
-    struct mk_fault fault;
-    struct mk_bytes bytes;
-    int rv = coa_tool_read(t, path, false, &bytes);
+    int rv = coa_organism_file_read(&file, path, bytes, &loader.loader, reterr);
 
-    if (rv != 0)
-        return rv;
-    rv = coa_organism_file_read(&file, path, bytes, &loader.loader, &fault);
     if (rv == 0) {
         bytes = file.config.content;
-        bytes.p = mk_arena_copy(&t->arena, bytes.p, bytes.n);
+        bytes.p = mk_arena_copy(a, bytes.p, bytes.n);
         io->stable_id = coa_organism_stable_id(&file.config);
         io->acl_fp = coa_acl_fp(&file.config.acl);
         if (mk_decode(&io->workload, &compute_workload_type, bytes, NULL, NULL) != 0)
-            rv = mk_fault(&fault, MK_EMALFORMED,
+            rv = mk_fault(reterr, MK_EMALFORMED,
                           "%s: a [content] of the type \"workload\" is expected", path);
     }
     coa_organism_file_done(&file);
-    return coa_tool_fail(t, rv, &fault);
+    return rv;
+}
+
+static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, const char *path)
+{
+    struct mk_fault fault;
+    struct mk_bytes bytes;
+    int status = coa_tool_read(t, path, false, &bytes);
+
+    if (status != 0)
+        return status;
+    return coa_tool_fail(t, compute_workload_read(io, path, bytes, &t->arena, &fault), &fault);
 }
 
 int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret)

@@ -9,6 +9,8 @@
 #include "codec/scalar.h"
 #include "coalition/form_number.h"
 
+#include <coalition/section.h>
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -629,6 +631,23 @@ int coa_read(void *ret, const struct coa_form *f, const char *file, struct mk_st
                                                 : coa_toml_parse(&root, file, bytes, a, reterr);
     if (rv == 0)
         rv = coa_form_read(&r, &root, f, "the file", ret);
+    mk_buf_done(&r.warnings);
+    return rv;
+}
+
+int coa_read_section(void *ret, const struct coa_form *f, const char *file, struct mk_bytes text,
+                     const char *path, struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct reader r = {.file = file, .arena = a, .reterr = reterr};
+    struct coa_tree root = {0}, *table;
+    int rv = coa_toml_parse(&root, file, text, a, reterr);
+
+    if (rv != 0)
+        return rv;
+    table = coa_tree_at(&root, path);
+    if (table == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND, "%s has no [%s]", file, path);
+    rv = coa_form_read(&r, table, f, path, ret);
     mk_buf_done(&r.warnings);
     return rv;
 }

@@ -1,7 +1,7 @@
-/* member.c - see mosaik/member.h. */
+/* member.c - see mosaik/member.h and mosaik/redeploy.h. */
 #include "node/node.h"
 
-#include <mosaik/member.h>
+#include <mosaik/redeploy.h>
 
 void mk_host_judge(struct mk_host *h, struct mk_verdict *ret, const struct mk_bearer *bearer,
                    enum mk_scope scope)
@@ -20,6 +20,28 @@ struct mk_bytes mk_host_marker(const struct mk_host *h)
     bool over;
 
     return h->group != NULL ? mk_group_marker(h->group, &over) : MK_BYTES(NULL, 0);
+}
+
+int mk_network_publish(struct mk_network *n, struct mk_bytes record, struct mk_fault *reterr)
+{
+    return mk_discovery_publish(n->discovery, record, reterr);
+}
+
+int mk_host_retire(struct mk_host *h, const struct mk_retirement_marker *m,
+                   const struct mk_key *key, struct mk_fault *reterr)
+{
+    struct mk_peer_signature signer = {key->peer};
+    struct mk_buf message = {0};
+    int rv = mk_validate(&mk_retirement_marker_type, m, reterr);
+
+    if (rv != 0)
+        return rv;
+    if (h->group == NULL)
+        return mk_fault(reterr, MK_EREFUSED, "retire: this node is no member");
+    mk_retire_message(&message, &h->deployment, m);
+    mk_sign(key, mk_buf_bytes(&message), &signer.signature);
+    mk_buf_done(&message);
+    return mk_group_retire(h->group, &(struct mk_retire){*m, {&signer, 1}}, reterr);
 }
 
 static struct mk_host *member_find(struct mk_node *n, const struct mk_id *deployment)
