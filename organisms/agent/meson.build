@@ -1,2 +1,4 @@
-organisms_src += files('machine.c', 'service.c')
-organisms_headers += 'agent/agent.h'
+organisms_src += files('life.c', 'machine.c', 'service.c')
+organisms_headers += ['agent/agent.h', 'agent/life.h']
+organisms_live += {'prophet': files('test/live_prophet.py'), 'life': files('test/live_life.py')}
+organisms_vectors += files('test/vectors.c')

@@ -14,6 +14,13 @@ MK_SEQ_DEFINE(agent_successors, agent_successor, LIST_MAX, 0)
 MK_STRUCT_DEFINE(agent_content, "AgentContent", AGENT_CONTENT_TABLE)
 MK_STRUCT_DEFINE(agent_speak, "Speak", AGENT_SPEAK_TABLE)
 
+static int service_shorten(struct coa_tree *table, struct mk_fault *reterr)
+{
+    (void)reterr;
+    coa_tree_entries(table, "params");
+    return 0;
+}
+
 static int service_check(const void *content, struct mk_fault *reterr)
 {
     const struct agent_streams *speaks = &((const struct agent_content *)content)->speaks;
@@ -46,7 +53,10 @@ static const struct mk_type *const values[] = {&voice_act_type, &voice_forecast_
 const struct coa_service agent_service = {
     .type = "agent",
     .about = "Publishes what an agent says, under its own name and constitution.",
-    .content = {.type = &agent_content_type, .needs = "speaks", .check = service_check},
+    .content = {.type = &agent_content_type,
+                .needs = "speaks",
+                .shorten = service_shorten,
+                .check = service_check},
     .surfaces = agent_content_surfaces,
     .machine = agent_machine_new,
     .command = &agent_speak_type,

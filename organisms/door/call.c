@@ -65,7 +65,7 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
                                                                  : "unreachable";
     json_t *said;
 
-    if (by == c->door->home.component)
+    if (by->hosted != NULL)
         return door_fail(c, code, "%s", fault->text);
     door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
     said = json_string(fault->text);
@@ -113,10 +113,10 @@ void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_b
 
     c->sending = true;
     c->sent = false;
-    if (to != d->home.component)
+    if (to->hosted == NULL)
         rv = mk_execute(to->bond, &c->exec, command, MK_STEP_COMMITTED, d->timeout_ms);
-    else if (d->home.host != NULL)
-        rv = mk_host_execute(d->home.host, &c->exec, command);
+    else if (to->hosted->host != NULL)
+        rv = mk_host_execute(to->hosted->host, &c->exec, command);
     if (rv != 0)
         call_sent(&c->exec, rv, NULL, NULL);
 }
@@ -129,6 +129,20 @@ void door_send(struct door_call *c, struct door_component *to, const struct mk_t
     mk_encode(&bytes, type, command);
     door_send_bytes(c, to, mk_buf_bytes(&bytes));
     mk_buf_done(&bytes);
+}
+
+bool door_was_sent(struct door_call *c, const struct door_component *to)
+{
+    if (c->sent && c->status != 0)
+        door_fail_by(c, to, c->status, &c->fault);
+    else if (c->sent)
+        c->result = json_object();
+    return c->sent;
+}
+
+json_t *door_extra(const struct door_call *c, const char *key)
+{
+    return json_object_get(json_object_get(c->arguments, "extra"), key);
 }
 
 void door_call_free(struct door_call *c)
@@ -245,17 +259,41 @@ struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
     return c;
 }
 
+static const struct door_tool *call_tool_for(const struct door *d, const struct door_request *r,
+                                             const char *name)
+{
+    for (const struct door_tool *t = door_life_tools; t->name != NULL; t++) {
+        if (r->raw && d->home.component != NULL && strcmp(t->name, name) == 0)
+            return t;
+    }
+    return door_tool_named(name);
+}
+
+static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk_fault *reterr)
+{
+    json_t *extra = raw ? json_object_get(arguments, "extra") : NULL;
+    json_t *offered = json_copy(arguments), *checked;
+
+    if (schema == NULL)
+        return offered;
+    if (extra != NULL)
+        json_object_del(offered, "extra");
+    checked = door_schema_check(schema, offered, reterr);
+    if (checked != NULL && extra != NULL)
+        json_object_set(checked, "extra", extra);
+    json_decref(offered);
+    return checked;
+}
+
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments)
 {
-    struct door_call *c = door_call_new(d, door_tool_named(tool));
-    json_t *schema = call_schema(d, tool);
+    struct door_call *c = door_call_new(d, call_tool_for(d, r, tool));
     struct mk_fault fault = {"arguments: an object"};
 
     c->request = r;
     c->raw = r->raw;
     r->call = c;
-    c->arguments =
-        schema != NULL ? door_schema_check(schema, arguments, &fault) : json_copy(arguments);
+    c->arguments = call_check(call_schema(d, tool), arguments, r->raw, &fault);
     if (c->tool == NULL)
         door_fail(c, "not_found", "this build has no such tool");
     else if (c->arguments == NULL)

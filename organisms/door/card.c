@@ -105,9 +105,9 @@ json_t *door_card_of(struct door *d, const char *url)
         .name = file->config.instance_name,
         .description =
             file->publish.notes.n > 0 ? file->publish.notes : MK_STR("A coalition of agents."),
-        .version = guest ? 1 : d->home.deployment.version,
+        .version = guest ? 1 : door_hosting_version(d),
         .coalition = d->catalog.fingerprint,
-        .stable_id = guest ? d->catalog.fingerprint : d->home.deployment.stable_id,
+        .stable_id = guest ? d->catalog.fingerprint : d->home.component->reference.stable_id,
         .takes_tasks = door_offers(d, door_post_task.name)};
 
     return door_card_new(&facts, url, &d->key);

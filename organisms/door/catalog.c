@@ -1,5 +1,6 @@
 /* catalog.c - see catalog.h. */
 #include "door/catalog.h"
+#include "agent/life.h"
 #include "door/journal.h"
 
 #include <mosaik/files.h>
@@ -124,6 +125,23 @@ int door_catalog_add(struct door_catalog *c, struct door_component **ret, const 
     if (ret != NULL)
         *ret = added;
     return 0;
+}
+
+struct door_component *door_catalog_add_shadow(struct door_catalog *c,
+                                               const struct door_component *agent)
+{
+    struct coa_organism_file *file = mk_arena_copy(&c->arena, agent->organism, sizeof *file);
+    struct coa_component shadow = {
+        .reference = agent->reference, .organism = file, .surfaces = file->surfaces};
+    char name[MK_NAME_MAX + 1];
+    size_t room = MK_NAME_MAX - strlen(AGENT_SHADOW_SUFFIX), n = file->config.name.n;
+
+    snprintf(name, sizeof name, "%.*s" AGENT_SHADOW_SUFFIX, (int)(n < room ? n : room),
+             file->config.name.p);
+    shadow.reference.label = file->config.name = mk_arena_str(&c->arena, mk_str_of(name));
+    shadow.reference.stable_id = coa_organism_stable_id(&file->config);
+    shadow.reference.has_version0 = shadow.reference.content_hash.some = false;
+    return catalog_put(c, &shadow);
 }
 
 void door_catalog_done(struct door_catalog *c)

@@ -16,7 +16,8 @@ struct door_component {
     const struct coa_organism_file *organism; /* NULL: a module, or its file is not at hand */
     /* The rest belongs to a running door. */
     struct door *door;
-    struct mk_bond *bond; /* NULL until it is first needed */
+    struct door_hosted *hosted; /* its present deployment, if that runs in this process */
+    struct mk_bond *bond;       /* NULL until it is first needed */
     struct mk_bond_watch watch;
 };
 
@@ -50,6 +51,9 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
  * references it, and goes by its own name otherwise. ret may be NULL. */
 int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *path,
                      struct mk_fault *reterr);
+/** Adds the organism under which an agent tries its candidates. */
+struct door_component *door_catalog_add_shadow(struct door_catalog *c,
+                                               const struct door_component *agent);
 void door_catalog_done(struct door_catalog *c);
 
 /** NULL where there is none. */

@@ -4,6 +4,8 @@
 #include <mosaik/files.h>
 #include <mosaik/ticket.h>
 
+#include <string.h>
+
 static int door_expect(const struct door *d, const struct door_options *o, struct mk_fault *reterr)
 {
     struct mk_id expected;
@@ -52,6 +54,28 @@ static int door_read_tickets(struct door *d, struct mk_network_options *io,
         rv = door_read_ticket(d, &tickets[i], json_string_value(json_array_get(paths, i)), reterr);
     json_decref(paths);
     return rv;
+}
+
+static int door_add_replica(struct door *d, const char *text, struct mk_fault *reterr)
+{
+    struct mk_str role = {text, strcspn(text, "=")}, *all;
+    struct door_component *k = d->catalog.components;
+    struct coa_contact contact;
+    struct mk_reference *r;
+
+    while (k != NULL && !mk_str_is(role, k->name))
+        k = k->next;
+    if (k == NULL || text[role.n] == '\0' ||
+        coa_contact_parse(&contact, mk_str_of(text + role.n + 1), NULL) != 0)
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: a replica is ROLE=PEER@host:port, with a role of the coalition", text);
+    r = &k->reference;
+    all = mk_arena_take(&d->catalog.arena, (r->n_through + 1) * sizeof *all);
+    for (size_t i = 0; i < r->n_through; i++)
+        all[i] = r->through[i];
+    all[r->n_through++] = mk_arena_str(&d->catalog.arena, contact.address);
+    r->through = all;
+    return 0;
 }
 
 /* Gossip tells where the components are that a file knows only by their operators. */
@@ -112,6 +136,8 @@ int door_open(struct door **ret, const struct door_options *o, struct mk_fault *
         rv = door_expect(d, o, reterr);
     for (const char *const *path = o->with; rv == 0 && path != NULL && *path != NULL; path++)
         rv = door_catalog_add(&d->catalog, NULL, *path, reterr);
+    for (const char *const *text = o->through; rv == 0 && text != NULL && *text != NULL; text++)
+        rv = door_add_replica(d, *text, reterr);
     if (rv == 0 && o->home != NULL)
         rv = door_home_read(d, o->home, reterr);
     else if (rv == 0)
@@ -150,6 +176,7 @@ void door_close(struct door *d)
     door_journal_close(&d->home.purse_file);
     json_decref(d->home.acts);
     json_decref(d->home.purse);
+    json_decref(d->home.history);
     json_decref(d->schema);
     json_decref(d->counts);
     door_catalog_done(&d->catalog);

@@ -17,6 +17,7 @@ struct door_options {
     const char *const *with;    /* likewise, for door_catalog_add() */
     uint32_t timeout_ms;        /* how long a call waits for a committee */
     bool offline;               /* only files are read; no tool may be called */
+    const char *const *through; /* as tickets: "ROLE=PEER@host:port" of read replicas */
 };
 /** Returns without waiting for the network. MK_EIDENTITY: the fingerprint differs; MK_EINUSE:
  * another process has that HOME. */

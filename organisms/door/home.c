@@ -3,6 +3,7 @@
  * Without a committee in agent.toml the agent is a committee of one on any port of loopback. Others
  * find it by gossip, through the Deployment that its operator key signs here. */
 #include "agent/agent.h"
+#include "compute/client.h"
 #include "door/internal.h"
 
 #include <mosaik/deployment.h>
@@ -24,7 +25,8 @@ static const char first_mandate[] =
     "post_task   = \"30/h\"\n"
     "take_task   = \"30/h\"\n"
     "finish_task = \"30/h\"\n"
-    "# bid       = \"confirm 10/d\"\n\n"
+    "# bid       = \"confirm 10/d\"\n"
+    "# renew     = \"1/d\"    # deploy params that won a trial\n\n"
     "[spend] # micro-dollars\n"
     "per_act      = 0\n"
     "per_day      = 0\n"
@@ -143,7 +145,7 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static const char *home_file(struct door *d, const char *name)
+const char *door_home_file(struct door *d, const char *name)
 {
     return mk_files_join(&d->catalog.arena, d->home.path, mk_str_of(name));
 }
@@ -151,7 +153,7 @@ static const char *home_file(struct door *d, const char *name)
 static int home_read_key(struct door *d, struct mk_key *ret, const char *name,
                          struct mk_fault *reterr)
 {
-    const char *path = home_file(d, name);
+    const char *path = door_home_file(d, name);
     struct mk_buf text = {0};
     struct mk_fault why;
     int rv = mk_files_read(d->loop, &text, path, MK_FILES_SECRET, KEY_FILE_MAX, reterr);
@@ -164,20 +166,37 @@ static int home_read_key(struct door *d, struct mk_key *ret, const char *name,
     return rv;
 }
 
-/* The Deployment on disk if it still describes the agent, else the next version, unsigned. */
-static void home_plan_deployment(struct door *d)
+int door_operator_key(struct door *d, struct mk_key *ret, struct mk_fault *reterr)
 {
-    const struct mk_reference *r = &d->home.component->reference;
-    struct mk_deployment *next = &d->home.deployment, old = {0};
-    struct mk_buf file = {0};
+    int rv = home_read_key(d, ret, "operator.key", reterr);
 
-    if (mk_files_read(d->loop, &file, home_file(d, "agent.deployment"), 0, COA_FILE_MAX, NULL) == 0)
-        mk_decode(&old, &mk_deployment_type, mk_buf_bytes(&file), &d->catalog.arena, NULL);
-    *next = (struct mk_deployment){r->stable_id,   r->deployment, r->deployed_content,
-                                   old.version,    r->roster,     {r->addresses, r->n_addresses},
-                                   r->operator_.v, old.signature};
-    next->version += mk_deployment_verify(next) != 0;
-    mk_buf_done(&file);
+    if (rv != 0 || mk_peer_eq(&ret->peer, &d->home.component->reference.operator_.v))
+        return rv;
+    mk_key_done(ret);
+    return mk_fault(reterr, MK_EINVALID, "%s: operator.key is not of agent.toml's operator",
+                    d->home.path);
+}
+
+static int home_read_life(struct door *d, struct mk_fault *reterr)
+{
+    const char *path = door_home_file(d, "agent.toml");
+    struct door_home *h = &d->home;
+    struct mk_buf text = {0};
+    int rv = mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr);
+
+    if (rv == 0)
+        rv = agent_life_read(&h->life, path, mk_buf_bytes(&text), &d->catalog.arena, reterr);
+    mk_buf_done(&text);
+    if (rv != 0 || h->life.workload.n == 0)
+        return rv;
+    path = mk_files_join(&d->catalog.arena, h->path, h->life.workload);
+    h->workload = mk_arena_take(&d->catalog.arena, sizeof *h->workload);
+    rv = mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr);
+    if (rv == 0)
+        rv = compute_workload_read(h->workload, path, mk_buf_bytes(&text), &d->catalog.arena,
+                                   reterr);
+    mk_buf_done(&text);
+    return rv;
 }
 
 int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
@@ -189,7 +208,7 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
     int rv;
 
     h->path = mk_arena_str(&d->catalog.arena, mk_str_of(path)).p;
-    h->mandate_path = home_file(d, "mandate.toml");
+    h->mandate_path = door_home_file(d, "mandate.toml");
     rv = home_read_key(d, &d->key, "peer.key", reterr);
     if (rv == 0)
         rv = door_catalog_add(&d->catalog, &h->component, path, reterr);
@@ -205,7 +224,12 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
         r->deployed_content = ids.content_hash;
         r->roster = (struct mk_roster){ids.organism_id, 1, .peers = {&d->key.peer, 1}};
     }
-    home_plan_deployment(d);
+    r->content_hash.some = false; /* a pin binds its readers, not the agent */
+    rv = home_read_life(d, reterr);
+    if (rv == 0)
+        rv = door_hosting_read(d, reterr);
+    if (rv != 0)
+        return rv;
     mandate = door_mandate(d, reterr);
     rv = mandate != NULL ? 0 : MK_EINVALID;
     json_decref(mandate);
@@ -213,71 +237,6 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
 }
 
 /* --- running ---------------------------------------------------------------------------------- */
-
-/* Appends the signed Deployment. A stated committee can do without one. */
-static int home_deploy(struct door *d, struct mk_buf *out, struct mk_fault *reterr)
-{
-    struct mk_deployment *record = &d->home.deployment;
-    struct mk_key key;
-    int rv;
-
-    if (mk_deployment_verify(record) == 0) {
-        mk_encode(out, &mk_deployment_type, record);
-        return 0;
-    }
-    rv = home_read_key(d, &key, "operator.key", reterr);
-    if (rv == 0 && !mk_peer_eq(&key.peer, &record->operator))
-        rv = mk_fault(reterr, MK_EINVALID, "%s: operator.key is not of agent.toml's operator",
-                      d->home.path);
-    if (rv == 0)
-        mk_deployment_sign(record, &key);
-    mk_key_done(&key);
-    if (rv != 0)
-        return d->home.component->reference.has_version0 ? 0 : rv;
-    mk_encode(out, &mk_deployment_type, record);
-    return mk_files_write(d->loop, home_file(d, "agent.deployment"), 0, mk_buf_bytes(out), reterr);
-}
-
-static int home_driver_start(struct mk_driver *driver, struct mk_host *host,
-                             struct mk_fault *reterr)
-{
-    (void)reterr;
-    mk_container_of(driver, struct door_home, driver)->host = host;
-    return 0;
-}
-
-static void home_driver_stop(struct mk_driver *driver)
-{
-    mk_container_of(driver, struct door_home, driver)->host = NULL;
-}
-
-static int home_add_component(struct door *d, struct mk_fault *reterr)
-{
-    static const struct mk_driver_ops ops = {.start = home_driver_start, .stop = home_driver_stop};
-    const struct coa_organism_file *own = d->home.component->organism;
-    const struct mk_reference *r = &d->home.component->reference;
-    struct mk_founding founding = {r->deployment, r->roster, .default_operator = r->operator_};
-    struct mk_component_options o = {.label = own->config.name,
-                                     .stable_id = r->stable_id,
-                                     .content_hash = r->deployed_content,
-                                     .deployment = r->deployment,
-                                     .roster = &r->roster,
-                                     .addresses = r->addresses,
-                                     .n_addresses = r->n_addresses,
-                                     .founding = &founding,
-                                     .acl = &own->config.acl,
-                                     .driver = &d->home.driver,
-                                     .found = true};
-    struct mk_buf record = {0};
-    int rv = home_deploy(d, &record, reterr);
-
-    d->home.driver.ops = &ops;
-    o.record = MK_BYTES(mk_arena_copy(&d->catalog.arena, record.p, record.n), record.n);
-    mk_buf_done(&record);
-    if (rv == 0)
-        rv = agent_machine_new(&o.machine, &(struct coa_start){.content = own->content}, reterr);
-    return rv == 0 ? mk_node_add(d->home.node, &o, reterr) : rv;
-}
 
 /* NULL: the stated committee lacks this agent's key. */
 static const char *home_listen(const struct door *d)
@@ -311,9 +270,9 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
     if (rv != 0)
         return rv;
     d->net = mk_node_network(h->node);
-    rv = home_add_component(d, reterr);
+    rv = mk_network_open(d->loop, &h->reader, &(struct mk_network_options){0}, reterr);
     if (rv == 0)
-        rv = mk_network_open(d->loop, &h->reader, &(struct mk_network_options){0}, reterr);
+        rv = door_hosting_start(d, reterr);
     if (rv != 0 || h->component->reference.has_version0)
         return rv;
     snprintf(contact, sizeof contact, "%s@" LOOPBACK ":%u", mk_peer_hex(&d->key.peer, hex),

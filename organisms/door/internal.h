@@ -7,6 +7,7 @@
 #ifndef DOOR_INTERNAL_H
 #define DOOR_INTERNAL_H
 
+#include "agent/life.h"
 #include "door/door.h"
 #include "door/journal.h"
 #include "door/mandate.h"
@@ -15,14 +16,26 @@
 
 #include <mosaik/world.h>
 
+/** A deployment that runs in this process. */
+struct door_hosted {
+    struct door_hosted *next;
+    struct door_component *component;
+    struct coa_organism_ids ids;
+    struct mk_roster roster;
+    struct mk_driver driver;
+    struct mk_host *host;
+};
+
 /** The agent's folder, and its component, which runs in this process. */
 struct door_home {
     const char *path, *mandate_path;
     struct door_component *component; /* NULL: a guest */
-    struct mk_deployment deployment;
+    struct door_component *shadow;    /* NULL before the first trial */
+    struct compute_ask *workload;     /* of [life], or NULL */
+    struct agent_life life;
+    struct door_hosted *hosted;
+    json_t *history; /* of deployments */
     struct mk_node *node;
-    struct mk_driver driver;
-    struct mk_host *host;
     struct mk_network
         *reader; /* a network cannot link to itself, so this one reads the component */
     struct door_journal acts_file, purse_file;
@@ -56,8 +69,12 @@ struct door_tool {
 extern const struct door_tool door_overview, door_read, door_verify, door_say, door_forecast,
     door_label, door_post_task, door_take_task, door_finish_task, door_bid, door_ask;
 extern const struct door_tool door_task_status, door_purse; /* for A2A and Python; MCP lacks them */
-/** Is it the stream `questions` of one of the agent's judges? */
-bool door_is_judge(const struct door *d, const struct door_surface *s);
+extern const struct door_tool door_life_tools[]; /* for Python with a HOME; ends with a zero */
+/** Of {nonce, deadline}: {request, unit_ms, prices by provider}; and sending that request. */
+void door_quote(struct door_call *c);
+void door_rent(struct door_call *c);
+/** Is it the stream `questions` of one of that agent's judges? */
+bool door_is_judge_of(const struct door_component *agent, const struct door_surface *s);
 
 struct door_call {
     struct mk_list node;
@@ -107,6 +124,10 @@ bool door_every(struct door_call *c, uint64_t ms);
 void door_send(struct door_call *c, struct door_component *to, const struct mk_type *type,
                const void *command);
 void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_bytes command);
+/** Has door_send() ended? Then so has the call, with {} or the error. */
+bool door_was_sent(struct door_call *c, const struct door_component *to);
+/** A member of `extra`: arguments for programs, which tools.json does not offer to models. */
+json_t *door_extra(const struct door_call *c, const char *key);
 
 /* --- surfaces and refs (surfaces.c) ----------------------------------------------------------- */
 
@@ -116,6 +137,10 @@ const struct mk_archive_status *door_follow(struct door *d, struct door_surface 
 bool door_need(struct door_call *c, struct door_surface *s);
 /** And its committee answers, so the copy is current. */
 bool door_need_current(struct door_call *c, struct door_surface *s);
+
+/** A module's surface, once its copy is current. */
+struct door_surface *door_need_module(struct door_call *c, enum coa_module_kind kind,
+                                      const struct mk_surface_spec *spec);
 
 struct mk_archive_state *door_present(const struct door_surface *s);
 
@@ -172,5 +197,22 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
 /** Starts the component. Its node's network becomes the door's. */
 int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr);
 void door_key_draw(struct mk_env *loop, struct mk_key *ret);
+/** A path in HOME; lent until the door closes. */
+const char *door_home_file(struct door *d, const char *name);
+/** Reads operator.key, which is in memory only while it signs. MK_EINVALID: it is another's. */
+int door_operator_key(struct door *d, struct mk_key *ret, struct mk_fault *reterr);
+
+/* --- deployments (hosting.c) ------------------------------------------------------------------ */
+
+int door_hosting_read(struct door *d, struct mk_fault *reterr);
+int door_hosting_start(struct door *d, struct mk_fault *reterr);
+/** Founds and announces the agent or its shadow with these [{name, value}], unless it has them. */
+int door_hosting_deploy(struct door *d, bool shadow, json_t *params, struct mk_fault *reterr);
+/** Of the agent's Deployment; 0 for a guest. */
+uint64_t door_hosting_version(struct door *d);
+struct door_hosted *door_hosted_find(const struct door *d, const struct mk_id *deployment);
+
+/** The command `check trial` (trial.c); returns an exit status. */
+int door_check_trial(struct door *d, struct coa_tool *t);
 
 #endif

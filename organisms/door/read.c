@@ -51,8 +51,9 @@ static json_t *read_describe(struct door *d, const struct door_surface *s, json_
         json_array_append_new(can, json_string("read"));
     json_object_foreach(may, tool, rate)
     {
-        if (why_not == NULL && (door_tool_named(tool)->target(d) == s ||
-                                (door_tool_named(tool) == &door_forecast && door_is_judge(d, s))))
+        if (why_not == NULL &&
+            (door_tool_named(tool)->target(d) == s ||
+             (door_tool_named(tool) == &door_forecast && door_is_judge_of(d->home.component, s))))
             json_array_append_new(can, json_string(tool));
     }
     return json_pack("{s:s,s:s,s:s%,s:o,s:s*,s:s*}", "surface", s->name, "kind",
@@ -102,9 +103,10 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
     struct mk_buf encoded = {0};
 
     if (c->raw) {
-        c->result = json_pack("{s:o,s:O?,s:b,s:s%}", "items", items, "next",
+        c->result = json_pack("{s:o,s:O?,s:b,s:s%,s:o}", "items", items, "next",
                               json_object_get(json_array_get(items, n - 1), "ref"), "more", false,
-                              "layout", s->layout.p, s->layout.n);
+                              "layout", s->layout.p, s->layout.n, "deployment",
+                              door_hex(MK_ID_BYTES(&mk_answer_certificate(p)->head.deployment)));
         return n;
     }
     c->result = door_page(items, n);
@@ -233,8 +235,12 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
 static void read_surface(struct door_call *c, struct door_surface *s, const struct door_ref *after)
 {
     const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
+    struct mk_id followed = door_id(json_object_get(c->arguments, "extra"), "deployment");
+    const struct door_ref oldest = {0};
     struct mk_answer_proof proof;
 
+    if (!mk_id_is_zero(&followed) && !mk_id_eq(&followed, &head->deployment))
+        after = &oldest; /* a follower goes over to the next deployment */
     if (after != NULL && after->index == head->index && mk_id_is_zero(&after->cursor) &&
         door_ref_names(after, &head->commit)) {
         read_nothing(c, s);

@@ -1,5 +1,4 @@
-/* service.c - the door's commands: `mcp`, `agent new`, `agent card`, `check answer`, `check card`.
- */
+/* service.c - the door's commands: `mcp`, and its verbs of `agent` and `check`. */
 #include "atlas/atlas.h"
 #include "door/card.h"
 #include "door/rpc.h"
@@ -56,13 +55,16 @@ int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
 
 static int service_open(struct coa_tool *t, struct door **ret, struct door_options o)
 {
+    uint16_t seconds = DOOR_TIMEOUT_MS / 1000;
+    int status = o.offline ? 0 : coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
     struct mk_fault fault;
 
+    o.timeout_ms = 1000u * seconds;
     o.expect = coa_tool_word(t, "--expect", 0);
     o.with = service_words(t, "--with");
     o.tickets = service_words(t, "--ticket");
     *ret = NULL;
-    return coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
+    return status != 0 ? status : coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
 }
 
 static void service_stop(void *loop, int signo)
@@ -76,15 +78,14 @@ static int service_mcp(struct coa_tool *t)
     static const char *const of_http[] = {"--token", "--issuer", "--auth-server", "--url", NULL};
     struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0)};
     bool http = coa_tool_word(t, "--listen", 0) != NULL;
-    uint16_t seconds = DOOR_TIMEOUT_MS / 1000;
-    int status = coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
+    int status = 0;
     struct door *d = NULL;
 
     for (const char *const *option = of_http; status == 0 && !http && *option != NULL; option++) {
         if (coa_tool_word(t, *option, 0) != NULL)
             status = coa_tool_misuse(t, "%s goes with --listen", *option);
     }
-    o.timeout_ms = 1000u * seconds;
+    o.through = service_words(t, "--through");
     if (status == 0)
         status = service_open(t, &d, o);
     if (status != 0)
@@ -170,6 +171,17 @@ static int service_check_answer(struct coa_tool *t)
         return coa_tool_error(t, rv, "%s: %s", path, fault.text);
     coa_tool_print(t, t->json ? "{\"certified\":%zu}" : "items certified: %zu", n);
     return 0;
+}
+
+static int service_check_trial(struct coa_tool *t)
+{
+    struct door *d = NULL;
+    int status = service_open(t, &d, (struct door_options){coa_tool_word(t, "--file", 0)});
+
+    if (status == 0)
+        status = door_check_trial(d, t);
+    door_close(d);
+    return status;
 }
 
 /* --- check card ------------------------------------------------------------------------------- */
@@ -304,6 +316,7 @@ static const char *const mcp_help[] = {
     "--ticket: A ticket to show, besides those in HOME/tickets",
     "--expect: End with 1 unless the file has this fingerprint",
     "--timeout: Seconds that a call waits for a committee (5)",
+    "--through: Read a component through a replica: ROLE=PEER@host:port",
     "--listen: Serve HTTP on this loopback address instead of standard input",
     "--token: The file with the bearer token; made if it is missing",
     "--issuer: Admit JWTs that are signed by this JWK or JWK set",
@@ -322,11 +335,21 @@ static const char *const answer_help[] = {"--file: The coalition whose committee
                                           HELP_WITH, NULL};
 static const char *const check_card_help[] = {"--file: The coalition that must list the signer",
                                               NULL};
+static const char *const trial_help[] = {
+    "--file: The coalition that has the agent's judge",
+    HELP_WITH,
+    "--ticket: A ticket to show",
+    "--timeout: Seconds to wait for each stream (5)",
+    "--least: The questions of a trial (60)",
+    "--margin: Basis points by which a candidate must be better (50)",
+    "--strength: The least t squared, in hundredths (270)",
+    NULL};
 
 static const struct coa_command commands[] = {
     {"mcp",
      "COALITION [--home HOME] [--with FILE...] [--ticket FILE...] [--expect HEX] [--timeout S] "
-     "[--listen ADDR] [--token FILE | --issuer JWK] [--auth-server URL] [--url URL]",
+     "[--through REPLICA...] [--listen ADDR] [--token FILE | --issuer JWK] [--auth-server URL] "
+     "[--url URL]",
      "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
      true},
     {"agent new",
@@ -340,6 +363,12 @@ static const struct coa_command commands[] = {
      answer_help, true},
     {"check card", "URL [--file COALITION]", "Check that a door holds the key of its agent card.",
      "coalition, stable_id, peer", service_check_card, check_card_help},
+    {"check trial",
+     "REF --file COALITION [--with FILE...] [--least N] [--margin N] [--strength N] [--ticket "
+     "FILE...] [--timeout S]",
+     "Score an agent's reported experiment again.",
+     "candidate, questions, own_bps, candidate_bps, better_bps, strength, verdict, spent",
+     service_check_trial, trial_help, true},
     {0}};
 
 const struct coa_service door_service = {

@@ -16,6 +16,16 @@ static struct door_surface *speak_stream(const struct door *d, enum voice_stream
     return door_surface_like(&d->catalog, d->home.component, &voice_surfaces[stream]);
 }
 
+static struct door_surface *speak_target(const struct door_call *c)
+{
+    struct door_surface *own = c->tool->target(c->door);
+    const struct door_component *shadow = c->door->home.shadow;
+
+    if (!json_is_true(door_extra(c, "shadow")))
+        return own;
+    return shadow != NULL ? door_surface_like(&c->door->catalog, shadow, &own->spec) : NULL;
+}
+
 static struct mk_id speak_digest(struct mk_bytes word)
 {
     struct mk_reader r = {word.p, word.n};
@@ -58,9 +68,11 @@ static bool speak_has_turn(const struct door_call *c)
 /* The `seq` with which the word is to be sent now; 0: it was said, or failed, or must wait. */
 static uint64_t speak_next(struct door_call *c)
 {
-    struct door_surface *s = c->tool->target(c->door);
+    struct door_surface *s = speak_target(c);
     uint64_t next;
 
+    if (s == NULL)
+        return door_fail(c, "not_found", "the agent has no shadow");
     if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)) || !speak_has_turn(c))
         return 0;
     if (c->sent && c->status != 0 && c->status != MK_ESTALE)
@@ -72,7 +84,7 @@ static uint64_t speak_next(struct door_call *c)
 static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
                        const struct door_found *about)
 {
-    struct door_surface *s = speak_stream(c->door, stream);
+    struct door_surface *s = speak_target(c);
     const struct mk_archive_status *held = mk_archive_status(s->archive);
     const struct agent_content *content = s->component->organism->content;
     uint64_t lead = mk_archive_members(s->archive, held->newest) > 1 ? ROSTER_LEAD : 0;
@@ -133,6 +145,22 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
     }
 }
 
+/* A program may state the thread, and give the text in hex. */
+static bool speak_take_extras(struct door_call *c, struct voice_act *io)
+{
+    struct mk_bytes digits = io->body;
+    uint8_t *body;
+
+    if (door_extra(c, "thread") != NULL)
+        io->thread = door_id(json_object_get(c->arguments, "extra"), "thread");
+    if (door_extra(c, "hex") == NULL)
+        return true;
+    body = mk_arena_take(&c->arena, digits.n / 2 + 1);
+    io->body = MK_BYTES(body, digits.n / 2);
+    return mk_unhex(body, io->body.n, (const char *)digits.p, digits.n) == 0 ||
+           door_fail(c, "argument", "text: hex digits");
+}
+
 static void speak_say(struct door_call *c)
 {
     struct mk_str text = door_str(json_object_get(c->arguments, "text"));
@@ -145,7 +173,8 @@ static void speak_say(struct door_call *c)
             act.kind.tag = voice_kind_type.fields[i].tag;
     }
     speak_continue(c, &act);
-    speak_send(c, VOICE_ACTS, &act, NULL);
+    if (speak_take_extras(c, &act))
+        speak_send(c, VOICE_ACTS, &act, NULL);
 }
 
 /* --- forecast, label -------------------------------------------------------------------------- */
@@ -207,9 +236,9 @@ static void speak_label(struct door_call *c)
     speak_send(c, VOICE_OPINIONS, &opinion, &f);
 }
 
-bool door_is_judge(const struct door *d, const struct door_surface *s)
+bool door_is_judge_of(const struct door_component *agent, const struct door_surface *s)
 {
-    const struct agent_content *content = d->home.component->organism->content;
+    const struct agent_content *content = agent->organism->content;
 
     for (size_t i = 0; i < content->judges.n; i++) {
         struct mk_id questions =

@@ -21,7 +21,7 @@ const struct mk_archive_status *door_follow(struct door *d, struct door_surface 
     struct door_component *k = s->component;
 
     if (k->bond == NULL) {
-        if (mk_bond_open(k == d->home.component ? d->home.reader : d->net, &k->bond, &k->reference,
+        if (mk_bond_open(k->hosted != NULL ? d->home.reader : d->net, &k->bond, &k->reference,
                          NULL) != 0)
             return NULL;
         k->door = d;
@@ -38,13 +38,23 @@ static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
     bool young = mk_now(c->door->loop) - c->door->opened_ns < STARTING_MS * MK_MS;
     struct mk_bond_status bond;
 
-    if (door_before(c, c->limit_ms))
+    if (door_extra(c, "held") == NULL && door_before(c, c->limit_ms))
         return false;
     mk_bond_status(s->component->bond, &bond);
     if (mk_archive_status(s->archive)->newest == NULL && (young || 2 * bond.linked > bond.members))
         return door_fail(c, "starting", "%s: nothing certified has come yet", s->name);
     return door_fail(c, "unreachable", "%s: %u of %u known members answer", s->component->name,
                      bond.linked, bond.members);
+}
+
+/* Just after a renewal the copy is still that of the deployment before. */
+static bool surfaces_is_loaded(const struct door_surface *s)
+{
+    const struct mk_certificate *newest = mk_archive_status(s->archive)->newest;
+    const struct door_hosted *hosted = s->component->hosted;
+
+    return newest != NULL &&
+           (hosted == NULL || mk_id_eq(&newest->head.deployment, &hosted->ids.organism_id));
 }
 
 bool door_need(struct door_call *c, struct door_surface *s)
@@ -56,14 +66,14 @@ bool door_need(struct door_call *c, struct door_surface *s)
                          "%s: the file states neither its committee nor its operator",
                          s->component->name);
     if (status->error == 0 || (status->error == MK_ERETIRED && status->newest != NULL))
-        return status->newest != NULL || surfaces_wait(c, s);
+        return surfaces_is_loaded(s) || surfaces_wait(c, s);
     door_fail_by(c, s->component, status->error, &status->fault);
     mk_archive_close(s->archive); /* a refusal may pass, so the next call asks again */
     s->archive = NULL;
     return false;
 }
 
-/* Through a single member, a renewed certificate shows that a majority lives. */
+/* Through a single member or a replica, a renewed certificate shows that a majority lives. */
 bool door_need_current(struct door_call *c, struct door_surface *s)
 {
     const struct mk_archive_status *status;
@@ -71,11 +81,25 @@ bool door_need_current(struct door_call *c, struct door_surface *s)
 
     if (!door_need(c, s))
         return false;
+    if (door_extra(c, "held") != NULL) /* the caller takes the copy as it is, and never waits */
+        return true;
     status = mk_archive_status(s->archive);
     mk_bond_status(s->component->bond, &bond);
     return status->error == MK_ERETIRED || 2 * bond.linked > bond.members ||
-           (bond.linked > 0 && mk_now(c->door->loop) - status->heard_ns < SILENT_MS * MK_MS) ||
+           (bond.state == MK_BOND_READY &&
+            mk_now(c->door->loop) - status->heard_ns < SILENT_MS * MK_MS) ||
            surfaces_wait(c, s);
+}
+
+struct door_surface *door_need_module(struct door_call *c, enum coa_module_kind kind,
+                                      const struct mk_surface_spec *spec)
+{
+    struct mk_id id = mk_surface_id(spec, &c->door->catalog.ids.modules[kind].module_root);
+    struct door_surface *s = door_surface_of(&c->door->catalog, &id);
+
+    if (s == NULL)
+        door_fail(c, "not_found", "the coalition ships no %s", coa_module_name(kind));
+    return s != NULL && door_need_current(c, s) ? s : NULL;
 }
 
 struct mk_archive_state *door_present(const struct door_surface *s)

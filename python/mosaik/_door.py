@@ -37,6 +37,15 @@ def exception_of(error: dict[str, Any]) -> Exception:
     return forbidden
 
 
+def rule(name: str, **arguments: Any) -> Any:
+    """One of the pure rules of organisms/door/rules.h."""
+    out = Bytes()
+    library.door_rule(text(name), json.dumps(arguments).encode(), byref(out))
+    result = json.loads(out.take())
+    library.free(out.p)
+    return result
+
+
 def _paths(paths: Sequence[Path]) -> Any:
     return (c_char_p * (len(paths) + 1))(*[text(os.fspath(path)) for path in paths])
 

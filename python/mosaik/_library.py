@@ -89,6 +89,7 @@ _SIGNATURES = {
     'loop_abandon': (None, [_A]),
     'door_open': (c_int, [POINTER(_A), _S, _S, _S, POINTER(_S), POINTER(_S), c_uint32, _S]),
     'door_close': (None, [_A]),
+    'door_rule': (None, [_S, _S, POINTER(Bytes)]),
     'door_loop': (_A, [_A]),
     'door_call': (None, [_A, c_uint64, _S, _S, c_bool]),
     'door_cancel': (None, [_A, c_uint64]),

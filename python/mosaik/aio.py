@@ -8,17 +8,16 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import hashlib
 import inspect
+import logging
 import secrets
 import signal
-import time
 from dataclasses import dataclass
 from typing import Any, AsyncIterator, Awaitable, Callable, Optional, Sequence, Union
 
 from ._checked import checked, whole
 from ._door import Door, Forbidden, exception_of
-from ._library import MosaikError, NotFound, Stale, TimedOut, Unreachable
+from ._library import MosaikError, NotFound, Unreachable
 from .agent import Path
 from .layout import type_of
 
@@ -82,7 +81,7 @@ class Agent:
                  tickets: Sequence[Path] = (), others: Sequence[Path] = (), timeout: float = 10,
                  confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None) -> None:
         self._options = file, home, expect, tickets, others, timeout
-        self._confirm, self._door = confirm, Door()
+        self._home, self._confirm, self._door = home, confirm, Door()
         self.purse = Purse(self)
 
     async def __aenter__(self) -> Agent:
@@ -137,7 +136,7 @@ class Agent:
 
     async def follow(self, surface: str, *, after: Optional[str] = None) -> AsyncIterator[Item]:
         """A stream from its newest item on, or from after a ref; a collection's entries, and then those
-        that are new or changed. It outlasts outages. NotFound: items were lost, or it was redeployed."""
+        that are new or changed. It outlasts outages and renewals. NotFound: items were lost."""
         cursor = _Cursor(self, surface, after)
         while True:
             for item in await cursor.take(_WAIT_S):
@@ -198,45 +197,20 @@ class Agent:
 
     async def run(self, policy: Policy) -> None:
         """Shows the policy what it follows, from the oldest item on, until cancelled. Publishes nothing."""
-        await self._drive(policy, [])
-
-    async def live(self, policy: Policy) -> None:
-        """As run(), and publishes the policy's forecast for each open question of the agent's judges."""
-        surfaces = (await self.overview())['items']
-        judges = [s['surface'] for s in surfaces if s['holds'] == 'Question' and 'forecast' in s['can']]
-        if not judges:
-            raise ValueError('live(): no question can be answered: agent.toml needs "forecasts" in `speaks` and a '
-                             'judge of this coalition in `judges`, and the mandate must offer forecast')
-        await self._drive(policy, judges)
-
-    async def _drive(self, policy: Policy, judges: list[str]) -> None:
-        asking = [_Cursor(self, surface, OLDEST) for surface in judges]
         followed = [_Cursor(self, surface, OLDEST) for surface in policy.follows]
         while True:
-            questions = [item for cursor in asking for item in await cursor.drain()]
-            for cursor in followed:  # after the questions, so a forecast knows what came before its question
-                for item in await cursor.drain():
+            for cursor in followed:
+                for item in await cursor.take(0):
                     policy.see(item)
-            for question in questions:
-                await self._answer(policy, question)
-            await _first([cursor.peek(_WAIT_S) for cursor in asking + followed])
+            await _first([cursor.peek(_WAIT_S) for cursor in followed])
 
-    async def _answer(self, policy: Policy, question: Item) -> None:
-        event = question.value['event'] if isinstance(question.value, dict) else {}
-        if 'Ask' not in event or event['Ask']['closes_ms'] < 1000 * time.time():
-            return
-        forecast, once = policy.forecast(question), hashlib.sha256(question.ref.encode()).hexdigest()
-        while forecast is not None:
-            try:
-                await self.forecast(question.ref, forecast[0], cites=forecast[1], once=once)
-                return
-            except (TimedOut, Unreachable, Forbidden, Stale, ValueError) as e:
-                if isinstance(e, Stale) or str(e).startswith(('once:', 'question:')):
-                    return  # it has closed, or was answered before a restart
-                pause = _RETRY_S if isinstance(e, (TimedOut, Unreachable)) else getattr(e, 'retry', None)
-                if pause is None:
-                    raise
-                await asyncio.sleep(pause)
+    async def live(self, policy: Callable[..., Policy]) -> str:
+        """Answers the judges' questions, experiments and renews itself as [life] in agent.toml says
+        (docs/life.md). policy is called with the agent's `params`. Returns why the agent retired."""
+        from ._life import run  # which is built on this module
+        if self._home is None:
+            raise ValueError('live(): the agent needs a HOME')
+        return await run(self, policy, self._home)
 
 
 async def _first(waits: Sequence[Awaitable[Any]]) -> None:
@@ -257,36 +231,38 @@ class _Cursor:
     def __init__(self, agent: Agent, surface: str, after: Optional[str]) -> None:
         self.agent, self.surface, self.more = agent, surface, False
         self.after = surface + after if after == OLDEST else after
+        self.deployment: Optional[str] = None
         # A collection is read whole after each change: its values by key, in the last pass and in this one.
         self.before: dict[str, str] = {}
         self.now: dict[str, str] = {}
 
+    async def read(self, wait: int = 0, **extra: Any) -> dict[str, Any]:
+        if self.after is None:
+            return await self.agent._call('read', surface=self.surface, limit=1)
+        return await self.agent._call('read', surface=self.surface, after=self.after, limit=_PAGE, wait_s=wait,
+                                      extra={'deployment': self.deployment, **extra})
+
     async def peek(self, wait: int) -> dict[str, Any]:
         while True:
             try:
-                if self.after is None:
-                    return await self.agent._call('read', surface=self.surface, limit=1)
-                return await self.agent._call('read', surface=self.surface, after=self.after, limit=_PAGE, wait_s=wait)
+                return await self.read(wait)
             except Unreachable:
                 if self.after is None:
                     raise  # it never answered, which is likelier a mistake than an outage
                 await asyncio.sleep(_RETRY_S)
 
     async def take(self, wait: int) -> list[Item]:
-        page = await self.peek(wait)
+        return _items(self.advance(await self.peek(wait)))
+
+    def advance(self, page: dict[str, Any]) -> dict[str, Any]:
+        """Moves past a page, and returns it with what is new."""
         moved = page['next'] != self.after
-        self.after, self.more = page['next'], page['more']
+        self.after, self.more, self.deployment = page['next'], page['more'], page['deployment']
         self.now.update((i['key'], i['value']) for i in page['items'] if 'key' in i)
         page['items'] = [i for i in page['items'] if self.before.get(i.get('key')) != i['value']]
         if moved and not self.more:
             self.before, self.now = self.now, {}
-        return _items(page)
-
-    async def drain(self) -> list[Item]:
-        items = await self.take(0)
-        while self.more:
-            items += await self.take(0)
-        return items
+        return page
 
 
 @dataclass
@@ -333,9 +309,10 @@ class Purse:
 
 class Policy:
     """What an agent decides, apart from how it runs. Keep it pure: the same items, the same words. It
-    needs no storage, since each start shows it all items that are kept."""
+    needs no storage, since each start shows it the items again. Its constructor takes the `params`."""
 
     follows: Sequence[str] = ()
+    seed = 0  # live() sets that of agent.toml, before the first item
 
     def see(self, item: Item) -> None:
         """The next item of a surface in `follows`."""
@@ -345,12 +322,15 @@ class Policy:
         return None
 
 
-def live(policy: Callable[[], Policy], file: Path, *, home: Path, **options: Any) -> None:
-    """Runs a policy under the name in `home` until SIGINT or SIGTERM. options: those of Agent."""
+def live(policy: Callable[..., Policy], file: Path, *, home: Path, **options: Any) -> None:
+    """Runs a policy under the name in `home` until it retires, or until SIGINT or SIGTERM. It logs to
+    standard error unless logging is configured. options: those of Agent."""
+    logging.basicConfig(level=logging.INFO, format='%(asctime)s %(message)s')
+
     async def main() -> None:
         stop = asyncio.Event()
         for number in signal.SIGINT, signal.SIGTERM:
             asyncio.get_running_loop().add_signal_handler(number, stop.set)
         async with Agent(file, home=home, **options) as me:
-            await _first([me.live(policy()), stop.wait()])
+            await _first([me.live(policy), stop.wait()])
     asyncio.run(main())

@@ -406,6 +406,7 @@ static const struct field top_fields[] = {
     {"surface", organism_read_surfaces, offsetof(struct input, surfaces), false, 0, 0},
     {"publish", coa_read_publish, offsetof(struct input, publish), false, 0, 0},
     NOTES_FIELDS(struct input),
+    {"life", coa_read_ignore, 0, false, 0, 0}, /* read by the process that runs an agent */
 };
 
 /* These two keys have one possible value, so the complaint can give the whole line. */
@@ -502,6 +503,10 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
         rv = organism_check_heading(&r, &root);
     if (rv == 0)
         rv = organism_take_all(&r, in, ret);
+    if (rv == 0 && coa_tree_key(&root, MK_STR("life")) != NULL &&
+        !mk_str_is(ret->content_type, "agent"))
+        rv = coa_reader_fail(&r, coa_tree_key(&root, MK_STR("life"))->at,
+                             "only an agent has [life]");
     coa_reader_done(&r, &ret->warnings, &ret->foreign);
     if (rv != 0)
         coa_organism_file_done(ret);

@@ -2,6 +2,7 @@
 #include "ffi/ffi.h"
 
 #include "door/door.h"
+#include "door/rules.h"
 
 #include <mosaik/world.h>
 
@@ -99,4 +100,16 @@ void mkf_door_turn(struct mkf_door *d, struct mkf_bytes *ret)
     mk_buf_clear(&d->answers);
     mk_loop_turn(door_loop(d->door), 0);
     *ret = mkf_bytes(mk_buf_bytes(&d->answers));
+}
+
+void mkf_door_rule(const char *name, const char *arguments, struct mkf_bytes *ret)
+{
+    json_t *parsed = door_parse(MK_BYTES(arguments, strlen(arguments)));
+    json_t *result = parsed != NULL ? door_rule(name, parsed) : NULL;
+    struct mk_buf text = {0};
+
+    door_dump(&text, result != NULL ? result : json_null());
+    *ret = mkf_bytes(mk_buf_bytes(&text));
+    json_decref(result);
+    json_decref(parsed);
 }

@@ -81,6 +81,8 @@ struct mkf_door;
 MKF int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, const char *expect,
                       const char *const *tickets, const char *const *with, uint32_t timeout_ms,
                       char *err);
+/** A rule of door/rules.h, from JSON to JSON; given: mkf_free(). */
+MKF void mkf_door_rule(const char *name, const char *arguments, struct mkf_bytes *ret);
 MKF void mkf_door_close(struct mkf_door *d);
 MKF struct mk_env *mkf_door_loop(struct mkf_door *d);
 /** Begins a raw call under an id above 0. arguments are JSON. */

@@ -7,9 +7,11 @@ import asyncio
 import contextlib
 import functools
 import importlib
+import json
 import os
 import pathlib
 import pkgutil
+import re
 import select
 import signal
 import sys
@@ -17,7 +19,7 @@ import time
 import unittest
 
 from door_bed import PYTHON_ENV, Child, Door, example, play_in_society
-from live_bed import ask
+from live_bed import PROGRAM, ask
 from tap import PATIENCE, free_port
 
 import coalition
@@ -98,6 +100,33 @@ async def acts(bed):
 
 
 @asynchronous
+async def minutes(bed):
+    """a task is given back when its minutes end"""
+    journal = pathlib.Path(home := bed.home(), 'acts.jsonl')
+    async with agent(bed, home=home) as me:
+        await me._take(posted := await me.post_task('slow'), 1)
+    record = json.loads(journal.read_text().splitlines()[-1])
+    journal.write_text(json.dumps({**record, 'due': record['due'] - 59_000}) + '\n')
+    async with agent(bed, home=home) as me:
+        traces = me.follow('board:traces', after=posted)
+        assert [(await traces.__anext__()).value['event'] for _ in range(2)] == ['Claimed', 'Released']
+
+
+def replica(bed):
+    """the door reads through a replica while the members are frozen"""
+    peer, port = ask('key', 'new', str(bed.folder / 'replica.key'))['peer'], free_port()
+    node = bed.write('replica.toml', f'key = "replica.key"\ndir = "replica"\n'
+                                     f'listen = "127.0.0.1:{port}"\n'
+                                     f'components = [{{ file = "{bed.file}", component = "atlas", replica = true }}]\n')
+    with Child(PROGRAM, 'node', node):
+        for signo in signal.SIGSTOP, signal.SIGCONT:
+            with Door(bed.file, '--through', f'atlas={peer}@127.0.0.1:{port}') as door:
+                assert door.newest('atlas:cards')
+            for member in bed.members('atlas'):
+                bed.up.signal(member, signo)
+
+
+@asynchronous
 async def prophet(bed):
     """a policy lives under its name, and a stranger follows its forecast to the day that it rests on"""
     home = bed.home('--judge', 'example.weather')
@@ -151,18 +180,22 @@ def descriptor(bed):
 
 
 def interrupted(bed):
-    """a signal ends a write that waits, also one whose handler closes the agent"""
+    """a signal ends a look-up, sync() or write that waits, also one whose handler closes the agent"""
     with bed.bond('weather') as bond:
         notes = bond.open('notes', PATIENCE)
         for member in bed.members('example.weather'):
             bed.up.signal(member, signal.SIGSTOP)
-        for handler, error in ((signal.default_int_handler, KeyboardInterrupt),
-                               (lambda *_: bond.agent.close(), (coalition.Closed, ValueError))):
+        frozen = re.search(r'\w+@[\d.:]+', pathlib.Path(bed.up.organism('example.weather')).read_text())[0]
+        ctrl_c = signal.default_int_handler, KeyboardInterrupt
+        for wait, handler, error in ((lambda: coalition.lookup(bond, 'notes', 'a', timeout=PATIENCE), *ctrl_c),
+                                     (lambda: bond.agent.sync(frozen, PATIENCE), *ctrl_c),
+                                     (lambda: notes.insert('a', 'b'), *ctrl_c),
+                                     (lambda: notes.insert('a', 'b'), lambda *_: bond.agent.close(), (coalition.Closed, ValueError))):
             signal.signal(signal.SIGALRM, handler)
             began = time.monotonic()
             with raises(error, ''):
                 signal.setitimer(signal.ITIMER_REAL, 0.15)
-                notes['a'] = 'b'
+                wait()
             assert time.monotonic() - began < PATIENCE / 2
 
 
@@ -187,4 +220,4 @@ def forks(bed):
         coalition.Agent(key=bytes(32), dir=folder, listen=address, components=True).close()
 
 
-play_in_society(names, reads, acts, prophet, triangle, roster, descriptor, forks, interrupted)
+play_in_society(names, reads, acts, minutes, replica, prophet, triangle, roster, descriptor, forks, interrupted)

@@ -136,6 +136,7 @@ static void test_a_majority_speaks(void **state)
     assert_int_equal(test_speak(t, &t->members[1], &MK_UNIVERSE, "yes"), MK_EREFUSED);
     assert_int_equal(test_speak(t, &t->members[1], own, "no"), 0);
     assert_int_equal(test_speak(t, &t->members[2], own, "yes"), 1);
+    /* 30: another process of the agent speaks with the same `seq`. */
     assert_int_equal(test_speak(t, &t->members[1], own, "yes"), MK_ESTALE);
     assert_true(twins_close(t));
 }

@@ -1,0 +1,216 @@
+/* life.c - the tools by which coalition.aio renews and retires an agent, and tells Atlas and
+ * Chronicle. MCP clients have none of them. Each may be repeated after a crash. */
+#include "atlas/atlas.h"
+#include "chronicle/chronicle.h"
+#include "door/internal.h"
+#include "door/rules.h"
+
+#include <coalition/retirement.h>
+#include <mosaik/redeploy.h>
+
+#define RETIRE_AGAIN_MS 50u
+
+static json_t *life_describe(const struct door_component *k)
+{
+    const struct coa_organism_ids *ids = &k->hosted->ids;
+
+    return json_pack("{s:s,s:o,s:o,s:o}", "name", k->name, "stable_id",
+                     door_hex(MK_ID_BYTES(&ids->stable_id)), "deployment",
+                     door_hex(MK_ID_BYTES(&ids->organism_id)), "content_hash",
+                     door_hex(MK_ID_BYTES(&ids->content_hash)));
+}
+
+/* The present deployment, agent.toml, and the names of all components by their stable ids. */
+static void life_self(struct door_call *c)
+{
+    const struct door_home *h = &c->door->home;
+    json_t *names = json_object();
+    char hex[MK_ID_HEX];
+
+    for (const struct door_component *k = c->door->catalog.components; k != NULL; k = k->next)
+        json_object_set_new(names, mk_id_hex(&k->reference.stable_id, hex), json_string(k->name));
+    c->result = life_describe(h->component);
+    json_object_update_new(
+        c->result,
+        json_pack("{s:o,s:i,s:o,s:o,s:o}", "origin",
+                  door_hex(MK_ID_BYTES(&h->component->reference.deployment)), "members",
+                  (int)h->component->hosted->roster.peers.n, "content",
+                  door_json_of(&agent_content_type, h->component->organism->content), "life",
+                  door_json_of(&agent_life_type, &h->life), "components", names));
+}
+
+/* --- deployments ------------------------------------------------------------------------------ */
+
+static struct door_surface *life_acts(const struct door *d)
+{
+    return door_surface_like(&d->catalog, d->home.component, &voice_surfaces[VOICE_ACTS]);
+}
+
+/* Ends once the deployment with the argument `params` certifies. */
+static void life_deploy(struct door_call *c, bool shadow)
+{
+    struct door *d = c->door;
+    const struct door_component *k;
+    struct door_surface *s = d->catalog.surfaces;
+    struct mk_fault fault;
+
+    if (door_hosting_deploy(d, shadow, json_object_get(c->arguments, "params"), &fault) != 0) {
+        c->status = MK_EREFUSED;
+        door_fail(c, "refused", "%s", fault.text);
+        return;
+    }
+    k = shadow ? d->home.shadow : d->home.component;
+    while (s->component != k)
+        s = s->next;
+    if (door_need(c, s))
+        c->result = life_describe(k);
+}
+
+static void life_shadow(struct door_call *c)
+{
+    life_deploy(c, true);
+}
+
+static void life_renew(struct door_call *c)
+{
+    if (c->record != NULL || door_act_begin(c, json_object(), NULL))
+        life_deploy(c, false);
+}
+
+static struct mk_opt_id life_optional_id(const json_t *object, const char *key)
+{
+    struct mk_id id = door_id(object, key);
+
+    return (struct mk_opt_id){!mk_id_is_zero(&id), id};
+}
+
+static struct mk_retirement_marker life_marker(const struct door *d, const json_t *successor)
+{
+    struct mk_component_ref next = {MK_COMPONENT_ORGANISM, MK_STR("successor"),
+                                    door_id(successor, "stable_id"),
+                                    .deployment = life_optional_id(successor, "deployment")};
+
+    if (!json_is_object(successor))
+        return coa_retired(coa_at_sequence(0));
+    for (const struct door_component *k = d->catalog.components; k != NULL; k = k->next) {
+        if (mk_id_eq(&k->reference.stable_id, &next.stable_id)) {
+            next.role = k->reference.label;
+            next.operator= k->reference.operator_;
+        }
+    }
+    return coa_rotation(coa_at_sequence(0), next);
+}
+
+/* {deployment, successor?: {stable_id, deployment?}} */
+static void life_retire(struct door_call *c)
+{
+    struct mk_id deployment = door_id(c->arguments, "deployment");
+    const struct door_hosted *h = door_hosted_find(c->door, &deployment);
+    struct mk_retirement_marker marker =
+        life_marker(c->door, json_object_get(c->arguments, "successor"));
+    struct mk_fault fault;
+    struct mk_key key;
+    int rv;
+
+    if (h == NULL || h->host == NULL) {
+        door_fail(c, "not_found", "deployment: it does not run here");
+    } else if (mk_host_marker(h->host).n > 0) {
+        c->result = json_object();
+    } else if (door_every(c, RETIRE_AGAIN_MS)) {
+        /* In a larger roster, members without the operator's key wait for the one that has it. */
+        bool is_operator = door_operator_key(c->door, &key, NULL) == 0;
+
+        rv = mk_host_retire(h->host, &marker, is_operator ? &key : &c->door->key, &fault);
+        mk_key_done(&key);
+        if (rv == MK_EMALFORMED || (rv == MK_EREFUSED && is_operator))
+            door_fail(c, "refused", "%s", fault.text);
+        door_before(c, c->every_ms);
+    }
+}
+
+/* --- Atlas and Chronicle ---------------------------------------------------------------------- */
+
+static struct atlas_card life_stored_card(struct door_call *c, const struct door_surface *cards)
+{
+    const struct mk_id *own = &c->door->home.component->reference.stable_id;
+    const struct coa_organism_refs *listed = &c->door->catalog.file.config.organisms;
+    struct atlas_card card = {mk_member_id_of(own), *own, MK_COMPONENT_ORGANISM};
+    struct mk_bytes stored;
+
+    for (size_t i = 0; i < listed->n; i++) {
+        if (mk_id_eq(&listed->v[i].stable_id, own))
+            card.role = listed->v[i].role;
+    }
+    if (mk_archive_get(door_present(cards), MK_ID_BYTES(&card.member_id), &stored) == 0)
+        mk_decode(&card, &atlas_card_type, stored, &c->arena, NULL);
+    return card;
+}
+
+/* {retired, successor?}: the card goes to Retiring or Retired, and never back. */
+static void life_announce(struct door_call *c)
+{
+    struct door_surface *s = door_need_module(c, COA_ATLAS, &atlas_surfaces[0]);
+    uint32_t status = json_is_true(json_object_get(c->arguments, "retired"))
+                          ? atlas_status_Retired
+                          : atlas_status_Retiring;
+    struct atlas_command command = {atlas_command_Publish};
+    struct atlas_card *card = &command.u.publish;
+    struct mk_fault fault;
+    struct mk_key key;
+
+    if (s == NULL)
+        return;
+    *card = life_stored_card(c, s);
+    if (card->role.n == 0 || card->status.tag == status ||
+        card->status.tag == atlas_status_Retired) {
+        c->result = json_object(); /* an agent that the coalition does not list has no card */
+    } else if (c->sent) {
+        if (c->status != 0 && c->status != MK_ESTALE)
+            door_fail_by(c, s->component, c->status, &c->fault);
+    } else if (door_operator_key(c->door, &key, &fault) != 0) {
+        door_fail(c, "refused", "%s", fault.text);
+    } else {
+        card->status.tag = status;
+        card->successor_hint = life_optional_id(c->arguments, "successor");
+        card->version++;
+        atlas_card_sign(card, &s->component->reference.deployment, &key);
+        mk_key_done(&key);
+        door_send(c, s->component, &atlas_command_type, &command);
+    }
+}
+
+/* {nonce, start, end, latest?}. Times are ticks where the coalition has an Almanac. */
+static void life_heartbeat(struct door_call *c)
+{
+    const struct coa_coalition_ids *ids = &c->door->catalog.ids;
+    const struct coa_module_ids *almanac = &ids->modules[COA_ALMANAC];
+    const struct coa_organism_ids *own = &c->door->home.component->hosted->ids;
+    struct door_surface *s = door_need_module(c, COA_CHRONICLE, &chronicle_surfaces[0]);
+    json_t *ref = json_object_get(c->arguments, "latest");
+    struct chronicle_draft draft = {{chronicle_kind_Other, .u.other = {MK_STR("agent-heartbeat")}},
+                                    ids->coalition_id,
+                                    .author_nonce = door_number(c->arguments, "nonce")};
+    struct chronicle_agent_heartbeat beat = {mk_member_id_of(&own->stable_id),
+                                             own->content_hash,
+                                             {almanac->shipped ? almanac->module_id : MK_ZERO_ID,
+                                              door_number(c->arguments, "start"),
+                                              door_number(c->arguments, "end")}};
+    struct door_found latest = {0};
+    struct mk_buf payload = {0};
+
+    if (s == NULL || door_was_sent(c, s->component) ||
+        (json_is_string(ref) && !door_find(c, &latest, "latest", ref)))
+        return;
+    beat.latest = latest.pointer;
+    mk_encode(&payload, &chronicle_agent_heartbeat_type, &beat);
+    draft.payload = mk_buf_bytes(&payload);
+    chronicle_draft_sign(&draft, &s->component->reference.deployment, &c->door->key);
+    door_send(c, s->component, &chronicle_command_type,
+              &(struct chronicle_command){chronicle_command_Append, .u.append = draft});
+    mk_buf_done(&payload);
+}
+
+const struct door_tool door_life_tools[] = {
+    {"self", life_self},     {"shadow", life_shadow},     {"renew", life_renew, life_acts},
+    {"retire", life_retire}, {"announce", life_announce}, {"heartbeat", life_heartbeat},
+    {"quote", door_quote},   {"rent", door_rent},         {0}};

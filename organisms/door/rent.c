@@ -1,0 +1,93 @@
+/* rent.c - what the workload of [life] would cost at the coalition's Compute, and asking for it. */
+#include "compute/client.h"
+#include "door/internal.h"
+
+static uint32_t rent_seconds(const struct door *d)
+{
+    return (uint32_t)(d->home.life.grant / 1000);
+}
+
+static struct door_surface *rent_providers(struct door_call *c)
+{
+    if (c->door->home.workload != NULL)
+        return door_need_module(c, COA_COMPUTE, &compute_surfaces[COMPUTE_PROVIDERS]);
+    door_fail(c, "not_found", "[life] names no workload");
+    return NULL;
+}
+
+/* Signing is deterministic, so the same {nonce, deadline} is the same request. */
+static struct compute_submit rent_request(struct door_call *c, const struct mk_id *module)
+{
+    const struct compute_ask *ask = c->door->home.workload;
+    struct compute_submit s = {.evidence.acl_fp = ask->acl_fp};
+    struct mk_buf content = {0};
+
+    mk_encode(&content, &compute_workload_type, &ask->workload);
+    s.evidence.content = MK_BYTES(mk_arena_copy(&c->arena, content.p, content.n), content.n);
+    mk_buf_done(&content);
+    s.request = (struct compute_request){
+        .nonce = door_number(c->arguments, "nonce"),
+        .workload = ask->stable_id,
+        .pin = {true, compute_content_hash(s.evidence.content, &s.evidence.acl_fp)},
+        .duration_sec = rent_seconds(c->door),
+        .deadline = door_number(c->arguments, "deadline")};
+    compute_request_sign(&s.request, module, &c->door->key);
+    return s;
+}
+
+/* A provider wins with its cheapest backend. */
+static void rent_put_price(json_t *prices, const struct door *d, const struct compute_card *card)
+{
+    const struct compute_workload *w = &d->home.workload->workload;
+    const struct compute_capabilities *has = &card->capabilities;
+    struct mk_member_id provider = compute_party_id(&card->operator);
+    mk_u128_d least = INT64_MAX;
+    char hex[MK_ID_HEX];
+
+    if (card->declared_rates.n == 0 || !compute_suits(has, w) ||
+        has->max_cpu_millicores < w->min_cpu_millicores || has->max_ram_mib < w->min_ram_mib)
+        return;
+    for (size_t i = 0; i < card->declared_rates.n; i++) {
+        mk_u128_d cost = compute_cost(&card->declared_rates.v[i], w, rent_seconds(d));
+
+        least = cost < least ? cost : least;
+    }
+    mk_hex(hex, provider.b, sizeof provider.b);
+    json_object_set_new(prices, hex, json_integer((json_int_t)least));
+}
+
+void door_quote(struct door_call *c)
+{
+    struct door_surface *s = rent_providers(c);
+    struct mk_id cursor = MK_ZERO_ID, id;
+    struct compute_submit submit;
+    struct compute_card card;
+    struct coa_start module = {0};
+    struct mk_bytes key, value;
+    json_t *prices;
+
+    if (s == NULL ||
+        coa_module_start(&module, &c->door->catalog.file.config, COA_COMPUTE, &c->arena, NULL) != 0)
+        return;
+    prices = json_object();
+    while (mk_archive_each(door_present(s), &cursor, &key, &value)) {
+        if (mk_decode(&card, &compute_card_type, value, &c->arena, NULL) == 0)
+            rent_put_price(prices, c->door, &card);
+    }
+    submit = rent_request(c, &module.deployment);
+    id = compute_request_id(&submit.request, &module.deployment);
+    c->result = json_pack(
+        "{s:o,s:o,s:I}", "prices", prices, "request", door_hex(MK_ID_BYTES(&id)), "unit_ms",
+        (json_int_t)compute_unit_ms(&((const struct coa_compute_content *)module.content)->clock));
+}
+
+void door_rent(struct door_call *c)
+{
+    struct door_surface *s = rent_providers(c);
+    struct compute_command command = {compute_command_Submit};
+
+    if (s == NULL || door_was_sent(c, s->component))
+        return;
+    command.u.submit = rent_request(c, &s->component->reference.deployment);
+    door_send(c, s->component, &compute_command_type, &command);
+}

@@ -1,0 +1,220 @@
+"""What a living agent remembers: HOME/life.jsonl, and the state that follows from its events.
+
+The agent writes a decision down before it acts on it, and writes again when it is done. Each act may
+be repeated, so after a crash it only has to finish whatever this state shows as begun.
+"""
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+from collections import Counter, defaultdict, deque
+from dataclasses import dataclass, field
+from typing import Any, Callable, Collection, Iterator, Optional
+
+from .aio import Item, Policy, _items
+
+Json = dict[str, Any]
+JOURNAL = 'life.jsonl'
+BPS = 10000
+GENERATION = 'generation'  # a param that only tells two deployments of the same variant apart
+_OPEN_MAX = 4096
+_SLACK_BPS = 10  # by which rounding may be off, for each outcome
+
+
+def variant_of(params: dict[str, int]) -> str:
+    return json.dumps(params, sort_keys=True)
+
+
+def policy_of(factory: Callable[..., Policy], variant: str, seed: int) -> Policy:
+    policy = factory(**json.loads(variant))
+    policy.seed = seed
+    return policy
+
+
+def show(page: Json, policies: Collection[Policy]) -> None:
+    for item in _items(page):
+        surface = item.ref.partition('#')[0]
+        for policy in policies:
+            if surface in policy.follows:
+                policy.see(item)
+
+
+def word_of(policy: Policy, question: Item) -> Optional[Json]:
+    """The policy's forecast as it is published: in basis points that add up."""
+    forecast = policy.forecast(question)
+    if forecast is None:
+        return None
+    p = [int(percent * BPS / 100 + 0.5) for percent in forecast[0]]
+    if len(p) != question.value['event']['Ask']['outcomes'] or min(p) < 0 or abs(sum(p) - BPS) > _SLACK_BPS * len(p):
+        raise ValueError(f'forecast(): {question.ref} needs one percentage for each outcome, together 100, '
+                         f'not {list(forecast[0])}')
+    p[p.index(max(p))] += BPS - sum(p)
+    return {'p': p, 'cites': list(forecast[1])}
+
+
+def events_of(path: pathlib.Path) -> Iterator[tuple[str, Json]]:
+    """A last line that a crash tore is left out."""
+    with open(path, 'rb') as lines:
+        for number, line in enumerate(lines, 1):
+            if not line.endswith(b'\n'):
+                return
+            try:
+                (kind, fields), = json.loads(line).items()
+            except (ValueError, AttributeError):
+                raise ValueError(f'{path}:{number}: damaged; restore the HOME from a backup') from None
+            yield kind, fields
+
+
+@dataclass
+class Question:
+    item: Item
+    window: int  # how many had begun when it came
+    decided: bool = False
+    unsaid: Json = field(default_factory=dict)  # words by speaker: 'shadow', 'own'
+    p: dict[str, list[int]] = field(default_factory=dict)  # by variant
+    said: dict[str, str] = field(default_factory=dict)  # deployments by speaker
+
+    @property
+    def ask(self) -> Any:
+        return self.item.value['event']['Ask']
+
+
+@dataclass
+class Trial:
+    window: int
+    variant: str
+    cost: int
+    deployment: str  # the agent's
+    own: list[int] = field(default_factory=list)
+    candidate: list[int] = field(default_factory=list)
+    answer: str = ''  # the ref of the last one that counted
+    report: Optional[Json] = None
+    cites: list[str] = field(default_factory=list)
+
+
+class Memory:
+    def __init__(self, home: pathlib.Path, origin: str, variant: str, staged: int) -> None:
+        self.path, self.variant = home / JOURNAL, variant
+        self.places: dict[str, tuple[str, str]] = {}  # by surface: the last ref read, and its deployment
+        self.open: dict[str, Question] = {}
+        self.scores: dict[str, deque[int]] = defaultdict(lambda: deque(maxlen=staged))
+        self.newest: dict[str, str] = {}  # forecasts by speaker
+        self.window: Json = {'number': -1, 'at_ms': 0, 'tick': None, 'state': {}, 'may': [], 'retire': None}
+        self.paid = True  # the window's burn
+        self.report: Optional[str] = None  # the watchdog's, since the last window
+        self.partner: Optional[Json] = None
+        self.trial: Optional[Trial] = None
+        self.shadow: Optional[str] = None  # the variant that speaks as the shadow
+        self.adopted: Optional[str] = None  # the last variant that won without being deployed
+        self.deployed = [variant]
+        self.verdicts: Counter[str] = Counter()
+        self.beat: Json = {'at_ms': 0, 'end': None}
+        self.rentals: dict[str, Json] = {}
+        self.misses = self.rent_after = 0
+        self.farewell: Optional[Json] = None
+        self._open(origin)
+
+    def _open(self, origin: str) -> None:
+        self.path.touch(0o600)
+        earlier = next(events_of(self.path), ('', {'origin': origin}))[1]['origin']
+        if earlier != origin:  # another constitution is another life
+            self.path.rename(self.path.with_suffix(f'.{earlier}.jsonl'))
+        if (resumed := self.path.with_suffix(f'.{origin}.jsonl')).exists():
+            resumed.rename(self.path)
+        self._file = open(self.path, 'a+b')
+        self._file.seek(0)
+        self._file.truncate(sum(len(line) for line in self._file if line.endswith(b'\n')))
+        folder = os.open(self.path.parent, os.O_RDONLY)
+        os.fsync(folder)
+        os.close(folder)
+        for kind, fields in events_of(self.path):
+            self._apply(kind, fields)
+
+    def close(self) -> None:
+        self._file.close()
+
+    def note(self, kind: str, **fields: Any) -> None:
+        """Records an event that can be learned again if a power cut loses it."""
+        self._file.write(json.dumps({kind: fields}, separators=(',', ':')).encode() + b'\n')
+        self._file.flush()
+        self._apply(kind, fields)
+
+    def commit(self, kind: str, **fields: Any) -> None:
+        """Records a decision, durably."""
+        self.note(kind, **fields)
+        os.fdatasync(self._file.fileno())
+
+    def _apply(self, kind: str, fields: Json) -> None:
+        if 'place' in fields:
+            reader, ref, deployment = fields['place']
+            self.places[reader] = ref, deployment
+        if kind not in ('started', 'seen', 'read'):
+            getattr(self, '_on_' + kind)(fields)
+
+    def _on_asked(self, e: Json) -> None:
+        self.open[e['id']] = Question(Item(**e['item']), self.window['number'] + 1)
+        if len(self.open) > _OPEN_MAX:
+            del self.open[next(iter(self.open))]
+
+    def _on_decided(self, e: Json) -> None:
+        question = self.open[e['id']]
+        question.decided, question.unsaid, question.p = True, dict(e['words']), e['p']
+
+    def _on_said(self, e: Json) -> None:
+        question = self.open[e['id']]
+        del question.unsaid[e['speaker']]
+        if e['ref'] is not None:
+            question.said[e['speaker']], self.newest[e['speaker']] = e['deployment'], e['ref']
+
+    def _on_answered(self, e: Json) -> None:
+        scores = dict(zip(self.open.pop(e['id']).p, e['scores']))
+        for variant, score in scores.items():
+            self.scores[variant].append(score)
+        if e['in_trial'] and self.trial is not None:
+            self.trial.own.append(scores[self.variant])
+            self.trial.candidate.append(scores[self.trial.variant])
+            self.trial.answer = e['place'][1]
+
+    def _on_watched(self, e: Json) -> None:
+        if e['verdict'] != 'Silent' or self.report is None:  # the watchdog's windows may be shorter
+            self.report = e['verdict']
+
+    def _on_partner(self, e: Json) -> None:
+        self.partner = e
+
+    def _on_window(self, e: Json) -> None:
+        self.window, self.paid, self.report = e, False, None
+
+    def _on_paid(self, _: Json) -> None:
+        self.paid = True
+
+    def _on_trial(self, e: Json) -> None:
+        self.trial, self.shadow = Trial(**e), e['variant']
+
+    def _on_verdict(self, e: Json) -> None:
+        assert self.trial is not None
+        self.trial.report, self.trial.cites = e['report'], e['cites']
+        self.verdicts[e['report']['verdict']] += 1
+
+    def _on_concluded(self, e: Json) -> None:
+        assert self.trial is not None
+        if e['renewed']:
+            self.variant, self.newest = self.trial.variant, {}
+            self.deployed.append(self.variant)
+        self.shadow = self.adopted = self.trial.variant if e['adopted'] and not e['renewed'] else None
+        self.trial = None
+
+    def _on_beat(self, e: Json) -> None:
+        self.beat = e
+
+    def _on_rental(self, e: Json) -> None:
+        self.rentals.setdefault(e['request'], {}).update(e)
+
+    def _on_rented(self, e: Json) -> None:
+        del self.rentals[e['request']]
+        self.rent_after = self.window['number'] + 2 ** self.misses if e['failure'] else 0
+        self.misses = self.misses + 1 if e['failure'] else 0
+
+    def _on_retiring(self, e: Json) -> None:
+        self.farewell = e
