@@ -244,7 +244,7 @@ int chains_message_of_json(struct chains_update *out, const struct chains_networ
     d.fork = chains_fork_named(version);
     if (d.fork == CHAINS_FORK_UNKNOWN)
         return mk_fault(reterr, MK_ENOTSUP, "fork not known: %s; a newer release is needed",
-                        strlen(version) < MK_FAULT_MAX / 8 ? version : "(a long name)");
+                        version);
     if (kind == CHAINS_BOOTSTRAP) {
         message_json_header(&d, &out->attested, data, "header");
         message_json_committee(&d, out, data, "current_sync_committee",
@@ -305,6 +305,8 @@ int chains_message_of_ssz(struct chains_update *out, const struct chains_network
     memset(out, 0, sizeof *out);
     mk_read_bytes(&ahead, attested_at);
     d.fork = chains_fork_at(n, mk_read_u64le(&ahead));
+    if (d.fork == CHAINS_FORK_UNKNOWN)
+        return mk_fault(reterr, MK_ENOTSUP, "fork not known; check the names in `forks`");
     message_ssz_bytes(out->committee.keys, n->committee_size * CHAINS_KEY_LEN, &r);
     message_ssz_bytes(out->committee.aggregate, CHAINS_KEY_LEN, &r);
     message_ssz_branch(&out->committee_branch, chains_gindices_of(d.fork).committee, &r);

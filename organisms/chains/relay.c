@@ -196,6 +196,7 @@ static int relay_attempt(struct relay *r)
         return rv;
     if (r->newest.seq > r->relayed)
         return relay_submit(r);
+    r->raises = 0;
     coa_tool_print(r->reports.tool,
                    r->reports.tool->json ? "{\"seq\":%" PRIu64 ",\"transaction\":null}"
                                          : "seq %" PRIu64 " is in the contract already",

@@ -88,6 +88,8 @@ class Pools:
 
     def source(self, protocol='uniswap-v3', **keys):
         """A source of ETH/USDC as an organism file has it: by light client, unless the keys have `nodes`."""
+        if protocol == 'uniswap-v3':
+            keys.setdefault('window_s', 0)
         light = {'checkpoint': self.beacon.checkpoint, 'beacon': [{'url': self.beacon.url}],
                  'execution': [{'url': self.chain.url}]}
         return {'chain_id': self.chain.chain_id, 'pool': self.addresses.get(protocol, TRADER)[2:], 'protocol': protocol,

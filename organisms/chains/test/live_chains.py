@@ -1,27 +1,24 @@
 """The reader against Uniswap's bytecode on anvil, through honest and faulty nodes; then reports into a contract."""
 import contextlib
 import json
+import os
 import queue
 import subprocess
 import sys
 import tempfile
 import threading
+from pathlib import Path
 
 from beacon_bed import COMMITTEE, FINALITY_BLOCKS, JsonServer
 from evm_bed import ETHER, RpcError, words
 from frame import PROGRAM, facts, refused, run, write
+from oracle_bed import toml
 from pools_bed import BLOCK_S, HISTORY_S, OBSERVATIONS, TRADER, Pools, latest_round
 from service_bed import coalition_of, organism
 from tap import PATIENCE, Missing, play, skip_all, until
 
 UNIT = 10**8
 SECP256K1_ORDER = 2**256 - 0x14551231950b75fc4402da1732fc9bebf
-
-
-def toml(value):
-    if isinstance(value, dict):
-        return '{' + ', '.join(f'{k} = {toml(v)}' for k, v in value.items()) + '}'
-    return '[' + ', '.join(map(toml, value)) + ']' if isinstance(value, list) else json.dumps(value)
 
 
 def oracle(sources, more=''):
@@ -91,7 +88,7 @@ def running(*args):
     threading.Thread(target=lambda: list(map(lines.put, process.stdout)), daemon=True).start()
 
     def wait(part):
-        return until(lambda: next((x for x in (lines.get() for _ in range(lines.qsize())) if part in x), None), part)
+        until(lambda: any(part in lines.get() for _ in range(lines.qsize())), part)
     try:
         yield wait
     finally:
@@ -126,6 +123,8 @@ def dirty_53():
     honest, behind, down = node(), node(eth_getBlockByHash=lambda *_: None), serve(hang_up)
     liar = node(eth_call=lambda result, *_: '0x' + words(int(result[:66], 16) + 1) + result[66:])
     newer = node(eth_getBlockByNumber=lambda block, *_: {**block, 'timestamp': hex(int(block['timestamp'], 16) + 1)})
+    wordy = [serve(lambda *_, text=pad + '€' * 500: {'error': {'message': text}}) for pad in ('', ' ')]
+    expect(*((archive(nodes=[one]), 'connecting: node 0') for one in wordy))
     expect((archive(nodes=[honest, behind]), 'below quorum: node 1: it does not have the block'),
            (archive(nodes=[honest, liar]), 'below quorum: the nodes disagree'),
            (archive(nodes=[down, liar, behind, honest, node()], quorum=2), pools.price),
@@ -153,9 +152,10 @@ def dirty_55():
 def dirty_56():
     """dirty 56: a pool of another layout is refused"""
     empty, v2 = TRADER[2:], pools.addresses['uniswap-v2'][2:]
+    token = f'{pools.chain.call("0x" + v2, "token0()")[0]:040x}'  # its slot 0 holds the supply
     expect((pools.source(pool=empty), 'above zero'), (pools.source(pool=empty, window_s=60), 'above zero'),
            (pools.source('uniswap-v2', pool=empty), 'above zero'), (pools.source(pool='12' * 20), 'no account'),
-           (pools.source(pool=v2), 'not a contract of this protocol'),
+           (pools.source(pool=token), 'not a contract of this protocol'),
            (archive(pool=empty), 'not a contract of this protocol'), (archive(pool=v2), 'revert'))
 
 
@@ -180,6 +180,20 @@ def dirty_58():
     for other in {'genesis_time': 1606824023}, {'genesis_validators_root': '03' * 32}, {'chain_id': 1}:
         file = write(folder, 'other.json', json.dumps({**pools.beacon.network, **other}))
         expect((pools.source(), 'another chain'), chain_file=file)
+
+
+def mainnet():
+    """the reader follows recorded mainnet data to its last block, and warns of the old checkpoint"""
+    recording = Path(os.environ['MK_VECTORS'], 'open/light_client/mainnet')
+    if not recording.exists():
+        raise Missing('needs vectors/open/light_client')
+    read(pools.source())  # skips a build without blst
+    files = {file.stem: json.loads(file.read_text()) for file in recording.iterdir()}
+    replay = serve(lambda path, _: next(content for name, content in files.items() if '/' + name in path))
+    source = pools.source(chain_id=1, checkpoint=files['case']['trusted_block_root'][2:], beacon=[replay])
+    with running('oracle', 'read', oracle([source])) as wait:
+        wait('days old')
+        wait('time: too old')
 
 
 def follows():
@@ -259,7 +273,7 @@ def contract():
         assert chain.call(aggregator, 'getRoundData(uint80)', sent['seq'])[1] == float(sent['price']) * UNIT
 
 
-CASES = [prices, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, follows, contract]
+CASES = [prices, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, mainnet, follows, contract]
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.ExitStack() as stack:
     try:
         pools = stack.enter_context(Pools(folder))
