@@ -53,7 +53,9 @@ class Broker(Running):
         super().__exit__(*error)
 
     def begin(self, verb, *args):
-        command = [PROGRAM, 'broker', verb, self.file, *map(str, args), '--json', '--timeout', str(PATIENCE)]
+        command = [PROGRAM, 'broker', verb, self.file, *map(str, args), '--json']
+        if verb != 'smoke':  # which goes on for as long as it makes progress
+            command += '--timeout', str(PATIENCE)
         self.children.append(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
         return self.children[-1]
 

@@ -6,12 +6,11 @@
 Speaks TAP. Latency is printed here, and judged by bench/rows/broker.py.
 """
 import signal
-import sys
-import tempfile
 
 from broker_bed import PATIENCE, ROOT, WORKERS, Broker, ask, edit, run
 from door_bed import example
-from tap import note, play, until
+from frame import main
+from tap import note, until
 
 REQUESTS, CLIENTS = 1000, 25
 
@@ -28,9 +27,9 @@ def with_neighbours(made):
     return [f'--with={file}' for file in (reputation, *(made / f'{part}.toml' for part in parts))]
 
 
-def slow_cases():
+def slow_cases(folder):
     """43, 51, 53: a spent coupon, two workers down, collisions; sealed bids; the smoke test can fail"""
-    with tempfile.TemporaryDirectory() as folder, Broker(folder, '--payload', '4096', prepare=with_neighbours) as b:
+    with Broker(folder, '--payload', '4096', prepare=with_neighbours) as b:
         b.buy(1)
         (coupon,) = b.coupons()
         saved = coupon.read_bytes()
@@ -50,11 +49,12 @@ def slow_cases():
         figures = b.end(b.smoke(32, 16, '--no-timing'), 1)  # there are only 15 places
         assert (figures['answered'], figures['wrong'], figures['repeated']) == (32, 3, 0) and figures['sealed_again']
         assert b.row('Compute', 'grants') == {'value': 0} and b.row('Reputation', 'seconds without new ranks')
-        until(lambda: run('replay', b.dir, timeout=PATIENCE)[0] == 0, 'every log to replay')
+    replayed = run('replay', b.dir, timeout=PATIENCE)
+    assert replayed[0] == 0, replayed
 
 
-def thousand(faulty, meanwhile=lambda b: None):
-    with tempfile.TemporaryDirectory() as folder, Broker(folder, faulty=faulty) as b:
+def thousand(folder, faulty, meanwhile=lambda b: None):
+    with Broker(folder, faulty=faulty) as b:
         smoke = b.smoke(REQUESTS, CLIENTS, '--no-timing')
         meanwhile(b)
         note(f'{b.model}: {b.end(smoke)}')
@@ -64,14 +64,14 @@ def thousand(faulty, meanwhile=lambda b: None):
         return [account['dissent'] for account in books['accounts']]
 
 
-def honest():
+def honest(folder):
     """each prompt is answered once, as the model says"""
-    assert thousand(faulty=False) == [0, 0, 0]
+    assert thousand(folder, faulty=False) == [0, 0, 0]
 
 
-def liar():
+def liar(folder):
     """again with a worker that lies each tenth time"""
-    assert thousand(faulty=True) == [0, 0, REQUESTS // 10]
+    assert thousand(folder, faulty=True) == [0, 0, REQUESTS // 10]
 
 
 def kill_each(b):
@@ -81,9 +81,10 @@ def kill_each(b):
         b.kill([member])
 
 
-def kills():
+def kills(folder):
     """again with -9 of each process in turn"""
-    assert thousand(faulty=False, meanwhile=kill_each) == [0, 0, 0]
+    assert thousand(folder, faulty=False, meanwhile=kill_each) == [0, 0, 0]
 
 
-sys.exit(1 if play([slow_cases, honest, liar, kills]) else 0)
+if __name__ == '__main__':
+    main(slow_cases, honest, liar, kills)
