@@ -15,6 +15,8 @@ static bool check_next_line(struct mk_bytes *ret, struct mk_bytes *rest, int *nu
     while (rest->n > 0) {
         const uint8_t *end = memchr(rest->p, '\n', rest->n);
 
+        if (end == NULL)
+            end = memchr(rest->p, '\r', rest->n);
         *ret = MK_BYTES(rest->p, end != NULL ? (size_t)(end - rest->p) + 1 : rest->n);
         *rest = MK_BYTES(rest->p + ret->n, rest->n - ret->n);
         ++*number;

@@ -9,6 +9,13 @@ static const char *service_catalog_digest(struct mk_id *ret, const void *content
     return "catalog_digest";
 }
 
+static int service_check_settings(const void *value, struct mk_fault *reterr)
+{
+    if (((const struct sources_settings *)value)->archive.some)
+        return mk_fault(reterr, MK_EMALFORMED, "archive: only a feed of records keeps bodies");
+    return 0;
+}
+
 static const struct coa_command commands[] = {
     {"oracle read", "ORGANISM [--once] [--settings FILE] [--chain FILE] [--counts]",
      "Read a price oracle's sources and print their quotes.\nIt prints one JSON object a line. "
@@ -50,7 +57,9 @@ const struct coa_service price_oracle_service = {
                 .needs = "cadence_ms pairs",
                 .shorten = price_oracle_shorten,
                 .check = price_oracle_check},
-    .settings = {.type = &sources_settings_type, .shorten = sources_settings_shorten},
+    .settings = {.type = &sources_settings_type,
+                 .shorten = sources_settings_shorten,
+                 .check = service_check_settings},
     .surfaces = price_oracle_surfaces,
     .machine = price_oracle_machine_new,
     .driver = price_oracle_driver_new,

@@ -17,7 +17,6 @@
 #include <stdlib.h>
 
 #define TIMEOUT_MS 60000u
-#define HEAD_START_NS (3 * MK_MS)
 
 static struct mk_env *loop;
 static struct mk_arena arena;
@@ -92,8 +91,11 @@ int main(int argc, char **argv)
     feed = tick_follow(argv[1], &stream);
     tick_round(feed, argv + 3, n, 0, 0); /* waits for a leader */
     for (double end = measure_seconds() + atof(argv[2]); measure_seconds() < end;) {
-        samples_add(&together, tick_round(feed, argv + 3, n, last.n % n, 0));
-        samples_add(&last, tick_round(feed, argv + 3, n, last.n % n, HEAD_START_NS));
+        double whole_us = tick_round(feed, argv + 3, n, last.n % n, 0);
+
+        samples_add(&together, whole_us);
+        samples_add(&last,
+                    tick_round(feed, argv + 3, n, last.n % n, (uint64_t)(2 * whole_us * 1000)));
     }
     printf("together_us=%.1f last_us=%.1f\n", samples_percentile(&together, 0.5),
            samples_percentile(&last, 0.5));
