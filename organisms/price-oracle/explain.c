@@ -130,6 +130,17 @@ static void explain_print_json(const struct explanation *x)
     mk_buf_done(&certificate);
 }
 
+/* A bond cancels its reads when it learns of a newer Deployment and moves there. */
+static int explain_fetch_settled(struct explanation *x, uint64_t seq, struct mk_fault *reterr)
+{
+    int rv = explain_fetch(x, seq, reterr);
+
+    if (rv != MK_ECANCELED)
+        return rv;
+    rv = mk_bond_wait(x->bond, coa_tool_left_ms(x->tool), reterr);
+    return rv != 0 ? rv : explain_fetch(x, seq, reterr);
+}
+
 int price_oracle_explain(struct coa_tool *t)
 {
     struct explanation x = {.tool = t};
@@ -142,7 +153,7 @@ int price_oracle_explain(struct coa_tool *t)
         (status = coa_tool_loop(t, &loop)) != 0 ||
         (status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &x.bond)) != 0 ||
         (status = explain_find_pair(&x, coa_tool_word(t, "PAIR", 0))) != 0 ||
-        (status = coa_tool_fail(t, explain_fetch(&x, seq, &fault), &fault)) != 0)
+        (status = coa_tool_fail(t, explain_fetch_settled(&x, seq, &fault), &fault)) != 0)
         return status;
     x.counted = price_oracle_tick_sources(x.pair, &x.tick);
     if (x.counted == 0 || x.tick.price.scale != x.pair->scale ||
