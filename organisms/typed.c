@@ -1,8 +1,8 @@
 /* typed.c - see typed.h. */
 #include "typed.h"
 
-int typed_write(struct mk_apply *a, const struct mk_surface_spec *specs, unsigned surface,
-                const void *key, const void *value)
+int coa_typed_write(struct mk_apply *a, const struct mk_surface_spec *specs, unsigned surface,
+                    const void *key, const void *value)
 {
     struct mk_buf k = {0}, v = {0};
     bool changed;
@@ -44,14 +44,14 @@ static int typed_wait(struct mk_bond *b, const struct typed_call *c, bool query,
     return rv;
 }
 
-int typed_execute(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
-                  struct mk_fault *reterr)
+int coa_typed_execute(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
+                      struct mk_fault *reterr)
 {
     return typed_wait(b, &c, /* query= */ false, timeout_ms, reterr);
 }
 
-int typed_query(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
-                struct mk_fault *reterr)
+int coa_typed_query(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
+                    struct mk_fault *reterr)
 {
     return typed_wait(b, &c, /* query= */ true, timeout_ms, reterr);
 }

@@ -7,8 +7,8 @@
 
 /** Writes to specs[surface]: a stream's item if key is NULL, else a map's entry, which a value of
  * NULL removes. Returns as mk_map_insert(). */
-int typed_write(struct mk_apply *a, const struct mk_surface_spec *specs, unsigned surface,
-                const void *key, const void *value);
+int coa_typed_write(struct mk_apply *a, const struct mk_surface_spec *specs, unsigned surface,
+                    const void *key, const void *value);
 
 /** A command or a query, and where its answer goes. */
 struct typed_call {
@@ -20,9 +20,9 @@ struct typed_call {
 };
 
 /** mk_execute_wait() until the command is certified, and a linearizable mk_query_wait(). */
-int typed_execute(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
-                  struct mk_fault *reterr);
-int typed_query(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
-                struct mk_fault *reterr);
+int coa_typed_execute(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
+                      struct mk_fault *reterr);
+int coa_typed_query(struct mk_bond *b, struct typed_call c, uint32_t timeout_ms,
+                    struct mk_fault *reterr);
 
 #endif

@@ -121,7 +121,7 @@ static void machine_close(struct almanac *m, struct mk_apply *a)
 {
     const struct almanac_tick tick = {m->rounds.next, machine_seen(&m->rounds, m->rounds.next)};
 
-    typed_write(a, almanac_surfaces, ALMANAC_TICKS, NULL, &tick);
+    coa_typed_write(a, almanac_surfaces, ALMANAC_TICKS, NULL, &tick);
     machine_keep_time(m, almanac_bracket_of(&tick, machine_last_time(m)).time_ms);
     m->rounds.open[m->rounds.next++ % ALMANAC_OPEN_MAX].n = 0;
 }

@@ -111,5 +111,5 @@ int almanac_query_wait(struct mk_bond *b, struct almanac_bracket *ret,
 {
     const struct typed_call call = {&almanac_query_type, q, &almanac_bracket_type, ret};
 
-    return typed_query(b, call, timeout_ms, reterr);
+    return coa_typed_query(b, call, timeout_ms, reterr);
 }

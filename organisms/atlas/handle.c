@@ -74,7 +74,7 @@ out:
 static int handle_execute(struct mk_bond *b, const struct atlas_command *c, uint32_t timeout_ms,
                           struct mk_fault *reterr)
 {
-    return typed_execute(b, (struct typed_call){&atlas_command_type, c}, timeout_ms, reterr);
+    return coa_typed_execute(b, (struct typed_call){&atlas_command_type, c}, timeout_ms, reterr);
 }
 
 int atlas_publish_wait(struct mk_bond *b, const struct atlas_card *card, uint32_t timeout_ms,
@@ -94,7 +94,7 @@ int atlas_set_operator_wait(struct mk_bond *b, struct atlas_member_state *ret,
     struct atlas_member_state state = {0};
     const struct typed_call ask = {&mk_id_type, stable_id, &atlas_member_state_type, &state};
     struct mk_bond_status bond;
-    int rv = typed_query(b, ask, timeout_ms, reterr);
+    int rv = coa_typed_query(b, ask, timeout_ms, reterr);
 
     if (rv == 0 && !(state.operator.some && mk_peer_eq(&state.operator.v, next))) {
         state = (struct atlas_member_state){{true, *next}, state.version + 1};

@@ -87,7 +87,7 @@ static int command_try_claim(struct coa_tool *t, struct mk_bond *bond, const str
 {
     const struct board_command claim = {board_command_Claim, .u.claim = {*task}};
     const struct typed_call call = {&board_command_type, &claim, &board_entry_type, ret, &t->arena};
-    int rv = typed_execute(bond, call, coa_tool_left_ms(t), reterr);
+    int rv = coa_typed_execute(bond, call, coa_tool_left_ms(t), reterr);
 
     if (rv == 0 && ret->task.state.tag != board_state_Held)
         return mk_fault(reterr, MK_EREFUSED, "parked: the task's last attempt has lapsed");

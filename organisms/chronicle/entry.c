@@ -97,7 +97,7 @@ int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq, const struct chr
     const struct chronicle_command command = {chronicle_command_Append, .u.append = *d};
     const struct typed_call call = {&chronicle_command_type, &command, &mk_u64_type, ret_seq};
 
-    return typed_execute(b, call, timeout_ms, reterr);
+    return coa_typed_execute(b, call, timeout_ms, reterr);
 }
 
 /* --- from text -------------------------------------------------------------------------------- */

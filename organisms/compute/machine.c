@@ -101,7 +101,7 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
         if (compute_entry_add(c, a, &e) == NULL)
             return mk_refuse(a, "full: %zu requests are open of %zu kept; try again later",
                              c->n_open, c->n_entries);
-        typed_write(a, compute_surfaces, COMPUTE_REQUESTS, &e.job.id, r);
+        coa_typed_write(a, compute_surfaces, COMPUTE_REQUESTS, &e.job.id, r);
         c->progress.changed = true;
     }
     mk_answer(a, MK_ID_BYTES(&e.job.id));
@@ -129,7 +129,7 @@ static int machine_register(struct compute *c, struct mk_apply *a, const struct 
     if (p->registration == 0)
         p->registration = mk_apply_index(a);
     p->refreshed_at = card->refreshed_at;
-    typed_write(a, compute_surfaces, COMPUTE_PROVIDERS, &card->provider_id, card);
+    coa_typed_write(a, compute_surfaces, COMPUTE_PROVIDERS, &card->provider_id, card);
     c->progress.changed = true;
     return 0;
 }
@@ -183,7 +183,7 @@ static int machine_log(struct compute *c, struct mk_apply *a, const struct compu
         compute_job_move(c, job, compute_phase_Closed);
         compute_reschedule(c);
     }
-    typed_write(a, compute_surfaces, COMPUTE_LOGS, NULL, log);
+    coa_typed_write(a, compute_surfaces, COMPUTE_LOGS, NULL, log);
     return 0;
 }
 

@@ -54,7 +54,7 @@ static void round_grant(struct compute *c, struct mk_apply *a, const struct comp
     e->job.valid_from = e->job.logged_to = grant.valid_from;
     e->job.valid_to = grant.valid_to;
     compute_job_move(c, &e->job, compute_phase_Granted);
-    typed_write(a, compute_surfaces, COMPUTE_GRANTS, b->id, &grant);
+    coa_typed_write(a, compute_surfaces, COMPUTE_GRANTS, b->id, &grant);
 }
 
 static void round_record(const struct compute *c, struct mk_apply *a, const struct compute_buyer *b)
@@ -73,7 +73,7 @@ static void round_record(const struct compute *c, struct mk_apply *a, const stru
         record.region = card->capabilities.regions.v[0];
     mk_map_get(mk_apply_surfaces(a), COMPUTE_PROVIDERS, MK_ID_BYTES(&card->provider_id), &stored);
     record.evidence = mk_hash(stored);
-    typed_write(a, compute_surfaces, COMPUTE_CLEARINGS, NULL, &record);
+    coa_typed_write(a, compute_surfaces, COMPUTE_CLEARINGS, NULL, &record);
 }
 
 static void round_run(struct compute *c, struct mk_apply *a)

@@ -28,7 +28,7 @@ static int client_execute(struct mk_bond *b, void *ret, const struct mk_type *ty
 {
     const struct typed_call call = {&fabric_command_type, c, type, ret};
 
-    return typed_execute(b, call, timeout_ms, reterr);
+    return coa_typed_execute(b, call, timeout_ms, reterr);
 }
 
 int fabric_challenge_wait(struct mk_bond *b, struct fabric_data *ret, const struct mk_peer *self,

@@ -11,7 +11,7 @@ int randomness_position_wait(struct mk_bond *b, struct randomness_position *ret,
     const struct typed_call call = {&mk_unit_type, &(struct mk_unit){0}, &randomness_position_type,
                                     ret};
 
-    return typed_query(b, call, timeout_ms, reterr);
+    return coa_typed_query(b, call, timeout_ms, reterr);
 }
 
 int randomness_tick_wait(struct mk_bond *b, struct randomness_tick *ret, uint64_t round,

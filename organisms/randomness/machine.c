@@ -37,7 +37,7 @@ static int machine_register(struct machine *m, struct mk_apply *a, const struct 
         mk_refuse(a, "%s", fault.text);
         return rv;
     }
-    return typed_write(a, randomness_surfaces, RANDOMNESS_PROVIDERS, &card->provider_id, card);
+    return coa_typed_write(a, randomness_surfaces, RANDOMNESS_PROVIDERS, &card->provider_id, card);
 }
 
 static int machine_check_round(const struct machine *m, struct mk_apply *a, uint64_t round)
@@ -70,7 +70,7 @@ static int machine_commit(struct machine *m, struct mk_apply *a, const struct ra
     if (randomness_verify(&m->sources, &m->at, c, &m->book, &fault) != 0)
         return mk_refuse(a, "proof: %.150s", fault.text);
     tick.provider = randomness_source_of(&m->sources, c->round)->provider;
-    typed_write(a, randomness_surfaces, RANDOMNESS_BEACON, NULL, &tick);
+    coa_typed_write(a, randomness_surfaces, RANDOMNESS_BEACON, NULL, &tick);
     m->at.previous = c->value;
     machine_open_next(m);
     return 0;

@@ -60,13 +60,13 @@ void society_publish(const struct society_machine *m, struct mk_apply *a, unsign
                      void *item)
 {
     *(uint64_t *)item = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
-    typed_write(a, m->machine.ops->surfaces, surface, NULL, item);
+    coa_typed_write(a, m->machine.ops->surfaces, surface, NULL, item);
 }
 
 void society_set(const struct society_machine *m, struct mk_apply *a, unsigned surface,
                  const void *key, const void *value)
 {
-    typed_write(a, m->machine.ops->surfaces, surface, key, value);
+    coa_typed_write(a, m->machine.ops->surfaces, surface, key, value);
 }
 
 void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value)

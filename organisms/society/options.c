@@ -78,5 +78,5 @@ int society_ask(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *
     const struct typed_call call = {query_type, query, answer_type, ret, &t->arena};
     struct mk_fault fault;
 
-    return coa_tool_fail(t, typed_query(bond, call, coa_tool_left_ms(t), &fault), &fault);
+    return coa_tool_fail(t, coa_typed_query(bond, call, coa_tool_left_ms(t), &fault), &fault);
 }
