@@ -201,24 +201,6 @@ static bool organism_kind_matches(const struct coa_service *s)
            coa_module_kind_of(&kind, mk_str_of(s->type)) != 0;
 }
 
-static int organism_unknown_type(struct reader *r, const struct content_input *in,
-                                 const struct coa_service *const *services)
-{
-    struct mk_buf known = {0};
-    int rv;
-
-    for (; *services != NULL; services++) {
-        if (organism_kind_matches(*services))
-            mk_buf_printf(&known, "%s\"%s\"", known.n > 0 ? ", " : "", (*services)->type);
-    }
-    rv = coa_reader_fail(
-        r, in->table->at,
-        "unknown content type \"%s\"; expected one of %.*s; any other content is given as hex",
-        in->type.p, (int)known.n, (const char *)known.p);
-    mk_buf_done(&known);
-    return rv;
-}
-
 static const struct coa_service *const *organism_services_of(const struct reader *r)
 {
     if (r->loader == NULL || r->loader->load != coa_service_load)
@@ -241,7 +223,10 @@ static int organism_take_content(struct reader *r, const struct content_input *i
         return 0;
     f->service = coa_service_of(services, in->type);
     if (!organism_kind_matches(f->service))
-        return organism_unknown_type(r, in, services);
+        return coa_reader_fail(r, in->table->at,
+                               "unknown content type \"%s\"; `coalition services` lists the types, "
+                               "and any other content is given as hex",
+                               in->type.p);
     value = mk_arena_take(r->arena, f->service->content.type->size);
     r->spanned = &spanned;
     rv = coa_form_read(r, in->table, &f->service->content, "[content]", value);
