@@ -4,6 +4,7 @@ organisms_src = files('all.c', 'example.c', 'typed.c')
 organisms_headers = []  # to install: 'NAME/NAME.h'
 organisms_tests = {}    # {test: files of a cmocka program}
 organisms_live = {}     # {test: a Python file that speaks TAP}
+organisms_heavy = {}    # the same, run by CI but not by `make test`
 organisms_long = {}     # the same, run by `make nightly` alone
 organisms_bench = {}    # {NAME: files of the program bench/NAME_bench}
 organisms_vectors = []  # files with sections for the judge of vectors

@@ -35,10 +35,11 @@ organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
 organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 'test/live',
                                            root / 'test/wire', root / 'test/program', root / 'python'])
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
-  foreach name, script : organisms_live + organisms_long
+  foreach name, script : organisms_live + organisms_heavy + organisms_long
+    suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
     test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe],
          env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path()], protocol: 'tap',
-         suite: name in organisms_long ? ['live', 'nightly'] : ['live', 'services'], timeout: 600)
+         suite: name in organisms_long ? ['live', 'nightly'] : suites, timeout: 600)
   endforeach
 endif
 foreach name, args : {
