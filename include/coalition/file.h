@@ -70,6 +70,11 @@ struct coa_warnings {
 
 /* --- coalition ----------------------------------------------------------------- */
 
+struct coa_names {
+    const struct mk_str *v;
+    size_t n;
+};
+
 struct coa_coalition_file {
     struct coa_coalition_config config;
     bool serialised; /* it was the hex of `freeze --hex`: nothing of what follows is known */
@@ -87,6 +92,7 @@ struct coa_coalition_file {
     const struct coa_organism_file *alone;
     /** The same of a lattice file, whose organisms have their types as roles. */
     const struct coa_lattice_file *lattice;
+    struct coa_names spent_names; /* earlier instance names, which are never used again */
 };
 
 /** bytes: TOML, or the hex of a serialised config. name is for messages and for the folder of
@@ -214,6 +220,7 @@ struct coa_node_file {
     const struct coa_attest *attest;                       /* NULL: no [attest] */
     struct coa_warnings warnings;
     struct mk_arena arena;
+    struct mk_str releases; /* where the folders of `coalition rotate` arrive; p NULL: nowhere */
 };
 /** As coa_coalition_file_parse(). Paths are left as they stand: seen from the folder of the file.
  */

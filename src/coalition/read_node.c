@@ -188,6 +188,7 @@ static const struct field node_fields[] = {
     {"anchor", node_read_anchor, 0, false, 0, 0},
     {"attest", coa_read_attest, 0, false, 0, 0},
     {"coalition", coa_read_ignore, 0, false, 0, 0},
+    TEXT(struct coa_node_file, "releases", releases, false),
 };
 
 /* The file's own `coalition` goes to each component that has none. */
