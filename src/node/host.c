@@ -483,8 +483,7 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
         mk_node_log(n, h, "adopted", /* warning= */ false,
                     "an earlier build wrote the log and named no machine: assuming %s version %u",
                     h->machine->ops->name, h->machine->ops->version);
-    mk_list_add_tail(&n->hosts, &h->node);
-    n->n_hosts++;
+    mk_node_list(h);
     host_want_members(h, o);
     h->watch.changed = host_group_changed;
     mk_group_watch(h->group, &h->watch);
@@ -530,7 +529,6 @@ void mk_host_close(struct mk_host *h)
     mk_group_close(h->group);
     host_close_inner(h);
     host_unwant_members(h);
-    mk_list_del(&h->node);
-    h->of->n_hosts--;
+    mk_node_unlist(h);
     mk_host_free(h);
 }

@@ -44,18 +44,6 @@ int mk_host_retire(struct mk_host *h, const struct mk_retirement_marker *m,
     return mk_group_retire(h->group, &(struct mk_retire){*m, {&signer, 1}}, reterr);
 }
 
-static struct mk_host *member_find(struct mk_node *n, const struct mk_id *deployment)
-{
-    mk_list_each(p, &n->hosts)
-    {
-        struct mk_host *h = mk_container_of(p, struct mk_host, node);
-
-        if (mk_id_eq(&h->deployment, deployment))
-            return h;
-    }
-    return NULL;
-}
-
 /* mk_node_add() takes a driver on some failures only, so the driver is started apart. */
 static int member_add(struct mk_node *n, struct mk_component_options *o, struct mk_driver *driver,
                       struct mk_fault *reterr)
@@ -63,7 +51,7 @@ static int member_add(struct mk_node *n, struct mk_component_options *o, struct 
     struct mk_host *added;
     int rv;
 
-    if (member_find(n, &o->deployment) != NULL) {
+    if (mk_node_host_of(n, &o->deployment) != NULL) {
         driver->ops->stop(driver);
         o->machine->ops->free(o->machine);
         return mk_fault(reterr, MK_EEXISTS, "this node runs the successor already");
@@ -73,7 +61,7 @@ static int member_add(struct mk_node *n, struct mk_component_options *o, struct 
         driver->ops->stop(driver);
         return rv;
     }
-    added = member_find(n, &o->deployment);
+    added = mk_node_host_of(n, &o->deployment);
     o->driver = driver;
     rv = mk_driver_start(added, o, reterr);
     if (rv != 0)
@@ -107,10 +95,12 @@ int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, co
     if (h->inner != NULL)
         o.inner = mk_derive(&next->deployment, MK_STR("private"));
     mk_buf_printf(&label, "%.*s%s", (int)h->label.n, h->label.p, suffix);
+    mk_node_unlist(h);
     h->label = mk_arena_str(&h->arena, (struct mk_str){(const char *)label.p, label.n});
+    mk_node_list(h);
     mk_buf_done(&label);
     rv = member_add(h->of, &o, next->driver, reterr);
-    mk_list_del(&h->node); /* whoever looks for the stable id finds the successor first */
-    mk_list_add_tail(&h->of->hosts, &h->node);
+    mk_node_unlist(h); /* whoever looks for the stable id finds the successor first */
+    mk_node_list(h);
     return rv;
 }

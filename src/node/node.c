@@ -7,17 +7,39 @@
 #include "node/node.h"
 
 #include "collections/certificate.h"
+#include "crypto/shorthash.h"
 
 #include <stdio.h>
 
+static uint64_t node_label_hash(struct mk_str label)
+{
+    static const uint8_t key[MK_SHORTHASH_KEY]; /* labels are the operator's, so no secret */
+
+    return mk_shorthash(key, MK_BYTES(label.p, label.n));
+}
+
+void mk_node_list(struct mk_host *h)
+{
+    mk_list_add_tail(&h->of->hosts, &h->node);
+    mk_table_add(&h->of->labels, &h->by_label, node_label_hash(h->label));
+    h->of->n_hosts++;
+}
+
+void mk_node_unlist(struct mk_host *h)
+{
+    mk_list_del(&h->node);
+    mk_table_del(&h->of->labels, &h->by_label);
+    h->of->n_hosts--;
+}
+
 void mk_host_put_name(const struct mk_host *h, struct mk_buf *out)
 {
+    struct mk_table_node *p = mk_table_first(&h->of->labels, node_label_hash(h->label));
     char hex[MK_ID_HEX];
 
     mk_buf_put(out, h->label.p, h->label.n);
-    mk_list_each(p, &h->of->hosts)
-    {
-        const struct mk_host *other = mk_container_of(p, struct mk_host, node);
+    for (; p != NULL; p = mk_table_next(p)) {
+        const struct mk_host *other = mk_container_of(p, struct mk_host, by_label);
 
         if (other != h && mk_str_eq(other->label, h->label)) {
             mk_buf_printf(out, "@%.16s", mk_id_hex(&h->deployment, hex));
@@ -179,6 +201,7 @@ void mk_node_close(struct mk_node *n)
     mk_network_close(n->network);
     mk_store_close(n->store, NULL, NULL);
     mk_env_node_end(n->env);
+    mk_table_done(&n->labels);
     mk_buf_done(&n->aside);
     mk_free(n);
 }

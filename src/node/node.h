@@ -5,6 +5,7 @@
 #include "group/group.h"
 #include "group/replica.h"
 #include "node/network.h"
+#include "state/table.h"
 #include "store/store.h"
 #include <mosaik/driver.h>
 #include <mosaik/http.h>
@@ -17,6 +18,7 @@ struct mk_host {
     struct mk_node *of;
     struct mk_list node; /* of of->hosts */
     struct mk_str label;
+    struct mk_table_node by_label; /* in of->labels, while it is in of->hosts */
     struct mk_id stable_id, content_hash, deployment;
     struct mk_machine *machine; /* the group's */
     struct mk_driver *driver;
@@ -87,6 +89,7 @@ struct mk_node {
     struct mk_network *network;
     struct mk_store *store;
     struct mk_list hosts;
+    struct mk_table labels; /* the hosts again: each line of the log asks if its label is unique */
     struct mk_list mirrors;
     struct mk_list driven; /* hosts with a driver, of members and of replicas */
     unsigned n_hosts;
@@ -121,6 +124,9 @@ void mk_node_component_failed(struct mk_node *n, const char *why);
 void mk_node_offer(struct mk_node *n);
 /** NULL: no member of that deployment runs here. */
 struct mk_host *mk_node_host_of(struct mk_node *n, const struct mk_id *deployment);
+/** Appends a host to those of its node, or takes it out. Its label must not change in between. */
+void mk_node_list(struct mk_host *h);
+void mk_node_unlist(struct mk_host *h);
 int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct mk_fault *reterr);
 void mk_host_close(struct mk_host *h);
 /** The parts of a host that a replica's has too. Between _stop and _free, whatever carries its
