@@ -36,8 +36,8 @@ void *mk_alloc(size_t n)
 
     if (p == NULL)
         alloc_failed(n);
-    if (n <= SMALL)
-        memset(p, 0, n > 0 ? n : 1);
+    if (n <= SMALL) /* compilers would turn malloc and memset back into calloc */
+        explicit_bzero(p, n > 0 ? n : 1);
     return p;
 }
 
@@ -51,11 +51,7 @@ void *mk_realloc(void *p, size_t n)
 
 void *mk_memdup(const void *p, size_t n)
 {
-    void *copy = mk_alloc(n);
-
-    if (n > 0)
-        memcpy(copy, p, n);
-    return copy;
+    return n > 0 ? memcpy(mk_realloc(NULL, n), p, n) : mk_alloc(0);
 }
 
 char *mk_strdup(const char *s)

@@ -61,9 +61,10 @@ uint64_t mk_read_varint(struct mk_reader *r)
 
 void mk_put_varint(struct mk_buf *b, uint64_t v)
 {
-    while (v >= 0x80) {
-        mk_buf_put_u8(b, (uint8_t)(v | 0x80));
-        v >>= 7;
-    }
-    mk_buf_put_u8(b, (uint8_t)v);
+    unsigned n = (unsigned)(63 - __builtin_clzll(v | 1)) / 7 + 1;
+    uint8_t *p = mk_buf_grow(b, n);
+
+    for (; v >= 0x80; v >>= 7)
+        *p++ = (uint8_t)(v | 0x80);
+    *p = (uint8_t)v;
 }
