@@ -4,6 +4,8 @@
  * tick's seq is its commit's index, which ascends by one and survives restarts. */
 #include "price-feed/price_feed.h"
 
+#include <mosaik/roster.h>
+
 #include <string.h>
 
 struct price_feed {
@@ -13,15 +15,6 @@ struct price_feed {
     struct coa_price_feed_content content;
     struct mk_b32 source_set; /* H(stable_id): this feed is its only source */
 };
-
-static bool is_member(const struct mk_roster *r, const struct mk_peer *p)
-{
-    for (size_t i = 0; i < r->peers.n; i++) {
-        if (mk_peer_eq(&r->peers.v[i], p))
-            return true;
-    }
-    return false;
-}
 
 static void publish(struct price_feed *f, struct mk_apply *a, const struct price_quote *q)
 {
@@ -45,7 +38,7 @@ static int check_quotes(struct price_feed *f, struct mk_apply *a, const struct p
 {
     const struct mk_peer *sender = mk_apply_sender(a);
 
-    if (sender == NULL || !is_member(mk_apply_roster(a), sender))
+    if (sender == NULL || !mk_roster_has(mk_apply_roster(a), sender))
         return mk_refuse(a, "sender: only a member of the feed's own committee commits quotes");
     for (size_t i = 0; i < q->n; i++) {
         if (q->v[i].pair >= f->content.pairs.n)

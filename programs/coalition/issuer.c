@@ -1,6 +1,8 @@
 /* issuer.c - see issuer.h. */
 #include "issuer.h"
 
+#include <mosaik/roster.h>
+
 int issuer_open(struct issuer *i, const char *path)
 {
     int status = load_bindable(&i->f, path);
@@ -30,15 +32,6 @@ void issuer_done(struct issuer *i)
     coa_coalition_file_done(&i->f);
 }
 
-static bool issuer_in_roster(const struct mk_roster *r, const struct mk_peer *peer)
-{
-    for (size_t i = 0; i < r->peers.n; i++) {
-        if (mk_peer_eq(&r->peers.v[i], peer))
-            return true;
-    }
-    return false;
-}
-
 int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const char *const *keys,
                 unsigned n_keys,
                 void (*sign)(const struct mk_key *key, const struct issuer *i, struct mk_bytes what,
@@ -58,7 +51,7 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
         shares[k].peer = key.peer;
         sign(&key, i, what, &shares[k].signature);
         mk_key_done(&key);
-        if (!issuer_in_roster(&i->roster, &shares[k].peer))
+        if (!mk_roster_has(&i->roster, &shares[k].peer))
             return complain(
                 STATUS_CHECK,
                 "%s: %s is not on the issuer's roster; give the keys of its `committee`", keys[k],

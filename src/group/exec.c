@@ -11,6 +11,7 @@
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it is told so or closed as too slow. */
 #include "group/exec.h"
+#include "tickets/copy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,11 +23,8 @@
 static void exec_keep_tickets(struct mk_exec_conv *x, const struct mk_wire_tickets *t)
 {
     mk_arena_done(&x->mem);
-    x->mem = (struct mk_arena){0};
-    x->tickets = mk_arena_take(&x->mem, (t->n + 1) * sizeof *x->tickets);
+    x->tickets = mk_tickets_copy(t->v, t->n, &x->mem);
     x->n_tickets = t->n;
-    for (size_t i = 0; i < t->n; i++)
-        x->tickets[i] = MK_BYTES(mk_arena_copy(&x->mem, t->v[i].p, t->v[i].n), t->v[i].n);
 }
 
 /* 0, or the close code. */

@@ -15,6 +15,7 @@
 #include "group/group_int.h"
 #include "group/written.h"
 #include "state/retirement.h"
+#include "tickets/copy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -27,11 +28,8 @@
 static void peers_keep_tickets(struct mk_member *m, const struct mk_wire_tickets *t)
 {
     mk_arena_done(&m->tickets_mem);
-    memset(&m->tickets_mem, 0, sizeof m->tickets_mem);
-    m->tickets = mk_arena_take(&m->tickets_mem, (t->n + 1) * sizeof *m->tickets);
+    m->tickets = mk_tickets_copy(t->v, t->n, &m->tickets_mem);
     m->n_tickets = t->n;
-    for (size_t i = 0; i < t->n; i++)
-        m->tickets[i] = MK_BYTES(mk_arena_copy(&m->tickets_mem, t->v[i].p, t->v[i].n), t->v[i].n);
 }
 
 /* 0, or the close code that refuses it. */

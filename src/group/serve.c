@@ -14,6 +14,7 @@
 #include "group/serve_int.h"
 
 #include "base/assert.h"
+#include "tickets/copy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -133,11 +134,7 @@ static void serve_keep_bearer(struct mk_serve_reader *r, const struct mk_peer *p
     struct mk_bytes *v;
 
     mk_arena_done(&r->tickets_mem);
-    r->tickets_mem = (struct mk_arena){0};
-    v = mk_arena_take(&r->tickets_mem, (tickets->n + 1) * sizeof *v);
-    for (size_t i = 0; i < tickets->n; i++)
-        v[i] = MK_BYTES(mk_arena_copy(&r->tickets_mem, tickets->v[i].p, tickets->v[i].n),
-                        tickets->v[i].n);
+    v = mk_tickets_copy(tickets->v, tickets->n, &r->tickets_mem);
     r->bearer = (struct mk_bearer){.peer = *peer, .tickets = v, .n_tickets = tickets->n};
 }
 

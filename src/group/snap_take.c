@@ -183,30 +183,21 @@ static void take_drained(void *arg)
 
 /* --- when --------------------------------------------------------------------------------- */
 
-static bool take_log_is_costly(const struct mk_group *g)
-{
-    uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1, bytes = g->snap_take.bytes;
-
-    return g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * bytes) ||
-           g->snap_take.log_bytes >= factor * (LOG_BYTES + bytes);
-}
-
 static bool take_is_due(const struct mk_group *g, uint64_t index)
 {
-    uint64_t entries = g->options.snapshot_entries, bytes = 0, since = index - g->snap_take.index;
+    uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1, since = index - g->snap_take.index;
+    uint64_t state_bytes = g->snap_take.bytes, log_bytes = g->snap_take.log_bytes;
+    uint64_t entries = factor * g->options.snapshot_entries;
+    bool costly = log_bytes >= factor * (LOG_BYTES + state_bytes) ||
+                  g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * state_bytes);
 
-    if (g->snap_take.again || g->snap_take.behind || take_log_is_costly(g))
+    if (g->snap_take.again || g->snap_take.behind || costly)
         return true;
-    if (g->snap_take.bytes > SMALL)
-        bytes = g->snap_take.bytes / 8;
-    if (mk_snap_gives(g)) {
-        entries *= GIVING_FACTOR;
-        bytes *= GIVING_FACTOR;
-    }
     if (g->snap_take.index == 0)
         entries += entries * (g->members.self % PHASES) / PHASES;
-    return since >= entries &&
-           (g->snap_take.log_bytes >= bytes || since >= entries * ENTRIES_FACTOR);
+    if (state_bytes > SMALL && log_bytes < factor * (state_bytes / 8))
+        entries *= ENTRIES_FACTOR;
+    return since >= entries;
 }
 
 void mk_snap_applied(struct mk_group *g, size_t bytes)

@@ -172,8 +172,6 @@ void mk_standings_free(struct mk_standings *s);
 
 void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
                        struct mk_arena *arena);
-/** A deep copy of any datum into arena. */
-void mk_datum_copy(void *ret, const struct mk_type *t, const void *value, struct mk_arena *arena);
 
 /* Blocking helpers: run the loop until done or the deadline. */
 struct mk_wait {

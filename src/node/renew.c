@@ -14,6 +14,7 @@
  * between replaces what waits. */
 #include "group/wire.h"
 #include "node/network.h"
+#include "tickets/copy.h"
 #include <mosaik/ticket.h>
 
 #include <stdio.h>
@@ -164,10 +165,8 @@ void mk_network_renewals_end(struct mk_network *n)
 void mk_network_keep_tickets(struct mk_network *n, const struct mk_bytes *tickets, size_t n_tickets)
 {
     struct mk_arena arena = {0};
-    struct mk_bytes *v = mk_arena_take(&arena, (n_tickets + 1) * sizeof *v);
+    struct mk_bytes *v = mk_tickets_copy(tickets, n_tickets, &arena);
 
-    for (size_t i = 0; i < n_tickets; i++)
-        v[i] = MK_BYTES(mk_arena_copy(&arena, tickets[i].p, tickets[i].n), tickets[i].n);
     mk_arena_done(&n->arena);
     n->arena = arena;
     n->wallet = (struct mk_wallet){v, n_tickets, n->wallet.version + 1};

@@ -28,7 +28,7 @@ static void roster_copy(struct mk_state *s, struct mk_roster *ret, const struct 
     ret->peers.v = mk_arena_copy(&s->rosters, r->peers.v, r->peers.n * sizeof(struct mk_peer));
 }
 
-static int roster_slot_of(const struct mk_roster *r, const struct mk_peer *peer)
+int mk_roster_slot(const struct mk_roster *r, const struct mk_peer *peer)
 {
     for (size_t i = 0; i < r->peers.n; i++)
         if (mk_peer_eq(&r->peers.v[i], peer))
@@ -70,7 +70,7 @@ void mk_rosters_founded(struct mk_state *s)
 
 int mk_seat_check(const struct mk_state *s, const struct mk_seat *x)
 {
-    int slot = roster_slot_of(&s->roster, &x->peer);
+    int slot = mk_roster_slot(&s->roster, &x->peer);
 
     if (!s->founded || slot < 0 || x->raft_id == 0 || s->seats[slot] != x->before)
         return MK_EREFUSED;
@@ -86,7 +86,7 @@ void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applie
         ret->refused = true;
         return;
     }
-    s->seats[roster_slot_of(&s->roster, &x->peer)] = x->raft_id;
+    s->seats[mk_roster_slot(&s->roster, &x->peer)] = x->raft_id;
     s->membership_index = s->index;
     ret->membership = true;
 }
@@ -113,7 +113,7 @@ bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
             continue;
         if (owner->some && mk_peer_eq(&owner->v, &x->peer))
             return true;
-        members += roster_slot_of(&s->roster, &x->peer) >= 0;
+        members += mk_roster_slot(&s->roster, &x->peer) >= 0;
     }
     return members >= mk_roster_majority(&s->roster);
 }
@@ -194,7 +194,7 @@ static void roster_move_over(struct mk_state *s, const struct mk_roster *old,
     uint64_t seats[MK_ROSTER_MAX] = {0}, last_ms[MK_ROSTER_MAX] = {0};
 
     for (size_t i = 0; i < new->peers.n; i++) {
-        int slot = roster_slot_of(old, &new->peers.v[i]);
+        int slot = mk_roster_slot(old, &new->peers.v[i]);
 
         if (slot < 0)
             continue;
@@ -293,7 +293,7 @@ const struct mk_roster_change *mk_state_change(const struct mk_state *s, uint64_
 
 uint64_t mk_state_seat(const struct mk_state *s, const struct mk_peer *peer)
 {
-    int slot = roster_slot_of(&s->roster, peer);
+    int slot = mk_roster_slot(&s->roster, peer);
 
     return slot < 0 ? 0 : s->seats[slot];
 }

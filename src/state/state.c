@@ -106,14 +106,6 @@ static void state_apply_genesis(struct mk_state *s, const struct mk_founding *f,
 
 /* --- time ----------------------------------------------------------------------------- */
 
-static int state_roster_slot(const struct mk_roster *r, const struct mk_peer *peer)
-{
-    for (size_t i = 0; i < r->peers.n; i++)
-        if (mk_peer_eq(&r->peers.v[i], peer))
-            return (int)i;
-    return -1;
-}
-
 /* Item (n - 1) / 2 of the sorted list. */
 static uint64_t state_lower_median(const uint64_t *v, size_t n)
 {
@@ -159,7 +151,7 @@ static void state_age(struct mk_state *s, uint64_t now, uint64_t reading)
 static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
                                 struct mk_applied *ret)
 {
-    int slot = state_roster_slot(&s->roster, &a->peer);
+    int slot = mk_roster_slot(&s->roster, &a->peer);
     uint64_t now;
 
     if (slot < 0 || a->unix_ms <= s->last_ms[slot] || !state_advance_valid(s, a)) {
@@ -375,7 +367,7 @@ uint16_t mk_state_level(const struct mk_state *s)
 
 uint64_t mk_state_last_ms(const struct mk_state *s, const struct mk_peer *peer)
 {
-    int slot = state_roster_slot(&s->roster, peer);
+    int slot = mk_roster_slot(&s->roster, peer);
 
     return slot < 0 ? 0 : s->last_ms[slot];
 }

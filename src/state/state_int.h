@@ -66,6 +66,8 @@ void mk_apply_note_commit(struct mk_apply *a, unsigned surface);
 int mk_state_found(struct mk_state *s, struct mk_bytes founding);
 
 /* rosters.c */
+/** The place of a peer in a roster, or -1. */
+int mk_roster_slot(const struct mk_roster *r, const struct mk_peer *peer);
 void mk_rosters_init(struct mk_state *s, const struct mk_roster *first);
 void mk_rosters_done(struct mk_state *s);
 void mk_rosters_reset(struct mk_state *s);   /* to the first roster */

@@ -1,6 +1,7 @@
 /* judge.c - see judge.h. */
 #include "streams/judge.h"
 #include "base/assert.h"
+#include "tickets/copy.h"
 
 #include <stdio.h>
 
@@ -47,10 +48,7 @@ void mk_shown_init(struct mk_shown *s, const struct mk_peer *peer,
     struct mk_bytes *copies;
 
     *s = (struct mk_shown){.expires_ms = UINT64_MAX};
-    copies = mk_arena_take(&s->arena, (tickets->n + 1) * sizeof *copies);
-    for (size_t i = 0; i < tickets->n; i++)
-        copies[i] =
-            MK_BYTES(mk_arena_copy(&s->arena, tickets->v[i].p, tickets->v[i].n), tickets->v[i].n);
+    copies = mk_tickets_copy(tickets->v, tickets->n, &s->arena);
     s->bearer = (struct mk_bearer){.peer = *peer, .tickets = copies, .n_tickets = tickets->n};
 }
 

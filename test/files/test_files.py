@@ -13,7 +13,6 @@ Speaks TAP.
 import json
 import os
 import random
-import re
 import subprocess
 import sys
 import tempfile
@@ -44,9 +43,7 @@ def bad_corpus():
     for name, line in zip(names, expected):
         command, message = line.split(' ', 1)
         status, out, lines = run(command, name, '--json', cwd=os.path.join(HERE, 'bad'))
-        wanted = re.escape(message).replace('…', '.*')  # where each new service adds its name
-        assert (status, out) == (2, '') and re.fullmatch(wanted, '\n'.join(lines)), (
-            name, status, out, lines, message)
+        assert (status, out, lines) == (2, '', [message]), (name, status, out, lines, message)
 
 
 HEAD = 'schema_version = 1\ninstance_name = "bad"\n'

@@ -804,6 +804,7 @@ static void test_crowd_with_keys(void **state)
 
         crowd[i] = r;
         r->bed = bed;
+        r->answers_pings = true; /* on a slow machine the first would time out otherwise */
         r->env = bed_stranger_env(bed, ROGUE_NODE);
         mk_key_from_seed(&r->key, seed);
         if (bed->w != NULL)
