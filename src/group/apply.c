@@ -18,6 +18,8 @@
 static void apply_command(struct mk_group *g, const struct mk_applied *a)
 {
     g->apply.n_executed++;
+    if (a->n_cited > 0 && a->changed != 0 && g->options.cited != NULL)
+        g->options.cited(g->options.cited_arg, a);
     mk_pending_answer(g, &a->sender, a->session, a->number, a->outcome);
 }
 

@@ -122,6 +122,8 @@ static void group_copy_options(struct mk_group *g, const struct mk_group_options
     g->options.lease_ms = o->lease_ms;
     g->options.applied = o->applied;
     g->options.applied_arg = o->applied_arg;
+    g->options.cited = o->cited;
+    g->options.cited_arg = o->cited_arg;
     g->options.heartbeat_ms = o->heartbeat_ms;
     g->options.uncured = o->uncured;
     g->options.quiet_ms = o->quiet_ms > 0 ? o->quiet_ms : QUIET_MS;

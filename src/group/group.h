@@ -23,6 +23,7 @@
 #include <mosaik/retention.h>
 #include <mosaik/ticket.h>
 
+struct mk_applied;
 struct mk_group;
 
 #define MK_EXECUTING_MAX 4096u     /* commands of one client conversation in flight */
@@ -57,6 +58,9 @@ struct mk_group_options {
     /** Tests: called after each entry that was applied; nothing may be called back. NULL: nobody */
     void (*applied)(void *arg, uint64_t index);
     void *applied_arg;
+    /** A command that cites evidence has made commits; nothing may be called back. May be NULL. */
+    void (*cited)(void *arg, const struct mk_applied *a);
+    void *cited_arg;
 };
 
 /** Opens a member on its store (its records are already recovered). The net must be open; protocols

@@ -311,6 +311,8 @@ struct mk_group {
         unsigned trailing; /* entries that are kept below a snapshot */
         void (*applied)(void *arg, uint64_t index);
         void *applied_arg;
+        void (*cited)(void *arg, const struct mk_applied *a);
+        void *cited_arg;
     } options;
 
     struct mk_life_part life;

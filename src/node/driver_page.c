@@ -4,9 +4,11 @@
  * /TYPE@<16 digits of the deployment> name one, and the driver is given what follows that. */
 #include "node/node.h"
 
+#include <mosaik/member.h>
+
 #include <string.h>
 
-static bool page_take(struct mk_str *path, struct mk_str word)
+bool mk_path_take(struct mk_str *path, struct mk_str word)
 {
     if (path->n < word.n || !mk_str_eq((struct mk_str){path->p, word.n}, word))
         return false;
@@ -19,19 +21,19 @@ static bool page_belongs(const struct mk_host *h, struct mk_str *path)
 {
     char hex[17];
 
-    if (h->type == NULL || !page_take(path, MK_STR("/")))
+    if (h->type == NULL || !mk_path_take(path, MK_STR("/")))
         return false;
-    if (!page_take(path, mk_str_of(h->type)) &&
-        (h->page_alias == NULL || !page_take(path, mk_str_of(h->page_alias))))
+    if (!mk_path_take(path, mk_str_of(h->type)) &&
+        (h->page_alias == NULL || !mk_path_take(path, mk_str_of(h->page_alias))))
         return false;
     mk_hex(hex, h->deployment.b, 8);
-    if (page_take(path, MK_STR("@")) && !page_take(path, mk_str_of(hex)) &&
-        !page_take(path, h->label))
+    if (mk_path_take(path, MK_STR("@")) && !mk_path_take(path, mk_str_of(hex)) &&
+        !mk_path_take(path, h->label))
         return false;
     return path->n == 0 || path->p[0] == '/' || path->p[0] == '.' || path->p[0] == '?';
 }
 
-static const char *page_media_type(struct mk_str path)
+const char *mk_path_media_type(struct mk_str path)
 {
     static const char *const types[][2] = {{".json", "application/json"},
                                            {".txt", "text/plain; charset=utf-8"},
@@ -50,21 +52,31 @@ static const char *page_media_type(struct mk_str path)
     return "text/html; charset=utf-8";
 }
 
-const char *mk_drivers_page(struct mk_node *n, struct mk_str target, struct mk_buf *ret)
+static const char *page_among(struct mk_node *n, bool retired, struct mk_str target,
+                              struct mk_buf *ret)
 {
     mk_list_each(p, &n->driven)
     {
         struct mk_host *h = mk_container_of(p, struct mk_host, driven);
         struct mk_str path = target;
 
-        if (h->driver->ops->page == NULL || !page_belongs(h, &path))
+        if (h->driver->ops->page == NULL || (mk_host_marker(h).n > 0) != retired ||
+            !page_belongs(h, &path))
             continue;
-        h->page_type = page_media_type(path);
+        h->page_type = mk_path_media_type(path);
         if (h->driver->ops->page(h->driver, path, ret))
             return h->page_type;
         mk_buf_clear(ret);
     }
     return NULL;
+}
+
+/* After a rotation the retired deployment still runs beside its successor. */
+const char *mk_drivers_page(struct mk_node *n, struct mk_str target, struct mk_buf *ret)
+{
+    const char *type = page_among(n, /* retired= */ false, target, ret);
+
+    return type != NULL ? type : page_among(n, /* retired= */ true, target, ret);
 }
 
 void mk_host_page_type(struct mk_host *h, const char *media_type)

@@ -6,7 +6,7 @@
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
 #include "node/countdown.h"
-#include "node/node.h"
+#include "node/page.h"
 
 #include <mosaik/standing.h>
 #include <stdio.h>
@@ -434,6 +434,8 @@ static int host_open_group(struct mk_host *h, const struct mk_component_options 
         .inner = h->inner,
         .found = o->found && h->of->aside.n == 0,
         .join = o->join,
+        .cited = h->of->history != NULL ? mk_page_note_citations : NULL,
+        .cited_arg = h,
         .lease_ms = o->read_leases ? READ_LEASE_MS : 0};
 
     return mk_group_open(h->of->env, net->net, h->of->store, &h->group, &g, reterr);
@@ -509,6 +511,7 @@ void mk_host_free(struct mk_host *h)
         /* The driver is gone already, and its requests with it. */
         mk_free(q);
     }
+    mk_free(h->citations);
     mk_arena_done(&h->arena);
     mk_free(h);
 }

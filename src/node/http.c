@@ -1,10 +1,15 @@
 /* http.c - what a node answers to operators' monitoring: /metrics, /livez, /readyz, /status,
- * and the pages of its drivers.
+ * the operators' page (page.c), and the pages of its drivers.
  *
  * Alive means that the loop turns: whoever is answered has the proof. Ready means that the node can
  * do its work now; if not, the answer is 503 and says what it waits for, a line a component. A node
  * that is not ready should get no traffic; one that is not alive should be started again. */
-#include "node/node.h"
+#include "node/page.h"
+
+#include <mosaik/member.h>
+
+#include <stdio.h>
+#include <string.h>
 
 #define PAGE_REQUEST_BODY_MAX (64u << 10) /* no page reads one */
 
@@ -34,7 +39,7 @@ static bool http_page_of_driver(struct mk_node *n, struct mk_str target, struct 
 static void http_page_not_found(struct mk_node *n, struct page *p)
 {
     p->status = 404;
-    mk_buf_put_str(&p->body, "there are /metrics, /livez, /readyz, /status\n");
+    mk_buf_put_str(&p->body, "there are / (the page), /metrics, /livez, /readyz, /status\n");
     mk_list_each(at, &n->driven)
     {
         const struct mk_host *h = mk_container_of(at, struct mk_host, driven);
@@ -48,7 +53,6 @@ static void http_page_not_found(struct mk_node *n, struct page *p)
 static void http_page_get(struct mk_node *n, struct mk_str path, struct mk_str target,
                           struct page *p)
 {
-    n->http_requests++;
     if (mk_str_is(path, "/livez")) {
         mk_buf_put_str(&p->body, "alive\n");
     } else if (mk_str_is(path, "/readyz")) {
@@ -83,25 +87,46 @@ static void http_page_send(struct mk_http_asked *a, const struct page *p)
 static void http_page_asked(struct mk_http_server *s, struct mk_http_asked *a,
                             const struct mk_http_message *m)
 {
+    struct mk_node *n = mk_container_of(s, struct mk_node, http);
     struct page p = {.status = 200, .type = "text/plain; charset=utf-8"};
+    bool reads = mk_str_is(m->method, "GET") || mk_str_is(m->method, "HEAD");
     struct mk_arena arena = {0};
+    struct mk_str path = mk_http_path(m, &arena);
 
-    if (mk_str_is(m->method, "GET") || mk_str_is(m->method, "HEAD")) {
-        http_page_get(mk_container_of(s, struct mk_node, http), mk_http_path(m, &arena), m->target,
-                      &p);
-    } else {
+    n->http_requests += reads;
+    if (!reads) {
         p.status = 405;
         mk_buf_put_str(&p.body, "only GET\n");
+        http_page_send(a, &p);
+    } else if (!mk_page_answer(n, a, m, path)) {
+        http_page_get(n, path, m->target, &p);
+        http_page_send(a, &p);
     }
-    http_page_send(a, &p);
     mk_buf_done(&p.body);
     mk_arena_done(&arena);
 }
 
 int mk_node_http_open(struct mk_node *n, const char *address, struct mk_fault *reterr)
 {
+    char loopback[MK_HOST_PORT_MAX];
+    int rv;
+
+    if (address[strspn(address, "0123456789")] == '\0') { /* a port alone */
+        snprintf(loopback, sizeof loopback, "127.0.0.1:%s", address);
+        address = loopback;
+    }
     n->http = (struct mk_http_server){.asked = http_page_asked, .body_max = PAGE_REQUEST_BODY_MAX};
-    return mk_http_listen(n->env, &n->http, address, reterr);
+    rv = mk_http_listen(n->env, &n->http, address, reterr);
+    if (rv == 0)
+        n->history = mk_page_history_open(n);
+    return rv;
+}
+
+void mk_node_http_close(struct mk_node *n)
+{
+    mk_http_close(&n->http);
+    mk_page_history_close(n->history);
+    n->history = NULL;
 }
 
 uint16_t mk_node_http_port(const struct mk_node *n)
@@ -123,6 +148,8 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
         struct mk_group_status st;
         bool runs;
 
+        if (mk_host_marker(h).n > 0)
+            continue; /* the other members of a retired component may leave */
         mk_group_status(h->group, &st);
         runs = (st.state == MK_GROUP_LEADING || st.state == MK_GROUP_FOLLOWING) && st.has_leader;
         if (!runs || st.why[0] != '\0') {

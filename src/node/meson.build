@@ -5,3 +5,10 @@ mosaik_src += files('driver.c', 'driver_metrics.c', 'driver_page.c', 'notes.c', 
 mosaik_src += files('lease.c', 'quoting.c', 'request.c', 'transaction.c')
 mosaik_src += files('certified.c', 'countdown.c')
 mosaik_src += files('member.c')
+# The operators' page.
+mosaik_src += files('page.c', 'page_commits.c', 'page_history.c', 'page_overview.c', 'page_token.c', 'trends.c')
+mosaik_src += custom_target(output: 'page_files.c',
+  input: files('page/index.html', 'page/icon.svg', 'page/style.css', 'page/charts.js', 'page/dom.js',
+               'page/format.js', 'page/health.js', 'page/main.js', 'page/views.js'),
+  command: [python, files('../../tools/embed'), '@OUTPUT@', 'mk_page_files',
+            meson.current_source_dir() / 'page', '@INPUT@'])

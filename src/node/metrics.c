@@ -10,6 +10,7 @@
 #include "node/series.h"
 #include "streams/consumer.h"
 #include "streams/producer.h"
+#include <mosaik/member.h>
 #include <mosaik/ticket.h>
 
 #include <stddef.h>
@@ -284,7 +285,7 @@ struct component_facts {
     uint64_t leading, has_leader, failed, term, commit, applied, last, snapshot, epoch, time_s;
     uint64_t commits, certificates, certified_s, executed, answered;
     uint64_t roster, on_roster, members, refused, clients, readers, expires_s, queued;
-    uint64_t damages, mended, forgot;
+    uint64_t damages, mended, forgot, retired;
     uint64_t commits_sent, snapshots_sent, lookups, fell_behind;
 };
 
@@ -294,6 +295,7 @@ static const struct metric component_metrics[] = {
     {"component_leading", GAUGE, FACT(leading), "1 at the member that leads."},
     {"component_has_leader", GAUGE, FACT(has_leader), "1 when a leader is known."},
     {"component_failed", GAUGE, FACT(failed), "1 when this member has stopped."},
+    {"component_retired", GAUGE, FACT(retired), "1 once its retirement marker is applied."},
     {"component_term", GAUGE, FACT(term), "Raft's term."},
     {"component_commit_index", GAUGE, FACT(commit), "Entries known to be committed."},
     {"component_applied_index", GAUGE, FACT(applied), "Entries applied."},
@@ -357,6 +359,7 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
                                   .damages = st.damages,
                                   .mended = st.mended,
                                   .forgot = st.forgot,
+                                  .retired = mk_host_marker(h).n > 0,
                                   .epoch = st.epoch,
                                   .time_s = st.time_ms / 1000,
                                   .commits = st.commits,

@@ -189,7 +189,7 @@ void mk_node_close(struct mk_node *n)
 {
     if (n == NULL)
         return;
-    mk_http_close(&n->http);
+    mk_node_http_close(n);
     mk_later_cancel(&n->offer);
     while (!mk_list_empty(&n->mirrors))
         mk_mirror_close(mk_container_of(n->mirrors.prev, struct mk_mirror, node));

@@ -25,6 +25,7 @@ struct mk_host {
     struct mk_group *group;   /* NULL: it hosts a replica's driver, and is not of of->hosts */
     struct mk_mirror *mirror; /* NULL: it is a member's */
     struct mk_countdown *countdown;
+    struct mk_page_citations *citations; /* NULL: none yet (page_commits.c) */
     struct mk_group_watch watch;
     struct mk_signal signal;
     struct mk_arena arena; /* label, roster */
@@ -102,6 +103,7 @@ struct mk_node {
     void (*log)(void *arg, const struct mk_log_line *line);
     void *log_arg;
     struct mk_http_server http;
+    struct mk_page_history *history; /* NULL without `http` */
     uint64_t http_requests, opened_ns;
     void (*failed)(void *arg, const char *why); /* NULL: nobody asks, or it was told */
     void *failed_arg;
@@ -115,8 +117,9 @@ void mk_host_put_name(const struct mk_host *h, struct mk_buf *out);
 /** One event of the log; h NULL: of the node itself. */
 void mk_node_log(struct mk_node *n, const struct mk_host *h, const char *event, bool warning,
                  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-/** Serves /metrics, /livez, /readyz and /status (http.c). */
+/** Serves the page, /metrics, /livez, /readyz and /status (http.c). */
 int mk_node_http_open(struct mk_node *n, const char *address, struct mk_fault *reterr);
+void mk_node_http_close(struct mk_node *n);
 /** A component stopped: tells the owner when nothing is left. */
 void mk_node_component_failed(struct mk_node *n, const char *why);
 /** Our entry in discovery names the surfaces and deployments of all components, at the end of
@@ -145,6 +148,10 @@ void mk_driver_changed(struct mk_host *h);
 void mk_driver_notify(struct mk_host *h);
 /** Fills ret with a driver's page and returns its media type; NULL: none has it. */
 const char *mk_drivers_page(struct mk_node *n, struct mk_str target, struct mk_buf *ret);
+/** Does the path begin with word? Then that is taken off. */
+bool mk_path_take(struct mk_str *path, struct mk_str word);
+/** By the path's ending; HTML for an unknown one. */
+const char *mk_path_media_type(struct mk_str path);
 /** As mk_host_open(): o->machine is taken on success. */
 int mk_mirror_open(struct mk_node *n, const struct mk_component_options *o,
                    struct mk_fault *reterr);

@@ -88,7 +88,7 @@ static json_t *status_surfaces_of(const struct mk_host *h)
     return list;
 }
 
-static void status_put_driver(json_t *o, const struct mk_host *h)
+json_t *mk_driver_json(const struct mk_host *h)
 {
     struct mk_buf b = {0};
     json_t *d = NULL;
@@ -100,7 +100,7 @@ static void status_put_driver(json_t *o, const struct mk_host *h)
         d = json_loadb((const char *)b.p, b.n, 0, NULL);
         mk_buf_done(&b);
     }
-    json_object_set_new(o, "driver", d != NULL ? d : json_null());
+    return d != NULL ? d : json_null();
 }
 
 /** What is held by whose admission, and which clause refused how many. */
@@ -227,7 +227,7 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "members", status_members_of(h));
     json_object_set_new(o, "course", status_course_of(h));
     json_object_set_new(o, "surfaces", status_surfaces_of(h));
-    status_put_driver(o, h);
+    json_object_set_new(o, "driver", mk_driver_json(h));
     return o;
 }
 
@@ -261,7 +261,7 @@ static json_t *status_replica_of(const struct mk_mirror *m)
                                 mk_surface_kind_name(ops->surfaces[i].kind), "index",
                                 (json_int_t)mk_surface_index(mk_replica_surfaces(m->replica), i)));
     json_object_set_new(o, "surfaces", surfaces);
-    status_put_driver(o, m->host);
+    json_object_set_new(o, "driver", mk_driver_json(m->host));
     return o;
 }
 

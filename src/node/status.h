@@ -12,5 +12,8 @@ void mk_json_u64(json_t *o, const char *key, uint64_t v);
 void mk_json_write(struct mk_buf *out, json_t *o);
 /** What a network handle says of itself. Given. */
 json_t *mk_network_json(struct mk_network *n);
+struct mk_host;
+/** What a host's driver says; null without one. h may be NULL. Given. */
+json_t *mk_driver_json(const struct mk_host *h);
 
 #endif

@@ -1,0 +1,127 @@
+// The sections of the page. Each is a function from the node's data to elements.
+import {badge, h, hint, table} from './dom.js';
+import {NONE, bytes, duration, nameOf, number, plural, short, utcDate} from './format.js';
+import {componentProblems, hasLeft, levelOf, nodeProblems, spannedMembers, spannedProblems, ticketProblems} from './health.js';
+
+const RATE_POINTS = 5; // ten seconds
+
+const sum = (values) => values.reduce((total, value) => total + (value ?? 0), 0);
+const linked = (committee) => committee?.members ? `${committee.linked} of ${committee.members}` : NONE;
+
+function commitRate(recent, component) {
+  const points = (recent.series[`commits/${component.id}`] ?? []).slice(-RATE_POINTS).filter((p) => p !== null);
+  return points.length > 0 ? sum(points) / points.length : null;
+}
+
+export function health({node, recent}) {
+  const total = (of) => number(sum(node.components.map(of)));
+  const facts = {
+    'Components': number(node.components.length),
+    'Commits/s': total((c) => commitRate(recent, c)),
+    'Clients': total((c) => c.clients),
+    'Readers': total((c) => c.readers),
+    'Links': number(node.links),
+    'Running for': duration(node.up_ms),
+  };
+  return [
+    h('ul', {}, nodeProblems(node).map((p) => h('li', {}, badge(p.level, `${p.text}.`), ` ${p.advice}`))),
+    h('dl', {}, Object.entries(facts).map(([name, value]) =>
+      h('div', {}, h('dt', {class: 'hint'}, name), h('dd', {}, value)))),
+  ];
+}
+
+function componentState(c) {
+  if (c.retired) return badge('neutral', 'retired');
+  return badge(levelOf(componentProblems(c)), c.state === 'following' && !c.has_leader ? 'no leader' : c.state);
+}
+
+export function components({node, recent}) {
+  return [
+    table('Components', node.components, {
+      'Component': (c) => nameOf(node, c.id),
+      'State': componentState,
+      'Members': linked,
+      'Term': (c) => number(c.term),
+      'Epoch': (c) => number(c.epoch),
+      'Protocol': (c) => number(c.protocol),
+      'Commits': (c) => number(c.commits),
+      'Commits/s': (c) => number(commitRate(recent, c)),
+      'Clients': (c) => number(c.clients),
+      'Readers': (c) => number(c.readers),
+    }, 'This node runs no component.'),
+    node.not_shown > 0 && hint(`${number(node.not_shown)} more components and bonds are only in /metrics.`),
+  ];
+}
+
+function spannedState(m) {
+  if (hasLeft(m)) return badge('neutral', m.state);
+  const state = m.bond && m.bond.state !== 'ready' ? m.bond.state : m.state ?? 'ready';
+  return badge(state === 'silent' ? 'neutral' : levelOf(spannedProblems(m)), state);
+}
+
+function timeLeft(ticket, now) {
+  const left = ticket.expires_ms - now;
+  return badge(levelOf(ticketProblems(ticket, now)), left > 0 ? duration(left) : 'expired');
+}
+
+export function spanned({node}) {
+  return table('Spanned members', spannedMembers(node), {
+    'Member': (m) => nameOf(node, m.id),
+    'Observed by': (m) => m.by ? nameOf(node, m.by) : 'this node',
+    'State': spannedState,
+    'Linked': (m) => linked(m.bond),
+    'Lag': (m) => m.by ? `${plural(m.lag_commits, 'commit')}, ${duration(m.lag_ms)}` : NONE,
+    'Certificate age': (m) => m.bond?.certified_ms ? duration(node.unix_ms - m.bond.certified_ms) : NONE,
+    'Ticket': (m) => {
+      const ticket = node.tickets.find((t) => t.audience === m.id);
+      return ticket ? timeLeft(ticket, node.unix_ms) : 'none';
+    },
+  }, 'Nothing on this node reads another component.');
+}
+
+export function tickets({node}) {
+  const now = node.unix_ms;
+  const share = (t) => ((t.expires_ms - now) / (t.expires_ms - t.issued_ms)).toFixed(2);
+  return [
+    table('Ticket horizons', [...node.tickets].sort((a, b) => a.expires_ms - b.expires_ms), {
+      'Ticket for': (t) => nameOf(node, t.audience),
+      'Time left': (t) => [timeLeft(t, now), h('meter', {value: share(t), 'aria-label': 'Share of its life that is left'})],
+      'Expires (UTC)': (t) => utcDate(t.expires_ms),
+    }, 'This node holds no issuer’s ticket.'),
+    ...node.components.filter((c) => c.admission_ends_ms).map((c) =>
+      hint(`The next admission of a peer to ${nameOf(node, c.id)} ends in ${duration(c.admission_ends_ms - now)}.`)),
+  ];
+}
+
+export function refusals({node}) {
+  const rows = node.components.flatMap((c) => (c.refusals ?? []).map((r) => ({...r, id: c.id})));
+  return table('Refusals by clause', rows, {
+    'Component': (r) => nameOf(node, r.id),
+    'Rule': (r) => h('code', {}, r.rule),
+    'Clause': (r) => number(r.clause),
+    'Refusals': (r) => number(r.count),
+  }, 'Nobody was refused since the node started.');
+}
+
+function certificate({surface, index}) {
+  if (index > (surface.certified_index ?? 0)) return badge('neutral', 'pending');
+  return badge('good', surface.signatures ? `${surface.signatures} signed` : 'verified');
+}
+
+function evidence(node, commit) {
+  if (commit.marker) return 'retirement marker';
+  if (commit.evidence.length === 0) return NONE;
+  return h('ul', {},
+    commit.evidence.map((p) => h('li', {}, `${nameOf(node, p.member)} at ${p.clock} `, h('code', {class: 'hint'}, short(p.commit)))),
+    commit.more_evidence && h('li', {}, 'and more'));
+}
+
+export function commits({node, surfaces}) {
+  const rows = surfaces.flatMap((surface) => surface.commits.map((commit) => ({...commit, surface})));
+  return table('Recent commits', rows, {
+    'Commit': (c) => [`${c.surface.name} #${c.index} `, h('code', {class: 'hint'}, short(c.hash))],
+    'Size': (c) => bytes(c.bytes),
+    'Certificate': certificate,
+    'Evidence': (c) => evidence(node, c),
+  }, 'There are no commits to show.');
+}
