@@ -4,13 +4,13 @@ groups:
   - name: coalition
     rules:
       - alert: MajorityLost
-        expr: coalition_component_members_linked + 1 <= coalition_component_members / 2 and coalition_component_on_roster == 1
+        expr: coalition_component_members_linked + 1 <= coalition_component_members / 2 and coalition_component_on_roster == 1 unless coalition_component_retired == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: This member reaches no majority. Run `coalition status FILE`, and start or reconnect the others.
       - alert: NoLeader
-        expr: coalition_component_has_leader == 0 and coalition_component_on_roster == 1
+        expr: coalition_component_has_leader == 0 and coalition_component_on_roster == 1 unless coalition_component_retired == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -21,13 +21,13 @@ groups:
         annotations:
           summary: This member has stopped. Its log names the write that failed.
       - alert: MemberAway
-        expr: coalition_component_members_linked + 1 < coalition_component_members and coalition_component_on_roster == 1
+        expr: coalition_component_members_linked + 1 < coalition_component_members and coalition_component_on_roster == 1 unless coalition_component_retired == 1
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: Another member is not linked. Stop no further member until it is back.
       - alert: MemberRefused
-        expr: coalition_component_members_refused > 0
+        expr: coalition_component_members_refused > 0 unless coalition_component_retired == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -82,8 +82,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leader changes often. Check the links and disks of the members.
+      - alert: SpannedMemberUnreachable
+        expr: coalition_bond_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A component that this node reads does not answer. Ask its operator whether it runs.
+      - alert: SpannedMemberLate
+        expr: coalition_span_lag_seconds > 30
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Commits of a spanned member wait to be observed. Check this committee's majority and load.
+      - alert: SpannedCommitsLost
+        expr: delta(coalition_span_lost_total[1h]) > 0 # replicated: a restart counts it again
+        labels: {severity: warning}
+        annotations:
+          summary: A spanned member dropped commits before they were observed. Ask its operator for a longer retention.
+      - alert: TicketExpired
+        expr: (coalition_ticket_end_seconds > 0) <= time()
+        labels: {severity: critical}
+        annotations:
+          summary: A ticket of this node has expired. Issue another and replace its file.
       - alert: TicketEnds
-        expr: (coalition_ticket_end_seconds > 0) - time() < 21 * 86400
+        expr: (coalition_ticket_end_seconds > 0) - time() > 0 < 21 * 86400
         labels: {severity: warning}
         annotations:
           summary: A ticket of this node expires within three weeks. Issue another and replace its file.

@@ -3,7 +3,8 @@ configure_file(input: 'coalition.service.in', output: 'coalition.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir')},
   install_dir: 'lib/systemd/system')
 install_data('sysusers.conf', rename: 'coalition.conf', install_dir: 'lib/sysusers.d')
-install_data('alerts.yml', install_dir: get_option('datadir') / 'coalition')
+install_data('alerts.yml', 'grafana.json', 'kubernetes.yml', 'Containerfile',
+  install_dir: get_option('datadir') / 'coalition')
 
 # Examples are not below doc/, which container images leave out.
 install_subdir('../examples', install_dir: get_option('datadir') / 'coalition',

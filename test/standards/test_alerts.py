@@ -14,7 +14,9 @@ from frame import PATIENCE, Missing, main, write  # noqa: E402
 
 RULES = ROOT / 'system/alerts.yml'
 STEP, STEPS = 15, 20  # five minutes of scrapes
-HEALTHY = dict(component_members=3, component_members_linked=2, component_on_roster=1, component_has_leader=1,
+TOLD = set()  # the alerts that some story expects
+HEALTHY = dict(up=1, bond_ready=1, span_lag_seconds=0, ticket_end_seconds=90 * 86400,
+               component_members=3, component_members_linked=2, component_on_roster=1, component_has_leader=1,
                component_members_refused=0, component_failed=0, component_term=7, node_ready=1, store_healthy=1,
                node_up_seconds=f'1000+{STEP}x{STEPS}', issuer_list_fresh=0, issuer_list_timestamp_seconds=0)
 
@@ -26,13 +28,26 @@ def promtool(*args):
     assert ran.returncode == 0, ran.stdout + ran.stderr
 
 
-def story(name, *alerts, **changes):
+def selector(metric):
+    """A keyword of story() as a series. sync_le_X is a bucket of the syncs' histogram."""
+    if metric.startswith('sync_le_'):
+        return f'coalition_store_sync_seconds_bucket{{instance="a",le="{metric.removeprefix("sync_le_")}"}}'
+    return 'up{instance="a",job="coalition"}' if metric == 'up' else f'coalition_{metric}{{instance="a"}}'
+
+
+def story(name, *alerts, steps=STEPS, **changes):
     """With these changes to a healthy member's series, exactly these alerts fire at the end."""
-    series = [{'series': f'coalition_{metric}{{instance="a"}}', 'values': v if isinstance(v, str) else f'{v}+0x{STEPS}'}
+    TOLD.update(alerts)
+    series = [{'series': selector(metric), 'values': v if isinstance(v, str) else f'{v}+0x{steps}'}
               for metric, v in {**HEALTHY, **changes}.items()]
     return {'name': name, 'interval': f'{STEP}s', 'input_series': series, 'promql_expr_test': [{
-        'expr': 'count by (alertname) (ALERTS{alertstate="firing"})', 'eval_time': f'{STEP * STEPS}s',
+        'expr': 'count by (alertname) (ALERTS{alertstate="firing"})', 'eval_time': f'{STEP * steps}s',
         'exp_samples': [{'labels': f'{{alertname="{alert}"}}', 'value': 1} for alert in alerts]}]}
+
+
+def syncs(slow):
+    """Of a hundred syncs in each step, so many take over 100 ms."""
+    return {'sync_le_0.1': f'0+{100 - slow}x60', 'sync_le_1': '0+100x60', 'sync_le_+Inf': '0+100x60'}
 
 
 def uptimes(kills, within):
@@ -42,14 +57,14 @@ def uptimes(kills, within):
 
 def names(folder):
     """the rules use only documented metrics, and every alert is documented"""
-    manual = (ROOT / 'docs/metrics.md').read_text()
+    manual = ''.join((ROOT / page).read_text() for page in ('docs/metrics.md', 'organisms/span/README.md'))
     for name in re.findall(r'(?:coalition_|alert: )(\w+)', RULES.read_text()):
         assert f'`{name.removesuffix("_bucket")}`' in manual, name
 
 
 def valid(folder):
     """promtool accepts the rules and the runbook's configuration"""
-    config = re.search(r'```yaml\n(.*?)```', (ROOT / 'docs/operators.md').read_text(), re.S)[1]
+    config = re.search(r'```yaml\n(.*?)```', (ROOT / 'docs/monitoring.md').read_text(), re.S)[1]
     promtool('check', 'rules', RULES)
     promtool('check', 'config', write(folder, 'c.yml', config.replace('/usr/share/coalition', str(RULES.parent))))
 
@@ -63,6 +78,7 @@ def stories(folder):
         story('anonymous readers are refused', component_refused_total=f'0+9x{STEPS}'),
         story('an upgrade', node_up_seconds=uptimes(1, 60), component_term='7+0x5 8 9 10+0x12'),
         story('a removed member', 'NotReady', component_on_roster=0, **alone),
+        story('the last member of a retired component', component_retired=1, **{**alone, 'node_ready': 1}),
         story('one of three is away', 'MemberAway', component_members_linked=1),
         story('a lost majority', 'MajorityLost', 'MemberAway', 'NoLeader', 'NotReady', **alone),
         story('two of four', 'MajorityLost', 'MemberAway', component_members=4, component_members_linked=1),
@@ -71,7 +87,26 @@ def stories(folder):
         story('damage that was found at the start', 'DiskCorrupt', component_damages_total=1),
         story("a member's ticket expired", 'MemberRefused', component_members_refused=1),
         story('a ticket ends tomorrow', 'TicketEnds', ticket_end_seconds=86400),
+        story('a ticket has ended', 'TicketExpired', ticket_end_seconds=60),
+        story('a full disk', 'MemberFailed', store_healthy=0),
+        story('a stopped node', 'NodeDown', up=0),
+        story('two missed scrapes', up='1+0x18 0 0'),
+        story('no certificates', 'CommitsUncertified', surface_uncertified_seconds=f'0+{STEP}x{STEPS}'),
+        story('an old copy was restored', 'LogWentBack', component_forgot_total='0+0x9 1+0x10'),
+        story('a fast disk', steps=60, **syncs(0)),
+        story('a slow disk', 'SlowDisk', steps=60, **syncs(5)),
+        story('a member that catches up', component_member_lag='20000-1000x20'),
+        story('a member that does not', 'MemberBehind', component_member_lag=20000),
+        story('an election at each scrape', 'ElectionsOften', component_term=f'7+1x{STEPS}'),
+        story('a list is not renewed', 'RevocationsStale', steps=250, issuer_list_timestamp_seconds=1),
+        story('an issuer that never revoked', steps=250),
+        story('a spanned member restarts', bond_ready='1+0x15 0+0x4'),
+        story('a spanned member goes dark', 'SpannedMemberUnreachable', bond_ready=0),
+        story('observing stalls', 'SpannedMemberLate', span_lag_seconds=f'0+{STEP}x{STEPS}'),
+        story('too short a retention', 'SpannedCommitsLost', span_lost_total='0+0x9 5+0x10'),
+        story('a restart replays an old loss', span_lost_total='5+0x9 0 5+0x9'),
     ]})))
+    assert TOLD == set(re.findall(r'alert: (\w+)', RULES.read_text())), 'every alert needs a story'
 
 
 main(names, valid, stories)
