@@ -28,6 +28,7 @@
 #define LOOK_MS 3000u /* for a member to answer, or to apply what the leader has committed */
 #define WAIT_MS 60000u
 #define WAIT_CHECK_MS 10000u
+#define ADVICE_FILE "give the file that its members run, or the directory of `coalition up`"
 
 struct input {
     const char *file, *component;
@@ -66,6 +67,8 @@ static void committee_check_input(const struct input *in)
     const struct signing *s = &in->signing;
     bool roster = in->n_add + in->n_remove > 0;
 
+    if (in->component == NULL && (in->transfer || in->check || in->recover || roster))
+        wrong_usage("--component is missing: name the committee to act on");
     committee_check_peer(in->to);
     for (unsigned i = 0; i < in->n_remove; i++)
         committee_check_peer(in->remove[i]);
@@ -84,8 +87,9 @@ static void committee_check_input(const struct input *in)
 static void committee_parse(struct input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"component", 'c', "C", "A module's kind, or an organism's role or name",
-         .text = &in->component, .required = true},
+        {"component", 'c', "C",
+         "A module's kind, or an organism's role or name (default: show all)",
+         .text = &in->component},
         {"add", 'a', "PEER", "Add this peer to the roster; its node must be running with --join",
          .take = committee_take_peer, .to = in->add, .count = &in->n_add, .max = MK_ROSTER_MAX},
         {"remove", 'r', "PEER", "Remove this member from the roster", .text = in->remove,
@@ -588,20 +592,14 @@ static int committee_reach(const struct input *in, struct agent *a, const struct
     return 0;
 }
 
-static int committee_run(struct input *in, struct agent *a)
+static int committee_run(struct input *in, struct agent *a, struct component c, uint64_t deadline)
 {
-    uint64_t deadline = deadline_in(in->timeout_ms);
-    struct component c;
     struct view v = {0};
-    int status = agent_find(a, in->component, &c);
+    int status;
 
-    if (status != 0)
-        return status;
     if (c.reference.n_addresses == 0)
-        return complain(STATUS_USAGE,
-                        "%s: %s states no committee; give the file that its members run, or the "
-                        "directory of `coalition up`",
-                        in->file, in->component);
+        return complain(STATUS_USAGE, "%s: %s states no committee; " ADVICE_FILE, in->file,
+                        in->component);
     v.survey = mk_survey_new(a->net);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);
@@ -619,6 +617,31 @@ static int committee_run(struct input *in, struct agent *a)
     return status;
 }
 
+/** The committee of --component, or each one that the file states. */
+static int committee_run_chosen(struct input *in, struct agent *a)
+{
+    uint64_t deadline = deadline_in(in->timeout_ms);
+    struct component named, *all;
+    int status = 0;
+
+    if (in->component != NULL) {
+        status = agent_find(a, in->component, &named);
+        return status != 0 ? status : committee_run(in, a, named, deadline);
+    }
+    for (size_t i = 0, n = agent_components(a, &all); i < n && status != STATUS_TIMEOUT; i++) {
+        int verdict;
+
+        if (all[i].reference.n_addresses == 0)
+            continue;
+        in->component = mk_arena_str(&a->arena, all[i].reference.label).p;
+        verdict = committee_run(in, a, all[i], deadline);
+        status = verdict != 0 ? verdict : status;
+    }
+    if (in->component == NULL)
+        return complain(STATUS_USAGE, "%s states no committee; " ADVICE_FILE, in->file);
+    return status;
+}
+
 int cmd_committee(int argc, char **argv)
 {
     struct input in = {0};
@@ -630,7 +653,7 @@ int cmd_committee(int argc, char **argv)
     if (status == 0) {
         status = agent_open(&a, in.file, NULL);
         if (status == 0)
-            status = committee_run(&in, &a);
+            status = committee_run_chosen(&in, &a);
         agent_close(&a);
     }
     signing_done(&in.signing);

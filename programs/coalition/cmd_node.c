@@ -1,6 +1,7 @@
 /* cmd_node.c - `coalition node CONFIG`: one node in the foreground. */
 #include "attest.h"
 #include "components.h"
+#include "host.h"
 #include "issuer_remote.h"
 #include "node_log.h"
 #include "program.h"
@@ -13,6 +14,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define LOG_RETRY_MS 50u
 #define YIELD_MS 2000u /* to hand over leadership before it stops */
@@ -38,6 +40,7 @@ struct running {
     uint64_t retry_s[MK_TICKETS_MAX];     /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
+    const char *found_mark; /* see host_found_mark(); NULL: there is none */
     bool stop;
 };
 
@@ -165,6 +168,8 @@ static void node_run_until_stopped(struct running *r)
             node_request_tickets(r);
         if (node_tickets_changed(r))
             node_renew_tickets(r);
+        if (r->found_mark != NULL && mk_node_ready(r->node, NULL) && unlink(r->found_mark) == 0)
+            r->found_mark = NULL;
     }
 }
 
@@ -362,7 +367,7 @@ static void node_parse(struct input *in, int argc, char **argv)
          .given = &in->found},
         {"join", 'j', NULL, "Run a member that is not in the first roster and will be added later",
          .given = &in->join},
-        {"http", 'H', "HOST:PORT", "Serve metrics and pages here, overriding the file's `http`",
+        {"http", 'H', "[HOST:]PORT", "Serve metrics and pages here, overriding the file's `http`",
          .text = &in->http},
         {"log", 'l', "FORMAT", "Log as text (default) or as json, one object per line",
          .text = &format},
@@ -404,6 +409,16 @@ static void node_use_all_descriptors(void)
     (void)setrlimit(RLIMIT_NOFILE, &l); /* what was there goes on to count */
 }
 
+static void node_read_found_mark(struct running *r)
+{
+    const char *path = host_found_mark(&r->arena, path_beside(&r->arena, r->config, r->file.dir));
+
+    if (access(path, F_OK) != 0)
+        return;
+    r->found_mark = path;
+    r->found = true;
+}
+
 int cmd_node(int argc, char **argv)
 {
     struct input in = {0};
@@ -428,6 +443,7 @@ int cmd_node(int argc, char **argv)
         return complain(STATUS_USAGE, "%s", fault.text);
     if (in.http != NULL)
         r.file.http = mk_str_of(in.http);
+    node_read_found_mark(&r);
     rv = node_run(&r);
     coa_node_file_done(&r.file);
     mk_arena_done(&r.arena);

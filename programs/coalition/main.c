@@ -23,6 +23,8 @@ static const struct command commands[] = {
     {"tickets", "issue, revoke or print tickets", cmd_tickets},
     {"up", "run every committee of a file on this machine", cmd_up},
     {"node", "run one node in the foreground", cmd_node},
+    {"host", "prepare this machine: its key and its node file", cmd_host},
+    {"page", "print a link that signs in to a node's page", cmd_page},
     {"status", "print the status of committees and nodes", cmd_status},
     {"committee", "show a committee's health; change its leader or roster", cmd_committee},
     {"retire", "end a component's deployment for good", cmd_retire},

@@ -12,8 +12,7 @@
 
 /* --- a node file ----------------------------------------------------------------------------- */
 
-/** word, or word/node.toml, when there is such a file; else NULL. */
-static const char *address_config_at(struct mk_arena *arena, const char *word)
+const char *node_config_at(struct mk_arena *arena, const char *word)
 {
     size_t n = strlen(word) + sizeof "/" CONFIG;
     char *path = mk_arena_take(arena, n);
@@ -24,22 +23,27 @@ static const char *address_config_at(struct mk_arena *arena, const char *word)
     return access(word, F_OK) == 0 ? mk_arena_str(arena, mk_str_of(word)).p : NULL;
 }
 
+int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *ret,
+              struct mk_key *ret_key, struct mk_fault *fault)
+{
+    struct mk_buf b = {0};
+    int rv = read_file(config, &b, fault);
+
+    if (rv == 0)
+        rv = coa_node_file_parse(ret, config, mk_buf_bytes(&b), fault);
+    mk_buf_done(&b);
+    return rv != 0 ? rv : load_key(ret_key, path_beside(arena, config, ret->key), fault);
+}
+
 static int address_of_file(struct mk_arena *arena, const char *config, struct mk_str *ret,
                            struct mk_fault *fault)
 {
     struct coa_node_file f = {0};
-    struct mk_buf b = {0};
     struct mk_key key;
     char hex[MK_ID_HEX], *text;
     struct mk_str at;
-    int rv = read_file(config, &b, fault);
+    int rv = node_load(arena, config, &f, &key, fault);
 
-    if (rv == 0)
-        rv = coa_node_file_parse(&f, config, mk_buf_bytes(&b), fault);
-    mk_buf_done(&b);
-    if (rv != 0)
-        return rv;
-    rv = load_key(&key, path_beside(arena, config, f.key), fault);
     if (rv == 0) {
         at = f.advertise.p != NULL ? f.advertise : f.listen;
         text = mk_arena_take(arena, 64 + 1 + at.n + 1);
@@ -89,9 +93,9 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
         *ret = mk_arena_str(arena, mk_str_of(word));
         return 0;
     }
-    config = address_config_at(arena, word);
+    config = node_config_at(arena, word);
     if (config == NULL && a != NULL)
-        config = address_config_at(arena, path_beside(arena, file, mk_str_of(word)));
+        config = node_config_at(arena, path_beside(arena, file, mk_str_of(word)));
     if (config != NULL) {
         rv = address_of_file(arena, config, ret, &fault);
         return rv != 0 ? complain_of(rv, &fault) : 0;

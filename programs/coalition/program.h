@@ -47,6 +47,8 @@ int cmd_tickets(int argc, char **argv);
 int cmd_up(int argc, char **argv);
 int cmd_handshake(int argc, char **argv);
 int cmd_node(int argc, char **argv);
+int cmd_host(int argc, char **argv);
+int cmd_page(int argc, char **argv);
 int cmd_status(int argc, char **argv);
 int cmd_committee(int argc, char **argv);
 int cmd_retire(int argc, char **argv);

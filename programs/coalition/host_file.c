@@ -1,0 +1,262 @@
+/* host_file.c - a host's node file, derived from the public files.
+ *
+ * The committees already say which key runs which component at which address, so an operator need
+ * not repeat it. Deployments and settings are found beside the files, under the names that `up`
+ * uses, and tickets in the node's folder. */
+#include "host.h"
+#include "text.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+struct draft {
+    const struct host_plan *plan;
+    const struct mk_peer *peer;
+    struct mk_arena arena;
+    struct mk_buf components;
+    json_t *names;
+    const char *address;   /* host:port, from the first contact that has this peer */
+    const char *elsewhere; /* a later one with another port */
+    const char *coalition; /* the last coalition file so far */
+};
+
+static void file_put_key(struct mk_buf *b, const char *before, const char *text)
+{
+    if (text == NULL)
+        return;
+    mk_buf_put_str(b, before);
+    mk_print_json_str(b, mk_str_of(text));
+}
+
+/** Is this host among the contacts? Then its address is noted. */
+static bool file_find_host(struct draft *d, const struct coa_contacts *contacts)
+{
+    for (size_t i = 0; i < contacts->n; i++) {
+        const char *address = strchr(contacts->v[i].address.p, '@') + 1;
+
+        if (!mk_peer_eq(&contacts->v[i].peer, d->peer))
+            continue;
+        if (d->address == NULL)
+            d->address = text_of_format(&d->arena, "%s", address);
+        else if (strcmp(strrchr(address, ':'), strrchr(d->address, ':')) != 0)
+            d->elsewhere = text_of_format(&d->arena, "%s", address);
+        return true;
+    }
+    return false;
+}
+
+/** The path of STEM and SUFFIX beside a file; NULL: there is no such file. */
+static const char *file_beside(struct draft *d, const char *file, const char *stem,
+                               const char *suffix)
+{
+    const char *name = text_of_format(&d->arena, "%s%s", stem, suffix);
+    const char *path = path_beside(&d->arena, file, mk_str_of(name));
+
+    return access(path, F_OK) == 0 ? path : NULL;
+}
+
+static const char *file_stem(struct draft *d, const char *path)
+{
+    char *stem = text_of_format(&d->arena, "%s", strrchr(path, '/') + 1);
+    char *dot = strrchr(stem, '.');
+
+    if (dot != NULL)
+        *dot = '\0';
+    return stem;
+}
+
+/** Of options NAME or NAME=VALUE, the value of that name, which may be empty; NULL: none has it. */
+static const char *file_option_for(const char *const *options, unsigned n, const char *name)
+{
+    for (unsigned i = 0; i < n; i++) {
+        size_t length = strcspn(options[i], "=");
+
+        if (mk_str_is((struct mk_str){options[i], length}, name))
+            return options[i] + length + (options[i][length] == '=');
+    }
+    return NULL;
+}
+
+static void file_add(struct draft *d, const char *path, const char *name, bool is_module,
+                     const struct coa_notes *notes)
+{
+    const struct host_plan *plan = d->plan;
+    struct mk_buf line = {0};
+
+    if (!file_find_host(d, &notes->committee) &&
+        file_option_for(plan->joins, plan->n_joins, name) == NULL)
+        return;
+    file_put_key(&line, "    { file = ", path);
+    file_put_key(&line, ", component = ", is_module ? name : NULL);
+    /* An organism may be named twice: by a coalition's `config`, and on the command line. */
+    if (d->components.n == 0 || memmem(d->components.p, d->components.n, line.p, line.n) == NULL) {
+        file_put_key(&line, ", coalition = ", is_module ? NULL : d->coalition);
+        file_put_key(&line, ", deployment = ", file_beside(d, path, name, ".deployment"));
+        file_put_key(&line, ", settings = ",
+                     file_beside(d, path, is_module ? name : file_stem(d, path), ".settings.toml"));
+        file_put_key(&line, ", source = ", file_option_for(plan->sources, plan->n_sources, name));
+        mk_buf_printf(&d->components, "%.*s },\n", (int)line.n, (const char *)line.p);
+        json_array_append_new(d->names, json_string(name));
+    }
+    mk_buf_done(&line);
+}
+
+static void file_add_organism(struct draft *d, const char *path, const struct coa_organism_file *f)
+{
+    file_add(d, path, mk_arena_str(&d->arena, f->config.name).p, /* is_module= */ false, &f->notes);
+}
+
+static void file_add_lattice(struct draft *d, const char *path, const struct coa_lattice_file *f)
+{
+    for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
+        file_add_organism(d, path_beside(&d->arena, path, f->paths[i]), f->organisms[i]);
+}
+
+static void file_add_coalition(struct draft *d, const char *path,
+                               const struct coa_coalition_file *f)
+{
+    if (f->serialised)
+        return; /* it has no committees */
+    d->coalition = path;
+    file_find_host(d, &f->peers);
+    for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++)
+        if (f->modules[kind].committee.n > 0)
+            file_add(d, path, coa_module_name(kind), /* is_module= */ true, &f->modules[kind]);
+    if (f->issuer.committee.n > 0)
+        file_add(d, path, "ticket_issuer", /* is_module= */ true, &f->issuer);
+    for (size_t i = 0; i < f->config.organisms.n; i++)
+        if (f->organisms[i].organism != NULL)
+            file_add_organism(d, path_beside(&d->arena, path, f->organisms[i].config),
+                              f->organisms[i].organism);
+    for (size_t i = 0; i < f->config.lattices.n; i++)
+        if (f->lattices[i].lattice != NULL)
+            file_add_lattice(d, path_beside(&d->arena, path, f->lattices[i].config),
+                             f->lattices[i].lattice);
+}
+
+static int file_add_any(struct draft *d, const char *path)
+{
+    struct coa_coalition_file coalition = {0};
+    struct coa_organism_file organism = {0};
+    struct coa_lattice_file lattice = {0};
+    enum coa_file_kind kind;
+    int status = load_kind(&kind, path);
+
+    if (status != 0)
+        return status;
+    switch (kind) {
+    case COA_FILE_COALITION:
+        if ((status = load_coalition(&coalition, path)) == 0)
+            file_add_coalition(d, path, &coalition);
+        break;
+    case COA_FILE_ORGANISM:
+        if ((status = load_organism(&organism, path)) == 0)
+            file_add_organism(d, path, &organism);
+        break;
+    case COA_FILE_LATTICE:
+        if ((status = load_lattice(&lattice, path)) == 0)
+            file_add_lattice(d, path, &lattice);
+        break;
+    }
+    coa_coalition_file_done(&coalition);
+    coa_organism_file_done(&organism);
+    coa_lattice_file_done(&lattice);
+    return status;
+}
+
+static int file_check_used(const struct draft *d, const char *flag, const char *const *options,
+                           unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        bool used = false;
+
+        for (size_t k = 0; k < json_array_size(d->names); k++)
+            used |= file_option_for(&options[i], 1,
+                                    json_string_value(json_array_get(d->names, k))) != NULL;
+        if (!used)
+            return complain(STATUS_USAGE,
+                            "%s %s: this host runs no such component; give a module's kind, or the "
+                            "`name` in an organism's file",
+                            flag, options[i]);
+    }
+    return 0;
+}
+
+static int file_check(const struct draft *d)
+{
+    int status = file_check_used(d, "--join", d->plan->joins, d->plan->n_joins);
+    char hex[MK_ID_HEX];
+
+    if (status != 0)
+        return status;
+    if (d->address == NULL || d->components.n == 0)
+        return complain(
+            STATUS_CHECK,
+            "no committee of these files has this host's key, %s; if the committee is "
+            "new, add the line that `coalition host init` prints to it; if it runs, add "
+            "that line to `peers` and give --join COMPONENT",
+            mk_peer_hex(d->peer, hex));
+    if (d->elsewhere != NULL && d->plan->listen == NULL)
+        return complain(STATUS_USAGE,
+                        "the files put this host at %s and at %s, but a node has one port; correct "
+                        "them, or choose with --listen",
+                        d->address, d->elsewhere);
+    return file_check_used(d, "--source", d->plan->sources, d->plan->n_sources);
+}
+
+static int file_is_ticket(const struct dirent *entry)
+{
+    const char *dot = strrchr(entry->d_name, '.');
+
+    return dot != NULL && strcmp(dot, ".ticket") == 0;
+}
+
+static void file_put_tickets(const struct draft *d, struct mk_buf *text)
+{
+    struct dirent **entries = NULL;
+    int n = scandir(d->plan->dir, &entries, file_is_ticket, alphasort);
+
+    mk_buf_put_str(text, "\ntickets    = [");
+    for (int i = 0; i < n; i++) {
+        file_put_key(text, i > 0 ? ", " : "", entries[i]->d_name);
+        free(entries[i]);
+    }
+    mk_buf_put_str(text, "]");
+    free(entries);
+}
+
+static void file_put(struct draft *d, struct mk_buf *text)
+{
+    /* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
+    const char *wildcard = text_of_format(
+        &d->arena, "%s%s", d->address[0] == '[' ? "[::]" : "0.0.0.0", strrchr(d->address, ':'));
+
+    mk_buf_put_str(text, "# Written by `coalition host configure`.");
+    file_put_key(text, "\nkey        = ", d->plan->key);
+    file_put_key(text, "\ndir        = ", HOST_STATE);
+    file_put_key(text, "\nlisten     = ", d->plan->listen != NULL ? d->plan->listen : wildcard);
+    file_put_key(text, "\nadvertise  = ", d->address);
+    file_put_key(text, "\nhttp       = ", d->plan->http);
+    file_put_tickets(d, text);
+    mk_buf_printf(text, "\ncomponents = [\n%.*s]\n", (int)d->components.n,
+                  (const char *)d->components.p);
+}
+
+int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, struct mk_buf *text,
+                   json_t *names)
+{
+    struct draft d = {.plan = plan, .peer = peer, .names = names};
+    int status = 0;
+
+    for (unsigned i = 0; i < plan->n_files && status == 0; i++)
+        status = file_add_any(&d, plan->files[i]);
+    if (status == 0)
+        status = file_check(&d);
+    if (status == 0)
+        file_put(&d, text);
+    mk_buf_done(&d.components);
+    mk_arena_done(&d.arena);
+    return status;
+}
