@@ -11,6 +11,7 @@
     ADD(best_bid)      \
     ADD(board)         \
     ADD(chains)        \
+    ADD(bridge)        \
     ADD(broker)        \
     ADD(broker_worker) \
     ADD(chronicle)     \

@@ -2,6 +2,7 @@
 #include "compute/access.h"
 
 #include <mosaik/crypto.h>
+#include <mosaik/world.h>
 #include <string.h>
 
 #define ACCESS_KEY 32u
@@ -93,6 +94,18 @@ int compute_letter_seal(struct mk_buf *out, const struct compute_letter *l, cons
     return rv;
 }
 
+int compute_letter_seal_afresh(struct mk_buf *out, const struct compute_letter *l,
+                               const struct mk_id *to, struct mk_env *e)
+{
+    uint8_t ephemeral[ACCESS_KEY];
+    int rv;
+
+    mk_entropy(e, ephemeral, sizeof ephemeral);
+    rv = compute_letter_seal(out, l, to->b, ephemeral);
+    mk_wipe(ephemeral, sizeof ephemeral);
+    return rv;
+}
+
 int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, const uint8_t to[32],
                          const struct mk_id *secret)
 {
@@ -124,6 +137,41 @@ int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
     struct mk_bytes text = access_open(ACCESS_RECEIPT, item, secret, a);
 
     return mk_decode(ret, &compute_receipt_type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
+}
+
+int compute_letter_check(const struct compute_letter *l, const struct compute_grant *g,
+                         const struct compute_request *r, const struct mk_id *module_id,
+                         uint32_t unit_ms, struct mk_fault *reterr)
+{
+    const struct compute_submit submit = {*r, {l->content, l->acl_fp}};
+
+    if (!mk_id_eq(&g->request_id, &l->grant) ||
+        compute_verify(&compute_letter_type, l, COMPUTE_LETTER_TAG, module_id, &r->requester_key) !=
+            0)
+        return mk_fault(reterr, MK_EREFUSED, "letter: not its requester");
+    if (l->from.some && !compute_is_url(l->from.v))
+        return mk_fault(reterr, MK_EREFUSED, "from: not an http(s) URL");
+    return compute_grant_check(g, &submit, module_id, unit_ms, reterr);
+}
+
+int compute_receipt_issue(struct mk_buf *out, const struct compute_issuer *by,
+                          const struct compute_login *l, const struct mk_b32 *reply)
+{
+    struct compute_receipt r = {l->grant, l->number,      by->host,
+                                by->port, MK_STR("root"), .valid_to_ms = l->valid_to_ms};
+    struct mk_buf certificate = {0};
+    struct mk_key host;
+    int rv;
+
+    compute_grant_key(&host, by->secret, "host", &l->grant);
+    memcpy(&r.host_key, &host.peer, sizeof r.host_key);
+    mk_key_done(&host);
+    compute_ssh_certificate(&certificate, l, by->secret);
+    r.certificate = mk_buf_bytes(&certificate);
+    compute_sign(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, by->module_id, by->key);
+    rv = compute_receipt_seal(out, &r, reply->b, by->secret);
+    mk_buf_done(&certificate);
+    return rv;
 }
 
 int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *grant,

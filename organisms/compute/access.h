@@ -16,6 +16,7 @@ extern "C" {
 #define COMPUTE_ITEM_SIZE 1024u /* bytes of a sealed letter or receipt */
 #define COMPUTE_NAME_DIGITS 40  /* of a grant's id name its folder and its certificates */
 #define COMPUTE_RUN_DIR "/run/coalition"
+#define COMPUTE_LINGER_S 120u /* for which `run usage` can still be called after the end */
 #define COMPUTE_LETTER_TAG "bridge.letter.v1"
 #define COMPUTE_RECEIPT_TAG "bridge.receipt.v1"
 #define COMPUTE_DIRECT_SCHEME "direct.v1 " /* in a card, before the URL that takes letters */
@@ -56,11 +57,18 @@ int compute_letter_seal(struct mk_buf *out, const struct compute_letter *l, cons
                         const uint8_t ephemeral[32]);
 int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, const uint8_t to[32],
                          const struct mk_id *secret);
+/** compute_letter_seal() with an ephemeral key from the loop's entropy. */
+int compute_letter_seal_afresh(struct mk_buf *out, const struct compute_letter *l,
+                               const struct mk_id *to, struct mk_env *e);
 /** These open an item with an X25519 secret and check no signature. Lent from a. MK_EMALFORMED. */
 int compute_letter_open(struct compute_letter *ret, struct mk_bytes item, const uint8_t secret[32],
                         struct mk_arena *a);
 int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
                          const uint8_t secret[32], struct mk_arena *a);
+/** The requester signed both request and letter, and the grant matches them. MK_EREFUSED. */
+int compute_letter_check(const struct compute_letter *l, const struct compute_grant *g,
+                         const struct compute_request *r, const struct mk_id *module_id,
+                         uint32_t unit_ms, struct mk_fault *reterr);
 /** That operator signed it for that grant, and its host and user are safe to hand to ssh.
  * MK_EREFUSED. */
 int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *grant,
@@ -86,6 +94,17 @@ void compute_ssh_certificate_file(struct mk_buf *out, struct mk_bytes certificat
 void compute_ssh_public_file(struct mk_buf *out, const uint8_t key[32]);
 void compute_ssh_private_file(struct mk_buf *out, const struct mk_key *key);
 
+/** Who issues receipts, and for which machine; borrowed. */
+struct compute_issuer {
+    const struct mk_id *secret, *module_id;
+    const struct mk_key *key; /* the card's operator */
+    struct mk_str host;
+    uint16_t port;
+};
+/** Appends the signed receipt for a login, sealed to `reply`. Fails as compute_receipt_seal(). */
+int compute_receipt_issue(struct mk_buf *out, const struct compute_issuer *by,
+                          const struct compute_login *l, const struct mk_b32 *reply);
+
 /* --- what `coalition-run` reads and prints, as JSON (order.c) --------------------------------- */
 
 #define COMPUTE_ENDS_TABLE(F, S) \
@@ -106,9 +125,12 @@ MK_CHOICE_DECLARE(compute_ends, COMPUTE_ENDS_TABLE)
     F(S, mk_u16, port)             /* 0: any */                                                 \
     F(S, mk_u16, last_port)        /* if it is higher, the first free port up to it is taken */ \
     F(S, mk_u64, until)            /* unix seconds */                                           \
-    F(S, compute_ends, ends)
+    F(S, compute_ends, ends)                                                                    \
+    F(S, mk_opt_id, mark) /* the provider_id of a bridge, which finds its workloads by it */
 MK_STRUCT_DECLARE(compute_order, COMPUTE_ORDER_TABLE)
 extern const struct coa_form compute_order_form;
+/** Fills in `ca` and `host` for the order's grant; wipe `host`. */
+void compute_order_key(struct compute_order *io, const struct mk_id *secret);
 bool compute_is_url(struct mk_str text);
 /** Not empty, and only of ASCII letters, digits and the characters of `others`. */
 bool compute_is_plain(struct mk_str text, const char *others);
@@ -123,7 +145,8 @@ MK_STRUCT_DECLARE(compute_meter, COMPUTE_METER_TABLE)
     F(S, compute_text, state) /* "absent", "starting", "running" or "ended" */ \
     F(S, mk_u16, port)                                                         \
     F(S, compute_meter, meter) /* running sums */                              \
-    F(S, compute_text, why)    /* it ended */
+    F(S, compute_text, why)    /* it ended */                                  \
+    F(S, mk_opt_id, mark)      /* of its order */
 MK_STRUCT_DECLARE(compute_status, COMPUTE_STATUS_TABLE)
 /** What the next log states: the sums in whole seconds less what was logged, so rounding loses
  * nothing. */

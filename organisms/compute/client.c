@@ -22,6 +22,15 @@ uint64_t compute_now(const struct compute_client *c, const struct compute_report
     return report->unit_ms == 1 && wall > report->now ? wall : report->now;
 }
 
+bool compute_map_read(const struct mk_map *m, void *ret, const struct mk_type *type,
+                      const struct mk_id *id)
+{
+    struct mk_bytes stored;
+
+    return mk_map_synced(m) && mk_map_read(m, MK_ID_BYTES(id), &stored) == 0 &&
+           mk_decode(ret, type, stored, NULL, NULL) == 0;
+}
+
 void compute_command_sign(struct compute_command *io, const struct mk_id *module_id,
                           const struct mk_key *key)
 {
@@ -199,6 +208,11 @@ int compute_call_send(struct compute_call *call, const struct compute_client *c,
                       struct compute_command *io)
 {
     return client_launch(call, c->bond, client_signed(c, io), false);
+}
+
+int compute_call_execute(struct compute_call *call, struct mk_bond *bond, struct mk_buf command)
+{
+    return client_launch(call, bond, command, false);
 }
 
 void compute_call_cancel(struct compute_call *call)

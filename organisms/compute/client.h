@@ -83,6 +83,11 @@ struct mk_id compute_module_id(const struct compute_client *c);
 /** The module's clock now. Machine time lags in an idle module, so `millis` also reads the wall
  * clock. */
 uint64_t compute_now(const struct compute_client *c, const struct compute_report *report);
+struct mk_map;
+/** Decodes a followed map's value, of a type without lists; lent as by mk_map_read(). False: the
+ * map does not have it, or not yet. */
+bool compute_map_read(const struct mk_map *m, void *ret, const struct mk_type *type,
+                      const struct mk_id *id);
 /** Signs a command of any kind that has a signature, and fills in the fields that name the signer.
  */
 void compute_command_sign(struct compute_command *io, const struct mk_id *module_id,
@@ -108,6 +113,8 @@ int compute_call_query(struct compute_call *call, const struct compute_client *c
                        const struct compute_query *q);
 int compute_call_send(struct compute_call *call, const struct compute_client *c,
                       struct compute_command *io);
+/** The same for an encoded command (taken) to any component. */
+int compute_call_execute(struct compute_call *call, struct mk_bond *bond, struct mk_buf command);
 void compute_call_cancel(struct compute_call *call);
 
 #ifdef __cplusplus

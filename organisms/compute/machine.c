@@ -338,13 +338,23 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
         compute_advance(c, c->progress.time_ms);
 }
 
+/* A provider that has sold its card's room may offer more, but only in a card of a later time. */
+static bool machine_holds_up_a_card(const struct compute *c)
+{
+    for (size_t i = 0; c->n_open > 0 && i < c->n_accounts; i++)
+        if (c->accounts[i].held_millicores > 0 &&
+            c->accounts[i].refreshed_at == c->progress.time_ms)
+            return true;
+    return false;
+}
+
 /* Machine time stands still in an idle group, so a due round first asks for the present time. */
 static uint64_t machine_waits_for(const struct mk_machine *m)
 {
     const struct compute *c = COMPUTE_OF(m);
     uint64_t horizon = c->progress.time_ms + MACHINE_HORIZON_MS;
 
-    if (compute_round_due(c))
+    if (compute_round_due(c) || machine_holds_up_a_card(c))
         return c->progress.time_ms + 1;
     if (c->content.clock.tag != coa_clock_Millis || c->next_expiry == UINT64_MAX)
         return UINT64_MAX;

@@ -61,6 +61,16 @@ const struct coa_form compute_order_form = {.type = &compute_order_type,
                                             .needs = "size millicores ram_mib deny until",
                                             .check = order_check};
 
+void compute_order_key(struct compute_order *io, const struct mk_id *secret)
+{
+    struct mk_key ca;
+
+    compute_grant_key(&ca, secret, "ca", &io->grant);
+    io->ca = ca.peer;
+    io->host = compute_secret(secret, "host", MK_ID_BYTES(&io->grant));
+    mk_key_done(&ca);
+}
+
 static uint64_t order_excess(uint64_t sum, uint64_t logged)
 {
     return sum > logged ? sum - logged : 0;

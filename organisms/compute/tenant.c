@@ -111,16 +111,12 @@ static bool tenant_fits(struct compute_provider *p, const struct compute_workloa
 static void tenant_order(struct compute_tenant *t, struct compute_order *o)
 {
     struct mk_buf json = {0};
-    struct mk_key ca;
 
-    compute_grant_key(&ca, &t->provider->secret, "ca", &o->grant);
-    o->ca = ca.peer;
-    o->host = compute_secret(&t->provider->secret, "host", MK_ID_BYTES(&o->grant));
+    compute_order_key(o, &t->provider->secret);
     mk_print_json(&json, &compute_order_type, o);
     compute_tenant_run(t, "start");
     if (t->busy && mk_process_write(&t->runner, (struct mk_str){(const char *)json.p, json.n}) == 0)
         t->state = TENANT_STARTING;
-    mk_key_done(&ca);
     mk_wipe(&o->host, sizeof o->host);
     mk_wipe(json.p, json.n);
     mk_buf_done(&json);
@@ -137,8 +133,6 @@ static int tenant_start(struct compute_tenant *t, const struct compute_letter *l
     if (mk_decode(&w, &compute_workload_type, l->content, NULL, NULL) != 0 ||
         !compute_suits(&p->options.card.capabilities, &w))
         return mk_fault(reterr, MK_EREFUSED, "content: this provider does not offer that");
-    if (l->from.some && !compute_is_url(l->from.v))
-        return mk_fault(reterr, MK_EREFUSED, "from: not an http(s) URL");
     if (!tenant_fits(p, &w))
         return mk_fault(reterr, MK_EFULL, "the provider has no room yet");
     for (size_t i = 0; i < o.from.n; i++)
@@ -171,53 +165,31 @@ static int tenant_receipt(struct compute_tenant *t, struct mk_buf *out,
                                   tenant_unix_ms(p, g->valid_to),
                                   p->options.dir,
                                   "enter"};
-    struct compute_receipt r = {l->grant, number,         mk_str_of(p->options.address),
-                                t->port,  MK_STR("root"), .valid_to_ms = login.valid_to_ms};
     struct mk_id module_id = compute_module_id(&p->client);
-    struct mk_buf certificate = {0};
-    struct mk_key host;
-    int rv;
+    struct compute_issuer issuer = {&p->secret, &module_id, p->client.key,
+                                    mk_str_of(p->options.address), t->port};
 
     t->number = number;
     t->login = l->ssh;
-    compute_grant_key(&host, &p->secret, "host", &l->grant);
-    memcpy(&r.host_key, &host.peer, sizeof r.host_key);
-    mk_key_done(&host);
-    compute_ssh_certificate(&certificate, &login, &p->secret);
-    r.certificate = mk_buf_bytes(&certificate);
-    compute_sign(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, &module_id, p->client.key);
-    rv = compute_receipt_seal(out, &r, l->reply.b, &p->secret);
-    mk_buf_done(&certificate);
-    return rv;
-}
-
-static bool tenant_read(struct mk_map *m, void *ret, const struct mk_type *type,
-                        const struct mk_id *id)
-{
-    struct mk_bytes stored;
-
-    return mk_map_synced(m) && mk_map_read(m, MK_ID_BYTES(id), &stored) == 0 &&
-           mk_decode(ret, type, stored, NULL, NULL) == 0;
+    return compute_receipt_issue(out, &issuer, &login, &l->reply);
 }
 
 static int tenant_check(struct compute_provider *p, struct compute_grant *ret,
                         const struct compute_letter *l, struct mk_fault *reterr)
 {
-    struct compute_submit s = {.evidence = {l->content, l->acl_fp}};
+    struct compute_request request;
     struct mk_member_id self = compute_party_id(&p->client.key->peer);
     struct mk_id module_id = compute_module_id(&p->client);
 
-    if (p->report.unit_ms == 0 || !tenant_read(p->grants, ret, &compute_grant_type, &l->grant) ||
-        !tenant_read(p->requests, &s.request, &compute_request_type, &l->grant))
+    if (p->report.unit_ms == 0 ||
+        !compute_map_read(p->grants, ret, &compute_grant_type, &l->grant) ||
+        !compute_map_read(p->requests, &request, &compute_request_type, &l->grant))
         return mk_fault(reterr, MK_EFULL, "the provider has not seen the grant yet");
-    if (memcmp(&ret->provider, &self, sizeof self) != 0 || !mk_id_eq(&ret->request_id, &l->grant))
+    if (memcmp(&ret->provider, &self, sizeof self) != 0)
         return mk_fault(reterr, MK_EREFUSED, "letter: the grant is another provider's");
-    if (compute_verify(&compute_letter_type, l, COMPUTE_LETTER_TAG, &module_id,
-                       &s.request.requester_key) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "letter: not its requester");
     if (ret->valid_to <= compute_now(&p->client, &p->report))
         return mk_fault(reterr, MK_EREFUSED, "letter: the grant is over");
-    return compute_grant_check(ret, &s, &module_id, p->report.unit_ms, reterr);
+    return compute_letter_check(l, ret, &request, &module_id, p->report.unit_ms, reterr);
 }
 
 /* 0 and a receipt, MK_EFULL to try again, or MK_EREFUSED. */

@@ -88,7 +88,9 @@ static int sandbox_build(const struct run *r, const int *images)
         return MK_EIO;
     /* The image's links could lead out through /proc/self/fd, so no other descriptor stays open. */
     closefrom(STDERR_FILENO + 1);
-    return sandbox_pivot() != 0 ? MK_EIO : confine_lock();
+    if (sandbox_pivot() != 0) /* a bridge must not blame the machine for what an image has there */
+        return run_refuse("%s", os_format("image: %s", run_fault.text));
+    return confine_lock();
 }
 
 static void sandbox_terminated(int signo)

@@ -115,7 +115,6 @@ static void supervisor_clean(const char *name)
 {
     cgroup_remove();
     network_remove(name);
-    unlink("host_key");
 }
 
 static void supervisor_end(struct supervisor *s)
@@ -140,13 +139,27 @@ static void supervisor_end(struct supervisor *s)
     s->status.why = mk_str_of(why.text);
     supervisor_report(s);
     supervisor_clean(s->run->name);
-    if (s->run->order.ends == compute_ends_Power)
-        os_run((const char *[]){"poweroff", NULL}, "");
+    if (s->starter >= 0)
+        close(s->starter);
+}
+
+/* A bridge reads the last usage of a cloud's machine through the door, so that stays open until
+ * `stop`, or for a while. Nobody can enter any more. */
+static void supervisor_linger(struct supervisor *s)
+{
+    const time_t until = time(NULL) + COMPUTE_LINGER_S;
+    struct pollfd fds[] = {{s->signals, POLLIN}, {s->listener, POLLIN}};
+
+    while (s->listener > 0 && fds[0].revents == 0 && time(NULL) < until)
+        if (poll(fds, RUN_COUNT(fds), SUPERVISOR_SAMPLE_MS) > 0 && fds[1].revents != 0)
+            door_accept(s->listener);
+    unlink("host_key");
 }
 
 static _Noreturn void supervisor_main(struct run *r, int starter)
 {
-    struct supervisor s = {r, {{true, r->order.grant}, MK_STR("starting")}, .starter = starter};
+    struct supervisor s = {
+        r, {{true, r->order.grant}, MK_STR("starting"), .mark = r->order.mark}, .starter = starter};
     int lock = open("lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600),
         null = open("/dev/null", O_RDWR | O_CLOEXEC);
     sigset_t signals;
@@ -165,6 +178,9 @@ static _Noreturn void supervisor_main(struct run *r, int starter)
     if (supervisor_build(&s) == 0)
         supervisor_watch(&s);
     supervisor_end(&s);
+    supervisor_linger(&s);
+    if (r->order.ends == compute_ends_Power)
+        os_run((const char *[]){"poweroff", NULL}, "");
     _exit(0);
 }
 
@@ -221,5 +237,6 @@ void supervisor_stop(const char *name)
         return;
     if (lockf(lock, F_LOCK, 0) == 0)
         supervisor_clean(name);
+    unlink("host_key");
     close(lock);
 }

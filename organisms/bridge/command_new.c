@@ -1,0 +1,287 @@
+/* command_new.c - `coalition bridge new`.
+ *
+ * The content names the module, whose root folds the bridge's stable id. So the coalition file is
+ * composed first, and lists the bridge without a pin. A lattice's plan supplies keys and zipnet. */
+#include "bridge/commands.h"
+#include "lattice/plan.h"
+#include "threshold/threshold.h"
+
+#include <mosaik/files.h>
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NEW_SETTINGS "bridge.settings.toml"
+#define NEW_COMPUTE "\n[compute]\ninstance = \"default\"\ncard_max_age = 120000\nacl = []\n"
+
+extern const char *const bridge_template[][2];
+
+struct making {
+    struct coa_tool *tool;
+    struct mk_env *loop;
+    const char *dir, *join, *file;
+    struct mk_str name;
+    struct lattice_plan plan;
+    struct bridge_fleet fleet;
+    struct bridge_content content;
+    struct bridge_stall stalls[BRIDGE_STALLS_MAX];
+    struct mk_str kinds[COMPUTE_LIST_MAX];
+    struct mk_buf coalition;
+    struct mk_fault fault;
+};
+
+static const char *new_path(struct making *m, const char *name)
+{
+    return mk_files_join(&m->tool->arena, m->dir, mk_str_of(name));
+}
+
+static bool new_exists(struct making *m, const char *path)
+{
+    struct mk_buf nothing = {0};
+    const int rv = mk_files_read(m->loop, &nothing, path, 0, 0, NULL);
+
+    mk_buf_done(&nothing);
+    return rv != MK_ENOTFOUND;
+}
+
+/* --- stalls ----------------------------------------------------------------------------------- */
+
+static int new_open_fleet(struct making *m)
+{
+    const char *path = new_path(m, NEW_SETTINGS), *template = bridge_template[0][1];
+    struct bridge_settings settings = {0};
+    struct mk_id secret;
+    int rv = new_exists(m, path) ? 0
+                                 : mk_files_write(m->loop, path, 0,
+                                                  MK_BYTES(template, strlen(template)), &m->fault);
+
+    if (rv == 0)
+        rv = bridge_settings_read(&settings, m->loop, path, &m->tool->arena, &m->fault);
+    if (rv == 0 && settings.secret.some) {
+        path = mk_files_join(&m->tool->arena, m->dir, settings.secret.v);
+        mk_entropy(m->loop, &secret, sizeof secret);
+        if (!new_exists(m, path))
+            rv = mk_files_write(m->loop, path, MK_FILES_SECRET, MK_ID_BYTES(&secret), &m->fault);
+        mk_wipe(&secret, sizeof secret);
+    }
+    return rv != 0 ? rv : bridge_fleet_open(&m->fleet, m->loop, &settings, m->dir, &m->fault);
+}
+
+static int new_add_stall(struct making *m, struct bridge_stall stall, struct mk_str kind)
+{
+    struct bridge_content *c = &m->content;
+    struct bridge_keys keys;
+
+    bridge_keys_of(&keys, &m->fleet.secret, &stall);
+    stall.provider = keys.provider;
+    mk_wipe(&keys, sizeof keys);
+    if (!bridge_has_backend(c, kind))
+        m->kinds[c->backends.n++] = kind;
+    if (bridge_stall_of(c, &stall.provider) != NULL)
+        return 0;
+    if (c->stalls.n == BRIDGE_STALLS_MAX)
+        return mk_fault(&m->fault, MK_ELIMIT, "a bridge has at most %u stalls", BRIDGE_STALLS_MAX);
+    m->stalls[c->stalls.n++] = stall;
+    return 0;
+}
+
+static int new_find_stalls(struct making *m)
+{
+    int rv = new_open_fleet(m);
+
+    m->content.stalls.v = m->stalls;
+    m->content.backends.v = m->kinds;
+    if (rv == 0 && m->fleet.n_sites == 0) /* that of the template */
+        rv = new_add_stall(m, (struct bridge_stall){MK_STR("home")}, MK_STR("metal"));
+    for (size_t i = 0; rv == 0 && i < m->fleet.n_sites; i++)
+        rv = new_add_stall(m, m->fleet.sites[i].stall, m->fleet.sites[i].account->kind);
+    return rv;
+}
+
+/* --- the coalition ---------------------------------------------------------------------------- */
+
+static void new_list(struct making *m, const char *role, const struct mk_id *stable_id,
+                     const char *config)
+{
+    char hex[MK_ID_HEX], folder[PATH_MAX];
+
+    if (m->join != NULL && realpath(m->dir, folder) != NULL)
+        config = lattice_plan_text(&m->plan, "%s/%s", folder, config);
+    mk_buf_printf(&m->coalition,
+                  "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\nconfig = ", role,
+                  mk_id_hex(stable_id, hex));
+    mk_print_json_str(&m->coalition, mk_str_of(config));
+    mk_buf_put_u8(&m->coalition, '\n');
+}
+
+/* MK_ENOTFOUND: the coalition ships no Compute. */
+static int new_find_module(struct making *m)
+{
+    struct coa_coalition_file file;
+    struct coa_coalition_ids ids;
+    int rv = coa_coalition_file_parse(&file, m->file, mk_buf_bytes(&m->coalition), NULL, &m->fault);
+
+    if (rv == 0) {
+        coa_coalition_derive(&file.config, &ids, NULL);
+        m->content.module = ids.modules[COA_COMPUTE].module_root;
+        rv = ids.modules[COA_COMPUTE].shipped ? 0 : MK_ENOTFOUND;
+    }
+    coa_coalition_file_done(&file);
+    return rv;
+}
+
+static int new_compose_coalition(struct making *m)
+{
+    const struct mk_id stable_id = coa_organism_stable_id(&(struct coa_organism_config){m->name});
+    const struct coa_organism_ids *zipnet = &m->plan.ids[LATTICE_ZIPNET];
+    int rv;
+
+    if (m->join == NULL) {
+        mk_buf_printf(&m->coalition, "schema_version = %u\ninstance_name = ", COA_SCHEMA_VERSION);
+        mk_print_json_str(&m->coalition, mk_str_of(m->plan.name));
+        mk_buf_put_u8(&m->coalition, '\n');
+    } else if (mk_files_read(m->loop, &m->coalition, m->join, 0, COA_FILE_MAX, &m->fault) != 0) {
+        return MK_EINVALID;
+    }
+    new_list(m, "bridge", &stable_id, "bridge.toml");
+    m->content.shuffle.v =
+        (struct lattice_source){zipnet->stable_id, zipnet->organism_id, m->plan.operator_.peer};
+    if (m->content.shuffle.some)
+        new_list(m, "shuffle", &zipnet->stable_id, "zipnet.toml");
+    rv = new_find_module(m);
+    if (rv != MK_ENOTFOUND)
+        return rv;
+    mk_buf_put_str(&m->coalition, NEW_COMPUTE);
+    return new_find_module(m);
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static int new_save_key(struct making *m, const struct mk_key *key, const char *name)
+{
+    struct mk_buf text = {0};
+    int rv;
+
+    mk_buf_reserve(&text, MK_NAME_MAX);
+    mk_key_format(key, &text);
+    rv =
+        mk_files_write(m->loop, new_path(m, name), MK_FILES_SECRET, mk_buf_bytes(&text), &m->fault);
+    threshold_buf_wipe(&text);
+    return rv;
+}
+
+static int new_save_organism(struct making *m)
+{
+    char operator_[MK_ID_HEX], member[MK_ID_HEX];
+    struct mk_buf text = {0};
+    struct mk_id seed;
+    struct mk_key key;
+    int rv;
+
+    mk_entropy(m->loop, &seed, sizeof seed);
+    mk_key_from_seed(&key, seed.b);
+    mk_buf_printf(&text, "schema_version = %u\nkind = \"organism\"\nname = ", COA_SCHEMA_VERSION);
+    mk_print_json_str(&text, m->name);
+    mk_buf_printf(
+        &text,
+        "\noperator = \"%s\"\ncommittee = [\"%s@127.0.0.1:%u\"]\n\n[content]\ntype = \"bridge\"\n",
+        mk_peer_hex(&m->plan.operator_.peer, operator_), mk_peer_hex(&key.peer, member),
+        m->plan.port + LATTICE_PLAN_MEMBERS);
+    coa_print_toml(&text, &bridge_service.content, &m->content);
+    rv = new_save_key(m, &key, "seats/bridge.key");
+    if (rv == 0)
+        rv = mk_files_write(m->loop, new_path(m, "bridge.toml"), 0, mk_buf_bytes(&text), &m->fault);
+    mk_wipe(&seed, sizeof seed);
+    mk_key_done(&key);
+    mk_buf_done(&text);
+    return rv;
+}
+
+static int new_make(struct making *m)
+{
+    int rv = lattice_plan_check_dir(m->loop, m->dir, &m->fault);
+
+    if (rv == 0 && new_exists(m, new_path(m, "bridge.toml")))
+        rv = mk_fault(&m->fault, MK_EEXISTS, "%s has a bridge; choose another directory", m->dir);
+    if (rv == 0)
+        rv = lattice_plan_link(&m->plan, &m->fault);
+    if (rv == 0)
+        rv = new_find_stalls(m);
+    if (rv == 0)
+        rv = new_compose_coalition(m);
+    if (rv != 0)
+        return rv;
+    rv = m->content.shuffle.some ? lattice_plan_write(&m->plan, m->loop, m->dir, &m->fault)
+                                 : new_save_key(m, &m->plan.operator_, "seats/operator-1.key");
+    mk_files_remove(m->loop, new_path(m, "coalition.toml"), 0); /* the plan's own */
+    if (rv == 0)
+        rv = new_save_organism(m);
+    return rv != 0 ? rv
+                   : mk_files_write(m->loop, m->file, 0, mk_buf_bytes(&m->coalition), &m->fault);
+}
+
+#define NEW_MADE_TABLE(F, S) \
+    F(S, mk_text, file)      \
+    F(S, bridge_stalls, stalls)
+MK_STRUCT_DECLARE(bridge_made, NEW_MADE_TABLE)
+MK_STRUCT_DEFINE(bridge_made, "BridgeMade", NEW_MADE_TABLE)
+
+static void new_report(struct making *m)
+{
+    if (m->tool->json) {
+        coa_tool_say(m->tool, &bridge_made_type,
+                     &(struct bridge_made){mk_str_of(m->file), m->content.stalls});
+        return;
+    }
+    if (m->fleet.n_sites == 0)
+        coa_tool_print(m->tool, "It has nothing to sell until you put your machines into %s.",
+                       new_path(m, NEW_SETTINGS));
+    coa_tool_print(m->tool, "Wrote %s. Run it with\n\n  coalition up %s --with %s/bridge.toml%s",
+                   m->file, m->file, m->dir,
+                   m->content.shuffle.some
+                       ? lattice_plan_text(&m->plan, " --with %s/zipnet.toml", m->dir)
+                       : "");
+}
+
+static int new_read_options(struct making *m)
+{
+    struct coa_tool *t = m->tool;
+    const char *name = coa_tool_word(t, "--name", 0);
+    uint64_t slot_ms = 0;
+    int status = coa_tool_value(t, "--slot", 0, &coa_ms_type, &slot_ms);
+
+    m->content.shuffle.some = coa_tool_word(t, "--shuffle", 0) != NULL;
+    if (status == 0 && (slot_ms > UINT32_MAX || (slot_ms > 0 && !m->content.shuffle.some)))
+        status = coa_tool_misuse(t, "--slot needs --shuffle, and is at most 49d");
+    if (status != 0)
+        return status;
+    lattice_plan_init(&m->plan, m->loop, name != NULL ? name : "market", LATTICE_ZIPNET + 1,
+                      lattice_preset_L2, (uint32_t)slot_ms);
+    /* Nothing is built behind this zipnet, so a slow round may take nearly the whole slot. */
+    m->plan.zipnet.fold_ms = m->plan.zipnet.clock.slot_ms / 2;
+    m->plan.zipnet.done_ms = m->plan.zipnet.clock.slot_ms / 10;
+    m->name = mk_str_of(lattice_plan_text(&m->plan, "%s.bridge", m->plan.name));
+    m->file = m->join != NULL ? m->join : new_path(m, "coalition.toml");
+    status = coa_tool_value(t, "--port", 0, &mk_u16_type, &m->plan.port);
+    if (status == 0 && (m->plan.port == 0 || m->plan.port > UINT16_MAX - LATTICE_PLAN_MEMBERS))
+        status = coa_tool_misuse(t, "--port: it and the next three must be ports");
+    return status;
+}
+
+int bridge_command_new(struct coa_tool *t)
+{
+    struct making m = {t, .dir = coa_tool_word(t, "-o", 0), .join = coa_tool_word(t, "--join", 0)};
+    int status = coa_tool_loop(t, &m.loop);
+
+    if (status == 0)
+        status = new_read_options(&m);
+    if (status == 0)
+        status = coa_tool_fail(t, new_make(&m), &m.fault);
+    if (status == 0)
+        new_report(&m);
+    mk_buf_done(&m.coalition);
+    bridge_fleet_done(&m.fleet);
+    lattice_plan_done(&m.plan);
+    return status;
+}

@@ -1,0 +1,129 @@
+/* machine.c - the bridge's two surfaces. Items are sealed, so the rules only know their size. */
+#include "bridge/bridge.h"
+#include "typed.h"
+
+#include <mosaik/roster.h>
+
+struct machine {
+    struct mk_machine base;
+    struct bridge_content content;
+    struct mk_arena arena;
+    bool closed;
+};
+#define MACHINE_OF(m) mk_container_of(m, struct machine, base)
+
+const struct mk_surface_spec bridge_surfaces[BRIDGE_SURFACES] = {
+    {MK_SURFACE_STREAM, "letters", NULL, &bridge_posted_type},
+    {MK_SURFACE_MAP, "receipts", &mk_id_type, &bridge_sealed_type},
+};
+
+static int machine_post(const struct machine *m, struct mk_apply *a, struct mk_bytes item)
+{
+    const struct bridge_posted posted = {mk_surface_index(mk_apply_surfaces(a), BRIDGE_LETTERS) + 1,
+                                         item};
+
+    if (m->content.shuffle.some)
+        return mk_refuse(a, "shuffle: this bridge takes letters only through its zipnet");
+    if (item.n != COMPUTE_ITEM_SIZE)
+        return mk_refuse(a, "item: a letter has %u bytes", COMPUTE_ITEM_SIZE);
+    return coa_typed_write(a, bridge_surfaces, BRIDGE_LETTERS, NULL, &posted);
+}
+
+static int machine_answer(struct mk_apply *a, const struct bridge_receipt *r)
+{
+    struct bridge_sealed sealed;
+    struct mk_bytes stored;
+
+    if (r->item.n != COMPUTE_ITEM_SIZE)
+        return mk_refuse(a, "item: a receipt has %u bytes", COMPUTE_ITEM_SIZE);
+    if (mk_map_get(mk_apply_surfaces(a), BRIDGE_RECEIPTS, MK_ID_BYTES(&r->grant), &stored) == 0 &&
+        mk_decode(&sealed, &bridge_sealed_type, stored, NULL, NULL) == 0 &&
+        mk_bytes_eq(sealed.item, r->item))
+        return 0;
+    sealed = (struct bridge_sealed){r->item, mk_apply_time_ms(a)};
+    return coa_typed_write(a, bridge_surfaces, BRIDGE_RECEIPTS, &r->grant, &sealed);
+}
+
+static int machine_close(struct machine *m, struct mk_apply *a, const struct bridge_close *c)
+{
+    const struct mk_id provider = compute_provider_id(&c->key);
+
+    if (bridge_stall_of(&m->content, &provider) == NULL ||
+        compute_verify(&bridge_close_type, c, BRIDGE_CLOSE_TAG, mk_apply_deployment(a), &c->key) !=
+            0)
+        return mk_refuse(a, "signature: not that of a stall's operator");
+    m->closed = true;
+    return 0;
+}
+
+static int machine_dispatch(struct machine *m, struct mk_apply *a, const struct bridge_command *c)
+{
+    const struct mk_peer *sender = mk_apply_sender(a);
+
+    if (c->tag == bridge_command_Post)
+        return machine_post(m, a, c->u.post.item);
+    if (c->tag == bridge_command_Close)
+        return machine_close(m, a, &c->u.close);
+    if (sender == NULL || !mk_roster_has(mk_apply_roster(a), sender))
+        return mk_refuse(a, "sender: only the bridge's members keep its receipts");
+    if (c->tag == bridge_command_Answer)
+        return machine_answer(a, &c->u.answer);
+    for (size_t i = 0; i < c->u.drop.grants.n; i++)
+        coa_typed_write(a, bridge_surfaces, BRIDGE_RECEIPTS, &c->u.drop.grants.v[i], NULL);
+    return 0;
+}
+
+static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
+{
+    struct bridge_command command;
+    struct mk_arena arena = {0};
+    struct mk_fault fault;
+    int rv = mk_decode(&command, &bridge_command_type, bytes, &arena, &fault) == 0
+                 ? machine_dispatch(MACHINE_OF(m), a, &command)
+                 : mk_refuse(a, "command: %.140s", fault.text);
+
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
+{
+    mk_encode(out, &mk_bool_type, &MACHINE_OF(m)->closed);
+}
+
+static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
+{
+    return mk_decode(&MACHINE_OF(m)->closed, &mk_bool_type, snapshot, NULL, reterr);
+}
+
+static void machine_free(struct mk_machine *m)
+{
+    mk_arena_done(&MACHINE_OF(m)->arena);
+    mk_free(MACHINE_OF(m));
+}
+
+bool bridge_machine_closed(const struct mk_machine *m)
+{
+    return MACHINE_OF(m)->closed;
+}
+
+int bridge_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
+{
+    static const struct mk_machine_ops ops = {
+        .name = "bridge",
+        .version = 1,
+        .surfaces = bridge_surfaces,
+        .n_surfaces = BRIDGE_SURFACES,
+        .apply = machine_apply,
+        .snapshot = machine_snapshot,
+        .restore = machine_restore,
+        .free = machine_free,
+    };
+    struct machine *m = mk_alloc(sizeof *m);
+
+    (void)reterr;
+    m->base.ops = &ops;
+    mk_datum_copy(&m->content, &bridge_content_type, s->content, &m->arena);
+    *ret = &m->base;
+    return 0;
+}

@@ -1,0 +1,9 @@
+organisms_src += files('aws.c', 'azure.c', 'caller.c', 'command_new.c', 'commands.c', 'dashboard.c', 'driver.c',
+  'fleet.c', 'gcp.c', 'inbox.c', 'job.c', 'machine.c', 'mailbox.c', 'metal.c', 'os/os.c', 'places.c', 'purse.c',
+  'report.c', 'request.c', 'rules.c', 'runner.c', 'seller.c', 'service.c', 'settings.c', 'sweep.c', 'task.c', 'xml.c')
+foreach symbol, texts : {'bridge_embedded': ['page.html', 'page.js'], 'bridge_template': 'template.settings.toml'}
+  organisms_src += custom_target(output: symbol + '.c', input: texts,
+    command: [python, files('../../tools/embed'), '@OUTPUT@', symbol, meson.current_source_dir(), '@INPUT@'])
+endforeach
+organisms_headers += 'bridge/bridge.h'
+organisms_live += {'bridge': files('test/live_bridge.py')}

@@ -1,0 +1,268 @@
+/* shop.h - the state of a bridge's driver, which sells while its member leads.
+ *
+ *     module --report--> seller (one a stall: card, logs) --grant--> job <--letter-- inbox
+ *                           |                                         | pays from the purse
+ *                         depot (one a site: room, sweeps) -- place <-+ and calls the backend
+ *
+ * Every event only changes state and wakes the shop. One turn then lets each part do what is due,
+ * so a restart needs no path of its own. Times are monotonic unless they are the module's. */
+#ifndef ORGANISMS_BRIDGE_SHOP_H
+#define ORGANISMS_BRIDGE_SHOP_H
+
+#include "bridge/fleet.h"
+#include "society/numbers.h"
+
+#include <mosaik/driver.h>
+#include <mosaik/feed.h>
+#include <mosaik/map.h>
+
+#define BRIDGE_MACHINES_MAX 400u /* their purchases must fit into one note */
+#define BRIDGE_RULES_MAX 24u
+#define BRIDGE_MAPS (COMPUTE_PROVIDERS + 1)
+
+/** What must outlast a crash about one grant. */
+#define BRIDGE_PURCHASE_TABLE(F, S)                                               \
+    F(S, mk_id, grant)                                                            \
+    F(S, mk_u64, valid_to)                                                        \
+    F(S, mk_u32, site) /* 0: it has no machine */                                 \
+    F(S, mk_u8, type)                                                             \
+    F(S, mk_u8, failed) /* machines before this one */                            \
+    F(S, mk_u8, token_number)                                                     \
+    F(S, mk_u64, cost)                                                            \
+    F(S, mk_u32, day)            /* on which the cost was counted */              \
+    F(S, mk_bool, served)        /* the workload has run on this machine */       \
+    F(S, compute_meter, carried) /* used on the machines before */                \
+    F(S, mk_u16, number)         /* of the receipt */                             \
+    F(S, mk_u64, letter)         /* the position of the letter that it answers */ \
+    F(S, mk_u64, index)          /* of its commit; 0: unknown */                  \
+    F(S, mk_id, commit)
+MK_STRUCT_DECLARE(bridge_purchase, BRIDGE_PURCHASE_TABLE)
+MK_SEQ_DECLARE(bridge_purchases, bridge_purchase)
+#define BRIDGE_SPENT_TABLE(F, S)               \
+    F(S, mk_u32, day) /* since 1970, in UTC */ \
+    F(S, mk_u64, today)                        \
+    F(S, mk_u64, this_month)                   \
+    F(S, mk_u64, total)                        \
+    F(S, mk_u64, earned)                       \
+    F(S, bridge_purchases, purchases)
+MK_STRUCT_DECLARE(bridge_spent, BRIDGE_SPENT_TABLE)
+
+struct bridge_purse {
+    struct bridge_spent spent;
+    struct bridge_purchase purchases[BRIDGE_MACHINES_MAX];
+    uint64_t version, writing, durable; /* counts of changes; writing 0: no write is under way */
+    uint64_t retry_ms;                  /* not 0: the last write failed */
+    struct mk_note note;
+};
+
+struct bridge_seller {
+    struct bridge_shop *shop;
+    const struct bridge_stall *stall;
+    struct bridge_keys keys;
+    struct compute_client client;
+    struct compute_call call;
+    struct compute_command sent;
+    bool reported, registered;
+    uint64_t ask_ms, idle_ms;
+    struct bridge_size granted;
+    size_t n_jobs;
+    struct mk_id card;    /* the hash of the last one sent, without its date */
+    uint64_t dated, seen; /* refreshed_at of the last card sent, and of the module's */
+    bool inherited;       /* there was a card before the shop opened */
+    bool lost;            /* another provider won a round in this window */
+    bool quoted;
+    struct mk_buf quote;
+};
+
+struct bridge_depot {
+    struct bridge_seller *seller;
+    struct bridge_sweep sweep;   /* has the site */
+    uint64_t sweep_ms, swept_ms; /* when the next one begins, and the last one began */
+    bool tried, reached;         /* a list has been asked for; has come */
+    struct bridge_size used;
+    unsigned machines;
+    struct mk_took boots;
+};
+
+/** A host, or one type of a cloud. */
+struct bridge_place {
+    struct bridge_depot *depot;
+    const struct bridge_type *type; /* NULL for a host */
+    struct compute_rate rate;
+    uint64_t rest_until_ms;
+};
+
+enum bridge_phase {
+    BRIDGE_JOB_WAITING, /* for its letter, or for a place */
+    BRIDGE_JOB_PAYING,
+    BRIDGE_JOB_PROVISIONING,
+    BRIDGE_JOB_BOOTING,
+    BRIDGE_JOB_RUNNING,
+    BRIDGE_JOB_ENDING,
+    BRIDGE_JOB_DONE,
+    BRIDGE_JOB_PHASES
+};
+extern const char *const bridge_phase_names[BRIDGE_JOB_PHASES];
+
+/** One grant. */
+struct bridge_job {
+    struct mk_list node;
+    struct bridge_seller *seller;
+    struct compute_job grant; /* as the module last reported it */
+    bool listed;              /* it still does */
+    bool inherited;           /* it is older than the shop, so it may have a machine already */
+    enum bridge_phase phase;
+    uint64_t since_ms; /* when the phase began; booting counts from provisioning */
+    bool final;        /* it gets no further machine */
+
+    /* From its letters. */
+    bool ordered, addressed, answered;
+    struct compute_order order;
+    struct mk_opt_b48 mrtd;
+    struct mk_b32 login, reply;
+    struct mk_buf logins; /* every key so far, so that a copied letter brings no old one back */
+    struct mk_arena arena;
+
+    struct bridge_place *place; /* reserved from the start; NULL: none fits */
+    struct bridge_purchase purchase;
+    uint64_t paid; /* the purse's version with that purchase */
+    size_t refusals;
+    struct bridge_machine machine;
+    struct bridge_caller caller;
+    enum bridge_workload workload;
+    bool resumed, must_watch, silent, last_probe;
+    uint64_t probe_ms, heard_ms, seen_ms;
+    struct compute_meter meter; /* of all its machines */
+    uint64_t metered_to;        /* by the module's clock */
+};
+#define BRIDGE_JOB_OF(at) mk_container_of(at, struct bridge_job, node)
+
+struct bridge_inbox {
+    struct mk_bond *shuffle;
+    struct mk_feed *broadcasts;
+    uint64_t round_ms;    /* when the shuffle last had a round; 0: its last slot had none */
+    uint64_t read;        /* of `letters` */
+    struct mk_list early; /* letters that came before their grant */
+    size_t n_early;
+    struct mk_exec exec;
+    bool executing;
+    struct mk_id answering;               /* the grant of that command; zero for a Drop */
+    uint64_t send_ms, drop_ms, follow_ms; /* not before then */
+    struct {
+        struct mk_fault rule;
+        uint64_t count;
+    } refused[BRIDGE_RULES_MAX];
+};
+
+struct bridge_shop {
+    struct mk_driver driver;
+    struct coa_start start; /* its pointers, but for `machine`, hold only until the driver starts */
+    struct mk_host *host;
+    struct bridge_content content;
+    struct bridge_fleet fleet;
+    struct mk_arena arena;
+    struct mk_timer timer;
+    bool open;
+    uint64_t opened_ms;
+    uint64_t turn_ms, price_ms, reload_ms; /* when each is next due */
+    uint64_t twin_until_ms;                /* it stands back for another bridge with its secret */
+
+    struct mk_bond *module;
+    struct mk_id module_id;
+    int module_error;        /* of the last call */
+    struct mk_fault trouble; /* the last that was logged */
+    uint64_t card_max_age;
+    struct mk_map *maps[BRIDGE_MAPS];
+    struct mk_feed *clearings;
+    uint64_t module_ms, module_at_ms; /* its clock, and when that was read */
+    struct mk_quoting quoting;
+    struct bridge_seller *quoted; /* for whom a quote is being made */
+
+    struct bridge_seller *sellers; /* as content.stalls */
+    struct bridge_depot *depots;   /* as fleet.sites */
+    struct bridge_place *places;
+    size_t n_places;
+    struct mk_list jobs;
+    struct bridge_purse purse;
+    struct bridge_inbox inbox;
+    struct bridge_dashboard *dashboard;
+    uint64_t orphans;
+    struct compute_usage used;
+};
+
+/* driver.c */
+int bridge_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
+uint64_t bridge_ms(const struct bridge_shop *s);
+/** The module's clock now, also where this machine's is wrong. */
+uint64_t bridge_module_ms(const struct bridge_shop *s);
+void bridge_wake(struct bridge_shop *s, uint64_t in_ms);
+bool bridge_retiring(const struct bridge_shop *s);
+bool bridge_stands_back(const struct bridge_shop *s);
+/** An event for the page and the node's log. Its text names no requester, key, address, image or
+ * grant; the log also gets the job's grant. job may be NULL. */
+void bridge_event(struct bridge_shop *s, const char *kind, const struct bridge_job *job,
+                  const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+
+/* purse.c */
+int bridge_purse_open(struct bridge_shop *s, struct mk_fault *reterr);
+void bridge_purse_turn(struct bridge_shop *s);
+/** False: that time at that place would pass a cap. */
+bool bridge_purse_affords(const struct bridge_shop *s, uint64_t *ret_cost,
+                          const struct bridge_place *p, uint64_t ms);
+void bridge_purse_spend(struct bridge_shop *s, struct bridge_purchase *io);
+void bridge_purse_refund(struct bridge_shop *s, struct bridge_purchase *io);
+struct bridge_purchase *bridge_purse_find(struct bridge_shop *s, const struct mk_id *grant);
+/** Returns the version that must be durable for it; UINT64_MAX if the purse is full. */
+uint64_t bridge_purse_put(struct bridge_shop *s, const struct bridge_purchase *p);
+void bridge_purse_forget(struct bridge_shop *s, const struct mk_id *grant);
+
+/* places.c */
+void bridge_places_open(struct bridge_shop *s);
+void bridge_places_turn(struct bridge_shop *s);
+/** Why nothing is sold there now, as a static text; NULL: it is for sale. */
+const char *bridge_place_obstacle(const struct bridge_place *p);
+/** What the stall's card offers. False: nothing. */
+bool bridge_places_offer(const struct bridge_seller *seller, struct bridge_offer *ret);
+uint64_t bridge_places_busy_bps(const struct bridge_seller *seller);
+/** Have all of the stall's sites been searched for machines once? */
+bool bridge_places_searched(const struct bridge_seller *seller);
+/** Moves the job's reservation: to p or nowhere; to the best place that fits it, or nowhere. */
+void bridge_place_take(struct bridge_job *j, struct bridge_place *p);
+void bridge_place_choose(struct bridge_job *j);
+/** The place of a purchase; NULL: its site is not in the settings. */
+struct bridge_place *bridge_place_find(struct bridge_shop *s, uint32_t site, unsigned type);
+
+/* seller.c */
+void bridge_seller_turn(struct bridge_seller *seller);
+/** 1 and the number of fresh cards that ask less for the same region and posture. */
+unsigned bridge_seller_rank(const struct bridge_seller *seller, uint64_t price);
+
+/* job.c */
+struct bridge_job *bridge_job_of(struct bridge_shop *s, const struct mk_id *grant);
+struct bridge_job *bridge_job_new(struct bridge_seller *seller, const struct compute_job *grant);
+void bridge_job_turn(struct bridge_job *j);
+/** Takes up a machine that a list has shown. */
+void bridge_job_adopt(struct bridge_job *j, struct bridge_place *p, const struct bridge_machine *m);
+/** Ends its machine and lets its final log follow. */
+void bridge_job_finish(struct bridge_job *j, const char *why);
+/** Leaves its machine as it is. */
+void bridge_job_free(struct bridge_job *j);
+
+/* inbox.c */
+void bridge_inbox_turn(struct bridge_shop *s);
+void bridge_inbox_close(struct bridge_shop *s);
+/** No letter can arrive now, because the shuffle has no round. */
+bool bridge_inbox_stalled(const struct bridge_shop *s);
+
+/* report.c */
+extern const struct mk_metric bridge_metrics[];
+void bridge_report_metrics(const struct mk_driver *d, struct mk_metrics *m);
+/** What `status` and the page show; given. */
+json_t *bridge_report(const struct bridge_shop *s);
+
+/* dashboard.c. Without a dashboard the last two do nothing. */
+int bridge_dashboard_open(struct bridge_shop *s, struct mk_fault *reterr);
+void bridge_dashboard_send(struct bridge_shop *s, const char *kind, const char *text);
+void bridge_dashboard_close(struct bridge_shop *s);
+
+#endif

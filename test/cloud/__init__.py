@@ -1,0 +1,1 @@
+"""What stands for AWS, Google Cloud and Azure in tests; see README.md."""

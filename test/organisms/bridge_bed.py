@@ -1,0 +1,145 @@
+"""A bridge with machines to sell, for tests and demos. Every address here is one of its own namespaces.
+
+    if why := isolate(PROGRAM): ...skip...       # first: this process moves to a network of its own
+    with Site(folder, PROGRAM) as site:
+        workload = site.workload(site.image())
+        with Running(folder, *site.bridge(site.metal())) as up:
+            ...                                  # `compute shell` with up.file
+"""
+import contextlib
+import functools
+import hashlib
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+from http.server import SimpleHTTPRequestHandler
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from cloud import machine  # noqa: E402
+from cloud.machine import DENIED, GATEWAY, Machine, until  # noqa: E402
+from cloud.server import Server  # noqa: E402
+
+SSHD = '/usr/sbin/sshd'
+
+
+def runner_of(program):
+    return Path(program).resolve().parent.parent / 'run/coalition-run'
+
+
+def isolate(program):
+    """Returns why no machine can run here, or None."""
+    if not all(map(shutil.which, ('busybox', 'ip', 'nft', 'curl', 'ssh', 'openssl', SSHD, runner_of(program)))):
+        return 'it needs `tools/setup sandbox`'
+    for name in [n for n in os.environ if n.lower().endswith('_proxy')]:  # no proxy is in that network
+        del os.environ[name]
+    return machine.isolate()
+
+
+def output(*command):
+    return subprocess.check_output(list(map(str, command)), text=True).strip()
+
+
+def keygen(path):
+    """Makes an SSH key, and returns its public line."""
+    path.unlink(missing_ok=True)
+    output('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-C', '', '-f', path)
+    return Path(f'{path}.pub').read_text().strip()
+
+
+class Store(SimpleHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def do_GET(self):
+        with contextlib.suppress(ConnectionError):
+            if not self.path.startswith('/endless/'):
+                return super().do_GET()
+            self.send_response(200)
+            self.end_headers()
+            while True:
+                self.wfile.write(bytes(1 << 16))
+
+
+class Host(Machine):
+    """A metal host with the stock sshd."""
+
+    def __init__(self, folder):
+        super().__init__()
+        self.key, self.host_key = folder / f'metal-{self.number}.key', folder / f'host-{self.number}.key'
+        self.pinned = keygen(self.host_key)
+        keygen(self.key)
+
+    def start(self):
+        self.boot(f'{SSHD} -f /dev/null -h {self.host_key} -o AuthorizedKeysFile={self.key}.pub -o StrictModes=no '
+                  f'-o ListenAddress={self.address} -o AuthenticationMethods=publickey -o SetEnv=HOME=/run')
+        until(lambda: socket.create_connection((self.address, 22), 1).close() or True, 'sshd to listen')
+
+
+class Site(contextlib.ExitStack):
+    def __init__(self, folder, program):
+        super().__init__()
+        self.folder, self.program, self.runner = Path(folder).resolve(), os.path.abspath(program), runner_of(program)
+        self.store, self.home, self.hosts = self.folder / 'store', self.folder / 'bridge', []
+        self.store.mkdir()
+        (self.store / 'run').symlink_to(self.runner)
+        self.url = self.enter_context(Server(GATEWAY, functools.partial(Store, directory=self.store))).url
+
+    def add(self, tar):
+        """Puts an image into the store, and returns its hash."""
+        return output(self.runner, 'add', tar, self.store)
+
+    def image(self, programs=(), files=None):
+        """An image of busybox, these programs in /bin with their libraries, and {path: text}."""
+        with tempfile.TemporaryDirectory(dir=self.folder) as scratch:
+            root = Path(scratch, 'root')
+            (root / 'bin').mkdir(parents=True)
+            output(shutil.copy(shutil.which('busybox'), root / 'bin'), '--install', root / 'bin')
+            for program in programs:
+                (root / 'bin' / Path(program).name).unlink(missing_ok=True)
+                shutil.copy(program, root / 'bin')
+                output('cp', '--parents', '-L', *re.findall(r'(/\S+) \(0x', output('ldd', program)), root)
+            for path, text in (files or {}).items():
+                (root / path.lstrip('/')).parent.mkdir(parents=True, exist_ok=True)
+                (root / path.lstrip('/')).write_text(text)
+            output('tar', '-C', root, '-cf', f'{scratch}/tar', '.')
+            return self.add(f'{scratch}/tar')
+
+    def workload(self, image, millicores=500, ram_mib=256, **more):
+        """The path of a new workload file; more: region, tdx, mrtd."""
+        content = {'type': 'workload', 'image': image, 'min_cpu_millicores': millicores, 'min_ram_mib': ram_mib, **more}
+        with tempfile.NamedTemporaryFile('w', suffix='.toml', dir=self.folder, delete=False) as file:
+            file.write('schema_version = 1\nkind = "organism"\nname = "job"\nacl = []\n[content]\n')
+            file.writelines(f'{key} = {json.dumps(value)}\n' for key, value in content.items())
+        return file.name
+
+    def metal(self, region='home'):
+        """Starts one more host, and returns its [[backend]]."""
+        host = Host(self.folder)
+        self.hosts.append(host)
+        self.callback(host.halt)
+        host.start()
+        return (f'[[backend]]\nkind = "metal"\nmachines = [{{ host = "{host.address}", key = "{host.key}", '
+                f'host_key = "{host.pinned}", run = "{self.runner}", region = "{region}", address = "{host.address}", '
+                'ports = [2200, 2299], millicores = 8000, ram_mib = 8192, core = "0.02", gib = "0.002" }]\n')
+
+    def configure(self, *backends, cap='50.00', **settings):
+        """Writes the bridge's settings."""
+        settings = {'secret': 'bridge.secret', 'images': [self.url], 'deny': [DENIED + '/32'], 'ends': 'process', **settings}
+        self.home.mkdir(exist_ok=True)
+        (self.home / 'bridge.settings.toml').write_text('\n'.join([
+            *(f'{key} = {json.dumps(value)}' for key, value in settings.items()), f'cap = {{ day = "{cap}", month = "900.00" }}',
+            f'runner = {{ url = "{self.url}/run", sha256 = "{hashlib.sha256(self.runner.read_bytes()).hexdigest()}" }}', *backends]))
+
+    def bridge(self, *backends, join=None, options=(), **settings):
+        """Runs `bridge new` and returns the arguments of `up`. The first is a new coalition file, or `join`."""
+        self.configure(*backends, **settings)
+        options = [*options, *(['--join', join] if join else [])]
+        file = json.loads(output(self.program, 'bridge', 'new', '-o', self.home, '--json', *options))['file']
+        parts = [p for p in (self.home / 'bridge.toml', self.home / 'zipnet.toml') if p.exists()]
+        return [file, *(word for part in parts for word in ('--with', str(part)))]
