@@ -165,6 +165,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     d->host = h;
     mk_host_page_alias(h, "lattice");
     d->loop = mk_host_loop(h);
+    lattice_keepalive(mk_host_network(h), &d->clock);
     if (d->seat_path != NULL)
         rv = lattice_seat_read(d->loop, &d->seat, d->seat_path, d->machine->rules->name, reterr);
     if (rv == 0 && d->ops->start != NULL)

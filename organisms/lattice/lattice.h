@@ -53,6 +53,8 @@ uint64_t lattice_time_ms(const struct lattice_clock *c, uint64_t slot, uint32_t 
 /** The last slot for which that time has come. With before_ms = slot_ms, it is the slot whose block
  * is due next. Slots count from 1; 0 says that none has begun. */
 uint64_t lattice_slot_at(const struct lattice_clock *c, uint64_t now_ms, uint32_t before_ms);
+/** Has a network handle notice and redial broken links within a slot (mosaik/keepalive.h). */
+void lattice_keepalive(struct mk_network *n, const struct lattice_clock *c);
 /** Checks a content's clock and its times, which must fall. names: "open_ms, done_ms". */
 int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms, size_t n,
                         const char *names, struct mk_fault *reterr);

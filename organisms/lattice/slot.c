@@ -1,6 +1,8 @@
 /* slot.c - the clock, reports and bitmaps of lattice.h. */
 #include "lattice/lattice.h"
 
+#include <mosaik/keepalive.h>
+
 #define SLOT_MIN_MS 100u
 
 uint64_t lattice_time_ms(const struct lattice_clock *c, uint64_t slot, uint32_t before_ms)
@@ -14,6 +16,11 @@ uint64_t lattice_slot_at(const struct lattice_clock *c, uint64_t now_ms, uint32_
 {
     return now_ms + before_ms < c->genesis_ms ? 0
                                               : (now_ms + before_ms - c->genesis_ms) / c->slot_ms;
+}
+
+void lattice_keepalive(struct mk_network *n, const struct lattice_clock *c)
+{
+    mk_network_keepalive(n, c->slot_ms / 2);
 }
 
 int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms, size_t n,

@@ -354,6 +354,7 @@ int zipnet_client_open(struct zipnet_client **ret, const struct zipnet_client_op
     mk_entropy(o->loop, c->keyring.secret, sizeof c->keyring.secret);
     mk_x25519(c->dh.b, c->keyring.secret, NULL);
     mk_fault(&c->status.why, 0, "waits for a round that has this client");
+    lattice_keepalive(mk_bond_network(o->bond), &c->content.clock);
     rv = client_connect(c);
     if (rv != 0) {
         zipnet_client_close(c);

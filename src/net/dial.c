@@ -40,7 +40,8 @@ static void dial_schedule(struct net_dialer *d)
 
     if (d->n_addresses == 0)
         return;
-    ms = d->backoff_ms / (unsigned)d->n_addresses;
+    ms = d->backoff_ms < d->net->keepalive_ms ? d->backoff_ms : d->net->keepalive_ms;
+    ms /= (unsigned)d->n_addresses;
     if (ms < 10)
         ms = 10;
     mk_entropy(d->net->env, &jitter, sizeof jitter);

@@ -311,19 +311,22 @@ static void link_task(struct mk_task *t)
 static uint64_t link_tick_up(struct mk_link *l, uint64_t now)
 {
     uint64_t idle = MK_NET_IDLE_MS * MK_MS, dead = l->heard_ns + 3 * idle;
+    uint64_t keepalive = l->net->keepalive_ms * MK_MS;
 
     if (now >= dead) {
         mk_link_fail(l, MK_CLOSE_IDLE, /* tell= */ true, "nothing heard for %u s",
                      3 * MK_NET_IDLE_MS / 1000);
         return UINT64_MAX;
     }
-    if (l->monitored) {
-        if (now >= l->heard_ns + MK_NET_MONITOR_MS * MK_MS)
-            mk_link_ping(l);
-        return (now / MK_S + 1) * MK_S;
-    }
-    if (now >= l->heard_ns + idle)
+    if (l->monitored && keepalive > MK_NET_MONITOR_MS * MK_MS)
+        keepalive = MK_NET_MONITOR_MS * MK_MS;
+    if (now >= l->heard_ns + keepalive)
         mk_link_ping(l);
+    if (keepalive < idle) {
+        uint64_t tick = keepalive < MK_S ? keepalive : MK_S;
+
+        return (now / tick + 1) * tick;
+    }
     /* Whole seconds, so that many links share a wake-up. */
     idle += l->heard_ns;
     return ((now >= idle ? dead : idle) / MK_S + 1) * MK_S;

@@ -173,7 +173,7 @@ void mk_link_up(struct mk_link *l)
         mk_frame_put_header(&l->ctl, MK_FRAME_READY, 0, 0);
     mk_link_ping(l);
     link_note_stranger(l);
-    mk_net_wake_at(net, mk_now(net->env) + MK_NET_IDLE_MS * MK_MS);
+    mk_net_wake_at(net, mk_now(net->env) + net->keepalive_ms * MK_MS);
     mk_dial_link_up(net, l);
     mk_net_notify_up(l);
     mk_link_check_use(l);

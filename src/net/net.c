@@ -79,6 +79,13 @@ static void net_timer_cb(struct mk_timer *t)
     mk_net_wake_at(net, mk_dial_tick(net, now));
 }
 
+void mk_net_keepalive(struct mk_net *net, uint32_t ms)
+{
+    if (ms < net->keepalive_ms)
+        net->keepalive_ms = ms > NET_KEEPALIVE_MIN_MS ? ms : NET_KEEPALIVE_MIN_MS;
+    mk_net_wake_at(net, mk_now(net->env));
+}
+
 /* --- watchers ------------------------------------------------------------------------ */
 
 void mk_net_watch(struct mk_net *net, struct mk_net_watch *w)
@@ -326,6 +333,7 @@ int mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_optio
         net->protocols.oldest = net->protocols.newest;
     net->vouched = o->vouched;
     net->handshake_ms = o->handshake_ms != 0 ? o->handshake_ms : MK_NET_HANDSHAKE_MS;
+    net->keepalive_ms = MK_NET_IDLE_MS;
     net->timer.cb = net_timer_cb;
     net->timer_at = UINT64_MAX;
     net->plain = mk_alloc(NET_PLAIN_MAX);

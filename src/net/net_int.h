@@ -50,6 +50,7 @@
 #define NET_SOURCE_MS 10000u
 #define NET_DIAL_MIN_MS 50u
 #define NET_DIAL_MAX_MS 5000u
+#define NET_KEEPALIVE_MIN_MS 250u
 #define NET_DIAL_ADDRESSES_MAX 16u
 #define NET_PEER_BUCKETS 256u
 
@@ -86,6 +87,7 @@ struct mk_net {
     struct mk_list greeting, links, ending;  /* of struct mk_link, oldest first */
     struct mk_link *peers[NET_PEER_BUCKETS]; /* links that are UP */
     uint32_t handshake_ms;
+    uint32_t keepalive_ms; /* MK_NET_IDLE_MS, unless the owner asked for less */
     struct mk_protocols protocols;
     unsigned n_lobby;
     unsigned n_handshakes; /* inbound, not authenticated */

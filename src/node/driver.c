@@ -6,6 +6,7 @@
 #include "node/node.h"
 #include "node/notes.h"
 
+#include <mosaik/keepalive.h>
 #include <mosaik/member.h>
 #include <string.h>
 
@@ -98,6 +99,11 @@ void mk_host_sign(struct mk_host *h, const char *tag, struct mk_bytes record,
 struct mk_network *mk_bond_network(const struct mk_bond *b)
 {
     return b->network;
+}
+
+void mk_network_keepalive(struct mk_network *n, uint32_t ms)
+{
+    mk_net_keepalive(n->net, ms);
 }
 
 void mk_network_sign(const struct mk_network *n, const char *tag, const struct mk_id *deployment,

@@ -1,5 +1,4 @@
-/* front_world.c - zipnet, unseal and offer with their drivers and clients in the simulated world.
- */
+/* front_world.c - the cheats that the drivers and clients of zipnet and unseal must catch. */
 #include "bed.h"
 
 #include "unseal/internal.h"
@@ -7,11 +6,7 @@
 
 #include <inttypes.h>
 
-#define FRONT (LATTICE_OFFER + 1)
-#define SILENT_SLOTS 8u /* until links that broke without a word have timed out */
-
 static const struct unseal_order order = {{(const uint8_t *)"buy ten, quietly", 16}, {true, {{7}}}};
-static const struct mk_bytes bundle_tx = {(const uint8_t *)"sell ten, later", 15};
 
 static const struct zipnet_broadcast *broadcast_of(struct lattice_bed *b, uint64_t slot)
 {
@@ -21,54 +16,6 @@ static const struct zipnet_broadcast *broadcast_of(struct lattice_bed *b, uint64
     item = lattice_bed_item(b, LATTICE_ZIPNET, ZIPNET_BROADCASTS, slot);
     assert_non_null(item);
     return item;
-}
-
-/** Runs a slot with an order and a bid. True if both came through. */
-static bool run_slot(struct lattice_bed *b)
-{
-    const uint64_t slot = lattice_bed_next_slot(b);
-    const struct offer_outcome *outcome;
-    const struct unseal_pool *pool;
-
-    if (!b->ordering)
-        lattice_bed_order(b, &order);
-    lattice_bed_run_to(b, slot, b->plan.unseal.done_ms);
-    lattice_bed_bid(b, slot, slot, &(struct offer_bundle){.txs = {&bundle_tx, 1}});
-    lattice_bed_run_to(b, slot, 10);
-    pool = lattice_bed_item(b, LATTICE_UNSEAL, UNSEAL_POOL, slot);
-    outcome = lattice_bed_item(b, LATTICE_OFFER, OFFER_OUTCOMES, slot);
-    return pool != NULL && unseal_orders_have(pool->orders, order.tx) && b->order_slot == slot &&
-           outcome != NULL && outcome->winner.some && outcome->winner.v.price == slot;
-}
-
-static void run_faults(uint64_t seed)
-{
-    struct lattice_bed *b = lattice_bed_new(seed, FRONT, 0);
-
-    b->secret = order.tx;
-    lattice_bed_start(b);
-    assert_true(run_slot(b));
-    for (unsigned i = 0; i < BED_FAULTS; i++) {
-        unsigned lost = 0;
-
-        lattice_bed_order(b, &order);
-        world_run(b->w, world_chaos(b->w, 60)); /* so that the fault meets a round under way */
-        lattice_bed_strike(b, i);
-        run_slot(b);
-        lattice_bed_heal(b);
-        while (!run_slot(b)) {
-            if (++lost > (i == BED_BREAK_LINKS ? SILENT_SLOTS : 1))
-                fail_msg("stuck after fault %u: %s", i, zipnet_client_status(b->client)->why.text);
-        }
-    }
-    lattice_bed_free(b);
-}
-
-static void slots_go_on_after_faults_and_no_pad_is_used_twice(void **state)
-{
-    (void)state;
-    for (uint64_t seed = getenv("TEST_LONG") != NULL ? 30 : 1; seed > 0; seed--)
-        run_faults(seed);
 }
 
 /* Each member gets a snapshot that lists a ciphertext of an earlier slot too. */
@@ -170,7 +117,6 @@ static void cheat_11_a_client_that_is_left_alone_sends_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(slots_go_on_after_faults_and_no_pad_is_used_twice),
         cmocka_unit_test(a_forged_snapshot_gets_no_shares),
         cmocka_unit_test(cheat_9_a_server_opens_one_set_and_notes_it_first),
         cmocka_unit_test(cheat_11_a_client_that_is_left_alone_sends_nothing),

@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-#define SILENT_SLOTS 8u /* until links that broke without a word have timed out */
+#define FAULT_SLOTS_MAX 6u /* long enough for every back-off to reach its limit */
 #define OFFERED 100000u
 
 enum { CHAIN_AWAY = BED_FAULTS, PROPOSER_MUTE, PROPOSER_LIES, FAULTS };
@@ -35,8 +35,8 @@ static bool run_slot(struct chain *c, unsigned fault)
     const uint64_t nonce =
         chain_nonce(c, CHAIN_WALLET) + (c->chosen.n > 0 && (last == NULL || last->orders.n > 0));
 
-    lattice_bed_order(
-        b, &(struct unseal_order){chain_sign(b, CHAIN_WALLET, (struct evm_tx){.nonce = nonce})});
+    b->secret = chain_sign(b, CHAIN_WALLET, (struct evm_tx){.nonce = nonce});
+    lattice_bed_order(b, &(struct unseal_order){b->secret});
     /* Faults meet the round and the last block's refund, or the building and the offer. */
     world_run(b->w, 5 + world_chaos(b->w, 60));
     if (early)
@@ -87,9 +87,11 @@ static uint64_t run_faults(uint64_t seed)
     assert_true(run_slot(c, FAULTS));
     for (unsigned fault = 0; fault < FAULTS; fault++) {
         run_slot(c, fault);
+        for (uint64_t more = (seed + fault) % 4 == 0 ? FAULT_SLOTS_MAX - 1 : 0; more > 0; more--)
+            run_slot(c, FAULTS);
         lattice_bed_heal(b);
         for (unsigned lost = 1; !run_slot(c, FAULTS); lost++) {
-            if (lost > (fault == BED_BREAK_LINKS ? SILENT_SLOTS : 1))
+            if (lost > 1)
                 fail_msg("seed %" PRIu64 ": slot %" PRIu64 " is stuck after fault %u\n%s", seed,
                          c->slot, fault, b->log.p);
         }

@@ -1,0 +1,25 @@
+/* keepalive.h - for peers with deadlines, which must notice a broken link soon.
+ *
+ * A connection can break without a word, as when a NAT forgets it. A peer that only reads finds out
+ * when it next writes: by default with a ping after 15 s of silence. */
+#ifndef MOSAIK_KEEPALIVE_H
+#define MOSAIK_KEEPALIVE_H
+
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct mk_network;
+
+/** From now on the handle pings each link that has been silent for ms, and waits no longer than
+ * that before it dials a lost peer again. The shortest time ever asked for counts; at least 250 ms.
+ */
+void mk_network_keepalive(struct mk_network *n, uint32_t ms);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* MOSAIK_KEEPALIVE_H */
