@@ -124,6 +124,22 @@ static json_t *advice_absent_of(const struct up *u, struct mk_buf *text)
     return roles;
 }
 
+static void advice_absent_lattices(const struct up *u, struct mk_buf *out)
+{
+    const size_t start = out->n;
+
+    for (size_t i = 0; u->file.lattices != NULL && i < u->file.config.lattices.n; i++) {
+        const struct coa_notes *l = &u->file.lattices[i];
+
+        if (l->config.p != NULL && l->lattice == NULL)
+            mk_buf_printf(out, "%s%s", out->n > start ? ", " : "\nlattices without a file here: ",
+                          u->file.config.lattices.v[i].name.p);
+    }
+    if (out->n > start)
+        mk_buf_put_str(out, ".\nTo run one, make its `config` with `coalition lattice new` and use "
+                            "another --dir.\n");
+}
+
 void up_say_ready(struct up *u)
 {
     const char *local = advice_word(u, advice_file(u));
@@ -151,6 +167,7 @@ void up_say_ready(struct up *u)
                       "\nnot run here: %.*s. To run it, add --with ORGANISM.toml and use another "
                       "--dir; until then\n`coalition bind` cannot reach it and fails.\n",
                       (int)absent.n, (const char *)absent.p);
+    advice_absent_lattices(u, &advice);
     json_object_set_new(e, "coalition_id", json_string(hex));
     json_object_set_new(e, "file", json_string(up_below(u, "local.toml")));
     json_object_set_new(e, "ms", json_integer((json_int_t)ms));

@@ -22,6 +22,7 @@ struct member_input {
     struct mk_opt_id content_hash;
     struct coa_notes notes;
     struct toml_place config_at;
+    bool config_optional;
 };
 
 struct issuer_input {
@@ -79,6 +80,8 @@ static int coalition_read_lattices(struct reader *r, const struct coa_tree *n,
          0},
         {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false, 0, 0},
         {"config", coalition_read_config, 0, false, 0, 0},
+        {"config_optional", coa_read_bool, offsetof(struct member_input, config_optional), false, 0,
+         0},
         NOTES_FIELDS(struct member_input),
     };
     struct member_inputs *l = ret;
@@ -249,8 +252,8 @@ static int coalition_take_members(struct reader *r, const struct input *in,
         lattice_notes[i] = l->notes;
         if (l->notes.config.p == NULL || r->loader == NULL)
             continue;
-        rv = coa_referenced_lattice(r, l->config_at, l->notes.config, &lattices[i],
-                                    &lattice_notes[i].lattice);
+        rv = coa_referenced_lattice(r, l->config_at, l->notes.config, l->config_optional,
+                                    &lattices[i], &lattice_notes[i].lattice);
         if (rv != 0)
             return rv;
     }

@@ -11,17 +11,6 @@
         name, coa_read_text, offsetof(S, member), required, 1, 4096 \
     }
 
-static int node_read_flag(struct reader *r, const struct coa_tree *n, const struct field *f,
-                          void *ret)
-{
-    int rv = coa_read_expect(r, n, TOML_BOOL);
-
-    (void)f;
-    if (rv == 0)
-        *(bool *)ret = n->flag;
-    return rv;
-}
-
 /* Only the service knows its settings, and which one that is stands in another file. */
 static int node_read_settings(struct reader *r, const struct coa_tree *n, const struct field *f,
                               void *ret)
@@ -70,10 +59,10 @@ static int node_read_components(struct reader *r, const struct coa_tree *n, cons
         TEXT(struct coa_node_component, "deployment", deployment, false),
         TEXT(struct coa_node_component, "source", source, false),
         TEXT(struct coa_node_component, "retention", retention, false),
-        {"replica", node_read_flag, offsetof(struct coa_node_component, replica), false, 0, 0},
-        {"read_leases", node_read_flag, offsetof(struct coa_node_component, read_leases), false, 0,
+        {"replica", coa_read_bool, offsetof(struct coa_node_component, replica), false, 0, 0},
+        {"read_leases", coa_read_bool, offsetof(struct coa_node_component, read_leases), false, 0,
          0},
-        {"private", node_read_flag, offsetof(struct coa_node_component, private_), false, 0, 0},
+        {"private", coa_read_bool, offsetof(struct coa_node_component, private_), false, 0, 0},
         {"settings", node_read_settings, 0, false, 1, 4096},
         TEXT(struct coa_node_component, "coalition", coalition, false),
         TEXT(struct coa_node_component, "role", role, false),

@@ -218,6 +218,16 @@ int coa_read_name(struct reader *r, const struct coa_tree *n, const struct field
     return 0;
 }
 
+int coa_read_bool(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+{
+    int rv = coa_read_expect(r, n, TOML_BOOL);
+
+    (void)f;
+    if (rv == 0)
+        *(bool *)ret = n->flag;
+    return rv;
+}
+
 int coa_read_text(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
 {
     int rv = coa_read_expect(r, n, TOML_TEXT);

@@ -66,6 +66,7 @@ typedef int field_read(struct reader *r, const struct coa_tree *n, const struct 
                        void *ret);
 field_read coa_read_ignore;         /* nothing; checked elsewhere */
 field_read coa_read_schema_version; /* nothing; must be 1 */
+field_read coa_read_bool;           /* bool */
 field_read coa_read_name;           /* struct mk_str */
 field_read coa_read_text;           /* struct mk_str, f->max bytes */
 field_read coa_read_id;             /* struct mk_id, not zero */

@@ -89,17 +89,22 @@ void coa_referenced_done(const struct coa_organism_file *f)
 }
 
 int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str path,
-                           const struct coa_lattice_ref *ref, const struct coa_lattice_file **ret)
+                           bool optional, const struct coa_lattice_ref *ref,
+                           const struct coa_lattice_file **ret)
 {
     const char *full = referenced_join(r, path);
-    struct coa_lattice_file *f = mk_alloc(sizeof *f);
+    struct coa_lattice_file *f;
     struct coa_organism_ids ids;
     struct mk_buf bytes = {0};
     struct mk_fault why = {{0}};
-    int rv;
+    int rv = r->loader->load(r->loader, full, &bytes, &why);
 
-    *ret = f;
-    if (r->loader->load(r->loader, full, &bytes, &why) != 0)
+    if (rv == MK_ENOTFOUND && optional) {
+        mk_buf_done(&bytes);
+        return 0;
+    }
+    *ret = f = mk_alloc(sizeof *f);
+    if (rv != 0)
         rv = coa_reader_fail(r, at, "cannot read %s: %s; name a lattice file relative to this one",
                              full, why.text);
     else

@@ -13,9 +13,11 @@ int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_st
                             const struct coa_organism_ref *ref,
                             const struct coa_organism_file **ret);
 void coa_referenced_done(const struct coa_organism_file *f); /* NULL is fine */
-/** The same two of a lattice file. *ret may be set after a failure too. */
+/** The same two of a lattice file. *ret may be set after a failure too, and is not set for an
+ * optional file that does not exist. */
 int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str path,
-                           const struct coa_lattice_ref *ref, const struct coa_lattice_file **ret);
+                           bool optional, const struct coa_lattice_ref *ref,
+                           const struct coa_lattice_file **ret);
 void coa_referenced_lattice_done(const struct coa_lattice_file *f);
 
 bool coa_roster_of(const struct coa_contacts *committee, const struct mk_id *deployment,

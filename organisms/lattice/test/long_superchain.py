@@ -6,6 +6,7 @@
 Speaks TAP.
 """
 import contextlib
+import shutil
 import sys
 import tempfile
 import time
@@ -13,7 +14,7 @@ from pathlib import Path
 
 import mosaik
 from evm_bed import ETHER
-from live_bed import ROOT, ask
+from live_bed import ROOT, ask, checked
 from mosaik.intents import Intents, order_of
 from service_bed import Running, example
 from tap import PATIENCE, play, until
@@ -22,17 +23,11 @@ from trial import Trial, fresh_address, retried, slot_seconds
 SLOT = '--slot', f'{slot_seconds(5)}s'
 
 
-def superchain(folder, lattices):
-    """The example's lattices, with these files, and the two organisms as they are shipped."""
-    text, options = Path(ROOT, 'examples/superchain.toml').read_text().split('[[organism]]')[0], ['--http']
-    for lattice in lattices:
-        line = f'config    = "{lattice.name}/lattice.toml"'
-        text = text.replace('# ' + line, line)
-    for role in 'intents', 'ledger':
-        options += ['--with', example(folder, role)]
-        text += f'[[organism]]\nrole = "{role}"\nstable_id = "{ask("organism", options[-1])["stable_id"]}"\n'
-    Path(folder, 'superchain.toml').write_text(text)
-    return Running(folder, str(Path(folder, 'superchain.toml')), *options)
+def superchain(folder):
+    """The example and the two organisms, as they are shipped."""
+    shutil.copy(Path(ROOT, 'examples/price-feed.toml'), folder)
+    file = shutil.copy(Path(ROOT, 'examples/superchain.toml'), folder)
+    return Running(folder, file, '--http', '--with', example(folder, 'intents'), '--with', example(folder, 'ledger'))
 
 
 def member_of(lattice):
@@ -96,11 +91,13 @@ def spanned():
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
             Trial(folder, *SLOT, name='ethereum.mainnet', chain_id=1) as ethereum, \
             Trial(folder, *SLOT, name='base.mainnet', chain_id=8453) as base, \
-            superchain(folder, [ethereum, base]) as up, mosaik.Agent() as agent:
+            superchain(folder) as up, mosaik.Agent() as agent:
+        assert ask('freeze', up.file)['coalition_id'] == ask('freeze', f'{ROOT}/examples/superchain.toml')['coalition_id']
         refunds = {lattice: build_block(up, lattice) for lattice in (ethereum, base)}
         for lattice, refund in refunds.items():
-            check_ledger(agent.bind_file(up.file, 'ledger').wait(PATIENCE), lattice, refund)
-        check_intents(agent.bind_file(up.file, 'intents').wait(PATIENCE), ethereum, base)
+            check_ledger(agent.bind_file(up.organism('example.ledger')).wait(PATIENCE), lattice, refund)
+        assert all(r[2:] in checked('get', up.organism('example.ledger'), '--map', 'balances') for r in refunds.values())
+        check_intents(agent.bind_file(up.organism('example.intents')).wait(PATIENCE), ethereum, base)
 
 
 sys.exit(play([spanned]))
