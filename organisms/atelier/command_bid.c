@@ -1,5 +1,4 @@
-/* command_bid.c - `coalition lattice bid`: makes a bundle that pays what it offers, and bids with
- * it. */
+/* command_bid.c - `coalition lattice bid`: bids with a bundle that pays what it offers. */
 #include "atelier/executor.h"
 #include "lattice/commands.h"
 #include "offer/bid.h"
@@ -14,7 +13,6 @@
 
 struct bidding {
     struct coa_tool *tool;
-    struct mk_env *loop;
     struct lattice_files files;
     const char *url;
     struct evm_account account;
@@ -34,7 +32,7 @@ static int bid_find_node(struct bidding *b)
     struct mk_buf text = {0};
 
     b->url = coa_tool_word(b->tool, "--rpc", 0);
-    if (b->url == NULL && mk_files_read(b->loop, &text, path, 0, MK_TEXT_MAX, NULL) == 0 &&
+    if (b->url == NULL && mk_files_read(b->files.loop, &text, path, 0, MK_TEXT_MAX, NULL) == 0 &&
         coa_read(&settings, &(struct coa_form){&atelier_settings_type}, path,
                  (struct mk_str){(const char *)text.p, text.n}, a, NULL) == 0 &&
         settings.rpc_url.n > 0)
@@ -50,15 +48,16 @@ static int bid_ask_node(struct bidding *b, struct mk_fault *reterr)
     json_t *count = NULL, *price = NULL, *funds = NULL;
     json_t *who = json_pack("[os]", evm_json_address(&b->account.address), "latest");
     evm_wei balance;
-    int rv = evm_chain_wait(b->loop, b->url, b->payment.chain_id, ms, reterr);
+    int rv = evm_chain_wait(b->files.loop, b->url, b->payment.chain_id, ms, reterr);
 
     if (rv == 0)
-        rv = evm_rpc_wait(b->loop, &count, b->url, "eth_getTransactionCount", json_incref(who), ms,
+        rv = evm_rpc_wait(b->files.loop, &count, b->url, "eth_getTransactionCount",
+                          json_incref(who), ms, reterr);
+    if (rv == 0)
+        rv = evm_rpc_wait(b->files.loop, &funds, b->url, "eth_getBalance", json_incref(who), ms,
                           reterr);
     if (rv == 0)
-        rv = evm_rpc_wait(b->loop, &funds, b->url, "eth_getBalance", json_incref(who), ms, reterr);
-    if (rv == 0)
-        rv = evm_rpc_wait(b->loop, &price, b->url, "eth_gasPrice", NULL, ms, reterr);
+        rv = evm_rpc_wait(b->files.loop, &price, b->url, "eth_gasPrice", NULL, ms, reterr);
     if (rv == 0 && (evm_json_get_u64(&b->payment.nonce, count) != 0 ||
                     evm_json_get_quantity(&b->payment.max_fee, price) != 0))
         rv = mk_fault(reterr, MK_EPROTOCOL, "the node's nonce or gas price is no number");
@@ -146,9 +145,9 @@ static int bid_send(struct bidding *b, struct mk_bond *bond)
     struct coa_tool *t = b->tool;
     const struct offer_content *c = b->files.organisms[LATTICE_OFFER]->content;
     const struct offer_bidder me = {
-        b->loop, {.network = t->network}, b->files.ids[LATTICE_OFFER].organism_id, c};
+        b->files.loop, {.network = t->network}, b->files.ids[LATTICE_OFFER].organism_id, c};
     const struct evm_word payment = evm_tx_hash(b->txs[b->bundle.txs.n - 1]);
-    const uint64_t now_ms = mk_wall_ms(b->loop);
+    const uint64_t now_ms = mk_wall_ms(b->files.loop);
     uint64_t slot = offer_open_slot(c, now_ms);
     struct mk_fault fault;
     struct offer_bid bid;
@@ -159,7 +158,8 @@ static int bid_send(struct bidding *b, struct mk_bond *bond)
         return status;
     rv = offer_bid_make(&bid, &me, slot, now_ms, b->payment.value, &b->bundle, &t->arena, &fault);
     if (rv == 0)
-        rv = offer_bid_wait(b->loop, bond, &bid, lattice_tool_patience_ms(t, &c->clock, 2), &fault);
+        rv = offer_bid_wait(b->files.loop, bond, &bid, lattice_tool_patience_ms(t, &c->clock, 2),
+                            &fault);
     if (rv != 0)
         return coa_tool_fail(t, rv, &fault);
     id = offer_bid_id(&me.deployment, &bid);
@@ -179,8 +179,6 @@ int atelier_command_bid(struct coa_tool *t)
 
     if (status == 0)
         status = lattice_tool_need(t, &b.files, LATTICE_ATELIER);
-    if (status == 0)
-        status = coa_tool_loop(t, &b.loop);
     if (status == 0)
         status = bid_make_bundle(&b);
     if (status == 0)

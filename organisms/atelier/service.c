@@ -1,8 +1,8 @@
 /* service.c - atelier as a service (coalition/service.h). */
 #include "atelier/internal.h"
 
-#define GAS_LIMIT_MIN \
-    240000u /* so that a transfer fits into an eighth, and the tail into a quarter */
+/* A transfer must fit into an eighth of it, and the tail into a quarter. */
+#define GAS_LIMIT_MIN 240000u
 
 static int service_check(const void *value, struct mk_fault *reterr)
 {

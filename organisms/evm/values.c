@@ -1,6 +1,8 @@
 /* values.c - hex, addresses, words and account keys as people and nodes write them. */
 #include "evm/evm.h"
 
+#include "threshold/json.h"
+
 #include <ctype.h>
 #include <mosaik/crypto.h>
 #include <string.h>
@@ -95,13 +97,7 @@ int evm_account_parse(struct evm_account *ret, struct mk_bytes file, struct mk_f
     struct evm_account a;
     int rv = 0;
 
-    if (file.n >= 3 && memcmp(file.p, "\xef\xbb\xbf", 3) == 0)
-        file = MK_BYTES(file.p + 3, file.n - 3);
-    while (file.n > 0 && file.p[0] <= ' ')
-        file = MK_BYTES(file.p + 1, file.n - 1);
-    while (file.n > 0 && file.p[file.n - 1] <= ' ')
-        file.n--;
-    if (evm_unhex_exact(a.key, sizeof a.key, (struct mk_str){(const char *)file.p, file.n}) != 0 ||
+    if (evm_unhex_exact(a.key, sizeof a.key, threshold_trim(file)) != 0 ||
         mk_evm_address(a.address.b, a.key) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED,
                       "an account file is UTF-8 text with a secp256k1 key of 64 hex digits; "

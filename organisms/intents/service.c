@@ -53,7 +53,7 @@ static void router_open_window(const struct router *r, struct span *s)
     span_open(s, MK_BYTES("w", 1), society_add(span_now(s), r->content.frame.window));
 }
 
-static void router_advanced(struct mk_machine *m, struct span *s, struct mk_apply *a)
+static void router_time_passed(struct mk_machine *m, struct span *s, struct mk_apply *a)
 {
     struct router *r = SOCIETY_OF(m, router);
 
@@ -155,8 +155,8 @@ static int router_command(struct mk_machine *m, struct span *s, struct mk_apply 
 }
 
 /* A lattice has reached a slot. Those more than `keep` before it leave the map. */
-static void router_advance(struct router *r, struct mk_apply *a, struct mk_member_id lattice,
-                           uint64_t slot)
+static void router_reach_slot(struct router *r, struct mk_apply *a, struct mk_member_id lattice,
+                              uint64_t slot)
 {
     const struct intents_head *head =
         society_table_ensure(&r->heads, &(struct intents_head){lattice, slot});
@@ -170,8 +170,8 @@ static void router_advance(struct router *r, struct mk_apply *a, struct mk_membe
     society_table_put(&r->heads, &(struct intents_head){lattice, slot, .total = head->total});
 }
 
-static int router_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
-                      const struct span_datum *d, struct mk_buf *ret_key)
+static int router_take_pool(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                            const struct span_datum *d, struct mk_buf *ret_key)
 {
     const size_t prefix = strlen(INTENTS_PREFIX);
     struct intents_open open = {.seen = {true, d->commit->pointer}};
@@ -182,8 +182,8 @@ static int router_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
     (void)ret_key;
     if (mk_decode(&pool, &unseal_pool_type, d->commit->payload, &arena, NULL) != 0)
         pool.orders.n = 0;
-    router_advance(r, a, mk_member_id_of(society_lattice_of(&r->content, &open.seen.v.member)),
-                   open.seen.v.clock);
+    router_reach_slot(r, a, mk_member_id_of(society_lattice_of(&r->content, &open.seen.v.member)),
+                      open.seen.v.clock);
     for (size_t i = 0; i < pool.orders.n; i++) {
         struct mk_bytes tx = pool.orders.v[i].tx;
 
@@ -193,7 +193,7 @@ static int router_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
             router_admit(r, s, a, &open);
     }
     mk_arena_done(&arena);
-    return MK_ENOTFOUND;
+    return MK_ENOTFOUND; /* a pool belongs to no case of the frame */
 }
 
 /* --- a window ends ---------------------------------------------------------------------------- */
@@ -273,8 +273,8 @@ static void router_fill(struct router *r, struct mk_apply *a, const struct inten
                                                         head->total + all.n - head->routed.n});
 }
 
-static void router_seal(struct mk_machine *m, struct span *s, struct mk_apply *a,
-                        struct span_case *c)
+static void router_end_window(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                              struct span_case *c)
 {
     struct router *r = SOCIETY_OF(m, router);
     struct intents_order *orders = mk_alloc((r->open.n + 1) * sizeof *orders);
@@ -348,9 +348,9 @@ static int router_check(const void *content, struct mk_fault *reterr)
     const struct intents *c = content;
 
     if (c->room == 0 || c->room > INTENTS_ROOM_MAX)
-        return mk_fault(reterr, MK_EMALFORMED, "room: room must be 1 to %u", INTENTS_ROOM_MAX);
+        return mk_fault(reterr, MK_EMALFORMED, "room: it must be 1 to %u", INTENTS_ROOM_MAX);
     if (c->keep > INTENTS_KEEP_MAX)
-        return mk_fault(reterr, MK_EMALFORMED, "keep: keep is at most %u slots", INTENTS_KEEP_MAX);
+        return mk_fault(reterr, MK_EMALFORMED, "keep: it is at most %u slots", INTENTS_KEEP_MAX);
     if (society_check_window(c, reterr) != 0)
         return MK_EMALFORMED;
     return society_lattices_check(c, reterr);
@@ -363,10 +363,10 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
                                               .query = router_query};
     static const struct span_rules rules = {
         .cited[SPAN_VOICE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
-        .key = router_key,
-        .seal = router_seal,
+        .key = router_take_pool,
+        .seal = router_end_window,
         .command = router_command,
-        .advanced = router_advanced,
+        .advanced = router_time_passed,
         .metrics = router_metrics};
     struct router *r;
 

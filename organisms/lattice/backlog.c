@@ -7,36 +7,38 @@
 
 #define TAKEN_MAX (4 * LATTICE_BACKLOG_MAX)
 
-#define WORD_TABLE(F, S) \
-    F(S, mk_u64, slot)   \
-    F(S, mk_peer, peer)  \
-    F(S, mk_id, said)
-MK_STRUCT_DECLARE(lattice_word, WORD_TABLE)
-MK_STRUCT_DEFINE(lattice_word, "LatticeWord", WORD_TABLE)
+#define BALLOT_TABLE(F, S) \
+    F(S, mk_u64, slot)     \
+    F(S, mk_peer, peer)    \
+    F(S, mk_id, digest)
+MK_STRUCT_DECLARE(lattice_ballot, BALLOT_TABLE)
+MK_STRUCT_DEFINE(lattice_ballot, "LatticeBallot", BALLOT_TABLE)
 
 void lattice_votes_init(struct lattice_machine *m, struct society_table *votes)
 {
-    society_machine_table(&m->state, votes, &lattice_word_type, SOCIETY_KEY(lattice_word, peer));
+    society_machine_table(&m->state, votes, &lattice_ballot_type,
+                          SOCIETY_KEY(lattice_ballot, peer));
 }
 
 size_t lattice_vote(struct society_table *votes, struct mk_apply *a, const struct mk_type *t,
                     const void *record)
 {
-    struct lattice_word word = {*(const uint64_t *)record, *lattice_record_peer(t, record)};
+    struct lattice_ballot ballot = {*(const uint64_t *)record, *lattice_record_peer(t, record)};
     struct society_range range;
     struct mk_buf b = {0};
     size_t alike = 0;
 
     mk_encode(&b, t, record);
-    word.said = mk_hash(MK_BYTES(b.p, b.n - sizeof(struct mk_peer) - sizeof(struct mk_signature)));
+    ballot.digest =
+        mk_hash(MK_BYTES(b.p, b.n - sizeof(struct mk_peer) - sizeof(struct mk_signature)));
     mk_buf_done(&b);
-    society_table_put(votes, &word);
-    range = society_table_range(votes, &word.slot, sizeof word.slot);
+    society_table_put(votes, &ballot);
+    range = society_table_range(votes, &ballot.slot, sizeof ballot.slot);
     for (size_t i = range.first; i < range.end; i++) {
-        const struct lattice_word *other = society_table_at(votes, i);
+        const struct lattice_ballot *other = society_table_at(votes, i);
 
-        alike +=
-            mk_id_eq(&other->said, &word.said) && mk_roster_has(mk_apply_roster(a), &other->peer);
+        alike += mk_id_eq(&other->digest, &ballot.digest) &&
+                 mk_roster_has(mk_apply_roster(a), &other->peer);
     }
     return alike;
 }
@@ -44,7 +46,7 @@ size_t lattice_vote(struct society_table *votes, struct mk_apply *a, const struc
 bool lattice_has_voted(const struct society_table *votes, uint64_t slot,
                        const struct mk_peer *member)
 {
-    return society_table_find(votes, &(struct lattice_word){slot, *member}) != NULL;
+    return society_table_find(votes, &(struct lattice_ballot){slot, *member}) != NULL;
 }
 
 size_t lattice_votes_count(const struct society_table *votes, uint64_t slot)

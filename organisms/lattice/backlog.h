@@ -1,5 +1,4 @@
-/* backlog.h - machine state for what members must agree on, and for slots that finish in any order.
- */
+/* backlog.h - members' votes, and slots that finish in any order, as state of a machine. */
 #ifndef ORGANISMS_LATTICE_BACKLOG_H
 #define ORGANISMS_LATTICE_BACKLOG_H
 
@@ -7,7 +6,7 @@
 
 #define LATTICE_BACKLOG_MAX 256u /* unfinished slots; one more displaces the earliest */
 
-/** Makes *votes a table of the machine, with each member's last word on each slot. */
+/** Makes *votes a table of the machine, with each member's latest vote on each slot. */
 void lattice_votes_init(struct lattice_machine *m, struct society_table *votes);
 /** Counts a checked, signed record that begins with its slot. Returns how many members of the
  * present roster now say the same. */
@@ -15,7 +14,7 @@ size_t lattice_vote(struct society_table *votes, struct mk_apply *a, const struc
                     const void *record);
 bool lattice_has_voted(const struct society_table *votes, uint64_t slot,
                        const struct mk_peer *member);
-/** How many members have spoken of the slot. */
+/** How many members have voted on the slot. */
 size_t lattice_votes_count(const struct society_table *votes, uint64_t slot);
 
 struct lattice_backlog {

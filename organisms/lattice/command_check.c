@@ -1,5 +1,4 @@
-/* command_check.c - `coalition lattice check`: what no single organism's file can check by itself.
- */
+/* command_check.c - `coalition lattice check`: the rules that span several organisms' files. */
 #include "lattice/commands.h"
 
 #include <mosaik/roster.h>
@@ -76,7 +75,7 @@ static void check_source(struct check *c, enum lattice_organism o, const struct 
                "clock differs from that of an organism that it reads");
 }
 
-static void check_front(struct check *c)
+static void check_zipnet_and_unseal(struct check *c)
 {
     const struct zipnet_content *zipnet = check_content(c, LATTICE_ZIPNET);
     const struct unseal_content *unseal = check_content(c, LATTICE_UNSEAL);
@@ -100,7 +99,7 @@ static void check_front(struct check *c)
                "done_ms must be less than zipnet's");
 }
 
-static void check_back(struct check *c)
+static void check_whole_lattice(struct check *c)
 {
     const struct unseal_content *unseal = check_content(c, LATTICE_UNSEAL);
     const struct offer_content *offer = check_content(c, LATTICE_OFFER);
@@ -182,9 +181,9 @@ int lattice_command_check(struct coa_tool *t)
     }
     if (t->coalition->lattice != NULL)
         check_lattice_file(&c, t->coalition->lattice);
-    check_front(&c);
+    check_zipnet_and_unseal(&c);
     if (c.result.organisms.n == COA_LATTICE_ORGANISMS)
-        check_back(&c);
+        check_whole_lattice(&c);
     if (t->json)
         coa_tool_say(t, &lattice_checked_type, &c.result);
     else

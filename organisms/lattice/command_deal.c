@@ -1,4 +1,4 @@
-/* command_deal.c - `coalition lattice deal` and `join`: the ceremony by files. A deal's file is
+/* command_deal.c - `coalition lattice deal`, `join` and `seat`, which make seats. A deal's file is
  * TOML, so it survives mail and chat. */
 #include "lattice/ceremony.h"
 #include "lattice/commands.h"
@@ -46,16 +46,6 @@ static int deal_ceremony(struct coa_tool *t, struct lattice_ceremony *ret,
     return status != 0 ? status : coa_tool_key(t, 0, ret_key);
 }
 
-static int deal_draw(struct coa_tool *t, uint8_t ret[32])
-{
-    struct mk_env *loop;
-    int status = coa_tool_loop(t, &loop);
-
-    if (status == 0)
-        mk_entropy(loop, ret, 32);
-    return status;
-}
-
 int lattice_command_deal(struct coa_tool *t)
 {
     const struct mk_key *key = NULL;
@@ -63,14 +53,16 @@ int lattice_command_deal(struct coa_tool *t)
     struct lattice_deal deal;
     struct mk_buf text = {0};
     struct mk_fault fault;
+    struct mk_env *loop = NULL;
     uint8_t seed[32];
     int status = deal_ceremony(t, &c, &key);
 
     if (status == 0)
-        status = deal_draw(t, seed);
-    if (status == 0)
-        status =
-            coa_tool_fail(t, lattice_deal_make(&c, &deal, key, seed, &t->arena, &fault), &fault);
+        status = coa_tool_loop(t, &loop);
+    if (status != 0)
+        return status;
+    mk_entropy(loop, seed, sizeof seed);
+    status = coa_tool_fail(t, lattice_deal_make(&c, &deal, key, seed, &t->arena, &fault), &fault);
     mk_wipe(seed, sizeof seed);
     if (status != 0)
         return status;
@@ -145,7 +137,8 @@ int lattice_command_seat(struct coa_tool *t)
     const char *name = coa_tool_word(t, "ORGANISM", 0);
     const bool server = strcmp(name, "zipnet") == 0;
     struct lattice_seat seat = {0};
-    struct mk_b32 public = {{0}};
+    struct mk_env *loop = NULL;
+    struct mk_b32 public;
     char hex[MK_ID_HEX];
     uint8_t number = 0;
     int status = coa_tool_value(t, "NUMBER", 0, &mk_u8_type, &number);
@@ -154,14 +147,14 @@ int lattice_command_seat(struct coa_tool *t)
         ((!server && strcmp(name, "tally") != 0) || number == 0 || number > MK_ROSTER_MAX))
         status = coa_tool_misuse(t, "expected zipnet or tally, and a number from 1 to %u",
                                  MK_ROSTER_MAX);
-    while (status == 0 && mk_evm_address(public.b, seat.secret) != 0)
-        status = deal_draw(t, seat.secret);
-    if (server)
-        mk_x25519(public.b, seat.secret, NULL);
-    mk_hex(hex, public.b, server ? sizeof public : sizeof(struct evm_address));
-    seat.number = number;
     if (status == 0)
-        status = deal_save_seat(t, &seat);
+        status = coa_tool_loop(t, &loop);
+    if (status != 0)
+        return status;
+    mk_hex(hex, public.b,
+           lattice_seat_draw(loop, &seat, public.b, server ? LATTICE_ZIPNET : LATTICE_TALLY));
+    seat.number = number;
+    status = deal_save_seat(t, &seat);
     if (status == 0)
         coa_tool_print(t, t->json ? "{\"public\":\"%s\"}" : "%s", hex);
     return status;

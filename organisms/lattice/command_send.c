@@ -2,11 +2,11 @@
  * leaves, also after Ctrl-C. Where the pool is closed to readers, a broadcast that has it suffices.
  */
 #include "lattice/commands.h"
+#include "threshold/json.h"
 #include "unseal/wallet.h"
 
 #include <mosaik/feed.h>
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -17,8 +17,7 @@
 struct sending {
     struct coa_tool *tool;
     struct lattice_files files;
-    struct mk_env *loop;
-    struct mk_buf tx;
+    struct mk_bytes tx;
     struct zipnet_client *client;
     struct unseal_letter letter;
     struct mk_feed *pools;
@@ -42,13 +41,11 @@ static int send_read_tx(struct sending *s)
 
     if (status != 0)
         return status;
-    while (hex.n > 0 && isspace(hex.p[hex.n - 1]))
-        hex.n--;
-    if (evm_unhex(&s->tx, (struct mk_str){(const char *)hex.p, hex.n}) != 0 || s->tx.n == 0)
+    if (threshold_unhex(&s->tx, threshold_trim(hex), &s->tool->arena) != 0 || s->tx.n == 0)
         return coa_tool_misuse(s->tool, "TX: expected hex digits, with or without 0x");
     if (atelier == NULL || coa_tool_word(s->tool, "--raw", 0) != NULL)
         return 0;
-    if (evm_tx_decode(&tx, &sender, mk_buf_bytes(&s->tx), &fault) != 0)
+    if (evm_tx_decode(&tx, &sender, s->tx, &fault) != 0)
         return coa_tool_error(s->tool, MK_EMALFORMED, "TX: %s", fault.text);
     if (tx.chain_id != ((const struct atelier_content *)atelier->content)->chain_id)
         return coa_tool_error(s->tool, MK_EINVALID,
@@ -76,7 +73,7 @@ static void send_pool(struct mk_feed *f, uint64_t index, struct mk_bytes item)
     (void)index;
     if (mk_decode(&pool, &unseal_pool_type, item, &arena, NULL) == 0) {
         s->newest_pool = pool.slot;
-        if (s->pooled_slot == 0 && unseal_orders_have(pool.orders, mk_buf_bytes(&s->tx)))
+        if (s->pooled_slot == 0 && unseal_orders_have(pool.orders, s->tx))
             s->pooled_slot = pool.slot;
     }
     mk_arena_done(&arena);
@@ -99,7 +96,7 @@ static int send_open(struct sending *s)
 {
     static const struct mk_feed_cbs cbs = {.item = send_pool, .ended = send_pool_ended};
     struct coa_tool *t = s->tool;
-    struct unseal_order order = {mk_buf_bytes(&s->tx), {coa_tool_word(t, "--refund", 0) != NULL}};
+    struct unseal_order order = {s->tx, {coa_tool_word(t, "--refund", 0) != NULL}};
     struct mk_bond *zipnet = NULL, *unseal = NULL;
     struct mk_fault fault;
     int rv, status = lattice_tool_address(t, "--refund", &order.refund.v);
@@ -110,14 +107,15 @@ static int send_open(struct sending *s)
         status = lattice_tool_bond(t, &s->files, LATTICE_ZIPNET, &zipnet);
     if (status != 0)
         return status;
-    rv = unseal_letter_init(&s->letter, s->loop, &s->files.ids[LATTICE_UNSEAL].organism_id,
+    rv = unseal_letter_init(&s->letter, s->files.loop, &s->files.ids[LATTICE_UNSEAL].organism_id,
                             s->files.organisms[LATTICE_UNSEAL]->content, &order, &fault);
     s->letter.letter.done = send_broadcast;
     if (rv == 0)
-        rv = zipnet_client_open(&s->client,
-                                &(struct zipnet_client_options){
-                                    s->loop, zipnet, s->files.organisms[LATTICE_ZIPNET]->content},
-                                &fault);
+        rv = zipnet_client_open(
+            &s->client,
+            &(struct zipnet_client_options){s->files.loop, zipnet,
+                                            s->files.organisms[LATTICE_ZIPNET]->content},
+            &fault);
     if (rv == 0)
         mk_feed_open(unseal, &s->pools, &unseal_surfaces[UNSEAL_POOL],
                      &(struct mk_feed_options){MK_FEED_NEWEST}, &cbs, s);
@@ -127,7 +125,15 @@ static int send_open(struct sending *s)
 /** The slot in which the order has arrived, or 0. */
 static uint64_t send_arrival(const struct sending *s)
 {
-    return s->queued ? 0 : s->pool_closed ? s->broadcast_slot : s->pooled_slot;
+    if (s->queued)
+        return 0;
+    return s->pool_closed ? s->broadcast_slot : s->pooled_slot;
+}
+
+/* With cover it stays one round longer, so that its last one looks like the others. */
+static bool send_may_leave(const struct sending *s, const struct zipnet_client_status *client)
+{
+    return send_arrival(s) != 0 && (s->cover == 0 || client->envelopes > s->cover + 1u);
 }
 
 static void send_note_progress(struct sending *s, const struct zipnet_client_status *client)
@@ -139,24 +145,23 @@ static void send_note_progress(struct sending *s, const struct zipnet_client_sta
 
 static int send_run(struct sending *s)
 {
-    const struct zipnet_content *c = s->files.organisms[LATTICE_ZIPNET]->content;
     const struct zipnet_client_status *client = zipnet_client_status(s->client);
-    const uint64_t patience_ms = coa_tool_word(s->tool, "--timeout", 0) != NULL
-                                     ? coa_tool_left_ms(s->tool)
-                                     : (uint64_t)(PATIENCE_SLOTS + s->cover) * c->clock.slot_ms;
-    const uint64_t deadline_ns = mk_now(s->loop) + patience_ms * MK_MS;
+    const uint64_t patience_ms =
+        coa_tool_word(s->tool, "--timeout", 0) != NULL
+            ? coa_tool_left_ms(s->tool)
+            : (uint64_t)(PATIENCE_SLOTS + s->cover) * s->files.clock->slot_ms;
+    const uint64_t deadline_ns = mk_now(s->files.loop) + patience_ms * MK_MS;
     uint64_t quiet; /* rounds before the first attempt */
 
-    mk_entropy(s->loop, &quiet, sizeof quiet);
+    mk_entropy(s->files.loop, &quiet, sizeof quiet);
     quiet %= s->cover + 1u;
-    mk_loop_on_signal(s->loop, send_interrupt, s);
-    /* With cover it leaves only after its last round, so that this one looks like the others. */
-    while ((send_arrival(s) == 0 || (s->cover > 0 && client->envelopes <= s->cover + 1u)) &&
-           !s->interrupted && client->error == 0 && mk_now(s->loop) < deadline_ns) {
+    mk_loop_on_signal(s->files.loop, send_interrupt, s);
+    while (!send_may_leave(s, client) && !s->interrupted && client->error == 0 &&
+           mk_now(s->files.loop) < deadline_ns) {
         if (!s->queued && send_arrival(s) == 0 && s->newest_pool >= s->broadcast_slot &&
             client->envelopes >= quiet)
             s->queued = zipnet_client_send(s->client, &s->letter.letter) == 0;
-        mk_loop_turn(s->loop, TURN_MS);
+        mk_loop_turn(s->files.loop, TURN_MS);
         send_note_progress(s, client);
     }
     if (send_arrival(s) != 0)
@@ -176,7 +181,7 @@ static void send_report(const struct sending *s)
     struct mk_id hash;
     char hex[MK_ID_HEX];
 
-    mk_keccak256(hash.b, mk_buf_bytes(&s->tx));
+    mk_keccak256(hash.b, s->tx);
     coa_tool_print(s->tool,
                    s->tool->json ? "{\"slot\":%" PRIu64
                                    ",\"hash\":\"0x%s\",\"attempts\":%u,\"crowd\":%zu}"
@@ -186,13 +191,11 @@ static void send_report(const struct sending *s)
 
 int lattice_command_send(struct coa_tool *t)
 {
-    struct sending *s =
-        mk_arena_take(&t->arena, sizeof *s); /* the signal hook outlives this call */
+    /* The signal hook outlives this call. */
+    struct sending *s = mk_arena_take(&t->arena, sizeof *s);
     int status = lattice_tool_open(t, &s->files);
 
     s->tool = t;
-    if (status == 0)
-        status = coa_tool_loop(t, &s->loop);
     if (status == 0)
         status = coa_tool_value(t, "--cover", 0, &mk_u16_type, &s->cover);
     if (status == 0)
@@ -208,6 +211,5 @@ int lattice_command_send(struct coa_tool *t)
     zipnet_client_close(s->client);
     mk_feed_close(s->pools);
     unseal_letter_done(&s->letter);
-    mk_buf_done(&s->tx);
     return status;
 }

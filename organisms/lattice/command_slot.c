@@ -65,22 +65,6 @@ static void slot_print(struct coa_tool *t, const struct lattice_station *s)
     coa_tool_print(t, "%-8s %-6s %s%s", s->organism.p, s->state.p, text.text, commit.text);
 }
 
-static int slot_choose(struct coa_tool *t, const struct lattice_files *f, uint64_t *ret)
-{
-    struct mk_env *loop = NULL;
-    int status = coa_tool_loop(t, &loop);
-
-    for (unsigned o = 0; status == 0 && o < COA_LATTICE_ORGANISMS; o++) {
-        /* Every content begins with its clock. */
-        const struct lattice_clock *clock =
-            f->organisms[o] != NULL ? f->organisms[o]->content : NULL;
-
-        if (clock != NULL)
-            *ret = lattice_slot_at(clock, mk_wall_ms(loop), clock->slot_ms);
-    }
-    return status != 0 ? status : coa_tool_value(t, "SLOT", 0, &mk_u64_type, ret);
-}
-
 int lattice_command_slot(struct coa_tool *t)
 {
     struct lattice_station stations[COA_LATTICE_ORGANISMS] = {0};
@@ -88,8 +72,10 @@ int lattice_command_slot(struct coa_tool *t)
     struct lattice_files f;
     int status = lattice_tool_open(t, &f);
 
-    if (status == 0)
-        status = slot_choose(t, &f, &walk.slot);
+    if (status != 0)
+        return status;
+    walk.slot = lattice_slot_at(f.clock, mk_wall_ms(f.loop), f.clock->slot_ms);
+    status = coa_tool_value(t, "SLOT", 0, &mk_u64_type, &walk.slot);
     if (status == 0 && !t->json)
         coa_tool_print(t, "slot %" PRIu64, walk.slot);
     for (unsigned o = 0; status == 0 && o < COA_LATTICE_ORGANISMS && !walk.stands_at.some; o++) {

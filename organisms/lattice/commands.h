@@ -14,6 +14,8 @@ extern "C" {
 struct lattice_files {
     const struct coa_organism_file *organisms[COA_LATTICE_ORGANISMS];
     struct coa_organism_ids ids[COA_LATTICE_ORGANISMS];
+    const struct lattice_clock *clock;
+    struct mk_env *loop; /* the command's */
 };
 /** Reads the word FILE: a lattice file, a coalition file or a directory of `up` with one lattice or
  * some of its organisms, or the file of one organism. */

@@ -1,7 +1,7 @@
-organisms_src += files('backlog.c', 'ceremony.c', 'command_check.c', 'command_deal.c', 'command_new.c',
+organisms_src += files('backlog.c', 'bitmap.c', 'ceremony.c', 'command_check.c', 'command_deal.c', 'command_new.c',
                        'command_send.c', 'command_slot.c', 'driver.c', 'input.c', 'machine.c',
                        'opening.c', 'page.c', 'plan.c', 'plan_files.c', 'record.c', 'seal.c', 'seat.c',
-                       'service.c', 'slot.c', 'types.c')
+                       'service.c', 'slot.c', 'tool.c', 'types.c')
 organisms_src += custom_target(output: 'page_files.c', input: files('page.html', 'page.js'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'lattice_page_files', meson.current_source_dir(), '@INPUT@'])
 organisms_headers += ['lattice/ceremony.h', 'lattice/lattice.h', 'lattice/seal.h']

@@ -11,11 +11,11 @@
 MK_STRUCT_DECLARE(lattice_listed, LISTED_TABLE)
 MK_STRUCT_DEFINE(lattice_listed, "LatticeListed", LISTED_TABLE)
 
-#define SPOKEN_TABLE(F, S) \
-    F(S, mk_u8, seat)      \
+#define SEAT_SHARES_TABLE(F, S) \
+    F(S, mk_u8, seat)           \
     F(S, lattice_points, points)
-MK_STRUCT_DECLARE(lattice_spoken, SPOKEN_TABLE)
-MK_STRUCT_DEFINE(lattice_spoken, "LatticeSpoken", SPOKEN_TABLE)
+MK_STRUCT_DECLARE(lattice_seat_shares, SEAT_SHARES_TABLE)
+MK_STRUCT_DEFINE(lattice_seat_shares, "LatticeSeatShares", SEAT_SHARES_TABLE)
 
 void lattice_opening_init(struct lattice_opening *o, struct lattice_machine *m,
                           const struct lattice_key *key)
@@ -23,7 +23,7 @@ void lattice_opening_init(struct lattice_opening *o, struct lattice_machine *m,
     o->machine = m;
     mk_datum_copy(&o->key, &lattice_key_type, key, &m->state.arena);
     society_machine_table(&m->state, &o->sealed, &lattice_listed_type, sizeof(uint8_t));
-    society_machine_table(&m->state, &o->shares, &lattice_spoken_type, sizeof(uint8_t));
+    society_machine_table(&m->state, &o->shares, &lattice_seat_shares_type, sizeof(uint8_t));
 }
 
 void lattice_opening_clear(struct lattice_opening *o)
@@ -82,7 +82,7 @@ int lattice_opening_take(struct lattice_opening *o, struct mk_apply *a,
     label = lattice_opening_label(o, 0);
     if (!lattice_shares_verify(s, &o->key, &label, heads))
         return mk_refuse(a, "shares: the proof is wrong");
-    society_table_put(&o->shares, &(struct lattice_spoken){s->seat, s->points});
+    society_table_put(&o->shares, &(struct lattice_seat_shares){s->seat, s->points});
     return 0;
 }
 
@@ -100,7 +100,7 @@ struct mk_bytes lattice_opening_read(struct lattice_opening *o, size_t i)
     struct mk_b32 secret;
 
     for (size_t k = 0; k < o->key.threshold; k++) {
-        const struct lattice_spoken *s = society_table_at(&o->shares, k);
+        const struct lattice_seat_shares *s = society_table_at(&o->shares, k);
 
         shares[k] = (struct lattice_shares){.seat = s->seat, .points = s->points};
     }
@@ -130,8 +130,7 @@ int lattice_opening_check_seat(const struct lattice_opening *o, struct lattice_d
     return 0;
 }
 
-/* A corrupt leader could put any ciphertext into a snapshot, such as a losing bid of another slot.
- */
+/* A corrupt leader could put any ciphertext into a snapshot, such as an old losing bid. */
 static bool opening_is_checked(const struct lattice_opening *o)
 {
     for (size_t i = 0; o->machine->restored && i < o->sealed.n; i++) {
@@ -159,7 +158,7 @@ bool lattice_opening_due(const struct lattice_opening *o, struct lattice_driver 
     label = lattice_opening_label(o, 0);
     memcpy(&list, heads.v, sizeof list);
     /* Even a refused share stands in the log, so a member that replays a slot which ended Late
-     * must not speak: that would open what has to stay sealed. */
+     * must send none: that would open what has to stay sealed. */
     if (lattice_reached(d, lattice_time_ms(&d->clock, label.slot,
                                            d->stage_ms[d->machine->rules->n_stages - 1])) ||
         !lattice_due(d, p, label.slot, list) || !opening_is_checked(o))

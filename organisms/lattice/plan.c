@@ -40,7 +40,7 @@ static void plan_set_times(struct lattice_plan *p, enum lattice_preset_number pr
 
 /* --- keys ------------------------------------------------------------------------------------- */
 
-static void plan_draw(struct mk_env *e, struct mk_key *ret, size_t n)
+static void plan_draw_keys(struct mk_env *e, struct mk_key *ret, size_t n)
 {
     uint8_t seed[32];
 
@@ -56,18 +56,28 @@ static int plan_member_order(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
+size_t lattice_seat_draw(struct mk_env *e, struct lattice_seat *io, uint8_t *ret_public,
+                         enum lattice_organism o)
+{
+    mk_entropy(e, io->secret, sizeof io->secret);
+    if (o == LATTICE_ZIPNET) {
+        mk_x25519(ret_public, io->secret, NULL);
+        return sizeof(struct mk_b32);
+    }
+    while (mk_evm_address(ret_public, io->secret) != 0)
+        mk_entropy(e, io->secret, sizeof io->secret);
+    return sizeof(struct evm_address);
+}
+
 static void plan_seat_servers(struct lattice_plan *p, struct mk_env *e)
 {
     struct zipnet_server *servers =
         mk_arena_take(&p->arena, LATTICE_PLAN_MEMBERS * sizeof *servers);
 
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
-        struct lattice_seat *seat = &p->seats[LATTICE_ZIPNET][i];
-
-        seat->number = i + 1;
-        mk_entropy(e, seat->secret, sizeof seat->secret);
+        p->seats[LATTICE_ZIPNET][i].number = i + 1;
         servers[i].peer = p->peers[i];
-        mk_x25519(servers[i].dh.b, seat->secret, NULL);
+        lattice_seat_draw(e, &p->seats[LATTICE_ZIPNET][i], servers[i].dh.b, LATTICE_ZIPNET);
     }
     p->zipnet.servers = (struct zipnet_servers){servers, LATTICE_PLAN_MEMBERS};
     p->zipnet.aggregators = (struct zipnet_aggregators){&p->aggregator.peer, 1};
@@ -100,10 +110,9 @@ static void plan_seat_signers(struct lattice_plan *p, struct mk_env *e)
         *sorted = mk_arena_take(&p->arena, sizeof drawn);
     struct lattice_seat *seats = p->seats[LATTICE_TALLY];
 
-    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
-        while (mk_evm_address(drawn[i].b, seats[i].secret) != 0)
-            mk_entropy(e, seats[i].secret, sizeof seats[i].secret);
-    }
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
+        lattice_seat_draw(e, &seats[i], drawn[i].b, LATTICE_TALLY);
+    /* A seat's number is the rank of its address. */
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
         for (unsigned k = 0; k < LATTICE_PLAN_MEMBERS; k++)
             seats[i].number += memcmp(&drawn[k], &drawn[i], sizeof drawn[i]) <= 0;
@@ -131,10 +140,10 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
     mk_entropy(e, &p->port, sizeof p->port);
     p->port = (uint16_t)(PORT_FIRST + p->port % PORTS);
 
-    plan_draw(e, &p->operator_, 1);
-    plan_draw(e, &p->aggregator, 1);
-    plan_draw(e, p->covers, LATTICE_PLAN_COVERS);
-    plan_draw(e, p->members, LATTICE_PLAN_MEMBERS);
+    plan_draw_keys(e, &p->operator_, 1);
+    plan_draw_keys(e, &p->aggregator, 1);
+    plan_draw_keys(e, p->covers, LATTICE_PLAN_COVERS);
+    plan_draw_keys(e, p->members, LATTICE_PLAN_MEMBERS);
     qsort(p->members, LATTICE_PLAN_MEMBERS, sizeof p->members[0], plan_member_order);
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
         p->peers[i] = p->members[i].peer;
@@ -147,7 +156,7 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
 /* --- contents --------------------------------------------------------------------------------- */
 
 /** Derives the ids of an organism whose content is complete. */
-static struct lattice_source plan_settle(struct lattice_plan *p, enum lattice_organism o)
+static struct lattice_source plan_derive(struct lattice_plan *p, enum lattice_organism o)
 {
     struct mk_buf b = {0};
 
@@ -173,12 +182,12 @@ int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr)
     if (!p->atelier.payer)
         p->atelier.fee_recipient = p->atelier.settlement;
 
-    p->unseal.zipnet = plan_settle(p, LATTICE_ZIPNET);
-    p->atelier.unseal = plan_settle(p, LATTICE_UNSEAL);
-    p->atelier.offer = plan_settle(p, LATTICE_OFFER);
-    p->relay.atelier = p->tally.atelier = plan_settle(p, LATTICE_ATELIER);
-    p->tally.relay = plan_settle(p, LATTICE_RELAY);
-    plan_settle(p, LATTICE_TALLY);
+    p->unseal.zipnet = plan_derive(p, LATTICE_ZIPNET);
+    p->atelier.unseal = plan_derive(p, LATTICE_UNSEAL);
+    p->atelier.offer = plan_derive(p, LATTICE_OFFER);
+    p->relay.atelier = p->tally.atelier = plan_derive(p, LATTICE_ATELIER);
+    p->tally.relay = plan_derive(p, LATTICE_RELAY);
+    plan_derive(p, LATTICE_TALLY);
     for (unsigned o = 0; rv == 0 && o < p->n; o++) {
         const struct coa_service *s =
             coa_service_of(coa_services, mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]));

@@ -66,6 +66,11 @@ struct lattice_plan {
     struct mk_arena arena;
 };
 
+/** Draws the secret of a zipnet server or of a tally signer. Writes the public half, an X25519 key
+ * or an address, and returns its length. */
+size_t lattice_seat_draw(struct mk_env *e, struct lattice_seat *io, uint8_t *ret_public,
+                         enum lattice_organism o);
+
 /** Draws all keys and holds both ceremonies. The clock begins in this second. A slot_ms other than
  * 0 scales the preset's times. The plan must not be moved afterwards. */
 void lattice_plan_init(struct lattice_plan *ret, struct mk_env *e, const char *name, unsigned n,

@@ -1,5 +1,4 @@
-/* seal.c - see seal.h. A ciphertext and a set of shares each carry one proof of equal logarithms.
- */
+/* seal.c - see seal.h. Ciphertexts and shares carry the same kind of proof. */
 #include "lattice/seal.h"
 #include "threshold/threshold.h"
 
@@ -135,7 +134,9 @@ int lattice_key_check(const struct lattice_key *k, struct mk_fault *reterr)
             return mk_fault(reterr, MK_EMALFORMED,
                             "key: it has a point that is not of ristretto255");
     }
-    for (unsigned i = 0; i <= n; i = i == 0 ? k->threshold + 1u : i + 1) {
+    for (unsigned i = 0; i <= n; i++) {
+        if (threshold_has(THRESHOLD_ALL(k->threshold), i))
+            continue; /* these define the polynomial */
         threshold_interpolate_points(GROUP, &expected, THRESHOLD_ALL(k->threshold), points, i);
         if (!mk_point_eq(GROUP, &expected, &points[i]))
             return mk_fault(reterr, MK_EMALFORMED,

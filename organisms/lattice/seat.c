@@ -1,13 +1,13 @@
 /* seat.c - the file that holds a seat's secret (lattice.h). No message quotes its content. */
 #include "lattice/lattice.h"
+#include "threshold/json.h"
 #include "threshold/threshold.h"
 
 #include <mosaik/files.h>
 
-#include <string.h>
+#include <ctype.h>
 
 #define MAGIC "lattice-seat-v1"
-#define BOM "\xef\xbb\xbf"
 #define FILE_MAX 1024u
 
 void lattice_seat_format(struct mk_buf *out, const struct lattice_seat *s, const char *organism)
@@ -20,56 +20,37 @@ void lattice_seat_format(struct mk_buf *out, const struct lattice_seat *s, const
     mk_wipe(hex, sizeof hex);
 }
 
-static bool seat_blank(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
 static struct mk_str seat_word(struct mk_reader *in)
 {
     size_t n = 0;
 
-    while (in->n > 0 && seat_blank(in->p[0]))
+    while (in->n > 0 && isspace(in->p[0]))
         mk_read_u8(in);
-    while (n < in->n && !seat_blank(in->p[n]))
+    while (n < in->n && !isspace(in->p[n]))
         n++;
     return (struct mk_str){(const char *)mk_read_bytes(in, n).p, n};
-}
-
-/** 0 if it is no seat's number. */
-static unsigned seat_number(struct mk_str word)
-{
-    unsigned number = 0;
-
-    for (size_t i = 0; i < word.n; i++) {
-        number = 10 * number + (unsigned)(word.p[i] - '0');
-        if (word.p[i] < '0' || word.p[i] > '9' || number > MK_ROSTER_MAX)
-            return 0;
-    }
-    return number;
 }
 
 int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file, const char *organism,
                        struct mk_fault *reterr)
 {
-    struct mk_reader in = {file.p, file.n};
+    const struct mk_str line = threshold_trim(file);
+    struct mk_reader in = {(const uint8_t *)line.p, line.n};
     struct mk_str digits;
-    unsigned number;
+    uint64_t number = 0;
 
-    if (file.n >= strlen(BOM) && memcmp(file.p, BOM, strlen(BOM)) == 0)
-        mk_read_bytes(&in, strlen(BOM));
     if (!mk_str_is(seat_word(&in), MAGIC))
         return mk_fault(reterr, MK_EMALFORMED, "a seat is UTF-8 text that begins with " MAGIC);
     if (!mk_str_is(seat_word(&in), organism))
         return mk_fault(reterr, MK_EMALFORMED, "this is a seat of another organism than %s",
                         organism);
-    number = seat_number(seat_word(&in));
+    threshold_decimal(&number, seat_word(&in));
     digits = seat_word(&in);
-    if (number == 0 || seat_word(&in).n > 0 ||
+    if (number == 0 || number > MK_ROSTER_MAX || in.n > 0 ||
         mk_unhex(ret->secret, sizeof ret->secret, digits.p, digits.n) != 0)
         return mk_fault(reterr, MK_EMALFORMED,
                         "a seat ends with its number, 1 to %u, and 64 hex digits", MK_ROSTER_MAX);
-    ret->number = number;
+    ret->number = (unsigned)number;
     return 0;
 }
 

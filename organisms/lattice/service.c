@@ -2,78 +2,6 @@
 #include "lattice/commands.h"
 #include "lattice/driver.h"
 
-#include <coalition/bind.h>
-
-int lattice_tool_open(struct coa_tool *t, struct lattice_files *ret)
-{
-    const char *file = coa_tool_word(t, "FILE", 0);
-    struct coa_coalition_ids ids;
-    struct coa_component *all;
-    int status = coa_tool_coalition(t, file);
-    size_t n, found = 0;
-
-    *ret = (struct lattice_files){0};
-    if (status != 0)
-        return status;
-    coa_coalition_derive(&t->coalition->config, &ids, NULL);
-    n = coa_file_components(t->coalition, &ids, &all, &t->arena);
-    for (size_t i = 0; i < n; i++) {
-        for (unsigned o = 0; all[i].organism != NULL && o < COA_LATTICE_ORGANISMS; o++) {
-            if (!mk_str_is(all[i].organism->content_type, COA_LATTICE_ORGANISM_NAMES[o]))
-                continue;
-            if (ret->organisms[o] != NULL)
-                return coa_tool_error(t, MK_EINVALID,
-                                      "%s has more than one %s; give the file of one lattice", file,
-                                      COA_LATTICE_ORGANISM_NAMES[o]);
-            ret->organisms[o] = all[i].organism;
-            coa_organism_file_ids(all[i].organism, &ret->ids[o]);
-            found++;
-        }
-    }
-    return found > 0 ? 0
-                     : coa_tool_error(t, MK_EINVALID,
-                                      "%s has no lattice; `coalition lattice new` makes one", file);
-}
-
-int lattice_tool_need(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o)
-{
-    if (f->organisms[o] != NULL)
-        return 0;
-    return coa_tool_error(t, MK_EINVALID, "%s has no %s, which this command needs",
-                          coa_tool_word(t, "FILE", 0), COA_LATTICE_ORGANISM_NAMES[o]);
-}
-
-int lattice_tool_bond(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o,
-                      struct mk_bond **ret)
-{
-    char hex[MK_ID_HEX];
-    int status = lattice_tool_need(t, f, o);
-
-    if (status != 0)
-        return status;
-    return coa_tool_bond(t, coa_tool_word(t, "FILE", 0), mk_id_hex(&f->ids[o].stable_id, hex), ret);
-}
-
-uint32_t lattice_tool_patience_ms(const struct coa_tool *t, const struct lattice_clock *c,
-                                  unsigned slots)
-{
-    uint64_t ms = coa_tool_left_ms(t);
-
-    if (coa_tool_word(t, "--timeout", 0) == NULL)
-        ms += (uint64_t)slots * c->slot_ms;
-    return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
-}
-
-int lattice_tool_address(struct coa_tool *t, const char *option, struct evm_address *io)
-{
-    const char *word = coa_tool_word(t, option, 0);
-    struct mk_fault fault;
-
-    if (word != NULL && evm_address_parse(io, mk_str_of(word), &fault) != 0)
-        return coa_tool_misuse(t, "%s: %s", option, fault.text);
-    return 0;
-}
-
 static const char *const new_options[] = {
     "-o: The directory to write",
     "--only: zipnet, or zipnet,unseal: these alone, without a chain",
@@ -108,10 +36,9 @@ static const char *const send_options[] = {
 
 static const struct coa_command commands[] = {
     {"lattice new",
-     "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] [--account ACCOUNT | --settlement "
-     "ADDRESS] [--proposer "
-     "ADDRESS] [--builder ADDRESS] [--endpoint URL] [--preset NAME] [--slot TIME] [--genesis "
-     "SECONDS] [--payload N] [--port N]",
+     "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] "
+     "[--account ACCOUNT | --settlement ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] "
+     "[--endpoint URL] [--preset NAME] [--slot TIME] [--genesis SECONDS] [--payload N] [--port N]",
      "Make a lattice of one operator: keys, seats and all files.", "file", lattice_command_new,
      new_options, true},
     {"lattice deal", "FILE ORGANISM --key NODE -o DEAL [--threshold K] [--attempt N]",

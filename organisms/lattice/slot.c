@@ -1,4 +1,4 @@
-/* slot.c - the clock, reports and bitmaps of lattice.h. */
+/* slot.c - when a slot is due, and how far it has come (lattice.h). */
 #include "lattice/lattice.h"
 
 #include <mosaik/keepalive.h>
@@ -62,29 +62,4 @@ int lattice_report_wait(struct mk_bond *b, struct lattice_report *ret, uint64_t 
     rv = mk_query_wait(b, &outcome, mk_buf_bytes(&query), MK_READ_LINEAR, timeout_ms, a, reterr);
     mk_buf_done(&query);
     return rv != 0 ? rv : mk_decode(ret, &lattice_report_type, outcome.answer, a, reterr);
-}
-
-bool lattice_bit(struct mk_bytes bitmap, size_t i)
-{
-    return i / 8 < bitmap.n && (bitmap.p[i / 8] >> (i % 8) & 1) != 0;
-}
-
-void lattice_bit_set(uint8_t *bitmap, size_t i)
-{
-    bitmap[i / 8] |= (uint8_t)(1u << (i % 8));
-}
-
-size_t lattice_bit_count(struct mk_bytes bitmap)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < bitmap.n; i++)
-        n += (size_t)__builtin_popcount(bitmap.p[i]);
-    return n;
-}
-
-bool lattice_bitmap_fits(struct mk_bytes bitmap, size_t bits)
-{
-    return bitmap.n == LATTICE_BITMAP_LEN(bits) &&
-           (bits % 8 == 0 || bitmap.p[bits / 8] >> (bits % 8) == 0);
 }

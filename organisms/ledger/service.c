@@ -79,8 +79,8 @@ static void ledger_book(struct ledger_machine *l, struct mk_apply *a, const stru
     }
 }
 
-static int ledger_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
-                      const struct span_datum *d, struct mk_buf *ret_key)
+static int ledger_take_refund(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                              const struct span_datum *d, struct mk_buf *ret_key)
 {
     const struct mk_evidence_pointer *of = &d->commit->pointer;
     struct ledger_machine *l = SOCIETY_OF(m, ledger_machine);
@@ -99,7 +99,7 @@ static int ledger_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
                     &(struct ledger_shared){society_map_seq(&l->shared, a),
                                             ledger_merge(&refund.payments, &arena), *of});
     mk_arena_done(&arena);
-    return MK_ENOTFOUND;
+    return MK_ENOTFOUND; /* a refund belongs to no case of the frame */
 }
 
 static void ledger_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
@@ -115,7 +115,7 @@ static int ledger_open(struct mk_machine **ret, const struct coa_start *start,
     static const struct mk_machine_ops ops = {SOCIETY_OPS("ledger", ledger_surfaces)};
     static const struct span_rules rules = {
         .cited[SPAN_VOICE] = {{&tally_surfaces[TALLY_REFUNDS], "slot"}},
-        .key = ledger_key,
+        .key = ledger_take_refund,
         .metrics = ledger_metrics};
     struct ledger_machine *l;
 

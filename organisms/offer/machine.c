@@ -157,8 +157,8 @@ static void machine_stage(struct lattice_machine *base, struct mk_apply *a, unsi
 
 /* --- opening ---------------------------------------------------------------------------------- */
 
-/** Who leads by the opened prices, or NULL; lent until the command ends. */
-static struct offer_winner *machine_leader(struct offer *m)
+/** The highest of the opened bids, or NULL; lent until the command ends. */
+static struct offer_winner *machine_highest(struct offer *m)
 {
     struct offer_winner *v = mk_arena_take(&m->base.scratch, m->bids.n * sizeof *v);
 
@@ -170,14 +170,14 @@ static struct offer_winner *machine_leader(struct offer *m)
 
 static void machine_ask_for_bundle(struct offer *m, struct mk_apply *a)
 {
-    const struct offer_winner *leader = machine_leader(m);
+    const struct offer_winner *highest = machine_highest(m);
     struct lattice_label label;
 
-    if (leader == NULL || m->spoiled > SPOILED_MAX) {
+    if (highest == NULL || m->spoiled > SPOILED_MAX) {
         machine_finish(m, a, lattice_cause_TooFew, NULL);
         return;
     }
-    label = machine_label(m, LATTICE_BUNDLE, &leader->searcher);
+    label = machine_label(m, LATTICE_BUNDLE, &highest->searcher);
     lattice_opening_clear(&m->opening);
     lattice_opening_add(&m->opening, &label, machine_find(m, &label.who)->sealed.v.bundle);
 }
@@ -195,14 +195,14 @@ static void machine_read_prices(struct offer *m, struct mk_apply *a)
     machine_ask_for_bundle(m, a);
 }
 
-static void machine_read_bundle(struct offer *m, struct mk_apply *a, struct offer_winner *leader)
+static void machine_read_bundle(struct offer *m, struct mk_apply *a, struct offer_winner *highest)
 {
-    if (lattice_unpad(&leader->bundle, &offer_bundle_type, lattice_opening_read(&m->opening, 0),
+    if (lattice_unpad(&highest->bundle, &offer_bundle_type, lattice_opening_read(&m->opening, 0),
                       &m->base.scratch) == 0) {
-        machine_finish(m, a, lattice_cause_Done, leader);
+        machine_finish(m, a, lattice_cause_Done, highest);
         return;
     }
-    machine_find(m, &leader->searcher)->offered = 0;
+    machine_find(m, &highest->searcher)->offered = 0;
     m->spoiled++;
     machine_ask_for_bundle(m, a);
 }
@@ -211,7 +211,7 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
 {
     const struct offer_command *c = command;
     struct offer *m = OFFER_OF(base);
-    struct offer_winner *leader;
+    struct offer_winner *highest;
     int rv;
 
     if (c->tag == offer_command_Bid)
@@ -219,11 +219,11 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
     rv = lattice_opening_take(&m->opening, a, &c->u.shares);
     if (rv != 0 || !lattice_opening_complete(&m->opening))
         return rv;
-    leader = machine_leader(m);
-    if (leader == NULL)
+    highest = machine_highest(m);
+    if (highest == NULL)
         machine_read_prices(m, a);
     else
-        machine_read_bundle(m, a, leader);
+        machine_read_bundle(m, a, highest);
     return 0;
 }
 

@@ -28,7 +28,8 @@ int relay_duty_find(struct relay_duty *ret, const json_t *answer, uint64_t slot,
 
         if (boost_is_of(duty, slot) && BOOST_READ(&ret->proposer, m, "pubkey") &&
             BOOST_READ(&ret->fee_recipient, m, "fee_recipient") &&
-            evm_json_get_decimal(&gas_limit, json_object_get(m, "gas_limit")) == 0) {
+            evm_json_get_decimal(&gas_limit, json_object_get(m, "gas_limit")) == 0 &&
+            gas_limit <= UINT64_MAX) {
             ret->gas_limit = (uint64_t)gas_limit;
             return 0;
         }

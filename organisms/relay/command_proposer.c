@@ -240,8 +240,8 @@ static int proposer_open(struct proposer *p)
 
 int relay_command_proposer(struct coa_tool *t)
 {
-    struct proposer *p =
-        mk_arena_take(&t->arena, sizeof *p); /* the signal hook outlives this call */
+    /* The signal hook outlives this call. */
+    struct proposer *p = mk_arena_take(&t->arena, sizeof *p);
     struct lattice_files f;
     int status = lattice_tool_open(t, &f);
 
@@ -249,12 +249,10 @@ int relay_command_proposer(struct coa_tool *t)
         status = lattice_tool_need(t, &f, o);
     if (status != 0)
         return status;
-    *p = (struct proposer){t, .relay = f.organisms[LATTICE_RELAY]->content,
+    *p = (struct proposer){t, f.loop, .relay = f.organisms[LATTICE_RELAY]->content,
                            .atelier = f.organisms[LATTICE_ATELIER]->content,
                            .url = coa_tool_word(t, "--rpc", 0)};
-    status = coa_tool_loop(t, &p->loop);
-    if (status == 0)
-        status = evm_tool_account(t, "--account", &p->account);
+    status = evm_tool_account(t, "--account", &p->account);
     if (status == 0)
         status = proposer_open(p);
     if (status == 0)

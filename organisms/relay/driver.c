@@ -1,9 +1,7 @@
-/* driver.c - offers each recent candidate to each endpoint, and brings what comes back into the
- * log.
+/* driver.c - offers each recent candidate to each endpoint, and proposes the answers.
  *
- * One exchange is one candidate at one endpoint. After its quick tries it goes on asking once a
- * slot, because a proposer may have taken a block whose answer was lost, and nobody is paid without
- * it. */
+ * One exchange is one candidate at one endpoint. After its quick tries it asks once a slot: the
+ * proposer may have taken the block, and nobody is paid if its answer stays lost. */
 #include "relay/boost.h"
 #include "relay/internal.h"
 
@@ -24,7 +22,7 @@ enum driver_phase {
     PHASE_DUTY,  /* MevBoost, as the next two */
     PHASE_SUBMIT,
     PHASE_DELIVERY,
-    PHASE_TAKEN, /* `word` goes to the log */
+    PHASE_TAKEN, /* `acceptance` goes to the log */
     PHASE_REFUSED,
 };
 
@@ -42,11 +40,11 @@ struct driver_exchange {
     bool calling;
     struct mk_http_call call;
     struct relay_duty duty;
-    struct relay_command word;
+    struct relay_command acceptance;
 };
-/* Slot s uses place s mod RELAY_RECENT. */
-struct driver_place {
-    struct lattice_proposal take, word;
+/* What is under way for slot s, in recent[s % RELAY_RECENT]. */
+struct driver_slot {
+    struct lattice_proposal take, acceptance;
     struct driver_exchange *exchanges; /* one for each endpoint */
 };
 struct relay_driver {
@@ -55,7 +53,7 @@ struct relay_driver {
     struct lattice_input *candidates, *blocks;
     struct driver_endpoint endpoints[RELAY_ENDPOINTS_MAX];
     size_t n_endpoints;
-    struct driver_place places[RELAY_RECENT];
+    struct driver_slot recent[RELAY_RECENT];
     struct lattice_opt_address fee_recipient;
     const char *bls_path;
     struct mk_scalar bls;
@@ -95,9 +93,10 @@ static void driver_read_ack(struct driver_exchange *x, const struct mk_id *candi
     const char *broken = "the answer is no acknowledgement";
     struct evm_address signer;
 
-    x->word = (struct relay_command){relay_command_Ack, .u.ack = {x->slot}};
-    if (relay_ack_read(&x->word.u.ack, body) == 0)
-        broken = relay_ack_check(&x->driver->machine->content, &signer, &x->word.u.ack, candidate);
+    x->acceptance = (struct relay_command){relay_command_Ack, .u.ack = {x->slot}};
+    if (relay_ack_read(&x->acceptance.u.ack, body) == 0)
+        broken =
+            relay_ack_check(&x->driver->machine->content, &signer, &x->acceptance.u.ack, candidate);
     if (broken == NULL)
         driver_advance(x, PHASE_TAKEN);
     else
@@ -115,9 +114,9 @@ static void driver_read(struct driver_exchange *x, const struct lattice_item *ca
         driver_retry(x, /* final= */ true, fault.text);
     } else if (x->phase != PHASE_DELIVERY) {
         driver_advance(x, x->phase == PHASE_DUTY ? PHASE_SUBMIT : PHASE_DELIVERY);
-    } else if (relay_boost_delivered(&x->word.u.delivered, body, candidate->value)) {
-        x->word.tag = relay_command_Delivered;
-        lattice_sign(&x->driver->base, &relay_delivered_type, &x->word.u.delivered);
+    } else if (relay_boost_delivered(&x->acceptance.u.delivered, body, candidate->value)) {
+        x->acceptance.tag = relay_command_Delivered;
+        lattice_sign(&x->driver->base, &relay_delivered_type, &x->acceptance.u.delivered);
         driver_advance(x, PHASE_TAKEN);
     } else if (json_array_size(body) > 0) {
         driver_advance(x, PHASE_REFUSED); /* another builder has won */
@@ -179,13 +178,13 @@ static void driver_call(struct driver_exchange *x, const struct relay_offer *off
 
 /* --- all candidates --------------------------------------------------------------------------- */
 
-static void driver_tend(struct relay_driver *d, const struct lattice_item *item)
+static void driver_offer(struct relay_driver *d, const struct lattice_item *item)
 {
     const struct atelier_candidate *candidate = item->value;
     const struct lattice_item *block = lattice_input_find(d->blocks, item->slot);
     const bool taken = society_table_find(&d->machine->slots.open, &item->slot) != NULL;
     const bool boost = d->machine->content.policy.tag == relay_policy_MevBoost;
-    struct driver_place *p = &d->places[item->slot % RELAY_RECENT];
+    struct driver_slot *p = &d->recent[item->slot % RELAY_RECENT];
 
     if (block == NULL || (!taken && !lattice_backlog_is_new(&d->machine->slots, item->slot)))
         return;
@@ -209,8 +208,8 @@ static void driver_tend(struct relay_driver *d, const struct lattice_item *item)
                                                  item->exhibit});
         if (x->phase == PHASE_TAKEN && taken &&
             !lattice_has_voted(&d->machine->slots.votes, x->slot, mk_host_peer(d->base.host)) &&
-            lattice_due(&d->base, &p->word, x->slot, 0))
-            lattice_propose(&d->base, &p->word, &x->word, NULL, 0);
+            lattice_due(&d->base, &p->acceptance, x->slot, 0))
+            lattice_propose(&d->base, &p->acceptance, &x->acceptance, NULL, 0);
     }
 }
 
@@ -221,7 +220,7 @@ static void driver_step(struct lattice_driver *base)
 
     while ((item = lattice_input_next(d->candidates, item)) != NULL) {
         if (lattice_input_newest(d->candidates)->slot - item->slot < RELAY_RECENT)
-            driver_tend(d, item);
+            driver_offer(d, item);
     }
 }
 
@@ -257,7 +256,7 @@ static void driver_stop(struct lattice_driver *base)
 
     for (size_t i = 0; i < RELAY_RECENT; i++) {
         for (size_t k = 0; k < d->n_endpoints; k++)
-            mk_http_cancel(&d->places[i].exchanges[k].call);
+            mk_http_cancel(&d->recent[i].exchanges[k].call);
     }
     mk_wipe(&d->bls, sizeof d->bls);
 }
@@ -301,7 +300,7 @@ int relay_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
         snprintf(d->endpoints[i].name, sizeof d->endpoints[i].name, "%zu", i + 1);
     }
     for (size_t i = 0; i < RELAY_RECENT; i++)
-        d->places[i].exchanges =
+        d->recent[i].exchanges =
             mk_arena_take(&d->base.arena, d->n_endpoints * sizeof(struct driver_exchange));
     if (settings->bls.n > 0)
         d->bls_path = mk_files_join(&d->base.arena, s->folder, settings->bls);

@@ -16,7 +16,7 @@ MK_SEQ_DECLARE(relay_endpoints, mk_text)
     F(S, mk_text, bls)                       /* MevBoost: the file with this member's key */
 MK_STRUCT_DECLARE(relay_settings, RELAY_SETTINGS_TABLE)
 
-/** A candidate that waits for the proposer's word. */
+/** A candidate that waits for a proposer to take it. */
 #define RELAY_OPEN_TABLE(F, S)           \
     F(S, mk_u64, slot)                   \
     F(S, mk_evidence_pointer, candidate) \

@@ -1,5 +1,4 @@
-/* machine.c - relay's rules: take a candidate, and commit the first proof that a proposer took it.
- */
+/* machine.c - relay's rules: commit the first proof that a proposer took a candidate. */
 #include "relay/internal.h"
 
 #include <mosaik/roster.h>

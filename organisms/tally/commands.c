@@ -8,38 +8,33 @@
 #include <inttypes.h>
 
 #define PATIENCE_SLOTS 16u
-#define NUDGE_MS 250u
+#define MINE_EVERY_MS 250u
 
-struct sending {
-    struct evm_send send;
-    bool over;
-    int status;
-    struct mk_fault fault;
+/* An anvil for trials mines only for the proposer, which cannot run before the contract exists. So
+ * a deployment asks for blocks itself. Any other node refuses that, and is not asked again. */
+struct miner {
+    struct evm_rpc rpc;
+    struct mk_timer timer;
+    struct mk_env *loop;
+    const struct evm_send_options *options;
 };
 
-static void commands_sent(struct evm_send *send, int status, const struct mk_fault *fault)
+static void commands_mine(struct mk_timer *t)
 {
-    struct sending *s = mk_container_of(send, struct sending, send);
+    struct miner *m = mk_container_of(t, struct miner, timer);
 
-    s->over = true;
-    if (status != 0)
-        s->status = mk_fault(&s->fault, status, "%s", fault->text);
+    evm_rpc_start(m->loop, &m->rpc, m->options->url, "anvil_mine", NULL, m->options->timeout_ms);
 }
 
-static bool commands_is_over(void *sending)
+static void commands_mined(struct evm_rpc *r, int status, json_t *result,
+                           const struct mk_fault *why)
 {
-    return ((struct sending *)sending)->over;
-}
+    struct miner *m = mk_container_of(r, struct miner, rpc);
 
-/** An anvil for trials mines only for the proposer, which cannot run before the contract exists.
- * Returns false for any other node. */
-static bool commands_nudge(struct mk_env *loop, const struct evm_send_options *o)
-{
-    json_t *result = NULL;
-    int rv = evm_rpc_wait(loop, &result, o->url, "anvil_mine", NULL, o->timeout_ms, NULL);
-
-    json_decref(result);
-    return rv == 0;
+    (void)result;
+    (void)why;
+    if (status == 0)
+        mk_timer_start(m->loop, &m->timer, mk_now(m->loop) + MINE_EVERY_MS * MK_MS);
 }
 
 /** Sends data, which is freed, to the contract; to NULL deploys it. */
@@ -47,29 +42,24 @@ static int commands_send(struct coa_tool *t, struct evm_receipt *ret, const stru
                          const struct evm_address *to, struct mk_buf *data)
 {
     struct evm_account account;
-    const struct evm_send_options o = {coa_tool_word(t, "--rpc", 0),
-                                       &account,
-                                       c->chain_id,
-                                       to,
-                                       .data = mk_buf_bytes(data),
-                                       .timeout_ms =
-                                           lattice_tool_patience_ms(t, &c->clock, PATIENCE_SLOTS)};
-    struct sending s = {{commands_sent}};
-    struct mk_env *loop = NULL;
-    bool nudging = to == NULL;
-    int status = coa_tool_loop(t, &loop);
+    struct evm_send_options o = {coa_tool_word(t, "--rpc", 0), &account, c->chain_id, to};
+    struct miner m = {.rpc.done = commands_mined, .timer.cb = commands_mine, .options = &o};
+    struct mk_fault fault;
+    int status = coa_tool_loop(t, &m.loop);
 
+    o.data = mk_buf_bytes(data);
+    o.timeout_ms = lattice_tool_patience_ms(t, &c->clock, PATIENCE_SLOTS);
     if (status == 0)
         status = evm_tool_account(t, "--account", &account);
     if (status == 0) {
         coa_tool_note(t, "%s; this takes a block",
                       to == NULL ? "deploying the settlement contract" : "sending the attestation");
-        evm_send_start(loop, &s.send, &o);
-        while (!mk_loop_run_until(loop, commands_is_over, &s, NUDGE_MS))
-            nudging = nudging && commands_nudge(loop, &o);
-        status = coa_tool_fail(t, s.status, &s.fault);
+        if (to == NULL)
+            mk_timer_start(m.loop, &m.timer, mk_now(m.loop) + MINE_EVERY_MS * MK_MS);
+        status = coa_tool_fail(t, evm_send_wait(m.loop, ret, &o, &fault), &fault);
     }
-    *ret = s.send.receipt;
+    evm_rpc_cancel(&m.rpc);
+    mk_timer_stop(&m.timer);
     mk_wipe(&account, sizeof account);
     mk_buf_done(data);
     return status;
@@ -78,7 +68,7 @@ static int commands_send(struct coa_tool *t, struct evm_receipt *ret, const stru
 int tally_contract_deploy(struct coa_tool *t, struct evm_address *ret,
                           const struct tally_content *c)
 {
-    struct evm_receipt receipt;
+    struct evm_receipt receipt = {0};
     struct mk_buf data = {0};
     int status;
 
@@ -169,7 +159,7 @@ static int commands_settle(struct coa_tool *t)
 {
     const struct tally_content *c;
     struct tally_refund refund = {0};
-    struct evm_receipt receipt;
+    struct evm_receipt receipt = {0};
     struct mk_bond *bond = NULL;
     struct lattice_files f;
     struct mk_buf data = {0};

@@ -1,5 +1,5 @@
 /* driver.c - brings accepted candidates into the log, watches the chain for their blocks, and signs
- * their refunds. Slots take turns, so that one which never finishes holds up no other. */
+ * their refunds. Each slot has its own schedule, so one that never finishes holds up no other. */
 #include "tally/internal.h"
 
 #include <inttypes.h>
@@ -8,21 +8,21 @@
 #define PAUSE_SLOTS_MAX 16u
 
 /* When this member looks at a slot next. */
-#define TURN_TABLE(F, S)                                               \
+#define SCHEDULE_TABLE(F, S)                                           \
     F(S, mk_u64, slot)                                                 \
     F(S, mk_u64, take_ms)                                              \
     F(S, mk_u64, watch_ms)                                             \
     F(S, lattice_opt_hash, digest) /* of the refund, by what it saw */ \
     F(S, mk_i32, logged)           /* the last error */
-MK_STRUCT_DECLARE(tally_turn, TURN_TABLE)
-MK_STRUCT_DEFINE(tally_turn, "TallyTurn", TURN_TABLE)
+MK_STRUCT_DECLARE(tally_schedule, SCHEDULE_TABLE)
+MK_STRUCT_DEFINE(tally_schedule, "TallySchedule", SCHEDULE_TABLE)
 
 struct tally_driver {
     struct lattice_driver base;
     const struct tally *machine;
     struct lattice_input *candidates, *blocks, *accepted;
     struct lattice_proposal take, seen, attest;
-    struct society_table turns;
+    struct society_table schedules;
     struct tally_watcher watcher;
     bool watching;
     struct evm_address proposer; /* the payee of the slot that is watched */
@@ -31,23 +31,24 @@ struct tally_driver {
 };
 #define DRIVER_OF(d) mk_container_of(d, struct tally_driver, base)
 
-static struct tally_turn *driver_turn(struct tally_driver *d, uint64_t slot)
+static struct tally_schedule *driver_schedule(struct tally_driver *d, uint64_t slot)
 {
     return society_table_ensure(
-        &d->turns,
-        &(struct tally_turn){slot, .watch_ms = lattice_time_ms(&d->base.clock, slot, 0)});
+        &d->schedules,
+        &(struct tally_schedule){slot, .watch_ms = lattice_time_ms(&d->base.clock, slot, 0)});
 }
 
 static void driver_take(struct tally_driver *d, const struct lattice_item *accepted)
 {
     const struct lattice_item *candidate = lattice_input_find(d->candidates, accepted->slot);
-    struct tally_turn *turn = driver_turn(d, accepted->slot);
+    struct tally_schedule *schedule = driver_schedule(d, accepted->slot);
     struct lattice_driver *base = &d->base;
 
     if (candidate == NULL || !lattice_take_due(base, accepted) ||
-        !lattice_reached(base, turn->take_ms) || !lattice_due(base, &d->take, accepted->slot, 0))
+        !lattice_reached(base, schedule->take_ms) ||
+        !lattice_due(base, &d->take, accepted->slot, 0))
         return;
-    turn->take_ms = mk_host_time_ms(base->host) + base->clock.slot_ms;
+    schedule->take_ms = mk_host_time_ms(base->host) + base->clock.slot_ms;
     lattice_propose(
         base, &d->take,
         &(struct tally_command){tally_command_Take,
@@ -82,18 +83,18 @@ static void driver_watched(struct tally_watcher *w, int status, const struct mk_
 {
     struct tally_driver *d = mk_container_of(w, struct tally_driver, watcher);
     struct tally_command c = {tally_command_Seen, .u.seen = w->seen};
-    struct tally_turn *turn = driver_turn(d, w->seen.slot);
+    struct tally_schedule *schedule = driver_schedule(d, w->seen.slot);
 
     d->watching = false;
-    turn->watch_ms = mk_host_time_ms(d->base.host) + driver_pause_ms(w, status);
+    schedule->watch_ms = mk_host_time_ms(d->base.host) + driver_pause_ms(w, status);
     if (status == 0) {
         c.u.seen.builder = d->builder;
-        turn->digest = (struct lattice_opt_hash){true, driver_digest(d, &c.u.seen)};
+        schedule->digest = (struct lattice_opt_hash){true, driver_digest(d, &c.u.seen)};
         lattice_sign(&d->base, &tally_seen_type, &c.u.seen);
         lattice_propose(&d->base, &d->seen, &c, NULL, 0);
-    } else if (status != MK_ESTALE && status != turn->logged) {
-        mk_host_log(d->base.host, "slot %" PRIu64 ": %s", turn->slot, fault->text);
-        turn->logged = status;
+    } else if (status != MK_ESTALE && status != schedule->logged) {
+        mk_host_log(d->base.host, "slot %" PRIu64 ": %s", schedule->slot, fault->text);
+        schedule->logged = status;
     }
     lattice_wake(&d->base);
 }
@@ -102,7 +103,7 @@ static void driver_watched(struct tally_watcher *w, int status, const struct mk_
  * refund that it has computed itself, from certified inputs and its own node. */
 static bool driver_agrees(struct tally_driver *d, const struct tally_open *o)
 {
-    const struct lattice_opt_hash *own = &driver_turn(d, o->slot)->digest;
+    const struct lattice_opt_hash *own = &driver_schedule(d, o->slot)->digest;
 
     return o->digest.some && own->some && evm_word_eq(&own->v, &o->digest.v);
 }
@@ -116,11 +117,11 @@ static void driver_watch(struct tally_driver *d)
     while ((item = lattice_input_next(d->accepted, item)) != NULL) {
         const struct tally_open *o = society_table_find(&d->machine->slots.open, &item->slot);
 
-        if (o != NULL && !driver_agrees(d, o) && driver_turn(d, o->slot)->watch_ms < next_ms &&
+        if (o != NULL && !driver_agrees(d, o) && driver_schedule(d, o->slot)->watch_ms < next_ms &&
             lattice_input_find(d->candidates, o->slot) != NULL &&
             lattice_input_find(d->blocks, o->slot) != NULL) {
             next = item->value;
-            next_ms = driver_turn(d, o->slot)->watch_ms;
+            next_ms = driver_schedule(d, o->slot)->watch_ms;
         }
     }
     if (next == NULL || !lattice_reached(&d->base, next_ms) ||
@@ -149,7 +150,7 @@ static void driver_step(struct lattice_driver *base)
     const struct lattice_backlog *slots = &d->machine->slots;
     const struct lattice_item *accepted = NULL;
 
-    society_table_trim(&d->turns, 2 * LATTICE_BACKLOG_MAX);
+    society_table_trim(&d->schedules, 2 * LATTICE_BACKLOG_MAX);
     while ((accepted = lattice_input_next(d->accepted, accepted)) != NULL) {
         if (lattice_backlog_is_new(slots, accepted->slot))
             driver_take(d, accepted);
@@ -181,7 +182,7 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
 static void driver_stop(struct lattice_driver *base)
 {
     tally_watcher_stop(&DRIVER_OF(base)->watcher);
-    society_table_clear(&DRIVER_OF(base)->turns);
+    society_table_clear(&DRIVER_OF(base)->schedules);
 }
 
 const struct mk_metric tally_metrics[] = {
@@ -212,7 +213,7 @@ int tally_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
     d->candidates = lattice_follow(&d->base, &c->atelier, &atelier_evidence, LATTICE_BACKLOG_MAX);
     d->blocks = lattice_follow(&d->base, &c->atelier, &atelier_block_evidence, LATTICE_BACKLOG_MAX);
     d->accepted = lattice_follow(&d->base, &c->relay, &relay_evidence, LATTICE_BACKLOG_MAX);
-    d->turns = (struct society_table){&tally_turn_type, sizeof(uint64_t)};
+    d->schedules = (struct society_table){&tally_schedule_type, sizeof(uint64_t)};
     d->builder = settings->builder.v;
     d->watcher = (struct tally_watcher){driver_watched, .content = &d->machine->content};
     if (settings->rpc_url.n > 0)

@@ -73,7 +73,7 @@ static int machine_attest(struct tally *m, struct mk_apply *a, struct tally_open
     struct lattice_ecdsa *v = mk_arena_take(&m->base.scratch, (o.signatures.n + 1) * sizeof *v);
     struct evm_address signer;
     uint64_t bit = 0;
-    size_t at = o.signatures.n;
+    size_t rank;
 
     if (!o.digest.some)
         return mk_refuse(a, "slot: %" PRIu64 " has no refund yet", o.slot);
@@ -81,11 +81,10 @@ static int machine_attest(struct tally *m, struct mk_apply *a, struct tally_open
         bit = tally_signer_bit(&m->content, &signer);
     if (bit == 0 || (o.signers & bit) != 0)
         return mk_refuse(a, bit == 0 ? "attest: by no signer" : "attest: this signer has signed");
-    for (; at > (size_t)__builtin_popcountll(o.signers & (bit - 1)); at--)
-        v[at] = o.signatures.v[at - 1];
-    v[at] = *signature;
-    while (at-- > 0)
-        v[at] = o.signatures.v[at];
+    /* The contract wants them in the order of `signers`. */
+    rank = (size_t)__builtin_popcountll(o.signers & (bit - 1));
+    for (size_t i = 0, old = 0; i <= o.signatures.n; i++)
+        v[i] = i == rank || old == o.signatures.n ? *signature : o.signatures.v[old++];
     o.signers |= bit;
     o.signatures = (struct tally_signatures){v, o.signatures.n + 1};
     if (o.signatures.n < m->content.threshold) {

@@ -1,5 +1,4 @@
-/* machine.c - unseal's rules: take a broadcast, collect shares of its ciphertexts, commit the pool.
- */
+/* machine.c - unseal's rules: take a broadcast, collect its shares, commit the pool. */
 #include "unseal/internal.h"
 
 MK_STRUCT_DEFINE(unseal_taken, "UnsealTaken", UNSEAL_TAKEN_TABLE)

@@ -22,7 +22,7 @@
 struct request {
     struct mk_exec exec;
     struct zipnet_client *client; /* NULL once nobody waits for it */
-    uint64_t slot;
+    struct zipnet_command command;
 };
 
 struct zipnet_client {
@@ -142,7 +142,7 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
 {
     struct request *r = mk_container_of(x, struct request, exec);
     struct zipnet_client *c = r->client;
-    const uint64_t slot = r->slot;
+    const struct zipnet_command sent = r->command;
 
     (void)outcome;
     mk_free(r);
@@ -150,32 +150,28 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
         return;
     c->request = NULL;
     if (c->status.error != 0)
-        c->status.left = slot == 0;
+        c->status.left = sent.tag == zipnet_command_Leave;
     else if (status == 0)
-        c->joined_slot = slot;
+        c->joined_slot = sent.u.join.slot;
     else /* a ticket may come or a place become free, so the next round tries again */
         mk_fault(&c->status.why, 0, "cannot join: %s",
                  fault != NULL ? fault->text : mk_strerror(status));
 }
 
-/** Signs and sends a Join of that slot, or with slot 0 a Leave. */
-static void client_request(struct zipnet_client *c, uint64_t slot)
+/** Signs and sends a Join or a Leave. */
+static void client_request(struct zipnet_client *c, struct zipnet_command command)
 {
-    struct zipnet_command command = {zipnet_command_Join, .u.join = {slot, c->dh}};
     const struct mk_id deployment = client_bond(c).deployment;
     struct mk_buf b = {0};
     int rv;
 
-    if (slot == 0)
-        command = (struct zipnet_command){zipnet_command_Leave, .u.leave = {c->dh}};
     lattice_record_sign((struct lattice_signer){.network = mk_bond_network(c->o.bond)}, "zipnet",
-                        &deployment, slot == 0 ? &zipnet_leave_type : &zipnet_join_type,
-                        &command.u);
+                        &deployment, zipnet_command_type.fields[command.tag].type, &command.u);
     mk_encode(&b, &zipnet_command_type, &command);
     if (c->request != NULL)
         c->request->client = NULL;
     c->request = mk_alloc(sizeof *c->request);
-    *c->request = (struct request){{client_answered}, c, slot};
+    *c->request = (struct request){{client_answered}, c, command};
     rv = mk_execute(c->o.bond, &c->request->exec, mk_buf_bytes(&b), MK_STEP_COMMITTED, COMMAND_MS);
     if (rv != 0)
         client_answered(&c->request->exec, rv, NULL, NULL);
@@ -186,7 +182,7 @@ void zipnet_client_leave(struct zipnet_client *c)
 {
     if (c->status.error == 0) {
         client_fail(c, MK_ECLOSED, NULL);
-        client_request(c, 0);
+        client_request(c, (struct zipnet_command){zipnet_command_Leave, .u.leave = {c->dh}});
     } else if (c->status.error != MK_ECLOSED) {
         c->status.left = true;
     }
@@ -241,7 +237,8 @@ static void client_enter(struct zipnet_client *c, const struct zipnet_round *rou
 
     c->status.slot = round->slot;
     if (c->request == NULL && (!listed || round->slot - c->joined_slot >= ZIPNET_JOIN_SLOTS / 2))
-        client_request(c, round->slot);
+        client_request(
+            c, (struct zipnet_command){zipnet_command_Join, .u.join = {round->slot, c->dh}});
     if (c->attempt_slot != 0 && round->slot - c->attempt_slot >= VERDICT_SLOTS)
         client_lose_attempt(c);
     if (!listed)

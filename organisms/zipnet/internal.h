@@ -10,7 +10,7 @@
     F(S, mk_id, aggregate)     \
     F(S, mk_blob, present)     \
     F(S, mk_blob, sum)         \
-    F(S, mk_u16, spoken) /* bit i: server i, from 1 */
+    F(S, mk_u16, answered) /* bit i: server i, from 1 */
 MK_STRUCT_DECLARE(zipnet_set, ZIPNET_SET_TABLE)
 
 struct zipnet {

@@ -1,5 +1,4 @@
-/* machine.c - zipnet's rules: who is in a round, its one aggregate, and one partial of each server.
- */
+/* machine.c - zipnet's rules: a round's clients, its aggregate, and the servers' partials. */
 #include "threshold/threshold.h"
 #include "zipnet/internal.h"
 
@@ -235,7 +234,7 @@ static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zi
         return mk_refuse(a, "partial: there is no aggregate");
     if (!mk_id_eq(&p->aggregate, &set->aggregate))
         return mk_refuse(a, "partial: of another aggregate");
-    if (threshold_has(set->spoken, server))
+    if (threshold_has(set->answered, server))
         return mk_refuse(a, "partial: this server has spoken");
     if (machine_check_sum(m, a, p->sum) != 0 ||
         lattice_check_signed(&m->base, a, &zipnet_partial_type, p) != 0)
@@ -244,8 +243,8 @@ static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zi
     zipnet_xor(sum, p->sum);
     next = *set;
     next.sum.p = sum;
-    next.spoken |= THRESHOLD_ONE(server);
-    if (next.spoken == THRESHOLD_ALL(m->content.servers.n))
+    next.answered |= THRESHOLD_ONE(server);
+    if (next.answered == THRESHOLD_ALL(m->content.servers.n))
         machine_finish(m, a, lattice_cause_Done, sum);
     else
         society_table_put(&m->set, &next);
@@ -283,7 +282,7 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
         mk_buf_put_str(text, "waits for an aggregate");
     } else if (b == NULL) {
         mk_buf_put_str(text, "waits for the partial of server");
-        THRESHOLD_EACH (i, THRESHOLD_ALL(m->content.servers.n) & ~set->spoken)
+        THRESHOLD_EACH (i, THRESHOLD_ALL(m->content.servers.n) & ~set->answered)
             mk_buf_printf(text, " %u", i);
     } else if (b->cause.tag == lattice_cause_Done) {
         mk_buf_printf(text, "messages %zu, clients %zu, places lost %u", b->items.n,

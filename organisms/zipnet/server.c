@@ -104,7 +104,7 @@ static void server_step(struct lattice_driver *d)
     struct zipnet_round round;
     struct mk_fault fault;
 
-    if (d->seat.number == 0 || set == NULL || threshold_has(set->spoken, d->seat.number))
+    if (d->seat.number == 0 || set == NULL || threshold_has(set->answered, d->seat.number))
         return;
     round = zipnet_round_of(mk_host_surfaces(d->host), &arena);
     if (round.slot < s->first_slot)

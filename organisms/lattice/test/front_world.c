@@ -59,8 +59,8 @@ static void forge_set(struct lattice_bed *b, unsigned member, struct lattice_mac
 {
     struct zipnet_set *set = society_table_oldest(&mk_container_of(m, struct zipnet, base)->set);
 
-    if (member == 0 && set != NULL && m->slot == b->order_slot && (set->spoken & 2) != 0) {
-        set->spoken = 0;
+    if (member == 0 && set != NULL && m->slot == b->order_slot && (set->answered & 2) != 0) {
+        set->answered = 0;
         set->aggregate.b[0] ^= 1;
     }
 }
