@@ -13,5 +13,6 @@ organisms_bench += {'lattice_front': files('bench/front.c')}
 organisms_tests += {'lattice_blocks': lattice_beds + files('test/chain.c', 'test/test_blocks.c'),
                     'lattice_whole_world': files('test/bed.c', 'test/chain.c', 'test/whole_world.c')}
 organisms_live += {'lattice': files('test/live_lattice.py')}
+organisms_heavy += {'lattice_operators': files('test/live_operators.py')}
 organisms_long += {'lattice_boost': files('test/long_boost.py'),
                    'lattice_superchain': files('test/long_superchain.py')}

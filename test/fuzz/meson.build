@@ -23,6 +23,7 @@ fuzz_src = files(
   'proof.c', '../unit/proof_bed.c',
   'raft.c',
   'random.c',
+  'relay.c',
   'samples.c', 'shapes.c',
   'services.c', '../organisms/script.c', '../organisms/twins.c',
   'signer.c',

@@ -3,23 +3,25 @@
 
   live_lattice.py PROGRAM [--demo]
 
-Speaks TAP; with --demo it narrates. With TEST_LONG=1 each kind of process is killed at each step.
+Speaks TAP; with --demo it narrates. With TEST_LONG=1 each process is killed at each step.
 """
 import contextlib
 import os
 import signal
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from evm_bed import ETHER
 from live_bed import ask
 from service_bed import Running
-from tap import play
+from tap import play, until
 from trial import GWEI, SlotLost, Trial, fresh_address, payments, retried, slot_seconds
 
 DEMO = '--demo' in sys.argv
 SNAPSHOT_FREE_SLOTS = 30
+COVERS = 3
 LONG = 'TEST_LONG' in os.environ
 
 
@@ -58,13 +60,19 @@ class Story:
 
     def build(self):
         t, self.refund = self.trial, fresh_address()
+        self.passed(1)
         tell('2. A wallet signs a transfer of 0.01 ether, and sends it sealed and anonymous.')
         raw = t.sign()
-        order = t.ask('send', t.file, raw, '--refund', self.refund)
+        with ThreadPoolExecutor() as wallet:
+            sent = wallet.submit(t.ask, 'send', t.file, raw, '--refund', self.refund)
+            if 2 in self.victims:
+                until(lambda: sent.done() or t.metric('zipnet_clients') > COVERS, 'the wallet to join')
+            self.passed(2)
+        order = sent.result()
         self.slot = order['slot']
         if self.slot < SNAPSHOT_FREE_SLOTS:  # a snapshot may hold later commits too
             self.check_secrecy(bytes.fromhex(raw[2:]))
-        self.passed(2)
+        self.passed(3)
         tell(f'4. A searcher bids 0.1 ether for the place behind it in slot {self.slot}.')
         bid = t.bid(order)
         self.passed(4)
@@ -129,9 +137,10 @@ def acceptance():
             member = trial.watch(up)
             story = Story(trial, up, {6: member})
             story.play()
-            for victim in [*(m for m in up.members if not m.endswith(('cover-2', 'cover-3'))), 'proposer'] if LONG else []:
+            assert trial.metric('tally_earned_wei_total') > ETHER // 10 and trial.metric('offer_bids_total') > 0
+            for victim in [*up.members, 'proposer'] if LONG else []:
                 print('# killing', victim, flush=True)
-                Story(trial, up, dict.fromkeys((2, 4, 5, 6, 7, 8), victim)).play()
+                Story(trial, up, dict.fromkeys(range(1, 9), victim)).play()
             linger(trial, story.slot)
         tell('10. The logs of all six replay, and every pointer resolves.')
         trial.show('replay', up.dir)

@@ -10,6 +10,7 @@ import contextlib
 import http.server
 import json
 import re
+import subprocess
 import sys
 import tempfile
 import threading
@@ -19,10 +20,12 @@ from pathlib import Path
 from evm_bed import ETHER, RpcError
 from live_bed import ROOT
 from service_bed import Running
+from stock import node_env
 from tap import Missing, play
 from trial import Trial, fresh_address, payments, retried, slot_seconds
 
 SLOT_S = slot_seconds(8)
+FORK_VERSION = '10000910'
 PROPOSER = {'pubkey': '0x' + 'ab' * 48, 'fee_recipient': fresh_address(), 'gas_limit': '30000000', 'timestamp': '1'}
 DATA = {'parent_hash': 'parentHash', 'fee_recipient': 'miner', 'state_root': 'stateRoot', 'receipts_root': 'receiptsRoot',
         'logs_bloom': 'logsBloom', 'prev_randao': 'mixHash', 'extra_data': 'extraData', 'block_hash': 'hash'}
@@ -50,7 +53,14 @@ class Relay(http.server.HTTPServer):
     def __init__(self, trial, genesis):
         super().__init__(('127.0.0.1', trial.port), Handler)
         self.chain, self.genesis, self.delivered = trial.chain, genesis, {}
+        self.verifier = trial.enter_context(subprocess.Popen(
+            ['node', Path(__file__).with_name('verify_bid.js'), '0x' + FORK_VERSION], env=node_env('signer'),
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def is_signed(self, message, signature):
+        print(json.dumps({'message': message, 'signature': signature}), file=self.verifier.stdin, flush=True)
+        return json.loads(self.verifier.stdout.readline())
 
     def mine(self, txs, timestamp, fee_recipient, base_fee):
         self.chain.rpc('anvil_setCoinbase', fee_recipient)
@@ -84,12 +94,13 @@ class Relay(http.server.HTTPServer):
     def submit(self, body):
         """Validates a block by executing it, and delivers the first of each slot."""
         trace, payload = body['message'], body['execution_payload']
-        assert re.fullmatch('0x[0-9a-f]{192}', body['signature']) and re.fullmatch('0x[0-9a-f]{96}', trace['builder_pubkey'])
+        assert self.is_signed(trace, body['signature']), 'invalid signature'
         assert set(body['blobs_bundle']) == {'commitments', 'proofs', 'blobs'}
         assert set(body['execution_requests']) == {'deposits', 'withdrawals', 'consolidations'}
         assert (trace['proposer_pubkey'], trace['proposer_fee_recipient']) == (PROPOSER['pubkey'], PROPOSER['fee_recipient'])
         assert all(trace[key] == payload[key] for key in ('parent_hash', 'block_hash', 'gas_limit', 'gas_used'))
         assert trace['slot'] not in self.delivered, 'payload for this slot was already delivered'
+        assert not self.is_signed({**trace, 'value': '1'}, body['signature']), 'the verifier takes anything'
         before = self.chain.balance(PROPOSER['fee_recipient'])
         block = self.mine(payload.pop('transactions'), self.genesis + SLOT_S * int(trace['slot']), payload['fee_recipient'],
                           hex(int(payload['base_fee_per_gas'])))
@@ -135,7 +146,7 @@ def delivered():
         t.callback(Relay(t, genesis).shutdown)
         account, payer = t.chain.account(folder, 'payer', 0)
         t.edit('atelier', payer='true', fee_recipient=f'"{payer[2:].lower()}"')
-        t.edit('relay', policy='{ mev-boost = { fork_version = "00000000" } }')
+        t.edit('relay', policy=f'{{ mev-boost = {{ fork_version = "{FORK_VERSION}" }} }}')
         mock = f'http://127.0.0.1:{t.port}'
         for settings in Path(t.dir, 'seats').glob('*.atelier.settings.toml'):
             settings.write_text(f'rpc_url = "{mock}/node"\nrelay_url = "{mock}"\naccount = "{account}"\n')

@@ -47,8 +47,9 @@ class Trial(contextlib.ExitStack):
         self.folder, self.name, self.verbose, self.proposer = folder, name, verbose, None
         self.dir = os.path.join(folder, name)
         self.file = os.path.join(self.dir, 'lattice.toml')
+        self.wallets = Path(folder, name + '-wallets.json')
         self.chain = self.enter_context(Anvil('--no-mining', '--order', 'fifo', '--chain-id', str(chain_id),
-                                              '--accounts', str(wallets)))
+                                              '--accounts', str(wallets), '--config-out', self.wallets))
         self.account, self.address = self.chain.account(folder, name + '-proposer')
         self.searcher, _ = self.chain.account(folder, name + '-searcher')
         self.on_chain = '--rpc', self.chain.url, '--account', self.account
@@ -99,10 +100,16 @@ class Trial(contextlib.ExitStack):
         self.pages = up.members[member]['http']
         return member
 
-    def page(self, organism, slot):
+    def fetch(self, path):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f'{self.pages}/{organism}.json?slot={slot}', timeout=PATIENCE) as answer:
-            return json.load(answer)
+        with opener.open(f'{self.pages}/{path}', timeout=PATIENCE) as answer:
+            return answer.read().decode()
+
+    def page(self, organism, slot):
+        return json.loads(self.fetch(f'{organism}.json?slot={slot}'))
+
+    def metric(self, name):
+        return float(re.search(rf'(?m)^coalition_{name}{{.*}} (.*)', self.fetch('metrics'))[1])
 
     def commit(self, organism, stream, slot, grace=None):
         """Waits for a slot's commit. With grace, the slot is lost when so many more have passed."""
@@ -123,9 +130,9 @@ class Trial(contextlib.ExitStack):
             'maxFeePerGas': hex(3 * GWEI), 'maxPriorityFeePerGas': hex(GWEI),
             'nonce': self.chain.rpc('eth_getTransactionCount', sender, 'latest'), **fields})
 
-    def bid(self, order):
+    def bid(self, order, *options):
         return self.ask('bid', self.file, '--pay', ETHER // 10, '--account', self.searcher, '--slot', order['slot'],
-                        '--depends-on', order['hash'])
+                        '--depends-on', order['hash'], *options)
 
     def candidate(self, slot):
         candidate = self.commit('atelier', 'candidates', slot, grace=1)
