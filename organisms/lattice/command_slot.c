@@ -6,12 +6,12 @@
 
 #include <inttypes.h>
 
-#define STATION_TABLE(F, S)                         \
-    F(S, mk_text, organism)                         \
-    F(S, mk_text, state) /* done, empty or waits */ \
-    F(S, lattice_opt_cause, cause)                  \
-    F(S, mk_text, text)                             \
-    F(S, mk_text, surface)                          \
+#define STATION_TABLE(F, S)                                 \
+    F(S, mk_text, organism)                                 \
+    F(S, mk_text, state) /* done, empty, waits or closed */ \
+    F(S, lattice_opt_cause, cause)                          \
+    F(S, mk_text, text)                                     \
+    F(S, mk_text, surface)                                  \
     F(S, mk_u64, index)
 MK_STRUCT_DECLARE(lattice_station, STATION_TABLE)
 MK_SEQ_DECLARE(lattice_stations, lattice_station)
@@ -31,18 +31,20 @@ static int slot_ask(struct coa_tool *t, const struct lattice_files *f, enum latt
 {
     static const char *const surfaces[] = {"broadcasts", "pool",     "outcomes",
                                            "candidates", "accepted", "attestations"};
-    struct lattice_report r;
+    struct lattice_report r = {.text =
+                                   MK_STR("it admits only some readers; try --key and --ticket")};
+    const char *state = "closed";
     struct mk_fault fault;
     struct mk_bond *bond;
-    const char *state;
-    int status = lattice_tool_bond(t, f, o, &bond);
+    int rv, status = lattice_tool_bond(t, f, o, &bond);
 
-    if (status == 0)
-        status = coa_tool_fail(
-            t, lattice_report_wait(bond, &r, slot, coa_tool_left_ms(t), &t->arena, &fault), &fault);
     if (status != 0)
         return status;
-    state = !r.cause.some ? "waits" : r.cause.v.tag == lattice_cause_Done ? "done" : "empty";
+    rv = lattice_report_wait(bond, &r, slot, coa_tool_left_ms(t), &t->arena, &fault);
+    if (rv == 0)
+        state = !r.cause.some ? "waits" : r.cause.v.tag == lattice_cause_Done ? "done" : "empty";
+    else if (rv != MK_EREFUSED)
+        return coa_tool_fail(t, rv, &fault);
     *ret = (struct lattice_station){mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]),
                                     mk_str_of(state),
                                     r.cause,
@@ -54,7 +56,7 @@ static int slot_ask(struct coa_tool *t, const struct lattice_files *f, enum latt
 
 static void slot_print(struct coa_tool *t, const struct lattice_station *s)
 {
-    const bool empty = s->cause.some && s->cause.v.tag != lattice_cause_Done;
+    const bool empty = mk_str_is(s->state, "empty");
     struct mk_fault text, commit = {{0}};
 
     /* The text is a member's, and mk_fault() replaces its control characters. */
@@ -89,7 +91,7 @@ int lattice_command_slot(struct coa_tool *t)
         walk.organisms.n++;
         /* Without a candidate there is nothing for relay and tally to do. */
         walk.stands_at = (struct lattice_opt_text){
-            !s->cause.some || (o >= LATTICE_ATELIER && s->cause.v.tag != lattice_cause_Done),
+            mk_str_is(s->state, "waits") || (o >= LATTICE_ATELIER && mk_str_is(s->state, "empty")),
             s->organism};
     }
     if (status == 0 && t->json)
