@@ -13,9 +13,9 @@ extern "C" {
 
 struct mk_network;
 
-/** From now on the handle pings each link that has been silent for ms, and waits no longer than
- * that before it dials a lost peer again. The shortest time ever asked for counts; at least 250 ms.
- */
+/** From now on the handle pings each link that has been silent for ms, and dials a replacement if
+ * no answer comes. It tries to reach a lost peer at least that often. The shortest time that was
+ * ever asked for counts, down to 250 ms. */
 void mk_network_keepalive(struct mk_network *n, uint32_t ms);
 
 #ifdef __cplusplus

@@ -4,6 +4,7 @@
 #include <mosaik/keepalive.h>
 
 #define SLOT_MIN_MS 100u
+#define KEEPALIVES_A_SLOT 4u /* silence, a ping and a new link must fit into one */
 
 uint64_t lattice_time_ms(const struct lattice_clock *c, uint64_t slot, uint32_t before_ms)
 {
@@ -20,7 +21,7 @@ uint64_t lattice_slot_at(const struct lattice_clock *c, uint64_t now_ms, uint32_
 
 void lattice_keepalive(struct mk_network *n, const struct lattice_clock *c)
 {
-    mk_network_keepalive(n, c->slot_ms / 2);
+    mk_network_keepalive(n, c->slot_ms / KEEPALIVES_A_SLOT);
 }
 
 int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms, size_t n,

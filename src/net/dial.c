@@ -7,7 +7,10 @@
  * One attempt a peer runs at a time, whoever wishes, since two links dialed by the same
  * side would each take the other for dead (table.c). The wait doubles once all the
  * addresses were tried, is shared out over them, and jittered by up to a half, so
- * that peers that lost each other at the same moment do not meet at the same moment. */
+ * that peers that lost each other at the same moment do not meet at the same moment.
+ *
+ * Under a keepalive, a link whose ping is overdue is doubted: it stays up while a replacement is
+ * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link. */
 #include "net/net_int.h"
 
 #include <stdio.h>
@@ -123,6 +126,13 @@ static bool dial_peer_is_busy(struct mk_net *net, const struct mk_peer *peer)
     return false;
 }
 
+static bool dial_has_link(const struct net_dialer *d)
+{
+    const struct mk_link *l = mk_net_table_find(d->net, &d->pub->peer);
+
+    return l != NULL && !l->doubted;
+}
+
 uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
 {
     uint64_t at = UINT64_MAX;
@@ -131,7 +141,7 @@ uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
     {
         struct net_dialer *d = dial_find_dialer(n);
 
-        if (d->due_ns <= now && mk_net_table_find(net, &d->pub->peer) != NULL)
+        if (d->due_ns <= now && dial_has_link(d))
             d->due_ns = UINT64_MAX;
         else if (d->due_ns <= now && dial_peer_is_busy(net, &d->pub->peer))
             d->due_ns = now + NET_DIAL_MIN_MS * MK_MS;
@@ -141,6 +151,37 @@ uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
             at = d->due_ns;
     }
     return at;
+}
+
+static void dial_rest(struct net_dialer *d)
+{
+    if (d->connecting)
+        mk_connect_cancel(&d->connect);
+    d->connecting = false;
+    d->due_ns = UINT64_MAX;
+}
+
+void mk_dial_doubt(struct mk_link *l, bool doubted)
+{
+    if (l->doubted == doubted)
+        return;
+    l->doubted = doubted;
+    mk_list_each(n, &l->net->dialers)
+    {
+        struct net_dialer *d = dial_find_dialer(n);
+
+        if (!mk_peer_eq(&d->pub->peer, &l->peer))
+            continue;
+        if (!doubted) {
+            dial_rest(d);
+            if (d->link != NULL)
+                mk_link_fail(d->link, MK_CLOSE_DUPLICATE, /* tell= */ true,
+                             "the old link answered");
+        } else if (!dial_is_busy(d)) {
+            d->backoff_ms = NET_DIAL_MIN_MS;
+            dial_schedule(d);
+        }
+    }
 }
 
 void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
@@ -154,10 +195,7 @@ void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
 
         if (!mk_peer_eq(&d->pub->peer, &l->peer))
             continue;
-        if (d->connecting)
-            mk_connect_cancel(&d->connect);
-        d->connecting = false;
-        d->due_ns = UINT64_MAX;
+        dial_rest(d);
         d->pub->last_close = MK_CLOSE_NONE;
         d->pub->last_detail[0] = 0;
     }

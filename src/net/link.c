@@ -98,6 +98,7 @@ static void link_recv_pong(struct mk_link *l, const struct mk_frame *f)
         return;
     }
     l->ping_out = false;
+    mk_dial_doubt(l, false);
     l->rtt_us = now - l->ping_ns < 1000 ? 1 : (uint32_t)((now - l->ping_ns) / 1000);
     mk_net_table_settle(l->net, &l->peer, /* lives= */ true);
 }
@@ -308,6 +309,13 @@ static void link_task(struct mk_task *t)
     mk_link_advance(mk_container_of(t, struct mk_link, task));
 }
 
+static bool link_unanswered_for(const struct mk_link *l, uint64_t ns)
+{
+    uint64_t since = l->ping_ns > l->heard_ns ? l->ping_ns : l->heard_ns;
+
+    return l->ping_out && mk_now(l->net->env) >= since + ns;
+}
+
 static uint64_t link_tick_up(struct mk_link *l, uint64_t now)
 {
     uint64_t idle = MK_NET_IDLE_MS * MK_MS, dead = l->heard_ns + 3 * idle;
@@ -318,6 +326,8 @@ static uint64_t link_tick_up(struct mk_link *l, uint64_t now)
                      3 * MK_NET_IDLE_MS / 1000);
         return UINT64_MAX;
     }
+    if (keepalive < idle && link_unanswered_for(l, keepalive / 2))
+        mk_dial_doubt(l, true);
     if (l->monitored && keepalive > MK_NET_MONITOR_MS * MK_MS)
         keepalive = MK_NET_MONITOR_MS * MK_MS;
     if (now >= l->heard_ns + keepalive)
@@ -431,9 +441,7 @@ void mk_link_monitor(struct mk_link *l)
 
 bool mk_link_is_silent(const struct mk_link *l)
 {
-    uint64_t since = l->ping_ns > l->heard_ns ? l->ping_ns : l->heard_ns;
-
-    return l->ping_out && mk_now(l->net->env) >= since + MK_NET_SILENT_MS * MK_MS;
+    return link_unanswered_for(l, MK_NET_SILENT_MS * MK_MS);
 }
 
 int mk_link_exported(struct mk_link *l, uint8_t ret[32])

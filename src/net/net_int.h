@@ -130,6 +130,7 @@ struct mk_link {
     size_t early; /* bytes before the hello */
 
     bool ping_out, pong_due, monitored;
+    bool doubted; /* a keepalive ping is overdue, so a replacement may be dialed */
     uint64_t ping_ns, pong_token;
     uint32_t rtt_us;
 
@@ -269,6 +270,8 @@ bool mk_net_source_stranger(struct mk_net *net, const char *remote);
 /* dial.c */
 void mk_dial_link_up(struct mk_net *net, struct mk_link *l);
 void mk_dial_link_down(struct mk_net *net, struct mk_link *l);
+/** Begins or ends the dialing of a replacement for a link that is up. */
+void mk_dial_doubt(struct mk_link *l, bool doubted);
 bool mk_dial_wanted(struct mk_net *net, const struct mk_peer *peer);
 uint64_t mk_dial_tick(struct mk_net *net, uint64_t now);
 void mk_dial_stop_all(struct mk_net *net);

@@ -606,6 +606,27 @@ static void test_silence_ends_a_link(void **state)
     bed_free(bed);
 }
 
+static void test_keepalive_replaces_only_dead_links(void **state)
+{
+    struct bed_peer *a, *b;
+    struct mk_dial d;
+    struct bed *bed = setup_pair(state, &a, &b, &d);
+
+    mk_net_keepalive(a->net, 500);
+    world_link(bed->w, WORLD_ALL, WORLD_ALL, (struct world_link){400000, 400000});
+    bed_run(bed, 20000);
+    assert_int_equal(a->n_down, 0);
+    world_link(bed->w, WORLD_ALL, WORLD_ALL, (struct world_link){100, 400});
+    bed_run(bed, 2000);
+    for (unsigned breaks = 1; breaks <= 40; breaks++) {
+        world_break(bed->w, 0, 1);
+        bed_run(bed, 1700);
+        assert_int_equal(a->n_up, breaks + 1);
+        bed_run(bed, 1000);
+    }
+    bed_free(bed);
+}
+
 static bool settled_with_one(void *arg)
 {
     struct bed *bed = arg;
@@ -761,6 +782,7 @@ int main(void)
         IN_WORLDS(test_dialing_each_other),
         IN_WORLDS(test_second_instance_replaces_first),
         IN_SIMULATION(test_silence_ends_a_link),
+        IN_SIMULATION(test_keepalive_replaces_only_dead_links),
         IN_SIMULATION(test_a_third_link_while_the_first_ends),
         IN_SIMULATION(test_same_seed_same_run),
         cmocka_unit_test(test_parse_address),
