@@ -166,13 +166,16 @@ static int coalition_read_kind(struct reader *r, const struct coa_tree *n, const
 
     (void)f;
     (void)ret;
-    if (rv == 0 && !mk_str_is(n->text, "coalition"))
+    if (rv != 0 || mk_str_is(n->text, "coalition"))
+        return rv;
+    if (!mk_str_is(n->text, "organism") && !mk_str_is(n->text, "lattice"))
         return coa_reader_fail(
             r, n->at,
-            "this is %s %s file; a coalition file, which has no kind, is expected "
-            "here",
-            n->text.p[0] == 'o' ? "an" : "a", n->text.p);
-    return rv;
+            "kind is \"%s\"; expected \"organism\", \"lattice\" or, in a coalition file, none",
+            n->text.p);
+    return coa_reader_fail(
+        r, n->at, "this is %s %s file; a coalition file, which has no kind, is expected here",
+        n->text.p[0] == 'o' ? "an" : "a", n->text.p);
 }
 
 #define MODULE(kind, name)                                                                        \

@@ -64,6 +64,8 @@ def files(folder):
     refused(1, 'exists', 'lattice', 'new', 'mix', '--only', 'zipnet', '-o', mix)
     refused(2, '256 to 4096', 'lattice', 'new', 'mix', '--only', 'zipnet', '--payload', 9000, '-o', mix / 'other')
     assert facts('lattice', 'check', mix / 'coalition.toml')['problems'] == []
+    (mix / 'mistyped.toml').write_text('schema_version = 1\nkind = "Lattice"\n')
+    refused(2, 'expected "organism", "lattice"', 'lattice', 'check', mix / 'mistyped.toml')
     dh = facts('lattice', 'seat', 'zipnet', 1, '-o', mix / 'server.seat')['public']
     edit(mix / 'coalition.toml', r'^content_hash.*\n', '')
     edit(mix / 'zipnet.toml', r'dh = "\w+" },\n]', f'dh = "{dh}" }},\n]')
