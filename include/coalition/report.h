@@ -12,9 +12,10 @@ extern "C" {
 enum coa_diff {
     COA_DIFF_STANDS,   /* the fingerprint stays the same */
     COA_DIFF_ROTATION, /* it changes */
-    COA_DIFF_STOP,     /* a first roster was edited, which breaks a committee that is founded */
+    COA_DIFF_STOP,     /* a first roster was edited, or a spent name is used */
 };
-/** Compares two coalition files, and appends the object of `coalition diff --json` (docs/cli.md).
+/** Compares two coalition files, or two organism files of coa_file_open(), and appends the object
+ * of `coalition diff --json` (docs/cli.md).
  */
 enum coa_diff coa_file_diff(struct mk_buf *json, const struct coa_coalition_file *before,
                             const struct coa_coalition_file *after);

@@ -35,7 +35,7 @@ static void diff_print_text(const json_t *d)
         printf("%s\n  - %s\n  + %s\n", text_at(o, "id"), old != NULL ? old : "none",
                new != NULL ? new : "none");
     }
-    diff_print_list("note", json_object_get(d, "advise"));
+    diff_print_list("whom to advise", json_object_get(d, "advise"));
     diff_print_list("steps", json_object_get(d, "steps"));
 }
 
@@ -59,8 +59,10 @@ int cmd_diff(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "OLD NEW",
-        .about = "Compare two coalition files. Print whether the fingerprint changes, every id "
-                 "that changes, and the steps of the rotation in order.",
+        .about = "Compare two coalition files, or two organism files. Print whether the "
+                 "fingerprint changes, every id "
+                 "that changes, whom to advise, and the steps of the rotation in order. `coalition "
+                 "rotate` carries them out.",
         .json = JSON_ONE,
         .least = 2,
         .most = 2,
@@ -70,9 +72,13 @@ int cmd_diff(int argc, char **argv)
     int status;
 
     parse_command(&in, &syntax, argc, argv);
-    status = load_coalition(&before, in.v[0]);
+    status = load_bindable(&before, in.v[0]);
     if (status == 0)
-        status = load_coalition(&after, in.v[1]);
+        status = load_bindable(&after, in.v[1]);
+    if (status == 0 && (before.lattice != NULL || after.lattice != NULL ||
+                        (before.alone == NULL) != (after.alone == NULL)))
+        status = complain(STATUS_USAGE, "%s, %s: give two coalition files or two organism files",
+                          in.v[0], in.v[1]);
     if (status == 0)
         status = diff_print(&before, &after, in.json);
     coa_coalition_file_done(&before);

@@ -6,24 +6,13 @@
 #include "issuer.h"
 #include "up.h"
 
+#include <coalition/changes.h>
 #include <mosaik/issuance.h>
 
 #include <sys/random.h>
 #include <time.h>
 
 #define RETRY_S 60u
-
-static bool tickets_clause_names(const struct mk_acl_clause *c, const struct mk_id *root)
-{
-    const struct mk_issuer_roots *any = &c->u.recognise_any_issuer.roots;
-
-    for (size_t i = 0; c->tag == mk_acl_clause_RecogniseAnyIssuer && i < any->n; i++) {
-        if (mk_id_eq(&any->v[i], root))
-            return true;
-    }
-    return c->tag == mk_acl_clause_RecogniseOwnIssuer ||
-           (c->tag == mk_acl_clause_RecogniseIssuer && mk_id_eq(&c->u.recognise_issuer.root, root));
-}
 
 static bool tickets_is_atlas(const struct part *p)
 {
@@ -36,11 +25,7 @@ bool up_needs_ticket(const struct up *u, const struct part *p)
                                                ? &p->organism->config.acl
                                                : &coa_module_body(&u->file.config, p->kind)->acl;
 
-    for (size_t i = 0; u->issues && i < acl->clauses.n; i++) {
-        if (tickets_clause_names(&acl->clauses.v[i], &u->ids.tickets_root))
-            return true;
-    }
-    return false;
+    return u->issues && coa_acl_names_issuer(acl, &u->ids.tickets_root, /* own= */ true);
 }
 
 const char *up_ticket_name(struct up *u, const struct part *p)

@@ -1,12 +1,7 @@
-/* diff.c - finds the rotations between two coalition files and every id that moves.
- *
- * Members are matched by stable id; what is left over is matched by name or role in
- * declared order, which is a retirement with a replacement; what is still left was
- * added or removed. */
+/* diff.c - finds the rotations between two files and every id that moves. */
 #include "coalition/diff.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static void diff_rotation(struct diff *d, const char *kind, const char *what, struct mk_str name)
@@ -32,55 +27,6 @@ static void diff_move(struct diff *d, const char *id, const struct mk_id *old,
 }
 
 /* --- members ------------------------------------------------------------------------- */
-
-/* A lattice or an organism, whatever it is called. */
-struct member {
-    struct mk_str name;
-    struct mk_id stable_id;
-    struct mk_opt_id pin;
-    struct mk_opt_id content; /* of its own file, when it was loaded */
-    const struct coa_notes *notes;
-    bool matched;
-};
-struct members {
-    struct member *v;
-    size_t n;
-    const char *what; /* "lattice", "organism" */
-    bool pins_folded;
-};
-
-static struct members diff_lattices_of(const struct side *s)
-{
-    const struct coa_lattice_refs *l = &s->f->config.lattices;
-    struct members m = {mk_alloc(l->n * sizeof *m.v), l->n, "lattice", false};
-
-    for (size_t i = 0; i < l->n; i++) {
-        m.v[i] = (struct member){.name = l->v[i].name,
-                                 .stable_id = l->v[i].stable_id,
-                                 .content = l->v[i].content_hash,
-                                 .notes = s->f->lattices != NULL ? &s->f->lattices[i] : NULL};
-    }
-    return m;
-}
-
-static struct members diff_organisms_of(const struct side *s)
-{
-    const struct coa_organism_refs *o = &s->f->config.organisms;
-    struct members m = {mk_alloc(o->n * sizeof *m.v), o->n, "organism", true};
-
-    for (size_t i = 0; i < o->n; i++) {
-        const struct coa_notes *notes = s->f->organisms != NULL ? &s->f->organisms[i] : NULL;
-
-        m.v[i] = (struct member){.name = o->v[i].role,
-                                 .stable_id = o->v[i].stable_id,
-                                 .pin = o->v[i].content_hash,
-                                 .notes = notes};
-        if (notes != NULL && notes->organism != NULL)
-            m.v[i].content =
-                (struct mk_opt_id){true, coa_organism_content_hash(&notes->organism->config)};
-    }
-    return m;
-}
 
 static bool diff_same_opt_id(const struct mk_opt_id *a, const struct mk_opt_id *b)
 {
@@ -114,27 +60,96 @@ static bool diff_same_operator(const struct mk_opt_peer *a, const struct mk_opt_
     return a->some == b->some && (!a->some || mk_peer_eq(&a->v, &b->v));
 }
 
-/* An organism's fingerprint moves with its role, stable id and pin. */
-static void diff_move_fingerprint(struct diff *d, const struct members *of, const struct member *a,
-                                  const struct member *b)
+const char *coa_diff_kind_of(const struct coa_part *p)
 {
-    const struct member *const sides[2] = {a, b};
-    const struct member *named = b != NULL ? b : a;
-    char id[MK_NAME_MAX + 48];
-    struct mk_id fp[2];
+    if (p->ref.kind == MK_COMPONENT_MODULE)
+        return "";
+    return p->ref.kind == MK_COMPONENT_LATTICE ? "lattice" : "organism";
+}
 
-    if (!of->pins_folded)
-        return;
-    for (int i = 0; i < 2; i++) {
-        struct coa_organism_ref ref;
+static const struct coa_part *diff_named(const struct coa_change *c)
+{
+    return c->after != NULL ? c->after : c->before;
+}
 
-        if (sides[i] == NULL)
-            continue;
-        ref = (struct coa_organism_ref){sides[i]->name, sides[i]->stable_id, sides[i]->pin};
-        fp[i] = coa_organism_ref_fp(&ref);
+static void diff_part_rotation(struct diff *d, const char *kind, const struct coa_change *c)
+{
+    diff_rotation(d, kind, coa_diff_kind_of(diff_named(c)), diff_named(c)->ref.role);
+}
+
+static void diff_part_move(struct diff *d, const struct coa_change *c, const char *name,
+                           struct mk_opt_id old, struct mk_opt_id new)
+{
+    const struct coa_part *p = diff_named(c);
+    char id[3 * MK_NAME_MAX];
+
+    snprintf(id, sizeof id, "%s.%.*s.%s", coa_diff_kind_of(p), (int)p->ref.role.n, p->ref.role.p,
+             name);
+    diff_move(d, id, old.some ? &old.v : NULL, new.some ? &new.v : NULL);
+}
+
+struct member_ids {
+    struct mk_opt_id stable_id, fingerprint, organism_id, committee;
+};
+
+static struct member_ids diff_member_ids(const struct coa_part *p)
+{
+    struct member_ids m = {0};
+    struct coa_organism_ids ids;
+
+    if (p == NULL)
+        return m;
+    m.stable_id = (struct mk_opt_id){true, p->ref.stable_id};
+    if (p->ref.kind == MK_COMPONENT_ORGANISM && p->file->alone == NULL)
+        m.fingerprint =
+            (struct mk_opt_id){true, coa_organism_ref_fp(&p->file->config.organisms.v[p->index])};
+    if (p->component.organism != NULL) {
+        coa_organism_file_ids(p->component.organism, &ids);
+        m.organism_id = (struct mk_opt_id){true, ids.organism_id};
+        m.committee = (struct mk_opt_id){true, ids.committee};
     }
-    snprintf(id, sizeof id, "%s.%.*s.fingerprint", of->what, (int)named->name.n, named->name.p);
-    diff_move(d, id, a != NULL ? &fp[0] : NULL, b != NULL ? &fp[1] : NULL);
+    return m;
+}
+
+static struct mk_opt_id diff_surface_id(const struct coa_part *p, struct mk_str name)
+{
+    const struct coa_surfaces *all = &p->component.surfaces;
+
+    for (size_t i = 0; i < all->n; i++) {
+        if (mk_str_eq(all->v[i].name, name))
+            return (struct mk_opt_id){true, coa_surface_id_of(&all->v[i], &p->ref.stable_id)};
+    }
+    return (struct mk_opt_id){0};
+}
+
+/** The surfaces of one side; of the old side, only those that go. */
+static void diff_move_surfaces(struct diff *d, const struct coa_change *c,
+                               const struct coa_part *of)
+{
+    char id[sizeof "surfaces." + MK_NAME_MAX];
+
+    for (size_t i = 0; i < of->component.surfaces.n; i++) {
+        struct mk_str name = of->component.surfaces.v[i].name;
+        struct mk_opt_id new = diff_surface_id(c->after, name);
+
+        snprintf(id, sizeof id, "surfaces.%.*s", (int)name.n, name.p);
+        if (of == c->after || !new.some)
+            diff_part_move(d, c, id, diff_surface_id(c->before, name), new);
+    }
+}
+
+static void diff_move_member(struct diff *d, const struct coa_change *c)
+{
+    struct member_ids old = diff_member_ids(c->before), new = diff_member_ids(c->after);
+
+    diff_part_move(d, c, "stable_id", old.stable_id, new.stable_id);
+    diff_part_move(d, c, "fingerprint", old.fingerprint, new.fingerprint);
+    if (!old.organism_id.some || !new.organism_id.some)
+        return;
+    diff_part_move(d, c, "organism_id", old.organism_id, new.organism_id);
+    diff_part_move(d, c, "committee", old.committee, new.committee);
+    diff_move_surfaces(d, c, c->after);
+    diff_move_surfaces(d, c, c->before);
 }
 
 /* The coalition file's committee of an organism comes before that of the organism's own file. */
@@ -144,133 +159,104 @@ static const struct coa_notes *diff_roster_notes(const struct coa_notes *n)
 }
 
 /* Beside a member: not folded, and not in the anchors either. */
-static void diff_member_notes(struct diff *d, const char *what, const struct member *a,
-                              const struct member *b)
+static void diff_member_notes(struct diff *d, const struct coa_change *c)
 {
+    const struct coa_notes *a = c->before->notes, *b = c->after->notes;
     bool edited = false;
 
-    if (a->notes == NULL || b->notes == NULL)
+    if (d->old->f->serialised || d->new->f->serialised)
         return;
-    if (!diff_same_operator(&a->notes->operator, & b->notes->operator))
-        diff_rotation(d, "member-operator-changed", what, b->name);
-    if (a->notes->organism != NULL && b->notes->organism != NULL)
-        edited = diff_same_opt_id(&a->content, &b->content) &&
-                 diff_roster_edited(diff_roster_notes(a->notes), diff_roster_notes(b->notes));
-    if (edited || !diff_same_peers(&a->notes->committee, &b->notes->committee))
-        diff_rotation(d, "member-committee-changed", what, b->name);
-    d->stop |= edited;
+    if (!diff_same_operator(&a->operator, & b->operator))
+        diff_part_rotation(d, "member-operator-changed", c);
+    if (a->organism != NULL && b->organism != NULL && !coa_change_moves_content(c))
+        edited = diff_roster_edited(diff_roster_notes(a), diff_roster_notes(b));
+    if (edited || !diff_same_peers(&a->committee, &b->committee))
+        diff_part_rotation(d, "member-committee-changed", c);
+    if (edited)
+        d->stop = DIFF_STOP_ROSTER;
+    if (coa_change_moves_root(c)) {
+        diff_part_rotation(d, "member-ticket-root-changed", c);
+        diff_part_move(d, c, "ticket_root", c->before->ticket_root, c->after->ticket_root);
+        d->roots = true;
+    }
 }
 
-static void diff_pinned(struct diff *d, const char *what, const struct member *a,
-                        const struct member *b)
+static void diff_content(struct diff *d, const struct coa_change *c)
 {
-    char id[MK_NAME_MAX + 48];
+    struct mk_opt_id old = c->before->component.reference.content_hash;
+    struct mk_opt_id new = c->after->component.reference.content_hash;
 
-    if (!diff_same_opt_id(&a->pin, &b->pin)) {
-        diff_rotation(d,
-                      !a->pin.some   ? "pin-added"
-                      : !b->pin.some ? "pin-removed"
-                                     : "pinned-content-changed",
-                      what, b->name);
-        snprintf(id, sizeof id, "%s.%.*s.content_hash", what, (int)b->name.n, b->name.p);
-        diff_move(d, id, a->pin.some ? &a->pin.v : NULL, b->pin.some ? &b->pin.v : NULL);
+    if (!diff_same_opt_id(&old, &new)) {
+        diff_part_rotation(d,
+                           !old.some   ? "pin-added"
+                           : !new.some ? "pin-removed"
+                                       : "pinned-content-changed",
+                           c);
+        diff_part_move(d, c, "content_hash", old, new);
         d->folded = true;
-        return;
-    }
-    if (a->content.some && b->content.some && !mk_id_eq(&a->content.v, &b->content.v)) {
-        diff_rotation(d, "member-content-changed", what, b->name);
-        snprintf(id, sizeof id, "%s.%.*s.content_hash", what, (int)b->name.n, b->name.p);
-        diff_move(d, id, &a->content.v, &b->content.v);
+    } else if (coa_change_moves_content(c)) {
+        diff_part_rotation(d, "member-content-changed", c);
+        diff_part_move(d, c, "content_hash", c->before->content, c->after->content);
         d->content = true;
     }
 }
 
-static int diff_member_cmp(const void *a, const void *b)
+static void diff_member(struct diff *d, const struct coa_change *c)
 {
-    const struct member *const *x = a, *const *y = b;
+    bool role_folded = diff_named(c)->ref.kind == MK_COMPONENT_ORGANISM;
 
-    return mk_id_cmp(&(*x)->stable_id, &(*y)->stable_id);
+    diff_move_member(d, c);
+    if (!coa_change_stays(c)) {
+        diff_part_rotation(d,
+                           c->before == NULL  ? "member-added"
+                           : c->after == NULL ? "member-removed"
+                                              : "member-retired",
+                           c);
+        d->retired |= c->before != NULL && c->after != NULL;
+        d->folded = true;
+        return;
+    }
+    if (!mk_str_eq(c->before->ref.role, c->after->ref.role)) {
+        diff_part_rotation(d, role_folded ? "role-changed" : "label-changed", c);
+        d->folded |= role_folded;
+    }
+    diff_content(d, c);
+    diff_member_notes(d, c);
 }
 
-/* Pairs those with equal stable ids: O(n log n). */
-static void diff_match_by_id(struct diff *d, struct members *old, struct members *new)
+static void diff_order(struct diff *d, enum mk_component_kind kind)
 {
-    struct member **index = mk_alloc(old->n * sizeof(struct member *));
     size_t last = 0;
-    bool reordered = false;
 
-    for (size_t i = 0; i < old->n; i++)
-        index[i] = &old->v[i];
-    qsort(index, old->n, sizeof(struct member *), diff_member_cmp);
-    for (size_t i = 0; i < new->n; i++) {
-        struct member *b = &new->v[i];
-        struct member **found =
-            bsearch(&b, index, old->n, sizeof(struct member *), diff_member_cmp);
-        struct member *a;
-
-        if (found == NULL)
+    for (const struct coa_change *c = d->changes.v; c < d->changes.v + d->changes.n; c++) {
+        if (!coa_change_stays(c) || c->before->ref.kind != kind)
             continue;
-        a = *found;
-        a->matched = b->matched = true;
-        reordered |= (size_t)(a - old->v) < last;
-        last = (size_t)(a - old->v);
-        if (!mk_str_eq(a->name, b->name)) {
-            diff_rotation(d, new->pins_folded ? "role-changed" : "label-changed", new->what,
-                          b->name);
-            d->folded |= new->pins_folded;
+        if (c->before->index < last) {
+            diff_rotation(d, "reordered", coa_diff_kind_of(c->before), (struct mk_str){0});
+            d->folded = true;
+            return;
         }
-        diff_pinned(d, new->what, a, b);
-        diff_move_fingerprint(d, new, a, b);
-        diff_member_notes(d, new->what, a, b);
-    }
-    if (reordered) {
-        diff_rotation(d, "reordered", new->what, (struct mk_str){0});
-        d->folded = true;
-    }
-    mk_free(index);
-}
-
-/* What is left: the same name is a retirement with a replacement. */
-static void diff_match_rest(struct diff *d, struct members *old, struct members *new)
-{
-    char id[MK_NAME_MAX + 48];
-
-    for (size_t i = 0; i < old->n; i++) {
-        struct member *a = &old->v[i], *b = NULL;
-
-        if (a->matched)
-            continue;
-        d->folded = true;
-        for (size_t k = 0; k < new->n &&b == NULL; k++) {
-            if (!new->v[k].matched && mk_str_eq(new->v[k].name, a->name))
-                b = &new->v[k];
-        }
-        snprintf(id, sizeof id, "%s.%.*s.stable_id", old->what, (int)a->name.n, a->name.p);
-        diff_move(d, id, &a->stable_id, b != NULL ? &b->stable_id : NULL);
-        diff_move_fingerprint(d, old, a, b);
-        diff_rotation(d, b != NULL ? "member-retired" : "member-removed", old->what, a->name);
-        d->retired |= b != NULL;
-        if (b != NULL)
-            b->matched = true;
-    }
-    for (size_t i = 0; i < new->n; i++) {
-        if (new->v[i].matched)
-            continue;
-        d->folded = true;
-        snprintf(id, sizeof id, "%s.%.*s.stable_id", new->what, (int)new->v[i].name.n,
-                 new->v[i].name.p);
-        diff_move(d, id, NULL, &new->v[i].stable_id);
-        diff_move_fingerprint(d, new, NULL, &new->v[i]);
-        diff_rotation(d, "member-added", new->what, new->v[i].name);
+        last = c->before->index;
     }
 }
 
-static void diff_members(struct diff *d, struct members old, struct members new)
+static void diff_parts(struct diff *d)
 {
-    diff_match_by_id(d, &old, &new);
-    diff_match_rest(d, &old, &new);
-    mk_free(old.v);
-    mk_free(new.v);
+    static const char *const stagings[] = {[COA_IMAGES_ADDED] = "measurements-added",
+                                           [COA_IMAGES_REMOVED] = "measurements-removed",
+                                           [COA_IMAGES_REPLACED] = "measurements-replaced"};
+
+    for (const struct coa_change *c = d->changes.v; c < d->changes.v + d->changes.n; c++) {
+        enum coa_staging staging = coa_change_staging(c);
+
+        if (!diff_named(c)->component.is_module)
+            diff_member(d, c);
+        if (staging != COA_IMAGES_SAME)
+            diff_part_rotation(d, stagings[staging], c);
+        d->images |= staging != COA_IMAGES_SAME;
+    }
+    diff_order(d, MK_COMPONENT_LATTICE);
+    diff_order(d, MK_COMPONENT_ORGANISM);
 }
 
 /* --- modules and issuer --------------------------------------------------------------------- */
@@ -285,8 +271,9 @@ static void diff_anchors(struct diff *d, const char *what, const struct coa_note
     if (!diff_same_peers(&a->committee, &b->committee)) {
         diff_rotation(d, "first-roster-changed", what, (struct mk_str){0});
         d->anchors = true;
-        d->stop |= diff_roster_edited(a, b) &&
-                   mk_id_eq(&d->old->ids.coalition_id, &d->new->ids.coalition_id);
+        if (diff_roster_edited(a, b) &&
+            mk_id_eq(&d->old->ids.coalition_id, &d->new->ids.coalition_id))
+            d->stop = a == &d->old->f->issuer ? DIFF_STOP_SIGNERS : DIFF_STOP_ROSTER;
     }
 }
 
@@ -383,11 +370,18 @@ static const char *diff_republish(const struct diff *d)
         return "required";
     if (d->content)
         return d->new->f->config.retirement_policy == COA_LENIENT ? "optional" : "required";
-    return d->anchors ? "optional" : "no";
+    return d->anchors || d->roots || d->images ? "optional" : "no";
 }
 
 static void diff_find(struct diff *d)
 {
+    if (d->old->f->alone != NULL) { /* an organism's own fingerprint folds its content */
+        diff_parts(d);
+        d->folded |= d->content;
+        return;
+    }
+    if (coa_name_is_spent(d->old->f, d->new->f->config.instance_name))
+        d->stop = DIFF_STOP_SPENT;
     if (!mk_str_eq(d->old->f->config.instance_name, d->new->f->config.instance_name)) {
         diff_rotation(d, "coalition-renamed", "coalition", d->new->f->config.instance_name);
         d->folded = d->renamed = true;
@@ -399,8 +393,7 @@ static void diff_find(struct diff *d)
 
         diff_move(d, "anchors_digest", &old, &new);
     }
-    diff_members(d, diff_lattices_of(d->old), diff_lattices_of(d->new));
-    diff_members(d, diff_organisms_of(d->old), diff_organisms_of(d->new));
+    diff_parts(d);
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++)
         diff_module(d, (enum coa_module_kind)i);
     diff_issuer(d);
@@ -411,8 +404,10 @@ enum coa_diff coa_file_diff(struct mk_buf *json, const struct coa_coalition_file
                             const struct coa_coalition_file *after)
 {
     struct side old = {before}, new = {after};
+    struct mk_arena arena = {0};
     struct diff d = {.old = &old,
                      .new = &new,
+                     .changes = coa_file_changes(before, after, &arena),
                      .rotations = json_array(),
                      .moves = json_array(),
                      .advise = json_array(),
@@ -425,8 +420,9 @@ enum coa_diff coa_file_diff(struct mk_buf *json, const struct coa_coalition_file
     coa_diff_advise(&d);
     all = json_pack("{s:b, s:s, s:o, s:o, s:o, s:o, s:s?}", "fingerprint_changes", d.folded,
                     "republish", diff_republish(&d), "rotations", d.rotations, "moves", d.moves,
-                    "advise", d.advise, "steps", d.steps, "stop", d.stop ? DIFF_STOP : NULL);
+                    "advise", d.advise, "steps", d.steps, "stop", d.stop);
     coa_json_dump(json, all, JSON_COMPACT);
     json_decref(all);
-    return d.stop ? COA_DIFF_STOP : d.folded ? COA_DIFF_ROTATION : COA_DIFF_STANDS;
+    mk_arena_done(&arena);
+    return d.stop != NULL ? COA_DIFF_STOP : d.folded ? COA_DIFF_ROTATION : COA_DIFF_STANDS;
 }

@@ -4,6 +4,7 @@
 
 #include "coalition/json_out.h"
 
+#include <coalition/changes.h>
 #include <coalition/report.h>
 
 struct side {
@@ -13,6 +14,7 @@ struct side {
 
 struct diff {
     const struct side *old, *new;
+    struct coa_changes changes;
     json_t *rotations; /* {kind, component} */
     json_t *moves;     /* {id, old, new} */
     json_t *advise;    /* text */
@@ -22,14 +24,23 @@ struct diff {
     bool anchors;      /* operators, first rosters */
     bool retired;      /* a member's stable id */
     bool renamed;
-    bool stop; /* the first roster of a deployment that stays the same */
+    bool roots;       /* a member's ticket root */
+    bool images;      /* TDX measurements */
+    const char *stop; /* why the new file must not be used; or NULL */
 };
 
-#define DIFF_STOP                                                                                  \
+#define DIFF_STOP_ROSTER                                                                           \
     "`committee` is the roster of the founding; once a committee is founded, readers and members " \
     "fail with any other. Restore it, change members with `coalition committee --add --remove`, "  \
     "and put their addresses into `peers`"
+#define DIFF_STOP_SIGNERS                                                                          \
+    "the signers of a ticket issuer cannot change under one root. Give the issuer another `name` " \
+    "too"
+#define DIFF_STOP_SPENT \
+    "this instance name was retired and is spent. Choose another, such as one with a version"
 
+/** "lattice" or "organism"; empty for a module. */
+const char *coa_diff_kind_of(const struct coa_part *p);
 /** Fills advise and steps from what was found. */
 void coa_diff_advise(struct diff *d);
 

@@ -5,3 +5,4 @@ mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 
                     'names.c', 'preimage.c', 'print_c.c', 'read_acl.c', 'read_attest.c', 'read_coalition.c', 'read_lattice.c',
                     'read_module.c', 'read_node.c', 'read_organism.c', 'reader.c', 'referenced.c',
                     'serialise.c', 'service.c', 'stance.c', 'surfaces.c', 'toml.cc', 'toml_scan.c', 'tool.c', 'tree.c')
+mosaik_src += files('changes.c', 'edit.c')

@@ -2,7 +2,7 @@
  *
  * The tables are read in the order of the file; what needs all of them (duplicates,
  * the Atlas catalogue, referenced organism files) comes after. */
-#include <coalition/file.h>
+#include <coalition/changes.h>
 
 #include "coalition/duplicates.h"
 #include "coalition/read_module.h"
@@ -47,6 +47,7 @@ struct input {
     struct module_input modules[COA_MODULE_KINDS];
     struct issuer_input issuer;
     struct coa_publish publish;
+    struct coa_names spent_names;
 };
 
 /* --- reading --------------------------------------------------------------------- */
@@ -178,6 +179,19 @@ static int coalition_read_kind(struct reader *r, const struct coa_tree *n, const
         n->text.p[0] == 'o' ? "an" : "a", n->text.p);
 }
 
+static int coalition_read_names(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                void *ret)
+{
+    struct mk_str *v = mk_arena_take(r->arena, (n->n + 1) * sizeof *v);
+    int rv = coa_read_expect(r, n, TOML_ARRAY);
+
+    for (size_t i = 0; rv == 0 && i < n->n; i++)
+        rv = coa_read_name(r, &n->children[i], f, &v[i]);
+    if (rv == 0)
+        *(struct coa_names *)ret = (struct coa_names){v, n->n};
+    return rv;
+}
+
 #define MODULE(kind, name)                                                                        \
     {                                                                                             \
         name, coalition_read_one_module, offsetof(struct input, modules[kind]), false, kind, kind \
@@ -199,6 +213,7 @@ static const struct field top_fields[] = {
     MODULE(COA_RANDOMNESS, "randomness"),
     {"ticket_issuer", coalition_read_issuer, offsetof(struct input, issuer), false, 0, 0},
     {"publish", coa_read_publish, offsetof(struct input, publish), false, 0, 0},
+    {"spent_names", coalition_read_names, offsetof(struct input, spent_names), false, 0, 0},
 };
 
 /* --- from tables to the config ------------------------------------------------------ */
@@ -334,6 +349,7 @@ static int coalition_take_all(struct reader *r, const struct input *in,
     f->operator= in->operator;
     f->peers = in->peers;
     f->publish = in->publish;
+    f->spent_names = in->spent_names;
     rv = coalition_check_duplicates(r, in);
     if (rv == 0)
         rv = coalition_take_members(r, in, f);
@@ -364,6 +380,11 @@ static int coalition_parse_toml(struct coa_coalition_file *f, const char *name,
         rv = coa_read_table(&r, &root, "the coalition file", FIELDS(top_fields), in);
     if (rv == 0)
         rv = coalition_take_all(&r, in, f);
+    if (rv == 0 && coa_name_is_spent(f, in->instance_name))
+        rv = coa_reader_fail(&r, coa_tree_key(&root, MK_STR("instance_name"))->at,
+                             "\"%s\" is among spent_names; a retired name is never used again, so "
+                             "choose another, such as one with a version",
+                             in->instance_name.p);
     coa_reader_done(&r, &f->warnings, &f->foreign);
     return rv;
 }

@@ -128,6 +128,7 @@ int64_t unix_ms(const toml::node &in)
 void convert(coa_tree *out, const toml::node &in, const toml_place &around, mk_arena *arena)
 {
     out->at = place(in.source().begin, around);
+    out->end = place(in.source().end, out->at);
     if (const toml::table *t = in.as_table()) {
         convert_table(out, *t, arena);
     } else if (const toml::array *a = in.as_array()) {

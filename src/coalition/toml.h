@@ -43,6 +43,7 @@ struct coa_tree {
     struct coa_tree *children; /* table: in the order of their keys' places */
     size_t n;
     const struct toml_doc *doc;
+    struct toml_place end; /* just behind a TOML value */
 };
 
 /** The tree; all of it from arena. MK_EMALFORMED with "file:line:column: ...". */
