@@ -53,6 +53,9 @@ unsigned mk_replay_surfaces(const struct mk_replay *r);
 /** The i-th, as the last entry left it. */
 void mk_replay_surface(struct mk_replay *r, struct mk_replay_surface *ret, unsigned i);
 
+/** pc(RetirementMarker) if the log ends the deployment, else empty; lent. */
+struct mk_bytes mk_replay_marker(const struct mk_replay *r);
+
 /** The first step at which two replays of one component differ, in commits or in state; false: none
  * does. */
 bool mk_replay_differ(const struct mk_replay *a, const struct mk_replay *b,

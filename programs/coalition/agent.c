@@ -273,6 +273,12 @@ int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
     rv = mk_bond_open(a->net, ret, &ret_component->reference, &fault);
     if (rv == 0)
         rv = mk_bond_wait(*ret, timeout_ms, &fault);
+    if (rv == MK_EUNREACHABLE && strstr(fault.text, "is not run here") != NULL)
+        return complain(STATUS_TIMEOUT,
+                        "%s; this file may have been replaced, so get the present one from %s",
+                        fault.text,
+                        a->file.publish.change_channel.p != NULL ? a->file.publish.change_channel.p
+                                                                 : "its operator");
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; is `coalition up %s` running?", fault.text,
                         a->shortcut);

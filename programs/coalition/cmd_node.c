@@ -5,8 +5,10 @@
 #include "issuer_remote.h"
 #include "node_log.h"
 #include "program.h"
+#include "releases.h"
 
 #include <mosaik/loop.h>
+#include <mosaik/member.h>
 #include <mosaik/node.h>
 
 #include <stdio.h>
@@ -34,10 +36,11 @@ struct running {
     struct mk_node *node;
     struct attest attest; /* empty without [attest] */
     bool found, join, set_aside, renew_tickets;
-    struct mk_fault failed;               /* why the node ended by itself */
-    const struct mk_bytes *first_tickets; /* those read at the start */
-    struct stat tickets[MK_TICKETS_MAX];  /* as they were when they were read */
-    uint64_t retry_s[MK_TICKETS_MAX];     /* when to ask their issuers again */
+    struct mk_fault failed; /* why the node ended by itself */
+    struct component_use use;
+    struct releases *releases;
+    struct stat tickets[MK_TICKETS_MAX]; /* as they were when they were read */
+    uint64_t retry_s[MK_TICKETS_MAX];    /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
     const char *found_mark; /* see host_found_mark(); NULL: there is none */
@@ -160,10 +163,25 @@ static void node_request_tickets(struct running *r)
     mk_arena_done(&arena);
 }
 
+/** A release that cannot start leaves the node's other components running. */
+static void node_take_releases(struct running *r)
+{
+    struct mk_fault fault;
+
+    releases_scan(r->releases);
+    if (releases_tickets(r->releases, &r->file))
+        node_renew_tickets(r);
+    if (releases_start(r->releases, r->use, &fault) != 0)
+        node_warn(r, "release", "a deployment was not started; mend it and restart", fault.text);
+}
+
 static void node_run_until_stopped(struct running *r)
 {
+    r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
+    node_take_releases(r);
     while (!mk_loop_run_until(r->loop, node_is_stopped, r,
                               node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS)) {
+        node_take_releases(r);
         if (r->renew_tickets)
             node_request_tickets(r);
         if (node_tickets_changed(r))
@@ -177,12 +195,14 @@ static void node_run_until_stopped(struct running *r)
 
 static bool node_lacks_ticket(const struct running *r, const struct mk_component_options *o)
 {
+    size_t n;
+    const struct mk_bytes *tickets = mk_network_tickets(mk_node_network(r->node), &n);
     struct mk_claims claims;
 
     if (o->replica || o->roster->peers.n == 1)
         return false;
-    for (size_t i = 0; i < r->file.n_tickets; i++)
-        if (mk_ticket_claims(&claims, r->first_tickets[i]) && mk_id_eq(&claims.aud, &o->stable_id))
+    for (size_t i = 0; i < n; i++)
+        if (mk_ticket_claims(&claims, tickets[i]) && mk_id_eq(&claims.aud, &o->stable_id))
             return false;
     for (size_t i = 0; i < o->acl->clauses.n; i++)
         if (o->acl->clauses.v[i].tag == mk_acl_clause_RecogniseOwnIssuer)
@@ -216,7 +236,7 @@ static int node_add_component(void *arg, struct mk_component_options *o, struct 
     struct running *r = arg;
 
     node_warn_of_mismatches(r, o);
-    o->found = r->found;
+    o->found |= r->found;
     o->join = r->join;
     return mk_node_add(r->node, o, fault);
 }
@@ -264,7 +284,7 @@ static int node_open(struct running *r, struct mk_fault *fault)
     rv = node_read_tickets(r, &tickets, &r->arena, fault);
     if (rv != 0)
         return rv;
-    o.tickets = r->first_tickets = tickets;
+    o.tickets = tickets;
     if (r->file.attest != NULL) {
         rv = attest_open(&r->attest, r->file.attest, r->config, /* of_node= */ true, fault);
         if (rv != 0)
@@ -307,6 +327,7 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
     if (rv != 0)
         return rv;
     use.net = mk_node_network(r->node);
+    r->use = use;
     return each_component(r->config, &r->file, use, &r->arena, fault);
 }
 
@@ -445,6 +466,7 @@ int cmd_node(int argc, char **argv)
         r.file.http = mk_str_of(in.http);
     node_read_found_mark(&r);
     rv = node_run(&r);
+    releases_free(r.releases);
     coa_node_file_done(&r.file);
     mk_arena_done(&r.arena);
     return rv;

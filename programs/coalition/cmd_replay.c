@@ -7,8 +7,9 @@
  * or empty, was compared with nothing: it is named, and the others are replayed all the same.
  * Pointers to what other components committed are followed to those (replay_evidence.c).
  * With --live, what the committees certify is held against their logs (replay_audit.c). */
-#include "components.h"
+#include "releases.h"
 #include "replay_audit.h"
+#include "replay_chain.h"
 #include "restless.h"
 
 #include <mosaik/loop.h>
@@ -49,6 +50,7 @@ struct unread {
 struct replaying {
     bool snapshots;
     bool beside;        /* --with is being read */
+    bool released;      /* a release is being read, which also lists what other nodes run */
     const char *member; /* the directory that is being read */
     struct mk_env *loop;
     struct replayed v[REPLAYS_MAX];
@@ -89,6 +91,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     if (all->n + all->n_unread == REPLAYS_MAX)
         return mk_fault(fault, MK_ELIMIT, "%s: more than %u components", all->member, REPLAYS_MAX);
     rv = mk_replay_open(all->loop, &x->r, &ro, &why);
+    if (rv == MK_ENOTFOUND && all->released)
+        return 0;
     if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND) {
         replay_note_unread(all, o, rv == MK_ENOTFOUND, &why);
         return 0;
@@ -150,10 +154,27 @@ static int replay_open_state(struct replaying *all, const struct coa_node_file *
     return mk_loop_open(&all->loop, path, fault);
 }
 
+/** The components of the node file, and then those of its releases. */
+static int replay_each(struct replaying *all, const char *config, const struct coa_node_file *f,
+                       struct component_use use, struct mk_fault *fault)
+{
+    struct releases *releases = releases_new(all->loop, config, f, NULL);
+    struct mk_arena arena = {0};
+    int rv = each_component(config, f, use, &arena, fault);
+
+    releases_scan(releases);
+    all->released = true;
+    if (rv == 0)
+        rv = releases_start(releases, use, fault);
+    all->released = false;
+    releases_free(releases);
+    mk_arena_done(&arena);
+    return rv;
+}
+
 static int replay_member(struct replaying *all, const char *member, struct mk_fault *fault)
 {
     struct coa_node_file f;
-    struct mk_arena arena = {0};
     struct mk_buf b = {0};
     char config[PATH_MAX];
     int rv;
@@ -170,15 +191,12 @@ static int replay_member(struct replaying *all, const char *member, struct mk_fa
     rv = replay_open_state(all, &f, fault);
     if (rv == 0) {
         all->loops[all->n_loops++] = all->loop;
-        rv = each_component(config, &f, (struct component_use){.use = replay_one, .arg = all},
-                            &arena, fault);
+        rv = replay_each(all, config, &f, (struct component_use){replay_one, all}, fault);
     }
     if (rv == 0 && all->snapshots)
-        rv = each_component(config, &f,
-                            (struct component_use){replay_restless, all, .restless = true}, &arena,
-                            fault);
+        rv = replay_each(all, config, &f,
+                         (struct component_use){replay_restless, all, .restless = true}, fault);
     coa_node_file_done(&f);
-    mk_arena_done(&arena);
     return rv;
 }
 
@@ -341,6 +359,9 @@ static int replay_report(struct replaying *all, const struct followed *f, json_t
                   lie == NULL && a == NULL && !f->has_broken && all->n_unread == 0, "replays", v,
                   "unread", replay_unread_json(all, json), "divergence", "evidence",
                   followed_json(f), "certified", certified);
+    json_object_set_new(o, "chain", chain_follow(all->v, all->n));
+    if (!json)
+        chain_print(json_object_get(o, "chain"));
     if (a != NULL)
         json_object_set_new(o, "divergence",
                             json_pack("{s:s, s:I, s:[s,s], s:s}", "component", a->label, "entry",

@@ -5,19 +5,18 @@
  * So the same command gives the same bytes on the machine that signs and on the one that sends, and
  * running it twice changes nothing. */
 #include "agent.h"
-#include "health.h"
 #include "signing.h"
 
+#include "rotation/rotation.h"
+
 #include <coalition/retirement.h>
+#include <mosaik/roster.h>
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
 #include <unistd.h>
-
-#define LOOK_MS 2000u /* for members to answer */
-#define AGAIN_MS 100u
 
 struct input {
     struct words words; /* FILE, COMPONENT */
@@ -100,6 +99,7 @@ static void retire_parse(struct input *in, int argc, char **argv)
             "The operator's key, or the keys of a majority of the members, one --key each"),
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
+        OPTIONS_CREDENTIALS(&in->reach),
         OPTION_TIMEOUT(&in->reach, "the commit"),
         {0},
     };
@@ -108,7 +108,8 @@ static void retire_parse(struct input *in, int argc, char **argv)
         .about =
             "End a component's deployment permanently, by committing the retirement marker on each "
             "of its surfaces.\vThis cannot be undone. Writes are refused and followers end at "
-            "once, regardless of --at. Members serve the marker until their nodes are stopped.",
+            "once, regardless of --at. Members serve the marker until their nodes are stopped. "
+            "With the operator's key, the Chronicle and Atlas of FILE record it.",
         .options = options,
         .json = JSON_ONE,
         .least = 2,
@@ -168,51 +169,61 @@ static int retire_name_replacement(struct mk_component_ref *ret, struct agent *a
 
 /* --- committing ------------------------------------------------------------------------------- */
 
-/** Asks the leader, or the member that knows most. */
-static int retire_ask(const struct input *in, struct agent *a, const struct mk_reference *r,
-                      struct mk_survey *survey, uint64_t deadline, bool *io_changed,
-                      struct mk_fault *fault)
-{
-    uint32_t left = left_until(deadline);
-    struct health h;
-    int rv = MK_EUNREACHABLE;
-
-    mk_survey_ask(survey, left / 2 < LOOK_MS ? left / 2 : LOOK_MS);
-    health_read(&h, survey, 0, r, /* any_deployment= */ false);
-    if (h.best != NULL) {
-        *io_changed |= !json_is_object(json_object_get(h.best->component, "retired"));
-        rv = mk_node_retire(a->net, h.best->address, &r->deployment, &in->marker, &in->signing.by,
-                            left_until(deadline), fault);
-    }
-    health_done(&h);
-    return rv;
-}
-
-static bool retire_never(void *arg)
+static void retire_report(void *arg, const char *event, enum rotation_step step, const char *text)
 {
     (void)arg;
-    return false;
+    (void)event;
+    (void)step;
+    complain(STATUS_DONE, "warning: %s", text);
+}
+
+/** Which --key is the operator's, or -1. A member's key must not connect beside its node. */
+static int retire_operator_key(const struct input *in, const struct mk_reference *r)
+{
+    for (size_t i = 0; r->operator_.some && i < in->signing.by.n_keys; i++) {
+        const struct mk_peer *peer = &in->signing.keys[i].peer;
+
+        if (mk_peer_eq(peer, &r->operator_.v) && !mk_roster_has(&r->roster, peer))
+            return (int)i;
+    }
+    return -1;
+}
+
+/** Tells the Chronicle and Atlas as the operator. Modules gate nobody, so a failure only warns. */
+static void retire_record(const struct input *in, const struct mk_reference *r)
+{
+    struct rotation_options o = {
+        .before = in->words.v[0], .timeout_ms = in->reach.timeout_ms, .report = retire_report};
+    int key = retire_operator_key(in, r);
+    struct reach reach = in->reach;
+    struct mk_fault fault;
+    struct agent a;
+
+    if (key < 0)
+        return;
+    reach.key = in->signing.files[key];
+    if (agent_open(&a, o.before, &reach) == 0) {
+        o.loop = a.loop;
+        o.network = a.net;
+        o.keys = (struct rotation_keys){&a.key, 1};
+        if (rotation_record_marker(&o, &r->stable_id, &in->marker, &fault) != 0)
+            complain(
+                STATUS_DONE,
+                "warning: it is retired, but not yet recorded (%s); the same command tries again",
+                fault.text);
+    }
+    agent_close(&a);
 }
 
 static int retire_commit(const struct input *in, struct agent *a, const struct mk_reference *r)
 {
-    uint64_t deadline = deadline_in(in->reach.timeout_ms);
-    struct mk_fault fault = {
-        "no member that runs this file's deployment answers; check `coalition status`"};
-    struct mk_survey *survey = mk_survey_new(a->net);
+    const struct rotation_options o = {a->loop, a->net, .timeout_ms = in->reach.timeout_ms};
     const char *name = in->words.v[1], *reason = reasons[in->marker.reason.tag];
+    struct mk_fault fault;
     char hex[MK_ID_HEX];
-    bool changed = false;
-    int rv;
+    bool changed;
+    int rv = rotation_commit_marker(&o, &changed, r, &in->marker, &in->signing.by, &fault);
 
-    mk_survey_add(survey, r);
-    for (;;) {
-        rv = retire_ask(in, a, r, survey, deadline, &changed, &fault);
-        if ((rv != MK_ENOTLEADER && rv != MK_EUNREACHABLE) || left_until(deadline) <= 2 * AGAIN_MS)
-            break;
-        mk_loop_run_until(a->loop, retire_never, NULL, AGAIN_MS);
-    }
-    mk_survey_free(survey);
     if (rv != 0)
         return complain_of(rv, &fault);
     if (in->words.json)
@@ -221,6 +232,8 @@ static int retire_commit(const struct input *in, struct agent *a, const struct m
     else
         printf("%s: %sdeployment %s is retired (%s)\n", name, changed ? "" : "unchanged, ",
                mk_id_hex(&r->deployment, hex), reason);
+    if (a->file.config.atlas != NULL || a->file.config.chronicle != NULL)
+        retire_record(in, r);
     return STATUS_DONE;
 }
 

@@ -172,6 +172,8 @@ static int up_run(struct up *u)
             rv = up_wait_ready(u, &a);
         if (rv != 0)
             up_complain_ends(u);
+        mk_network_close(a.net); /* it would displace a command that has the operator's key */
+        a.net = NULL;
         if (rv == 0 && !stopping)
             up_say_ready(u);
         while (rv == 0 && !stopping) {

@@ -400,7 +400,8 @@ int each_component(const char *config, const struct coa_node_file *file, struct 
 
     for (size_t i = 0; i < file->n_components && rv == 0; i++) {
         struct adding a = {config, u, arena, &file->components[i]};
-        struct mk_component_options o = {.replica = a.c->replica, .read_leases = a.c->read_leases};
+        struct mk_component_options o = {
+            .replica = a.c->replica, .read_leases = a.c->read_leases, .found = u.found};
 
         if (a.c->deployment.p != NULL)
             rv = load_kept(arena, path_beside(arena, config, a.c->deployment), &o.record, fault);

@@ -18,6 +18,7 @@ static const struct command commands[] = {
     {"organism", "print the ids of an organism file", cmd_organism},
     {"verify", "compare a file with what was published", cmd_verify},
     {"diff", "compare two coalition files, and plan the rotation", cmd_diff},
+    {"rotate", "take a running coalition or organism to a new file", cmd_rotate},
     {"key", "create a peer key, or print its peer id", cmd_key},
     {"deploy", "sign a Deployment, which says where a component runs", cmd_deploy},
     {"tickets", "issue, revoke or print tickets", cmd_tickets},

@@ -19,7 +19,7 @@ coalition_src = files(
   'components.c',
   'cmd_committee.c',
   'cmd_deploy.c',
-  'cmd_diff.c',
+  'cmd_diff.c', 'cmd_rotate.c', 'releases.c', 'replay_chain.c',
   'cmd_emulator.c',
   'cmd_entry.c',
   'cmd_freeze.c',

@@ -94,6 +94,8 @@ void option_take_str(const struct cli_option *o, const char *value);
 /* clang-format off */
 #define OPTIONS_IDENTITY(r) \
     {"key", 'k', "FILE", "Connect with this key (default: a fresh one)", .text = &(r)->key}, \
+    OPTIONS_CREDENTIALS(r)
+#define OPTIONS_CREDENTIALS(r) \
     {"ticket", 0, "FILE", "Present this ticket; may be repeated", \
      .text = (r)->tickets, .count = &(r)->n_tickets, .max = MK_TICKETS_MAX}, \
     {"attest", 0, "FILE", "Settings for presenting and verifying TDX quotes", .text = &(r)->attest}

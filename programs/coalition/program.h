@@ -41,6 +41,7 @@ int cmd_freeze(int argc, char **argv);
 int cmd_organism(int argc, char **argv);
 int cmd_verify(int argc, char **argv);
 int cmd_diff(int argc, char **argv);
+int cmd_rotate(int argc, char **argv);
 int cmd_key(int argc, char **argv);
 int cmd_deploy(int argc, char **argv);
 int cmd_tickets(int argc, char **argv);

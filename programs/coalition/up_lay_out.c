@@ -6,6 +6,7 @@
  *   DIR/local.toml           the file an integrator on this machine binds through
  *   DIR/<organism>.toml      organism files that it names
  *   DIR/<component>-<n>/     a member: node.toml, node.key, its state, its log
+ *   DIR/releases/            for the folders of `coalition rotate`
  *   DIR/tdx-emulator         with --tdx-emulator: where it is
  *   DIR/<component>.deployment   the signed Deployment that nodes spread */
 #include "deployment.h"
@@ -113,6 +114,8 @@ int up_lay_out(struct up *u)
         rv = up_save_operators(u);
     if (rv == 0)
         rv = up_write_nodes(u);
+    if (rv == 0)
+        rv = up_make_dir(up_below(u, "releases"));
     up_forget_plan(u);
     for (unsigned i = 0; rv == 0 && i < u->n_parts; i++) {
         if (!u->parts[i].service->succeeds_itself)

@@ -225,6 +225,7 @@ static void node_put_file(struct up *u, struct mk_buf *b, const struct place *ho
 
     mk_buf_printf(b, "key = \"node.key\"\nlisten = \"127.0.0.1:%u\"\ndir = \"state\"\n",
                   home->port);
+    mk_buf_put_str(b, "releases = \"../releases\"\n");
     node_put_tickets(u, b, home);
     for (const struct place *x = home; x != NULL; x = x->next) {
         if (x->home != home)

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "consensus/consensus.h"
 #include "env/env.h"
+#include "state/retirement.h"
 #include "store/store.h"
 #include <mosaik/replay.h>
 
@@ -241,6 +242,11 @@ bool mk_replay_differ(const struct mk_replay *a, const struct mk_replay *b,
         return true;
     }
     return false;
+}
+
+struct mk_bytes mk_replay_marker(const struct mk_replay *r)
+{
+    return mk_state_marker(r->state);
 }
 
 size_t mk_replay_cites(const struct mk_replay *r, const struct mk_replay_cite **ret)

@@ -6,3 +6,5 @@ foreach page, programs : {'collections': [coalition_exe], 'transactions': [coali
 endforeach
 test('demo', python, args: [apart, files('../../tools/demo'), meson.project_build_root()],
      suite: 'program', timeout: 300)
+test('page_rotation', python, args: [apart, files('run_page.py', '../../docs/rotation.md'), coalition_exe],
+     protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)

@@ -1,0 +1,245 @@
+/* committees.c - how a rotation reaches committees: it asks their members, binds them, and commits
+ * and reads their markers. */
+#include "rotation/internal.h"
+
+#include <jansson.h>
+#include <mosaik/evidence.h>
+
+#define COMMITTEES_ASK_MS 2000u /* for members to answer */
+#define COMMITTEES_AGAIN_MIN_MS 100u
+#define COMMITTEES_AGAIN_MAX_MS 800u
+
+static bool committees_is_set(void *flag)
+{
+    return *(bool *)flag;
+}
+
+void rotation_pause(struct rotation *r, uint32_t ms)
+{
+    mk_loop_run_until(r->o->loop, committees_is_set, &(bool){false}, ms);
+}
+
+static void committees_hint(struct rotation *r, const struct coa_contacts *contacts)
+{
+    for (size_t i = 0; i < contacts->n; i++)
+        mk_network_hint(r->o->network, contacts->v[i].address, NULL);
+}
+
+int rotation_introduce(struct rotation *r)
+{
+    const struct rotation_side *const sides[] = {&r->before, &r->after, &r->coalition};
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < sizeof sides / sizeof *sides; i++) {
+        const struct rotation_side *s = sides[i];
+
+        committees_hint(r, &s->file.peers);
+        if (!rotation_signs_offline(r, s))
+            committees_hint(r, &s->file.issuer.committee);
+        rv = coa_know_issuers(&s->file, &s->ids, mk_network_issuers(r->o->network), r->fault);
+    }
+    return rv;
+}
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+static void committees_hear(struct rotation_view *v, const struct mk_status_answer *a, size_t index)
+{
+    json_t *node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
+    const json_t *c = json_array_get(json_object_get(node, "components"), index);
+
+    v->marked |= json_is_object(json_object_get(c, "retired"));
+    v->readers += (uint64_t)json_integer_value(json_object_get(c, "readers"));
+    v->clients += (uint64_t)json_integer_value(json_object_get(c, "clients"));
+    json_decref(node);
+}
+
+static void committees_look(struct rotation_view *v, struct mk_survey *survey, uint32_t left_ms)
+{
+    mk_survey_ask(survey, left_ms / 2 < COMMITTEES_ASK_MS ? left_ms / 2 : COMMITTEES_ASK_MS);
+    mk_survey_health(survey, &v->health, 0, v->of, /* any_deployment= */ false);
+    for (unsigned i = 0; i < v->health.n; i++) {
+        const struct mk_status_answer *a = mk_survey_member(survey, 0, i);
+
+        if (a->status != 0)
+            v->silent = a->address;
+        if ((int)i == v->health.best)
+            v->best = a->address;
+        if (v->health.members[i].component >= 0)
+            committees_hear(v, a, (size_t)v->health.members[i].component);
+    }
+}
+
+static uint32_t committees_left_ms(const struct rotation *r, uint64_t deadline_ns)
+{
+    uint64_t now = mk_now(r->o->loop);
+
+    return now < deadline_ns ? (uint32_t)((deadline_ns - now) / MK_MS) + 1 : 1;
+}
+
+int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_judge *judge,
+                   void *arg)
+{
+    uint64_t deadline = mk_now(r->o->loop) + r->o->timeout_ms * MK_MS;
+    struct mk_survey *survey = mk_survey_new(r->o->network);
+    uint32_t pause_ms = COMMITTEES_AGAIN_MIN_MS;
+    int rv;
+
+    mk_survey_add(survey, of);
+    for (;;) {
+        struct rotation_view v = {of, survey};
+
+        committees_look(&v, survey, committees_left_ms(r, deadline));
+        v.left_ms = committees_left_ms(r, deadline);
+        rv = judge(r, &v, arg);
+        if (rv != MK_ETIMEDOUT || committees_left_ms(r, deadline) <= 2 * pause_ms)
+            break;
+        rotation_pause(r, pause_ms);
+        if (pause_ms < COMMITTEES_AGAIN_MAX_MS)
+            pause_ms *= 2;
+    }
+    mk_survey_free(survey);
+    return rv;
+}
+
+static int committees_sync(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    int rv = mk_fault(r->fault, MK_ETIMEDOUT, "no member answers");
+
+    (void)unused;
+    for (unsigned i = 0; i < v->health.n; i++) {
+        const struct mk_status_answer *a = mk_survey_member(v->survey, 0, i);
+
+        if (a->status == 0 &&
+            mk_network_sync_wait(r->o->network, a->address, v->left_ms, r->fault) == 0)
+            rv = 0;
+    }
+    return rv;
+}
+
+int rotation_gossip(struct rotation *r, const struct mk_reference *with)
+{
+    return rotation_blame(r, rotation_await(r, with, committees_sync, NULL), with->label.p);
+}
+
+/* --- binding ---------------------------------------------------------------------------------- */
+
+void rotation_unbind(struct rotation *r)
+{
+    mk_bond_close(r->bond);
+    r->bond = NULL;
+}
+
+int rotation_bind(struct rotation *r, const struct mk_reference *to)
+{
+    struct mk_reference exact = *to;
+    int rv;
+
+    if (r->bond != NULL && mk_id_eq(&r->bound, &to->deployment))
+        return 0;
+    rotation_unbind(r);
+    r->bound = to->deployment;
+    exact.operator_.some &= !exact.has_version0; /* so that no later Deployment moves the bond */
+    rv = rotation_show_ticket(r, to);
+    if (rv == 0)
+        rv = mk_bond_open(r->o->network, &r->bond, &exact, r->fault);
+    return rv != 0 ? rv : mk_bond_wait(r->bond, r->o->timeout_ms, r->fault);
+}
+
+int rotation_bind_module(struct rotation *r, const struct rotation_side *of,
+                         enum coa_module_kind kind)
+{
+    struct mk_reference module;
+    int rv = coa_module_reference(&of->file, &of->ids, kind, &module, &r->arena);
+
+    return rv != 0 ? rv : rotation_bind(r, &module);
+}
+
+/* --- markers ---------------------------------------------------------------------------------- */
+
+struct marking {
+    const struct mk_retirement_marker *marker;
+    const struct mk_signers *by;
+    bool changed;
+};
+
+static int committees_mark(struct rotation *r, const struct rotation_view *v, void *arg)
+{
+    struct marking *m = arg;
+    int rv;
+
+    if (v->best.n == 0)
+        return MK_ETIMEDOUT; /* the fault keeps what a member said last */
+    m->changed |= !v->marked;
+    rv = mk_node_retire(r->o->network, v->best, &v->of->deployment, m->marker, m->by, v->left_ms,
+                        r->fault);
+    return rv == MK_ENOTLEADER || rv == MK_EUNREACHABLE ? MK_ETIMEDOUT : rv;
+}
+
+int rotation_commit_marker(const struct rotation_options *o, bool *ret_changed,
+                           const struct mk_reference *of, const struct mk_retirement_marker *marker,
+                           const struct mk_signers *by, struct mk_fault *reterr)
+{
+    struct rotation r = {o, reterr};
+    struct marking m = {marker, by};
+    int rv;
+
+    mk_fault(reterr, 0,
+             "no member that runs this file's deployment answers; check `coalition status`");
+    rv = rotation_await(&r, of, committees_mark, &m);
+    if (rv == 0)
+        *ret_changed = m.changed;
+    return rv;
+}
+
+struct finding {
+    struct mk_evidence_pointer *pointer;
+    struct mk_fault *fault;
+    int status;
+    bool over;
+};
+
+static void committees_commit_cb(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+{
+    struct finding *f = mk_evidence_feed_owner(feed);
+
+    if (e->marker) {
+        *f->pointer = e->pointer;
+        f->over = true;
+    }
+}
+
+static void committees_ended_cb(struct mk_evidence_feed *feed, int status,
+                                const struct mk_fault *why)
+{
+    struct finding *f = mk_evidence_feed_owner(feed);
+
+    if (!f->over)
+        f->status = mk_fault(f->fault, status, "%s", why != NULL ? why->text : mk_strerror(status));
+    f->over = true;
+}
+
+int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
+                         const struct coa_part *of)
+{
+    static const struct mk_evidence_feed_cbs cbs = {committees_commit_cb,
+                                                    .ended = committees_ended_cb};
+    struct finding f = {ret, r->fault};
+    struct mk_surface_spec spec;
+    const struct mk_evidence_surface surface = {&spec};
+    struct mk_evidence_feed *feed = NULL;
+    int rv;
+
+    *ret = (struct mk_evidence_pointer){mk_member_id_of(&of->ref.stable_id)};
+    if (of->component.surfaces.n == 0)
+        return 0;
+    rv = coa_surface_spec(&spec, &of->component.surfaces.v[0], &r->arena, r->fault);
+    if (rv == 0)
+        rv = rotation_bind(r, &of->component.reference);
+    if (rv == 0)
+        rv = mk_evidence_feed_open(r->bond, &feed, &surface, 0, NULL, &cbs, &f);
+    if (rv == 0 && !mk_loop_run_until(r->o->loop, committees_is_set, &f.over, r->o->timeout_ms))
+        rv = mk_fault(r->fault, MK_ETIMEDOUT, "no member serves its certified marker");
+    mk_evidence_feed_close(feed);
+    return rotation_blame(r, rv != 0 ? rv : f.status, of->ref.role.p);
+}

@@ -1,0 +1,221 @@
+/* files.c - the texts and files of a rotation. */
+#include "rotation/internal.h"
+
+#include <stdio.h>
+
+const char *rotation_format(struct mk_arena *a, const char *fmt, ...)
+{
+    va_list ap;
+    size_t size;
+    char *text;
+
+    va_start(ap, fmt);
+    size = (size_t)vsnprintf(NULL, 0, fmt, ap) + 1;
+    va_end(ap);
+    text = mk_arena_take(a, size);
+    va_start(ap, fmt);
+    vsnprintf(text, size, fmt, ap);
+    va_end(ap);
+    return text;
+}
+
+struct mk_str rotation_keep(struct mk_arena *a, struct mk_buf *taken)
+{
+    struct mk_str text = mk_arena_str(a, (struct mk_str){(const char *)taken->p, taken->n});
+
+    mk_buf_done(taken);
+    return text;
+}
+
+const char *rotation_duration(struct mk_arena *a, uint64_t ms)
+{
+    static const struct files_unit {
+        uint64_t ms;
+        char letter;
+    } units[] = {{ROTATION_DAY_MS, 'd'}, {3600000, 'h'}, {60000, 'm'}, {1000, 's'}};
+    const struct files_unit *u = units;
+
+    while (u->letter != 's' && ms < 3 * u->ms)
+        u++;
+    return rotation_format(a, "%" PRIu64 "%c", ms / u->ms + (ms % u->ms != 0), u->letter);
+}
+
+int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path, struct mk_arena *a,
+                  struct mk_fault *reterr)
+{
+    struct mk_buf content = {0};
+    int rv = mk_files_read(e, &content, path, 0, COA_FILE_MAX, reterr);
+    struct mk_str kept = rotation_keep(a, &content);
+
+    if (rv == 0)
+        *ret = MK_BYTES(kept.p, kept.n);
+    return rv;
+}
+
+int rotation_read_json(struct mk_env *e, void *ret, const struct mk_type *type, const char *path,
+                       struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct mk_bytes text;
+    int rv = rotation_read(e, &text, path, a, reterr);
+
+    if (rv != 0)
+        return rv;
+    return coa_read_json(ret, type, path, (struct mk_str){(const char *)text.p, text.n}, a, reterr);
+}
+
+const char *rotation_path(struct rotation *r, const char *name)
+{
+    return mk_files_join(&r->arena, r->o->folder, mk_str_of(name));
+}
+
+int rotation_write(struct rotation *r, const char *name, struct mk_bytes content)
+{
+    return mk_files_write(r->o->loop, rotation_path(r, name), 0, content, r->fault);
+}
+
+int rotation_write_json(struct rotation *r, const char *name, const struct mk_type *type,
+                        const void *value)
+{
+    struct mk_buf text = {0};
+    int rv = mk_validate(type, value, r->fault);
+
+    if (rv != 0)
+        return rv;
+    mk_print_json(&text, type, value);
+    mk_buf_put_u8(&text, '\n');
+    rv = rotation_write(r, name, mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    return rv;
+}
+
+/* --- the operator's files --------------------------------------------------------------------- */
+
+static int files_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                      struct mk_fault *reterr)
+{
+    struct rotation *r = mk_container_of(l, struct rotation, loader.loader);
+
+    return mk_files_read(r->o->loop, ret, path, 0, COA_FILE_MAX, reterr);
+}
+
+static struct mk_reference files_issuer(const struct rotation_side *side, struct mk_arena *a)
+{
+    const struct coa_notes *notes = &side->file.issuer;
+    struct mk_str *addresses = mk_arena_take(a, MK_ROSTER_MAX * sizeof *addresses);
+    struct mk_reference issuer = {.label = MK_STR_INIT(ROTATION_ISSUER),
+                                  .stable_id = side->ids.tickets_root,
+                                  .deployment = side->ids.issuer_deployment,
+                                  .deployed_content = side->ids.ticket_issuer_fp,
+                                  .operator_ =
+                                      notes->operator.some ? notes->operator: side->file.operator,
+                                  .addresses = addresses,
+                                  .n_addresses = notes->committee.n };
+
+    for (size_t i = 0; i < notes->committee.n; i++)
+        addresses[i] = notes->committee.v[i].address;
+    issuer.has_version0 =
+        coa_first_roster(&side->file, &side->ids, COA_ANCHOR_ISSUER, &issuer.roster, a);
+    return issuer;
+}
+
+int rotation_load(struct rotation *r, struct rotation_side *side)
+{
+    if (side->path == NULL)
+        return 0;
+    r->loader = (struct coa_service_loader)COA_SERVICE_LOADER(files_load, coa_services);
+    coa_coalition_file_done(&side->file);
+    if (coa_file_open(&side->file, side->path, &r->loader.loader, r->fault) != 0)
+        return MK_EINVALID;
+    if (side->file.serialised || side->file.lattice != NULL)
+        return mk_fault(r->fault, MK_EINVALID, "%s: give a coalition file or an organism file",
+                        side->path);
+    coa_coalition_derive(&side->file.config, &side->ids, NULL);
+    side->issuer = files_issuer(side, &r->arena);
+    return 0;
+}
+
+/* A `continues` that is there may be a table of any style, so its keys are set one by one. */
+static int files_set_continuation(struct rotation *r, struct mk_buf *text,
+                                  const struct coa_continuation *c)
+{
+    struct mk_arena *a = &r->arena;
+    char module[MK_ID_HEX], root[MK_ID_HEX], digest[MK_ID_HEX];
+    const char *const keys[] = {"module", "size", "root", "digest"};
+    const char *values[sizeof keys / sizeof *keys];
+    int rv = 0;
+
+    mk_hex(root, c->root.b, sizeof c->root.b);
+    values[0] = rotation_format(a, "\"%s\"", mk_id_hex(&c->module, module));
+    values[1] = rotation_format(a, "%" PRIu64, c->size);
+    values[2] = rotation_format(a, "\"%s\"", root);
+    values[3] = rotation_format(a, "\"%s\"", mk_id_hex(&c->digest, digest));
+    coa_text_set(text, "chronicle.continues", "{ digest = \"\" }", NULL); /* unless it is there */
+    for (size_t i = 0; rv == 0 && i < sizeof keys / sizeof *keys; i++)
+        rv = coa_text_set(text, rotation_format(a, "chronicle.continues.%s", keys[i]), values[i],
+                          r->fault);
+    return rv;
+}
+
+static void files_put_name(struct mk_buf *list, struct mk_str name)
+{
+    mk_buf_put_str(list, list->n > 0 ? ", " : "[");
+    mk_print_json_str(list, name);
+}
+
+static int files_set_spent_names(struct rotation *r, struct mk_buf *text)
+{
+    const struct coa_coalition_file *old = &r->before.file, *new = &r->after.file;
+    struct mk_buf list = {0};
+    size_t stated;
+
+    for (size_t i = 0; i < new->spent_names.n; i++)
+        files_put_name(&list, new->spent_names.v[i]);
+    stated = list.n;
+    for (size_t i = 0; i < old->spent_names.n; i++) {
+        if (!coa_name_is_spent(new, old->spent_names.v[i]))
+            files_put_name(&list, old->spent_names.v[i]);
+    }
+    if (r->renames && !coa_name_is_spent(new, old->config.instance_name))
+        files_put_name(&list, old->config.instance_name);
+    if (list.n == stated) {
+        mk_buf_done(&list);
+        return 0;
+    }
+    mk_buf_put_u8(&list, ']');
+    return coa_text_set(text, "spent_names", rotation_keep(&r->arena, &list).p, r->fault);
+}
+
+/** The operator's file is replaced only by a text that can be read. */
+static int files_replace(struct rotation *r, struct mk_bytes text)
+{
+    struct coa_coalition_file trial;
+    int rv = coa_coalition_file_parse(&trial, r->after.path, text, NULL, r->fault);
+
+    coa_coalition_file_done(&trial);
+    if (rv == 0)
+        rv = mk_files_write(r->o->loop, r->after.path, 0, text, r->fault);
+    if (rv == 0)
+        rv = rotation_load(r, &r->after);
+    if (rv == 0)
+        rv = rotation_plan(r);
+    return rv != 0 ? rv : rotation_introduce(r);
+}
+
+int rotation_complete_file(struct rotation *r, const struct coa_continuation *continues)
+{
+    struct mk_buf text = {0};
+    struct mk_bytes was;
+    int rv = rotation_read(r->o->loop, &was, r->after.path, &r->arena, r->fault);
+
+    if (rv != 0)
+        return rv;
+    mk_buf_put(&text, was.p, was.n);
+    if (continues != NULL)
+        rv = files_set_continuation(r, &text, continues);
+    if (rv == 0)
+        rv = files_set_spent_names(r, &text);
+    if (rv == 0 && !mk_bytes_eq(was, mk_buf_bytes(&text)))
+        rv = files_replace(r, mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    return rv;
+}

@@ -1,0 +1,188 @@
+/* internal.h - what the files of a rotation share. README.md says which file does what.
+ *
+ * Functions that take a struct rotation return 0 or an error, whose text is in its `fault`. What
+ * they return is lent from its arena. */
+#ifndef ROTATION_INTERNAL_H
+#define ROTATION_INTERNAL_H
+
+#include "rotation/release.h"
+#include "rotation/rotation.h"
+
+#include <coalition/changes.h>
+#include <coalition/service.h>
+#include <mosaik/files.h>
+#include <mosaik/health.h>
+#include <mosaik/ticket.h>
+#include <mosaik/world.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define ROTATION_ISSUER "ticket_issuer"
+
+/** A file and what follows from it. */
+struct rotation_side {
+    const char *path;
+    struct coa_coalition_file file;
+    struct coa_coalition_ids ids;
+    struct mk_reference issuer; /* without has_version0 if the file states no signers */
+};
+
+/** A part of the files, and what the rotation does to it. */
+struct rotation_move {
+    struct coa_change change;
+    bool starts; /* `after` is deployed */
+    bool ends;   /* `before` is retired */
+};
+
+#define ROTATION_JOURNAL_TABLE(F, S)                                        \
+    F(S, mk_id, plan)                                                       \
+    F(S, mk_u8, steps_done)                                                 \
+    F(S, mk_opt_id, fingerprint) /* of the new file, once it is complete */ \
+    F(S, mk_u64, started_ms)                                                \
+    F(S, mk_u64, published_ms)                                              \
+    F(S, mk_u64, window_ms)
+MK_STRUCT_DECLARE(rotation_journal, ROTATION_JOURNAL_TABLE)
+
+struct rotation {
+    const struct rotation_options *o;
+    struct mk_fault *fault;
+    struct mk_arena arena;
+    struct coa_service_loader loader;
+
+    struct rotation_side before, after, coalition; /* path NULL: there is none */
+    /* The coalition whose modules hear of it, before and after. Either may be empty. */
+    const struct rotation_side *old_home, *new_home;
+
+    /* The plan. */
+    struct rotation_move *moves, *moves_end;
+    bool republishes;              /* the coalition's fingerprint changes, or the coalition ends */
+    bool renames;                  /* its name is spent */
+    bool starts, ends, newsworthy; /* of any move */
+    const char *summary;
+    struct mk_id successor; /* the new fingerprint without `continues` */
+    struct mk_id plan;
+
+    struct rotation_journal journal;
+    enum rotation_step step;
+    struct mk_bytes tickets[MK_TICKETS_MAX]; /* the caller's */
+    size_t n_tickets;
+    struct mk_bond *bond; /* of rotation_bind() */
+    struct mk_id bound;
+};
+
+/* --- files.c ---------------------------------------------------------------------------------- */
+
+const char *rotation_format(struct mk_arena *a, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/** A terminated copy; the buffer is freed. */
+struct mk_str rotation_keep(struct mk_arena *a, struct mk_buf *taken);
+/** "90s", "36h", "7d"; rounded up. */
+const char *rotation_duration(struct mk_arena *a, uint64_t ms);
+int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path, struct mk_arena *a,
+                  struct mk_fault *reterr);
+int rotation_read_json(struct mk_env *e, void *ret, const struct mk_type *type, const char *path,
+                       struct mk_arena *a, struct mk_fault *reterr);
+/** The path of a file in the rotation's folder. */
+const char *rotation_path(struct rotation *r, const char *name);
+int rotation_write(struct rotation *r, const char *name, struct mk_bytes content);
+int rotation_write_json(struct rotation *r, const char *name, const struct mk_type *type,
+                        const void *value);
+/** Reads side->path, again if it was read before. */
+int rotation_load(struct rotation *r, struct rotation_side *side);
+/** Puts `continues` (may be NULL) and the spent names into the new file, and plans again. */
+int rotation_complete_file(struct rotation *r, const struct coa_continuation *continues);
+
+/* --- plan.c ----------------------------------------------------------------------------------- */
+
+int rotation_plan(struct rotation *r);
+/** The caller's key of that peer, or NULL. */
+const struct mk_key *rotation_key(const struct rotation *r, const struct mk_opt_peer *peer);
+/** The key that may retire a part, or NULL. */
+const struct mk_key *rotation_authority(const struct rotation *r, const struct coa_part *p);
+bool rotation_ships(const struct rotation_side *side, enum coa_module_kind kind);
+/** Does that coalition's issuer admit to the component? */
+bool rotation_gates(const struct rotation_side *side, const struct mk_reference *component);
+/** Are there new signers that run as nodes? */
+bool rotation_starts_signers(const struct rotation *r);
+/** What a step does in this rotation; NULL: it has nothing to do. */
+const char *rotation_describe(struct rotation *r, enum rotation_step step);
+
+/* --- committees.c ----------------------------------------------------------------------------- */
+
+/** What the members of a committee say of themselves. */
+struct rotation_view {
+    const struct mk_reference *of;
+    const struct mk_survey *survey;
+    struct mk_health health;
+    struct mk_str best, silent; /* addresses: who knows most; one that did not answer. Or empty */
+    bool marked;                /* it has a retirement marker */
+    uint64_t readers, clients;  /* connected, at all members together */
+    uint32_t left_ms;
+};
+/** Asks until `judge` returns something else than MK_ETIMEDOUT, or the time is up. */
+typedef int rotation_judge(struct rotation *r, const struct rotation_view *v, void *arg);
+int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_judge *judge,
+                   void *arg);
+void rotation_pause(struct rotation *r, uint32_t ms);
+/** Tells the network the peers and issuers of all files. */
+int rotation_introduce(struct rotation *r);
+/** Points r->bond at exactly this deployment, with a ticket if it needs one. */
+int rotation_bind(struct rotation *r, const struct mk_reference *to);
+int rotation_bind_module(struct rotation *r, const struct rotation_side *of,
+                         enum coa_module_kind kind);
+void rotation_unbind(struct rotation *r);
+/** Exchanges Deployments and revocations with the present members; fails if none answers. */
+int rotation_gossip(struct rotation *r, const struct mk_reference *with);
+/** The certified marker of a retired part. */
+int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
+                         const struct coa_part *of);
+
+/* --- tickets.c -------------------------------------------------------------------------------- */
+
+/** Are the caller's issuer keys a majority of that side's signers? */
+bool rotation_signs_offline(const struct rotation *r, const struct rotation_side *side);
+/** Has the network show what the component's ACL asks of the operator. */
+int rotation_show_ticket(struct rotation *r, const struct mk_reference *to);
+/** Can the tickets that are to be issued again be read? */
+int rotation_check_tickets(struct rotation *r);
+int rotation_issue_tickets(struct rotation *r);
+
+/* --- package.c -------------------------------------------------------------------------------- */
+
+/** Signs a component's next Deployment into the folder, once. ret is empty if one is in use. */
+int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct mk_reference *of);
+/** Writes the release and has it copied to the hosts. */
+int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage);
+int rotation_write_handshake(struct rotation *r);
+
+/* --- story.c: each does nothing where the coalition ships no Chronicle ------------------------ */
+
+int rotation_check_seal(struct rotation *r);
+int rotation_tell_announcement(struct rotation *r);
+int rotation_seal(struct rotation *r);
+int rotation_archive(struct rotation *r);
+int rotation_tell_publication(struct rotation *r);
+/** That a member's content has changed, or that a part has retired. */
+int rotation_tell_cutover(struct rotation *r, const struct rotation_side *home,
+                          const struct rotation_move *m);
+
+/* --- cards.c: each does nothing where the coalition ships no Atlas ---------------------------- */
+
+struct coa_atlas_member rotation_catalogue_entry(const struct coa_part *member);
+/** Brings the cards that the caller can sign from the old Atlas to the new one. */
+int rotation_carry_cards(struct rotation *r);
+/** Shows a departing member as Retiring or Retired in the old Atlas. */
+int rotation_mark_card(struct rotation *r, const struct coa_change *c, bool retired);
+/** Puts a member's new content hash, ticket root and measurements on its card. */
+int rotation_amend_card(struct rotation *r, const struct coa_change *c);
+
+/* --- steps.c, run.c --------------------------------------------------------------------------- */
+
+/** Takes r->step. */
+int rotation_take_step(struct rotation *r);
+void rotation_note(struct rotation *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/** Puts "WHAT: " before the fault's text, unless rv is 0. Returns rv. */
+int rotation_blame(struct rotation *r, int rv, const char *what);
+
+#endif

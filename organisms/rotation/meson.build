@@ -1,0 +1,7 @@
+organisms_src += files('cards.c', 'committees.c', 'files.c', 'package.c', 'plan.c', 'release.c', 'run.c',
+                       'steps.c', 'story.c', 'tickets.c')
+organisms_headers += 'rotation/rotation.h'
+organisms_tests += {'rotation_files': files('test/test_files.c'),
+                    'rotation_year': files('test/test_year.c', 'test/hosts.c')}
+organisms_live += {'rotate': files('test/live_rotate.py')}
+organisms_heavy += {'year': files('test/live_year.py')}

@@ -1,0 +1,236 @@
+/* package.c - writes the release: copies of the new files, the Deployments, and last of all the
+ * manifest that lists them. */
+#include "rotation/internal.h"
+
+#include <coalition/report.h>
+#include <mosaik/deployment.h>
+
+struct package {
+    struct rotation *r;
+    struct mk_buf files, components, ends; /* the manifest's lists */
+};
+
+static const char *package_name(struct rotation *r, const struct mk_id *id, const char *ending)
+{
+    char hex[MK_ID_HEX];
+
+    return rotation_format(&r->arena, "%.16s.%s", mk_id_hex(id, hex), ending);
+}
+
+/* --- Deployments ------------------------------------------------------------------------------ */
+
+/** What a reader would bind who knows only the stable id and the operator. */
+static int package_in_use(struct rotation *r, struct mk_bond_status *ret,
+                          const struct mk_reference *of)
+{
+    const struct mk_reference loose = {of->label, of->stable_id, .operator_ = of->operator_};
+    struct mk_bond *bond = NULL;
+    int rv = mk_bond_open(r->o->network, &bond, &loose, r->fault);
+
+    if (rv == 0)
+        mk_bond_status(bond, ret);
+    mk_bond_close(bond);
+    if (rv == 0 && ret->state == MK_BOND_FAILED)
+        return mk_fault(r->fault, MK_ECONFLICT, "%s", ret->text);
+    return rv;
+}
+
+int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct mk_reference *of)
+{
+    const char *name = package_name(r, &of->deployment, "deployment");
+    struct mk_deployment d = {of->stable_id, of->deployment, of->deployed_content,
+                              .roster = of->roster, .addresses = {of->addresses, of->n_addresses}};
+    struct mk_bond_status known;
+    struct mk_buf record = {0};
+    int rv = rotation_read(r->o->loop, ret, rotation_path(r, name), &r->arena, r->fault);
+
+    if (rv != MK_ENOTFOUND)
+        return rv;
+    *ret = MK_BYTES(NULL, 0);
+    rv = package_in_use(r, &known, of);
+    if (rv != 0 || mk_id_eq(&known.deployment, &of->deployment))
+        return rv;
+    d.version = known.version + 1;
+    mk_deployment_sign(&d, rotation_key(r, &of->operator_));
+    mk_encode(&record, &mk_deployment_type, &d);
+    *ret = MK_BYTES(mk_arena_copy(&r->arena, record.p, record.n), record.n);
+    mk_buf_done(&record);
+    return rotation_write(r, name, *ret);
+}
+
+/* --- files ------------------------------------------------------------------------------------ */
+
+static void package_list(struct package *p, const char *name, struct mk_bytes content)
+{
+    const struct rotation_file file = {mk_str_of(name), mk_hash(content)};
+
+    mk_buf_put(&p->files, &file, sizeof file);
+}
+
+/** A file on its way into the folder. The first error stays, and later calls do nothing. */
+struct copy {
+    const char *path;
+    struct mk_buf text;
+    int rv;
+};
+
+static struct copy package_begin(struct package *p, const char *path)
+{
+    struct copy c = {path};
+
+    c.rv = mk_files_read(p->r->o->loop, &c.text, path, 0, COA_FILE_MAX, p->r->fault);
+    return c;
+}
+
+static int package_finish(struct package *p, struct copy c, const char *name)
+{
+    if (c.rv == 0)
+        c.rv = rotation_write(p->r, name, mk_buf_bytes(&c.text));
+    package_list(p, name, mk_buf_bytes(&c.text));
+    mk_buf_done(&c.text);
+    return c.rv;
+}
+
+/** Begins to copy a file that another one names. */
+static struct copy package_begin_named(struct package *p, const struct copy *by, struct mk_str path)
+{
+    const char *slash = strrchr(by->path, '/');
+    int folder = slash != NULL && path.p[0] != '/' ? (int)(slash + 1 - by->path) : 0;
+
+    return package_begin(p, rotation_format(&p->r->arena, "%.*s%s", folder, by->path, path.p));
+}
+
+/** Finishes it, and points the other's key at the copy. */
+static void package_link(struct package *p, struct copy *by, const char *key, struct copy named,
+                         const char *name)
+{
+    by->rv = package_finish(p, named, name);
+    if (by->rv == 0)
+        by->rv = coa_text_set(&by->text, key, rotation_format(&p->r->arena, "\"%s\"", name),
+                              p->r->fault);
+}
+
+static const char *package_file_of(struct rotation *r, const struct coa_organism_file *organism)
+{
+    struct coa_organism_ids ids;
+
+    if (organism == NULL)
+        return ROTATION_COALITION;
+    coa_organism_file_ids(organism, &ids);
+    return package_name(r, &ids.organism_id, "toml");
+}
+
+static void package_member(struct package *p, struct copy *coalition, const struct coa_part *member)
+{
+    const struct coa_lattice_file *lattice = member->notes->lattice;
+    const char *key = rotation_format(&p->r->arena, "%s.%zu.config",
+                                      lattice != NULL ? "lattice" : "organism", member->index);
+    struct copy c = package_begin_named(p, coalition, member->notes->config);
+
+    for (unsigned i = 0; lattice != NULL && c.rv == 0 && i < COA_LATTICE_ORGANISMS; i++)
+        package_link(p, &c, COA_LATTICE_ORGANISM_NAMES[i],
+                     package_begin_named(p, &c, lattice->paths[i]),
+                     package_file_of(p->r, lattice->organisms[i]));
+    package_link(p, coalition, key, c,
+                 lattice != NULL ? package_name(p->r, &member->ref.stable_id, "toml")
+                                 : package_file_of(p->r, member->component.organism));
+}
+
+static int package_files(struct package *p)
+{
+    struct rotation *r = p->r;
+    struct copy c = package_begin(p, r->after.path);
+
+    for (const struct rotation_move *m = r->moves; c.rv == 0 && m < r->moves_end; m++) {
+        const struct coa_notes *notes = m->change.after != NULL ? m->change.after->notes : NULL;
+
+        if (notes != NULL && notes->config.p != NULL &&
+            (notes->lattice != NULL || notes->organism != NULL))
+            package_member(p, &c, m->change.after);
+    }
+    return package_finish(p, c, package_file_of(r, r->after.file.alone));
+}
+
+/* --- the manifest ----------------------------------------------------------------------------- */
+
+static void package_component(struct package *p, const struct mk_reference *of,
+                              const struct coa_organism_file *organism,
+                              const struct coa_part *replaced)
+{
+    struct rotation *r = p->r;
+    const char *name = package_name(r, &of->deployment, "deployment");
+    struct rotation_component c = {.file = mk_str_of(package_file_of(r, organism)),
+                                   .component = {organism == NULL, of->label},
+                                   .stable_id = of->stable_id,
+                                   .deployment = of->deployment,
+                                   .peers = of->roster.peers};
+    struct mk_bytes record;
+
+    if (replaced != NULL)
+        c.replaces = (struct mk_opt_id){true, replaced->ref.stable_id};
+    if (rotation_read(r->o->loop, &record, rotation_path(r, name), &r->arena, NULL) == 0) {
+        c.record = (struct rotation_opt_name){true, mk_str_of(name)};
+        package_list(p, name, record);
+    }
+    mk_buf_put(&p->components, &c, sizeof c);
+}
+
+static int package_manifest(struct package *p, enum rotation_stage_tag stage)
+{
+    struct rotation *r = p->r;
+    struct rotation_release release = {r->journal.started_ms, {stage}};
+
+    if (rotation_starts_signers(r))
+        package_component(p, &r->after.issuer, NULL, NULL);
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        const struct coa_change *c = &m->change;
+
+        if (m->starts && stage != rotation_stage_Signing)
+            package_component(p, &c->after->component.reference, c->after->component.organism,
+                              c->before);
+        if (m->ends && !coa_change_stays(c))
+            mk_buf_put(&p->ends, &c->before->ref.stable_id, sizeof(struct mk_id));
+    }
+    release.components.v = (const void *)p->components.p;
+    release.components.n = p->components.n / sizeof *release.components.v;
+    release.ends = (struct mk_ids){(const void *)p->ends.p, p->ends.n / sizeof *release.ends.v};
+    release.files =
+        (struct rotation_files){(const void *)p->files.p, p->files.n / sizeof *release.files.v};
+    return rotation_write_json(r, ROTATION_MANIFEST, &rotation_release_type, &release);
+}
+
+int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage)
+{
+    struct package p = {r};
+    int rv = package_files(&p);
+
+    if (rv == 0)
+        rv = package_manifest(&p, stage);
+    mk_buf_done(&p.files);
+    mk_buf_done(&p.components);
+    mk_buf_done(&p.ends);
+    if (rv == 0 && r->o->deliver != NULL)
+        return r->o->deliver(r->o->arg, r->fault);
+    if (rv == 0)
+        rotation_note(r, "each member's node needs %s, as it is now, in its `releases`",
+                      r->o->folder);
+    return rv;
+}
+
+int rotation_write_handshake(struct rotation *r)
+{
+    struct coa_handshake h = {0};
+    int rv = coa_handshake_make(&h, r->after.path, &r->loader.loader, r->fault);
+
+    if (rv == 0)
+        rv = rotation_write(r, rotation_format(&r->arena, "handshake/%s.json", h.name.p),
+                            MK_BYTES(h.json.p, h.json.n));
+    if (rv == 0)
+        rv = rotation_write(r, rotation_format(&r->arena, "handshake/%s.html", h.name.p),
+                            MK_BYTES(h.page.p, h.page.n));
+    if (rv == 0)
+        rotation_note(r, "give integrators %s and the page in %s", r->after.path,
+                      rotation_path(r, "handshake"));
+    coa_handshake_done(&h);
+    return rv;
+}

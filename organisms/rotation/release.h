@@ -1,0 +1,60 @@
+/* release.h - the folder that a rotation hands to the hosts.
+ *
+ * release.json lists the deployments and the hash of each file, so a node can tell a finished copy
+ * from one that is under way. It holds no settings, commands or paths outside the folder: those
+ * stay the host's own. */
+#ifndef ROTATION_RELEASE_H
+#define ROTATION_RELEASE_H
+
+#include <mosaik/records.h>
+
+#define ROTATION_MANIFEST "release.json"
+#define ROTATION_COALITION "coalition.toml"
+
+struct mk_env;
+
+#define ROTATION_STAGE_TABLE(F, S)                                             \
+    F(S, Signing, 0, mk_unit, signing)   /* only the issuer's signers run */   \
+    F(S, Founding, 1, mk_unit, founding) /* blank committees may be founded */ \
+    F(S, Running, 2, mk_unit, running)                                         \
+    F(S, Complete, 3, mk_unit, complete) /* what it replaces is retired */
+MK_ENUM_DECLARE(rotation_stage, ROTATION_STAGE_TABLE)
+
+#define ROTATION_FILE_TABLE(F, S) \
+    F(S, mk_name, name)           \
+    F(S, mk_id, hash)
+MK_STRUCT_DECLARE(rotation_file, ROTATION_FILE_TABLE)
+MK_SEQ_DECLARE(rotation_files, rotation_file)
+
+MK_OPTION_DECLARE(rotation_opt_name, mk_name)
+#define ROTATION_COMPONENT_TABLE(F, S)                                    \
+    F(S, mk_name, file)                                                   \
+    F(S, rotation_opt_name, component) /* as in a node file */            \
+    F(S, rotation_opt_name, record)    /* the file of its Deployment */   \
+    F(S, mk_id, stable_id)                                                \
+    F(S, mk_id, deployment)                                               \
+    F(S, mk_opt_id, replaces) /* the stable id whose settings it takes */ \
+    F(S, mk_peers, peers)
+MK_STRUCT_DECLARE(rotation_component, ROTATION_COMPONENT_TABLE)
+MK_SEQ_DECLARE(rotation_components, rotation_component)
+
+#define ROTATION_RELEASE_TABLE(F, S)                             \
+    F(S, mk_u64, started_ms) /* orders the releases of a node */ \
+    F(S, rotation_stage, stage)                                  \
+    F(S, rotation_components, components)                        \
+    F(S, mk_ids, ends) /* stable ids that it retires */          \
+    F(S, rotation_files, files)
+MK_STRUCT_DECLARE(rotation_release, ROTATION_RELEASE_TABLE)
+
+/** Reads a folder's manifest; lent from a. Fails as mk_files_read() does, or with MK_EMALFORMED. */
+int rotation_release_read(struct mk_env *e, struct rotation_release *ret, const char *folder,
+                          struct mk_arena *a, struct mk_fault *reterr);
+/** Are all its files there? Fails as mk_files_read() does; MK_ESTALE: one has other bytes. */
+int rotation_release_check(struct mk_env *e, const struct rotation_release *r, const char *folder,
+                           struct mk_fault *reterr);
+bool rotation_release_has(const struct rotation_release *r, struct mk_str file);
+/** Where a bearer's ticket for a component is, if it has one; lent from a. */
+const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
+                                 const struct mk_peer *bearer, const struct mk_id *stable_id);
+
+#endif

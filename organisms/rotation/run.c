@@ -1,0 +1,171 @@
+/* run.c - opens a rotation, and takes its steps as the journal says. */
+#include "rotation/internal.h"
+
+#include <mosaik/member.h>
+#include <stdio.h>
+
+#define RUN_JOURNAL "journal.json"
+#define RUN_NOTE_MAX 1024u
+
+MK_STRUCT_DEFINE(rotation_journal, "RotationJournal", ROTATION_JOURNAL_TABLE)
+
+static void run_report(struct rotation *r, const char *event, const char *text)
+{
+    if (text != NULL)
+        r->o->report(r->o->arg, event, r->step, text);
+}
+
+void rotation_note(struct rotation *r, const char *fmt, ...)
+{
+    char text[RUN_NOTE_MAX];
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    run_report(r, "note", text);
+}
+
+int rotation_blame(struct rotation *r, int rv, const char *what)
+{
+    struct mk_fault why = *r->fault;
+
+    return rv != 0 ? mk_fault(r->fault, rv, "%s: %s", what, why.text) : 0;
+}
+
+static int run_open(struct rotation *r, const struct rotation_options *o)
+{
+    const struct mk_bytes *shown;
+    int rv;
+
+    *r = (struct rotation){o, .before.path = o->before, .after.path = o->after,
+                           .coalition.path = o->coalition};
+    r->fault = mk_arena_take(&r->arena, sizeof *r->fault);
+    if (o->keys.n == 0)
+        return mk_fault(r->fault, MK_EINVALID, "it needs an operator's key");
+    shown = mk_network_tickets(o->network, &r->n_tickets);
+    for (size_t i = 0; i < r->n_tickets; i++)
+        r->tickets[i] = MK_BYTES(mk_arena_copy(&r->arena, shown[i].p, shown[i].n), shown[i].n);
+    rv = rotation_load(r, &r->before);
+    if (rv == 0)
+        rv = rotation_load(r, &r->after);
+    return rv != 0 ? rv : rotation_load(r, &r->coalition);
+}
+
+static int run_close(struct rotation *r, int rv, struct mk_fault *reterr)
+{
+    if (rv != 0)
+        mk_fault(reterr, rv, "%s", r->fault->text);
+    rotation_unbind(r);
+    coa_coalition_file_done(&r->before.file);
+    coa_coalition_file_done(&r->after.file);
+    coa_coalition_file_done(&r->coalition.file);
+    mk_arena_done(&r->arena);
+    return rv;
+}
+
+static int run_read_journal(struct rotation *r)
+{
+    struct rotation_journal *j = &r->journal;
+    int rv = rotation_read_json(r->o->loop, j, &rotation_journal_type,
+                                rotation_path(r, RUN_JOURNAL), &r->arena, r->fault);
+
+    if (rv == MK_ENOTFOUND)
+        *j = (struct rotation_journal){r->plan, .started_ms = mk_wall_ms(r->o->loop),
+                                       .window_ms = ROTATION_DAY_MS};
+    else if (rv != 0)
+        return rv;
+    if (r->o->window_ms != NULL)
+        j->window_ms = *r->o->window_ms;
+    if (mk_id_eq(&j->plan, &r->plan) &&
+        (!j->fingerprint.some || mk_id_eq(&j->fingerprint.v, &r->after.ids.coalition_id)))
+        return 0;
+    return mk_fault(r->fault, MK_EINVALID,
+                    "%s belongs to another rotation; to go on with that one, give the same files, "
+                    "keys and --retire as before, and for a new one, another folder",
+                    r->o->folder);
+}
+
+static int run_step(struct rotation *r)
+{
+    const char *text = rotation_describe(r, r->step);
+    int rv;
+
+    if (r->step < r->journal.steps_done || r->o->dry_run) {
+        run_report(r, r->step < r->journal.steps_done ? "skipped" : "planned", text);
+        return 0;
+    }
+    run_report(r, "started", text);
+    rv = text != NULL ? rotation_take_step(r) : 0;
+    if (rv == MK_ETIMEDOUT && r->step > ROTATION_CHECK) /* the window may have been changed */
+        rotation_write_json(r, RUN_JOURNAL, &rotation_journal_type, &r->journal);
+    if (rv != 0)
+        return rv;
+    r->journal.steps_done = (uint8_t)(r->step + 1);
+    if (r->step == ROTATION_SEAL)
+        r->journal.fingerprint = (struct mk_opt_id){true, r->after.ids.coalition_id};
+    if (r->step == ROTATION_PUBLISH)
+        r->journal.published_ms = mk_wall_ms(r->o->loop);
+    return rotation_write_json(r, RUN_JOURNAL, &rotation_journal_type, &r->journal);
+}
+
+int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
+{
+    struct rotation r;
+    int rv = run_open(&r, o);
+
+    if (rv == 0)
+        rv = rotation_plan(&r);
+    if (rv == 0)
+        rv = run_read_journal(&r);
+    if (rv == 0 && !o->dry_run)
+        rv = rotation_introduce(&r);
+    for (unsigned step = 0; rv == 0 && step <= o->until && step < ROTATION_STEPS; step++) {
+        r.step = step;
+        rv = run_step(&r);
+    }
+    if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS)
+        run_report(&r, "finished", "the rotation is complete");
+    else if (rv == 0)
+        run_report(&r, "paused",
+                   o->dry_run ? "a dry run: nothing was changed"
+                              : "run it without --until to go on");
+    return run_close(&r, rv, reterr);
+}
+
+static int run_record(struct rotation *r, const struct coa_part *retired,
+                      const struct mk_opt_component_ref *next)
+{
+    const struct coa_part successor = {.ref = next->v, .content = next->v.content_hash};
+    const struct rotation_move m = {{retired, next->some ? &successor : NULL}, .ends = true};
+    int rv = rotation_introduce(r);
+
+    r->plan = retired->ref.deployment.v;
+    r->step = ROTATION_RECORD;
+    r->old_home = r->new_home = &r->before;
+    if (rv == 0)
+        rv = rotation_mark_card(r, &m.change, /* retired= */ true);
+    if (rv == 0)
+        rv = rotation_tell_cutover(r, &r->before, &m);
+    if (rv == 0)
+        rv = rotation_amend_card(r, &m.change);
+    return rv == MK_ERETIRED ? 0 : rv; /* a retired module records nothing, not even its own end */
+}
+
+int rotation_record_marker(const struct rotation_options *o, const struct mk_id *stable_id,
+                           const struct mk_retirement_marker *marker, struct mk_fault *reterr)
+{
+    struct rotation r;
+    struct coa_changes all;
+    int rv = run_open(&r, o);
+
+    if (rv != 0)
+        return run_close(&r, rv, reterr);
+    all = coa_file_changes(&r.before.file, NULL, &r.arena);
+    rv = mk_fault(r.fault, MK_ENOTFOUND, "it is neither a member nor a module of %s", o->before);
+    for (size_t i = 0; i < all.n; i++) {
+        if (mk_id_eq(&all.v[i].before->ref.stable_id, stable_id))
+            rv = run_record(&r, all.v[i].before, &marker->replacement);
+    }
+    return run_close(&r, rv, reterr);
+}

@@ -1,0 +1,325 @@
+/* steps.c - the steps of a rotation. Each may find any part of its work done already. */
+#include "rotation/internal.h"
+
+#include <coalition/retirement.h>
+#include <mosaik/redeploy.h>
+
+/* --- what the committees must show ------------------------------------------------------------ */
+
+static int steps_works(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    (void)unused;
+    if (v->marked || v->health.majority)
+        return 0;
+    return mk_fault(r->fault, MK_ETIMEDOUT, "the old %s does not work: %.300s", v->of->label.p,
+                    v->health.why);
+}
+
+static int steps_is_spent(struct rotation *r, const struct rotation_view *v)
+{
+    return mk_fault(r->fault, MK_EREFUSED,
+                    "the new %s is a deployment that was retired before, and that is final; change "
+                    "its content or its name",
+                    v->of->label.p);
+}
+
+static int steps_answers(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    (void)unused;
+    if (v->marked)
+        return steps_is_spent(r, v);
+    if (v->silent.n == 0)
+        return 0;
+    return mk_fault(
+        r->fault, MK_ETIMEDOUT,
+        "%s of the new %s does not answer; start that node, or name the present members "
+        "in `committee`",
+        v->silent.p, v->of->label.p);
+}
+
+/* A founding needs every member. Afterwards a majority will do. */
+static int steps_runs(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    (void)unused;
+    if (v->marked)
+        return steps_is_spent(r, v);
+    if (r->step == ROTATION_DEPLOY ? v->health.why[0] == '\0' : v->health.majority)
+        return 0;
+    return mk_fault(r->fault, MK_ETIMEDOUT,
+                    "the new %s is not ready (%.200s); is %s in `releases` of each member's node?",
+                    v->of->label.p, v->best.n > 0 ? v->health.why : "no member runs it",
+                    r->o->folder);
+}
+
+static int steps_is_unused(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    if (v->marked || v->readers + v->clients == 0)
+        return steps_works(r, v, unused);
+    return mk_fault(r->fault, MK_ETIMEDOUT,
+                    "clients and readers of the old %s: %" PRIu64
+                    "; wait until they have moved, or add --force",
+                    v->of->label.p, v->readers + v->clients);
+}
+
+/* A follower leaves once it has read up to the marker. */
+static int steps_is_read_out(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    (void)unused;
+    if (v->readers == 0)
+        return 0;
+    return mk_fault(r->fault, MK_ETIMEDOUT,
+                    "followers that have not reached the marker of %s: %" PRIu64
+                    "; wait for them, or add --force, and they skip what they lack",
+                    v->of->label.p, v->readers);
+}
+
+static int steps_read_mark(struct rotation *r, const struct rotation_view *v, void *marked)
+{
+    (void)r;
+    *(bool *)marked = v->marked;
+    return 0;
+}
+
+static int steps_await_new(struct rotation *r, rotation_judge *judge)
+{
+    int rv = 0;
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (m->starts)
+            rv = rotation_await(r, &m->change.after->component.reference, judge, NULL);
+    }
+    return rv;
+}
+
+/* --- up to the publication -------------------------------------------------------------------- */
+
+static int steps_check(struct rotation *r)
+{
+    int rv = 0;
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (m->ends)
+            rv = rotation_await(r, &m->change.before->component.reference, steps_works, NULL);
+    }
+    if (rv == 0)
+        rv = rotation_check_tickets(r);
+    if (rv == 0)
+        rv = rotation_check_seal(r);
+    if (rv == 0 && rotation_starts_signers(r))
+        rv = rotation_await(r, &r->after.issuer, steps_answers, NULL);
+    return rv != 0 ? rv : steps_await_new(r, steps_answers);
+}
+
+static int steps_announce(struct rotation *r)
+{
+    int rv = rotation_tell_announcement(r);
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (m->ends)
+            rv = rotation_mark_card(r, &m->change, /* retired= */ false);
+    }
+    return rv;
+}
+
+/* Where a stable id stays, its next Deployment moves every reader, so it waits for the cutover. */
+static int steps_prepare(struct rotation *r)
+{
+    struct mk_bytes record;
+    char hex[MK_ID_HEX];
+    int rv = rotation_complete_file(r, NULL);
+
+    if (rv == 0 && rotation_starts_signers(r) &&
+        rotation_key(r, &r->after.issuer.operator_) != NULL)
+        rv = rotation_sign_record(r, &record, &r->after.issuer);
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (!m->starts || coa_change_stays(&m->change))
+            continue;
+        if (!m->change.after->component.is_module) /* it may have had Deployments before */
+            rv = rotation_gossip(r, &m->change.after->component.reference);
+        if (rv == 0)
+            rv = rotation_sign_record(r, &record, &m->change.after->component.reference);
+    }
+    if (rv == 0 && r->republishes)
+        rotation_note(r, "the new fingerprint is %s", mk_id_hex(&r->after.ids.coalition_id, hex));
+    return rv;
+}
+
+static int steps_deploy(struct rotation *r)
+{
+    int rv = rotation_deliver(r, rotation_stage_Founding);
+
+    if (rv == 0)
+        rv = steps_await_new(r, steps_runs);
+    return rv != 0 ? rv : rotation_deliver(r, rotation_stage_Running);
+}
+
+static int steps_publish(struct rotation *r)
+{
+    int rv = r->republishes ? rotation_tell_publication(r) : 0;
+
+    if (rv == 0)
+        rv = rotation_carry_cards(r);
+    return rv != 0 ? rv : rotation_write_handshake(r);
+}
+
+/* --- the cutover ------------------------------------------------------------------------------ */
+
+/* Followers of a stable id that stays are not waited for: only the marker moves them. */
+static int steps_drain(struct rotation *r)
+{
+    uint64_t now = mk_wall_ms(r->o->loop), end = r->journal.published_ms + r->journal.window_ms;
+    int rv = 0;
+
+    if (end > now + r->o->timeout_ms)
+        return mk_fault(r->fault, MK_ETIMEDOUT,
+                        "the window is open for another %s (--window changes it)",
+                        rotation_duration(&r->arena, end - now));
+    if (end > now)
+        rotation_pause(r, (uint32_t)(end - now));
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (m->ends && !coa_change_stays(&m->change) && !r->o->force)
+            rv = rotation_await(r, &m->change.before->component.reference, steps_is_unused, NULL);
+    }
+    return rv;
+}
+
+/* A marker that is there stands, be it of an earlier run or of `coalition retire`. */
+static int steps_mark(struct rotation *r, const struct coa_change *c)
+{
+    const struct mk_reference *old = &c->before->component.reference;
+    const struct mk_signers by = {rotation_authority(r, c->before), 1};
+    struct mk_retirement_instant at = coa_at_timestamp(mk_wall_ms(r->o->loop) + r->o->grace_ms);
+    struct mk_retirement_marker marker =
+        c->after != NULL ? coa_rotation(at, c->after->ref) : coa_retired(at);
+    bool changed, marked = false;
+    int rv = rotation_commit_marker(r->o, &changed, old, &marker, &by, r->fault);
+
+    if (rv == MK_EREFUSED)
+        rotation_await(r, old, steps_read_mark, &marked);
+    return marked ? 0 : rotation_blame(r, rv, old->label.p);
+}
+
+/** Moves the followers of a stable id to its new deployment. */
+static int steps_spread(struct rotation *r, const struct coa_change *c)
+{
+    const struct mk_reference *old = &c->before->component.reference,
+                              *new = &c->after->component.reference;
+    struct mk_bytes record = {0};
+    int rv = r->o->force ? 0 : rotation_await(r, old, steps_is_read_out, NULL);
+
+    if (rv == 0)
+        rv = rotation_gossip(r, old);
+    if (rv == 0)
+        rv = rotation_sign_record(r, &record, new);
+    if (rv == 0 && record.n > 0)
+        rv = mk_network_publish(r->o->network, record, r->fault);
+    if (rv == 0)
+        rv = rotation_gossip(r, new);
+    return rv != 0 ? rv : rotation_gossip(r, old);
+}
+
+static int steps_retire_organism(struct rotation *r, const struct coa_change *c)
+{
+    int rv = steps_mark(r, c);
+
+    if (rv != 0)
+        return rv;
+    return coa_change_stays(c) ? steps_spread(r, c) : rotation_mark_card(r, c, /* retired= */ true);
+}
+
+/* Only a log that still answers can be copied, and only a retired one cannot grow any more. */
+static int steps_retire_chronicle(struct rotation *r, const struct coa_change *c)
+{
+    bool marked = false;
+    int rv = rotation_await(r, &c->before->component.reference, steps_read_mark, &marked);
+
+    if (rv == 0 && !marked)
+        rv = rotation_archive(r);
+    if (rv == 0)
+        rv = steps_mark(r, c);
+    if (rv != 0)
+        return rv;
+    if (rotation_archive(r) != 0)
+        rotation_note(r, "the archive may lack entries of the last moment (%s)", r->fault->text);
+    rotation_note(r, "keep %s.chronicle, the old log, for `chronicle verify --earlier`",
+                  r->o->folder);
+    return 0;
+}
+
+static bool steps_ends_chronicle(const struct rotation_move *m)
+{
+    return m->ends && m->change.before->component.is_module &&
+           m->change.before->component.kind == COA_CHRONICLE;
+}
+
+/* An old Chronicle that has no successor stays until it has recorded the others' end. */
+static int steps_retire(struct rotation *r)
+{
+    int rv = steps_await_new(r, steps_runs);
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (m->ends && !m->change.before->component.is_module)
+            rv = steps_retire_organism(r, &m->change);
+    }
+    if (rv == 0)
+        rv = rotation_carry_cards(r); /* those that changed during the window */
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (steps_ends_chronicle(m))
+            rv = m->starts ? steps_retire_chronicle(r, &m->change) : 0;
+        else if (m->ends && m->change.before->component.is_module)
+            rv = steps_mark(r, &m->change);
+    }
+    return rv == 0 && r->starts ? rotation_deliver(r, rotation_stage_Complete) : rv;
+}
+
+static int steps_record(struct rotation *r)
+{
+    const struct rotation_side *home =
+        rotation_ships(r->new_home, COA_CHRONICLE) ? r->new_home : r->old_home;
+    const struct rotation_move *last_log = NULL;
+    int rv = 0;
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (steps_ends_chronicle(m) && !m->starts)
+            last_log = m;
+        rv = rotation_amend_card(r, &m->change);
+    }
+    if (rv != 0)
+        return rv;
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        if (m != last_log)
+            rv = rotation_tell_cutover(r, home, m);
+    }
+    if (last_log != NULL && (rv == 0 || rv == MK_ERETIRED))
+        rv = steps_retire_chronicle(r, &last_log->change);
+    return rv;
+}
+
+static const struct {
+    const char *name;
+    int (*take)(struct rotation *r);
+} steps[ROTATION_STEPS] = {
+    [ROTATION_CHECK] = {"check", steps_check},
+    [ROTATION_ANNOUNCE] = {"announce", steps_announce},
+    [ROTATION_SEAL] = {"seal", rotation_seal},
+    [ROTATION_PREPARE] = {"prepare", steps_prepare},
+    [ROTATION_TICKETS] = {"tickets", rotation_issue_tickets},
+    [ROTATION_DEPLOY] = {"deploy", steps_deploy},
+    [ROTATION_PUBLISH] = {"publish", steps_publish},
+    [ROTATION_DRAIN] = {"drain", steps_drain},
+    [ROTATION_RETIRE] = {"retire", steps_retire},
+    [ROTATION_RECORD] = {"record", steps_record},
+};
+
+const char *rotation_step_name(enum rotation_step step)
+{
+    return steps[step].name;
+}
+
+int rotation_take_step(struct rotation *r)
+{
+    int rv = steps[r->step].take(r);
+
+    rotation_unbind(r); /* or `drain` would count the operator as a client */
+    return rotation_blame(r, rv, steps[r->step].name);
+}

@@ -1,0 +1,330 @@
+/* story.c - what a rotation writes into the Chronicle.
+ *
+ * An entry's nonce follows from the rotation and from the entry's subject, and the Chronicle takes
+ * a nonce once. So a step that runs twice appends nothing twice. */
+#include "chronicle/copy.h"
+#include "rotation/internal.h"
+
+#define STORY_NONCE_BYTES 6u /* so that JSON shows it as a number */
+#define STORY_IMAGES_MAX 8u  /* of one side, in an advisory */
+#define STORY_REPEATED "author_nonce: this author used it"
+
+static uint64_t story_nonce(const struct rotation *r, uint8_t kind, const struct mk_id *subject)
+{
+    struct mk_hasher h;
+    struct mk_id id;
+    uint64_t nonce = 0;
+
+    mk_hasher_init(&h);
+    mk_hasher_put(&h, r->plan.b, sizeof r->plan.b);
+    mk_hasher_put(&h, subject->b, sizeof subject->b);
+    mk_hasher_put(&h, &kind, sizeof kind);
+    if (!r->republishes) /* one log may see the same change again, after it was undone */
+        mk_hasher_put_u64le(&h, r->journal.started_ms);
+    id = mk_hasher_end(&h);
+    for (unsigned i = 0; i < STORY_NONCE_BYTES; i++)
+        nonce = nonce << 8 | id.b[i];
+    return nonce;
+}
+
+static int story_append(struct rotation *r, const struct rotation_side *home,
+                        enum chronicle_kind_tag kind, const struct mk_id *subject,
+                        const void *value)
+{
+    const struct mk_key *key = rotation_key(r, &home->file.operator);
+    struct chronicle_draft d = {
+        {kind}, home->ids.coalition_id, .author_nonce = story_nonce(r, kind, subject)};
+    struct mk_buf payload = {0};
+    uint64_t seq;
+    int rv;
+
+    if (!rotation_ships(home, COA_CHRONICLE))
+        return 0;
+    rv = rotation_bind_module(r, home, COA_CHRONICLE);
+    if (rv != 0)
+        return rv;
+    mk_encode(&payload, chronicle_payload_type_of(&d.kind), value);
+    d.payload = mk_buf_bytes(&payload);
+    chronicle_draft_sign(&d, &r->bound, key != NULL ? key : &r->o->keys.v[0]);
+    rv = chronicle_append_wait(r->bond, &seq, &d, r->o->timeout_ms, r->fault);
+    mk_buf_done(&payload);
+    if (rv == MK_EREFUSED && strstr(r->fault->text, STORY_REPEATED) != NULL)
+        return 0;
+    return rotation_blame(r, rv, "chronicle");
+}
+
+/* --- the announcement ------------------------------------------------------------------------- */
+
+static void story_put_images(struct mk_buf *text, const char *title, struct mk_measurements_set set)
+{
+    char hex[2 * sizeof(struct mk_b48) + 1];
+
+    mk_buf_put_str(text, title);
+    for (size_t i = 0; i < set.n && i < STORY_IMAGES_MAX; i++) {
+        mk_hex(hex, set.v[i].mr_td.b, sizeof set.v[i].mr_td.b);
+        mk_buf_printf(text, " %s", hex);
+    }
+}
+
+/** What the users of one part must do ahead of the cutover. */
+static int story_warn_users(struct rotation *r, const struct coa_change *c)
+{
+    char old[MK_ID_HEX], new[MK_ID_HEX];
+    struct chronicle_advisory a;
+    struct mk_buf text = {0};
+
+    if (coa_change_moves_root(c))
+        mk_buf_printf(
+            &text, "Its ticket root changes from %s to %s. Get new tickets before the cutover. ",
+            mk_id_hex(&c->before->ticket_root.v, old), mk_id_hex(&c->after->ticket_root.v, new));
+    if (coa_change_staging(c) != COA_IMAGES_SAME) {
+        story_put_images(&text, "Its measurements change from mr_td", c->before->images);
+        story_put_images(&text, " to", c->after->images);
+        mk_buf_put_str(&text,
+                       ". Admit both until the cutover; the handshakes have all registers. ");
+    }
+    if (text.n == 0)
+        return 0;
+    text.n--; /* the last blank */
+    a = (struct chronicle_advisory){c->before->ref, rotation_keep(&r->arena, &text)};
+    return story_append(r, r->old_home, chronicle_kind_Advisory, &a.component.stable_id, &a);
+}
+
+int rotation_tell_announcement(struct rotation *r)
+{
+    const struct rotation_side *home = r->old_home;
+    const struct mk_component_ref whole = {MK_COMPONENT_COALITION, home->file.config.instance_name,
+                                           home->ids.coalition_id};
+    const struct chronicle_coalition_retired end = {
+        {r->after.path != NULL, r->after.file.config.instance_name}};
+    struct chronicle_advisory a = {r->before.file.alone != NULL ? r->moves->change.before->ref
+                                                                : whole};
+    struct mk_buf text = {0};
+    int rv;
+
+    mk_buf_printf(&text, "Planned: %s.", r->summary);
+    if (r->republishes && r->after.path != NULL)
+        mk_buf_put_str(&text, " The fingerprint changes, so get the new file.");
+    if (r->ends)
+        mk_buf_printf(&text, " The old deployments retire after a window of %s.",
+                      rotation_duration(&r->arena, r->journal.window_ms));
+    if (r->o->notes != NULL)
+        mk_buf_printf(&text, " %s", r->o->notes);
+    a.text = rotation_keep(&r->arena, &text);
+    rv = story_append(r, home, chronicle_kind_Advisory, &r->plan, &a);
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++)
+        rv = story_warn_users(r, &m->change);
+    if (rv == 0 && r->renames)
+        rv = story_append(r, home, chronicle_kind_CoalitionRetired, &r->plan, &end);
+    return rv;
+}
+
+/* --- the seal --------------------------------------------------------------------------------- */
+
+struct old_log {
+    struct chronicle_trust trust;
+    struct chronicle_source source;
+};
+
+static int story_open_old(struct rotation *r, struct old_log *ret)
+{
+    int rv = rotation_bind_module(r, &r->before, COA_CHRONICLE);
+
+    ret->source = chronicle_source_live(r->o->loop, r->bond, r->o->timeout_ms);
+    return rv != 0 ? rv
+                   : chronicle_trust_open(&ret->trust, &r->before.file, MK_BYTES(NULL, 0),
+                                          &r->arena, r->fault);
+}
+
+struct seals {
+    struct coa_opt_continuation ours; /* the log as it was with the seal for this successor */
+    uint64_t other;                   /* the seq of a seal for another one; 0: none */
+};
+
+static void story_note_seal(struct rotation *r, struct seals *io, const struct chronicle_log *log,
+                            uint64_t index)
+{
+    struct chronicle_entry e = chronicle_log_entry(log, index);
+    struct chronicle_published p;
+
+    if (e.kind.tag != chronicle_kind_Published ||
+        !chronicle_is_authoritative(&e, &r->before.file) ||
+        mk_decode(&p, &chronicle_published_type, e.payload, NULL, NULL) != 0 || !p.previous.some ||
+        !mk_id_eq(&p.previous.v, &r->before.ids.coalition_id))
+        return;
+    if (mk_id_eq(&p.coalition, &r->successor))
+        io->ours = (struct coa_opt_continuation){true, chronicle_log_state(log, index + 1)};
+    else
+        io->other = e.seq;
+}
+
+static int story_find_seals(struct rotation *r, struct seals *ret)
+{
+    struct chronicle_copy copy = {0};
+    struct old_log log;
+    int rv = story_open_old(r, &log);
+
+    *ret = (struct seals){0};
+    if (rv == 0)
+        rv = chronicle_copy_load_sound(&copy, &log.trust, &log.source, &r->arena, r->fault);
+    for (uint64_t i = 0; rv == 0 && i < copy.log.tree.size; i++)
+        story_note_seal(r, ret, &copy.log, i);
+    chronicle_copy_done(&copy);
+    return rotation_blame(r, rv, "the old Chronicle");
+}
+
+int rotation_check_seal(struct rotation *r)
+{
+    struct seals seals;
+    int rv;
+
+    if (rotation_describe(r, ROTATION_SEAL) == NULL)
+        return 0;
+    rv = story_find_seals(r, &seals);
+    if (rv == 0 && seals.other != 0 && !r->o->supersede)
+        return mk_fault(r->fault, MK_EREFUSED,
+                        "entry %" PRIu64
+                        " sealed the Chronicle of %s for another successor; finish "
+                        "that rotation and start from its file, or abandon it with --supersede",
+                        seals.other, r->before.path);
+    return rv;
+}
+
+static int story_publish(struct rotation *r, const struct rotation_side *home,
+                         const struct mk_id *next)
+{
+    struct chronicle_published p = {*next, {true, r->before.ids.coalition_id}};
+
+    if (r->o->notes != NULL)
+        p.notes = mk_id_of_text(mk_str_of(r->o->notes));
+    return story_append(r, home, chronicle_kind_Published, next, &p);
+}
+
+int rotation_seal(struct rotation *r)
+{
+    struct seals seals;
+    int rv = story_publish(r, &r->before, &r->successor);
+
+    if (rv == 0)
+        rv = story_find_seals(r, &seals);
+    if (rv != 0 || !rotation_ships(&r->after, COA_CHRONICLE))
+        return rv;
+    if (!seals.ours.some)
+        return mk_fault(r->fault, MK_ECONFLICT, "the committee's checkpoint lacks the seal");
+    return rotation_complete_file(r, &seals.ours.v);
+}
+
+/* Beside the folder, which goes to hosts that the Chronicle's ACL may not let read. */
+int rotation_archive(struct rotation *r)
+{
+    const char *folder = rotation_format(&r->arena, "%s.chronicle", r->o->folder);
+    struct old_log log;
+    uint64_t size;
+    int rv = story_open_old(r, &log);
+
+    return rv != 0 ? rv : chronicle_copy_to(&log.trust, &log.source, &size, folder, r->fault);
+}
+
+/* --- the new log ------------------------------------------------------------------------------ */
+
+static int story_member(struct rotation *r, enum chronicle_kind_tag kind, const struct coa_part *p)
+{
+    struct coa_atlas_member entry;
+
+    if (p == NULL)
+        return 0;
+    entry = rotation_catalogue_entry(p);
+    return story_append(r, &r->after, kind, &entry.stable_id, &entry);
+}
+
+/** A module's config without what every republication changes: the catalogue and `continues`. */
+static struct mk_id story_own_config(struct rotation *r, const struct coa_part *module)
+{
+    enum coa_module_kind kind = module->component.kind;
+    const struct coa_module_config *body = coa_module_body(&module->file->config, kind);
+    const struct mk_type *type = coa_module_content_type(kind);
+    void *content = mk_arena_take(&r->arena, type->size);
+    struct mk_buf all = {0};
+    struct mk_id id;
+
+    mk_decode(content, type, body->content, &r->arena, NULL);
+    if (kind == COA_ATLAS)
+        ((struct coa_atlas_content *)content)->members.n = 0;
+    if (kind == COA_CHRONICLE)
+        ((struct coa_chronicle_content *)content)->continues.some = false;
+    mk_encode(&all, type, content);
+    mk_encode(&all, &mk_acl_composition_type, &body->acl);
+    mk_buf_put(&all, body->instance.p, body->instance.n);
+    id = mk_hash(mk_buf_bytes(&all));
+    mk_buf_done(&all);
+    return id;
+}
+
+static int story_module(struct rotation *r, const struct coa_change *c)
+{
+    struct chronicle_module_changed e = {c->after->component.kind,
+                                         .new = c->after->ref.deployment.v};
+    struct mk_id old, new;
+
+    if (c->before == NULL)
+        return story_append(r, &r->after, chronicle_kind_ModuleShipped, &e.new, &e);
+    old = story_own_config(r, c->before);
+    new = story_own_config(r, c->after);
+    e.old = c->before->ref.deployment;
+    return mk_id_eq(&old, &new)
+               ? 0
+               : story_append(r, &r->after, chronicle_kind_ModuleUpgraded, &e.new, &e);
+}
+
+static int story_change(struct rotation *r, const struct coa_change *c)
+{
+    int rv;
+
+    if (c->after != NULL && c->after->component.is_module)
+        return story_module(r, c);
+    if (coa_change_stays(c) || (c->before != NULL && c->before->component.is_module))
+        return 0;
+    rv = story_member(r, chronicle_kind_MemberRemoved, c->before);
+    return rv != 0 ? rv : story_member(r, chronicle_kind_MemberAdded, c->after);
+}
+
+int rotation_tell_publication(struct rotation *r)
+{
+    const struct chronicle_issuer_rotated roots = {
+        {r->before.file.config.ticket_issuer != NULL, r->before.ids.tickets_root},
+        {r->after.file.config.ticket_issuer != NULL, r->after.ids.tickets_root}};
+    int rv = story_publish(r, &r->after, &r->after.ids.coalition_id);
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++)
+        rv = story_change(r, &m->change);
+    if (rv == 0 && (roots.old.some || roots.new.some))
+        rv = story_append(r, &r->after, chronicle_kind_TicketIssuerRotated, &r->plan, &roots);
+    return rv;
+}
+
+int rotation_tell_cutover(struct rotation *r, const struct rotation_side *home,
+                          const struct rotation_move *m)
+{
+    const struct coa_part *old = m->change.before;
+    struct chronicle_retired retired;
+    int rv;
+
+    if (!rotation_ships(home, COA_CHRONICLE))
+        return 0;
+    if (coa_change_moves_content(&m->change)) {
+        const struct chronicle_member_rotated e = {old->ref.stable_id, old->content,
+                                                   m->change.after->content};
+
+        return story_append(r, home, chronicle_kind_MemberRotated, &e.stable_id, &e);
+    }
+    if (!m->ends)
+        return 0;
+    retired.component = old->ref;
+    rv = rotation_find_marker(r, &retired.marker, old);
+    if (rv != 0)
+        return rv;
+    return story_append(r, home,
+                        old->component.is_module ? chronicle_kind_ModuleRetired
+                                                 : chronicle_kind_OrganismRetired,
+                        &old->ref.stable_id, &retired);
+}

@@ -1,0 +1,223 @@
+/* cmd_rotate.c - `coalition rotate`: the command line of organisms/rotation. */
+#include "agent.h"
+#include "signing.h"
+#include "text.h"
+
+#include "rotation/rotation.h"
+
+#include <coalition/service.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ROTATE_TIMEOUT_MS 60000u
+#define ROTATE_DURATION_MAX_MS (3650 * ROTATION_DAY_MS)
+#define ROTATE_REPEATS_MAX 1024u
+#define ROTATE_CHILD_POLL_MS 20u
+
+struct input {
+    struct words words;
+    struct reach reach;
+    struct signing operators, signers;
+    struct rotation_options o;
+    const char *deliver;
+    const char *reissue[ROTATE_REPEATS_MAX + 1], *retire[ROTATE_REPEATS_MAX + 1];
+    unsigned n_reissue, n_retire;
+    uint64_t window_ms;
+    bool has_window, end;
+};
+
+static void rotate_take_duration(const struct cli_option *o, const char *value)
+{
+    struct mk_arena arena = {0};
+    const char *text = text_of_format(&arena, "\"%s\"", strcmp(value, "0") == 0 ? "0s" : value);
+    uint64_t *ms = o->to;
+    int rv = coa_read_json(ms, &coa_ms_type, o->name, mk_str_of(text), &arena, NULL);
+
+    mk_arena_done(&arena);
+    if (rv != 0 || *ms > ROTATE_DURATION_MAX_MS)
+        wrong_usage("--%s is \"%s\"; it must be 0 or like 90s, 30m, 12h or 14d, up to ten years",
+                    o->name, value);
+}
+
+static void rotate_take_step(const struct cli_option *o, const char *value)
+{
+    enum rotation_step *step = o->to;
+
+    for (*step = 0; *step < ROTATION_STEPS; ++*step) {
+        if (strcmp(rotation_step_name(*step), value) == 0)
+            return;
+    }
+    wrong_usage("--until is \"%s\"; --dry-run lists the steps", value);
+}
+
+static void rotate_check_input(struct input *in)
+{
+    if (in->end != (in->words.n == 1))
+        wrong_usage("give either NEW or --end");
+    if (in->operators.by.n_keys == 0)
+        wrong_usage("--key is missing");
+    if (in->o.folder[strspn(in->o.folder, "./")] == '\0')
+        wrong_usage("-o: name a folder for this rotation alone, since the hosts get all of it");
+    in->reach.key = in->operators.files[0];
+    in->o.before = in->words.v[0];
+    in->o.after = in->words.v[1];
+    in->o.keys = (struct rotation_keys){in->operators.keys, in->operators.by.n_keys};
+    in->o.issuer_keys = (struct rotation_keys){in->signers.keys, in->signers.by.n_keys};
+    in->o.reissue = in->reissue;
+    in->o.retire = in->retire;
+    in->o.window_ms = in->has_window ? &in->window_ms : NULL;
+}
+
+static void rotate_parse(struct input *in, int argc, char **argv)
+{
+    struct rotation_options *o = &in->o;
+    const struct cli_option options[] = {
+        OPTION_SIGNING_KEY(&in->operators,
+                           "An operator's key; may be repeated. It connects with the first"),
+        {"output", 'o', "DIR", "The folder of this rotation: its journal, and what the hosts need",
+         .text = &o->folder, .required = true},
+        {"dry-run", 'n', NULL, "Print the steps, and change nothing", .given = &o->dry_run},
+        {"until", 0, "STEP", "Stop after this step", .take = rotate_take_step, .to = &o->until},
+        {"deliver", 0, "COMMAND",
+         "A shell command that copies DIR, its $1, into `releases` of the nodes",
+         .text = &in->deliver},
+        {"window", 0, "TIME", "How long old and new run side by side (default: 24h)",
+         .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
+        {"grace", 0, "TIME", "How long a retired deployment answers look-ups (default: 24h)",
+         .take = rotate_take_duration, .to = &o->grace_ms},
+        {"notes", 0, "TEXT", "Add this to the announcement", .text = &o->notes},
+        {"retire", 0, "MEMBER", "Also end this departing member; may be repeated",
+         .text = in->retire, .count = &in->n_retire, .max = ROTATE_REPEATS_MAX},
+        {"end", 0, NULL, "End OLD without a successor", .given = &in->end},
+        {"coalition", 0, "FILE", "With organism files: announce it in this coalition",
+         .text = &o->coalition},
+        {"issuer-key", 0, "FILE", "The key of an offline signer of tickets; give a majority",
+         .take = signing_take_key, .to = &in->signers},
+        {"reissue", 0, "FILE", "Issue this ticket again under the new root; may be repeated",
+         .text = in->reissue, .count = &in->n_reissue, .max = ROTATE_REPEATS_MAX},
+        {"force", 0, NULL, "After the window, retire although clients are connected",
+         .given = &o->force},
+        {"supersede", 0, NULL, "Abandon an earlier rotation that has sealed the Chronicle",
+         .given = &o->supersede},
+        OPTIONS_CREDENTIALS(&in->reach),
+        {"timeout", 't', "S", "Seconds for each wait (default: 60)", .ms = &o->timeout_ms},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "OLD NEW\nOLD --end",
+        .about =
+            "Take a running coalition or organism from the file OLD to the file NEW: announce it, "
+            "start the new deployments beside the old, publish, drain and retire."
+            "\vRun the same command again to go on after an interruption. It exits with 3 while "
+            "it waits for the hosts, the window or the last clients. It writes `continues` and "
+            "`spent_names` into NEW. The step `retire` cannot be undone.",
+        .options = options,
+        .json = "Print one JSON object per event",
+        .least = 1,
+        .most = 2,
+    };
+
+    parse_command(&in->words, &syntax, argc, argv);
+    rotate_check_input(in);
+}
+
+static void rotate_report(void *arg, const char *event, enum rotation_step step, const char *text)
+{
+    const struct input *in = arg;
+    const char *name = rotation_step_name(step);
+
+    if (in->words.json)
+        print_json(
+            json_pack("{s:s, s:s, s:o?}", "event", event, "step", name, "text", json_string(text)));
+    else if (strcmp(event, "skipped") == 0)
+        printf("%-9s done earlier\n", name);
+    else if (strcmp(event, "planned") == 0 || strcmp(event, "started") == 0)
+        printf("%-9s %s\n", name, text);
+    else
+        printf("%s%s\n", strcmp(event, "note") == 0 ? "          - " : "", text);
+    flush_output();
+}
+
+/* The command keeps the terminal, so ssh can ask for a passphrase. The loop keeps the links. */
+static int rotate_deliver(void *arg, struct mk_fault *reterr)
+{
+    const struct input *in = arg;
+    const char *argv[] = {"/bin/sh", "-ec", in->deliver, "deliver", in->o.folder, NULL};
+    posix_spawn_file_actions_t actions;
+    int rv, status = -1;
+    pid_t child;
+
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+    rv = posix_spawn(&child, argv[0], &actions, NULL, (char *const *)argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    while (rv == 0 && waitpid(child, &status, WNOHANG) == 0)
+        mk_loop_turn(in->o.loop, ROTATE_CHILD_POLL_MS);
+    return status == 0 ? 0
+                       : mk_fault(reterr, MK_EIO, "--deliver failed; mend it and run this again");
+}
+
+/** Makes the folder and locks it until the program ends. */
+static int rotate_lock(const char *folder)
+{
+    int fd = -1;
+
+    if (mkdir_durably(folder, 0755) == 0 || errno == EEXIST)
+        fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return complain(STATUS_USAGE, "%s: %s", folder, strerror(errno));
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return complain(STATUS_CHECK, "%s: another `coalition rotate` runs in it", folder);
+    return STATUS_DONE;
+}
+
+static int rotate_run(struct input *in, struct agent *a)
+{
+    struct mk_str folder = mk_str_of(in->o.folder);
+    struct mk_fault fault = {{0}};
+    int rv;
+
+    while (folder.p[folder.n - 1] == '/') /* rsync would copy its contents instead */
+        folder.n--;
+    in->o.folder = mk_arena_str(&a->arena, folder).p;
+    in->o.loop = a->loop;
+    in->o.network = a->net;
+    in->o.report = rotate_report;
+    in->o.deliver = in->deliver != NULL ? rotate_deliver : NULL;
+    in->o.arg = in;
+    rv = rotation_run(&in->o, &fault);
+    if (status_of(rv) == STATUS_TIMEOUT)
+        return complain(STATUS_TIMEOUT, "%s; the same command goes on from here", fault.text);
+    return rv != 0 ? complain_of(rv, &fault) : STATUS_DONE;
+}
+
+int cmd_rotate(int argc, char **argv)
+{
+    struct input in = {.o = {.grace_ms = ROTATION_DAY_MS,
+                             .timeout_ms = ROTATE_TIMEOUT_MS,
+                             .until = ROTATION_RECORD}};
+    struct agent a = {0};
+    int status;
+
+    rotate_parse(&in, argc, argv);
+    status = signing_load(&in.operators);
+    if (status == 0)
+        status = signing_load(&in.signers);
+    if (status == 0)
+        status = agent_open(&a, in.o.before, &in.reach);
+    if (status == 0 && !in.o.dry_run)
+        status = rotate_lock(in.o.folder);
+    if (status == 0)
+        status = rotate_run(&in, &a);
+    agent_close(&a);
+    signing_done(&in.operators);
+    signing_done(&in.signers);
+    return status;
+}

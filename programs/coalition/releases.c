@@ -1,0 +1,353 @@
+/* releases.c - see releases.h. Paths are kept as a node file would state them. */
+#include "releases.h"
+#include "program.h"
+#include "text.h"
+
+#include "rotation/release.h"
+
+#include <coalition/bind.h>
+#include <mosaik/redeploy.h>
+#include <mosaik/roster.h>
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct release {
+    struct release *next; /* oldest first */
+    const char *folder;
+    struct mk_id hash; /* of the manifest that was taken */
+    struct rotation_release manifest;
+    bool pending; /* releases_start() has not seen that manifest */
+    struct mk_fault reported;
+};
+
+/** A component of this node. */
+struct hosted {
+    struct hosted *next; /* those of releases, newest first; then those of the node file */
+    struct coa_node_component entry;
+    struct mk_id stable_id, deployment;
+};
+
+struct releases {
+    struct mk_env *loop;
+    const char *config;
+    struct coa_node_file file;
+    const struct mk_peer *peer;
+    struct release *all;
+    struct hosted *hosted;
+    struct mk_arena arena, ticket_paths;
+};
+
+/** Notes the ids of a component of the node file, which has just been started from that file. */
+static void releases_identify(struct releases *r, const struct coa_node_component *entry)
+{
+    struct hosted *h = mk_arena_take(&r->arena, sizeof *h);
+    struct coa_coalition_file f;
+    struct coa_coalition_ids ids;
+    struct coa_component c;
+
+    *h = (struct hosted){r->hosted, *entry};
+    r->hosted = h;
+    if (coa_file_open(&f, path_beside(&r->arena, r->config, entry->file), disk_loader(), NULL) != 0)
+        return;
+    coa_coalition_derive(&f.config, &ids, NULL);
+    if (mk_str_is(entry->component, ticket_issuer_service.type)) {
+        h->stable_id = ids.tickets_root;
+        h->deployment = ids.issuer_deployment;
+    } else if (coa_file_component(&c, &f, entry->component.p, &f.arena, NULL) == 0) {
+        h->stable_id = c.reference.stable_id;
+        h->deployment = c.reference.deployment;
+    }
+    coa_coalition_file_done(&f);
+}
+
+struct releases *releases_new(struct mk_env *loop, const char *config,
+                              const struct coa_node_file *file, const struct mk_peer *peer)
+{
+    struct releases *r = mk_alloc(sizeof *r);
+
+    *r = (struct releases){loop, config, *file, peer};
+    for (size_t i = 0; file->releases.p != NULL && i < file->n_components; i++)
+        releases_identify(r, &file->components[i]);
+    return r;
+}
+
+void releases_free(struct releases *r)
+{
+    if (r == NULL)
+        return;
+    mk_arena_done(&r->arena);
+    mk_arena_done(&r->ticket_paths);
+    mk_free(r);
+}
+
+/* --- scanning --------------------------------------------------------------------------------- */
+
+/** Takes the release of that folder off the list, or makes one. */
+static struct release *releases_take(struct releases *r, const char *folder)
+{
+    struct release **at = &r->all, *x;
+
+    while (*at != NULL && strcmp((*at)->folder, folder) != 0)
+        at = &(*at)->next;
+    x = *at;
+    if (x != NULL) {
+        *at = x->next;
+        return x;
+    }
+    x = mk_arena_take(&r->arena, sizeof *x);
+    x->folder = mk_arena_str(&r->arena, mk_str_of(folder)).p;
+    return x;
+}
+
+static void releases_insert(struct releases *r, struct release *x)
+{
+    struct release **at = &r->all;
+
+    while (*at != NULL && (*at)->manifest.started_ms <= x->manifest.started_ms)
+        at = &(*at)->next;
+    x->next = *at;
+    *at = x;
+}
+
+static void releases_read(struct releases *r, struct release *x, struct mk_arena *scratch)
+{
+    const char *path = path_beside(scratch, r->config, mk_str_of(x->folder));
+    struct rotation_release manifest;
+    struct mk_fault why = {{0}};
+    struct mk_buf encoded = {0};
+    struct mk_id hash;
+    int rv = rotation_release_read(r->loop, &manifest, path, scratch, &why);
+
+    if (rv == MK_ENOTFOUND)
+        return;
+    if (rv == 0)
+        mk_encode(&encoded, &rotation_release_type, &manifest);
+    hash = mk_hash(mk_buf_bytes(&encoded));
+    mk_buf_done(&encoded);
+    if (mk_id_eq(&hash, &x->hash))
+        return;
+    if (rv == 0 && rotation_release_check(r->loop, &manifest, path, &why) == 0) {
+        mk_datum_copy(&x->manifest, &rotation_release_type, &manifest, &r->arena);
+        x->hash = hash;
+        x->pending = true;
+    } else if (strcmp(why.text, x->reported.text) != 0) {
+        complain(STATUS_DONE, "warning: a release is not used: %s", why.text);
+    }
+    x->reported = why;
+}
+
+void releases_scan(struct releases *r)
+{
+    struct mk_arena scratch = {0};
+    struct dirent **names = NULL;
+    int n = 0;
+
+    if (r->file.releases.p != NULL)
+        n = scandir(path_beside(&scratch, r->config, r->file.releases), &names, NULL, alphasort);
+    for (int i = 0; i < n; i++) {
+        if (names[i]->d_name[0] != '.' && names[i]->d_type != DT_REG) {
+            struct release *x = releases_take(
+                r, text_of_format(&scratch, "%s/%s", r->file.releases.p, names[i]->d_name));
+
+            releases_read(r, x, &scratch);
+            releases_insert(r, x);
+        }
+        free(names[i]);
+    }
+    free(names);
+    mk_arena_done(&scratch);
+}
+
+static bool releases_names_us(const struct releases *r, const struct rotation_component *c)
+{
+    return r->peer == NULL || mk_roster_has(&(struct mk_roster){.peers = c->peers}, r->peer);
+}
+
+/* --- tickets ---------------------------------------------------------------------------------- */
+
+/** A node shows only so many tickets. They get the places in this order, and the newest first. */
+enum need { NEED_MEMBER, NEED_CLIENT, NEED_RETIRED, NEEDS };
+
+struct candidate {
+    struct mk_str path;
+    struct mk_id hash;
+    enum need need;
+};
+
+static enum need releases_need(const struct releases *r, const struct mk_id *audience)
+{
+    enum need need = NEED_CLIENT;
+
+    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        if (mk_id_eq(&h->stable_id, audience))
+            need = NEED_MEMBER;
+    }
+    for (const struct release *x = r->all; x != NULL; x = x->next) {
+        const struct rotation_release *m = &x->manifest;
+
+        for (size_t i = 0; i < m->components.n; i++) {
+            if (mk_id_eq(&m->components.v[i].stable_id, audience) &&
+                releases_names_us(r, &m->components.v[i]))
+                need = NEED_MEMBER;
+        }
+        for (size_t i = 0; m->stage.tag == rotation_stage_Complete && i < m->ends.n; i++) {
+            if (mk_id_eq(&m->ends.v[i], audience))
+                return NEED_RETIRED;
+        }
+    }
+    return need;
+}
+
+/** A ticket of the node file counts whatever it is; one of a release, once it has arrived whole. */
+static void releases_consider(struct releases *r, struct mk_buf *candidates, struct mk_str path,
+                              bool stated, struct mk_arena *arena)
+{
+    const struct candidate *v = (const void *)candidates->p;
+    struct candidate c = {path, .need = NEED_MEMBER};
+    struct mk_bytes ticket = {0};
+    struct mk_claims claims;
+
+    load_kept(arena, path_beside(arena, r->config, path), &ticket, NULL);
+    if (mk_ticket_claims(&claims, ticket) && mk_peer_eq(&claims.sub, r->peer))
+        c.need = releases_need(r, &claims.aud);
+    else if (!stated)
+        return;
+    c.hash = mk_hash(ticket);
+    for (size_t i = 0; !stated && i < candidates->n / sizeof *v; i++) {
+        if (mk_id_eq(&v[i].hash, &c.hash))
+            return;
+    }
+    mk_buf_put(candidates, &c, sizeof c);
+}
+
+static size_t releases_choose_tickets(struct releases *r, struct mk_str *ret,
+                                      struct mk_arena *arena)
+{
+    struct mk_buf candidates = {0};
+    const struct candidate *v;
+    size_t n = 0;
+
+    for (size_t i = 0; i < r->file.n_tickets; i++)
+        releases_consider(r, &candidates, r->file.tickets[i], /* stated= */ true, arena);
+    for (const struct release *x = r->all; x != NULL; x = x->next) {
+        for (size_t i = 0; i < x->manifest.components.n; i++) {
+            const char *path = rotation_ticket_path(arena, x->folder, r->peer,
+                                                    &x->manifest.components.v[i].stable_id);
+
+            releases_consider(r, &candidates, mk_str_of(path), /* stated= */ false, arena);
+        }
+    }
+    v = (const void *)candidates.p;
+    for (enum need need = 0; need < NEEDS; need++) {
+        for (size_t i = candidates.n / sizeof *v; i-- > 0 && n < MK_TICKETS_MAX;) {
+            if (v[i].need == need)
+                ret[n++] = v[i].path;
+        }
+    }
+    mk_buf_done(&candidates);
+    return n;
+}
+
+bool releases_tickets(struct releases *r, struct coa_node_file *io)
+{
+    struct mk_arena arena = {0};
+    struct mk_str *paths;
+    bool changed;
+    size_t n;
+
+    if (r->all == NULL)
+        return false;
+    paths = mk_arena_take(&arena, MK_TICKETS_MAX * sizeof *paths);
+    n = releases_choose_tickets(r, paths, &arena);
+    changed = n != io->n_tickets;
+    for (size_t i = 0; i < n && !changed; i++)
+        changed = !mk_str_eq(paths[i], io->tickets[i]);
+    io->tickets = paths;
+    io->n_tickets = n;
+    mk_arena_done(&r->ticket_paths);
+    r->ticket_paths = arena;
+    return changed;
+}
+
+/* --- starting --------------------------------------------------------------------------------- */
+
+static struct mk_str releases_path(struct releases *r, const struct release *x, struct mk_str name)
+{
+    return mk_str_of(text_of_format(&r->arena, "%s/%.*s", x->folder, (int)name.n, name.p));
+}
+
+/** The entry of the member that it replaces, or else of a module of its kind. */
+static struct coa_node_component releases_inherit(const struct releases *r,
+                                                  const struct rotation_component *c)
+{
+    const struct hosted *alike = NULL;
+
+    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        if (h->entry.replica)
+            continue;
+        if (c->replaces.some && mk_id_eq(&h->stable_id, &c->replaces.v))
+            return h->entry;
+        if (alike == NULL && c->component.some && mk_str_eq(h->entry.component, c->component.v))
+            alike = h;
+    }
+    return alike != NULL ? alike->entry : (struct coa_node_component){0};
+}
+
+static int releases_start_one(struct releases *r, const struct release *x,
+                              const struct rotation_component *c, struct component_use use,
+                              struct mk_fault *reterr)
+{
+    struct hosted new = {r->hosted, releases_inherit(r, c), c->stable_id, c->deployment};
+    const struct coa_node_file only = {.components = &new.entry, .n_components = 1};
+    int rv;
+
+    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        if (mk_id_eq(&h->deployment, &c->deployment))
+            return 0;
+    }
+    new.entry.file = releases_path(r, x, c->file);
+    new.entry.component =
+        c->component.some ? mk_arena_str(&r->arena, c->component.v) : (struct mk_str){0};
+    new.entry.deployment = (struct mk_str){0};
+    if (rotation_release_has(&x->manifest, MK_STR(ROTATION_COALITION)))
+        new.entry.coalition = releases_path(r, x, MK_STR(ROTATION_COALITION));
+    use.found = x->manifest.stage.tag == rotation_stage_Founding;
+    rv = each_component(r->config, &only, use, &r->arena, reterr);
+    if (rv == 0)
+        r->hosted = mk_arena_copy(&r->arena, &new, sizeof new);
+    return rv;
+}
+
+/* It may come long after the start, and the members of the old deployment spread it too. */
+static int releases_spread(struct releases *r, struct mk_network *net, struct mk_str path,
+                           struct mk_fault *reterr)
+{
+    struct mk_bytes record;
+    int rv = load_kept(&r->arena, path_beside(&r->arena, r->config, path), &record, reterr);
+
+    if (rv == 0)
+        rv = mk_network_publish(net, record, reterr);
+    return rv == MK_ESTALE ? 0 : rv;
+}
+
+int releases_start(struct releases *r, struct component_use use, struct mk_fault *reterr)
+{
+    int last = 0;
+
+    for (struct release *x = r->all; x != NULL; x = x->next) {
+        for (size_t i = 0; x->pending && i < x->manifest.components.n; i++) {
+            const struct rotation_component *c = &x->manifest.components.v[i];
+            struct mk_fault why = {{0}};
+            int rv = releases_names_us(r, c) ? releases_start_one(r, x, c, use, &why) : 0;
+
+            if (rv == 0 && c->record.some && use.net != NULL)
+                rv = releases_spread(r, use.net, releases_path(r, x, c->record.v), &why);
+            if (rv != 0)
+                last = mk_fault(reterr, rv, "%s: %s", x->folder, why.text);
+        }
+        x->pending = false;
+    }
+    return last;
+}

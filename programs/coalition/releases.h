@@ -1,0 +1,27 @@
+/* releases.h - the folders of `coalition rotate` that a host has put into its node's `releases`.
+ *
+ * Copying one there is the host's consent to run the deployments that name its key. Each takes the
+ * settings of the component that it replaces. What the node file lists itself stays as listed. */
+#ifndef PROGRAMS_RELEASES_H
+#define PROGRAMS_RELEASES_H
+
+#include "components.h"
+
+struct releases;
+
+/** All borrowed. peer NULL: deployments count whoever their members are. Given. */
+struct releases *releases_new(struct mk_env *loop, const char *config,
+                              const struct coa_node_file *file, const struct mk_peer *peer);
+/** After its components have closed. NULL is fine. */
+void releases_free(struct releases *r);
+
+/** Reads the releases that are new or have changed. A broken one is reported once and skipped. */
+void releases_scan(struct releases *r);
+/** Points io->tickets at the node's own tickets and those of the releases; lent until the next
+ * call. Returns whether the list has changed. */
+bool releases_tickets(struct releases *r, struct coa_node_file *io);
+/** each_component() for the deployments that were not started yet. It tries all of them, and
+ * returns the last error. */
+int releases_start(struct releases *r, struct component_use use, struct mk_fault *reterr);
+
+#endif
