@@ -139,6 +139,27 @@ static void replica_begin_at(struct mk_surface *s, uint64_t index, const struct 
     mk_history_reset(s->history, commit);
 }
 
+/* The follow's certificate, once the surface stands at it; else NULL. */
+static const struct mk_certificate *replica_reached(const struct part *p)
+{
+    const struct mk_certificate *c = mk_follow_certificate(p->follow);
+    const struct mk_surface *s = &p->of->surfaces.v[p->i];
+
+    return c != NULL && c->head.index == s->index && mk_id_eq(&c->head.commit, &s->commit) ? c
+                                                                                           : NULL;
+}
+
+/* A reader may be served before the turn ends, so the map must move together with the index. */
+static void replica_take_map(struct part *p)
+{
+    struct mk_surface *s = &p->of->surfaces.v[p->i];
+
+    if (!mk_surface_keyed(s->spec->kind) || replica_reached(p) == NULL)
+        return;
+    mk_trie_done(&s->map);
+    mk_trie_fork(&s->map, mk_follow_map(p->follow));
+}
+
 static void replica_on_snapshot(struct mk_follow *f, uint64_t index)
 {
     struct part *p = mk_follow_owner(f);
@@ -146,6 +167,7 @@ static void replica_on_snapshot(struct mk_follow *f, uint64_t index)
 
     mk_follow_position(f, &index, &commit); /* before the certified head, where that is a marker */
     replica_begin_at(&p->of->surfaces.v[p->i], index, &commit);
+    replica_take_map(p);
     replica_part_changed(p);
 }
 
@@ -162,11 +184,13 @@ static void replica_on_commit(struct mk_follow *f, uint64_t index, struct mk_byt
     } else if (p->lost || index != s->index + 1) {
         replica_begin_at(s, index, mk_follow_hash(f));
         p->lost = false;
+        replica_take_map(p);
         return;
     }
     if (marker)
         digest = mk_schema_digest(&mk_retirement_marker_type);
     mk_surface_commit(s, &digest, payload);
+    replica_take_map(p);
 }
 
 static void replica_again_cb(struct mk_timer *t)
@@ -192,15 +216,10 @@ static const struct mk_follow_cbs follow_cbs = {.certified = replica_on_certifie
 
 static void replica_publish(struct mk_replica *r, struct part *p)
 {
-    const struct mk_certificate *c = mk_follow_certificate(p->follow);
-    struct mk_surface *s = &r->surfaces.v[p->i];
+    const struct mk_certificate *c = replica_reached(p);
 
-    if (c == NULL || c->head.index != s->index || !mk_id_eq(&c->head.commit, &s->commit))
+    if (c == NULL)
         return;
-    if (mk_surface_keyed(s->spec->kind)) {
-        mk_trie_done(&s->map);
-        mk_trie_fork(&s->map, mk_follow_map(p->follow));
-    }
     mk_serve_marked(r->serve, p->i);
     mk_serve_certified(r->serve, p->i, c);
 }
