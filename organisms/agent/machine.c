@@ -130,13 +130,6 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     return rv;
 }
 
-static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
-                         struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
-{
-    (void)base, (void)s, (void)query, (void)answer;
-    return mk_fault(reterr, MK_EREFUSED, "an agent answers no queries; read its streams");
-}
-
 static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
 {
     mk_buf_put(out, MACHINE_OF(base)->votes, sizeof MACHINE_OF(base)->votes);
@@ -173,7 +166,6 @@ int agent_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                 .surfaces = m->surfaces,
                                 .n_surfaces = agent_content_surfaces(content, m->surfaces, NULL),
                                 .apply = machine_apply,
-                                .query = machine_query,
                                 .snapshot = machine_snapshot,
                                 .restore = machine_restore,
                                 .free = machine_free};

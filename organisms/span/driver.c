@@ -13,8 +13,8 @@
 #define RECHECK_NS (100 * MK_MS)   /* while something waits */
 #define OBSERVE_BYTES (192u << 10) /* of evidence in one command */
 #define WAVE_BYTES (2u << 20)
-#define SHARED_LINKS_MAX \
-    24u /* so that what sharing adds fits between OBSERVE_BYTES and MK_COMMAND_MAX */
+/* So that what sharing adds fits between OBSERVE_BYTES and MK_COMMAND_MAX. */
+#define SHARED_LINKS_MAX 24u
 
 struct batch {
     struct mk_exhibit exhibits[MK_EVIDENCE_MAX];

@@ -124,8 +124,6 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *surface
 {
     struct mk_machine *inner = span_of(m)->inner;
 
-    if (inner->ops->query == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "this organism answers no queries; read its surfaces");
     return inner->ops->query(inner, surfaces, query, answer, reterr);
 }
 
@@ -187,7 +185,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .surfaces = machine->ops->surfaces,
                                      .n_surfaces = machine->ops->n_surfaces,
                                      .apply = machine_apply,
-                                     .query = machine_query,
+                                     .query = machine->ops->query != NULL ? machine_query : NULL,
                                      .snapshot = span_snapshot,
                                      .restore = span_restore,
                                      .advanced = machine_advanced,

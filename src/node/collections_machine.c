@@ -222,13 +222,6 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
     return rv;
 }
 
-static int collections_query(struct mk_machine *m, const struct mk_surfaces *s,
-                             struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
-{
-    (void)m, (void)s, (void)query, (void)answer;
-    return mk_fault(reterr, MK_EREFUSED, "collections answer no queries; look a key up instead");
-}
-
 static void collections_advanced(struct mk_machine *m, struct mk_apply *a)
 {
     struct mk_lease_moment now = collections_moment(a);
@@ -271,7 +264,6 @@ struct mk_machine *mk_collections_machine_new(const char *name, uint32_t version
                                      .surfaces = mk_surfaces_copy(specs, n, &c->arena),
                                      .n_surfaces = n,
                                      .apply = collections_apply,
-                                     .query = collections_query,
                                      .snapshot = collections_snapshot,
                                      .restore = collections_restore,
                                      .advanced = collections_advanced,

@@ -141,8 +141,6 @@ static int evidenced_query(struct mk_machine *m, const struct mk_surfaces *s, st
 {
     struct mk_machine *inner = evidenced_of(m)->inner;
 
-    if (inner->ops->query == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "this component answers no queries");
     return inner->ops->query(inner, s, query, answer, reterr);
 }
 
@@ -223,7 +221,7 @@ struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
         .surfaces = inner->ops->surfaces,
         .n_surfaces = inner->ops->n_surfaces,
         .apply = evidenced_apply,
-        .query = evidenced_query,
+        .query = inner->ops->query != NULL ? evidenced_query : NULL,
         .snapshot = evidenced_snapshot,
         .restore = evidenced_restore,
         .founded = inner->ops->founded != NULL ? evidenced_founded : NULL,
