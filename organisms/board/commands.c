@@ -18,42 +18,44 @@ MK_OPTION_DEFINE(board_opt_text, mk_text)
 MK_STRUCT_DECLARE(board_result, RESULT_TABLE)
 MK_STRUCT_DEFINE(board_result, "BoardResult", RESULT_TABLE)
 
-static void command_print(struct coa_tool *t, const struct board_entry *e)
-{
-    const struct board_opt_text body = {e->body.n > 0 && mk_utf8_valid(e->body.p, e->body.n),
-                                        {(const char *)e->body.p, e->body.n}};
-
-    coa_tool_say(
-        t, &board_result_type,
-        &(struct board_result){e->id, e->task.state, e->task.fence, e->task.strength, body});
-}
-
 static int command_deliver(struct coa_tool *t, const struct board_entry *e)
 {
     const char *path = coa_tool_word(t, "-o", 0);
+    const struct board_opt_text body = {e->body.n > 0 && mk_utf8_valid(e->body.p, e->body.n),
+                                        {(const char *)e->body.p, e->body.n}};
+    const struct board_result result = {e->id, e->task.state, e->task.fence, e->task.strength,
+                                        body};
 
-    command_print(t, e);
+    coa_tool_say(t, &board_result_type, &result);
     return path != NULL ? coa_tool_write(t, path, /* secret= */ false, e->body) : 0;
+}
+
+/* Returns an MK_E code, since a refusal need not be the command's end. */
+static int command_execute(struct coa_tool *t, struct mk_bond *bond, const struct board_command *c,
+                           struct board_entry *ret, struct mk_fault *reterr)
+{
+    const struct typed_call call = {&board_command_type, c, &board_entry_type, ret, &t->arena};
+    int rv = coa_typed_execute(bond, call, coa_tool_left_ms(t), reterr);
+
+    if (rv == 0 && c->tag == board_command_Claim && ret->task.state.tag != board_state_Held)
+        return mk_fault(reterr, MK_EREFUSED, "parked: the task's last attempt has lapsed");
+    return rv;
 }
 
 static int command_send(struct coa_tool *t, enum board_command_tag tag)
 {
     struct board_command *c = mk_arena_take(&t->arena, sizeof *c);
     struct mk_bond *bond = NULL;
-    struct mk_outcome outcome;
     struct board_entry e;
+    struct mk_fault fault;
     int status = society_read_options(t, board_command_type.fields[tag].type, &c->u, NULL);
 
     c->tag = tag;
     if (status == 0)
         status = society_bind(t, "board", &bond);
     if (status == 0)
-        status = coa_tool_execute(t, bond, &board_command_type, c, &outcome);
-    if (status == 0)
-        status = society_read_answer(t, &outcome, &board_entry_type, &e);
-    if (status == 0)
-        command_print(t, &e);
-    return status;
+        status = coa_tool_fail(t, command_execute(t, bond, c, &e, &fault), &fault);
+    return status != 0 ? status : command_deliver(t, &e);
 }
 
 static int command_post(struct coa_tool *t)
@@ -81,19 +83,6 @@ static int command_done(struct coa_tool *t)
     return command_send(t, board_command_Done);
 }
 
-/* Returns an MK_E code, since a refusal is not yet the command's end. */
-static int command_try_claim(struct coa_tool *t, struct mk_bond *bond, const struct mk_id *task,
-                             struct board_entry *ret, struct mk_fault *reterr)
-{
-    const struct board_command claim = {board_command_Claim, .u.claim = {*task}};
-    const struct typed_call call = {&board_command_type, &claim, &board_entry_type, ret, &t->arena};
-    int rv = coa_typed_execute(bond, call, coa_tool_left_ms(t), reterr);
-
-    if (rv == 0 && ret->task.state.tag != board_state_Held)
-        return mk_fault(reterr, MK_EREFUSED, "parked: the task's last attempt has lapsed");
-    return rv;
-}
-
 static int command_claim(struct coa_tool *t)
 {
     struct mk_id named = {{0}};
@@ -116,7 +105,9 @@ static int command_claim(struct coa_tool *t)
     if (status != 0)
         return status;
     for (size_t i = 0; i < tasks.n && rv == MK_EREFUSED; i++)
-        rv = command_try_claim(t, bond, &tasks.v[i], &e, &fault);
+        rv = command_execute(t, bond,
+                             &(struct board_command){board_command_Claim, .u.claim = {tasks.v[i]}},
+                             &e, &fault);
     return rv != 0 ? coa_tool_fail(t, rv, &fault) : command_deliver(t, &e);
 }
 

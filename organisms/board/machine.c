@@ -147,7 +147,6 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
 {
     static const struct mk_machine_ops ops = {
         SOCIETY_OPS("board", board_surfaces), .apply = board_apply, .query = machine_query,
-
         .advanced = machine_advanced, .waits_for = machine_waits_for};
     struct board_machine *b = mk_alloc(sizeof *b);
 

@@ -1,21 +1,13 @@
 /* service.c - the board as a service (coalition/service.h). Its driver only reports. */
 #include "board/state.h"
 
-#include "society/page.h"
-
-#include <mosaik/driver.h>
+#include "society/reporter.h"
 
 enum { METRIC_TASKS, METRIC_LAPSED };
 static const struct mk_metric metrics[] = {
     {"board_tasks", "state", "Tasks on the board.", false},
     {"board_lapsed_total", "", "Leases that ended and were taken over.", true},
     {0},
-};
-
-struct reporter {
-    struct mk_driver driver;
-    const struct board_machine *board;
-    struct society_page *page;
 };
 
 static int service_check(const void *content, struct mk_fault *reterr)
@@ -40,7 +32,7 @@ COA_FIXED_SURFACES(service_surfaces, board_surfaces)
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 {
     static const char *const states[] = {"open", "held", "done", "parked"};
-    const struct board_machine *b = mk_container_of(d, struct reporter, driver)->board;
+    const struct board_machine *b = board_machine_of(society_reported(d));
     const size_t counts[] = {b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n};
 
     for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
@@ -50,45 +42,17 @@ static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 
 static void service_status(const struct mk_driver *d, struct mk_buf *json)
 {
-    const struct board_machine *b = mk_container_of(d, struct reporter, driver)->board;
+    const struct board_machine *b = board_machine_of(society_reported(d));
 
     mk_buf_printf(json, "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu",
                   b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n);
 }
 
-static int service_start(struct mk_driver *d, struct mk_host *h, struct mk_fault *reterr)
-{
-    (void)reterr;
-    society_page_start(mk_container_of(d, struct reporter, driver)->page, h);
-    return 0;
-}
-
-static bool service_page(struct mk_driver *d, struct mk_str path, struct mk_buf *ret)
-{
-    return society_page_get(mk_container_of(d, struct reporter, driver)->page, path, ret);
-}
-
-static void service_stop(struct mk_driver *d)
-{
-    struct reporter *r = mk_container_of(d, struct reporter, driver);
-
-    society_page_free(r->page);
-    mk_free(r);
-}
-
 static int service_driver(struct mk_driver **ret, const struct coa_start *s,
                           struct mk_fault *reterr)
 {
-    static const struct mk_driver_ops ops = {.start = service_start,
-                                             .status = service_status,
-                                             .metrics = service_metrics,
-                                             .page = service_page,
-                                             .stop = service_stop};
-    const struct reporter r = {
-        {&ops}, board_machine_of(s->machine), s->member ? society_page_new(s) : NULL};
-
     (void)reterr;
-    *ret = s->member ? mk_memdup(&r, sizeof r) : NULL;
+    *ret = society_reporter_new(s, service_status, service_metrics);
     return 0;
 }
 

@@ -22,22 +22,14 @@ struct fabric_data fabric_report_data(const struct mk_id *deployment, const stru
     return data;
 }
 
-static int client_execute(struct mk_bond *b, void *ret, const struct mk_type *type,
-                          const struct fabric_command *c, uint32_t timeout_ms,
-                          struct mk_fault *reterr)
-{
-    const struct typed_call call = {&fabric_command_type, c, type, ret};
-
-    return coa_typed_execute(b, call, timeout_ms, reterr);
-}
-
 int fabric_challenge_wait(struct mk_bond *b, struct fabric_data *ret, const struct mk_peer *self,
                           uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct mk_bond_status status;
     struct mk_id nonce;
-    int rv = client_execute(b, &nonce, &mk_id_type,
-                            &(struct fabric_command){fabric_command_Challenge}, timeout_ms, reterr);
+    const struct fabric_command challenge = {fabric_command_Challenge};
+    const struct typed_call call = {&fabric_command_type, &challenge, &mk_id_type, &nonce};
+    int rv = coa_typed_execute(b, call, timeout_ms, reterr);
 
     if (rv != 0)
         return rv;
@@ -49,9 +41,10 @@ int fabric_challenge_wait(struct mk_bond *b, struct fabric_data *ret, const stru
 int fabric_claim_wait(struct mk_bond *b, struct mk_score *ret, struct mk_bytes quote,
                       uint32_t timeout_ms, struct mk_fault *reterr)
 {
+    const struct fabric_command claim = {fabric_command_Claim, .u.claim = {quote}};
+    const struct typed_call call = {&fabric_command_type, &claim, &mk_score_type, ret};
+
     if (quote.n > MK_QUOTE_MAX)
         return mk_fault(reterr, MK_ELIMIT, "a quote has at most %u bytes", MK_QUOTE_MAX);
-    return client_execute(b, ret, &mk_score_type,
-                          &(struct fabric_command){fabric_command_Claim, .u.claim = {quote}},
-                          timeout_ms, reterr);
+    return coa_typed_execute(b, call, timeout_ms, reterr);
 }

@@ -2,15 +2,11 @@
 #include "fabric/internal.h"
 
 #include "society/observer.h"
+#include "society/reporter.h"
 
 static const struct mk_metric metrics[] = {
     {"fabric_claims_total", "reason", "Claims that this process has judged.", true},
     {0},
-};
-
-struct reporter {
-    struct mk_driver driver;
-    const struct fabric_machine *fabric;
 };
 
 static int service_check(const void *content, struct mk_fault *reterr)
@@ -39,12 +35,12 @@ static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 
     for (size_t i = 0; i < FABRIC_REASONS; i++)
         mk_metric_put(out, &metrics[0], &reasons[i],
-                      mk_container_of(d, struct reporter, driver)->fabric->claims[i]);
+                      SOCIETY_OF(society_reported(d), fabric_machine)->claims[i]);
 }
 
 static void service_status(const struct mk_driver *d, struct mk_buf *json)
 {
-    const struct fabric_machine *f = mk_container_of(d, struct reporter, driver)->fabric;
+    const struct fabric_machine *f = SOCIETY_OF(society_reported(d), fabric_machine);
 
     mk_buf_printf(json, "\"cards\":%zu,\"root\":\"%s\"", f->scores.keys.n,
                   mk_quote_root_is_intel(f->root) ? "Intel" : "not Intel");
@@ -53,21 +49,11 @@ static void service_status(const struct mk_driver *d, struct mk_buf *json)
                       (unsigned long long)mk_collateral_expires_s(f->collateral));
 }
 
-static void service_stop(struct mk_driver *d)
-{
-    mk_free(mk_container_of(d, struct reporter, driver));
-}
-
 static int service_driver(struct mk_driver **ret, const struct coa_start *s,
                           struct mk_fault *reterr)
 {
-    static const struct mk_driver_ops ops = {
-        .status = service_status, .metrics = service_metrics, .stop = service_stop};
-
     (void)reterr;
-    *ret = s->member ? mk_memdup(&(struct reporter){{&ops}, SOCIETY_OF(s->machine, fabric_machine)},
-                                 sizeof(struct reporter))
-                     : NULL;
+    *ret = society_reporter_new(s, service_status, service_metrics);
     return 0;
 }
 

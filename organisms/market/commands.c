@@ -42,11 +42,11 @@ static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct m
         mk_loop_run_until(loop, command_never, NULL, RETRY_MS);
     }
     mk_buf_done(&command);
-    status = rv != 0 ? coa_tool_fail(t, rv, &fault)
-                     : society_read_answer(t, &outcome, &market_result_type, &result);
-    if (status == 0)
+    if (rv == 0)
+        rv = mk_decode(&result, &market_result_type, outcome.answer, NULL, &fault);
+    if (rv == 0)
         coa_tool_say(t, &market_result_type, &result);
-    return status;
+    return coa_tool_fail(t, rv, &fault);
 }
 
 static int command_bind_and_send(struct coa_tool *t, const struct market_command *c)
@@ -63,6 +63,20 @@ static struct mk_id command_text_id(const struct coa_tool *t, const char *option
     const char *word = coa_tool_word(t, option, 0);
 
     return word != NULL ? mk_id_of_text(mk_str_of(word)) : MK_ZERO_ID;
+}
+
+/* An idle market's clock lags, so its machine would take a lot that has closed. */
+static int command_check_closes(struct coa_tool *t, struct mk_bond *bond, uint64_t closes,
+                                uint64_t now_ms)
+{
+    struct market_terms terms;
+    int status =
+        society_ask(t, bond, &mk_unit_type, &(struct mk_unit){0}, &market_terms_type, &terms);
+
+    if (status == 0 && terms.cadence_ms == 0 && closes <= now_ms)
+        return coa_tool_error(t, MK_EREFUSED, "closes: it must lie after now, which is %llu",
+                              (unsigned long long)now_ms);
+    return status;
 }
 
 static int command_post(struct coa_tool *t)
@@ -84,7 +98,9 @@ static int command_post(struct coa_tool *t)
         return status;
     if (open_ms > 0)
         c.u.post.closes = society_add(mk_wall_ms(loop), open_ms);
-    return command_send(t, bond, &c);
+    else if (coa_tool_word(t, "--nonce", 0) == NULL) /* a retry may come after the closing */
+        status = command_check_closes(t, bond, c.u.post.closes, mk_wall_ms(loop));
+    return status != 0 ? status : command_send(t, bond, &c);
 }
 
 /* Reads ITEM:AMOUNT as the TOML that it stands for, so amounts follow the rules of files. */
@@ -127,26 +143,27 @@ static int command_read_offer(struct coa_tool *t, struct market_offer *ret,
     return status;
 }
 
-static int command_envelope(struct coa_tool *t)
+static int command_offer(struct coa_tool *t, bool sealed)
 {
     struct market_offer bid = {.entries.n = 0};
     const struct mk_key *key = NULL;
+    struct market_command c;
     int status = command_read_offer(t, &bid, &key);
 
     if (status != 0)
         return status;
-    return command_bind_and_send(
-        t, &(struct market_command){market_command_Envelope,
-                                    .u.envelope = {bid.lot, market_digest(&bid, &key->peer)}});
+    c = market_offer_command(&bid, &key->peer, sealed);
+    return command_bind_and_send(t, &c);
+}
+
+static int command_envelope(struct coa_tool *t)
+{
+    return command_offer(t, /* sealed= */ true);
 }
 
 static int command_bid(struct coa_tool *t)
 {
-    struct market_command c = {market_command_Bid, .u.bid.entries.n = 0};
-    const struct mk_key *key = NULL;
-    int status = command_read_offer(t, &c.u.bid, &key);
-
-    return status != 0 ? status : command_bind_and_send(t, &c);
+    return command_offer(t, /* sealed= */ false);
 }
 
 static int command_settle(struct coa_tool *t)

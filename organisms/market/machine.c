@@ -14,8 +14,7 @@ MK_STRUCT_DEFINE(market_progress, "MarketProgress", MARKET_PROGRESS_TABLE)
 
 /* An idle market's time stands still. It moves this often, so that `closes` can be judged. */
 #define IDLE_STEP_MS SOCIETY_DAY_MS
-/* A card is dated by machine time. While a payment is open, that moves this often in a card's life.
- */
+/* A card is dated by machine time. While a payment is open, time moves this often per card. */
 #define STEPS_PER_CARD 100u
 
 enum { METRIC_LOTS, METRIC_SETTLED };
@@ -253,7 +252,6 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("market", market_surfaces),
                                               .query = machine_query,
-
                                               .waits_for = machine_waits_for};
     static const struct span_rules rules = {
         .cited[SPAN_RANKS] = {{&reputation_surfaces[REPUTATION_RANKS], "seq"}},

@@ -105,8 +105,7 @@ MK_STRUCT_DECLARE(market_event, MARKET_EVENT_TABLE)
 enum { MARKET_ROUNDS, MARKET_SETTLEMENTS, MARKET_SURFACES };
 extern const struct mk_surface_spec market_surfaces[MARKET_SURFACES];
 
-/* --- commands: each travels by span_own_put(), and answers with its lot's id -------------------
- */
+/* --- commands: each travels by span_own_put(), and answers with its lot's id ---------------- */
 
 #define MARKET_POST_TABLE(F, S)                                            \
     F(S, mk_u64, nonce) /* one that the poster has used changes nothing */ \
@@ -163,6 +162,9 @@ MK_STRUCT_DECLARE(market_record, MARKET_RECORD_TABLE)
 struct mk_id market_salt(const struct mk_key *key, const struct mk_id *lot);
 /** What an envelope holds of the bid that this peer will open. */
 struct mk_id market_digest(const struct market_offer *bid, const struct mk_peer *peer);
+/** The command that sends this peer's bid, or its envelope; it borrows the entries. */
+struct market_command market_offer_command(const struct market_offer *bid,
+                                           const struct mk_peer *peer, bool sealed);
 /** What a bid puts into a pool: the sum of its amounts. */
 uint64_t market_stake(const struct market_entries *entries);
 /** A fresh_bps as a pool records it: 10000 more, kept within 0 to 20000. */

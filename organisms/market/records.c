@@ -19,8 +19,7 @@ MK_STRUCT_DEFINE(market_verdict, "MarketVerdict", VERDICT_TABLE)
 
 /* --- market records --------------------------------------------------------------------------- */
 
-struct export
-{
+struct listing {
     struct coa_tool *tool;
     struct market_terms terms;
     struct mk_opt_id only;
@@ -28,7 +27,7 @@ struct export
     uint64_t read, printed;
 };
 
-static void records_take(struct export *x, const struct market_event *e)
+static void records_take(struct listing *x, const struct market_event *e)
 {
     const struct market_lot *lot = society_table_find(&x->posted, &e->lot);
     struct mk_buf json = {0};
@@ -46,7 +45,7 @@ static void records_take(struct export *x, const struct market_event *e)
     society_table_remove(&x->posted, lot);
 }
 
-static int records_follow(struct export *x, struct mk_feed *feed, struct mk_fault *reterr)
+static int records_follow(struct listing *x, struct mk_feed *feed, struct mk_fault *reterr)
 {
     int rv = 0;
 
@@ -71,8 +70,8 @@ static int records_follow(struct export *x, struct mk_feed *feed, struct mk_faul
 
 int market_command_records(struct coa_tool *t)
 {
-    struct export x = {t, .only.some = coa_tool_word(t, "--lot", 0) != NULL,
-                       .posted = {&market_lot_type, sizeof(struct mk_id)}};
+    struct listing x = {t, .only.some = coa_tool_word(t, "--lot", 0) != NULL,
+                        .posted = {&market_lot_type, sizeof(struct mk_id)}};
     struct mk_bond *bond = NULL;
     struct mk_feed *feed;
     struct mk_fault fault;

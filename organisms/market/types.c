@@ -64,6 +64,15 @@ struct mk_id market_digest(const struct market_offer *bid, const struct mk_peer 
     return digest;
 }
 
+struct market_command market_offer_command(const struct market_offer *bid,
+                                           const struct mk_peer *peer, bool sealed)
+{
+    if (!sealed)
+        return (struct market_command){market_command_Bid, .u.bid = *bid};
+    return (struct market_command){market_command_Envelope,
+                                   .u.envelope = {bid->lot, market_digest(bid, peer)}};
+}
+
 uint64_t market_merit(int64_t fresh_bps)
 {
     if (fresh_bps < -SOCIETY_BPS)

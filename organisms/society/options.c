@@ -64,14 +64,6 @@ int society_bind(struct coa_tool *t, const char *type, struct mk_bond **ret)
     return status;
 }
 
-int society_read_answer(struct coa_tool *t, const struct mk_outcome *outcome,
-                        const struct mk_type *type, void *ret)
-{
-    struct mk_fault fault;
-
-    return coa_tool_fail(t, mk_decode(ret, type, outcome->answer, &t->arena, &fault), &fault);
-}
-
 int society_ask(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *query_type,
                 const void *query, const struct mk_type *answer_type, void *ret)
 {

@@ -12,8 +12,8 @@ from typing import Any, Optional, Sequence
 
 from . import span
 from ._checked import checked
-from ._library import Refused
-from ._society import Index, ask, card, poll, refused_for
+from ._library import Refused, fail
+from ._society import REFUSED, Index, ask, card, poll, refused_for
 from .agent import Bond, Surface, hash_of, id_of, milliseconds
 from .layout import type_of
 
@@ -59,8 +59,11 @@ class Market:
         about: an id, or a text that is hashed. Posting again with the same nonce changes nothing."""
         if (seconds is None) == (closes is None):
             raise ValueError('post(): give either seconds or closes')
-        if seconds is not None:
-            closes = int(time.time() * 1000) + milliseconds(seconds)
+        now = int(time.time() * 1000)
+        if closes is None:
+            closes = now + milliseconds(seconds or 0)
+        elif closes <= now and nonce is None and not self._terms['cadence_ms']:  # an idle market's clock lags
+            raise fail(REFUSED, f'closes: it must lie after now, which is {now}')
         return self._send('Post', {'nonce': secrets.randbits(64) if nonce is None else nonce, 'reverse': reverse,
                                    'units': units, 'reserve': reserve, 'closes': closes, 'about': id_of(about)})
 

@@ -71,6 +71,9 @@ def auction(up, seller, buyer, seconds):
 def trade(up, stack):
     """a sealed auction; its settlement opens the gate MarketSettlement"""
     seller, buyer = (Market(stack.enter_context(Agent()).bind_file(up.file, 'market'), PATIENCE) for _ in range(2))
+    past = int(time.time() * 1000) - 1  # but after the clock of this idle market
+    assert 'closes:' in refusal(lambda: seller.post(closes=past))
+    assert 'closes:' in run('market', 'post', up.file, 'market', '--closes', str(past), '--key', up.key, *WAIT)[2]
     for seconds in WINDOWS:
         with suppress(Refused):
             lot, award = auction(up, seller, buyer, seconds)
