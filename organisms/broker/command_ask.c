@@ -103,13 +103,15 @@ static int ask_report(struct broker_tool *b, const struct broker_ask *ask)
 
 static int ask_run(struct broker_tool *b, void *asking)
 {
-    struct mk_network *named = coa_tool_word(b->tool, "--key", 0) != NULL ? b->tool->network : NULL;
+    const bool named =
+        coa_tool_word(b->tool, "--key", 0) != NULL || coa_tool_word(b->tool, "--attest", 0) != NULL;
     struct asking *a = asking;
     uint64_t random;
     int rv = broker_text_check(a->text, b->parts.content->prompt_bytes, &b->fault);
 
     if (rv == 0)
-        rv = broker_client_open(&a->client, b->loop, named, &b->parts, &b->fault);
+        rv = broker_client_open(&a->client, b->loop, named ? b->tool->network : NULL, &b->parts,
+                                &b->fault);
     if (rv != 0)
         return rv;
     mk_entropy(b->loop, &random, sizeof random);

@@ -4,6 +4,7 @@
  * broker. Each worker is a node of its own. Every organism file is parsed before anything is
  * written. */
 #include "broker/commands.h"
+#include "credentials/credentials.h"
 #include "lattice/plan.h"
 #include "lattice/seal.h"
 #include "threshold/threshold.h"
@@ -215,9 +216,8 @@ static int new_list_part(struct making *m, unsigned part)
     if (rv != 0)
         return rv;
     coa_organism_file_ids(&file, &ids);
-    if (part == PART_BROKER)
-        m->worker.broker =
-            ids.stable_id; /* it covers the span, so the name alone does not give it */
+    if (part == PART_BROKER) /* its id covers the span, so the name alone does not give it */
+        m->worker.broker = ids.stable_id;
     mk_buf_printf(&m->listing,
                   "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = "
                   "\"%s\"\nconfig = \"%s.toml\"\n",
@@ -229,14 +229,10 @@ static int new_list_part(struct making *m, unsigned part)
 
 static int new_compose(struct making *m)
 {
-    struct mk_id seed;
     int rv;
 
-    for (unsigned i = 0; i < WORKERS; i++) {
-        mk_entropy(m->loop, &seed, sizeof seed);
-        mk_key_from_seed(&m->keys[i], seed.b);
-    }
-    mk_wipe(&seed, sizeof seed);
+    for (unsigned i = 0; i < WORKERS; i++)
+        credentials_key_draw(m->loop, &m->keys[i]);
     mk_buf_put_str(new_begin_part(m, PART_MARKET, "market"),
                    "clearing = \"uniform\"\nsealed = false\n");
     new_put_broker(m);

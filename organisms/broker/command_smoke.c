@@ -3,6 +3,7 @@
  * It first gets the expected answers from a local copy of the model, and the coupons. Only the
  * questions themselves are timed. */
 #include "broker/commands.h"
+#include "credentials/credentials.h"
 
 #include <mosaik/files.h>
 
@@ -158,11 +159,9 @@ static int smoke_buy(struct smoke *s)
     struct mk_network *own = NULL, *buying = NULL;
     struct broker_shop seller, buyer;
     struct mk_key key;
-    struct mk_id seed;
     int rv;
 
-    mk_entropy(b->loop, &seed, sizeof seed);
-    mk_key_from_seed(&key, seed.b);
+    credentials_key_draw(b->loop, &key);
     rv = broker_parts_connect(&b->parts, &buying, b->loop, &key, &b->fault);
     if (rv == 0 && coa_tool_word(b->tool, "--key", 0) == NULL)
         rv = broker_parts_connect(&b->parts, &own, b->loop, s->operator_, &b->fault);

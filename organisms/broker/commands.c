@@ -26,8 +26,7 @@ void broker_tool_extend(struct broker_tool *b, unsigned patience_s)
 int broker_tool_run(struct coa_tool *t, unsigned patience_s,
                     int (*run)(struct broker_tool *b, void *arg), void *arg)
 {
-    struct broker_tool *b =
-        mk_arena_take(&t->arena, sizeof *b); /* the signal hook outlives this call */
+    struct broker_tool *b = mk_arena_take(&t->arena, sizeof *b); /* the signal hook keeps it */
     int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
 
     b->tool = t;

@@ -1,6 +1,7 @@
 /* shop.c - selling and buying coupons (commands.h). Every command here may be sent twice. */
 #include "broker/commands.h"
 #include "threshold/threshold.h"
+#include "typed.h"
 
 #include <mosaik/files.h>
 
@@ -136,12 +137,9 @@ static int shop_tender(struct broker_shop *s, const struct mk_id *lot, struct ma
                        bool sealed)
 {
     const struct market_offer offer = {*lot, {&bid, 1}, market_salt(s->key, lot)};
-    struct market_command c = {market_command_Bid, .u.bid = offer};
+    const struct market_command c = market_offer_command(&offer, &s->key->peer, sealed);
     struct mk_outcome outcome;
 
-    if (sealed)
-        c = (struct market_command){market_command_Envelope,
-                                    .u.envelope = {*lot, market_digest(&offer, &s->key->peer)}};
     return shop_execute(s->b, &outcome, s->market, &market_command_type, &c);
 }
 
@@ -198,12 +196,10 @@ static int shop_choose(struct broker_shop *s, struct deal *d)
     struct market_terms terms = {0};
     struct market_event e = {0};
     struct mk_feed *rounds = NULL;
-    struct mk_outcome outcome;
-    int rv = mk_query_wait(s->market, &outcome, MK_BYTES("", 0), MK_READ_LINEAR, COMMAND_MS,
-                           &b->tool->arena, &b->fault);
+    const struct typed_call query = {&mk_unit_type, &(struct mk_unit){0}, &market_terms_type,
+                                     &terms};
+    int rv = coa_typed_query(s->market, query, COMMAND_MS, &b->fault);
 
-    if (rv == 0)
-        rv = mk_decode(&terms, &market_terms_type, outcome.answer, NULL, &b->fault);
     if (rv == 0)
         rv = mk_feed_open(s->market, &rounds, &market_surfaces[MARKET_ROUNDS], NULL, NULL, NULL);
     while (rv == 0 && e.seq < terms.events) {

@@ -15,6 +15,8 @@
 #include <string.h>
 
 #define MICRO 1000000u
+#define LINES_PER_ACT 4u   /* that an act usually stays below */
+#define SPARE_LINES 10000u /* of acts that are over, before the journal is rotated */
 
 json_t *door_mandate(struct door *d, struct mk_fault *reterr)
 {
@@ -78,6 +80,15 @@ struct door_deeds door_deeds(struct door *d, struct mk_arena *a)
     return deeds;
 }
 
+/* After a failure the journal is as it was, and the next act tries again. */
+static void acts_rotate(struct door *d)
+{
+    struct door_home *h = &d->home;
+
+    if (h->acts_file.lines > SPARE_LINES + LINES_PER_ACT * json_object_size(h->acts))
+        door_journal_rotate(&h->acts_file, d->loop, h->acts);
+}
+
 static json_t *acts_digest(const json_t *arguments)
 {
     struct mk_buf text = {0};
@@ -117,14 +128,9 @@ static void acts_start_duty(struct door *d, json_t *record)
 
 /* --- one act ---------------------------------------------------------------------------------- */
 
-static uint64_t acts_cost(const struct door_call *c)
-{
-    return door_number(c->arguments, "units") * door_number(c->arguments, "microusd");
-}
-
 static bool acts_judge(struct door_call *c, struct door_verdict *ret)
 {
-    struct door_deed deed = {c->tool->name, mk_wall_ms(c->door->loop), acts_cost(c)};
+    struct door_deed deed = {c->tool->name, mk_wall_ms(c->door->loop), c->microusd};
     struct mk_fault fault;
     json_t *mandate = door_mandate(c->door, &fault);
 
@@ -174,7 +180,9 @@ bool door_act_admit(struct door_call *c)
     record = json_object_get(c->door->home.acts, acts_key(key, c->tool->name, c->arguments));
     if (record != NULL && !acts_expired(record, mk_wall_ms(c->door->loop)))
         return acts_repeat(c, record);
-    return acts_judge(c, &verdict);
+    if (!c->admitted) /* while it waits nothing is sent, and door_act_begin() judges it again */
+        c->admitted = acts_judge(c, &verdict);
+    return c->admitted;
 }
 
 static bool acts_ask(struct door_call *c, const struct door_found *about)
@@ -182,7 +190,7 @@ static bool acts_ask(struct door_call *c, const struct door_found *about)
     json_t *ref = about != NULL
                       ? door_ref(about->surface->name, about->ref.index, &about->pointer.commit)
                       : NULL;
-    uint64_t cost = acts_cost(c);
+    uint64_t cost = c->microusd;
 
     c->question =
         json_sprintf("%s wants to %s%s%s, for up to %" PRIu64 " micro-dollars ($%" PRIu64
@@ -204,7 +212,7 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
     c->record = json_pack("{s:I,s:s,s:O,s:o,s:I,s:s*}", "at", (json_int_t)mk_wall_ms(c->door->loop),
                           "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
                           "arguments", acts_digest(c->arguments), "microusd",
-                          (json_int_t)acts_cost(c), "trace", c->request->trace);
+                          (json_int_t)c->microusd, "trace", c->request->trace);
     acts_keep(c->door, c->record);
     return true;
 }
@@ -258,6 +266,7 @@ void door_act_end(struct door_call *c)
     if (settled) {
         /* If this line is lost, the next call resumes the act and finds the same outcome. */
         door_journal_append(&d->home.acts_file, record, NULL);
+        acts_rotate(d);
     } else {
         json_object_set_new(error, "code", json_string("unknown"));
         json_object_set(error, "next",
@@ -302,8 +311,8 @@ const struct door_tool door_purse = {"purse", acts_purse};
 int door_acts_open(struct door *d, struct mk_fault *reterr)
 {
     struct door_home *h = &d->home;
-    const char *acts = mk_files_join(&d->catalog.arena, h->path, MK_STR("acts.jsonl"));
-    const char *purse = mk_files_join(&d->catalog.arena, h->path, MK_STR("purse.jsonl")), *key;
+    const char *acts = door_home_file(d, "acts.jsonl");
+    const char *purse = door_home_file(d, "purse.jsonl"), *key;
     json_t *record;
     int rv;
 

@@ -5,10 +5,9 @@
  * coupon and secrets follow from the act's record, so after a crash it is the same request again.
  */
 #include "broker/client.h"
+#include "broker/model.h"
 #include "broker/wallet.h"
 #include "door/internal.h"
-
-#include <mosaik/files.h>
 
 struct question {
     struct mk_list node;
@@ -43,6 +42,7 @@ static int ask_join(struct door *d, struct mk_fault *reterr)
 
     if (b->client != NULL)
         return broker_client_error(b->client, reterr);
+    broker_forbid_core_files();
     return broker_client_open(&b->client, d->loop, b->network, &b->parts, reterr);
 }
 
@@ -176,7 +176,7 @@ static void ask_step(struct door_call *c)
 
 const struct door_tool door_ask = {"ask", ask_step, ask_target};
 
-void door_broker_open(struct door *d, bool has_tickets)
+void door_broker_open(struct door *d, bool has_credentials)
 {
     struct mk_arena *arena = &d->catalog.arena;
     struct door_broker *b = mk_arena_take(arena, sizeof *b);
@@ -184,9 +184,9 @@ void door_broker_open(struct door *d, bool has_tickets)
     if (d->home.component == NULL ||
         broker_parts_find(&b->parts, &d->catalog.file, NULL, arena, NULL) != 0)
         return;
-    b->wallet = (struct broker_wallet){
-        d->loop, mk_files_join(arena, d->home.path, MK_STR("coupons")), &b->parts.content->mint};
-    b->network = has_tickets ? d->net : NULL; /* tickets name their bearer */
+    b->wallet =
+        (struct broker_wallet){d->loop, door_home_file(d, "coupons"), &b->parts.content->mint};
+    b->network = has_credentials ? d->net : NULL; /* they identify their bearer anyway */
     mk_list_init(&b->questions);
     d->broker = b;
     if (door_offers(d, door_ask.name))

@@ -9,20 +9,38 @@
 #include "market/market.h"
 
 #define TRIES_PER_OPENING 8u
-#define LOT_DAYS_MAX 31u
+#define LOT_MAX_MS (31ull * DOOR_DAY_MS)
 
-/* NULL: the surface is of no market whose bids are units at a price. */
+/* NULL: the surface is not a market's stream. */
 static const struct market *bid_terms(const struct door_surface *s)
 {
     const struct coa_organism_file *file = s != NULL ? s->component->organism : NULL;
-    const struct market *terms;
 
     if (file == NULL || file->service != &market_service || mk_surface_keyed(s->spec.kind))
         return NULL;
-    terms = file->content;
-    return terms->clearing <= market_clearing_Packages || terms->clearing == market_clearing_Pool
-               ? terms
-               : NULL;
+    return file->content;
+}
+
+/* Does an entry name an item or project, instead of a quantity? */
+static bool bid_is_numbered(const struct market *terms)
+{
+    return terms->clearing >= market_clearing_Items && terms->clearing <= market_clearing_Fund;
+}
+
+static bool bid_acts_on(const struct door *d, const struct door_surface *s)
+{
+    (void)d;
+    return bid_terms(s) != NULL;
+}
+
+void door_bid_extend(struct door *d)
+{
+    json_t *tool = json_object_get(json_object_get(d->schema, "tools"), door_bid.name);
+
+    for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
+        if (bid_terms(s) != NULL && bid_is_numbered(bid_terms(s)))
+            json_object_update_recursive(tool, json_object_get(d->schema, "numbered_bid"));
+    }
 }
 
 static struct door_surface *bid_target(const struct door *d)
@@ -46,40 +64,90 @@ static struct door_surface *bid_ticks(const struct door *d, const struct market 
                : NULL;
 }
 
+/* Of {items, amounts} or of {units, amount}; lent from a. */
+static struct market_entries bid_entries(const json_t *of, struct mk_arena *a)
+{
+    json_t *items = json_object_get(of, "items"), *amounts = json_object_get(of, "amounts");
+    struct market_entry *v = mk_arena_take(a, MARKET_ENTRIES_MAX * sizeof *v);
+    size_t n = 0;
+
+    if (items == NULL)
+        v[n++] =
+            (struct market_entry){(uint16_t)door_number(of, "units"), door_number(of, "amount")};
+    for (; n < json_array_size(items) && n < MARKET_ENTRIES_MAX; n++) {
+        v[n].item = (uint16_t)json_number_value(json_array_get(items, n));
+        v[n].amount = (uint64_t)json_number_value(json_array_get(amounts, n));
+    }
+    return (struct market_entries){v, n};
+}
+
 /* Sends the bid of the record, or its envelope. */
 static void bid_send(struct door_call *c, const struct door_surface *rounds, bool sealed)
 {
-    struct market_entry entry = {(uint16_t)door_number(c->record, "units"),
-                                 door_number(c->record, "amount")};
-    struct market_offer offer = {door_id(c->record, "lot"),
-                                 {&entry, 1},
+    struct market_offer offer = {door_id(c->record, "lot"), bid_entries(c->record, &c->arena),
                                  door_act_secret(c->door, c->record, door_number(c->record, "at"))};
-    struct market_command command = {market_command_Bid, .u.bid = offer};
+    struct market_command command = market_offer_command(&offer, &c->door->key.peer, sealed);
     struct mk_buf bytes = {0};
 
-    if (sealed)
-        command = (struct market_command){
-            market_command_Envelope,
-            .u.envelope = {offer.lot, market_digest(&offer, &c->door->key.peer)}};
     span_own_put(&bytes, &market_command_type, &command);
     door_send_bytes(c, rounds->component, mk_buf_bytes(&bytes));
     mk_buf_done(&bytes);
 }
 
-static json_t *bid_note(const struct door_call *c, const struct door_found *lot,
-                        const struct market_event *e)
+/* These two put the entries into the note, and set what the bid can cost. */
+static bool bid_note_units(struct door_call *c, json_t *note, const struct market *terms)
+{
+    uint64_t units = door_number(c->arguments, "units");
+    uint64_t price = door_number(c->arguments, "microusd");
+    uint64_t amount = terms->clearing <= market_clearing_Uniform ? price : units * price;
+
+    if (units == 0 || price == 0)
+        return door_fail(c, "argument", "units: this market takes `units` and `microusd`");
+    c->microusd = units * price;
+    json_object_set_new(note, "units", json_integer((json_int_t)units));
+    json_object_set_new(note, "amount", json_integer((json_int_t)amount));
+    return true;
+}
+
+static bool bid_note_items(struct door_call *c, json_t *note, const struct market *terms,
+                           unsigned units)
+{
+    json_t *items = json_object_get(c->arguments, "items");
+    json_t *amounts = json_object_get(c->arguments, "amounts");
+    struct market_entries entries = bid_entries(c->arguments, &c->arena);
+    uint64_t dearest = 0;
+
+    if (items == NULL || json_array_size(amounts) != entries.n)
+        return door_fail(c, "argument", "items: this market takes `items`, and as many `amounts`");
+    for (size_t i = 0; i < entries.n; i++) {
+        if (entries.v[i].item >= units)
+            return door_fail(c, "argument", "items: this lot has the numbers 0 to %u", units - 1);
+        if (entries.v[i].amount > dearest)
+            dearest = entries.v[i].amount;
+    }
+    /* A bidder wins one item at most, but a fund counts all of its gifts. */
+    c->microusd = terms->clearing == market_clearing_Fund ? market_stake(&entries) : dearest;
+    json_object_set(note, "items", items);
+    json_object_set(note, "amounts", amounts);
+    return true;
+}
+
+static void bid_place(struct door_call *c, const struct door_found *lot,
+                      const struct market_event *e)
 {
     const struct market *terms = bid_terms(lot->surface);
-    uint64_t units = door_number(c->arguments, "units"),
-             price = door_number(c->arguments, "microusd");
-    uint64_t amount = terms->clearing <= market_clearing_Uniform ? price : units * price;
-    uint64_t due =
-        terms->sealed ? mk_wall_ms(c->door->loop) + (uint64_t)LOT_DAYS_MAX * DOOR_DAY_MS : 0;
+    const struct market_posted *posted = &e->event.u.posted;
+    uint64_t due = terms->sealed ? mk_wall_ms(c->door->loop) + LOT_MAX_MS : 0;
+    json_t *note = json_pack("{s:s,s:o,s:I,s:I,s:I}", "market", lot->surface->name, "lot",
+                             door_hex(MK_ID_BYTES(&e->lot)), "from", (json_int_t)lot->ref.index,
+                             "closes", (json_int_t)posted->closes, "due", (json_int_t)due);
+    bool valid = bid_is_numbered(terms) ? bid_note_items(c, note, terms, posted->units)
+                                        : bid_note_units(c, note, terms);
 
-    return json_pack("{s:s,s:o,s:I,s:I,s:I,s:I,s:I}", "market", lot->surface->name, "lot",
-                     door_hex(MK_ID_BYTES(&e->lot)), "from", (json_int_t)lot->ref.index, "closes",
-                     (json_int_t)e->event.u.posted.closes, "units", (json_int_t)units, "amount",
-                     (json_int_t)amount, "due", (json_int_t)due);
+    if (!valid)
+        json_decref(note);
+    else if (door_act_begin(c, note, lot))
+        bid_send(c, lot->surface, terms->sealed);
 }
 
 static void bid_step(struct door_call *c)
@@ -100,8 +168,8 @@ static void bid_step(struct door_call *c)
     else if (bid_terms(lot.surface)->frame.clock.tag == coa_clock_Tick &&
              bid_ticks(c->door, bid_terms(lot.surface)) == NULL)
         door_fail(c, "refused", "the market goes by an Almanac that this coalition does not ship");
-    else if (door_act_begin(c, bid_note(c, &lot, &e), &lot))
-        bid_send(c, lot.surface, bid_terms(lot.surface)->sealed);
+    else
+        bid_place(c, &lot, &e);
 }
 
 static bool bid_was_cleared(struct door_call *c, const struct door_surface *rounds)
@@ -157,4 +225,4 @@ static void bid_open(struct door_call *c)
     }
 }
 
-const struct door_tool door_bid = {"bid", bid_step, bid_target, bid_open};
+const struct door_tool door_bid = {"bid", bid_step, bid_target, bid_open, bid_acts_on};

@@ -97,6 +97,10 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
     struct mk_network_options net = {.key = &d->key};
     int rv = door_read_tickets(d, &net, o, reterr);
 
+    if (rv == 0 && o->attest != NULL) {
+        rv = credentials_attest_read(&d->attest, d->loop, o->attest, /* of_node= */ false, reterr);
+        net.witness = &d->attest.options;
+    }
     if (rv == 0)
         rv = o->home != NULL ? door_home_start(d, &net, reterr)
                              : mk_network_open(d->loop, &d->net, &net, reterr);
@@ -105,7 +109,8 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
     if (rv != 0)
         return rv;
     door_hint(d);
-    door_broker_open(d, net.n_tickets > 0);
+    door_bid_extend(d);
+    door_broker_open(d, net.n_tickets > 0 || net.witness != NULL);
     return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
 }
 
@@ -140,8 +145,10 @@ int door_open(struct door **ret, const struct door_options *o, struct mk_fault *
         rv = door_add_replica(d, *text, reterr);
     if (rv == 0 && o->home != NULL)
         rv = door_home_read(d, o->home, reterr);
+    else if (rv == 0 && o->key != NULL)
+        rv = credentials_key_read(d->loop, &d->key, o->key, reterr);
     else if (rv == 0)
-        door_key_draw(d->loop, &d->key);
+        credentials_key_draw(d->loop, &d->key);
     if (rv == 0 && !o->offline)
         rv = door_connect(d, o, reterr);
     if (rv != 0) {
@@ -172,6 +179,7 @@ void door_close(struct door *d)
     if (d->loop != NULL)
         mk_loop_turn(d->loop, 0); /* sends the farewells */
     mk_loop_free(d->loop);
+    credentials_attest_done(&d->attest);
     door_journal_close(&d->home.acts_file);
     door_journal_close(&d->home.purse_file);
     json_decref(d->home.acts);

@@ -11,13 +11,15 @@
 
 struct door_options {
     const char *file;
-    const char *home;           /* NULL: a guest with a fresh key, who only reads */
+    const char *home;           /* NULL: a guest, who only reads */
     const char *expect;         /* the fingerprint in hex; NULL: the file is believed */
     const char *const *tickets; /* paths, ending with NULL; or NULL */
     const char *const *with;    /* likewise, for door_catalog_add() */
     uint32_t timeout_ms;        /* how long a call waits for a committee */
     bool offline;               /* only files are read; no tool may be called */
     const char *const *through; /* as tickets: "ROLE=PEER@host:port" of read replicas */
+    const char *key;            /* the file of a guest's key, which its tickets name; or NULL */
+    const char *attest;         /* a file with the keys of [attest]; or NULL */
 };
 /** Returns without waiting for the network. MK_EIDENTITY: the fingerprint differs; MK_EINUSE:
  * another process has that HOME. */

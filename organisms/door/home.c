@@ -11,7 +11,6 @@
 
 #include <string.h>
 
-#define KEY_FILE_MAX 4096u
 #define LOOPBACK "127.0.0.1"
 
 static const char first_mandate[] =
@@ -26,20 +25,12 @@ static const char first_mandate[] =
     "take_task   = \"30/h\"\n"
     "finish_task = \"30/h\"\n"
     "# bid       = \"confirm 10/d\"\n"
+    "# ask       = \"200/d\"  # the broker, for a coupon each time\n"
     "# renew     = \"1/d\"    # deploy params that won a trial\n\n"
     "[spend] # micro-dollars\n"
     "per_act      = 0\n"
     "per_day      = 0\n"
     "confirm_over = 0\n";
-
-void door_key_draw(struct mk_env *loop, struct mk_key *ret)
-{
-    uint8_t seed[32];
-
-    mk_entropy(loop, seed, sizeof seed);
-    mk_key_from_seed(ret, seed);
-    mk_wipe(seed, sizeof seed);
-}
 
 /* --- making ----------------------------------------------------------------------------------- */
 
@@ -96,14 +87,8 @@ static void home_put_deployment(struct mk_buf *out, const struct coa_organism_fi
 int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
                    struct mk_fault *reterr)
 {
-    enum {
-        PEER,
-        OPERATOR,
-        MANDATE,
-        DEPLOYMENT,
-        AGENT,
-        FILES
-    }; /* agent.toml comes last: it marks a whole HOME */
+    /* agent.toml comes last, since it marks a whole HOME. */
+    enum { PEER, OPERATOR, MANDATE, DEPLOYMENT, AGENT, FILES };
     static const char *const names[FILES] = {"peer.key", "operator.key", "mandate.toml",
                                              "agent.deployment", "agent.toml"};
     struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
@@ -114,7 +99,7 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
     int rv;
 
     for (unsigned i = PEER; i <= OPERATOR; i++) {
-        door_key_draw(loop, &keys[i]);
+        credentials_key_draw(loop, &keys[i]);
         mk_key_format(&keys[i], &texts[i]);
     }
     mk_buf_put_str(&texts[MANDATE], first_mandate);
@@ -150,25 +135,9 @@ const char *door_home_file(struct door *d, const char *name)
     return mk_files_join(&d->catalog.arena, d->home.path, mk_str_of(name));
 }
 
-static int home_read_key(struct door *d, struct mk_key *ret, const char *name,
-                         struct mk_fault *reterr)
-{
-    const char *path = door_home_file(d, name);
-    struct mk_buf text = {0};
-    struct mk_fault why;
-    int rv = mk_files_read(d->loop, &text, path, MK_FILES_SECRET, KEY_FILE_MAX, reterr);
-
-    if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&text), &why) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
-    if (text.p != NULL)
-        mk_wipe(text.p, text.cap);
-    mk_buf_done(&text);
-    return rv;
-}
-
 int door_operator_key(struct door *d, struct mk_key *ret, struct mk_fault *reterr)
 {
-    int rv = home_read_key(d, ret, "operator.key", reterr);
+    int rv = credentials_key_read(d->loop, ret, door_home_file(d, "operator.key"), reterr);
 
     if (rv != 0 || mk_peer_eq(&ret->peer, &d->home.component->reference.operator_.v))
         return rv;
@@ -209,7 +178,7 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
 
     h->path = mk_arena_str(&d->catalog.arena, mk_str_of(path)).p;
     h->mandate_path = door_home_file(d, "mandate.toml");
-    rv = home_read_key(d, &d->key, "peer.key", reterr);
+    rv = credentials_key_read(d->loop, &d->key, door_home_file(d, "peer.key"), reterr);
     if (rv == 0)
         rv = door_catalog_add(&d->catalog, &h->component, path, reterr);
     if (rv != 0)
@@ -253,8 +222,12 @@ static const char *home_listen(const struct door *d)
 int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr)
 {
     struct door_home *h = &d->home;
-    struct mk_node_options node = {
-        .key = o->key, .listen = home_listen(d), .tickets = o->tickets, .n_tickets = o->n_tickets};
+    struct mk_node_options node = {.key = o->key,
+                                   .listen = home_listen(d),
+                                   .tickets = o->tickets,
+                                   .n_tickets = o->n_tickets,
+                                   .witness = o->witness};
+    struct mk_network_options reader = {.witness = o->witness};
     char hex[MK_ID_HEX], contact[MK_ADDRESS_MAX];
     int rv;
 
@@ -270,7 +243,7 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
     if (rv != 0)
         return rv;
     d->net = mk_node_network(h->node);
-    rv = mk_network_open(d->loop, &h->reader, &(struct mk_network_options){0}, reterr);
+    rv = mk_network_open(d->loop, &h->reader, &reader, reterr);
     if (rv == 0)
         rv = door_hosting_start(d, reterr);
     if (rv != 0 || h->component->reference.has_version0)

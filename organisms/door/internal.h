@@ -8,6 +8,7 @@
 #define DOOR_INTERNAL_H
 
 #include "agent/life.h"
+#include "credentials/credentials.h"
 #include "door/door.h"
 #include "door/journal.h"
 #include "door/mandate.h"
@@ -36,8 +37,7 @@ struct door_home {
     struct door_hosted *hosted;
     json_t *history; /* of deployments */
     struct mk_node *node;
-    struct mk_network
-        *reader; /* a network cannot link to itself, so this one reads the component */
+    struct mk_network *reader; /* of the component, since a network cannot link to itself */
     struct door_journal acts_file, purse_file;
     json_t *acts; /* the records that still matter, oldest first, by the hash of tool and `once` */
     json_t *purse;
@@ -47,6 +47,7 @@ struct door {
     struct mk_env *loop;
     struct mk_network *net;
     struct mk_key key;
+    struct credentials_attest attest;
     struct door_catalog catalog;
     struct door_home home;
     struct door_broker *broker; /* NULL: a guest, or the coalition has none */
@@ -65,6 +66,8 @@ struct door_tool {
     struct door_surface *(*target)(const struct door *d);
     /* A step that runs after the act, also across restarts, while its record has `due`. */
     void (*duty)(struct door_call *c);
+    /* Does it act on items of this surface? May be NULL. */
+    bool (*acts_on)(const struct door *d, const struct door_surface *s);
 };
 extern const struct door_tool door_overview, door_read, door_verify, door_say, door_forecast,
     door_label, door_post_task, door_take_task, door_finish_task, door_bid, door_ask;
@@ -93,9 +96,11 @@ struct door_call {
     struct mk_timer timer;
 
     /* An act. */
-    json_t *record;   /* in the journal, once it has begun */
-    bool resumed;     /* an earlier call began it, and may have been committed */
-    json_t *question; /* for a person */
+    bool admitted;     /* the mandate allowed it when it came */
+    uint64_t microusd; /* the most that it can cost; its step sets that */
+    json_t *record;    /* in the journal, once it has begun */
+    bool resumed;      /* an earlier call began it, and may have been committed */
+    json_t *question;  /* for a person */
     struct mk_exec exec;
     bool sending, sent; /* no step runs while sending */
     int status;         /* of what was sent */
@@ -178,9 +183,14 @@ bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *
 /** For nonces and salts: unguessable, yet the same whenever that `once` and number come again. */
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number);
 
+/* --- the market (bid.c) ----------------------------------------------------------------------- */
+
+/** Gives `bid` its further arguments, if the coalition has a market of numbered items. */
+void door_bid_extend(struct door *d);
+
 /* --- the broker (ask.c) ----------------------------------------------------------------------- */
 
-void door_broker_open(struct door *d, bool has_tickets);
+void door_broker_open(struct door *d, bool has_credentials);
 void door_broker_close(struct door *d);
 
 /* --- HOME (home.c) ---------------------------------------------------------------------------- */
@@ -196,7 +206,6 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
 int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
 /** Starts the component. Its node's network becomes the door's. */
 int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr);
-void door_key_draw(struct mk_env *loop, struct mk_key *ret);
 /** A path in HOME; lent until the door closes. */
 const char *door_home_file(struct door *d, const char *name);
 /** Reads operator.key, which is in memory only while it signs. MK_EINVALID: it is another's. */

@@ -31,17 +31,6 @@ json_t *door_body(struct mk_bytes b)
     return text != NULL ? text : json_pack("{s:o}", "hex", door_hex(b));
 }
 
-static json_t *items_scalar(const struct mk_type *t, const void *value)
-{
-    struct mk_buf text = {0};
-    json_t *v;
-
-    mk_print_json(&text, t, value);
-    v = door_parse(mk_buf_bytes(&text));
-    mk_buf_done(&text);
-    return v;
-}
-
 /* Also gathers the evidence pointers that it passes, unless found is NULL. */
 static json_t *items_value(const struct mk_type *t, const void *value, struct door_pointers *found);
 
@@ -102,7 +91,7 @@ static json_t *items_value(const struct mk_type *t, const void *value, struct do
         return door_body(*(const struct mk_bytes *)value);
     if (t->kind == MK_KIND_OPTION && *(const bool *)value)
         return items_value(t->inner, (const char *)value + t->offset, found);
-    return items_scalar(t, value);
+    return door_json_of(t, value);
 }
 
 /* Members do not decode what is written to a collection, so it may be no value of its type. */
@@ -149,7 +138,7 @@ static void items_put_entry(json_t *item, const struct door_surface *s,
                         json_sprintf("%s%s", raw || plain ? "" : HEX_KEY, json_string_value(hex)));
     json_decref(hex);
     if (s->spec.kind == MK_SURFACE_QUEUE)
-        json_object_set_new(item, "priority", items_scalar(&mk_u64_type, &priority));
+        json_object_set_new(item, "priority", door_json_of(&mk_u64_type, &priority));
     if (!raw && !plain && s->spec.key != NULL)
         value =
             json_pack("{s:o,s:o}", "key", items_decode(s->spec.key, e->key, NULL), "value", value);

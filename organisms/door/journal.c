@@ -33,7 +33,7 @@ int door_journal_open(struct door_journal *j, const char *path,
                       void (*each)(void *arg, json_t *line), void *arg, struct mk_fault *reterr)
 {
     char *text = NULL;
-    size_t room = 0, number = 0;
+    size_t room = 0;
     ssize_t n = 0;
     off_t whole = 0;
     int rv = 0;
@@ -45,13 +45,13 @@ int door_journal_open(struct door_journal *j, const char *path,
     while (rv == 0 && (n = getline(&text, &room, j->file)) > 0 && text[n - 1] == '\n') {
         json_t *line = door_parse(MK_BYTES(text, (size_t)n));
 
-        number++;
+        j->lines++;
         whole += n;
         if (json_is_object(line))
             each(arg, line);
         else if (strspn(text, " \t\r\n") < (size_t)n)
             rv = mk_fault(reterr, MK_ECORRUPT, "%s:%zu: this line is damaged; restore or delete it",
-                          path, number);
+                          path, j->lines);
         json_decref(line);
     }
     free(text); /* tidy: ok, getline() allocated it */
@@ -67,17 +67,45 @@ int door_journal_open(struct door_journal *j, const char *path,
 int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
-    int fd = fileno(j->file), rv = 0;
+    int rv = 0;
 
     if (j->failed)
         return mk_fault(reterr, MK_EIO, "%s: a write failed; the agent must be restarted", j->path);
     door_dump(&text, line);
     mk_buf_put_u8(&text, '\n');
+    j->lines++;
     errno = ENOSPC; /* what a short write means */
-    if (write(fd, text.p, text.n) != (ssize_t)text.n || fdatasync(fd) != 0)
+    if (write(fileno(j->file), text.p, text.n) != (ssize_t)text.n ||
+        fdatasync(fileno(j->file)) != 0)
         rv = journal_fail(j, reterr);
     mk_buf_done(&text);
     return rv;
+}
+
+void door_journal_rotate(struct door_journal *j, struct mk_env *loop, json_t *kept)
+{
+    struct mk_buf text = {0}, old = {0};
+    const char *key;
+    json_t *line;
+
+    if (j->failed)
+        return;
+    json_object_foreach(kept, key, line)
+    {
+        door_dump(&text, line);
+        mk_buf_put_u8(&text, '\n');
+    }
+    mk_buf_printf(&old, "%s.1%c", j->path, '\0');
+    mk_files_remove(loop, (const char *)old.p, 0);
+    if (link(j->path, (const char *)old.p) == 0 &&
+        mk_files_write(loop, j->path, MK_FILES_SECRET, mk_buf_bytes(&text), NULL) == 0)
+        j->lines = json_object_size(kept);
+    /* A write can also fail after it has replaced the file. */
+    door_journal_close(j);
+    j->file = fopen(j->path, "ae"); /* tidy: ok, a user's file */
+    j->failed = j->file == NULL;
+    mk_buf_done(&text);
+    mk_buf_done(&old);
 }
 
 void door_journal_close(struct door_journal *j)

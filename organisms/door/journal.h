@@ -1,9 +1,11 @@
-/* journal.h - a file of JSON lines that only grows, and the little else that the door needs of the
+/* journal.h - an append-only file of JSON lines, and the little else that the door needs of the
  * operating system beside its loop. */
 #ifndef DOOR_JOURNAL_H
 #define DOOR_JOURNAL_H
 
 #include "door/text.h"
+
+#include <mosaik/files.h>
 
 #include <stdio.h>
 
@@ -11,6 +13,7 @@
 struct door_journal {
     FILE *file;
     const char *path;
+    size_t lines;
     bool failed; /* after a failed write the file's end is unknown, so nothing more is written */
 };
 
@@ -20,6 +23,9 @@ int door_journal_open(struct door_journal *j, const char *path,
                       void (*each)(void *arg, json_t *line), void *arg, struct mk_fault *reterr);
 /** The line is durable when this returns 0. MK_EIO. */
 int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fault *reterr);
+/** Keeps the file as PATH.1, in place of an earlier one, and begins it again with the values of the
+ * object `kept`. At any moment PATH is either the old file or the whole new one. */
+void door_journal_rotate(struct door_journal *j, struct mk_env *loop, json_t *kept);
 void door_journal_close(struct door_journal *j);
 
 bool door_path_exists(const char *path);

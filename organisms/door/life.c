@@ -3,7 +3,6 @@
 #include "atlas/atlas.h"
 #include "chronicle/chronicle.h"
 #include "door/internal.h"
-#include "door/rules.h"
 
 #include <coalition/retirement.h>
 #include <mosaik/redeploy.h>

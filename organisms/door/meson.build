@@ -8,4 +8,5 @@ organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
 organisms_tests += {'door': files('test/test_door.c')}
 organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('test/live_http.py'),
                    'door_aio': files('test/live_aio.py')}
+organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_vectors += files('test/vectors.c')

@@ -36,6 +36,12 @@ static const char *read_note(struct mk_str holds)
                                          : NULL;
 }
 
+static bool read_applies(const struct door *d, const struct door_tool *t,
+                         const struct door_surface *s)
+{
+    return t->target(d) == s || (t->acts_on != NULL && t->acts_on(d, s));
+}
+
 static json_t *read_describe(struct door *d, const struct door_surface *s, json_t *may)
 {
     const struct mk_reference *r = &s->component->reference;
@@ -51,9 +57,7 @@ static json_t *read_describe(struct door *d, const struct door_surface *s, json_
         json_array_append_new(can, json_string("read"));
     json_object_foreach(may, tool, rate)
     {
-        if (why_not == NULL &&
-            (door_tool_named(tool)->target(d) == s ||
-             (door_tool_named(tool) == &door_forecast && door_is_judge_of(d->home.component, s))))
+        if (why_not == NULL && read_applies(d, door_tool_named(tool), s))
             json_array_append_new(can, json_string(tool));
     }
     return json_pack("{s:s,s:s,s:s%,s:o,s:s*,s:s*}", "surface", s->name, "kind",
@@ -168,7 +172,6 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
     json_object_set_new(c->result, "more", json_boolean(first <= held->last));
 }
 
-/* Proves the entry that the argument `key` names. An absent one is waited for during wait_s. */
 /* A ref that is no key as it stands means the hash of its commit, under which `label` files an
  * input. Finding a ref of s itself could displace the state that is being read. */
 static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct door_surface *s)
@@ -188,6 +191,7 @@ static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct doo
     return door_fail(c, "argument", "key: give it as an item of %s shows it", s->name);
 }
 
+/* Proves the entry that the argument `key` names. An absent one is waited for during wait_s. */
 static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret,
                            const struct door_surface *s, struct mk_archive_state *state)
 {

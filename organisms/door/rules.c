@@ -9,17 +9,6 @@
 #define MEMBER_DIGITS (2 * sizeof(struct mk_member_id))
 #define NO_MEAN (-1)
 
-json_t *door_json_of(const struct mk_type *type, const void *value)
-{
-    struct mk_buf text = {0};
-    json_t *json;
-
-    mk_print_json(&text, type, value);
-    json = door_parse(mk_buf_bytes(&text));
-    mk_buf_done(&text);
-    return json;
-}
-
 static json_int_t rules_integer_at(const json_t *list, size_t i)
 {
     return json_integer_value(json_array_get(list, i));
@@ -79,7 +68,7 @@ static const char *rules_reason_to_retire(const json_t *life, const json_t *stat
     return NULL;
 }
 
-json_t *door_rule_window(json_t *arguments)
+static json_t *rules_window(json_t *arguments)
 {
     json_t *life = json_object_get(arguments, "life"), *seen = json_object_get(arguments, "seen");
     json_t *state = json_deep_copy(json_object_get(arguments, "state")), *may = json_array();
@@ -139,7 +128,7 @@ static json_t *rules_leader(const json_t *arguments)
     return json_object_get(best, "member");
 }
 
-json_t *door_rule_successor(json_t *arguments)
+static json_t *rules_successor(json_t *arguments)
 {
     json_t *choices = json_object_get(arguments, "successor");
     json_t *running = json_object_get(arguments, "running");
@@ -165,7 +154,7 @@ json_t *door_rule_successor(json_t *arguments)
 
 /* --- experiments ------------------------------------------------------------------------------ */
 
-json_t *door_rule_scores(json_t *arguments)
+static json_t *rules_scores(json_t *arguments)
 {
     json_t *forecasts = json_object_get(arguments, "forecasts"), *scores = json_array();
     uint64_t outcome = door_number(arguments, "outcome");
@@ -186,7 +175,7 @@ json_t *door_rule_scores(json_t *arguments)
     return scores;
 }
 
-json_t *door_rule_verdict(json_t *arguments)
+static json_t *rules_verdict(json_t *arguments)
 {
     json_t *own = json_object_get(arguments, "own");
     json_t *candidate = json_object_get(arguments, "candidate");
@@ -208,10 +197,10 @@ json_t *door_rule(const char *name, json_t *arguments)
     static const struct {
         const char *name;
         json_t *(*apply)(json_t *arguments);
-    } rules[] = {{"window", door_rule_window},
-                 {"successor", door_rule_successor},
-                 {"scores", door_rule_scores},
-                 {"verdict", door_rule_verdict}};
+    } rules[] = {{"window", rules_window},
+                 {"successor", rules_successor},
+                 {"scores", rules_scores},
+                 {"verdict", rules_verdict}};
 
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         if (strcmp(rules[i].name, name) == 0)

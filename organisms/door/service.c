@@ -63,6 +63,11 @@ static int service_open(struct coa_tool *t, struct door **ret, struct door_optio
     o.expect = coa_tool_word(t, "--expect", 0);
     o.with = service_words(t, "--with");
     o.tickets = service_words(t, "--ticket");
+    if (!o.offline) {
+        o.through = service_words(t, "--through");
+        o.key = coa_tool_word(t, "--key", 0);
+        o.attest = coa_tool_word(t, "--attest", 0);
+    }
     *ret = NULL;
     return status != 0 ? status : coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
 }
@@ -85,7 +90,6 @@ static int service_mcp(struct coa_tool *t)
         if (coa_tool_word(t, *option, 0) != NULL)
             status = coa_tool_misuse(t, "%s goes with --listen", *option);
     }
-    o.through = service_words(t, "--through");
     if (status == 0)
         status = service_open(t, &d, o);
     if (status != 0)
@@ -308,15 +312,19 @@ static int service_check_card(struct coa_tool *t)
 
 #define HELP_HOME "--home: The agent's folder, from `coalition agent new`"
 #define HELP_WITH "--with: Also read this organism file, or this agent's HOME"
+#define USAGE_REACH "[--ticket FILE...] [--attest FILE] [--through REPLICA...] [--timeout S]"
+#define HELP_REACH                                                                         \
+    "--key: Read as this peer instead of under a fresh key", "--ticket: A ticket to show", \
+        "--attest: Show and verify TDX quotes as this file says",                          \
+        "--through: Read a component through a replica: ROLE=PEER@host:port",              \
+        "--timeout: Seconds that a call waits for a committee (5)"
 #define HELP_URL "--url: Where others reach the door"
 
 static const char *const mcp_help[] = {
     HELP_HOME "; without it the door only reads",
     HELP_WITH,
-    "--ticket: A ticket to show, besides those in HOME/tickets",
+    HELP_REACH,
     "--expect: End with 1 unless the file has this fingerprint",
-    "--timeout: Seconds that a call waits for a committee (5)",
-    "--through: Read a component through a replica: ROLE=PEER@host:port",
     "--listen: Serve HTTP on this loopback address instead of standard input",
     "--token: The file with the bearer token; made if it is missing",
     "--issuer: Admit JWTs that are signed by this JWK or JWK set",
@@ -338,8 +346,7 @@ static const char *const check_card_help[] = {"--file: The coalition that must l
 static const char *const trial_help[] = {
     "--file: The coalition that has the agent's judge",
     HELP_WITH,
-    "--ticket: A ticket to show",
-    "--timeout: Seconds to wait for each stream (5)",
+    HELP_REACH,
     "--least: The questions of a trial (60)",
     "--margin: Basis points by which a candidate must be better (50)",
     "--strength: The least t squared, in hundredths (270)",
@@ -347,9 +354,8 @@ static const char *const trial_help[] = {
 
 static const struct coa_command commands[] = {
     {"mcp",
-     "COALITION [--home HOME] [--with FILE...] [--ticket FILE...] [--expect HEX] [--timeout S] "
-     "[--through REPLICA...] [--listen ADDR] [--token FILE | --issuer JWK] [--auth-server URL] "
-     "[--url URL]",
+     "COALITION [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--listen ADDR] "
+     "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] " USAGE_REACH,
      "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
      true},
     {"agent new",
@@ -364,8 +370,8 @@ static const struct coa_command commands[] = {
     {"check card", "URL [--file COALITION]", "Check that a door holds the key of its agent card.",
      "coalition, stable_id, peer", service_check_card, check_card_help},
     {"check trial",
-     "REF --file COALITION [--with FILE...] [--least N] [--margin N] [--strength N] [--ticket "
-     "FILE...] [--timeout S]",
+     "REF --file COALITION [--with FILE...] [--least N] [--margin N] [--strength N] "
+     "[--key FILE] " USAGE_REACH,
      "Score an agent's reported experiment again.",
      "candidate, questions, own_bps, candidate_bps, better_bps, strength, verdict, spent",
      service_check_trial, trial_help, true},

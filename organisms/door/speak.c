@@ -65,6 +65,15 @@ static bool speak_has_turn(const struct door_call *c)
     return true;
 }
 
+/* A word that waits for its turn gets its whole timeout again whenever the stream moves. */
+static void speak_extend_deadline(struct door_call *c, uint64_t next)
+{
+    if (door_number(c->scratch, "seq") != 0 || door_number(c->scratch, "next") == next)
+        return;
+    json_object_set_new(c->scratch, "next", json_integer((json_int_t)next));
+    c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
+}
+
 /* The `seq` with which the word is to be sent now; 0: it was said, or failed, or must wait. */
 static uint64_t speak_next(struct door_call *c)
 {
@@ -73,12 +82,13 @@ static uint64_t speak_next(struct door_call *c)
 
     if (s == NULL)
         return door_fail(c, "not_found", "the agent has no shadow");
-    if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)) || !speak_has_turn(c))
+    if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)))
         return 0;
     if (c->sent && c->status != 0 && c->status != MK_ESTALE)
         return door_fail_by(c, s->component, c->status, &c->fault);
     next = mk_archive_status(s->archive)->last + 1;
-    return next > door_number(c->scratch, "seq") ? next : 0;
+    speak_extend_deadline(c, next);
+    return speak_has_turn(c) && next > door_number(c->scratch, "seq") ? next : 0;
 }
 
 static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
@@ -250,6 +260,11 @@ bool door_is_judge_of(const struct door_component *agent, const struct door_surf
     return false;
 }
 
+static bool speak_answers(const struct door *d, const struct door_surface *s)
+{
+    return door_is_judge_of(d->home.component, s);
+}
+
 static struct door_surface *speak_acts(const struct door *d)
 {
     return speak_stream(d, VOICE_ACTS);
@@ -266,5 +281,6 @@ static struct door_surface *speak_opinions(const struct door *d)
 }
 
 const struct door_tool door_say = {"say", speak_say, speak_acts};
-const struct door_tool door_forecast = {"forecast", speak_forecast, speak_forecasts};
+const struct door_tool door_forecast = {"forecast", speak_forecast, speak_forecasts,
+                                        .acts_on = speak_answers};
 const struct door_tool door_label = {"label", speak_label, speak_opinions};

@@ -3,12 +3,9 @@
 
 #include <inttypes.h>
 
-#define STARTING_MS \
-    10000u              /* until then, a committee that is not linked may just not be found yet */
-#define SILENT_MS 7000u /* members renew a followed head every 5 s */
-#define LAG_COMMITS                                                              \
-    1024u /* a ref from elsewhere that is so far ahead of our copy is waited for \
-           */
+#define STARTING_MS 10000u /* until then, a committee without a link may just not be found yet */
+#define SILENT_MS 7000u    /* members renew a followed head every 5 s */
+#define LAG_COMMITS 1024u  /* a ref that is so far ahead of our copy is waited for */
 
 static void surfaces_bond_changed(struct mk_bond_watch *w, struct mk_bond *b)
 {

@@ -74,6 +74,17 @@ json_t *door_parse(struct mk_bytes text)
                       JSON_DECODE_ANY | JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
 }
 
+json_t *door_json_of(const struct mk_type *type, const void *value)
+{
+    struct mk_buf text = {0};
+    json_t *json;
+
+    mk_print_json(&text, type, value);
+    json = door_parse(mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    return json;
+}
+
 static int text_append(const char *p, size_t n, void *out)
 {
     mk_buf_put(out, p, n);

@@ -25,6 +25,8 @@ json_t *door_base64url(struct mk_bytes b);
 json_t *door_string_of(struct mk_buf *taken);
 /** Strict JSON, which may begin with a byte order mark; NULL: it is none. */
 json_t *door_parse(struct mk_bytes text);
+/** A datum as mk_print_json() has it. */
+json_t *door_json_of(const struct mk_type *type, const void *value);
 /** Append the compact form, and the canonical one of RFC 8785. */
 void door_dump(struct mk_buf *out, const json_t *v);
 void door_canonical(struct mk_buf *out, const json_t *v);

@@ -148,14 +148,14 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
         rv = load_key(&a->key, r->key, &fault);
         a->has_key = rv == 0;
     }
-    if (rv == 0 && r->attest != NULL) {
-        rv = attest_load(&a->attest, r->attest, &fault);
-        a->attests = rv == 0;
-    }
     a->loop = r->loop;
     a->borrows_loop = r->loop != NULL;
     if (rv == 0 && !a->borrows_loop)
         rv = mk_loop_open(&a->loop, NULL, &fault);
+    if (rv == 0 && r->attest != NULL) {
+        rv = credentials_attest_read(&a->attest, a->loop, r->attest, /* of_node= */ false, &fault);
+        a->attests = rv == 0;
+    }
     if (rv == 0)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
     if (rv == 0)
@@ -168,7 +168,7 @@ void agent_close(struct agent *a)
     mk_network_close(a->net);
     if (!a->borrows_loop)
         mk_loop_free(a->loop);
-    attest_done(&a->attest);
+    credentials_attest_done(&a->attest);
     mk_key_done(&a->key);
     coa_coalition_file_done(&a->file);
     mk_arena_done(&a->arena);

@@ -22,7 +22,7 @@ struct agent {
     bool has_key;
     const struct mk_str *through; /* borrowed from the reach: replicas */
     size_t n_through;
-    struct attest attest; /* empty without --attest */
+    struct credentials_attest attest; /* empty without --attest */
     bool attests;
     struct mk_arena arena;
 };

@@ -34,7 +34,7 @@ struct running {
     struct mk_key key;
     struct mk_env *loop;
     struct mk_node *node;
-    struct attest attest; /* empty without [attest] */
+    struct credentials_attest attest; /* empty without [attest] */
     bool found, join, set_aside, renew_tickets;
     struct mk_fault failed; /* why the node ended by itself */
     struct component_use use;
@@ -285,15 +285,13 @@ static int node_open(struct running *r, struct mk_fault *fault)
     if (rv != 0)
         return rv;
     o.tickets = tickets;
-    if (r->file.attest != NULL) {
-        rv = attest_open(&r->attest, r->file.attest, r->config, /* of_node= */ true, fault);
-        if (rv != 0)
-            return rv;
-        o.witness = &r->attest.options;
-    }
     rv = load_key(&r->key, path_beside(&r->arena, r->config, r->file.key), fault);
     if (rv == 0)
         rv = mk_loop_open(&r->loop, path_beside(&r->arena, r->config, r->file.dir), fault);
+    if (rv == 0 && r->file.attest != NULL) {
+        rv = credentials_attest_read(&r->attest, r->loop, r->config, /* of_node= */ true, fault);
+        o.witness = &r->attest.options;
+    }
     if (rv == 0)
         rv = mk_node_open(r->loop, &r->node, &o, fault);
     if (rv == MK_EINUSE) { /* the store knows no name of its directory */
@@ -312,7 +310,7 @@ static void node_close_all(struct running *r)
     if (r->loop != NULL)
         mk_loop_turn(r->loop, 0); /* what closing left for the end of a turn */
     mk_loop_free(r->loop);
-    attest_done(&r->attest);
+    credentials_attest_done(&r->attest);
     mk_key_done(&r->key);
     r->node = NULL;
     r->loop = NULL;

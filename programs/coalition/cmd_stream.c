@@ -180,8 +180,8 @@ struct direct {
     struct mk_env *loop;
     struct mk_network *net;
     struct mk_key key;
-    struct attest attest;  /* empty without --attest */
-    struct mk_arena arena; /* the tickets */
+    struct credentials_attest attest; /* empty without --attest */
+    struct mk_arena arena;            /* the tickets */
     struct mk_id surface;
     uint64_t n;
     uint64_t seen; /* items when the wait for the next one began */
@@ -213,12 +213,13 @@ static int stream_open_direct(struct direct *d, const char *listen, struct mk_fa
         rv = load_key(&d->key, d->in->reach.key, fault);
         o.key = &d->key;
     }
-    if (rv == 0 && d->in->reach.attest != NULL) {
-        rv = attest_load(&d->attest, d->in->reach.attest, fault);
-        o.witness = &d->attest.options;
-    }
     if (rv == 0)
         rv = mk_loop_open(&d->loop, NULL, fault);
+    if (rv == 0 && d->in->reach.attest != NULL) {
+        rv = credentials_attest_read(&d->attest, d->loop, d->in->reach.attest, /* of_node= */ false,
+                                     fault);
+        o.witness = &d->attest.options;
+    }
     return rv != 0 ? rv : mk_network_open(d->loop, &d->net, &o, fault);
 }
 
@@ -226,7 +227,7 @@ static void stream_close_direct(struct direct *d)
 {
     mk_network_close(d->net);
     mk_loop_free(d->loop);
-    attest_done(&d->attest);
+    credentials_attest_done(&d->attest);
     mk_key_done(&d->key);
     mk_arena_done(&d->arena);
 }

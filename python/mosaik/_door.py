@@ -46,8 +46,12 @@ def rule(name: str, **arguments: Any) -> Any:
     return result
 
 
+def _path(path: Optional[Path]) -> Optional[bytes]:
+    return None if path is None else text(os.fspath(path))
+
+
 def _paths(paths: Sequence[Path]) -> Any:
-    return (c_char_p * (len(paths) + 1))(*[text(os.fspath(path)) for path in paths])
+    return (c_char_p * (len(paths) + 1))(*map(_path, paths))
 
 
 def _closed() -> MosaikError:
@@ -62,13 +66,12 @@ class Door:
         self._timer: Optional[asyncio.TimerHandle] = None
 
     def open(self, file: Path, home: Optional[Path], expect: Optional[str], tickets: Sequence[Path],
-             others: Sequence[Path], timeout: float) -> None:
+             others: Sequence[Path], key: Optional[Path], attest: Optional[Path], timeout: float) -> None:
         if self._handle:
             raise ValueError('the agent is open already')
         self._asyncio = asyncio.get_running_loop()
-        self._handle = handle(library.door_open, OUT, text(os.fspath(file)),
-                              None if home is None else text(os.fspath(home)), text(expect), _paths(tickets),
-                              _paths(others), milliseconds(timeout))
+        self._handle = handle(library.door_open, OUT, _path(file), _path(home), text(expect), _paths(tickets),
+                              _paths(others), _path(key), _path(attest), milliseconds(timeout))
         self._loop = library.door_loop(self._handle)
         self._asyncio.add_reader(library.loop_fd(self._loop), self._turn)
         on_fork[self] = self._abandon

@@ -87,7 +87,7 @@ _SIGNATURES = {
     'loop_timeout': (c_int, [_A]),
     'loop_turn': (None, [_A]),
     'loop_abandon': (None, [_A]),
-    'door_open': (c_int, [POINTER(_A), _S, _S, _S, POINTER(_S), POINTER(_S), c_uint32, _S]),
+    'door_open': (c_int, [POINTER(_A), _S, _S, _S, POINTER(_S), POINTER(_S), _S, _S, c_uint32, _S]),
     'door_close': (None, [_A]),
     'door_rule': (None, [_S, _S, POINTER(Bytes)]),
     'door_loop': (_A, [_A]),

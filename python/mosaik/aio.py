@@ -13,7 +13,7 @@ import logging
 import secrets
 import signal
 from dataclasses import dataclass
-from typing import Any, AsyncIterator, Awaitable, Callable, Optional, Sequence, Union
+from typing import Any, AsyncIterator, Awaitable, Callable, Mapping, Optional, Sequence, Union
 
 from ._checked import checked, whole
 from ._door import Door, Forbidden, exception_of
@@ -71,7 +71,8 @@ class Agent:
 
     home: a folder from `coalition agent new`; without one the agent only reads. expect: the file's
     fingerprint. others: organism files or HOMEs to read as well. timeout: seconds that a call waits
-    for a committee. confirm: asks a person a question where the mandate wants that.
+    for a committee. confirm: asks a person a question where the mandate wants that. key_file: the key
+    of an agent without a HOME, which its tickets name. attest: a file as for --attest.
 
     Acts return a ref. After TimedOut, repeat the call with the same `once`: it acts at most once.
     """
@@ -79,8 +80,11 @@ class Agent:
     @checked
     def __init__(self, file: Path, *, home: Optional[Path] = None, expect: Optional[str] = None,
                  tickets: Sequence[Path] = (), others: Sequence[Path] = (), timeout: float = 10,
+                 key_file: Optional[Path] = None, attest: Optional[Path] = None,
                  confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None) -> None:
-        self._options = file, home, expect, tickets, others, timeout
+        if home is not None and key_file is not None:
+            raise ValueError('Agent(): a HOME has its own key, so leave key_file out')
+        self._options = file, home, expect, tickets, others, key_file, attest, timeout
         self._home, self._confirm, self._door = home, confirm, Door()
         self.purse = Purse(self)
 
@@ -162,6 +166,11 @@ class Agent:
     async def bid(self, lot: str, units: int, microusd: int, *, once: Optional[str] = None) -> str:
         """Bids a price for each unit. The agent must be open when the lot closes, to open the bid."""
         return await self._act('bid', once, lot=lot, units=units, microusd=microusd)
+
+    async def bid_items(self, lot: str, amounts: Mapping[int, int], *, once: Optional[str] = None) -> str:
+        """The same where a market clears by `items`, `match` or `fund`: micro-dollars by the number of an
+        item or project, in order of preference."""
+        return await self._act('bid', once, lot=lot, items=list(amounts), amounts=list(amounts.values()))
 
     async def ask(self, text: str, *, wait: int = 30, once: Optional[str] = None) -> Answer:
         """Has the coalition's broker answer a text, for a coupon from HOME/coupons. It waits for up to

@@ -23,10 +23,11 @@ struct call {
 };
 
 int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, const char *expect,
-                  const char *const *tickets, const char *const *with, uint32_t timeout_ms,
-                  char *err)
+                  const char *const *tickets, const char *const *with, const char *key,
+                  const char *attest, uint32_t timeout_ms, char *err)
 {
-    struct door_options o = {file, home, expect, tickets, with, timeout_ms};
+    struct door_options o = {file, home,       expect,     tickets,
+                             with, timeout_ms, .key = key, .attest = attest};
     struct door *door;
     int rv = door_open(&door, &o, mkf_fault(err));
 

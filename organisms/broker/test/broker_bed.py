@@ -25,6 +25,10 @@ def edit(path, pattern, replacement):
     path.write_text(text)
 
 
+def leaves_no_core(pid):
+    return re.search(r'core file size +0 +0', Path(f'/proc/{pid}/limits').read_text())
+
+
 class Broker(Running):
     """With the faults of model.sh, or else with the default model. prepare() may change its files."""
 
@@ -119,6 +123,5 @@ class Broker(Running):
             assert secret.encode() not in everything, secret
         assert bytes.fromhex(self.peer) not in stored and self.buyer[:16].encode() not in shown
         assert len(set(re.findall('[0-9a-f]{16,}', pages))) <= 1, 'a page has another id than the model'
-        for worker in WORKERS:
-            assert re.search(r'core file size +0 +0', Path(f'/proc/{self.pid(worker)}/limits').read_text())
+        assert all(leaves_no_core(self.pid(worker)) for worker in WORKERS)
         note(f'searched {len(everything)} bytes')

@@ -13,7 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from broker_bed import PATIENCE, ROOT, SECRET, WORKERS, Broker, ask, run
+from broker_bed import PATIENCE, ROOT, SECRET, WORKERS, Broker, ask, leaves_no_core, run
 from frame import write
 from tap import Missing, play, until
 
@@ -63,7 +63,7 @@ def door(b):
     """49, 50: a door asks what hangs one model and is killed; Python gets that answer for the same coupon"""
     text = f'hang {SECRET} \u202e'
     with b.door() as d:
-        assert d.tools()[-1] == 'ask'
+        assert d.tools()[-1] == 'ask' and leaves_no_core(d.process.pid)
         d.fails('argument', 'ask', once='long', text='x' * 639)
         said = until(lambda: (v := d.value('ask', once='first', text=text))['ref'] and v, 'an answer', PATIENCE)
         assert said['untrusted'] == r'HANG YELLOW BOOKS \u{202e}'

@@ -18,9 +18,9 @@ import sys
 import time
 import unittest
 
-from door_bed import PYTHON_ENV, Child, Door, example, play_in_society
+from door_bed import LONG, PYTHON_ENV, Child, Door, example, play_in_society
 from live_bed import PROGRAM, ask
-from tap import PATIENCE, free_port
+from tap import PATIENCE, free_port, until
 
 import coalition
 from coalition.aio import OLDEST, Agent, Forbidden
@@ -112,15 +112,38 @@ async def minutes(bed):
         assert [(await traces.__anext__()).value['event'] for _ in range(2)] == ['Claimed', 'Released']
 
 
+def start_replica(bed, role, source):
+    """Its process, and the door's option for it."""
+    peer, port = ask('key', 'new', str(bed.folder / f'{role}.key'))['peer'], free_port()
+    node = bed.write('replica.toml', f'key = "{role}.key"\ndir = "{role}"\nlisten = "127.0.0.1:{port}"\n'
+                                     f'components = [{{ {source}, replica = true }}]\n')
+    return Child(PROGRAM, 'node', node), f'--through={role}={peer}@127.0.0.1:{port}'
+
+
+def busy_replica(bed):
+    """a replica that gets a write and a new reader at once serves a snapshot that has the write"""
+    node, through = start_replica(bed, 'weather', f'file = "{bed.up.organism("example.weather")}"')
+    with node, bed.bond('weather') as bond:
+        notes = bond.open('notes', PATIENCE)
+        for key in 'xyz':
+            with Door(bed.file, through) as door:
+                door.tool('read', surface='weather:days')
+                until(lambda: ') S ' in pathlib.Path(f'/proc/{node.process.pid}/stat').read_text(), 'an idle replica')
+                node.process.send_signal(signal.SIGSTOP)
+                for value in 'abc':  # after the last, every member has sent the first
+                    notes[key] = value
+                door.send(door.calling('read', {'surface': 'weather:notes', 'key': key, 'wait_s': 50}))
+                door.tool('overview')  # by now the read is on its way
+                node.process.send_signal(signal.SIGCONT)
+                assert 'error' not in (page := door.receive()['result']['structuredContent']), page
+
+
 def replica(bed):
     """the door reads through a replica while the members are frozen"""
-    peer, port = ask('key', 'new', str(bed.folder / 'replica.key'))['peer'], free_port()
-    node = bed.write('replica.toml', f'key = "replica.key"\ndir = "replica"\n'
-                                     f'listen = "127.0.0.1:{port}"\n'
-                                     f'components = [{{ file = "{bed.file}", component = "atlas", replica = true }}]\n')
-    with Child(PROGRAM, 'node', node):
+    node, through = start_replica(bed, 'atlas', f'file = "{bed.file}", component = "atlas"')
+    with node:
         for signo in signal.SIGSTOP, signal.SIGCONT:
-            with Door(bed.file, '--through', f'atlas={peer}@127.0.0.1:{port}') as door:
+            with Door(bed.file, through) as door:
                 assert door.newest('atlas:cards')
             for member in bed.members('atlas'):
                 bed.up.signal(member, signo)
@@ -153,18 +176,33 @@ def triangle(bed):
         assert c[2:] == [a[0], b[0]] and three.process.wait(PATIENCE) == 0
 
 
-@asynchronous
-async def roster(bed):
-    """a roster of three says what two say alike, and the third finds that it was said"""
+@contextlib.asynccontextmanager
+async def roster_of_three(bed):
     homes = [pathlib.Path(bed.home()) for _ in range(3)]
     committee = [f'{ask("key", "show", str(home / "peer.key"))["peer"]}@127.0.0.1:{free_port()}' for home in homes]
     constitution = f'committee = {committee}\n' + (homes[0] / 'agent.toml').read_text()
     async with contextlib.AsyncExitStack() as stack:
         for home in homes:
             (home / 'agent.toml').write_text(constitution)
-        a, b, c = [await stack.enter_async_context(agent(bed, home=home)) for home in homes]
+        yield [await stack.enter_async_context(agent(bed, home=home)) for home in homes]
+
+
+@asynchronous
+async def roster(bed):
+    """a roster of three says what two say alike, and the third finds that it was said"""
+    async with roster_of_three(bed) as (a, b, c):
         ref, same = await asyncio.gather(a.say('yes', once='w'), b.say('yes', once='w'))
         assert ref == same == await c.say('yes', once='w') and '#1~' in ref
+
+
+@asynchronous
+async def queue(bed):
+    """words that wait behind others do not time out while those get through"""
+    async with roster_of_three(bed) as (eager, slow, _):
+        words = [asyncio.ensure_future(eager.say(word, once=word)) for word in 'abc']
+        for word, said in zip('abc', words):
+            await asyncio.wait([said], timeout=0.4 * PATIENCE)  # all three take longer than a timeout
+            assert await slow.say(word, once=word) == await said
 
 
 def descriptor(bed):
@@ -220,4 +258,5 @@ def forks(bed):
         coalition.Agent(key=bytes(32), dir=folder, listen=address, components=True).close()
 
 
-play_in_society(names, reads, acts, minutes, replica, prophet, triangle, roster, descriptor, forks, interrupted)
+play_in_society(names, reads, acts, minutes, busy_replica, replica, prophet, triangle, roster, *[queue] * LONG,
+                descriptor, forks, interrupted)

@@ -154,6 +154,22 @@ def crash(bed):
             assert door.tool('say', **word)['ref'].startswith(f'{acts}#{i + 2}~')
 
 
+def rotation(bed):
+    """old acts leave the journal, while recent ones still count"""
+    home = bed.home(mandate='may.say = "2/h"')
+    journal, older = pathlib.Path(home, 'acts.jsonl'), pathlib.Path(home, 'acts.jsonl.1')
+    past = ''.join(json.dumps({'at': 1, 'tool': 'say', 'once': str(i)}) + '\n' for i in range(10_100))
+    journal.write_text(past)
+    older.write_text('from the last time')
+    with Door(bed.file, '--home', home) as door:
+        said = [door.tool('say', once=word, text=word) for word in 'ab']
+        door.kill()
+    assert older.read_text().startswith(past) and len(journal.read_text().splitlines()) == 3
+    with Door(bed.file, '--home', home) as door:
+        assert [door.tool('say', once=word, text=word) for word in 'ab'] == said
+        door.fails('mandate', 'say', once='c', text='c')
+
+
 def post_lot(bed, door, duration):
     lot = bed.post_lot(duration)
     return until(lambda: (i := door.newest('market:rounds'))['untrusted']['lot'] == lot and i['ref'], 'the lot')
@@ -260,7 +276,7 @@ def retired(bed):
 
 
 def tickets(bed):
-    """a gate's reason stands under `untrusted`, and a ticket in HOME opens it"""
+    """a gate's reason stands under `untrusted`, and a ticket opens it, also for a guest"""
     home, folder = bed.home(), bed.folder / 'gated'
     folder.mkdir()
     with Running(folder, gated_file(folder)) as up:
@@ -269,8 +285,9 @@ def tickets(bed):
             peer = door.tool('overview')['you']['peer']
         checked('tickets', 'issue', up.file, *signers(up), '--sub', peer, '--aud', 'atlas', '--scope', 'read',
                 '-o', f'{home}/tickets/atlas')
-        with Door(up.file, '--home', home) as door:
-            door.tool('read', surface='atlas:cards')
+        for who in ['--home', home], ['--key', f'{home}/peer.key', '--ticket', f'{home}/tickets/atlas']:
+            with Door(up.file, *who) as door:
+                door.tool('read', surface='atlas:cards')
 
 
 def gone(bed):
@@ -284,5 +301,5 @@ def gone(bed):
         door.fails('starting', 'read', surface=PRICES)
 
 
-play_in_society(reads, untrusted, large, proofs, once, crash, consent, opens, wire, legacy, outage, roster, retired,
-                gone, tickets)
+play_in_society(reads, untrusted, large, proofs, once, crash, rotation, consent, opens, wire, legacy, outage, roster,
+                retired, gone, tickets)

@@ -1,0 +1,1 @@
+organisms_src += files('attest.c', 'key.c')
