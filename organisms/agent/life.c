@@ -4,6 +4,8 @@
 
 #include <coalition/section.h>
 
+#include <string.h>
+
 #define VARIANTS_MAX 256u
 #define SECOND_MS 1000ull
 #define MINUTE_MS (60 * SECOND_MS)
@@ -32,11 +34,27 @@ const struct agent_life agent_life_defaults = {.window = DAY_MS,
                                                .staged = 90,
                                                .bar = {.least = 60, .margin = 50, .strength = 270}};
 
+int agent_check_amounts(struct coa_tree *table, const char *const *paths, struct mk_fault *reterr)
+{
+    for (; *paths != NULL; paths++) {
+        const struct coa_tree *amount = coa_tree_at(table, *paths);
+        const char *text = amount != NULL ? coa_tree_text(amount).p : NULL;
+
+        if (text != NULL && text[0] != '\0' && text[strspn(text, "0123456789")] == '\0')
+            return coa_tree_fail(
+                amount, reterr,
+                "%s is ambiguous; write %s for micro-dollars, or \"%s.00\" for dollars", *paths,
+                text, text);
+    }
+    return 0;
+}
+
 static int life_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
-    (void)reterr;
+    static const char *const amounts[] = {"capital", "burn", "cost", NULL};
+
     coa_tree_entries(table, "variants");
-    return 0;
+    return agent_check_amounts(table, amounts, reterr);
 }
 
 static int life_check(const void *value, struct mk_fault *reterr)

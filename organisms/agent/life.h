@@ -56,6 +56,10 @@ MK_SEQ_DECLARE(agent_variants, agent_axis)
     F(S, coa_microusd, cost)       \
     F(S, agent_bar, bar)
 MK_STRUCT_DECLARE(agent_life, AGENT_LIFE_TABLE)
+/** For a form's shorten(): refuses an amount like "5000", whose quotes alone would make it a
+ * million times as much. paths ends with NULL. */
+int agent_check_amounts(struct coa_tree *table, const char *const *paths, struct mk_fault *reterr);
+
 extern const struct agent_life agent_life_defaults;
 /** Reads [life] from an organism file; without one, the defaults. Texts are lent from a.
  * MK_EMALFORMED with file:line:column. */

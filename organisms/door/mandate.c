@@ -1,7 +1,6 @@
 /* mandate.c - see mandate.h. */
 #include "door/mandate.h"
-
-#include <coalition/service.h>
+#include "agent/life.h"
 
 #include <string.h>
 
@@ -74,11 +73,14 @@ static json_t *mandate_may(const struct door_mandate *m)
 
 static int mandate_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
+    static const char *const amounts[] = {"per_act", "per_day", "confirm_over", NULL};
     struct coa_tree *until = coa_tree_at(table, "until");
 
     if (until != NULL && !coa_tree_date_to_ms(until))
         return coa_tree_fail(until, reterr, "until is a date without quotes: 2027-01-31T00:00:00Z");
-    return 0;
+    if (agent_check_amounts(table, amounts, reterr) != 0) /* they may stand one level up */
+        return MK_EMALFORMED;
+    return agent_check_amounts(coa_tree_at(table, "spend"), amounts, reterr);
 }
 
 static int mandate_check(const void *value, struct mk_fault *reterr)

@@ -161,6 +161,7 @@ async def mistakes(bed):
     """mistakes in [life] are named"""
     for number, (life, complaint) in enumerate((
             ('patience = 0', r'agent.toml:\d+.*patience'), ('flor = 0.5', r'agent.toml:\d+.*flor'),
+            ('burn = "1000"', 'burn is ambiguous'),
             ('market = "bazaar"', 'life.market.*bazaar'), ('variants = { dry = [1] }', 'only vary.*dry'))):
         with raises((ValueError, mosaik.MosaikError), complaint):
             async with bed.agent(home=bed.home(f'wrong{number}', life)) as me:

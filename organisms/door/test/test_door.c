@@ -54,8 +54,9 @@ static json_t *test_mandate(const char *text, struct mk_fault *fault)
 
 static void test_mandate_file(void **state)
 {
-    static const char *const bad[] = {"may.say = '5/w'", "may.say = '/h'", "may.sing = '5/h'",
-                                      "until = 2027", "until = 10:00:00"};
+    static const char *const bad[] = {
+        "may.say = '5/w'",  "may.say = '/h'",           "may.sing = '5/h'", "until = 2027",
+        "until = 10:00:00", "spend.per_day = '500000'", "per_act = '5'"};
     struct mk_fault fault;
     json_t *m = test_mandate("until = 2027-01-31T02:00:00+02:00\nspend.per_act = '0.05'", &fault);
 
