@@ -4,7 +4,6 @@
 #include "tally/contract.h"
 
 #define ROUNDS_MAX 3u /* what reverts in the simulation after these stays, and pays */
-#define PROBE_GAS 50000u
 /* A call cannot read a balance, so a payer's simulations put code that returns the fee recipient's
  * at an unused address: COINBASE BALANCE, PUSH1 0 MSTORE, PUSH1 32 PUSH1 0 RETURN. */
 #define PROBE_ADDRESS "0x000000000000000000000000006c617474696365"
@@ -45,7 +44,7 @@ static void executor_add_probe(const struct atelier_content *c, json_t *calls)
     json_t *call =
         c->payer ? json_pack("{ss}", "to", PROBE_ADDRESS) : tally_contract_earned(&c->settlement);
 
-    json_object_set_new(call, "gas", evm_json_quantity(PROBE_GAS));
+    json_object_set_new(call, "gas", evm_json_quantity(ATELIER_READ_GAS));
     json_array_append_new(calls, call);
 }
 
@@ -68,6 +67,13 @@ static void executor_try(struct atelier_executor *x, size_t n)
     executor_add_probe(x->content, calls);
     executor_add_kept(&x->run, calls, x->run.list.orders.n, n);
     executor_add_probe(x->content, calls);
+    if (x->reads != NULL) {
+        const uint64_t gas = x->run.parent_gas_limit + json_array_size(x->reads) * ATELIER_READ_GAS;
+
+        json_array_extend(calls, x->reads);
+        json_object_set_new(json_object_get(block, "blockOverrides"), "gasLimit",
+                            evm_json_quantity(gas));
+    }
     if (x->content->payer)
         json_object_set_new(block, "stateOverrides",
                             json_pack("{s{ss}}", PROBE_ADDRESS, "code", PROBE_CODE));
@@ -77,7 +83,8 @@ static void executor_try(struct atelier_executor *x, size_t n)
 static void executor_round(struct atelier_executor *x)
 {
     atelier_screen(x);
-    if (x->rpc_url == NULL || !x->run.list.fixed || lattice_bit_count(x->run.built.kept) == 0)
+    if (x->rpc_url == NULL || !x->run.list.fixed ||
+        (x->reads == NULL && lattice_bit_count(x->run.built.kept) == 0))
         atelier_executor_end(x, NULL);
     else
         executor_try(x, atelier_list_len(&x->run.list));
@@ -114,7 +121,7 @@ static bool executor_read_probe(evm_wei *ret, const json_t *call)
 
 static int executor_simulated(struct atelier_executor *x, json_t *result, struct mk_fault *reterr)
 {
-    const json_t *calls = json_object_get(json_array_get(result, 0), "calls");
+    json_t *calls = json_object_get(json_array_get(result, 0), "calls");
     struct atelier_run *r = &x->run;
     const size_t kept = lattice_bit_count(r->built.kept), bundle = r->list.orders.n;
     bool bundle_ran = true;
@@ -123,7 +130,7 @@ static int executor_simulated(struct atelier_executor *x, json_t *result, struct
 
     if (r->halving)
         return executor_halve(x, /* failed= */ false);
-    if (json_array_size(calls) != kept + 2)
+    if (json_array_size(calls) != kept + 2 + json_array_size(x->reads))
         return mk_fault(reterr, MK_EPROTOCOL, "eth_simulateV1: the result lacks calls");
     for (size_t i = 0; i < bundle; i++) {
         if (lattice_bit(r->built.kept, i) && !evm_json_succeeded(json_array_get(calls, at++)) &&
@@ -145,7 +152,9 @@ static int executor_simulated(struct atelier_executor *x, json_t *result, struct
         atelier_leave_out(r, bundle, bundle_ran ? atelier_why_underpaid : atelier_why_reverted);
         r->income = before;
     }
-    if (x->content->payer && lattice_bit_count(r->built.kept) > 0)
+    r->brought = r->income - before;
+    r->calls = json_incref(calls);
+    if (x->content->payer && x->reads == NULL && lattice_bit_count(r->built.kept) > 0)
         return atelier_payer_start(x, reterr);
     atelier_executor_end(x, NULL);
     return 0;
@@ -266,6 +275,7 @@ static void executor_cancel(struct atelier_executor *x)
 {
     evm_rpc_cancel(&x->rpc);
     mk_http_cancel(&x->duty);
+    json_decref(x->run.calls);
     mk_arena_done(&x->run.arena);
     x->run = (struct atelier_run){0};
     x->running = false;

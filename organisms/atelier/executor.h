@@ -11,6 +11,7 @@
 #include "evm/rpc.h"
 
 #define ATELIER_TRANSFER_GAS 30000u /* of a plain transfer, which a contract may receive */
+#define ATELIER_READ_GAS 50000u     /* of a call that only reads */
 #define ATELIER_BUNDLE_MAX 128u     /* transactions; nodes limit the size of a batch */
 
 /** Why a transaction is left out. */
@@ -48,6 +49,10 @@ struct atelier_run {
     struct evm_tx *txs;
     uint8_t *kept;
     evm_wei base_fee, income; /* income: earned(), or the payer's balance, after the list */
+    evm_wei brought;          /* what the bundle added to that */
+    /* The results of the last simulation: the kept orders, a probe, the bundle, a probe, `reads`.
+     */
+    json_t *calls;
     uint64_t parent_gas_limit;
     unsigned rounds; /* simulations in which orders reverted */
     /* The search for a transaction at which the node fails: the shortest beginning of the list that
@@ -66,6 +71,10 @@ struct atelier_executor {
         *rpc_url; /* NULL: the null executor, which knows no accounts and simulates nothing */
     const char *relay_url;
     struct evm_account payer;
+    /** Borrowed calls of up to ATELIER_READ_GAS to simulate behind the list. They make it a dry
+     * run, as searchers need: even an empty list is simulated, and no block is finished. May be
+     * NULL. */
+    json_t *reads;
     bool running;
     struct atelier_run run;
     /* private */

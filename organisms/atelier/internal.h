@@ -41,6 +41,11 @@ bool atelier_list_satisfies(const struct atelier_list *l, struct mk_bytes kept);
 struct atelier_candidate atelier_list_candidate(const struct atelier_list *l,
                                                 const struct atelier_content *c,
                                                 struct mk_bytes kept, struct mk_arena *a);
+/** False: it is no valid transaction of that chain. ret is lent from raw. */
+bool atelier_entry_decode(struct atelier_entry *ret, struct mk_bytes raw, uint64_t chain_id);
+/** A pool's valid orders in the order of a block; lent from them and from a. */
+struct atelier_entries atelier_list_orders(struct unseal_orders orders, uint64_t chain_id,
+                                           struct mk_arena *a);
 /** Puts orders into the order of a block. */
 void atelier_arrange(struct atelier_entry *v, size_t n);
 /** Sets the five amounts of a candidate that has its orders. */

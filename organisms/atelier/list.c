@@ -50,6 +50,35 @@ void atelier_arrange(struct atelier_entry *v, size_t n)
     }
 }
 
+bool atelier_entry_decode(struct atelier_entry *ret, struct mk_bytes raw, uint64_t chain_id)
+{
+    struct evm_address sender;
+    struct evm_tx tx;
+
+    if (evm_tx_decode(&tx, &sender, raw, NULL) != 0 || tx.chain_id != chain_id)
+        return false;
+    *ret = (struct atelier_entry){evm_tx_hash(raw),    sender, sender, tx.nonce,
+                                  tx.max_priority_fee, tx.gas, raw};
+    return true;
+}
+
+struct atelier_entries atelier_list_orders(struct unseal_orders orders, uint64_t chain_id,
+                                           struct mk_arena *a)
+{
+    struct atelier_entry *v = mk_arena_take(a, orders.n * sizeof *v);
+    size_t n = 0;
+
+    for (size_t i = 0; i < orders.n; i++) {
+        if (!atelier_entry_decode(&v[n], orders.v[i].tx, chain_id))
+            continue;
+        if (orders.v[i].refund.some)
+            v[n].refund = orders.v[i].refund.v;
+        n++;
+    }
+    atelier_arrange(v, n);
+    return (struct atelier_entries){v, n};
+}
+
 bool atelier_list_satisfies(const struct atelier_list *l, struct mk_bytes kept)
 {
     const struct lattice_hashes needed = l->winner.bundle.depends_on;

@@ -35,43 +35,15 @@ static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
 
 /* --- the list --------------------------------------------------------------------------------- */
 
-static bool machine_decode(struct atelier *m, struct atelier_entry *ret, struct mk_bytes raw)
-{
-    struct evm_address sender;
-    struct evm_tx tx;
-
-    if (evm_tx_decode(&tx, &sender, raw, NULL) != 0 || tx.chain_id != m->content.chain_id) {
-        m->invalid++;
-        return false;
-    }
-    *ret = (struct atelier_entry){evm_tx_hash(raw),    sender, sender, tx.nonce,
-                                  tx.max_priority_fee, tx.gas, raw};
-    return true;
-}
-
-static struct atelier_entries machine_orders(struct atelier *m, struct unseal_orders orders)
-{
-    struct atelier_entry *v = mk_arena_take(&m->base.scratch, orders.n * sizeof *v);
-    size_t n = 0;
-
-    for (size_t i = 0; i < orders.n; i++) {
-        if (!machine_decode(m, &v[n], orders.v[i].tx))
-            continue;
-        if (orders.v[i].refund.some)
-            v[n].refund = orders.v[i].refund.v;
-        n++;
-    }
-    atelier_arrange(v, n);
-    return (struct atelier_entries){v, n};
-}
-
 static struct atelier_entries machine_bundle(struct atelier *m, const struct offer_winner *w)
 {
     struct atelier_entry *v = mk_arena_take(&m->base.scratch, w->bundle.txs.n * sizeof *v);
     bool valid = w->price <= w->offered && w->offered < OFFER_AMOUNT_LIMIT;
 
-    for (size_t i = 0; valid && i < w->bundle.txs.n; i++)
-        valid = machine_decode(m, &v[i], w->bundle.txs.v[i]);
+    for (size_t i = 0; valid && i < w->bundle.txs.n; i++) {
+        valid = atelier_entry_decode(&v[i], w->bundle.txs.v[i], m->content.chain_id);
+        m->invalid += !valid;
+    }
     return (struct atelier_entries){v, valid ? w->bundle.txs.n : 0};
 }
 
@@ -120,8 +92,10 @@ static int machine_take(struct atelier *m, struct mk_apply *a,
         return rv;
     l = atelier_list_of(m);
     *taken = (struct mk_opt_evidence_pointer){true, *input};
-    if (is_pool)
-        l.orders = machine_orders(m, pool.orders);
+    if (is_pool) {
+        l.orders = atelier_list_orders(pool.orders, m->content.chain_id, &m->base.scratch);
+        m->invalid += pool.orders.n - l.orders.n;
+    }
     if (outcome.winner.some) {
         l.winner = outcome.winner.v;
         l.bundle = machine_bundle(m, &l.winner);

@@ -33,7 +33,9 @@ struct lattice_driver_ops {
 
 /** One command at a time on its way to the log. All zero at first. */
 struct lattice_proposal {
-    int status; /* of the last one that was answered */
+    int status; /* of the last one that was answered, as are the next two */
+    struct mk_fault fault;
+    struct mk_commit_ref commit; /* its first; zero if it made none */
     /* private */
     struct mk_exec exec;
     struct lattice_driver *driver;

@@ -251,6 +251,10 @@ static int machine_query(struct mk_machine *machine, const struct mk_surfaces *s
     struct lattice_report report = {mk_read_u64le(&(struct mk_reader){query.p, query.n})};
     struct mk_buf text = {0};
 
+    if (MACHINE_OF(machine)->rules->summarize != NULL) {
+        MACHINE_OF(machine)->rules->summarize(MACHINE_OF(machine), answer);
+        return 0;
+    }
     if (query.n != sizeof report.slot)
         return mk_fault(reterr, MK_EMALFORMED, "query: a slot is 8 bytes, little-endian");
     lattice_machine_report(MACHINE_OF(machine), s, &report, &text);
@@ -266,7 +270,6 @@ static int machine_anchor(const struct mk_machine *inner, const struct mk_apply 
 {
     const struct lattice_machine *m = MACHINE_OF(inner);
 
-    (void)a;
     for (unsigned i = 0; i < m->n_sources; i++) {
         if (!mk_id_eq(&m->sources[i].stable_id, stable_id))
             continue;
@@ -277,7 +280,13 @@ static int machine_anchor(const struct mk_machine *inner, const struct mk_apply 
         ret->operator_.v = m->sources[i].operator;
         return 0;
     }
-    return MK_ENOTFOUND;
+    if (m->rules->siblings == NULL)
+        return MK_ENOTFOUND;
+    *ret = (struct mk_evidence_anchor){.stable_id = *stable_id,
+                                       .operator_ = mk_apply_founding(a)->default_operator,
+                                       .surfaces = m->rules->siblings,
+                                       .n_surfaces = 1};
+    return 0;
 }
 
 static int machine_cites(const struct mk_machine *inner, struct mk_bytes command,
@@ -295,6 +304,8 @@ static int machine_cites(const struct mk_machine *inner, struct mk_bytes command
 
         if (f->type == &mk_evidence_pointer_type)
             ret[(*ret_n)++] = *(const struct mk_evidence_pointer *)value;
+        if (f->type == &mk_opt_evidence_pointer_type && *(const bool *)value)
+            ret[(*ret_n)++] = ((const struct mk_opt_evidence_pointer *)value)->v;
     }
     mk_arena_done(&arena);
     return rv;

@@ -19,7 +19,7 @@ extern "C" {
 #endif
 
 #define LATTICE_STAGES_MAX 3u
-#define LATTICE_SOURCES_MAX 2u
+#define LATTICE_SOURCES_MAX 3u
 
 struct lattice_machine;
 
@@ -43,6 +43,11 @@ struct lattice_rules {
     /** Ends the present slot without a result, by lattice_finish(). The cause is Overtaken, or Late
      * at the last stage; the organism may name a better one. */
     void (*abandon)(struct lattice_machine *m, struct mk_apply *a, enum lattice_cause_tag cause);
+
+    /** A surface that may be cited of any organism of this one's own operator; or NULL. */
+    const struct mk_evidence_surface *siblings;
+    /** Answers queries in place of the slot report and `describe`; or NULL. */
+    void (*summarize)(const struct lattice_machine *m, struct mk_buf *answer);
 };
 
 /** The first field of an organism's machine. */

@@ -127,7 +127,7 @@ static void child_open(struct mk_timer *t)
         child_ended(c, fault.text);
 }
 
-static void child_put_shell_word(struct mk_buf *out, const char *word)
+void sources_put_shell_word(struct mk_buf *out, const char *word)
 {
     mk_buf_put_u8(out, '\'');
     for (; *word != '\0'; word++) {
@@ -147,9 +147,9 @@ static void child_prepare_job(struct sources_child *c, const struct coa_start *s
         job.settings = *(const struct sources_settings *)s->settings;
     mk_print_json(&c->job, &sources_job_type, &job);
     mk_buf_put_str(&command, "cd -- ");
-    child_put_shell_word(&command, s->folder != NULL ? s->folder : ".");
+    sources_put_shell_word(&command, s->folder != NULL ? s->folder : ".");
     mk_buf_put_str(&command, " && exec ");
-    child_put_shell_word(&command, s->program != NULL ? s->program : "coalition");
+    sources_put_shell_word(&command, s->program != NULL ? s->program : "coalition");
     mk_buf_printf(&command, " %s -", verb);
     c->spec.command =
         mk_arena_str(&c->arena, (struct mk_str){(const char *)command.p, command.n}).p;

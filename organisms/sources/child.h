@@ -24,6 +24,9 @@ extern const char *const sources_state_names[SOURCES_FRESH + 1];
 
 /* --- in the driver --- */
 
+/** Appends a word, quoted for /bin/sh. */
+void sources_put_shell_word(struct mk_buf *out, const char *word);
+
 /** The owner sets the callback. */
 struct sources_child {
     /** A line that is not about states, counts or warnings. False: it is malformed. */
