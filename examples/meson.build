@@ -8,3 +8,4 @@ ticks_exe = executable('ticks', 'ticks.c', include_directories: include_director
                        dependencies: [mosaik_dep])
 shelf_exe = executable('shelf', 'shelf.c', include_directories: include_directories('../include'),
                        dependencies: [mosaik_dep])
+adaptive_exe = executable('adaptive', 'searcher/adaptive.c', dependencies: [organisms_dep])

@@ -35,6 +35,7 @@
     ADD(relay)         \
     ADD(reputation)    \
     ADD(roll)          \
+    ADD(searcher)      \
     ADD(shards)        \
     ADD(signer)        \
     ADD(swarm)         \

@@ -29,6 +29,7 @@ fuzz_src = files(
   'signer.c',
   'surfaces.c',
   'targets.c',
+  'searcher.c',
   'seat.c',
   'tlog.c',
   'transactions.c', '../unit/log_bed.c',

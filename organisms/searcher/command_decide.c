@@ -1,0 +1,318 @@
+/* command_decide.c - `searcher decide` and `searcher backtest`: a policy without a bot. */
+#include "lattice/commands.h"
+#include "searcher/commands.h"
+#include "searcher/lines.h"
+#include "searcher/os.h"
+#include "searcher/swaps.h"
+#include "sources/child.h"
+
+#include <mosaik/files.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define ANSWER_PATIENCE_MS (600u * 1000)
+#define FILE_MAX (64u << 20)
+#define REPLAYED_LEFT_MS 1800u
+
+/** After the first error it asks nothing more. */
+struct asker {
+    struct coa_tool *tool;
+    struct mk_env *loop;
+    const char *command; /* NULL: the reference */
+    struct mk_process process;
+    struct mk_buf answer;
+    bool answered, ended;
+    int error;
+    struct mk_fault fault;
+};
+
+static void decide_answered(struct mk_process *p, struct mk_str line, int status)
+{
+    struct asker *a = mk_container_of(p, struct asker, process);
+
+    (void)status;
+    mk_buf_put(&a->answer, line.p, line.n);
+    a->answered = true;
+}
+
+static void decide_ended(struct mk_process *p, int status)
+{
+    (void)status;
+    mk_container_of(p, struct asker, process)->ended = true;
+}
+
+static bool decide_is_over(void *asker)
+{
+    return ((struct asker *)asker)->answered || ((struct asker *)asker)->ended;
+}
+
+static int decide_open(struct asker *a, struct coa_tool *t)
+{
+    const char *policy = coa_tool_word(t, "--policy", 0);
+    int status;
+
+    *a = (struct asker){t, .process = {decide_answered, decide_ended}};
+    status = coa_tool_loop(t, &a->loop);
+    if (status != 0 || policy == NULL || strcmp(policy, SEARCHER_REFERENCE) == 0)
+        return status;
+    a->command = searcher_after(policy, SEARCHER_EXEC);
+    if (a->command == NULL)
+        return coa_tool_misuse(t, "--policy: expected two-pools or exec:COMMAND");
+    return coa_tool_fail(
+        t, mk_process_open(a->loop, &a->process, a->command, '\n', SEARCHER_LINE_MAX, &a->fault),
+        &a->fault);
+}
+
+/** where: the place to name in a complaint. */
+static int decide_close(struct asker *a, const char *where)
+{
+    mk_process_close(&a->process);
+    mk_buf_done(&a->answer);
+    return a->error == 0 ? 0 : coa_tool_error(a->tool, a->error, "%s: %s", where, a->fault.text);
+}
+
+static void decide_ask_process(struct asker *a, struct mk_str line)
+{
+    a->answered = false;
+    if (!a->ended && mk_process_write(&a->process, line) == 0)
+        mk_loop_run_until(a->loop, decide_is_over, a, ANSWER_PATIENCE_MS);
+    if (!a->answered)
+        a->error = mk_fault(
+            &a->fault, MK_EIO,
+            "the policy gave no answer; it must print and flush one line for each that it reads");
+}
+
+/** Leaves the answer to a view's line in a->answer, and returns what it pays. */
+static evm_wei decide_ask(struct asker *a, uint64_t *ret_slot, struct mk_str line)
+{
+    struct searcher_answer answer = {0};
+    struct searcher_view view = {0};
+    struct mk_arena arena = {0};
+    struct mk_fault why;
+
+    mk_buf_clear(&a->answer);
+    if (a->error == 0)
+        a->error = searcher_view_parse(&view, line, &arena, &a->fault);
+    if (a->error == 0 && a->command != NULL)
+        decide_ask_process(a, line);
+    else if (a->error == 0)
+        searcher_policy_ask(&(struct searcher_policy){searcher_two_pools}, &a->answer, &view);
+    if (a->error == 0 &&
+        searcher_answer_parse(&answer, view.slot, searcher_line_of(&a->answer), &arena, &why) != 0)
+        a->error = mk_fault(&a->fault, MK_EPROTOCOL, "policy: %.300s", why.text);
+    mk_arena_done(&arena);
+    *ret_slot = view.slot;
+    return answer.pay;
+}
+
+/* --- decide ----------------------------------------------------------------------------------- */
+
+struct filter {
+    struct mk_input input;
+    struct mk_buf line;
+    uint64_t number;
+    bool ended;
+};
+
+static void decide_line_came(struct mk_input *in, struct mk_str line, int status)
+{
+    struct filter *f = mk_container_of(in, struct filter, input);
+
+    (void)status;
+    line = threshold_trim(MK_BYTES(line.p, line.n));
+    mk_buf_put(&f->line, line.p, line.n);
+    f->number++;
+    mk_input_pause(in, line.n > 0);
+}
+
+static void decide_input_ended(struct mk_input *in, int status)
+{
+    (void)status;
+    mk_container_of(in, struct filter, input)->ended = true;
+}
+
+int searcher_command_decide(struct coa_tool *t)
+{
+    struct filter f = {{decide_line_came, decide_input_ended}};
+    struct asker a;
+    uint64_t slot;
+    const int status = decide_open(&a, t);
+
+    if (status != 0)
+        return status;
+    a.error = mk_input_open(a.loop, &f.input,
+                            &(struct mk_input_spec){MK_INPUT_FD, .line_max = SEARCHER_LINE_MAX},
+                            &a.fault);
+    while (a.error == 0 && !f.ended) {
+        mk_loop_turn(a.loop, ANSWER_PATIENCE_MS);
+        if (f.line.n == 0)
+            continue;
+        decide_ask(&a, &slot, searcher_line_of(&f.line));
+        if (a.error == 0)
+            coa_tool_print(t, "%.*s", (int)a.answer.n, (const char *)a.answer.p);
+        mk_buf_clear(&f.line);
+        mk_input_pause(&f.input, false);
+    }
+    mk_input_close(&f.input);
+    mk_buf_done(&f.line);
+    return decide_close(&a, searcher_format(&t->arena, "line %" PRIu64, f.number));
+}
+
+/* --- backtest --------------------------------------------------------------------------------- */
+
+struct backtest {
+    struct asker asker;
+    struct searcher_replay replay;
+    evm_wei base_fee;
+    evm_wei pay; /* the policy's highest bid for the present token */
+    uint64_t views, bids;
+};
+#define BACKTEST_OF(r) mk_container_of(r, struct backtest, replay)
+
+static evm_wei decide_count(struct backtest *b, uint64_t *ret_slot, struct mk_str line)
+{
+    const evm_wei pay = decide_ask(&b->asker, ret_slot, line);
+
+    b->views++;
+    b->bids += pay > 0;
+    return pay;
+}
+
+static void decide_past_state(struct searcher_replay *r, uint64_t block,
+                              const struct searcher_pool *pools, size_t n)
+{
+    struct backtest *b = BACKTEST_OF(r);
+    const struct searcher_view view = {block,
+                                       block,
+                                       .base_fee = b->base_fee,
+                                       .left_ms = REPLAYED_LEFT_MS,
+                                       .pools = pools,
+                                       .n_pools = n,
+                                       .terms = {.wrapped = r->wrapped,
+                                                 .gas = SEARCHER_DEFAULT_GAS,
+                                                 .share_bps = SEARCHER_DEFAULT_SHARE_BPS}};
+    struct mk_buf line = {0};
+    evm_wei pay;
+
+    searcher_view_put(&line, &view);
+    pay = decide_count(b, &block, searcher_line_of(&line));
+    b->pay = pay > b->pay ? pay : b->pay;
+    mk_buf_done(&line);
+}
+
+static json_t *decide_trade_json(const struct searcher_trade *t)
+{
+    if (t->buy == NULL)
+        return json_null();
+    return json_pack(
+        "{sososososo}", "buy", evm_json_data(MK_BYTES(t->buy->address, sizeof t->buy->address)),
+        "sell", evm_json_data(MK_BYTES(t->sell->address, sizeof t->sell->address)), "t",
+        evm_json_decimal(t->t), "x", evm_json_decimal(t->x), "y", evm_json_decimal(t->y));
+}
+
+static void decide_past_token(struct searcher_replay *r, const struct searcher_hindsight *h)
+{
+    char token[EVM_ADDRESS_TEXT], best[EVM_AMOUNT_TEXT], at_end[EVM_AMOUNT_TEXT],
+        pay[EVM_AMOUNT_TEXT];
+    const evm_wei gross = h->best.y - h->best.x;
+    struct backtest *b = BACKTEST_OF(r);
+    struct coa_tool *t = b->asker.tool;
+
+    if (b->asker.error != 0)
+        return;
+    if (t->json)
+        sources_print(t,
+                      json_pack("{sIsosIsososososo}", "block", (json_int_t)h->block, "token",
+                                evm_json_address(&h->token), "pools", (json_int_t)h->n_pools,
+                                "best", evm_json_decimal(gross), "after_swap",
+                                gross > 0 ? json_integer((json_int_t)h->after_swap) : json_null(),
+                                "trade", decide_trade_json(&h->best), "at_end",
+                                evm_json_decimal(h->at_end), "pay", evm_json_decimal(b->pay)));
+    else if (gross == 0)
+        coa_tool_print(t, "block %" PRIu64 ", token %s: no trade; the policy bids %s", h->block,
+                       evm_address_text(&h->token, token), evm_wei_text(b->pay, pay));
+    else
+        coa_tool_print(t,
+                       "block %" PRIu64
+                       ", token %s: %s wei behind swap %zu, %s at the end; the policy bids %s",
+                       h->block, evm_address_text(&h->token, token), evm_wei_text(gross, best),
+                       h->after_swap, evm_wei_text(h->at_end, at_end), evm_wei_text(b->pay, pay));
+    b->pay = 0;
+}
+
+static void decide_past_view(struct backtest *b, struct mk_str line)
+{
+    const struct mk_id id = mk_hash(MK_BYTES(line.p, line.n));
+    char hex[MK_ID_HEX], text[EVM_AMOUNT_TEXT];
+    const struct asker *a = &b->asker;
+    uint64_t slot;
+    const evm_wei pay = decide_count(b, &slot, line);
+
+    if (a->error != 0)
+        return;
+    if (a->tool->json)
+        coa_tool_print(a->tool, "{\"slot\":%" PRIu64 ",\"view\":\"%s\",\"answer\":%.*s}", slot,
+                       mk_id_hex(&id, hex), (int)a->answer.n, (const char *)a->answer.p);
+    else if (pay > 0)
+        coa_tool_print(a->tool, "slot %" PRIu64 ", view %s: the policy bids %s", slot,
+                       mk_id_hex(&id, hex), evm_wei_text(pay, text));
+}
+
+static void decide_past_views(struct backtest *b, struct mk_bytes rest)
+{
+    while (rest.n > 0) {
+        const uint8_t *end = memchr(rest.p, '\n', rest.n);
+        const size_t n = end != NULL ? (size_t)(end - rest.p) + 1 : rest.n;
+        const struct mk_str line = threshold_trim(MK_BYTES(rest.p, n));
+
+        if (line.n > 0)
+            decide_past_view(b, line);
+        rest = MK_BYTES(rest.p + n, rest.n - n);
+    }
+}
+
+static void decide_past_file(struct backtest *b, struct mk_bytes text)
+{
+    struct mk_arena arena = {0};
+    struct threshold_json j;
+
+    threshold_json_open(&j, text, &arena);
+    if (threshold_json_has(j.root, "swaps"))
+        searcher_replay_block(&b->replay, &j);
+    else if (!j.failed)
+        decide_past_views(b, text);
+    if (threshold_json_close(&j, &b->asker.fault) != 0)
+        b->asker.error = MK_EMALFORMED;
+    mk_arena_done(&arena);
+}
+
+int searcher_command_backtest(struct coa_tool *t)
+{
+    struct backtest b = {.replay = {searcher_setting_address(MK_STR(SEARCHER_MAINNET_WETH)),
+                                    decide_past_state, decide_past_token}};
+    const char *path = coa_tool_word(t, "DIR", 0), *const *files =
+                                                       searcher_os_json_files(&t->arena, path);
+    int status = lattice_tool_address(t, "--wrapped", &b.replay.wrapped);
+
+    if (status == 0 && *files == NULL)
+        status = coa_tool_misuse(t, "%s has neither kept views nor block_*.json", path);
+    if (status == 0)
+        status = coa_tool_value(t, "--base-fee", 0, &mk_u128_type, &b.base_fee);
+    if (status == 0)
+        status = decide_open(&b.asker, t);
+    for (; status == 0 && b.asker.error == 0 && *files != NULL; files++) {
+        struct mk_buf text = {0};
+        struct mk_fault fault;
+
+        path = *files;
+        if (mk_files_read(b.asker.loop, &text, path, 0, FILE_MAX, &fault) == 0)
+            decide_past_file(&b, mk_buf_bytes(&text));
+        else
+            status = coa_tool_fail(t, MK_EINVALID, &fault);
+        mk_buf_done(&text);
+    }
+    if (status == 0 && b.asker.error == 0 && !t->json)
+        coa_tool_print(t, "the policy bid in %" PRIu64 " of %" PRIu64 " views", b.bids, b.views);
+    return decide_close(&b.asker, path) | status;
+}

@@ -1,0 +1,337 @@
+/* command_new.c - `searcher new` and `searcher candidate`: the directory of a bot. */
+#include "searcher/calls.h"
+#include "searcher/commands.h"
+#include "searcher/os.h"
+#include "sources/child.h"
+#include "sources/ratio.h"
+#include "threshold/json.h"
+
+#include <mosaik/files.h>
+
+#include <string.h>
+
+#define MAKER_TRIAL_PART 4u /* fills are rarer than bids, so a maker's verdict needs fewer */
+
+struct draft {
+    struct searcher_folder folder;
+    const char *name, *lattice_path;
+    struct mk_str lattice_name;
+    struct searcher_content content;
+    struct searcher_settings settings;
+};
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static void new_save_coalition(struct draft *d, const struct mk_key *operator_)
+{
+    const struct mk_id stable_id = coa_stable_id(mk_str_of(d->name), &MK_UNIVERSE);
+    struct searcher_folder *f = &d->folder;
+    char hex[MK_ID_HEX];
+
+    mk_buf_printf(&f->text, "schema_version = %u\n", COA_SCHEMA_VERSION);
+    searcher_folder_put(f, "instance_name", d->name);
+    mk_buf_put_str(&f->text, "\n[[lattice]]\n");
+    searcher_folder_put(f, "name", mk_arena_str(&f->tool->arena, d->lattice_name).p);
+    searcher_folder_put(f, "stable_id", mk_id_hex(&d->content.lattice, hex));
+    searcher_folder_put(f, "config", searcher_os_absolute(&f->tool->arena, d->lattice_path));
+    mk_buf_put_str(&f->text, "\n[[organism]]\nrole = \"searcher\"\nconfig = \"searcher.toml\"\n");
+    searcher_folder_put(f, "stable_id", mk_id_hex(&stable_id, hex));
+    searcher_folder_put(f, "operator", mk_peer_hex(&operator_->peer, hex));
+    searcher_folder_save(f, "coalition.toml", 0);
+}
+
+static int new_save(struct draft *d, const struct mk_key *operator_, const char *advice)
+{
+    struct searcher_folder *f = &d->folder;
+    struct coa_tool *t = f->tool;
+    const char *node = searcher_folder_path(f, "node.toml");
+    struct mk_key renter;
+
+    searcher_folder_organism(f, "searcher", d->name, &searcher_service, &d->content, operator_);
+    searcher_folder_key(f, &renter, "renter.key");
+    mk_key_done(&renter);
+    new_save_coalition(d, operator_);
+    coa_print_toml(&f->text, &searcher_service.settings, &d->settings);
+    searcher_folder_save(f, "searcher.settings.toml", MK_FILES_SECRET); /* URLs hold tokens */
+    searcher_folder_put(f, "listen", f->listen);
+    mk_buf_put_str(&f->text, "key = \"node.key\"\n"
+                             "dir = \"data\"\n"
+                             "coalition = \"coalition.toml\"\n\n"
+                             "[[components]]\n"
+                             "file = \"searcher.toml\"\n"
+                             "deployment = \"" SEARCHER_RECORD_FILE "\"\n"
+                             "settings = \"searcher.settings.toml\"\n");
+    searcher_folder_save(f, "node.toml", 0);
+    if (f->error != 0)
+        return coa_tool_fail(t, f->error, &f->fault);
+    if (t->json)
+        sources_print(t, json_pack("{ssss%}", "node", node, "contract", d->settings.contract.p,
+                                   d->settings.contract.n));
+    else
+        coa_tool_print(t, "Wrote %s. %s Run it with\n\n  coalition searcher run %s", f->dir, advice,
+                       node);
+    return 0;
+}
+
+/* --- options ---------------------------------------------------------------------------------- */
+
+static void new_take_text(struct coa_tool *t, struct mk_str *io, const char *option)
+{
+    if (coa_tool_word(t, option, 0) != NULL)
+        *io = mk_str_of(coa_tool_word(t, option, 0));
+}
+
+static void new_make_absolute(struct coa_tool *t, struct mk_str *io, const char *folder)
+{
+    if (io->n > 0)
+        *io = mk_str_of(searcher_os_absolute(&t->arena, mk_files_join(&t->arena, folder, *io)));
+}
+
+static int new_take_pools(struct coa_tool *t, struct searcher_listing *ret)
+{
+    struct searcher_listed *v = mk_arena_take(&t->arena, SEARCHER_POOLS_MAX * sizeof *v);
+    const char *word;
+
+    for (ret->v = v; (word = coa_tool_word(t, "--pool", (unsigned)ret->n)) != NULL; ret->n++) {
+        const size_t length = strcspn(word, ":");
+        uint64_t fee_bps = SEARCHER_UNISWAP_FEE_BPS;
+
+        if (ret->n == SEARCHER_POOLS_MAX)
+            return coa_tool_misuse(t, "--pool: a bot has at most %u", SEARCHER_POOLS_MAX);
+        if (word[length] == ':' &&
+            (threshold_decimal(&fee_bps, mk_str_of(word + length + 1)) != 0 ||
+             fee_bps >= SEARCHER_BPS))
+            return coa_tool_misuse(t, "--pool: expected ADDRESS or ADDRESS:FEE_BPS, as 0x...:25");
+        v[ret->n] = (struct searcher_listed){{word, length}, (uint16_t)fee_bps};
+    }
+    return 0;
+}
+
+static int new_take_share(struct coa_tool *t, uint16_t *io)
+{
+    const unsigned bps_decimals = 4;
+    const char *word = coa_tool_word(t, "--share", 0);
+    mk_i128_d bps = *io;
+
+    if (word != NULL &&
+        (sources_decimal_exact(&bps, mk_str_of(word), bps_decimals) != NULL || bps > SEARCHER_BPS))
+        return coa_tool_misuse(t, "--share: expected a number from 0 to 1, such as 0.9");
+    *io = (uint16_t)bps;
+    return 0;
+}
+
+/** Reads what both commands take, and checks all, before any gas is spent or file is written. */
+static int new_complete(struct draft *d)
+{
+    static const char *const written[] = {
+        "node.toml",      "node.key",      "operator.key",          "renter.key",
+        "coalition.toml", "searcher.toml", "searcher.settings.toml"};
+    struct searcher_folder *f = &d->folder;
+    struct coa_tool *t = f->tool;
+    struct mk_str name = mk_str_of(d->name);
+    int status = coa_tool_value(t, "--name", 0, &mk_name_type, &name);
+
+    d->name = mk_arena_str(&t->arena, name).p;
+    new_take_text(t, &d->settings.policy, "--policy");
+    d->content.model.weights = mk_id_of_text(d->settings.policy);
+    if (status == 0)
+        status = new_take_share(t, &d->settings.share_bps);
+    if (f->error == 0)
+        f->error = mk_validate(&searcher_settings_type, &d->settings, &f->fault);
+    if (f->error == 0)
+        f->error = searcher_service.settings.check(&d->settings, &f->fault);
+    for (size_t i = 0; f->error == 0 && i < sizeof written / sizeof written[0]; i++) {
+        if (searcher_folder_has(f, written[i]))
+            f->error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
+                                searcher_folder_path(f, written[i]));
+    }
+    return status != 0 ? status : coa_tool_fail(t, f->error, &f->fault);
+}
+
+/* --- new -------------------------------------------------------------------------------------- */
+
+static int new_take_lattice(struct coa_tool *t, struct draft *d)
+{
+    const struct coa_lattice_file *l;
+    const int status = searcher_tool_lattice(t, &l);
+
+    if (status != 0)
+        return status;
+    d->lattice_path = coa_tool_word(t, "FILE", 0);
+    d->lattice_name = l->config.name;
+    d->content.lattice = coa_lattice_stable_id(&l->config);
+    d->content.chain_id = l->config.chain_id;
+    d->content.unseal = searcher_source_of(l->organisms[LATTICE_UNSEAL]);
+    d->content.offer = searcher_source_of(l->organisms[LATTICE_OFFER]);
+    d->content.tally = searcher_source_of(l->organisms[LATTICE_TALLY]);
+    return 0;
+}
+
+static int new_take_options(struct coa_tool *t, struct draft *d)
+{
+    struct searcher_settings *s = &d->settings;
+    const char *mission = coa_tool_word(t, "--mission", 0);
+    int status = new_take_pools(t, &s->pools);
+
+    new_take_text(t, &s->rpc_url, "--rpc");
+    new_take_text(t, &s->account, "--account");
+    new_make_absolute(t, &s->account, NULL);
+    new_take_text(t, &s->wrapped, "--wrapped");
+    s->contract = s->wrapped; /* any address does for the checks */
+    new_take_text(t, &s->contract, "--contract");
+    new_take_text(t, &s->token, "--maker");
+    new_take_text(t, &s->pair, "--pair");
+    if (coa_tool_word(t, "--oracle", 0) != NULL)
+        s->oracle_file =
+            mk_str_of(searcher_os_absolute(&t->arena, coa_tool_word(t, "--oracle", 0)));
+    if (s->token.n > 0) {
+        d->content.kind.tag = searcher_kind_MarketMaker;
+        d->content.least /= MAKER_TRIAL_PART;
+    }
+    if (mission == NULL)
+        mission = s->token.n > 0 ? "Quote both sides of an oracle's price."
+                                 : "Level pools behind the orders of a lattice.";
+    d->content.mission = mk_id_of_text(mk_str_of(mission));
+    if (status == 0)
+        status = coa_tool_value(t, "--loss", 0, &mk_u128_type, &d->content.loss);
+    return status != 0 ? status
+                       : coa_tool_value(t, "--successor", 0, &searcher_successor_type,
+                                        &d->content.successor);
+}
+
+/** Also shows that the address is a token's. */
+static int new_ask_decimals(struct draft *d, uint8_t *ret, struct mk_str token)
+{
+    const struct evm_address address = searcher_setting_address(token);
+    struct coa_tool *t = d->folder.tool;
+    mk_u128_d decimals = UINT16_MAX;
+    json_t *result = NULL;
+
+    evm_rpc_wait(d->folder.loop, &result, d->settings.rpc_url.p, "eth_call",
+                 evm_json_call(&address, "decimals()", NULL, 0), coa_tool_left_ms(t), NULL);
+    searcher_get_number(&decimals, result, 0);
+    json_decref(result);
+    if (decimals > UINT8_MAX)
+        return coa_tool_error(
+            t, MK_EINVALID, "%s does not answer decimals(); is it a token on this chain?", token.p);
+    *ret = (uint8_t)decimals;
+    return 0;
+}
+
+static int new_prepare_chain(struct coa_tool *t, struct draft *d)
+{
+    struct searcher_settings *s = &d->settings;
+    const struct evm_address wrapped = searcher_setting_address(s->wrapped);
+    struct evm_receipt receipt = {0};
+    struct mk_buf data = {0};
+    int status = searcher_tool_check_node(t, d->folder.loop, s->rpc_url.p, &d->content);
+
+    if (status == 0)
+        status = new_ask_decimals(d, &s->decimals, s->wrapped);
+    if (status == 0 && s->token.n > 0)
+        status = new_ask_decimals(d, &s->decimals, s->token);
+    if (status != 0 || coa_tool_word(t, "--contract", 0) != NULL)
+        return status;
+    coa_tool_note(t, "deploying the contract; this takes a block");
+    searcher_put_creation(&data, s->token.n > 0, &wrapped);
+    status =
+        searcher_tool_send(t, d->folder.loop, &receipt,
+                           (struct evm_send_options){s->rpc_url.p, .chain_id = d->content.chain_id},
+                           s->account.p, &data);
+    s->contract =
+        mk_str_of(evm_address_text(&receipt.contract, mk_arena_take(&t->arena, EVM_ADDRESS_TEXT)));
+    if (status == 0)
+        coa_tool_note(t, "the contract is %s", s->contract.p);
+    return status;
+}
+
+int searcher_command_new(struct coa_tool *t)
+{
+    struct draft d = {
+        .name = "searcher-alpha.searcher",
+        .content = *(const struct searcher_content *)searcher_service.content.defaults,
+        .settings = *(const struct searcher_settings *)searcher_service.settings.defaults};
+    struct mk_env *loop = NULL;
+    struct mk_key operator_;
+    int status = coa_tool_loop(t, &loop);
+
+    if (status != 0)
+        return status;
+    searcher_folder_open(&d.folder, t, loop, coa_tool_word(t, "-o", 0));
+    status = new_take_lattice(t, &d);
+    if (status == 0)
+        status = new_take_options(t, &d);
+    if (status == 0)
+        status = new_complete(&d);
+    if (status == 0)
+        status = new_prepare_chain(t, &d);
+    if (status != 0)
+        return status;
+    if (d.content.successor.tag == searcher_successor_Adopted)
+        d.settings.operator_key = MK_STR("operator.key");
+    searcher_folder_key(&d.folder, &operator_, "operator.key");
+    status =
+        new_save(&d, &operator_,
+                 d.settings.token.n > 0 ? "Send its inventory to the contract."
+                                        : "Its pools and policy are in searcher.settings.toml.");
+    mk_key_done(&operator_);
+    return status;
+}
+
+/* --- candidate -------------------------------------------------------------------------------- */
+
+static int new_inherit_lattice(struct coa_tool *t, struct draft *d, const struct searcher_home *h)
+{
+    const struct coa_notes *notes = h->coalition.lattices;
+    const struct coa_lattice_file *l;
+    struct mk_fault fault;
+    const int rv = searcher_find_lattice(&l, &h->coalition, h->content, &fault);
+
+    if (rv != 0)
+        return coa_tool_fail(t, rv, &fault);
+    while (notes->lattice != l)
+        notes++;
+    d->lattice_name = l->config.name;
+    d->lattice_path =
+        mk_files_join(&t->arena, searcher_folder_of(&t->arena, h->coalition_path), notes->config);
+    return 0;
+}
+
+static int new_candidate(struct coa_tool *t, struct mk_env *loop, struct searcher_home *h)
+{
+    struct draft d = {.content = *h->content, .settings = h->settings};
+    struct mk_str *paths[] = {&d.settings.account, &d.settings.operator_key,
+                              &d.settings.oracle_file, &d.settings.workload,
+                              &d.settings.compute_file};
+    const char *dir = coa_tool_word(t, "-o", 0);
+    struct mk_key operator_ = {0};
+    uint32_t seed;
+    int status = new_inherit_lattice(t, &d, h);
+
+    searcher_folder_open(&d.folder, t, loop, dir);
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
+        new_make_absolute(t, paths[i], h->folder);
+    d.settings.shadow = true;
+    d.settings.candidate = MK_STR("");
+    /* A successor needs a content that no earlier deployment had. */
+    mk_entropy(loop, &seed, sizeof seed);
+    d.content.model.seed = seed;
+    d.name = searcher_format(&t->arena, "candidate-%08x.searcher", seed);
+    if (status == 0)
+        status = new_complete(&d);
+    if (status == 0)
+        status = searcher_tool_operator(t, loop, &operator_, h);
+    if (status == 0)
+        status = new_save(
+            &d, &operator_,
+            searcher_format(&t->arena,
+                            "Set candidate = \"%s\" in the settings of %s, and restart that.",
+                            searcher_os_absolute(&t->arena, dir), h->folder));
+    mk_key_done(&operator_);
+    return status;
+}
+
+int searcher_command_candidate(struct coa_tool *t)
+{
+    return searcher_tool_at_home(t, new_candidate);
+}

@@ -1,0 +1,107 @@
+/* folder.c - writes the files of a committee of one (commands.h). */
+#include "searcher/commands.h"
+#include "threshold/threshold.h"
+
+#include <mosaik/files.h>
+
+#define KEY_FILE_MAX 256u
+/* Below the ports that the kernel gives to those who connect. */
+#define FIRST_PORT 10000u
+#define PORTS 10000u
+
+void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, struct mk_env *loop,
+                          const char *dir)
+{
+    struct coa_contact contact;
+    uint32_t drawn;
+
+    *ret = (struct searcher_folder){t, loop, dir, coa_tool_word(t, "--listen", 0)};
+    mk_entropy(loop, &drawn, sizeof drawn);
+    if (ret->listen == NULL)
+        ret->listen = searcher_format(&t->arena, "127.0.0.1:%u", FIRST_PORT + drawn % PORTS);
+    if (coa_contact_parse(
+            &contact, mk_str_of(searcher_format(&t->arena, "%064d@%s", 1, ret->listen)), NULL) != 0)
+        ret->error = mk_fault(&ret->fault, MK_EINVALID, "--listen: expected HOST:PORT");
+}
+
+const char *searcher_folder_path(const struct searcher_folder *f, const char *name)
+{
+    return mk_files_join(&f->tool->arena, f->dir, mk_str_of(name));
+}
+
+bool searcher_folder_has(const struct searcher_folder *f, const char *name)
+{
+    struct mk_buf nothing = {0};
+    const int rv = mk_files_read(f->loop, &nothing, searcher_folder_path(f, name), 0, 0, NULL);
+
+    mk_buf_done(&nothing);
+    return rv != MK_ENOTFOUND;
+}
+
+void searcher_folder_put(struct searcher_folder *f, const char *key, const char *value)
+{
+    mk_buf_printf(&f->text, "%s = ", key);
+    mk_print_json_str(&f->text, mk_str_of(value));
+    mk_buf_put_u8(&f->text, '\n');
+}
+
+void searcher_folder_save(struct searcher_folder *f, const char *name, unsigned flags)
+{
+    if (f->error == 0)
+        f->error = mk_files_write(f->loop, searcher_folder_path(f, name), flags,
+                                  mk_buf_bytes(&f->text), &f->fault);
+    threshold_buf_wipe(&f->text);
+}
+
+void searcher_folder_key(struct searcher_folder *f, struct mk_key *ret, const char *name)
+{
+    struct mk_id seed;
+
+    if (f->error == 0 && searcher_folder_has(f, name))
+        f->error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
+                            searcher_folder_path(f, name));
+    mk_entropy(f->loop, &seed, sizeof seed);
+    mk_key_from_seed(ret, seed.b);
+    mk_wipe(&seed, sizeof seed);
+    mk_buf_reserve(&f->text, KEY_FILE_MAX);
+    mk_key_format(ret, &f->text);
+    searcher_folder_save(f, name, MK_FILES_SECRET);
+}
+
+static void folder_sign(struct searcher_folder *f, const char *stem, const struct mk_key *operator_)
+{
+    struct mk_arena *a = &f->tool->arena;
+    struct coa_coalition_file file;
+
+    f->error = searcher_file_open(f->loop, &file, searcher_format(a, "%s/%s.toml", f->dir, stem),
+                                  &f->fault);
+    if (f->error == 0) {
+        struct mk_deployment record = searcher_record_of(file.alone, a);
+
+        f->error =
+            searcher_record_write(f->loop, &record, operator_,
+                                  searcher_format(a, "%s/%s.deployment", f->dir, stem), &f->fault);
+    }
+    coa_coalition_file_done(&file);
+}
+
+void searcher_folder_organism(struct searcher_folder *f, const char *stem, const char *name,
+                              const struct coa_service *service, const void *content,
+                              const struct mk_key *operator_)
+{
+    char hex[MK_ID_HEX];
+    struct mk_key node;
+
+    searcher_folder_key(f, &node, "node.key");
+    mk_buf_printf(&f->text, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
+    searcher_folder_put(f, "name", name);
+    searcher_folder_put(f, "operator", mk_peer_hex(&operator_->peer, hex));
+    mk_buf_printf(&f->text, "committee = [\"%s@%s\"]\n\n[content]\n", mk_peer_hex(&node.peer, hex),
+                  f->listen);
+    mk_key_done(&node);
+    searcher_folder_put(f, "type", service->type);
+    coa_print_toml(&f->text, &service->content, content);
+    searcher_folder_save(f, searcher_format(&f->tool->arena, "%s.toml", stem), 0);
+    if (f->error == 0)
+        folder_sign(f, stem, operator_);
+}

@@ -1,0 +1,41 @@
+/* machine.h - a searcher's books, as its driver reads them. */
+#ifndef ORGANISMS_SEARCHER_MACHINE_H
+#define ORGANISMS_SEARCHER_MACHINE_H
+
+#include "lattice/machine.h"
+#include "searcher/searcher.h"
+#include "society/map.h"
+
+#define SEARCHER_STAKES_MAX 8192u /* more than a day of bids, at 12 s */
+#define SEARCHER_REORG_SLOTS 128u /* for so long a final report can still become Reorged */
+
+/** A bid whose report may still change. */
+#define SEARCHER_STAKE_TABLE(F, S) \
+    F(S, mk_u64, slot)             \
+    F(S, mk_id, bid)               \
+    F(S, mk_bool, landed)          \
+    F(S, mk_bool, final)
+MK_STRUCT_DECLARE(searcher_stake, SEARCHER_STAKE_TABLE)
+
+struct searcher_machine {
+    struct lattice_machine base;
+    struct searcher_content content;
+    struct searcher_summary last;
+    struct society_table stakes, gains; /* by slot */
+    struct society_map outcomes, fills;
+};
+
+int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
+                         struct mk_fault *reterr);
+/** Would the machine take it? A slot is observed again on another parent, or once its pool came. */
+bool searcher_observation_is_new(const struct searcher_machine *m,
+                                 const struct searcher_observation *o);
+/** Have the slots before this one lost more than the content allows? */
+bool searcher_loss_reached(const struct searcher_machine *m, uint64_t slot);
+/** Appends a slot's key in `outcomes`. */
+void searcher_put_outcome_key(struct mk_buf *out, const struct searcher_machine *m, uint64_t slot);
+/** False: the slot has no report. */
+bool searcher_report_find(struct searcher_report *ret, const struct searcher_machine *m,
+                          const struct mk_surfaces *s, uint64_t slot);
+
+#endif /* ORGANISMS_SEARCHER_MACHINE_H */

@@ -1,0 +1,290 @@
+/* reporter.c - follows each bid through the auction, the candidate, the chain and the refund.
+ *
+ *     lost: Outbid     won -> not in the candidate: LeftOut
+ *                          -> not in the slot's block: Failed
+ *                          -> Landed -> refund: final
+ *                                    -> gone from the chain: Reorged */
+#include "searcher/bot.h"
+
+#include <inttypes.h>
+
+#define COMMITS_KEPT 256u /* tally, too, gives a slot up after so many */
+#define LOOKS_A_SLOT 4u
+
+/* Its wealth is what the account and the contract hold, in coins and in wrapped coins. */
+enum { WEALTH_PARTS = 4, GAIN_RECEIPT = 0, GAIN_BEFORE, GAIN_AFTER = GAIN_BEFORE + WEALTH_PARTS };
+
+/** What the chain has said about a bid that won. */
+struct finding {
+    uint64_t slot;
+    enum { FOUND_NOTHING, FOUND_ABSENT, FOUND_REVERTED, FOUND_LANDED } found;
+    mk_i128_d gain;
+    uint64_t again_ms;
+};
+
+struct searcher_reporter {
+    struct searcher_bot *bot;
+    struct lattice_input *outcomes, *candidates, *refunds;
+    struct finding findings[COMMITS_KEPT]; /* by slot */
+    /* The one look at the chain that is under way. */
+    struct finding *looking;
+    bool measuring; /* the gain is wanted too */
+    struct evm_word tx;
+    struct evm_rpc rpc;
+};
+#define REPORTER_OF(r) mk_container_of(r, struct searcher_reporter, rpc)
+
+/* --- the chain -------------------------------------------------------------------------------- */
+
+static void reporter_looked(struct searcher_reporter *p, int status, const struct mk_fault *fault)
+{
+    const uint32_t slot_ms = p->bot->base.clock.slot_ms;
+
+    if (status != 0)
+        searcher_trouble(p->bot, "rpc: the block of slot %" PRIu64 ": %s", p->looking->slot,
+                         fault->text);
+    p->looking->again_ms =
+        searcher_now_ms(p->bot) + (p->measuring ? slot_ms / LOOKS_A_SLOT : slot_ms);
+    p->looking = NULL;
+    lattice_wake(&p->bot->base);
+}
+
+static evm_wei reporter_read_wealth(const json_t *results, size_t first)
+{
+    evm_wei sum = 0, part;
+
+    for (size_t i = first; i < first + WEALTH_PARTS; i++) {
+        if (evm_json_get_quantity(&part, json_array_get(results, i)) == 0)
+            sum += part;
+    }
+    return sum;
+}
+
+static void reporter_measured(struct evm_rpc *rpc, int status, json_t *results,
+                              const struct mk_fault *fault)
+{
+    struct searcher_reporter *p = REPORTER_OF(rpc);
+    const json_t *receipt = json_array_get(results, GAIN_RECEIPT);
+    struct finding *f = p->looking;
+
+    if (status == 0 && json_is_object(receipt)) {
+        f->found = evm_json_succeeded(receipt) ? FOUND_LANDED : FOUND_REVERTED;
+        f->gain = searcher_gain(reporter_read_wealth(results, GAIN_AFTER),
+                                reporter_read_wealth(results, GAIN_BEFORE));
+    } else if (status == MK_EREFUSED && lattice_input_find(p->refunds, f->slot) != NULL &&
+               p->bot->round.slot > f->slot + SEARCHER_REORG_SLOTS) {
+        f->found = FOUND_LANDED; /* the node has pruned that state, so the gain stays unknown */
+    }
+    reporter_looked(p, status, fault);
+}
+
+static void reporter_ask_wealth(const struct searcher_bot *b, json_t *batch,
+                                const struct evm_word *block)
+{
+    const struct evm_address *holders[] = {&b->account.address, &b->terms.contract};
+
+    for (size_t i = 0; i < sizeof holders / sizeof holders[0]; i++) {
+        evm_batch_add(batch, "eth_getBalance",
+                      json_pack("[oo]", evm_json_address(holders[i]), evm_json_block(block)));
+        evm_batch_add(batch, "eth_call",
+                      json_pack("[oo]", searcher_balance_call(&b->terms.wrapped, holders[i]),
+                                evm_json_block(block)));
+    }
+}
+
+static void reporter_measure(struct searcher_reporter *p, const struct evm_block *block)
+{
+    json_t *batch = json_array();
+
+    evm_batch_add(batch, "eth_getTransactionReceipt",
+                  json_pack("[o]", evm_json_data(MK_ID_BYTES(&p->tx))));
+    reporter_ask_wealth(p->bot, batch, &block->parent);
+    reporter_ask_wealth(p->bot, batch, &block->hash);
+    p->rpc.done = reporter_measured;
+    evm_batch_start(p->bot->base.loop, &p->rpc, p->bot->rpc_url, batch, p->bot->base.clock.slot_ms);
+}
+
+/** After a missed slot the next can have the same number and transaction, so the time counts too.
+ */
+static bool reporter_block_has(const struct searcher_reporter *p, const struct evm_block *block)
+{
+    struct evm_word hash;
+
+    for (size_t i = 0; i < json_array_size(block->txs); i++) {
+        if (evm_json_get_exact(&hash, sizeof hash, json_array_get(block->txs, i)) == 0 &&
+            evm_word_eq(&hash, &p->tx))
+            return block->time == searcher_block_time(p->bot, p->looking->slot);
+    }
+    return false;
+}
+
+static void reporter_block_came(struct evm_rpc *rpc, int status, json_t *result,
+                                const struct mk_fault *fault)
+{
+    struct searcher_reporter *p = REPORTER_OF(rpc);
+    struct evm_block block;
+
+    if (status == 0 && evm_block_read(&block, result, NULL) == 0) {
+        if (!reporter_block_has(p, &block)) {
+            p->looking->found = FOUND_ABSENT;
+        } else if (p->measuring) {
+            reporter_measure(p, &block);
+            return;
+        }
+    }
+    reporter_looked(p, status, fault);
+}
+
+/** What is known of the bundle on the chain. It looks again when that is due. */
+static const struct finding *reporter_find(struct searcher_reporter *p,
+                                           const struct searcher_stake *s,
+                                           const struct offer_bundle *bundle, uint64_t number)
+{
+    struct finding *f = &p->findings[s->slot % COMMITS_KEPT];
+    struct searcher_bot *b = p->bot;
+
+    if (f->slot != s->slot)
+        *f = (struct finding){s->slot, .again_ms = lattice_time_ms(&b->base.clock, s->slot, 0) +
+                                                   b->base.clock.slot_ms / LOOKS_A_SLOT};
+    /* Where the contract names the wrapped coin, that comes with the first head. */
+    if (p->looking != NULL || bundle->txs.n == 0 ||
+        (b->settings.wrapped.n == 0 && b->head.block.number == 0) ||
+        !lattice_reached(&b->base, f->again_ms))
+        return f;
+    p->looking = f;
+    p->measuring = !s->landed;
+    p->tx = evm_tx_hash(bundle->txs.v[bundle->txs.n - 1]);
+    p->rpc.done = reporter_block_came;
+    evm_rpc_start(b->base.loop, &p->rpc, b->rpc_url, "eth_getBlockByNumber",
+                  json_pack("[ob]", evm_json_quantity(number), false), b->base.clock.slot_ms);
+    return f;
+}
+
+/* --- the lattice ------------------------------------------------------------------------------ */
+
+/** Has a stream whose slots ascend come to this one? */
+static bool reporter_reached(const struct lattice_input *in, uint64_t slot)
+{
+    return lattice_input_newest(in) != NULL && lattice_input_newest(in)->slot >= slot;
+}
+
+static const struct offer_winner *reporter_winner(const struct lattice_item *outcome)
+{
+    const struct offer_outcome *o = outcome != NULL ? outcome->value : NULL;
+
+    return o != NULL && o->winner.some ? &o->winner.v : NULL;
+}
+
+static const struct atelier_candidate *reporter_candidate(const struct searcher_reporter *p,
+                                                          uint64_t slot)
+{
+    const struct lattice_item *item = lattice_input_find(p->candidates, slot);
+
+    return item != NULL ? item->value : NULL;
+}
+
+/** Completes the report of a bid that won. False: it is too early. */
+static bool reporter_follow_win(struct searcher_reporter *p, struct searcher_report *r,
+                                const struct searcher_stake *s, const struct offer_winner *w)
+{
+    const struct atelier_candidate *c = reporter_candidate(p, s->slot);
+    const struct finding *f;
+
+    if (c == NULL || c->cause.tag == lattice_cause_Late || c->cause.tag == lattice_cause_Overtaken)
+        return reporter_reached(p->candidates, s->slot);
+    if (!c->bid.some) {
+        r->result.tag = searcher_result_LeftOut;
+        return true;
+    }
+    f = reporter_find(p, s, &w->bundle, c->number);
+    r->gain = f->gain;
+    if (f->found == FOUND_LANDED) {
+        r->result.tag = searcher_result_Landed;
+        if (evm_address_eq(&w->bundle.payee, &p->bot->account.address))
+            r->gain += (mk_i128_d)c->back; /* the settlement returns it later */
+    }
+    return f->found != FOUND_NOTHING;
+}
+
+static void reporter_open_stake(struct searcher_reporter *p, const struct searcher_stake *s)
+{
+    const struct lattice_item *outcome = lattice_input_find(p->outcomes, s->slot);
+    const struct offer_winner *w = reporter_winner(outcome);
+    struct searcher_report r = {s->slot, {searcher_result_Failed}};
+
+    if (!reporter_reached(p->outcomes, s->slot) ||
+        !searcher_bidder_settled(p->bot->bidder, s->slot))
+        return;
+    /* The machine sees for itself that another bid won. */
+    if (w == NULL || !mk_id_eq(&w->bid, &s->bid) || reporter_follow_win(p, &r, s, w))
+        searcher_send_report(p->bot, r, outcome, NULL);
+}
+
+static void reporter_landed_stake(struct searcher_reporter *p, const struct searcher_stake *s)
+{
+    const bool recent = !reporter_reached(p->outcomes, s->slot + SEARCHER_REORG_SLOTS);
+    const struct offer_winner *w =
+        recent ? reporter_winner(lattice_input_find(p->outcomes, s->slot)) : NULL;
+    const struct atelier_candidate *c = w != NULL ? reporter_candidate(p, s->slot) : NULL;
+    const struct lattice_item *refund = NULL;
+
+    if (c != NULL && reporter_find(p, s, &w->bundle, c->number)->found == FOUND_ABSENT) {
+        searcher_send_report(p->bot, (struct searcher_report){s->slot, {searcher_result_Reorged}},
+                             NULL, NULL);
+        return;
+    }
+    if (!s->final && reporter_reached(p->refunds, s->slot) &&
+        !reporter_reached(p->refunds, s->slot + 2 * COMMITS_KEPT))
+        refund = lattice_input_find(p->refunds, s->slot);
+    if (refund != NULL)
+        searcher_send_report(p->bot, (struct searcher_report){s->slot, {searcher_result_Landed}},
+                             NULL, refund);
+}
+
+static void reporter_shadow(struct searcher_reporter *p, struct searcher_shadow *s)
+{
+    const struct lattice_item *outcome = lattice_input_find(p->outcomes, s->slot);
+    const struct offer_winner *w = reporter_winner(outcome);
+    const bool wins = s->pay > 0 && s->pay >= (w != NULL ? w->offered : p->bot->offer.reserve);
+
+    if (outcome == NULL || p->bot->reporting != 0)
+        return;
+    searcher_send_report(
+        p->bot,
+        (struct searcher_report){s->slot, {searcher_result_Shadow}, .gain = wins ? s->gain : 0},
+        outcome, NULL);
+    s->slot = 0;
+}
+
+void searcher_reporter_step(struct searcher_reporter *p)
+{
+    const struct society_table *stakes = &p->bot->machine->stakes;
+
+    if (p->bot->shadow.slot != 0)
+        reporter_shadow(p, &p->bot->shadow);
+    for (size_t i = 0; i < stakes->n && p->bot->reporting == 0; i++) {
+        const struct searcher_stake *s = society_table_at(stakes, i);
+
+        if (s->landed)
+            reporter_landed_stake(p, s);
+        else
+            reporter_open_stake(p, s);
+    }
+}
+
+void searcher_reporter_open(struct searcher_bot *b)
+{
+    struct searcher_reporter *p = b->reporter = mk_arena_take(&b->base.arena, sizeof *p);
+
+    p->bot = b;
+    p->outcomes =
+        lattice_follow(&b->base, &b->machine->content.offer, &offer_evidence, COMMITS_KEPT);
+    p->candidates = lattice_follow(&b->base, &b->tally.atelier, &atelier_evidence, COMMITS_KEPT);
+    p->refunds =
+        lattice_follow(&b->base, &b->machine->content.tally, &tally_evidence, COMMITS_KEPT);
+}
+
+void searcher_reporter_close(struct searcher_reporter *p)
+{
+    evm_rpc_cancel(&p->rpc);
+}

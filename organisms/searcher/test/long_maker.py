@@ -1,0 +1,173 @@
+#!/usr/bin/env python3
+"""The market maker with a real oracle, and the gateway for stock searchers.
+
+  long_maker.py PROGRAM
+"""
+import contextlib
+import http.client
+import json
+
+from evm_bed import ETHER, RpcError
+from live_bed import ask
+from market_bed import SlotLost, main, retried
+from tap import PATIENCE, free_port, until
+
+INVENTORY = 100 * ETHER, 400_000 * 10**6
+
+
+def newest_ask(m, bot):
+    """Its next quote that sells coins."""
+    return next(q for q in bot.items('quotes', 2) if '0x' + q['gives'] == m.coin)
+
+
+def filling(m, quote, amount, wallet=1):
+    return {'from': m.chain.senders[wallet], 'to': m.desk.contract, 'gas': hex(300_000), 'value': '0x0',
+            'data': ask('searcher', 'fill', json.dumps(quote), '--amount', str(amount))['data']}
+
+
+def refusal(m, call, block='latest'):
+    try:
+        return m.chain.rpc('eth_call', call, block)
+    except RpcError as e:
+        return str(e).rpartition(': ')[2]
+
+
+def fill(m, *calls):
+    """Returns the block."""
+    receipts = [m.receipt(sent) for sent in [m.chain.rpc('eth_sendTransaction', call) for call in calls]]
+    if any(r['status'] != '0x1' for r in receipts):
+        raise SlotLost('the quote was over')
+    return receipts[-1]['blockNumber']
+
+
+def restock(m):
+    sent = [m.submit(token, 'set(address,uint256)', m.desk.contract, units) for token, units in zip((m.coin, m.tokens['plain']), INVENTORY)]
+    m.receipt(sent[-1])
+    m.desk.counts('bid')
+
+
+def fills(m):
+    """10: a taker fills a quote in two parts to the last unit; a second taker gets `filled`; a shadow counts the fills too"""
+    token = m.tokens['plain']
+    m.desk = bot = m.new('desk', '--maker', token, '--oracle', m.oracle(4000))
+    for wallet in 1, 2:
+        m.submit(token, 'set(address,uint256)', m.chain.senders[wallet], 10**15)
+        m.submit(token, 'approve(address,uint256)', bot.contract, 10**15, wallet=wallet)
+    shadow = bot.candidate(half_bps=5).start()
+    bot.start()
+
+    def attempt():
+        restock(m)
+        quote = newest_ask(m, bot)
+        assert (int(quote['most']), int(quote['price'])) == (10 * ETHER, 40_040 * 10**6), quote
+        return quote, fill(m, filling(m, quote, 3 * ETHER + 1), filling(m, quote, 7 * ETHER - 1))
+    quote, block = retried(attempt)
+    assert [refusal(m, filling(m, quote, 1, wallet), block) for wallet in (1, 2)] == ['filled'] * 2
+    assert refusal(m, filling(m, {**quote, 'price': '1'}, 1), block) == 'signature'
+    assert (m.held(bot.contract), m.held(bot.contract, token)) == (90 * ETHER, 440_040 * 10**6 + 1)
+    until(lambda: sorted(int(f['gave']) for f in bot.entries('fills') if f['nonce'] == quote['nonce']) ==
+          [3 * ETHER + 1, 7 * ETHER - 1], 'both fills')
+    own, other = (int(b.says(r'(Landed|Shadow), final, gain (\d+)')[2]) for b in (bot, shadow))
+    assert round(own / other, 3) == 2 and int(bot.show()['budget']['operating']) > 0, (own, other)
+    assert shadow.show()['quote']['seq'] == 0 and newest_ask(m, bot)['nonce'] > quote['nonce']
+
+
+def price_moves(m):
+    """when the price moves by 2 %, it quotes anew, and all its older quotes together lose a tenth of that"""
+    bot = m.desk.start()
+
+    def attempt():
+        m.set_price(4000)
+        restock(m)
+        older, old = newest_ask(m, bot), newest_ask(m, bot)
+        m.set_price(4080)
+        if int(newest_ask(m, bot)['price']) != 40_840_800_000:
+            raise SlotLost('the oracle was slow')
+        block = fill(m, filling(m, old, 10 * ETHER))
+        assert refusal(m, filling(m, older, 1), block) in ('filled', 'over') and older['nonce'] == old['nonce']
+    retried(attempt)
+    loss = int(bot.says(r'Landed, final, gain -(\d+)')[1])
+    assert 0.9 < loss / (INVENTORY[0] * 0.1 * 0.02) <= 1, loss
+
+
+def stale_oracle(m):
+    """without a fresh price it cancels its quotes and makes none; then it goes on"""
+    bot = m.desk.start()
+    bot.counts('bid')
+    bot.skip()
+    m.price.unlink()
+    bot.says('is stale')
+    bot.says('cancelled its quotes')
+    quote = bot.show()['quote']
+    assert m.chain.call(bot.contract, 'least()')[0] > quote['nonce'] and refusal(m, filling(m, quote, 1)) == 'over'
+    bot.counts('no_view')
+    assert bot.show()['quote'] == quote
+    m.set_price(4000)
+    assert refusal(m, filling(m, newest_ask(m, bot), 1)) == '0x'
+
+
+class Client:
+    """It signs as Flashbots' clients do: the body's hash in hex, as a personal message."""
+
+    def __init__(self, m):
+        self.m, self.address = m, f'127.0.0.1:{free_port()}'
+        self.bot = m.new('gate').set(signers=[m.chain.senders[2]]).start('--listen', self.address, verb='gateway')
+
+    def post(self, method, signer=2, claimed=2, **params):
+        chain, body = self.m.chain, json.dumps({'jsonrpc': '2.0', 'id': 7, 'method': method, 'params': [params]})
+        digest = chain.rpc('web3_sha3', '0x' + body.encode().hex())
+        signature = chain.rpc('personal_sign', '0x' + digest.encode().hex(), chain.senders[signer])
+        with contextlib.closing(http.client.HTTPConnection(self.address, timeout=PATIENCE)) as link:
+            link.request('POST', '/', body, {'X-Flashbots-Signature': f'{chain.senders[claimed]}:{signature}'})
+            response = link.getresponse()
+            answer = json.load(response)
+        return response.status if response.status != 200 else answer['error']['code'] if 'error' in answer else answer['result']
+
+    def payment(self, wei):
+        return self.m.trial.sign(2, to=self.m.settlement, value=hex(wei), gas=hex(40_000), maxPriorityFeePerGas='0x0')
+
+    def next_block(self):
+        return hex(int(self.m.block()['number'], 16) + 1)
+
+    def send(self, wei, **more):
+        return self.post('eth_sendBundle', **{'txs': [self.payment(wei)], 'blockNumber': self.next_block(), **more})
+
+    def share(self, *body):
+        return self.post('mev_sendBundle', version='v0.1', inclusion={'block': self.next_block()}, body=body)
+
+
+def gateway(m):
+    """the gateway bids with the best bundle, replaces and withdraws, and refuses what a lattice cannot do"""
+    c = Client(m)
+    assert [c.send(1, signer=1), c.send(1, signer=1, claimed=1), c.post('eth_call')] == [403, 403, -32601]
+    assert {c.send(1, blockNumber='0x1'), c.send(1, revertingTxHashes=['0x' + '11' * 32]), c.send(1, txs=['0x12']),
+            c.send(1, txs=[]), c.share({'tx': c.payment(1), 'canRevert': True})} == {-32602}
+
+    def best_lands():
+        slot = m.reach(0.1, 0.2)
+        for wei, more in (900, {'replacementUuid': 'a'}), (100, {'replacementUuid': 'a'}), (800, {'maxTimestamp': 1}):
+            c.send(wei, **more)
+        answer, expected = c.send(500), m.chain.rpc('web3_sha3', m.chain.rpc('web3_sha3', c.payment(500)))
+        c.bot.expect(slot, 'Landed')
+        assert answer == {'bundleHash': expected} and c.bot.outcome(slot)['price'] == '500'
+
+    def follows_order():
+        order = m.sell()
+        c.share({'hash': '0x' + '11' * 32}, {'tx': c.payment(700)})
+        c.share({'hash': order['hash']}, {'tx': c.payment(600), 'canRevert': False})
+        c.bot.expect(order['slot'], 'Landed')
+        winner = m.trial.commit('offer', 'outcomes', order['slot'])['winner']
+        assert winner['offered'] == '600' and winner['bundle']['depends_on'] == [order['hash'][2:]]
+
+    def cancels():
+        slot = m.reach(0.1, 0.2)
+        c.send(400, replacementUuid='b')
+        m.reach(0.55, 1)
+        assert c.post('eth_cancelBundle', replacementUuid='b') is None
+        if m.trial.commit('offer', 'bids', slot)['bids'] or f'slot {slot}: withdrew' not in c.bot.said():
+            raise SlotLost('the bid or its withdrawal came too late')
+    for attempt in best_lands, follows_order, cancels:
+        retried(attempt)
+
+
+main([fills, price_moves, stale_oracle, gateway])
