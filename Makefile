@@ -5,6 +5,7 @@
 #     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
+#     make demo-market      a searcher trades behind that order, and rents a machine with its gain
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/install.md)
 #     make wheel    the wheel alone
@@ -20,7 +21,7 @@ LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 
-.PHONY: all setup build install package wheel demo demo-oracle demo-lattice demo-signer test nightly soak bench check format clean help
+.PHONY: all setup build install package wheel demo demo-oracle demo-lattice demo-market demo-signer test nightly soak bench check format clean help
 
 all: build
 
@@ -76,6 +77,13 @@ demo-lattice:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
 		organisms/lattice/test/live_lattice.py $(BUILD)/programs/coalition/coalition --demo
+
+demo-market:
+	@tools/setup test npm sandbox
+	@for set in evm chains; do tools/npm install $$set || exit; done
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
+		organisms/searcher/test/demo.py $(BUILD)/programs/coalition/coalition
 
 # STAGES="quick heavy sanitized" is what CI runs: docs/testing.md.
 test:

@@ -68,6 +68,9 @@ static void driver_announce(struct searcher_bot *b, const struct searcher_report
                 searcher_result_type.fields[r->result.tag].name, r->final ? ", final" : "",
                 r->gain < 0 ? "-" : "",
                 evm_wei_text((evm_wei)(r->gain < 0 ? -r->gain : r->gain), gain));
+    if (r->result.tag == searcher_result_LeftOut || r->result.tag == searcher_result_Failed)
+        searcher_trouble(
+            b, "`coalition lattice slot LATTICE %" PRIu64 "` shows how far that bid came", r->slot);
     b->results[r->result.tag] += r->final;
     if (r->final && r->gain > 0 && r->result.tag == searcher_result_Landed)
         b->gained += (evm_wei)r->gain;

@@ -227,6 +227,10 @@ void searcher_gateway_step(struct searcher_gateway *g)
             searcher_simulate(b, &s->request.bundle, gateway_simulated);
         }
     }
+    /* While there is time, one bid waits for all simulations. */
+    if (b->executor.running &&
+        !lattice_reached(&b->base, b->round.asked_ms + b->round.view.left_ms))
+        return;
     if (best->serial != g->offered || g->offered_question != b->question)
         searcher_bidder_offer(b->bidder, best->pay, best != &none ? &best->request.bundle : NULL);
     g->offered = best->serial;

@@ -138,7 +138,7 @@ static const char *const options[] = {
     "--oracle: The file of an oracle, for a maker's quotes and the cost of machines",
     "--pair: The oracle's price of the coin (default: ETH/USDC)",
     "--share: The part of a trade's gain that it bids (default: 0.9)",
-    "--policy: two-pools, the reference, or exec:COMMAND",
+    "--policy: two-pools, the reference, or exec:COMMAND, which a bot runs in its directory",
     "--loss: Wei that it may lose in 7,200 slots (default: a tenth of a coin)",
     "--mission: One sentence for its constitution",
     "--successor: Who promotes an adopted candidate: operator (default), or the bot if adopted",

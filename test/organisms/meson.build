@@ -39,7 +39,7 @@ organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 't
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
   foreach name, script : organisms_live + organisms_heavy + organisms_long
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
-    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe],
+    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe, adaptive_exe],
          env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path()], protocol: 'tap',
          suite: name in organisms_long ? ['live', 'nightly'] : suites, timeout: 600)
   endforeach

@@ -1,4 +1,4 @@
-/* late_clock.c - preloaded into a bot, it makes the wall clock a second late. */
+/* late_clock.c - preloaded into a bot, it makes the wall clock LATE_S seconds late. */
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -8,6 +8,6 @@ int clock_gettime(clockid_t id, struct timespec *ret)
 {
     const int rv = (int)syscall(SYS_clock_gettime, id, ret);
 
-    ret->tv_sec -= id == CLOCK_REALTIME;
+    ret->tv_sec -= id == CLOCK_REALTIME ? LATE_S : 0;
     return rv;
 }

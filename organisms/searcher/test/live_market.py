@@ -52,4 +52,4 @@ def owned(m):
     assert ask('replay', str(bot.dir), '--snapshots')['ok']
 
 
-main([trades, outbid, owned])
+main([trades, outbid, owned], preset=True)

@@ -51,6 +51,7 @@ def odd_pools(m):
         assert bot.says(r'(0x\w+) is set aside for an hour \(pool: fee\?')[1].lower() == culprit
         assert bot.status()['pools_aside'] == 1 and bot.show()['intent']['slot'] == 0
         bot.stop()
+    m.stock(LEVEL)
 
 
 def node_behind(m):

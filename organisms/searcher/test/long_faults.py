@@ -91,16 +91,19 @@ def killed(m):
 def killed_before_intent(m):
     """after -9 between Bid and Intend, the intent follows from `bids`"""
     members = [name for name in m.up.members if re.fullmatch(r'dev\.zipnet-\d', name)]
-    bot = m.alpha.sibling().start()
+    bot = m.alpha.sibling().unruly('well').start()
 
     def attempt():
         bot.counts('no_trade')
+        bot.unruly('wait')
         m.stock()
+        bot.says('it waits')
         # The committee stands still, so the bid waits in its socket until the bot is dead.
-        slot = m.reach(0.15, 0.3)
+        slot = m.slot()
         for member in members:
             m.up.signal(member, signal.SIGSTOP)
-        m.reach(0.6, 1)
+        bot.unruly('well')
+        m.reach(0.45, 1)
         bot.kill()
         for member in members:
             m.up.signal(member, signal.SIGCONT)
@@ -131,15 +134,15 @@ def one_key_twice(m):
 
 
 def late_clock(m):
-    """with a clock that is a second late, its bid finds the slot closed, and its status shows the skew"""
-    if m.up.instrumented('dev.zipnet-1') or m.slot_s > 6:
-        raise Missing('needs a build without sanitizers, and slots in which a second matters')
-    shim = os.path.join(m.folder, 'late_clock.so')
-    subprocess.run(['cc', '-shared', '-fPIC', '-o', shim, HERE / 'late_clock.c'], check=True)
+    """with a clock that is a quarter of a slot late, its bid finds the slot closed, and its status shows the skew"""
+    if m.up.instrumented('dev.zipnet-1'):
+        raise Missing('needs a build without sanitizers')
+    shim, late_s = os.path.join(m.folder, 'late_clock.so'), round(m.slot_s / 4)
+    subprocess.run(['cc', '-shared', '-fPIC', f'-DLATE_S={late_s}', '-o', shim, HERE / 'late_clock.c'], check=True)
     m.stock()
     bot = m.alpha.sibling().unruly('slow').start(LD_PRELOAD=shim)
     bot.says(r'bid: .*slot: \d+ is closed')
-    until(lambda: -1001 <= bot.status()['skew_ms'] < -500, 'the skew')
+    until(lambda: 0.5 < -bot.status()['skew_ms'] / 1000 / late_s < 1.01, 'the skew')
 
 
 main([refusals, unruly_policies, loss_limit, embedded, killed, killed_before_intent, one_key_twice, late_clock])

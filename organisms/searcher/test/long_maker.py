@@ -88,11 +88,12 @@ def price_moves(m):
     retried(attempt)
     loss = int(bot.says(r'Landed, final, gain -(\d+)')[1])
     assert 0.9 < loss / (INVENTORY[0] * 0.1 * 0.02) <= 1, loss
+    bot.says('loss: limit reached')
 
 
 def stale_oracle(m):
     """without a fresh price it cancels its quotes and makes none; then it goes on"""
-    bot = m.desk.start()
+    bot = m.desk.sibling().start()
     bot.counts('bid')
     bot.skip()
     m.price.unlink()
@@ -162,7 +163,7 @@ def gateway(m):
     def cancels():
         slot = m.reach(0.1, 0.2)
         c.send(400, replacementUuid='b')
-        m.reach(0.55, 1)
+        m.reach(0.4, 1)
         assert c.post('eth_cancelBundle', replacementUuid='b') is None
         if m.trial.commit('offer', 'bids', slot)['bids'] or f'slot {slot}: withdrew' not in c.bot.said():
             raise SlotLost('the bid or its withdrawal came too late')

@@ -25,6 +25,9 @@ HERE = Path(__file__).resolve().parent
 LEVEL = 1000 * ETHER, 4_000_000_000_000
 TILTED = 1010 * ETHER, 3_960_513_678_625  # after 10 coins were sold into it
 GROSS = 24175212932119593
+# What is left of a slot at each deadline. Unlike the preset, these give the last stages as much time as the first.
+STAGES = {'zipnet': {'fold_ms': 0.8, 'done_ms': 0.72}, 'unseal': {'done_ms': 0.66},
+          'offer': {'close_ms': 0.42, 'done_ms': 0.22}, 'atelier': {'inputs_ms': 0.16, 'done_ms': 0.02}}
 RUN = 'run(address,address,address,bool,uint256,uint256,uint256,uint256,address)'
 
 
@@ -43,13 +46,15 @@ def set_keys(path, **values):
 class Market(contextlib.ExitStack):
     """kinds: {name: (decimals, fee in bps, silent)} of further tokens. Each token has two level pools."""
 
-    def open(self, kinds=None, verbose=False, wallets=3):
+    def open(self, kinds=None, verbose=False, wallets=3, preset=False):
         self.folder = self.enter_context(tempfile.TemporaryDirectory(prefix='coalition-market-'))
         self.slot_s = int(os.environ.get('SLOT', 0)) or slot_seconds(4)
         self.trial = t = self.enter_context(Trial(self.folder, '--slot', f'{self.slot_s}s', '--payload', 512,
                                                   wallets=wallets, verbose=verbose))
-        if wallets > 3:
-            t.edit('zipnet', places=120)
+        if not preset:
+            t.edit('zipnet', places=max(60, 2 * wallets))
+            for organism, parts in STAGES.items():
+                t.edit(organism, **{key: round(part * self.slot_s * 1000) for key, part in parts.items()})
         self.chain, self.lattice, self.bots = t.chain, t.file, []
         self.deploy({'plain': (6, 0, False), **(kinds or {})})
         atelier = Path(t.dir, 'atelier.toml').read_text()

@@ -12,6 +12,10 @@ class Unruly(searcher.Policy):
         mode, trade = Path('mode').read_text(), searcher.detect(view.pools)
         if mode == 'hang':
             signal.pause()
+        elif mode == 'wait' and trade:
+            print('it waits', flush=True)
+            while Path('mode').read_text() == 'wait':
+                time.sleep(0.01)
         elif mode == 'half':
             os.write(1, b'{"slot":')
         elif mode == 'stale':
