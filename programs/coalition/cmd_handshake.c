@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define PATH_BYTES 4096u
 
@@ -87,11 +88,17 @@ int cmd_handshake(int argc, char **argv)
     struct input in = {0};
     struct coa_handshake h;
     struct mk_fault fault = {{0}};
+    char local[PATH_BYTES];
+    const char *path;
     json_t *files, *missing;
     int status;
 
     handshake_parse(&in, argc, argv);
-    if (coa_handshake_make(&h, in.words.v[0], disk_loader(), &fault) != 0)
+    path = in.words.v[0];
+    snprintf(local, sizeof local, "%s/local.toml", path); /* of a directory of `up` */
+    if (access(local, F_OK) == 0)
+        path = local;
+    if (coa_handshake_make(&h, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&h.warnings);
     files = json_array();

@@ -4,6 +4,7 @@
 
 #include <coalition/service.h>
 
+#include <ctype.h>
 #include <string.h>
 
 static void emit_text(struct mk_buf *out, struct mk_str s)
@@ -12,7 +13,10 @@ static void emit_text(struct mk_buf *out, struct mk_str s)
     for (size_t i = 0; i < s.n; i++) {
         if (s.p[i] == '"' || s.p[i] == '\\')
             mk_buf_put_u8(out, '\\');
-        mk_buf_put_u8(out, (uint8_t)s.p[i]);
+        if (iscntrl((unsigned char)s.p[i]))
+            mk_buf_printf(out, "\\u%04x", (unsigned)s.p[i]);
+        else
+            mk_buf_put_u8(out, (uint8_t)s.p[i]);
     }
     mk_buf_put_u8(out, '"');
 }
@@ -203,6 +207,31 @@ static void emit_anchors(struct mk_buf *out, const struct emit_component *c)
         emit_list(out, "committee", c->committee, c->n_committee);
 }
 
+static void emit_if_stated(struct mk_buf *out, const char *key, struct mk_str s)
+{
+    if (s.p != NULL)
+        emit_key_text(out, key, s);
+}
+
+/** What a handshake says of a component, whoever runs it. */
+static void emit_notes(struct mk_buf *out, const struct coa_notes *n)
+{
+    emit_if_stated(out, "handshake", n->handshake);
+    emit_if_stated(out, "description", n->description);
+    emit_if_stated(out, "state_machine", n->state_machine);
+    emit_if_stated(out, "failure_policy", n->failure_policy);
+    emit_if_stated(out, "retention", n->retention);
+    if (n->ticket_root.some)
+        emit_key_id(out, "ticket_root", &n->ticket_root.v);
+}
+
+static void emit_publish(struct mk_buf *out, const struct coa_publish *p)
+{
+    emit_if_stated(out, "publish.change_channel", p->change_channel);
+    emit_if_stated(out, "publish.contact", p->contact);
+    emit_if_stated(out, "publish.notes", p->notes);
+}
+
 /** A module's table has the fields of its content, but for these three (read_module.c). */
 static void emit_module_field(struct mk_buf *out, struct mk_field f, const uint8_t *content)
 {
@@ -239,6 +268,7 @@ static void emit_module(struct mk_buf *out, const struct emit_coalition *e,
             emit_module_field(out, type->fields[i], s.content);
         emit_acl(out, &body->acl);
         emit_anchors(out, &e->modules[kind]);
+        emit_notes(out, &e->source->modules[kind]);
     }
     mk_arena_done(&arena);
 }
@@ -265,6 +295,7 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
     if (e->operator_ != NULL)
         emit_key_text(out, "operator", mk_str_of(e->operator_));
     emit_list(out, "peers", e->peers, e->n_peers);
+    emit_publish(out, &e->source->publish);
     for (size_t i = 0; i < c->lattices.n; i++) {
         mk_buf_put_str(out, "\n[[lattice]]\n");
         emit_key_text(out, "name", c->lattices.v[i].name);
@@ -272,9 +303,14 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
         if (c->lattices.v[i].content_hash.some)
             emit_key_id(out, "content_hash", &c->lattices.v[i].content_hash.v);
         emit_anchors(out, e->lattices != NULL ? &e->lattices[i] : NULL);
+        if (e->source->lattices != NULL)
+            emit_notes(out, &e->source->lattices[i]);
     }
-    for (size_t i = 0; i < c->organisms.n; i++)
+    for (size_t i = 0; i < c->organisms.n; i++) {
         emit_organism_ref(out, &c->organisms.v[i], e->organisms != NULL ? &e->organisms[i] : NULL);
+        if (e->source->organisms != NULL)
+            emit_notes(out, &e->source->organisms[i]);
+    }
     for (unsigned k = 0; k < COA_MODULE_KINDS; k++)
         emit_module(out, e, k);
     if (c->ticket_issuer != NULL) {
@@ -336,15 +372,14 @@ void emit_organism(struct mk_buf *out, const struct coa_organism_file *f,
                    const struct emit_component *anchors)
 {
     const struct coa_organism_config *o = &f->config;
-    struct mk_retention kept;
 
     mk_buf_printf(out, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
     emit_key_text(out, "name", o->name);
     if (o->network != NULL)
         emit_key_id(out, "network", o->network);
     emit_anchors(out, anchors);
-    if (f->notes.retention.p != NULL && mk_retention_parse(&kept, f->notes.retention, NULL) == 0)
-        emit_key_text(out, "retention", f->notes.retention);
+    emit_notes(out, &f->notes);
+    emit_publish(out, &f->publish);
     emit_acl(out, &o->acl);
     if (f->config.content.n > 0 || f->content != NULL)
         emit_content(out, f);

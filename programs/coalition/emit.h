@@ -15,6 +15,7 @@ struct emit_component {
 
 struct emit_coalition {
     const struct coa_coalition_config *config;
+    const struct coa_coalition_file *source; /* whose texts for the handshake are kept */
     const char *operator_;
     const struct mk_str *peers; /* cold-start hints */
     size_t n_peers;

@@ -65,8 +65,10 @@ static int layout_write_local(struct up *u)
     const struct coa_coalition_config *c = &u->file.config;
     struct emit_component *organisms =
         mk_arena_take(&u->arena, (c->organisms.n + 1) * sizeof *organisms);
-    struct emit_coalition e = {
-        .config = c, .operator_ = layout_hex_of(u, &u->operator_), .organisms = organisms};
+    struct emit_coalition e = {.config = c,
+                               .source = &u->file,
+                               .operator_ = layout_hex_of(u, &u->operator_),
+                               .organisms = organisms};
     struct coa_coalition_file back;
     struct mk_id id;
     struct mk_buf b = {0};

@@ -12,6 +12,8 @@
 #include <string.h>
 
 #define WHERE_MAX 64u
+#define RETIREMENT \
+    "A certified marker ends each surface, and names the replacement if there is one."
 
 enum {
     NEED_OPERATOR = 1,
@@ -71,17 +73,6 @@ static json_t *handshake_either(struct mk_str a, struct mk_str b)
 static void handshake_set_id(json_t *o, const char *key, const struct mk_id *id)
 {
     json_object_set_new(o, key, coa_json_id(id));
-}
-
-static json_t *handshake_datum(const struct mk_type *t, const void *value)
-{
-    struct mk_buf text = {0};
-    json_t *o;
-
-    mk_print_json(&text, t, value);
-    o = json_loadb((const char *)text.p, text.n, JSON_DECODE_ANY, NULL);
-    mk_buf_done(&text);
-    return o;
 }
 
 static json_t *handshake_contacts(const struct coa_contacts *c)
@@ -151,13 +142,13 @@ static void handshake_add_measurements(json_t *list, const struct mk_acl_clause 
     const struct mk_type *t = &mk_measurements_type;
 
     if (c->tag == mk_acl_clause_RequireTdx)
-        json_array_append_new(list, handshake_datum(t, &c->u.require_tdx.measurements));
+        json_array_append_new(list, coa_handshake_datum(t, &c->u.require_tdx.measurements));
     if (c->tag == mk_acl_clause_VerifyPeerTdx)
-        json_array_append_new(list, handshake_datum(t, &c->u.verify_peer_tdx.measurements));
+        json_array_append_new(list, coa_handshake_datum(t, &c->u.verify_peer_tdx.measurements));
     for (size_t i = 0; c->tag == mk_acl_clause_TdxInSet && i < c->u.tdx_in_set.set.n; i++)
-        json_array_append_new(list, handshake_datum(t, &c->u.tdx_in_set.set.v[i]));
+        json_array_append_new(list, coa_handshake_datum(t, &c->u.tdx_in_set.set.v[i]));
     for (size_t i = 0; c->tag == mk_acl_clause_PeerTdxInSet && i < c->u.peer_tdx_in_set.set.n; i++)
-        json_array_append_new(list, handshake_datum(t, &c->u.peer_tdx_in_set.set.v[i]));
+        json_array_append_new(list, coa_handshake_datum(t, &c->u.peer_tdx_in_set.set.v[i]));
 }
 
 /* A gate whose measurements stand in no clause needs them stated beside it. */
@@ -169,7 +160,7 @@ static void handshake_describe_tdx(struct part *p)
     bool gated = m->some;
 
     if (m->some)
-        json_array_append_new(list, handshake_datum(&mk_measurements_type, &m->v));
+        json_array_append_new(list, coa_handshake_datum(&mk_measurements_type, &m->v));
     for (size_t i = 0; p->acl != NULL && i < p->acl->clauses.n; i++) {
         gated |= handshake_gated_by_tdx(&p->acl->clauses.v[i]);
         if (!m->some)
@@ -211,7 +202,8 @@ static void handshake_describe(struct part *p)
     handshake_state(p, "ticket_root", root->some ? coa_json_id(&root->v) : NULL,
                     p->needs & NEED_TICKET_ROOT);
     if (p->acl != NULL)
-        json_object_set_new(p->o, "acl", handshake_datum(&mk_acl_clauses_type, &p->acl->clauses));
+        json_object_set_new(p->o, "acl",
+                            coa_handshake_datum(&mk_acl_clauses_type, &p->acl->clauses));
     handshake_describe_tdx(p);
     handshake_state(p, "committee", committee->n > 0 ? handshake_contacts(committee) : NULL,
                     p->needs & NEED_COMMITTEE);
@@ -229,19 +221,28 @@ static void handshake_publish(struct handshake *h, const struct coa_publish *p)
     struct mk_str none = {0};
 
     handshake_state(&whole, "change_channel", handshake_either(p->change_channel, none), true);
+    json_object_set_new(h->facts, "retirement", json_string(RETIREMENT));
     handshake_state(&whole, "contact", handshake_either(p->contact, none), false);
     handshake_state(&whole, "notes", handshake_either(p->notes, none), false);
 }
 
 /* --- organisms and lattices ------------------------------------------------------------------ */
 
+static json_t *handshake_spanned(const char *key, struct mk_str name, const struct mk_id *stable_id,
+                                 const struct mk_opt_id *pin)
+{
+    return json_pack("{s:o, s:o, s:o*}", key, handshake_text(name), "stable_id",
+                     coa_json_id(stable_id), "content_hash",
+                     pin->some ? coa_json_id(&pin->v) : NULL);
+}
+
 static json_t *handshake_spanned_lattices(const struct coa_lattice_refs *l)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; i < l->n; i++)
-        json_array_append_new(list, json_pack("{s:o, s:o}", "name", handshake_text(l->v[i].name),
-                                              "stable_id", coa_json_id(&l->v[i].stable_id)));
+    for (const struct coa_lattice_ref *r = l->v; r < l->v + l->n; r++)
+        json_array_append_new(list,
+                              handshake_spanned("name", r->name, &r->stable_id, &r->content_hash));
     return list;
 }
 
@@ -249,10 +250,23 @@ static json_t *handshake_spanned_organisms(const struct coa_organism_refs *o)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; i < o->n; i++)
-        json_array_append_new(list, json_pack("{s:o, s:o}", "role", handshake_text(o->v[i].role),
-                                              "stable_id", coa_json_id(&o->v[i].stable_id)));
+    for (const struct coa_organism_ref *r = o->v; r < o->v + o->n; r++)
+        json_array_append_new(list,
+                              handshake_spanned("role", r->role, &r->stable_id, &r->content_hash));
     return list;
+}
+
+/** A list of peers or a quote admits without any ticket, so there is no root to state. */
+static bool handshake_wants_tickets(const struct coa_organism_file *f)
+{
+    for (size_t i = 0; i < f->config.acl.clauses.n; i++) {
+        const struct mk_acl_clause *c = &f->config.acl.clauses.v[i];
+
+        if (c->tag != mk_acl_clause_PeerList && c->tag != mk_acl_clause_GateReaders &&
+            !handshake_gated_by_tdx(c))
+            return true;
+    }
+    return false;
 }
 
 static bool handshake_is_composite(const struct coa_organism_file *f)
@@ -271,6 +285,7 @@ static void handshake_organism_ids(json_t *o, const struct coa_organism_file *f)
     handshake_set_id(o, "organism_id", &ids.organism_id);
     handshake_set_id(o, "committee_id", &ids.committee);
     json_object_set_new(o, "surfaces", handshake_surface_list(&f->surfaces, &ids.stable_id));
+    coa_handshake_organism_service(o, f);
     json_object_set_new(o, "composite", json_boolean(handshake_is_composite(f)));
     if (f->config.lattices.n > 0)
         json_object_set_new(o, "spanned_lattices", handshake_spanned_lattices(&f->config.lattices));
@@ -291,7 +306,7 @@ static unsigned handshake_organism_needs(const struct coa_organism_file *f)
     unsigned needs = NEED_OPERATOR | NEED_COMMITTEE | NEED_DESCRIPTION | NEED_STATE_MACHINE |
                      NEED_FAILURE_POLICY | NEED_RETENTION;
 
-    return f->config.acl.clauses.n > 0 ? needs | NEED_TICKET_ROOT : needs; /* open: no ticket */
+    return handshake_wants_tickets(f) ? needs | NEED_TICKET_ROOT : needs;
 }
 
 void coa_handshake_organism(struct handshake *ret, const struct coa_organism_file *f)
@@ -301,6 +316,7 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
                      .other = &no_notes,
                      .acl = &f->config.acl,
                      .needs = handshake_organism_needs(f)};
+    struct mk_buf header = {0};
 
     handshake_begin(ret, "organism", f->config.name);
     p.o = ret->facts;
@@ -311,6 +327,9 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
     json_object_set_new(p.o, "content", coa_json_hex(f->config.content.p, f->config.content.n));
     handshake_describe(&p);
     handshake_publish(ret, &f->publish);
+    coa_print_organism_header(&header, &f->config);
+    json_object_set_new(p.o, "config_c", json_stringn((const char *)header.p, header.n));
+    mk_buf_done(&header);
 }
 
 static void handshake_lattice_organism(struct handshake *h, const struct coa_lattice_file *f,
@@ -367,11 +386,13 @@ static void handshake_coalition_lattice(struct handshake *h, const struct coa_co
                                         size_t i)
 {
     const struct coa_lattice_ref *l = &f->config.lattices.v[i];
+    const struct coa_notes *notes = f->lattices != NULL ? &f->lattices[i] : &no_notes;
+    const struct coa_lattice_file *own = notes->lattice;
     struct mk_member_id member = mk_member_id_of(&l->stable_id);
     struct part p = {.h = h,
                      .o = json_object(),
-                     .notes = f->lattices != NULL ? &f->lattices[i] : &no_notes,
-                     .other = &no_notes,
+                     .notes = notes,
+                     .other = own != NULL ? &own->notes : &no_notes,
                      .needs = NEED_OPERATOR | NEED_HANDSHAKE | NEED_TICKET_ROOT};
 
     snprintf(p.where, sizeof p.where, "lattice[%zu]", i);
@@ -379,6 +400,8 @@ static void handshake_coalition_lattice(struct handshake *h, const struct coa_co
     json_object_set_new(p.o, "name", handshake_text(l->name));
     handshake_set_id(p.o, "stable_id", &l->stable_id);
     json_object_set_new(p.o, "member_id", coa_json_id(&member));
+    if (own != NULL)
+        json_object_set_new(p.o, "chain_id", json_integer((json_int_t)own->config.chain_id));
     if (l->content_hash.some)
         handshake_set_id(p.o, "content_hash", &l->content_hash.v);
     handshake_describe(&p);
@@ -400,12 +423,14 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
                      .acl = own != NULL ? &own->config.acl : NULL,
                      .needs = NEED_OPERATOR | NEED_HANDSHAKE | NEED_FAILURE_POLICY};
 
-    if (own == NULL || own->config.acl.clauses.n > 0)
-        p.needs |= NEED_TICKET_ROOT; /* an open one needs no ticket */
+    if (own == NULL || handshake_wants_tickets(own))
+        p.needs |= NEED_TICKET_ROOT;
     if (own != NULL && handshake_is_composite(own))
         p.needs |= NEED_STATE_MACHINE;
     snprintf(p.where, sizeof p.where, "organism[%zu]", i);
-    snprintf(p.role, sizeof p.role, "organism %.*s", (int)r->role.n, r->role.p);
+    snprintf(p.role, sizeof p.role, "%sorganism %.*s",
+             own != NULL && handshake_is_composite(own) ? "composite " : "", (int)r->role.n,
+             r->role.p);
     json_object_set_new(p.o, "role", handshake_text(r->role));
     handshake_set_id(p.o, "stable_id", &r->stable_id);
     json_object_set_new(p.o, "member_id", coa_json_id(&member));
@@ -417,24 +442,6 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
         handshake_organism_ids(p.o, own);
     handshake_describe(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
-}
-
-/* The catalogue is all that Atlas's content says, and it stands above. */
-static void handshake_module_parameters(json_t *o, enum coa_module_kind kind,
-                                        struct mk_bytes content)
-{
-    struct mk_arena arena = {0};
-    const struct mk_type *t = coa_module_content_type(kind);
-    void *value = mk_arena_take(&arena, t->size);
-
-    if (kind != COA_ATLAS && mk_decode(value, t, content, &arena, NULL) == 0)
-        json_object_set_new(o, "parameters", handshake_datum(t, value));
-    if (kind == COA_CHRONICLE) {
-        const struct coa_chronicle_content *c = value;
-
-        json_object_set_new(o, "external_anchor", json_boolean(!mk_str_is(c->anchor, "none")));
-    }
-    mk_arena_done(&arena);
 }
 
 static void handshake_module_ids(json_t *o, enum coa_module_kind kind,
@@ -472,7 +479,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     p.acl = &body->acl;
     json_object_set_new(p.o, "instance", handshake_text(body->instance));
     handshake_module_ids(p.o, kind, &ids->modules[kind]);
-    handshake_module_parameters(p.o, kind, body->content);
+    coa_handshake_module_service(h, p.o, &f->config, kind);
     handshake_describe(&p);
 }
 

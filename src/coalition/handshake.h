@@ -13,11 +13,22 @@
 struct handshake {
     json_t *facts;
     json_t *missing;
+    const struct coa_service *const *services; /* set by the caller; may be NULL */
 };
 
 void coa_handshake_coalition(struct handshake *ret, const struct coa_coalition_file *f);
 void coa_handshake_organism(struct handshake *ret, const struct coa_organism_file *f);
 void coa_handshake_lattice(struct handshake *ret, const struct coa_lattice_file *f);
+
+/** A value as JSON; given. */
+json_t *coa_handshake_datum(const struct mk_type *t, const void *value);
+/** These add `parameters` and `machine` to a component's object, where its service is known. */
+void coa_handshake_organism_service(json_t *o, const struct coa_organism_file *f);
+void coa_handshake_module_service(const struct handshake *h, json_t *o,
+                                  const struct coa_coalition_config *c, enum coa_module_kind kind);
+
+/** Appends a C header that defines an organism's config, as coa_print_header() does. */
+void coa_print_organism_header(struct mk_buf *out, const struct coa_organism_config *c);
 
 /** Appends the page: self-contained, no script, nothing loaded from elsewhere. name is the file
  * name of the JSON, for a link. */

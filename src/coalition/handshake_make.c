@@ -1,6 +1,8 @@
 /* handshake_make.c - from a file to the finished texts of its handshake. */
 #include "coalition/handshake.h"
 
+#include <coalition/service.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -74,12 +76,14 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
     struct coa_coalition_file coalition;
     struct coa_organism_file organism;
     struct coa_lattice_file lattice;
-    struct handshake h;
+    struct handshake h = {0};
     enum coa_file_kind kind;
     int rv = coa_file_kind(&kind, path, bytes, reterr);
 
     if (rv != 0)
         return rv;
+    if (loader->load == coa_service_load)
+        h.services = mk_container_of(loader, struct coa_service_loader, loader)->services;
     switch (kind) {
     case COA_FILE_COALITION:
         rv = coa_coalition_file_parse(&coalition, path, bytes, loader, reterr);

@@ -34,6 +34,8 @@ static const char style[] =
     ".not{color:#b3261e;font-weight:600}\n"
     ".off h3{display:inline;font-weight:400}\n"
     "p{margin:.4rem 0}\n"
+    "table{width:100%;table-layout:fixed;border-collapse:collapse}\n"
+    "th,td{text-align:left;vertical-align:top;padding:.3rem;border-bottom:1px solid #8886}\n"
     "@media(prefers-color-scheme:dark){.not{color:#ff8a80}}\n"
     "@media(min-width:44rem){dl>div{display:grid;grid-template-columns:10rem 1fr;gap:.75rem}"
     "dt{margin-top:.2rem}}\n"
@@ -46,6 +48,8 @@ static const char style[] =
     "dt{display:inline;font-size:inherit;margin:0}dt::after{content:': '}dd{display:inline}"
     "dd>div{display:inline}dd>div+div::before{content:' \\00b7 '}code{font-size:5.5pt;"
     "line-height:1.1}.k{font-size:inherit}details,.layout{display:none!important}"
+    "th,td{padding:0;border:0}th{width:68%}th+th{width:auto}td>div{display:inline}td>div+div::"
+    "before{content:', '}"
     "p{margin:1pt 0}a{color:inherit}}\n"
     "</style>\n";
 
@@ -116,6 +120,11 @@ static void page_put_label(struct mk_buf *out, const char *key)
 
 static void page_put_value(struct mk_buf *out, const json_t *v);
 
+static bool page_is_screen_only(const char *key)
+{
+    return strcmp(key, "layout") == 0 || strcmp(key, "signature") == 0;
+}
+
 /* An object within a row, on as few lines as it takes; what is null there does not apply. */
 static void page_put_inner(struct mk_buf *out, const json_t *o)
 {
@@ -127,7 +136,7 @@ static void page_put_inner(struct mk_buf *out, const json_t *o)
         if (json_is_null(v))
             continue;
         mk_buf_printf(out, "<span%s>%s<span class=\"k\">",
-                      strcmp(key, "layout") == 0 ? " class=\"layout\"" : "", separator);
+                      page_is_screen_only(key) ? " class=\"layout\"" : "", separator);
         page_put_label(out, key);
         mk_buf_put_str(out, "</span> ");
         page_put_value(out, v);
@@ -190,7 +199,7 @@ static void page_put_row(struct mk_buf *out, const char *key, const json_t *v)
 /* The key that names a card. */
 static const char *page_title_key(const json_t *card)
 {
-    static const char *const keys[] = {"name", "role", "kind", "operator"};
+    static const char *const keys[] = {"name", "role", "kind"};
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         if (json_is_string(json_object_get(card, keys[i])))
@@ -250,8 +259,7 @@ static const struct {
 } sections[] = {{"lattices", "Lattices"},
                 {"organisms", "Organisms"},
                 {"modules", "Modules"},
-                {"ticket_issuer", "Ticket issuer"},
-                {"operators", "Operator roll call"}};
+                {"ticket_issuer", "Ticket issuer"}};
 
 static bool page_is_apart(const char *key)
 {
@@ -259,8 +267,43 @@ static bool page_is_apart(const char *key)
         if (strcmp(sections[i].key, key) == 0)
             return true;
     }
-    return strcmp(key, "name") == 0 || strcmp(key, "config_c") == 0 ||
-           strcmp(key, "config_hex") == 0;
+    return strcmp(key, "name") == 0 || strcmp(key, "operators") == 0 ||
+           strcmp(key, "config_c") == 0 || strcmp(key, "config_hex") == 0;
+}
+
+static void page_put_roll_call(struct mk_buf *out, const json_t *operators)
+{
+    size_t i;
+    json_t *row;
+
+    if (operators == NULL)
+        return;
+    mk_buf_put_str(out, "<section id=\"operators\"><h2>Operator roll call</h2>\n<table>\n"
+                        "<tr><th scope=\"col\">Operator</th><th scope=\"col\">Roles</th></tr>\n");
+    json_array_foreach(operators, i, row)
+    {
+        mk_buf_put_str(out, "<tr><td><div>");
+        page_put_value(out, json_object_get(row, "operator"));
+        mk_buf_put_str(out, "</div> ");
+        page_put_string(out, json_object_get(row, "name"));
+        mk_buf_put_str(out, "</td><td>");
+        page_put_list(out, json_object_get(row, "roles"));
+        mk_buf_put_str(out, "</td></tr>\n");
+    }
+    mk_buf_put_str(out, "</table></section>\n");
+}
+
+/* With this link, a feed reader finds the change channel from the page's address. */
+static void page_put_feed_link(struct mk_buf *out, const json_t *channel)
+{
+    const char *url = json_string_value(channel);
+    size_t n = json_string_length(channel);
+
+    if (url == NULL || !page_is_link(url, n) || strcmp(url + n - strlen(".atom"), ".atom") != 0)
+        return;
+    mk_buf_put_str(out, "<link rel=\"alternate\" type=\"application/atom+xml\" href=\"");
+    page_put_string(out, channel);
+    mk_buf_put_str(out, "\">\n");
 }
 
 static void page_put_definition(struct mk_buf *out, const json_t *facts, const char *key,
@@ -302,6 +345,7 @@ static void page_put_head(struct mk_buf *out, const struct handshake *h, const c
     mk_buf_put_str(out, "<title>");
     page_put_string(out, name);
     mk_buf_put_str(out, ": handshake</title>\n");
+    page_put_feed_link(out, json_object_get(h->facts, "change_channel"));
     mk_buf_put_str(out, style);
     mk_buf_put_str(out, "</head>\n<body>\n<main>\n<h1>");
     page_put_string(out, name);
@@ -325,6 +369,7 @@ void coa_handshake_page(struct mk_buf *out, const struct handshake *h, const cha
     page_put_head(out, h, name);
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++)
         page_put_section(out, h->facts, sections[i].key, sections[i].heading);
+    page_put_roll_call(out, json_object_get(h->facts, "operators"));
     page_put_missing(out, h->missing);
     page_put_definition(out, h->facts, "config_c", "The config as a C header");
     page_put_definition(out, h->facts, "config_hex", "The serialised config");

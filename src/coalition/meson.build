@@ -6,3 +6,4 @@ mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 
                     'read_module.c', 'read_node.c', 'read_organism.c', 'reader.c', 'referenced.c',
                     'serialise.c', 'service.c', 'stance.c', 'surfaces.c', 'toml.cc', 'toml_scan.c', 'tool.c', 'tree.c')
 mosaik_src += files('changes.c', 'edit.c')
+mosaik_src += files('handshake_service.c')

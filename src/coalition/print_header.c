@@ -1,5 +1,6 @@
-/* print_header.c - a coalition's config as a C header. */
-#include <coalition/report.h>
+/* print_header.c - a coalition's or an organism's config as a C header. */
+#include "coalition/handshake.h"
+
 #include <coalition/service.h>
 
 #include <ctype.h>
@@ -89,5 +90,33 @@ void coa_print_header(struct mk_buf *out, const struct coa_coalition_config *c)
     }
     mk_buf_printf(out, "    .retirement_policy = %s,\n};\n\n#endif\n",
                   c->retirement_policy == COA_LENIENT ? "COA_LENIENT" : "COA_CONSERVATIVE");
+    mk_buf_done(&name);
+}
+
+void coa_print_organism_header(struct mk_buf *out, const struct coa_organism_config *c)
+{
+    struct mk_buf name = {0};
+
+    print_identifier(&name, c->name);
+    mk_buf_put_u8(&name, 0);
+    mk_buf_printf(out,
+                  "#ifndef ORGANISM_%s_H\n#define ORGANISM_%s_H\n\n"
+                  "#include <coalition/config.h>\n\n"
+                  "static const struct coa_organism_config %s = {\n    .name = ",
+                  (char *)name.p, (char *)name.p, (char *)name.p);
+    print_value(out, &mk_name_type, &c->name, 1);
+    if (c->network != NULL) {
+        mk_buf_put_str(out, ",\n    .network = &(const struct mk_id)");
+        print_value(out, &mk_id_type, c->network, 1);
+    }
+    mk_buf_put_str(out, ",\n    .lattices = ");
+    print_value(out, &coa_lattice_refs_type, &c->lattices, 1);
+    mk_buf_put_str(out, ",\n    .organisms = ");
+    print_value(out, &coa_organism_refs_type, &c->organisms, 1);
+    mk_buf_put_str(out, ",\n    .content = ");
+    print_value(out, &coa_content_type, &c->content, 1);
+    mk_buf_put_str(out, ",\n    .acl = ");
+    print_value(out, &mk_acl_composition_type, &c->acl, 1);
+    mk_buf_put_str(out, ",\n};\n\n#endif\n");
     mk_buf_done(&name);
 }

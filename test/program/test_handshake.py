@@ -6,10 +6,12 @@
 Ids on the page and in the JSON are those of `freeze` and `organism`; every fact that the
 checklists demand is missed when it is taken out of a complete file. Speaks TAP.
 """
+import glob
 import html.parser
 import json
 import os
 import re
+import subprocess
 
 import frame
 from frame import HERE, ROOT, facts, refused, run, write
@@ -209,6 +211,32 @@ content_hash = "{got['content_hash']}"
     files = [os.path.join(folder, n) for n in ('some.lattice.json', 'price-feed.eur.json')]
     fingerprint = facts('freeze', coalition)['coalition_id']
     assert facts('verify', coalition, fingerprint, '--member', *files)['ok'] is True
+    with open(path, 'a', encoding='utf-8') as f:
+        f.write(f'operator = "{"06" * 32}"\nticket_root = "{"07" * 32}"\n')
+    with open(coalition, encoding='utf-8') as f:
+        write(folder, 'c.toml', f.read().replace('[[lattice]]', '[[lattice]]\nconfig = "lattice.toml"'))
+    missing, got, _ = handshake(coalition, folder)
+    assert [m for m in missing if m.startswith('lattice')] == ['lattice[0].handshake']
+    assert got['lattices'][0]['chain_id'] == 7
 
 
-frame.main(complete, roll_call, taken_away, not_shipped, strangers_text, same_bytes, members)
+def composite(folder):
+    """a composite's parameters, machine and pins are derived, and its header compiles"""
+    text = run('services', 'correlate', '--example')[1].replace(
+        '[content]', f'network = "other"\nacl = [{{ require = "peers", peers = ["{"05" * 32}"] }}]\n[content]')
+    text += f'content_hash = "{"08" * 32}"\n[publish]\nchange_channel = "https://a.example/x.atom"\n'
+    missing, got, page = handshake(write(folder, 'c.toml', text), folder)
+    assert 'ticket_root' not in missing and 'link' in page.tags
+    assert got['parameters']['base'] == 'EUR' and got['machine']['name'] == 'correlate+span'
+    assert [s.get('content_hash') for s in got['spanned_organisms']] == [None, '08' * 32]
+    subprocess.run(['cc', '-fsyntax-only', '-Werror', f'-I{ROOT}/include', write(folder, 'c.c', got['config_c'])], check=True)
+
+
+def every_service(folder):
+    """the example of each service has a handshake that names its machine"""
+    for path in glob.glob(os.path.join(ROOT, 'organisms', '*', 'example.toml')):
+        got = handshake(path, folder)[1]
+        assert all(c['machine']['signature'] for c in got.get('modules', [got]) if c.get('shipped', True)), path
+
+
+frame.main(composite, every_service, complete, roll_call, taken_away, not_shipped, strangers_text, same_bytes, members)
