@@ -1,5 +1,6 @@
 /* commands.c - `coalition chronicle ...`. */
 #include "chronicle/anchor.h"
+#include "chronicle/commands.h"
 #include "chronicle/copy.h"
 #include "chronicle/member.h"
 
@@ -9,12 +10,6 @@
 
 #define COMMAND_NONCE_BITS 53u /* so that JSON shows it as a number */
 #define COMMAND_DEPLOY_MS 120000u
-
-/** The log that FILE and --from name. */
-struct command_log {
-    struct chronicle_trust trust;
-    struct chronicle_source source;
-};
 
 static void command_print(struct coa_tool *t, struct mk_buf *line)
 {
@@ -70,7 +65,7 @@ static int command_trust(struct coa_tool *t, struct chronicle_trust *ret, const 
     return status;
 }
 
-static int command_open(struct coa_tool *t, struct command_log *ret)
+int chronicle_tool_open(struct coa_tool *t, struct command_log *ret)
 {
     int status = command_trust(t, &ret->trust, "FILE", coa_tool_word(t, "--deployment", 0));
 
@@ -122,22 +117,27 @@ static int command_draft(struct coa_tool *t, struct chronicle_draft *io)
     return coa_tool_value(t, "--tick", 0, &mk_u64_type, &io->tick.v.tick);
 }
 
-static int command_append(struct coa_tool *t)
+int chronicle_tool_append(struct coa_tool *t, struct chronicle_draft *d)
 {
-    struct chronicle_draft d = {0};
     struct command_log log;
     uint64_t seq = 0;
-    int status = command_trust(t, &log.trust, "FILE", NULL);
+    int status = chronicle_tool_open(t, &log);
 
     if (status == 0)
-        status = command_draft(t, &d);
-    if (status == 0)
-        status = command_source(t, &log.source, NULL);
-    if (status == 0)
-        status = command_send(t, &log, &seq, &d);
+        status = command_send(t, &log, &seq, d);
     if (status == 0)
         coa_tool_print(t, t->json ? "{\"seq\":%" PRIu64 "}" : "appended entry %" PRIu64, seq);
     return status;
+}
+
+static int command_append(struct coa_tool *t)
+{
+    struct chronicle_draft d = {0};
+    int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
+
+    if (status == 0)
+        status = command_draft(t, &d);
+    return status != 0 ? status : chronicle_tool_append(t, &d);
 }
 
 static int command_print_continuation(struct coa_tool *t, const struct command_log *log,
@@ -180,7 +180,7 @@ static int command_seal(struct coa_tool *t)
     if (status == 0)
         status = coa_tool_value(t, "--notes", 0, &coa_text_id_type, &published.notes);
     if (status == 0)
-        status = command_open(t, &log);
+        status = chronicle_tool_open(t, &log);
     if (status != 0)
         return status;
     published.coalition = chronicle_successor_id(&next);
@@ -274,7 +274,7 @@ static int command_tail(struct coa_tool *t)
     int rv = 0, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &count);
 
     if (status == 0)
-        status = command_open(t, &log);
+        status = chronicle_tool_open(t, &log);
     if (status == 0)
         status = coa_tool_fail(
             t, mk_feed_open(log.source.bond, &feed, chronicle_surfaces, &o, NULL, NULL), NULL);
@@ -290,7 +290,7 @@ static int command_list(struct coa_tool *t)
 {
     struct command_log log;
     struct mk_fault fault;
-    int status = command_open(t, &log);
+    int status = chronicle_tool_open(t, &log);
 
     if (status != 0)
         return status;
@@ -304,7 +304,7 @@ static int command_archive(struct coa_tool *t)
     struct command_log log;
     struct mk_fault fault;
     uint64_t size = 0;
-    int status = command_open(t, &log);
+    int status = chronicle_tool_open(t, &log);
 
     if (status == 0)
         status = coa_tool_fail(t, chronicle_copy_to(&log.trust, &log.source, &size, folder, &fault),
@@ -322,7 +322,7 @@ static int command_keys(struct coa_tool *t)
     struct chronicle_head h;
     struct command_log log;
     struct mk_fault fault;
-    int rv, status = command_open(t, &log);
+    int rv, status = chronicle_tool_open(t, &log);
 
     if (status != 0)
         return status;
@@ -352,7 +352,7 @@ static int command_prove(struct coa_tool *t)
     int status = coa_tool_value(t, "SEQ", 0, &mk_u64_type, &seq);
 
     if (status == 0)
-        status = command_open(t, &log);
+        status = chronicle_tool_open(t, &log);
     if (status == 0)
         status =
             coa_tool_fail(t, chronicle_prove(&log.trust, &log.source, &proof, seq, &fault), &fault);
@@ -421,7 +421,7 @@ static int command_verify(struct coa_tool *t)
     struct command_log log;
     struct mk_fault fault;
     const char *location;
-    int rv, status = command_open(t, &log);
+    int rv, status = chronicle_tool_open(t, &log);
 
     if (status != 0)
         return status;
@@ -449,6 +449,8 @@ static const char *const help[] = {
     "--nonce: Unique among the author's entries; default: random",
     "--tick: An Almanac tick to note in the entry",
     "--notes: Release notes, or their hash",
+    "--about: A member or module, by role, name or stable id; default: the coalition",
+    "-o: Replace this file instead of printing the feed",
     "--oldest: Begin with the oldest entry that the stream retains",
     "--count: Stop after so many entries",
     "--archive: The folder or URL of an archive to compare with",
@@ -466,6 +468,13 @@ const struct coa_command chronicle_commands[] = {
      "Sign an entry and append it.\nKIND is advisory or other:TAG with any text, or a kind such as "
      "member-added with JSON. PAYLOAD - reads standard input.",
      "seq", command_append, help},
+    {"advise", "FILE TEXT --key FILE [--about COMPONENT] [--nonce N]",
+     "Announce something to a coalition's integrators.\nThe advisory goes into the Chronicle, and "
+     "from there to the feed and to `coalition watch`. TEXT - reads standard input.",
+     "seq", chronicle_command_advise, help},
+    {"chronicle feed", "FILE [-o OUT]" COMMAND_SOURCE,
+     "Verify the log and print its operators' entries as an Atom feed.", NULL,
+     chronicle_command_feed, help},
     {"chronicle tail", "FILE [--oldest] [-n/--count N]", "Print entries as they are certified.",
      COMMAND_ENTRY_KEYS, command_tail, help},
     {"chronicle list", "FILE" COMMAND_SOURCE, "Verify the log and print all its entries.",

@@ -1,6 +1,7 @@
 /* driver.c - runs a member's duties, reports on them, and serves the log's files over HTTP. */
 #include "chronicle/anchor.h"
 #include "chronicle/member.h"
+#include "chronicle/notice.h"
 
 #include <inttypes.h>
 #include <mosaik/files.h>
@@ -12,7 +13,10 @@ struct driver {
     struct mk_host *host;
     const struct chronicle_machine *machine;
     struct chronicle_duty *duties[DRIVER_DUTIES + 1]; /* up to the first NULL */
-    bool gated; /* readers need a ticket, which HTTP cannot show */
+    bool gated;                       /* readers need a ticket, which HTTP cannot show */
+    struct chronicle_channel channel; /* without subjects if the driver got no coalition file */
+    struct chronicle_feed feed;
+    uint64_t fed; /* entries that the feed has seen */
     struct mk_arena arena;
 };
 #define DRIVER_OF(d) mk_container_of(d, struct driver, base)
@@ -82,6 +86,17 @@ static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)
         mk_metric_put(m, &chronicle_metrics[METRIC_FAILURES], &(*duty)->name, (*duty)->failures);
 }
 
+static void driver_put_feed(struct driver *d, struct mk_buf *ret)
+{
+    for (; d->fed < d->machine->log.tree.size; d->fed++) {
+        struct chronicle_entry e = chronicle_log_entry(&d->machine->log, d->fed);
+
+        chronicle_feed_add(&d->feed, &d->channel, &e);
+    }
+    mk_host_page_type(d->host, "application/atom+xml");
+    chronicle_feed_print(ret, &d->feed, &d->channel);
+}
+
 static bool driver_page(struct mk_driver *base, struct mk_str target, struct mk_buf *ret)
 {
     struct driver *d = DRIVER_OF(base);
@@ -91,6 +106,10 @@ static bool driver_page(struct mk_driver *base, struct mk_str target, struct mk_
 
     if (d->gated || tlog_cut(&path, '/').n > 0)
         return false;
+    if (mk_str_is(path, "feed.atom") && d->channel.n_subjects > 0) {
+        driver_put_feed(d, ret);
+        return true;
+    }
     file = chronicle_machine_file(d->machine, path.n > 0 ? path : MK_STR("checkpoint"), &scratch);
     /* A bundle holds strangers' bytes, which a browser must never take for a page. */
     mk_host_page_type(d->host,
@@ -106,6 +125,7 @@ static void driver_stop(struct mk_driver *base)
 
     for (struct chronicle_duty **duty = d->duties; *duty != NULL; duty++)
         chronicle_duty_free(*duty);
+    chronicle_feed_done(&d->feed);
     mk_arena_done(&d->arena);
     mk_free(d);
 }
@@ -174,6 +194,8 @@ int chronicle_driver_new(struct mk_driver **ret, const struct coa_start *s, stru
     d->base.ops = &driver_ops;
     d->machine = mk_container_of(s->machine, struct chronicle_machine, machine);
     d->gated = driver_is_gated(s);
+    if (s->coalition != NULL)
+        d->channel = chronicle_channel_of(s->coalition, &d->arena);
     rv = driver_add_duties(d, s, reterr);
     if (rv == 0)
         *ret = &d->base;

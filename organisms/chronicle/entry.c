@@ -1,6 +1,5 @@
 /* entry.c - one entry: its payload, its author's signature, and how people write and read it. */
-#include "chronicle/chronicle.h"
-#include "tlog/tlog.h"
+#include "chronicle/log.h"
 #include "typed.h"
 
 #include <coalition/service.h>
@@ -37,8 +36,7 @@ const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kin
     return mk_str_is(kind->u.other.tag, "source-catalog") ? &chronicle_source_catalog_type : NULL;
 }
 
-/** The decoded payload; NULL if it has no type or is not of it. */
-static const void *entry_value(const struct chronicle_entry *e, struct mk_arena *a)
+const void *chronicle_entry_value(const struct chronicle_entry *e, struct mk_arena *a)
 {
     const struct mk_type *type = chronicle_payload_type_of(&e->kind);
     void *value = type != NULL ? mk_arena_take(a, type->size) : NULL;
@@ -84,7 +82,7 @@ int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *m
     if (mk_verify(&e->author, mk_buf_bytes(&message), &e->author_signature) != 0)
         rv = mk_fault(reterr, MK_ESIGNATURE,
                       "author_signature: not the author's over this entry and this module");
-    else if (type != NULL && entry_value(e, &a) == NULL)
+    else if (type != NULL && chronicle_entry_value(e, &a) == NULL)
         rv = mk_fault(reterr, MK_EMALFORMED, "payload: not of the type %s", type->name);
     mk_buf_done(&message);
     mk_arena_done(&a);
@@ -102,8 +100,7 @@ int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq, const struct chr
 
 /* --- from text -------------------------------------------------------------------------------- */
 
-/** Appends "MemberAdded" as "member-added". */
-static void entry_put_kind(struct mk_buf *out, uint32_t tag)
+void chronicle_kind_print(struct mk_buf *out, uint32_t tag)
 {
     const char *name = chronicle_kind_type.fields[tag].name;
 
@@ -124,7 +121,7 @@ static int entry_parse_kind(struct chronicle_kind *ret, const char *text, struct
     for (uint32_t tag = 0; tag < chronicle_kind_Other; tag++) {
         size_t start = names.n;
 
-        entry_put_kind(&names, tag);
+        chronicle_kind_print(&names, tag);
         if (mk_str_is((struct mk_str){(char *)names.p + start, names.n - start}, text) ||
             strcasecmp(text, chronicle_kind_type.fields[tag].name) == 0) {
             ret->tag = tag;
@@ -188,44 +185,6 @@ int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalit
 
 /* --- for readers ------------------------------------------------------------------------------ */
 
-static bool entry_is_by(const struct chronicle_entry *e, const struct mk_opt_peer *peer)
-{
-    return peer->some && mk_peer_eq(&peer->v, &e->author);
-}
-
-static bool entry_is_by_member(const struct chronicle_entry *e, const struct coa_coalition_file *f,
-                               const struct mk_id *member)
-{
-    for (size_t i = 0; f->lattices != NULL && i < f->config.lattices.n; i++) {
-        if (mk_id_eq(&f->config.lattices.v[i].stable_id, member))
-            return entry_is_by(e, &f->lattices[i].operator);
-    }
-    for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
-        const struct coa_notes *notes = &f->organisms[i];
-
-        if (!notes->operator.some && notes->organism != NULL)
-            notes = &notes->organism->notes;
-        if (mk_id_eq(&f->config.organisms.v[i].stable_id, member))
-            return entry_is_by(e, &notes->operator);
-    }
-    return false;
-}
-
-bool chronicle_is_authoritative(const struct chronicle_entry *e, const struct coa_coalition_file *f)
-{
-    struct chronicle_member_rotated rotated;
-    struct chronicle_retired retired;
-
-    if (e->kind.tag <= chronicle_kind_CoalitionRetired && entry_is_by(e, &f->operator))
-        return true;
-    if (e->kind.tag == chronicle_kind_MemberRotated)
-        return mk_decode(&rotated, &chronicle_member_rotated_type, e->payload, NULL, NULL) == 0 &&
-               entry_is_by_member(e, f, &rotated.stable_id);
-    return e->kind.tag == chronicle_kind_OrganismRetired &&
-           mk_decode(&retired, &chronicle_retired_type, e->payload, NULL, NULL) == 0 &&
-           entry_is_by_member(e, f, &retired.component.stable_id);
-}
-
 static void entry_put_heading(struct mk_buf *out, const struct chronicle_entry *e,
                               bool authoritative)
 {
@@ -233,7 +192,7 @@ static void entry_put_heading(struct mk_buf *out, const struct chronicle_entry *
 
     mk_buf_printf(out, "%" PRIu64 "  %" PRIu64 "  %.16s  ", e->seq, e->unix_ms,
                   mk_peer_hex(&e->author, author));
-    entry_put_kind(out, e->kind.tag);
+    chronicle_kind_print(out, e->kind.tag);
     if (e->kind.tag == chronicle_kind_Other)
         mk_buf_printf(out, ":%.*s", (int)e->kind.u.other.tag.n, e->kind.u.other.tag.p);
     if (e->kind.tag <= chronicle_kind_CoalitionRetired)
@@ -246,7 +205,7 @@ void chronicle_entry_print(struct mk_buf *out, const struct chronicle_entry *e,
 {
     bool authoritative = chronicle_is_authoritative(e, f);
     struct mk_arena a = {0};
-    const void *value = entry_value(e, &a);
+    const void *value = chronicle_entry_value(e, &a);
 
     if (json) {
         mk_print_json(out, &chronicle_entry_type, e);

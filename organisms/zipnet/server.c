@@ -11,7 +11,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define NOTE "opened"
+/* A note of the slot before, restored within this one, would let it be opened a second time. */
+#define NOTE "opened.nobackup"
 #define NOTE_AGAIN_MS 200u
 
 #define OPENED_TABLE(F, S) \
@@ -116,7 +117,8 @@ static void server_step(struct lattice_driver *d)
     mk_arena_done(&arena);
 }
 
-/* The note may be lost, or be an old one from a backup, so the clock bounds the past as well. */
+/* The note may be lost, or be an old one from a copied disk, so the clock bounds the past as well.
+ */
 static void server_recall(struct server *s)
 {
     struct lattice_driver *d = &s->base;

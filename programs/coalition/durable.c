@@ -55,7 +55,7 @@ static int durable_check_replaceable(const char *path, struct mk_fault *reterr)
 }
 
 /* A folder that may not be read, or whose file system has no such sync, cannot be helped. */
-static int durable_sync_parent(const char *path)
+int durable_sync_parent(const char *path)
 {
     char copy[PATH_MAX];
     int fd, rv;

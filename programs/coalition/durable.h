@@ -11,5 +11,7 @@ int write_file(const char *path, struct mk_bytes content, unsigned mode, struct 
 int write_secret(const char *path, struct mk_bytes content, struct mk_fault *reterr);
 /** As mkdir(2): 0, or -1 and errno. */
 int mkdir_durably(const char *path, unsigned mode);
+/** Syncs the folder that holds path: 0, or -1 and errno. */
+int durable_sync_parent(const char *path);
 
 #endif

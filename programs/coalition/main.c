@@ -37,6 +37,9 @@ static const struct command commands[] = {
     {"map", "read a map with proofs; follow it", cmd_map},
     {"collection", "read, follow, write a collection of any shape", cmd_collection},
     {"handshake", "write a page and a JSON file for integrators", cmd_handshake},
+    {"watch", "tell an integrator what changed, and what to do", cmd_watch},
+    {"backup", "copy a node's data and files, also while it runs", cmd_backup},
+    {"restore", "bring a node back from a backup", cmd_restore},
     {"replay", "recompute a component from its log", cmd_replay},
     {"check", "verify quotes, tokens, proofs and histories offline", cmd_check},
     {"emulator", "create a TDX emulator, for development", cmd_emulator},
@@ -89,7 +92,7 @@ static void main_aliases(int argc, char **argv)
 
 static int main_unknown(const char *word)
 {
-    static const char *const verbs[] = {"txn", "lease", "lock", "watch"};
+    static const char *const verbs[] = {"txn", "lease", "lock"};
 
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
         if (strcmp(word, verbs[i]) == 0)

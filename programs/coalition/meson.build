@@ -2,6 +2,7 @@
 coalition_src = files(
   'agent.c',
   'attest.c',
+  'backup_files.c', 'backup_node.c', 'cmd_backup.c', 'cmd_restore.c', 'restore_survey.c',
   'check_eventlog.c',
   'check_jwt.c',
   'check_history.c',
@@ -40,6 +41,7 @@ coalition_src = files(
   'cmd_tickets.c',
   'cmd_up.c',
   'cmd_verify.c',
+  'cmd_watch.c',
   'deployment.c',
   'durable.c',
   'emit.c',

@@ -38,9 +38,8 @@ int recover_choose(const struct health *h, const struct health_member **ret)
             best = m;
     }
     if (best == NULL)
-        return complain(
-            STATUS_CHECK,
-            "no member has a log: start one of them on the newest copy of its directory");
+        return complain(STATUS_CHECK, "no member has a log: bring the newest backup back with "
+                                      "`coalition restore --accept-loss`");
     *ret = best;
     return 0;
 }

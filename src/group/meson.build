@@ -4,4 +4,4 @@ mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c
                     'outbox.c', 'overdue.c', 'peers.c', 'pending.c', 'query.c', 'quiet.c',
                     'recover.c', 'replica.c', 'reseat.c', 'rollback.c', 'serve.c', 'serve_reader.c',
                     'snap_fetch.c', 'snap_give.c', 'snap_take.c', 'status.c', 'time.c', 'trace.c',
-                    'turn.c', 'warning.c', 'wire.c', 'written.c')
+                    'stored.c', 'turn.c', 'warning.c', 'wire.c', 'written.c')

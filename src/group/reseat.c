@@ -27,10 +27,10 @@
  * Failure modes: the leader goes between two steps: the next one sees the same difference.
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
 #include "group/group_int.h"
+#include "group/written.h"
 
 #include <string.h>
 
-#define FACT_ROSTER "roster" /* pc(Roster), the newest that is known */
 #define FACT_PEERS "peers"   /* 32 bytes each: whom we had slots for, who leave included */
 #define STEP_NS (20 * MK_MS) /* between looks while something is to be done */
 #define SEAT_NS (500 * MK_MS)

@@ -12,6 +12,10 @@
 
 #define MK_MACHINE_TEXT 96u
 
+/* Facts that stored.c reads too. */
+#define FACT_FOUNDING "founding" /* pc(Founding) */
+#define FACT_ROSTER "roster"     /* pc(Roster), the newest that is known */
+
 /** "toy version 1 (5c0a...)": a machine as refusals name it; what a stranger calls it is made
  * printable and cut. Returns out. */
 const char *mk_machine_text(char out[MK_MACHINE_TEXT], struct mk_str name, uint64_t version,

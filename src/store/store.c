@@ -147,6 +147,17 @@ struct mk_store_group *mk_store_find(struct mk_store *s, const struct mk_id *id)
     return mk_stored_find(&s->state, id);
 }
 
+const struct mk_id *mk_store_next(const struct mk_store *s, size_t *cursor)
+{
+    while (*cursor < s->state.n) {
+        const struct mk_id *id = &s->state.groups[(*cursor)++]->id;
+
+        if (!mk_id_eq(id, &mk_top_own))
+            return id;
+    }
+    return NULL;
+}
+
 const struct mk_id *mk_store_next_used(const struct mk_store *s, size_t *cursor)
 {
     while (*cursor < s->state.n) {

@@ -88,7 +88,9 @@ int mk_store_status(const struct mk_store *s);
 struct mk_store_group *mk_store_group(struct mk_store *s, const struct mk_id *id);
 /** Only when it is there already; else NULL. */
 struct mk_store_group *mk_store_find(struct mk_store *s, const struct mk_id *id);
-/** The id of the next group that has entries or a snapshot, or NULL. *cursor starts at 0. */
+/** The id of the next group, or NULL. *cursor starts at 0. */
+const struct mk_id *mk_store_next(const struct mk_store *s, size_t *cursor);
+/** The same among the groups that have entries or a snapshot. */
 const struct mk_id *mk_store_next_used(const struct mk_store *s, size_t *cursor);
 
 /** Why what is known of this group is not all that was durable once: bits have turned in its

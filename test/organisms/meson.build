@@ -32,6 +32,7 @@ endforeach
 
 organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}
 organisms_live += {'modules': files('live_modules.py')}
+organisms_heavy += {'backup': files('live_backup.py')}
 organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
 # A live test gets the program as its argument and can import the beds and the package `mosaik`.
 organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 'test/live',

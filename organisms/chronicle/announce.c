@@ -1,0 +1,153 @@
+/* announce.c - the commands of the change channel: `advise` and `chronicle feed`. */
+#include "chronicle/commands.h"
+#include "chronicle/notice.h"
+#include "tlog/tlog.h"
+
+#include <string.h>
+
+#define ANNOUNCE_TEXT_MAX 7000u /* leaves room in the payload for any reference */
+
+static int announce_read_text(struct coa_tool *t, struct mk_buf *out)
+{
+    const char *word = coa_tool_word(t, "TEXT", 0);
+    struct mk_bytes given = MK_BYTES(word, strlen(word));
+    int status = strcmp(word, "-") == 0 ? coa_tool_read(t, word, false, &given) : 0;
+    struct mk_str text;
+
+    if (status != 0)
+        return status;
+    text = tlog_text_clean(given, &t->arena);
+    if (text.n <= 1)
+        return coa_tool_misuse(t, "the text is empty");
+    if (!mk_utf8_valid(text.p, text.n) || memchr(text.p, 0, text.n) != NULL)
+        return coa_tool_misuse(t, "the text is not UTF-8; convert it with iconv");
+    mk_buf_put(out, text.p, text.n - 1); /* without the last newline */
+    return 0;
+}
+
+static int announce_find_subject(struct coa_tool *t, const struct chronicle_channel *c,
+                                 struct mk_component_ref *ret)
+{
+    const char *name = coa_tool_word(t, "--about", 0);
+    struct mk_buf known = {0};
+    char hex[MK_ID_HEX];
+    unsigned found = 0;
+    int status = 0;
+
+    *ret = c->subjects[0].ref;
+    if (name == NULL)
+        return 0;
+    for (const struct chronicle_subject *s = c->subjects; s < c->subjects + c->n_subjects; s++) {
+        mk_buf_printf(&known, "%s%s", known.n > 0 ? ", " : "", s->ref.role.p);
+        if (mk_str_is(s->ref.role, name) || (s->name.n > 0 && mk_str_is(s->name, name)) ||
+            strcmp(mk_id_hex(&s->ref.stable_id, hex), name) == 0) {
+            *ret = s->ref;
+            found++;
+        }
+    }
+    if (found == 0)
+        status = coa_tool_misuse(t, "--about: the file has no %s, but %.*s", name, (int)known.n,
+                                 (const char *)known.p);
+    else if (found > 1)
+        status = coa_tool_misuse(t, "--about: several are called %s; give the stable id", name);
+    mk_buf_done(&known);
+    return status;
+}
+
+/** Appends pc(Advisory). */
+static int announce_compose(struct coa_tool *t, const struct chronicle_channel *c,
+                            struct mk_buf *out)
+{
+    struct chronicle_advisory advisory;
+    struct mk_buf text = {0};
+    int status = announce_find_subject(t, c, &advisory.component);
+
+    if (status == 0)
+        status = announce_read_text(t, &text);
+    if (status == 0 && text.n > ANNOUNCE_TEXT_MAX)
+        status = coa_tool_misuse(t, "the text has %zu bytes and the limit is %u; link to the rest",
+                                 text.n, ANNOUNCE_TEXT_MAX);
+    advisory.text = (struct mk_str){(const char *)text.p, text.n};
+    if (status == 0)
+        mk_encode(out, &chronicle_advisory_type, &advisory);
+    mk_buf_done(&text);
+    return status;
+}
+
+/* The committee would take anybody's advisory, but no reader would show it. */
+static int announce_check_author(struct coa_tool *t, const struct chronicle_channel *c,
+                                 const struct chronicle_draft *d)
+{
+    struct chronicle_entry e = {.kind = d->kind, .payload = d->payload};
+    const struct mk_key *key;
+    int status = coa_tool_key(t, 0, &key);
+
+    if (status != 0)
+        return status;
+    e.author = key->peer;
+    if (chronicle_is_notice(c, &e))
+        return 0;
+    return coa_tool_error(t, MK_EREFUSED,
+                          "%s: readers would ignore this advisory; use the key of the coalition's "
+                          "operator, or that of a member's operator with --about MEMBER",
+                          coa_tool_word(t, "--key", 0));
+}
+
+int chronicle_command_advise(struct coa_tool *t)
+{
+    struct chronicle_draft d = {.kind.tag = chronicle_kind_Advisory};
+    struct chronicle_channel channel;
+    struct mk_buf payload = {0};
+    int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
+
+    if (status != 0)
+        return status;
+    channel = chronicle_channel_of(t->coalition, &t->arena);
+    status = announce_compose(t, &channel, &payload);
+    d.coalition = channel.ids.coalition_id;
+    d.payload = mk_buf_bytes(&payload);
+    if (status == 0)
+        status = announce_check_author(t, &channel, &d);
+    if (status == 0)
+        status = chronicle_tool_append(t, &d);
+    mk_buf_done(&payload);
+    return status;
+}
+
+struct gathering {
+    struct chronicle_channel channel;
+    struct chronicle_feed feed;
+};
+
+static void announce_gather(void *arg, const struct chronicle_entry *e)
+{
+    struct gathering *g = arg;
+
+    chronicle_feed_add(&g->feed, &g->channel, e);
+}
+
+int chronicle_command_feed(struct coa_tool *t)
+{
+    const char *path = coa_tool_word(t, "-o", 0);
+    struct gathering g = {0};
+    struct mk_buf atom = {0};
+    struct command_log log;
+    struct mk_fault fault;
+    int status = chronicle_tool_open(t, &log);
+
+    if (status != 0)
+        return status;
+    if (path == NULL)
+        log.source.progress = NULL; /* standard output is the feed */
+    g.channel = chronicle_channel_of(t->coalition, &t->arena);
+    status = coa_tool_fail(t, chronicle_each(&log.trust, &log.source, announce_gather, &g, &fault),
+                           &fault);
+    chronicle_feed_print(&atom, &g.feed, &g.channel);
+    if (status == 0 && path != NULL)
+        status = coa_tool_write(t, path, false, mk_buf_bytes(&atom));
+    else if (status == 0)
+        coa_tool_print(t, "%.*s", (int)atom.n - 1, (const char *)atom.p);
+    mk_buf_done(&atom);
+    chronicle_feed_done(&g.feed);
+    return status;
+}

@@ -1,0 +1,79 @@
+/* backup.h - what `backup` and `restore` share (docs/backup.md).
+ *
+ *   BACKUP/manifest.json   whose it is, and each file's BLAKE3; written last
+ *   BACKUP/files/          the node file, and the files of its folder that it names
+ *   BACKUP/data/           the node's `dir`
+ *
+ * Files get mode 0600 and folders 0700. Functions return an exit status, after a complaint. */
+#ifndef PROGRAMS_BACKUP_H
+#define PROGRAMS_BACKUP_H
+
+#include "program.h"
+
+#include <mosaik/stored.h>
+
+#define BACKUP_FORMAT "coalition.backup.v1"
+#define BACKUP_MANIFEST "manifest.json"
+#define BACKUP_FILES "files/"
+#define BACKUP_DATA "data/"
+#define BACKUP_STAGE ".restoring" /* in the node's `dir` */
+
+/** Prints what a backup holds. */
+void backup_print(const char *folder, json_t *manifest, bool json);
+
+/* --- backup_files.c --------------------------------------------------------------------------- */
+
+/** folder/name; lent from a. */
+const char *backup_join(struct mk_arena *a, const char *folder, const char *name);
+/** What follows the prefix in path; NULL: it begins otherwise. */
+const char *backup_below(const char *path, const char *prefix);
+/** Is this path, relative to a node's `dir`, part of a log or a snapshot? */
+bool backup_is_log(const char *path);
+/** Appends the paths of all regular files below folder/part, relative to folder, to the array. part
+ * is empty or ends with a slash. A file or folder that vanishes meanwhile is left out. */
+int backup_list(json_t *paths, const char *folder, const char *part);
+/** Brings a copy up to date, and makes the folders above it. It does not sync, and a source that
+ * has vanished is no error. */
+int backup_copy(const char *from, const char *to);
+/** Makes the folders above a path. */
+int backup_make_parents(const char *path);
+/** The BLAKE3 of a file. Its size is added to *io_bytes. */
+int backup_hash(const char *path, struct mk_id *ret, uint64_t *io_bytes);
+/** Makes a file and its name durable. */
+int backup_sync(const char *path);
+/** Removes a folder that this command made, with all that is in it. */
+void backup_discard(const char *folder);
+/** Complains of errno. */
+int backup_failed(const char *path);
+
+/* --- backup_node.c ---------------------------------------------------------------------------- */
+
+struct backup_node {
+    const char *path, *key, *dir;
+    struct coa_node_file file;
+    struct mk_peer peer;
+    json_t *components; /* that it is a member of: {deployment: {name, type}} */
+    json_t *addresses;  /* all that its files state: {peer: "peer@host:port"} */
+    json_t *named;      /* the paths of the files that it names, as keys; without the key file */
+    struct mk_arena arena;
+};
+/** Reads a node file and all that it names. End with _close(), also after a failure. */
+int backup_node_open(struct backup_node *ret, const char *path);
+void backup_node_close(struct backup_node *n);
+/** {component, type, deployment, entries, members}; given. The first two are null if the node file
+ * does not name that deployment. */
+json_t *backup_describe(const struct backup_node *n, const struct mk_stored_log *log);
+/** The component of such an object, or else its deployment. */
+const char *backup_name_of(const json_t *log);
+/** mk_stored_logs_check() of a folder; it returns that function's code, and does not complain. */
+int backup_check_logs(const char *folder, struct mk_stored_logs *ret, struct mk_arena *a,
+                      struct mk_fault *reterr);
+
+/* --- restore_survey.c ------------------------------------------------------------------------- */
+
+/** Asks the other members which of these logs nobody else has, and sets ret_lost[i] for those. It
+ * fails if that cannot be told of a component that the node file names. */
+int restore_survey(const struct backup_node *n, struct mk_stored_logs logs, uint32_t timeout_ms,
+                   bool *ret_lost);
+
+#endif

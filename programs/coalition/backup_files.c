@@ -1,0 +1,189 @@
+/* backup_files.c - listing, copying and hashing files of any size (backup.h). */
+#include "backup.h"
+#include "text.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define COPY_BYTES (64u << 20) /* of one system call */
+#define HASH_BYTES (64u << 10)
+#define SETTLED_MS 50 /* more than the step of a file's modification time */
+#define WALK_DESCRIPTORS 16
+
+const char *backup_join(struct mk_arena *a, const char *folder, const char *name)
+{
+    return text_of_format(a, "%s/%s", folder, name);
+}
+
+const char *backup_below(const char *path, const char *prefix)
+{
+    return strncmp(path, prefix, strlen(prefix)) == 0 ? path + strlen(prefix) : NULL;
+}
+
+bool backup_is_log(const char *path)
+{
+    return backup_below(path, "log/") != NULL || backup_below(path, "snap/") != NULL;
+}
+
+int backup_failed(const char *path)
+{
+    return complain(STATUS_CHECK, "%s: %s", path, strerror(errno));
+}
+
+static int backup_list_entry(json_t *paths, const char *folder, const char *name,
+                             struct mk_arena *a)
+{
+    const char *path = backup_join(a, folder, name);
+    struct stat st;
+
+    if (stat(path, &st) != 0)
+        return errno == ENOENT ? 0 : backup_failed(path);
+    if (!mk_utf8_valid(name, strlen(name)))
+        return complain(STATUS_CHECK, "%s: the name is not UTF-8; rename or move the file", path);
+    if (S_ISDIR(st.st_mode))
+        return backup_list(paths, folder, backup_join(a, name, ""));
+    if (S_ISREG(st.st_mode))
+        json_array_append_new(paths, json_string(name));
+    return 0;
+}
+
+int backup_list(json_t *paths, const char *folder, const char *part)
+{
+    struct mk_arena a = {0};
+    const char *path = backup_join(&a, folder, part);
+    struct dirent **entries = NULL;
+    int n = scandir(path, &entries, NULL, alphasort);
+    int status = n < 0 && errno != ENOENT ? backup_failed(path) : 0;
+
+    for (int i = 0; i < n; i++) {
+        const char *name = entries[i]->d_name;
+
+        if (status == 0 && strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
+            strcmp(name, "lost+found") != 0)
+            status = backup_list_entry(paths, folder, text_of_format(&a, "%s%s", part, name), &a);
+        free(entries[i]);
+    }
+    free(entries);
+    mk_arena_done(&a);
+    return status;
+}
+
+int backup_make_parents(const char *path)
+{
+    char *folder = mk_strdup(path);
+    int status = 0;
+
+    for (char *end = folder; status == 0 && (end = strchr(end + 1, '/')) != NULL; *end = '/') {
+        *end = '\0';
+        if (mkdir_durably(folder, 0700) != 0 && errno != EEXIST)
+            status = backup_failed(folder);
+    }
+    mk_free(folder);
+    return status;
+}
+
+static int64_t backup_ms(struct timespec t)
+{
+    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
+/* A copy gets its source's time only if no further write can fall into the same instant. */
+static int backup_transfer(int in, const struct stat *source, const char *to)
+{
+    struct timespec now, times[2] = {{.tv_nsec = UTIME_OMIT}, {0}};
+    int status, out = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+    ssize_t n;
+
+    if (out < 0)
+        return backup_failed(to);
+    clock_gettime(CLOCK_REALTIME, &now);
+    times[1] = source->st_mtim;
+    if (backup_ms(now) - backup_ms(source->st_mtim) < SETTLED_MS)
+        times[1].tv_sec--;
+    do
+        n = sendfile(out, in, NULL, COPY_BYTES);
+    while (n > 0 || (n < 0 && errno == EINTR));
+    status = n < 0 ? backup_failed(to) : 0;
+    (void)futimens(out, times); /* without it the file is merely copied again */
+    return close(out) != 0 && status == 0 ? backup_failed(to) : status;
+}
+
+static bool backup_is_current(const struct stat *source, const char *copy)
+{
+    struct stat st;
+
+    return stat(copy, &st) == 0 && st.st_size == source->st_size &&
+           backup_ms(st.st_mtim) == backup_ms(source->st_mtim);
+}
+
+int backup_copy(const char *from, const char *to)
+{
+    int status, in = open(from, O_RDONLY | O_CLOEXEC);
+    struct stat source;
+
+    if (in < 0)
+        return errno == ENOENT ? 0 : backup_failed(from);
+    status = fstat(in, &source) == 0 ? backup_make_parents(to) : backup_failed(from);
+    if (status == 0 && !backup_is_current(&source, to))
+        status = backup_transfer(in, &source, to);
+    close(in);
+    return status;
+}
+
+int backup_hash(const char *path, struct mk_id *ret, uint64_t *io_bytes)
+{
+    uint8_t block[HASH_BYTES];
+    struct mk_hasher hasher;
+    struct stat st;
+    ssize_t n;
+    int status, fd;
+
+    if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
+        return complain(STATUS_CHECK, "%s: it is not a regular file", path);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return backup_failed(path);
+    mk_hasher_init(&hasher);
+    while ((n = read(fd, block, sizeof block)) > 0) {
+        mk_hasher_put(&hasher, block, (size_t)n);
+        *io_bytes += (uint64_t)n;
+    }
+    status = n < 0 ? backup_failed(path) : 0;
+    *ret = mk_hasher_end(&hasher);
+    mk_wipe(block, sizeof block); /* the file may be a key */
+    mk_wipe(&hasher, sizeof hasher);
+    close(fd);
+    return status;
+}
+
+int backup_sync(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int status =
+        fd >= 0 && fsync(fd) == 0 && durable_sync_parent(path) == 0 ? 0 : backup_failed(path);
+
+    if (fd >= 0)
+        close(fd);
+    return status;
+}
+
+static int backup_remove(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    (void)st;
+    (void)type;
+    (void)at;
+    return remove(path);
+}
+
+void backup_discard(const char *folder)
+{
+    nftw(folder, backup_remove, WALK_DESCRIPTORS, FTW_DEPTH | FTW_PHYS);
+}

@@ -1,0 +1,147 @@
+/* backup_node.c - what a node file says about its node: files, components, peers (backup.h). */
+#include "backup.h"
+#include "components.h"
+
+#include <coalition/bind.h>
+
+/** Notes each file that is read through it. */
+struct recorder {
+    struct coa_service_loader base;
+    json_t *named;
+};
+
+static int backup_record(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                         struct mk_fault *reterr)
+{
+    json_object_set_new_nocheck(mk_container_of(l, struct recorder, base.loader)->named, path,
+                                json_true());
+    return read_file(path, ret, reterr);
+}
+
+static void backup_note_file(struct backup_node *n, struct mk_str path)
+{
+    if (path.p != NULL)
+        json_object_set_new_nocheck(n->named, path_beside(&n->arena, n->path, path), json_true());
+}
+
+/** The first address of a peer counts. */
+static void backup_note_address(struct backup_node *n, struct mk_str address)
+{
+    struct coa_contact contact;
+    char peer[MK_ID_HEX];
+
+    if (coa_contact_parse(&contact, address, NULL) == 0 &&
+        json_object_get(n->addresses, mk_peer_hex(&contact.peer, peer)) == NULL)
+        json_object_set_new(n->addresses, peer, json_text(address));
+}
+
+/** Notes a coalition or organism file, the files that it names, and its peers. */
+static int backup_note_config(struct backup_node *n, struct mk_str path, struct mk_fault *reterr)
+{
+    struct recorder recorder = {COA_SERVICE_LOADER(backup_record, coa_services), n->named};
+    struct coa_coalition_file f;
+    int rv;
+
+    if (path.p == NULL)
+        return 0;
+    rv = coa_file_open(&f, path_beside(&n->arena, n->path, path), &recorder.base.loader, reterr);
+    for (size_t i = 0; rv == 0 && i < f.peers.n; i++)
+        backup_note_address(n, f.peers.v[i].address);
+    coa_coalition_file_done(&f);
+    return rv;
+}
+
+static int backup_note_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
+{
+    struct backup_node *n = arg;
+    char hex[MK_ID_HEX];
+
+    (void)fault;
+    for (size_t i = 0; i < o->n_addresses; i++)
+        backup_note_address(n, o->addresses[i]);
+    if (!o->replica)
+        json_object_set_new(n->components, mk_id_hex(&o->deployment, hex),
+                            json_pack("{s:o, s:s}", "name", json_text(o->label), "type", o->type));
+    o->machine->ops->free(o->machine);
+    return 0;
+}
+
+static int backup_note_all(struct backup_node *n, struct mk_fault *reterr)
+{
+    const struct component_use use = {backup_note_component, n};
+    int rv = 0;
+
+    json_object_set_new_nocheck(n->named, n->path, json_true());
+    for (size_t i = 0; i < n->file.peers.n; i++)
+        backup_note_address(n, n->file.peers.v[i].address);
+    for (size_t i = 0; i < n->file.n_tickets; i++)
+        backup_note_file(n, n->file.tickets[i]);
+    for (size_t i = 0; rv == 0 && i < n->file.n_components; i++) {
+        const struct coa_node_component *c = &n->file.components[i];
+
+        backup_note_file(n, c->deployment);
+        backup_note_file(n, c->settings);
+        rv = backup_note_config(n, c->coalition, reterr);
+        if (rv == 0)
+            rv = backup_note_config(n, c->file, reterr);
+    }
+    return rv != 0 ? rv : each_component(n->path, &n->file, use, &n->arena, reterr);
+}
+
+int backup_node_open(struct backup_node *ret, const char *path)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_bytes text;
+    struct mk_key key;
+
+    *ret = (struct backup_node){path, .components = json_object(), .addresses = json_object(),
+                                .named = json_object()};
+    if (load_kept(&ret->arena, path, &text, &fault) != 0 ||
+        coa_node_file_parse(&ret->file, path, text, &fault) != 0 ||
+        backup_note_all(ret, &fault) != 0)
+        return complain_of(MK_EINVALID, &fault);
+    ret->dir = path_beside(&ret->arena, path, ret->file.dir);
+    ret->key = path_beside(&ret->arena, path, ret->file.key);
+    if (load_key(&key, ret->key, &fault) != 0)
+        return complain(STATUS_USAGE, "%s; the node's own key must be in place", fault.text);
+    ret->peer = key.peer;
+    mk_key_done(&key);
+    return 0;
+}
+
+void backup_node_close(struct backup_node *n)
+{
+    json_decref(n->components);
+    json_decref(n->addresses);
+    json_decref(n->named);
+    coa_node_file_done(&n->file);
+    mk_arena_done(&n->arena);
+}
+
+json_t *backup_describe(const struct backup_node *n, const struct mk_stored_log *log)
+{
+    char hex[MK_ID_HEX];
+    const json_t *named = json_object_get(n->components, mk_id_hex(&log->roster.deployment, hex));
+
+    return json_pack("{s:O, s:O, s:s, s:I, s:I}", "component", json_object_get(named, "name"),
+                     "type", json_object_get(named, "type"), "deployment", hex, "entries",
+                     (json_int_t)log->last, "members", (json_int_t)log->roster.peers.n);
+}
+
+const char *backup_name_of(const json_t *log)
+{
+    return text_at(log,
+                   json_is_string(json_object_get(log, "component")) ? "component" : "deployment");
+}
+
+int backup_check_logs(const char *folder, struct mk_stored_logs *ret, struct mk_arena *a,
+                      struct mk_fault *reterr)
+{
+    struct mk_env *loop = NULL;
+    int rv = mk_loop_open(&loop, folder, reterr);
+
+    if (rv == 0)
+        rv = mk_stored_logs_check(loop, ret, a, reterr);
+    mk_loop_free(loop);
+    return rv;
+}

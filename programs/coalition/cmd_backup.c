@@ -1,0 +1,283 @@
+/* cmd_backup.c - `coalition backup NODE -o BACKUP`: a verified copy of a node, which may be
+ * running.
+ *
+ * A running node appends to its log, reuses segments and replaces snapshots, so one pass over the
+ * files can give a copy that never existed. Therefore the copy is opened as a store, and the files
+ * that changed are copied again until it is whole. */
+#include "backup.h"
+#include "text.h"
+
+#include "chronicle/notice.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define PASSES_MAX 20u
+
+struct backup {
+    struct words words; /* NODE */
+    const char *folder;
+    bool with_key;
+
+    struct backup_node node;
+    const char *data; /* the copy of its `dir` */
+    struct mk_stored_logs logs;
+    json_t *outside; /* named files that are not in the backup */
+    struct mk_arena arena;
+};
+
+static void backup_parse(struct backup *b, int argc, char **argv)
+{
+    const struct cli_option options[] = {
+        {"output", 'o', "BACKUP", "The folder to create", .text = &b->folder, .required = true},
+        {"with-key", 0, NULL,
+         "Include the node's key; whoever reads the backup can then act as the node",
+         .given = &b->with_key},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "NODE -o BACKUP",
+        .about = "Copy a node's data and the files that the node file NODE names, and verify the "
+                 "copy. The node may keep running.\vBring it back only with `coalition restore`: a "
+                 "log that is copied back by hand can lose acknowledged writes.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1,
+    };
+
+    parse_command(&b->words, &syntax, argc, argv);
+}
+
+/** The path of a file relative to a folder; NULL: it is not inside. The file may be a link. */
+static const char *backup_inside(struct backup *b, const char *folder, const char *file)
+{
+    char outer[PATH_MAX], inner[PATH_MAX];
+
+    if (realpath(folder, outer) == NULL ||
+        realpath(path_beside(&b->arena, file, MK_STR(".")), inner) == NULL)
+        return NULL;
+    return backup_below(backup_join(&b->arena, inner, basename(file)),
+                        backup_join(&b->arena, outer, ""));
+}
+
+static int backup_named_files(struct backup *b)
+{
+    const char *home = path_beside(&b->arena, b->node.path, MK_STR(".")), *path;
+    json_t *unused;
+    int status = 0;
+
+    if (b->with_key)
+        json_object_set_new_nocheck(b->node.named, b->node.key, json_true());
+    else
+        json_array_append_new(b->outside, json_string(b->node.key));
+    json_object_foreach(b->node.named, path, unused)
+    {
+        const char *name = backup_inside(b, home, path);
+
+        if (name == NULL || access(path, F_OK) != 0)
+            json_array_append_new(b->outside, json_string(path));
+        else if (status == 0)
+            status = backup_copy(
+                path, text_of_format(&b->arena, "%s/" BACKUP_FILES "%s", b->folder, name));
+    }
+    return status;
+}
+
+static bool backup_leaves_out(const char *name)
+{
+    static const char *const patterns[] = {"damaged/*",        "lock",           "*.tmp", "*.part",
+                                           "notes/*.nobackup", BACKUP_STAGE "/*"};
+
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+        if (fnmatch(patterns[i], name, 0) == 0)
+            return true;
+    return false;
+}
+
+static int backup_data_file(struct backup *b, const char *name)
+{
+    return backup_copy(backup_join(&b->arena, b->node.dir, name),
+                       backup_join(&b->arena, b->data, name));
+}
+
+/** part: "log/", "snap/", or "" for all the rest. */
+static int backup_data_part(struct backup *b, const char *part)
+{
+    const char *key = backup_inside(b, b->node.dir, b->node.key);
+    json_t *names = json_array();
+    int status = backup_list(names, b->node.dir, part);
+
+    for (size_t i = 0; status == 0 && i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+
+        if (backup_leaves_out(name) || (key != NULL && strcmp(name, key) == 0) ||
+            (part[0] == '\0' && backup_is_log(name)) || strcmp(name, "log/top") == 0)
+            continue;
+        status = backup_data_file(b, name);
+    }
+    json_decref(names);
+    return status;
+}
+
+/* `top` names the newest segment, so it must not be newer than the segments. The log may refer to
+ * a snapshot that was there before it was copied, or to one that came meanwhile. */
+static int backup_pass(struct backup *b)
+{
+    int status = backup_data_part(b, "snap/");
+
+    if (status == 0)
+        status = backup_data_file(b, "log/top");
+    if (status == 0)
+        status = backup_data_part(b, "log/");
+    return status != 0 ? status : backup_data_part(b, "snap/");
+}
+
+static int backup_logs(struct backup *b)
+{
+    struct mk_fault fault = {{0}};
+
+    for (unsigned pass = 0; pass < PASSES_MAX; pass++) {
+        int status = backup_pass(b);
+
+        if (status != 0 || backup_check_logs(b->data, &b->logs, &b->arena, &fault) == 0)
+            return status;
+    }
+    return complain(STATUS_CHECK,
+                    "%s: %s; the data is damaged or changes too fast: back up another member, or "
+                    "stop this one first",
+                    b->node.dir, fault.text);
+}
+
+/** Syncs every file, and adds `bytes` and `files` to the manifest. */
+static int backup_hash_all(struct backup *b, json_t *manifest)
+{
+    json_t *names = json_array(), *files = json_object();
+    uint64_t bytes = 0;
+    int status = backup_list(names, b->folder, "");
+
+    for (size_t i = 0; status == 0 && i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const char *path = backup_join(&b->arena, b->folder, name);
+        struct mk_id hash = {0};
+
+        status = backup_sync(path);
+        if (status == 0)
+            status = backup_hash(path, &hash, &bytes);
+        json_object_set_new(files, name, json_id(&hash));
+    }
+    json_object_set_new(manifest, "bytes", json_integer((json_int_t)bytes));
+    json_object_set_new(manifest, "files", files);
+    json_decref(names);
+    return status;
+}
+
+static int backup_write_manifest(struct backup *b, const json_t *manifest)
+{
+    char *text = json_dumps(manifest, JSON_INDENT(2));
+    struct mk_fault fault = {{0}};
+    int rv = write_file(backup_join(&b->arena, b->folder, BACKUP_MANIFEST),
+                        MK_BYTES(text, strlen(text)), 0600, &fault);
+
+    free(text);
+    return rv != 0 ? complain_of(rv, &fault) : 0;
+}
+
+void backup_print(const char *folder, json_t *manifest, bool json)
+{
+    size_t i;
+    json_t *v;
+
+    if (json) {
+        print_json(json_incref(manifest));
+        return;
+    }
+    printf("%s: node %.16s at %s, %zu files, %lld bytes, verified\n", folder,
+           text_at(manifest, "peer"), text_at(manifest, "time"),
+           json_object_size(json_object_get(manifest, "files")), number_of(manifest, "bytes"));
+    json_array_foreach(json_object_get(manifest, "logs"), i, v)
+    {
+        printf("  %s: up to entry %lld\n", backup_name_of(v), number_of(v, "entries"));
+    }
+    json_array_foreach(json_object_get(manifest, "left_out"), i, v)
+    {
+        if (json_is_string(v))
+            printf("  not in the backup: %s\n", json_string_value(v));
+    }
+}
+
+static int backup_finish(struct backup *b, time_t begun)
+{
+    json_t *logs = json_array(), *manifest;
+    struct mk_buf stamp = {0};
+    int status;
+
+    chronicle_time_print(&stamp, (uint64_t)begun * 1000);
+    for (size_t i = 0; i < b->logs.n; i++)
+        json_array_append_new(logs, backup_describe(&b->node, &b->logs.v[i]));
+    manifest = json_pack("{s:s, s:o, s:s, s:s, s:o, s:O}", "format", BACKUP_FORMAT, "peer",
+                         json_id(&b->node.peer), "time", text_kept(&b->arena, &stamp), "node",
+                         basename(b->node.path), "logs", logs, "left_out", b->outside);
+    status = backup_hash_all(b, manifest);
+    if (status == 0)
+        status = backup_write_manifest(b, manifest);
+    if (status == 0)
+        backup_print(b->folder, manifest, b->words.json);
+    json_decref(manifest);
+    return status;
+}
+
+/* The logs come last, so that an archive or a driver's note is never ahead of them. */
+static int backup_fill(struct backup *b)
+{
+    time_t begun = time(NULL);
+    int status;
+
+    if (backup_inside(b, b->node.dir, backup_join(&b->arena, b->folder, BACKUP_MANIFEST)) != NULL)
+        return complain(STATUS_USAGE, "%s: it is inside the node's `dir`; name another place",
+                        b->folder);
+    b->data = backup_join(&b->arena, b->folder, BACKUP_DATA);
+    status = backup_named_files(b);
+    if (status == 0)
+        status = backup_data_part(b, "");
+    if (status == 0)
+        status = backup_logs(b);
+    return status != 0 ? status : backup_finish(b, begun);
+}
+
+static int backup_run(struct backup *b)
+{
+    int status;
+
+    if (access(backup_join(&b->arena, b->node.dir, "log"), F_OK) != 0 && errno == ENOENT)
+        return complain(STATUS_CHECK, "%s: there is no log; the node has not run here",
+                        b->node.dir);
+    if (mkdir_durably(b->folder, 0700) != 0)
+        return complain(STATUS_USAGE, "%s: %s; name a new folder in an existing one", b->folder,
+                        strerror(errno));
+    status = backup_fill(b);
+    if (status != 0)
+        backup_discard(b->folder);
+    return status;
+}
+
+int cmd_backup(int argc, char **argv)
+{
+    struct backup b = {0};
+    int status;
+
+    backup_parse(&b, argc, argv);
+    b.outside = json_array();
+    status = backup_node_open(&b.node, b.words.v[0]);
+    if (status == 0)
+        status = backup_run(&b);
+    backup_node_close(&b.node);
+    json_decref(b.outside);
+    mk_arena_done(&b.arena);
+    return status;
+}

@@ -1,0 +1,331 @@
+/* cmd_restore.c - `coalition restore BACKUP [FOLDER]`: brings a node back without breaking Raft.
+ *
+ * A log in a backup lacks the member's later votes and acknowledgements, so it normally stays
+ * there: the member starts blank, draws a new Raft id, and is refilled by the others. Only
+ * --accept-loss brings a log back, and only one that no other member has (restore_survey.c).
+ *
+ * No existing file is replaced, since it is at least as new as the backup. Each file appears whole
+ * and the log appears last, so an interrupted restore can be run again. */
+#include "backup.h"
+#include "text.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+struct restore {
+    struct words words; /* BACKUP, FOLDER */
+    struct reach reach;
+    bool check, accept_loss;
+
+    json_t *manifest, *files;
+    struct mk_stored_logs logs;
+    bool *lost; /* by log: it comes from the backup */
+    struct backup_node node;
+    unsigned written, kept;
+    struct mk_arena arena;
+};
+
+static void restore_parse(struct restore *r, int argc, char **argv)
+{
+    const struct cli_option options[] = {
+        {"check", 0, NULL, "Only verify the backup, and print what it holds", .given = &r->check},
+        {"accept-loss", 0, NULL,
+         "Also bring back each log that no other member has; all writes since the backup are lost",
+         .given = &r->accept_loss},
+        OPTION_TIMEOUT(&r->reach, "the other members"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "BACKUP [FOLDER]",
+        .about =
+            "Bring a node back from a backup. FOLDER gets the node file (default: the current "
+            "directory).\vThe node rejoins without its logs, and the other members refill them. "
+            "No existing file is replaced. If every member lost its data, restore and start all "
+            "but one, then restore the last with --accept-loss.",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 2,
+    };
+
+    r->reach.timeout_ms = TIMEOUT_MS_DEFAULT;
+    parse_command(&r->words, &syntax, argc, argv);
+}
+
+static const char *restore_source(struct restore *r, const char *name)
+{
+    return backup_join(&r->arena, r->words.v[0], name);
+}
+
+/* --- verifying -------------------------------------------------------------------------------- */
+
+/** No part of it is empty, "." or "..". */
+static bool restore_is_plain(struct restore *r, const char *name)
+{
+    const char *framed = text_of_format(&r->arena, "/%s/", name);
+
+    return strstr(framed, "//") == NULL && strstr(framed, "/./") == NULL &&
+           strstr(framed, "/../") == NULL;
+}
+
+static int restore_read_manifest(struct restore *r)
+{
+    const char *path = restore_source(r, BACKUP_MANIFEST);
+    json_error_t error;
+
+    if (access(path, R_OK) != 0)
+        return complain(STATUS_USAGE, "%s: %s; this is no backup, or an unfinished one", path,
+                        strerror(errno));
+    r->manifest = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
+    if (r->manifest == NULL)
+        return complain(
+            STATUS_USAGE,
+            "%s:%d:%d: %s; it was damaged, or saved in another encoding than plain UTF-8", path,
+            error.line, error.column, error.text);
+    r->files = json_object_get(r->manifest, "files");
+    if (strcmp(text_at(r->manifest, "format"), BACKUP_FORMAT) != 0 ||
+        json_object_size(r->files) == 0 || !restore_is_plain(r, text_at(r->manifest, "node")))
+        return complain(STATUS_USAGE, "%s: it is no manifest of the format " BACKUP_FORMAT, path);
+    return 0;
+}
+
+static int restore_verify_file(struct restore *r, const char *name)
+{
+    const char *path = restore_source(r, name);
+    char hex[MK_ID_HEX];
+    struct mk_id hash;
+    uint64_t bytes = 0;
+    int status;
+
+    if (!restore_is_plain(r, name))
+        return complain(STATUS_USAGE, "%s: the manifest names a path outside the backup", path);
+    status = backup_hash(path, &hash, &bytes);
+    if (status == 0 && strcmp(mk_id_hex(&hash, hex), text_at(r->files, name)) != 0)
+        return complain(STATUS_CHECK, "%s: it differs from the manifest; use another backup", path);
+    return status;
+}
+
+static int restore_verify(struct restore *r)
+{
+    struct mk_fault fault = {{0}};
+    const char *name;
+    json_t *hash;
+    int status = restore_read_manifest(r);
+
+    json_object_foreach(r->files, name, hash)
+    {
+        if (status == 0)
+            status = restore_verify_file(r, name);
+    }
+    if (status == 0 &&
+        backup_check_logs(restore_source(r, BACKUP_DATA), &r->logs, &r->arena, &fault) != 0)
+        return complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);
+    return status;
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static int restore_move(const char *from, const char *to)
+{
+    return rename(from, to) == 0 && durable_sync_parent(to) == 0 ? 0 : backup_failed(to);
+}
+
+static int restore_file(struct restore *r, const char *from, const char *to)
+{
+    const char *temporary = text_of_format(&r->arena, "%s.restore.tmp", to);
+    int status;
+
+    if (access(to, F_OK) == 0) {
+        r->kept++;
+        return 0;
+    }
+    r->written++;
+    unlink(temporary);
+    status = backup_copy(from, temporary);
+    if (status == 0)
+        status = backup_sync(temporary);
+    return status != 0 ? status : restore_move(temporary, to);
+}
+
+enum part { PART_FILES, PART_DATA, PART_LOGS };
+
+static int restore_part(struct restore *r, enum part part, const char *folder)
+{
+    const char *path;
+    json_t *hash;
+    int status = 0;
+
+    json_object_foreach(r->files, path, hash)
+    {
+        const char *name = backup_below(path, part == PART_FILES ? BACKUP_FILES : BACKUP_DATA);
+
+        if (status != 0 || name == NULL)
+            continue;
+        if (part == PART_FILES || backup_is_log(name) == (part == PART_LOGS))
+            status = restore_file(r, restore_source(r, path), backup_join(&r->arena, folder, name));
+    }
+    return status;
+}
+
+static int restore_prune(const char *stage, const struct mk_id *wanted, size_t n)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_env *loop = NULL;
+    int rv = mk_loop_open(&loop, stage, &fault);
+
+    if (rv == 0)
+        rv = mk_stored_logs_keep(loop, wanted, n, &fault);
+    mk_loop_free(loop);
+    return rv != 0 ? complain_of(rv, &fault) : 0;
+}
+
+/* All logs share their files, so the unwanted ones are removed where no node can start on them. */
+static int restore_logs(struct restore *r)
+{
+    struct mk_arena *a = &r->arena;
+    const char *stage = backup_join(a, r->node.dir, BACKUP_STAGE);
+    struct mk_id *wanted = mk_arena_take(a, (r->logs.n + 1) * sizeof *wanted);
+    size_t n = 0;
+    int status;
+
+    for (size_t i = 0; i < r->logs.n; i++)
+        if (r->lost[i])
+            wanted[n++] = r->logs.v[i].roster.deployment;
+    if (n == 0)
+        return 0;
+    backup_discard(stage);
+    status = restore_part(r, PART_LOGS, stage);
+    if (status == 0)
+        status = backup_make_parents(backup_join(a, stage, "snap/"));
+    if (status == 0)
+        status = restore_prune(stage, wanted, n);
+    if (status == 0)
+        status = restore_move(backup_join(a, stage, "snap"), backup_join(a, r->node.dir, "snap"));
+    if (status == 0)
+        status = restore_move(backup_join(a, stage, "log"), backup_join(a, r->node.dir, "log"));
+    backup_discard(stage);
+    return status;
+}
+
+/* --- deciding --------------------------------------------------------------------------------- */
+
+static int restore_check_place(struct restore *r)
+{
+    char peer[MK_ID_HEX];
+
+    if (strcmp(mk_peer_hex(&r->node.peer, peer), text_at(r->manifest, "peer")) != 0)
+        return complain(STATUS_CHECK, "%s is the key of %.16s, but the backup is of node %.16s",
+                        r->node.key, peer, text_at(r->manifest, "peer"));
+    if (access(backup_join(&r->arena, r->node.dir, "log"), F_OK) == 0 ||
+        access(backup_join(&r->arena, r->node.dir, "snap"), F_OK) == 0)
+        return complain(STATUS_CHECK,
+                        "%s has a log, which may be newer than the backup; to give it up, stop the "
+                        "node and move `log` and `snap` out of that folder",
+                        r->node.dir);
+    return 0;
+}
+
+static int restore_choose(struct restore *r)
+{
+    char hex[MK_ID_HEX];
+
+    r->lost = mk_arena_take(&r->arena, (r->logs.n + 1) * sizeof *r->lost);
+    if (r->accept_loss)
+        return restore_survey(&r->node, r->logs, r->reach.timeout_ms, r->lost);
+    for (size_t i = 0; i < r->logs.n; i++) {
+        const struct mk_roster *roster = &r->logs.v[i].roster;
+        const json_t *named =
+            json_object_get(r->node.components, mk_id_hex(&roster->deployment, hex));
+
+        if (named != NULL && roster->peers.n == 1)
+            return complain(STATUS_CHECK,
+                            "%s has no other member to refill it; --accept-loss goes back to %s, "
+                            "and loses every later write",
+                            text_at(named, "name"), text_at(r->manifest, "time"));
+    }
+    return 0;
+}
+
+/* --- reporting -------------------------------------------------------------------------------- */
+
+static void restore_print_log(const struct restore *r, const json_t *log)
+{
+    const char *name = backup_name_of(log);
+
+    if (!json_is_true(json_object_get(log, "from_backup"))) {
+        printf("  %s: will be refilled by the other members\n", name);
+        return;
+    }
+    printf("  %s: back at entry %lld; every write after %s may be lost\n", name,
+           number_of(log, "entries"), text_at(r->manifest, "time"));
+    if (number_of(log, "members") > 1)
+        printf("    once the node runs: coalition committee FILE --component %s --recover\n",
+               json_is_null(json_object_get(log, "component")) ? "NAME" : name);
+}
+
+static void restore_report(struct restore *r)
+{
+    json_t *logs = json_array();
+
+    if (!r->words.json)
+        printf("restored %u files, kept %u; start %s without --found\n", r->written, r->kept,
+               r->node.path);
+    for (size_t i = 0; i < r->logs.n; i++) {
+        json_t *log = backup_describe(&r->node, &r->logs.v[i]);
+
+        json_object_set_new(log, "from_backup", json_boolean(r->lost[i]));
+        json_array_append_new(logs, log);
+        if (!r->words.json)
+            restore_print_log(r, log);
+        if (r->lost[i] && strcmp(text_at(log, "type"), "signer") == 0)
+            complain(STATUS_DONE,
+                     "warning: if %s is a validator, its slashing guard went back too: keep the "
+                     "client stopped until `coalition signer interchange import` has raised it",
+                     backup_name_of(log));
+    }
+    if (r->words.json)
+        print_json(json_pack("{s:s, s:s, s:i, s:i, s:O}", "node", r->node.path, "time",
+                             text_at(r->manifest, "time"), "written", (int)r->written, "kept",
+                             (int)r->kept, "logs", logs));
+    json_decref(logs);
+}
+
+static int restore_run(struct restore *r)
+{
+    const char *folder = r->words.n > 1 && r->words.v[1][0] != '\0' ? r->words.v[1] : ".";
+    int status = restore_part(r, PART_FILES, folder);
+
+    if (status == 0)
+        status = backup_node_open(&r->node,
+                                  backup_join(&r->arena, folder, text_at(r->manifest, "node")));
+    if (status == 0)
+        status = restore_check_place(r);
+    if (status == 0)
+        status = restore_choose(r);
+    if (status == 0)
+        status = restore_part(r, PART_DATA, r->node.dir);
+    if (status == 0)
+        status = restore_logs(r);
+    if (status == 0)
+        restore_report(r);
+    return status;
+}
+
+int cmd_restore(int argc, char **argv)
+{
+    struct restore r = {0};
+    int status;
+
+    restore_parse(&r, argc, argv);
+    status = restore_verify(&r);
+    if (status == 0 && r.check)
+        backup_print(r.words.v[0], r.manifest, r.words.json);
+    else if (status == 0)
+        status = restore_run(&r);
+    backup_node_close(&r.node);
+    json_decref(r.manifest);
+    mk_arena_done(&r.arena);
+    return status;
+}
