@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """The commands of a page of docs/, run as they stand, and what they print, compared.
 
-  run_page.py PAGE PROGRAM...
+  run_page.py PAGE... PROGRAM...
 
+Several pages are one story, and run in their order.
 A block of a page that begins with ```sh is a script of bash (-e): its words after `sh` say how:
-    on=NAME       in the folder of machine NAME (else in that of the page)
+    on=NAME       in the folder of machine NAME (else in that of the page); `tree` has a copy of organisms/
     status=N      it ends so (else 0)
     eventually    asked again until it says what it should
-The ```text block right after it is what it prints: those lines are found in the output in this
+A block of another language with file=PATH is written there. The ```text block right after it is what it prints: those lines are found in the output in this
 order, `…` stands for anything, a run of spaces for any other. Machines are folders; 10.0.0.N and
 127.0.0.N are addresses of a loopback network of this run alone, `scp` copies between folders, `systemctl` starts what the installed unit says
 (test/docs/shims). PROGRAMs are on the PATH. Speaks TAP.
@@ -43,6 +44,9 @@ def blocks(text):
         if m.group(1) == 'sh':
             found.append(Block(line, m.group(2), m.group(3)))
             end = m.end()
+        elif m.group(2).startswith(' file='):
+            path = m.group(2).removeprefix(' file=')
+            found.append(Block(line, '', f"cat >../{path} <<'END_OF_FILE'\n{m.group(3)}END_OF_FILE"))
         elif m.group(1) == 'text' and end is not None and not text[end:m.start()].strip():
             found[-1].prints = m.group(3)
     return found
@@ -82,11 +86,14 @@ class Page:
             with open(os.path.join(ROOT, 'examples', name), encoding='utf-8') as f, \
                     open(os.path.join(source, name), 'w', encoding='utf-8') as to:
                 to.write(f.read().replace('127.0.0.', self.net))
+        shutil.copy(os.path.join(ROOT, 'examples', 'prices'), source)
         self.env = {**os.environ, 'PATH': bin_ + ':' + os.environ['PATH'], 'MACHINES': folder,
                     'HOME': folder, 'SOURCE': os.path.dirname(source), 'LC_ALL': 'C.UTF-8'}
 
     def run(self, block):
         where = os.path.join(self.folder, block.options.get('on', 'here'))
+        if block.options.get('on') == 'tree' and not os.path.exists(where):
+            shutil.copytree(os.path.join(ROOT, 'organisms'), os.path.join(where, 'organisms'))
         os.makedirs(where, exist_ok=True)
         script = block.script.replace('10.0.0.', self.net).replace('127.0.0.', self.net)
         with tempfile.TemporaryFile('w+', encoding='utf-8') as out:  # what goes on keeps it open
@@ -130,18 +137,20 @@ class Page:
 
 
 def main():
-    with open(sys.argv[1], encoding='utf-8') as f:
-        found = blocks(f.read())
+    pages, found = [a for a in sys.argv[1:] if a.endswith('.md')], []
+    for path in pages:
+        with open(path, encoding='utf-8') as f:
+            found += [(os.path.basename(path), block) for block in blocks(f.read())]
     assert found, 'no commands'
     failed = 0
     print(f'1..{len(found) + 1}', flush=True)
     folder = tempfile.mkdtemp(prefix='page-')
-    page = Page(folder, [os.path.abspath(p) for p in sys.argv[2:]])
+    page = Page(folder, [os.path.abspath(p) for p in sys.argv[1 + len(pages):]])
     try:
-        for number, block in enumerate(found, 1):
+        for number, (name, block) in enumerate(found, 1):
             why = page.judge(block) if not failed else 'a block before it failed'
             first = block.script.strip().splitlines()[0]
-            print(f'{"not ok" if why else "ok"} {number} - line {block.line}: {first}', flush=True)
+            print(f'{"not ok" if why else "ok"} {number} - {name}:{block.line}: {first}', flush=True)
             if why:
                 failed += 1
                 print('# ' + why.replace('\n', '\n# '), flush=True)
