@@ -66,11 +66,27 @@ static const char *backup_inside(struct backup *b, const char *folder, const cha
                         backup_join(&b->arena, outer, ""));
 }
 
+static int backup_name_releases(struct backup *b)
+{
+    const char *folder = path_beside(&b->arena, b->node.path, b->node.file.releases);
+    json_t *names = json_array();
+    int status = backup_list(names, folder, "");
+
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+
+        json_object_set_new_nocheck(b->node.named, backup_join(&b->arena, folder, name),
+                                    json_true());
+    }
+    json_decref(names);
+    return status;
+}
+
 static int backup_named_files(struct backup *b)
 {
     const char *home = path_beside(&b->arena, b->node.path, MK_STR(".")), *path;
     json_t *unused;
-    int status = 0;
+    int status = b->node.file.releases.p != NULL ? backup_name_releases(b) : 0;
 
     if (b->with_key)
         json_object_set_new_nocheck(b->node.named, b->node.key, json_true());
@@ -89,10 +105,12 @@ static int backup_named_files(struct backup *b)
     return status;
 }
 
+/* With the mark of host.h, restored members would found a second history. */
 static bool backup_leaves_out(const char *name)
 {
-    static const char *const patterns[] = {"damaged/*",        "lock",           "*.tmp", "*.part",
-                                           "notes/*.nobackup", BACKUP_STAGE "/*"};
+    static const char *const patterns[] = {"damaged/*",      "lock",   "found-once",
+                                           "*.tmp",          "*.part", "notes/*.nobackup",
+                                           BACKUP_STAGE "/*"};
 
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
         if (fnmatch(patterns[i], name, 0) == 0)

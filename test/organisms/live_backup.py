@@ -101,7 +101,9 @@ def mistakes():
     """a damaged, foreign or misplaced backup is refused, and no data is written"""
     with Machines(solo=('a', MAP)) as m:
         put('solo', 'old')
+        Path('a/state/found-once').touch()
         m.back_up()
+        assert not os.path.exists('a.backup/data/found-once')
         assert all(p.stat().st_mode & 0o077 == 0 for p in Path('a.backup').rglob('*'))
         assert facts('backup', 'a/node.toml', '-o', 'plain')['left_out'] == ['a/node.key']
         refused(2, 'exists', 'backup', 'a/node.toml', '-o', 'plain')
