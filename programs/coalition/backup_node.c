@@ -1,6 +1,6 @@
 /* backup_node.c - what a node file says about its node: files, components, peers (backup.h). */
 #include "backup.h"
-#include "components.h"
+#include "releases.h"
 
 #include <coalition/bind.h>
 
@@ -88,6 +88,25 @@ static int backup_note_all(struct backup_node *n, struct mk_fault *reterr)
     return rv != 0 ? rv : each_component(n->path, &n->file, use, &n->arena, reterr);
 }
 
+/* A node runs on beside a release that cannot start, so that is no reason to refuse a backup. */
+static void backup_note_releases(struct backup_node *n)
+{
+    struct mk_fault fault = {{0}};
+    struct releases *releases = NULL;
+    struct mk_env *loop = NULL;
+    int rv = mk_loop_open(&loop, NULL, &fault);
+
+    if (rv == 0) {
+        releases = releases_new(loop, n->path, &n->file, &n->peer);
+        releases_scan(releases);
+        rv = releases_start(releases, (struct component_use){backup_note_component, n}, &fault);
+    }
+    if (rv != 0)
+        complain(STATUS_DONE, "warning: %s", fault.text);
+    releases_free(releases);
+    mk_loop_free(loop);
+}
+
 int backup_node_open(struct backup_node *ret, const char *path)
 {
     struct mk_fault fault = {{0}};
@@ -106,6 +125,7 @@ int backup_node_open(struct backup_node *ret, const char *path)
         return complain(STATUS_USAGE, "%s; the node's own key must be in place", fault.text);
     ret->peer = key.peer;
     mk_key_done(&key);
+    backup_note_releases(ret);
     return 0;
 }
 

@@ -23,6 +23,7 @@ struct restore {
     struct mk_stored_logs logs;
     bool *lost; /* by log: it comes from the backup */
     struct backup_node node;
+    uint64_t bytes;
     unsigned written, kept;
     struct mk_arena arena;
 };
@@ -96,12 +97,11 @@ static int restore_verify_file(struct restore *r, const char *name)
     const char *path = restore_source(r, name);
     char hex[MK_ID_HEX];
     struct mk_id hash;
-    uint64_t bytes = 0;
     int status;
 
     if (!restore_is_plain(r, name))
         return complain(STATUS_USAGE, "%s: the manifest names a path outside the backup", path);
-    status = backup_hash(path, &hash, &bytes);
+    status = backup_hash(path, &hash, &r->bytes);
     if (status == 0 && strcmp(mk_id_hex(&hash, hex), text_at(r->files, name)) != 0)
         return complain(STATUS_CHECK, "%s: it differs from the manifest; use another backup", path);
     return status;
@@ -119,6 +119,7 @@ static int restore_verify(struct restore *r)
         if (status == 0)
             status = restore_verify_file(r, name);
     }
+    json_object_set_new(r->manifest, "bytes", json_integer((json_int_t)r->bytes));
     if (status == 0 &&
         backup_check_logs(restore_source(r, BACKUP_DATA), &r->logs, &r->arena, &fault) != 0)
         return complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);

@@ -59,6 +59,9 @@ def rotate(h, edits, changes, story, *more, dying=False):
     assert (ids['coalition_id'] != ask('freeze', old)['coalition_id']) == changes
     assert Path(new).read_text().startswith('# The harbour.\n')
     assert ids['coalition_id'] in next(Path(f'to-{h.month}/handshake').glob('*.json')).read_text()
+    for file, must_act in (old, changes), (new, False):
+        watched = run('watch', file, '--once', *WAIT)
+        assert watched[0] == must_act, (file, watched)
     told = entries(new)
     if changes:
         h.archives += ['--earlier', f'to-{h.month}.chronicle']
@@ -132,12 +135,16 @@ def rename(h):
 
 
 def audit(h):
-    """after kill -9 of all, the Chronicle verifies across the year, and replay follows every marker"""
+    """after kill -9 of all and a restore of one, the Chronicle verifies across the year, and replay follows every marker"""
     for host in h.hosts:
         host.process.kill()
         host.process.wait()
     chain = ask('replay', 'hosts')['chain']
     assert len(chain) == 14 and [c['component'] for c in chain if not c['next']] == ['second'], chain
+    lost = h.hosts[0].folder
+    ask('backup', lost / 'node.toml', '-o', 'backup', '--with-key')
+    shutil.rmtree(lost)
+    assert all(log['component'] for log in ask('restore', 'backup', lost)['logs'])
     for host in h.hosts:
         host.start()
     report = ask('chronicle', 'verify', '6.toml', *h.archives, *WAIT)
