@@ -103,6 +103,13 @@ static int host_write_config(const struct input *in, struct mk_bytes text)
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
 
+static int host_make_folder(const char *path)
+{
+    if (mkdir_durably(path, 0700) != 0 && errno != EEXIST)
+        return complain(STATUS_CHECK, "%s: %s", path, strerror(errno));
+    return 0;
+}
+
 const char *host_found_mark(struct mk_arena *arena, const char *dir)
 {
     return text_of_format(arena, "%s/found-once", dir);
@@ -115,8 +122,8 @@ static int host_mark_founding(struct input *in)
     struct mk_fault fault = {{0}};
     int rv;
 
-    if (mkdir_durably(state, 0700) != 0 && errno != EEXIST)
-        return complain(STATUS_CHECK, "%s: %s", state, strerror(errno));
+    if (host_make_folder(state) != 0)
+        return STATUS_CHECK;
     rv = write_file(mark, MK_BYTES("", 0), 0600, &fault);
     return rv != 0 ? complain_of(rv, &fault) : 0;
 }
@@ -148,6 +155,8 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     status = host_node_file(&in->plan, peer, &text, names);
     if (status == 0)
         status = host_write_config(in, mk_buf_bytes(&text));
+    if (status == 0)
+        status = host_make_folder(text_of_format(&in->arena, "%s/" HOST_RELEASES, in->plan.dir));
     if (status == 0 && in->found)
         status = host_mark_founding(in);
     if (status == 0)

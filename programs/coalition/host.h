@@ -6,6 +6,7 @@
 
 #define HOST_DIR "/var/lib/coalition" /* the working directory of coalition.service */
 #define HOST_STATE "state"
+#define HOST_RELEASES "releases"
 #define HOST_LIST_MAX 16u
 
 /** The path of a file in a node's `dir` that stands for --found until the node is first ready. It

@@ -236,7 +236,7 @@ static void file_put(struct draft *d, struct mk_buf *text)
     mk_buf_put_str(text, "# Written by `coalition host configure`.");
     file_put_key(text, "\nkey        = ", d->plan->key);
     file_put_key(text, "\ndir        = ", HOST_STATE);
-    file_put_key(text, "\nreleases   = ", "releases");
+    file_put_key(text, "\nreleases   = ", HOST_RELEASES);
     file_put_key(text, "\nlisten     = ", d->plan->listen != NULL ? d->plan->listen : wildcard);
     file_put_key(text, "\nadvertise  = ", d->address);
     file_put_key(text, "\nhttp       = ", d->plan->http);

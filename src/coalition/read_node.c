@@ -4,12 +4,28 @@
 
 #include "coalition/reader.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define TEXT(S, name, member, required)                             \
     {                                                               \
         name, coa_read_text, offsetof(S, member), required, 1, 4096 \
     }
+
+/* A port alone may be written as a number. */
+static int node_read_http(struct reader *r, const struct coa_tree *n, const struct field *f,
+                          void *ret)
+{
+    char port[sizeof "65535"];
+
+    if (n->kind != TOML_INTEGER)
+        return coa_read_text(r, n, f, ret);
+    if (n->integer < 0 || n->integer > UINT16_MAX)
+        return coa_reader_fail(r, n->at, "http must be a port up to 65535, or \"host:port\"");
+    snprintf(port, sizeof port, "%u", (uint16_t)n->integer);
+    *(struct mk_str *)ret = mk_arena_str(r->arena, mk_str_of(port));
+    return 0;
+}
 
 /* Only the service knows its settings, and which one that is stands in another file. */
 static int node_read_settings(struct reader *r, const struct coa_tree *n, const struct field *f,
@@ -167,7 +183,7 @@ static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
     TEXT(struct coa_node_file, "listen", listen, true),
     TEXT(struct coa_node_file, "dir", dir, true),
-    TEXT(struct coa_node_file, "http", http, false),
+    {"http", node_read_http, offsetof(struct coa_node_file, http), false, 1, 4096},
     TEXT(struct coa_node_file, "advertise", advertise, false),
     {"tickets", node_read_tickets, 0, false, 1, 4096},
     TEXT(struct coa_node_file, "lan", lan, false),
