@@ -21,6 +21,7 @@ sys.dont_write_bytecode = True
 import live_bed
 from live_bed import MEMBERS, PROGRAM, Up, agree, answered, ask, on_term, run, unharmed
 from tap import note, play, until
+from versions_bed import levels, nodes, protocols, put, restart, said
 
 BEFORE, FAR = (os.path.abspath(p) for p in sys.argv[2:4])
 
@@ -63,38 +64,9 @@ class Requests:
             t.join()
 
 
-def put(up, program):
-    """What members are of from their next start on."""
-    shutil.copy2(program, up.program + '.new')
-    os.replace(up.program + '.new', up.program)
-
-
-def nodes(up):
-    status, out, _ = run('status', up.file, '--json')
-    return json.loads(out)['nodes'] if status in (0, 1) else []
-
-
-def said(node):
-    return next((c for c in node.get('components', []) if c['component'] == 'atlas'), {})
-
-
-def levels(up):
-    return [said(n).get('protocol') for n in nodes(up)]
-
-
-def protocols(up):
-    return [(n['oldest_protocol'], n['newest_protocol']) for n in nodes(up)]
-
-
 def is_whole(up):
     view = ask('committee', up.file, '--component', 'atlas')
     return view['settled'] and all(m['linked'] for m in view['members'])
-
-
-def restart(up, member):
-    starts = up.members[member]['starts']
-    up.signal(member, signal.SIGTERM)
-    up.wait(lambda: up.members[member]['starts'] > starts, f'{member} to be started again')
 
 
 def check(up, *more):

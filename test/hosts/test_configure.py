@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+"""`coalition host` and `coalition page` on files alone. Speaks TAP."""
+import time
+import tomllib
+from pathlib import Path
+
+from frame import ROOT, facts, main, refused, write
+
+HERE = ('--dir', '.')
+MEMBER = 'a71b4ac5e3a926cd45cb00def14e609493a5fc8af3ea775f882cb5c47cb1eb06@127.0.0.1:7701'
+FEEDER = 'd6e5326b819a14fb416c70a21350cf891cb3a7ab8f7008902d749b3f8590c382@127.0.0.1:7710'
+CONFIGURE = ('host', 'configure', 'superchain.toml', *HERE)
+
+
+def contact(folder, address):
+    return facts('host', 'init', address, *HERE, cwd=folder)['contact']
+
+
+def examples(folder, member=MEMBER, feeder=FEEDER):
+    for name in ('superchain.toml', 'price-feed.toml'):
+        write(folder, name, Path(ROOT, 'examples', name).read_text().replace(MEMBER, member).replace(FEEDER, feeder))
+
+
+def init(folder):
+    """init keeps the key that it made, and adds the default port"""
+    peer, _, address = contact(folder, 'a.example').partition('@')
+    assert address == 'a.example:7700'
+    assert contact(folder, '[::1]') == f'{peer}@[::1]:7700'
+    assert contact(folder, 'a.example:81') == f'{peer}@a.example:81'
+    refused(2, 'a.example:http', 'host', 'init', 'a.example:http', *HERE, cwd=folder)
+    refused(2, '--dir', 'host', 'init', 'a.example', '--dir', 'none', cwd=folder)
+
+
+def configure(parent):
+    """configure finds components, Deployments, settings and tickets, in a folder of any name"""
+    folder = Path(parent, 'it\'s "höst" \\ 1').resolve()
+    folder.mkdir()
+    examples(folder, *[contact(folder, 'a.example:81')] * 2)
+    for name in ('atlas.deployment', 'price-feed.settings.toml', 'b.ticket', 'a.ticket'):
+        write(folder, name, '')
+    said = facts(*CONFIGURE, 'price-feed.toml', '--source', 'price-feed.eur=exec:echo "a=b"', cwd=folder)
+    assert said['components'] == 'atlas almanac chronicle compute randomness ticket_issuer price-feed.eur'.split()
+    node = tomllib.loads((folder / 'node.toml').read_text())
+    assert (node['listen'], node['advertise'], node['tickets']) == ('0.0.0.0:81', 'a.example:81', ['a.ticket', 'b.ticket'])
+    assert node['components'][0]['deployment'] == f'{folder}/atlas.deployment'
+    assert node['components'][-1] == {'file': f'{folder}/price-feed.toml', 'coalition': f'{folder}/superchain.toml',
+                                      'settings': f'{folder}/price-feed.settings.toml', 'source': 'exec:echo "a=b"'}
+    assert (folder / node['releases']).is_dir() and not (folder / 'state').exists()
+
+
+def mistakes(folder):
+    """configure says what to do about each mistake, and keeps a node file that differs"""
+    examples(folder)
+    refused(2, 'host init', *CONFIGURE, cwd=folder)
+    ours = contact(folder, 'a.example')
+    refused(1, ours[:64], *CONFIGURE, cwd=folder)
+    examples(folder, ours, contact(folder, 'a.example:81'))
+    refused(2, 'one port', *CONFIGURE, cwd=folder)
+    examples(folder, ours)
+    refused(2, 'no such component', *CONFIGURE, '--join', 'atlass', cwd=folder)
+    refused(2, 'no such component', *CONFIGURE, '--source', 'price-feed.eur=-', cwd=folder)
+    assert facts(*CONFIGURE, cwd=folder) == facts(*CONFIGURE, cwd=folder)
+    refused(1, '--force', *CONFIGURE, '--http', '81', cwd=folder)
+    assert 'price-feed.eur' in facts(*CONFIGURE, '--join', 'price-feed.eur', '--force', cwd=folder)['components']
+    refused(2, '--component', 'committee', 'superchain.toml', '--recover', cwd=folder)
+
+
+def links(folder):
+    """page prints a link to where the node listens"""
+    examples(folder, contact(folder, 'a.example'))
+    for http, url in {'81': '127.0.0.1:81', '0.0.0.0:81': '127.0.0.1:81', '[::]:81': '[::1]:81', 'a:81': 'a:81'}.items():
+        facts(*CONFIGURE, '--http', http, '--force', cwd=folder)
+        said = facts('page', folder)
+        assert said['link'] == f'http://{url}/#token={said["token"]}', said
+    before = int(time.time()) - 1
+    said = facts('page', folder, '--url', 'https://proxy.example/a/', '--hours', 2)
+    assert said['link'].startswith('https://proxy.example/a/#') and before <= said['expires_ms'] / 1000 - 7200 <= time.time()
+    text = Path(folder, 'node.toml').read_text()
+    assert facts('page', write(folder, 'n.toml', text.replace('"a:81"', '82')))['link'].startswith('http://127.0.0.1:82/')
+    refused(2, 'up to 65535', 'page', write(folder, 'n.toml', text.replace('"a:81"', '65536')))
+    refused(2, 'no node file', 'page', 'none', cwd=folder)
+
+
+main(init, configure, mistakes, links)

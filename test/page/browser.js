@@ -1,0 +1,114 @@
+// The operators' page in Chromium, for test_browser.py.
+//
+//   browser.js CHROMIUM SCREENSHOTS
+//
+// Each line of standard input is a JSON array: the name of a step below, and its arguments.
+const assert = require('node:assert/strict');
+const readline = require('node:readline');
+const axe = require('axe-core');
+const {chromium} = require('playwright-core');
+
+const [executablePath, screenshots] = process.argv.slice(2);
+const DESKTOP = {width: 1360, height: 900};
+const errors = [];
+let page;
+
+const focused = () => page.evaluate(() => {
+  const e = document.activeElement;
+  return {name: e.id || e.ariaLabel || e.textContent, outline: getComputedStyle(e).outlineStyle, value: e.ariaValueText};
+});
+
+async function refreshed() {
+  const before = await page.textContent('#freshness');
+  await page.waitForFunction((text) => document.querySelector('#freshness').textContent !== text, before);
+}
+
+const steps = {
+  open: (url) => page.goto(url),
+  reload: () => page.reload(),
+  press: (name) => page.getByRole('button', {name}).press('Enter'),
+  tap: (name) => page.getByRole('link', {name}).tap(),
+  choose: (name, label) => page.getByRole('combobox', {name}).selectOption({label}),
+  sees: (selector, pattern) => page.locator(selector).filter({hasText: new RegExp(pattern)}).first().waitFor(),
+  count: (selector) => page.locator(selector).count(),
+  address: () => page.url(),
+  spoken: () => page.locator('main').ariaSnapshot(),
+  focused,
+  refreshed,
+
+  async type(text) {
+    await page.locator('#token:focus').waitFor();
+    await page.keyboard.insertText(text);
+    await page.keyboard.press('Enter');
+  },
+
+  async key(key) {
+    await page.keyboard.press(key);
+    return focused();
+  },
+
+  async screen(width, colorScheme) {
+    await page.setViewportSize({...DESKTOP, width});
+    await page.emulateMedia({colorScheme});
+  },
+
+  // No rule of axe is broken, and nothing scrolls sideways.
+  async audit(name) {
+    if (screenshots) await page.screenshot({path: `${screenshots}/${name}.png`, fullPage: true});
+    if (!await page.evaluate('"axe" in window')) await page.evaluate(axe.source);
+    const {violations} = await page.evaluate(
+      'axe.run({preload: false, resultTypes: ["violations"], rules: {"target-size": {enabled: true}}})');
+    assert.deepEqual(violations.map((v) => `${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`), []);
+    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), page.viewportSize().width);
+  },
+
+  async tapChart() {
+    const plot = page.getByRole('slider').first();
+    await plot.tap();
+    return Number(await plot.getAttribute('aria-valuenow'));
+  },
+
+  // Requests that the page begins in the next minute of its own clock.
+  async requestsInAMinute() {
+    const before = await page.evaluate('fetches');
+    await page.clock.fastForward(60000);
+    return await page.evaluate('fetches') - before;
+  },
+
+  problems: (node) => page.evaluate(async (data) =>
+    (await import('/_page/health.js')).nodeProblems(data).map((p) => `${p.level}: ${p.text}`), node),
+};
+
+function countFetches() {
+  const original = window.fetch;
+  window.fetches = 0;
+  window.fetch = (...args) => {
+    window.fetches++;
+    return original(...args);
+  };
+}
+
+async function main() {
+  const browser = await chromium.launch({executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']});
+  page = await browser.newPage({viewport: DESKTOP, hasTouch: true});
+  page.setDefaultTimeout(1000 * (process.env.PATIENCE ?? 60));
+  page.on('pageerror', (error) => errors.push(error.stack));
+  page.on('console', (message) => /Content Security Policy/.test(message.text()) && errors.push(message.text()));
+  await page.clock.install();
+  await page.addInitScript(countFetches);
+  console.log('ready');
+  for await (const line of readline.createInterface({input: process.stdin})) {
+    const [step, ...args] = JSON.parse(line);
+    try {
+      const result = await steps[step](...args);
+      assert.deepEqual(errors.splice(0), []);
+      console.log('ok', JSON.stringify(result ?? null));
+    } catch (error) {
+      console.log('error', JSON.stringify([error.message, errors.splice(0), await page.innerText('#health')]));
+    }
+  }
+  await browser.close();
+}
+
+main();

@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""The operators' page of a real node in Chromium. SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
+import contextlib
+import json
+import os
+import re
+from pathlib import Path
+
+from check_page import browser
+from live_bed import ask, checked
+from monitor_bed import MARKUP, play_on_scene
+from stock import node_env
+from tap import Missing, skip_all
+from wire_bed import Tool
+
+DAY_MS = 86400000
+
+
+@contextlib.contextmanager
+def chromium(_):
+    """A function that runs a step of browser.js."""
+    tool = Tool('node', Path(__file__).with_name('browser.js'), browser(), os.environ.get('SCREENSHOTS', ''))
+    with contextlib.closing(tool):
+        yield lambda *step: json.loads(tool.tell(json.dumps(step)))
+
+
+def login(scene, do):
+    """a wrong token is explained, the right one signs in; so does a link, which leaves the address bar"""
+    do('open', scene['a'].url)
+    do('type', scene['b'].token)
+    do('sees', '[role=alert]', 'not made for this node')
+    do('audit', 'login')
+    do('type', f' {scene["a"].token} ')
+    do('sees', '[role=status]', 'Healthy')
+    do('press', 'Sign out')
+    assert do('count', 'table') == 0
+    do('reload')
+    do('sees', '#login', 'Sign in')
+    do('open', ask('page', scene['a'].folder)['link'])
+    do('sees', '[role=status]', 'Healthy')
+    assert do('address') == scene['a'].url
+
+
+def live(scene, do):
+    """writes and refusals appear by themselves; every section has its facts; a name stays text"""
+    do('choose', 'Component', MARKUP)
+    do('sees', '#commits', 'no commits')
+    checked('put', scene.folder / 'notes.toml', 'key', 'value', '--timeout', '50')
+    do('sees', '#commits tr', 'notes #1 .*[23] signed')
+    do('sees', '#components th', MARKUP)
+    scene.be_refused()
+    do('sees', '#refusals tr', 'atlasRecogniseOwnIssuer')
+    do('sees', '#tickets tr', 'atlas90 days')
+    do('sees', '#spanned tr', scene.ids['east'][:8] + r'correlate.eurheard1 of 1\d+ commit')
+    do('choose', 'Component', 'correlate.eur')
+    do('sees', '#commits li', scene.ids['west'][:8] + r' at \d+')
+    do('choose', 'Range', '24 hours')
+    do('sees', '#charts', '24 h ago')
+    do('choose', 'Range', '5 minutes')
+    do('sees', '#charts', '5 min ago')
+    do('audit', 'desktop')
+
+
+def keyboard(scene, do):
+    """Tab reaches every control with a visible focus, which outlasts an update; arrows read a chart; it pauses"""
+    do('press', 'Pause')
+    assert do('requestsInAMinute') == 0
+    stops = [do('key', 'Tab') for _ in range(3 + do('count', '.plot'))]
+    names = [stop['name'] for stop in stops]
+    assert names[:3] == ['sign-out', 'range', 'Commits a second'] and names[-1] == 'component', names
+    assert all(stop['outline'] == 'solid' for stop in stops), stops
+    do('press', 'Resume')
+    for _ in range(3):
+        do('key', 'Tab')
+    chart = do('key', 'ArrowLeft')
+    assert re.match(r'2 s ago: .*correlate.eur', chart['value']), chart
+    do('refreshed')
+    assert do('focused') == chart
+    assert do('key', 'Home')['value'].startswith('5 min ago')
+    do('key', 'Shift+Tab')
+
+
+def phone(scene, do):
+    """on a phone nothing overflows, touch works, and a screen reader still finds tables and charts"""
+    do('screen', 360, 'light')
+    do('audit', 'phone')
+    do('tap', 'Charts')
+    assert 70 < do('tapChart') < 80
+    do('tap', 'Components')
+    spoken = do('spoken')
+    for part in ('status:', 'region "Spanned members"', 'table "Components"', 'columnheader "Term"', 'rowheader "atlas"',
+                 'cell "3 of 3"', 'slider "Commits a second"'):
+        assert part in spoken, (part, spoken)
+
+
+def horizons(scene, do):
+    """a ticket is a problem three weeks before its end, a short one in its last third"""
+    node = scene['a'].data('overview')
+    for life, left, levels in (90, 22, []), (90, 20, ['warning']), (7, 3, []), (7, 2, ['warning']), (90, 0, ['critical']):
+        node['tickets'][0] |= {'expires_ms': node['unix_ms'] + left * DAY_MS, 'issued_ms': node['unix_ms'] + (left - life) * DAY_MS}
+        assert [p.split(':')[0] for p in do('problems', node) if 'ticket for atlas' in p] == levels, (life, left)
+
+
+def trouble(scene, do):
+    """it shows a dark feed, a missing member, a lost majority with growing lag, a stopped node, and the recovery"""
+    do('screen', 1360, 'dark')
+    scene['west'].stop()
+    do('sees', '#health li', scene.ids['west'][:8] + ' is unreachable')
+    scene['b'].stop()
+    do('sees', '#health li', 'atlas misses 1 member')
+    scene['c'].stop()
+    do('sees', '#health li', 'atlas has no majority')
+    do('sees', '[role=status]', 'Not ready')
+    do('sees', '#components tr', 'atlasno leader1 of 3')
+    do('sees', '#spanned tr', scene.ids['east'][:8] + r'.* commits, [\d.]+ s')
+    do('audit', 'trouble')
+    scene['a'].stop()
+    do('sees', '[role=status]', 'does not answer')
+    for name in ('a', 'b', 'c', 'west'):
+        scene[name].start()
+    do('sees', '[role=status]', 'Healthy')
+
+
+def replica(scene, do):
+    """a replica has its row and its commits, on the narrowest screen"""
+    do('screen', 320, 'dark')
+    do('open', ask('page', scene['west'].folder)['link'])
+    do('sees', '#components tr', 'feed.eastreplica1 of 1')
+    do('choose', 'Component', 'feed.east')
+    do('sees', '#commits tr', 'EUR/USD #.*verified')
+    do('audit', 'replica')
+
+
+CASES = [login, live, keyboard, phone, horizons, trouble, replica]
+try:
+    os.environ.update(node_env('operations'))
+except Missing as e:
+    skip_all(CASES, e)
+if browser() is None:
+    skip_all(CASES, 'no Chromium: run tools/setup page')
+play_on_scene(CASES, chromium)

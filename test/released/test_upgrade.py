@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""Rolling upgrades from each released build to each later one, and to this one. Speaks TAP.
+
+  test_upgrade.py PROGRAM
+
+A release is a commit with a file COMMIT.endpoints.json here; an empty one is filled in. Its program
+is built from git into build-deps/released, once. Clients of the older build write throughout.
+"""
+import itertools
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import live_bed
+from endpoints import RELEASES, check_served, offered
+from live_bed import MEMBERS, PROGRAM, ROOT, Load, Up, agree, ask, unharmed
+from tap import Missing, free_port, note, play, skip_all, until
+from versions_bed import levels, protocols, put, restart
+
+TARGET = 'programs/coalition/coalition'
+
+
+def must(*command, **options):
+    ran = subprocess.run(command, capture_output=True, **options)
+    assert ran.returncode == 0, (command, ran.stdout[-3000:], ran.stderr)
+    return ran.stdout
+
+
+def commit_of(release):
+    return release.name.split('.')[0]
+
+
+def date_of(release):
+    shown = subprocess.run(['git', '-C', ROOT, 'show', '-s', '--format=%ct', commit_of(release)], capture_output=True)
+    if shown.returncode != 0:
+        raise Missing(f'needs a clone with the commit {commit_of(release)}')
+    return int(shown.stdout)
+
+
+def built(release):
+    tree = Path(ROOT, 'build-deps/released', commit_of(release))
+    if not (tree / 'build' / TARGET).exists():
+        shutil.rmtree(tree, ignore_errors=True)
+        tree.mkdir(parents=True)
+        must('tar', '-xC', tree, input=must('git', '-C', ROOT, 'archive', commit_of(release)))
+        must('meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false', '-Dwerror=false', cwd=tree)
+        must('ninja', '-C', 'build', f'-j{os.cpu_count()}', TARGET, cwd=tree)
+    return str(tree / 'build' / TARGET)
+
+
+def replace(up, member, program):
+    """One step of the documented upgrade."""
+    put(up, program)
+    restart(up, member)
+    must(PROGRAM, 'committee', up.file, '--wait')
+    assert Path(f'/proc/{up.pid(member)}/exe').stat().st_size == Path(program).stat().st_size
+
+
+def serve_http(up, program):
+    for member in up.members:
+        port, config = free_port(), Path(up.dir, member, 'node.toml')
+        config.write_text(f'http = "127.0.0.1:{port}"\n' + config.read_text())
+        replace(up, member, program)
+        yield f'http://127.0.0.1:{port}/'
+
+
+def roll(up, load, old, new):
+    first, second, last = sorted(up.members)
+    level = until(lambda: max(levels(up)), 'the protocol')
+    for member, program in (first, new), (first, old), (first, new), (second, new):
+        with load:
+            replace(up, member, program)
+            load.more(2)
+    for leader in (last, first):  # each build leads the other
+        must(PROGRAM, 'committee', up.file, '-c', 'atlas', '--transfer', up.members[leader]['peer'], '--key', up.key)
+        with load:
+            load.more(2)
+        must(PROGRAM, 'committee', up.file, '-c', 'atlas', '--check', '--key', up.key, '--timeout', '60')
+    until(lambda: levels(up) == [level] * MEMBERS, 'the mixed committee to keep its protocol')
+    with load:
+        replace(up, last, new)
+        until(lambda: levels(up) == [newest for _, newest in protocols(up)] != [], 'the newest protocol')
+        load.more(2)
+    note(f'protocol {level} to {levels(up)[0]}: {load.count} writes, {len(load.refusals)} failed')
+
+
+def upgrade(release, new, folder):
+    old = built(release)
+    live_bed.PROGRAM = shutil.copy2(old, folder)
+    up = Up(folder)
+    up.program, live_bed.PROGRAM = live_bed.PROGRAM, old
+    try:
+        up.wait(lambda: up.ready, '`up` to be ready')
+        urls = list(serve_http(up, old))
+        agree(up)
+        if not release.read_text():
+            release.write_text(json.dumps(sorted(offered(urls)), indent=0) + '\n')
+        until(lambda: check_served(release, urls), f'the release to serve what {release.name} says')
+        load = Load(up, [ask('atlas', 'list', up.file)['cards'][0]['stable_id']])
+        roll(up, load, old, new)
+        load.check()
+        assert not load.refusals, load.refusals
+        until(lambda: check_served(release, urls), 'the endpoints to be as before')
+    finally:
+        up.stop()
+    unharmed(up)
+    must(new, 'replay', up.dir)
+
+
+def case(older, newer):
+    def run():
+        with tempfile.TemporaryDirectory(prefix='coalition-upgrade-') as folder:
+            upgrade(older, built(newer) if newer else PROGRAM, folder)
+    run.__doc__ = f'{commit_of(older)} to {commit_of(newer) if newer else "this build"}: no write fails or is lost'
+    return run
+
+
+def main():
+    """rolling upgrades"""
+    try:
+        builds = [*sorted(RELEASES, key=date_of), None]
+    except Missing as e:
+        skip_all([main], e)
+    sys.exit(1 if play([case(*pair) for pair in itertools.combinations(builds, 2)]) else 0)
+
+
+main()
