@@ -40,8 +40,7 @@ static void driver_take(struct lattice_driver *d, struct driver_input *in, bool 
 static void driver_ran(struct atelier_executor *x, const struct mk_fault *fault)
 {
     struct atelier_driver *d = mk_container_of(x, struct atelier_driver, executor);
-    struct atelier_command c = {atelier_command_Built, .u.built = x->run.built};
-    const uint64_t slot = c.u.built.slot;
+    const uint64_t slot = x->run.built.slot;
 
     lattice_wake(&d->base);
     if (!x->run.list.fixed)
@@ -56,8 +55,7 @@ static void driver_ran(struct atelier_executor *x, const struct mk_fault *fault)
     for (unsigned why = 0; why < ATELIER_WHYS && d->counted_slot != slot; why++)
         d->left_out[why] += x->run.left_out[why];
     d->counted_slot = slot;
-    lattice_sign(&d->base, &atelier_built_type, &c.u.built);
-    lattice_propose(&d->base, &d->built, &c, NULL, 0);
+    lattice_propose_signed(&d->base, &d->built, &atelier_built_type, &x->run.built);
 }
 
 static void driver_step(struct lattice_driver *base)
@@ -72,6 +70,7 @@ static void driver_step(struct lattice_driver *base)
         atelier_executor_stop(x);
     if (x->running || atelier_list_len(&l) == 0)
         return;
+    /* Before the list is fixed, one run fetches the accounts ahead of time. */
     if (l.fixed ? lattice_reached(base, d->retry_ms) && lattice_due(base, &d->built, l.slot, 0)
                 : x->run.list.slot != l.slot)
         atelier_executor_start(x, &l);

@@ -91,20 +91,20 @@ static void executor_round(struct atelier_executor *x)
 }
 
 /** One step of the search. MK_EREFUSED: the node fails without any transaction too. */
-static int executor_halve(struct atelier_executor *x, bool failed)
+static int executor_bisect(struct atelier_executor *x, bool failed)
 {
     struct atelier_run *r = &x->run;
 
-    if (!r->halving)
+    if (!r->bisecting)
         r->low = 0;
     if (failed)
         r->high = r->tried;
     else
         r->low = r->tried + 1;
-    r->halving = r->low < r->high;
+    r->bisecting = r->low < r->high;
     if (r->high == 0)
         return MK_EREFUSED;
-    if (r->halving) {
+    if (r->bisecting) {
         executor_try(x, (r->low + r->high) / 2);
     } else {
         atelier_leave_out(r, r->high - 1, atelier_why_error);
@@ -128,8 +128,8 @@ static int executor_simulated(struct atelier_executor *x, json_t *result, struct
     evm_wei before;
     size_t at = 0;
 
-    if (r->halving)
-        return executor_halve(x, /* failed= */ false);
+    if (r->bisecting)
+        return executor_bisect(x, /* failed= */ false);
     if (json_array_size(calls) != kept + 2 + json_array_size(x->reads))
         return mk_fault(reterr, MK_EPROTOCOL, "eth_simulateV1: the result lacks calls");
     for (size_t i = 0; i < bundle; i++) {
@@ -266,7 +266,7 @@ static void executor_answered(struct evm_rpc *rpc, int status, json_t *result,
     if (status == 0)
         status = x->step(x, result, &fault);
     else if (status == MK_EREFUSED && x->step == executor_simulated)
-        status = executor_halve(x, /* failed= */ true);
+        status = executor_bisect(x, /* failed= */ true);
     if (status != 0)
         atelier_executor_end(x, &fault);
 }

@@ -58,7 +58,7 @@ struct atelier_run {
     /* The search for a transaction at which the node fails: the shortest beginning of the list that
      * fails has at least `low` and at most `high` entries. */
     size_t tried, low, high;
-    bool halving;
+    bool bisecting;
     struct mk_arena arena;
 };
 
@@ -67,8 +67,7 @@ struct atelier_executor {
     void (*done)(struct atelier_executor *x, const struct mk_fault *fault);
     struct mk_env *loop;
     const struct atelier_content *content;
-    const char
-        *rpc_url; /* NULL: the null executor, which knows no accounts and simulates nothing */
+    const char *rpc_url; /* NULL: the null executor, which checks only gas limits */
     const char *relay_url;
     struct evm_account payer;
     /** Borrowed calls of up to ATELIER_READ_GAS to simulate behind the list. They make it a dry

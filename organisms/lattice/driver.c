@@ -89,26 +89,41 @@ void lattice_propose(struct lattice_driver *d, struct lattice_proposal *p, const
     mk_buf_done(&b);
 }
 
+void lattice_propose_value(struct lattice_driver *d, struct lattice_proposal *p,
+                           const struct mk_type *t, const void *value)
+{
+    struct mk_buf b = {0};
+    unsigned tag = 0;
+
+    while (d->machine->rules->command->fields[tag].type != t)
+        tag++;
+    mk_put_varint(&b, tag);
+    mk_encode(&b, t, value);
+    driver_send(d, p, mk_buf_bytes(&b), NULL, 0);
+    mk_buf_done(&b);
+}
+
+void lattice_propose_signed(struct lattice_driver *d, struct lattice_proposal *p,
+                            const struct mk_type *t, void *record)
+{
+    lattice_sign(d, t, record);
+    lattice_propose_value(d, p, t, record);
+}
+
 /* --- stages ----------------------------------------------------------------------------------- */
 
 static void driver_turn(struct lattice_driver *d)
 {
     struct lattice_turn turn = {
         lattice_slot_at(&d->clock, mk_host_time_ms(d->host), d->stage_ms[0])};
-    struct mk_buf b = {0};
 
     lattice_reached(d, lattice_time_ms(&d->clock, turn.slot + 1, d->stage_ms[0]));
     while (turn.stage + 1u < d->machine->rules->n_stages &&
            lattice_reached(d, lattice_time_ms(&d->clock, turn.slot, d->stage_ms[turn.stage + 1])))
         turn.stage++;
-    if (!lattice_needs_turn(d->machine, mk_host_peer(d->host), turn.slot, turn.stage) ||
-        !lattice_due(d, &d->turn, turn.slot, turn.stage))
-        return;
-    lattice_sign(d, &lattice_turn_type, &turn);
-    mk_put_varint(&b, 0); /* Turn is the first variant of every command that has one */
-    mk_encode(&b, &lattice_turn_type, &turn);
-    driver_send(d, &d->turn, mk_buf_bytes(&b), NULL, 0);
-    mk_buf_done(&b);
+    if (lattice_needs_turn(d->machine, mk_host_peer(d->host), turn.slot, turn.stage) &&
+        lattice_due(d, &d->turn, turn.slot, turn.stage))
+        lattice_propose_signed(d, &d->turn, &lattice_turn_type, &turn);
 }
 
 static void driver_time_stages(struct lattice_driver *d)

@@ -87,6 +87,13 @@ bool lattice_due(struct lattice_driver *d, struct lattice_proposal *p, uint64_t 
 void lattice_propose(struct lattice_driver *d, struct lattice_proposal *p, const void *command,
                      const struct mk_exhibit *evidence, size_t n);
 
+/** Sends a value as the variant of the command that has its type. */
+void lattice_propose_value(struct lattice_driver *d, struct lattice_proposal *p,
+                           const struct mk_type *t, const void *value);
+/** The same after signing it as this node. */
+void lattice_propose_signed(struct lattice_driver *d, struct lattice_proposal *p,
+                            const struct mk_type *t, void *record);
+
 /** The metrics that every driver has. */
 extern const struct mk_metric lattice_metrics[];
 

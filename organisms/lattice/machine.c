@@ -1,6 +1,8 @@
 /* machine.c - see machine.h. */
 #include "lattice/machine.h"
 
+#include "typed.h"
+
 #include <mosaik/roster.h>
 
 #include <inttypes.h>
@@ -98,11 +100,7 @@ static struct lattice_cause machine_cause(const struct lattice_machine *m, const
 void lattice_publish(struct lattice_machine *m, struct mk_apply *a, unsigned surface,
                      const void *item)
 {
-    struct mk_buf b = {0};
-
-    mk_encode(&b, m->rules->surfaces[surface].value, item);
-    mk_stream_append(a, surface, mk_buf_bytes(&b));
-    mk_buf_done(&b);
+    coa_typed_write(a, m->rules->surfaces, surface, NULL, item);
 }
 
 void lattice_finish(struct lattice_machine *m, struct mk_apply *a, const void *item)

@@ -142,29 +142,32 @@ static bool opening_is_checked(const struct lattice_opening *o)
     return true;
 }
 
-bool lattice_opening_due(const struct lattice_opening *o, struct lattice_driver *d,
-                         struct lattice_proposal *p, struct lattice_shares *ret, struct mk_arena *a)
+void lattice_opening_step(const struct lattice_opening *o, struct lattice_driver *d,
+                          struct lattice_proposal *p)
 {
+    const uint32_t done_ms = d->stage_ms[d->machine->rules->n_stages - 1];
     const uint8_t seat = (uint8_t)d->seat.number;
+    struct mk_arena arena = {0};
+    struct lattice_shares shares;
     struct lattice_points heads;
     struct lattice_label label;
     struct mk_scalar nonce;
     uint64_t list; /* tells one list of a slot from the next */
-    int rv;
 
     if (seat == 0 || o->sealed.n == 0 || society_table_find(&o->shares, &seat) != NULL)
-        return false;
-    heads = opening_heads(o, a);
+        return;
     label = lattice_opening_label(o, 0);
-    memcpy(&list, heads.v, sizeof list);
     /* Even a refused share stands in the log, so a member that replays a slot which ended Late
      * must send none: that would open what has to stay sealed. */
-    if (lattice_reached(d, lattice_time_ms(&d->clock, label.slot,
-                                           d->stage_ms[d->machine->rules->n_stages - 1])) ||
-        !lattice_due(d, p, label.slot, list) || !opening_is_checked(o))
-        return false;
-    lattice_scalar_draw(d->loop, &nonce);
-    rv = lattice_shares_make(ret, &d->seat, &label, heads, &nonce, a);
-    mk_wipe(&nonce, sizeof nonce);
-    return rv == 0;
+    if (lattice_reached(d, lattice_time_ms(&d->clock, label.slot, done_ms)))
+        return;
+    heads = opening_heads(o, &arena);
+    memcpy(&list, heads.v, sizeof list);
+    if (lattice_due(d, p, label.slot, list) && opening_is_checked(o)) {
+        lattice_scalar_draw(d->loop, &nonce);
+        if (lattice_shares_make(&shares, &d->seat, &label, heads, &nonce, &arena) == 0)
+            lattice_propose_value(d, p, &lattice_shares_type, &shares);
+        mk_wipe(&nonce, sizeof nonce);
+    }
+    mk_arena_done(&arena);
 }

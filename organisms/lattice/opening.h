@@ -40,10 +40,9 @@ void lattice_opening_describe(const struct lattice_opening *o, struct mk_buf *te
 /** For a driver's start(). MK_EINVALID: its seat is not of this key. */
 int lattice_opening_check_seat(const struct lattice_opening *o, struct lattice_driver *d,
                                struct mk_fault *reterr);
-/** For step(): true if this member should propose *ret through p now. ret is lent from a. */
-bool lattice_opening_due(const struct lattice_opening *o, struct lattice_driver *d,
-                         struct lattice_proposal *p, struct lattice_shares *ret,
-                         struct mk_arena *a);
+/** For step(): proposes this seat's shares through p, if they are missing. */
+void lattice_opening_step(const struct lattice_opening *o, struct lattice_driver *d,
+                          struct lattice_proposal *p);
 
 #ifdef __cplusplus
 }

@@ -11,12 +11,8 @@ struct offer_driver {
 static void driver_step(struct lattice_driver *base)
 {
     struct offer_driver *d = DRIVER_OF(base);
-    struct offer_command c = {offer_command_Shares};
-    struct mk_arena arena = {0};
 
-    if (lattice_opening_due(&d->machine->opening, base, &d->shares, &c.u.shares, &arena))
-        lattice_propose(base, &d->shares, &c, NULL, 0);
-    mk_arena_done(&arena);
+    lattice_opening_step(&d->machine->opening, base, &d->shares);
 }
 
 static int driver_start(struct lattice_driver *d, struct mk_fault *reterr)

@@ -82,16 +82,14 @@ static struct evm_word driver_digest(const struct tally_driver *d, const struct 
 static void driver_watched(struct tally_watcher *w, int status, const struct mk_fault *fault)
 {
     struct tally_driver *d = mk_container_of(w, struct tally_driver, watcher);
-    struct tally_command c = {tally_command_Seen, .u.seen = w->seen};
     struct tally_schedule *schedule = driver_schedule(d, w->seen.slot);
 
     d->watching = false;
     schedule->watch_ms = mk_host_time_ms(d->base.host) + driver_pause_ms(w, status);
     if (status == 0) {
-        c.u.seen.builder = d->builder;
-        schedule->digest = (struct lattice_opt_hash){true, driver_digest(d, &c.u.seen)};
-        lattice_sign(&d->base, &tally_seen_type, &c.u.seen);
-        lattice_propose(&d->base, &d->seen, &c, NULL, 0);
+        w->seen.builder = d->builder;
+        schedule->digest = (struct lattice_opt_hash){true, driver_digest(d, &w->seen)};
+        lattice_propose_signed(&d->base, &d->seen, &tally_seen_type, &w->seen);
     } else if (status != MK_ESTALE && status != schedule->logged) {
         mk_host_log(d->base.host, "slot %" PRIu64 ": %s", schedule->slot, fault->text);
         schedule->logged = status;

@@ -13,15 +13,12 @@ static void driver_step(struct lattice_driver *base)
 {
     struct unseal_driver *d = DRIVER_OF(base);
     const struct lattice_item *item = lattice_input_newest(d->broadcasts);
-    struct unseal_command c = {unseal_command_Shares};
-    struct mk_arena arena = {0};
 
-    if (lattice_opening_due(&d->machine->opening, base, &d->shares, &c.u.shares, &arena))
-        lattice_propose(base, &d->shares, &c, NULL, 0);
-    mk_arena_done(&arena);
+    lattice_opening_step(&d->machine->opening, base, &d->shares);
     if (item != NULL && item->slot > base->machine->slot && lattice_take_due(base, item) &&
         lattice_due(base, &d->take, item->slot, 0)) {
-        c = (struct unseal_command){unseal_command_Take, .u.take = {item->exhibit.pointer}};
+        const struct unseal_command c = {unseal_command_Take, .u.take = {item->exhibit.pointer}};
+
         lattice_propose(base, &d->take, &c, &item->exhibit, 1);
     }
 }

@@ -114,7 +114,7 @@ static void aggregator_fold(struct aggregator *g, const struct zipnet_round *rou
     const struct mk_id id = zipnet_frame_of(g->content, &d->machine->deployment, round).round;
     uint8_t bits[LATTICE_BITMAP_LEN(ZIPNET_CLIENTS_MAX)] = {0}, *sum;
     const struct mk_bytes present = {bits, LATTICE_BITMAP_LEN(round->clients.n)};
-    struct zipnet_command c = {zipnet_command_Aggregate, .u.aggregate = {round->slot, id, present}};
+    const size_t len = zipnet_sum_len(g->content);
 
     aggregator_gather(g, round, &id, bits, NULL);
     if (zipnet_present_check(g->content, round->clients.n, present, NULL) != 0)
@@ -124,11 +124,10 @@ static void aggregator_fold(struct aggregator *g, const struct zipnet_round *rou
         return;
     if (!lattice_due(d, &g->aggregate, round->slot, 0))
         return;
-    sum = mk_arena_take(a, zipnet_sum_len(g->content));
+    sum = mk_arena_take(a, len);
     aggregator_gather(g, round, &id, bits, sum);
-    c.u.aggregate.sum = MK_BYTES(sum, zipnet_sum_len(g->content));
-    lattice_sign(d, &zipnet_aggregate_type, &c.u.aggregate);
-    lattice_propose(d, &g->aggregate, &c, NULL, 0);
+    lattice_propose_signed(d, &g->aggregate, &zipnet_aggregate_type,
+                           &(struct zipnet_aggregate){round->slot, id, present, {sum, len}});
     mk_producer_send_datum(g->folds, &zipnet_fold_type,
                            &(struct zipnet_fold){round->slot, id, present});
     g->folded_slot = round->slot;

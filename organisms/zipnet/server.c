@@ -85,15 +85,14 @@ static void server_answer(struct server *s, const struct zipnet_round *round,
     const struct zipnet_opened asked = {
         round->slot, mk_hash_many(THRESHOLD_PARTS(MK_ID_BYTES(&set->aggregate),
                                                   MK_ID_BYTES(&frame.round), set->present))};
-    struct zipnet_command c = {zipnet_command_Partial, .u.partial = {round->slot, set->aggregate}};
     struct mk_buf sum = {0};
 
     if (!server_commit_to(s, &asked) || !lattice_due(&s->base, &s->partial, round->slot, 0) ||
         zipnet_partial_put(&sum, &frame, &s->keyring, round->clients, set->present) != 0)
         return;
-    c.u.partial.sum = mk_buf_bytes(&sum);
-    lattice_sign(&s->base, &zipnet_partial_type, &c.u.partial);
-    lattice_propose(&s->base, &s->partial, &c, NULL, 0);
+    lattice_propose_signed(
+        &s->base, &s->partial, &zipnet_partial_type,
+        &(struct zipnet_partial){round->slot, set->aggregate, mk_buf_bytes(&sum)});
     mk_buf_done(&sum);
 }
 
