@@ -24,7 +24,7 @@ MK_STRUCT_DECLARE(bridge_stall, BRIDGE_STALL_TABLE)
 MK_SEQ_DECLARE(bridge_stalls, bridge_stall)
 MK_OPTION_DECLARE(bridge_shuffle, lattice_source)
 #define BRIDGE_CONTENT_TABLE(F, S)                                               \
-    F(S, mk_id, module) /* its module_root, or its module_id */                  \
+    F(S, mk_id, module) /* its module_id */                                      \
     F(S, bridge_stalls, stalls)                                                  \
     F(S, compute_texts, backends) /* the kinds on which a workload may end up */ \
     F(S, bridge_shuffle, shuffle) /* the zipnet that carries letters */          \

@@ -1,6 +1,6 @@
 /* command_new.c - `coalition bridge new`.
  *
- * The content names the module, whose root folds the bridge's stable id. So the coalition file is
+ * The content names the module, whose id folds the bridge's stable id. So the coalition file is
  * composed first, and lists the bridge without a pin. A lattice's plan supplies keys and zipnet. */
 #include "bridge/commands.h"
 #include "lattice/plan.h"
@@ -124,7 +124,7 @@ static int new_find_module(struct making *m)
 
     if (rv == 0) {
         coa_coalition_derive(&file.config, &ids, NULL);
-        m->content.module = ids.modules[COA_COMPUTE].module_root;
+        m->content.module = ids.modules[COA_COMPUTE].module_id;
         rv = ids.modules[COA_COMPUTE].shipped ? 0 : MK_ENOTFOUND;
     }
     coa_coalition_file_done(&file);

@@ -5,8 +5,8 @@
 #include <coalition/bind.h>
 #include <coalition/retirement.h>
 #include <mosaik/files.h>
+#include <mosaik/map.h>
 
-#include <inttypes.h>
 #include <string.h>
 
 struct bridge_node {
@@ -146,10 +146,24 @@ static bool commands_wanted(struct bridge_sweep *s, const struct bridge_machine 
     return job != NULL && job->phase == compute_phase_Granted;
 }
 
+/* A retired module may still answer queries, and knows none of its successor's grants. */
+static int commands_check_module(struct bridge_node *n)
+{
+    struct mk_map *cards = NULL;
+    int rv = mk_map_open(n->module.bond, &cards, &compute_surfaces[COMPUTE_PROVIDERS], NULL, NULL);
+
+    if (rv == 0)
+        rv = mk_map_wait(cards, 0, coa_tool_left_ms(n->tool), &n->fault);
+    mk_map_close(cards);
+    return coa_tool_fail(n->tool, rv, &n->fault);
+}
+
 static int commands_sweep_all(struct bridge_node *n)
 {
-    int status = 0;
+    int status = commands_check_module(n);
 
+    if (status != 0)
+        return status;
     for (size_t i = 0; i < n->fleet.n_sites; i++) {
         struct bridge_sweep s = {&n->fleet.sites[i], n->module, commands_wanted};
         const struct bridge_stall *stall = bridge_stall_of(n->content, &s.site->stall.provider);

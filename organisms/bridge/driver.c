@@ -85,9 +85,11 @@ static void driver_cleared(struct mk_feed *f, uint64_t index, struct mk_bytes it
 
 static void driver_clearings_ended(struct mk_feed *f, int status, const struct mk_fault *fault)
 {
-    (void)status; /* the sellers' queries meet the same trouble, and report it */
-    (void)fault;
-    ((struct bridge_shop *)mk_feed_owner(f))->clearings = NULL;
+    struct bridge_shop *s = mk_feed_owner(f);
+
+    (void)fault; /* the sellers' queries meet the same trouble, and report it */
+    s->module_retired |= status == MK_ERETIRED;
+    s->clearings = NULL;
     mk_feed_close(f);
 }
 
@@ -141,7 +143,8 @@ static void driver_set_open(struct bridge_shop *s, bool open)
     }
 }
 
-/* After its marker the bridge only finishes what it has: its cards may be a successor's by then. */
+/* After its own marker or the module's, the bridge only finishes what it has: its cards may be a
+ * successor's by then. */
 static bool driver_has_work(const struct bridge_shop *s)
 {
     bool unfinished = !mk_list_empty(&s->jobs);
@@ -149,17 +152,12 @@ static bool driver_has_work(const struct bridge_shop *s)
     if (!mk_host_founded(s->host) || !mk_host_leads(s->host))
         return false;
     for (size_t i = 0; i < s->content.stalls.n; i++)
-        unfinished |= s->sellers[i].registered;
-    return mk_host_marker(s->host).n == 0 || (s->open && unfinished);
+        unfinished |= s->sellers[i].registered && !s->module_retired;
+    return (mk_host_marker(s->host).n == 0 && !s->module_retired) || (s->open && unfinished);
 }
 
 static void driver_serve(struct bridge_shop *s)
 {
-    const struct mk_id module_id = compute_module_id(&s->sellers[0].client);
-
-    for (size_t i = 0; !mk_id_eq(&module_id, &s->module_id) && i < s->content.stalls.n; i++)
-        s->sellers[i].quoted = false;
-    s->module_id = module_id;
     if (bridge_ms(s) >= s->reload_ms) {
         s->reload_ms = bridge_ms(s) + DRIVER_RELOAD_MS;
         bridge_fleet_reload(&s->fleet);
@@ -168,7 +166,8 @@ static void driver_serve(struct bridge_shop *s)
     if (bridge_stands_back(s))
         driver_put_down(s);
     bridge_purse_turn(s);
-    bridge_places_turn(s);
+    if (!s->module_retired) /* a successor's machines would look like orphans */
+        bridge_places_turn(s);
     bridge_inbox_turn(s);
     mk_list_each(at, &s->jobs) bridge_job_turn(BRIDGE_JOB_OF(at));
     for (size_t i = 0; i < s->content.stalls.n; i++)

@@ -149,14 +149,11 @@ int bridge_module_reference(struct mk_reference *ret, const struct bridge_conten
     if (((const struct coa_compute_content *)of_module.content)->clock.tag != coa_clock_Millis)
         return mk_fault(reterr, MK_EINVALID,
                         "a bridge needs a [compute] with the clock \"millis\"");
-    if (!mk_id_eq(&c->module, &module.reference.stable_id) &&
-        !mk_id_eq(&c->module, &module.reference.deployment))
+    if (!mk_id_eq(&c->module, &module.reference.deployment))
         return mk_fault(reterr, MK_EINVALID,
                         "the bridge's content names another module than the coalition's, which is "
                         "module = \"%s\"",
-                        mk_id_hex(&module.reference.stable_id, (char[MK_ID_HEX]){0}));
-    /* Without the pin, the bond follows the module's rotations. */
-    module.reference.content_hash.some = !mk_id_eq(&c->module, &module.reference.stable_id);
+                        mk_id_hex(&module.reference.deployment, (char[MK_ID_HEX]){0}));
     *ret = module.reference;
     return 0;
 }

@@ -118,7 +118,7 @@ static int inbox_judge(struct bridge_shop *s, const struct inbox_letter *in,
         return mk_fault(reterr, MK_EREFUSED, "letter: the grant is over");
     if (j == NULL)
         return mk_fault(reterr, MK_EFULL, "letter: the grant is over");
-    if (compute_letter_check(l, &grant, &request, &s->module_id, 1, reterr) != 0)
+    if (compute_letter_check(l, &grant, &request, &s->content.module, 1, reterr) != 0)
         return MK_EREFUSED;
     if (grant.valid_to != j->grant.valid_to)
         return mk_fault(reterr, MK_EREFUSED, "grant: not what the module reported");
@@ -158,8 +158,8 @@ static bool inbox_open(struct bridge_shop *s, struct mk_bytes item, uint64_t pos
     struct inbox_letter opened = {.position = position, .came_ms = bridge_ms(s)}, *in;
 
     for (size_t i = 0; opened.seller == NULL && i < s->content.stalls.n; i++)
-        if (compute_letter_open(&opened.letter, item, s->sellers[i].keys.reply_secret.b,
-                                &opened.arena) == 0)
+        if (compute_letter_open_with(&opened.letter, item, s->sellers[i].keys.reply_secret.b,
+                                     s->sellers[i].keys.reply.b, &opened.arena) == 0)
             opened.seller = &s->sellers[i];
     if (opened.seller == NULL) {
         mk_arena_done(&opened.arena);
@@ -264,7 +264,7 @@ static bool inbox_send(struct bridge_shop *s, const struct bridge_command *comma
 
 static void inbox_answer(struct bridge_shop *s, struct bridge_job *j)
 {
-    const struct compute_issuer issuer = {&s->fleet.secret, &s->module_id,
+    const struct compute_issuer issuer = {&s->fleet.secret, &s->content.module,
                                           &j->seller->keys.operator_, mk_str_of(j->machine.address),
                                           j->machine.port};
     const struct compute_login login = {

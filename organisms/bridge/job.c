@@ -275,6 +275,7 @@ static void job_buy(struct bridge_job *j)
     struct bridge_purchase *p = &j->purchase;
 
     p->site = job_site(j)->id;
+    p->served = false;
     p->type =
         j->place->type != NULL ? (uint8_t)(j->place->type - job_site(j)->account->types.v) : 0;
     p->token_number = (uint8_t)(p->type + BRIDGE_TYPES_MAX * p->failed);
@@ -335,6 +336,10 @@ static void job_boot(struct bridge_job *j)
 
 void bridge_job_turn(struct bridge_job *j)
 {
+    if (j->seller->shop->module_retired) {
+        j->listed = false;
+        bridge_job_finish(j, "the module has retired");
+    }
     if (j->phase == BRIDGE_JOB_WAITING && j->inherited && !bridge_places_searched(j->seller))
         return;
     /* A full report may have left the grant out. */

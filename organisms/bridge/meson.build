@@ -7,3 +7,9 @@ foreach symbol, texts : {'bridge_embedded': ['page.html', 'page.js'], 'bridge_te
 endforeach
 organisms_headers += 'bridge/bridge.h'
 organisms_live += {'bridge': files('test/live_bridge.py')}
+organisms_heavy += {'bridge_clouds': files('test/live_clouds.py')}
+organisms_long += {'bridge_clouds_long': files('test/long_clouds.py'), 'bridge_metal_long': files('test/long_metal.py'),
+                   'bridge_throttled': files('test/long_throttled.py')}
+organisms_tests += {'bridge': files('test/bed.c', 'test/test_bridge.c')}
+organisms_vectors += files('test/vectors.c')
+organisms_bench += {'bridge': files('bench/letters.c')}

@@ -182,7 +182,7 @@ static bool places_wanted(struct bridge_sweep *sweep, const struct bridge_machin
             j = BRIDGE_JOB_OF(at);
     }
     if (j == NULL)
-        return grant != NULL;
+        return grant != NULL || s->module_retired;
     if (j->phase == BRIDGE_JOB_WAITING && j->inherited)
         bridge_job_adopt(j, bridge_place_find(s, sweep->site->id, 0), m);
     /* Only beside a machine that ran before the list was made is another one surely spare. */

@@ -44,6 +44,8 @@ static uint64_t report_jobs(const struct bridge_shop *s, enum bridge_phase phase
 
 static const char *report_state(const struct bridge_shop *s)
 {
+    if (s->module_retired)
+        return "the module has retired; deploy a content that names its successor";
     if (!s->open)
         return mk_host_marker(s->host).n > 0 ? "retired" : "another member sells, or none leads";
     if (bridge_stands_back(s))

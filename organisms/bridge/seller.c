@@ -269,8 +269,7 @@ static void seller_ask_for_quote(struct bridge_seller *seller)
     uint8_t data[64];
 
     seller->quoted = true;
-    mk_buf_clear(&seller->quote);
-    compute_card_report_data(data, &card, &s->module_id);
+    compute_card_report_data(data, &card, &s->content.module);
     s->quoting.cb = seller_quoted;
     if (mk_host_quote(s->host, &s->quoting, data) == 0)
         s->quoted = seller;
@@ -283,7 +282,7 @@ void bridge_seller_turn(struct bridge_seller *seller)
 
     if (!seller->quoted && s->quoted == NULL)
         seller_ask_for_quote(seller);
-    if (seller->call.flight != NULL || bridge_ms(s) < seller->ask_ms)
+    if (s->module_retired || seller->call.flight != NULL || bridge_ms(s) < seller->ask_ms)
         return;
     seller->ask_ms = bridge_ms(s) + SELLER_POLL_MS;
     seller->call.cb = seller_answered;

@@ -168,7 +168,7 @@ struct bridge_shop {
     uint64_t twin_until_ms;                /* it stands back for another bridge with its secret */
 
     struct mk_bond *module;
-    struct mk_id module_id;
+    bool module_retired;
     int module_error;        /* of the last call */
     struct mk_fault trouble; /* the last that was logged */
     uint64_t card_max_age;

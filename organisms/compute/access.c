@@ -59,17 +59,16 @@ static int access_seal(struct mk_buf *out, const char *tag, struct mk_bytes text
 
 /* The encoding in an item; empty if it does not open. */
 static struct mk_bytes access_open(const char *tag, struct mk_bytes item, const uint8_t *secret,
-                                   struct mk_arena *a)
+                                   const uint8_t *to, struct mk_arena *a)
 {
     static const uint8_t zeros[ACCESS_PLAIN - ACCESS_LENGTH];
     struct mk_bytes text = {zeros, 0};
     struct mk_buf plain = {0};
-    struct mk_id key, to;
+    struct mk_id key;
 
     if (item.n != COMPUTE_ITEM_SIZE || mk_x25519(key.b, secret, item.p) != 0)
         return text;
-    mk_x25519(to.b, secret, NULL);
-    access_derive(&key, tag, item.p, to.b);
+    access_derive(&key, tag, item.p, to);
     if (mk_unseal(&plain, key.b, MK_BYTES("", 0),
                   MK_BYTES(item.p + ACCESS_KEY, item.n - ACCESS_KEY)) == 0) {
         size_t n = plain.p[0] | (size_t)plain.p[1] << 8;
@@ -126,7 +125,16 @@ int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, co
 int compute_letter_open(struct compute_letter *ret, struct mk_bytes item, const uint8_t secret[32],
                         struct mk_arena *a)
 {
-    struct mk_bytes text = access_open(ACCESS_LETTER, item, secret, a);
+    uint8_t to[ACCESS_KEY];
+
+    mk_x25519(to, secret, NULL);
+    return compute_letter_open_with(ret, item, secret, to, a);
+}
+
+int compute_letter_open_with(struct compute_letter *ret, struct mk_bytes item,
+                             const uint8_t secret[32], const uint8_t to[32], struct mk_arena *a)
+{
+    struct mk_bytes text = access_open(ACCESS_LETTER, item, secret, to, a);
 
     return mk_decode(ret, &compute_letter_type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
 }
@@ -134,8 +142,11 @@ int compute_letter_open(struct compute_letter *ret, struct mk_bytes item, const 
 int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
                          const uint8_t secret[32], struct mk_arena *a)
 {
-    struct mk_bytes text = access_open(ACCESS_RECEIPT, item, secret, a);
+    uint8_t to[ACCESS_KEY];
+    struct mk_bytes text;
 
+    mk_x25519(to, secret, NULL);
+    text = access_open(ACCESS_RECEIPT, item, secret, to, a);
     return mk_decode(ret, &compute_receipt_type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
 }
 

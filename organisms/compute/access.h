@@ -65,6 +65,9 @@ int compute_letter_open(struct compute_letter *ret, struct mk_bytes item, const 
                         struct mk_arena *a);
 int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
                          const uint8_t secret[32], struct mk_arena *a);
+/** compute_letter_open() for who tries many items, and knows the secret's public key. */
+int compute_letter_open_with(struct compute_letter *ret, struct mk_bytes item,
+                             const uint8_t secret[32], const uint8_t to[32], struct mk_arena *a);
 /** The requester signed both request and letter, and the grant matches them. MK_EREFUSED. */
 int compute_letter_check(const struct compute_letter *l, const struct compute_grant *g,
                          const struct compute_request *r, const struct mk_id *module_id,

@@ -20,6 +20,7 @@
 struct supervisor {
     struct run *run;
     struct compute_status status;
+    bool recorded; /* the file `status` has it */
     uint64_t sampled_ms, mib;
     pid_t init;
     int channel, listener, signals;
@@ -42,7 +43,7 @@ static void supervisor_report(struct supervisor *s)
         s->sampled_ms = ms;
     }
     mk_print_json(&json, &compute_status_type, &s->status);
-    os_write("status", mk_buf_bytes(&json));
+    s->recorded = os_write("status", mk_buf_bytes(&json)) == 0;
     mk_buf_done(&json);
 }
 
@@ -139,8 +140,6 @@ static void supervisor_end(struct supervisor *s)
     s->status.why = mk_str_of(why.text);
     supervisor_report(s);
     supervisor_clean(s->run->name);
-    if (s->starter >= 0)
-        close(s->starter);
 }
 
 /* A bridge reads the last usage of a cloud's machine through the door, so that stays open until
@@ -150,10 +149,11 @@ static void supervisor_linger(struct supervisor *s)
     const time_t until = time(NULL) + COMPUTE_LINGER_S;
     struct pollfd fds[] = {{s->signals, POLLIN}, {s->listener, POLLIN}};
 
-    while (s->listener > 0 && fds[0].revents == 0 && time(NULL) < until)
+    if (s->starter >= 0)
+        close(s->starter);
+    while (fds[0].revents == 0 && time(NULL) < until)
         if (poll(fds, RUN_COUNT(fds), SUPERVISOR_SAMPLE_MS) > 0 && fds[1].revents != 0)
             door_accept(s->listener);
-    unlink("host_key");
 }
 
 static _Noreturn void supervisor_main(struct run *r, int starter)
@@ -178,7 +178,10 @@ static _Noreturn void supervisor_main(struct run *r, int starter)
     if (supervisor_build(&s) == 0)
         supervisor_watch(&s);
     supervisor_end(&s);
-    supervisor_linger(&s);
+    /* On a full disk the end is not on record, and only this process's exit shows it. */
+    if (s.listener > 0 && s.recorded)
+        supervisor_linger(&s);
+    unlink("host_key");
     if (r->order.ends == compute_ends_Power)
         os_run((const char *[]){"poweroff", NULL}, "");
     _exit(0);

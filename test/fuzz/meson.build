@@ -5,6 +5,7 @@ fuzz_src = files(
   'batch.c',
   'chain.c',
   'curves.c',
+  'cloud.c',
   'datum.c',
   'door.c',
   'ethereum.c',

@@ -8,6 +8,7 @@ import re
 
 from live_bed import ask, run
 from market import main
+from service_bed import example
 from tap import PATIENCE, until
 
 
@@ -64,6 +65,9 @@ def files(m):
         secret.chmod(0o600)
     assert run('bridge', 'new', '-o', m.home)[0] == 1
     assert ask('bridge', 'new', '-o', m.folder / 'blank')['stalls'][0]['region'] == 'home'
+    joined = example(m.folder, 'atlas')
+    ask('bridge', 'new', '-o', m.folder / 'joining', '--join', joined)
+    assert re.search(r'module = "(\w+)"', (m.folder / 'joining/bridge.toml').read_text())[1] in run('freeze', joined, '--json')[1]
     assert ask('bridge', 'sweep', m.node) == {'backend': 'metal-1', 'machines': 1, 'ended': 0}
 
 

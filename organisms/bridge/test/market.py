@@ -13,7 +13,6 @@ from live_bed import PROGRAM, ask
 from service_bed import Running
 from tap import PATIENCE, play, skip_all, until
 
-LONG = bool(os.environ.get('TEST_LONG'))
 CLOSED = 4  # the phase of a grant with its final log
 NODE = 'market.bridge-1'
 
@@ -56,10 +55,10 @@ class Rental:
 
 
 class Market(Site):
-    def open(self, *backends, options=(), **settings):
+    def open(self, *backends, options=(), up=(), **settings):
         self.backends, self.settings = backends, {'dashboard': '127.0.0.1:0', 'log_every': '2s', **settings}
         self.busybox, self.grants = self.image(), []
-        self.up = self.enter_context(Running(self.folder, *self.bridge(*backends, options=options, **self.settings)))
+        self.up = self.enter_context(Running(self.folder, *self.bridge(*backends, options=options, **self.settings), *up))
         self.node = os.path.join(self.up.dir, NODE, 'node.toml')
         self.all_open()
 
