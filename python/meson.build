@@ -15,10 +15,12 @@ if sanitizer.contains('address')
 endif
 # clang keeps its runtime elsewhere, and an interpreter that is not instrumented makes no sense of TSan.
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
-  foreach name : ['types', 'layout', 'served', 'transactions', 'mosaik', 'streams', 'agent', 'command', 'rows', 'groups']
+  python_rows = ['rows_cells', 'rows_maps', 'rows_sequences', 'rows_sync', 'rows_auth']
+  python_heavy = ['groups', 'served', 'streams'] + python_rows
+  foreach name : ['types', 'layout', 'transactions', 'mosaik', 'agent', 'command'] + python_heavy
     test('python_' + name, python, args: [apart, files('tests/run.py'), 'test_' + name],
          depends: [mosaik_ffi, coalition_exe], env: python_env, protocol: 'tap',
-         suite: name in ['groups', 'rows', 'served', 'streams'] ? ['live', 'heavy'] : 'live',
+         suite: name in python_heavy ? ['live', 'heavy'] : 'live',
          timeout: 600, priority: 1)
   endforeach
 endif

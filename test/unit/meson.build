@@ -10,7 +10,10 @@ unit_tests = {
   'certificate': [],
   'client': ['reader_bed.c'],
   'collections': [],
-  'store': [],
+  'store': ['store_bed.c'],
+  'store_crash': ['store_bed.c'],
+  'store_damage': ['store_bed.c'],
+  'store_snapshots': ['store_bed.c'],
   'state': [],
   'surface': [],
   'sync': [],
@@ -31,9 +34,15 @@ unit_tests = {
   'form': files('../fuzz/datum.c', '../fuzz/random.c'),
   'follow': ['reader_bed.c'],
   'emulator': [],
-  'gate': [],
+  'gate': ['gate_bed.c'],
+  'gate_claims': ['gate_bed.c'],
+  'gate_jwt': ['gate_bed.c'],
+  'gate_tickets': ['gate_bed.c'],
   'gate_quotes': [],
   'env': [],
+  'env_files': [],
+  'env_input': [],
+  'env_sockets': [],
   'evidence': [],
   'heap': [],
   'host': [],
@@ -48,7 +57,10 @@ unit_tests = {
   'link_chaos': ['net_bed.c'],
   'quiet': files('raft_world.c'),
   'peers': ['stream_bed.c'],
-  'node': [],
+  'node': ['node_bed.c'],
+  'node_feeds': ['node_bed.c'],
+  'node_refusals': ['node_bed.c'],
+  'node_tickets': ['node_bed.c'],
   'proof': ['proof_bed.c'],
   'quote': ['vectors.c'],
   'records': [],
@@ -61,12 +73,15 @@ unit_tests = {
   'streams_live': [],
   'streams_rogue': ['stream_bed.c'],
   'unmoved': [],
-  'strangers': ['net_bed.c', 'net_rogue.c'],
+  'strangers': ['net_bed.c', 'net_rogue.c', 'strangers_bed.c'],
+  'strangers_crowds': ['net_bed.c', 'net_rogue.c', 'strangers_bed.c'],
+  'strangers_handshake': ['net_bed.c', 'net_rogue.c', 'strangers_bed.c'],
   'world': [],
 }
-# `store` hunts for schedules of power cuts; `world` tests the simulator, not the product.
-unit_stages = {'store': ['heavy'], 'world': ['nightly']}
-long_units = ['store', 'strangers']
+# The store's tests sweep power cuts and damage; `world` tests the simulator, not the product.
+unit_stages = {'store': ['heavy'], 'store_crash': ['heavy'], 'store_damage': ['heavy'],
+               'store_snapshots': ['heavy'], 'world': ['nightly']}
+long_units = ['store_crash', 'store_damage', 'strangers_crowds', 'strangers_handshake']
 unit_exes = {}
 foreach name, extra : unit_tests
   exe = executable('test_' + name, ['test_' + name + '.c'] + extra, include_directories: inc,
