@@ -198,15 +198,30 @@ def headers_compile_as_cplusplus():
 
 
 def conformance_names_tests():
-    """Every test that docs/conformance.md names is in the tree, and one that is not is found."""
+    """Every test that docs/conformance/ names is in the tree, and one that is not is found."""
     status, out = run('check-conformance', ROOT)
     if status != 0:
         return out
     return expect('check-conformance',
-                  {'docs/conformance.md': '`test_there`\n`test_gone`, `T.test_it` in `test_a.py`\n`b.c`\n',
+                  {'docs/conformance/a.md': '`test_there`\n`test_gone`, `T.test_it` in `test_a.py`\n`b.c`\n',
                    'test/test_a.py': 'def test_there():\n    pass\n\nclass T:\n    def test_on(self):\n'},
-                  'conformance.md:2: test_gone is no test', 'T.test_it is no test of test_a.py',
+                  'a.md:2: test_gone is no test', 'T.test_it is no test of test_a.py',
                   'b.c is no file of the tests')
+
+
+def conformance_answers_promises():
+    """On every page a promise has a reason, or a test of one certain file."""
+    def page(*answers):
+        return '| promise | test | differs |\n| --- | --- | --- |\n' + ''.join(f'| p | {a} | |\n' for a in answers)
+
+    good = {'organisms/a-b/test/rules.c': 'CASE(first)\n', 'organisms/c/test/rules.c': 'void second(void **state)\n',
+            'organisms/c/test/live.py': 'async def third(bed):\n',
+            'docs/conformance/a.md': page('`first` in `a-b/test/rules.c`; `second` in `c/test/rules.c`',
+                                          '`third` in `live.py`', 'not built: why')}
+    bad = page('`second` in `a-b/test/rules.c`', '`first` in `rules.c`', '`third`', 'not tested')
+    return expect('check-conformance', good) or expect(
+        'check-conformance', {**good, 'docs/conformance/b.md': bad},
+        'b.md:3: second is no test', 'b.md:4: rules.c could be', 'b.md:5: write', 'b.md:6: write', '4 offences')
 
 
 def public_functions_are_called():
@@ -251,7 +266,7 @@ def pages_point_somewhere():
             with open(os.path.join(folder, name), encoding='utf-8') as f:
                 text += f.read()
     docs = os.path.join(ROOT, 'docs')
-    for path in [os.path.join(ROOT, 'README.md'), *(os.path.join(docs, n) for n in os.listdir(docs))]:
+    for path in [os.path.join(ROOT, 'README.md'), *glob.glob(os.path.join(docs, '**', '*.md'), recursive=True)]:
         with open(path, encoding='utf-8') as f:
             page = f.read()
         for link in re.findall(r'\]\(([^)#:]+)\)', page):
@@ -287,7 +302,8 @@ CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, laye
          layers_unknown_folder, layers_missing_file, layers_good, tidy_words, tidy_notes,
          tidy_lets_pass, tidy_wants_a_reason, counting, stages_share_the_tests, lint_finds_mistakes,
          headers_compile_as_cplusplus,
-         conformance_names_tests, public_functions_are_called, public_functions_are_described,
+         conformance_names_tests, conformance_answers_promises,
+         public_functions_are_called, public_functions_are_described,
          symbols_have_a_prefix,
          pages_point_somewhere, spec_is_explained]
 
