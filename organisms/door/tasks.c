@@ -9,7 +9,6 @@
 
 #include <string.h>
 
-#define MINUTE_MS 60000u
 #define RENEWALS_PER_LEASE 3u
 
 /* The coalition's first board, as one step sees it. */
@@ -245,7 +244,8 @@ static bool tasks_claim_lost(struct door_call *c)
 static void tasks_taken(const struct view *v, const struct board_trace *claimed)
 {
     struct door_call *c = v->call;
-    uint64_t due = mk_wall_ms(c->door->loop) + MINUTE_MS * door_number(c->arguments, "minutes");
+    uint64_t due =
+        mk_wall_ms(c->door->loop) + SOCIETY_MINUTE_MS * door_number(c->arguments, "minutes");
     struct board_trace posted;
     json_t *ref, *body, *shown;
 
