@@ -42,7 +42,8 @@ if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
     test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe, adaptive_exe],
          env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path()], protocol: 'tap',
-         suite: name in organisms_long ? ['live', 'nightly'] : suites, timeout: 600)
+         suite: name in organisms_long ? ['live', 'nightly'] : suites,
+         timeout: name in organisms_long ? 1800 : 600)
   endforeach
 endif
 foreach name, args : {
