@@ -19,7 +19,7 @@ static struct mk_bytes batches_said(const struct signer_machine *m, const struct
 }
 
 /* A Boot drops the holder's batches, so the speakers' keys are still those of the context. */
-void signer_batch_course(const struct signer_machine *m, struct threshold_batch *ret,
+void signer_batch_view(const struct signer_machine *m, struct threshold_batch *ret,
                          const struct signer_batch *b)
 {
     *ret =
@@ -74,7 +74,7 @@ static struct signer_batch *batches_find(const struct signer_machine *m, uint16_
 static void batches_open(struct signer_machine *m, uint16_t among)
 {
     struct signer_batch b = {.step = 1};
-    struct threshold_batch course;
+    struct threshold_batch view;
 
     if (batches_find(m, among, /* ready= */ false) != NULL ||
         (b.signers = signer_pick(m, among)) == 0)
@@ -82,8 +82,8 @@ static void batches_open(struct signer_machine *m, uint16_t among)
     if (m->batches.n >= BATCHES_MAX)
         batches_remove(m, society_table_oldest(&m->batches));
     b.number = ++m->state.batches;
-    signer_batch_course(m, &course, &b);
-    b.context = threshold_batch_context(&course, &m->key.deployment,
+    signer_batch_view(m, &view, &b);
+    b.context = threshold_batch_context(&view, &m->key.deployment,
                                         signer_record_of(m, SIGNER_CURRENT)->epoch, b.number);
     society_table_put(&m->batches, &b);
 }
@@ -113,19 +113,19 @@ uint16_t signer_batches_take(struct signer_machine *m, struct mk_buf *out, uint1
 {
     struct signer_batch *b = batches_find(m, among, /* ready= */ true);
     struct threshold_presignature item;
-    struct threshold_batch course;
+    struct threshold_batch view;
 
     if (b == NULL) {
         batches_open(m, among);
         return 0;
     }
-    signer_batch_course(m, &course, b);
-    threshold_presignature(&course, &item, b->used++);
+    signer_batch_view(m, &view, b);
+    threshold_presignature(&view, &item, b->used++);
     mk_buf_put(out, &item, sizeof item);
     if (b->used == THRESHOLD_BATCH_MAX)
         batches_remove(m, b);
     m->unsettled = true;
-    return course.signers;
+    return view.signers;
 }
 
 /* --- words ------------------------------------------------------------------------------------ */
@@ -162,12 +162,12 @@ static void batches_spoil(struct signer_machine *m, struct signer_batch *b)
 
 static void batches_end_step(struct signer_machine *m, struct signer_batch *b)
 {
-    struct threshold_batch course;
+    struct threshold_batch view;
     struct mk_buf nonces = {0};
 
-    signer_batch_course(m, &course, b);
-    if ((b->step == 2 && !threshold_presign_check2(&course, &nonces)) ||
-        (b->step == 3 && !threshold_presign_check3(&course))) {
+    signer_batch_view(m, &view, b);
+    if ((b->step == 2 && !threshold_presign_check2(&view, &nonces)) ||
+        (b->step == 3 && !threshold_presign_check3(&view))) {
         batches_spoil(m, b);
     } else {
         b->nonces = b->step == 2 ? mk_buf_bytes(&nonces) : b->nonces;
@@ -206,7 +206,7 @@ const char *signer_batches_reveal(struct signer_machine *m, unsigned holder,
 {
     struct signer_batch *b = batches_waiting(m, w->batch, SIGNER_BATCH_SPOILT, holder);
     struct mk_b32 seeds[THRESHOLD_SLOTS] = {0};
-    struct threshold_batch course;
+    struct threshold_batch view;
     unsigned culprit;
 
     if (b == NULL)
@@ -215,8 +215,8 @@ const char *signer_batches_reveal(struct signer_machine *m, unsigned holder,
         return NULL;
     THRESHOLD_EACH (i, b->signers)
         mk_decode(&seeds[i], &mk_b32_type, batches_said(m, b, SIGNER_BATCH_SPOILT, i), NULL, NULL);
-    signer_batch_course(m, &course, b);
-    culprit = threshold_presign_blame(&course, seeds);
+    signer_batch_view(m, &view, b);
+    culprit = threshold_presign_blame(&view, seeds);
     if (culprit != 0)
         signer_blame_holders(m, THRESHOLD_ONE(culprit), "presign");
     else

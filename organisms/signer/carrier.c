@@ -53,7 +53,7 @@ static void carrier_said(struct mk_exec *x, int status, const struct mk_outcome 
 
     (void)outcome;
     if (c != NULL && status != 0 && fault != NULL)
-        signer_complain(c->driver, "successor: %s", fault->text);
+        signer_warn(c->driver, "successor: %s", fault->text);
 }
 
 /* The seed follows from the share, so an Open needs nothing else from the disk. */
@@ -99,7 +99,7 @@ static void carrier_act(struct signer_carrier *c, const struct signer_view *v,
     if (v->record.some && signer_same_peers(v->record.v.holders, c->holders) &&
         signer_record_valid(&c->key, &v->record.v, &c->key.deployment)) {
         signer_vault_erase(d);
-        signer_complain(d, "the successor holds the key; this member's share is erased");
+        signer_warn(d, "the successor holds the key; this member's share is erased");
     } else if (awaited && a->kind == THRESHOLD_CARRY &&
                signer_view_ceremony(&ceremony, v, &c->key, c->holders)) {
         carrier_deal(c, &ceremony, a, arena);
@@ -114,7 +114,7 @@ static void carrier_viewed(struct mk_exec *x, int status, const struct mk_outcom
     struct signer_view view;
 
     if (c != NULL && status == MK_EREFUSED)
-        signer_complain(c->driver, "successor: %s", fault->text);
+        signer_warn(c->driver, "successor: %s", fault->text);
     if (c != NULL && status == 0 &&
         mk_decode(&view, &signer_view_type, outcome->answer, &arena, NULL) == 0)
         carrier_act(c, &view, &arena);
@@ -160,10 +160,10 @@ void signer_carrier_step(struct signer_driver *d, struct mk_bytes marker)
     c = d->carrier;
     c->driver = d;
     signer_vault_step(d);
-    if (d->holder == 0 || c->busy || !signer_has_come(d, c->due_ms))
+    if (d->holder == 0 || c->busy || !signer_is_due(d, c->due_ms))
         return;
     if (c->bond == NULL && carrier_bind(c, &retired.replacement.v.deployment.v, &fault) != 0) {
-        signer_complain(d, "successor: %s", fault.text);
+        signer_warn(d, "successor: %s", fault.text);
         c->due_ms = d->now_ms + SIGNER_RETRY_MS;
         return;
     }

@@ -126,7 +126,7 @@ static void ceremony_end_without(struct signer_machine *m, struct mk_peers expec
 
     THRESHOLD_EACH (i, THRESHOLD_ALL(expected.n) & ~done)
         missing[ended.missing.n++] = expected.v[i - 1];
-    signer_announce(m, (struct signer_event){signer_event_Ended, .u.ended = ended});
+    signer_publish_event(m, (struct signer_event){signer_event_Ended, .u.ended = ended});
     m->state.attempt.running = false;
     if (m->state.attempt.kind == THRESHOLD_IMPORT)
         m->state.ordered = false;
@@ -180,7 +180,7 @@ static void ceremony_begin(struct signer_machine *m, uint32_t attempt, enum thre
     ceremony_begin_step(m);
     for (size_t i = 0; i < roster.n; i++)
         society_table_put(&m->seats, &(struct signer_seat){roster.v[i]});
-    signer_announce(m,
+    signer_publish_event(m,
                     (struct signer_event){signer_event_Begun, .u.begun = {attempt, kind, roster}});
 }
 

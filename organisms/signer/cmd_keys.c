@@ -72,8 +72,7 @@ static int keys_generate(struct signer_session *twin, struct signer_session **re
     return 0;
 }
 
-/* The file is written once the signer is founded, since members who restart with it found nothing.
- */
+/* The file is written once the signer is founded, since a restart does not found it. */
 static int keys_create(struct signer_session **io)
 {
     struct signer_session *twin = signer_session_with(*io, MK_BYTES(NULL, 0));

@@ -1,9 +1,7 @@
-/* commands.c - the table of `coalition signer`, and the commands that ask and look. */
+/* commands.c - the table of `coalition signer`, and the commands for signatures and streams. */
 #include "signer/commands.h"
 
-#include <inttypes.h>
 #include <mosaik/feed.h>
-#include <mosaik/map.h>
 #include <string.h>
 
 /* --- signatures ------------------------------------------------------------------------------- */
@@ -198,85 +196,6 @@ static int command_outcomes(struct coa_tool *t)
                                         coa_tool_word(t, "--floor", 0) != NULL ? &floor : NULL);
 }
 
-/* --- providers -------------------------------------------------------------------------------- */
-
-#define COMMAND_PROVIDER_TABLE(F, S)                                      \
-    F(S, mk_peer, peer)                                                   \
-    F(S, mk_peer, operator)                                               \
-    F(S, mk_u8, claimed)                                                  \
-    F(S, signer_opt_u64, attested) /* none: no majority has reached it */ \
-    F(S, mk_u128, fee_wei)                                                \
-    F(S, mk_u32, capacity)                                                \
-    F(S, mk_address, address)
-MK_STRUCT_DECLARE(signer_provider_facts, COMMAND_PROVIDER_TABLE)
-MK_STRUCT_DEFINE(signer_provider_facts, "SignerProviderFacts", COMMAND_PROVIDER_TABLE)
-
-static void command_say_provider(struct coa_tool *t, struct mk_bytes value)
-{
-    struct signer_provider p;
-
-    if (mk_decode(&p, &signer_provider_type, value, &t->arena, NULL) == 0)
-        coa_tool_say(t, &signer_provider_facts_type,
-                     &(struct signer_provider_facts){p.card.peer,
-                                                     p.card.operator,
-                                                     p.card.level,
-                                                     {p.until_ms > 0, p.attested},
-                                                     p.card.fee_wei,
-                                                     p.card.capacity,
-                                                     p.card.address});
-}
-
-/* Those with these ids, in that order; NULL: all. */
-static int command_say_providers(struct signer_session *s, const struct mk_ids *ids)
-{
-    struct mk_id cursor = {{0}};
-    struct mk_bytes key, value;
-    struct mk_fault fault;
-    struct mk_map *map;
-    int rv = mk_map_open(s->bond, &map, &signer_surfaces[SIGNER_PROVIDERS], NULL, NULL);
-
-    if (rv != 0)
-        return coa_tool_error(s->tool, rv, "providers: %s", mk_strerror(rv));
-    rv = mk_map_wait(map, 0, coa_tool_left_ms(s->tool), &fault);
-    while (rv == 0 && ids == NULL && mk_map_each(map, &cursor, &key, &value))
-        command_say_provider(s->tool, value);
-    for (size_t i = 0; rv == 0 && ids != NULL && i < ids->n; i++)
-        if (mk_map_read(map, MK_ID_BYTES(&ids->v[i]), &value) == 0)
-            command_say_provider(s->tool, value);
-    mk_map_close(map);
-    return coa_tool_fail(s->tool, rv, &fault);
-}
-
-static int command_providers(struct coa_tool *t)
-{
-    struct signer_session *s;
-    int status = signer_session_begin(t, &s);
-
-    return status != 0 ? status : command_say_providers(s, NULL);
-}
-
-static int command_elect(struct coa_tool *t)
-{
-    struct signer_elected elected;
-    struct mk_outcome outcome;
-    struct signer_session *s;
-    struct mk_fault fault;
-    int status = signer_session_begin(t, &s);
-
-    if (status == 0)
-        status = signer_session_order(
-            s, (struct signer_order){signer_order_Elect, .u.elect = {s->view.orders + 1}},
-            &outcome);
-    if (status == 0)
-        status = coa_tool_fail(
-            t, mk_decode(&elected, &signer_elected_type, outcome.answer, &t->arena, &fault),
-            &fault);
-    if (status == 0 && elected.seats.n < s->key.content.committee_size)
-        coa_tool_note(t, "warning: eligible providers fill only %zu of %u seats", elected.seats.n,
-                      s->key.content.committee_size);
-    return status != 0 ? status : command_say_providers(s, &elected.seats);
-}
-
 /* --- the table -------------------------------------------------------------------------------- */
 
 /* One list serves all commands: each shows the lines of its own options. */
@@ -345,14 +264,14 @@ const struct coa_command signer_commands[] = {
      "Begun, Ended, Fault, Elected", command_events, command_options},
     {"signer providers", "ORGANISM",
      "List who offers to hold a share, with claimed and attested levels.", COMMAND_PROVIDER_FACTS,
-     command_providers},
+     signer_cmd_providers},
     {"signer card", "ORGANISM --node NODE",
      "Publish a provider's card; a running node does so by itself.",
      "peer, operator, address, schemes, level, quote, capacity, fee_wei, refreshed_ms, until_ms, "
      "successor, signature",
      signer_cmd_card, command_options},
     {"signer elect", "ORGANISM --key FILE", "Propose the next committee from the providers.",
-     COMMAND_PROVIDER_FACTS, command_elect},
+     COMMAND_PROVIDER_FACTS, signer_cmd_elect},
     {"signer share show", "SHARE " COMMAND_LOCK,
      "Say what a share file holds, without a secret.\n--key is the node's key, which locks the "
      "file unless the settings say otherwise.",

@@ -8,7 +8,7 @@
 
 /* --- session.c -------------------------------------------------------------------------------- */
 
-/** A command's hold on one deployment. It lives in the tool's arena. */
+/** A command's connection to one deployment. It lives in the tool's arena. */
 struct signer_session {
     struct coa_tool *tool;
     const char *path;
@@ -71,12 +71,16 @@ int signer_cmd_rotate(struct coa_tool *t);
 int signer_cmd_reshare(struct coa_tool *t);
 int signer_cmd_carry(struct coa_tool *t);
 int signer_cmd_import(struct coa_tool *t);
-/* cmd_files.c */
+/* cmd_interchange.c */
 int signer_cmd_interchange_import(struct coa_tool *t);
 int signer_cmd_interchange_export(struct coa_tool *t);
+/* cmd_providers.c */
+int signer_cmd_providers(struct coa_tool *t);
+int signer_cmd_elect(struct coa_tool *t);
+int signer_cmd_card(struct coa_tool *t);
+/* cmd_secrets.c */
 int signer_cmd_share_show(struct coa_tool *t);
 int signer_cmd_share_passwd(struct coa_tool *t);
-int signer_cmd_card(struct coa_tool *t);
 /** The secret key in KEYSTORE. ret_key is set if the file states a public key. */
 int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret,
                        struct mk_bytes *ret_key);

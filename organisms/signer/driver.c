@@ -9,9 +9,7 @@
 
 #define DRIVER_IDLE_MS 1000u
 #define DRIVER_BACKOFF_MS 20u /* after a refused word, which mostly lost a race; then longer */
-#define DRIVER_CLOCK_GAP_MS                                              \
-    5000 /* between wall and monotonic clock: a memory image was resumed \
-          */
+#define DRIVER_CLOCK_GAP_MS 5000 /* a jump of the wall clock that suggests a resumed memory image */
 #define DRIVER_NUMBERS_PER_MS 1000u
 #define DRIVER_COMMAND_BYTES (MK_COMMAND_MAX - 2 * SIGNER_DATA_MAX)
 
@@ -25,19 +23,19 @@ void signer_wake(struct signer_driver *d)
     mk_later(mk_host_loop(d->host), &d->step);
 }
 
-bool signer_has_come(struct signer_driver *d, uint64_t unix_ms)
+bool signer_is_due(struct signer_driver *d, uint64_t unix_ms)
 {
     if (unix_ms > d->now_ms && unix_ms < d->wake_ms)
         d->wake_ms = unix_ms;
     return unix_ms <= d->now_ms;
 }
 
-bool signer_is_overdue(struct signer_driver *d, uint64_t since_ms, uint64_t patience_ms)
+bool signer_is_overdue(struct signer_driver *d, uint64_t since_ms, uint64_t wait_ms)
 {
-    return signer_has_come(d, since_ms + (d->leads ? patience_ms : 2 * patience_ms));
+    return signer_is_due(d, since_ms + (d->leads ? wait_ms : 2 * wait_ms));
 }
 
-void signer_complain(struct signer_driver *d, const char *fmt, ...)
+void signer_warn(struct signer_driver *d, const char *fmt, ...)
 {
     char text[MK_FAULT_MAX];
     va_list ap;
@@ -155,7 +153,7 @@ static void driver_speak(struct signer_driver *d)
     const struct signer_speaker *own = driver_speaker(d);
 
     if (d->sending || (own != NULL && own->number < d->awaited) ||
-        !signer_has_come(d, d->quiet_until_ms))
+        !signer_is_due(d, d->quiet_until_ms))
         return;
     if (d->booted && d->adoption.n > 0 && d->m->state.time_ms > 0 &&
         signer_record_of(d->m, SIGNER_CURRENT) == NULL) {
@@ -200,7 +198,7 @@ static void driver_follow_process(struct signer_driver *d)
     if (llabs(gap_ms - d->clock_gap_ms) >= DRIVER_CLOCK_GAP_MS) {
         driver_begin_process(d);
     } else if (d->booted && !known) {
-        signer_complain(d, "another process has booted with this node's key; stop one of the two");
+        signer_warn(d, "another process has booted with this node's key; stop one of the two");
         d->quiet_until_ms = d->now_ms + SIGNER_RETRY_MS;
         driver_begin_process(d);
     } else {
@@ -233,7 +231,7 @@ static void driver_hand_over(struct signer_driver *d, const struct signer_record
     next.driver = &successor->base;
     rv = mk_host_add_successor(d->host, &next, ".twin", &fault);
     if (rv != 0 && rv != MK_EEXISTS)
-        signer_complain(d, "the signer did not start: %s", fault.text);
+        signer_warn(d, "the signer did not start: %s", fault.text);
 }
 
 static void driver_serve(struct signer_driver *d)
@@ -242,7 +240,7 @@ static void driver_serve(struct signer_driver *d)
         threshold_number(mk_host_roster(d->host)->peers, mk_host_peer(d->host)) == 0)
         return;
     if (signer_is_faulty(d->m, mk_host_peer(d->host))) {
-        signer_complain(d, "this member is at fault (`coalition signer events`); replace it");
+        signer_warn(d, "this member is at fault (`coalition signer events`); replace it");
         return;
     }
     driver_follow_process(d);

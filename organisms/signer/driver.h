@@ -19,7 +19,7 @@
 #include <mosaik/process.h>
 #include <mosaik/stream.h>
 
-#define SIGNER_PATIENCE_MS 1000u /* for a bound holder's partial, and for the leader's Signed */
+#define SIGNER_WAIT_MS 1000u /* for a bound holder's partial, and for the leader's Signed */
 #define SIGNER_RETRY_MS 5000u    /* after trouble with a file */
 #define SIGNER_SECRET_FILE_MAX 4096u
 #define SIGNER_KEY_FILE_MIN 16u
@@ -62,7 +62,7 @@ struct signer_vault {
     uint64_t retry_ms;
     struct mk_id selected; /* the transcript of the record for which `holder` was determined */
     struct mk_process password;
-    /* The work's. */
+    /* A worker thread uses these while it unlocks or writes the file. */
     struct mk_work work;
     struct mk_env *loop;
     struct mk_buf text, secret;
@@ -83,8 +83,8 @@ struct signer_presigning {
     struct mk_list node;
     struct mk_id context;
     struct mk_b32 seed;
-    unsigned step;     /* that the machine is in, */
-    uint64_t since_ms; /* and since when */
+    unsigned step;     /* the batch's step in the machine */
+    uint64_t since_ms; /* when that step began */
     uint16_t signers;
     bool opened;   /* it has done step 2 */
     bool complete; /* it has done step 3, with these nonces: */
@@ -132,7 +132,7 @@ struct signer_driver {
     const struct signer_key *key;
     struct signer_settings settings; /* its texts are terminated, its paths resolved */
     struct mk_arena arena;
-    uint64_t now_ms; /* of this step, as is the next */
+    uint64_t now_ms; /* this and `leads` are set as each step begins */
     bool leads;
     struct mk_task step;
     struct mk_timer timer;
@@ -148,7 +148,8 @@ struct signer_driver {
     /* Speaking. */
     struct mk_buf words;
     unsigned n_words;
-    uint64_t number, awaited; /* of its last word; of the last that it sent */
+    uint64_t number;  /* of the last word signed */
+    uint64_t awaited; /* the word that must be applied before it speaks again */
     uint64_t quiet_until_ms, backoff_ms, vouch_ms;
     struct mk_exec exec;
     bool sending;
@@ -180,10 +181,10 @@ struct signer_driver {
 int signer_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
 /** Asks for a step at the end of this turn. */
 void signer_wake(struct signer_driver *d);
-/** Has that time come? If not, there will be a step then. */
-bool signer_has_come(struct signer_driver *d, uint64_t unix_ms);
-/** Has it waited so long since then? Followers wait twice as long, so that mostly one speaks. */
-bool signer_is_overdue(struct signer_driver *d, uint64_t since_ms, uint64_t patience_ms);
+/** Returns whether that time has come, and otherwise schedules a step for it. */
+bool signer_is_due(struct signer_driver *d, uint64_t unix_ms);
+/** The same for the end of a wait. Followers wait twice as long, so that the leader acts first. */
+bool signer_is_overdue(struct signer_driver *d, uint64_t since_ms, uint64_t wait_ms);
 struct signer_signed_word signer_sign_word(struct signer_driver *d, const struct mk_id *deployment,
                                            struct signer_word word);
 bool signer_has_room(const struct signer_driver *d);
@@ -193,8 +194,8 @@ void signer_say_absent(struct signer_driver *d, const struct mk_id *from, uint16
 /** Signs a record whose last field is its signature or signatures. */
 struct mk_signature signer_host_sign(struct signer_driver *d, const char *tag,
                                      const struct mk_type *type, const void *record);
-/** Shows it in the status, and logs it unless it repeats the last. */
-void signer_complain(struct signer_driver *d, const char *fmt, ...)
+/** Shows a message in the status, and logs it unless it repeats the last one. */
+void signer_warn(struct signer_driver *d, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* --- the parts: _step is called in each step, _speak only when the driver may speak ----------- */

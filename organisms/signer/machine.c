@@ -13,7 +13,7 @@ const struct signer_record *signer_record_of(const struct signer_machine *m, enu
     return kept != NULL ? &kept->record : NULL;
 }
 
-void signer_announce(struct signer_machine *m, struct signer_event event)
+void signer_publish_event(struct signer_machine *m, struct signer_event event)
 {
     struct mk_buf item = {0};
 
@@ -24,7 +24,7 @@ void signer_announce(struct signer_machine *m, struct signer_event event)
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-static const char *machine_obey(struct signer_machine *m, const struct signer_order *o)
+static const char *machine_apply_order(struct signer_machine *m, const struct signer_order *o)
 {
     switch ((enum signer_order_tag)o->tag) {
     case signer_order_Elect:
@@ -60,13 +60,13 @@ static const char *machine_order(struct signer_machine *m, const struct signer_s
         rule = "signature: an order needs the key of the file's operator";
     else if (o->number <= m->state.orders)
         rule = "number: a later order was given meanwhile";
-    else if ((rule = machine_obey(m, &o->order)) == NULL)
+    else if ((rule = machine_apply_order(m, &o->order)) == NULL)
         m->state.orders = o->number;
     mk_buf_done(&text);
     return rule;
 }
 
-static void machine_hear_all(struct signer_machine *m, struct signer_word_list words)
+static void machine_apply_words(struct signer_machine *m, struct signer_word_list words)
 {
     const char *first = NULL;
 
@@ -75,7 +75,7 @@ static void machine_hear_all(struct signer_machine *m, struct signer_word_list w
         const char *rule;
 
         signer_settle(m);
-        rule = signer_hear(m, &words.v[i], /* spend= */ true);
+        rule = signer_apply_word(m, &words.v[i], /* spend= */ true);
         first = first != NULL ? first : rule;
     }
     if (first != NULL)
@@ -90,13 +90,13 @@ static const char *machine_dispatch(struct signer_machine *m, const struct signe
     case signer_command_Request:
         return signer_jobs_request(m, &c->u.request);
     case signer_command_Word:
-        return signer_hear(m, &c->u.word, /* spend= */ false);
+        return signer_apply_word(m, &c->u.word, /* spend= */ false);
     case signer_command_Order:
         return machine_order(m, &c->u.order);
     case signer_command_Adopt:
         return signer_ceremony_adopt(m, &c->u.adopt);
     case signer_command_Words:
-        machine_hear_all(m, c->u.words.list);
+        machine_apply_words(m, c->u.words.list);
         break;
     }
     return NULL;

@@ -155,7 +155,7 @@ struct mk_machine *signer_machine_new(const struct signer_key *k);
 const struct signer_record *signer_record_of(const struct signer_machine *m, enum signer_role role);
 /** Lent from m and a. */
 struct signer_view signer_view_of(const struct signer_machine *m, struct mk_arena *a);
-void signer_announce(struct signer_machine *m, struct signer_event event);
+void signer_publish_event(struct signer_machine *m, struct signer_event event);
 /** For mk_machine_ops.restore: do the rows fit each other as the code relies on (snapshot.c)? */
 int signer_restore(struct mk_machine *base, struct mk_bytes snapshot, struct mk_fault *reterr);
 
@@ -175,7 +175,7 @@ unsigned signer_holder_number(const struct signer_machine *m, const struct mk_pe
 struct mk_peers signer_roster(const struct signer_machine *m);
 bool signer_is_faulty(const struct signer_machine *m, const struct mk_peer *peer);
 /** With `spend`, an authentic word uses up its number even if it is refused. */
-const char *signer_hear(struct signer_machine *m, const struct signer_signed_word *w, bool spend);
+const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w, bool spend);
 /** Commits a Fault, and ends a ceremony. */
 void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rule);
 void signer_blame_holders(struct signer_machine *m, uint16_t holders, const char *rule);
@@ -234,13 +234,13 @@ struct signer_job *signer_job_bound_as(const struct signer_machine *m, const str
 void signer_unbind(struct signer_job *job);
 /** Drops every binding and batch that one of these holders is part of. */
 void signer_release(struct signer_machine *m, uint16_t holders);
-/** Does what `unsettled` asks for. */
+/** If `unsettled` is set, binds the open requests again and restocks presignatures. */
 void signer_settle(struct signer_machine *m);
 
 /* --- batches.c -------------------------------------------------------------------------------- */
 
 /** A batch as ecdsa.h takes it; lent from m. */
-void signer_batch_course(const struct signer_machine *m, struct threshold_batch *ret,
+void signer_batch_view(const struct signer_machine *m, struct threshold_batch *ret,
                          const struct signer_batch *b);
 const char *signer_batches_presign(struct signer_machine *m, unsigned holder,
                                    const struct signer_presign *w);

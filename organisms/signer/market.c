@@ -209,7 +209,7 @@ void signer_market_elect(struct signer_machine *m, uint64_t round)
         n += market_is_eligible(m, &eligible[n].provider);
     }
     elected.seats.n = signer_elect(&m->key, seats, eligible, n, round);
-    signer_announce(m, (struct signer_event){signer_event_Elected, .u.elected = elected});
+    signer_publish_event(m, (struct signer_event){signer_event_Elected, .u.elected = elected});
     society_answer(m->apply, &signer_elected_type, &elected);
     mk_free(eligible);
 }

@@ -1,8 +1,9 @@
 organisms_src += files(
-  'batches.c', 'binding.c', 'carrier.c', 'ceremony.c', 'client.c', 'cmd_files.c', 'cmd_http.c', 'cmd_keys.c',
-  'commands.c', 'dealer.c', 'driver.c', 'eth2.c', 'eth2_files.c', 'eth2_request.c', 'exchange.c', 'jobs.c',
-  'key.c', 'machine.c', 'market.c', 'offer.c', 'records.c', 'relay.c', 'report.c', 'service.c', 'session.c',
-  'signing.c', 'snapshot.c', 'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
+  'batches.c', 'binding.c', 'carrier.c', 'ceremony.c', 'client.c', 'cmd_http.c', 'cmd_interchange.c',
+  'cmd_keys.c', 'cmd_providers.c', 'cmd_secrets.c', 'commands.c', 'dealer.c', 'driver.c', 'eth2.c',
+  'eth2_request.c', 'exchange.c', 'interchange.c', 'jobs.c', 'key.c', 'keystore.c', 'machine.c', 'market.c',
+  'offer.c', 'records.c', 'relay.c', 'report.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',
+  'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
 organisms_headers += ['signer/client.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
 organisms_long += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}

@@ -34,7 +34,7 @@ static void offer_sent(struct mk_exec *x, int status, const struct mk_outcome *o
         mk_host_time_ms(d->host) +
         (status == 0 ? d->key->content.card_max_age_ms / OFFER_REFRESHES_PER_AGE : SIGNER_RETRY_MS);
     if (status != 0)
-        signer_complain(d, "its card: %s", fault != NULL ? fault->text : mk_strerror(status));
+        signer_warn(d, "its card: %s", fault != NULL ? fault->text : mk_strerror(status));
 }
 
 static void offer_publish(struct mk_quoting *q, int status, struct mk_bytes quote,
@@ -61,7 +61,7 @@ void signer_offer_step(struct signer_driver *d)
     struct mk_bond_status bond = {.certified_ms = d->m->state.time_ms};
     uint8_t data[64];
 
-    if (!d->settings.card.some || !mk_host_founded(d->host) || !signer_has_come(d, d->offer.due_ms))
+    if (!d->settings.card.some || !mk_host_founded(d->host) || !signer_is_due(d, d->offer.due_ms))
         return;
     if (mk_host_bond(d->host) != NULL)
         mk_bond_status(mk_host_bond(d->host), &bond);
@@ -135,7 +135,7 @@ void signer_offer_vouch(struct signer_driver *d)
 {
     struct mk_peers roster = mk_host_roster(d->host)->peers;
 
-    if (!signer_has_come(d, d->vouch_ms))
+    if (!signer_is_due(d, d->vouch_ms))
         return;
     d->vouch_ms = d->now_ms + OFFER_LOOK_MS;
     for (size_t i = 0; i < roster.n; i++)

@@ -68,7 +68,7 @@ static bool snapshot_batch_fits(const struct signer_machine *m, const struct sig
         threshold_count(b->signers) != m->key.content.threshold || b->step == 0 ||
         b->step > SIGNER_BATCH_SPOILT || b->used >= THRESHOLD_BATCH_MAX || b->complainer > n)
         return false;
-    signer_batch_course(m, &course, b);
+    signer_batch_view(m, &course, b);
     for (unsigned step = 1; step <= THRESHOLD_PRESIGN_STEPS; step++) {
         THRESHOLD_EACH (i, b->signers) {
             size_t length = course.said[step - 1][i].n;

@@ -63,7 +63,7 @@ void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rul
     tally = society_table_ensure(&m->tallies,
                                  &(struct signer_tally){mk_id_of_text(fault.rule), fault.rule});
     tally->faults++;
-    signer_announce(m, (struct signer_event){signer_event_Fault, .u.fault = fault});
+    signer_publish_event(m, (struct signer_event){signer_event_Fault, .u.fault = fault});
     signer_ceremony_end(m);
 }
 
@@ -165,7 +165,7 @@ static bool speaker_is_entitled(const struct signer_machine *m, const struct sig
            (w->word.tag == signer_word_Deal || w->word.tag == signer_word_Open);
 }
 
-const char *signer_hear(struct signer_machine *m, const struct signer_signed_word *w, bool spend)
+const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w, bool spend)
 {
     const struct signer_speaker *known = society_table_find(&m->speakers, &w->peer);
     struct signer_speaker *s;

@@ -100,18 +100,18 @@ static void stock_presign(struct signer_driver *d, struct signer_presigning *p,
                           const struct signer_batch *b, unsigned holder)
 {
     struct signer_presign said = {b->number, b->step};
-    struct threshold_batch course;
+    struct threshold_batch view;
     struct mk_buf data = {0};
 
-    signer_batch_course(d->m, &course, b);
+    signer_batch_view(d->m, &view, b);
     if (b->step == 1) {
-        threshold_presign_step1(&course, &data, holder, p->seed.b);
+        threshold_presign_step1(&view, &data, holder, p->seed.b);
     } else if (b->step == 2) {
-        p->opened = threshold_presign_step2(&course, &data, p->secrets, holder, p->seed.b,
+        p->opened = threshold_presign_step2(&view, &data, p->secrets, holder, p->seed.b,
                                             d->kex_secret.b) == 0;
         said.step = p->opened ? b->step : SIGNER_STEP_COMPLAINT;
     } else {
-        threshold_presign_step3(&course, &data, p->secrets);
+        threshold_presign_step3(&view, &data, p->secrets);
         memcpy(p->nonces, b->nonces.p, sizeof p->nonces);
         p->complete = p->opened;
     }
@@ -133,7 +133,7 @@ static void stock_speak_on(struct signer_driver *d, const struct signer_batch *b
     } else if (b->step < SIGNER_BATCH_READY && due) {
         stock_presign(d, p, b, holder);
     } else if (b->step < SIGNER_BATCH_READY &&
-               signer_is_overdue(d, p->since_ms, SIGNER_PATIENCE_MS * d->key->k)) {
+               signer_is_overdue(d, p->since_ms, SIGNER_WAIT_MS * d->key->k)) {
         signer_say_absent(d, &b->context, awaited);
     }
 }

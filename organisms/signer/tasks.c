@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define TASKS_GUARD_NOTE "guard"
-#define TASKS_DOUBLINGS_MAX 4u /* of the patience, so that a slow committee still gets done */
+#define TASKS_DOUBLINGS_MAX 4u /* of the wait, so that a slow committee still gets done */
 #define TASKS_EVIDENCE_MS 50u  /* until a verdict that waits for a quote is tried again */
 
 enum task_state {
@@ -66,7 +66,7 @@ static void tasks_guard_noted(struct mk_note *note, int status)
         signer_wake(d);
     } else {
         d->guard_writing = d->guard_durable;
-        signer_complain(d, "the slashing guard cannot be written: %s", mk_strerror(status));
+        signer_warn(d, "the slashing guard cannot be written: %s", mk_strerror(status));
     }
 }
 
@@ -152,7 +152,7 @@ static void task_judge_request(struct signer_driver *d, struct task *t,
     mk_host_judge(d->host, &verdict, &(struct mk_bearer){r->requester, r->tickets.v, r->tickets.n},
                   MK_SCOPE_WRITE);
     if (verdict.pending)
-        signer_has_come(d, d->now_ms + TASKS_EVIDENCE_MS);
+        signer_is_due(d, d->now_ms + TASKS_EVIDENCE_MS);
     else if (!verdict.admitted)
         task_decide(d, t, "tickets: the ACL does not admit the requester");
     else if (!signer_request_valid(r, &d->key->deployment))
@@ -178,7 +178,7 @@ static void task_judge(struct signer_driver *d, struct task *t, const struct sig
         task_decide(d, t, "encoding: a nonce commitment is no point of the group");
     } else if (!own_round) {
         task_judge_request(d, t, &job->request);
-    } else if (signer_has_come(d, task_due_ms(d, &job->request))) {
+    } else if (signer_is_due(d, task_due_ms(d, &job->request))) {
         t->since_ms = d->now_ms;
         t->since_ns = mk_now(mk_host_loop(d->host));
         task_decide(d, t, NULL);
@@ -311,9 +311,9 @@ static void task_speak(struct signer_driver *d, struct task *t, const struct sig
     } else if (t->state == TASK_DECLINED && threshold_has(job->bound, holder)) {
         signer_say(d, (struct signer_word){signer_word_Decline,
                                            .u.decline = {t->binding, mk_str_of(t->rule)}});
-    } else if (d->leads || signer_has_come(d, t->since_ms + SIGNER_PATIENCE_MS)) {
+    } else if (d->leads || signer_is_due(d, t->since_ms + SIGNER_WAIT_MS)) {
         if (!task_combine(d, t, job) && d->key->bls == NULL &&
-            signer_is_overdue(d, t->since_ms, SIGNER_PATIENCE_MS << doublings))
+            signer_is_overdue(d, t->since_ms, SIGNER_WAIT_MS << doublings))
             signer_say_absent(d, &t->binding, job->bound & ~signer_exchange_senders(d, job));
     }
 }

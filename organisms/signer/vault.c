@@ -11,7 +11,7 @@
 
 static void vault_fail(struct signer_driver *d, const char *why)
 {
-    signer_complain(d, "the share file: %s", why);
+    signer_warn(d, "the share file: %s", why);
     d->vault.retry_ms = mk_host_time_ms(d->host) + SIGNER_RETRY_MS;
 }
 
@@ -265,7 +265,7 @@ static void vault_select(struct signer_driver *d, const struct signer_record *r)
     d->holder = at < n ? holder : 0;
     d->trouble.text[0] = '\0';
     if (at == n && holder != 0 && mk_host_marker(d->host).n == 0)
-        signer_complain(d,
+        signer_warn(d,
                         "share of epoch %" PRIu64 ", present %" PRIu64
                         "; `coalition signer reshare` gives this member a new one",
                         s->held[0].epoch, r->epoch);
@@ -282,7 +282,7 @@ void signer_vault_step(struct signer_driver *d)
     struct threshold_opt_work *work = &v->shares.file.work;
     struct mk_fault fault;
 
-    if (v->state == SIGNER_VAULT_CLOSED && signer_has_come(d, v->retry_ms) &&
+    if (v->state == SIGNER_VAULT_CLOSED && signer_is_due(d, v->retry_ms) &&
         vault_open(d, &fault) != 0)
         vault_give_up(d, fault.text);
     if (v->state != SIGNER_VAULT_OPEN)
@@ -293,6 +293,6 @@ void signer_vault_step(struct signer_driver *d)
         mk_wipe(work, sizeof *work); /* so that the log of that ceremony opens nothing any more */
         v->dirty = true;
     }
-    if (v->dirty && !v->writing && signer_has_come(d, v->retry_ms))
+    if (v->dirty && !v->writing && signer_is_due(d, v->retry_ms))
         vault_save(v);
 }

@@ -47,7 +47,7 @@ MK_SEQ_DECLARE(signer_partials, signer_partial)
     F(S, threshold_blob, sealed)
 MK_STRUCT_DECLARE(signer_envelope, SIGNER_ENVELOPE_TABLE)
 
-/* --- words: what a member says ---------------------------------------------------------------- */
+/* --- words: the signed messages of members ---------------------------------------------------- */
 
 MK_BLOB_DECLARE(signer_data)
 MK_SEQ_DECLARE(signer_numbers, mk_u16)

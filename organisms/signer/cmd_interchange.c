@@ -1,0 +1,57 @@
+/* cmd_interchange.c - a validator's slashing guard, to and from EIP-3076 files. */
+#include "signer/commands.h"
+
+static int interchange_open(struct coa_tool *t, struct signer_session **ret)
+{
+    int status = signer_session_open(t, ret, coa_tool_word(t, "ORGANISM", 0));
+
+    if (status == 0 && (*ret)->key.type != SIGNER_ETH2)
+        return coa_tool_error(t, MK_EINVALID, "%s: only a signer of eth2-validator.v1 has a guard",
+                              (*ret)->path);
+    return status;
+}
+
+int signer_cmd_interchange_import(struct coa_tool *t)
+{
+    struct signer_order order = {.tag = signer_order_Guard};
+    const char *path = coa_tool_word(t, "JSON", 0);
+    struct signer_session *s;
+    struct mk_fault fault;
+    struct mk_bytes json;
+    int rv, status = interchange_open(t, &s);
+
+    if (status == 0)
+        status = coa_tool_read(t, path, false, &json);
+    if (status != 0)
+        return status;
+    rv = signer_interchange_parse(&order.u.guard, json, &s->key.content.chain.v, s->key.content.key,
+                                  &fault);
+    if (rv != 0)
+        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    status = signer_session_await(s, NULL, "the committee");
+    if (status == 0)
+        status = signer_session_order(s, order, NULL);
+    if (status == 0)
+        coa_tool_say(t, &signer_maxima_type, &order.u.guard);
+    return status;
+}
+
+int signer_cmd_interchange_export(struct coa_tool *t)
+{
+    struct signer_census legacy;
+    struct signer_session *s;
+    struct mk_buf json = {0};
+    int status = interchange_open(t, &s);
+
+    if (status == 0)
+        status = signer_session_legacy(s, &legacy);
+    if (status != 0)
+        return status;
+    signer_interchange_print(&json, &legacy.guard.highest, &s->key.content.chain.v,
+                             s->key.content.key);
+    status = coa_tool_write(t, coa_tool_word(t, "JSON", 0), false, mk_buf_bytes(&json));
+    if (status == 0)
+        coa_tool_say(t, &signer_maxima_type, &legacy.guard.highest);
+    mk_buf_done(&json);
+    return status;
+}

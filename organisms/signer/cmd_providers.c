@@ -1,0 +1,180 @@
+/* cmd_providers.c - the provider market: listing, electing, and publishing a node's card. */
+#include "compute/card.h"
+#include "signer/commands.h"
+#include "signer/driver.h"
+
+#include <mosaik/files.h>
+#include <mosaik/map.h>
+#include <string.h>
+
+#define PROVIDERS_FACTS_TABLE(F, S)                                      \
+    F(S, mk_peer, peer)                                                   \
+    F(S, mk_peer, operator)                                               \
+    F(S, mk_u8, claimed)                                                  \
+    F(S, signer_opt_u64, attested) /* none: no majority has reached it */ \
+    F(S, mk_u128, fee_wei)                                                \
+    F(S, mk_u32, capacity)                                                \
+    F(S, mk_address, address)
+MK_STRUCT_DECLARE(signer_provider_facts, PROVIDERS_FACTS_TABLE)
+MK_STRUCT_DEFINE(signer_provider_facts, "SignerProviderFacts", PROVIDERS_FACTS_TABLE)
+
+static void providers_print_one(struct coa_tool *t, struct mk_bytes value)
+{
+    struct signer_provider p;
+
+    if (mk_decode(&p, &signer_provider_type, value, &t->arena, NULL) == 0)
+        coa_tool_say(t, &signer_provider_facts_type,
+                     &(struct signer_provider_facts){p.card.peer,
+                                                     p.card.operator,
+                                                     p.card.level,
+                                                     {p.until_ms > 0, p.attested},
+                                                     p.card.fee_wei,
+                                                     p.card.capacity,
+                                                     p.card.address});
+}
+
+/* Those with these ids, in that order; NULL: all. */
+static int providers_print(struct signer_session *s, const struct mk_ids *ids)
+{
+    struct mk_id cursor = {{0}};
+    struct mk_bytes key, value;
+    struct mk_fault fault;
+    struct mk_map *map;
+    int rv = mk_map_open(s->bond, &map, &signer_surfaces[SIGNER_PROVIDERS], NULL, NULL);
+
+    if (rv != 0)
+        return coa_tool_error(s->tool, rv, "providers: %s", mk_strerror(rv));
+    rv = mk_map_wait(map, 0, coa_tool_left_ms(s->tool), &fault);
+    while (rv == 0 && ids == NULL && mk_map_each(map, &cursor, &key, &value))
+        providers_print_one(s->tool, value);
+    for (size_t i = 0; rv == 0 && ids != NULL && i < ids->n; i++)
+        if (mk_map_read(map, MK_ID_BYTES(&ids->v[i]), &value) == 0)
+            providers_print_one(s->tool, value);
+    mk_map_close(map);
+    return coa_tool_fail(s->tool, rv, &fault);
+}
+
+int signer_cmd_providers(struct coa_tool *t)
+{
+    struct signer_session *s;
+    int status = signer_session_begin(t, &s);
+
+    return status != 0 ? status : providers_print(s, NULL);
+}
+
+int signer_cmd_elect(struct coa_tool *t)
+{
+    struct signer_elected elected;
+    struct mk_outcome outcome;
+    struct signer_session *s;
+    struct mk_fault fault;
+    int status = signer_session_begin(t, &s);
+
+    if (status == 0)
+        status = signer_session_order(
+            s, (struct signer_order){signer_order_Elect, .u.elect = {s->view.orders + 1}},
+            &outcome);
+    if (status == 0)
+        status = coa_tool_fail(
+            t, mk_decode(&elected, &signer_elected_type, outcome.answer, &t->arena, &fault),
+            &fault);
+    if (status == 0 && elected.seats.n < s->key.content.committee_size)
+        coa_tool_note(t, "warning: eligible providers fill only %zu of %u seats", elected.seats.n,
+                      s->key.content.committee_size);
+    return status != 0 ? status : providers_print(s, &elected.seats);
+}
+
+static const char *providers_beside(struct coa_tool *t, const char *file, struct mk_str path)
+{
+    const char *slash = strrchr(file, '/');
+
+    return mk_files_join(
+        &t->arena,
+        slash != NULL ? mk_arena_str(&t->arena, (struct mk_str){file, (size_t)(slash - file)}).p
+                      : NULL,
+        path);
+}
+
+static int providers_read_key(struct coa_tool *t, struct mk_key *ret, const char *path)
+{
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int status = coa_tool_read(t, path, true, &text);
+
+    return status != 0 ? status : coa_tool_fail(t, mk_key_parse(ret, text, &fault), &fault);
+}
+
+/* The first `card` in a component's settings. Returns the file that states it, or NULL. */
+static const char *providers_find_terms(struct coa_tool *t, struct signer_terms *ret,
+                                    const struct coa_node_file *node, const char *node_path)
+{
+    for (const struct coa_node_component *c = node->components;
+         c < node->components + node->n_components; c++) {
+        const char *path =
+            c->settings.p != NULL ? providers_beside(t, node_path, c->settings) : node_path;
+        struct signer_settings settings;
+        struct mk_bytes text;
+        int rv = MK_ENOTFOUND;
+
+        if (c->settings_table != NULL)
+            rv = coa_read_tree(&settings, &signer_service.settings, c->settings_table, &t->arena,
+                               NULL);
+        else if (c->settings.p != NULL && coa_tool_read(t, path, false, &text) == 0)
+            rv = coa_read(&settings, &signer_service.settings, path, threshold_trim(text),
+                          &t->arena, NULL);
+        if (rv == 0 && settings.card.some) {
+            *ret = settings.card.v;
+            return path;
+        }
+    }
+    return NULL;
+}
+
+static int providers_publish_card(struct signer_session *s, const struct coa_node_file *node,
+                              const char *node_path)
+{
+    struct signer_command c = {.tag = signer_command_Card};
+    struct coa_tool *t = s->tool;
+    struct signer_terms terms;
+    const char *stated_in = providers_find_terms(t, &terms, node, node_path);
+    struct mk_key key = {0};
+    int status;
+
+    if (stated_in == NULL)
+        return coa_tool_error(
+            t, MK_EINVALID,
+            "%s: no component has settings with card = { operator_key, fee_wei, capacity }",
+            node_path);
+    status = providers_read_key(t, &key, providers_beside(t, node_path, node->key));
+    c.u.card = signer_card_of(&s->key, &terms, &key.peer, s->view.time_ms);
+    if (status == 0)
+        status = providers_read_key(t, &key, providers_beside(t, stated_in, terms.operator_key));
+    if (status == 0) {
+        c.u.card.operator= key.peer;
+        compute_sign(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, &key);
+        status = coa_tool_execute(t, s->bond, &signer_command_type, &c, NULL);
+    }
+    if (status == 0)
+        coa_tool_say(t, &signer_card_type, &c.u.card);
+    mk_key_done(&key);
+    return status;
+}
+
+int signer_cmd_card(struct coa_tool *t)
+{
+    const char *path = coa_tool_word(t, "--node", 0);
+    struct coa_node_file node = {0};
+    struct signer_session *s;
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int status = coa_tool_read(t, path, false, &text);
+
+    if (status == 0)
+        status = coa_tool_fail(t, coa_node_file_parse(&node, path, text, &fault), &fault);
+    if (status == 0)
+        status = signer_session_begin(t, &s);
+    if (status == 0)
+        status = providers_publish_card(s, &node, path);
+    coa_node_file_done(&node);
+    return status;
+}

@@ -1,0 +1,103 @@
+/* keystore.c - Ethereum's encrypted keystores (EIP-2335). */
+#include "signer/eth2.h"
+#include "threshold/json.h"
+#include "threshold/threshold.h"
+
+#include <string.h>
+
+#define KEYSTORE_VERSION 4u
+#define KEYSTORE_AES_KEY_LEN 16u
+
+static bool keystore_says(struct threshold_json *j, const json_t *o, const char *key,
+                       const char *value)
+{
+    return mk_str_is(threshold_json_text(j, o, key), value);
+}
+
+static void keystore_read_kdf(struct threshold_json *j, struct signer_keystore *ret, const json_t *kdf)
+{
+    const json_t *params = threshold_json_object(j, kdf, "params");
+
+    ret->salt = threshold_json_hex(j, params, "salt");
+    if (keystore_says(j, kdf, "function", "scrypt")) {
+        ret->n = threshold_json_number(j, params, "n");
+        ret->r = threshold_json_number(j, params, "r");
+        ret->p = threshold_json_number(j, params, "p");
+    } else if (keystore_says(j, kdf, "function", "pbkdf2") &&
+               keystore_says(j, params, "prf", "hmac-sha256")) {
+        ret->rounds = threshold_json_number(j, params, "c");
+    } else {
+        threshold_json_fail(j, "kdf", "it must be scrypt, or pbkdf2 with hmac-sha256");
+    }
+}
+
+int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json, struct mk_arena *a,
+                          struct mk_fault *reterr)
+{
+    const json_t *crypto, *checksum, *cipher;
+    struct threshold_json j;
+
+    *ret = (struct signer_keystore){0};
+    threshold_json_open(&j, json, a);
+    if (threshold_json_number(&j, j.root, "version") != KEYSTORE_VERSION)
+        threshold_json_fail(&j, "version", "it must be 4, a keystore of EIP-2335");
+    if (threshold_json_has(j.root, "pubkey"))
+        ret->key = threshold_json_hex(&j, j.root, "pubkey");
+    crypto = threshold_json_object(&j, j.root, "crypto");
+    keystore_read_kdf(&j, ret, threshold_json_object(&j, crypto, "kdf"));
+    checksum = threshold_json_object(&j, crypto, "checksum");
+    cipher = threshold_json_object(&j, crypto, "cipher");
+    if (!keystore_says(&j, checksum, "function", "sha256") ||
+        !keystore_says(&j, cipher, "function", "aes-128-ctr"))
+        threshold_json_fail(&j, "function",
+                            "the checksum must be sha256 and the cipher aes-128-ctr");
+    threshold_json_fixed(&j, ret->checksum, sizeof ret->checksum, checksum, "message");
+    threshold_json_fixed(&j, ret->encrypted, sizeof ret->encrypted, cipher, "message");
+    threshold_json_fixed(&j, ret->iv, sizeof ret->iv, threshold_json_object(&j, cipher, "params"),
+                         "iv");
+    return threshold_json_close(&j, reterr);
+}
+
+/* The standard removes C0 and C1 controls and DEL from a password. */
+static int keystore_derive(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password)
+{
+    char *kept = mk_alloc(password.n + 1);
+    struct mk_str text = {kept, 0};
+    int rv;
+
+    for (size_t i = 0; i < password.n; i++) {
+        if (password.p[i] == 0xc2 && i + 1 < password.n && password.p[i + 1] < 0xa0)
+            i++;
+        else if (password.p[i] >= ' ' && password.p[i] != 0x7f)
+            kept[text.n++] = (char)password.p[i];
+    }
+    rv = k->rounds > 0 ? mk_pbkdf2_sha256(ret, text, k->salt, k->rounds)
+                       : mk_scrypt(ret, text, k->salt, k->n, k->r, k->p);
+    mk_wipe(kept, text.n);
+    mk_free(kept);
+    return rv;
+}
+
+int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password,
+                         struct mk_fault *reterr)
+{
+    uint8_t joined[32 + sizeof k->encrypted],
+        checksum[32]; /* the derived key, then the cipher text */
+    int rv = keystore_derive(k, joined, password);
+
+    if (rv != 0)
+        return mk_fault(reterr, rv, "kdf: its parameters are %s",
+                        rv == MK_ELIMIT ? "too costly" : "invalid");
+    memcpy(joined + 32, k->encrypted, sizeof k->encrypted);
+    mk_sha256(checksum, MK_BYTES(joined + KEYSTORE_AES_KEY_LEN, sizeof joined - KEYSTORE_AES_KEY_LEN));
+    if (mk_secret_eq(checksum, k->checksum, sizeof checksum)) {
+        memcpy(ret, k->encrypted, sizeof k->encrypted);
+        mk_aes128_ctr(ret, sizeof k->encrypted, joined, k->iv);
+    } else {
+        rv = mk_fault(
+            reterr, MK_EREFUSED,
+            "the password is wrong; one that is not ASCII must be saved in Unicode's NFKD form");
+    }
+    mk_wipe(joined, sizeof joined);
+    return rv;
+}
