@@ -20,6 +20,12 @@ const struct mk_bytes *mk_network_tickets(const struct mk_network *n, size_t *re
 /** pc(RetirementMarker) once this member has applied it; else empty. Lent as above. */
 struct mk_bytes mk_host_marker(const struct mk_host *h);
 
+/** A reference to this member's own deployment, by which it can still reach the committee after it
+ * has left the roster. Lent from h. Members only. */
+struct mk_reference mk_host_reference(const struct mk_host *h);
+/** The newest roster that a bond has verified, or NULL. Lent until the loop is entered again. */
+const struct mk_roster *mk_bond_roster(const struct mk_bond *b);
+
 /** What mk_host_secret() gives on the node of this key. */
 void mk_key_secret(const struct mk_key *key, const char *label, uint8_t n, uint8_t ret[32]);
 

@@ -1,34 +1,42 @@
-/* carrier.c - a holder of a retired signer deals its share to the deployment that replaces it.
+/* carrier.c - a holder hands its share to a committee that it is not on, and then erases it.
  *
- * It does so only where its own settings name that deployment's file, and the committed marker
- * names the same deployment. What the other committee answers is uncertified, so the holder relies
- * only on the signatures in it. It erases its share once all new holders have signed their record.
- */
+ * That is its own committee after it has left the roster, or the successor of a retired signer. A
+ * successor must be named both by this member's settings and by the committed marker.
+ *
+ * The committee's answers are uncertified, so the holder relies only on the signatures in them. It
+ * erases its share once all new holders have signed their record. */
 #include "signer/driver.h"
 
 #include <mosaik/files.h>
+#include <mosaik/map.h>
 
 #define CARRIER_POLL_MS 250u
 #define CARRIER_TIMEOUT_MS 5000u
 
 struct signer_carrier {
     struct signer_driver *driver; /* NULL: it has stopped, and the call under way frees this */
+    enum threshold_kind kind; /* THRESHOLD_CARRY to a successor, else THRESHOLD_RESHARE */
     struct coa_organism_file file;
     struct signer_key key;
-    struct mk_peers holders;
+    struct mk_peers founders; /* of a successor */
     struct mk_bond *bond;
+    struct mk_map *keys; /* its certificates keep the bond's roster up to date */
     struct mk_exec exec;
     bool busy;
     uint64_t due_ms;
 };
 
-void signer_carrier_free(struct signer_carrier *c)
+void signer_carrier_stop(struct signer_driver *d)
 {
+    struct signer_carrier *c = d->carrier;
     struct mk_bond *bond = c != NULL ? c->bond : NULL;
 
     if (c == NULL)
         return;
+    d->carrier = NULL;
     c->driver = NULL;
+    if (c->keys != NULL)
+        mk_map_close(c->keys);
     coa_organism_file_done(&c->file);
     if (!c->busy)
         mk_free(c);
@@ -53,7 +61,7 @@ static void carrier_said(struct mk_exec *x, int status, const struct mk_outcome 
 
     (void)outcome;
     if (c != NULL && status != 0 && fault != NULL)
-        signer_warn(c->driver, "successor: %s", fault->text);
+        signer_warn(c->driver, "handing over the share: %s", fault->text);
 }
 
 /* The seed follows from the share, so an Open needs nothing else from the disk. */
@@ -86,24 +94,48 @@ static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremo
     mk_buf_done(&command);
 }
 
+/* Who is to hold the key. Empty: the bond's roster is out of date, or still has this member. */
+static struct mk_peers carrier_holders(const struct signer_carrier *c)
+{
+    const struct mk_roster *roster = mk_bond_roster(c->bond);
+    const struct mk_host *host = c->driver->host;
+
+    if (c->kind == THRESHOLD_CARRY)
+        return c->founders;
+    if (roster == NULL || roster->epoch < mk_host_roster(host)->epoch ||
+        threshold_number(roster->peers, mk_host_peer(host)) != 0)
+        return (struct mk_peers){0};
+    return roster->peers;
+}
+
+static bool carrier_is_awaited(const struct signer_carrier *c, const struct signer_attempt *a,
+                               struct mk_peers holders)
+{
+    const struct signer_driver *d = c->driver;
+
+    if (d->holder == 0 || a->kind != c->kind ||
+        (c->kind == THRESHOLD_RESHARE && !signer_needs_leavers(d->m, holders)))
+        return false;
+    if (a->complainer != 0)
+        return a->accused == d->holder;
+    return !threshold_has(a->dealt, d->holder) && threshold_count(a->dealt) < d->key->k;
+}
+
 static void carrier_act(struct signer_carrier *c, const struct signer_view *v,
                         struct mk_arena *arena)
 {
-    const struct signer_attempt *a = &v->attempt;
-    struct signer_driver *d = c->driver;
-    bool awaited = a->complainer != 0 ? a->accused == d->holder
-                                      : !threshold_has(a->dealt, d->holder) &&
-                                            threshold_count(a->dealt) < d->key->k;
+    const struct signer_record *record = &v->record.v;
+    struct mk_peers holders = carrier_holders(c);
     struct threshold_ceremony ceremony;
 
-    if (v->record.some && signer_same_peers(v->record.v.holders, c->holders) &&
-        signer_record_valid(&c->key, &v->record.v, &c->key.deployment)) {
-        signer_vault_erase(d);
-        signer_warn(d, "the successor holds the key; this member's share is erased");
-    } else if (awaited && a->kind == THRESHOLD_CARRY &&
-               signer_view_ceremony(&ceremony, v, &c->key, c->holders)) {
-        carrier_deal(c, &ceremony, a, arena);
-    }
+    if (holders.n == 0)
+        return;
+    if (v->record.some && signer_same_peers(record->holders, holders) &&
+        signer_record_valid(&c->key, record, &c->key.deployment))
+        signer_vault_erase(c->driver, c->kind == THRESHOLD_CARRY ? UINT64_MAX : record->epoch);
+    else if (carrier_is_awaited(c, &v->attempt, holders) &&
+             signer_view_ceremony(&ceremony, v, &c->key, holders))
+        carrier_deal(c, &ceremony, &v->attempt, arena);
 }
 
 static void carrier_viewed(struct mk_exec *x, int status, const struct mk_outcome *outcome,
@@ -114,18 +146,30 @@ static void carrier_viewed(struct mk_exec *x, int status, const struct mk_outcom
     struct signer_view view;
 
     if (c != NULL && status == MK_EREFUSED)
-        signer_warn(c->driver, "successor: %s", fault->text);
+        signer_warn(c->driver, "handing over the share: %s", fault->text);
     if (c != NULL && status == 0 &&
         mk_decode(&view, &signer_view_type, outcome->answer, &arena, NULL) == 0)
         carrier_act(c, &view, &arena);
     mk_arena_done(&arena);
 }
 
-static int carrier_bind(struct signer_carrier *c, const struct mk_id *replacement,
-                        struct mk_fault *reterr)
+static int carrier_bind_own(struct signer_carrier *c, struct mk_fault *reterr)
+{
+    struct signer_driver *d = c->driver;
+    struct mk_reference reference = mk_host_reference(d->host);
+    int rv = mk_bond_open(mk_host_network(d->host), &c->bond, &reference, reterr);
+
+    signer_key_with(&c->key, d->key, d->key->content.key, NULL);
+    if (rv == 0)
+        mk_map_open(c->bond, &c->keys, &signer_surfaces[SIGNER_KEYS], NULL, NULL);
+    return rv;
+}
+
+static int carrier_bind_successor(struct signer_carrier *c, struct mk_fault *reterr)
 {
     struct signer_driver *d = c->driver;
     const char *path = d->settings.successor.v.p;
+    struct mk_retirement_marker marker = {0};
     struct mk_reference reference;
     struct mk_buf text = {0};
     int rv = mk_files_read(mk_host_loop(d->host), &text, path, 0, COA_FILE_MAX, reterr);
@@ -133,37 +177,31 @@ static int carrier_bind(struct signer_carrier *c, const struct mk_id *replacemen
     coa_organism_file_done(&c->file);
     if (rv == 0)
         rv = signer_file_read(&c->file, &c->key, path, mk_buf_bytes(&text), reterr);
+    if (rv == 0)
+        rv = mk_decode(&marker, &mk_retirement_marker_type, mk_host_marker(d->host), NULL, reterr);
     mk_buf_done(&text);
     if (rv != 0)
         return rv;
-    if (!mk_id_eq(&c->key.deployment, replacement) || !signer_may_carry(d->key, &c->key))
+    if (!mk_id_eq(&c->key.deployment, &marker.replacement.v.deployment.v) || !signer_may_carry(d->key, &c->key))
         return mk_fault(reterr, MK_EREFUSED,
                         "%s is not the marker's replacement with this key, scheme and type", path);
     reference =
         signer_reference(&c->key, &c->file.notes.committee, &c->file.config.acl, &c->file.arena);
-    c->holders = reference.roster.peers;
+    c->founders = reference.roster.peers;
     return mk_bond_open(mk_host_network(d->host), &c->bond, &reference, reterr);
 }
 
-void signer_carrier_step(struct signer_driver *d, struct mk_bytes marker)
+static void carrier_poll(struct signer_carrier *c)
 {
     static const uint8_t view[] = {signer_query_View};
-    struct mk_retirement_marker retired = {0};
-    struct signer_carrier *c;
+    struct signer_driver *d = c->driver;
     struct mk_fault fault;
+    int rv = 0;
 
-    if (!d->settings.successor.some ||
-        mk_decode(&retired, &mk_retirement_marker_type, marker, NULL, NULL) != 0)
-        return;
-    if (d->carrier == NULL)
-        d->carrier = mk_alloc(sizeof *d->carrier);
-    c = d->carrier;
-    c->driver = d;
-    signer_vault_step(d);
-    if (d->holder == 0 || c->busy || !signer_is_due(d, c->due_ms))
-        return;
-    if (c->bond == NULL && carrier_bind(c, &retired.replacement.v.deployment.v, &fault) != 0) {
-        signer_warn(d, "successor: %s", fault.text);
+    if (c->bond == NULL)
+        rv = c->kind == THRESHOLD_CARRY ? carrier_bind_successor(c, &fault) : carrier_bind_own(c, &fault);
+    if (rv != 0) {
+        signer_warn(d, "handing over the share: %s", fault.text);
         c->due_ms = d->now_ms + SIGNER_RETRY_MS;
         return;
     }
@@ -171,4 +209,20 @@ void signer_carrier_step(struct signer_driver *d, struct mk_bytes marker)
     c->exec.cb = carrier_viewed;
     c->busy = mk_query(c->bond, &c->exec, MK_BYTES(view, sizeof view), MK_READ_LINEAR,
                        CARRIER_TIMEOUT_MS) == 0;
+}
+
+void signer_carrier_step(struct signer_driver *d, enum threshold_kind kind)
+{
+    signer_vault_step(d);
+    if (d->vault.state != SIGNER_VAULT_OPEN || d->vault.shares.file.held.n == 0 ||
+        (d->carrier != NULL && d->carrier->kind != kind)) {
+        signer_carrier_stop(d);
+        return;
+    }
+    if (d->carrier == NULL) {
+        d->carrier = mk_alloc(sizeof *d->carrier);
+        *d->carrier = (struct signer_carrier){d, kind};
+    }
+    if (!d->carrier->busy && signer_is_due(d, d->carrier->due_ms))
+        carrier_poll(d->carrier);
 }

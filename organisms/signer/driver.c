@@ -234,11 +234,16 @@ static void driver_hand_over(struct signer_driver *d, const struct signer_record
         signer_warn(d, "the signer did not start: %s", fault.text);
 }
 
+static bool driver_is_seated(const struct signer_driver *d)
+{
+    return mk_host_founded(d->host) &&
+           threshold_number(mk_host_roster(d->host)->peers, mk_host_peer(d->host)) != 0;
+}
+
 static void driver_serve(struct signer_driver *d)
 {
-    if (!mk_host_founded(d->host) ||
-        threshold_number(mk_host_roster(d->host)->peers, mk_host_peer(d->host)) == 0)
-        return;
+    d->seated_ms = d->now_ms;
+    signer_carrier_stop(d);
     if (signer_is_faulty(d->m, mk_host_peer(d->host))) {
         signer_warn(d, "this member is at fault (`coalition signer events`); replace it");
         return;
@@ -271,9 +276,14 @@ static void driver_step(struct mk_task *task)
     } else if (mk_host_marker(d->host).n > 0) {
         signer_tasks_clear(d);
         signer_stock_clear(d);
-        signer_carrier_step(d, mk_host_marker(d->host));
-    } else {
+        if (d->settings.successor.some)
+            signer_carrier_step(d, THRESHOLD_CARRY);
+    } else if (driver_is_seated(d)) {
         driver_serve(d);
+    } else if (d->key->content.key.n > 0 && signer_is_due(d, d->seated_ms + SIGNER_WAIT_MS)) {
+        if (d->booted)
+            driver_begin_process(d); /* wipes its nonces, which the committee has voided */
+        signer_carrier_step(d, THRESHOLD_RESHARE);
     }
     mk_timer_start(loop, &d->timer, mk_now(loop) + (d->wake_ms - d->now_ms) * MK_MS);
 }
@@ -296,6 +306,7 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
     int rv;
 
     d->host = h;
+    d->seated_ms = mk_host_time_ms(h);
     driver_begin_process(d);
     signer_vault_start(d);
     signer_wake(d);
@@ -314,7 +325,7 @@ static void driver_stop(struct mk_driver *base)
     struct signer_driver *d = SIGNER_DRIVER_OF(base);
 
     signer_relay_free(d->relay);
-    signer_carrier_free(d->carrier);
+    signer_carrier_stop(d);
     signer_exchange_stop(d);
     signer_tasks_clear(d);
     signer_stock_clear(d);

@@ -5,7 +5,7 @@
  * restart needs no special path, and concurrent requests share commits.
  *
  *   driver.c    that loop, Boot, the twin's hand-over   vault.c     the share file
- *   dealer.c    its part in ceremonies                  carrier.c   dealing to a successor
+ *   dealer.c    its part in ceremonies                  carrier.c   dealing after it has left
  *   tasks.c     judging and signing requests            stock.c     nonces and presignatures
  *   exchange.c  partials between members                offer.c     cards, and vouching for others
  *   relay.c     a beacon's rounds to Randomness         report.c    status and metrics */
@@ -137,6 +137,7 @@ struct signer_driver {
     struct mk_task step;
     struct mk_timer timer;
     uint64_t wake_ms;
+    uint64_t seated_ms; /* when it started, or last served on the roster */
     struct mk_fault trouble;
 
     /* This process. */
@@ -210,13 +211,13 @@ bool signer_vault_durable(const struct signer_vault *v);
 /** Adds a share, unless it is there. */
 void signer_vault_keep(struct signer_driver *d, uint64_t epoch, unsigned holder,
                        const struct mk_scalar *share);
-void signer_vault_erase(struct signer_driver *d);
+void signer_vault_erase(struct signer_driver *d, uint64_t through_epoch);
 void signer_vault_close(struct signer_driver *d);
 
 void signer_dealer_speak(struct signer_driver *d);
 
-void signer_carrier_step(struct signer_driver *d, struct mk_bytes marker);
-void signer_carrier_free(struct signer_carrier *c);
+void signer_carrier_step(struct signer_driver *d, enum threshold_kind kind);
+void signer_carrier_stop(struct signer_driver *d);
 
 int signer_tasks_start(struct signer_driver *d, struct mk_fault *reterr);
 void signer_tasks_step(struct signer_driver *d);

@@ -6,7 +6,7 @@ organisms_src += files(
   'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
 organisms_headers += ['signer/client.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
-organisms_long += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
+organisms_heavy += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',

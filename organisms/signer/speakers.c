@@ -45,6 +45,11 @@ struct signer_holders signer_holders_of(const struct signer_machine *m, struct m
     return h;
 }
 
+bool signer_needs_leavers(const struct signer_machine *m, struct mk_peers roster)
+{
+    return threshold_count(signer_holders_of(m, roster).sound) < m->key.k;
+}
+
 void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rule)
 {
     struct signer_speaker *s = society_table_ensure(&m->speakers, &(struct signer_speaker){peer});
@@ -154,13 +159,16 @@ static const char *speaker_dispatch(struct signer_machine *m, struct signer_spea
     return "word: it is unknown";
 }
 
-/* The holders of a key that is carried here deal without being members. */
+/* Holders may deal without being members: those of a key that is carried here, and those who left
+ * the roster. The latter may have been removed for cheating, so only where they are needed. */
 static bool speaker_is_entitled(const struct signer_machine *m, const struct signer_signed_word *w)
 {
     const struct signer_record *source = signer_record_of(m, SIGNER_SOURCE);
 
     if (threshold_number(signer_roster(m), &w->peer) != 0)
         return true;
+    if (source == NULL && signer_needs_leavers(m, signer_roster(m)))
+        source = signer_record_of(m, SIGNER_CURRENT);
     return source != NULL && threshold_number(source->holders, &w->peer) != 0 &&
            (w->word.tag == signer_word_Deal || w->word.tag == signer_word_Open);
 }

@@ -239,13 +239,19 @@ void signer_vault_keep(struct signer_driver *d, uint64_t epoch, unsigned holder,
     mk_wipe(&held, sizeof held);
 }
 
-void signer_vault_erase(struct signer_driver *d)
+void signer_vault_erase(struct signer_driver *d, uint64_t through_epoch)
 {
-    while (d->vault.shares.file.held.n > 0)
-        vault_drop(&d->vault, 0);
-    mk_wipe(&d->vault.shares.file.work, sizeof d->vault.shares.file.work);
+    struct threshold_shares *s = &d->vault.shares;
+
+    for (size_t i = s->file.held.n; i-- > 0;)
+        if (s->held[i].epoch <= through_epoch)
+            vault_drop(&d->vault, i);
+    if (s->file.held.n > 0)
+        return;
+    mk_wipe(&s->file.work, sizeof s->file.work);
     mk_wipe(&d->share, sizeof d->share);
     d->holder = 0;
+    signer_warn(d, "others hold the key now; this member's share is erased");
     signer_wake(d);
 }
 
@@ -264,7 +270,7 @@ static void vault_select(struct signer_driver *d, const struct signer_record *r)
     d->vault.selected = r->transcript;
     d->holder = at < n ? holder : 0;
     d->trouble.text[0] = '\0';
-    if (at == n && holder != 0 && mk_host_marker(d->host).n == 0)
+    if (at == n && holder != 0 && mk_host_founded(d->host) && mk_host_marker(d->host).n == 0)
         signer_warn(d,
                         "share of epoch %" PRIu64 ", present %" PRIu64
                         "; `coalition signer reshare` gives this member a new one",

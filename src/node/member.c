@@ -22,6 +22,22 @@ struct mk_bytes mk_host_marker(const struct mk_host *h)
     return h->group != NULL ? mk_group_marker(h->group, &over) : MK_BYTES(NULL, 0);
 }
 
+struct mk_reference mk_host_reference(const struct mk_host *h)
+{
+    return (struct mk_reference){.label = h->label,
+                                 .stable_id = h->stable_id,
+                                 .has_version0 = true,
+                                 .deployment = h->deployment,
+                                 .deployed_content = h->content_hash,
+                                 .roster = h->roster,
+                                 .acl = mk_group_gate(h->group)->acl};
+}
+
+const struct mk_roster *mk_bond_roster(const struct mk_bond *b)
+{
+    return b->bound ? mk_bond_newest_roster(b) : NULL;
+}
+
 int mk_network_publish(struct mk_network *n, struct mk_bytes record, struct mk_fault *reterr)
 {
     return mk_discovery_publish(n->discovery, record, reterr);

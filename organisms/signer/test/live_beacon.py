@@ -4,8 +4,9 @@ import signal
 from pathlib import Path
 
 from frame import facts, main, run, write
+from node_bed import fetch, subfolder
 from service_bed import Running
-from signer_bed import HERE, WAIT, created, fetch, need_bls, served, stock, subfolder
+from signer_bed import HERE, WAIT, created, need_bls, served, stock
 
 
 def module_file(folder, up, info, first):

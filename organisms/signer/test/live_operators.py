@@ -1,36 +1,26 @@
 """What operators do with a signer over the years: live_operators.py PROGRAM. Speaks TAP."""
 import contextlib
-import json
 import os
 import time
 from pathlib import Path
 
 import mosaik
-from frame import PATIENCE, Reader, facts, free_port, main, refused, run, until, write
+from frame import PATIENCE, Reader, facts, main, refused, run, until, write
+from node_bed import Node, fetch, subfolder, toml_lines
 from service_bed import Running
-from signer_bed import HERE, WAIT, background, created, fetch, listed, sign, signer_file, subfolder
+from signer_bed import HERE, WAIT, created, listed, sign, signer_file
 
 ED25519 = 'frost-schnorr-ed25519'
 VIEW, ADOPT = b'\2', b'\4'
 
 
-class Node:
-    """A node that is set up by hand, in a folder of its own."""
-
-    def __init__(self, folder, name):
-        self.folder = subfolder(folder, name)
-        self.key, self.file = self.folder + '/key', self.folder + '/node.toml'
-        self.peer, self.listen = facts('key', 'new', self.key)['peer'], f'127.0.0.1:{free_port()}'
-
-    def running(self, files, *options, settings='', more=''):
-        components = ', '.join(f'{{ file = "{file}", {more} settings = {{ {settings} }} }}' for file in files)
-        Path(self.file).write_text(f'key = "key"\nlisten = "{self.listen}"\ndir = "state"\ncomponents = [{components}]\n')
-        return background('node', self.file, *options)
-
-
 def file_of(folder, operator, t, nodes):
-    committee = json.dumps([f'{n.peer}@{n.listen}' for n in nodes])
-    return signer_file(folder, 'vault', ED25519, t, len(nodes), f'operator = "{operator}"\ncommittee = {committee}')
+    return signer_file(folder, 'vault', ED25519, t, len(nodes),
+                       toml_lines(operator=operator, committee=[n.contact for n in nodes]))
+
+
+def epochs_held(node):
+    return facts('signer', 'share', 'show', *Path(node.folder).glob('state/shares/' + '?' * 64), '--key', node.key)['epochs']
 
 
 @contextlib.contextmanager
@@ -57,10 +47,34 @@ def operator_key(folder):
             later.enter_context(newcomer.running([file], '--join'))
             ordered('committee', file, '-c', 'vault', '--add', newcomer.peer, '--remove', nodes[2].peer, *WAIT)
             until(lambda: sign(file, b'x')['epoch'] == 2, 'shares for the new roster')
-            assert 2 in facts('signer', 'share', 'show', *Path(newcomer.folder).glob('state/shares/*[0-9a-f]'),
-                              '--key', newcomer.key)['epochs']
+            assert (epochs_held(newcomer), epochs_held(nodes[2])) == ([2], [1])
+            with nodes[2].running([file]):
+                until(lambda: epochs_held(nodes[2]) == [], 'a member that was removed while down to erase its share')
             ordered('retire', file, 'vault', '--reason', 'retired', *WAIT)
             refused(1, 'retired', 'signer', 'request', file, '--text', 'x', *WAIT)
+
+
+def leavers(folder):
+    """with three of three, a removed member keeps its share until it has dealt to the new roster, also after a restart"""
+    a, b, c, d, e = (Node(folder, name) for name in 'abcde')
+    file = file_of(folder, facts('key', 'new', folder + '/operator')['peer'], 3, [a, b, c])
+
+    def change(*options):
+        facts('committee', file, '-c', 'vault', *options, '--key', folder + '/operator', *WAIT)
+
+    with founded([a, b], file), contextlib.ExitStack() as newcomers:
+        with founded([c], file):
+            facts('signer', 'create', file, *WAIT)
+            change('--remove', c.peer)
+        assert epochs_held(c) == [1]
+        for node in d, e:
+            newcomers.enter_context(node.running([file], '--join'))
+        change('--add', d.peer)
+        with c.running([file]):
+            until(lambda: epochs_held(c) == [], 'the restarted member to deal and erase')
+        change('--add', e.peer, '--remove', b.peer)
+        until(lambda: epochs_held(b) == [], 'the running member to deal and erase')
+        assert sign(file, b'x')['epoch'] == 3
 
 
 def rotation(folder):
@@ -85,11 +99,11 @@ def locks(folder):
     file, share = file_of(folder, public, 1, [node]), node.folder + '/share'
     lock, password = write(node.folder, 'lock', os.urandom(32), 0o600), write(folder, 'password', 'sesame\n', 0o600)
     assert facts('signer', 'import', file, whole)['key'] == public
-    with node.running([file], '--found', settings='share = "share", key_file = "lock"'):
+    with node.running([file], '--found', settings=dict(share='share', key_file='lock')):
         facts('signer', 'import', file, whole, '--key', whole, *WAIT)
     assert run('signer', 'share', 'show', share, '--key', node.key)[0] == 1
     assert run('signer', 'share', 'passwd', share, '--key-file', lock, '--new-password-file', password)[0] == 0
-    with node.running([file], settings='share = "share", password_command = "echo sesame"'):
+    with node.running([file], settings=dict(share='share', password_command='echo sesame')):
         assert sign(file, b'x')['key'] == public
 
 
@@ -122,10 +136,10 @@ def market(folder):
     """members sign at the level of their quotes, and a provider counts for what it shows, not what it claims"""
     provider, file = Node(folder, 'provider'), signer_file(folder, 'vault', ED25519, 2, 3)
     facts('key', 'new', provider.folder + '/operator')
-    card = f'card = {{ operator_key = "operator", fee_wei = 5, capacity = 1, level = 2, address = "{provider.listen}" }}'
+    card = dict(operator_key='operator', fee_wei=5, capacity=1, level=2, address=provider.listen)
     with created(folder, file, '--tdx-emulator', folder + '/emulator', '--http') as up:
         until(lambda: 'signer_epoch' in fetch(up.members['vault-1']['http'] + '/metrics')[1], 'metrics')
-        with provider.running([up.signer], settings=card, more='replica = true,'):
+        with provider.running([up.signer], settings=dict(card=card), replica=True):
             until(lambda: [(p['claimed'], p['attested']) for p in listed('providers', up.dir)] == [(2, 0)], 'vouchers')
             assert [p['peer'] for p in listed('elect', up.dir, '--key', up.key)] == [provider.peer]
         assert facts('signer', 'card', up.dir, '--node', provider.file, *WAIT)['peer'] == provider.peer
@@ -133,4 +147,4 @@ def market(folder):
         assert run('signer', 'request', up.dir, '--text', 'x', '--floor', 4, '--deadline', 1)[0] != 0
 
 
-main(operator_key, rotation, locks, no_marker, market)
+main(operator_key, leavers, rotation, locks, no_marker, market)

@@ -7,7 +7,8 @@ import subprocess
 import mosaik
 from frame import PATIENCE, PROGRAM, ROOT, Missing, facts, main, refused, run, write
 from mosaik.signer import Signer, sign_any
-from signer_bed import HERE, WAIT, created, listed, sign, signer_file, stock, subfolder
+from node_bed import subfolder
+from signer_bed import HERE, WAIT, created, listed, sign, signer_file, stock
 
 ED25519_DER = bytes.fromhex('302a300506032b6570032100')
 # The unsigned transaction of EIP-155's example.

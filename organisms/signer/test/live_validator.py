@@ -4,9 +4,10 @@ import signal
 from pathlib import Path
 
 from frame import facts, main, refused, run, write
+from node_bed import fetch, subfolder
 from remote_api import CHAIN, FORK_INFO, HEAD, KEY, KEYSTORES, PASSWORD, REQUESTS, SECRET, VERSION, vote_data
 from service_bed import Running
-from signer_bed import WAIT, fetch, need_bls, served, signer_file, stock, subfolder
+from signer_bed import WAIT, need_bls, served, signer_file, stock
 
 SIGN = '/api/v1/eth2/sign/0x' + KEY
 

@@ -1,14 +1,12 @@
 """What the signer's live tests share."""
 import contextlib
 import json
-import os
 import subprocess
-import urllib.error
-import urllib.request
 from pathlib import Path
 
-from frame import PATIENCE, PROGRAM, Missing, facts, run, write
-from service_bed import Running
+from frame import PATIENCE, Missing, facts, run
+from node_bed import background, toml_lines
+from service_bed import Running, organism
 from stock import node_env
 
 HERE = Path(__file__).parent
@@ -21,15 +19,7 @@ def need_bls():
 
 
 def signer_file(folder, name, scheme, t, n, head='', **content):
-    lines = [f'{key} = {json.dumps(value)}\n' for key, value in
-             dict(type='signer', scheme=scheme, threshold=t, committee_size=n, **content).items()]
-    return write(folder, name + '.toml',
-                 f'schema_version = 1\nkind = "organism"\nname = "{name}"\nacl = []\n{head}\n[content]\n' + ''.join(lines))
-
-
-def subfolder(folder, name):
-    os.mkdir(os.path.join(folder, name))
-    return os.path.join(folder, name)
+    return organism(folder, name, 'signer', toml_lines(scheme=scheme, threshold=t, committee_size=n, **content), head)
 
 
 @contextlib.contextmanager
@@ -52,31 +42,10 @@ def listed(*args):
 
 
 @contextlib.contextmanager
-def background(*args):
-    """The program for the time of a block; it must end well on SIGTERM."""
-    with subprocess.Popen([PROGRAM, *map(str, args)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
-    assert process.returncode == 0, (args, process.returncode)
-
-
-@contextlib.contextmanager
 def served(file, deadline=int(PATIENCE), options=()):
     """The URL of `signer http`."""
     with background('signer', 'http', file, '--listen', '127.0.0.1:0', '--deadline', deadline, '--json', *options) as process:
         yield f'http://127.0.0.1:{json.loads(process.stdout.readline())["port"]}'
-
-
-def fetch(url, body=None, **headers):
-    """(status, text)."""
-    request = urllib.request.Request(url, None if body is None else json.dumps(body).encode(), headers)
-    try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=2 * PATIENCE) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as e:
-        return e.code, e.read().decode()
 
 
 def stock(*args):
