@@ -4,6 +4,7 @@ organisms_headers += 'price-oracle/price_oracle.h'
 organisms_tests += {'price_oracle': files('test/test_rounds.c')}
 organisms_vectors += files('test/vectors.c')
 organisms_live += {'oracle_reader': files('test/live_reader.py'),
-                   'price_oracle': files('test/live_oracle.py')}
+                   'price_oracle': files('test/live_oracle.py'),
+                   'oracle_rotation': files('test/live_rotation.py')}
 organisms_bench += {'oracle_tick': files('bench/tick.c')}
 organisms_long += {'oracle_demo': files('test/demo.py')}

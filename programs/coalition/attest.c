@@ -99,6 +99,10 @@ static int attest_put_documents(const char *dir, struct mk_emulator *e,
         rv = attest_put_document(dir, "collateral/emulator.json", &collateral, reterr);
     if (rv == 0)
         rv = attest_put_document(dir, "measured.json", &measured, reterr);
+    mk_buf_clear(&measured);
+    mk_encode(&measured, &mk_b48_type, &m->mr_config_id.v);
+    if (rv == 0)
+        rv = attest_put_document(dir, "mr_config_id", &measured, reterr);
     if (rv == 0)
         rv = attest_put_document(dir, "attest.toml", &toml, reterr);
     mk_buf_done(&root);

@@ -23,6 +23,8 @@ static void emulator_parse(struct input *in, int argc, char **argv)
     const struct cli_option options[] = {
         {"mr-td", 'm', "HEX", "The MRTD of its quotes (default: that of DIR, or a fixed value)",
          .given = &in->has_mr_td, .take = emulator_take_register, .to = m->mr_td.b},
+        {"mr-config-id", 0, "HEX", "Their MRCONFIGID", .given = &m->mr_config_id.some,
+         .take = emulator_take_register, .to = m->mr_config_id.v.b},
         {"rtmr0", 0, "HEX", "Their RTMR0", .given = &m->rtmr0.some, .take = emulator_take_register,
          .to = m->rtmr0.v.b},
         {"rtmr1", 0, "HEX", "Their RTMR1", .given = &m->rtmr1.some, .take = emulator_take_register,
@@ -48,8 +50,8 @@ static void emulator_parse(struct input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
-    if (!in->has_mr_td && (m->rtmr0.some || m->rtmr1.some || m->rtmr2.some || m->rtmr3.some))
-        wrong_usage("--rtmr0 to --rtmr3 need --mr-td");
+    if (!in->has_mr_td && (m->mr_config_id.some || m->rtmr0.some || m->rtmr1.some || m->rtmr2.some || m->rtmr3.some))
+        wrong_usage("--mr-config-id and --rtmr0 to --rtmr3 need --mr-td");
 }
 
 int cmd_emulator(int argc, char **argv)

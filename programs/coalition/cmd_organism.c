@@ -41,6 +41,7 @@ static void organism_print_text(const struct coa_organism_file *f,
     printf("content_hash    %s\n", mk_id_hex(&ids->content_hash, hex));
     printf("committee       %s\n", mk_id_hex(&ids->committee, hex));
     printf("private network %s\n", mk_id_hex(&ids->private_network, hex));
+    printf("mr_config_id    %s%032d\n", mk_id_hex(&ids->content_fp, hex), 0); /* 16 zero bytes */
     if (name != NULL)
         printf("%-15s %s\n", name, mk_id_hex(&extra, hex));
     for (size_t i = 0; i < f->surfaces.n; i++) {

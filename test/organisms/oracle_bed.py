@@ -5,20 +5,15 @@ import subprocess
 import threading
 
 from frame import PATIENCE, PROGRAM, ROOT, run, until
+from node_bed import toml_lines
 from service_bed import organism
 from stock import node_env
 
 PAIR = 'ETH/USDC'
 
 
-def toml(value):
-    if isinstance(value, dict):
-        return '{' + ', '.join(f'"{key}" = {toml(v)}' for key, v in value.items()) + '}'
-    return '[' + ', '.join(map(toml, value)) + ']' if isinstance(value, list) else json.dumps(value)
-
-
 def content_file(folder, name, service, keys='', **content):
-    return organism(folder, name, service, '\n'.join(f'{key} = {toml(v)}' for key, v in content.items()), keys)
+    return organism(folder, name, service, toml_lines(**content), keys)
 
 
 def pair(sources, **keys):
