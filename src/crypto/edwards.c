@@ -8,6 +8,7 @@
 #include "crypto/suite.h"
 
 #include <sodium.h>
+#include <stdatomic.h>
 #include <string.h>
 
 #define EDWARDS_BYTES(point) ((uint8_t *)(point)->opaque)
@@ -49,17 +50,33 @@ static void edwards_encode(uint8_t *ret, const struct mk_point *p)
     ret[0] ^= 1;
 }
 
-/* Some releases of libsodium accept a point of twice the group's order. Members must agree whatever
- * release each has, so the order is checked here as well. */
+/* Some releases of libsodium accept a point of twice the group's order. */
+static bool edwards_library_is_strict(void)
+{
+    enum { UNKNOWN, STRICT, LAX };
+    static atomic_int library;
+    uint8_t mixed[32]; /* the base point plus the point of order 2: y = -4/5 */
+
+    if (library == UNKNOWN) {
+        memset(mixed, 0x99, sizeof mixed);
+        mixed[0] = 0x95;
+        library = crypto_core_ed25519_is_valid_point(mixed) == 1 ? LAX : STRICT;
+    }
+    return library == STRICT;
+}
+
+/* Members must agree whatever release each has, so with a lax one the order is checked here. */
 static bool edwards_decode(struct mk_point *ret, const uint8_t *b)
 {
     uint8_t multiple[32];
 
     if (crypto_core_ed25519_is_valid_point(b) != 1)
         return false;
+    edwards_store(ret, b);
+    if (edwards_library_is_strict())
+        return true;
     mk_edwards_mul(multiple, edwards_scalars.minus_one.b, b);
     mk_edwards_add(multiple, multiple, b);
-    edwards_store(ret, b);
     return memcmp(multiple, mk_edwards_identity, 32) == 0;
 }
 
