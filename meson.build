@@ -96,5 +96,5 @@ import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   # Tables of hooks gain fields; programs that fill them by position must still compile cleanly.
   extra_cflags: ['-Wno-missing-field-initializers'],
   subdirs: ['.', 'coalition/organisms'],
-  requires: ['raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1', 'jansson'],
+  requires: ['raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1', 'jansson', 'libutf8proc'],
   libraries: ['-L${libdir}', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread'] + llhttp_libs)

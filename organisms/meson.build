@@ -25,7 +25,7 @@ organisms_src += custom_target(output: 'example_files.c', input: organisms_examp
   command: [python, embed, '@OUTPUT@', 'coa_example_files', meson.current_source_dir(), '@INPUT@'])
 organisms_lib = static_library('coalition_organisms', organisms_src,
   include_directories: [include_directories('../include'), organisms_inc],
-  dependencies: [jansson_dep], install: true)
+  dependencies: [jansson_dep, dependency('libutf8proc').partial_dependency(link_args: true)], install: true)
 organisms_dep = declare_dependency(link_with: organisms_lib, include_directories: organisms_inc,
   dependencies: [mosaik_dep])
 foreach header : organisms_headers

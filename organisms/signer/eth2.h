@@ -119,7 +119,7 @@ struct signer_keystore {
 };
 int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json, struct mk_arena *a,
                           struct mk_fault *reterr);
-/** The secret, big-endian. The password must be in NFKD form. MK_EREFUSED: it is wrong. */
+/** The secret, big-endian. The password must be valid UTF-8. MK_EREFUSED: it is wrong. */
 int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password,
                          struct mk_fault *reterr);
 

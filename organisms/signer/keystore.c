@@ -4,6 +4,7 @@
 #include "threshold/threshold.h"
 
 #include <string.h>
+#include <utf8proc.h>
 
 #define KEYSTORE_VERSION 4u
 #define KEYSTORE_AES_KEY_LEN 16u
@@ -58,31 +59,45 @@ int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json, str
     return threshold_json_close(&j, reterr);
 }
 
-/* The standard removes C0 and C1 controls and DEL from a password. */
+/* Appends the password as the standard hashes it: in NFKD form, without control characters. */
+static int keystore_normalize(struct mk_buf *out, struct mk_bytes password)
+{
+    const utf8proc_option_t nfkd = UTF8PROC_STABLE | UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT;
+    utf8proc_ssize_t n = utf8proc_decompose(password.p, (utf8proc_ssize_t)password.n, NULL, 0, nfkd);
+    utf8proc_int32_t *points;
+    size_t size = (size_t)(n + 1) * sizeof *points;
+
+    if (n < 0)
+        return MK_EMALFORMED;
+    points = mk_alloc(size);
+    mk_buf_reserve(out, size);
+    utf8proc_decompose(password.p, (utf8proc_ssize_t)password.n, points, n, nfkd);
+    for (utf8proc_ssize_t i = 0; i < n; i++)
+        if (utf8proc_category(points[i]) != UTF8PROC_CATEGORY_CC)
+            out->n += (size_t)utf8proc_encode_char(points[i], out->p + out->n);
+    mk_wipe(points, size);
+    mk_free(points);
+    return 0;
+}
+
 static int keystore_derive(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password)
 {
-    char *kept = mk_alloc(password.n + 1);
-    struct mk_str text = {kept, 0};
-    int rv;
+    struct mk_buf normal = {0};
+    int rv = keystore_normalize(&normal, password);
+    struct mk_str text = {(const char *)normal.p, normal.n};
 
-    for (size_t i = 0; i < password.n; i++) {
-        if (password.p[i] == 0xc2 && i + 1 < password.n && password.p[i + 1] < 0xa0)
-            i++;
-        else if (password.p[i] >= ' ' && password.p[i] != 0x7f)
-            kept[text.n++] = (char)password.p[i];
-    }
-    rv = k->rounds > 0 ? mk_pbkdf2_sha256(ret, text, k->salt, k->rounds)
-                       : mk_scrypt(ret, text, k->salt, k->n, k->r, k->p);
-    mk_wipe(kept, text.n);
-    mk_free(kept);
+    if (rv == 0)
+        rv = k->rounds > 0 ? mk_pbkdf2_sha256(ret, text, k->salt, k->rounds)
+                           : mk_scrypt(ret, text, k->salt, k->n, k->r, k->p);
+    threshold_buf_wipe(&normal);
     return rv;
 }
 
 int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password,
                          struct mk_fault *reterr)
 {
-    uint8_t joined[32 + sizeof k->encrypted],
-        checksum[32]; /* the derived key, then the cipher text */
+    uint8_t joined[32 + sizeof k->encrypted]; /* the derived key, then the cipher text */
+    uint8_t checksum[32];
     int rv = keystore_derive(k, joined, password);
 
     if (rv != 0)
@@ -96,7 +111,7 @@ int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struc
     } else {
         rv = mk_fault(
             reterr, MK_EREFUSED,
-            "the password is wrong; one that is not ASCII must be saved in Unicode's NFKD form");
+            "the password is wrong");
     }
     mk_wipe(joined, sizeof joined);
     return rv;

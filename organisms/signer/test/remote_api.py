@@ -70,7 +70,7 @@ REQUESTS = [
              voluntary_exit={'epoch': '119', 'validator_index': '0'}),
 ]
 
-PASSWORD = 'testpassword\U0001f511'
+PASSWORD = ''.join(chr(ord(c) - ord('a') + 0x1d51e) for c in 'testpassword') + '\U0001f511'  # in Fraktur letters
 SECRET = '000000000019d6689c085ae165831e934ff763ae46a2a6c172b3f1b60a8ce26f'
 KEY = '9612d7a727c9d0a22e185a1c768478dfe919cada9266988cb32359c11f2b7b27f4ae4040902382ae2910c15e2b420d07'
 
