@@ -220,7 +220,7 @@ static void archive_proposed(struct evm_rpc *r, int status, json_t *result,
         return;
     }
     a->failures = 0;
-    known = memcmp(&a->block.hash, &a->quoted.hash, sizeof a->block.hash) == 0;
+    known = evm_word_eq(&a->block.hash, &a->quoted.hash);
     /* A proposer that is stuck is replaced while the quote is still good. */
     recent = a->quoted.time_s * 1000 + s->max_age_ms / 2 > sources_now_ms(s->reader);
     if (a->block.time_s < a->quoted.time_s || (known && s->state != SOURCES_CONNECTING))

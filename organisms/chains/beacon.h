@@ -61,6 +61,8 @@ bool chains_is_zero(const void *p, size_t n);
 struct evm_word chains_hash_pair(struct evm_word left, struct evm_word right);
 /** The root of n bytes as chunks, padded with zeros to a power of two. */
 struct evm_word chains_merkleize(const void *p, size_t n);
+/** The same, padded to at least so many chunks. */
+struct evm_word chains_merkleize_padded(struct mk_bytes data, size_t chunks);
 bool chains_branch_holds(const struct chains_branch *b, struct evm_word leaf, unsigned gindex,
                          struct evm_word root);
 

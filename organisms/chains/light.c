@@ -115,7 +115,7 @@ static void light_read(struct light_pool *p, const struct chains_follower *f)
                                          : rule);
         return;
     }
-    if (memcmp(&block->hash, &p->block.hash, sizeof block->hash) != 0) {
+    if (!evm_word_eq(&block->hash, &p->block.hash)) {
         p->block = *block;
         p->storage.known = p->storage.n = 0;
     } else if (s->state == SOURCES_FRESH && p->storage.known == p->storage.n) {

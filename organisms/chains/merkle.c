@@ -48,13 +48,18 @@ static struct evm_word merkle_subtree(struct mk_bytes all, size_t offset, size_t
     return chunk;
 }
 
-struct evm_word chains_merkleize(const void *p, size_t n)
+struct evm_word chains_merkleize_padded(struct mk_bytes data, size_t chunks)
 {
     size_t width = sizeof(struct evm_word);
 
-    while (width < n)
+    while (width < data.n || width < chunks * sizeof(struct evm_word))
         width *= 2;
-    return merkle_subtree(MK_BYTES(p, n), 0, width);
+    return merkle_subtree(data, 0, width);
+}
+
+struct evm_word chains_merkleize(const void *p, size_t n)
+{
+    return chains_merkleize_padded(MK_BYTES(p, n), 0);
 }
 
 bool chains_branch_holds(const struct chains_branch *b, struct evm_word leaf, unsigned gindex,
@@ -66,6 +71,5 @@ bool chains_branch_holds(const struct chains_branch *b, struct evm_word leaf, un
     for (size_t i = padding; i < CHAINS_BRANCH_MAX; i++, gindex /= 2)
         node = gindex % 2 == 1 ? chains_hash_pair(b->nodes[i], node)
                                : chains_hash_pair(node, b->nodes[i]);
-    return chains_is_zero(b->nodes, padding * sizeof node) &&
-           memcmp(&node, &root, sizeof root) == 0;
+    return chains_is_zero(b->nodes, padding * sizeof node) && evm_word_eq(&node, &root);
 }

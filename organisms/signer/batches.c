@@ -20,7 +20,7 @@ static struct mk_bytes batches_said(const struct signer_machine *m, const struct
 
 /* A Boot drops the holder's batches, so the speakers' keys are still those of the context. */
 void signer_batch_view(const struct signer_machine *m, struct threshold_batch *ret,
-                         const struct signer_batch *b)
+                       const struct signer_batch *b)
 {
     *ret =
         (struct threshold_batch){b->context, b->signers, THRESHOLD_BATCH_MAX, .nonces = b->nonces};

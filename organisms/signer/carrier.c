@@ -15,7 +15,7 @@
 
 struct signer_carrier {
     struct signer_driver *driver; /* NULL: it has stopped, and the call under way frees this */
-    enum threshold_kind kind; /* THRESHOLD_CARRY to a successor, else THRESHOLD_RESHARE */
+    enum threshold_kind kind;     /* THRESHOLD_CARRY to a successor, else THRESHOLD_RESHARE */
     struct coa_organism_file file;
     struct signer_key key;
     struct mk_peers founders; /* of a successor */
@@ -182,7 +182,8 @@ static int carrier_bind_successor(struct signer_carrier *c, struct mk_fault *ret
     mk_buf_done(&text);
     if (rv != 0)
         return rv;
-    if (!mk_id_eq(&c->key.deployment, &marker.replacement.v.deployment.v) || !signer_may_carry(d->key, &c->key))
+    if (!mk_id_eq(&c->key.deployment, &marker.replacement.v.deployment.v) ||
+        !signer_may_carry(d->key, &c->key))
         return mk_fault(reterr, MK_EREFUSED,
                         "%s is not the marker's replacement with this key, scheme and type", path);
     reference =
@@ -199,7 +200,8 @@ static void carrier_poll(struct signer_carrier *c)
     int rv = 0;
 
     if (c->bond == NULL)
-        rv = c->kind == THRESHOLD_CARRY ? carrier_bind_successor(c, &fault) : carrier_bind_own(c, &fault);
+        rv = c->kind == THRESHOLD_CARRY ? carrier_bind_successor(c, &fault)
+                                        : carrier_bind_own(c, &fault);
     if (rv != 0) {
         signer_warn(d, "handing over the share: %s", fault.text);
         c->due_ms = d->now_ms + SIGNER_RETRY_MS;

@@ -180,8 +180,8 @@ static void ceremony_begin(struct signer_machine *m, uint32_t attempt, enum thre
     ceremony_begin_step(m);
     for (size_t i = 0; i < roster.n; i++)
         society_table_put(&m->seats, &(struct signer_seat){roster.v[i]});
-    signer_publish_event(m,
-                    (struct signer_event){signer_event_Begun, .u.begun = {attempt, kind, roster}});
+    signer_publish_event(
+        m, (struct signer_event){signer_event_Begun, .u.begun = {attempt, kind, roster}});
 }
 
 const char *signer_ceremony_join(struct signer_machine *m, const struct signer_signed_word *w)

@@ -7,7 +7,7 @@
 #include <mosaik/map.h>
 #include <string.h>
 
-#define PROVIDERS_FACTS_TABLE(F, S)                                      \
+#define PROVIDERS_FACTS_TABLE(F, S)                                       \
     F(S, mk_peer, peer)                                                   \
     F(S, mk_peer, operator)                                               \
     F(S, mk_u8, claimed)                                                  \
@@ -106,7 +106,7 @@ static int providers_read_key(struct coa_tool *t, struct mk_key *ret, const char
 
 /* The first `card` in a component's settings. Returns the file that states it, or NULL. */
 static const char *providers_find_terms(struct coa_tool *t, struct signer_terms *ret,
-                                    const struct coa_node_file *node, const char *node_path)
+                                        const struct coa_node_file *node, const char *node_path)
 {
     for (const struct coa_node_component *c = node->components;
          c < node->components + node->n_components; c++) {
@@ -131,7 +131,7 @@ static const char *providers_find_terms(struct coa_tool *t, struct signer_terms 
 }
 
 static int providers_publish_card(struct signer_session *s, const struct coa_node_file *node,
-                              const char *node_path)
+                                  const char *node_path)
 {
     struct signer_command c = {.tag = signer_command_Card};
     struct coa_tool *t = s->tool;

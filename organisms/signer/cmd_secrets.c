@@ -20,7 +20,7 @@ static int secrets_password(struct coa_tool *t, struct mk_bytes *ret, const char
 }
 
 static int secrets_open_keystore(struct coa_tool *t, uint8_t ret[32], struct mk_bytes *ret_key,
-                               const char *path, const char *password_path)
+                                 const char *path, const char *password_path)
 {
     struct mk_bytes json, password;
     struct signer_keystore store;
@@ -91,8 +91,8 @@ int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret,
 /* --- share files ------------------------------------------------------------------------------ */
 
 /* Derives the master from the file of one of two options, or from the node's --key. */
-static int secrets_derive(struct coa_tool *t, struct threshold_lock *io, const char *password_option,
-                        const char *key_option)
+static int secrets_derive(struct coa_tool *t, struct threshold_lock *io,
+                          const char *password_option, const char *key_option)
 {
     const char *password = coa_tool_word(t, password_option, 0),
                *key_file = coa_tool_word(t, key_option, 0);
@@ -139,10 +139,10 @@ static int secrets_open_share(struct coa_tool *t, struct threshold_shares *ret)
 MK_SEQ_DECLARE(signer_epochs, mk_u64)
 MK_SEQ_DEFINE(signer_epochs, mk_u64, THRESHOLD_HELD_MAX, 0)
 #define SECRETS_SHARE_TABLE(F, S) \
-    F(S, mk_id, deployment)     \
-    F(S, signer_scheme, scheme) \
-    F(S, signer_value, key)     \
-    F(S, signer_epochs, epochs) \
+    F(S, mk_id, deployment)       \
+    F(S, signer_scheme, scheme)   \
+    F(S, signer_value, key)       \
+    F(S, signer_epochs, epochs)   \
     F(S, mk_bool, ceremony)
 MK_STRUCT_DECLARE(signer_share_facts, SECRETS_SHARE_TABLE)
 MK_STRUCT_DEFINE(signer_share_facts, "SignerShareFacts", SECRETS_SHARE_TABLE)
@@ -167,7 +167,7 @@ int signer_cmd_share_show(struct coa_tool *t)
 }
 
 static int secrets_lock_anew(struct coa_tool *t, struct mk_env *loop,
-                           const struct threshold_share_file *file)
+                             const struct threshold_share_file *file)
 {
     struct threshold_lock lock = {0};
     struct mk_buf line = {0};

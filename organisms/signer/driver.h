@@ -19,8 +19,8 @@
 #include <mosaik/process.h>
 #include <mosaik/stream.h>
 
-#define SIGNER_WAIT_MS 1000u /* for a bound holder's partial, and for the leader's Signed */
-#define SIGNER_RETRY_MS 5000u    /* after trouble with a file */
+#define SIGNER_WAIT_MS 1000u  /* for a bound holder's partial, and for the leader's Signed */
+#define SIGNER_RETRY_MS 5000u /* after trouble with a file */
 #define SIGNER_SECRET_FILE_MAX 4096u
 #define SIGNER_KEY_FILE_MIN 16u
 #define SIGNER_VAULT_LABEL "signer.share" /* of the node's secret that locks a share by default */

@@ -2,26 +2,16 @@
  * protection of EIP-3076. */
 #include "signer/eth2.h"
 
-#include <mosaik/crypto.h>
+#include "chains/beacon.h"
+
 #include <string.h>
 
 struct mk_id signer_ssz_merkleize(struct mk_bytes data, size_t limit)
 {
-    struct mk_id *nodes, root;
-    size_t width = 1;
+    struct evm_word word = chains_merkleize_padded(data, limit);
+    struct mk_id root;
 
-    while (width < limit || width * sizeof root < data.n)
-        width *= 2;
-    nodes = mk_alloc(width * sizeof root);
-    if (data.n > 0)
-        memcpy(nodes, data.p, data.n);
-    for (root = nodes[0]; width > 1; width /= 2) {
-        for (size_t i = 0; i < width / 2; i++) {
-            mk_sha256(root.b, MK_BYTES(&nodes[2 * i], 2 * sizeof root));
-            nodes[i] = root;
-        }
-    }
-    mk_free(nodes);
+    memcpy(root.b, word.b, sizeof root.b);
     return root;
 }
 

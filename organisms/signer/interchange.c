@@ -8,20 +8,20 @@
 #define INTERCHANGE_VERSION 5u
 
 static struct signer_opt_u64 interchange_number(struct threshold_json *j, const json_t *o,
-                                          const char *key)
+                                                const char *key)
 {
     return (struct signer_opt_u64){true, threshold_json_number(j, o, key)};
 }
 
 static void interchange_read_history(struct threshold_json *j, struct signer_guard *io,
-                               const json_t *entry)
+                                     const json_t *entry)
 {
     const json_t *blocks = threshold_json_list(j, entry, "signed_blocks");
     const json_t *votes = threshold_json_list(j, entry, "signed_attestations");
 
     for (size_t i = 0; i < json_array_size(blocks); i++)
-        signer_guard_raise(io, &(struct signer_maxima){
-                                   .slot = interchange_number(j, json_array_get(blocks, i), "slot")});
+        signer_guard_raise(io, &(struct signer_maxima){.slot = interchange_number(
+                                                           j, json_array_get(blocks, i), "slot")});
     for (size_t i = 0; i < json_array_size(votes); i++) {
         const json_t *vote = json_array_get(votes, i);
 
@@ -44,8 +44,7 @@ int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
 
     threshold_json_open(&j, json, &arena);
     metadata = threshold_json_object(&j, j.root, "metadata");
-    if (threshold_json_number(&j, metadata, "interchange_format_version") !=
-        INTERCHANGE_VERSION)
+    if (threshold_json_number(&j, metadata, "interchange_format_version") != INTERCHANGE_VERSION)
         threshold_json_fail(&j, "interchange_format_version", "it must be 5");
     threshold_json_fixed(&j, &stated, sizeof stated, metadata, "genesis_validators_root");
     data = threshold_json_list(&j, j.root, "data");

@@ -10,12 +10,13 @@
 #define KEYSTORE_AES_KEY_LEN 16u
 
 static bool keystore_says(struct threshold_json *j, const json_t *o, const char *key,
-                       const char *value)
+                          const char *value)
 {
     return mk_str_is(threshold_json_text(j, o, key), value);
 }
 
-static void keystore_read_kdf(struct threshold_json *j, struct signer_keystore *ret, const json_t *kdf)
+static void keystore_read_kdf(struct threshold_json *j, struct signer_keystore *ret,
+                              const json_t *kdf)
 {
     const json_t *params = threshold_json_object(j, kdf, "params");
 
@@ -63,7 +64,8 @@ int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json, str
 static int keystore_normalize(struct mk_buf *out, struct mk_bytes password)
 {
     const utf8proc_option_t nfkd = UTF8PROC_STABLE | UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT;
-    utf8proc_ssize_t n = utf8proc_decompose(password.p, (utf8proc_ssize_t)password.n, NULL, 0, nfkd);
+    utf8proc_ssize_t n =
+        utf8proc_decompose(password.p, (utf8proc_ssize_t)password.n, NULL, 0, nfkd);
     utf8proc_int32_t *points;
     size_t size = (size_t)(n + 1) * sizeof *points;
 
@@ -80,7 +82,8 @@ static int keystore_normalize(struct mk_buf *out, struct mk_bytes password)
     return 0;
 }
 
-static int keystore_derive(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password)
+static int keystore_derive(const struct signer_keystore *k, uint8_t ret[32],
+                           struct mk_bytes password)
 {
     struct mk_buf normal = {0};
     int rv = keystore_normalize(&normal, password);
@@ -104,14 +107,13 @@ int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struc
         return mk_fault(reterr, rv, "kdf: its parameters are %s",
                         rv == MK_ELIMIT ? "too costly" : "invalid");
     memcpy(joined + 32, k->encrypted, sizeof k->encrypted);
-    mk_sha256(checksum, MK_BYTES(joined + KEYSTORE_AES_KEY_LEN, sizeof joined - KEYSTORE_AES_KEY_LEN));
+    mk_sha256(checksum,
+              MK_BYTES(joined + KEYSTORE_AES_KEY_LEN, sizeof joined - KEYSTORE_AES_KEY_LEN));
     if (mk_secret_eq(checksum, k->checksum, sizeof checksum)) {
         memcpy(ret, k->encrypted, sizeof k->encrypted);
         mk_aes128_ctr(ret, sizeof k->encrypted, joined, k->iv);
     } else {
-        rv = mk_fault(
-            reterr, MK_EREFUSED,
-            "the password is wrong");
+        rv = mk_fault(reterr, MK_EREFUSED, "the password is wrong");
     }
     mk_wipe(joined, sizeof joined);
     return rv;

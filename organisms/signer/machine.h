@@ -177,7 +177,8 @@ struct mk_peers signer_roster(const struct signer_machine *m);
 bool signer_needs_leavers(const struct signer_machine *m, struct mk_peers roster);
 bool signer_is_faulty(const struct signer_machine *m, const struct mk_peer *peer);
 /** With `spend`, an authentic word uses up its number even if it is refused. */
-const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w, bool spend);
+const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w,
+                              bool spend);
 /** Commits a Fault, and ends a ceremony. */
 void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rule);
 void signer_blame_holders(struct signer_machine *m, uint16_t holders, const char *rule);
@@ -243,7 +244,7 @@ void signer_settle(struct signer_machine *m);
 
 /** A batch as ecdsa.h takes it; lent from m. */
 void signer_batch_view(const struct signer_machine *m, struct threshold_batch *ret,
-                         const struct signer_batch *b);
+                       const struct signer_batch *b);
 const char *signer_batches_presign(struct signer_machine *m, unsigned holder,
                                    const struct signer_presign *w);
 const char *signer_batches_reveal(struct signer_machine *m, unsigned holder,

@@ -173,7 +173,8 @@ static bool speaker_is_entitled(const struct signer_machine *m, const struct sig
            (w->word.tag == signer_word_Deal || w->word.tag == signer_word_Open);
 }
 
-const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w, bool spend)
+const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w,
+                              bool spend)
 {
     const struct signer_speaker *known = society_table_find(&m->speakers, &w->peer);
     struct signer_speaker *s;

@@ -272,9 +272,9 @@ static void vault_select(struct signer_driver *d, const struct signer_record *r)
     d->trouble.text[0] = '\0';
     if (at == n && holder != 0 && mk_host_founded(d->host) && mk_host_marker(d->host).n == 0)
         signer_warn(d,
-                        "share of epoch %" PRIu64 ", present %" PRIu64
-                        "; `coalition signer reshare` gives this member a new one",
-                        s->held[0].epoch, r->epoch);
+                    "share of epoch %" PRIu64 ", present %" PRIu64
+                    "; `coalition signer reshare` gives this member a new one",
+                    s->held[0].epoch, r->epoch);
     for (size_t i = n; at < n && i-- > 0;)
         if (i != at && s->held[i].epoch <= r->epoch)
             vault_drop(&d->vault, i);

@@ -50,7 +50,8 @@ static void emulator_parse(struct input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
-    if (!in->has_mr_td && (m->mr_config_id.some || m->rtmr0.some || m->rtmr1.some || m->rtmr2.some || m->rtmr3.some))
+    if (!in->has_mr_td &&
+        (m->mr_config_id.some || m->rtmr0.some || m->rtmr1.some || m->rtmr2.some || m->rtmr3.some))
         wrong_usage("--mr-config-id and --rtmr0 to --rtmr3 need --mr-td");
 }
 

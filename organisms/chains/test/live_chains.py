@@ -12,7 +12,7 @@ from pathlib import Path
 from beacon_bed import COMMITTEE, FINALITY_BLOCKS, JsonServer
 from evm_bed import ETHER, RpcError, words
 from frame import PROGRAM, facts, refused, run, write
-from oracle_bed import toml
+from node_bed import toml
 from pools_bed import BLOCK_S, HISTORY_S, OBSERVATIONS, TRADER, Pools, latest_round
 from service_bed import coalition_of, organism
 from tap import PATIENCE, Missing, play, skip_all, until

@@ -11,7 +11,8 @@ import pathlib
 
 from exchange_replay import Exchange
 from frame import PATIENCE, facts, free_port, main, refused, run, until, write
-from oracle_bed import PAIR, Following, content_file, toml
+from node_bed import toml
+from oracle_bed import PAIR, Following, content_file
 from service_bed import Running
 
 MARKET = {'base': 'ETH', 'quote': 'USDC', 'scale': 2, 'size_scale': 2}

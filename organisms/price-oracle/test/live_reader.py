@@ -12,7 +12,8 @@ import pathlib
 import live_bed
 from exchange_replay import SEPARATORS, Exchange
 from frame import Missing, facts, free_port, main, refused, run, until, write
-from oracle_bed import Following, constant, oracle_file, pair, toml
+from node_bed import toml
+from oracle_bed import Following, constant, oracle_file, pair
 
 VECTORS = pathlib.Path(os.environ['MK_VECTORS'])
 

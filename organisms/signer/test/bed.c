@@ -6,9 +6,11 @@
 #include "threshold/json.h"
 
 #include <mosaik/files.h>
+#include <sodium.h>
 #include <stdlib.h>
 
 #define BED_TESTS_MAX 64u
+#define BED_VERIFIED_SLOTS (1u << 16)
 
 struct bed bed;
 
@@ -24,6 +26,23 @@ static struct {
     struct society_table seen; /* each partial by the hash of its secret's public value */
     int status;
 } own;
+
+/* Takes the place of libsodium's function in this program. All nodes verify the same signatures,
+ * and again at each restart, so the good ones are remembered. */
+int crypto_sign_verify_detached(const unsigned char *signature, const unsigned char *message,
+                                unsigned long long n, const unsigned char *key)
+{
+    static struct mk_id verified[BED_VERIFIED_SLOTS];
+    struct mk_id id = mk_hash_many(THRESHOLD_PARTS({signature, crypto_sign_BYTES}, {message, n},
+                                                   {key, crypto_sign_PUBLICKEYBYTES}));
+    struct mk_id *slot = &verified[id.b[0] << 8 | id.b[1]];
+
+    if (!mk_id_eq(slot, &id) &&
+        crypto_sign_ed25519_verify_detached(signature, message, n, key) != 0)
+        return -1;
+    *slot = id;
+    return 0;
+}
 
 unsigned bed_size(unsigned usual, unsigned thorough)
 {
