@@ -14,11 +14,12 @@
 static void workload_issue(struct workload *w, unsigned slot, uint64_t due_ns)
 {
     uint8_t value[WORKLOAD_VALUE_MAX];
+    uint64_t stamp = measure_ns(); /* a write must change its key, also after an earlier run */
     char key[16];
 
     snprintf(key, sizeof key, "k%08u", (unsigned)(w->sequence % w->keys));
     memset(value, 'v', w->value_bytes);
-    memcpy(value, &w->sequence, sizeof w->sequence); /* so that each write changes something */
+    memcpy(value, &stamp, sizeof stamp);
     w->sequence++;
     w->begun_ns[slot] = due_ns;
     if (!w->write(slot, key, value, w->value_bytes))
