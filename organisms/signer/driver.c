@@ -8,9 +8,10 @@
 #include <string.h>
 
 #define DRIVER_IDLE_MS 1000u
-#define DRIVER_BACKOFF_MS 20u    /* after a refused word, which mostly lost a race; then longer */
-#define DRIVER_CLOCK_GAP_MS 5000 /* a jump of the wall clock that suggests a resumed memory image \
-                                  */
+#define DRIVER_BACKOFF_MS 20u /* after a refused word, which mostly lost a race; then longer */
+#define DRIVER_CLOCK_GAP_MS                                               \
+    5000 /* a jump of the wall clock that suggests a resumed memory image \
+          */
 #define DRIVER_NUMBERS_PER_MS 1000u
 #define DRIVER_COMMAND_BYTES (MK_COMMAND_MAX - 2 * SIGNER_DATA_MAX)
 

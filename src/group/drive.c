@@ -13,7 +13,8 @@
  *
  * A follower hears of a commit with the next AppendEntries. When the leader has nothing
  * more to send it sends one without entries, 3 ms later, so that signatures and
- * readers on followers do not wait for a heartbeat. */
+ * readers on followers do not wait for a heartbeat. Where somebody waits for
+ * certificates it does so at once, to each follower as that acknowledges the last entry. */
 #include "base/planted.h"
 #include "group/group_int.h"
 
@@ -382,14 +383,32 @@ static void drive_carry_out(struct mk_group *g, const struct mk_effects *fx)
         drive_role_changed(g);
 }
 
+static bool drive_commit_is_awaited(const struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->up && g->members.v[i]->waits)
+            return true;
+    return g->marks.interest > 0;
+}
+
 static void drive_nudge(struct mk_group *g)
 {
-    if (g->drive.nudge_ns == 0 || mk_now(g->env) < g->drive.nudge_ns)
+    uint64_t commit = mk_consensus_commit(g->drive.raft);
+    bool recent = g->drive.nudge_ns != 0 || commit > g->drive.commit;
+    bool due = g->drive.nudge_ns != 0 && mk_now(g->env) >= g->drive.nudge_ns;
+
+    if (due)
+        g->drive.nudge_ns = 0;
+    if (!recent || !mk_group_leads(g) || mk_consensus_last(g->drive.raft) != commit ||
+        !(due || drive_commit_is_awaited(g)))
         return;
-    g->drive.nudge_ns = 0;
-    if (g->members.n > 1 && mk_group_leads(g) &&
-        mk_consensus_last(g->drive.raft) == mk_consensus_commit(g->drive.raft))
-        mk_consensus_tell_commit(g->drive.raft, mk_drive_now_ms(g));
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+
+        if (m->up && m->told_commit < commit &&
+            mk_consensus_tell_commit(g->drive.raft, m->raft_id, mk_drive_now_ms(g)))
+            m->told_commit = commit;
+    }
 }
 
 void mk_drive_turn(struct mk_group *g)

@@ -88,6 +88,7 @@ struct mk_member {
     struct mk_list waiters;   /* answers owed to it */
     struct mk_process *rests; /* quiet.c: the group is quiet with it; NULL: not */
     bool waits;               /* somebody there waits for certificates */
+    uint64_t told_commit;     /* drive.c: the last that it was sent without entries */
     struct mk_giving *giving; /* snap_give.c; NULL: it is given no snapshot */
 };
 

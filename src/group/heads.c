@@ -278,9 +278,12 @@ static void heads_add_signature(struct mk_head_signature *v, size_t *n, const st
 }
 
 /* A leader has its own signature where clients ask for certificates, and speaks to all within
- * NUDGE_NS. A follower that writes entries will soon answer for some more. */
+ * NUDGE_NS. A follower that writes entries will soon answer for some more. But once the whole log
+ * is committed no other message is to come, so a member that waits gets the signature now. */
 static bool heads_may_wait(struct mk_group *g, const struct mk_member *to)
 {
+    if (to->waits && mk_consensus_last(g->drive.raft) == g->drive.commit)
+        return false;
     return mk_group_leads(g) || to != mk_member_leader(g) || !mk_list_empty(&g->drive.persists) ||
            mk_now(g->env) < g->drive.persisted_ns + BUSY_NS;
 }
