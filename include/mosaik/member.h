@@ -23,8 +23,9 @@ struct mk_bytes mk_host_marker(const struct mk_host *h);
 /** A reference to this member's own deployment, by which it can still reach the committee after it
  * has left the roster. Lent from h. Members only. */
 struct mk_reference mk_host_reference(const struct mk_host *h);
-/** The newest roster that a bond has verified, or NULL. Lent until the loop is entered again. */
-const struct mk_roster *mk_bond_roster(const struct mk_bond *b);
+/** A roster of the chain that a bond has verified, or NULL. Lent until the loop is entered again.
+ */
+const struct mk_roster *mk_bond_roster(const struct mk_bond *b, uint64_t epoch);
 
 /** What mk_host_secret() gives on the node of this key. */
 void mk_key_secret(const struct mk_key *key, const char *label, uint8_t n, uint8_t ret[32]);

@@ -94,27 +94,49 @@ static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremo
     mk_buf_done(&command);
 }
 
-/* Who is to hold the key. Empty: the bond's roster is out of date, or still has this member. */
-static struct mk_peers carrier_holders(const struct signer_carrier *c)
+/* The newest roster, if this member was on an earlier one and is not on that. Else it is empty. */
+static struct mk_peers carrier_roster_after_leaving(const struct signer_carrier *c)
 {
-    const struct mk_roster *roster = mk_bond_roster(c->bond);
     const struct mk_host *host = c->driver->host;
+    struct mk_peers after = {0};
+    struct mk_bond_status bond;
+    bool was_member = false;
 
-    if (c->kind == THRESHOLD_CARRY)
-        return c->founders;
-    if (roster == NULL || roster->epoch < mk_host_roster(host)->epoch ||
-        threshold_number(roster->peers, mk_host_peer(host)) != 0)
-        return (struct mk_peers){0};
-    return roster->peers;
+    mk_bond_status(c->bond, &bond);
+    for (uint64_t epoch = 1; epoch <= bond.epoch; epoch++) {
+        const struct mk_roster *roster = mk_bond_roster(c->bond, epoch);
+
+        if (roster != NULL && threshold_number(roster->peers, mk_host_peer(host)) != 0)
+            was_member = true;
+        else if (roster != NULL && was_member && epoch == bond.epoch)
+            after = roster->peers;
+    }
+    return bond.epoch >= mk_host_roster(host)->epoch ? after : (struct mk_peers){0};
 }
 
-static bool carrier_is_awaited(const struct signer_carrier *c, const struct signer_attempt *a,
+/* A member that restarts outside the roster applies no log, so it takes the committee's record. */
+static bool carrier_select_share(struct signer_carrier *c, const struct signer_view *v,
+                                 struct mk_peers roster)
+{
+    const struct signer_record *r = &v->record.v;
+
+    if (!v->record.some || threshold_number(r->holders, mk_host_peer(c->driver->host)) == 0 ||
+        !signer_needs_leavers(r, roster) ||
+        (!signer_record_valid(&c->key, r, &c->key.deployment) &&
+         !signer_record_valid(&c->key, r, &c->driver->m->twin)))
+        return false;
+    signer_vault_select(c->driver, r);
+    return true;
+}
+
+static bool carrier_is_awaited(struct signer_carrier *c, const struct signer_view *v,
                                struct mk_peers holders)
 {
+    const struct signer_attempt *a = &v->attempt;
     const struct signer_driver *d = c->driver;
 
-    if (d->holder == 0 || a->kind != c->kind ||
-        (c->kind == THRESHOLD_RESHARE && !signer_needs_leavers(d->m, holders)))
+    if (!a->running || a->kind != c->kind ||
+        (c->kind == THRESHOLD_RESHARE && !carrier_select_share(c, v, holders)) || d->holder == 0)
         return false;
     if (a->complainer != 0)
         return a->accused == d->holder;
@@ -125,7 +147,8 @@ static void carrier_act(struct signer_carrier *c, const struct signer_view *v,
                         struct mk_arena *arena)
 {
     const struct signer_record *record = &v->record.v;
-    struct mk_peers holders = carrier_holders(c);
+    struct mk_peers holders =
+        c->kind == THRESHOLD_CARRY ? c->founders : carrier_roster_after_leaving(c);
     struct threshold_ceremony ceremony;
 
     if (holders.n == 0)
@@ -133,7 +156,7 @@ static void carrier_act(struct signer_carrier *c, const struct signer_view *v,
     if (v->record.some && signer_same_peers(record->holders, holders) &&
         signer_record_valid(&c->key, record, &c->key.deployment))
         signer_vault_erase(c->driver, c->kind == THRESHOLD_CARRY ? UINT64_MAX : record->epoch);
-    else if (carrier_is_awaited(c, &v->attempt, holders) &&
+    else if (carrier_is_awaited(c, v, holders) &&
              signer_view_ceremony(&ceremony, v, &c->key, holders))
         carrier_deal(c, &ceremony, &v->attempt, arena);
 }

@@ -206,6 +206,8 @@ struct mk_bytes signer_password_of(struct mk_bytes text);
 void signer_vault_start(struct signer_driver *d);
 /** Opens and writes the file as needed, and sets `holder` and `share`. */
 void signer_vault_step(struct signer_driver *d);
+/** Sets them to the share that fits a record, and erases the shares that this replaces. */
+void signer_vault_select(struct signer_driver *d, const struct signer_record *r);
 /** Is all that it holds on the disk? */
 bool signer_vault_durable(const struct signer_vault *v);
 /** Adds a share, unless it is there. */

@@ -174,7 +174,7 @@ struct signer_holders signer_holders_of(const struct signer_machine *m, struct m
 unsigned signer_holder_number(const struct signer_machine *m, const struct mk_peer *peer);
 struct mk_peers signer_roster(const struct signer_machine *m);
 /** Are too few holders left on this roster to deal the key without those who left? */
-bool signer_needs_leavers(const struct signer_machine *m, struct mk_peers roster);
+bool signer_needs_leavers(const struct signer_record *r, struct mk_peers roster);
 bool signer_is_faulty(const struct signer_machine *m, const struct mk_peer *peer);
 /** With `spend`, an authentic word uses up its number even if it is refused. */
 const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w,

@@ -45,9 +45,13 @@ struct signer_holders signer_holders_of(const struct signer_machine *m, struct m
     return h;
 }
 
-bool signer_needs_leavers(const struct signer_machine *m, struct mk_peers roster)
+bool signer_needs_leavers(const struct signer_record *r, struct mk_peers roster)
 {
-    return threshold_count(signer_holders_of(m, roster).sound) < m->key.k;
+    unsigned staying = 0;
+
+    for (size_t i = 0; i < roster.n; i++)
+        staying += threshold_number(r->holders, &roster.v[i]) != 0;
+    return staying < signer_quorum(r->scheme, r->threshold);
 }
 
 void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rule)
@@ -164,11 +168,12 @@ static const char *speaker_dispatch(struct signer_machine *m, struct signer_spea
 static bool speaker_is_entitled(const struct signer_machine *m, const struct signer_signed_word *w)
 {
     const struct signer_record *source = signer_record_of(m, SIGNER_SOURCE);
+    const struct signer_record *current = signer_record_of(m, SIGNER_CURRENT);
 
     if (threshold_number(signer_roster(m), &w->peer) != 0)
         return true;
-    if (source == NULL && signer_needs_leavers(m, signer_roster(m)))
-        source = signer_record_of(m, SIGNER_CURRENT);
+    if (current != NULL && signer_needs_leavers(current, signer_roster(m)))
+        source = current;
     return source != NULL && threshold_number(source->holders, &w->peer) != 0 &&
            (w->word.tag == signer_word_Deal || w->word.tag == signer_word_Open);
 }

@@ -255,8 +255,7 @@ void signer_vault_erase(struct signer_driver *d, uint64_t through_epoch)
     signer_wake(d);
 }
 
-/* Finds the share that fits the record, and erases those that it replaces. */
-static void vault_select(struct signer_driver *d, const struct signer_record *r)
+void signer_vault_select(struct signer_driver *d, const struct signer_record *r)
 {
     unsigned holder = threshold_number(r->holders, mk_host_peer(d->host));
     struct mk_point expected = signer_public_share(d->key->suite, r, holder);
@@ -294,7 +293,7 @@ void signer_vault_step(struct signer_driver *d)
     if (v->state != SIGNER_VAULT_OPEN)
         return;
     if (r != NULL && !mk_id_eq(&r->transcript, &v->selected))
-        vault_select(d, r);
+        signer_vault_select(d, r);
     if (work->some && work->v.attempt < attempt->number + !attempt->running) {
         mk_wipe(work, sizeof *work); /* so that the log of that ceremony opens nothing any more */
         v->dirty = true;

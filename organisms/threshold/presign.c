@@ -5,9 +5,8 @@
 
 #define SECP (&mk_secp256k1)
 #define PRESIGN_POLYNOMIALS 7u
-#define PRESIGN_LOW_POLYNOMIALS                                       \
-    2u /* k and a have degree c; the others share zero with degree 2c \
-        */
+/* k and a have degree c; the others share zero with degree 2c. */
+#define PRESIGN_LOW_POLYNOMIALS 2u
 
 /* An item of step 2. */
 struct presign_opening {

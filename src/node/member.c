@@ -33,9 +33,9 @@ struct mk_reference mk_host_reference(const struct mk_host *h)
                                  .acl = mk_group_gate(h->group)->acl};
 }
 
-const struct mk_roster *mk_bond_roster(const struct mk_bond *b)
+const struct mk_roster *mk_bond_roster(const struct mk_bond *b, uint64_t epoch)
 {
-    return b->bound ? mk_bond_newest_roster(b) : NULL;
+    return b->bound ? mk_reader_roster(b->memory, epoch) : NULL;
 }
 
 int mk_network_publish(struct mk_network *n, struct mk_bytes record, struct mk_fault *reterr)

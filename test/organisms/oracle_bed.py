@@ -47,7 +47,8 @@ def hermes_client(url):
 class Following:
     """A command of the program for the time of a block. `lines` has the JSON objects that it has printed."""
 
-    def __init__(self, *args):
+    def __init__(self, *args, status=0):
+        self.status = status
         self.process = subprocess.Popen([PROGRAM, *args], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
         self.lines = []
         threading.Thread(target=self.read, daemon=True).start()
@@ -68,4 +69,4 @@ class Following:
 
     def __exit__(self, failure, *_):
         self.process.terminate()
-        assert self.process.wait(PATIENCE) == 0 or failure, (self.process.args, self.process.returncode)
+        assert self.process.wait(PATIENCE) == self.status or failure, (self.process.args, self.process.returncode)

@@ -6,7 +6,7 @@ import shutil
 import time
 from pathlib import Path
 
-from frame import facts, main, refused, run, until
+from frame import PATIENCE, facts, main, refused, run, until
 from node_bed import Node, fetch, toml_lines
 from oracle_bed import PAIR, Following, constant, content_file, oracle_file, pair
 from service_bed import Running, example
@@ -46,10 +46,10 @@ class Member(Node):
         facts('emulator', self.folder + '/tdx', '--mr-td', mr_td, '--mr-config-id', mr_config_id)
         self.keys['attest'] = dict(source='emulator', emulator='tdx', root='tdx/root.pem', collateral='tdx/collateral')
 
-    def retire_for(self, successor, *options):
+    def retire_for(self, successor):
         grace = time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(time.time() + 3600))
         facts('retire', self.organism, 'prices', '--reason', 'rotation', '--to', f'{successor.organism}:prices',
-              '--at', grace, '--key', self.operator_key, *options)
+              '--at', grace, '--key', self.operator_key)
         until(lambda: re.search(r'oracle_source_state\S+ 0', self.metrics()), 'the old reader to stop')
 
     def await_price(self, price, *options):
@@ -57,8 +57,8 @@ class Member(Node):
               f'{self.organism} to say {price}')
 
 
-def hermes(member, *options):
-    return Following('oracle', 'serve', member.organism, '--listen', '127.0.0.1:0', '--json', *options)
+def hermes(member, *options, status=0):
+    return Following('oracle', 'serve', member.organism, '--listen', '127.0.0.1:0', '--json', *options, status=status)
 
 
 def serves(server, price):
@@ -107,16 +107,16 @@ def measurements(folder):
     first.oracle(constant(100), acl=[dict(require='peer-tdx-in', set=images[:2])])
     second.oracle(constant(200), acl=[dict(require='peer-tdx', **images[1])])
     third.oracle(constant(300), acl=[dict(require='peer-tdx', **images[2])])
-    with first.deployed(), hermes(first, *attest) as server:
+    with first.deployed(), hermes(first, *attest, status=1) as server:
         until(lambda: serves(server, 100), 'the first image')
         with second.deployed(version=2):
             until(lambda: serves(server, 200), 'the second image')
-            first.retire_for(second, *attest)
+            first.retire_for(second)
             with third.deployed(version=3):
                 third.await_price(300, *attest)
                 until(lambda: 'mr_td' in str(run('stream', 'tail', second.organism, PAIR, '-n', 1, '--timeout', 2, *attest)[2]),
                       'a consumer of the second image to refuse the third')
-                assert not serves(server, 300)
+                server.process.wait(PATIENCE)
 
 
 def launch(folder):
