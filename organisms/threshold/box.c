@@ -1,13 +1,19 @@
 /* box.c - a text sealed to one recipient, which the sender can later open for everybody. */
 #include "threshold/threshold.h"
 
+#include <string.h>
+
 #define BOX_KEY_LEN 32u
 
+/* The keys of small order are 0, 1, p - 1, p, p + 1 and two of order 8. Only a key that begins like
+ * one of them is worth a multiplication. */
 bool threshold_kex_valid(const struct mk_b32 *kex)
 {
+    static const uint8_t suspects[] = {0x00, 0x01, 0xec, 0xed, 0xee, 0x5f, 0xe0};
     uint8_t product[BOX_KEY_LEN];
 
-    return mk_x25519(product, (const uint8_t[BOX_KEY_LEN]){1}, kex->b) == 0;
+    return memchr(suspects, kex->b[0], sizeof suspects) == NULL ||
+           mk_x25519(product, (const uint8_t[BOX_KEY_LEN]){1}, kex->b) == 0;
 }
 
 /* Either side gets the key from its own secret and the other's public key. */

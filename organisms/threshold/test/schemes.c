@@ -218,10 +218,35 @@ static void test_ethereum_bls(void **state)
     }
 }
 
+static void test_keys_of_small_order_are_refused(void **state)
+{
+    static const char *const keys[] = {
+        "0000000000000000000000000000000000000000000000000000000000000000",
+        "0100000000000000000000000000000000000000000000000000000000000000",
+        "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+        "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+        "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+        "e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800",
+        "5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157",
+    };
+    struct mk_b32 kex;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        assert_int_equal(mk_unhex(kex.b, sizeof kex.b, keys[i], 2 * sizeof kex.b), 0);
+        assert_false(threshold_kex_valid(&kex));
+        kex.b[31] ^= 0x80; /* X25519 ignores this bit */
+        assert_false(threshold_kex_valid(&kex));
+        kex.b[1] ^= 1;
+        assert_true(threshold_kex_valid(&kex));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_any_set_of_holders_interpolates),
+        cmocka_unit_test(test_keys_of_small_order_are_refused),
         cmocka_unit_test(test_rfc_9591),
         cmocka_unit_test(test_bip_340),
         cmocka_unit_test(test_bip_340_partials_hold_for_any_parity),
