@@ -218,11 +218,24 @@ static int check_cases(struct coa_tool *t, json_t *j, struct check_count *count)
     return status;
 }
 
-/* One JSON value, or else a list of the values on its lines. */
-static int check_parse_cases(struct coa_tool *t, json_t **ret, struct mk_bytes rest)
+/* The reader's parser keeps no position, so the other one is asked for the line. */
+static int check_malformed(struct coa_tool *t, const char *path, struct mk_bytes text,
+                           const char *rule)
 {
-    const char *whole = sources_json_parse(ret, rest), *path = coa_tool_word(t, "FILE", 0);
-    struct mk_bytes line;
+    struct threshold_json j;
+    struct mk_fault fault;
+
+    threshold_json_open(&j, text, &t->arena);
+    if (threshold_json_close(&j, &fault) != 0)
+        rule = fault.text;
+    return coa_tool_error(t, MK_EMALFORMED, "%s: %s", path, rule);
+}
+
+/* One JSON value, or else a list of the values on its lines. */
+static int check_parse_cases(struct coa_tool *t, json_t **ret, struct mk_bytes text)
+{
+    const char *whole = sources_json_parse(ret, text), *path = coa_tool_word(t, "FILE", 0);
+    struct mk_bytes line, rest = text;
     int number = 0;
 
     if (whole == NULL)
@@ -233,7 +246,7 @@ static int check_parse_cases(struct coa_tool *t, json_t **ret, struct mk_bytes r
         const char *rule = sources_json_parse(&c, line);
 
         if (rule != NULL && json_array_size(*ret) == 0)
-            return coa_tool_error(t, MK_EMALFORMED, "%s: %s", path, whole);
+            return check_malformed(t, path, text, whole);
         if (rule != NULL)
             return coa_tool_error(t, MK_EMALFORMED, "%s:%d: %s", path, number, rule);
         json_array_append_new(*ret, c);

@@ -96,6 +96,13 @@ static int keystore_derive(const struct signer_keystore *k, uint8_t ret[32],
     return rv;
 }
 
+static const char *keystore_hint(struct mk_bytes password)
+{
+    if (password.n == 0)
+        return "; it is empty";
+    return threshold_trim(password).n < password.n ? "; the blanks at its ends are part of it" : "";
+}
+
 int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password,
                          struct mk_fault *reterr)
 {
@@ -113,7 +120,7 @@ int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struc
         memcpy(ret, k->encrypted, sizeof k->encrypted);
         mk_aes128_ctr(ret, sizeof k->encrypted, joined, k->iv);
     } else {
-        rv = mk_fault(reterr, MK_EREFUSED, "the password is wrong");
+        rv = mk_fault(reterr, MK_EREFUSED, "the password is wrong%s", keystore_hint(password));
     }
     mk_wipe(joined, sizeof joined);
     return rv;

@@ -46,7 +46,7 @@ def keystores(folder):
 
     for store in KEYSTORES:
         assert facts(*importing(json.dumps(store)))['key'] == KEY
-    refused(1, 'password is wrong', *importing(json.dumps(KEYSTORES[0]).replace('262144', '1'), 'another'))
+    refused(1, 'password is wrong; the blanks', *importing(json.dumps(KEYSTORES[0]).replace('262144', '1'), 'another '))
     refused(1, 'pubkey', *importing(json.dumps({**KEYSTORES[0], 'pubkey': KEY[::-1]})))
 
 
