@@ -153,6 +153,20 @@ static int attest_reload(void *arg, struct mk_collateral_put *p, struct mk_fault
 
 /* --- the emulator ----------------------------------------------------------------------------- */
 
+/* The host sets this register, so the format of published measurements has no place for it. */
+static int attest_read_config_id(struct mk_env *loop, struct mk_opt_b48 *ret, const char *path,
+                                 struct mk_fault *reterr)
+{
+    struct mk_buf b = {0};
+    int rv = mk_files_read(loop, &b, path, 0, sizeof ret->v, reterr);
+
+    if (rv == 0 && mk_decode(&ret->v, &mk_b48_type, mk_buf_bytes(&b), NULL, NULL) != 0)
+        rv = mk_fault(reterr, MK_EINVALID, "%s: expected 48 bytes", path);
+    ret->some = rv == 0;
+    mk_buf_done(&b);
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
 int credentials_emulator_measured(struct mk_env *loop, struct mk_measurements *ret, const char *dir,
                                   struct mk_fault *reterr)
 {
@@ -166,6 +180,9 @@ int credentials_emulator_measured(struct mk_env *loop, struct mk_measurements *r
         *ret = v[0].pins;
     else if (rv == 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s: expected the measurements of exactly one TD", path);
+    if (rv == 0)
+        rv = attest_read_config_id(loop, &ret->mr_config_id,
+                                   mk_files_join(&arena, dir, MK_STR("mr_config_id")), reterr);
     mk_arena_done(&arena);
     return rv;
 }

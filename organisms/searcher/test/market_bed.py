@@ -13,7 +13,8 @@ from pathlib import Path
 
 from evm_bed import ETHER, bytecodes
 from live_bed import PROGRAM, ROOT, ask, checked
-from oracle_bed import oracle_file, pair, toml
+from node_bed import toml
+from oracle_bed import oracle_file, pair
 from pools_bed import bytecode
 from service_bed import Running
 from tap import Missing, free_port, play, skip_all, until
