@@ -10,15 +10,16 @@
 extern "C" {
 #endif
 
-/** Reads what a user names to bind through: a coalition file; an organism file, as a coalition of
- * that one member under its own name; a lattice file, as one of its six; or a directory of
- * `coalition up`, as its local.toml. Fails as the loader and coa_coalition_file_parse() do. End
- * with coa_coalition_file_done(). */
+/** Reads the path that a user gave for binding: a coalition file; an organism file, as a coalition
+ * of that one member under its own name; a lattice file, as a coalition of its six organisms; or a
+ * directory of `coalition up`, as its local.toml. Fails as the loader and
+ * coa_coalition_file_parse() do. End with coa_coalition_file_done(). */
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr);
-/** Where f is an organism file that states neither committee nor operator, replaces it with what
- * `coalition up` made of it in the working directory, which is then trusted. Any other f stays.
- * MK_EINVALID: there is no such directory; f stays. path is for the message. */
+/** If f is an organism file that states neither a committee nor an operator, replaces it with the
+ * file that `coalition up` made from it in the working directory, which is then trusted. Any other
+ * f is left unchanged. MK_EINVALID: there is no such directory; f is unchanged. path is used in the
+ * message. */
 int coa_file_locate(struct coa_coalition_file *f, const char *path, struct coa_loader *loader,
                     struct mk_fault *reterr);
 #define COA_UP_DIRECTORY_MAX (MK_NAME_MAX + 16u)
@@ -33,19 +34,19 @@ struct coa_component {
     enum coa_module_kind kind;                /* of a module */
     const struct coa_organism_file *organism; /* of an organism whose file is at hand */
 };
-/** Shipped modules, organisms, then the organisms of lattices whose files are at hand; returns how
- * many. Lent from f and arena. */
+/** Lists the shipped modules, organisms, then the organisms of lattices whose files are at hand;
+ * returns how many. Lent from f and arena. */
 size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids,
                            struct coa_component **ret, struct mk_arena *arena);
-/** The one with that module kind, role, name or stable id in hex; name NULL: the file's only one.
- * Lent as above. MK_ENOTFOUND, with those that there are. */
+/** Finds a component by module kind, role, name or stable id in hex; a NULL name selects the file's
+ * only component. Lent as above. MK_ENOTFOUND: reterr lists the components that exist. */
 int coa_file_component(struct coa_component *ret, const struct coa_coalition_file *f,
                        const char *name, struct mk_arena *arena, struct mk_fault *reterr);
 
 struct mk_proof_rules;
 struct mk_proven;
 /** mk_proof_check() of <mosaik/proof.h> with the anchor that f has for a component. component NULL:
- * whichever of them the proof is of. MK_ENOTFOUND: f has none of that name. */
+ * the component that the proof names. MK_ENOTFOUND: f has none of that name. */
 int coa_proof_check(struct mk_proven *ret, struct mk_bytes proof,
                     const struct coa_coalition_file *f, const char *component,
                     const struct mk_proof_rules *rules, struct mk_arena *arena,
@@ -61,9 +62,9 @@ int coa_module_reference(const struct coa_coalition_file *f, const struct coa_co
 void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct mk_reference *ret,
                           struct mk_arena *arena);
 
-/** Puts into the book what the file says of issuers: the coalition's own with its first roster, and
- * those that clauses name with a committee or an operator beside them. For mk_network_issuers(),
- * before the loop runs. 0; MK_ECONFLICT, MK_ELIMIT, MK_EINVALID as mk_issuer_book_add. */
+/** Adds the file's issuers to the book: the coalition's own with its first roster, and those that
+ * clauses name with a committee or an operator beside them. For mk_network_issuers(), before the
+ * loop runs. 0; MK_ECONFLICT, MK_ELIMIT, MK_EINVALID as mk_issuer_book_add. */
 int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalition_ids *ids,
                      struct mk_issuer_book *book, struct mk_fault *reterr);
 

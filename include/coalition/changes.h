@@ -37,9 +37,9 @@ struct coa_changes {
 struct coa_changes coa_file_changes(const struct coa_coalition_file *before,
                                     const struct coa_coalition_file *after, struct mk_arena *arena);
 
-/** Is it on both sides, under one stable id? */
+/** Is the part in both files, with the same stable id? */
 bool coa_change_stays(const struct coa_change *p);
-/** Does it stay, with another content hash? With another ticket root? */
+/** Is the part in both files, with a different content hash? With a different ticket root? */
 bool coa_change_moves_content(const struct coa_change *p);
 bool coa_change_moves_root(const struct coa_change *p);
 

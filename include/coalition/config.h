@@ -57,14 +57,15 @@ struct coa_organism_ids {
 /** All ids of an organism. x may be NULL. */
 void coa_organism_derive(const struct coa_organism_config *o, struct coa_organism_ids *ret,
                          struct coa_explain *x);
-/** One of the above: stable_id(name, network); organism_id; content_hash. */
+/** Shortcuts that each return one of those ids. */
 struct mk_id coa_organism_stable_id(const struct coa_organism_config *o);
 struct mk_id coa_organism_id(const struct coa_organism_config *o);
 struct mk_id coa_organism_content_hash(const struct coa_organism_config *o);
 /** A reference to it under a role, pinned or not. */
 struct coa_organism_ref coa_organism_reference(const struct coa_organism_config *o,
                                                struct mk_str role, bool pinned);
-/** Names, span, ACL (no clause of a coalition's own: 11 to 13). */
+/** Validates the names, the span and the ACL. Clauses 11 to 13 are refused, because they refer to
+ * an enclosing coalition. */
 int coa_organism_check(const struct coa_organism_config *o, struct mk_fault *reterr);
 
 /* --- lattices -------------------------------------------------------------------------- */
@@ -74,7 +75,7 @@ struct coa_lattice_config {
     uint64_t chain_id;
     struct mk_id zipnet, unseal, offer, atelier, relay, tally; /* organism ids */
 };
-/** Also its content hash. */
+/** The lattice's id, which is also its content hash. */
 struct mk_id coa_lattice_id(const struct coa_lattice_config *l);
 /** stable_id(name, UNIVERSE). */
 struct mk_id coa_lattice_stable_id(const struct coa_lattice_config *l);
@@ -93,7 +94,7 @@ struct coa_coalition_config {
     struct mk_str instance_name;
     struct coa_lattice_refs lattices;
     struct coa_organism_refs organisms;
-    const struct coa_atlas_config *atlas; /* NULL: not shipped; so with all of these */
+    const struct coa_atlas_config *atlas; /* NULL: not shipped; likewise below */
     const struct coa_almanac_config *almanac;
     const struct coa_chronicle_config *chronicle;
     const struct coa_compute_config *compute;
@@ -107,7 +108,7 @@ const struct coa_module_config *coa_module_body(const struct coa_coalition_confi
                                                 enum coa_module_kind kind);
 
 struct coa_module_ids {
-    bool shipped; /* the derivations of root stand all the same */
+    bool shipped; /* ids derived from the root are valid either way */
     struct mk_id content_fp, acl_fp, content_hash;
     struct mk_id module_fp;   /* ZERO when not shipped */
     struct mk_id module_root; /* its stable id */
@@ -131,11 +132,11 @@ struct mk_id coa_coalition_id(const struct coa_coalition_config *c);
 /** The ticket issuer's root: TICKETS_ROOT. */
 struct mk_id coa_tickets_root(const struct coa_coalition_config *c);
 
-/** An accessor gives a reference (role = kind, stable id = module_root, content hash), or
- * false and nothing when the module is not shipped. */
+/** Gives the reference to a module (role = kind, stable id = module_root, content hash). Returns
+ * false and writes nothing if the module is not shipped. */
 bool coa_module_ref(const struct coa_coalition_config *c, enum coa_module_kind kind,
                     struct coa_organism_ref *ret);
-/** coa_module_ref() of one kind each. */
+/** Shortcuts for coa_module_ref(), one for each kind. */
 bool coa_atlas(const struct coa_coalition_config *c, struct coa_organism_ref *ret);
 bool coa_almanac(const struct coa_coalition_config *c, struct coa_organism_ref *ret);
 bool coa_chronicle(const struct coa_coalition_config *c, struct coa_organism_ref *ret);
@@ -144,13 +145,14 @@ bool coa_randomness(const struct coa_coalition_config *c, struct coa_organism_re
 /** The issuer as a reference: role "tickets", stable id TICKETS_ROOT, content hash
  * ticket_issuer_fp; false without one. */
 bool coa_ticket_issuer(const struct coa_coalition_config *c, struct coa_organism_ref *ret);
-/** The organisms of a role in declared order: *cursor 0 first. NULL at the end; lent. */
+/** Iterates over the organisms of a role in declared order; start with *cursor 0. Returns NULL at
+ * the end. The result is lent. */
 const struct coa_organism_ref *coa_organisms_by_role(const struct coa_coalition_config *c,
                                                      struct mk_str role, size_t *cursor);
 
-/** Everything that a config must keep: version, seed, names, no zero or repeated stable id, no two
- * equal member ids, contents that decode and keep their kind's rules, an Atlas catalogue that is
- * this coalition's, own-coalition clauses only where they may stand. */
+/** Checks every rule of a config: version, seed, names, no zero or repeated stable id, no two equal
+ * member ids, contents that decode and follow their kind's rules, an Atlas catalogue that is this
+ * coalition's, own-coalition clauses only where they are allowed. */
 int coa_coalition_check(const struct coa_coalition_config *c, struct mk_fault *reterr);
 
 /** The Atlas catalogue of a coalition: lattices (kind 0, role "lattice"), then organisms (kind 1,
@@ -176,7 +178,7 @@ struct mk_id coa_anchors_digest(const struct mk_id *coalition_id, const struct c
 
 /** Appends pc(CoalitionConfig). */
 void coa_coalition_encode(const struct coa_coalition_config *c, struct mk_buf *out);
-/** Back, checked (coa_coalition_check). Lent from in and arena. MK_EMALFORMED. */
+/** Decodes a config and runs coa_coalition_check() on it. Lent from in and arena. MK_EMALFORMED. */
 int coa_coalition_decode(struct coa_coalition_config *ret, struct mk_bytes in,
                          struct mk_arena *arena, struct mk_fault *reterr);
 

@@ -15,16 +15,16 @@ extern "C" {
 #define COA_FILE_MAX (4u << 20)        /* bytes of a TOML file */
 #define COA_SERIALISED_MAX (16u << 20) /* bytes of the hex of a serialised config */
 
-/** Reads a file that another one names. path: joined to the folder of the naming file.
- * 0 and its bytes (no more than COA_FILE_MAX + 1 need be read), or an error with reterr.
- * With it the contents of collections, price-feed and oracle can be read; for all services see
- * struct coa_service_loader of service.h. */
+/** Reads a file that another one names. path is already joined to the folder of the naming file.
+ * Returns 0 and the bytes (no more than COA_FILE_MAX + 1 need be read), or an error with reterr.
+ * With a plain loader the contents of collections, price-feed and oracle can be read; for all
+ * services see struct coa_service_loader of service.h. */
 struct coa_loader {
     int (*load)(struct coa_loader *l, const char *path, struct mk_buf *ret,
                 struct mk_fault *reterr);
 };
 
-/** "<peer hex>@host:port", taken apart and whole. */
+/** A contact, "<peer hex>@host:port": the parsed peer and the full text. */
 struct coa_contact {
     struct mk_peer peer;
     struct mk_str address; /* as written; terminated */
@@ -34,8 +34,8 @@ struct coa_contacts {
     size_t n;
 };
 
-/** What a file says beside a component and nothing folds. Texts are terminated; one that is not
- * stated has p NULL. */
+/** What a file states about a component without affecting any id. Texts are terminated; p is NULL
+ * for one that is not stated. */
 struct coa_notes {
     struct mk_opt_peer MK_MEMBER(operator);
     struct coa_contacts committee; /* sorted by peer: the first roster; n 0: not stated */
@@ -44,7 +44,7 @@ struct coa_notes {
     struct mk_opt_measurements measurements;
     struct mk_str config;                     /* path as written */
     const struct coa_organism_file *organism; /* what config names, when there was a loader */
-    const struct coa_lattice_file *lattice;   /* the same of a [[lattice]] */
+    const struct coa_lattice_file *lattice;   /* likewise for a [[lattice]] */
 };
 
 struct coa_publish {
@@ -62,7 +62,7 @@ struct coa_foreign_issuers {
     size_t n;
 };
 
-/** Warnings: whole lines like an error's. */
+/** Warnings, each a whole line in the format of an error. */
 struct coa_warnings {
     const struct mk_str *v;
     size_t n;
@@ -77,7 +77,7 @@ struct coa_names {
 
 struct coa_coalition_file {
     struct coa_coalition_config config;
-    bool serialised; /* it was the hex of `freeze --hex`: nothing of what follows is known */
+    bool serialised; /* read from the hex of `freeze --hex`, so the fields below are unknown */
     struct mk_opt_peer MK_MEMBER(operator);
     struct coa_contacts peers;
     const struct coa_notes *lattices;  /* as config.lattices; NULL when serialised */
@@ -90,18 +90,18 @@ struct coa_coalition_file {
     struct mk_arena arena; /* holds all of it */
     /** The organism file that coa_file_open() presents as this coalition; else NULL. */
     const struct coa_organism_file *alone;
-    /** The same of a lattice file, whose organisms have their types as roles. */
+    /** The same for a lattice file, whose organisms have their types as roles. */
     const struct coa_lattice_file *lattice;
     struct coa_names spent_names; /* earlier instance names, which are never used again */
 };
 
 /** bytes: TOML, or the hex of a serialised config. name is for messages and for the folder of
  * files it refers to. loader may be NULL: then `config` files are not looked at. Nothing is
- * borrowed. End with _done (also after a failure: harmless). */
+ * borrowed. Free it with coa_coalition_file_done(), which is also safe after a failure. */
 int coa_coalition_file_parse(struct coa_coalition_file *ret, const char *name,
                              struct mk_bytes bytes, struct coa_loader *loader,
                              struct mk_fault *reterr);
-/** Frees what parsing gave; zeroed, or done, is fine. So with the other kinds of file. */
+/** Frees a parsed file. Safe on a zeroed or already freed one. */
 void coa_coalition_file_done(struct coa_coalition_file *f);
 
 /** The first roster of a module or, with COA_ANCHOR_ISSUER, of the issuer. False when the file
@@ -134,12 +134,14 @@ struct coa_organism_file {
 /** As coa_coalition_file_parse(): TOML bytes, name for messages, nothing borrowed. */
 int coa_organism_file_parse(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,
                             struct mk_fault *reterr);
-/** The same; loader says which services there are. It may be NULL, and loads nothing. */
+/** The same, with the services that loader knows. loader may be NULL; no file is loaded through
+ * it. */
 int coa_organism_file_read(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,
                            struct coa_loader *loader, struct mk_fault *reterr);
 /** As coa_coalition_file_done(). */
 void coa_organism_file_done(struct coa_organism_file *f);
-/** All its ids: the general ones (coa_organism_derive), and what its service derives otherwise. */
+/** Derives all ids of the organism: those of coa_organism_derive(), with any that its service
+ * overrides. */
 void coa_organism_file_ids(const struct coa_organism_file *f, struct coa_organism_ids *ret);
 /** The first roster of the organism's committee; as coa_first_roster. */
 bool coa_organism_first_roster(const struct coa_organism_file *f, const struct mk_id *organism_id,
@@ -173,22 +175,22 @@ struct coa_node_component {
     struct mk_str file;       /* a coalition or organism file */
     struct mk_str component;  /* a module's kind or "ticket_issuer"; p NULL for an organism file */
     struct mk_str deployment; /* a signed Deployment; p NULL: version 0, from the file */
-    struct mk_str retention;  /* how much of the past is kept (mosaik/retention.h); p NULL: as
-                               * published,  as declared */
-    bool replica;             /* follow it and serve readers; this node is not of its committee */
-    bool read_leases;         /* reads under a leader's lease */
-    struct mk_str source;     /* where a feed reads: "-", "file:PATH", "exec:COMMAND"; p NULL: - */
-    bool private_; /* members speak on a network of their own, derive(deployment, "private") */
-    struct mk_str settings;          /* a file with its service's settings; p NULL: none */
-    struct coa_tree *settings_table; /* or those themselves, for coa_read_tree(); NULL: none */
-    struct mk_str
-        coalition;      /* a coalition file that says where the organisms are that its ACL and
-                         * its span name; the node file's own where it has none; p NULL: none */
+    /** How much history is kept (mosaik/retention.h); p NULL: as published or declared. */
+    struct mk_str retention;
+    bool replica;           /* follow it and serve readers, without being a committee member */
+    bool read_leases;       /* reads under a leader's lease */
+    struct mk_str source;   /* where a feed reads: "-", "file:PATH", "exec:COMMAND"; p NULL: - */
+    bool private_;          /* members use their own network, derive(deployment, "private") */
+    struct mk_str settings; /* a file with its service's settings; p NULL: none */
+    struct coa_tree *settings_table; /* or the settings inline, for coa_read_tree(); NULL: none */
+    /** A coalition file that locates the organisms named by its ACL and span; defaults to the node
+     * file's; p NULL: none. */
+    struct mk_str coalition;
     struct mk_str role; /* what a replica does besides serving, "aggregator"; p NULL: nothing */
 };
 
-/** Quotes: what a node (or an integrator) shows and believes (docs/attestation.md). Paths as
- * they stand in the file. */
+/** Which quotes a node or an integrator presents and accepts (docs/attestation.md). Paths are as
+ * written in the file. */
 struct coa_attest {
     struct mk_str source;           /* "configfs-tsm", "emulator"; p NULL: shows none */
     struct mk_str tsm;              /* where configfs-tsm is; p NULL: where Linux has it */
@@ -196,7 +198,7 @@ struct coa_attest {
     struct mk_str root;             /* a certificate; p NULL: Intel's */
     struct mk_str collateral;       /* a directory; p NULL: none */
     struct mk_str fetch;            /* a command that renews it; p NULL: none */
-    uint32_t reload_s;              /* the directory is read again after so long; 0: default */
+    uint32_t reload_s;              /* interval for rereading the directory; 0: default */
     uint32_t statuses;              /* 1 << enum mk_tcb_status; 0: the default */
     const struct mk_str *published; /* files of reproducible builds' measurements */
     size_t n_published;
@@ -222,21 +224,20 @@ struct coa_node_file {
     struct mk_arena arena;
     struct mk_str releases; /* where the folders of `coalition rotate` arrive; p NULL: nowhere */
 };
-/** As coa_coalition_file_parse(). Paths are left as they stand: seen from the folder of the file.
- */
+/** As coa_coalition_file_parse(). Paths are left as written, relative to the folder of the file. */
 int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_bytes bytes,
                         struct mk_fault *reterr);
 /** As coa_coalition_file_done(). */
 void coa_node_file_done(struct coa_node_file *f);
-/** A file of the keys of [attest] alone, for who is no node. */
+/** Parses a file that holds only the keys of [attest], for programs that are not nodes. */
 int coa_attest_file_parse(struct coa_attest *ret, const char *name, struct mk_bytes bytes,
                           struct mk_arena *arena, struct mk_fault *reterr);
 
 /* --- which is it? --------------------------------------------------------------------- */
 
 enum coa_file_kind { COA_FILE_COALITION, COA_FILE_ORGANISM, COA_FILE_LATTICE };
-/** By the key `kind` (none: a coalition, unless it has an organism's tables). Errors as when
- * parsing. */
+/** Detects the kind of a file from its key `kind`. Without that key it is a coalition, unless it
+ * has an organism's tables. Fails as parsing does. */
 int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes bytes,
                   struct mk_fault *reterr);
 

@@ -1,7 +1,7 @@
 /* identity.h - ids and fingerprints of members, surfaces, signers
  * (spec/identity.md). Every function here is pure: the same input gives the same
- * id, in every program, for ever. Names are folded as they stand; who reads them
- * from a stranger checks them first (coa_name_check). */
+ * id, in every program, for ever. Names are hashed as given, so validate untrusted ones first
+ * (coa_name_check). */
 #ifndef COALITION_IDENTITY_H
 #define COALITION_IDENTITY_H
 
@@ -71,8 +71,8 @@ int coa_layout_check(struct mk_str layout, struct mk_fault *reterr);
 extern const char COA_PRICE_TICK_LAYOUT[];
 /** The layout of an oracle's map `latest`. */
 extern const char COA_ORACLE_LATEST_LAYOUT[];
-/** Appends "lesser/greater". MK_EMALFORMED for a symbol that is no name, holds '/', or equals the
- * other. */
+/** Appends "lesser/greater". MK_EMALFORMED for a symbol that is not a valid name, holds '/', or
+ * equals the other. */
 int coa_pair_name(struct mk_buf *out, struct mk_str a, struct mk_str b, struct mk_fault *reterr);
 /** The surface id of an oracle's pair. As coa_pair_name. */
 int coa_oracle_stream_id(struct mk_id *ret, const struct mk_id *stable_id, struct mk_str a,

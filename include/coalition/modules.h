@@ -2,7 +2,7 @@
  * ("contents") of components that this project knows (spec/services.md).
  *
  * Each module's config is a type of its own around one shared body, so that a
- * compute config cannot stand where an atlas config is expected. */
+ * compute config cannot be passed where an atlas config is expected. */
 #ifndef COALITION_MODULES_H
 #define COALITION_MODULES_H
 
@@ -60,7 +60,7 @@ struct coa_randomness_config {
     struct coa_module_config body;
 };
 
-/** Optional in a coalition; recognised by whoever chooses to. */
+/** A coalition's optional ticket issuer. Each component chooses whether to recognise it. */
 #define COA_TICKET_ISSUER_TABLE(F, S) \
     F(S, mk_name, name)               \
     F(S, mk_acl_composition, acl) /* who may ask it for tickets */
@@ -97,11 +97,11 @@ MK_STRUCT_DECLARE(coa_almanac_content, COA_ALMANAC_CONTENT_TABLE)
 MK_STRUCT_DECLARE(coa_continuation, COA_CONTINUATION_TABLE)
 MK_OPTION_DECLARE(coa_opt_continuation, coa_continuation)
 MK_TEXT_DECLARE(coa_anchor) /* "none", "file", "evm:<chain id>:<contract>" */
-#define COA_CHRONICLE_CONTENT_TABLE(F, S)                                     \
-    F(S, mk_u16, schema) /* 1 */                                              \
-    F(S, coa_anchor, anchor)                                                  \
-    F(S, mk_u32, anchor_every)            /* entries */                       \
-    F(S, coa_opt_continuation, continues) /* the log that this one goes on */ \
+#define COA_CHRONICLE_CONTENT_TABLE(F, S)                                       \
+    F(S, mk_u16, schema) /* 1 */                                                \
+    F(S, coa_anchor, anchor)                                                    \
+    F(S, mk_u32, anchor_every)            /* entries */                         \
+    F(S, coa_opt_continuation, continues) /* the log that this one continues */ \
     F(S, mk_opt_id, stance)
 MK_STRUCT_DECLARE(coa_chronicle_content, COA_CHRONICLE_CONTENT_TABLE)
 
@@ -155,33 +155,33 @@ MK_STRUCT_DECLARE(coa_price_feed_content, COA_PRICE_FEED_CONTENT_TABLE)
 /** An id: of an organism that the content observes, so its file spans it. */
 typedef struct mk_id coa_spanned_d;
 extern const struct mk_type coa_spanned_type;
-/** A feed that an oracle observes, and whose word counts for which Deployment is its. */
+/** A feed that an oracle observes, and the operator trusted to sign its Deployments. */
 #define COA_ORACLE_SOURCE_TABLE(F, S)              \
     F(S, coa_spanned, stable_id) /* of the feed */ \
-    F(S, mk_peer, operator)      /* whose Deployments count as its */
+    F(S, mk_peer, operator)      /* signs the feed's Deployments */
 MK_STRUCT_DECLARE(coa_oracle_source, COA_ORACLE_SOURCE_TABLE)
 MK_SEQ_DECLARE(coa_oracle_sources, coa_oracle_source) /* sorted by stable id, distinct */
-/** quorum: sources that must have spoken of a pair before a tick of it is published. */
+/** quorum: sources that must have reported a pair before a tick of it is published. */
 #define COA_ORACLE_CONTENT_TABLE(F, S) \
     F(S, coa_pairs, pairs)             \
     F(S, coa_oracle_sources, sources)  \
-    F(S, mk_u8, quorum) /* sources that must have spoken of a pair */
+    F(S, mk_u8, quorum) /* sources that must have reported a pair */
 MK_STRUCT_DECLARE(coa_oracle_content, COA_ORACLE_CONTENT_TABLE)
 
 /** The content type of a kind. */
 const struct mk_type *coa_module_content_type(enum coa_module_kind kind);
 /** Decodes a module's content and applies the kind's own rules (cadence, anchor, sources, ...);
- * the catalogue of an Atlas is held against the coalition by coa_coalition_check. */
+ * the catalogue of an Atlas is checked against the coalition by coa_coalition_check. */
 int coa_module_content_check(enum coa_module_kind kind, struct mk_bytes content,
                              struct mk_fault *reterr);
-/** Symbols, order, scales. */
+/** Validates the pairs' symbols, order and scales. */
 int coa_price_feed_check(const struct coa_price_feed_content *c, struct mk_fault *reterr);
-/** As above; a quorum of 1 up to all sources. */
+/** As above; the quorum must be between 1 and the number of sources. */
 int coa_oracle_check(const struct coa_oracle_content *c, struct mk_fault *reterr);
 
 /* --- surfaces ------------------------------------------------------------------------ */
 
-/** A surface by its texts; schema digest = H(layout). */
+/** A surface described as text; its schema digest is H(layout). */
 struct coa_surface {
     struct mk_str kind;
     struct mk_str name;

@@ -1,4 +1,4 @@
-/* retirement.h - the last commit of a component, in the shapes that have a name
+/* retirement.h - constructors for the common retirement markers, the last commit of a component
  * (spec/committees.md, "Retirement"). The types are in mosaik/records.h. */
 #ifndef COALITION_RETIREMENT_H
 #define COALITION_RETIREMENT_H

@@ -1,7 +1,7 @@
 /* service.h - what a service is: one folder under organisms/ and one line in organisms/all.c.
  *
- * The folder holds a type for the content, a machine (machine.h), a driver where it needs the
- * outside (node.h), and service.c, which says all of that in one struct coa_service:
+ * The folder holds a type for the content, a machine (machine.h), a driver where it needs I/O
+ * (node.h), and service.c, which ties them together in one struct coa_service:
  *
  *     const struct coa_service tally_service = {
  *         .type = "tally",
@@ -11,12 +11,12 @@
  *         .machine = tally_open,
  *     };
  *
- * From that line on `coalition node`, `up`, `bind`, `status`, `organism`, Python, the fuzz targets
+ * With that line, `coalition node`, `up`, `bind`, `status`, `organism`, Python, the fuzz targets
  * and the tests of test/organisms know it. docs/services.md shows how to write one; `coalition new
  * organism NAME` makes a folder to begin with.
  *
- * How a value stands in a file: a field's name is its key. What is left out has the default and is
- * folded like what is given; an unknown key is an error with its place.
+ * How a value is written in a file: a field's name is its key. An omitted key takes its default,
+ * which is hashed as if it were given. An unknown key is an error, reported with its position.
  *
  *   a number             a number, or decimal text; x_bps is also x = 0.55; x_ms and x_s are also
  *                        x = "10m" (ms, s, m, h, d), as is each coa_ms; a coa_microusd is also
@@ -24,13 +24,11 @@
  *   MK_CHOICE            the name or the number
  *   id, peer, bytes      hex without 0x; a coa_text_id is the id of a sentence
  *   option               left out: none
- *   sequence             an array, sorted here where the type wants it; what stands twice is an
- *                        error
+ *   sequence             an array, sorted here where the type wants it; duplicates are errors
  *   enum                 "first-price"; with a payload { weighted-median = { k = 3 } }, of one
- *                        field { leader = "<hex>" }; the name may go where the keys fit one variant
- *                        alone, { almanac, cadence_ms }
- *   struct               a table; its keys may stand beside its name where nothing else has them
- */
+ *                        field { leader = "<hex>" }; the name is optional if the keys fit one
+ *                        variant alone, { almanac, cadence_ms }
+ *   struct               a table; its keys may go in the parent table if they are unambiguous */
 #ifndef COALITION_SERVICE_H
 #define COALITION_SERVICE_H
 
@@ -47,34 +45,35 @@ extern "C" {
 struct coa_tree; /* a TOML or JSON value with its place */
 struct mk_metric;
 
-/** How a struct stands in a file. The functions may be NULL. */
+/** How a struct is written in a file. The functions may be NULL. */
 struct coa_form {
     const struct mk_type *type;
     const void *defaults; /* a value of it, or NULL: zeros */
     const char *needs;    /* keys without a default: "clock servers". An id, a peer or a name whose
                            * default is zero has none either, and needs no mention */
-    /** Short forms, before the type reads it. */
+    /** Expands short forms before the table is read. */
     int (*shorten)(struct coa_tree *table, struct mk_fault *reterr);
-    /** What the type cannot say: MK_EMALFORMED with the rule. Where it begins with a path, as in
-     * "pairs.0.scale: a scale is 0 to 18", the message names that place of the file. */
+    /** Checks rules that the type cannot express; returns MK_EMALFORMED with the rule. If the text
+     * begins with a path, as in "pairs.0.scale: a scale is 0 to 18", the message names that
+     * position in the file. */
     int (*check)(const void *value, struct mk_fault *reterr);
     /** Fills in defaults that follow from other values; runs before check. */
     void (*complete)(void *value, struct coa_tree *table);
 };
 
-/** What a service is opened with; lent for the call. A machine gets no settings, since members must
- * be alike. */
+/** What a service is opened with; lent for the call. A machine gets no settings, since it must
+ * behave the same on every member. */
 struct coa_start {
     const void *content, *settings; /* values of the forms' types */
     struct mk_bytes encoded;        /* pc of the content */
     struct mk_id stable_id, deployment;
-    struct mk_machine *machine; /* a driver's */
-    const char *folder;         /* where paths begin: that of the settings' file */
+    struct mk_machine *machine; /* for drivers only */
+    const char *folder;         /* base of relative paths: the settings file's folder */
     const char *source;         /* the node file's `source`; NULL: none */
     bool member; /* false: a replica, whose driver (an aggregator) works through a bond */
     const struct mk_surface_spec *declared; /* [[surface]] of its file */
     unsigned n_declared;
-    /* A driver's; NULL where the node file does not say. */
+    /* For drivers only; NULL where the node file does not say. */
     const char *role;                           /* of a replica: one of `beside` */
     const struct coa_coalition_file *coalition; /* `coalition`, or the file that ships a module */
     const struct coa_organism_config *organism; /* its name and ACL; NULL for a module */
@@ -86,25 +85,25 @@ struct coa_service {
     const char *type;  /* of [content] and of the folder, NULL: commands alone (`lattice`) */
     const char *about; /* one sentence */
     struct coa_form content, settings;
-    /** What it publishes, by its content. Returns how many; names from a. NULL: what its file
-     * declares by [[surface]]. */
+    /** Lists the surfaces for a content and returns their number; names are allocated from a. If it
+     * is NULL, the surfaces are those that the file declares with [[surface]]. */
     unsigned (*surfaces)(const void *content, struct mk_surface_spec ret[MK_SURFACES_MAX],
                          struct mk_arena *a);
     int (*machine)(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
-    /** NULL, or *ret NULL: none here. */
+    /** Creates the driver. May be NULL, or set *ret to NULL, if this node needs none. */
     int (*driver)(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
-    /** NULL: identity.md's general rule, which io holds. */
+    /** Overrides ids in io, which holds those of identity.md's general rule. May be NULL. */
     void (*derive)(struct coa_organism_ids *io, const struct coa_start *s);
-    /** io: roster, default operator, and the operators that the coalition file states. NULL: its
-     * operator alone. */
+    /** Adjusts the founding record. io holds the roster, the default operator and the operators
+     * that the coalition file states. If NULL, only the component's own operator is recorded. */
     void (*founding)(struct mk_founding *io, const struct coa_start *s, struct mk_arena *a);
-    const struct mk_type *const *values; /* what stands on its surfaces, by name */
-    const char *const *signs;  /* beginnings of tags that the node's key signs for it, "zipnet." */
+    const struct mk_type *const *values; /* the types on its surfaces, found by name */
+    const char *const *signs;  /* prefixes of tags that the node's key signs for it, "zipnet." */
     const char *const *beside; /* what `up` runs besides the committee, "aggregator" */
     const struct coa_command *commands;
     const struct mk_metric *metrics;
     /** Does the file's [span] name what the content observes? MK_EMALFORMED with the rule. NULL:
-     * each coa_spanned of the content must stand there, and nothing else is asked. */
+     * each coa_spanned of the content must be listed there, and nothing else is checked. */
     int (*check_span)(const void *content, const struct coa_organism_config *config,
                       struct mk_fault *reterr);
     /** What apply() and query() decode, from which tests and fuzz targets make their input. NULL:
@@ -113,9 +112,9 @@ struct coa_service {
     bool evidenced;    /* a command travels inside of pc(Evidenced) */
     bool reads_source; /* its driver reads `source`, so `up` runs one member unless told more */
     /** Appends a value of one of `values` as `stream tail` prints it: a line without its end, or a
-     * JSON object. NULL, or false: as its type has it. */
+     * JSON object. If it is NULL or returns false, the type's generic format is used. */
     bool (*show)(struct mk_buf *out, const struct mk_type *type, const void *value, bool json);
-    /** What is legal but unwise in a content, as a static text; NULL: nothing. */
+    /** Returns a static warning for a content that is legal but unwise, else NULL. */
     const char *(*warning)(const void *content);
     /** The size of its committee, where the content states one; for `up`. */
     unsigned (*members)(const void *content);
@@ -140,7 +139,7 @@ struct coa_service {
 /** All services of this build (organisms/all.c). */
 extern const struct coa_service *const coa_services[];
 
-/** Brings a list of services to the parsers of file.h:
+/** Passes a list of services to the parsers of file.h:
  *
  *     struct coa_service_loader l = COA_SERVICE_LOADER(my_load, coa_services);
  *     coa_organism_file_read(&file, name, bytes, &l.loader, &fault);
@@ -162,9 +161,9 @@ int coa_service_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
 const struct coa_service *coa_service_of(const struct coa_service *const *services,
                                          struct mk_str type);
 
-/** Puts into io what an organism file says: content, ids, declared surfaces. Lent from f. */
+/** Fills io from an organism file: content, ids, declared surfaces. Lent from f. */
 void coa_organism_start(struct coa_start *io, const struct coa_organism_file *f);
-/** The same of a module that a coalition ships. Lent from c and a. MK_ENOTFOUND, MK_EMALFORMED. */
+/** The same for a module that a coalition ships. Lent from c and a. MK_ENOTFOUND, MK_EMALFORMED. */
 int coa_module_start(struct coa_start *io, const struct coa_coalition_config *c,
                      enum coa_module_kind kind, struct mk_arena *a, struct mk_fault *reterr);
 
@@ -173,18 +172,18 @@ int coa_module_start(struct coa_start *io, const struct coa_coalition_config *c,
 int coa_type_of(const struct mk_type **ret, const struct coa_service *const *services,
                 struct mk_str text, struct mk_arena *a, struct mk_fault *reterr);
 
-/** A surface of texts, as files declare them, with its types: built of its layout in a, as is its
- * name. MK_EMALFORMED: no such kind, or no layout. */
+/** Converts a surface as files declare it into a spec. The name and the types, built from the
+ * layout, are lent from a. MK_EMALFORMED: unknown kind or invalid layout. */
 int coa_surface_spec(struct mk_surface_spec *ret, const struct coa_surface *s, struct mk_arena *a,
                      struct mk_fault *reterr);
 
-/* --- types that say how they stand in a file ------------------------------------------------- */
+/* --- types with their own notation in files -------------------------------------------------- */
 
 /** u64: a time in ms; in a file also "10m". */
 typedef uint64_t coa_ms_d;
 /** u64: millionths of a dollar; in a file also "0.09", dollars. */
 typedef uint64_t coa_microusd_d;
-/** id: of a sentence, which stands in the file. */
+/** id: the file holds a sentence, and this is its id. */
 typedef struct mk_id coa_text_id_d;
 extern const struct mk_type coa_ms_type, coa_microusd_type, coa_text_id_type;
 
@@ -194,14 +193,14 @@ extern const struct mk_type coa_ms_type, coa_microusd_type, coa_text_id_type;
  * MK_EMALFORMED with file:line:column. */
 int coa_read(void *ret, const struct coa_form *f, const char *file, struct mk_str text,
              struct mk_arena *a, struct mk_fault *reterr);
-/** The same of a table inside of another file, such as a node file's `settings`. */
+/** The same for a table inside another file, such as a node file's `settings`. */
 int coa_read_tree(void *ret, const struct coa_form *f, struct coa_tree *table, struct mk_arena *a,
                   struct mk_fault *reterr);
 /** Reads one JSON value of any type, as mk_print_json() prints it. Only options, lists and booleans
  * may be left out of a struct. As coa_read(); `what` stands for the file in messages. */
 int coa_read_json(void *ret, const struct mk_type *t, const char *what, struct mk_str text,
                   struct mk_arena *a, struct mk_fault *reterr);
-/** Appends the value as TOML, a key a line: what it prints reads back to the same bytes. */
+/** Appends the value as TOML, one key per line. The output reads back to the same bytes. */
 void coa_print_toml(struct mk_buf *out, const struct coa_form *f, const void *value);
 /** Appends a C initialiser: `static const <C type> NAME = {...};`. name NULL: the braces alone. */
 void coa_print_c(struct mk_buf *out, const struct mk_type *t, const void *value, const char *name);
@@ -218,19 +217,19 @@ const struct coa_key *coa_form_keys(const struct coa_form *f, struct mk_arena *a
 /* For shorten(). A path goes from table to table by '.', from array to item by a number, and by '*'
  * to every item. Pointers into a table are lent until something is put into it. */
 
-/** Moves the value of a key, where it is there: "venue" to "from.cex.venue". The path begins in the
- * table that holds the key: "sources.*.venue" has one in each source. Tables are made on the way;
- * what stands there already stays, and the key is then unknown. */
+/** Moves the value of a key, if present: "venue" to "from.cex.venue". path is relative to the table
+ * that holds the key, so "sources.*.venue" is moved within each source. Missing tables are created.
+ * An existing value at path is kept, and the key is then reported as unknown. */
 void coa_tree_move(struct coa_tree *table, const char *key, const char *path);
-/** Puts a number where nothing stands: a default that depends on other keys. */
+/** Sets a number unless the path has a value: for a default that depends on other keys. */
 void coa_tree_put(struct coa_tree *table, const char *path, int64_t number);
 /** The value at a path without '*'; NULL: not there. */
 struct coa_tree *coa_tree_at(struct coa_tree *t, const char *path);
 /** Items of an array or keys of a table; 0: neither. */
 size_t coa_tree_count(const struct coa_tree *t);
-/** A text; p NULL: it is none. Terminated. */
+/** The value as a terminated string; p is NULL if it is not a string. */
 struct mk_str coa_tree_text(const struct coa_tree *t);
-/** Turns a TOML date into the number of its unix ms. False: it is no date since 1970. */
+/** Converts a TOML date to unix ms. False: it is not a date, or is before 1970. */
 bool coa_tree_date_to_ms(struct coa_tree *t);
 /** Takes the value at a path out of t and appends it to the array `to` of another table. False: it
  * is not there. */
@@ -244,14 +243,14 @@ void coa_tree_spread(struct coa_tree *table, const char *key, const char *const 
 void coa_tree_variant(struct coa_tree *t);
 /** Sorts an array by qsort(): x and y are struct coa_tree. */
 void coa_tree_sort(struct coa_tree *array, int (*order)(const void *x, const void *y));
-/** For complete(), which sees arrays sorted: did item x stand before item y in the file? */
+/** For complete(), which sees arrays sorted: did item x come before item y in the file? */
 bool coa_tree_precedes(const struct coa_tree *array, size_t x, size_t y);
-/** MK_EMALFORMED with the value's place before the text. */
+/** Returns MK_EMALFORMED, with the value's position before the message. */
 int coa_tree_fail(const struct coa_tree *t, struct mk_fault *reterr, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* The forms of the two contents that modules.h has: for their services, and for who reads files
- * without a list of services. */
+/* The forms of the two contents that modules.h has: for their services, and for code that reads
+ * files without a list of services. */
 int coa_pairs_shorten(struct coa_tree *table, struct mk_fault *reterr);  /* sorts `pairs` by name */
 int coa_oracle_shorten(struct coa_tree *table, struct mk_fault *reterr); /* and states the quorum */
 int coa_price_feed_rule(const void *value, struct mk_fault *reterr);

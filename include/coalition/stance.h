@@ -2,8 +2,7 @@
  * content (spec/identity.md, "ACL composition", the last table).
  *
  * A stance describes; it enforces nothing. The is_substrate predicates say which part
- * of it the primitives below keep by themselves; whoever reads a stance may refuse the
- * rest. */
+ * of it the substrate itself upholds; a reader of a stance may reject the rest. */
 #ifndef COALITION_STANCE_H
 #define COALITION_STANCE_H
 
@@ -63,7 +62,7 @@ MK_ENUM_DECLARE(coa_franchise, COA_FRANCHISE_TABLE)
     F(S, Nested, 2, mk_unit, nested)
 MK_ENUM_DECLARE(coa_composition, COA_COMPOSITION_TABLE)
 
-/* A published claim; the substrate keeps None alone. */
+/* A published claim; the substrate enforces only None. */
 #define COA_SOVEREIGNTY_TABLE(F, S)        \
     F(S, None, 0, mk_unit, none)           \
     F(S, Shared, 1, mk_unit, shared)       \
@@ -104,10 +103,10 @@ extern const struct coa_political_stance COA_STANCE_DEFAULT;
 struct mk_id coa_stance_fingerprint(const struct coa_political_stance *s);
 /** Neither Compulsory nor Absolute. */
 bool coa_stance_is_substrate_consistent(const struct coa_political_stance *s);
-/** Shape, thresholds up to 10000, known legitimacy bits. */
+/** Validates the shape, that thresholds are at most 10000, and that legitimacy bits are known. */
 int coa_stance_check(const struct coa_political_stance *s, struct mk_fault *reterr);
 
-/* What the primitives keep by themselves, as against published commentary. */
+/* Which values the substrate itself upholds; the others are only published claims. */
 bool coa_consent_is_substrate_enforced(const struct coa_consent *c);   /* Voluntary */
 bool coa_consent_is_substrate_consistent(const struct coa_consent *c); /* not Compulsory */
 bool coa_decision_rule_is_substrate_enforced(const struct coa_decision_rule *d); /* Majority */

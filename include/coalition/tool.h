@@ -32,7 +32,7 @@ struct coa_tool;
  *     [--floor L]  [--days N | --seconds N]             may be left out; at most one of them
  *     (--key FILE | --signature HEX)                    exactly one of them
  *
- * Words stand before options. Every command takes --help, and --json if it has `keys`. Unless it is
+ * Words come before options. Every command takes --help, and --json if it has `keys`. Unless it is
  * `offline` it takes --key, --ticket, --attest, --through and --timeout; its usage names one of
  * them only to demand or repeat it, and names [--max-age S] and [--trace] where they apply. */
 struct coa_command {
@@ -45,13 +45,13 @@ struct coa_command {
     bool offline;                   /* it binds nothing */
 };
 
-/** One call of a command: the base of the struct of whoever runs it, the program or a test. */
+/** One invocation of a command. Its runner (the program or a test) embeds it in a larger struct. */
 struct coa_tool {
     const struct coa_tool_ops *ops;
     const char *name;      /* "coalition tally" */
     bool json;             /* --json */
     uint64_t max_age_ms;   /* --max-age; 0: any age */
-    struct mk_arena arena; /* the command may take from it */
+    struct mk_arena arena; /* the command may allocate from it */
     /* Set by coa_tool_bond(), else NULL. */
     const struct coa_coalition_file *coalition;
     const struct coa_organism_file *organism; /* the component's own file, where it is at hand */
@@ -89,7 +89,7 @@ int coa_tool_value(struct coa_tool *t, const char *name, unsigned i, const struc
 /** A whole file of up to 16 MiB; "-" is standard input. A secret one must have mode 0600, and its
  * bytes are wiped at the end. */
 int coa_tool_read(struct coa_tool *t, const char *path, bool secret, struct mk_bytes *ret);
-/** Writes a file, whole or not at all. A secret one gets mode 0600 and replaces no other. */
+/** Writes a file atomically. A secret one gets mode 0600 and never overwrites a file. */
 int coa_tool_write(struct coa_tool *t, const char *path, bool secret, struct mk_bytes content);
 /** Sets t->coalition from a file as coa_tool_bond() does, but binds nothing. */
 int coa_tool_coalition(struct coa_tool *t, const char *file);
@@ -120,16 +120,16 @@ int coa_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_t
 void coa_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value);
 /** Prints a line of the command's own making, which is a JSON object if t->json. */
 void coa_tool_print(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/** Complains with the fault's text and returns the status that fits err: 2 for MK_EINVALID,
- * MK_EMALFORMED and MK_ELIMIT, 3 where nobody answered in time, else 1. For err 0 it says nothing
- * and returns 0. */
+/** Prints the fault's text and returns the status that fits err: 2 for MK_EINVALID, MK_EMALFORMED
+ * and MK_ELIMIT, 3 where nobody answered in time, else 1. For err 0 it says nothing and returns
+ * 0. */
 int coa_tool_fail(struct coa_tool *t, int err, const struct mk_fault *fault);
 /** The same with a text. */
 int coa_tool_error(struct coa_tool *t, int err, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /** Progress or a warning, on standard error. */
 void coa_tool_note(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/** Complains of a wrong argument and points to --help; returns 2. */
+/** Reports a wrong argument and points to --help; returns 2. */
 int coa_tool_misuse(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 #ifdef __cplusplus

@@ -1,7 +1,7 @@
 /* archive.h - a reader's verified copy of one surface, from which it can prove any page to a third
  * party without asking the committee again.
  *
- * Of a stream it holds the newest MK_ARCHIVE_ITEMS_MAX items within MK_ARCHIVE_BYTES_MAX. Of a
+ * For a stream it holds the newest MK_ARCHIVE_ITEMS_MAX items within MK_ARCHIVE_BYTES_MAX. For a
  * collection it holds the present state and the last MK_ARCHIVE_STATES_MAX states that were asked
  * for. When the bond moves to another deployment it begins empty.
  *
@@ -66,8 +66,8 @@ MK_ENUM_DECLARE(mk_answer_proof, MK_ANSWER_PROOF_TABLE)
 const struct mk_certificate *mk_answer_certificate(const struct mk_answer_proof *p);
 /** The hash of the i-th item of a page; 0 is `first`. Its links must reach that far. */
 struct mk_id mk_answer_commit(const struct mk_answer_items *p, size_t i);
-/** Judges a proof offline, as mk_proof_check() of proof.h does. *ret_members is the size of the
- * roster that signed. MK_EREFUSED: it is of another surface or deployment; MK_ESIGNATURE. */
+/** Verifies a proof offline, as mk_proof_check() of proof.h does. *ret_members is the size of the
+ * roster that signed. MK_EREFUSED: it is for another surface or deployment; MK_ESIGNATURE. */
 int mk_answer_check(unsigned *ret_members, const struct mk_answer_proof *p,
                     const struct mk_reference *anchor, const struct mk_surface_spec *spec,
                     struct mk_fault *reterr);

@@ -10,8 +10,8 @@
  * Everything is offline and pure: the time, the collateral and the root are inputs. One
  * thread uses a root and its collateral.
  *
- * Strict about whatever is signed, tolerant of what follows a quote: real machines hand out
- * fixed buffers, with zeros behind the quote. */
+ * Parsing is strict about everything signed but ignores trailing bytes, because real machines
+ * return fixed buffers padded with zeros. */
 #ifndef MOSAIK_ATTEST_H
 #define MOSAIK_ATTEST_H
 
@@ -137,12 +137,12 @@ struct mk_quote {
  * certification data that we do not know). */
 int mk_quote_parse(struct mk_quote *ret, struct mk_bytes bytes, struct mk_fault *reterr);
 
-/** Header and body as they are signed, appended: version, tee and body type are taken from
- * the fields, the rest of the header from q->header. For builders: sign this, fill in
- * q->signature, then mk_quote_format(). Slices of q need not be set. */
+/** Appends the header and body as they are signed: version, tee and body type are taken from the
+ * fields, the rest of the header from q->header. For builders: sign this, fill in q->signature,
+ * then mk_quote_format(). Slices of q need not be set. */
 void mk_quote_format_signed(const struct mk_quote *q, struct mk_buf *out);
-/** The whole quote, appended; mk_quote_parse() gives q back. signed_part and len are not
- * read. qe_auth has at most 65,535 bytes. */
+/** Appends the whole quote; mk_quote_parse() gives q back. signed_part and len are not read.
+ * qe_auth has at most 65,535 bytes. */
 void mk_quote_format(const struct mk_quote *q, struct mk_buf *out);
 /** What the first 32 bytes of the QE report's report_data must be (the rest is zero):
  * SHA-256(attestation key || QE auth data). */
@@ -153,8 +153,8 @@ const uint8_t *mk_quote_report_data(const struct mk_quote *q);
 
 /* --- what verification relies on --------------------------------------------------------- */
 
-/** A root certificate that is trusted, and the intermediate certificates that were found
- * good under it. */
+/** A root certificate that is trusted, and the intermediate certificates that were verified under
+ * it. */
 struct mk_quote_root;
 
 /** From PEM or DER: one self-signed certificate with a P-256 key. given; MK_EMALFORMED,
@@ -168,14 +168,14 @@ void mk_quote_root_free(struct mk_quote_root *r); /* NULL is fine */
 bool mk_quote_root_is_intel(const struct mk_quote_root *r);
 
 /** Collateral of any number of platforms: TCB infos, QE identities, revocation lists and
- * the certificates that sign them. Whatever is in it was found to be signed under its root;
- * dates are looked at when it is used. */
+ * the certificates that sign them. Signatures are verified under the root when a document is added;
+ * dates are checked when it is used. */
 struct mk_collateral;
 
 struct mk_collateral *mk_collateral_new(struct mk_quote_root *root); /* borrowed; given */
 void mk_collateral_free(struct mk_collateral *c);                    /* NULL is fine */
 
-/** Adds documents (copied), each told by its content, in any order:
+/** Adds documents (copied), each recognised by its content, in any order:
  *
  *   a JSON object, or block scalars of YAML, with tcb_info, tcb_info_signature,
  *     tcb_info_issuer_chain, qe_identity, qe_identity_signature,
@@ -183,24 +183,23 @@ void mk_collateral_free(struct mk_collateral *c);                    /* NULL is 
  *   {"tcbInfo": ..., "signature": hex}, {"enclaveIdentity": ..., "signature": hex}
  *   PEM certificates and revocation lists; a revocation list in DER or in hex of it
  *
- * A newer one takes the place of an older one of the same platform and kind. What is good is
- * added also when something else is not; of several faults the first is returned, that of an
- * unreadable document after those of the others, and
- * MK_ESTALE (older than what we have) only when there is no other.
+ * A newer document replaces an older one of the same platform and kind. Valid documents are added
+ * even if others fail. The first fault is returned, except that unreadable documents rank after
+ * other faults, and MK_ESTALE (older than the one held) ranks last.
  * 0; MK_EMALFORMED, MK_ESIGNATURE, MK_ELIMIT, MK_EREFUSED (a certificate of another issuer),
  * MK_ESTALE. */
 int mk_collateral_add(struct mk_collateral *c, const struct mk_bytes *docs, size_t n,
                       struct mk_fault *reterr);
-/** When the first of what c holds expires, in unix seconds; UINT64_MAX: it holds nothing. */
+/** The earliest expiry of c's documents, in unix seconds; UINT64_MAX if it is empty. */
 uint64_t mk_collateral_expires_s(const struct mk_collateral *c);
-/** Grows with each change of what c holds: verdicts from before may be judged again. */
+/** Increases whenever c changes, so that callers know to re-evaluate earlier verdicts. */
 uint64_t mk_collateral_generation(const struct mk_collateral *c);
 
-/** The newest issue date and evaluation number that was ever seen of each document, as bytes to be
- * kept durably (bytes 1 to 32 name the root); and back, into new collateral: what is older is then
- * refused as if the newer one were loaded. MK_EMALFORMED: of another root, or damaged. */
+/** Appends the newest issue date and evaluation number ever seen for each document. Store these
+ * bytes durably to prevent rollback; bytes 1 to 32 identify the root. */
 void mk_collateral_seen(const struct mk_collateral *c, struct mk_buf *out);
-/** Into new collateral, what _seen() gave. As above. */
+/** Restores the output of mk_collateral_seen() into new collateral. Older documents are then
+ * refused as if the newer ones were loaded. MK_EMALFORMED: it is for another root, or damaged. */
 int mk_collateral_recall(struct mk_collateral *c, struct mk_bytes seen, struct mk_fault *reterr);
 
 /* --- the verdict --------------------------------------------------------------------------- */
@@ -225,10 +224,10 @@ int mk_tcb_status_parse(enum mk_tcb_status *ret, struct mk_str name); /* MK_ENOT
 
 enum mk_quote_chain { MK_QUOTE_CHAIN_OK, MK_QUOTE_CHAIN_REFUSED, MK_QUOTE_CHAIN_ABSENT };
 
-/** What a verifier tolerates. All zero: nothing but the bits of MK_TCB_DEFAULT. */
+/** What a verifier tolerates. All zero: only the statuses of MK_TCB_DEFAULT. */
 struct mk_quote_policy {
     uint32_t statuses; /* bit 1 << enum mk_tcb_status; 0 stands for MK_TCB_DEFAULT */
-    bool debug;        /* also programs under debug, whose memory the host can read */
+    bool debug;        /* also accept debug mode, in which the host can read memory */
 };
 /** Revoked is never accepted. */
 #define MK_TCB_DEFAULT                                                                           \
@@ -244,10 +243,11 @@ struct mk_quote_verdict {
     uint32_t evaluation_number;
     unsigned n_advisories; /* sorted, distinct */
     char advisories[MK_ADVISORIES_MAX][MK_ADVISORY_MAX];
-    uint8_t fmspc[6];          /* of a chain that is ok */
-    uint64_t from_s;           /* unix seconds: what it relied on counts from then on; 0: not known.
-                                * Not ok and in the future: judge again then */
-    uint64_t expires_s;        /* unix seconds: what it relied on has ended by then; judge again */
+    uint8_t fmspc[6]; /* of a chain that is ok */
+    /** Unix seconds from which its inputs are valid; 0: unknown. If not ok and this is in the
+     * future, verify again then. */
+    uint64_t from_s;
+    uint64_t expires_s;        /* unix seconds at which its inputs expire; verify again then */
     char reason[MK_FAULT_MAX]; /* "" when ok; else the first rule that failed, with its date */
 };
 
@@ -255,7 +255,7 @@ struct mk_quote_verdict {
  * binding and signature, the PCK chain to the root, and with collateral the revocation
  * lists, TCB info and QE identity.
  *
- *  collateral  under the same root; NULL: ret->has_status stays false, and whoever demands
+ *  collateral  under the same root; NULL: ret->has_status stays false, and callers that need
  *              a status must refuse. Under Intel's root the QE must then be one whose signer
  *              is compiled in: nothing else says that it quotes honestly.
  *  policy      NULL: the default. */
@@ -267,8 +267,8 @@ void mk_quote_verify(struct mk_quote_root *root, const struct mk_collateral *col
 
 /** All that a TDX quote measures, every option set. */
 void mk_measurements_of(const struct mk_td_report *r, struct mk_measurements *ret);
-/** NULL when each pinned register has its value, else the name of the first that has not
- * ("rtmr1"); static. mr_td is always pinned. */
+/** Returns NULL if every pinned register matches, else the static name of the first that differs
+ * ("rtmr1"). mr_td is always pinned. */
 const char *mk_measurements_differ(const struct mk_measurements *pins,
                                    const struct mk_td_report *r);
 /** The index of a member of the set that matches, or -1. */
@@ -277,7 +277,7 @@ int mk_measurements_in(const struct mk_measurements *set, size_t n, const struct
 /** One entry of a published file. */
 struct mk_published {
     char name[128]; /* measurement_id, or "" */
-    bool any;       /* pins nothing: whoever uses it must want that */
+    bool any;       /* pins nothing, so use it only on purpose */
     struct mk_measurements pins;
 };
 #define MK_PUBLISHED_MAX 256u
@@ -289,7 +289,7 @@ struct mk_published {
 int mk_published_parse(struct mk_published **ret, size_t *ret_n, struct mk_arena *arena,
                        struct mk_bytes json, struct mk_fault *reterr);
 
-/** What an event log amounts to. */
+/** The result of replaying an event log. */
 struct mk_eventlog_result {
     uint8_t rtmr[4][48];
     uint32_t n_events;   /* in the log */

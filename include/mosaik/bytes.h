@@ -1,8 +1,8 @@
 /* bytes.h - borrowed slices, a growing buffer, an arena, hex.
  *
- * Memory that cannot be had ends the process with one line (see
- * ARCHITECTURE.md, "Memory"): everything that a stranger can make us hold has a
- * named limit, checked before anything is allocated. */
+ * A failed allocation ends the process with a one-line message (see ARCHITECTURE.md, "Memory"):
+ * everything that a stranger can make us hold has a named limit, checked before anything is
+ * allocated. */
 #ifndef MOSAIK_BYTES_H
 #define MOSAIK_BYTES_H
 
@@ -35,7 +35,7 @@ struct mk_str {
     }
 
 struct mk_str mk_str_of(const char *terminated); /* borrowed */
-/** Byte by byte; of n 0, p is not looked at. */
+/** Bytewise equality; p is not read when n is 0. */
 bool mk_str_eq(struct mk_str a, struct mk_str b);
 bool mk_str_is(struct mk_str a, const char *terminated);
 bool mk_bytes_eq(struct mk_bytes a, struct mk_bytes b);
@@ -60,12 +60,12 @@ void mk_buf_put_u32le(struct mk_buf *b, uint32_t v);
 void mk_buf_put_u64le(struct mk_buf *b, uint64_t v);
 void mk_buf_put_str(struct mk_buf *b, const char *terminated); /* without the 0 */
 void mk_buf_printf(struct mk_buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/** Forgets the first n bytes; what is behind moves down. */
+/** Removes the first n bytes and moves the rest to the front. */
 void mk_buf_drop_front(struct mk_buf *b, size_t n);
 struct mk_bytes mk_buf_bytes(const struct mk_buf *b); /* lent */
 
-/** A bump allocator: everything taken from it goes at once. All zero is valid
- * and empty. Memory is zeroed and aligned for any type. */
+/** A bump allocator: all its allocations are freed together. All zero is valid and empty. Memory is
+ * zeroed and aligned for any type. */
 struct mk_arena {
     struct mk_arena_chunk *chunks;
     size_t used; /* bytes handed out */

@@ -1,8 +1,8 @@
 /* certified.h - a whole map that anybody can verify offline, wherever it was downloaded from.
  *
- * A node publishes all entries with an mk_certified. The judge rebuilds the map's root from the
- * entries, so a changed, added or missing entry shows. Trust begins at the judge's anchor and has
- * the limits that proof.h states for a single key. */
+ * A node publishes all entries with an mk_certified. The verifier rebuilds the map's root from the
+ * entries, so a changed, added or missing entry is detected. Trust begins at the verifier's anchor
+ * and has the limits that proof.h states for a single key. */
 #ifndef MOSAIK_CERTIFIED_H
 #define MOSAIK_CERTIFIED_H
 
@@ -13,9 +13,9 @@
 extern "C" {
 #endif
 
-#define MK_CERTIFIED_TABLE(F, S)                                              \
-    F(S, mk_opt_deployment, record) /* for a judge that knows the operator */ \
-    F(S, mk_proof_chain, chain)     /* the changes of the roster */           \
+#define MK_CERTIFIED_TABLE(F, S)                                                 \
+    F(S, mk_opt_deployment, record) /* for a verifier that knows the operator */ \
+    F(S, mk_proof_chain, chain)     /* the changes of the roster */              \
     F(S, mk_certificate, certificate)
 MK_STRUCT_DECLARE(mk_certified, MK_CERTIFIED_TABLE)
 

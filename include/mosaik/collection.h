@@ -18,7 +18,7 @@
  * A write is a struct mk_op: what the writer means ("push back", "compare and exchange").
  * The machine turns it into what changes in the store, and that is the commit (MapOp in
  * spec/committees.md); so a reader needs to know nothing of pushing or exchanging, and one
- * write is one commit, whole or not at all.
+ * write is one commit, applied atomically.
  *
  *     struct mk_op op = {.tag = mk_op_PushBack, .u.push_back = {.items = {&item, 1}}};
  *     struct mk_written w;
@@ -26,9 +26,9 @@
  *     mk_collection_wait(reader, w.version, 5000, &fault);    // the reader has it
  *
  * Here T, K, V are encoded by the caller (mk_encode); the store does not look inside. A command
- * names its surface by name and says of which kind and types the writer takes it to be: one that
- * takes it for another is refused, as what it wrote nobody could decode. A reader with another
- * spec has another surface id, and is told that there is none such. */
+ * names its surface and states the kind and types that the writer expects. A mismatch is refused,
+ * since nobody could decode such a write. A reader with a different spec derives a different
+ * surface id, and gets the error that no such surface exists. */
 #ifndef MOSAIK_COLLECTION_H
 #define MOSAIK_COLLECTION_H
 
@@ -67,10 +67,10 @@ MK_ENUM_DECLARE(mk_op_bound, MK_OP_BOUND_TABLE)
 
 #define MK_OP_EXTEND_TABLE(F, S) F(S, mk_op_entries, entries) /* distinct keys; one commit */
 MK_STRUCT_DECLARE(mk_op_extend, MK_OP_EXTEND_TABLE)
-#define MK_OP_REMOVE_TABLE(F, S) F(S, mk_op_keys, keys) /* those that are there */
+#define MK_OP_REMOVE_TABLE(F, S) F(S, mk_op_keys, keys) /* absent ones are skipped */
 MK_STRUCT_DECLARE(mk_op_remove, MK_OP_REMOVE_TABLE)
 #define MK_OP_EXCHANGE_TABLE(F, S)                                \
-    F(S, mk_op_key, key)               /* empty of a cell */      \
+    F(S, mk_op_key, key)               /* empty for a cell */     \
     F(S, mk_opt_op_value, expected)    /* none: must be absent */ \
     F(S, mk_opt_op_value, replacement) /* none: removes it */
 MK_STRUCT_DECLARE(mk_op_exchange, MK_OP_EXCHANGE_TABLE)
@@ -99,9 +99,9 @@ MK_STRUCT_DECLARE(mk_op_priority, MK_OP_PRIORITY_TABLE)
     F(S, mk_op_bound, end)   /* to here */
 MK_STRUCT_DECLARE(mk_op_range, MK_OP_RANGE_TABLE)
 
-/* Which shape takes it stands beside. What would change nothing is answered `unchanged` and makes
- * no commit: a key removed that is not there, an index past the end, a second write to a once. An
- * Exchange that does not match is refused. */
+/* Each op is annotated with the shapes that accept it. An op that would change nothing is answered
+ * `unchanged` and makes no commit: removing an absent key, an index past the end, a second write to
+ * a once. An Exchange that does not match is refused. */
 #define MK_OP_TABLE(F, S)                                                                          \
     F(S, Clear, 0, mk_unit, clear)              /* all but once */                                 \
     F(S, Extend, 1, mk_op_extend, extend)       /* map: sets each key */                           \
@@ -127,18 +127,18 @@ MK_STRUCT_DECLARE(mk_op_range, MK_OP_RANGE_TABLE)
 MK_ENUM_DECLARE(mk_op, MK_OP_TABLE)
 #define MK_OP_APPEND_MAX 128u /* items of one Append */
 
-/* What became of it: the surface's version (index of its last commit) after it, and whether the
- * state moved. */
+/* The result of a write: the surface's version afterwards (the index of its last commit), and
+ * whether the state changed. */
 #define MK_WRITTEN_TABLE(F, S)                                     \
     F(S, mk_u64, version)  /* index of the last commit after it */ \
-    F(S, mk_bool, changed) /* false: it was so already */
+    F(S, mk_bool, changed) /* false: the write had no effect */
 MK_STRUCT_DECLARE(mk_written, MK_WRITTEN_TABLE)
 
-/** Is this op one that a surface of that kind takes? */
+/** Does a surface of that kind accept this op? */
 bool mk_op_fits(enum mk_surface_kind kind, const struct mk_op *op);
 
-/** In a machine's apply: does it to one of its surfaces (machine.h). Keys and values are copied.
- *   0             *ret says what became of it.
+/** In a machine's apply: applies op to one of its surfaces (machine.h). Keys and values are copied.
+ *   0             *ret holds the result.
  *   MK_EREFUSED   not done; reterr has the rule: not an op of this shape, an Exchange that does not
  *                 match, an index past the end of a vec, a change of more bytes than one commit
  *                 takes. Nothing changed, so `return mk_refuse(a, "%s", fault.text)` is right.
@@ -150,28 +150,29 @@ int mk_collection_apply(struct mk_apply *a, unsigned surface, const struct mk_op
 
 struct mk_view; /* a collection's state at one version */
 
-/** One's own surface, in apply and query; lent until the next mutation. Not of a stream. */
+/** A view of the machine's own surface, for apply and query; lent until the next mutation. The
+ * surface must not be a stream. */
 const struct mk_view *mk_surfaces_view(const struct mk_surfaces *s, unsigned surface);
 
 /** Its shape, and how many entries it has. */
 enum mk_surface_kind mk_view_kind(const struct mk_view *v);
 size_t mk_view_count(const struct mk_view *v);
-/** map, queue: the value of a key; cell, once: of an empty key; set: MK_ENOTFOUND or the element
- * itself. Lent. */
+/** Gets the value of a key (map, queue), the value under the empty key (cell, once), or the element
+ * itself (set). Lent. MK_ENOTFOUND if it is absent. */
 int mk_view_get(const struct mk_view *v, struct mk_bytes key, struct mk_bytes *ret_value);
-/** All entries in the order of H(key), *cursor zero first; false at the end. Any shape; the key of
- * a set is the element, of a vec the label. */
+/** Iterates over the entries of any shape in the order of H(key). Start with *cursor zero; returns
+ * false at the end. A set's key is the element, and a vec's is the label. */
 bool mk_view_next(const struct mk_view *v, struct mk_id *cursor, struct mk_bytes *ret_key,
                   struct mk_bytes *ret_value);
 /** vec: the element at an index. MK_ENOTFOUND past the end. */
 int mk_vec_at(const struct mk_view *v, uint64_t index, struct mk_bytes *ret_value);
-/** vec: where a value stands first; looks at each element. MK_ENOTFOUND. */
+/** vec: the first index of a value, by linear search. MK_ENOTFOUND. */
 int mk_vec_index_of(const struct mk_view *v, struct mk_bytes value, uint64_t *ret_index);
-/** queue: by rank, 0 the lowest priority, count - 1 the highest; of equal ones by key.
- * ret_priority, ret_key, ret_value may be NULL. MK_ENOTFOUND past the end. */
+/** queue: the entry at a rank, 0 the lowest priority, count - 1 the highest; ties are ordered by
+ * key. ret_priority, ret_key, ret_value may be NULL. MK_ENOTFOUND past the end. */
 int mk_queue_at(const struct mk_view *v, uint64_t rank, uint64_t *ret_priority,
                 struct mk_bytes *ret_key, struct mk_bytes *ret_value);
-/** queue: of a key. MK_ENOTFOUND. */
+/** queue: the priority of a key. MK_ENOTFOUND. */
 int mk_queue_priority(const struct mk_view *v, struct mk_bytes key, uint64_t *ret_priority);
 
 /* --- the ready-made machine ---------------------------------------------------------------- */
@@ -181,38 +182,39 @@ int mk_queue_priority(const struct mk_view *v, struct mk_bytes key, uint64_t *re
     F(S, mk_name, surface) /* its name */ \
     F(S, mk_op, op)                       \
     F(S, mk_id,                           \
-      spec) /* mk_surface_id() of what the writer takes it for, under no component: ZERO */
+      spec) /* mk_surface_id() of the spec that the writer expects, under stable id ZERO */
 MK_STRUCT_DECLARE(mk_collection_command, MK_COLLECTION_COMMAND_TABLE)
 
 /** A machine whose surfaces are collections and whose commands are the writes above, for
- * mk_node_add(). specs are copied, name is borrowed for its life; both and version as in machine.h.
- * Given. */
+ * mk_node_add(). specs are copied, name is borrowed for its life; specs, name and version are as in
+ * machine.h. Given. */
 struct mk_machine *mk_collections_machine_new(const char *name, uint32_t version,
                                               const struct mk_surface_spec *specs, unsigned n);
 
 /* --- writing from outside ------------------------------------------------------------------- */
 
-/** Blocks (network.h). 0 and *ret; MK_EREFUSED with the rule; what mk_execute_wait returns. */
+/** Writes and blocks (network.h). Returns 0 and *ret, MK_EREFUSED with the rule, or an error of
+ * mk_execute_wait(). */
 int mk_collection_write_wait(struct mk_bond *b, const struct mk_surface_spec *spec,
                              const struct mk_op *op, enum mk_step step, uint32_t timeout_ms,
                              struct mk_written *ret, struct mk_fault *reterr);
-/** The bytes to give to mk_execute(), and back from the outcome's answer: MK_EMALFORMED. */
+/** Appends the command for a write, to be passed to mk_execute(). */
 void mk_collection_command_put(struct mk_buf *out, const struct mk_surface_spec *spec,
                                const struct mk_op *op);
-/** Back from the answer of an outcome. MK_EMALFORMED: the machine is none of collections. */
+/** Decodes the answer of an outcome. MK_EMALFORMED: it is not from a collections machine. */
 int mk_written_read(struct mk_written *ret, struct mk_bytes answer, struct mk_fault *reterr);
 
-/* --- following from outside --------------------------------------------------------------------
- * As a map is followed (map.h): a snapshot, then changes in order, each certified head held against
- * an own trie. */
+/* --- following from outside ------------------------------------------------------------------ */
+/* As for a map (map.h): a snapshot, then changes in order. Each certified head is checked against
+ * the reader's own trie. */
 
 struct mk_collection;
 
 struct mk_collection_cbs {
-    /** The first verified state is there; again after a gap or a new deployment. May be
-     * NULL. */
+    /** Called when the first verified state arrives, and again after a gap or a new deployment. May
+     * be NULL. */
     void (*synced)(struct mk_collection *c);
-    /** The state is that of `version` now. May be NULL. */
+    /** The local copy has reached `version`. May be NULL. */
     void (*updated)(struct mk_collection *c, uint64_t version);
     /** It ended, as in map.h. Close it. May be NULL. */
     void (*ended)(struct mk_collection *c, int status, const struct mk_fault *fault);
@@ -221,9 +223,9 @@ struct mk_collection_cbs {
 int mk_collection_open(struct mk_bond *b, struct mk_collection **ret,
                        const struct mk_surface_spec *spec, const struct mk_collection_cbs *cbs,
                        void *owner);
-/** Ends it, from a callback too; no call comes after it. Its memory goes. */
+/** Closes and frees it. May be called from a callback; no callback follows. */
 void mk_collection_close(struct mk_collection *c);
-/** What was given at mk_collection_open(). */
+/** The owner that was passed to mk_collection_open(). */
 void *mk_collection_owner(const struct mk_collection *c);
 bool mk_collection_online(const struct mk_collection *c); /* synced, and not ended */
 /** Index of the last certified commit; machine time of its certificate, unix ms. */
@@ -236,7 +238,8 @@ const struct mk_view *mk_collection_view(const struct mk_collection *c);
 int mk_collection_wait(struct mk_collection *c, uint64_t version, uint32_t timeout_ms,
                        struct mk_fault *reterr);
 
-/** One entry without following, with a proof of presence or absence (map.h, mk_map_lookup_wait).
+/** Looks up one entry without following, with a proof of presence or absence (map.h,
+ * mk_map_lookup_wait).
  *
  *  key  of a map or queue: pc(K); of a set: the element's pc(T); of a cell or once: empty; of a
  * vec: a label, which is an element's identity.

@@ -2,11 +2,11 @@
  * order, and the signatures of other systems.
  *
  * Everything here is a function of its arguments: no state, no I/O, no randomness; entropy comes
- * through the driver's world (world.h). Any thread may call any of it. What touches a
- * secret takes the same time whatever its value; the caller wipes what it got (mk_wipe()).
+ * through the driver's world (world.h). Any thread may call any of it. Operations on secrets run in
+ * constant time; the caller wipes secret results (mk_wipe()).
  *
  * Notation of the specifications: T is mk_tagged(), X is mk_x25519(), seal is mk_seal().
- * What decodes bytes says MK_EMALFORMED, what verifies says MK_ESIGNATURE. */
+ * Decoding fails with MK_EMALFORMED, verification with MK_ESIGNATURE. */
 #ifndef MOSAIK_CRYPTO_H
 #define MOSAIK_CRYPTO_H
 
@@ -41,17 +41,17 @@ int mk_verify_record(const struct mk_peer *peer, const char *tag, const struct m
  * 0; MK_EREFUSED: theirs is of small order, so the result would be known to everybody. */
 int mk_x25519(uint8_t ret[32], const uint8_t secret[32], const uint8_t *theirs);
 /** The X25519 halves that belong to an ed25519 key: mk_x25519(NULL) of the secret one gives the
- * public one. _of_peer: MK_EMALFORMED when the peer is no canonical point of the prime-order group.
- */
+ * public one. _of_peer: MK_EMALFORMED when the peer is not a canonical point of the prime-order
+ * group. */
 int mk_x25519_of_peer(uint8_t ret[32], const struct mk_peer *p);
 void mk_x25519_of_key(uint8_t ret[32], const struct mk_key *k);
 
-#define MK_SEAL_MORE 16u /* bytes that a sealed text is longer */
+#define MK_SEAL_MORE 16u /* bytes that sealing adds */
 /** ChaCha20-Poly1305 (RFC 8439) under nonce zero, so **a key seals once**: derive a new one for
  * each text. `data` is authenticated and not part of the result, which is appended to out.
  * mk_unseal() appends the plain text, or nothing: MK_EMALFORMED when sealed is shorter than
- * MK_SEAL_MORE, MK_ESIGNATURE when key, data or a byte of it differs. Nothing that is read may lie
- * in out. */
+ * MK_SEAL_MORE, MK_ESIGNATURE when key, data or a byte of it differs. No input may point into
+ * out. */
 void mk_seal(struct mk_buf *out, const uint8_t key[32], struct mk_bytes data,
              struct mk_bytes plain);
 int mk_unseal(struct mk_buf *out, const uint8_t key[32], struct mk_bytes data,
@@ -61,8 +61,8 @@ void mk_aes128_ctr(uint8_t *io, size_t n, const uint8_t key[16], const uint8_t c
 
 #define MK_ARGON2_KIB_MAX (1u << 22) /* 4 GiB */
 #define MK_ARGON2_PASSES_MAX 1024u
-/** Argon2id (RFC 9106), version 0x13, one lane: a key of a password. It takes `kib` KiB of memory
- * and up to seconds: call it from a mk_work.
+/** Argon2id (RFC 9106), version 0x13, one lane: derives a key from a password. It takes `kib` KiB
+ * of memory and up to seconds: call it from a mk_work.
  * 0; MK_EINVALID: kib is under 8, or passes is 0; MK_ELIMIT: over the limits above; MK_ENOMEM. */
 int mk_argon2id(uint8_t ret[32], struct mk_str password, const uint8_t salt[16], uint32_t kib,
                 uint32_t passes);
@@ -70,7 +70,7 @@ int mk_argon2id(uint8_t ret[32], struct mk_str password, const uint8_t salt[16],
 #define MK_SCRYPT_WORK_MAX (1u << 23) /* of n * r * p: 1 GiB where p is 1 */
 #define MK_PBKDF2_ROUNDS_MAX (1u << 24)
 /** scrypt (RFC 7914) and PBKDF2-HMAC-SHA256 (RFC 8018), for other programs' keystores; as slow as
- * the above. MK_EINVALID: a parameter is 0, or n is no power of two; MK_ELIMIT. */
+ * the above. MK_EINVALID: a parameter is 0, or n is not a power of two; MK_ELIMIT. */
 int mk_scrypt(uint8_t ret[32], struct mk_str password, struct mk_bytes salt, uint64_t n, uint64_t r,
               uint64_t p);
 int mk_pbkdf2_sha256(uint8_t ret[32], struct mk_str password, struct mk_bytes salt,
@@ -137,8 +137,8 @@ bool mk_pairings_equal(const struct mk_point *a1, const struct mk_point *a2,
 /* --- signatures of other systems ------------------------------------------------------------- */
 
 /** ECVRF-EDWARDS25519-SHA512-TAI (RFC 9381) with key validation. MK_EMALFORMED: key or proof does
- * not decode, or the key is of small order; MK_ESIGNATURE: it is no proof for this key and alpha.
- */
+ * not decode, or the key is of small order; MK_ESIGNATURE: it is not a proof for this key and
+ * alpha. */
 int mk_vrf_verify(uint8_t ret_beta[64], const uint8_t key[32], struct mk_bytes alpha,
                   const uint8_t proof[80]);
 /** Makes the proof and beta under key->peer. Give the VRF a key that signs nothing else. */
@@ -146,18 +146,18 @@ void mk_vrf_prove(uint8_t ret_proof[80], uint8_t ret_beta[64], const struct mk_k
                   struct mk_bytes alpha);
 
 /** The Ethereum address of a secret key, big-endian. MK_EMALFORMED: it is zero, or not below the
- * order of secp256k1. Check a key from a file so. */
+ * order of secp256k1. Use it to validate a key read from a file. */
 int mk_evm_address(uint8_t ret[20], const uint8_t key[32]);
 /** r || s || v: the nonce of RFC 6979, low s, v 27 or 28. A key that has no address gives zeros. */
 void mk_evm_sign(uint8_t ret[65], const uint8_t key[32], const uint8_t digest[32]);
-/** Who signed; the caller compares the address. A signature has one accepted form, the one above
- * (add 27 to a transaction's y parity). MK_EMALFORMED: another v, a high s, r or s not below the
- * order; MK_ESIGNATURE: no key fits. */
+/** Recovers the signer's address, which the caller must compare. A signature has one accepted form,
+ * the one above (add 27 to a transaction's y parity). MK_EMALFORMED: another v, a high s, r or s
+ * not below the order; MK_ESIGNATURE: no key fits. */
 int mk_evm_recover(uint8_t ret_address[20], const uint8_t digest[32], const uint8_t sig[65]);
 
 /** Appends the RSASSA-PKCS1-v1_5 signature with SHA-256, as raw bytes. pem holds a private key,
  * PKCS #8 or #1. It takes milliseconds. MK_EMALFORMED: there is none, or it is encrypted;
- * MK_EINVALID: it is no RSA key of 2048 to 8192 bits. */
+ * MK_EINVALID: it is not an RSA key of 2048 to 8192 bits. */
 int mk_rs256_sign(struct mk_buf *out, struct mk_bytes pem, struct mk_bytes message,
                   struct mk_fault *reterr);
 

@@ -1,4 +1,4 @@
-/* datum.h - the datum encoding (spec/identity.md): one table a type.
+/* datum.h - the datum encoding (spec/identity.md): one table per type.
  *
  * A type is declared once, by a table; struct, encoder, decoder, JSON printer,
  * layout text, schema digest and fuzz target come out of it:
@@ -10,7 +10,7 @@
  *     MK_STRUCT_DECLARE(mk_head, MK_HEAD_TABLE)          in the header
  *     MK_STRUCT_DEFINE(mk_head, "Head", MK_HEAD_TABLE)   in one .c
  *
- * Reading a table: what the compiler sees of the one above is
+ * Reading a table: the one above expands to
  *
  *     struct mk_head {             F(S, mk_u64, epoch) is a field: its token, its name
  *         struct mk_id deployment;
@@ -18,8 +18,8 @@
  *         struct mk_id surface;
  *     };
  *
- * and of an enum, F(S, Insert, 0, mk_map_insert_op, insert): a variant, its number on the wire,
- * what it carries (mk_unit: nothing), and where: .tag == mk_map_op_Insert, then .u.insert.
+ * In an enum's table, F(S, Insert, 0, mk_map_insert_op, insert) gives a variant, its number on the
+ * wire, what it carries (mk_unit: nothing), and where: .tag == mk_map_op_Insert, then .u.insert.
  *
  * For a token X of a table, X_d is its C type and X_type its descriptor.
  * Tokens: mk_u8 mk_u16 mk_u32 mk_u64 mk_u128 mk_i8 ... mk_i128 mk_bool mk_f32
@@ -91,7 +91,7 @@ struct mk_type {
     unsigned flags;                /* MK_SEQ_*, MK_TEXT_* */
     const struct mk_field *fields; /* struct: fields; enum: variants; u8: names (MK_CHOICE) */
     size_t n_fields;
-    const char *token; /* the C type is TOKEN_d; NULL: it was built of a layout */
+    const char *token; /* the C type is TOKEN_d; NULL: it was built from a layout */
 };
 
 #define MK_TEXT_MAX 65536u
@@ -318,7 +318,7 @@ struct mk_reader {
     size_t n;
     bool failed;
 };
-/** 0, and r->failed, past the end. */
+/** Past the end these return 0 and set r->failed. */
 uint8_t mk_read_u8(struct mk_reader *r);
 uint32_t mk_read_u32le(struct mk_reader *r);
 uint64_t mk_read_u64le(struct mk_reader *r);

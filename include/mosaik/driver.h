@@ -1,9 +1,9 @@
-/* driver.h - what a driver has of the node that it runs in.
+/* driver.h - the services that a node offers to its drivers.
  *
  * node.h says what a driver is and how it commits; world.h has its timers and entropy. Everything
  * here behaves alike in the real world and in the simulated one, and belongs to the loop's thread.
- * A request is memory of the caller until its cb, which comes once, from the loop; or until the
- * driver stops, after which none comes. docs/drivers.md is the manual. */
+ * A request lives in the caller's memory until its cb, which comes once, from the loop; or until
+ * the driver stops, after which none comes. docs/drivers.md is the manual. */
 #ifndef MOSAIK_DRIVER_H
 #define MOSAIK_DRIVER_H
 
@@ -15,7 +15,7 @@
 extern "C" {
 #endif
 
-/* --- who it is, and when ---------------------------------------------------------------------- */
+/* --- identity and time ----------------------------------------------------------------------- */
 
 /** Unix ms, by the clock from which this member proposes machine time. It never goes back while the
  * node runs, and follows a wall clock that jumped by at most 100 ms a second. Only a forward step
@@ -55,17 +55,17 @@ void mk_host_secret(const struct mk_host *h, const char *label, uint8_t n, uint8
 /* --- notes: what this node alone must remember ------------------------------------------------ */
 
 #define MK_NOTE_MAX (64u << 10) /* bytes of a value */
-#define MK_NOTE_NAME_MAX 80u    /* of a name: a-z, 0-9, '-', '_' and, but for the first, '.' */
+#define MK_NOTE_NAME_MAX 80u    /* of a name: a-z, 0-9, '-', '_' and, except at the start, '.' */
 
 struct mk_note {
     /** 0: this value, or a later one of that name, is durable now. MK_EIO, MK_ENOSPACE: the note is
-     * what it was, though a restart may find the new value. MK_ELIMIT: the value is too long;
+     * unchanged, though a restart may find the new value. MK_ELIMIT: the value is too long;
      * MK_EINVALID: the name breaks the rule above. */
     void (*cb)(struct mk_note *n, int status);
     void *impl;
 };
-/** Replaces this deployment's note of that name, whole or not at all; name and value are copied.
- * Several may be under way; those of one name take effect in order. */
+/** Replaces this deployment's note of that name atomically; name and value are copied. Several may
+ * be under way; those of one name take effect in order. */
 void mk_host_note(struct mk_host *h, struct mk_note *n, const char *name, struct mk_bytes value);
 /** Appends the newest durable value. MK_ENOTFOUND: there is none, also after a lost disk;
  * MK_ECORRUPT: there was one, and it is damaged; MK_EIO, MK_ENOSPACE; MK_EINVALID as above. */
@@ -78,7 +78,7 @@ int mk_host_noted(const struct mk_host *h, const char *name, struct mk_buf *ret)
  * judged. NULL: there is no link to the peer, or this node verifies no quotes. */
 const struct mk_evidence *mk_host_evidence(struct mk_host *h, const struct mk_peer *peer);
 
-#define MK_HOST_QUOTES_MAX 8u /* of one driver that are being made */
+#define MK_HOST_QUOTES_MAX 8u /* pending quotes per driver */
 
 struct mk_quoting {
     /** 0 and the quote, lent; else fault says why the machine made none. */
@@ -86,8 +86,8 @@ struct mk_quoting {
                const struct mk_fault *fault);
     void *impl;
 };
-/** Has this machine quote these bytes (copied). Let them be a hash under a tag of the service,
- * never a stranger's choice: links are attested by quotes too. 0 and later cb; MK_ENOTSUP: this
+/** Requests a quote over these bytes (copied). They must be a hash under a tag of the service,
+ * never chosen by a stranger, because quotes also attest links. 0 and later cb; MK_ENOTSUP: this
  * node shows no quotes; MK_EFULL. */
 int mk_host_quote(struct mk_host *h, struct mk_quoting *q, const uint8_t data[64]);
 
@@ -124,7 +124,7 @@ struct mk_took {
 };
 /** Counts one duration. */
 void mk_took(struct mk_took *t, uint64_t ns);
-/** As mk_metric_put(), of a histogram. */
+/** As mk_metric_put(), for a histogram. */
 void mk_metric_took(struct mk_metrics *m, const struct mk_metric *of, const char *const *labels,
                     const struct mk_took *t);
 

@@ -28,9 +28,9 @@ int mk_loop_timeout(struct mk_env *e);
 void mk_loop_abandon(struct mk_env *e);
 
 #define MK_INTERRUPT_EVERY_MS 100u
-/** While a blocking write or query waits, interrupted(arg) is asked between two turns, every
- * MK_INTERRUPT_EVERY_MS. If it says true, the wait ends with MK_ECANCELED, and the command may
- * still be committed. It must close nothing. NULL: nothing is asked. */
+/** While a blocking write or query waits, interrupted(arg) is called between two turns, every
+ * MK_INTERRUPT_EVERY_MS. If it returns true, the wait ends with MK_ECANCELED, and the command may
+ * still be committed. It must close nothing. NULL: no such hook. */
 void mk_network_on_wait(struct mk_network *n, bool (*interrupted)(void *arg), void *arg);
 
 #ifdef __cplusplus

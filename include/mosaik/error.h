@@ -1,4 +1,4 @@
-/* error.h - one list of errors; one line of text where a code is too poor.
+/* error.h - the error codes, and a line of text for when a code is not enough.
  *
  * Every function that can fail returns int: 0, or one of the negative codes
  * below; results (ret_...) are written on success only. Where a human needs to

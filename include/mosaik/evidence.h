@@ -1,9 +1,9 @@
-/* evidence.h - commands that rest on what other components committed (spec/identity.md,
+/* evidence.h - commands that depend on what other components committed (spec/identity.md,
  * EvidencePointer).
  *
  * A pointer names a commit: the member (20 bytes of its stable id), the surface, the datum's own
- * clock, the commit hash. Machines see no network, so whoever sends a command that carries pointers
- * sends, beside it, what resolves them:
+ * clock, the commit hash. Machines see no network, so the sender of a command with pointers
+ * attaches the evidence that resolves them:
  *
  *   pointer --commit hash--> payload --its clock--> equal?
  *              |
@@ -11,9 +11,9 @@
  *              certificate <-- roster <-- changes <-- Deployment, signed by the member's operator
  *
  * All of it is in the log entry. So each replica, now and on replay, comes to the same verdict from
- * the entry and its state alone; what does not resolve refuses the command, by name. What is
- * trusted is the anchor: which operator (or which first roster) speaks for that member, which the
- * machine's configuration or state says.
+ * the entry and its state alone; a pointer that does not resolve makes it refuse the command and
+ * say why. Only the anchor is trusted: which operator (or which first roster) speaks for that
+ * member, which the machine's configuration or state says.
  *
  * A machine that wants evidence either is wrapped (mk_evidenced_machine_new) or resolves by itself
  * (mk_evidence_resolve). An agent gathers evidence from a bond (mk_evidence_feed_open). */
@@ -33,7 +33,7 @@ extern "C" {
 #define MK_EVIDENCE_CHAIN_MAX 64u            /* changes of the roster in one piece */
 #define MK_EVIDENCE_LINKS_MAX 1024u          /* commits between it and its certified head */
 #define MK_EVIDENCE_COMMAND_MAX (128u << 10) /* bytes of the command beside it */
-#define MK_EVIDENCE_DEPLOYMENTS_MAX 256u     /* of all members, that one machine remembers */
+#define MK_EVIDENCE_DEPLOYMENTS_MAX 256u     /* that one machine remembers, over all members */
 
 /* --- shapes ------------------------------------------------------------------------------- */
 
@@ -53,7 +53,7 @@ MK_BLOB_DECLARE(mk_evidence_command)
  * hash that the commit continues. marker: it is a retirement marker. */
 #define MK_EXHIBIT_TABLE(F, S)                                                       \
     F(S, mk_evidence_pointer, pointer) /* what is cited */                           \
-    F(S, mk_id, stable_id)             /* of whom: all 32 bytes */                   \
+    F(S, mk_id, stable_id)             /* the cited member: all 32 bytes */          \
     F(S, mk_opt_deployment, record)    /* none: the anchor holds the first roster */ \
     F(S, mk_roster_changes, chain)     /* from there to the certificate */           \
     F(S, mk_u64, index)                /* of the commit */                           \
@@ -69,23 +69,23 @@ MK_SEQ_DECLARE(mk_exhibits, mk_exhibit)
 typedef struct mk_exhibit mk_large_exhibit_d;
 extern const struct mk_type mk_large_exhibit_type;
 
-/** What a wrapped machine's group is sent: the command, and what resolves its pointers. */
+/** The command format of a wrapped machine: the inner command and the evidence for its pointers. */
 #define MK_EVIDENCED_TABLE(F, S)                                 \
     F(S, mk_evidence_command, command) /* the inner machine's */ \
-    F(S, mk_exhibits, evidence)        /* one a pointer, in the command's order */
+    F(S, mk_exhibits, evidence)        /* one per pointer, in the command's order */
 MK_STRUCT_DECLARE(mk_evidenced, MK_EVIDENCED_TABLE)
 
-/* --- what is believed ------------------------------------------------------------------------ */
+/* --- what is trusted ------------------------------------------------------------------------- */
 
 /** A surface whose commits may be cited. Its clock is the field of V that the pointer's clock must
- * equal (u8 to u64, "seq"); of a map's insertion, the value's. NULL: the commit's index. A
- * retirement marker's clock is the number of its effective_at. */
+ * equal (u8 to u64, "seq"); for a map insertion, that field of the inserted value. NULL: the
+ * commit's index. A retirement marker's clock is the number of its effective_at. */
 struct mk_evidence_surface {
     const struct mk_surface_spec *spec;
     const char *clock;
 };
 
-/** Who speaks for a member. Borrowed for the call. */
+/** The trust anchor for a member. Borrowed for the call. */
 struct mk_evidence_anchor {
     struct mk_id stable_id;
     struct mk_opt_id content_hash; /* a pin: records of another content are refused */
@@ -106,9 +106,9 @@ struct mk_resolved {
     struct mk_bytes payload;
 };
 
-/** What a machine has learned of others: their rosters' changes and newest certificates, by
- * deployment. Part of the machine's state: what an epoch that ended signs later is refused, and a
- * committee that certified two histories is believed no more. All zero is empty. */
+/** What a machine has learned about other components: roster changes and newest certificates, by
+ * deployment. It is part of the machine's state. With it, later signatures of an ended epoch are
+ * refused, and a committee that certified two histories is no longer trusted. All zero is empty. */
 struct mk_evidence_book {
     struct mk_evidence_known *v; /* private; sorted by deployment */
     size_t n;
@@ -116,34 +116,34 @@ struct mk_evidence_book {
 /** Frees; all zero is fine. _snapshot appends the whole book, the same bytes on each replica. */
 void mk_evidence_book_done(struct mk_evidence_book *b);
 void mk_evidence_book_snapshot(const struct mk_evidence_book *b, struct mk_buf *out);
-/** Strict; b is empty before. MK_EMALFORMED. */
+/** Restores a snapshot into an empty b, parsing strictly. MK_EMALFORMED. */
 int mk_evidence_book_restore(struct mk_evidence_book *b, struct mk_bytes snapshot,
                              struct mk_fault *reterr);
 
-/** Resolves one piece. Pure: of the book, the anchor and the evidence alone.
- *   0             *ret is filled; the book knows what was learned.
+/** Resolves one piece. The result depends only on the book, the anchor and the evidence.
+ *   0             *ret is filled; the book records what was learned.
  *   MK_ENOTFOUND  nobody whom the anchor names has certified that commit: which step failed.
  *   MK_EREFUSED   the clock, surface, member or pin differs.
- *   MK_ECONFLICT  that committee certified two histories: it is believed no more.
+ *   MK_ECONFLICT  that committee certified two histories: it is no longer trusted.
  *   MK_ELIMIT     too many deployments. */
 int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
                         const struct mk_exhibit *e, struct mk_resolved *ret,
                         struct mk_fault *reterr);
 
-/** Notes on the command being applied that it rests on this commit, or that this pointer of it was
- * not resolved: `coalition replay` follows what is noted. At most MK_EVIDENCE_MAX a command. */
+/** Records that the command being applied depends on this commit, or that this pointer did not
+ * resolve. `coalition replay` follows these records. At most MK_EVIDENCE_MAX per command. */
 void mk_apply_cite(struct mk_apply *a, const struct mk_evidence_pointer *p, bool resolved,
                    const char *why);
 
-/* --- the ready hook --------------------------------------------------------------------------- */
+/* --- the ready-made wrapper ------------------------------------------------------------------ */
 
 struct mk_evidence_hooks {
-    /** Who speaks for this member; *ret stays valid for the call. MK_ENOTFOUND: nobody that this
-     * machine listens to. */
+    /** Gives the anchor for this member; *ret stays valid for the call. MK_ENOTFOUND: this machine
+     * trusts nobody for it. */
     int (*anchor)(const struct mk_machine *inner, const struct mk_apply *a,
                   const struct mk_id *stable_id, struct mk_evidence_anchor *ret);
     /** The pointers that the command carries, at most MK_EVIDENCE_MAX. 0; MK_EMALFORMED: the
-     * command is none, which the machine itself will say; MK_ELIMIT: it carries more. */
+     * command does not parse, which the inner machine will report; MK_ELIMIT: it carries more. */
     int (*cites)(const struct mk_machine *inner, struct mk_bytes command,
                  struct mk_evidence_pointer ret[MK_EVIDENCE_MAX], size_t *ret_n);
     /** Bytes of one cited commit; 0: MK_EVIDENCE_PAYLOAD_MAX. A command has MK_COMMAND_MAX in all.
@@ -155,7 +155,7 @@ struct mk_evidence_hooks {
  * machine sees the command. Its name is the inner one's with "+evidence". inner is taken. */
 struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
                                             const struct mk_evidence_hooks *hooks);
-/** The inner machine of one that was made so, for its driver. */
+/** The inner machine of such a wrapper, for its driver. */
 const struct mk_machine *mk_evidenced_machine_inner(const struct mk_machine *m);
 /** For the inner machine, during apply: what the command's pointers resolved to, in its order. */
 const struct mk_resolved *mk_apply_evidence(const struct mk_apply *a, size_t *ret_n);
@@ -176,16 +176,17 @@ struct mk_evidence_feed_cbs {
     void (*gap)(struct mk_evidence_feed *g, uint64_t first, uint64_t last);
     void (*ended)(struct mk_evidence_feed *g, int status, const struct mk_fault *fault);
 };
-/** after: the first commit handed over is the next one; 0: the oldest retained. A keyed surface is
- * followed from its present state on. surface and its spec are borrowed. */
+/** Delivers the commits that follow index `after`; 0 starts at the oldest retained. A keyed surface
+ * is followed from its present state on. surface and its spec are borrowed. */
 int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
                           const struct mk_evidence_surface *surface, uint64_t after,
                           const struct mk_id *after_commit, const struct mk_evidence_feed_cbs *cbs,
                           void *owner);
 void mk_evidence_feed_close(struct mk_evidence_feed *g); /* NULL is fine */
 void *mk_evidence_feed_owner(const struct mk_evidence_feed *g);
-/** Hands over commits of up to so many bytes, for a machine with that payload_max; 0 as there. Call
- * it before the loop is entered again. mk_large_exhibit_type decodes what comes. */
+/** Delivers commits of up to payload_max bytes, which has the same meaning as in struct
+ * mk_evidence_hooks. Call it before the loop is entered again. mk_large_exhibit_type decodes
+ * them. */
 void mk_evidence_feed_limit(struct mk_evidence_feed *g, size_t payload_max);
 
 /** One proof for the commits first to last of a stream: the commit `first`, with links up to a

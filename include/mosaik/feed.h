@@ -15,12 +15,11 @@ struct mk_feed;
 
 enum mk_feed_from {
     MK_FEED_OLDEST /* retained */,
-    MK_FEED_NEWEST /* only what comes */,
-    MK_FEED_AFTER /* where another feed stood */
+    MK_FEED_NEWEST /* only new items */,
+    MK_FEED_AFTER /* from a saved cursor */
 };
 
-/** Where a feed stands: keep it (it is plain memory), and go on there another time, in another
- * process too. */
+/** A feed's position. It is plain memory: save it to resume later, even in another process. */
 struct mk_feed_cursor {
     struct mk_id surface, deployment; /* that was followed */
     uint64_t index;                   /* of the last commit that was handed out; 0: none was */
@@ -30,40 +29,40 @@ struct mk_feed_cursor {
 struct mk_feed_cbs {
     /** A certified item, in order. Lent. */
     void (*item)(struct mk_feed *f, uint64_t index, struct mk_bytes item);
-    /** Items that the retained history no longer held: told, never hidden. May be NULL. */
+    /** Reports items that are no longer retained; none is skipped silently. May be NULL. */
     void (*gap)(struct mk_feed *f, uint64_t first, uint64_t last);
     void (*ended)(struct mk_feed *f, int status, const struct mk_fault *fault);
 };
 struct mk_feed_options {
     enum mk_feed_from from;
-    /** MK_FEED_AFTER: mk_feed_cursor() of an earlier feed on the surface. What followed comes, as
-     * far as it is retained, and what is not is told (gap, mk_feed_lost()). Where another
-     * deployment is bound by now, which began at 1: from its oldest. */
+    /** For MK_FEED_AFTER: mk_feed_cursor() of an earlier feed on the surface. Later items are
+     * delivered if they are retained, and reported otherwise (gap, mk_feed_lost()). If another
+     * deployment is bound by now, its indices began at 1, so the feed starts at its oldest item. */
     struct mk_feed_cursor after;
 };
-/** spec: a stream, borrowed. o NULL: from the oldest retained. cbs NULL: for mk_feed_next_wait(). 0
- * at once; what cannot be served ends it (ended: MK_ERETIRED, MK_EREFUSED with the clause,
- * MK_ECONFLICT, ...). MK_EINVALID: the cursor is of another surface. */
+/** spec: a stream, borrowed. o NULL: from the oldest retained. cbs NULL: for mk_feed_next_wait().
+ * Returns 0 at once; a feed that cannot be served ends later (ended: MK_ERETIRED, MK_EREFUSED with
+ * the clause, MK_ECONFLICT, ...). MK_EINVALID: the cursor is for another surface. */
 int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surface_spec *spec,
                  const struct mk_feed_options *o, const struct mk_feed_cbs *cbs, void *owner);
-/** Ends it, from a callback too; no call comes after it. */
+/** Closes the feed. May be called from a callback; no callback follows. */
 void mk_feed_close(struct mk_feed *f);
-/** What was given at mk_feed_open(). */
+/** The owner that was passed to mk_feed_open(). */
 void *mk_feed_owner(const struct mk_feed *f);
-/** Stops taking items: the member waits, nothing is lost within what is retained. It stays so until
- * it is said otherwise, whatever the bond does meanwhile. */
+/** Pauses or resumes delivery. The member waits, and no retained item is lost. The setting lasts
+ * until the next call, whatever happens to the bond. */
 void mk_feed_pause(struct mk_feed *f, bool paused);
 /** Blocks for the next item (opened without callbacks): copied into arena. MK_ETIMEDOUT, or why it
  * ended. */
 int mk_feed_next_wait(struct mk_feed *f, struct mk_bytes *ret, uint64_t *ret_index,
                       uint32_t timeout_ms, struct mk_arena *arena, struct mk_fault *reterr);
 
-/** Of a feed without callbacks: how many items before the last one taken were no longer retained.
- */
+/** For a feed without callbacks: how many items before the last one taken were no longer
+ * retained. */
 uint64_t mk_feed_lost(const struct mk_feed *f);
-/** Behind the last item that was handed out (without callbacks: taken), or, while none was, where
- * it begins. Saved after an item was dealt with, nothing is missed and at most that item comes
- * twice. false: nothing is known yet, since no member has served it. */
+/** The position after the last item delivered (without callbacks: taken), or the start if there was
+ * none. Save it after handling an item: then nothing is missed, and at most that item is repeated.
+ * Returns false while no member has served the feed. */
 bool mk_feed_cursor(const struct mk_feed *f, struct mk_feed_cursor *ret);
 
 #ifdef __cplusplus

@@ -14,7 +14,7 @@ extern "C" {
 
 struct mk_env;
 
-/** A relative path begins in the loop's directory instead of the working directory. */
+/** A relative path is resolved in the loop's directory instead of the working directory. */
 #define MK_FILES_OWN 1u
 /** The file is written with mode 0600, and is not read if others may read it. */
 #define MK_FILES_SECRET 2u
@@ -23,16 +23,16 @@ struct mk_env;
  * root's file may have mode 0440: that is how Kubernetes and systemd hand a secret to a service. */
 bool mk_files_is_private(unsigned mode, unsigned owner);
 
-/** path as seen from folder, unless it is absolute or folder is NULL. Lent from a. */
+/** Resolves path against folder, unless it is absolute or folder is NULL. Lent from a. */
 const char *mk_files_join(struct mk_arena *a, const char *folder, struct mk_str path);
 
 /** Appends a regular file to out, which grows once, so wiping it leaves no copy of a secret.
- * MK_ENOTFOUND; MK_ELIMIT: it has more than max bytes; MK_EINVALID: it is no regular file, or a
- * secret that others may read; MK_EIO. reterr names the path. */
+ * MK_ENOTFOUND; MK_ELIMIT: it has more than max bytes; MK_EINVALID: it is not a regular file, or is
+ * a secret that others may read; MK_EIO. reterr names the path. */
 int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
                   size_t max, struct mk_fault *reterr);
-/** Replaces a file durably, whole or not at all, and makes the folders above it. MK_EINVALID:
- * something else than a regular file is there; MK_ENOSPACE, MK_EIO. */
+/** Replaces a file durably and atomically, and creates its parent folders. MK_EINVALID: something
+ * other than a regular file is there; MK_ENOSPACE, MK_EIO. */
 int mk_files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
                    struct mk_fault *reterr);
 /** Removes a file or an empty folder if it can. A crash may bring it back. */

@@ -53,7 +53,7 @@ struct mk_str mk_http_path(const struct mk_http_message *m, struct mk_arena *a);
 
 #define MK_HTTP_TIMEOUT_MS 30000u /* what a timeout_ms of 0 means */
 
-/** Which server is believed. Without pins: TLS 1.2 or 1.3 and the system's roots (or those of
+/** Which server is trusted. Without pins: TLS 1.2 or 1.3 and the system's roots (or those of
  * SSL_CERT_FILE and SSL_CERT_DIR), which a process reads once. The certificate must always name the
  * URL's host and be valid by the loop's wall clock. */
 struct mk_http_trust {
@@ -64,7 +64,8 @@ struct mk_http_trust {
     const char *address; /* "host:port" to connect to; NULL: the URL's */
 };
 
-/** Memory of the caller, zero but for its functions, in place until done() or mk_http_cancel(). */
+/** Caller-allocated and zeroed except for its callbacks. It must stay in place until done() or
+ * mk_http_cancel(). */
 struct mk_http_call {
     /** NULL: the body is gathered for done(). Otherwise it is called once with an empty part when
      * the head has come, then with each piece of the body, or of what follows a 101. */
@@ -74,7 +75,7 @@ struct mk_http_call {
      * a field, which may hold credentials:
      *
      *  MK_EUNREACHABLE  no connection; nothing was sent
-     *  MK_EIDENTITY     the certificate is not believed; nothing was sent
+     *  MK_EIDENTITY     the certificate is not trusted; nothing was sent
      *  MK_EPROTOCOL     TLS failed, or a 101 came that was not asked for
      *  MK_EMALFORMED    the answer is not HTTP/1
      *  MK_ELIMIT        its head or its body is too large
@@ -82,7 +83,7 @@ struct mk_http_call {
      *  MK_ETIMEDOUT     see mk_http_send() */
     void (*done)(struct mk_http_call *c, int status, const struct mk_http_message *answer,
                  const struct mk_fault *fault);
-    struct mk_env *env; /* private, as the next */
+    struct mk_env *env; /* private from here on */
     void *impl;
 };
 
@@ -120,11 +121,11 @@ void mk_http_cancel(struct mk_http_call *c);
  * sent. A connection may be idle, or leave its answer unread, for as long. */
 #define MK_HTTP_DEADLINE_MS 10000u
 
-/** A request in the owner's hands. It lives until it is answered whole, until gone(), or until the
- * server is closed. */
+/** A request that the owner is handling. It lives until it is fully answered, until gone(), or
+ * until the server is closed. */
 struct mk_http_asked;
 
-/** Memory of the caller, in place until mk_http_close(). */
+/** Caller-allocated; it must stay in place until mk_http_close(). */
 struct mk_http_server {
     /** A whole request has come; answer it now or at any later time. The server itself answers what
      * is malformed (400), late (408) or too large (413, 431). */
@@ -134,8 +135,8 @@ struct mk_http_server {
      */
     void (*gone)(struct mk_http_server *s, struct mk_http_asked *a);
     size_t body_max;    /* bytes of a request's body */
-    unsigned calls_max; /* requests in the owner's hands; further ones get 503 */
-    struct mk_env *env; /* private, as the next */
+    unsigned calls_max; /* requests being handled; further ones get 503 */
+    struct mk_env *env; /* private from here on */
     void *impl;
 };
 
@@ -155,7 +156,7 @@ void mk_http_answer(struct mk_http_asked *a, const struct mk_http_message *m, bo
 /** The next piece of the body, copied; an empty one ends the answer. A client for which more than
  * 4 MiB wait already is dropped instead, and gone() follows unless the answer is ended first. */
 void mk_http_part(struct mk_http_asked *a, struct mk_bytes part);
-/** Bytes that wait for the client: a long answer is paced by this. */
+/** Bytes queued for the client; use this to pace a long answer. */
 size_t mk_http_unsent(const struct mk_http_asked *a);
 
 #ifdef __cplusplus

@@ -32,13 +32,13 @@ extern const struct mk_id MK_UNIVERSE; /* id("mosaik.universe") */
 bool mk_id_is_zero(const struct mk_id *a);
 bool mk_id_eq(const struct mk_id *a, const struct mk_id *b);
 int mk_id_cmp(const struct mk_id *a, const struct mk_id *b);
-/** The same of peers. */
+/** The same for peers. */
 bool mk_peer_eq(const struct mk_peer *a, const struct mk_peer *b);
 int mk_peer_cmp(const struct mk_peer *a, const struct mk_peer *b);
 /** 64 digits; returns out. */
 char *mk_id_hex(const struct mk_id *a, char out[MK_ID_HEX]);
 char *mk_peer_hex(const struct mk_peer *a, char out[MK_ID_HEX]);
-/** 64 digits of either case, all of it. MK_EMALFORMED. */
+/** Parses exactly 64 hex digits of either case. MK_EMALFORMED. */
 int mk_id_unhex(struct mk_id *ret, struct mk_str digits);
 int mk_peer_unhex(struct mk_peer *ret, struct mk_str digits);
 
@@ -57,7 +57,7 @@ struct mk_member_id mk_member_id_of(const struct mk_id *stable_id);
 struct mk_hasher {
     uint64_t opaque[240]; /* holds blake3_hasher; checked at compile time */
 };
-/** init, put any number of times, end: H of all that was put. end may be asked again. */
+/** Call init, then put any number of times. end returns H of all input and may be called again. */
 void mk_hasher_init(struct mk_hasher *h);
 void mk_hasher_put(struct mk_hasher *h, const void *p, size_t n);
 void mk_hasher_put_str(struct mk_hasher *h, const char *terminated);

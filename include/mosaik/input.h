@@ -1,5 +1,5 @@
 /* input.h - lines of text from outside: standard input or another descriptor, a
- * file that grows, the output of a command. What a feed's driver reads.
+ * file that grows, the output of a command. A feed's driver reads its source this way.
  *
  * Everything belongs to the loop's thread; callbacks come from the loop, never from
  * inside a call. */
@@ -43,7 +43,7 @@ struct mk_input_spec {
 
 #define MK_INPUT_LINE_MAX 65536u
 
-/** Memory of the caller, in place until mk_input_close(). */
+/** Caller-allocated; it must stay in place until mk_input_close(). */
 struct mk_input {
     /** A line without its end, lent for the call. status is 0, or MK_ELIMIT when the
      * line was longer than line_max: then line is its beginning, the rest is dropped. */

@@ -1,8 +1,8 @@
-/* issuance.h - a ticket issuer that runs: its signers, and what others ask of them
- * (spec/services.md, "Ticket issuer"; docs/tickets.md).
+/* issuance.h - a running ticket issuer: its signers, and what others ask of them (spec/services.md,
+ * "Ticket issuer"; docs/tickets.md).
  *
- * The signers share no log. Whoever wants something asks all of them and joins the signatures of a
- * majority. Each signer decides alone, by the issuer's ACL and its own policy.
+ * The signers share no log. A client asks all of them and combines the signatures of a majority.
+ * Each signer decides alone, by the issuer's ACL and its own policy.
  *
  * An issuer is named by its root. Its roster must be in the network's book (issuers.h), and the
  * signers are found through hints or discovery. */
@@ -38,7 +38,7 @@ int mk_issuer_request_wait(struct mk_network *n, struct mk_buf *out,
                            const struct mk_ticket_request *r, uint32_t timeout_ms,
                            struct mk_fault *reterr);
 
-/** The claims of pc(Ticket), which is not verified. False: it is no ticket of an issuer. */
+/** The claims of pc(Ticket), which is not verified. False: it is not an issuer's ticket. */
 bool mk_ticket_claims(struct mk_claims *ret, struct mk_bytes ticket);
 /** When to replace a ticket, in unix seconds: after two thirds of its life. */
 uint64_t mk_ticket_renewal_s(const struct mk_claims *c);

@@ -4,9 +4,9 @@
  *   root A -- epoch 1: roster, epoch 2: roster -- revocations (newest list)
  *   root B -- epoch 1: roster
  *
- * The rosters come from whoever may say so: the file that names the issuer, or
- * a Deployment of that root signed by the operator that the file names. Lists
- * come from anybody, since they are signed by a majority of the roster. */
+ * The rosters come from a trusted source: the file that names the issuer, or a Deployment of that
+ * root signed by the operator that the file names. Lists come from anybody, since they are signed
+ * by a majority of the roster. */
 #ifndef MOSAIK_ISSUERS_H
 #define MOSAIK_ISSUERS_H
 
@@ -17,15 +17,14 @@ extern "C" {
 #endif
 
 #define MK_ISSUER_ROOTS_MAX 256u        /* roots a book holds */
-#define MK_ISSUER_EPOCHS_MAX 64u        /* rosters of one root; the oldest goes */
-#define MK_REVOCATION_LIFE_MS 86400000u /* a list counts for 24 h after its version */
+#define MK_ISSUER_EPOCHS_MAX 64u        /* rosters per root; the oldest is dropped */
+#define MK_REVOCATION_LIFE_MS 86400000u /* a list is valid for 24 h after its version */
 #define MK_REVOCATIONS_BYTES_MAX \
     ((1u << 20) - (1u << 15)) /* of pc(SignedRevocations); fits a message */
 
-/** TicketRevocations.version is the unix time of its signing in ms: so a list says
- * itself how old it is, and the newest has the highest version. A majority of
- * that epoch's roster signs "mosaik.revocations.v1" || root ||
- * u64le epoch || list, list being pc(TicketRevocations). */
+/** TicketRevocations.version is the unix time of its signing in ms, so a list carries its own age,
+ * and the newest has the highest version. A majority of that epoch's roster signs
+ * "mosaik.revocations.v1" || root || u64le epoch || list, list being pc(TicketRevocations). */
 #define MK_SIGNED_REVOCATIONS_TABLE(F, S)                            \
     F(S, mk_blob, list)                  /* pc(TicketRevocations) */ \
     F(S, mk_peer_signatures, signatures) /* a majority of its epoch's roster */
@@ -43,11 +42,11 @@ struct mk_issuer_book;
 /** An empty one; given. */
 struct mk_issuer_book *mk_issuer_book_new(void);
 void mk_issuer_book_free(struct mk_issuer_book *b); /* NULL is fine */
-/** The view that a gate takes; lent until the book goes. */
+/** The view that a gate takes; lent until the book is freed. */
 struct mk_issuers *mk_issuer_book_issuers(struct mk_issuer_book *b);
 
-/** Believes this roster (copied) of the root. 0, also when it is known already;
- * MK_ECONFLICT: another one of that epoch is; MK_EINVALID: no peers; MK_ELIMIT. */
+/** Trusts this roster (copied) for the root. Returns 0, even if it is already known. MK_ECONFLICT:
+ * a different one is known for that epoch; MK_EINVALID: it has no peers; MK_ELIMIT. */
 int mk_issuer_book_add(struct mk_issuer_book *b, const struct mk_id *root,
                        const struct mk_roster *roster, struct mk_fault *reterr);
 
@@ -56,42 +55,41 @@ struct mk_issuer_source {
     struct mk_id root;
     struct mk_peer operator_;
 };
-/** Notes one; the book's network adds the roster when discovery brings it. MK_ELIMIT. */
+/** Registers a source; the book's network adds the roster when discovery brings it. MK_ELIMIT. */
 int mk_issuer_book_await(struct mk_issuer_book *b, const struct mk_issuer_source *s,
                          struct mk_fault *reterr);
-/** The i-th that was noted; lent. NULL past the last. */
+/** The i-th registered source; lent. NULL past the last. */
 const struct mk_issuer_source *mk_issuer_book_source(const struct mk_issuer_book *b, size_t i);
 
-/** Takes a list (pc(SignedRevocations), copied) when it is signed by its epoch's
- * roster and newer than the known one. 0; MK_EEXISTS: that version or a newer one
- * is known; MK_ESIGNATURE: no majority of that roster signed it; MK_EREFUSED (unknown
- * issuer or epoch, from the future, over 24 h old), MK_EMALFORMED, MK_ELIMIT, MK_ECONFLICT
- * (that version, another content). */
+/** Accepts a list (pc(SignedRevocations), copied) when it is signed by its epoch's roster and newer
+ * than the known one. 0; MK_EEXISTS: that version or a newer one is known; MK_ESIGNATURE: no
+ * majority of that roster signed it; MK_EREFUSED (unknown issuer or epoch, from the future, over 24
+ * h old), MK_EMALFORMED, MK_ELIMIT, MK_ECONFLICT (that version, another content). */
 int mk_issuer_book_revoke(struct mk_issuer_book *b, struct mk_bytes signed_revocations,
                           uint64_t now_ms, struct mk_fault *reterr);
-/** The same judgement of the signatures alone; nothing is taken. */
+/** Verifies only the signatures of such a list, and stores nothing. */
 int mk_issuer_book_verify(const struct mk_issuer_book *b, struct mk_bytes signed_revocations,
                           struct mk_fault *reterr);
 /** Does it hold a roster of that root? */
 bool mk_issuer_book_knows(const struct mk_issuer_book *b, const struct mk_id *root);
-/** How many lists it has taken: moves when somebody may have been revoked. */
+/** The number of lists accepted so far. It changes whenever a ticket may have been revoked. */
 uint64_t mk_issuer_book_changes(const struct mk_issuer_book *b);
 
-/** What a book holds of one issuer, for people. */
+/** A summary of one issuer, for display. */
 struct mk_issuer_state {
     struct mk_id root;
     uint64_t epoch;        /* of the newest roster */
-    unsigned signers;      /* peers of it */
+    unsigned signers;      /* size of that roster */
     uint64_t list_version; /* unix ms of the newest list's signing; 0: none */
-    bool fresh;            /* it counts: signed in the last 24 h */
+    bool fresh;            /* the list was signed in the last 24 h */
     size_t revoked;        /* tickets on it */
 };
 /** The i-th issuer, in order of arrival; false past the last. */
 bool mk_issuer_book_state(const struct mk_issuer_book *b, size_t i, struct mk_issuer_state *ret,
                           uint64_t now_ms);
 
-/** Is there a fresh list of that root? Without one a revoked ticket counts until
- * it expires, which `status` says. */
+/** Is there a fresh list of that root? Without one a revoked ticket is accepted until it expires,
+ * which `status` says. */
 bool mk_issuer_book_is_fresh(const struct mk_issuer_book *b, const struct mk_id *root,
                              uint64_t now_ms);
 

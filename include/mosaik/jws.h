@@ -44,7 +44,7 @@ size_t mk_jws_key_len(enum mk_jws_alg alg);
  * crit, b64, enc and zip are refused (we implement no extension); keys and
  * certificates in it are ignored. An empty part is refused.
  * 0; MK_ELIMIT over MK_JWS_MAX; MK_EMALFORMED; MK_EREFUSED (algorithm, crit);
- * MK_EINVALID (the verifier's key is no key); MK_ESIGNATURE. */
+ * MK_EINVALID (the verifier's key is invalid); MK_ESIGNATURE. */
 int mk_jws_verify(struct mk_buf *ret_payload, struct mk_bytes token, enum mk_jws_alg alg,
                   struct mk_bytes key, struct mk_fault *reterr);
 

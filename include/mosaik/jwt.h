@@ -1,14 +1,14 @@
-/* jwt.h - JSON Web Tokens for validators of one's own: an agent that wants to see a token
- * of some issuer before it speaks with a peer (RFC 7519; mosaik's JWT validator).
+/* jwt.h - JSON Web Tokens for custom validators: an agent that wants to see a token of some issuer
+ * before it speaks with a peer (RFC 7519; mosaik's JWT validator).
  *
  * The clause RequireJwt of an ACL is another matter (ticket.h): an ACL is public, so it
  * holds public keys alone. Here the keys stay with the validator, so they may be shared
- * secrets (HS256, HS384, HS512) too; ES256, ES256K, ES384, ES512, EdDSA, RS256 .. PS512 are
- * as everywhere. Ed25519 (RFC 9864) is another name of EdDSA. There is no "none".
+ * secrets (HS256, HS384, HS512) too; ES256, ES256K, ES384, ES512, EdDSA, RS256 .. PS512 have their
+ * standard meaning. Ed25519 (RFC 9864) is another name of EdDSA. There is no "none".
  *
- * No confusion of algorithms: each key is of one kind (a secret, a point of one curve, an
- * RSA modulus) and has a set of algorithms of that kind; a token's header only chooses
- * among them. A JWK says itself what it is for. */
+ * Algorithm confusion is ruled out: each key is of one kind (a secret, a point of one curve, an RSA
+ * modulus) and has a set of algorithms of that kind; a token's header only chooses among them. A
+ * JWK declares its own use. */
 #ifndef MOSAIK_JWT_H
 #define MOSAIK_JWT_H
 
@@ -39,7 +39,8 @@ int mk_jwt_keys_add(struct mk_jwt_keys *k, struct mk_str alg, struct mk_bytes ke
  * are skipped; a set with no other, or one that mixes secrets with public keys, is an error.
  * Private parts are ignored. MK_EMALFORMED, MK_EINVALID, MK_ENOTSUP. */
 int mk_jwt_keys_add_jwk(struct mk_jwt_keys *k, struct mk_bytes json, struct mk_fault *reterr);
-/** From now on only algorithms that were allowed so count. MK_ENOTSUP: no such algorithm. */
+/** Adds alg to the allowlist. After the first call only listed algorithms are accepted. MK_ENOTSUP:
+ * no such algorithm. */
 int mk_jwt_keys_allow(struct mk_jwt_keys *k, struct mk_str alg, struct mk_fault *reterr);
 
 /** Verifies a compact JWS under any key of the set that its alg fits; the payload, whatever it is,
@@ -54,14 +55,14 @@ struct mk_jwt_claim {
     struct mk_str json; /* the value as JSON text; must be equal as a JSON value */
 };
 
-/** What a token must say beside being signed. All borrowed; lists of 0 ask for nothing. */
+/** The claims that a signed token must have. All borrowed; an empty list requires nothing. */
 struct mk_jwt_policy {
     const struct mk_jwt_keys *keys;
     const struct mk_str *issuers; /* iss is one of them */
     size_t n_issuers;
     const struct mk_str *audiences; /* aud is, or holds, one of them */
     size_t n_audiences;
-    const struct mk_peer *peer; /* NULL: of nobody in particular; else sub is it in hex, */
+    const struct mk_peer *peer; /* NULL: any peer; else sub must be its hex, */
     struct mk_str subject;      /*   or this text, if p is not NULL */
     const struct mk_jwt_claim *claims;
     size_t n_claims;
@@ -72,9 +73,9 @@ struct mk_jwt_policy {
         any_audience; /* without audiences, a token that has an aud is refused unless this is set */
 };
 
-/** 0 and when it expires (UINT64_MAX: never); else MK_EREFUSED or what mk_jwt_verify returns, with
- * the reason. exp: refused from the second on that it names. nbf and iat: 30 s of skew.
- * ret_claims (may be NULL): the payload, appended. */
+/** Validates a token. Returns 0 and its expiry (UINT64_MAX: never); else MK_EREFUSED or an error of
+ * mk_jwt_verify(), with the reason. A token is refused from the second that exp names; nbf and iat
+ * allow 30 s of skew. The payload is appended to ret_claims, which may be NULL. */
 int mk_jwt_judge(const struct mk_jwt_policy *p, struct mk_bytes token, uint64_t now_ms,
                  uint64_t *ret_expires_ms, struct mk_buf *ret_claims, struct mk_fault *reterr);
 

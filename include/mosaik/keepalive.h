@@ -1,7 +1,7 @@
 /* keepalive.h - for peers with deadlines, which must notice a broken link soon.
  *
- * A connection can break without a word, as when a NAT forgets it. A peer that only reads finds out
- * when it next writes: by default with a ping after 15 s of silence. */
+ * A connection can break silently, as when a NAT forgets it. A peer that only reads finds out when
+ * it next writes: by default with a ping after 15 s of silence. */
 #ifndef MOSAIK_KEEPALIVE_H
 #define MOSAIK_KEEPALIVE_H
 

@@ -20,7 +20,7 @@ struct mk_key {
 void mk_key_from_seed(struct mk_key *ret, const uint8_t seed[32]);
 /** Wipes it. */
 void mk_key_done(struct mk_key *k);
-/** Over the message as it stands; tags are the caller's. */
+/** Signs the message as given; the caller adds any domain tag. */
 void mk_sign(const struct mk_key *k, struct mk_bytes message, struct mk_signature *ret);
 /** 0 or MK_ESIGNATURE. */
 int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct mk_signature *sig);
@@ -30,7 +30,7 @@ int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct 
 int mk_key_parse(struct mk_key *ret, struct mk_bytes file, struct mk_fault *reterr);
 void mk_key_format(const struct mk_key *k, struct mk_buf *out); /* wipe out afterwards */
 
-/** Zeroes that the compiler cannot leave out. */
+/** Zeroes memory in a way that the compiler cannot optimise away. */
 void mk_wipe(void *p, size_t n);
 /** Constant time. */
 bool mk_secret_eq(const void *a, const void *b, size_t n);

@@ -49,7 +49,7 @@ enum mk_lease_state {
 struct mk_lease_options {
     uint32_t ttl_ms; /* of a new lease */
     uint64_t id;     /* not 0: keeps this lease of ours alive instead */
-    /** The state is another one; from the loop. May be NULL, and may close the lease. */
+    /** Called from the loop when the state changes. May be NULL, and may close the lease. */
     void (*changed)(struct mk_lease *l, void *owner);
     void *owner;
 };
@@ -59,22 +59,23 @@ struct mk_lease *mk_lease_open(struct mk_bond *b, const struct mk_lease_options 
 /** Stops renewing and frees l; the lease runs out unless it is revoked. NULL is fine. */
 void mk_lease_close(struct mk_lease *l);
 uint64_t mk_lease_id(const struct mk_lease *l); /* 0 until it is granted */
-/** By the clock as it is now, also after long work outside the loop. A revocation by somebody
- * else shows at the next renewal. */
+/** The state by the current clock, so it is right even after long work outside the loop. A
+ * revocation by somebody else shows at the next renewal. */
 enum mk_lease_state mk_lease_state(const struct mk_lease *l);
 /** Blocks until it is HELD (0) or ENDED (why: MK_ENOTFOUND where it expired or was revoked). At the
- * deadline the error of the last attempt, or MK_ETIMEDOUT. With timeout_ms 0 it only tells, also in
- * a callback. */
+ * deadline it returns the error of the last attempt, or MK_ETIMEDOUT. With timeout_ms 0 it only
+ * polls, and may be called from a callback. */
 int mk_lease_wait(struct mk_lease *l, uint32_t timeout_ms, struct mk_fault *reterr);
 
-/* --- one request at a time. All block, and fail as mk_txn_commit_wait() does; MK_ENOTFOUND: the
- * lease has ended, or never was. ----------------------------------------------------------------
- */
+/* --- one request at a time ------------------------------------------------------------------- */
+/* All of these block, and fail as mk_txn_commit_wait() does. MK_ENOTFOUND: the lease has ended or
+ * never existed. */
 
-/** A new lease, which nothing keeps alive yet. MK_EREFUSED: ttl_ms is out of range; too many. */
+/** A new lease, which nothing keeps alive yet. MK_EREFUSED: ttl_ms is out of range, or there are
+ * too many leases. */
 int mk_lease_grant_wait(struct mk_bond *b, uint32_t ttl_ms, uint32_t timeout_ms,
                         struct mk_lease_info *ret, struct mk_fault *reterr);
-/** Its ttl begins anew. MK_EREFUSED: another peer holds it. */
+/** Restarts the lease's ttl. MK_EREFUSED: another peer holds it. */
 int mk_lease_keep_alive_wait(struct mk_bond *b, uint64_t id, uint32_t timeout_ms,
                              struct mk_lease_info *ret, struct mk_fault *reterr);
 /** Tells how long it has to live, and changes nothing. */
@@ -91,7 +92,7 @@ int mk_lease_list_wait(struct mk_bond *b, uint64_t after, uint32_t timeout_ms,
  */
 
 /** Blocks until the key is absent, and sets it to value under l; one that is under l already counts
- * as taken. Whoever follows the collection sees who leads. timeout_ms bounds the wait for another
+ * as taken. Any follower of the collection sees who leads. timeout_ms bounds the wait for another
  * holder, and 0 tries once; each request has 10 s of its own.
  *   0             *ret_token is the key's version, greater with each holder: a fencing token.
  *   MK_EINUSE     somebody else held it until the deadline.

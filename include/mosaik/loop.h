@@ -1,4 +1,5 @@
-/* loop.h - the real world for a program: one loop, one directory, one thread.
+/* loop.h - a program's event loop on the real operating system: one loop, one directory, one
+ * thread.
  *
  *     struct mk_env *e;
  *     if (mk_loop_open(&e, "data", &fault) != 0) ...
@@ -40,13 +41,13 @@ void mk_loop_stop(struct mk_env *e);
 void mk_loop_wake(struct mk_env *e);
 /** One turn: waits for something to happen, wait_ms_max at most, and handles it. */
 void mk_loop_turn(struct mk_env *e, uint32_t wait_ms_max);
-/** Runs turns until cond(arg) is true, which is asked after each; false when
- * timeout_ms passed before. */
+/** Runs turns until cond(arg), which is checked after each, is true. Returns false if timeout_ms
+ * passes first. */
 bool mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t timeout_ms);
-/** Calls cb from the loop at each SIGINT and SIGTERM. At most one such hook a loop. */
+/** Calls cb from the loop at each SIGINT and SIGTERM. At most one such hook per loop. */
 void mk_loop_on_signal(struct mk_env *e, void (*cb)(void *arg, int signo), void *arg);
-/** Whoever opened something on e has closed it before: a node or a network that is still open is a
- * mistake of the program, which ends with what it is. NULL is fine. */
+/** Frees the loop. Close everything on it first: a node or network that is still open is a
+ * programming error, and ends the process with a message that names it. NULL is fine. */
 void mk_loop_free(struct mk_env *e);
 
 #ifdef __cplusplus

@@ -9,14 +9,16 @@
 extern "C" {
 #endif
 
-/** How new the answer of a query must be. */
+/** How fresh the answer of a query must be. */
 enum mk_read {
-    MK_READ_WEAK = 0,   /* what the member that was asked has applied */
-    MK_READ_LINEAR = 1, /* all that was answered to anybody before it was asked: the leader lets a
-                         * majority confirm that it leads, a way there and back */
-    MK_READ_LEASE = 2,  /* the same, without asking while the leader holds a lease, in a committee
-                         * that has leases ("read_leases"); rests on clocks that run alike, within
-                         * a tenth (consensus/lease.c). Elsewhere MK_READ_LINEAR. */
+    MK_READ_WEAK = 0, /* what the member that was asked has applied */
+    /** Reflects everything acknowledged before the query: the leader confirms its leadership with a
+     * majority, in one round trip. */
+    MK_READ_LINEAR = 1,
+    /** The same, without the round trip while the leader holds a lease. It assumes clock rates
+     * within 10 % (consensus/lease.c). In a committee without "read_leases" it is
+     * MK_READ_LINEAR. */
+    MK_READ_LEASE = 2,
 };
 
 /* A commit that a command made. */

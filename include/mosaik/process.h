@@ -1,9 +1,10 @@
-/* process.h - a child process that is spoken to in texts: lines, or texts that end with a NUL.
+/* process.h - a child process that exchanges texts with its owner: lines, or texts that end with a
+ * NUL.
  *
  * The command runs under /bin/sh -c, in a process group of its own. Its standard input and output
  * are pipes to the owner; its standard error, environment and directory are the program's. The
- * group outlives neither the command's end, nor mk_process_close(), nor the program, even one that
- * is killed. In the simulated world a function stands for the command.
+ * group is ended when the command exits, on mk_process_close(), and when the program ends, even if
+ * it is killed. In the simulated world a function replaces the command.
  *
  * Callbacks come from the loop, never from inside a call, and may close the process. */
 #ifndef MOSAIK_PROCESS_H
@@ -21,7 +22,7 @@ struct mk_env;
 #define MK_PROCESS_TEXT_MAX 65536u      /* what a text_max of 0 means */
 #define MK_PROCESS_QUEUE_MAX (1u << 20) /* waiting bytes at which writes are refused */
 
-/** Memory of the caller, in place until mk_process_close(). */
+/** Caller-allocated; it must stay in place until mk_process_close(). */
 struct mk_process {
     /** A text without its separator (a line also without "\r"), lent for the call. status is 0, or
      * MK_ELIMIT when it was longer than text_max: then this is its beginning. */
@@ -29,13 +30,13 @@ struct mk_process {
     /** The command has exited and all its output was delivered: 0 if it exited with 0, else MK_EIO,
      * also when the shell did not find it. The owner still calls mk_process_close(). */
     void (*end)(struct mk_process *p, int status);
-    struct mk_env *env; /* private, as the next */
+    struct mk_env *env; /* private from here on */
     void *impl;
 };
 
 /** Starts the command.
  *
- *  command    copied. A shell reads it, so a stranger's text belongs into mk_process_write().
+ *  command    copied. A shell reads it, so send untrusted text with mk_process_write().
  *  separator  '\n' or 0, in both directions.
  *  text_max   bytes of a text of the child.
  *

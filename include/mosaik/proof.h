@@ -1,10 +1,10 @@
-/* proof.h - the answer to a look-up as bytes that anybody can judge offline.
+/* proof.h - the answer to a look-up as bytes that anybody can verify offline.
  *
  *     mk_collection_prove_wait(bond, &notes, key, 0, 5000, &bytes, &fault);         // a reader
- *     mk_proof_check(&proven, mk_buf_bytes(&bytes), &anchor, &rules, &arena, &fault);  // a judge
+ *     mk_proof_check(&proven, mk_buf_bytes(&bytes), &anchor, &rules, &arena, &fault);  // anyone
  *
- * The judge trusts its anchor, which is the reference that it would bind. Every step from there is
- * a signature or a hash:
+ * The verifier trusts its anchor, which is the reference that it would bind. Every step from there
+ * is a signature or a hash:
  *
  *     the anchor's roster, or the one in a Deployment that the anchor's operator signed
  *       -> changes of the roster -> certificate -> root of the trie -> the key, or its absence
@@ -28,16 +28,16 @@ extern "C" {
 
 MK_SEQ_DECLARE(mk_proof_chain, mk_roster_change)
 /* The first four fields give the surface id that the certificate signs. */
-#define MK_PROOF_TABLE(F, S)                                                  \
-    F(S, mk_id, stable_id)                                                    \
-    F(S, mk_u8, kind) /* enum mk_surface_kind */                              \
-    F(S, mk_name, surface)                                                    \
-    F(S, mk_text, layout)                                                     \
-    F(S, mk_opt_deployment, record) /* for a judge that knows the operator */ \
-    F(S, mk_proof_chain, chain)     /* up to the certificate's epoch */       \
-    F(S, mk_certificate, certificate)                                         \
-    F(S, mk_op_value, key)    /* of a set: the element */                     \
-    F(S, mk_opt_blob, stored) /* the value in the store; none: absent */      \
+#define MK_PROOF_TABLE(F, S)                                                     \
+    F(S, mk_id, stable_id)                                                       \
+    F(S, mk_u8, kind) /* enum mk_surface_kind */                                 \
+    F(S, mk_name, surface)                                                       \
+    F(S, mk_text, layout)                                                        \
+    F(S, mk_opt_deployment, record) /* for a verifier that knows the operator */ \
+    F(S, mk_proof_chain, chain)     /* up to the certificate's epoch */          \
+    F(S, mk_certificate, certificate)                                            \
+    F(S, mk_op_value, key)    /* of a set: the element */                        \
+    F(S, mk_opt_blob, stored) /* the value in the store; none: absent */         \
     F(S, mk_map_proof, path)
 MK_STRUCT_DECLARE(mk_proof, MK_PROOF_TABLE)
 
@@ -47,7 +47,7 @@ int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *sp
                              struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms,
                              struct mk_buf *out, struct mk_fault *reterr);
 
-/** Memory of the caller, in place until its cb or mk_proving_cancel(). */
+/** Caller-allocated; it must stay in place until its cb or mk_proving_cancel(). */
 struct mk_proving {
     /** 0 and the proof, lent; else an error of mk_collection_prove_wait(). */
     void (*cb)(struct mk_proving *p, int status, struct mk_bytes proof,
@@ -61,19 +61,19 @@ int mk_collection_prove(struct mk_bond *b, struct mk_proving *p, const struct mk
 /** No cb follows. Safe on a zeroed or finished one. */
 void mk_proving_cancel(struct mk_proving *p);
 
-/** What a judge asks of a proof besides being valid. All zero asks nothing: the caller then has to
- * look at which surface and key were proven. */
+/** What a verifier requires of a proof besides being valid. All zero asks nothing: the caller then
+ * has to look at which surface and key were proven. */
 struct mk_proof_rules {
     const struct mk_surface_spec *surface; /* NULL: any of the component */
     const struct mk_bytes *key;            /* NULL: any */
     uint64_t max_age_ms;                   /* of the certificate; 0: any */
-    uint64_t now_ms;                       /* the judge's clock, unix; used with max_age_ms */
+    uint64_t now_ms;                       /* unix time; used with max_age_ms */
 };
 
 /** What a valid proof says. */
 struct mk_proven {
     struct mk_id stable_id, deployment;
-    struct mk_surface_spec surface; /* its types are built of the layout */
+    struct mk_surface_spec surface; /* its types are built from the layout */
     struct mk_str layout;
     struct mk_bytes key;
     bool present;
@@ -84,10 +84,10 @@ struct mk_proven {
     uint64_t epoch;        /* of the roster that signed */
 };
 
-/** Judges a proof, given as bytes or as their hex digits. Pure. rules may be NULL. *ret is lent
+/** Verifies a proof, given as bytes or as their hex digits. Pure. rules may be NULL. *ret is lent
  * from proof and arena. 0              valid, of presence or of absence: see ret->present.
- *   MK_EMALFORMED  it is no proof; MK_ELIMIT: it is too large.
- *   MK_EREFUSED    it is of another component, deployment, content, surface or key.
+ *   MK_EMALFORMED  it is not a proof; MK_ELIMIT: it is too large.
+ *   MK_EREFUSED    it is for another component, deployment, content, surface or key.
  *   MK_ESIGNATURE  a signature or a hash does not hold; reterr says which.
  *   MK_ESTALE      it is valid, but older than the rules allow.
  *   MK_EINVALID    the anchor has neither a roster nor an operator. */

@@ -9,8 +9,8 @@ extern "C" {
 #endif
 
 /** Appends a quote of `data`, from the source that the bond's network was opened with, or else from
- * configfs-tsm. It blocks. Let data be a hash under a tag of the service and never a stranger's
- * choice, because quotes also attest links. MK_ENOTFOUND: this is no TDX guest; MK_EIO;
+ * configfs-tsm. It blocks. data must be a hash under a tag of the service and never a stranger's
+ * choice, because quotes also attest links. MK_ENOTFOUND: this is not a TDX guest; MK_EIO;
  * MK_ETIMEDOUT. */
 int mk_bond_quote_wait(struct mk_bond *b, const uint8_t data[64], struct mk_buf *out,
                        uint32_t timeout_ms, struct mk_fault *reterr);

@@ -6,8 +6,8 @@
  * text of the specification. A line F(S, mk_u64, epoch) of MK_X_TABLE is the field
  * `mk_u64_d epoch` of struct mk_x, and X's encoding has them in that order; an option
  * is { bool some; T v; }, a seq { const T *v; size_t n; } (datum.h, "Reading a table"). What a
- * table cannot say (who must have signed, which fields go together) is checked by whoever judges
- * the record; the few such rules that need nothing else are the functions at the end. */
+ * table cannot say (who must have signed, which fields go together) is checked by the code that
+ * verifies the record; the few such rules that need nothing else are the functions at the end. */
 #ifndef MOSAIK_RECORDS_H
 #define MOSAIK_RECORDS_H
 
@@ -25,7 +25,7 @@ extern "C" {
 #define MK_JWT_ISSUER_MAX 256u           /* bytes of a JWT issuer */
 #define MK_ADDRESS_MAX 320u              /* bytes of "<peer hex>@host:port" */
 #define MK_ADDRESSES_MAX 64u             /* addresses of a Deployment */
-#define MK_HEADS_MAX 64u                 /* heads of a RosterChange: one a surface */
+#define MK_HEADS_MAX 64u                 /* heads of a RosterChange: one per surface */
 #define MK_OPERATORS_MAX 65536u          /* operators of a Founding */
 #define MK_PROOF_DEPTH_MAX 256u          /* siblings of a MapProof */
 #define MK_CLAIMS_MAX 4096u              /* bytes of a ticket's claims */
@@ -44,7 +44,7 @@ MK_SEQ_DECLARE(mk_peer_list, mk_peer)
 
 #define MK_PEER_SIGNATURE_TABLE(F, S)              \
     F(S, mk_peer, peer)           /* who signed */ \
-    F(S, mk_signature, signature) /* over what the record around it says */
+    F(S, mk_signature, signature) /* the enclosing record defines the message */
 MK_STRUCT_DECLARE(mk_peer_signature, MK_PEER_SIGNATURE_TABLE)
 /** Sorted by peer, distinct peers, up to MK_ROSTER_MAX. */
 MK_SEQ_DECLARE(mk_peer_signatures, mk_peer_signature)
@@ -73,10 +73,10 @@ MK_STRUCT_DECLARE(mk_head, MK_HEAD_TABLE)
 /** Of one deployment and epoch: sorted by the encoding, which is by surface. */
 MK_SEQ_DECLARE(mk_heads, mk_head)
 
-#define MK_ROSTER_CHANGE_TABLE(F, S)                                        \
-    F(S, mk_roster, roster)       /* the next one, epoch + 1 */             \
-    F(S, mk_heads, heads)         /* the old epoch's last, one a surface */ \
-    F(S, mk_peer_signatures, old) /* of a majority of the old roster */     \
+#define MK_ROSTER_CHANGE_TABLE(F, S)                                          \
+    F(S, mk_roster, roster)       /* the next one, epoch + 1 */               \
+    F(S, mk_heads, heads)         /* the old epoch's last, one per surface */ \
+    F(S, mk_peer_signatures, old) /* of a majority of the old roster */       \
     F(S, mk_peer_signatures, new) /* of a majority of the next one */
 MK_STRUCT_DECLARE(mk_roster_change, MK_ROSTER_CHANGE_TABLE)
 
@@ -92,10 +92,9 @@ MK_SEQ_DECLARE(mk_siblings, mk_id)
     F(S, mk_id, value) /* H(pc(V)) */
 MK_STRUCT_DECLARE(mk_map_leaf, MK_MAP_LEAF_TABLE)
 MK_OPTION_DECLARE(mk_opt_map_leaf, mk_map_leaf)
-#define MK_MAP_PROOF_TABLE(F, S)                             \
-    F(S, mk_siblings, siblings) /* hashes beside the path */ \
-    F(S, mk_opt_map_leaf,                                    \
-      other) /* absent key: the leaf that stands in its place; none: nothing does */
+#define MK_MAP_PROOF_TABLE(F, S)                              \
+    F(S, mk_siblings, siblings)  /* hashes beside the path */ \
+    F(S, mk_opt_map_leaf, other) /* for an absent key: the leaf at its position, if any */
 MK_STRUCT_DECLARE(mk_map_proof, MK_MAP_PROOF_TABLE)
 
 /* --- deployments and founding ------------------------------------------------- */
@@ -108,7 +107,7 @@ MK_STRUCT_DECLARE(mk_map_proof, MK_MAP_PROOF_TABLE)
     F(S, mk_roster, roster)       /* the first one */                            \
     F(S, mk_addresses, addresses) /* of its peers; hints, not folded anywhere */ \
     F(S, mk_peer, operator)       /* who signs this */                           \
-    F(S, mk_signature, signature) /* over all before it */
+    F(S, mk_signature, signature) /* over all fields above */
 MK_STRUCT_DECLARE(mk_deployment, MK_DEPLOYMENT_TABLE)
 
 /** In roster order, up to MK_ROSTER_MAX. */
@@ -124,7 +123,7 @@ MK_SEQ_DECLARE(mk_member_operators, mk_member_operator)
     F(S, mk_roster, roster)              /* the first one, epoch 1 */                          \
     F(S, mk_raft_ids, raft_ids)          /* in roster order; of the disks it was founded on */ \
     F(S, mk_member_operators, operators) /* of catalogue entries; filled for Atlas alone */    \
-    F(S, mk_opt_peer, default_operator)  /* of all others, and of rosters */
+    F(S, mk_opt_peer, default_operator)  /* for all other entries, and for rosters */
 MK_STRUCT_DECLARE(mk_founding, MK_FOUNDING_TABLE)
 
 #define MK_ADVANCE_TABLE(F, S)            \
@@ -141,7 +140,7 @@ MK_OPTION_DECLARE(mk_opt_map_op_value, mk_map_op_value)
 
 #define MK_MAP_INSERT_TABLE(F, S) \
     F(S, mk_map_op_key, key)      \
-    F(S, mk_map_op_value, value) /* the one before is replaced */
+    F(S, mk_map_op_value, value) /* replaces any previous value */
 MK_STRUCT_DECLARE(mk_map_insert_op, MK_MAP_INSERT_TABLE)
 #define MK_MAP_REMOVE_TABLE(F, S) F(S, mk_map_op_key, key)
 MK_STRUCT_DECLARE(mk_map_remove_op, MK_MAP_REMOVE_TABLE)
@@ -162,9 +161,9 @@ MK_STRUCT_DECLARE(mk_map_many_op, MK_MAP_MANY_TABLE)
 
 #define MK_MAP_OP_TABLE(F, S)                                                                     \
     F(S, Insert, 0, mk_map_insert_op, insert)               /* a key is set */                    \
-    F(S, Remove, 1, mk_map_remove_op, remove)               /* a key goes */                      \
+    F(S, Remove, 1, mk_map_remove_op, remove)               /* a key is removed */                \
     F(S, CompareSet, 2, mk_map_compare_set_op, compare_set) /* set, if it is what was expected */ \
-    F(S, Clear, 3, mk_unit, clear)                          /* all keys go */                     \
+    F(S, Clear, 3, mk_unit, clear)                          /* all keys are removed */            \
     F(S, Many, 4, mk_map_many_op, many)                     /* several keys, one commit */
 MK_ENUM_DECLARE(mk_map_op, MK_MAP_OP_TABLE)
 
@@ -188,7 +187,7 @@ MK_ENUM_DECLARE(mk_retirement_instant, MK_RETIREMENT_INSTANT_TABLE)
     F(S, Rotation, 0, mk_unit, rotation)          /* another one follows: replacement */   \
     F(S, Retired, 1, mk_unit, retired)            /* nothing follows */                    \
     F(S, OperatorExit, 2, mk_unit, operator_exit) /* the operator goes, nothing follows */ \
-    F(S, Emergency, 3, mk_unit, emergency)        /* at once; either */
+    F(S, Emergency, 3, mk_unit, emergency)        /* at once; replacement optional */
 MK_ENUM_DECLARE(mk_retirement_reason, MK_RETIREMENT_REASON_TABLE)
 
 enum mk_component_kind {
@@ -197,13 +196,13 @@ enum mk_component_kind {
     MK_COMPONENT_MODULE = 2,
     MK_COMPONENT_COALITION = 3,
 };
-#define MK_COMPONENT_REF_TABLE(F, S)                       \
-    F(S, mk_u8, kind) /* enum mk_component_kind */         \
-    F(S, mk_name, role)                                    \
-    F(S, mk_id, stable_id)                                 \
-    F(S, mk_opt_id, content_hash) /* a pin */              \
-    F(S, mk_opt_id, deployment)   /* this very one */      \
-    F(S, mk_opt_id, coalition)    /* kind module: whose */ \
+#define MK_COMPONENT_REF_TABLE(F, S)                         \
+    F(S, mk_u8, kind) /* enum mk_component_kind */           \
+    F(S, mk_name, role)                                      \
+    F(S, mk_id, stable_id)                                   \
+    F(S, mk_opt_id, content_hash) /* a pin */                \
+    F(S, mk_opt_id, deployment)   /* one exact deployment */ \
+    F(S, mk_opt_id, coalition)    /* a module's coalition */ \
     F(S, mk_opt_peer, operator)   /* who signs its Deployments */
 MK_STRUCT_DECLARE(mk_component_ref, MK_COMPONENT_REF_TABLE)
 MK_OPTION_DECLARE(mk_opt_component_ref, mk_component_ref)
@@ -216,14 +215,14 @@ MK_STRUCT_DECLARE(mk_retirement_marker, MK_RETIREMENT_MARKER_TABLE)
 
 /* --- admission -------------------------------------------------------------------- */
 
-#define MK_MEASUREMENTS_TABLE(F, S)                                  \
-    F(S, mk_b48, mr_td)            /* the image; must be equal */    \
-    F(S, mk_opt_b48, mr_config_id) /* the rest: none, any will do */ \
-    F(S, mk_opt_b48, mr_owner)                                       \
-    F(S, mk_opt_b48, mr_owner_config)                                \
-    F(S, mk_opt_b48, rtmr0)                                          \
-    F(S, mk_opt_b48, rtmr1)                                          \
-    F(S, mk_opt_b48, rtmr2)                                          \
+#define MK_MEASUREMENTS_TABLE(F, S)                                           \
+    F(S, mk_b48, mr_td)            /* the image; must be equal */             \
+    F(S, mk_opt_b48, mr_config_id) /* this and the rest: unchecked if none */ \
+    F(S, mk_opt_b48, mr_owner)                                                \
+    F(S, mk_opt_b48, mr_owner_config)                                         \
+    F(S, mk_opt_b48, rtmr0)                                                   \
+    F(S, mk_opt_b48, rtmr1)                                                   \
+    F(S, mk_opt_b48, rtmr2)                                                   \
     F(S, mk_opt_b48, rtmr3)
 MK_STRUCT_DECLARE(mk_measurements, MK_MEASUREMENTS_TABLE)
 MK_OPTION_DECLARE(mk_opt_measurements, mk_measurements)
@@ -250,9 +249,7 @@ MK_STRUCT_DECLARE(mk_clause_jwt, MK_CLAUSE_JWT_TABLE)
     F(S, mk_id, organism)   /* stable id: its map `scores` */ \
     F(S, mk_u16, floor_bps) /* basis points, up to 10000 */
 MK_STRUCT_DECLARE(mk_clause_reputation, MK_CLAUSE_REPUTATION_TABLE)
-#define MK_CLAUSE_ORGANISM_TABLE(F, S)                        \
-    F(S, mk_id, organism) /* stable id: its map `settlements` \
-                           */
+#define MK_CLAUSE_ORGANISM_TABLE(F, S) F(S, mk_id, organism) /* stable id; map `settlements` */
 MK_STRUCT_DECLARE(mk_clause_organism, MK_CLAUSE_ORGANISM_TABLE)
 #define MK_CLAUSE_MODULE_TABLE(F, S) F(S, mk_id, module) /* module_id */
 MK_STRUCT_DECLARE(mk_clause_module, MK_CLAUSE_MODULE_TABLE)
@@ -298,9 +295,9 @@ MK_STRUCT_DECLARE(mk_acl_composition, MK_ACL_COMPOSITION_TABLE)
 MK_STRUCT_DECLARE(mk_evidence_pointer, MK_EVIDENCE_POINTER_TABLE)
 MK_OPTION_DECLARE(mk_opt_evidence_pointer, mk_evidence_pointer)
 
-#define MK_ALMANAC_RANGE_TABLE(F, S)                                         \
-    F(S, mk_id, almanac) /* module_id; ticks mean something with it alone */ \
-    F(S, mk_u64, start)  /* seq */                                           \
+#define MK_ALMANAC_RANGE_TABLE(F, S)                                          \
+    F(S, mk_id, almanac) /* module_id of the Almanac that counts the ticks */ \
+    F(S, mk_u64, start)  /* seq */                                            \
     F(S, mk_u64, end)    /* seq; not before start */
 MK_STRUCT_DECLARE(mk_almanac_range, MK_ALMANAC_RANGE_TABLE)
 
@@ -334,11 +331,11 @@ MK_STRUCT_DECLARE(mk_ticket_revocations, MK_TICKET_REVOCATIONS_TABLE)
  * is known. MK_EMALFORMED with the rule. */
 int mk_retirement_marker_check(const struct mk_retirement_marker *m, struct mk_fault *reterr);
 
-/** end is not before start. */
+/** Checks that end is not before start. */
 int mk_almanac_range_check(const struct mk_almanac_range *r, struct mk_fault *reterr);
 
-/** Each clause's own rules beside its shape: a known algorithm and the length of its key,
- * a floor up to 10000, a known attestation level. MK_EMALFORMED with the clause's number. */
+/** Checks each clause beyond its shape: a known algorithm and the length of its key, a floor up to
+ * 10000, a known attestation level. MK_EMALFORMED with the clause's number. */
 int mk_acl_check(const struct mk_acl_composition *acl, struct mk_fault *reterr);
 
 /** The ladder (spec/identity.md); what each level must show is in docs/attestation.md. */

@@ -1,8 +1,8 @@
 /* replay.h - a component's log, applied again without its group.
  *
- * The directory of a member is read and left as it is; the member may be running. What
- * is stored begins with a snapshot where the log was cut. The last entries may be such
- * that were never committed: a log on one disk does not know. */
+ * The directory of a member is read and left as it is; the member may be running. A compacted log
+ * begins with a snapshot. The last entries may never have been committed, which one disk alone
+ * cannot tell. */
 #ifndef MOSAIK_REPLAY_H
 #define MOSAIK_REPLAY_H
 
@@ -67,7 +67,7 @@ bool mk_replay_differ(const struct mk_replay *a, const struct mk_replay *b,
 struct mk_replay_cite {
     uint64_t entry;
     struct mk_evidence_pointer pointer;
-    bool resolved; /* by what came beside the command; else the command was refused */
+    bool resolved; /* by the attached evidence; if not, the command was refused */
     char why[96];  /* why not */
 };
 size_t mk_replay_cites(const struct mk_replay *r, const struct mk_replay_cite **ret); /* lent */
@@ -76,8 +76,8 @@ const struct mk_id *mk_replay_stable_id(const struct mk_replay *r);
 /** The hash of the commit that this log makes at an index. MK_ENOTFOUND: it is not stored. */
 int mk_replay_commit(const struct mk_replay *r, struct mk_id *ret, const struct mk_id *surface,
                      uint64_t index);
-/** Did this log make that commit? 0 and its index. MK_ENOTFOUND: no. MK_ESTALE: what is stored
- * begins at *ret_index, after the surface's first commit, and it is not among it. MK_EINVALID: no
+/** Did this log make that commit? 0 and its index. MK_ENOTFOUND: no. MK_ESTALE: the stored history
+ * begins at *ret_index, after the surface's first commit, and does not contain it. MK_EINVALID: no
  * such surface. */
 int mk_replay_find(const struct mk_replay *r, const struct mk_id *surface,
                    const struct mk_id *commit, uint64_t *ret_index);

@@ -1,4 +1,4 @@
-/* roster.h - who is of a committee, and whether one roster follows another. Pure, so machines may
+/* roster.h - committee membership, and whether one roster follows another. Pure, so machines may
  * call it. */
 #ifndef MOSAIK_ROSTER_H
 #define MOSAIK_ROSTER_H

@@ -10,7 +10,7 @@ extern "C" {
 #endif
 
 /** Verifies an ECDSA signature over the SHA-256 of message; key and signature are DER.
- * MK_EINVALID: key is no elliptic-curve key; MK_ESIGNATURE. */
+ * MK_EINVALID: key is not an elliptic-curve key; MK_ESIGNATURE. */
 int mk_spki_ecdsa_verify(struct mk_bytes key, struct mk_bytes message, struct mk_bytes signature);
 
 #ifdef __cplusplus

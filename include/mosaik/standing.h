@@ -1,17 +1,17 @@
 /* standing.h - what other components certify of a peer, for the clauses ReputationFloor and
  * MarketSettlement (ticket.h).
  *
- * The clause names an organism by its stable id. That organism publishes a map of cards, one a
- * peer, and a member that judges by it follows the map as any reader does: what counts is what
- * a majority of that organism's roster has signed. A card says itself until when it counts.
+ * The clause names an organism by its stable id. That organism publishes a map of cards, one per
+ * peer, and a member that judges by it follows the map as any reader does: what counts is what a
+ * majority of that organism's roster has signed. A card carries its own expiry.
  *
  *   clause             surface          key    card
  *   ReputationFloor    map scores       peer   Score{score_bps:u16,valid_until_ms:u64}
  *   MarketSettlement   map settlements  peer   Settlement{evidence:id,valid_until_ms:u64}
  *
- * Admitted is who has a card that counts now, with score_bps at or above the floor; it is judged
- * again when the card ends, and every MK_STANDING_AGAIN_MS, so that a score that fell ends bonds.
- */
+ * A peer is admitted if it has an unexpired card, with score_bps at or above the floor; it is
+ * judged again when the card ends, and every MK_STANDING_AGAIN_MS, so that a score that fell ends
+ * bonds. */
 #ifndef MOSAIK_STANDING_H
 #define MOSAIK_STANDING_H
 
@@ -35,14 +35,14 @@ MK_STRUCT_DECLARE(mk_score, MK_SCORE_TABLE)
     F(S, mk_u64, valid_until_ms) /* unix */
 MK_STRUCT_DECLARE(mk_settlement, MK_SETTLEMENT_TABLE)
 
-/** The surfaces, for organisms that publish them and for whoever follows. */
+/** The surfaces, for organisms that publish them and for their readers. */
 extern const struct mk_surface_spec mk_scores_spec, mk_settlements_spec;
 
 /* --- the evaluator of a network handle ------------------------------------------------------- */
 
-/** An organism that clauses may name; copied. This agent's components and streams judge by what it
- * certifies from then on; nothing is followed before a clause asks. 0, also when it is known;
- * MK_ELIMIT; what mk_bond_open returns. */
+/** Registers an organism that clauses may name; copied. This agent's components and streams judge
+ * by what it certifies from then on; nothing is followed before a clause asks. 0, also when it is
+ * known; MK_ELIMIT; what mk_bond_open returns. */
 int mk_network_follow(struct mk_network *n, const struct mk_reference *organism,
                       struct mk_fault *reterr);
 /** One clause and one bearer; lent for the call. */
@@ -62,9 +62,9 @@ struct mk_evaluator {
     void (*free)(struct mk_evaluator *e);
     struct mk_evaluator *next; /* private */
 };
-/** This agent's gates ask it from now on; taken. */
+/** Adds an evaluator, which this agent's gates consult from now on; taken. */
 void mk_network_add_evaluator(struct mk_network *n, struct mk_evaluator *e);
-/** What a gate of one's own takes; lent until the network closes. */
+/** The value for `standing` of a custom gate; lent until the network closes. */
 struct mk_standing *mk_network_standing(struct mk_network *n);
 
 #ifdef __cplusplus

@@ -14,7 +14,7 @@ extern "C" {
 
 struct mk_survey;
 
-/** A survey of no committee yet; given. n is borrowed. */
+/** An empty survey; given. n is borrowed. */
 struct mk_survey *mk_survey_new(struct mk_network *n);
 void mk_survey_free(struct mk_survey *s); /* NULL is fine */
 /** Adds the committee of a component; r is copied. Committees are numbered from 0. */

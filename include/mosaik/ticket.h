@@ -22,8 +22,8 @@ struct mk_bearer {
     size_t n_tickets;
 };
 
-/** What an issuer's root stands for: its roster of the named epoch.
- * Returns NULL when it is not known ("issuer unknown"); lent for the evaluation. */
+/** Looks up the roster of an issuer's root for an epoch. Returns NULL when it is not known ("issuer
+ * unknown"); lent for the evaluation. */
 struct mk_issuers {
     const struct mk_roster *(*roster)(struct mk_issuers *i, const struct mk_id *root,
                                       uint64_t epoch);
@@ -44,15 +44,15 @@ struct mk_evidence {
     unsigned level;                  /* GOOD: enum mk_attestation_level, TdxLocal and up */
     bool undecided;                  /* GOOD: a higher level may still come */
     struct mk_measurements measured; /* GOOD: every register */
-    uint64_t from_ms;                /* what it rests on counts from then on; BAD: 0, or why */
-    uint64_t expires_ms;             /* GOOD: what it rests on has ended by then */
-    char reason[256];                /* BAD: why; GOOD: why it is no higher level */
+    uint64_t from_ms;                /* when its inputs become valid; may be 0 if BAD */
+    uint64_t expires_ms;             /* GOOD: when its inputs expire */
+    char reason[256];                /* BAD: why; GOOD: why the level is not higher */
 };
 
 /** "pending", "refused", or the name of its level. */
 const char *mk_evidence_name(const struct mk_evidence *e);
 
-/** Who verifies quotes on this node (docs/attestation.md). */
+/** This node's quote verifier (docs/attestation.md). */
 struct mk_attestation {
     /** The evidence of a peer, lent until the loop is entered again. Asks the peer for a
      * quote when that was not done on this link yet. NULL: there is no link to it. */
@@ -70,8 +70,8 @@ struct mk_standing {
     struct mk_evaluator *evaluators; /* of the clauses that name a module; may be NULL */
 };
 
-/** HOST is the other direction: a client judges the member that serves it, by the clause
- * that speaks of it (VerifyPeerTdx, PeerTdxInSet). */
+/** HOST is the other direction: a client judges the member that serves it, by the clauses about
+ * hosts (VerifyPeerTdx, PeerTdxInSet). */
 enum mk_scope { MK_SCOPE_COMMITTEE, MK_SCOPE_WRITE, MK_SCOPE_READ, MK_SCOPE_HOST };
 
 struct mk_gate {
@@ -89,19 +89,19 @@ struct mk_verdict {
     bool pending;    /* not admitted yet: evidence is on its way, ask again */
     unsigned clause; /* index of the refusing clause */
     uint64_t expires_ms;
-    uint64_t again_ms; /* refused: time alone may heal it; judge again then (UINT64_MAX: no) */
+    uint64_t again_ms; /* if refused: when time alone may change that (UINT64_MAX: never) */
     char reason[256];  /* "clause 1 RecogniseOwnIssuer: ticket expired at ..." */
 };
 
 /** Judges a bearer for a scope. OPEN admits everyone; a reader passes unless the
- * ACL holds GateReaders. RequireTdx, TdxInSet and AttestationFloor ask whoever comes for a
- * quote, VerifyPeerTdx and PeerTdxInSet whoever serves: committee peers of each other, clients of
- * members. ReputationFloor and MarketSettlement ask the named organism's certified cards. Clauses
- * that name a Compute module ask its evaluator, or refuse. now_ms is unix time; skew of 30 s
- * on nbf only. */
+ * ACL holds GateReaders. RequireTdx, TdxInSet and AttestationFloor require a quote from the peer
+ * that connects. VerifyPeerTdx and PeerTdxInSet require one from the peer that serves: committee
+ * peers check each other, and clients check members. ReputationFloor and MarketSettlement ask the
+ * named organism's certified cards. Clauses that name a Compute module ask its evaluator, or
+ * refuse. now_ms is unix time; skew of 30 s on nbf only. */
 void mk_gate_judge(const struct mk_gate *g, struct mk_verdict *ret, const struct mk_bearer *bearer,
                    enum mk_scope scope, uint64_t now_ms);
-/** Does a verdict of this scope rest on a quote? */
+/** Does a verdict of this scope depend on a quote? */
 bool mk_gate_wants_quote(const struct mk_acl_composition *acl, enum mk_scope scope);
 /** Asks for the evidence that a verdict will want; false while it is on its way. */
 bool mk_gate_prepare(const struct mk_gate *g, const struct mk_peer *peer, enum mk_scope scope);
@@ -109,7 +109,7 @@ bool mk_gate_prepare(const struct mk_gate *g, const struct mk_peer *peer, enum m
 /* --- tickets themselves -------------------------------------------------------- */
 
 #define MK_TICKET_MAX 8192u /* bytes of pc(Ticket) */
-#define MK_TICKETS_MAX 8u   /* a bearer may show */
+#define MK_TICKETS_MAX 8u   /* that a bearer may show */
 #define MK_TICKET_DAYS_MAX 90u
 
 struct mk_claims {
@@ -121,8 +121,8 @@ struct mk_claims {
     uint8_t jti[16];
 };
 
-/** The claims JSON, canonical key order; and back, strictly (all keys required,
- * no others, exp - iat at most 90 days). */
+/** Formats claims as JSON in canonical key order, and parses them strictly (all keys required, no
+ * others, exp - iat at most 90 days). */
 void mk_claims_format(const struct mk_claims *c, struct mk_buf *out);
 int mk_claims_parse(struct mk_claims *ret, struct mk_bytes json, struct mk_fault *reterr);
 
@@ -134,16 +134,15 @@ int mk_ticket_build(struct mk_buf *out, const struct mk_id *root, uint64_t epoch
                     struct mk_bytes claims, const struct mk_peer_signature *shares, size_t n,
                     struct mk_fault *reterr);
 
-/** Checks a ticket whole: class, decoding, epoch's roster, majority of valid
- * signatures, iss, aud, sub, times, scope. 0 and the claims, or MK_EREFUSED with
- * the reason. */
+/** Checks all of a ticket: class, decoding, epoch's roster, majority of valid signatures, iss, aud,
+ * sub, times, scope. 0 and the claims, or MK_EREFUSED with the reason. */
 int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_issuers *issuers,
                     const struct mk_id *root, const struct mk_id *aud, const struct mk_peer *sub,
                     enum mk_scope scope, uint64_t now_ms, struct mk_fault *reterr);
 
-/** A JWT (compact JWS) against the clause RequireJwt: ES256, ES256K, ES384, ES512,
- * EdDSA; alg must be the clause's; aud = stable id hex, sub = peer hex; exp
- * required, nbf honoured. class of such a Ticket: id("jwt"); its data is the token. */
+/** Checks a JWT (compact JWS) against the clause RequireJwt: ES256, ES256K, ES384, ES512, EdDSA;
+ * alg must be the clause's; aud = stable id hex, sub = peer hex; exp required, nbf honoured. class
+ * of such a Ticket: id("jwt"); its data is the token. */
 int mk_jwt_check(struct mk_bytes token, struct mk_str issuer, struct mk_str algorithm,
                  struct mk_bytes key, const struct mk_id *aud, const struct mk_peer *sub,
                  uint64_t now_ms, uint64_t *ret_exp_ms, struct mk_fault *reterr);

@@ -1,5 +1,5 @@
 /* transaction.h - if these comparisons hold, then these steps, else those: over any surfaces of one
- * component of collections (collection.h), whole or not at all. docs/transactions.md has the rules.
+ * component of collections (collection.h), atomically. docs/transactions.md has the rules.
  *
  *     struct mk_txn *t = mk_txn_new();
  *     mk_txn_if(t, &stock, key, MK_TXN_KEY_VERSION, MK_TXN_EQUAL, seen);
@@ -53,8 +53,9 @@ MK_SEQ_DECLARE(mk_txn_step_results, mk_txn_step_result)
     F(S, mk_txn_step_results, steps) /* one for each step of that branch */
 MK_STRUCT_DECLARE(mk_txn_result, MK_TXN_RESULT_TABLE)
 
-/* --- building. Specs are borrowed until mk_txn_free(), all else is copied. The first mistake (a
- * limit, an op of another shape) is kept, and reported when the transaction is sent. ---------- */
+/* --- building -------------------------------------------------------------------------------- */
+/* Specs are borrowed until mk_txn_free(); everything else is copied. The first mistake (a limit, an
+ * op for another shape) is kept, and reported when the transaction is sent. */
 
 struct mk_txn;
 

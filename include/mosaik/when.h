@@ -10,22 +10,21 @@
  *
  * A condition is a tree: leaves look at one object, inner nodes combine. It may be waited
  * for, started and stopped as often as wanted. Nothing polls: each object says when it
- * changed, and the tree is looked at once in that turn of the loop, however much changed.
+ * changed, and the tree is evaluated once in that turn of the loop, however much changed.
  *
- * Two sorts of leaves. A *level* holds or does not: online, reaches, subscribed, tagged,
- * offered, a
- * window. An *event* (updated, appended, received) is latched from mk_when_start() or the
- * beginning of mk_when_wait() on, and let go again when the whole condition was met: then
- * it waits for the next one.
+ * There are two sorts of leaves. A *level* holds or does not: online, reaches, subscribed, tagged,
+ * offered, a window. An *event* (updated, appended, received) is latched from mk_when_start() or
+ * the beginning of mk_when_wait() on, and cleared when the whole condition is met: then it waits
+ * for the next one.
  *
- * A feed without callbacks keeps the items that came in a queue, and none come while that is
- * full (feed.h). So items that wait there count as well: for mk_when_appended() each once, from the
- * beginning of the wait on; for a window by when they came. Where none of a full queue passes, the
- * time-out says that they are to be taken first.
+ * A feed without callbacks queues its items, and receives none while the queue is full (feed.h).
+ * Queued items count too: for mk_when_appended() each counts once, from the start of the wait, and
+ * a window uses their arrival times. If no item of a full queue passes the filter, the timeout's
+ * message says to take them first.
  *
- * An object may go before its conditions: from then on its leaves never hold (so "not
- * online" does), and a wait for what can never be ends with MK_ECLOSED. Filters and
- * predicates are called from inside the loop: they look, and call nothing. */
+ * An object may be closed before its conditions: from then on its leaves never hold (so "not
+ * online" does), and a wait that can never succeed ends with MK_ECLOSED. Filters and predicates are
+ * called from inside the loop: they may only inspect their arguments. */
 #ifndef MOSAIK_WHEN_H
 #define MOSAIK_WHEN_H
 
@@ -42,9 +41,9 @@ struct mk_when; /* given by its maker; mk_when_free() */
 
 /* --- use ------------------------------------------------------------------------------- */
 
-/** cb(w, true, arg) in a later turn when it is met, which may be at once, and whenever it is met
- * again; cb(w, false, arg) when a level ceases to hold. Everything is allowed in cb, mk_when_free()
- * too. Starting again forgets what was latched. Only for the root of a tree. */
+/** Calls cb(w, true, arg) in a later turn when the condition is met, which may be at once, and
+ * whenever it is met again; cb(w, false, arg) when a level ceases to hold. Everything is allowed in
+ * cb, mk_when_free() too. Starting again forgets what was latched. Only for the root of a tree. */
 void mk_when_start(struct mk_when *w, void (*cb)(struct mk_when *w, bool met, void *arg),
                    void *arg);
 void mk_when_stop(struct mk_when *w); /* safe on one that is not started */
@@ -55,16 +54,16 @@ bool mk_when_holds(const struct mk_when *w);
 int mk_when_wait(struct mk_when *w, uint32_t timeout_ms, struct mk_fault *reterr);
 /** Continues a wait that timed out: the events that it has latched still count. */
 int mk_when_resume(struct mk_when *w, uint32_t timeout_ms, struct mk_fault *reterr);
-/** From a filter or predicate that cannot go on: the mk_when_wait() that runs for the tree of w
- * ends with MK_ECANCELED. Without one, nothing. */
+/** For a filter or predicate that cannot go on: the mk_when_wait() that runs for the tree of w ends
+ * with MK_ECANCELED. It does nothing if no wait is running. */
 void mk_when_interrupt(struct mk_when *w);
-/** What it waits for and how far that is, in words; appended. */
+/** Appends a description of what it waits for and of its progress. */
 void mk_when_explain(const struct mk_when *w, struct mk_buf *out);
 void mk_when_free(struct mk_when *w); /* the whole tree; NULL is fine */
 
 /* --- combining ---------------------------------------------------------------------------- */
 
-/** Take their operands. n is 1 .. MK_WHEN_OPERANDS_MAX. */
+/** These take ownership of their operands. n is 1 .. MK_WHEN_OPERANDS_MAX. */
 struct mk_when *mk_when_all(struct mk_when *const *v, size_t n);
 struct mk_when *mk_when_any(struct mk_when *const *v, size_t n);
 struct mk_when *mk_when_not(struct mk_when *w);
@@ -81,7 +80,7 @@ struct mk_when *mk_when_bound(struct mk_bond *b);         /* at least one member
 struct mk_when *mk_when_online(struct mk_collection *c);  /* verified state is there */
 struct mk_when *mk_when_updated(struct mk_collection *c); /* event: its next version */
 struct mk_when *mk_when_reaches(struct mk_collection *c, uint64_t version); /* or beyond */
-/** Online, and pred(view, arg) says so. */
+/** Holds while the collection is online and pred(view, arg) is true. */
 struct mk_when *mk_when_state(struct mk_collection *c,
                               bool (*pred)(const struct mk_view *v, void *arg), void *arg);
 
@@ -105,14 +104,14 @@ struct mk_when *mk_when_feed_window(struct mk_feed *f, const struct mk_when_wind
 /** Event: an item of a producer that passes the filter. */
 struct mk_when *mk_when_received(struct mk_consumer *c,
                                  bool (*filter)(struct mk_bytes item, void *arg), void *arg);
-/** As mk_when_feed_window(), of a producer's items. */
+/** As mk_when_feed_window(), for a producer's items. */
 struct mk_when *mk_when_consumer_window(struct mk_consumer *c, const struct mk_when_window *o);
 struct mk_when *mk_when_consuming(struct mk_consumer *c); /* subscribed to its producer */
 /** The same over several producers of one stream. */
 struct mk_when *mk_when_gathered(struct mk_gather *g, unsigned n); /* subscribed to at least n */
 struct mk_when *mk_when_gather_received(struct mk_gather *g,
                                         bool (*filter)(struct mk_bytes item, void *arg), void *arg);
-/** As mk_when_feed_window(), of all of them together. */
+/** As mk_when_feed_window(), for all of them together. */
 struct mk_when *mk_when_gather_window(struct mk_gather *g, const struct mk_when_window *o);
 
 /* --- producers, discovery, members

@@ -1,12 +1,11 @@
-/* witness.h - which quotes of others a node believes, and which it shows of itself
- * (docs/attestation.md).
+/* witness.h - which quotes a node accepts from others, and which it presents (docs/attestation.md).
  *
  *   ours:    a source (configfs-tsm, or the emulator) --> a quote for each bond that asks
  *   theirs:  quote --> root, collateral, policy --> evidence --> clauses of an ACL
  *
  * A quote is asked for when a clause first wants one of a peer, with a fresh nonce; its
  * report data is H("mosaik.quote.v1|" || the peer's key || our key || nonce || what both ends
- * of the TLS channel share) and 32 zero bytes. It is verified once a link, on a thread of its
+ * of the TLS channel share) and 32 zero bytes. It is verified once per link, on a thread of its
  * own, and again when the collateral changes or expires. The evidence ends with the link. */
 #ifndef MOSAIK_WITNESS_H
 #define MOSAIK_WITNESS_H
@@ -33,7 +32,7 @@ struct mk_collateral_put {
     /** A document of collateral as it is now, for mk_collateral_add(). */
     void (*put)(struct mk_collateral_put *p, struct mk_bytes doc);
     /** The policy and the published measurements from now on; where they differ from those
-     * before, every quote is judged again. Not called: they stay. */
+     * before, every quote is judged again. If it is not called, they are unchanged. */
     void (*policy)(struct mk_collateral_put *p, const struct mk_quote_policy *policy,
                    const struct mk_measurements *published, size_t n_published);
 };
@@ -43,14 +42,14 @@ struct mk_witness_options {
     const char *tsm_dir;          /* NULL: MK_TSM_DIR; copied */
     struct mk_emulator *emulator; /* of MK_SOURCE_EMULATOR; borrowed */
 
-    bool verifies;        /* judges quotes of others; what follows is for that */
-    struct mk_bytes root; /* PEM or DER; empty: Intel's. Nothing else is believed. */
+    bool verifies;        /* verifies others' quotes, using the fields below */
+    struct mk_bytes root; /* PEM or DER; empty: Intel's. Nothing else is trusted. */
     struct mk_quote_policy policy;
     const struct mk_measurements *published; /* of reproducible builds; copied */
     size_t n_published;
-    /** The collateral: asked for when the witness opens, every reload_ms, and when fetch ended. 0,
-     * or why there is none; what is known already stays. May be NULL: no collateral, so no
-     * quote is more than TdxLocal. */
+    /** Loads the collateral. It is called when the witness opens, every reload_ms, and after fetch.
+     * Returns 0 or an error; collateral that is already loaded stays. May be NULL: no collateral,
+     * so no quote is more than TdxLocal. */
     int (*load)(void *arg, struct mk_collateral_put *p, struct mk_fault *reterr);
     void *load_arg;
     uint32_t reload_ms; /* 0: MK_WITNESS_RELOAD_MS */
@@ -71,9 +70,9 @@ struct mk_witness_status {
     uint64_t quotes;               /* made here, ever */
     char fault[256];               /* how the last loading or fetching failed; "" when it did not */
 };
-/** As of now. */
+/** Copies the current status. */
 void mk_witness_status(const struct mk_witness *w, struct mk_witness_status *ret);
-/** Evidence of a peer that was asked, by number; false past the last. Lent. */
+/** The evidence of the i-th peer that was asked for a quote; false past the last. Lent. */
 bool mk_witness_peer(const struct mk_witness *w, unsigned i, struct mk_peer *ret_peer,
                      const struct mk_evidence **ret);
 

@@ -1,14 +1,14 @@
-/* world.h - what a driver or a program has of its loop: the clock, timers, tasks, entropy, and
+/* world.h - what the loop offers to a driver or a program: the clock, timers, tasks, entropy, and
  * other threads for slow work.
  *
  * Everything here behaves alike in the real world and in the simulated one, where a run repeats
- * itself event by event. So whoever asks the loop, and not the operating system, can be tested
- * there whole.
+ * itself event by event. Code that uses the loop instead of the operating system can therefore be
+ * tested entirely in simulation.
  *
  * All calls belong to the loop's thread. Callbacks come from the loop, each exactly once, never
- * from inside the call that caused them. A request (a timer, a task, work) is memory of the caller,
- * all zero at first but for its functions, and stays in place until its callback came or it was
- * stopped:
+ * from inside the call that caused them. A request (a timer, a task, work) lives in the caller's
+ * memory, starts zeroed except for its callbacks, and stays in place until its callback runs or it
+ * is stopped:
  *
  *     struct clock { struct mk_timer timer; struct mk_env *loop; };
  *
@@ -31,7 +31,7 @@ extern "C" {
 
 struct mk_env; /* a loop, and the world behind it */
 
-/* --- lists: for whoever has many of something, and for the requests below --------------------- */
+/* --- lists, also used by the requests below -------------------------------------------------- */
 
 /** An intrusive doubly linked list; a head is a node that points to itself. */
 struct mk_list {
@@ -70,7 +70,7 @@ static inline struct mk_list *mk_list_pop(struct mk_list *head)
     mk_list_del(n);
     return n;
 }
-/** The node that is at hand may be taken out, no other. */
+/** Iterates over a list. Only the current node may be removed meanwhile. */
 #define mk_list_each(pos, head)                                                      \
     for (struct mk_list *pos = (head)->next, *pos##_next = pos->next; pos != (head); \
          pos = pos##_next, pos##_next = pos->next)
@@ -80,12 +80,12 @@ static inline struct mk_list *mk_list_pop(struct mk_list *head)
 #define MK_MS 1000000ull
 #define MK_S (1000 * MK_MS)
 
-/** Monotonic, ns, read once a turn of the loop. For dates see mk_host_time_ms() of driver.h. */
+/** Monotonic, ns, read once per turn of the loop. For dates see mk_host_time_ms() of driver.h. */
 uint64_t mk_now(struct mk_env *e);
 /** Unix ms by the wall clock, which may jump: for programs that have no host. */
 uint64_t mk_wall_ms(struct mk_env *e);
 
-/** A place among what comes next; private. */
+/** A position in the timer heap; private. */
 struct mk_heap_item {
     size_t pos; /* index + 1; 0 when in no heap */
 };
@@ -130,12 +130,12 @@ void mk_entropy(struct mk_env *e, void *out, size_t n);
 struct mk_work {
     void (*run)(struct mk_work *w);  /* on another thread: touches nothing but w */
     void (*done)(struct mk_work *w); /* on the loop */
-    struct mk_env *env;              /* private, as the next */
+    struct mk_env *env;              /* private from here on */
     void *impl;
 };
 void mk_work_start(struct mk_env *e, struct mk_work *w);
-/** done is not called any more; waits for a run that is under way. Safe on a zeroed one and
- * on one that is done. */
+/** Cancels the work, so that done is not called. Waits for a run that is under way. Safe on a
+ * zeroed one and on one that is done. */
 void mk_work_cancel(struct mk_work *w);
 
 #ifdef __cplusplus
