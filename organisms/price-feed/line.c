@@ -2,8 +2,8 @@
  *
  * The price may be a JSON string ("1.0842", exact) or a number. A number has been through a
  * double by the time the JSON library hands it over; the shortest decimal that reads
- * back as the same double is what its writer wrote, as long as he wrote at most 15
- * digits. From there on all is integer arithmetic. */
+ * back as the same double is what its writer wrote, as long as that had at most 15 digits. From
+ * there on all is integer arithmetic. */
 #include "price-feed/price_feed.h"
 
 #include <jansson.h>

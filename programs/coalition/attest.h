@@ -1,6 +1,6 @@
 /* attest.h - lays out the TDX emulator's directory.
  *
- *   DIR/emulator.key     the seed, 64 hex digits, mode 0600: whoever has it quotes anything
+ *   DIR/emulator.key     the seed, 64 hex digits, mode 0600: its holder can quote anything
  *   DIR/root.pem         what must be trusted for it: root = "DIR/root.pem"
  *   DIR/collateral/      what its platform is judged by: collateral = "DIR/collateral"
  *   DIR/measured.json    what its quotes measure, in the form of a published file

@@ -1,6 +1,6 @@
 /* check.h - `coalition check WHAT`: commands that judge foreign data (spec/cli.md). They need
- * no network and no coalition. Each takes files or "-", prints one JSON object a judged item
- * with --json, and ends with 1 when an item is refused, with 2 when a file cannot be read.
+ * no network and no coalition. Each takes files or "-", prints one JSON object per judged item with
+ * --json, and ends with 1 when an item is refused, with 2 when a file cannot be read.
  *
  * A check is one file check_<what>.c with one entry in the table of cmd_check.c. */
 #ifndef PROGRAMS_CHECK_H

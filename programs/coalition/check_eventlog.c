@@ -1,6 +1,6 @@
 /* check_eventlog.c - `coalition check eventlog LOG --quote QUOTE`: replays an event log and
  * compares it with the quote's registers. The quote is only read here: `check tdx` says
- * whether it is to be believed. */
+ * whether it can be trusted. */
 #include "check.h"
 
 #include <mosaik/attest.h>

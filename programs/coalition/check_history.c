@@ -1,5 +1,5 @@
-/* check_history.c - `coalition check history FILE --model MODEL`: is what clients saw
- * the work of one thing that does one operation at a time? */
+/* check_history.c - `coalition check history FILE --model MODEL`: checks that a history is
+ * linearizable. */
 #include "check.h"
 
 #include <mosaik/linear.h>

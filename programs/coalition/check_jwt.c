@@ -3,8 +3,8 @@
  *
  * The payload must be claims, as for a ticket: one JSON object, no key twice, no number out of
  * range, no text with a zero byte; exp must be there and ahead, nbf and iat not be ahead, aud be
- * what --aud says. Only who asks with --signature-only has the signature judged and nothing
- * else; `claims` then shows the payload if it is claims, and `reason` says that none counted. */
+ * what --aud says. With --signature-only, only the signature is checked; `claims` then shows the
+ * payload if it is claims, and `reason` says that none counted. */
 #include "check.h"
 
 #include <mosaik/jwt.h>

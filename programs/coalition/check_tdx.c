@@ -157,7 +157,7 @@ static int tdx_load_collateral(struct mk_collateral *c, const struct input *in,
         status = tdx_docs_take(&d, in->collateral[i]);
     if (status == STATUS_DONE)
         status = tdx_docs_check(c, &d, slices, &n);
-    /* Together, since one may sign what stands in another. A superseded one explains nothing. */
+    /* Together, since one may sign the contents of another. A superseded one explains nothing. */
     if (status == STATUS_DONE && mk_collateral_add(c, slices, n, why) == MK_ESTALE)
         why->text[0] = '\0';
     for (unsigned i = 0; i < d.n; i++)

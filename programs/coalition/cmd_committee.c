@@ -1,14 +1,14 @@
-/* cmd_committee.c - `coalition committee FILE --component C`: who is of a committee; another
- * leader, another roster.
+/* cmd_committee.c - `coalition committee FILE --component C`: shows a committee's members, and
+ * changes its leader or roster.
  *
  * The present roster is what its members say (survey.h); the next one is signed over its hash. Then
  * the command waits until the group says that the epoch is there and every peer of the roster
  * votes.
  *
- * The command looks on under a fresh key. A roster is authorised by its signatures; leadership and
- * checks are by the peer of the link, so for these alone there is a second network under --key.
- * Never under a member's key: of two links of one peer the newer one stays, so that the question
- * would push the running member off. */
+ * The command observes under a fresh key. A roster is authorised by its signatures; leadership and
+ * checks are by the peer of the link, so for these alone there is a second network under --key. It
+ * never uses a member's key: of two links from one peer the newer one wins, so the request would
+ * disconnect the running member. */
 #include "agent.h"
 #include "check_states.h"
 #include "health.h"

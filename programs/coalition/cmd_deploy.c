@@ -1,10 +1,10 @@
-/* cmd_deploy.c - `coalition deploy`: the operator's signed word where a component runs
+/* cmd_deploy.c - `coalition deploy`: the operator's signed statement of where a component runs
  * (spec/committees.md, "Binding a reference").
  *
  * The record says the component's ids, its first roster and its addresses, all from the
  * file; readers take it only from the operator that the file names, so no other key signs
  * one here. Two records of one version with different bytes convict their operator: an OUT
- * that holds this component's record of the same or a later version is not written over. */
+ * that holds this component's record of the same or a later version is not overwritten. */
 #include "deployment.h"
 #include "signing.h"
 

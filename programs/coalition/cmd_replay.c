@@ -6,7 +6,7 @@
  * where two have the same entry they must have come to the same commits. A log that is damaged,
  * or empty, was compared with nothing: it is named, and the others are replayed all the same.
  * Pointers to what other components committed are followed to those (replay_evidence.c).
- * With --live, what the committees certify is held against their logs (replay_audit.c). */
+ * With --live, what the committees certify is compared with their logs (replay_audit.c). */
 #include "releases.h"
 #include "replay_audit.h"
 #include "replay_chain.h"
@@ -424,7 +424,7 @@ static void replay_parse(struct input *in, int argc, char **argv)
     parse_command(&in->words, &syntax, argc, argv);
 }
 
-/** DIR, then what stands beside it. */
+/** DIR, then its siblings. */
 static int replay_dirs(struct replaying *all, const struct input *in, struct mk_fault *fault)
 {
     int rv = replay_all(all, in->words.v[0], fault);

@@ -1,5 +1,5 @@
-/* cmd_services.c - `coalition services [TYPE]`: what the services of this build say of themselves.
- * The description is made as JSON, and the text is printed from that. */
+/* cmd_services.c - `coalition services [TYPE]`: describes the services of this build. The
+ * description is made as JSON, and the text is printed from that. */
 #include "program.h"
 
 #include "example.h"

@@ -1,4 +1,4 @@
-/* cmd_verify.c - `coalition verify`: the integrator's checks before he relies on a file.
+/* cmd_verify.c - `coalition verify`: the integrator's checks before relying on a file.
  *
  * Fingerprint round trip: what the operator published against what the file gives.
  * Anchors: the same for operators and first rosters, which the fingerprint does not
@@ -72,7 +72,7 @@ static void verify_differ(struct check *c, const char *path, json_t *published, 
 {
     json_t *where = json_string(path);
 
-    if (where == NULL) /* a file's name need not be UTF-8; the difference stands all the same */
+    if (where == NULL) /* a file's name need not be UTF-8; the difference is still reported */
         where = json_string("member file");
     json_array_append_new(c->differences, json_pack("{s:o, s:o, s:o}", "path", where, "published",
                                                     published, "computed", computed));

@@ -6,7 +6,7 @@
 
 #include <mosaik/collection.h>
 
-/** pc(T) of a text: str as it stands; numbers in decimal; true or false; bytes and ids as hex; an
+/** pc(T) of a text: str verbatim; numbers in decimal; true or false; bytes and ids as hex; an
  * enum's variant by its name; anything else as JSON, a struct also as the hex of its encoding.
  * Given from the arena. A status, after a complaint that names `what`. */
 int datum_parse(struct mk_bytes *ret, const struct mk_type *t, const char *text, const char *what,

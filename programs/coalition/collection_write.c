@@ -1,8 +1,8 @@
 /* collection_write.c - the writes of all shapes as words; see collection.h.
  *
- * A table says what each takes: of a word, whether it is a key, a value, a number, and whether the
- * last ones repeat. The shape decides on the member's side too (mk_op_fits), so here it is asked
- * only to complain sooner and by name. */
+ * A table lists the words of each write: whether each is a key, a value or a number, and whether
+ * the last ones repeat. The member checks the shape too (mk_op_fits); checking here only gives an
+ * earlier and clearer error. */
 #include "collection.h"
 
 #include <stdio.h>

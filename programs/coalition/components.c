@@ -1,7 +1,7 @@
-/* components.c - what a node file names, opened: files, ids, machine and driver of each component.
+/* components.c - opens what a node file names: files, ids, machine and driver of each component.
  *
- * A service is known by its line in organisms/all.c alone: of an organism it is the one of its
- * [content], of a module the one with the module's name. */
+ * A service is known by its line in organisms/all.c alone: an organism's is named by its [content],
+ * and a module's has the module's name. */
 #include "components.h"
 #include "program.h"
 #include "restless.h"
@@ -257,7 +257,7 @@ static int components_open_service(struct adding *a, const struct coa_service *s
     return rv;
 }
 
-/** Gives the component to whoever uses it. roster: its first. */
+/** Passes the component to its user; roster is its first roster. */
 static int components_use(struct adding *a, const struct coa_service *service, struct coa_start *s,
                           const struct mk_roster *roster, struct mk_founding *founding,
                           const struct coa_notes *notes, struct mk_component_options *o,

@@ -1,5 +1,5 @@
-/* emit.c - TOML out of configs. What is written is read back and compared by its
- * fingerprint by whoever calls, so a mistake here cannot pass unseen. */
+/* emit.c - writes configs as TOML. The caller reads the output back and compares fingerprints, so a
+ * mistake here cannot pass unseen. */
 #include "emit.h"
 
 #include <coalition/service.h>

@@ -2,7 +2,8 @@
  *
  * Paths, arguments and texts that were cut to fit a buffer can hold any bytes. jansson answers such
  * a text with NULL, and json_pack() then drops the whole object, so a command would print nothing.
- * In the program its constructors therefore stand for these, which put U+FFFD for a bad byte. */
+ * In the program its constructors are therefore replaced by these, which put U+FFFD for a bad
+ * byte. */
 #ifndef PROGRAMS_JSON_VALUES_H
 #define PROGRAMS_JSON_VALUES_H
 

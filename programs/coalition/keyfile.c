@@ -1,7 +1,7 @@
 /* keyfile.c - peer keys in files: making one, reading one.
  *
- * No key is ever written over: a lost operator key cannot be had again.
- * The secret is wiped as soon as the file is durable. */
+ * No key is ever overwritten: a lost operator key cannot be recovered. The secret is wiped as soon
+ * as the file is durable. */
 #include "program.h"
 
 #include <mosaik/files.h>

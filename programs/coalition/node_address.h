@@ -8,7 +8,7 @@
 
 /** The address "<peer hex>@host:port" of the node that word names, given from the arena:
  *
- *   <64 hex digits>@host:port   as it stands
+ *   <64 hex digits>@host:port   as given
  *   a node file, or a folder with a node.toml: its key's peer at what it advertises, or listens on
  *   with a (a coalition file, at `file`) also: a folder beside that file, as those of `up`; or the
  *   beginning, of eight digits or more, of one of the peers that it names

@@ -172,7 +172,7 @@ static int program_read_all(int fd, const char *path, bool patient, struct mk_bu
         if (n == 0)
             return 0;
         ret->n += (size_t)n;
-        if (ret->n > COA_SERIALISED_MAX) /* who parses TOML has a lower limit */
+        if (ret->n > COA_SERIALISED_MAX) /* the TOML parser has a lower limit */
             return mk_fault(reterr, MK_ELIMIT, "%s:1:1: the file is larger than %u bytes", path,
                             COA_SERIALISED_MAX);
     }

@@ -2,8 +2,9 @@
  *
  * That a pointer was proven is decided when its entry is applied, from what is in the entry: the
  * replay has judged it already, as every member did. Here the other end is looked at: does the log
- * of the component that is named hold that commit? First in the logs at hand; what none of them is
- * of is asked for at the component itself, whose retained commits are read and verified. */
+ * of the component that is named hold that commit? The local logs are searched first; if none
+ * belongs to that component, the query goes to the component itself, whose retained commits are
+ * read and verified. */
 #include "replay_evidence.h"
 
 #include "agent.h"
@@ -28,7 +29,7 @@ static void evidence_broken(struct followed *f, const struct replayed *x,
                             const struct mk_replay_cite *c, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
-/** Only the first one is told. */
+/** Only the first one is reported. */
 static void evidence_broken(struct followed *f, const struct replayed *x,
                             const struct mk_replay_cite *c, const char *fmt, ...)
 {
@@ -203,7 +204,7 @@ static int evidence_read_live(struct live *l, const struct mk_evidence_pointer *
     return rv;
 }
 
-/** What is left is told: without a log, not followed; otherwise broken. */
+/** Reports the remaining pointers: as not followed if there is no log, otherwise as broken. */
 static void evidence_conclude(struct followed *f, const struct sought *s, bool asked,
                               uint64_t first, const char *why)
 {

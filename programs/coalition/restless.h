@@ -1,5 +1,5 @@
-/* restless.h - a machine that is made anew from its own snapshot before each step, for `replay
- * --snapshots`: it comes to other commits than the plain one where a snapshot forgets something. */
+/* restless.h - a machine that is rebuilt from its own snapshot before each step, for `replay
+ * --snapshots`: its commits differ from the plain machine's if a snapshot omits something. */
 #ifndef PROGRAMS_RESTLESS_H
 #define PROGRAMS_RESTLESS_H
 

@@ -1,4 +1,4 @@
-/* status_driver.h - what a driver says in `coalition status`, whichever service it is of. */
+/* status_driver.h - prints the status of any service's driver for `coalition status`. */
 #ifndef PROGRAMS_STATUS_DRIVER_H
 #define PROGRAMS_STATUS_DRIVER_H
 

@@ -7,7 +7,7 @@
 
 #define STATUS_NAME_MAX (MK_NAME_MAX + MK_ID_HEX)
 
-#define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is told of */
+#define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is reported */
 
 static const char *status_text_of(const json_t *o, const char *key)
 {

@@ -29,7 +29,7 @@
 #define RESTART_MS_MAX 5000u
 #define SAME_MS_MAX 60000u /* of one that ends for ever for one reason */
 #define SAME_MIN 3u        /* so often is for ever */
-#define SOON_MS 10000u     /* who ran longer did not end for what it was started with */
+#define SOON_MS 10000u     /* a child that ran longer did not fail from its configuration */
 #define PORT_MIN 10240u    /* of those that a member listens at */
 #define EPHEMERAL_USUAL 32768u
 #define TAIL_BYTES 4096u /* of a log are read for the reason */

@@ -1,7 +1,7 @@
 /* trace.c - see trace.h.
  *
- * The members note by their own clocks: on one machine the order is what happened, between machines
- * it is as good as their clocks. */
+ * The members record times by their own clocks: on one machine the order is what happened, between
+ * machines it is as good as their clocks. */
 #include "trace.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* up_members.c - the processes of `coalition up`, and what is said of them. */
+/* up_members.c - the processes of `coalition up`, and reports on them. */
 #include "up.h"
 
 #include <errno.h>
@@ -9,7 +9,7 @@
 
 #define AGAIN 2u             /* ends for one reason, from which on a remedy is said */
 #define SPACE_MIN (8u << 20) /* a member's first segment and some */
-#define ARG_HTTP 5u          /* where the address of --http stands in a child's argv */
+#define ARG_HTTP 5u          /* where the address of --http is in a child's argv */
 #define INCOMPLETE                                                                            \
     "the folder of a member is incomplete: put its node.key and node.toml back from a copy, " \
     "or use another --dir"

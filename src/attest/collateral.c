@@ -1,8 +1,8 @@
-/* collateral.c - takes collateral in: see collateral.h and mosaik/attest.h.
+/* collateral.c - loads collateral: see collateral.h and mosaik/attest.h.
  *
  * A batch of documents is taken apart; certificates go first, since they sign the lists and
  * the JSON, then lists, then JSON. Each piece is verified before it replaces anything, so
- * whoever writes into the directory can withhold, not forge. */
+ * someone with write access to the directory can withhold documents but not forge them. */
 #include "attest/collateral.h"
 
 #include "attest/pem.h"

@@ -1,8 +1,8 @@
 /* collateral.h - what Intel publishes about its platforms, once it was found to be signed.
  *
  *   pool: CAs and TCB signers (good under the root)
- *   lists: the root's, one a PCK CA          TCB infos: one a (TEE, FMSPC)
- *   QE identities: one a TEE                 each with its span of dates */
+ *   lists: the root's, one per PCK CA          TCB infos: one per (TEE, FMSPC)
+ *   QE identities: one per TEE                 each with its span of dates */
 #ifndef ATTEST_COLLATERAL_H
 #define ATTEST_COLLATERAL_H
 

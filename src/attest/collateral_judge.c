@@ -1,8 +1,8 @@
 /* collateral_judge.c - what collateral says of a quote whose signatures are good: is anything on
- * its chain revoked, and which TCB level has its platform.
+ * its chain revoked, and which TCB level does its platform have.
  *
  * Every document is looked at with its own dates, and without a fresh revocation list of the
- * root and of the PCK's CA nothing is said: fails closed. */
+ * root and of the PCK's CA there is no verdict: it fails closed. */
 #include "attest/collateral.h"
 
 #include <string.h>
@@ -58,7 +58,7 @@ static int collateral_find_all(struct used *u, const struct mk_collateral *c, en
     return 0;
 }
 
-/* Every date; of several that have passed, the one that passed first is told. */
+/* Checks every date; if several have passed, the earliest is reported. */
 static int collateral_check_dates(const struct used *u, uint64_t now_s, struct mk_quote_verdict *v,
                                   struct mk_fault *reterr)
 {

@@ -1,5 +1,5 @@
-/* pem.c - see the header. Whoever changes a character of a quote's certificates, or of the
- * frame around them, is noticed: a second spelling of the same certificate is refused. */
+/* pem.c - see the header. Any changed character in a quote's certificates, or in the frame around
+ * them, is noticed: a second spelling of the same certificate is refused. */
 #include "attest/pem.h"
 
 #include <string.h>

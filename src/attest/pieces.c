@@ -1,8 +1,8 @@
 /* pieces.c - see pieces.h.
  *
  * Collateral comes in as many shapes as there are tools. All of them hold the same four
- * things, and each thing can be told by how it begins; so files need no names. What is signed
- * is kept byte by byte as it came: a JSON value is cut out of its document, not printed anew. */
+ * things, and each thing can be recognised by how it begins; so files need no names. What is signed
+ * is kept byte by byte as it came: a JSON value is cut out of its document, not re-encoded. */
 #include "attest/pieces.h"
 
 #include "attest/pem.h"
@@ -175,7 +175,7 @@ static bool pieces_scan_value(struct scan *s)
     return false;
 }
 
-/* The text of a member of the object json, as it stands there. */
+/* The text of a member of the object json, verbatim. */
 static bool pieces_raw_member(struct mk_bytes json, const char *key, struct mk_bytes *ret)
 {
     struct scan s = {(const char *)json.p, (const char *)json.p + json.n};

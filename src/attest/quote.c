@@ -1,10 +1,10 @@
 /* quote.c - reads a quote (Intel's "TDX DCAP Quoting Library API", appendix 3; for version 3
  * "SGX ECDSA QuoteGenReference", appendix A.4).
  *
- * One cursor that latches: a read past the end gives nothing, and the end of each part is
- * checked once. Every length is inside another one; each must be used up exactly, but for
- * what follows the whole quote: machines hand out buffers of fixed size. Nothing here is
- * authentic yet: the values are a stranger's. */
+ * The cursor latches errors: a read past the end gives nothing, and the end of each part is checked
+ * once. Every length is inside another one; each must be used up exactly, except for what follows
+ * the whole quote: machines hand out buffers of fixed size. Nothing here is authentic yet: the
+ * values are a stranger's. */
 #include <mosaik/attest.h>
 
 #include "attest/le.h"

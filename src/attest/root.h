@@ -1,4 +1,4 @@
-/* root.h - a trusted root, and what was found good under it.
+/* root.h - a trusted root, and the chains verified under it.
  *
  *   root --> PCK CA (intermediate) --> PCK --> QE report
  *

@@ -1,7 +1,7 @@
 /* x509_platform.c - the SGX extension of a PCK certificate: SEQUENCE OF { oid, value }, where
  * the oid's last arcs say what it is: 2 the TCB (.1 to .16 components, .17 PCESVN, .18
- * CPUSVN), 3 the PCE's id, 4 the FMSPC. What is not needed is skipped; what is must be there
- * once. */
+ * CPUSVN), 3 the PCE's id, 4 the FMSPC. Unneeded entries are skipped; each required one must appear
+ * exactly once. */
 #include "attest/der.h"
 #include "attest/x509.h"
 

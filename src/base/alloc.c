@@ -1,4 +1,4 @@
-/* alloc.c - memory that cannot be had ends the process.
+/* alloc.c - a failed allocation ends the process.
  *
  * What a stranger can make us hold is limited before it is allocated, so
  * running out means that this machine is too small or that we leak; neither

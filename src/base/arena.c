@@ -1,7 +1,7 @@
 /* arena.c - a bump allocator: many small things that die together.
  *
- * Chunks double up to 64 KiB; a bigger wish gets a chunk of its own. Memory
- * comes zeroed from mk_alloc and is handed out once, so it is still zero. */
+ * Chunks double up to 64 KiB; a larger request gets a chunk of its own. Memory comes zeroed from
+ * mk_alloc and is handed out once, so it is still zero. */
 #include <mosaik/bytes.h>
 
 #include "base/assert.h"

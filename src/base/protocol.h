@@ -9,13 +9,14 @@
  *   snapshots  are of the level's form; a build reads those of all levels that it knows.
  *
  * So a committee is rolled from one build to the next member by member: as long as one is of the
- * old build the group stays at its level, and the last one to come lets it go on. A build reads
+ * old build the group stays at its level, and upgrading the last one lets it advance. A build reads
  * at least one protocol back: MK_PROTOCOL_OLDEST is below MK_PROTOCOL_NEWEST. A member that knows
  * less than its group's level is refused, and stops by itself, saying both numbers.
  *
  *   1  the first
  *   2  Check: a state hash that all members take at one entry; sessions that were used while
- *      machine time stood still age from when it goes on, and who has most sessions loses them
+ *      machine time stood still age from when it goes on, and the peer with most sessions loses
+ *      them
  *   3  the machine of collections takes transactions and leases, and keeps a version for each key;
  *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps */
 #ifndef BASE_PROTOCOL_H

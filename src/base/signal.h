@@ -1,4 +1,4 @@
-/* signal.h - "something about this object changed", for whoever waits for a condition on it.
+/* signal.h - "something about this object changed", for code that waits for a condition on it.
  *
  * A watch's callback notes and defers (mk_later); it never calls into the object. So a
  * signal may be raised in the middle of anything. */
@@ -47,7 +47,7 @@ static inline void mk_watch_stop(struct mk_watch *w)
     w->signal = NULL;
 }
 
-/** The object goes: every watch is told once more, with its signal NULL. */
+/** The object is going away: every watch is called once more, with its signal NULL. */
 static inline void mk_signal_close(struct mk_signal *s)
 {
     struct mk_watch *w;

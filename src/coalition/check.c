@@ -1,4 +1,4 @@
-/* check.c - what a config must keep before anybody relies on its ids.
+/* check.c - the rules that a config must satisfy before anybody relies on its ids.
  *
  * A file is checked while it is read, with the place of each mistake; this is for
  * configs that were compiled in or came serialised, and has no places to name. */

@@ -1,7 +1,7 @@
 /* feeds.c - the contents of price feeds and oracles, in files (coalition/service.h).
  *
  * Programs read organism files of these two without bringing services, so the library knows their
- * forms and surfaces itself; what runs them stands in organisms/. */
+ * forms and surfaces itself; the code that runs them is in organisms/. */
 #include "coalition/feeds.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* form.h - values of datum types as they stand in files (coalition/service.h). */
+/* form.h - values of datum types as they are written in files (coalition/service.h). */
 #ifndef COALITION_FORM_H
 #define COALITION_FORM_H
 

@@ -1,6 +1,6 @@
 /* form_number.c - numbers of files: plain, and with a unit.
  *
- * Nothing passes a float but a fraction of one with four decimals, which a double tells apart. */
+ * Only fractions of one with four decimals go through a double, which can distinguish them all. */
 #include "coalition/form_number.h"
 
 #include "codec/scalar.h"

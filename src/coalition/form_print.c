@@ -179,7 +179,7 @@ static void toml_value(struct mk_buf *out, const struct mk_type *t, const uint8_
     case MK_KIND_ARRAY:
         toml_hex(out, p, t->size);
         break;
-    case MK_KIND_OPTION: /* one that is none was left out, or stands in a list */
+    case MK_KIND_OPTION: /* an empty option was omitted, unless it is in a list */
         if (*(const bool *)p)
             toml_value(out, t->inner, p + t->offset,
                        d != NULL && *(const bool *)d ? d + t->offset : NULL);

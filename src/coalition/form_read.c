@@ -2,7 +2,7 @@
  *
  * The type knows nearly all: names, widths, limits, order. So a message can name the key, what is
  * wrong with it and what would be right, and no service writes a parser. A value that is left out
- * comes from the defaults; inside of a list there are none, so what stands in an item is stated. */
+ * comes from the defaults; inside of a list there are none, so an item must state its fields. */
 #include "coalition/form.h"
 
 #include "codec/rules.h"

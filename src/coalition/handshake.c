@@ -3,9 +3,9 @@
  * The checklists of integrators and operators decide what must be stated: for every member
  * its operator, a link to that operator's own handshake and a ticket root; for every module
  * whether it is shipped, and then what it is, how it fails, who runs it; where it begins
- * (peers) and where changes are announced. What must be stated and is not becomes null and
- * a line of `missing`; silence would be ambiguous. There is no time in it: the same files
- * give the same bytes. */
+ * (peers) and where changes are announced. A required fact that is absent becomes null and a line
+ * of `missing`; silence would be ambiguous. There is no time in it: the same files give the same
+ * bytes. */
 #include "coalition/handshake.h"
 
 #include <stdio.h>
@@ -128,7 +128,7 @@ static void handshake_enlist(struct handshake *h, const struct mk_peer *peer, js
     json_array_append_new(json_object_get(entry, "roles"), json_string(role));
 }
 
-/* --- what stands beside a component ------------------------------------------------------- */
+/* --- a component's notes --------------------------------------------------------------------- */
 
 static bool handshake_gated_by_tdx(const struct mk_acl_clause *c)
 {

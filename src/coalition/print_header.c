@@ -5,7 +5,7 @@
 
 #include <ctype.h>
 
-/* A value's initialiser, as deep as what stands around it. */
+/* A value's initialiser, indented like its surroundings. */
 static void print_value(struct mk_buf *out, const struct mk_type *t, const void *value, int depth)
 {
     struct mk_buf text = {0};

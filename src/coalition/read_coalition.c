@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-/* A stable id and where it stands. */
+/* A stable id and its position in the file. */
 struct placed_id {
     struct mk_id id;
     struct toml_place at;

@@ -147,7 +147,7 @@ int coa_read_module(struct reader *r, const struct coa_tree *n, enum coa_module_
     return coa_read_table(r, n, tables[kind].what, tables[kind].fields, tables[kind].n_fields, ret);
 }
 
-/* A lone vrf provider can withhold a round that he does not like. */
+/* A lone vrf provider can withhold a round that it does not like. */
 static void module_warn_lone_vrf(struct reader *r, const struct module_input *in)
 {
     for (size_t i = 0; i < in->randomness.sources.n; i++) {

@@ -27,7 +27,7 @@ static int node_read_http(struct reader *r, const struct coa_tree *n, const stru
     return 0;
 }
 
-/* Only the service knows its settings, and which one that is stands in another file. */
+/* Only the service knows its settings, and another file names the service. */
 static int node_read_settings(struct reader *r, const struct coa_tree *n, const struct field *f,
                               void *ret)
 {
@@ -268,7 +268,7 @@ int coa_reader_no_coalition(struct reader *r, const struct coa_tree *root, const
 
 static int node_kind_of(struct reader *r, const struct coa_tree *root, enum coa_file_kind *ret)
 {
-    /* Who forgot the kind is better helped by the complaint of the organism's parser. */
+    /* If the user forgot the kind, the organism parser's message helps more. */
     bool organism = coa_tree_key(root, MK_STR("instance_name")) == NULL &&
                     (coa_tree_key(root, MK_STR("surface")) != NULL ||
                      coa_tree_key(root, MK_STR("content")) != NULL);

@@ -1,10 +1,10 @@
 /* read_organism.c - the organism file (spec/cli.md).
  *
- * First the fields are read as they stand into `struct input`, each with its place (read_...); then
+ * First the fields are read as written into `struct input`, each with its place (read_...); then
  * they are judged together and become the config (check_..., take_...): the content by its type,
- * surfaces, what it spans. So a complaint names line and rule, and what holds of several fields (a
- * source that is not spanned, two pairs alike) is found whatever their order. What the config folds
- * is sorted here, since files need not be. */
+ * surfaces, what it spans. So a complaint names line and rule, and an error that involves several
+ * fields (a source that is not spanned, two pairs alike) is found whatever their order. What the
+ * config folds is sorted here, since files need not be. */
 #include <coalition/service.h>
 
 #include "coalition/duplicates.h"
@@ -192,7 +192,7 @@ static int organism_check_spanned(struct reader *r, const struct mk_buf *spanned
     return 0;
 }
 
-/* A module's content stands in the coalition file. */
+/* A module's content belongs in the coalition file. */
 static bool organism_kind_matches(const struct coa_service *s)
 {
     enum coa_module_kind kind;

@@ -1,7 +1,7 @@
 /* reader.h - reads a TOML tree into C structs by tables of fields, strictly.
  *
- * A table of fields names each key that may stand in a TOML table, how its value is
- * read and where it goes; everything else is an error with its place. */
+ * A table of fields names each key that may appear in a TOML table, how its value is read and where
+ * it goes; everything else is an error with its place. */
 #ifndef COALITION_READER_H
 #define COALITION_READER_H
 

@@ -1,6 +1,6 @@
 /* serialise.c - a coalition config as bytes and back (spec/identity.md, "The coalition").
  *
- * The C struct has a slot a module, of its own type; the bytes have a list. */
+ * The C struct has a slot per module, of its own type; the bytes have a list. */
 #include "coalition/serialise.h"
 
 MK_STRUCT_DEFINE(coa_serial_module, "Module", COA_SERIAL_MODULE_TABLE)

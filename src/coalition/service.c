@@ -1,5 +1,5 @@
-/* service.c - finding services and types by their names, and the types that say how they stand in a
- * file (coalition/service.h). */
+/* service.c - finding services and types by their names, and the types with their own notation in
+ * files (coalition/service.h). */
 #include <coalition/service.h>
 
 #include <mosaik/standing.h>

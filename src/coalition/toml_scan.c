@@ -1,10 +1,10 @@
 /* toml_scan.c - bounds what a parser could choke on, before it sees the file.
  *
- * toml++ limits nesting, but dotted keys build nested tables too, one level a dot,
- * and are destroyed recursively: a million dots overflow the stack. So brackets and
- * dots outside strings and comments are counted here. The scanner follows TOML's own
- * lexical rules; where a file breaks them the parser stops at the same place, so what
- * it has built by then is within the bounds. Control characters are refused first. */
+ * toml++ limits nesting, but dotted keys build nested tables too, one level per dot, and are
+ * destroyed recursively: a million dots overflow the stack. So brackets and dots outside strings
+ * and comments are counted here. The scanner follows TOML's own lexical rules; where a file breaks
+ * them the parser stops at the same place, so what it has built by then is within the bounds.
+ * Control characters are refused first. */
 #include "coalition/toml.h"
 
 #include <coalition/file.h>

@@ -95,8 +95,8 @@ void coa_tree_drop(struct coa_tree *t, struct coa_tree *child)
     t->n--;
 }
 
-/* The table in which the last part of a path stands, made on the way where it is not there; NULL:
- * something else is. */
+/* The table that holds the last part of a path, created if it is missing; NULL if another value is
+ * in the way. */
 static struct coa_tree *tree_make(struct coa_tree *t, const char **path, struct toml_place at)
 {
     while (strchr(*path, '.') != NULL) {
@@ -116,7 +116,7 @@ static struct coa_tree *tree_make(struct coa_tree *t, const char **path, struct 
     return t->kind == TOML_TABLE ? t : NULL;
 }
 
-/* Puts a node at a path, unless something stands there. */
+/* Puts a node at a path, unless the path has one. */
 static bool tree_put(struct coa_tree *t, const char *path, struct coa_tree node)
 {
     t = tree_make(t, &path, node.key_at);

@@ -1,8 +1,8 @@
 /* base64url.c - both alphabets of mosaik/base64.h.
  *
- * Lenient decoders let one signature wear many texts; a token is then "another"
- * token to whoever compares or revokes by text. So each byte sequence has
- * exactly one accepted text here, and everything else is malformed. */
+ * Lenient decoders accept many texts for one signature; a token is then "another" token to code
+ * that compares or revokes by text. So each byte sequence has exactly one accepted text here, and
+ * everything else is malformed. */
 #include <mosaik/base64.h>
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";

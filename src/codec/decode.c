@@ -2,9 +2,8 @@
  *
  * Everything that has a second spelling is refused, so that what was decoded
  * encodes to the same bytes: a signature or hash over a value is then one over
- * its bytes. Nothing is allocated before the count of items was held against
- * what is left of the input and the type's limit; types are not recursive, so
- * neither is the depth unbounded. */
+ * its bytes. Nothing is allocated before the count of items was checked against what is left of the
+ * input and the type's limit; types are not recursive, so the depth is bounded too. */
 #include <mosaik/datum.h>
 
 #include "base/assert.h"

@@ -1,6 +1,6 @@
 /* cells.h - memory in cells of one size, side by side: for structures of many small parts,
  * whose speed is that of the cache. A cell that is given back is used again; the memory is
- * freed when all is. Not zeroed, aligned to 32 bytes. */
+ * freed only all at once. Not zeroed, aligned to 32 bytes. */
 #ifndef COLLECTIONS_CELLS_H
 #define COLLECTIONS_CELLS_H
 

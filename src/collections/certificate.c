@@ -1,13 +1,13 @@
-/* certificate.c - heads and what makes them count.
+/* certificate.c - heads and their certificates.
  *
  * A signature covers "mosaik.head.v1" || pc(Head); a certificate is a majority of
  * them by distinct members of the roster of the head's epoch. A roster is
  * replaced only by a change that majorities of both the old and the new one
- * signed, so whoever knows one roster can follow the chain of all later ones.
+ * signed, so a reader that knows one roster can follow the chain of all later ones.
  *
  * Two certificates for one (deployment, epoch, surface, index) with different
  * content need a majority each, so the peers in both have signed twice: that is
- * the proof, and it needs no trust in whoever shows it. */
+ * the proof, and it needs no trust in the party that presents it. */
 #include "collections/certificate.h"
 
 #include "base/assert.h"

@@ -52,7 +52,7 @@ void mk_reader_memory_free(struct mk_reader_memory *m);
 int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *change,
                     struct mk_fault *reterr);
 struct mk_watch;
-/** w is told of each further epoch (base/signal.h). */
+/** w is notified of each further epoch (base/signal.h). */
 void mk_reader_watch(struct mk_reader_memory *m, struct mk_watch *w);
 const struct mk_roster *mk_reader_roster(const struct mk_reader_memory *m,
                                          uint64_t epoch); /* NULL: unknown */

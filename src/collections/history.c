@@ -3,10 +3,10 @@
  * empty and doubles, so that a quiet surface costs nothing. Limits count both
  * commits and payload bytes; whichever is passed first drops the oldest.
  *
- * Machine time stands while nobody reads: a commit's stamp may be a week old when it is made. So
- * when time goes on, what was stamped at the last one is as if made just before (mk_history_age()):
- * a commit is taken for younger than it is, never for older, and what a node promised to keep for
- * days is kept so long after a rest, too.
+ * Machine time stops while nobody reads, so a commit's stamp may be a week old when it is made.
+ * When time advances, commits with the previous stamp are treated as just made (mk_history_age()).
+ * A commit may thus count as younger than it is, never as older, and a node's promised retention
+ * also holds after an idle period.
  *
  * While a frozen copy exists, what is dropped is not freed: the copy points to it. */
 #include "collections/history.h"

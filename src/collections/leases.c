@@ -1,6 +1,6 @@
 /* leases.c - the table of leases, the keys under them, and its snapshot.
  *
- * Everything stands in ordered sets, so that all members walk it alike. A lease holds no more keys
+ * Everything is kept in ordered sets, so that all members walk it alike. A lease holds no more keys
  * than one commit can remove: its end cannot be refused. */
 #include "collections/leases.h"
 

@@ -35,7 +35,7 @@ struct mk_leases {
     struct mk_lease_reading now; /* the one that was machine time at the last advance */
 };
 
-/** Where the log stands. */
+/** The current position in the log. */
 struct mk_lease_moment {
     uint64_t index, time_ms;
     const uint64_t *readings; /* the last Advance of each member; MK_ROSTER_MAX of them */

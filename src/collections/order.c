@@ -1,7 +1,6 @@
-/* order.c - a treap: a search tree by key and a heap by dice, so that it is balanced
- * whatever the order of the insertions. The dice are a fixed sequence; the shape of the
- * tree is nothing that anybody can see. Depth is a few times log2 n, so recursion is
- * bounded by that. */
+/* order.c - a treap: a search tree by key and a heap by random priority, so that it is balanced
+ * whatever the order of the insertions. The priorities are a fixed sequence; the shape of the tree
+ * is not observable. Depth is a few times log2 n, so recursion is bounded by that. */
 #include "collections/order.h"
 
 #include "base/assert.h"

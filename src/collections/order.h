@@ -1,9 +1,9 @@
-/* order.h - an ordered set of byte strings that can be counted into: the k-th key, and
- * how many keys are smaller, each in O(log n). Each key carries one number.
+/* order.h - an ordered set of byte strings with rank queries: the k-th key, and how many keys are
+ * smaller, each in O(log n). Each key carries one number.
  *
- * What a Vec (keys: the labels of its elements) and a queue (keys: priority, then key)
- * keep beside their trie, which knows no order but that of the hashes. Derived from the
- * trie, never hashed, never stored. */
+ * A Vec (keys: the labels of its elements) and a queue (keys: priority, then key) keep one beside
+ * their trie, which knows no order but that of the hashes. Derived from the trie, never hashed,
+ * never stored. */
 #ifndef COLLECTIONS_ORDER_H
 #define COLLECTIONS_ORDER_H
 

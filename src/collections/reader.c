@@ -5,7 +5,7 @@
  * memory adds is time: a newest point of each surface never goes back, an epoch
  * that ended proves nothing beyond the heads it ended with, and of two valid
  * statements that exclude each other both are kept as the proof, after which the
- * deployment is not believed any more: nobody can tell which half is right.
+ * deployment is no longer trusted: nobody can tell which half is right.
  *
  * Its bytes: a version, then each item with its length: the first roster, the
  * changes, the certificates by surface, the pair in conflict. Reading them back

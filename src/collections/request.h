@@ -1,4 +1,4 @@
-/* request.h - the commands of transactions and leases, as they stand in the log.
+/* request.h - the commands of transactions and leases, as they are stored in the log.
  *
  * Such a command is MK_REQUEST_PREFIX and pc(Request). A plain write (CollectionCommand) begins
  * with the length of a name, which is never 0: so the two are told apart, and a build that knows

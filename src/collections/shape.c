@@ -238,7 +238,7 @@ static void shape_relabel(struct mk_stage *st, const struct mk_label_room *room,
             mk_stage_put(st, MK_BYTES(label.b, label.n), values[i - from]);
 }
 
-/* Labels anew what stands up to `w` elements away. */
+/* Relabels the elements up to `w` places away. */
 static bool shape_make_room_within(struct mk_stage *st, struct mk_label *ret, size_t at, size_t w,
                                    bool deeper)
 {

@@ -82,7 +82,7 @@ void mk_surface_commit(struct mk_surface *s, const struct mk_id *digest, struct 
  * changed. */
 int mk_surface_map_op(struct mk_surface *s, const struct mk_map_op *op, bool *ret_changed);
 
-/** The head of a surface as it stands. */
+/** The current head of a surface. */
 void mk_surface_head(struct mk_surface *s, struct mk_head *ret, const struct mk_id *deployment,
                      uint64_t epoch, uint64_t time_ms);
 

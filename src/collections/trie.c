@@ -1,20 +1,19 @@
 /* trie.c - the map's trie, in memory a crit-bit tree over H(key).
  *
- * A branch stands only where two leaves part, and remembers the bit at which
- * they do; a run of single children between two branches is not stored. So a map
- * of n keys has n leaves and n - 1 branches, whatever the keys are, and a change
- * touches one path. The root that the specification names does have the runs in
- * it: a branch at bit b under a parent at bit p is hashed at b and then lifted,
- * once with ZERO beside it for each bit between. The lifted hash of a child is kept
- * in its parent: there the depth is known, whatever other parent the same (shared)
- * child has in another fork; and who hashes a changed path needs the hashes of all
- * siblings beside it, which so lie in the nodes that he has in hand anyway, instead
- * of each being a cache miss. A hash that is not valid is computed when it is asked for.
+ * A branch exists only where two leaves diverge, and remembers the bit at which they do; a run of
+ * single children between two branches is not stored. So a map of n keys has n leaves and n - 1
+ * branches, whatever the keys are, and a change touches one path. The root that the specification
+ * names does have the runs in it: a branch at bit b under a parent at bit p is hashed at b and then
+ * lifted, once with ZERO beside it for each bit between. The lifted hash of a child is kept in its
+ * parent: there the depth is known, whatever other parent the same (shared) child has in another
+ * fork; and hashing a changed path needs the hashes of all siblings beside it, which are then in
+ * nodes that it visits anyway, instead of each being a cache miss. A hash that is not valid is
+ * computed when it is asked for.
  *
- * Memory: a walk down a large map is a chain of cache misses, one a branch, and costs more
- * than all else that a change does but hashing. So branches are 32 bytes, in cells side by
- * side, with their hashes, which a walk does not need, elsewhere. The cells belong to all
- * forks of a map together and go with the last.
+ * Memory: a walk down a large map is a chain of cache misses, one per branch, and costs more than
+ * all else that a change does but hashing. So branches are 32 bytes, in cells side by side, with
+ * their hashes, which a walk does not need, elsewhere. The cells belong to all forks of a map
+ * together and go with the last.
  *
  * Sharing: a node with one reference may be changed in place; any other is
  * copied first, which gives its children one more reference each, so that they
@@ -22,10 +21,10 @@
  * recursive; the depth is at most 256, the bits of a hash.
  *
  * Proofs: siblings of all levels from the root down to where the key's leaf
- * stands or would stand. Three ends are possible there: its own leaf, another
- * single leaf (then that one is shown), nothing (then the proof starts from
- * ZERO). Since leaf and node have different tags, and a real trie has one node
- * at each place, no second set of siblings adds up to the same root. */
+ * is or would be. Three ends are possible there: its own leaf, another single leaf (then that one
+ * is shown), nothing (then the proof starts from ZERO). Since leaf and node have different tags,
+ * and a real trie has one node at each place, no second set of siblings adds up to the same
+ * root. */
 #include "collections/trie_int.h"
 
 #include <string.h>
@@ -209,7 +208,7 @@ static void trie_replace(struct mk_trie *t, const struct mk_id *path, struct mk_
     trie_unref(t->pool, &l->node);
 }
 
-/* Puts a leaf beside what stands where its path parts from all others, at bit d. */
+/* Inserts a leaf at bit d, where its path diverges from all others. */
 static void trie_insert(struct mk_trie *t, const struct mk_id *path, unsigned d,
                         struct mk_trie_node *fresh)
 {
@@ -412,7 +411,7 @@ static struct mk_id trie_child_hash(struct branch *b, unsigned side)
     return b->hash->v[side];
 }
 
-/* Walks to the place of path; returns the leaf that stands there, NULL for none. */
+/* Walks to the place of path; returns the leaf there, NULL for none. */
 static struct leaf *trie_walk(struct mk_trie *t, const struct mk_id *path, struct siblings *s)
 {
     struct mk_trie_node *n = t->root;
@@ -425,7 +424,7 @@ static struct leaf *trie_walk(struct mk_trie *t, const struct mk_id *path, struc
         struct branch *b = as_branch(n);
         unsigned side;
 
-        if (d < n->bit) { /* the key would part from a run: it stands alone there */
+        if (d < n->bit) { /* the key would diverge from a run, and be alone there */
             while (s->n < d)
                 s->v[s->n++] = MK_ZERO_ID;
             s->v[s->n] = mk_trie_hash_below(n, (unsigned)s->n + 1);
@@ -474,7 +473,7 @@ static struct mk_id trie_hash_node(const struct mk_id *zero_side, const struct m
     return trie_hash_tagged("node|", zero_side, one_side);
 }
 
-/* The root of the level above, when `below` stands on the side that `path` takes there. */
+/* The root of the level above, when `below` is on the side that `path` takes there. */
 static struct mk_id trie_hash_up(const struct mk_id *path, unsigned depth,
                                  const struct mk_id *below, const struct mk_id *beside)
 {

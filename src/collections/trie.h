@@ -37,7 +37,7 @@ void mk_trie_fork(struct mk_trie *dst, const struct mk_trie *src);
 int mk_trie_get(const struct mk_trie *t, struct mk_bytes key, struct mk_bytes *ret_value);
 /** true when the state changed. Copies. */
 bool mk_trie_set(struct mk_trie *t, struct mk_bytes key, struct mk_bytes value);
-/** As mk_trie_set for who knows path = H(key) already. */
+/** As mk_trie_set for a caller that knows path = H(key) already. */
 bool mk_trie_put(struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
                  struct mk_bytes value);
 bool mk_trie_remove(struct mk_trie *t, struct mk_bytes key);
@@ -99,7 +99,7 @@ struct mk_trie_walk {
     uint64_t version; /* of the leaf that was given last */
 };
 void mk_trie_walk_begin(struct mk_trie_walk *w, const struct mk_trie *t);
-/** lent until t goes. false: there are no more. */
+/** Lent until t is freed. Returns false at the end. */
 bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key,
                        struct mk_bytes *ret_value);
 

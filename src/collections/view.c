@@ -1,9 +1,9 @@
 /* view.c - what is read of a collection.
  *
  * The trie answers for keys; order is kept apart, because the trie's own is that of the
- * hashes. The orders follow the trie by being told of each change; at a reader they are
- * told while the trie is already at the end of a batch of changes, so a place may for that
- * moment have no value: it is then not found. */
+ * hashes. The orders follow the trie through a notification for each change; at a reader these
+ * arrive while the trie is already at the end of a batch of changes, so a place may for that moment
+ * have no value: it is then not found. */
 #include "collections/view.h"
 
 #include "base/assert.h"

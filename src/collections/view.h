@@ -17,7 +17,7 @@ struct mk_view {
 
 void mk_view_init(struct mk_view *v, enum mk_surface_kind kind, const struct mk_trie *map);
 void mk_view_done(struct mk_view *v);
-/** To be told of each change of the trie, before or after it. */
+/** Call this for each change of the trie, before or after it. */
 void mk_view_put(struct mk_view *v, struct mk_bytes key, struct mk_bytes value);
 void mk_view_remove(struct mk_view *v, struct mk_bytes key);
 void mk_view_clear(struct mk_view *v);

@@ -1,4 +1,4 @@
-/* core.h - inside a member: libraft's core, its mirror, what waits to be told.
+/* core.h - inside a member: libraft's core, its mirror, the pending effects.
  *
  *   receive.c   messages, and the guards before the core sees them
  *   step.c      one raft_step(): event in, update collected into pending effects
@@ -152,15 +152,14 @@ bool mk_core_check(const struct mk_consensus *c);
 
 /** An array for the core with one token of memory that stands for all bytes; the
  * configurations in it are encoded for libraft. Freed with mk_core_entries_done(),
- * which leaves the token to who owns it then. */
+ * which leaves the token to its owner at that time. */
 struct raft_entry *mk_core_entries(const struct mk_entry *entries, unsigned n);
 void mk_core_entries_done(struct raft_entry *array, unsigned n);
 
 /* configuration.c */
 void mk_core_configuration(struct raft_configuration *ret, const struct mk_configuration *c);
 void mk_core_configuration_back(struct mk_configuration *ret, const struct raft_configuration *c);
-/** As of index: from the log, else the snapshot's. *ret_index is where it stands, 0:
- * there is none. */
+/** As of index: from the log, else the snapshot's. *ret_index is its index, 0: there is none. */
 void mk_core_configuration_at(const struct mk_consensus *c, struct mk_configuration *ret,
                               uint64_t *ret_index, uint64_t index);
 

@@ -1,10 +1,10 @@
 /* flow.c - how much of the log is under way to each member.
  *
- * The core sends whatever a member lacks, up to thousands of entries at once, and says a
- * rejected question again with every heartbeat. Over a slow link megabytes of that pile up, and
- * heartbeats, votes and answers come late behind them: leaders step down, and the next one
- * begins again. So what the core hands over to be sent is a wish here, and goes out as the bytes
- * under way allow:
+ * The core sends whatever a member lacks, up to thousands of entries at once, and repeats a
+ * rejected probe with every heartbeat. Over a slow link megabytes of that pile up, and heartbeats,
+ * votes and answers come late behind them: leaders step down, and the next one begins again. So
+ * what the core hands over to be sent is only a request here, and goes out as the bytes under way
+ * allow:
  *
  *                  match            sent          wanted           last
  *   log  ...-------|----------------|-------------|----------------|
@@ -28,12 +28,12 @@
  * matches.
  *
  * The core goes back there without a rejection, too: as soon as a member was silent for one
- * heartbeat, which on a long way it always is. That is no reason to say everything again
+ * heartbeat, which over a long path it always is. That is no reason to resend everything
  * (docs/dependencies.md, fault 12).
  *
  * A member that has acknowledged more than it has now rejects every heartbeat from then on, and the
- * core, for which what matched matches for ever, never sends it what it lacks. Counted with its
- * acknowledgement entries would be committed that it has lost; so the owner is told who it is.
+ * core, for which what matched matches for ever, never sends it what it lacks. Counting its
+ * acknowledgement would commit entries that it has lost, so the member is reported to the owner.
  *
  * A leader that hands over tells its successor to begin only when that one has all of
  * the log: it would refuse otherwise, and the hand-over fail. */
@@ -75,7 +75,7 @@ static struct mk_core_flow *flow_find(struct mk_consensus *c, uint64_t id)
     return NULL;
 }
 
-/* Who is of the configuration no more, is forgotten. */
+/* Forgets the members that have left the configuration. */
 static void flow_forget_others(struct mk_consensus *c)
 {
     unsigned k = 0;

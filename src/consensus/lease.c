@@ -18,11 +18,11 @@
  *     message that tells it so may come late. So there is no lease any more in this term;
  *   - another configuration: its majorities need not meet those of the one that promised.
  *
- * A promise outlives a process and no disk has it: who starts again votes for nobody for as
- * long as the longest that any member may give, whatever its own option says now: the last life
- * may have had leases that this one has not. It costs a cold start that long at most; a silent
- * leader is waited for longer, and the only voter of a group waits for nobody. A member that is
- * promised away does not ask for votes itself, broken link or not: the price of leases is that a
+ * A promise outlives a process and no disk has it: a member that restarts votes for nobody for as
+ * long as the longest that any member may give, whatever its own option says now: its previous run
+ * may have used leases even if this one does not. It costs a cold start that long at most; a silent
+ * leader is waited for longer, and the only voter of a group waits for nobody. A member that has
+ * given a promise does not ask for votes itself, broken link or not: the price of leases is that a
  * killed leader is replaced when the promises end, not before. They are asked for only while
  * somebody reads under a lease. */
 #include "base/planted.h"

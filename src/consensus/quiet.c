@@ -6,15 +6,15 @@
  *   all said so? <-----QUIET_ACK(round)-----
  *   then: quiet
  *
- * What is quiet has no deadline: the core's clock stands still. That the leader's process lives
- * is heard by its owner, for all groups of a process at once (group/quiet.c), and told with
+ * A quiet member has no deadline: the core's clock stands still. The owner monitors the leader's
+ * process, for all groups of a process at once (group/quiet.c), and reports with
  * mk_consensus_heard(). Whatever happens (a command, a vote, a link that comes or goes, silence)
- * wakes this member, and its clock goes on as if nothing had passed since the leader's
- * process was heard last: a follower that wakes because its leader's process is silent has waited
- * as long as one that missed heartbeats.
+ * wakes this member, and its clock goes on as if nothing had passed since the leader's process was
+ * heard last: a follower that wakes because its leader's process is silent has waited as long as
+ * one that missed heartbeats.
  *
  * Nothing here is needed for safety, which never rests on time; what is at stake is that nobody
- * waits for a leader that is none any more:
+ * waits for a leader that no longer leads:
  *
  *   a follower sleeps only while its leader's process lives and has not said otherwise. A leader
  *   that stops leading, for whatever reason, says WAKE to all; where that cannot arrive the link
@@ -178,7 +178,7 @@ void mk_core_quiet_ack(struct mk_consensus *c, const struct mk_message *m)
         quiet_tally(c);
 }
 
-/* We led, and whoever sleeps by our word must know that we do not any more. */
+/* We no longer lead, and followers that fell quiet on our word must learn that. */
 void mk_core_quiet_role(struct mk_consensus *c)
 {
     c->quiet_asked = false;

@@ -10,8 +10,8 @@
  * core is told so, lest a rollback skip both (8). A rejection of an index that matched
  * already is an old one; it would set the core to send from before what matched, and
  * its count of entries in flight, then negative, would never let it send again (9). And a
- * learner votes: whoever has the entry that promotes it counts on that vote, whether
- * the learner has the entry or not; with another voter down nobody else could give it (10). */
+ * learner votes: a candidate that has the entry that promotes it counts on that vote, whether the
+ * learner has the entry or not; with another voter down nobody else could give it (10). */
 #include "base/assert.h"
 #include "base/planted.h"
 #include "consensus/core.h"
@@ -185,7 +185,7 @@ static int receive_append(struct mk_consensus *c, const struct mk_message *m)
     else if ((c->diverged = receive_contradiction(c, &p)) != 0)
         return MK_EPROTOCOL;
     if (c->installing && p.n > 0)
-        return 0; /* sent again once the snapshot stands */
+        return 0; /* sent again once the snapshot is installed */
     if (m->term >= c->term && p.prev < c->snap.index && mk_core_cured(c, MK_CURE_TRIM))
         receive_trim(c, &p);
     rv = receive_feed_pieces(c, p);

@@ -1,6 +1,6 @@
 /* blake3_names.h - BLAKE3's sources are built into libmosaik; a program that links another copy of
  * them keeps its own. So every name of theirs that a linker sees gets our prefix, in C and in
- * assembler (whose names stand there twice, with and without a leading underscore). */
+ * assembler (whose names appear there twice, with and without a leading underscore). */
 #ifndef CRYPTO_BLAKE3_NAMES_H
 #define CRYPTO_BLAKE3_NAMES_H
 

@@ -1,5 +1,5 @@
-/* bls_missing.c - stands in the place of bls.c in a build without blst: everything links, and a
- * service that needs BLS12-381 learns from mk_suite_check() what to tell its operator. */
+/* bls_missing.c - replaces bls.c in a build without blst: everything links, and a service that
+ * needs BLS12-381 learns from mk_suite_check() what to tell its operator. */
 #include "crypto/suite.h"
 
 #include "base/assert.h"

@@ -1,5 +1,5 @@
-/* hmac.c - see the header. OpenSSL does the arithmetic; that it fails can only mean that it
- * cannot allocate, and then the process has no memory either. */
+/* hmac.c - see the header. OpenSSL does the arithmetic; a failure can only mean that it cannot
+ * allocate, and then the process has no memory either. */
 #include "crypto/hmac.h"
 
 #include "base/assert.h"

@@ -1,6 +1,6 @@
 /* shorthash.h - a hash for tables whose keys a stranger chooses: SipHash-2-4 under a secret
- * key, so that nobody can put all of his into one chain. Not for anything that leaves
- * the process. */
+ * key, so that nobody can put many keys into one chain. Not for anything that leaves the
+ * process. */
 #ifndef CRYPTO_SHORTHASH_H
 #define CRYPTO_SHORTHASH_H
 

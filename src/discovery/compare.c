@@ -1,17 +1,16 @@
-/* compare.c - what two sides hold is compared, and each gives what the other lacks.
+/* compare.c - two peers compare their records, and each sends those that the other lacks.
  *
  * Happy path of a round. Both send a summary: a hash for each range of keys in which they hold
- * something. What lies in ranges with equal hashes is the same and is not spoken of again; of the
- * others both send digests, in parts of ascending keys; the other answers each part with the
- * records that it has and the part lacks, then DONE, which asks for the next part. So two tables
- * of ten thousand records that differ in one cost some kilobytes, and a newcomer with an empty
- * one gets all of it.
+ * something. Ranges with equal hashes are skipped; for the others both send digests, in parts of
+ * ascending keys; the other answers each part with the records that it has and the part lacks, then
+ * DONE, which asks for the next part. So two tables of ten thousand records that differ in one cost
+ * some kilobytes, and a newcomer with an empty one gets all of it.
  *
  * Nothing is queued for a slow reader: the round remembers how far it came (a key) and goes on
  * from there when there is room. What changes meanwhile is announced (spread.c).
  *
- * The hashes of ranges are computed anew for each round: some hundred microseconds for a full
- * table, once a minute or when a link comes up, and nothing to be kept in step. */
+ * The hashes of ranges are recomputed for each round: some hundred microseconds for a full table,
+ * once a minute or when a link comes up, and nothing to be kept in step. */
 #include "discovery/discovery_int.h"
 
 #include <string.h>

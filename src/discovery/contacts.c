@@ -11,13 +11,12 @@
  *              the link breaks it is dialed again like a hint, as long as its entry lives
  *
  * A neighbour is chosen among the network groups (prefix.h) that there are entries of, each as
- * likely as the other, then within the group; groups that no neighbour is of come first. So who
- * fills the table with peers of his own gets one place with us, not all of them, and the anchors
- * are those whom we knew before he came.
+ * likely as the other, then within the group; groups without a neighbour come first. So an attacker
+ * that fills the table with its own peers gets one neighbour slot, not all of them, and the anchors
+ * are peers that we knew before it came.
  *
- * One contact and one dial a peer, however many reasons there are. Its addresses are
- * the hint's and those of its newest entry; when they change while there is no link,
- * the dial begins anew. */
+ * One contact and one dial per peer, however many reasons there are. Its addresses are the hint's
+ * and those of its newest entry; when they change while there is no link, the dial restarts. */
 #include "discovery/discovery_int.h"
 
 #include <stdio.h>
@@ -338,8 +337,9 @@ size_t mk_contacts_neighbours(const struct mk_discovery *d)
     return n;
 }
 
-/* Enough neighbours? Only those count that we dialed: whoever dials us chose himself, and
- * many of his kind shall not keep us from finding others. Returns when to look again. */
+/* Dials more neighbours if needed. Only those that we dialed count: inbound peers select
+ * themselves, and a crowd of them must not keep us from finding others. Returns when to look
+ * again. */
 static uint64_t contact_neighbours(struct mk_discovery *d)
 {
     size_t n = 0, enough = d->observe_only ? 1 : MK_DISCOVERY_DEGREE;

@@ -1,8 +1,8 @@
-/* discovery.c - the interface, and the one advance() a turn.
+/* discovery.c - the interface, and the one advance() per turn.
  *
- * In a turn, in this order: what expired goes; our entry is signed; contacts dial;
- * conversations answer and pass on; watchers hear of it. One timer wakes for
- * whatever is due next. */
+ * In a turn, in this order: expired records are removed; our entry is signed; contacts dial;
+ * conversations answer and pass on; watchers hear of it. One timer wakes for whatever is due
+ * next. */
 #include "discovery/discovery_int.h"
 
 #include <stdlib.h>
@@ -38,7 +38,7 @@ static void discovery_purge(struct mk_discovery *d, uint64_t *next_ns)
         *next_ns = mk_now(d->env) + (next_ms - wall_ms) * MK_MS;
 }
 
-/* A watcher may take itself or others away while it is told. */
+/* A watcher may remove itself or others from inside its callback. */
 static void discovery_tell(struct mk_discovery *d)
 {
     struct mk_list told, *n;

@@ -1,9 +1,9 @@
 /* discovery.h - who is where: signed peer entries and Deployment records, spread
- * among the peers that a node knows. No registry: an entry is believed because
- * its peer signed it, a Deployment because its operator did; one hint is enough
- * to find the rest. With them go the issuers' lists of revoked tickets, among those who know
- * the issuer's roster: a list is believed because a majority of that roster signed it, and
- * who does not know the roster neither keeps nor passes it on.
+ * among the peers that a node knows. No registry: an entry is trusted because its peer signed it, a
+ * Deployment because its operator did; one hint is enough to find the rest. With them go the
+ * issuers' lists of revoked tickets, among those who know the issuer's roster: a list is trusted
+ * because a majority of that roster signed it, and a node that does not know the roster neither
+ * keeps nor passes it on.
  *
  *   PeerEntry{network, peer, version, addresses, tags, surfaces, deployments, tickets,
  *             expires_ms, signature}
@@ -11,13 +11,13 @@
  * Gossip: on a link one conversation "discovery". At its start, and once a minute with one of the
  * conversations, both sides compare hashes of ranges of what they hold, then items of the ranges
  * that differ, and each gives what the other lacks. In between only names travel: what is new is
- * announced by 8 bytes to the neighbours, at most once a period, and asked for at one of those who
- * announced it. So a record comes to a node once, and a node's cost does not grow with the number
- * of its neighbours.
+ * announced by 8 bytes to the neighbours, at most once a period, and requested from one of those
+ * that announced it. So a record comes to a node once, and a node's cost does not grow with the
+ * number of its neighbours.
  *
  * Bounded: what a node keeps, how much of that one source may have brought, what a source may
  * bring a second, bytes of an entry, conversations, what they remember. Whatever is refused is
- * counted under its reason. The own entry is renewed at half its life. A node keeps a few links to
+ * counted under its reason. Our own entry is renewed at half its life. A node keeps a few links to
  * peers of its own choice, from different networks where it can, and comes back to those that it
  * knew for long: so the entries have more than one way, and strangers who dial in have no say.
  *
@@ -107,8 +107,8 @@ void mk_discovery_close(struct mk_discovery *d);
  * that lost each other meet again). Ignored above MK_DISCOVERY_HINTS_MAX. */
 void mk_discovery_hint(struct mk_discovery *d, const struct mk_peer *peer, const char *address);
 
-/** Asks and answers on the local network, by multicast DNS: whoever is there becomes a first
- * contact, no more (lan.c). interface: its name, or "*" for all. MK_EEXISTS: it is on; and as
+/** Asks and answers on the local network, by multicast DNS: a peer found there becomes only a first
+ * contact (lan.c). interface: its name, or "*" for all. MK_EEXISTS: it is on; and as
  * mk_cast_open. */
 int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fault *reterr);
 /** The addresses for our entry, with a wildcard replaced by the machine's own. Lent from arena. */
@@ -159,14 +159,15 @@ size_t mk_discovery_count_tagged(struct mk_discovery *d, const struct mk_id *tag
 /** Does that peer's fresh entry (ours too) show this tag? */
 bool mk_discovery_has_tag(struct mk_discovery *d, const struct mk_peer *peer,
                           const struct mk_id *tag);
-/** Moves whenever some peer's tags did: what was judged by tags is to be judged again. */
+/** Changes whenever a peer's tags do; verdicts based on tags must then be re-evaluated. */
 uint64_t mk_discovery_tags_seq(const struct mk_discovery *d);
 
 /** A signed peer entry (pc bytes, copied) that came by another way than gossip. 0: news;
  * MK_EEXISTS: this one or a newer one is known; MK_EREFUSED (expired, from the future, no place),
  * MK_EINVALID (another network), MK_EMALFORMED, MK_ELIMIT, MK_ESIGNATURE. */
 int mk_discovery_feed(struct mk_discovery *d, struct mk_bytes entry, struct mk_fault *reterr);
-/** Our own entry's bytes, for who feeds it elsewhere; lent until the loop is entered again.
+/** Our own entry's bytes, for a caller that feeds it elsewhere; lent until the loop is entered
+ * again.
  * MK_ENOTFOUND: there is none (yet). */
 int mk_discovery_self(struct mk_discovery *d, struct mk_bytes *ret);
 

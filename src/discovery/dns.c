@@ -1,8 +1,8 @@
 /* dns.c - see dns.h.
  *
  * Whatever is read comes from anybody on the local network, so every length is compared with what
- * is left before it is believed, a compression pointer must lead to a place before the name that it
- * is part of (so that following them ends), and a message has a bounded number of records. */
+ * is left before it is used, a compression pointer must lead to a place before the name that it is
+ * part of (so that following them ends), and a message has a bounded number of records. */
 #include "discovery/dns.h"
 
 #include "base/assert.h"

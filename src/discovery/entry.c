@@ -1,8 +1,8 @@
 /* entry.c - our own entry.
  *
- * It is signed anew when what it says changes, at half its life, and when a newer one of ours
+ * It is signed again when what it says changes, at half its life, and when a newer one of ours
  * comes back from others (take.c): then an earlier run of this node had a clock ahead of ours, and
- * we go on above its version. */
+ * we continue above its version. */
 #include "discovery/discovery_int.h"
 #include "env/address.h"
 

@@ -16,8 +16,8 @@
  * There are MK_DISCOVERY_CONVS_MAX places for conversations that others chose to have with us
  * (those with peers whom we dial for a reason of ours do not count). When they are taken a newcomer
  * gets one all the same, or no newcomer would find anybody: it is taken from the network group that
- * has most, among the half that came last, so that many of one place rotate among themselves and
- * those of long standing stay. */
+ * has most, among the half that came last, so that many peers of one network rotate among
+ * themselves and those of long standing stay. */
 #include "discovery/discovery_int.h"
 #include "discovery/prefix.h"
 

@@ -1,8 +1,8 @@
 /* lan_wire.c - see lan_wire.h.
  *
  * Records of one message are gathered by name, then put together: a peer counts when its SRV and
- * its TXT are there. That its TXT says whom it speaks of, and that the name agrees with it, is all
- * that is checked: nothing here is proven, and nothing is believed but where to dial. */
+ * its TXT are there. The only check is that the TXT names a peer and that the record's name agrees.
+ * Nothing here is authenticated, so it only decides where to dial. */
 #include "discovery/lan_wire.h"
 
 #include "discovery/dns.h"

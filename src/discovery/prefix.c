@@ -1,9 +1,9 @@
 /* prefix.c - see prefix.h.
  *
- * The widths are those in which networks hand out addresses: whoever holds one /16 of IPv4 or one
- * /32 of IPv6 may have as many addresses in it as he likes, but a second one costs him. Only the
- * text is looked at, nothing is resolved; a hash collision puts two networks into one group,
- * which makes them share, no more. */
+ * The widths are those in which networks hand out addresses: the holder of one /16 of IPv4 or one
+ * /32 of IPv6 may have any number of addresses in it, but a second block is expensive. Only the
+ * text is looked at, nothing is resolved; a hash collision puts two networks into one group, which
+ * makes them share, no more. */
 #include "discovery/prefix.h"
 
 #include <mosaik/id.h>

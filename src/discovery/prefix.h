@@ -4,8 +4,8 @@
 
 #include <mosaik/bytes.h>
 
-/** The group of "host:port": of IPv4 the first 16 bits, of IPv6 the first 32, of a name its last
- * two labels; what is none of these, the whole. Never 0, which stands for ourselves. */
+/** The group of "host:port": the first 16 bits for IPv4, the first 32 for IPv6, the last two labels
+ * for a name, and the whole otherwise. Never 0, which means this node. */
 uint32_t mk_address_group(struct mk_str address);
 
 #endif

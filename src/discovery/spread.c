@@ -1,16 +1,17 @@
-/* spread.c - what is new is announced, asked for, given.
+/* spread.c - announces, requests and delivers new records.
  *
  * Happy path. Our own records go whole to every neighbour: none of them can have it. A record that
  * came from elsewhere is announced to the others by 8 bytes of its hash, at once when nothing was
  * announced within the last period, else together with what else is new when the period is over.
- * Who hears of a record that he lacks asks for it, once; who announces it meanwhile is remembered
- * (a wish). So records travel along the fastest links, as a tree, and names along all others.
+ * A peer that hears of a record that it lacks requests it once, and remembers other peers that
+ * announce it meanwhile (a wish). So records travel along the fastest links, as a tree, and names
+ * along all others.
  *
- * Failure. What was asked for and does not come in a second is asked for at the next one who
- * announced it; nobody left: the wish is forgotten, and the next comparison finds what is missing.
- * One who lets many lapse in a row loses the conversation. A record that was refused here is not
+ * Failure. A record that does not arrive within a second is requested from the next announcer. If
+ * none is left, the wish is forgotten, and the next comparison finds what is missing. A peer that
+ * lets many requests lapse in a row loses the conversation. A record that was refused here is not
  * asked for again for half a minute, however many announce it. Wishes are bounded, in all and for
- * each conversation, so a liar who announces what is not there crowds nobody out. */
+ * each conversation, so a peer that announces nonexistent records crowds nobody out. */
 #include "discovery/discovery_int.h"
 
 #include <string.h>
@@ -261,7 +262,7 @@ static struct mk_list *spread_withdraw(struct mk_gossip *g)
     return n->next;
 }
 
-/* What is ours goes whole, the rest by name, never back to who brought it. False: no room. */
+/* Sends our own records whole and others by name, never back to their source. False: no room. */
 static bool spread_announce(struct mk_gossip *g)
 {
     struct mk_catalog *t = &g->d->table;

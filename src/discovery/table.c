@@ -225,8 +225,8 @@ static size_t table_share_group(const struct mk_catalog *t, size_t i, size_t *re
     return n;
 }
 
-/* Whoever holds most and more than `than` (NULL: than nobody). NULL: nobody does. What we say
- * ourselves (group 0) is nobody's share. */
+/* The source that holds most, if that is more than `than` (which may be NULL); else NULL. Our own
+ * records (group 0) count towards no share. */
 static const struct mk_source *table_share_biggest(const struct mk_catalog *t,
                                                    const struct mk_source *than)
 {
@@ -269,7 +269,7 @@ static int table_judge_known(const struct mk_record *r, const struct mk_record_h
         if (head->kind == MK_RECORD_DEPLOYMENT)
             return MK_ECONFLICT;
         if (head->kind == MK_RECORD_REVOCATIONS)
-            return MK_EEXISTS; /* the one that came first stands: the book holds it too */
+            return MK_EEXISTS; /* the one that came first stays: the book holds it too */
         /* Two entries of one version: all nodes keep the same one of them. */
         return mk_id_cmp(&head->hash, &r->head.hash) > 0 ? 0 : MK_EEXISTS;
     }
@@ -409,7 +409,7 @@ static void table_fill(struct mk_catalog *t, struct mk_record *r, const struct m
         t->next_expiry_ms = head->expires_ms;
 }
 
-/* The hash of two conflicting records is the same whoever came first. */
+/* The hash of two conflicting records is the same whichever came first. */
 static void table_add_rival(struct mk_catalog *t, struct mk_record *r,
                             const struct mk_record_head *head, struct mk_bytes bytes)
 {

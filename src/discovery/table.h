@@ -4,12 +4,12 @@
  *   v:      [peer a][peer b] ... [deployment x][deployment y] ... [revocations of z]     by key
  *   recent: b(seq 7) - x(seq 9) - a(seq 12)                               by seq
  *
- * Who brought a record counts against his share: one source may hold half of the places and no
- * more. In a full table what is new takes a place only from whoever holds most: of the network
- * groups (address.h) first, in it of the sources, there what came last; never what a peer said of
- * itself, never what has been held for MK_DISCOVERY_SETTLED_MS, and never from one that holds no
- * more than the newcomer's own source. So neither one source nor many of one place push the
- * others out. What this node itself needs takes a place in any case. */
+ * A record counts against the share of the source that brought it: one source may hold half of the
+ * places and no more. In a full table a new record evicts only from the largest holder: the largest
+ * network group (address.h), its largest source, and that source's latest record. It never evicts
+ * what a peer said of itself, a record held for MK_DISCOVERY_SETTLED_MS, or from a source that
+ * holds no more than its own. So neither one source nor many of one network push the others out.
+ * Records that this node itself needs always get a place. */
 #ifndef DISCOVERY_TABLE_H
 #define DISCOVERY_TABLE_H
 

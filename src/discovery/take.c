@@ -1,8 +1,8 @@
-/* take.c - what others bring.
+/* take.c - checks the records that other peers send.
  *
  * In this order, the cheap questions first: is it a record at all, of this network, is it alive by
- * our clock, is it news, is there a place for it; then is it signed by whom it speaks of. Only then
- * it is kept, and so passed on. Whatever is not taken is counted under its reason. */
+ * our clock, is it news, is there a place for it; then is it signed by its subject. Only then is it
+ * kept, and so passed on. Whatever is not taken is counted under its reason. */
 #include "discovery/discovery_int.h"
 
 #include <stdlib.h>
@@ -153,8 +153,8 @@ int mk_discovery_revoke(struct mk_discovery *d, struct mk_bytes list, struct mk_
     return rv != 0 ? rv : take_list(d, &head, list, &self, reterr);
 }
 
-/* The entry that is held is from the future and this one is of now: the clocks went back, ours
- * and its signer's, and its versions began anew. An old one that is played again is not of now. */
+/* The held entry is from the future and this one is current: our clock and its signer's went back,
+ * and its versions restarted. A replayed old entry is not current. */
 static bool take_went_back(const struct mk_discovery *d, const struct mk_record_head *head)
 {
     const struct mk_record *r = mk_catalog_find(&d->table, &head->key);

@@ -20,7 +20,8 @@
 #include <mosaik/world.h> /* time, timers, tasks, entropy, slow work */
 
 /** A simulated node crashed: nothing calls back any more, requests in flight included, so
- * whoever waits for one before he frees memory frees it now. Never in the real world. */
+ * code that would wait for a callback before freeing memory must free it now. Never in the real
+ * world. */
 bool mk_env_is_dead(const struct mk_env *e);
 
 /* --- time, besides mk_now() -------------------------------------------------- */

@@ -1,4 +1,4 @@
-/* env_ops.h - for those who make a world (src/uv, test/sim), and nobody else.
+/* env_ops.h - for implementations of a world (src/uv, test/sim), and nobody else.
  *
  * A world's env begins with struct mk_env, its file with struct mk_file; env.c
  * forwards each call of env.h to the table. What is the same in both worlds is done

@@ -1,4 +1,4 @@
-/* heap.h - what comes next: items ordered by time, ties by the order of arrival.
+/* heap.h - a priority queue: items ordered by time, ties by the order of arrival.
  *
  * Both worlds keep their timers in one; the simulated world its events too. The
  * times lie beside each other in one array, so that comparing touches no item:

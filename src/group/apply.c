@@ -1,8 +1,8 @@
 /* Committed entries become state, answers, heads: in order, each once.
  *
  * Answers are sent in the turn that applied; heads and signatures come in the next one, so
- * that nobody waits for a trie's hashes and an ed25519 signature who has not asked for them.
- * A member that is far behind applies in slices, so that its links live meanwhile.
+ * that only clients that asked for them wait for a trie's hashes and an ed25519 signature. A member
+ * that is far behind applies in slices, so that its links live meanwhile.
  *
  * Where consensus had something to write or to say in this turn, applying waits for the
  * next one: the disk and the other members then work while we do. */
@@ -32,7 +32,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     if (e->type != MK_ENTRY_COMMAND) {
         mk_state_skip(g->st, index);
         if (e->type == MK_ENTRY_CHANGE) {
-            mk_members_roster(g); /* whoever left has no id in the configuration any more */
+            mk_members_roster(g); /* a peer that left has no id in the configuration any more */
             mk_reseat_say(g);
         }
         return;

@@ -1,8 +1,8 @@
-/* beat.h - the processes that share groups with this one, and whether they live.
+/* beat.h - the processes that share groups with this one, and whether they are alive.
  *
- * One conversation "beat" a pair of processes, whatever number of groups they share. While
- * groups of both are quiet (quiet.c), each says "I live" every MK_BEAT_MS; a process that is not
- * heard for MK_BEAT_SILENT_MS wakes all groups here that rest with it. */
+ * One conversation "beat" per pair of processes, whatever number of groups they share. While groups
+ * of both are quiet (quiet.c), each says "I live" every MK_BEAT_MS; a process that is not heard for
+ * MK_BEAT_SILENT_MS wakes all groups here that rest with it. */
 #ifndef GROUP_BEAT_H
 #define GROUP_BEAT_H
 

@@ -8,11 +8,11 @@
  *   timer ends --a place is free--> stands --elected and ready, or another leads--> gives it back
  *         \--none is--> waits, in order ---'  \--its timer ends again, and others wait--> waits
  *
- * Fewer groups than that never wait. Who waits votes, and follows a leader that is elected
- * elsewhere: then its timer runs again, and it leaves the line. Who cannot win, since no majority
- * is linked, needs no place: it asks nobody.
+ * Fewer groups than that never wait. A waiting group still votes, and follows a leader that is
+ * elected elsewhere: then its timer runs again, and it leaves the line. A group that cannot win,
+ * since no majority is linked, needs no place: it asks nobody.
  *
- * A process without processor sees its timers late, and what leaders said meanwhile waits in its
+ * A process starved of CPU sees its timers late, and what leaders said meanwhile waits in its
  * sockets; or it is the leaders' process that has none, with thousands of groups awake. Each would
  * stand against a leader that lives, and that makes all of them busier still. So a timer that is
  * seen late is given as long again for what waits to be read, a second at most, and one more

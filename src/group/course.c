@@ -1,13 +1,13 @@
 /* course.c - what became of the last changes of the roster and of its seats, as this member saw it.
  *
  * A change goes through the hands of all: it is proposed, signed by majorities of two rosters,
- * certified, and then the leader moves one Raft id after the other. Where it stands still the steps
- * say at whom. They are rare, so each member keeps the newest MK_COURSE_MAX of them, with the time
+ * certified, and then the leader moves one Raft id after the other. If it stalls, the steps show at
+ * which member. They are rare, so each member keeps the newest MK_COURSE_MAX of them, with the time
  * of its own clock, and shows them in its status (`coalition committee --trace` puts those of all
  * side by side). A group whose roster never changed keeps none.
  *
  * Which ids vote is looked at when a configuration was committed, and compared with the one before;
- * entries that were in the log when it opened are not told again. */
+ * entries that were in the log when it opened are not reported again. */
 #include "group/group_int.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Clients: the protocol "exec".
  *
- *   hello --gate--> open; who may not write may still ask (unless readers are gated too)
+ *   hello --gate--> open; non-writers may still query (unless readers are gated too)
  *   Execute --> pending --> step one (committed) --> step two (certified, with proofs)
  *   Query --> query.c
  *
@@ -9,7 +9,7 @@
  * refusal, and a command without a commit, has nothing to prove and ends with step one.
  *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
- * outbox; above either it is told so or closed as too slow. */
+ * outbox; above either it gets an error or is closed as too slow. */
 #include "group/exec.h"
 #include "tickets/copy.h"
 
@@ -110,8 +110,8 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     return 0;
 }
 
-/* The conversation ends now; its memory goes with the turn, since whoever called may
- * still be holding on to it. */
+/* The conversation ends now; its memory is freed in the turn, since the caller may still be holding
+ * on to it. */
 static void exec_drop(struct mk_exec_conv *x, unsigned close, const char *detail)
 {
     struct mk_conv *c = x->conv;

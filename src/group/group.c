@@ -161,7 +161,7 @@ static void group_link_down(struct mk_net_watch *w, const struct mk_peer *peer, 
     mk_peers_link_changed(mk_container_of(w, struct mk_group, net_watch), peer);
 }
 
-/* A quote was judged, or counts no longer: whoever was admitted by it is judged again. */
+/* A quote was judged, or counts no longer: peers admitted by it are judged again. */
 static void group_evidence_changed(struct mk_witness_watch *x, const struct mk_peer *peer)
 {
     struct mk_group *g = mk_container_of(x, struct mk_group, witness_watch);

@@ -70,9 +70,9 @@ int mk_group_open(struct mk_env *e, struct mk_net *net, struct mk_store *store,
                   struct mk_group **ret, const struct mk_group_options *o, struct mk_fault *reterr);
 /** Cancels what is in flight (MK_ECANCELED) and closes conversations. */
 void mk_group_close(struct mk_group *g);
-/** Has that peer a place on a network of the members' own? One that knows too little of its
- * committee (blank, outside, joining, without a leader) takes everybody: who is of it is judged
- * when it speaks. */
+/** May that peer join the members' private network? A member that knows too little of its committee
+ * (blank, outside, joining, without a leader) takes everybody: membership is checked when the peer
+ * speaks. */
 bool mk_group_expects(const struct mk_group *g, const struct mk_peer *peer);
 
 /** An earlier build wrote the log and named no machine in it: it was taken for this machine's, and
@@ -139,7 +139,7 @@ struct mk_group_link {
     bool up;
     const char *why; /* it went; lent until the loop is entered again */
 };
-/** A member that came or went since it was last told of; false: no more. */
+/** The next member that came or went since the last report; false if there is none. */
 bool mk_group_link_news(struct mk_group *g, struct mk_group_link *ret);
 
 /* --- the course of one write --------------------------------------------------------------- */
@@ -164,7 +164,7 @@ void mk_group_trace(struct mk_group *g, const struct mk_peer *sender);
 bool mk_group_traced(const struct mk_group *g, const struct mk_peer *sender, struct mk_trace *ret);
 const char *mk_trace_step_name(enum mk_trace_step s);
 
-/* --- who is of it ------------------------------------------------------------------------- */
+/* --- membership ------------------------------------------------------------------------------ */
 
 struct mk_proposal; /* wire.h: the next roster, signed by the operator or by a majority */
 
@@ -217,7 +217,7 @@ struct mk_refusal {
 bool mk_group_refusal(const struct mk_group *g, unsigned i, struct mk_refusal *ret);
 /** When the first admission that is held now ends; unix ms, UINT64_MAX: none does. */
 uint64_t mk_group_expires_ms(const struct mk_group *g);
-/** Revocations came: whoever is admitted (members, clients, readers) is judged again at the end of
+/** Revocations came: every admitted peer (members, clients, readers) is judged again at the end of
  * this turn, and closed with the clause that refuses it. */
 void mk_group_rejudge(struct mk_group *g);
 
@@ -285,14 +285,14 @@ int mk_group_submit(struct mk_group *g, struct mk_submit *s, uint64_t session, u
 const struct mk_surfaces *mk_group_surfaces(const struct mk_group *g);
 int mk_group_certificate(const struct mk_group *g, const struct mk_id *surface,
                          const struct mk_certificate **ret);
-/** For how long, in ms, the oldest commit of its i-th surface that came here in this life waits for
- * a certificate; 0: none does. Assembles what can be; where one is overdue by a second the members
- * are asked to sign anew, as for a reader. */
+/** For how long, in ms, the oldest commit of its i-th surface that came here in this run has waited
+ * for a certificate; 0: none does. Assembles what can be; where one is overdue by a second the
+ * members are asked to sign again, as for a reader. */
 uint64_t mk_group_uncertified_ms(struct mk_group *g, unsigned surface);
 /** Proof of misbehaviour seen by this member: see certificate.h. */
 bool mk_group_conflict(const struct mk_group *g, const struct mk_certificate **a,
                        const struct mk_certificate **b, struct mk_peers *ret_guilty);
-/** The protocol that the group works at (base/protocol.h): what is replicated is of it. */
+/** The protocol that the group works at (base/protocol.h): all replicated data uses it. */
 uint16_t mk_group_level(const struct mk_group *g);
 /** The newest protocol that the i-th member knows, as mk_group_member() counts; 0: not known, it
  * never was linked. */

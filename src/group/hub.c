@@ -1,7 +1,6 @@
-/* The protocols of groups are served once a net; accept finds the group by the
- * deployment in the first message. A first message that is malformed, or names a
- * deployment that is not here, is refused by name, so that a misconfigured peer sees
- * what differs. */
+/* The protocols of groups are served once per net; accept finds the group by the deployment in the
+ * first message. A first message that is malformed, or names a deployment that is not here, is
+ * refused by name, so that a misconfigured peer sees what differs. */
 #include "group/beat.h"
 #include "group/group_int.h"
 #include "group/hub_int.h"
@@ -13,7 +12,7 @@
 /* Roster changes in one answer; a client that needs more asks again. */
 #define HUB_CHANGES_MAX 32u
 
-/* Ours alone are in the table: who asks for others cannot fill it. */
+/* The table holds only our deployments, so requests for others cannot fill it. */
 static uint64_t hub_id_hash(const struct mk_id *id)
 {
     uint64_t h;
@@ -113,7 +112,7 @@ static unsigned hub_no_such(const struct mk_hub *h, const struct mk_id *asked,
     return MK_CLOSE_OTHER_DEPLOYMENT;
 }
 
-/* One that is of the roster no more, or not yet, serves nobody. */
+/* A peer that is no longer on the roster, or not yet, serves nobody. */
 static bool hub_is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
 {
     if (g->life.state != MK_GROUP_OUTSIDE)

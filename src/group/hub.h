@@ -1,6 +1,6 @@
 /* hub.h - the protocols of groups on one net: a conversation's first message names a
- * deployment, and goes to the group of that deployment. One hub a net, made by the
- * first group on it and gone with the last. */
+ * deployment, and goes to the group of that deployment. One hub per net, made by the first group on
+ * it and gone with the last. */
 #ifndef GROUP_HUB_H
 #define GROUP_HUB_H
 

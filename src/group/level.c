@@ -1,17 +1,17 @@
 /* The protocol that a group works at (base/protocol.h), and the check that protocol 2 brought.
  *
- * Happy path of an upgrade: members are started anew with the next build one after the other;
- * each says on its links what it knows. The leader, once it is of the new build and is linked to
- * every peer of the roster and they all know the next protocol, proposes a Level; from that entry
- * on the log may hold what came with it. Nothing is switched by hand.
+ * Happy path of an upgrade: members are restarted with the next build one after the other; each
+ * says on its links what it knows. The leader, once it is of the new build and is linked to every
+ * peer of the roster and they all know the next protocol, proposes a Level; from that entry on the
+ * log may hold what came with it. Nothing is switched by hand.
  *
  * Failure modes: a member of the old build that comes afterwards is refused at its hello, on
  * both sides, saying both numbers; one that finds the Level in its own log, or a snapshot of that
  * level, stops and says the same. A member that is away keeps its group at the level it has.
  *
  * A check: every member takes the hash of its whole state at one entry of the log, on demand, since
- * it costs as much as a snapshot but for the surfaces; operators compare what the members
- * say (`coalition committee --check`). */
+ * it costs as much as a snapshot without the surfaces; operators compare what the members say
+ * (`coalition committee --check`). */
 #include "group/group_int.h"
 
 #include <stdio.h>

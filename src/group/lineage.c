@@ -1,9 +1,10 @@
-/* The chain of rosters, shown to who knows an older one (spec/committees.md, "Rosters in time").
+/* The chain of rosters, sent to peers that know an older one (spec/committees.md, "Rosters in
+ * time").
  *
- * A conversation "group" is between peers who have a slot for each other. Who lost its disk, or was
- * away for long, knows the roster of its node file, or an old one, and of that nobody may be left:
- * the present members are strangers to it. So what it needs travels in a conversation of its own,
- * "roster", that a stranger may open too, since what is said in it proves itself:
+ * A conversation "group" is between peers who have a slot for each other. A member that lost its
+ * disk, or was away for long, knows the roster of its node file, or an old one, and of that nobody
+ * may be left: the present members are strangers to it. So what it needs travels in a conversation
+ * of its own, "roster", that a stranger may open too, since what is said in it proves itself:
  *
  *   opener                                        other
  *     Known(epoch, id of the newest roster) --->    older: Known(its own)
@@ -11,22 +12,22 @@
  *     Change(older + 1) --->                        checked, learned (reseat.c)
  *     <--- Known(older + 1)                         ... until both know the same; then it ends
  *
- * One change a message, the next one when that one was checked: nobody holds a chain. Whoever has
- * learned it has slots for the newest roster's peers, and they speak "group" as ever; a Founding
- * comes there alone, from a peer of a roster that is proven.
+ * One change per message, the next one when that one was checked: nobody holds a chain. A member
+ * that has learned it has slots for the newest roster's peers, and they speak "group" as ever; a
+ * Founding comes there alone, from a peer of a roster that is proven.
  *
  *   who opens   a member whose peer is linked and not up for a moment, once the group has had more
- *               than one roster, or the peer turned it away; and, once a link, to who was of an
- *               earlier roster and is of none that counts
+ *               than one roster, or the peer turned it away; and, once per link, to one that was of
+ *               an earlier roster and is of none that counts
  *   who learns  anybody, from anybody: each change is signed by a majority of the roster before
  *   who is told peers of any roster that is known here; a stranger hears only how far we are
  *
  * Failure modes: a roster of the same epoch that is another one, or a change that does not continue
  * ours: somebody's history was forked or rolled back; the conversation ends, and both name it. A
- * bad signature ends it at the first. One who says nothing is dropped after SHOW_LIFE_NS; of more
- * than MK_SHOWINGS_MAX at once the oldest that showed nothing for SHOW_WAIT_NS makes room, else the
- * next is told to come again. A peer of a build that does not
- * serve the protocol refuses it: nothing is lost, it is asked again seldom. */
+ * bad signature ends it at the first. A silent peer is dropped after SHOW_LIFE_NS; of more than
+ * MK_SHOWINGS_MAX at once the oldest that showed nothing for SHOW_WAIT_NS makes room, else the next
+ * is told to come again. A peer of a build that does not serve the protocol refuses it: nothing is
+ * lost, it is asked again seldom. */
 #include "group/group_int.h"
 
 #include <stdio.h>

@@ -2,23 +2,23 @@
  * mk_store_damage).
  *
  * It may have forgotten a vote, or an entry that it acknowledged: what is left must neither
- * vote nor count. So nothing of it is opened; the member keeps its links, says no Raft id,
- * and asks the others for a linearizable read. An answer comes only from a leader whom a
- * majority confirmed after the question, and this member was not of it: so the others have
- * all that was ever acknowledged, and need nothing that is left here. Then the group's part
- * of the store is removed and the member begins anew as one that lost its disk: with another
- * Raft id, which nothing was promised by, seated again by the leader (reseat.c), filled from
- * its snapshot and log, promoted when it holds everything.
+ * vote nor count. So nothing of it is opened; the member keeps its links, names no Raft id, and
+ * asks the others for a linearizable read. An answer comes only from a leader whom a majority
+ * confirmed after the question, and this member was not part of it: so the others have all that was
+ * ever acknowledged, and need nothing that is left here. Then the group's part of the store is
+ * removed and the member starts afresh as one that lost its disk: with another Raft id, which
+ * nothing was promised by, seated again by the leader (reseat.c), filled from its snapshot and log,
+ * promoted when it holds everything.
  *
  * Without such an answer nothing is removed and nobody is misled: with a majority damaged the
  * group halts, and each of them names file and place. A restart changes none of that: the
  * damage is a fact of the store.
  *
  * A member may look whole and have forgotten all the same: an old copy of its log was put back, or
- * a disk lost what it had synced. Its leader, whom it acknowledged more, tells it so (consensus.h,
- * mk_consensus_short). Then it is damaged like the others, and stops, since its consensus runs
- * already; what begins anew is its next start. Who lies to it so makes it fetch what it had:
- * nothing is removed without the word of a majority of the others.
+ * a disk lost what it had synced. Its leader, which holds a higher acknowledgement from it, tells
+ * it so (consensus.h, mk_consensus_short). Then it is damaged like the others, and stops, since its
+ * consensus runs already; it starts afresh at its next start. A false report only makes it fetch
+ * again what it had: nothing is removed without the word of a majority of the others.
  *
  * Other groups of the process are not concerned. */
 #include "group/group_int.h"

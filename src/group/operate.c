@@ -1,10 +1,10 @@
 /* What operators ask of a group: another roster, another leader, its retirement.
  *
  * A proposal is judged where it arrives, by the rule of the log (rosters.c), then goes to
- * the leader as an entry; whoever asked sees it done when the roster of that epoch is the
- * present one. The leader also wants every peer that is new to be linked already: a roster
- * whose majority never comes would end the group. Asking twice does no harm: the second
- * is refused by its epoch. */
+ * the leader as an entry; the requester sees it done when the roster of that epoch is the present
+ * one. The leader also wants every peer that is new to be linked already: a roster whose majority
+ * never comes would end the group. Asking twice does no harm: the second is refused by its
+ * epoch. */
 #include "group/group_int.h"
 #include "state/retirement.h"
 
@@ -155,8 +155,8 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)
 
 /* A leader whose disk hangs goes on with its heartbeats: nobody stands against it, and nothing is
  * committed as long as its log does not grow. It cannot know whether the disk comes back, so
- * whoever has all that it sent takes over; with its own vote it could not stand again before it can
- * write. */
+ * a follower that has all that it sent takes over; with its own vote it could not stand again
+ * before it can write. */
 #define HUNG_MS 1000u
 
 void mk_operate_turn(struct mk_group *g)

@@ -1,16 +1,16 @@
-/* Since when the oldest commit of a surface waits for its certificate, for alarms.
+/* How long the oldest commit of a surface has waited for its certificate, for alarms.
  *
  *   commits applied here --> noted when, by our own monotonic clock
  *   somebody asks --> what can be assembled is --> all covered: nothing waits
  *                                              --> else the time of the oldest that is not
  *
- * Not machine time: it stands still while a committee rests, and a commit that ends hours of
- * rest would be hours old at once. What an earlier life or a snapshot brought is not noted.
+ * Machine time is not used, because it stops while a committee rests, and a commit that ends hours
+ * of rest would be hours old at once. What an earlier run or a snapshot brought is not noted.
  *
  * Without readers a head may be lost for good: an epoch begins, and heads of the one before that
- * nobody had assembled count no more, nor are due again while machine time stands. It costs
- * nobody anything until a reader comes, whose Advance makes them due. Whoever asks how long
- * commits wait asks for the same Advance; so what stays overdue is what cannot be certified. */
+ * nobody had assembled count no more, nor are due again while machine time is stopped. It costs
+ * nobody anything until a reader comes, whose Advance makes them due. Asking how long commits wait
+ * triggers the same Advance; so what stays overdue is what cannot be certified. */
 #include "group/group_int.h"
 
 #define PATIENCE_NS MK_S /* a mark and its signatures come well within */

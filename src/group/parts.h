@@ -11,13 +11,13 @@
 
 #define MK_MEMBERS_MAX (2 * MK_ROSTER_MAX + 1) /* slots: a roster, the one before, ourselves */
 
-/** Where the member stands. */
+/** The member's state. */
 struct mk_life_part {
     enum mk_group_state state;
     char failure[160]; /* why, once it is MK_GROUP_FAILED */
 };
 
-/** When the member next works, and who is told afterwards. */
+/** When the member next works, and who is notified afterwards. */
 struct mk_turn_part {
     struct mk_task task;
     struct mk_timer timer;
@@ -109,7 +109,7 @@ struct mk_drive_part {
 struct mk_candidacy_part {
     struct mk_list node; /* in line, when it waits */
     bool waits, stands;
-    bool tried; /* since it stands */
+    bool tried; /* since it became a candidate */
     bool awake; /* counted so */
     uint64_t since_ns;
     uint64_t late_for, until_ms; /* the timer that was seen late, and what it is given */
@@ -303,7 +303,7 @@ struct mk_group {
     struct mk_gate gate;
     const struct mk_wallet *wallet; /* what we show; own_wallet, or the network's */
     struct mk_wallet own_wallet;
-    bool adopted; /* the log named no machine; ours stands there now (written.h) */
+    bool adopted; /* the log named no machine; ours is recorded there now (written.h) */
     struct {      /* as in struct mk_group_options */
         bool found, join;
         unsigned election_ms, heartbeat_ms, lease_ms, quiet_ms, uncured;

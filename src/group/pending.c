@@ -1,5 +1,5 @@
-/* Commands on their way, keyed by (sender, session, number): whoever asks for the same
- * one again joins those who wait already.
+/* Commands on their way, keyed by (sender, session, number): a repeated request joins those already
+ * waiting.
  *
  *   add --session knows it--> answer at once
  *      \--we lead-----------> QUEUED --batch--> PROPOSED --applied--> answers
@@ -7,9 +7,8 @@
  *      \--neither-----------> WAITS, told why every 100 ms
  *
  * When leadership or a link changes nobody knows what became of the proposed and the
- * forwarded ones. They simply go again: the session makes a second commit impossible.
- * Those that only other members asked for are dropped instead: those members send them
- * to whoever leads now.
+ * forwarded ones. They are simply sent again: the session makes a second commit impossible. Those
+ * that only other members asked for are dropped instead: those members send them to the new leader.
  *
  * Batches: everything queued becomes one proposal whose last entry is marked (a point to
  * sign). While a batch of ours is on its way to the disk the next one gathers, unless it
@@ -23,7 +22,7 @@
 
 #define BATCH_ENTRIES 1024u  /* of one proposal at most; also goes without waiting for the disk */
 #define SAY_NS (100 * MK_MS) /* after so long, and again, a client is told that it waits */
-#define SAY_MAX 64u          /* are told in one turn: the oldest */
+#define SAY_MAX 64u          /* clients notified per turn, oldest first */
 #define REROUTE_NS (100 * MK_MS)
 
 struct extra {
@@ -405,7 +404,7 @@ static unsigned pending_gather(struct mk_group *g, struct mk_blob **blobs)
 /* Not taken (the log is full, or leadership is being handed over): what was gathered goes
  * back into the queue, all of it in order of arrival, until the next turn that consensus
  * or a client causes. Asking for one here would spin. Entries of the group's own are dropped:
- * whoever made them sees that they did not come, and makes them again. */
+ * the code that made them sees that they did not come, and makes them again. */
 static void pending_put_back(struct mk_group *g, struct mk_blob **blobs, unsigned n)
 {
     for (unsigned i = 0; i < n; i++)

@@ -1,8 +1,8 @@
 /* Reads. A weak one is answered from what is applied here. A linearizable one goes to
- * the leader, who lets a majority confirm after it arrived that he still leads
+ * the leader, which, after it arrives, has a majority confirm that it still leads
  * (mk_consensus_read: messages, no disk) and has applied all that was committed then.
  *
- * Under a lease (MK_READ_LEASE, where the group has leases) he need not ask while he holds one.
+ * Under a lease (MK_READ_LEASE, where the group has leases) it need not ask while it holds one.
  *
  *   WAITS (no leader) --> FORWARDED --> its answer
  *                   \---> CONFIRMING --> APPLYING --> answer
@@ -125,7 +125,7 @@ static void query_forward(struct mk_group *g, struct query *q, struct mk_member 
     q->where = mk_member_send(leader, &msg) ? FORWARDED : WAITS;
 }
 
-/* Ours is the leader: a round, or the lease that he holds. */
+/* This member leads: it confirms that with a round, or with the lease that it holds. */
 static void query_confirm(struct mk_group *g, struct query *q)
 {
     uint64_t now_ms = mk_drive_now_ms(g);

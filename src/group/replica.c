@@ -1,14 +1,14 @@
-/* One follow a surface; what it delivers becomes history, what it holds becomes the map that is
- * served. A follow shows nothing that no certificate covers, so at the end of a turn each
- * surface stands exactly at its follow's certificate, and the two are given to the server of
- * readers as a member's group would.
+/* There is one follow per surface; what it delivers becomes history, what it holds becomes the map
+ * that is served. A follow shows nothing that no certificate covers, so at the end of a turn each
+ * surface is exactly at its follow's certificate, and the two are given to the server of readers as
+ * a member's group would.
  *
  * A map that begins with a snapshot has no history before it: readers that are further behind
  * get a snapshot too. A stream whose beginning is lost begins here one commit after what the
  * member still has, whose hash is then what the first one continues.
  *
- * Failure modes: a follow that cannot go on (a conflict, a retirement) stops moving; its age
- * tells. Where all members refuse us (a ticket, a quote that ended) they are asked again from time
+ * Failure modes: a follow that cannot go on (a conflict, a retirement) stops moving; its age shows
+ * that. Where all members refuse us (a ticket, a quote that ended) they are asked again from time
  * to time: what they want may be there later. */
 #include "group/replica.h"
 
@@ -131,7 +131,7 @@ static void replica_on_gap(struct mk_follow *f, uint64_t from, uint64_t to)
     p->lost = true;
 }
 
-/* The surface stands at a point; nothing before it is here. */
+/* Starts the surface at a point, with no history before it. */
 static void replica_begin_at(struct mk_surface *s, uint64_t index, const struct mk_id *commit)
 {
     s->index = index;
@@ -139,7 +139,7 @@ static void replica_begin_at(struct mk_surface *s, uint64_t index, const struct 
     mk_history_reset(s->history, commit);
 }
 
-/* The follow's certificate, once the surface stands at it; else NULL. */
+/* The follow's certificate, once the surface has reached it; else NULL. */
 static const struct mk_certificate *replica_reached(const struct part *p)
 {
     const struct mk_certificate *c = mk_follow_certificate(p->follow);

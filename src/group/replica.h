@@ -1,7 +1,7 @@
-/* replica.h - a read replica: it is of no committee, follows a component's surfaces as any reader
+/* replica.h - a read replica: it is in no committee, follows a component's surfaces as any reader
  * does, and serves them to others. What it serves carries the committee's certificates, so its
- * readers believe it no more than they believe a member: they check heads, chains and
- * proofs, and say how old a head may be.
+ * readers trust it no more than they trust a member: they check heads, chains and proofs, and say
+ * how old a head may be.
  *
  *   members --certified--> replica (own copy, held against each head) --the same bytes--> readers
  *

@@ -11,13 +11,13 @@
  *   a learner that holds nearly all of the log --> voter
  *   an id without a seat, linked ----------------> removed, once all seats vote
  *   that is the leader's own --------------------> it hands over to a seat that votes, before
- *             all else: who joins knows the new roster alone; the next leader removes it
+ *             all else: a joiner knows the new roster alone; the next leader removes it
  *
  * So a lost disk costs no majority that was there before, and a peer that leaves goes last.
  * The new id is a voter in its own eyes only by the entry that makes it one, and it has
  * every entry before that one: it casts no vote before it has caught up.
  *
- * A member that is behind, or blank, is given the chain of epochs by whoever it links with:
+ * A member that is behind, or blank, is given the chain of epochs by any peer that it links with:
  * it checks it as a reader does, and then links with peers that its own log does not know yet.
  * Where nobody is left whom it knows, lineage.c does the same among strangers.
  *
@@ -31,7 +31,7 @@
 
 #include <string.h>
 
-#define FACT_PEERS "peers"   /* 32 bytes each: whom we had slots for, who leave included */
+#define FACT_PEERS "peers"   /* 32 bytes each: peers with slots, leaving ones too */
 #define STEP_NS (20 * MK_MS) /* between looks while something is to be done */
 #define SEAT_NS (500 * MK_MS)
 
@@ -379,9 +379,9 @@ static void reseat_put_id(struct mk_group *g, uint64_t id, enum mk_server_role r
         reseat_change_to(g, &next);
 }
 
-/* An id without a seat that may go; 0: there is none. Whoever leaves stays until the change is
- * certified, since it may be one of the majority that has to sign it; one that is not there
- * goes once the old roster's majority has signed without it. */
+/* An id without a seat that may go; 0: there is none. A leaving peer stays until the change is
+ * certified, since it may be one of the majority that has to sign it; one that is not there goes
+ * once the old roster's majority has signed without it. */
 static uint64_t reseat_stray(struct mk_group *g, bool linked)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);

@@ -1,11 +1,11 @@
 /* serve.c - the surfaces that readers are served from, who is admitted, whose turn it is.
  *
  * The map moves on with every command, while a certificate comes a round trip after its
- * head: so at each mark the map is forked (for nothing, see trie.c), and the fork whose
- * head was certified replaces the one before. Marks that are passed by a newer
- * certificate are dropped; of more than MK_SERVE_MARKS_MAX the oldest goes, its
- * certificate is then of no use here and the next one is. A stream needs no fork, and a
- * map that nobody reads is not forked: forks make every change copy its path.
+ * head: so at each mark the map is forked (at no cost, see trie.c), and the fork whose head was
+ * certified replaces the one before. Marks that are passed by a newer certificate are dropped; of
+ * more than MK_SERVE_MARKS_MAX the oldest goes, its certificate is then of no use here and the next
+ * one is. A stream needs no fork, and a map that nobody reads is not forked: forks make every
+ * change copy its path.
  *
  * Turns: whatever may let a reader go on asks for one turn of the serve. A turn has a
  * budget of bytes; where it is used up the rest goes on in the loop's next turn, and the

@@ -62,7 +62,7 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
                          const struct mk_surface_hello *hello, char detail[MK_REASON_MAX]);
 
 /** A marked entry was applied and the head of this surface is to be signed: to be called before
- * anything further is applied, so that a map can be kept as it stands. */
+ * anything further is applied, so that a map can be kept in its present state. */
 void mk_serve_marked(struct mk_serve *s, unsigned surface);
 /** A newer certificate of a surface was assembled (checked; copied). Neither costs anything while a
  * surface has no reader. */
@@ -70,7 +70,7 @@ void mk_serve_certified(struct mk_serve *s, unsigned surface, const struct mk_ce
 /** The surfaces were replaced as a whole (a snapshot was installed): readers begin again. */
 void mk_serve_replaced(struct mk_serve *s);
 
-/** Every reader is told to find another member: this one is of the committee no more. */
+/** Every reader is told to find another member: this one has left the committee. */
 void mk_serve_dismiss(struct mk_serve *s, const char *detail);
 
 /** When the first reader's admission ends; unix ms, UINT64_MAX: none does. */

@@ -3,20 +3,19 @@
  * A member that was away too long is offered one: consensus names it by its size and root,
  * the bytes travel beside, asked for by the member, so that it sets the pace:
  *
- *   the table of the chunks' hashes (its own hash is the root, so whoever gives it is not
- *   trusted) -> what an earlier fetch left of the file, checked chunk by chunk and written once
- *   more -> the rest, some chunks ahead, each checked when it comes, written, and filled into the
- *   next state
- *   -> the file is durable -> consensus hears of it -> the reference is made durable (the
- *   stored log is void) -> the next state takes the place of the present one
+ *   the table of the chunks' hashes (its own hash is the root, so the sender need not be trusted)
+ *   -> what an earlier fetch left of the file, checked chunk by chunk and written once more -> the
+ *   rest, some chunks ahead, each checked when it comes, written, and filled into the next state ->
+ *   the file is durable -> consensus hears of it -> the reference is made durable (the stored log
+ *   is void) -> the next state takes the place of the present one
  *
  * So an installation holds two blocks of the file and some chunks in memory, and two states
  * while it lasts where the member had one; its work is spread over the chunks.
  *
  * A link that is lost, or a giver that is silent for 5 s, pauses the fetch: the leader is asked
- * to offer its snapshot again, and it goes on, with whoever leads then. A process that ends leaves
- * the file: the next one goes on, too. An offer of another snapshot, or the log arriving first,
- * ends it.
+ * to offer its snapshot again, and the fetch resumes with the current leader. A process that ends
+ * leaves the file: the next one resumes it. An offer of another snapshot, or the log arriving
+ * first, ends it.
  *
  * A disk that has no room for it stops this member: it would lag for ever. */
 #include "base/assert.h"
@@ -408,7 +407,7 @@ void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
         fetch_pause(g);
 }
 
-/* Whoever leads waits for us to install what it offered: we do not. */
+/* The leader is waiting for us to install its offer, which we will not do. */
 static void fetch_ask_again(struct mk_group *g)
 {
     g->snap_fetch.running->again_ns = mk_now(g->env) + AGAIN_MAX_NS;

@@ -1,26 +1,26 @@
-/* Snapshots, given: a member that was away too long asks for one chunk after the other.
+/* Serving snapshots: a member that was away too long asks for one chunk after the other.
  *
  * The asker sets the pace: it asks for some chunks ahead, each is read and checked on a
- * thread and sent, one at a time a member. What lies behind the content is the table of
- * the chunks' hashes, which it asks for first.
+ * thread and sent, one at a time per member. What lies behind the content is the table of the
+ * chunks' hashes, which it asks for first.
  *
  * While commits are under way it gives half of the time only: each chunk is followed by a pause
  * as long as it took, since the asker's disk, the links and the processors are often shared with
  * those that the commits wait for.
  *
  * The file stays open while somebody asks for it, a newer one or not, and for a minute
- * after a link was lost: who comes back goes on where he was. It counts as being given until
- * the asker has nearly all of the log behind it, too, so that the log is not cut before.
+ * after a link was lost: a member that reconnects resumes where it was. It counts as being given
+ * until the asker has nearly all of the log behind it, too, so that the log is not cut before.
  *
  * Failure modes: the file is gone (a restart): an empty chunk says so, and consensus offers
- * another. A chunk is not what its hash says: our disk has turned a bit; the chunk is not
- * given, and a new snapshot is taken of the state in memory, which is whole. The disk cannot
- * be read: this member stops, and another leads. */
+ * another. A chunk is not what its hash says: our disk has flipped a bit; the chunk is not given,
+ * and a new snapshot is taken of the state in memory, which is whole. The disk cannot be read: this
+ * member stops, and another leads. */
 #include "group/group_int.h"
 
 #define WANTS_MAX 64u
 #define KEPT_NS (60 * MK_S)
-#define BUSY_NS (200 * MK_MS) /* somebody wrote so lately: his commits come first */
+#define BUSY_NS (200 * MK_MS) /* after a write this recent, commits come first */
 #define PAUSE_MAX_NS (50 * MK_MS)
 
 struct mk_giving {

@@ -1,4 +1,4 @@
-/* Snapshots, taken: the log's beginning, replaced by the state it led to.
+/* Taking snapshots: the log's beginning, replaced by the state it led to.
  *
  *   describe -> freeze -> slices (read and hashed on a thread, written and synced on
  *   another) -> the reference is made durable -> consensus drops the entries

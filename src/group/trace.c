@@ -3,7 +3,7 @@
  * Somebody who is about to send a command asks for it first. For half a minute the indices of log,
  * disk, commit and state are then noted at the end of each turn in which one of them moved, with
  * the time; when a command of that sender is applied, its entry's index says which note was the
- * first to cover it at each step. A group that nobody asked pays a comparison a turn. */
+ * first to cover it at each step. A group that nobody asked pays a comparison per turn. */
 #include "group/group_int.h"
 
 #include <string.h>

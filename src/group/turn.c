@@ -3,9 +3,9 @@
  * Whatever happens to a group (a message, a timer, a durable write, a driver's command)
  * changes its part and asks for a turn; the turn comes once, at the end of the loop's
  * turn, and does everything in one order: links, founding, time, what is to be proposed,
- * what consensus says, what was committed, certificates, reads, and then whoever watches
- * is told. So a hundred commands of one loop turn become one proposal, one write, one
- * message to each follower. */
+ * what consensus says, what was committed, certificates, reads, and then watchers are notified. So
+ * a hundred commands of one loop turn become one proposal, one write, one message to each
+ * follower. */
 #include "group/group_int.h"
 
 void mk_group_wake(struct mk_group *g)

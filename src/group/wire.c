@@ -2,7 +2,7 @@
  *
  * Limits are chosen so that no message of ours passes MK_NET_MESSAGE_MAX: what
  * fills a message up to a number of bytes (batches, chunks)
- * is cut by its sender, and the limits here are what a receiver bears at most. */
+ * is cut by its sender, and the limits here are what a receiver accepts at most. */
 #include "group/wire.h"
 
 MK_BLOB_DEFINE(mk_wire_raft, MK_WIRE_RAFT_MAX)

@@ -117,8 +117,8 @@ MK_ENUM_DECLARE(mk_roster_message, MK_ROSTER_MESSAGE_TABLE)
 /* ---- "beat": between processes that share groups ----------------------------------------------
  */
 
-/* First message, from the lesser peer; the other answers with its own. Whoever serves it knows the
- * messages that quiet groups need, and may be asked to be quiet. */
+/* First message, from the lesser peer; the other answers with its own. A peer that serves it knows
+ * the messages that quiet groups need, and may be asked to be quiet. */
 #define MK_BEAT_HELLO_TABLE(F, S) F(S, mk_u64, version)
 MK_STRUCT_DECLARE(mk_beat_hello, MK_BEAT_HELLO_TABLE)
 /* The process lives; it holds so many groups quiet with the other one. */

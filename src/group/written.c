@@ -4,7 +4,7 @@
  *
  * Version and name are only for the words of a refusal; the signature has both in it, and the
  * surfaces' kinds, names and types. The fact is in each checkpoint of the log, and goes with the
- * group's part (mk_store_remove), so a member that begins anew may begin with any machine: the
+ * group's part (mk_store_remove), so a member that starts afresh may begin with any machine: the
  * others judge it at its hello. */
 #include "group/written.h"
 

@@ -3,7 +3,8 @@
  * Links (src/net/tls.c) know a peer by its key alone; here names, dates and chains count, and
  * OpenSSL judges them. Pins only choose its trust anchors: those certificates of the server's chain
  * that have a pinned key. Sending such a certificate along is therefore worth nothing unless
- * signatures lead from the leaf to it. Sessions are not resumed, so each call is judged anew. */
+ * signatures lead from the leaf to it. Sessions are not resumed, so each call is verified in
+ * full. */
 #include "http/tls_client.h"
 
 #include <mosaik/crypto.h>

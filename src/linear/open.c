@@ -8,7 +8,7 @@
  *   somebody did    then it happened before the first of those reads ended, so it has an answer
  *                   by then.
  *
- * Both say the same histories linearizable as before. Compare-and-set sees what it does not
+ * Neither rule changes which histories are linearizable. Compare-and-set sees what it does not
  * return, so histories with one are left as they are. */
 #include "linear_int.h"
 

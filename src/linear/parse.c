@@ -6,9 +6,9 @@
  *   INFO  jepsen.util - 3<tab>:invoke<tab>:write<tab>4      :info  not known
  *
  * A process whose operation ended as :info, or that invokes again without an end, leaves
- * that operation open for ever. Records of processes that are no numbers (:nemesis) and
- * lines of a log that are no records are passed over. The values of an invocation count,
- * but for reads, whose answer comes with :ok. */
+ * that operation open for ever. Records of processes that are not numbers (:nemesis) and lines of a
+ * log that are not records are skipped. The values of an invocation count, except for reads, whose
+ * answer comes with :ok. */
 #include "linear_int.h"
 
 #include <stdlib.h>

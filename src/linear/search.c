@@ -1,11 +1,10 @@
 /* The search for an order, after Wing and Gong, with Lowe's memory.
  *
- * Invocations and answers stand in a list by time. An operation may come next in the order
- * when its invocation stands before the first answer in the list: then nothing that is
- * left had to come before it. It is taken (its two entries leave the list) if the model
- * allows it; when the list begins with an answer, or nothing else may come, the last
- * choice is taken back. When no answer is left, an order was found: what was not answered
- * may never have happened.
+ * Invocations and answers are in a list sorted by time. An operation may come next in the order
+ * when its invocation comes before the first answer in the list: then nothing that is left had to
+ * come before it. It is taken (its two entries leave the list) if the model allows it; when the
+ * list begins with an answer, or nothing else may come, the last choice is taken back. When no
+ * answer is left, an order was found: what was not answered may never have happened.
  *
  *   w(1) ----        take r first? the model refuses: the register is nil
  *     r=1 -----      take w, then r: an order

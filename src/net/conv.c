@@ -134,7 +134,7 @@ static void conv_free(struct conv *c)
     mk_free(c);
 }
 
-/* c ends; its holder is told, if there is one. */
+/* c ends; its holder is notified, if there is one. */
 static void conv_end(struct conv *c, unsigned close, const char *detail)
 {
     struct mk_link *l = c->pub.link;

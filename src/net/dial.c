@@ -1,13 +1,13 @@
-/* dial.c - standing wishes for links.
+/* dial.c - keeps dialing the peers that we want links to.
  *
  *   wait until due -> connect -> link (GREETING) -> up: nothing to do until it breaks
  *        ^                |            |             |
  *        '----------------'------------'-------------'   back-off, next address
  *
- * One attempt a peer runs at a time, whoever wishes, since two links dialed by the same
- * side would each take the other for dead (table.c). The wait doubles once all the
- * addresses were tried, is shared out over them, and jittered by up to a half, so
- * that peers that lost each other at the same moment do not meet at the same moment.
+ * One attempt per peer runs at a time, however many callers want it, since two links dialed by the
+ * same side would each take the other for dead (table.c). The wait doubles once all the addresses
+ * were tried, is shared out over them, and jittered by up to a half, so that peers that lost each
+ * other at the same moment do not meet at the same moment.
  *
  * Under a keepalive, a link whose ping is overdue is doubted: it stays up while a replacement is
  * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link. */

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-/* Who counts what: a connection leaves the books of its state. */
+/* Removes a connection from the counts and lists of its state. */
 static void link_leave(struct mk_link *l)
 {
     struct mk_net *net = l->net;

@@ -1,12 +1,12 @@
 /* link_greet.c - how a connection becomes a link.
  *
- * The channel is through: the key at the other end is known (mk_link_greet). A HELLO each way
- * (mk_link_recv_hello) compares protocols and networks, and may move the link to a network beside
- * ours. Then the peer with the lesser id judges which of two links of one pair stays (table.c) and
- * says READY; the other one waits for it (mk_link_recv_ready). A link that is up is in the table,
- * watchers know it, and conversations may begin.
+ * The channel's handshake is complete: the key at the other end is known (mk_link_greet). A HELLO
+ * each way (mk_link_recv_hello) compares protocols and networks, and may move the link to a network
+ * beside ours. Then the peer with the lesser id judges which of two links of one pair stays
+ * (table.c) and says READY; the other one waits for it (mk_link_recv_ready). A link that is up is
+ * in the table, watchers know it, and conversations may begin.
  *
- * Whoever is refused is told why, in words that are alike on both sides. */
+ * A refused peer gets the reason, in the same words on both sides. */
 #include "net/net_int.h"
 
 #include <string.h>
@@ -38,8 +38,8 @@ static void link_move(struct mk_link *l, struct mk_net *to)
     mk_net_wake_at(to, l->deadline_ns);
 }
 
-/* The channel is through: compare, and say hello. Where networks stand beside ours, whoever dialed
- * says first to which it wants. */
+/* The handshake is complete: compare, and say hello. If other networks share our listener, the
+ * dialing side first says which one it wants. */
 void mk_link_greet(struct mk_link *l)
 {
     char hex[MK_ID_HEX];
@@ -58,7 +58,7 @@ void mk_link_greet(struct mk_link *l)
         link_say_hello(l);
 }
 
-/* In the same words on both sides, whoever comes first. */
+/* In the same words on both sides, whichever notices first. */
 static void link_refuse_protocols(struct mk_link *l)
 {
     const struct mk_peer *us = &l->net->key->peer, *a = us, *b = &l->peer;

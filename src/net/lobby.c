@@ -1,10 +1,10 @@
 /* lobby.c - connections that have not said anything yet.
  *
- * Whoever dials speaks first in TLS, so a connection without a byte needs no channel of ours and
- * none of the places among the handshakes: it waits here, as a socket and nothing else, until
- * its first bytes bring it to mk_net_admit(). A crowd that opens connections and is silent so keeps
- * nobody out: the oldest gives its place to the newest, first that of an address with more than
- * its share, and a newcomer who means it speaks within a round trip.
+ * The dialing side speaks first in TLS, so a connection without a byte needs no channel of ours and
+ * none of the places among the handshakes: it waits here, as a socket and nothing else, until its
+ * first bytes bring it to mk_net_admit(). A crowd that opens connections and stays silent therefore
+ * keeps nobody out: the oldest gives its place to the newest, first that of an address with more
+ * than its share, and a genuine newcomer speaks within a round trip.
  *
  * Ends: bytes (handed on), the end of the connection, a newer one, the time for a handshake. */
 #include "net/net_int.h"

@@ -6,12 +6,11 @@
  *   conv "exec" -----'      (or vouched, in the sim)      '---- conv "exec"
  *
  * A net is one peer's presence: its key, its listeners, its links. A link is
- * one mutually authenticated connection to one peer; at most one a peer is kept.
- * Of two (both sides dialed at once), the peer with the lesser id says which: the
- * one that was up first, unless it does not answer a ping any more. A conversation is a two-way
- * sequence of messages on a link, opened by either side under a protocol's name with a first
- * message, with credit of its own in each direction: a slow reader stops its own conversation and
- * no other.
+ * one mutually authenticated connection to one peer; at most one per peer is kept. Of two (both
+ * sides dialed at once), the peer with the lesser id says which: the one that was up first, unless
+ * it does not answer a ping any more. A conversation is a two-way sequence of messages on a link,
+ * opened by either side under a protocol's name with a first message, with credit of its own in
+ * each direction: a slow reader stops its own conversation and no other.
  *
  * All calls belong to the loop's thread. Callbacks never come from inside the
  * call that caused them, except `accept`, and closed() and down() from
@@ -31,8 +30,8 @@ struct mk_net;
 struct mk_link;
 struct mk_conv;
 
-/* Limits: everything a stranger can make us hold before he is admitted, and
- * what anybody can make us hold afterwards. */
+/* Limits: everything a stranger can make us hold before it is admitted, and what anybody can make
+ * us hold afterwards. */
 #define MK_NET_MESSAGE_MAX (1u << 20) /* bytes of one message of a conversation */
 #define MK_NET_PROTO_MAX 32u          /* bytes of a protocol's name */
 #define MK_NET_WINDOW (1u << 20)      /* credit a conversation starts with, in bytes */
@@ -106,8 +105,8 @@ int mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_optio
 /** Closes every link with MK_CLOSE_SHUTDOWN; conversations get their closed(). */
 void mk_net_close(struct mk_net *net);
 
-/** A further network of the same peer, behind the listeners of a shared one: whoever dials those
- * and names it comes to it, if it is admitted. Links of one network are seen on no other. */
+/** A further network of the same peer, behind the listeners of a shared one: a peer that dials
+ * those and names it comes to it, if it is admitted. Links of one network are seen on no other. */
 struct mk_net_beside {
     struct mk_id network;
     /** May that peer come in? false with why. */

@@ -221,8 +221,8 @@ void mk_link_fail(struct mk_link *l, unsigned close, bool tell, const char *fmt,
     __attribute__((format(printf, 4, 5)));
 /** Ends one that has failed: tells, frees it now or after it has lingered. */
 void mk_link_finish(struct mk_link *l);
-/** A link of the same peer whose end is not told yet is told first, so that watchers see down and
- * up in the order in which they happened. */
+/** First reports the unreported end of an older link to the same peer, so that watchers see down
+ * and up in the order in which they happened. */
 void mk_link_tell_older(struct mk_link *l);
 void mk_link_free(struct mk_link *l);
 

@@ -2,11 +2,11 @@
  * is, and as a peer that we do not dial. A fixed table: the source seen longest ago gives its
  * place.
  *
- * Neither keeps out whom we dial ourselves: members of one operator often share an address, with
- * each other and with whoever floods it. Above the first limit a few handshakes at once go on, on
- * probation (net.c): who says who he is comes in by them, a stranger within the second limit. So an
- * operator beside a flood still gets his answer. Connections without a byte count nowhere here:
- * they wait in the lobby (lobby.c). */
+ * Neither limit keeps out peers that we dial ourselves: members of one operator often share an
+ * address, with each other and with a flooder. Above the first limit a few handshakes at once go
+ * on, on probation (net.c): a peer that authenticates gets in through them, a stranger within the
+ * second limit. So an operator beside a flood still gets an answer. Connections without a byte
+ * count nowhere here: they wait in the lobby (lobby.c). */
 #include "net/net_int.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
  * up on its side; the other side takes it up on READY, and drops what it had.
  *
  * When the judge has a link to that peer already:
- *   - another instance (the process was started anew): the old link is dead;
+ *   - another instance (the process was restarted): the old link is dead;
  *   - dialed by the same side: that side dials only when it has no link, so the old
  *     one is dead;
  *   - dialed by different sides: a race, or the other side lost the old link. Ask:

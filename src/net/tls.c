@@ -9,11 +9,11 @@
  * The happy path: step() until SSL_do_handshake is through, the other side's
  * certificate goes through cert_verify_cb, ALPN names the protocol; then read()
  * and write(). A custom BIO reads from the slice that the link holds and writes
- * to the net's wire buffer: no copy in between and no memory a link.
+ * to the net's wire buffer: no copy in between and no memory per link.
  *
  * Failure: any refusal leaves OpenSSL's alert in `wire` for the link to send, and
  * the reason in `why`. No session tickets, no resumption, no renegotiation:
- * every link proves its key anew. */
+ * every link proves its key again. */
 #include "net/chan.h"
 #include "base/assert.h"
 

@@ -1,8 +1,8 @@
 /* collection.c - a shape at a reader: a followed map, and beside it the order that a Vec or
  * a queue needs, moved by the same verified changes.
  *
- * Changes are told one by one after the whole batch was verified, so in between the orders
- * are behind the trie; the owner is told of the last one only, when both agree. */
+ * Changes are reported one by one after the whole batch was verified, so in between the orders are
+ * behind the trie; the owner is notified of the last one only, when both agree. */
 #include "node/map.h"
 
 #include "collections/view.h"

@@ -1,9 +1,9 @@
 /* evidence_feed.c - a surface of a bound component, commit by commit, with what proves each of them
- * to whoever trusts that component's operator (mosaik/evidence.h).
+ * to anyone who trusts that component's operator (mosaik/evidence.h).
  *
  * The follower verifies; here the commits of one burst wait for its end, which is a certified head,
  * and are then handed over with the links that lead there. A burst that is longer than evidence may
- * reach loses its beginning, which is told as a gap. */
+ * reach loses its beginning, which is reported as a gap. */
 #include "node/evidence.h"
 
 #include <mosaik/evidence.h>

@@ -1,9 +1,9 @@
 /* http.c - what a node answers to operators' monitoring: /metrics, /livez, /readyz, /status,
  * the operators' page (page.c), and the pages of its drivers.
  *
- * Alive means that the loop turns: whoever is answered has the proof. Ready means that the node can
- * do its work now; if not, the answer is 503 and says what it waits for, a line a component. A node
- * that is not ready should get no traffic; one that is not alive should be started again. */
+ * Alive means that the loop turns: any answer proves that. Ready means that the node can do its
+ * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
+ * is not ready should get no traffic; one that is not alive should be started again. */
 #include "node/page.h"
 
 #include <mosaik/member.h>

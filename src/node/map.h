@@ -11,7 +11,8 @@ struct mk_map_shape {
     void (*rebuilt)(struct mk_map_shape *s); /* the state is there, as a whole */
     void (*changed)(struct mk_map_shape *s, struct mk_bytes key, const struct mk_bytes *value);
     void (*cleared)(struct mk_map_shape *s);
-    void (*committed)(struct mk_map_shape *s, uint64_t version); /* all of one commit was told */
+    /* All of one commit was reported. */
+    void (*committed)(struct mk_map_shape *s, uint64_t version);
 };
 
 struct mk_map {
@@ -28,10 +29,10 @@ struct mk_map {
     int ended;
     struct mk_fault why;
     struct mk_map_shape *shape; /* NULL: a plain map */
-    bool *gone;                 /* set when it is closed while changes are told */
+    bool *gone;                 /* set when it is closed while changes are reported */
 };
 
-/** Of a synced one: its verified keys and values, which may be ahead of what was told, and the
+/** For a synced map: its verified keys and values, which may be ahead of what was reported, and the
  * index that they are at. */
 const struct mk_trie *mk_map_trie(const struct mk_map *m);
 uint64_t mk_map_certified(const struct mk_map *m);

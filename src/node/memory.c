@@ -4,10 +4,10 @@
  *     readers/<deployment>      pc of the reader's memory
  *     versions/<stable id>      u64le
  *
- * Kept in the loop's directory; an integrator without one begins anew each time, and
- * can then only know what the members it reaches show it. A file is replaced
- * durably, which blocks for one sync, so a busy reader writes four times a second
- * at most: after a crash it may be up to a quarter of a second behind what it showed. */
+ * Kept in the loop's directory; an integrator without one starts afresh each time, and can then
+ * only know what the members it reaches show it. A file is replaced durably, which blocks for one
+ * sync, so a busy reader writes four times a second at most: after a crash it may be up to a
+ * quarter of a second behind what it showed. */
 #include "node/network.h"
 
 #include <stdio.h>

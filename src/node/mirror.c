@@ -1,4 +1,4 @@
-/* mirror.c - a component that this node serves to readers without being of its committee: a read
+/* mirror.c - a component that this node serves to readers without being in its committee: a read
  * replica (group/replica.h) on a bond of its own.
  *
  * The bond finds the committee, remembers the chain of epochs durably, and moves on to another

@@ -1,4 +1,4 @@
-/* notes.c - a driver's durable notes: one file a name, notes/<deployment>/<name>.
+/* notes.c - a driver's durable notes: one file per name, notes/<deployment>/<name>.
  *
  * A file has two places, each for one record: H(the rest) | u64le serial | u64le length | value.
  * The valid record with the higher serial is the note. A write goes to the place that does not hold

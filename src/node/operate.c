@@ -1,9 +1,9 @@
 /* operate.c - the protocol "operate": what an operator asks of one component's committee.
  *
  * Opening a conversation is the question, one Outcome the answer. Another roster, or a retirement,
- * carries its own authority (the signatures in the proposal); another leader, or a check, is given
- * to whom the group obeys: the operator that the Founding names, and its members, as the link
- * proves them. */
+ * carries its own authority (the signatures in the proposal); another leader, or a check, is
+ * granted only to the operator that the Founding names, and its members, as the link proves
+ * them. */
 #include "state/state.h"
 #include "state/retirement.h"
 #include "node/node.h"

@@ -115,7 +115,7 @@ static size_t operate_signers_insert(struct mk_peer_signature *v, size_t n,
     return n + 1;
 }
 
-/* What was made elsewhere is verified here, where it can be told whose is wrong. */
+/* Signatures made elsewhere are verified here, where the error can name the bad one. */
 static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_signatures *ret,
                                   struct mk_peer_signature v[MK_ROSTER_MAX],
                                   struct mk_bytes message, struct mk_fault *reterr)

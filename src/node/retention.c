@@ -1,5 +1,5 @@
 /* retention.c - asking a component's members how much of a surface they keep (mosaik/retention.h):
- * each is asked for its status, where the surface stands with what is promised. */
+ * each is asked for its status, which lists each surface with its promised retention. */
 #include "node/network.h"
 #include "node/node.h"
 

@@ -4,7 +4,7 @@
  *
  *     revocations/<issuer's root>      pc(SignedRevocations), the newest
  *
- * Without a directory there is nothing to keep them in: an integrator hears them anew. */
+ * Without a directory there is nothing to keep them in: an integrator fetches them again. */
 #include "node/network.h"
 
 #include <stdio.h>

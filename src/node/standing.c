@@ -1,10 +1,10 @@
 /* standing.c - following the organisms that clauses name (mosaik/standing.h).
  *
- * A bond and two maps an organism, opened when a clause first asks. Until the map is there the
- * answer is "not at hand yet", and the judgement is put off; when the organism cannot be
- * reached, members that were certified before still count until their cards end. A map that ended
- * (all members refused us, a ticket was out of date) holds nothing any more, and is opened anew
- * with the next question, every AGAIN_NS at most. */
+ * A bond and two maps per organism are opened when a clause first asks. Until the map is there the
+ * answer is "not at hand yet", and the judgement is put off; when the organism cannot be reached,
+ * members that were certified before still count until their cards end. A map that ended (all
+ * members refused us, a ticket was out of date) holds nothing any more, and is reopened with the
+ * next question, every AGAIN_NS at most. */
 #include "env/env.h"
 #include "node/network.h"
 

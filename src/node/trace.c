@@ -1,10 +1,10 @@
-/* trace.c - the protocol "trace": a member's course of one write, for who sends it.
+/* trace.c - the protocol "trace": a member's course of one write, for its sender.
  *
  *   open:  'A' stable id   note the next commands of mine           answer: {}
  *   open:  'R' stable id   what became of the last of them here     answer: {index, steps: {name:
  * us}}
  *
- * Anybody may ask, and learns nothing but of commands that he sent himself. */
+ * Anybody may ask, but a peer learns only about its own commands. */
 #include "node/node.h"
 
 #include <jansson.h>

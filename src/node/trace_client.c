@@ -79,7 +79,7 @@ static bool trace_never(void *arg)
     return false;
 }
 
-/* A majority has the write when its sender is told; the rest a moment later. */
+/* A majority has the write when its sender is answered; the rest a moment later. */
 void mk_bond_trace_end(struct mk_bond *b, uint32_t timeout_ms, struct mk_buf *json)
 {
     struct mk_env *e = b->network->env;

@@ -1,12 +1,12 @@
 /* when.c - trees of conditions: looking, latching, waiting (mosaik/when.h).
  *
- * A leaf is told by its object's signal, touches the root, and the root is looked at when
- * the turn ends: the whole tree, from the objects' present state. So nothing has to be kept
- * in step, and what came and went within one turn is not told, except for events, which the
- * leaf latches.
+ * A leaf is notified by its object's signal, touches the root, and the root is looked at when the
+ * turn ends: the whole tree, from the objects' present state. So nothing has to be kept in step,
+ * and what came and went within one turn is not reported, except for events, which the leaf
+ * latches.
  *
- * When it is met, first everything latched is let go, then the owner is called: so what
- * comes during the call counts for the next time. */
+ * When it is met, first everything latched is cleared, then the owner is called: so what comes
+ * during the call counts for the next time. */
 #include "node/when.h"
 
 #include <string.h>

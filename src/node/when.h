@@ -27,7 +27,7 @@ struct mk_when {
     struct mk_task task;
     void (*cb)(struct mk_when *w, bool met, void *arg); /* NULL: not started */
     void *arg;
-    bool told;        /* what cb was told last */
+    bool told;        /* the last value passed to cb */
     bool interrupted; /* the wait for it */
 };
 

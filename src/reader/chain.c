@@ -67,7 +67,7 @@ void mk_chain_begin(struct mk_chain *c, uint64_t index, const struct mk_id *comm
     c->unordered = false;
 }
 
-/* Members send items in the order of their paths; whoever does not costs himself and us a walk. */
+/* Members send items in the order of their paths; an item out of order costs a walk. */
 static void chain_add_item(struct mk_chain *c, struct mk_bytes key, struct mk_bytes value)
 {
     struct mk_id path = mk_hash(key);

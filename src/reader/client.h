@@ -110,7 +110,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
                    struct mk_client_report *report);
 void mk_follow_close(struct mk_follow *f);
 /** After failed() with MK_EREFUSED or MK_EUNREACHABLE, and not from there: the members that refused
- * are asked again, and it goes on from where it stands, which it has kept. */
+ * are asked again, and it resumes from its last position. */
 void mk_follow_again(struct mk_follow *f);
 void *mk_follow_owner(const struct mk_follow *f);
 /** While a commit is delivered: its hash, and the one that it continues. */
@@ -122,7 +122,7 @@ bool mk_follow_position(const struct mk_follow *f, uint64_t *ret_index, struct m
 void mk_follow_pause(struct mk_follow *f, bool paused);
 /** The follower's own verified map; lent until the loop is entered again. */
 const struct mk_trie *mk_follow_map(const struct mk_follow *f);
-/** The newest certificate it stands on; NULL before the first. */
+/** The newest certificate that it has reached; NULL before the first. */
 const struct mk_certificate *mk_follow_certificate(const struct mk_follow *f);
 
 /** One key, with a proof of presence or absence against a certificate at most max_age_ms old

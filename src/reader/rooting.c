@@ -1,5 +1,5 @@
 /* rooting.c - a reader that was handed a large map has a hash or two to compute for each key before
- * it can believe any of it. The loop would stand for half a second a million keys. So the map is
+ * it can trust any of it. The loop would stall for half a second per million keys. So the map is
  * cut into subtrees, whose hashes do not depend on each other; each thread takes every second of
  * them, and the little above them is left to mk_trie_root(). Which thread is first makes no
  * difference. */

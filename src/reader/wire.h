@@ -63,7 +63,7 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
  * ask again (the same session and number). step 3: the outcome's answer is pc(RosterChange), the
  * next of the chain, before the first step 2 that needs it; id is that of the command. step 4: no
  * answer, id 0: commands of this conversation are passed on to the leader, whose peer id is
- * outcome.answer; who asks there saves a way there and back. Advice, no more. */
+ * outcome.answer; asking there saves a round trip. It is only advice. */
 #define MK_EXEC_STEP_LEADER 4u
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \
@@ -103,11 +103,11 @@ MK_STRUCT_DECLARE(mk_surface_hello, MK_SURFACE_HELLO_TABLE)
     F(S, mk_blob, key)
 MK_STRUCT_DECLARE(mk_lookup, MK_LOOKUP_TABLE)
 
-/* Where the member stands, and where what it sends from now on begins. It comes again when the
- * reader fell behind what is retained. index: of the newest certified head; oldest: retained;
- * next: the first commit that will be sent, and before: the commit hash that it continues.
- * follows: next continues at the point that the reader asked for; else a map's snapshot comes
- * (which says where it stands), or commits of a stream are lost to this reader. */
+/* The member's position, and where what it sends from now on begins. It comes again when the reader
+ * fell behind what is retained. index: of the newest certified head; oldest: retained; next: the
+ * first commit that will be sent, and before: the commit hash that it continues. follows: next
+ * continues at the point that the reader asked for; else a map's snapshot comes (which states its
+ * own position), or commits of a stream are lost to this reader. */
 #define MK_WELCOME_TABLE(F, S) \
     F(S, mk_u64, index)        \
     F(S, mk_u64, oldest)       \

@@ -1,5 +1,5 @@
 /* evidence_machine.c - a machine behind a machine: commands come with what resolves their pointers
- * (mosaik/evidence.h), and the inner machine sees those alone whose pointers were all resolved.
+ * (mosaik/evidence.h), and the inner machine sees only those whose pointers were all resolved.
  *
  * Its own state is the book of what it learned of others; it travels in the snapshot before the
  * inner machine's. */

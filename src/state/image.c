@@ -1,8 +1,8 @@
 /* The state as bytes: what a snapshot file holds, what a member that was away installs,
- * and (but for the surfaces, which have hashes of their own) what the state hash covers.
- * Fixed-width integers, every part with its length; the order is the order below. First
- * comes what is small, as one part (the numbers, the sessions, the machine's own), then the
- * surfaces, which may be gigabytes and are read and filled as they come. */
+ * and (except for the surfaces, which have hashes of their own) what the state hash covers.
+ * Fixed-width integers, every part with its length; the order is the order below. First comes what
+ * is small, as one part (the numbers, the sessions, the machine's own), then the surfaces, which
+ * may be gigabytes and are read and filled as they come. */
 #include "state/image.h"
 #include "state/state_int.h"
 

@@ -1,5 +1,5 @@
-/* Who is of the committee, decided from the log alone (spec/committees.md, "Lost disks",
- * "Rosters in time").
+/* Committee membership, decided from the log alone (spec/committees.md, "Lost disks", "Rosters in
+ * time").
  *
  *   Seat      a roster peer's Raft id: a new one after a lost disk, the first one of a peer
  *             that a new roster brought in
@@ -187,7 +187,7 @@ static void roster_ending_heads(struct mk_state *s, struct mk_heads *ret)
     ret->n = s->surfaces.n;
 }
 
-/* Who stays keeps his seat and his clock. */
+/* A member that stays keeps its seat and its clock. */
 static void roster_move_over(struct mk_state *s, const struct mk_roster *old,
                              const struct mk_roster *new)
 {

@@ -1,9 +1,8 @@
 /* Happy path: look (NEW), apply, keep. A retry: look (REPEATED), answer.
  *
  * Three limits decide what is forgotten, all from the log: an hour of machine time,
- * the number of sessions, the bytes of their answers. Whoever comes back after that with a
- * number above 1 is told `unknown`, which is the truth: his command may or may not be
- * committed. */
+ * the number of sessions, the bytes of their answers. A client that comes back after that with a
+ * number above 1 gets `unknown`, which is the truth: its command may or may not be committed. */
 #include "state/sessions.h"
 #include "base/assert.h"
 #include "base/planted.h"

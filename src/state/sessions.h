@@ -8,7 +8,7 @@
  *   number below the last    unknown: only the last answer is kept
  *
  * Decided from the log alone: kept in the order of last use, which is also the order
- * of machine time, so who is forgotten is the same on every member.
+ * of machine time, so the same sessions are forgotten on every member.
  *
  * Machine time stands still while nobody reads. What was used since it last moved may have been
  * used just now, so it ages from when time goes on.

@@ -1,6 +1,6 @@
 /* Happy path of a command: decode, look up its session, let the machine apply it,
- * encode the outcome once, keep it with the session; whoever waits for the command is
- * sent those bytes.
+ * encode the outcome once, keep it with the session; everyone who waits for the command is sent
+ * those bytes.
  *
  * Marks: on a marked entry the surfaces that changed since the mark before, or whose
  * head is 5 s old in machine time, are due. That bookkeeping (index and time of each
@@ -160,7 +160,8 @@ static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
     }
     s->last_ms[slot] = a->unix_ms;
     if (mk_state_over(s)) {
-        /* Time stands, and the last heads are signed again: a restart loses their certificates. */
+        /* Time has stopped, and the last heads are signed again: a restart loses their
+         * certificates. */
         for (unsigned i = 0; i < s->surfaces.n; i++)
             s->surfaces.v[i].head_index = UINT64_MAX;
         return;

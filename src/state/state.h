@@ -5,7 +5,7 @@
  *   entry --decode--> Genesis   founding, founded()
  *                     Advance   a peer's time; the lower median is the machine's
  *                     Execute   session look-up, machine's apply, commits, answer
- *                     Seat, Propose, Changed   who is of the committee (rosters.c)
+ *                     Seat, Propose, Changed   membership (rosters.c)
  *                     Level     the protocol that the group works at from here on
  *                     Check     all members take the hash of their state here
  *                     Retire    the marker on every surface (retirement.h)
@@ -103,7 +103,7 @@ struct mk_machine *mk_state_machine(struct mk_state *s);
 /** The machine's own read. 0; MK_EREFUSED or MK_EMALFORMED with reterr. */
 int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *answer,
                    struct mk_fault *reterr);
-/** The head of surface i as it stands. */
+/** The current head of surface i. */
 void mk_state_head(struct mk_state *s, unsigned surface, struct mk_head *ret);
 
 /** Deterministic bytes, and back (whatever s held before). Strict: MK_EMALFORMED; MK_ENOTSUP: of

@@ -1,6 +1,6 @@
 /* state_int.h - what the files of the state share.
  *
- * state.c  entries and time      machine.c  the machine's hands during apply
+ * state.c  entries and time      machine.c  what a machine calls during apply
  * image.c  snapshot, restore, hash
  * rosters.c  seats and epochs */
 #ifndef STATE_STATE_INT_H

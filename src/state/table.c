@@ -1,5 +1,5 @@
-/* A stranger chooses session numbers; were the hash a plain one, he could put all
- * of them into one chain. So it is SipHash under a secret seed. */
+/* Strangers choose session numbers, and with a plain hash could put all of them into one chain. So
+ * the hash is SipHash under a secret seed. */
 #include "state/table.h"
 #include "crypto/shorthash.h"
 

@@ -1,10 +1,10 @@
-/* append.c - from calls to records, from records to one write a batch.
+/* append.c - from calls to records, from records to one write per batch.
  *
  * Happy path: a call changes the state, adds a record to `gather`, and asks for a task
  * at the end of the turn. The task seals what is gathered as one frame and writes it;
- * while that write is under way the next batch gathers. When it is durable, those who
- * waited are told, and the task runs again at the end of that turn, so that what they
- * append goes into the same batch.
+ * while that write is under way the next batch gathers. When it is durable, waiters are notified,
+ * and the task runs again at the end of that turn, so that what they append goes into the same
+ * batch.
  *
  * When a frame does not fit any more, it begins the next slot: the whole state goes
  * before it, in the same frame, so a slot begins with both or with neither. When that is durable
@@ -136,7 +136,7 @@ static void append_sweep_due(struct mk_store *s)
     }
 }
 
-/* The new slot stands: what its checkpoint did not name is free. */
+/* The new slot is durable, so slots that its checkpoint did not name are free. */
 static void append_rotated(struct mk_store *s)
 {
     s->rotating = false;

@@ -1,12 +1,12 @@
-/* aside.c - a damaged log is put away whole, so that a member can begin anew.
+/* aside.c - a damaged log is moved aside, so that a member can start afresh.
  *
  *   damaged/why                  what was found
  *   damaged/000001.seg, key ...  the log as it was
  *   damaged/<group>-<index>.snap
  *
- * Nothing is deleted: whoever wants to know looks there, and removes the folder. The key of
- * the log goes last, so that a crash on the way leaves a log that cannot be opened, and is
- * put away again. What was put away earlier under the same names is replaced. */
+ * Nothing is deleted: an operator can inspect the folder and then remove it. The key of the log
+ * goes last, so that a crash on the way leaves a log that cannot be opened, and is put away again.
+ * What was put away earlier under the same names is replaced. */
 #include "store/store_int.h"
 
 #include <stdio.h>

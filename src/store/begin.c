@@ -1,9 +1,9 @@
 /* begin.c - a store that is opened for the first time.
  *
  * Slot 1 with its first frame, a checkpoint of nothing, is made durable, then the key: so a crash
- * in between leaves a log without a key that nobody has used, and it is begun anew. A log that was
- * used and whose key is missing looks nearly like that while it has one slot, and must not be
- * begun anew: it holds votes. What tells them apart is the first frame behind that checkpoint,
+ * in between leaves a log without a key that nobody has used, and it is created again. A log that
+ * was used and whose key is missing looks nearly like that while it has one slot, and must not be
+ * created again: it holds votes. What tells them apart is the first frame behind that checkpoint,
  * which is written only when the key is durable. So no other file may be there, and behind the
  * checkpoint nothing but zeros. */
 #include "store/store_int.h"

@@ -9,9 +9,9 @@
  *      valid frame that is newer: there is none after a crash, since a frame is
  *      written when the one before is durable. One that is there means damage.
  *      Of a damaged frame the good runs are read; whose the lost ones were, the frame's
- *      index says (frame.h). At the end those groups are told to be damaged whom they
- *      mattered to: what an older slot lost below a group's first entry did not. The log
- *      as a whole is damaged only when that cannot be told.
+ *      index says (frame.h). At the end a group is marked damaged if they mattered to it: what an
+ *      older slot lost below a group's first entry did not. The log as a whole is damaged only when
+ *      that cannot be decided.
  *   4. Sync the tail: what was read may still be in the kernel's memory only (a killed
  *      process), and from now on it is taken for durable.
  *   5. Compare the tail with the segment that was noted as the newest (top.c): an older one means
@@ -87,8 +87,8 @@ static bool recover_is_checkpoint(const struct mk_salvage *left)
     return left->n_runs > 0 && left->runs[0].group == 0;
 }
 
-/* Whose slot is it? A first frame that is damaged counts when a newer one stands behind it; what is
- * left of a later one is no first frame, and says that all before it are gone. */
+/* Whose slot is it? A first frame that is damaged counts when a newer one follows it; what is left
+ * of a later one is not a first frame, and says that all before it are gone. */
 static void recover_read_first(struct mk_store *s, struct found *f)
 {
     struct mk_bytes file = mk_buf_bytes(&f->content);
@@ -298,7 +298,7 @@ static int recover_replay_damaged(struct recovery *r, struct found *f, struct mk
     return rv == 0 ? 0 : recover_damage(r, f->file, off, "an invalid record");
 }
 
-/* Was what stands at off durable once, so that a crash did not tear it? */
+/* Was the frame at off durable once, so that a crash did not tear it? */
 static bool recover_was_durable(struct recovery *r, const struct found *f, uint64_t off,
                                 uint64_t seq)
 {
@@ -362,8 +362,7 @@ static int recover_look_for_damage(struct recovery *r)
     return 0;
 }
 
-/* Whose were they, and do they matter? What is not an entry stands in the tail's checkpoint, too.
- */
+/* Whose were they, and do they matter? Everything but entries is in the tail's checkpoint, too. */
 static void recover_judge_losses(struct recovery *r)
 {
     struct mk_stored *st = &r->s->state;

@@ -1,14 +1,15 @@
-/* scrub.c - bits turn on a disk that nobody reads: so all that is stored is read now and then.
+/* scrub.c - bits flip unnoticed on a disk that nobody reads, so all that is stored is read now and
+ * then.
  *
  *   a minute after opening, then an hour after each pass:
  *   each slot with live entries, each snapshot that is referenced, a piece at a time,
  *   read and checked on a thread, with a pause after each, so 4 MiB a second at most
  *
- * What is damaged is told to the group whose it is (mk_store_on_damage). The process is up,
- * so the group has in memory what the disk lost: it takes a snapshot, and keeps no entry
- * below it; the store begins another slot when the damaged one is the current. After that
- * nothing that is needed lies there. At an opening the same damage would have cost the
- * member its part (mk_store_damage); here it costs a snapshot. */
+ * Damage is reported to the group that owns the data (mk_store_on_damage). The process is up, so
+ * the group has in memory what the disk lost: it takes a snapshot, and keeps no entry below it; the
+ * store begins another slot when the damaged one is the current. After that nothing that is needed
+ * lies there. At an opening the same damage would have cost the member its part (mk_store_damage);
+ * here it costs a snapshot. */
 #include "base/assert.h"
 #include "store/store_int.h"
 
@@ -40,7 +41,7 @@ struct mk_scrub {
     struct mk_snap_reader *reader;
     uint64_t done;
     int status;
-    bool whole_slot; /* whose the damage is cannot be told */
+    bool whole_slot; /* the damaged group is unknown */
     uint64_t at;
     uint32_t losses[LOSSES_MAX];
     unsigned n_losses;

@@ -5,15 +5,15 @@
  *   64 bytes: "MKSNAP02", u64 size of the content, 32 the root, 16 of these 48's BLAKE3
  *
  * Written under another name, in blocks of several chunks, each synced; when the end is
- * durable too, the file is renamed and its directory synced. Only then it is reported, so
- * a file with the right name is complete. A failure concerns this file alone: the log is
- * another file, and the store lives.
+ * durable too, the file is renamed and its directory synced. Only then is it reported, so a file
+ * with the right name is complete. A failure concerns this file alone: the log is another file, and
+ * the store lives.
  *
  * A file that is fetched has a name of its own until then (.part), and is not removed when
- * fetching ends early or the process does: what came is checked chunk by chunk, by whoever
- * has the table, and the rest follows. A crash may have torn any of it; that is seen. Not seen
- * is what a sync that failed left in the kernel's memory only: it reads well, and no later sync
- * writes it. So what came is not fetched again, but written again (as recover.c's tail is).
+ * fetching ends early or the process does: what came is checked chunk by chunk, against the table,
+ * and the rest follows. A crash may have torn any of it; that is seen. Not seen is what a sync that
+ * failed left in the kernel's memory only: it reads well, and no later sync writes it. So what came
+ * is not fetched again, but written again (as recover.c's tail is).
  *
  * The writer holds two blocks: one that is filled and one that is written. */
 #include "base/assert.h"

@@ -1,8 +1,8 @@
 /* snap_read.c - reading snapshot files (snap.c says what is in them), and removing them.
  *
  * The table is read and checked against the root when a file is opened: from then on each
- * chunk is checked by itself, so damage is told by its place, and no damaged chunk is given
- * to anybody. */
+ * chunk is checked by itself, so damage is reported with its position, and no damaged chunk is
+ * given to anybody. */
 #include "store/store_int.h"
 
 #include <inttypes.h>

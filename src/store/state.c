@@ -2,8 +2,8 @@
  *
  * Entries: an index at or below the last replaces it and everything after it. When
  * slots are read back, one in between may be missing, because nothing in it was
- * live: an entry that does not follow the last one then begins the log anew, and
- * what is before it is below the group's first index, as the checkpoint will say. */
+ * live: an entry that does not follow the last one then restarts the log, and what is before it is
+ * below the group's first index, as the checkpoint will say. */
 #include "store/state.h"
 #include "base/assert.h"
 #include "store/frame.h"
@@ -347,7 +347,7 @@ int mk_stored_apply(struct mk_stored *s, const struct mk_record *r, bool keep)
     case MK_REC_EXTENT:
         break;
     }
-    if (g == NULL) /* removed later in the batch that its checkpoint stands before */
+    if (g == NULL) /* removed later in the batch that its checkpoint precedes */
         return 0;
     if (r->kind == MK_REC_TERM) {
         g->term = r->term;

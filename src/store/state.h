@@ -28,7 +28,7 @@ struct mk_store_group {
     uint64_t term, vote;
     uint64_t first, last; /* entries first..last; first = last + 1: none */
     /* As they were before the batch that is gathered (its number), if that touches them: a
-     * checkpoint stands before its batch, and replaying the batch must begin there. */
+     * checkpoint precedes its batch, and replaying the batch must begin there. */
     uint64_t batch, before_first, before_last;
     uint64_t dropped; /* entries below it are gone because somebody said so */
     uint64_t snap_index;

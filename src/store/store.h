@@ -22,7 +22,7 @@
  * A frame cut short by a crash was never reported durable: it is cut off at opening.
  * A bad frame with a valid later one behind it is damage: the groups whose records it
  * spoiled say so (mk_store_damage), the others are whole; MK_ECORRUPT, with file and
- * offset, where that cannot be told. So that the last frame has one behind it, too, an
+ * offset, where the groups cannot be identified. So that the last frame has one behind it, too, an
  * empty one is written when there was nothing to write for a moment. */
 #ifndef STORE_STORE_H
 #define STORE_STORE_H

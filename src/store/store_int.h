@@ -159,7 +159,7 @@ int mk_recover(struct mk_store *s, struct mk_fault *reterr);
 void mk_append_init(struct mk_store *s);
 void mk_append_done(struct mk_store *s);
 void mk_append_opened(struct mk_store *s);
-/** The store is dead from now on; everybody who waits is told. */
+/** The store is dead from now on; all waiters are notified. */
 void mk_store_die(struct mk_store *s, int status);
 /** Something changed that a flush may have waited for. */
 void mk_append_wake(struct mk_store *s);

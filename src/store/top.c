@@ -5,8 +5,8 @@
  *     8  u64 segment   24  16   BLAKE3(key, bytes 0..23), cut
  *
  * The log knows its end by what is found: the highest segment. When that file is gone, or is empty,
- * the one before it looks like the newest, and whoever goes on from there has forgotten what it
- * promised. So each beginning of a segment is noted here, in this order:
+ * the one before it looks like the newest, and a member that continues from there has forgotten
+ * what it promised. So each beginning of a segment is noted here, in this order:
  *
  *   the segment's first frame is durable -> this record is -> what is in the frame is reported
  *

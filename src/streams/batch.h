@@ -7,7 +7,7 @@
 
 #define MK_BATCH_HEAD_MAX 32u
 
-/** What stands before the items. Returns its length. */
+/** Writes the header that precedes the items. Returns its length. */
 size_t mk_batch_head(uint8_t out[MK_BATCH_HEAD_MAX], uint64_t first, uint64_t newest, size_t n);
 
 struct mk_batch {

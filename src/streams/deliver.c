@@ -1,11 +1,11 @@
 /* deliver.c - what a producer says, checked, counted and handed to the user.
  *
  * Numbers must follow each other without a gap, in Batch and Lost alike; anything else ends
- * the subscription as malformed, so that a user never has to look for gaps himself.
+ * the subscription as malformed, so that a user never has to look for gaps.
  *
  * While paused, messages wait here (at most the window's bytes, because no credit is given
- * back). A pause from inside a delivery keeps the message; what of it was delivered is
- * passed over when it goes on. */
+ * back). A pause from inside a delivery keeps the message; the items already delivered are skipped
+ * on resuming. */
 #include "streams/batch.h"
 #include "streams/consumer.h"
 

@@ -6,12 +6,12 @@
  *
  * Sending appends to the ring, encoded as it travels, and asks for one pump at the end of the
  * turn: many small items travel in one message when busy, and one alone at once when idle. The
- * pump gives each subscriber what its credit takes, a share a turn, so that many subscribers
- * that are far behind take turns and what is being copied stays in the cache.
+ * pump gives each subscriber what its credit takes, a share per turn, so that many subscribers that
+ * are far behind take turns and what is being copied stays in the cache.
  *
  * When the ring must drop an item that a subscriber could still take (a burst larger than the
- * ring within one turn), it is pumped first. What is dropped over the head of one that has no
- * credit is a matter of the policy: subscriber.c. */
+ * ring within one turn), it is pumped first. The policy decides about a subscriber without credit
+ * whose next item is dropped: subscriber.c. */
 #include "streams/producer.h"
 #include "base/assert.h"
 

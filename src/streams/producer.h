@@ -25,7 +25,7 @@ struct mk_producer {
     struct mk_timer tell;   /* conditions, in the next turn */
     struct mk_producer_when *whens;
     struct mk_signal signal; /* raised with the conditions */
-    bool telling, closed;    /* conditions are told; closed from inside that */
+    bool telling, closed;    /* callbacks are running; closed from inside one */
     struct mk_producer_stats stats;
     struct mk_stream_refusal refusals[MK_STREAM_REFUSALS_MAX];
     unsigned n_refusals;

@@ -1,9 +1,9 @@
-/* when.c - conditions on a producer, told in the turn after the one that made them true or
- * false. Each is looked at once a turn, so that one whose callback changes what another is
- * about cannot keep the turn from ending.
+/* when.c - conditions on a producer, reported in the turn after the one that made them true or
+ * false. Each is evaluated once per turn, so that one whose callback changes what another is about
+ * cannot keep the turn from ending.
  *
  * A callback may stop any condition and close the producer: the list is walked by marks, and
- * the memory of a producer that was closed meanwhile goes when the walk is over. */
+ * the memory of a producer that was closed meanwhile is freed when the walk is over. */
 #include "base/assert.h"
 #include "streams/producer.h"
 #include <mosaik/loop.h>

@@ -6,7 +6,7 @@
  *
  * The sequence numbers of a producer count from 1 in each of its runs; a run is a random
  * number that it draws when it opens, so that a consumer that comes back can tell a
- * producer that began anew from the one it knew. */
+ * producer that restarted from the one it knew. */
 #ifndef WIRE_H
 #define WIRE_H
 

@@ -64,7 +64,7 @@ static int issuers_cmp_jti(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct mk_b16));
 }
 
-/* Signed in the last 24 h, by the clock of whoever signed. */
+/* Signed in the last 24 h, by the signer's clock. */
 static bool issuers_fresh(const struct issuer *s, uint64_t now_ms)
 {
     return s->list_version > 0 &&

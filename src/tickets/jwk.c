@@ -283,8 +283,8 @@ static int jwk_keys_add_one(struct mk_jwt_keys *keys, const json_t *o, struct mk
     return rv;
 }
 
-/* RFC 7517 5: keys that cannot be used are ignored. If none is left, the first one's fault is told.
- */
+/* RFC 7517 5: keys that cannot be used are ignored. If none is left, the first one's fault is
+ * reported. */
 static int jwk_keys_add_set(struct mk_jwt_keys *keys, const json_t *set, struct mk_fault *reterr)
 {
     bool secret = false, other = false;

@@ -1,4 +1,4 @@
-/* jws.h - a compact JWS taken apart; nothing in it is believed yet. */
+/* jws.h - a compact JWS taken apart; nothing in it is verified yet. */
 #ifndef TICKETS_JWS_H
 #define TICKETS_JWS_H
 

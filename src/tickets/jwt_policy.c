@@ -1,6 +1,5 @@
-/* jwt_policy.c - a token against a validator of one's own: the signature first, then what
- * the claims say (mosaik/jwt.h). Nothing of the claims is read before they are known to be
- * signed. */
+/* jwt_policy.c - a token against a custom validator: the signature first, then what the claims say
+ * (mosaik/jwt.h). Nothing of the claims is read before they are known to be signed. */
 #include <mosaik/jwt.h>
 
 #include "tickets/json.h"

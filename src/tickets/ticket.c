@@ -5,7 +5,7 @@
  * in the order in which a person would look: decoding, class (another issuer's,
  * perhaps the same coalition's before a rotation), the epoch's roster, the
  * majority, what the claims say, the times, revocation. Nothing in the claims
- * is believed before the majority is. */
+ * is trusted before the majority is verified. */
 #include <mosaik/ticket.h>
 
 #include "base/assert.h"

@@ -1,6 +1,6 @@
-/* wallet.h - the tickets that an agent shows, as all see them who show them: members to each other,
- * clients to members, the two ends of a stream. Whoever holds a pointer to it shows the present
- * ones; who was shown earlier ones is told (src/node/renew.c). */
+/* wallet.h - the tickets that an agent shows, shared by everything that presents them: members to
+ * each other, clients to members, the two ends of a stream. Each holder of a pointer to it presents
+ * the current ones; peers that saw earlier ones get an update (src/node/renew.c). */
 #ifndef TICKETS_WALLET_H
 #define TICKETS_WALLET_H
 

@@ -521,8 +521,8 @@ static void env_check_closed(uv_handle_t *h, void *arg)
                          __LINE__);
 }
 
-/* Whoever closed while it wrote ends when the write does. Who did not close may start the next
- * write when he hears of one, so not for ever. */
+/* An owner that closed during a write ends when the write does. One that did not close may start
+ * another write from its callback, so the wait is bounded. */
 static void env_end_writes(struct mk_uv_env *e)
 {
     for (unsigned i = 0; e->n_writes > 0 && i < 64; i++)

@@ -322,7 +322,7 @@ static int input_reopen_terminal(int fd)
 }
 
 /* O_NONBLOCK is shared with all who inherited the descriptor, and makes their writes fail. So a
- * terminal is opened anew; anything else keeps its flags and is read only when it has something. */
+ * terminal is reopened; anything else keeps its flags and is read only when it has something. */
 static int input_open_fd(struct mk_uv_input *u, int fd, struct mk_fault *reterr)
 {
     int flags = fcntl(fd, F_GETFL), own = input_reopen_terminal(fd), rv;

@@ -2,12 +2,12 @@
  *
  * Happy path: a directory of our own makes a report; its generation is read, the 64 bytes
  * go to inblob in one write, outblob answers with the quote, and the generation must have
- * grown by that one write; the directory goes again.
+ * grown by that one write; the directory is then removed.
  *
  * Failure modes: no such interface (not a guest, no kernel support); another provider (SEV);
- * somebody else wrote to the same report in between, so the quote may be of his bytes; the
- * quoting service does not answer (the read ends with an error, or late). A directory that an
- * earlier process left behind is used again. */
+ * somebody else wrote to the same report in between, so the quote may be over the other writer's
+ * bytes; the quoting service does not answer (the read ends with an error, or late). A directory
+ * that an earlier process left behind is used again. */
 #include "uv/uv_env.h"
 
 #include <errno.h>

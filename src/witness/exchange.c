@@ -3,12 +3,13 @@
  * Happy path, seen by the verifier: Ask with a fresh nonce; the Quote comes and is judged
  * (judge.c); Judged tells the prover, and the conversation ends. Seen by the prover: an Ask
  * comes, the quote is made (make.c), sent, and Judged is kept. When the Ask says that its
- * sender has a quote as well, and we judge quotes, we ask him too.
+ * sender has a quote as well, and we judge quotes, we ask it too.
  *
  * Failure modes: a peer that shows none, is busy or silent leaves evidence that says so, and
  * is asked again after MK_QUOTE_AGAIN_MS when somebody wants to know; a quote that was refused
  * stays refused as long as link and collateral do. What a stranger can cost us is bounded: one
- * quote of ours at a time for a link, MK_QUOTE_ASKS_MAX in MK_QUOTE_ASKS_MS, one quote of his. */
+ * quote of ours at a time for a link, MK_QUOTE_ASKS_MAX in MK_QUOTE_ASKS_MS, one quote of its
+ * own. */
 #include "witness/witness_int.h"
 
 #include <stdio.h>
@@ -197,7 +198,7 @@ static void exchange_proof_closed(struct mk_conv *c, unsigned close, const char 
 static const struct mk_conv_cbs proof_cbs = {.message = exchange_proof_message,
                                              .closed = exchange_proof_closed};
 
-/* One more of his, in time? */
+/* Is another Ask from this peer within the rate limit? */
 static bool exchange_may_ask(struct attested *a)
 {
     uint64_t now = mk_now(a->w->env);

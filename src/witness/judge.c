@@ -10,9 +10,9 @@
  *
  * What a level is: TdxLocal, the quote is good under the root and there is no collateral here
  * to ask about the platform; TdxRemote, the platform's TCB is good too; TdxRaTlsBidirectional,
- * the other side told us that it believed ours on this link; TdxPlusReproducibleBuild, and the
- * measurements are of a published, reproducible build. With collateral, a platform that it does
- * not cover or does not like is refused, not TdxLocal. */
+ * the other side told us that it accepted ours on this link; TdxPlusReproducibleBuild, and the
+ * measurements are of a published, reproducible build. With collateral, a platform that it does not
+ * cover or does not like is refused, not TdxLocal. */
 #include "witness/witness_int.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* keep.c - what was seen of collateral outlives the process: without it, whoever writes into the
- * collateral's directory could go back to older documents over a restart.
+/* keep.c - what was seen of collateral outlives the process: without it, someone with write access
+ * to the collateral's directory could go back to older documents over a restart.
  *
  *     collateral/<root's id>      mk_collateral_seen()
  *

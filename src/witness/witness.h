@@ -2,7 +2,7 @@
  * public face is <mosaik/witness.h>; see its drawing.
  *
  *   verifier: Ask{nonce} --> prover: makes the quote --> Quote --> verifier: judges it
- *             --> Judged, by which the prover learns that it was believed --> closed
+ *             --> Judged, by which the prover learns that it was accepted --> closed
  *
  * All calls belong to the loop's thread. */
 #ifndef WITNESS_WITNESS_H
@@ -18,8 +18,8 @@
 #define MK_QUOTES_MAKING_MAX 64u        /* asked of us and not made yet; above it BUSY */
 #define MK_WITNESS_DOCS_MAX (16u << 20) /* bytes of collateral in one load */
 
-/** o is copied but for what is said to be borrowed. MK_EMALFORMED, MK_ESIGNATURE: the root is none;
- * MK_EINVALID: options that contradict each other. */
+/** o is copied except for fields marked borrowed. MK_EMALFORMED, MK_ESIGNATURE: the root is
+ * invalid; MK_EINVALID: options that contradict each other. */
 int mk_witness_open(struct mk_env *e, struct mk_net *net, struct mk_witness **ret,
                     const struct mk_witness_options *o, struct mk_fault *reterr);
 /** NULL is fine. After everything that judges by it, before the net. */
@@ -28,7 +28,7 @@ void mk_witness_close(struct mk_witness *w);
 /** For gates; lent until it closes. NULL: it verifies nothing. */
 struct mk_attestation *mk_witness_attestation(struct mk_witness *w);
 
-/** Evidence of a peer came, went or changed: whoever judged by it judges again. */
+/** Evidence of a peer came, went or changed: verdicts based on it must be re-evaluated. */
 struct mk_witness_watch {
     void (*changed)(struct mk_witness_watch *x, const struct mk_peer *peer);
     struct mk_list node;

@@ -91,7 +91,7 @@ struct mk_witness {
         bool busy;
         struct mk_witness *w;
         struct mk_list docs; /* struct judged_doc: to be loaded first */
-        struct attested *of; /* NULL: none, or he went */
+        struct attested *of; /* NULL: none, or the peer left */
         bool verify;         /* a quote is to be verified in this run */
         struct mk_buf quote;
         uint8_t data[64];
@@ -128,7 +128,7 @@ struct judged_doc {
 /* witness.c */
 struct attested *mk_attested_find(struct mk_witness *w, const struct mk_peer *peer);
 struct attested *mk_attested_get(struct mk_witness *w, const struct mk_peer *peer);
-/** Whoever judges by it is told. */
+/** Notifies the watchers of this evidence. */
 void mk_witness_tell(struct attested *a);
 /** Sets the timer to what is due first. */
 void mk_witness_arm(struct mk_witness *w);
@@ -141,7 +141,7 @@ unsigned mk_witness_exchange_accept(struct mk_service *s, struct mk_conv *c, str
 /** Our quote is there (status 0), or cannot be made. */
 void mk_witness_exchange_made(struct attested *a, int status, struct mk_bytes quote,
                               const char *why);
-/** Theirs was judged: they are told, once. */
+/** The peer's quote was judged: sends it the verdict, once. */
 void mk_witness_exchange_judged(struct attested *a);
 void mk_witness_exchange_end(struct attested *a);
 
@@ -153,7 +153,7 @@ void mk_witness_make_close(struct mk_witness *w);
 /* judge.c */
 void mk_witness_judge_queue(struct attested *a);
 void mk_witness_judge_forget(struct attested *a);
-/** His quote counts no longer, and is judged no more. */
+/** Discards the peer's quote, which is not judged again. */
 void mk_witness_judge_drop(struct attested *a);
 /** From what was verified and what they said of ours: level, undecided, reason. */
 void mk_witness_judge_grade(struct attested *a);

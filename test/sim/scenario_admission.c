@@ -476,7 +476,7 @@ static void test_a_writers_ticket_expires(void **state)
     office_close(&o);
 }
 
-/* Who stays because he may read is let in to write the moment that his ticket begins. */
+/* A peer that is admitted as a reader may write as soon as its ticket becomes valid. */
 static void test_a_writers_ticket_begins(void **state)
 {
     struct office o;

@@ -431,8 +431,8 @@ static bool is_seated(void *arg)
     return cluster_in_roster(x->c, x->i);
 }
 
-/* The same where the leader came with a later roster than the damaged one knows of: it asks him
- * too, once the others have shown it the chain of rosters. */
+/* The same where the leader came with a later roster than the damaged one knows of: it asks that
+ * leader too, once the others have shown it the chain of rosters. */
 static void test_a_leader_of_a_later_roster(void **state)
 {
     struct cluster *c = ready(&(struct cluster_options){.seed = 432, .spares = 1});

@@ -139,7 +139,7 @@ static void last_cb(struct mk_write_sync *w, int status)
     s->done = true;
 }
 
-/* Who closes while it writes is told of the end, or could never end himself. */
+/* An owner that closes during a write still gets the callback, or it could never finish. */
 static void real_free_ends_writes(void **state)
 {
     struct fixture *f = *state;

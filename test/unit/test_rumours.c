@@ -230,7 +230,7 @@ static bool was_asked(const struct bed_rogue *r, uint64_t hash)
     return memmem(r->got.p, r->got.n, m, sizeof m) != NULL;
 }
 
-/* The first who announces a record keeps it to himself: the second is asked. */
+/* The first peer to announce a record withholds it, so the second is asked. */
 static void test_another_is_asked(void **state)
 {
     struct scene *s = *state;

@@ -141,7 +141,8 @@ static bool flood(struct bed *bed, struct bed_peer *p)
 }
 
 /* More connections from one address in ten seconds than are tolerable, one after the other: then
- * few of its handshakes go on at once. Who says who he is comes in by them, flood or no flood. */
+ * few of its handshakes go on at once. A peer that authenticates gets in through them, flood or no
+ * flood. */
 static void test_flood_from_one_address(void **state)
 {
     struct bed_peer *p;

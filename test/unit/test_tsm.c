@@ -136,7 +136,7 @@ static void test_somebody_elses_write_is_noticed(void **state)
 
     assert_int_equal(quote_of(*state, &m, &out, &fault), MK_ECONFLICT);
     assert_non_null(strstr(fault.text, "2 writes instead of one; another process uses this entry"));
-    assert_int_equal(out.n, 0); /* what it said was perhaps for him */
+    assert_int_equal(out.n, 0); /* the quote may have been the other writer's */
     mk_buf_done(&out);
 }
 
