@@ -107,8 +107,7 @@ static void disk_write(struct disk *d, const char *p, size_t n)
     d->at += (off_t)n;
 }
 
-/* --- follower ------------------------------------------------------------------------------------
- */
+/* --- follower -------------------------------------------------------------------------------- */
 
 static void follower(const char *dir, int i, int listener)
 {
@@ -138,8 +137,7 @@ static void follower(const char *dir, int i, int listener)
     }
 }
 
-/* --- leader
- * ---------------------------------------------------------------------------------------- */
+/* --- leader ---------------------------------------------------------------------------------- */
 
 struct writer {
     pthread_mutex_t mutex;
@@ -268,8 +266,7 @@ static void leader(const char *dir, int listener, const uint16_t ports[2])
     }
 }
 
-/* --- client
- * ------------------------------------------------------------------------------------------ */
+/* --- client ---------------------------------------------------------------------------------- */
 
 static double cpu_us(const pid_t *pids)
 {

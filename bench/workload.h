@@ -1,11 +1,16 @@
 /* workload.h - the writes that a benchmark sends, and how they are timed. Our client (kv_load.c)
  * and etcd's (etcd_load.c) differ only in how a write travels, so both are measured alike.
  *
- *     load OUTSTANDING WARM_S MEASURE_S [VALUE_BYTES]   a closed loop over 10,000 keys
- *     fill OUTSTANDING KEYS VALUE_BYTES                 writes each key once
- *     pace RATE VALUE_BYTES     an open loop until `stopped`; latency counts from when a write is
- * due start                     one write kill SIGNAL PID           a write every 5 ms; the time
- * from the signal until a write that began after it is answered
+ *   load OUTSTANDING WARM_S MEASURE_S [VALUE_BYTES]
+ *       A closed loop over 10,000 keys.
+ *   fill OUTSTANDING KEYS VALUE_BYTES
+ *       Writes each key once.
+ *   pace RATE VALUE_BYTES
+ *       An open loop until `stopped`; latency counts from when a write is due.
+ *   start
+ *       One write.
+ *   kill SIGNAL PID
+ *       A write every 5 ms; the time from the signal until a write that began after it is answered.
  *
  * Each prints one line of name=value. PIDS in the environment names the servers, for their CPU. */
 #ifndef BENCH_WORKLOAD_H

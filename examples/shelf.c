@@ -106,8 +106,7 @@ static void shelf_done(struct shelf *s)
     mk_arena_done(&s->arena);
 }
 
-/* --- a member ----------------------------------------------------------------------------------
- */
+/* --- a member -------------------------------------------------------------------------------- */
 
 struct member {
     struct mk_env *loop;
@@ -200,8 +199,7 @@ static int serve(const char *path, const char *how)
     return self.failed ? 1 : 0;
 }
 
-/* --- a client ------------------------------------------------------------------------------------
- */
+/* --- a client -------------------------------------------------------------------------------- */
 
 struct client {
     struct mk_env *loop;
@@ -312,8 +310,7 @@ static void add(struct client *c, const char *thing, uint64_t more)
     must(MK_EREFUSED, "others were faster each time");
 }
 
-/* --- a condition -------------------------------------------------------------------------------
- */
+/* --- a condition ----------------------------------------------------------------------------- */
 
 struct wanted {
     struct mk_bytes key;
@@ -347,8 +344,7 @@ static void wait_for(struct client *c, const char *thing, uint64_t least)
     mk_collection_close(copy);
 }
 
-/* --- words of the command line -------------------------------------------------------------------
- */
+/* --- words of the command line --------------------------------------------------------------- */
 
 static uint64_t number(const char *word)
 {

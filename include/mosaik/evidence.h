@@ -163,8 +163,7 @@ const struct mk_resolved *mk_apply_evidence(const struct mk_apply *a, size_t *re
 void mk_evidenced_put(struct mk_buf *out, struct mk_bytes command, const struct mk_exhibit *v,
                       size_t n);
 
-/* --- gathering ----------------------------------------------------------------------------------
- */
+/* --- gathering ------------------------------------------------------------------------------- */
 
 /** Follows a surface of a bound component and hands over each commit as evidence. */
 struct mk_evidence_feed;

@@ -88,8 +88,7 @@ int mk_lease_revoke_wait(struct mk_bond *b, uint64_t id, uint32_t timeout_ms,
 int mk_lease_list_wait(struct mk_bond *b, uint64_t after, uint32_t timeout_ms,
                        struct mk_lease_infos *ret, struct mk_arena *arena, struct mk_fault *reterr);
 
-/* --- locks and elections: a key of a map, or a cell, that is set under a lease ------------------
- */
+/* --- locks and elections: a key of a map, or a cell, that is set under a lease --------------- */
 
 /** Blocks until the key is absent, and sets it to value under l; one that is under l already counts
  * as taken. Any follower of the collection sees who leads. timeout_ms bounds the wait for another

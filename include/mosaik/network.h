@@ -185,8 +185,7 @@ struct mk_bond_watch {
 void mk_bond_watch(struct mk_bond *b, struct mk_bond_watch *w);
 void mk_bond_unwatch(struct mk_bond *b, struct mk_bond_watch *w);
 
-/* --- execute and query -------------------------------------------------------------------------
- */
+/* --- execute and query ----------------------------------------------------------------------- */
 
 enum mk_step { MK_STEP_COMMITTED /* unproven */, MK_STEP_CERTIFIED };
 

@@ -84,8 +84,7 @@ struct mk_when *mk_when_reaches(struct mk_collection *c, uint64_t version); /* o
 struct mk_when *mk_when_state(struct mk_collection *c,
                               bool (*pred)(const struct mk_view *v, void *arg), void *arg);
 
-/* --- items: a committee's stream, a producer's stream -------------------------------------------
- */
+/* --- items: a committee's stream, a producer's stream ---------------------------------------- */
 
 /** At least `count` items that pass the filter came within the last window_ms. */
 struct mk_when_window {
@@ -114,8 +113,7 @@ struct mk_when *mk_when_gather_received(struct mk_gather *g,
 /** As mk_when_feed_window(), for all of them together. */
 struct mk_when *mk_when_gather_window(struct mk_gather *g, const struct mk_when_window *o);
 
-/* --- producers, discovery, members
- * ------------------------------------------------------------------ */
+/* --- producers, discovery, members ----------------------------------------------------------- */
 
 /** At least n subscribers (that pass pred, if it is not NULL). */
 struct mk_when *mk_when_subscribed(struct mk_producer *p, unsigned n,

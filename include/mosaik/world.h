@@ -103,8 +103,7 @@ void mk_timer_start(struct mk_env *e, struct mk_timer *t, uint64_t at_ns);
 /** Safe on a zeroed or fired timer. */
 void mk_timer_stop(struct mk_timer *t);
 
-/* --- later: run once at the end of this turn ---------------------------------------------------
- */
+/* --- later: run once at the end of this turn ------------------------------------------------- */
 
 struct mk_task {
     void (*cb)(struct mk_task *t);
@@ -118,14 +117,12 @@ void mk_later(struct mk_env *e, struct mk_task *t);
 /** Safe on a zeroed task, and on one that ran. */
 void mk_later_cancel(struct mk_task *t);
 
-/* --- entropy ------------------------------------------------------------------------------------
- */
+/* --- entropy --------------------------------------------------------------------------------- */
 
 /** n random bytes, fit for keys. */
 void mk_entropy(struct mk_env *e, void *out, size_t n);
 
-/* --- slow work: a pure function of its input, off the loop --------------------------------------
- */
+/* --- slow work: a pure function of its input, off the loop ----------------------------------- */
 
 struct mk_work {
     void (*run)(struct mk_work *w);  /* on another thread: touches nothing but w */

@@ -294,8 +294,7 @@ static int command_watch(struct coa_tool *t)
     return coa_tool_fail(t, rv, &w.fault);
 }
 
-/* --- publish -----------------------------------------------------------------------------------
- */
+/* --- publish --------------------------------------------------------------------------------- */
 
 /** The ids and measurements that a card may state. */
 static int publish_pins(struct coa_tool *t, struct atlas_card *io)

@@ -150,8 +150,7 @@ out:
     return rv;
 }
 
-/* --- set operator ------------------------------------------------------------------------------
- */
+/* --- set operator ---------------------------------------------------------------------------- */
 
 static int set_operator(struct atlas *a, struct mk_apply *ap, const struct atlas_set_operator *s)
 {
@@ -193,8 +192,7 @@ static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct m
     return rv;
 }
 
-/* --- founding, snapshot
- * ---------------------------------------------------------------------------- */
+/* --- founding, snapshot ---------------------------------------------------------------------- */
 
 static void atlas_founded(struct mk_machine *machine, struct mk_apply *ap)
 {

@@ -43,8 +43,7 @@ bool chronicle_log_has_root(const struct chronicle_log *l, uint64_t size,
 /** A hash tile or an entry bundle that the log has; lent until the next append. */
 struct mk_bytes chronicle_log_tile(const struct chronicle_log *l, struct tlog_tile tile);
 
-/* --- entry.c -------------------------------------------------------------------------------------
- */
+/* --- entry.c --------------------------------------------------------------------------------- */
 
 /** The decoded payload, lent from a; NULL if it has no type or is not of it. */
 const void *chronicle_entry_value(const struct chronicle_entry *e, struct mk_arena *a);

@@ -99,8 +99,7 @@ void door_mcp_listen(struct door_exchange *x);
 void door_mcp_subscribe(struct door_exchange *x);
 void door_mcp_unsubscribe(struct door_exchange *x);
 
-/* --- the transports: each runs the loop until it is stopped, and returns an exit status --------
- */
+/* --- the transports: each runs the loop until it is stopped, and returns an exit status ------ */
 
 int door_serve_stdio(struct door *d, struct coa_tool *t);
 int door_serve_http(struct door *d, struct coa_tool *t);

@@ -120,8 +120,7 @@ static void commit(struct oracle_driver *d)
     mk_arena_done(&arena);
 }
 
-/* --- sources
- * --------------------------------------------------------------------------------------- */
+/* --- sources --------------------------------------------------------------------------------- */
 
 static void feed_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
 {

@@ -112,8 +112,7 @@ static void keep(const struct oracle *o, struct mk_apply *a, const struct observ
     mk_buf_done(&value);
 }
 
-/* --- publishing --------------------------------------------------------------------------------
- */
+/* --- publishing ------------------------------------------------------------------------------ */
 
 /** Of a pair: what its sources say, in ascending order of price. */
 struct said {
@@ -270,8 +269,7 @@ static const struct mk_machine_ops base_ops = {.name = "oracle",
                                                .query = oracle_query,
                                                .free = oracle_free};
 
-/* --- evidence ------------------------------------------------------------------------------------
- */
+/* --- evidence -------------------------------------------------------------------------------- */
 
 int oracle_anchor(struct mk_evidence_anchor *ret, struct coa_oracle_sources sources,
                   const struct mk_id *stable_id, const struct mk_evidence_surface *cited,

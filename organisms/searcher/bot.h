@@ -227,8 +227,7 @@ bool searcher_answer_is_modest(const struct searcher_answer *answer, const struc
 /** Counts a decision, and moves l->machines between the two bounds. */
 void searcher_load_note(struct searcher_load *l, bool slow, unsigned least, unsigned most);
 
-/* --- the other parts, a file each. _open sets the part's pointer, also if it fails --------------
- */
+/* --- the other parts, a file each. _open sets the part's pointer, also if it fails ----------- */
 
 void searcher_archive_open(struct searcher_bot *b);
 void searcher_archive_step(struct searcher_archive *a);

@@ -21,9 +21,7 @@ static void up_on_signal(int signo)
     stopping = 1;
 }
 
-/* --- cards
- * ------------------------------------------------------------------------------------------------------------
- */
+/* --- cards ----------------------------------------------------------------------------------- */
 
 static struct atlas_card up_card_of(struct up *u, const struct coa_atlas_member *m)
 {
@@ -95,9 +93,7 @@ static int up_publish_cards(struct up *u, struct agent *a)
     return rv;
 }
 
-/* --- running
- * -----------------------------------------------------------------------------------------------------------
- */
+/* --- running --------------------------------------------------------------------------------- */
 
 /** An organism may run beside a coalition that does not name it, so its own ids bind it. */
 static struct mk_reference up_reference_of(const struct part *p)
@@ -188,9 +184,7 @@ static int up_run(struct up *u)
     return stopping ? STATUS_DONE : rv;
 }
 
-/* --- the command
- * ------------------------------------------------------------------------------------------------------------
- */
+/* --- the command ----------------------------------------------------------------------------- */
 
 static void up_parse(struct up_input *in, int argc, char **argv)
 {

@@ -45,8 +45,7 @@ static void evidence_broken(struct followed *f, const struct replayed *x,
     va_end(ap);
 }
 
-/* --- in the logs ---------------------------------------------------------------------------------
- */
+/* --- in the logs ----------------------------------------------------------------------------- */
 
 enum place { PLACE_FOUND, PLACE_NOT_THERE, PLACE_CUT, PLACE_NO_LOG };
 
@@ -77,8 +76,7 @@ static enum place evidence_look(const struct replayed *v, size_t n, const struct
     return best;
 }
 
-/* --- at the component itself
- * ----------------------------------------------------------------------- */
+/* --- at the component itself ----------------------------------------------------------------- */
 
 /** A pointer that no log holds. */
 struct sought {
@@ -256,8 +254,7 @@ static int evidence_follow_live(struct followed *f, struct sought *v, size_t n, 
     return rv;
 }
 
-/* --- all of it
- * -------------------------------------------------------------------------------------- */
+/* --- all of it ------------------------------------------------------------------------------- */
 
 static uint64_t evidence_last_entry(const struct replayed *x)
 {
@@ -335,8 +332,7 @@ int follow_evidence(struct followed *ret, const struct replayed *v, size_t n, co
     return rv;
 }
 
-/* --- saying it
- * ---------------------------------------------------------------------------------------- */
+/* --- saying it ------------------------------------------------------------------------------- */
 
 static json_t *evidence_cite_json(const struct replayed *x, const struct mk_replay_cite *c,
                                   const char *why)

@@ -17,8 +17,7 @@ int usage_find(const struct usage *u, const char *name)
     return -1;
 }
 
-/* --- the text ----------------------------------------------------------------------------------
- */
+/* --- the text -------------------------------------------------------------------------------- */
 
 /** A token may have brackets of its own, as in "zipnet[,unseal]". */
 static size_t usage_token_length(const char *p)
@@ -80,8 +79,7 @@ int usage_parse(struct usage *u, const char *text, struct mk_fault *reterr)
     return depth == 0 ? 0 : mk_fault(reterr, MK_EMALFORMED, "a %c is missing", closers[depth - 1]);
 }
 
-/* --- a command line ----------------------------------------------------------------------------
- */
+/* --- a command line -------------------------------------------------------------------------- */
 
 void usage_give(struct usage *u, struct usage_item *item, const char *value)
 {

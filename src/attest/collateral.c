@@ -96,8 +96,7 @@ static int collateral_add_certificate(struct mk_collateral *c, struct mk_bytes d
     return mk_x509_cert_parse(&item->cert, mk_buf_bytes(&item->der), reterr);
 }
 
-/* --- revocation lists --------------------------------------------------------------------------
- */
+/* --- revocation lists ------------------------------------------------------------------------ */
 
 static bool collateral_signs(const struct x509_cert *s, struct mk_bytes message,
                              struct mk_bytes der, const uint8_t *raw)
@@ -195,8 +194,7 @@ static int collateral_add_list(struct mk_collateral *c, struct mk_bytes der,
     return collateral_put_list(c, &crl, signer, reterr);
 }
 
-/* --- signed JSON --------------------------------------------------------------------------------
- */
+/* --- signed JSON ----------------------------------------------------------------------------- */
 
 /* The certificate that signed it: below the root, no CA, and named for this. */
 static const struct x509_cert *collateral_json_signer(const struct mk_collateral *c,

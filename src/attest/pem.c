@@ -142,8 +142,7 @@ int mk_pem_read(struct pem_block *ret, size_t max, size_t *ret_n, struct mk_byte
     return 0;
 }
 
-/* --- files of an operator: rewritten in the strict form, then read as that ---------------------
- */
+/* --- files of an operator: rewritten in the strict form, then read as that ------------------- */
 
 static void pem_percent_decode(struct mk_buf *out, struct mk_bytes text)
 {

@@ -286,8 +286,7 @@ static int pieces_add_json(struct pieces *p, struct mk_bytes doc, struct mk_faul
     return rv;
 }
 
-/* --- block scalars of YAML ---------------------------------------------------------------------
- */
+/* --- block scalars of YAML ------------------------------------------------------------------- */
 
 /* The next line without its end; what is left in *rest. */
 static struct mk_bytes pieces_line_next(struct mk_bytes *rest)

@@ -565,8 +565,7 @@ static int form_value(struct reader *r, const struct mk_type *t, enum form_unit 
     }
 }
 
-/* --- the whole ----------------------------------------------------------------------------------
- */
+/* --- the whole ------------------------------------------------------------------------------- */
 
 /* A rule that begins with a path is said of that place; else of the table. */
 static int form_complain(struct reader *r, struct coa_tree *table, const char *what,

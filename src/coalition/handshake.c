@@ -379,8 +379,7 @@ void coa_handshake_lattice(struct handshake *ret, const struct coa_lattice_file 
         handshake_lattice_organism(ret, f, i);
 }
 
-/* --- coalitions ---------------------------------------------------------------------------------
- */
+/* --- coalitions ------------------------------------------------------------------------------ */
 
 static void handshake_coalition_lattice(struct handshake *h, const struct coa_coalition_file *f,
                                         size_t i)

@@ -83,8 +83,7 @@ static int shape_exchange(struct mk_stage *st, const struct mk_op_exchange *x)
     return shape_put_ranked(st, priority, x->key, x->replacement.v);
 }
 
-/* --- queue --------------------------------------------------------------------------------------
- */
+/* --- queue ----------------------------------------------------------------------------------- */
 
 static void shape_evict(struct mk_stage *st)
 {
@@ -172,8 +171,7 @@ static int shape_remove_range(struct mk_stage *st, const struct mk_op_range *r)
     return 0;
 }
 
-/* --- vec
- * ------------------------------------------------------------------------------------------ */
+/* --- vec ------------------------------------------------------------------------------------- */
 
 #define RELABEL_MAX 1024u /* elements, to either side */
 
@@ -341,8 +339,7 @@ static int shape_truncate(struct mk_stage *st, uint64_t n)
     return 0;
 }
 
-/* --- all
- * ------------------------------------------------------------------------------------------- */
+/* --- all ------------------------------------------------------------------------------------- */
 
 bool mk_op_fits(enum mk_surface_kind kind, const struct mk_op *op)
 {

@@ -167,8 +167,7 @@ int mk_emulator_quote(const struct mk_emulator *e, const uint8_t data[64], struc
     return 0;
 }
 
-/* --- collateral --------------------------------------------------------------------------------
- */
+/* --- collateral ------------------------------------------------------------------------------ */
 
 static json_t *emulator_components(unsigned n_ones)
 {

@@ -196,8 +196,7 @@ static bool pki_add_sgx_extension(X509 *x)
     return ok;
 }
 
-/* --- certificates -------------------------------------------------------------------------------
- */
+/* --- certificates ---------------------------------------------------------------------------- */
 
 static const struct {
     const char *name;

@@ -62,8 +62,7 @@ int mkf_component_add(struct mkf_agent *a, const char *label, const char *stable
     return mk_node_add(a->node, &o, mkf_fault(err));
 }
 
-/* --- writing ------------------------------------------------------------------------------------
- */
+/* --- writing --------------------------------------------------------------------------------- */
 
 int mkf_write(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *op, size_t n, int step,
               uint32_t timeout_ms, uint64_t *ret_version, bool *ret_changed, char *err)
@@ -85,8 +84,7 @@ int mkf_write(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *op,
     return 0;
 }
 
-/* --- reading
- * -------------------------------------------------------------------------------------- */
+/* --- reading --------------------------------------------------------------------------------- */
 
 int mkf_collection_open(struct mk_bond *b, struct mk_collection **ret, const struct mkf_surface *s,
                         char *err)

@@ -227,8 +227,7 @@ MKF int mkf_json(struct mkf_agent *a, const char *type, const uint8_t *p, size_t
 /** NULL: none of that name, and no layout. One of a layout is built in arena. */
 const struct mk_type *mkf_type(const char *name, struct mk_arena *arena);
 
-/* --- components of collections (node.c) ---------------------------------------------------------
- */
+/* --- components of collections (node.c) ------------------------------------------------------ */
 
 /** A member of a committee whose component is collections. acl: pc(AclComposition), or NULL: OPEN.
  * retention: as in a node's file ("7d, 512MiB"), or NULL: as declared. */
@@ -238,8 +237,7 @@ MKF int mkf_component_add(struct mkf_agent *a, const char *label, const char *st
                           const uint8_t *acl, size_t acl_n, const char *retention, bool found,
                           char *err);
 
-/* --- collections
- * ------------------------------------------------------------------------------------ */
+/* --- collections ----------------------------------------------------------------------------- */
 
 /** op: pc(Op). step: 0 committed, 1 certified. */
 MKF int mkf_write(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *op, size_t n,
@@ -315,8 +313,7 @@ MKF int mkf_lock(struct mk_lease *l, const struct mkf_surface *s, const uint8_t 
 MKF int mkf_unlock(struct mk_lease *l, const struct mkf_surface *s, const uint8_t *key, size_t n,
                    uint32_t timeout_ms, char *err);
 
-/* --- streams (streams.c)
- * ------------------------------------------------------------------------------ */
+/* --- streams (streams.c) --------------------------------------------------------------------- */
 
 /* A cursor is a text, to be kept and given as `after` in another process; "": nothing is known yet.
  */
@@ -362,8 +359,7 @@ MKF int mkf_consumer_next(struct mkf_consumer *c, uint32_t timeout_ms, uint64_t 
                           uint64_t *ret_lost, bool *ret_anew, struct mkf_bytes *ret, char *err);
 MKF void mkf_consumer_cursor(const struct mkf_consumer *c, struct mkf_bytes *ret);
 
-/* --- conditions (when.c)
- * -------------------------------------------------------------------------------- */
+/* --- conditions (when.c) --------------------------------------------------------------------- */
 
 /* A filter says whether an item is one of ours; called while the loop runs; NULL takes all. */
 
@@ -396,8 +392,7 @@ MKF void mkf_when_interrupt(struct mk_when *w);
 MKF void mkf_when_explain(struct mkf_agent *a, const struct mk_when *w, struct mkf_bytes *ret);
 MKF void mkf_when_free(struct mk_when *w);
 
-/* --- admission (admission.c)
- * -------------------------------------------------------------------------------- */
+/* --- admission (admission.c) ----------------------------------------------------------------- */
 
 struct mk_jwt_keys;
 

@@ -221,8 +221,7 @@ void mkf_key_peer(const uint8_t seed[32], char hex[MK_ID_HEX])
     mk_key_done(&key);
 }
 
-/* --- bonds ---------------------------------------------------------------------------------------
- */
+/* --- bonds ----------------------------------------------------------------------------------- */
 
 static int network_by_peer(const void *a, const void *b)
 {
@@ -304,8 +303,7 @@ void mkf_bond_trace_end(struct mkf_agent *a, struct mk_bond *b, uint32_t timeout
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
 }
 
-/* --- surfaces
- * ---------------------------------------------------------------------------------------- */
+/* --- surfaces -------------------------------------------------------------------------------- */
 
 struct mkf_surface {
     struct mk_surface_spec spec;

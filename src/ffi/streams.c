@@ -9,8 +9,8 @@
 
 #define ITEMS_MAX 1024u
 
-/* --- cursors ------------------------------------------------------------------------------------
- * Texts: what it is of, then where, in hex and decimal digits with a colon between.
+/* --- cursors --------------------------------------------------------------------------------- */
+/* A cursor is a text: its source, then its position, in hex and decimal, separated by colons.
  *
  *   feed:<surface>:<deployment>:<index>:<commit>
  *   stream:<surface>:<producer>:<run>:<number>
@@ -76,8 +76,7 @@ static void stream_put_hex(struct mk_buf *b, const uint8_t p[32])
     mk_buf_printf(b, ":%s", mk_id_hex(&id, hex));
 }
 
-/* --- feeds --------------------------------------------------------------------------------------
- */
+/* --- feeds ----------------------------------------------------------------------------------- */
 
 int mkf_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surface *s, int from,
                   const char *after, char *err)
@@ -139,8 +138,7 @@ void mkf_feed_cursor(struct mkf_agent *a, const struct mk_feed *f, struct mkf_by
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
 }
 
-/* --- producers ----------------------------------------------------------------------------------
- */
+/* --- producers ------------------------------------------------------------------------------- */
 
 static int stream_take_limits(struct mk_producer_options *o, const struct mkf_limits *l, char *err)
 {
@@ -249,8 +247,7 @@ int mkf_producer_wait_within(struct mkf_agent *a, struct mk_producer *p, uint64_
                     timeout_ms, (unsigned long long)s.lag_items_max);
 }
 
-/* --- consumers
- * ------------------------------------------------------------------------------------ */
+/* --- consumers ------------------------------------------------------------------------------- */
 
 struct item {
     struct item *next;

@@ -290,8 +290,7 @@ static void exec_on_closed(struct mk_conv *c, unsigned close, const char *detail
         exec_free(x);
 }
 
-/* --- answers ------------------------------------------------------------------------------------
- */
+/* --- answers --------------------------------------------------------------------------------- */
 
 static void exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
                              struct mk_bytes outcome, struct mk_bytes proofs)
@@ -343,8 +342,7 @@ static void exec_waiter_done(struct mk_waiter *w)
     mk_waiter_free(w);
 }
 
-/* --- step two
- * -------------------------------------------------------------------------------------- */
+/* --- step two -------------------------------------------------------------------------------- */
 
 static int exec_surface_number(const struct mk_group *g, const struct mk_id *id)
 {

@@ -379,8 +379,7 @@ unsigned mk_lineage_accept(struct mk_group *g, struct mk_conv *c, const struct m
     return 0;
 }
 
-/* --- the turn ---------------------------------------------------------------------------------
- */
+/* --- the turn -------------------------------------------------------------------------------- */
 
 void mk_lineage_link(struct mk_member *m)
 {

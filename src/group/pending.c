@@ -172,8 +172,7 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
         pending_answer(g, p, outcome);
 }
 
-/* --- finding its way ---------------------------------------------------------------------------
- */
+/* --- finding its way ------------------------------------------------------------------------- */
 
 static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
 {
@@ -245,8 +244,7 @@ static void pending_reroute(struct mk_group *g)
     }
 }
 
-/* --- adding
- * --------------------------------------------------------------------------------------- */
+/* --- adding ---------------------------------------------------------------------------------- */
 
 static struct mk_blob *pending_encode_entry(const struct mk_execute *x, size_t *ret_command_at)
 {
@@ -360,8 +358,7 @@ void mk_waiters_forget(struct mk_group *g, struct mk_list *owner)
     }
 }
 
-/* --- batches
- * ------------------------------------------------------------------------------------------ */
+/* --- batches --------------------------------------------------------------------------------- */
 
 void mk_pending_extra(struct mk_group *g, struct mk_blob *blob)
 {
@@ -454,9 +451,7 @@ void mk_pending_turn(struct mk_group *g)
         pending_propose(g);
 }
 
-/* --- time
- * ---------------------------------------------------------------------------------------------------
- */
+/* --- time ------------------------------------------------------------------------------------ */
 
 static void pending_say_why(struct mk_group *g, struct mk_pending *p, const char *why)
 {
@@ -551,9 +546,7 @@ void mk_pending_close(struct mk_group *g)
     mk_table_done(&g->pending.table);
 }
 
-/* --- for drivers
- * ------------------------------------------------------------------------------------------------
- */
+/* --- for drivers ----------------------------------------------------------------------------- */
 
 int mk_group_submit(struct mk_group *g, struct mk_submit *s, uint64_t session, uint64_t number,
                     struct mk_bytes command)

@@ -238,8 +238,7 @@ static void replica_publish_cb(struct mk_task *t)
         r->changed(r->changed_arg);
 }
 
-/* --- open and close ----------------------------------------------------------------------------
- */
+/* --- open and close -------------------------------------------------------------------------- */
 
 static int replica_follow_all(struct mk_replica *r, struct mk_net *net,
                               const struct mk_replica_options *o)

@@ -278,8 +278,7 @@ static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surf
     return sent;
 }
 
-/* --- look-ups ------------------------------------------------------------------------------------
- */
+/* --- look-ups -------------------------------------------------------------------------------- */
 
 /** The marker, where it is the answer to every look-up; else empty. */
 static struct mk_bytes reader_final_marker(const struct mk_serve_reader *r,
@@ -396,8 +395,7 @@ static void reader_closed_cb(struct mk_conv *c, unsigned close, const char *deta
 const struct mk_conv_cbs mk_serve_reader_cbs = {
     .message = reader_message_cb, .writable = reader_writable_cb, .closed = reader_closed_cb};
 
-/* --- a turn
- * ------------------------------------------------------------------------------------------ */
+/* --- a turn ---------------------------------------------------------------------------------- */
 
 static size_t reader_step(struct mk_serve_reader *r)
 {

@@ -108,8 +108,7 @@ bool mk_model_begins(const struct mk_linear *h, const struct mk_op *read, const 
 /** Do the two do the same, wherever they stand? */
 bool mk_model_same(const struct mk_op *a, const struct mk_op *b);
 
-/* --- the search ---------------------------------------------------------------------------------
- */
+/* --- the search ------------------------------------------------------------------------------ */
 
 /** Leaves out of n operations, or gives an answer to, those without one of which it is known
  * (open.c). ret and copies have room for n; how many are in ret is returned. */

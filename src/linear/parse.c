@@ -261,8 +261,7 @@ static int parse_take_record(struct parsing *p, const struct record *r)
     return parse_read_answer(p, &p->h->v[at - 1], r);
 }
 
-/* --- the two formats ---------------------------------------------------------------------------
- */
+/* --- the two formats ------------------------------------------------------------------------- */
 
 static int parse_edn(struct parsing *p, struct mk_str text)
 {

@@ -296,8 +296,7 @@ static size_t search_memory(const struct search *s)
            s->h->steps.cap * sizeof *s->h->steps.v;
 }
 
-/* --- the search
- * ----------------------------------------------------------------------------------- */
+/* --- the search ------------------------------------------------------------------------------ */
 
 /* May it come next, with which state after it? */
 static bool search_allowed(struct search *s, uint32_t i, uint64_t *ret)

@@ -312,8 +312,7 @@ uint16_t mk_net_port(const struct mk_net *net)
         &mk_container_of(net->listeners.next, struct net_listener, node)->listener);
 }
 
-/* --- open and close ------------------------------------------------------------------------------
- */
+/* --- open and close -------------------------------------------------------------------------- */
 
 int mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_options *o)
 {

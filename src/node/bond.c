@@ -176,8 +176,7 @@ unsigned mk_bond_linked(const struct mk_bond *b)
     return n;
 }
 
-/* --- the deployment ----------------------------------------------------------------------------
- */
+/* --- the deployment -------------------------------------------------------------------------- */
 
 static void bond_leave(struct mk_bond *b)
 {
@@ -312,8 +311,7 @@ void mk_bond_advance(struct mk_bond *b)
                           : MK_BOND_CONNECTING);
 }
 
-/* --- public
- * --------------------------------------------------------------------------------------- */
+/* --- public ---------------------------------------------------------------------------------- */
 
 static const struct mk_str *bond_copy_texts(struct mk_arena *arena, const struct mk_str *v,
                                             size_t n)

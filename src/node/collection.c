@@ -202,8 +202,7 @@ int mk_collection_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *s
     return 0;
 }
 
-/* --- writing ------------------------------------------------------------------------------------
- */
+/* --- writing --------------------------------------------------------------------------------- */
 
 void mk_collection_command_put(struct mk_buf *out, const struct mk_surface_spec *spec,
                                const struct mk_op *op)

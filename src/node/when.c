@@ -172,8 +172,7 @@ void mk_leaf_let_go(struct mk_when *w)
     ((struct mk_when_leaf *)w)->latched = false;
 }
 
-/* --- combining ----------------------------------------------------------------------------------
- */
+/* --- combining ------------------------------------------------------------------------------- */
 
 struct combined {
     struct mk_when when;

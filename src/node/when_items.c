@@ -45,8 +45,7 @@ static struct items *items_new(struct mk_env *env, struct mk_signal *signal, voi
     return x;
 }
 
-/* --- the next one -------------------------------------------------------------------------------
- */
+/* --- the next one ---------------------------------------------------------------------------- */
 
 static void when_next_look(struct items *x, uint64_t number, const struct mk_bytes *item)
 {
@@ -124,8 +123,7 @@ static const struct mk_when_ops next_ops = {.holds = mk_leaf_latched,
                                             .explain = when_next_explain,
                                             .free = mk_leaf_free};
 
-/* --- windows
- * -------------------------------------------------------------------------------------- */
+/* --- windows --------------------------------------------------------------------------------- */
 
 /* When the oldest of the newest `count` came; UINT64_MAX: there are not so many. */
 static uint64_t when_oldest(const struct items *x)
@@ -211,8 +209,7 @@ static struct mk_when *when_window_new(struct mk_env *env, struct mk_signal *sig
     return &x->leaf.when;
 }
 
-/* --- of feeds and consumers
- * -------------------------------------------------------------------------- */
+/* --- of feeds and consumers ------------------------------------------------------------------ */
 
 struct mk_when *mk_when_appended(struct mk_feed *f, bool (*filter)(struct mk_bytes item, void *arg),
                                  void *arg)

@@ -37,8 +37,7 @@ static struct mk_when *when_leaf_new(const struct mk_when_ops *ops, struct mk_en
                                                   .explain = when_##name##_explain, \
                                                   .free = mk_leaf_free}
 
-/* --- bonds -------------------------------------------------------------------------------------
- */
+/* --- bonds ----------------------------------------------------------------------------------- */
 
 static bool when_bound_holds(const struct mk_when *w)
 {
@@ -67,8 +66,7 @@ struct mk_when *mk_when_bound(struct mk_bond *b)
     return when_leaf_new(&bound_ops, b->network->env, &b->signal, b, (struct leaf){.n = 0});
 }
 
-/* --- collections ---------------------------------------------------------------------------------
- */
+/* --- collections ----------------------------------------------------------------------------- */
 
 static const struct mk_collection *when_collection(const struct mk_when *w)
 {
@@ -181,8 +179,7 @@ struct mk_when *mk_when_state(struct mk_collection *c,
     return when_collection_leaf(c, &state_ops, (struct leaf){.pred = pred, .arg = arg});
 }
 
-/* --- producers
- * -------------------------------------------------------------------------------------- */
+/* --- producers ------------------------------------------------------------------------------- */
 
 static unsigned when_count_subscribers(const struct leaf *l)
 {
@@ -223,8 +220,7 @@ struct mk_when *mk_when_subscribed(struct mk_producer *p, unsigned n,
                          (struct leaf){.n = n, .peer = pred, .arg = arg});
 }
 
-/* --- discovery
- * ---------------------------------------------------------------------------------------- */
+/* --- discovery ------------------------------------------------------------------------------- */
 
 static size_t when_count_tagged(const struct leaf *l)
 {
@@ -283,8 +279,7 @@ struct mk_when *mk_when_offered(struct mk_network *net, const struct mk_id *id, 
                          (struct leaf){.n = n, .id = *id});
 }
 
-/* --- members
- * --------------------------------------------------------------------------------------------- */
+/* --- members --------------------------------------------------------------------------------- */
 
 static bool when_founded_holds(const struct mk_when *w)
 {

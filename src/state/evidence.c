@@ -31,8 +31,7 @@ struct mk_evidence_known {
     struct mk_reader_memory *memory;
 };
 
-/* --- the book ----------------------------------------------------------------------------------
- */
+/* --- the book -------------------------------------------------------------------------------- */
 
 void mk_evidence_book_done(struct mk_evidence_book *b)
 {
@@ -115,8 +114,7 @@ int mk_evidence_book_restore(struct mk_evidence_book *b, struct mk_bytes snapsho
     return mk_fault(reterr, MK_EMALFORMED, "the book of evidence in a snapshot: damaged");
 }
 
-/* --- clocks ------------------------------------------------------------------------------------
- */
+/* --- clocks ---------------------------------------------------------------------------------- */
 
 static int evidence_read_number(const struct mk_type *t, const void *p, uint64_t *ret)
 {
@@ -201,8 +199,7 @@ int mk_evidence_clock(const struct mk_evidence_surface *s, uint64_t index, bool 
     return rv;
 }
 
-/* --- resolving -----------------------------------------------------------------------------------
- */
+/* --- resolving ------------------------------------------------------------------------------- */
 
 static int evidence_check_record(const struct mk_evidence_anchor *anchor,
                                  const struct mk_deployment *d, struct mk_fault *reterr)

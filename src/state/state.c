@@ -243,8 +243,7 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
     ret->outcome = mk_buf_bytes(&s->outcome);
 }
 
-/* --- entries -----------------------------------------------------------------------------------
- */
+/* --- entries --------------------------------------------------------------------------------- */
 
 static uint64_t state_due_heads(struct mk_state *s)
 {
@@ -341,8 +340,7 @@ void mk_state_skip(struct mk_state *s, uint64_t index)
     s->index = index;
 }
 
-/* --- reading
- * --------------------------------------------------------------------------------------- */
+/* --- reading --------------------------------------------------------------------------------- */
 
 enum mk_session_verdict mk_state_look(const struct mk_state *s, const struct mk_peer *sender,
                                       uint64_t session, uint64_t number,

@@ -422,8 +422,7 @@ static int recover_replay(struct recovery *r)
     return rv;
 }
 
-/* --- afterwards --------------------------------------------------------------------------------
- */
+/* --- afterwards ------------------------------------------------------------------------------ */
 
 static int recover_keep_or_remove_spares(struct recovery *r)
 {

@@ -157,8 +157,7 @@ int mk_jwt_keys_add(struct mk_jwt_keys *keys, struct mk_str alg, struct mk_bytes
     return jwk_keys_take(keys, &k, reterr);
 }
 
-/* --- JWK ----------------------------------------------------------------------------------------
- */
+/* --- JWK ------------------------------------------------------------------------------------- */
 
 static int jwk_bytes(struct mk_buf *ret, const json_t *o, const char *name, struct mk_fault *reterr)
 {
@@ -327,8 +326,7 @@ int mk_jwt_keys_add_jwk(struct mk_jwt_keys *keys, struct mk_bytes json, struct m
     return rv;
 }
 
-/* --- verifying
- * ------------------------------------------------------------------------------------- */
+/* --- verifying ------------------------------------------------------------------------------- */
 
 static int jwk_key_verify(const struct key *k, const struct algorithm *a, const struct mk_jws *j)
 {
@@ -383,8 +381,7 @@ int mk_jwt_verify(const struct mk_jwt_keys *k, struct mk_buf *ret_payload, struc
     return rv;
 }
 
-/* --- issuing
- * ---------------------------------------------------------------------------------------- */
+/* --- issuing --------------------------------------------------------------------------------- */
 
 static void jwk_put_text(struct mk_buf *out, struct mk_str alg, struct mk_bytes claims)
 {

@@ -54,8 +54,7 @@ static void assert_point(const struct mk_suite *s, const struct mk_point *p, con
     assert_memory_equal(b, hex(v).p, mk_point_len(s));
 }
 
-/* --- FROST: the signature is the sum of D + rho E, and the sum of the shares --------------------
- */
+/* --- FROST: the signature is the sum of D + rho E, and the sum of the shares ----------------- */
 
 static void assert_frost(const struct mk_suite *s, const char *name)
 {
@@ -88,8 +87,7 @@ static void test_frost(void **state)
     assert_frost(&mk_secp256k1, "secp256k1");
 }
 
-/* --- ECDSA, verified by the suite's arithmetic: Wycheproof aims at its edge cases ---------------
- */
+/* --- ECDSA, verified by the suite's arithmetic: Wycheproof aims at its edge cases ------------ */
 
 static bool ecdsa_verifies(const uint8_t key[65], const uint8_t digest[32], struct mk_bytes sig)
 {

@@ -126,8 +126,7 @@ bool fuzz_x509(const uint8_t *p, size_t n)
     return accepted;
 }
 
-/* --- collateral --------------------------------------------------------------------------------
- */
+/* --- collateral ------------------------------------------------------------------------------ */
 
 /* The root that signs itself among the pieces, if there is one. */
 static struct mk_quote_root *root_among(const struct pieces *pieces)
@@ -232,8 +231,7 @@ void fuzz_make_tcb_info(struct fuzz_random *r, struct mk_buf *out)
     mk_buf_put_str(out, "]}");
 }
 
-/* --- measurements
- * --------------------------------------------------------------------------------- */
+/* --- measurements ---------------------------------------------------------------------------- */
 
 bool fuzz_published(const uint8_t *p, size_t n)
 {

@@ -21,8 +21,7 @@ void fuzz_broken(const char *what, const char *file, int line)
     abort();
 }
 
-/* --- names -------------------------------------------------------------------------------------
- */
+/* --- names ----------------------------------------------------------------------------------- */
 
 struct name {
     const char *kind, *text;
@@ -109,8 +108,7 @@ static void test_shared_names_are_found(void **state)
     assert_string_equal(names_clash(both), "atlas");
 }
 
-/* --- contents and surfaces ---------------------------------------------------------------------
- */
+/* --- contents and surfaces ------------------------------------------------------------------- */
 
 static void content_reads_back(const struct coa_service *s, const struct coa_start *start,
                                bool json)
@@ -192,8 +190,7 @@ static void test_machines_serve_the_surfaces_of_their_files(void **state)
     }
 }
 
-/* --- replicas ----------------------------------------------------------------------------------
- */
+/* --- replicas -------------------------------------------------------------------------------- */
 
 static bool replicas_agree(const struct coa_service *s)
 {

@@ -168,8 +168,7 @@ static void check_changes(struct cluster *c, struct process *p, const struct mk_
         cluster_violation("member %u has %u changes of the configuration under way", p->i, open);
 }
 
-/* --- machine time ------------------------------------------------------------------------------
- */
+/* --- machine time ---------------------------------------------------------------------------- */
 
 /* A life goes on in its order; a snapshot that is installed is newer, too. */
 static void check_time(struct process *p, uint64_t time_ms)
@@ -180,8 +179,7 @@ static void check_time(struct process *p, uint64_t time_ms)
     p->time_ms = time_ms;
 }
 
-/* --- certificates -------------------------------------------------------------------------------
- */
+/* --- certificates ---------------------------------------------------------------------------- */
 
 static void check_certified(struct cluster *c, unsigned surface, const struct mk_head *h)
 {
@@ -263,8 +261,7 @@ static void check_certificates(struct cluster *c, struct process *p)
     }
 }
 
-/* --- limits, and who leads ------------------------------------------------------------------
- */
+/* --- limits, and who leads ------------------------------------------------------------------- */
 
 static void check_queue(struct process *p)
 {
@@ -366,8 +363,7 @@ void checks_close(struct cluster *c)
     mk_free(c->checks);
 }
 
-/* --- what was acknowledged
- * --------------------------------------------------------------------------- */
+/* --- what was acknowledged ------------------------------------------------------------------- */
 
 void checks_acknowledged(struct cluster *c, const char *key, const char *value)
 {

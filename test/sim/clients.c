@@ -279,8 +279,7 @@ bool cluster_workload_idle(struct cluster *c)
     return c->stop;
 }
 
-/* --- judging the history
- * --------------------------------------------------------------------------- */
+/* --- judging the history --------------------------------------------------------------------- */
 
 static void judge(struct mk_linear *h, const char *what)
 {

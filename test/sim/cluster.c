@@ -402,8 +402,7 @@ bool cluster_until_settled(struct cluster *c, uint64_t ms)
     return world_run_until(c->w, is_settled, c, ms);
 }
 
-/* --- commands -----------------------------------------------------------------------------------
- */
+/* --- commands -------------------------------------------------------------------------------- */
 
 struct waiting {
     struct mk_submit submit;

@@ -276,8 +276,7 @@ static void transfer(struct cluster *c, unsigned to)
         mk_group_transfer(cluster_group(c, (unsigned)leader), &c->peers[to]);
 }
 
-/* --- load ----------------------------------------------------------------------------------------
- */
+/* --- load ------------------------------------------------------------------------------------ */
 
 static void forget(struct mk_submit *s, int status, const struct mk_outcome *o)
 {
@@ -306,8 +305,7 @@ static void flood(struct cluster *c, unsigned i)
     mk_buf_done(&b);
 }
 
-/* --- the choice
- * ------------------------------------------------------------------------------------ */
+/* --- the choice ------------------------------------------------------------------------------ */
 
 static enum fault_kind choose(struct cluster *c, uint32_t kinds)
 {
@@ -415,8 +413,7 @@ void fault(struct cluster *c, const struct plan *p)
     }
 }
 
-/* --- mending
- * ------------------------------------------------------------------------------------------ */
+/* --- mending --------------------------------------------------------------------------------- */
 
 /* --- a core ----------------------------------------------------------------------------------- */
 

@@ -272,8 +272,7 @@ static void test_the_leaders_ticket_expires(void **state)
     office_close(&o);
 }
 
-/* --- clients and readers ------------------------------------------------------------------------
- */
+/* --- clients and readers --------------------------------------------------------------------- */
 
 struct outsider {
     struct cluster *c;

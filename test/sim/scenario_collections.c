@@ -10,8 +10,7 @@
 #define AGENT 20u /* its node */
 #define WRITES 240u
 
-/* --- an agent: one writer, a reader of each shape ------------------------------------------------
- */
+/* --- an agent: one writer, a reader of each shape -------------------------------------------- */
 
 struct agent {
     struct shelf *c;
@@ -112,8 +111,7 @@ static bool is_free(void *arg)
     return !((struct agent *)arg)->busy;
 }
 
-/* --- judging
- * ------------------------------------------------------------------------------------------ */
+/* --- judging --------------------------------------------------------------------------------- */
 
 static void check_vec(const struct agent *a, const struct mk_view *v)
 {
@@ -219,8 +217,7 @@ static bool all_reached(void *arg)
     return true;
 }
 
-/* --- the play
- * ------------------------------------------------------------------------------------------- */
+/* --- the play -------------------------------------------------------------------------------- */
 
 static void kill_some(struct shelf *c, unsigned round)
 {

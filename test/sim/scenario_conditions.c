@@ -244,8 +244,7 @@ static void test_restart(void **state)
     bed_free(b);
 }
 
-/* --- items -------------------------------------------------------------------------------------
- */
+/* --- items ----------------------------------------------------------------------------------- */
 
 static bool above(struct mk_bytes item, void *arg)
 {
@@ -312,8 +311,7 @@ static void test_window(void **state)
     bed_free(b);
 }
 
-/* --- producers, discovery, members
- * ------------------------------------------------------------------ */
+/* --- producers, discovery, members ----------------------------------------------------------- */
 
 static void consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
 {

@@ -317,8 +317,7 @@ static void test_a_large_catalogue(void **state)
     crowd_free(c);
 }
 
-/* --- everybody has an entry ----------------------------------------------------------------------
- */
+/* --- everybody has an entry ------------------------------------------------------------------ */
 
 /* Hundreds that chose their neighbours themselves, from one hint; a day's work of renewing. */
 static void test_all_publish(void **state)
@@ -367,8 +366,7 @@ static void test_all_publish(void **state)
     crowd_free(c);
 }
 
-/* --- those who would have it otherwise
- * ------------------------------------------------------------- */
+/* --- those who would have it otherwise ------------------------------------------------------- */
 
 #define TABLE 600u
 

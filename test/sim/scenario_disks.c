@@ -302,8 +302,7 @@ static void test_a_snapshot_cannot_be_given(void **state)
     converge_and_end(c);
 }
 
-/* --- flipped bits ----------------------------------------------------------------------------
- */
+/* --- flipped bits ---------------------------------------------------------------------------- */
 
 static const char *group_hex(struct cluster *c)
 {

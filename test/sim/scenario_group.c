@@ -297,8 +297,7 @@ static void test_restart_from_snapshot_and_log(void **state)
     converge_and_end(c);
 }
 
-/* --- lost disks ----------------------------------------------------------------------------------
- */
+/* --- lost disks ------------------------------------------------------------------------------ */
 
 static void test_lost_disk_is_refused_its_vote(void **state)
 {
@@ -324,8 +323,7 @@ static void test_lost_disk_is_refused_its_vote(void **state)
     converge_and_end(c);
 }
 
-/* --- sessions
- * ---------------------------------------------------------------------------------------- */
+/* --- sessions -------------------------------------------------------------------------------- */
 
 static void test_a_retry_gives_the_first_answer(void **state)
 {
@@ -365,8 +363,7 @@ static void test_a_retry_survives_fail_over_and_snapshot(void **state)
     converge_and_end(c);
 }
 
-/* --- certificates
- * ----------------------------------------------------------------------------------------- */
+/* --- certificates ---------------------------------------------------------------------------- */
 
 struct certified {
     struct cluster *c;
@@ -423,9 +420,7 @@ static void test_certificates_go_on_after_a_restart(void **state)
     cluster_free(c);
 }
 
-/* --- clients
- * --------------------------------------------------------------------------------------------------
- */
+/* --- clients --------------------------------------------------------------------------------- */
 
 static bool idle(void *arg)
 {

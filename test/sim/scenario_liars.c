@@ -251,8 +251,7 @@ static void add_change(const struct lie *x)
     add(&(struct mk_roster_message){.tag = mk_roster_message_Change, .u.change = x->c});
 }
 
-/* --- guests ------------------------------------------------------------------------------------
- */
+/* --- guests ---------------------------------------------------------------------------------- */
 
 #define GUEST 4u
 
@@ -469,8 +468,7 @@ static void test_a_crowd_of_guests(void **state)
     cluster_free(c);
 }
 
-/* --- peers -------------------------------------------------------------------------------------
- */
+/* --- peers ----------------------------------------------------------------------------------- */
 
 /* A majority of the first roster signed another second one, as after a copy of old disks: who
  * knows one refuses the other, by name, and so does whoever is refused. */

@@ -306,8 +306,7 @@ static uint64_t events_in(struct many *m, uint64_t ms)
     return world_events(m->w) - before;
 }
 
-/* --- the scenarios -----------------------------------------------------------------------------
- */
+/* --- the scenarios --------------------------------------------------------------------------- */
 
 static void a_thousand_rest_wake_and_lose_a_process(void **state)
 {
@@ -751,8 +750,7 @@ static void who_rests_does_not_hold_the_log(void **state)
     many_free(m);
 }
 
-/* --- all at once -------------------------------------------------------------------------------
- */
+/* --- all at once ----------------------------------------------------------------------------- */
 
 /* Lines that carry a few elections at a time, as processes without a processor do: were all groups
  * to ask for votes at once, the answers would come after the timeouts, and so for ever. */

@@ -103,8 +103,7 @@ static void test_through_kills(void **state)
     shelf_free(c);
 }
 
-/* --- strangers ----------------------------------------------------------------------------------
- */
+/* --- strangers ------------------------------------------------------------------------------- */
 
 struct stranger {
     struct mk_key key;
@@ -207,8 +206,7 @@ static void test_members_are_not_met_outside(void **state)
     shelf_free(c);
 }
 
-/* --- evidence across components ------------------------------------------------------------------
- */
+/* --- evidence across components -------------------------------------------------------------- */
 
 struct gathered {
     struct mk_buf pc[16]; /* of exhibits */

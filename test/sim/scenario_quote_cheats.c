@@ -16,8 +16,7 @@
 
 #define MINUTE 60000u
 
-/* --- one verifier, one prover that cheats --------------------------------------------------------
- */
+/* --- one verifier, one prover that cheats ---------------------------------------------------- */
 
 enum cheat { HONEST, OTHER_KEY, OTHER_NONCE, OTHER_VERIFIER, REPLAY, NOISE, TWICE, SILENT, CHEATS };
 
@@ -222,8 +221,7 @@ static void test_a_quote_for_anything_else_is_refused(void **state)
     mk_buf_done(&d.kept);
 }
 
-/* --- one prover, one asker without measure
- * --------------------------------------------------------- */
+/* --- one prover, one asker without measure --------------------------------------------------- */
 
 struct asker {
     struct duel d; /* its node 0 asks, its node 1 shows quotes */

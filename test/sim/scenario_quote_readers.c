@@ -116,8 +116,7 @@ static void test_running_clients_are_let_go(void **state)
     bed_free(b);
 }
 
-/* --- a read replica ---------------------------------------------------------------------------
- */
+/* --- a read replica -------------------------------------------------------------------------- */
 
 #define REPLICA_NODE 40u
 

@@ -280,8 +280,7 @@ static void test_a_fetch_that_fails_is_said_and_tried_again(void **state)
     bed_free(b);
 }
 
-/* --- policy -------------------------------------------------------------------------------------
- */
+/* --- policy ---------------------------------------------------------------------------------- */
 
 static void test_another_policy_judges_again(void **state)
 {
@@ -323,8 +322,7 @@ static void test_publishing_a_build_raises_its_level(void **state)
     bed_free(b);
 }
 
-/* --- the ladder ---------------------------------------------------------------------------------
- */
+/* --- the ladder ------------------------------------------------------------------------------ */
 
 static void test_each_level_that_is_shown_is_admitted(void **state)
 {

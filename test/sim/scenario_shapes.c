@@ -158,8 +158,7 @@ static void fill(struct agent *a, unsigned shape, uint64_t first, size_t n, size
     }
 }
 
-/* --- waiting, comparing ------------------------------------------------------------------------
- */
+/* --- waiting, comparing ---------------------------------------------------------------------- */
 
 static bool has_reached(void *arg)
 {
@@ -218,8 +217,7 @@ static uint64_t number_of(struct mk_bytes b)
     return n;
 }
 
-/* --- rows
- * ------------------------------------------------------------------------------------------ */
+/* --- rows ------------------------------------------------------------------------------------ */
 
 static const unsigned many[] = {SHELF_MAP, SHELF_VEC, SHELF_SET, SHELF_QUEUE};
 #define N_MANY (sizeof many / sizeof many[0])
@@ -387,8 +385,7 @@ static void test_clear_and_recreate(void **state)
     shelf_free(c);
 }
 
-/* --- the rows of one shape each
- * ------------------------------------------------------------------- */
+/* --- the rows of one shape each -------------------------------------------------------------- */
 
 static struct mk_op at_index(enum mk_op_tag tag, uint64_t index, const uint64_t *item)
 {

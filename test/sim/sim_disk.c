@@ -624,8 +624,7 @@ void sim_disk_free(struct sim_disk *d)
     mk_free(d);
 }
 
-/* --- what a test asks for ----------------------------------------------------------------------
- */
+/* --- what a test asks for -------------------------------------------------------------------- */
 
 void world_disk_speed(struct world *w, unsigned i, uint32_t min_us, uint32_t mean_us)
 {

@@ -466,8 +466,7 @@ void sim_conn_refuse(struct sim_conn *c, unsigned i)
     end_close(e);
 }
 
-/* --- the socket calls --------------------------------------------------------------------------
- */
+/* --- the socket calls ------------------------------------------------------------------------ */
 
 int sim_sock_write(struct mk_sock *base, const void *p, size_t n)
 {
@@ -561,8 +560,7 @@ void sim_socks_free(struct sim_life *l)
         sim_sock_close(&mk_container_of(l->socks.next, struct sim_sock, of_life)->base);
 }
 
-/* --- faults --------------------------------------------------------------------------------------
- */
+/* --- faults ---------------------------------------------------------------------------------- */
 
 /* The machine is gone, or only the process: then its kernel ends what it had open. */
 static void end_leave(struct end *e, bool told)

@@ -262,8 +262,7 @@ static int again_once(void)
     return 0;
 }
 
-/* --- hunting ---------------------------------------------------------------------------------
- */
+/* --- hunting --------------------------------------------------------------------------------- */
 
 /* In a child of its own: the violation that is hoped for aborts. Its word is in said. */
 static bool child_dies(uint64_t seed, char *said, size_t n)

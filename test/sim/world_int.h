@@ -218,8 +218,7 @@ int sim_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const
 int sim_dir_lock(struct mk_env *e);
 void sim_write_sync(struct mk_file *f, struct mk_write_sync *w);
 
-/* --- lines -------------------------------------------------------------------------------------
- */
+/* --- lines ----------------------------------------------------------------------------------- */
 
 int sim_input_open(struct mk_env *e, struct mk_input *in, const struct mk_input_spec *spec,
                    struct mk_fault *reterr);

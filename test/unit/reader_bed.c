@@ -282,8 +282,7 @@ static unsigned accept_surface(struct mk_service *s, struct mk_conv *c, struct m
     return close;
 }
 
-/* --- exec: commands are inserts, done at once on the truth -------------------------------------
- */
+/* --- exec: commands are inserts, done at once on the truth ----------------------------------- */
 
 static struct mk_commit_ref exec_once(struct bed *b, const struct mk_exec_command *x)
 {
@@ -409,8 +408,7 @@ static unsigned accept_exec(struct mk_service *s, struct mk_conv *c, struct mk_b
     return 0;
 }
 
-/* --- the committee
- * -------------------------------------------------------------------------------- */
+/* --- the committee --------------------------------------------------------------------------- */
 
 static void *member_boot(struct mk_env *e, unsigned i, void *arg)
 {
@@ -585,8 +583,7 @@ void bed_certify(struct bed *b, unsigned who)
     mk_trie_fork(&b->at_certificate, &b->truth.v[BED_MAP].map);
 }
 
-/* --- readers
- * ------------------------------------------------------------------------------------------ */
+/* --- readers --------------------------------------------------------------------------------- */
 
 static void reader_said(struct mk_client_report *report, const struct mk_peer *peer, unsigned close,
                         const char *said)

@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* --- taking in
- * ------------------------------------------------------------------------------------ */
+/* --- taking in ------------------------------------------------------------------------------- */
 
 static void test_replacing(void **state)
 {
@@ -181,8 +180,7 @@ static void test_changed_documents(void **state)
     forge_done(&f);
 }
 
-/* --- shapes of documents
- * --------------------------------------------------------------------------- */
+/* --- shapes of documents --------------------------------------------------------------------- */
 
 /* The members of a bundle as documents of their own. */
 static void test_shapes(void **state)

@@ -163,8 +163,7 @@ static void test_platform_extension(void **state)
     forge_done(&f);
 }
 
-/* --- the real ones
- * ---------------------------------------------------------------------------------- */
+/* --- the real ones --------------------------------------------------------------------------- */
 
 /* TCB infos of many platforms, printed and compact, of the present and the past. */
 static void test_real_infos(void **state)

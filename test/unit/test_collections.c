@@ -457,8 +457,7 @@ static struct mk_op draw_op(struct draw *d, enum mk_surface_kind kind)
     return op;
 }
 
-/* --- a reader that sees the commits alone -------------------------------------------------------
- */
+/* --- a reader that sees the commits alone ---------------------------------------------------- */
 
 struct follower {
     struct mk_trie map;
@@ -577,8 +576,7 @@ static void test_model(void **state)
             play(i, seed, 400);
 }
 
-/* --- cases ---------------------------------------------------------------------------------------
- */
+/* --- cases ----------------------------------------------------------------------------------- */
 
 static struct mk_surfaces fresh(void)
 {

@@ -475,8 +475,7 @@ static void test_book_bytes(void **state)
     mk_evidence_book_done(&book);
 }
 
-/* --- clocks
- * --------------------------------------------------------------------------------------- */
+/* --- clocks ---------------------------------------------------------------------------------- */
 
 static void test_clocks(void **state)
 {
@@ -515,8 +514,7 @@ static void test_clocks(void **state)
     mk_buf_done(&b);
 }
 
-/* --- the oracle
- * ----------------------------------------------------------------------------------- */
+/* --- the oracle ------------------------------------------------------------------------------ */
 
 /* What its files declare is what its machine has. */
 static void test_oracle_layout(void **state)

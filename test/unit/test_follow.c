@@ -279,8 +279,7 @@ static void test_close_in_callback(void **state)
     bed_free(b);
 }
 
-/* --- members that lie --------------------------------------------------------------------------
- */
+/* --- members that lie ------------------------------------------------------------------------ */
 
 /* Before: the reader follows an honest state through the liar or another; after: what is said. */
 static void lie_from_snapshot(enum bed_lie lie, bool many, const char *said, uint64_t ms)

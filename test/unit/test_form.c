@@ -129,8 +129,7 @@ static void refused(const char *text, const char *message)
     mk_arena_done(&a);
 }
 
-/* --- what files may say ------------------------------------------------------------------------
- */
+/* --- what files may say ---------------------------------------------------------------------- */
 
 static void test_defaults(void **state)
 {
@@ -285,8 +284,7 @@ static void test_pairs(void **state)
     mk_arena_done(&a);
 }
 
-/* --- there and back ------------------------------------------------------------------------------
- */
+/* --- there and back -------------------------------------------------------------------------- */
 
 void fuzz_broken(const char *what, const char *file, int line)
 {
@@ -328,8 +326,7 @@ static void test_there_and_back(void **state)
     }
 }
 
-/* --- surfaces and types by their texts -----------------------------------------------------------
- */
+/* --- surfaces and types by their texts ------------------------------------------------------- */
 
 /** What is built of a type's layout has its layout again, and the same size and places as C gives
  * it: so its values are those of the compiled type. */

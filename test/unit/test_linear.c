@@ -349,8 +349,7 @@ static void test_bad_texts(void **state)
     mk_buf_done(&deep);
 }
 
-/* --- histories of others -------------------------------------------------------------------------
- */
+/* --- histories of others --------------------------------------------------------------------- */
 
 static void assert_file(enum mk_linear_model model, const char *path, bool ok)
 {

@@ -203,8 +203,7 @@ static void what_is_no_entry_changes_nothing(void **state)
     bed_free(b);
 }
 
-/* --- sessions
- * --------------------------------------------------------------------------------------- */
+/* --- sessions -------------------------------------------------------------------------------- */
 
 static void a_session_keeps_its_last_answer_for_an_hour(void **state)
 {
@@ -304,8 +303,7 @@ static void a_peer_of_many_sessions_loses_its_own(void **state)
     mk_sessions_done(&s);
 }
 
-/* --- marks
- * --------------------------------------------------------------------------------------------- */
+/* --- marks ----------------------------------------------------------------------------------- */
 
 static void marks_name_what_changed_or_is_five_seconds_old(void **state)
 {
@@ -348,8 +346,7 @@ static void empty_surfaces_have_heads_too(void **state)
     bed_free(b);
 }
 
-/* --- snapshots
- * -------------------------------------------------------------------------------------------- */
+/* --- snapshots ------------------------------------------------------------------------------- */
 
 static void fill(struct bed *b)
 {

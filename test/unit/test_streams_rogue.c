@@ -202,8 +202,7 @@ static void test_silent_producer(void **state)
     bed_free(b);
 }
 
-/* --- a consumer that lies -----------------------------------------------------------------------
- */
+/* --- a consumer that lies -------------------------------------------------------------------- */
 
 static bool rogue_linked(void *arg)
 {

@@ -252,8 +252,7 @@ static void test_mismatches(void **state)
     forge_done(&f);
 }
 
-/* --- dates and revocation ------------------------------------------------------------------------
- */
+/* --- dates and revocation -------------------------------------------------------------------- */
 
 static void test_dates(void **state)
 {

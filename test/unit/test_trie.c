@@ -381,8 +381,7 @@ static void test_history_independent(void **state)
     mk_trie_done(&b);
 }
 
-/* --- proofs ------------------------------------------------------------------------------------
- */
+/* --- proofs ---------------------------------------------------------------------------------- */
 
 static int check(const struct mk_id *root, const char *key, const char *value,
                  const struct mk_map_proof *p)

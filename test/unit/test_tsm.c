@@ -165,8 +165,7 @@ static void test_without_the_interface_it_says_so(void **state)
     mk_buf_done(&out);
 }
 
-/* --- the whole way ------------------------------------------------------------------------------
- */
+/* --- the whole way --------------------------------------------------------------------------- */
 
 struct pair {
     struct mk_net *nets[2];

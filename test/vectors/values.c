@@ -104,8 +104,7 @@ const struct mk_bytes *judge_parts(struct judge *j, json_t *v, const char *key, 
     return parts;
 }
 
-/* --- datums: JSON becomes an encoding, and the product's decoder applies the type's rules ------
- */
+/* --- datums: JSON becomes an encoding, and the product's decoder applies the type's rules ---- */
 
 static void value_encode(struct judge *j, struct mk_buf *out, json_t *v, const struct mk_type *t);
 
