@@ -115,13 +115,17 @@ struct mk_issuers *mk_issuer_book_issuers(struct mk_issuer_book *b)
     return &b->view;
 }
 
+/* The root already names the issuer. A clause that states its committee does not know its
+ * deployment, so that field does not count. */
 static bool issuers_same_roster(const struct mk_roster *x, const struct mk_roster *y)
 {
+    struct mk_roster other = *y;
     struct mk_buf a = {0}, b = {0};
     bool same;
 
+    other.deployment = x->deployment;
     mk_encode(&a, &mk_roster_type, x);
-    mk_encode(&b, &mk_roster_type, y);
+    mk_encode(&b, &mk_roster_type, &other);
     same = mk_bytes_eq(mk_buf_bytes(&a), mk_buf_bytes(&b));
     mk_buf_done(&a);
     mk_buf_done(&b);

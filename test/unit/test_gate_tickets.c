@@ -336,6 +336,8 @@ static void test_book_of_rosters(void **state)
     struct mk_roster r = s->roster;
 
     assert_int_equal(mk_issuer_book_add(s->book, &s->root, &r, NULL), 0); /* again */
+    r.deployment.b[0] ^= 1; /* a clause that states the committee does not know it */
+    assert_int_equal(mk_issuer_book_add(s->book, &s->root, &r, NULL), 0);
     r.peers.n = 2;
     assert_int_equal(mk_issuer_book_add(s->book, &s->root, &r, NULL), MK_ECONFLICT);
     r.peers.n = 0;
