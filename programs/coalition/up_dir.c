@@ -127,8 +127,11 @@ static int dir_find_emulator(struct up *u)
         rv = emulator_lay_out(u->in.emulator, NULL, EMULATOR_DAYS * 86400u, &m, &fault);
     if (rv != 0)
         return complain_of(rv, &fault);
-    if (realpath(u->in.emulator, u->emulator) == NULL || strchr(u->emulator, '\'') != NULL)
+    if (realpath(u->in.emulator, u->emulator) == NULL)
         return complain(STATUS_USAGE, "%s: its path cannot be used", u->in.emulator);
+    if (strchr(u->emulator, '\'') != NULL)
+        return complain(STATUS_USAGE, "%s: give --tdx-emulator a path without an apostrophe",
+                        u->emulator);
     mk_buf_printf(&b, "%s\n", u->emulator);
     if (write_file(up_below(u, "tdx-emulator"), mk_buf_bytes(&b), 0600, &fault) != 0)
         rv = complain(STATUS_CHECK, "%s", fault.text);
