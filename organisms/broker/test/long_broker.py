@@ -27,6 +27,20 @@ def with_neighbours(made):
     return [f'--with={file}' for file in (reputation, *(made / f'{part}.toml' for part in parts))]
 
 
+def attested(folder):
+    """workers whose ACL asks for their quotes answer a prompt"""
+    def in_guests(made):
+        mr_td = ask('emulator', f'{folder}/emulator')['mr_td']
+        for i in range(len(WORKERS)):
+            edit(made / f'worker-{i}.toml', r'\A', f'acl = [{{ require = "tdx", mr_td = "{mr_td}" }}]\n')
+        edit(made / 'coalition.toml', r'^content_hash.*\n', '')
+        return '--tdx-emulator', f'{folder}/emulator'
+
+    with Broker(folder, prepare=in_guests) as b:
+        b.buy(1)
+        assert b.end(b.ask('attested'))['text'] == 'ATTESTED YELLOW BOOKS'
+
+
 def slow_cases(folder):
     """43, 51, 53: a spent coupon, two workers down, collisions; sealed bids; the smoke test can fail"""
     with Broker(folder, '--payload', '4096', prepare=with_neighbours) as b:
@@ -87,4 +101,4 @@ def kills(folder):
 
 
 if __name__ == '__main__':
-    main(slow_cases, honest, liar, kills)
+    main(attested, slow_cases, honest, liar, kills)

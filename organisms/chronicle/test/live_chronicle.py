@@ -69,12 +69,24 @@ def appends(up):
     assert lines('tail', up.file, '--oldest', '-n', '2') == listed
 
 
+def challenges(up):
+    """anybody challenges a beacon's provider, and the evidence is read back"""
+    pointer = {'member': '22' * 20, 'surface': '33' * 32, 'clock': 9, 'commit': '44' * 32}
+    challenge = {'round': 9, 'provider': '55' * 20, 'evidence': [pointer], 'reason': 'It withheld its value.'}
+    ask('key', 'new', 'challenger.key')
+    command = ('chronicle', 'append', up.file, '--key', 'challenger.key', *WAIT, 'beacon-challenge')
+    refused(2, 'provider', *command, json.dumps({**challenge, 'provider': '55'}))
+    checked(*command, json.dumps(challenge))
+    entry = lines('list', up.file)[-1]
+    assert (entry['kind'], entry['value'], entry['authoritative']) == ('BeaconChallenge', challenge, False)
+
+
 def proves(up):
     """Python fills a tile, archives, and gets a proof that holds offline"""
     with mosaik.Agent(key=mosaik.new_key()) as agent:
         log = Chronicle(agent, up.file, timeout=PATIENCE)
-        assert log.archive('kept') == 2
-        for seq in range(3, SIZE):
+        assert log.archive('kept') == 3
+        for seq in range(4, SIZE):
             assert log.append('other:n', f'<b>{seq:100}') == seq
         proof = log.prove(100)
         assert log.check(proof) == log.entries()[99]
@@ -183,4 +195,4 @@ def gated(_):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     os.chdir(folder)
     with Running(folder, example(folder, 'chronicle'), '--http') as running:
-        sys.exit(1 if play([appends, proves, survives, foreign, convicts, rotates, continues, gated], running) else 0)
+        sys.exit(1 if play([appends, challenges, proves, survives, foreign, convicts, rotates, continues, gated], running) else 0)

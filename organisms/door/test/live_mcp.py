@@ -121,6 +121,34 @@ def once(bed):
         assert 'say' not in door.tools()
 
 
+def exchange(bed):
+    """two agents hand off, delegate, retract and reconcile in one thread, but do not pass work around for ever"""
+    homes = bed.home(), bed.home()
+    with Door(bed.file, '--home', homes[0], '--with', homes[1]) as ann, \
+            Door(bed.file, '--home', homes[1], '--with', homes[0]) as ben:
+        acts = []
+
+        def say(speaker, kind, *cites, **more):
+            """Returns the act's ref once the other agent has verified it."""
+            ref = speaker.tool('say', once=str(len(acts)), text=kind, kind=kind, cites=cites, **more)['ref']
+            hearer = ben if speaker is ann else ann
+            heard, = until(lambda: hearer.value('verify', ref=ref)['items'], f'the {kind} to be heard')
+            assert (heard['untrusted']['kind'].lower(), heard.get('cites', [])) == (kind, list(cites)), heard
+            acts.append(heard['untrusted'])
+            return ref
+
+        handoff = say(ann, 'handoff', to=pathlib.Path(homes[1]).name)
+        say(ben, 'done', say(ben, 'accept', handoff))
+        retract = say(ann, 'retract', handoff)
+        assert 'Reconcile' in ben.fails('refused', 'say', once='r', text='x', kind='reconcile', cites=[retract])['what']
+        work = say(ben, 'reconcile', retract, handoff)
+        for speaker in (ann, ben) * 3:
+            work = say(speaker, 'delegate', work)
+        assert 'hops' in ann.fails('refused', 'say', once='d', text='x', kind='delegate', cites=[work])['what']
+        assert [act['hops'] for act in acts] == [0, 1, 2, 1, 2, 3, 4, 5, 6, 7, 8]
+        assert len({act['thread'] for act in acts}) == 1
+
+
 def crash(bed):
     """after -9 between commit and answer, no tool acts twice (9)"""
     home = bed.home()
@@ -301,5 +329,5 @@ def gone(bed):
         door.fails('starting', 'read', surface=PRICES)
 
 
-play_in_society(reads, untrusted, large, proofs, once, crash, rotation, consent, opens, wire, legacy, outage, roster,
-                retired, gone, tickets)
+play_in_society(reads, untrusted, large, proofs, once, exchange, crash, rotation, consent, opens, wire, legacy, outage,
+                roster, retired, gone, tickets)

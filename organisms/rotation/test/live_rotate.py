@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 from live_bed import PROGRAM, ask, checked
-from rotation_bed import Host, edit, entries, fails, key, main, member, rotation
+from rotation_bed import WAIT, Host, edit, entries, fails, key, main, member, rotation
 from tap import until
 
 
@@ -128,6 +128,24 @@ def retire(h):
     assert ask('atlas', 'get', '1.toml', recorded['component']['stable_id'])['status'] == 'Retired'
 
 
+def emergency(h):
+    """an emergency marker ends reads and writes at once, and a leaked key cannot name a successor afterwards"""
+    host = Host('leaky')
+    h.hosts.append(host)
+    edit(h.organism('leaky'), 'leaky.toml', (h.hosts[0].address, host.address))
+    host.configure(['{ file = "../../leaky.toml" }'])
+    host.start('--found')
+    append = ('collection', 'write', 'leaky.toml', 'leaky', 'stream', 'lines', 'append', '7', *WAIT)
+    marker = ('retire', 'leaky.toml', 'leaky', '--reason', 'emergency')
+    checked(*append)
+    assert ask(*marker, '--key', 'operator.key', *WAIT)['changed']
+    fails(1, 'retired', *append)
+    fails(1, 'retired', *marker, '--to', 'log.toml:log', '--key', 'hosts/leaky/node.key', *WAIT)
+    fails(1, 'retired', 'stream', 'tail', 'leaky.toml', 'leaky', 'lines', *WAIT)
+    state = ask('status', '--node', host.address)['nodes'][0]['components'][0]['retired']
+    assert state['in_effect'] and (state['marker']['reason'], state['marker']['replacement']) == ('Emergency', None)
+
+
 def end(h):
     """a coalition ends, its Chronicle last of all, also if the last step is taken twice"""
     args = rotation('1.toml', '--end', '-o', 'end', '--grace', '0')
@@ -140,4 +158,4 @@ def end(h):
     fails(1, 'retired', 'chronicle', 'append', '1.toml', 'advisory', 'late', '--key', 'operator.key')
 
 
-main([mistakes, ticket_root, measurements, second_seal, cut_copy, drain, retire, end], size=1)
+main([mistakes, ticket_root, measurements, second_seal, cut_copy, drain, retire, emergency, end], size=1)

@@ -2,6 +2,7 @@
 #include "bed.h"
 
 #include "compute/card.h"
+#include "net/net.h"
 
 #define CHEATER 2u
 
@@ -222,6 +223,42 @@ static void test_members_verify_a_request_themselves(void **state)
     assert_int_equal(bed.partials, 0);
 }
 
+static void outsider_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
+{
+    (void)c, (void)seq, (void)item;
+    fail_msg("a partial has left the committee");
+}
+
+static void outsider_state(struct mk_consumer *c, bool subscribed, unsigned close,
+                           const char *detail)
+{
+    bool *refused = mk_consumer_owner(c);
+
+    (void)detail;
+    assert_false(subscribed);
+    *refused = *refused || close == MK_CLOSE_REFUSED;
+}
+
+static void test_not_even_the_requester_reads_partials(void **state)
+{
+    static const struct mk_consumer_cbs cbs = {.item = outsider_item, .state = outsider_state};
+
+    (void)state;
+    bed_start(BED_SCHNORR);
+    assert_int_equal(bed_sign(BED_TEXT("x")), 0);
+    for (unsigned i = 1; i <= bed.n; i++) {
+        struct mk_network *requester = mk_bond_network(signer_client_bond(bed.client));
+        struct mk_consumer_options partials = {.surface = bed_driver(i)->exchange.surface,
+                                               .producer = bed.keys[i].peer};
+        struct mk_consumer *c;
+        bool refused = false;
+
+        assert_int_equal(mk_consumer_open(requester, &c, &partials, &cbs, &refused), 0);
+        BED_AWAIT(refused);
+        mk_consumer_close(c);
+    }
+}
+
 const struct CMUnitTest signing_tests[] = {
     cmocka_unit_test(test_a_wrong_partial_names_its_holder_and_others_sign),
     cmocka_unit_test(test_a_holder_who_does_not_prove_is_at_fault),
@@ -232,5 +269,6 @@ const struct CMUnitTest signing_tests[] = {
     cmocka_unit_test(test_revealed_seeds_name_who_spoilt_a_batch),
     cmocka_unit_test(test_two_messages_for_one_presignature_give_no_signature),
     cmocka_unit_test(test_members_verify_a_request_themselves),
+    cmocka_unit_test(test_not_even_the_requester_reads_partials),
     {0},
 };

@@ -164,9 +164,9 @@ static int offer_card(const struct mk_peer *peer, const struct mk_key *operator_
     return bed_send((struct signer_command){signer_command_Card, .u.card = card});
 }
 
-static int vouch(unsigned judge, const struct mk_peer *peer)
+static int vouch(unsigned judge, const struct mk_peer *peer, uint8_t level)
 {
-    struct signer_judge w = {signer_provider_id(peer), signer_level_TdxRemote,
+    struct signer_judge w = {signer_provider_id(peer), level,
                              bed_machine(1)->state.time_ms + 20000};
 
     return bed_say(judge, (struct signer_word){signer_word_Judge, .u.judge = w});
@@ -186,15 +186,15 @@ static void test_a_seat_takes_a_majority_and_no_operator_gets_the_key(void **sta
     (void)state;
     bed_start("scheme = 2\nthreshold = 3\nlevel = \"tdx-remote\"\n", 3);
     BED_REFUSED(bed_sign(BED_TEXT("x")), "floor:");
-    BED_REFUSED(vouch(1, &bed.keys[1].peer), "provider:");
+    BED_REFUSED(vouch(1, &bed.keys[1].peer, signer_level_TdxRemote), "provider:");
     for (uint8_t i = 0; i < 7; i++) {
         assert_int_equal(offer_card(&(struct mk_peer){{i}}, &bed.operator_), 0);
-        assert_int_equal(vouch(1, &(struct mk_peer){{i}}), 0);
+        assert_int_equal(vouch(1, &(struct mk_peer){{i}}, signer_level_TdxRemote), 0);
     }
     BED_REFUSED(offer_card(&(struct mk_peer){{1}}, &bed.keys[0]), "operator:");
     assert_int_equal(seats(), 0);
     for (uint8_t i = 0; i < 7; i++)
-        assert_int_equal(vouch(2, &(struct mk_peer){{i}}), 0);
+        assert_int_equal(vouch(2, &(struct mk_peer){{i}}, signer_level_TdxRemote), 0);
     assert_int_equal(seats(), bed.key.k - 1);
     world_run(bed.w, 35000);
     assert_int_equal(seats(), 0);
@@ -285,6 +285,35 @@ static void test_a_reader_gets_only_outcomes_at_its_floor(void **state)
     signer_outcomes_close(&outcomes);
 }
 
+static struct signer_result result_at_floor(uint8_t floor)
+{
+    struct signer_request r = bed_request("x");
+
+    r.floor = floor;
+    assert_int_equal(bed_send(bed_signed(r)), 0);
+    return bed_last_outcome().result;
+}
+
+static void test_an_outcome_has_the_lowest_level_of_its_signers(void **state)
+{
+    static const uint8_t levels[] = {[1] = 2, [2] = 1, [3] = 3};
+
+    (void)state;
+    bed_start(BED_SCHNORR);
+    for (unsigned judge = 1; judge <= bed.n; judge++) {
+        bed_driver(judge)->vouch_ms = UINT64_MAX; /* it sees no quotes, and would correct us */
+        for (unsigned i = 1; i <= bed.n; i++) {
+            if (i != judge)
+                assert_int_equal(vouch(judge, &bed.keys[i].peer, levels[i]), 0);
+        }
+    }
+    assert_int_equal(result_at_floor(2).u.success.level, levels[1]);
+    assert_int_equal(result_at_floor(3).tag, signer_result_Failed);
+    world_kill(bed.w, 3);
+    assert_int_equal(bed_sign(BED_TEXT("x")), 0);
+    assert_int_equal(bed_last_outcome().result.u.success.level, levels[2]);
+}
+
 /* --- a beacon --------------------------------------------------------------------------------- */
 
 static void test_a_round_is_signed_at_its_time_and_not_before(void **state)
@@ -313,6 +342,7 @@ const struct CMUnitTest request_tests[] = {
     cmocka_unit_test(test_a_seat_takes_a_majority_and_no_operator_gets_the_key),
     cmocka_unit_test(test_nothing_slashable_is_signed),
     cmocka_unit_test(test_a_reader_gets_only_outcomes_at_its_floor),
+    cmocka_unit_test(test_an_outcome_has_the_lowest_level_of_its_signers),
     cmocka_unit_test(test_a_round_is_signed_at_its_time_and_not_before),
     {0},
 };

@@ -88,12 +88,12 @@ def trade(up, stack):
     assert seller.card(award['peer'])['evidence'] == id_of('receipt')
 
 
-def voice(up, stack, name, stream, role):
+def voice(up, stack, name, stream, role, observers=('reputation', 'lenient', 'swarm')):
     agent = stack.enter_context(Agent(key=new_key(), dir=f'{up.dir}/../{name}', listen='127.0.0.1:0', components=True))
     me = Voice(agent, name, stream)
     with open(f'{up.dir}/{name}.deployment', 'wb') as file:
         file.write(me.record)
-    for observer in ('reputation', 'swarm'):
+    for observer in observers:
         if role != 'voice':
             ask('enrol', up.file, observer, file.name, '--as', role, '--key', up.key, *WAIT)
         me.enrol(agent.bind_file(up.file, observer), role, PATIENCE)
@@ -101,10 +101,12 @@ def voice(up, stack, name, stream, role):
 
 
 def forecasts(up, stack):
-    """the gate ReputationFloor admits a good forecaster and refuses a liar (cheat 13)"""
+    """the gate ReputationFloor admits a good forecaster and refuses a liar (cheat 13); each of two reputations must agree"""
     judge = voice(up, stack, 'judge', 'questions', 'judge')
-    up.good, fair, liar = voices = [voice(up, stack, name, 'forecasts', 'voice') for name in ('good', 'fair', 'liar')]
-    reputation = Reputation(judge.agent.bind_file(up.file, 'reputation'), PATIENCE)
+    up.good, liar = (voice(up, stack, name, 'forecasts', 'voice') for name in ('good', 'liar'))
+    fair = voice(up, stack, 'fair', 'forecasts', 'voice', observers=('reputation', 'swarm'))
+    voices = [up.good, fair, liar]
+    reputation, lenient = (Reputation(judge.agent.bind_file(up.file, role), PATIENCE) for role in ('reputation', 'lenient'))
     swarm = Swarm(judge.agent.bind_file(up.file, 'swarm'))
     assert 'sum to 10000' in refusal(lambda: fair.say(question=id_of('q'), p=[1, 2]))
     for rounds, seconds in enumerate(WINDOWS, 1):
@@ -113,15 +115,18 @@ def forecasts(up, stack):
         said = [v.say(question=question, p=[p, 10000 - p], cites=[asked]) for v, p in zip(voices, (9000, 7000, 1000))]
         combined = swarm.item(question, PATIENCE)
         judge.say(question=question, event={'Answer': {'outcome': 0}})
-        ranks = until(lambda: (r := reputation.ranks())['seq'] == rounds and r, 'the round')
-        if combined['p'] and all(entry['last'] in said for entry in ranks['entries']):
+        entries = []
+        for observer in reputation, lenient:
+            entries += until(lambda: (r := observer.ranks())['seq'] == rounds and r, 'the round')['entries']
+        if combined['p'] and all(entry['last'] in said for entry in entries):
             break
     assert combined['p'] == [7000, 3000] and all(pointer in combined['of'] for pointer in said)
     cards = [until(lambda: reputation.of(v.peer), 'a card') for v in voices]
     assert [(card['rank'], card['fresh_bps']) for card in cards] == [(1, 9800), (2, 8200), (3, -6200)]
     assert checked('reputation', 'ranks', up.file, 'reputation', *WAIT).splitlines()[1].endswith(up.good.member)
     until(lambda: not knock(up, up.good.agent, 'scored'), 'the good one to be admitted')
-    assert 'ReputationFloor' in knock(up, liar.agent, 'scored')
+    until(lambda: 'clause 1 ReputationFloor' in knock(up, liar.agent, 'scored'), 'the liar to pass the lenient one only')
+    assert 'clause 0 ReputationFloor' in knock(up, fair.agent, 'scored')
 
 
 def fetch(up, member, path):
@@ -137,7 +142,7 @@ def page(up, _):
     def data(query=''):
         return json.loads(fetch(up, 'reputation-1', '/society.json' + query))
     streams = until(lambda: all(s['items'] for s in data()['streams']) and data()['streams'], 'items of every stream')
-    assert sorted(s['organism'] for s in streams) == ['board', 'market', 'reputation', 'scored', 'swarm']
+    assert sorted(s['organism'] for s in streams) == ['board', 'lenient', 'market', 'reputation', 'scored', 'swarm']
     assert up.good.member in [c['from'] for c in data()['citations']]
     later = data('?after=' + ','.join(str(s['last'] - 1) for s in streams))['streams']
     assert [s['items'][0] for s in later] == [s['items'][-1] for s in streams]
@@ -169,8 +174,10 @@ def files(folder):
         return f'{{ require = "{kind}", organism = "{ask("stable-id", name)["stable_id"]}"{more} }}'
     return [one('board', 'board', 'lease = "2s"'), one('market', 'market', 'opening = "2s"\nbench = 0'),
             one('reputation', 'reputation', 'enrol = "open"\nwindow = 1\nleast = 1\nvalid = "4s"'),
+            one('lenient', 'reputation', 'enrol = "open"\nwindow = 1\nleast = 1'),
             one('swarm', 'swarm', 'enrol = "open"'),
-            one('scored', 'board', acl=clause('reputation', 'reputation', ', floor = 0.55')),
+            one('scored', 'board', acl=clause('reputation', 'lenient', ', floor = 0.01') + ', '
+                + clause('reputation', 'reputation', ', floor = 0.55')),
             one('paid', 'board', acl=clause('settlement', 'market') + ', { require = "readers" }')]
 
 

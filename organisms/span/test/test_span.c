@@ -13,7 +13,7 @@ static struct bed the_bed, *const b = &the_bed;
 static struct bed_member voices[VOICES];
 
 /* Three enrolled voices, and `other` in its role unless it is NULL. */
-static void open_with(struct span_frame frame, struct bed_member *other, enum span_role role)
+static void open_timed(struct span_frame frame, struct bed_member *other, enum span_role role)
 {
     struct span_member listed[VOICES + 1];
 
@@ -25,12 +25,17 @@ static void open_with(struct span_frame frame, struct bed_member *other, enum sp
         listed[VOICES] = bed_listed(other, role);
     frame.members = (struct span_members){listed, VOICES + (other != NULL)};
     frame.per_operator = 1;
-    frame.window = 100;
     frame.quorum = 2;
-    frame.patience = 1000;
     bed_open(b, count_new(&frame, true), count_new(&frame, true));
     for (unsigned i = 0; i < frame.members.n; i++)
         bed_done(b, bed_enrol(b, &b->node, i < VOICES ? &voices[i] : other, listed[i].role));
+}
+
+static void open_with(struct span_frame frame, struct bed_member *other, enum span_role role)
+{
+    frame.window = 100;
+    frame.patience = 1000;
+    open_timed(frame, other, role);
 }
 
 static void open_plain(unsigned enrol)
@@ -123,6 +128,19 @@ static void test_a_case_ends_with_its_window(void **state) /* 4, 5 */
     assert_becomes(&voices[1], 1, late);
     bed_advance(b, 1100);
     assert_true(mk_state_waits_for(b->replicas[1]) == UINT64_MAX);
+}
+
+static void test_without_a_window_a_case_waits_for_a_silent_member(void **state)
+{
+    (void)state;
+    open_timed((struct span_frame){.window = 0, .patience = 0}, NULL, SPAN_VOICE);
+    assert_becomes(&voices[0], 1, taken);
+    assert_becomes(&voices[1], 1, taken);
+    bed_advance(b, UINT32_MAX);
+    bed_done(b, bed_seal(b));
+    sealed(0);
+    assert_becomes(&voices[2], 1, taken);
+    assert_int_equal(sealed(1).spoke, VOICES);
 }
 
 static void test_a_seal_ends_the_first_64_and_an_end_can_move(void **state)
@@ -387,6 +405,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_only_what_was_certified_is_observed_and_once, tear_down),
         cmocka_unit_test_teardown(test_a_case_ends_with_its_window, tear_down),
+        cmocka_unit_test_teardown(test_without_a_window_a_case_waits_for_a_silent_member,
+                                  tear_down),
         cmocka_unit_test_teardown(test_a_seal_ends_the_first_64_and_an_end_can_move, tear_down),
         cmocka_unit_test_teardown(test_who_is_waited_for, tear_down),
         cmocka_unit_test_teardown(test_a_flood_costs_its_sender_alone, tear_down),
