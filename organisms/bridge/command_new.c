@@ -7,6 +7,7 @@
 #include "threshold/threshold.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <limits.h>
 #include <stdlib.h>
@@ -107,7 +108,7 @@ static void new_list(struct making *m, const char *role, const struct mk_id *sta
     char hex[MK_ID_HEX], folder[PATH_MAX];
 
     if (m->join != NULL && realpath(m->dir, folder) != NULL)
-        config = lattice_plan_text(&m->plan, "%s/%s", folder, config);
+        config = mk_arena_printf(&m->plan.arena, "%s/%s", folder, config);
     mk_buf_printf(&m->coalition,
                   "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\nconfig = ", role,
                   mk_id_hex(stable_id, hex));
@@ -240,7 +241,7 @@ static void new_report(struct making *m)
     coa_tool_print(m->tool, "Wrote %s. Run it with\n\n  coalition up %s --with %s/bridge.toml%s",
                    m->file, m->file, m->dir,
                    m->content.shuffle.some
-                       ? lattice_plan_text(&m->plan, " --with %s/zipnet.toml", m->dir)
+                       ? mk_arena_printf(&m->plan.arena, " --with %s/zipnet.toml", m->dir)
                        : "");
 }
 
@@ -261,7 +262,7 @@ static int new_read_options(struct making *m)
     /* Nothing is built behind this zipnet, so a slow round may take nearly the whole slot. */
     m->plan.zipnet.fold_ms = m->plan.zipnet.clock.slot_ms / 2;
     m->plan.zipnet.done_ms = m->plan.zipnet.clock.slot_ms / 10;
-    m->name = mk_str_of(lattice_plan_text(&m->plan, "%s.bridge", m->plan.name));
+    m->name = mk_str_of(mk_arena_printf(&m->plan.arena, "%s.bridge", m->plan.name));
     m->file = m->join != NULL ? m->join : new_path(m, "coalition.toml");
     status = coa_tool_value(t, "--port", 0, &mk_u16_type, &m->plan.port);
     if (status == 0 && (m->plan.port == 0 || m->plan.port > UINT16_MAX - LATTICE_PLAN_MEMBERS))

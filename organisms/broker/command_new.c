@@ -10,6 +10,7 @@
 #include "threshold/threshold.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <glob.h>
 #include <inttypes.h>
@@ -144,7 +145,7 @@ static const char *new_model_notice(const struct making *m)
 
 static struct mk_str new_name(struct making *m, const char *role)
 {
-    return mk_str_of(lattice_plan_text(&m->plan, "%s.%s", m->plan.name, role));
+    return mk_str_of(mk_arena_printf(&m->plan.arena, "%s.%s", m->plan.name, role));
 }
 
 static struct mk_id new_stable_id(struct making *m, const char *role)
@@ -247,8 +248,8 @@ static int new_compose(struct making *m)
         "\n# For `coalition handshake`. Add your contact and change_channel.\n[publish]\nnotes = ");
     mk_print_json_str(
         &m->listing,
-        mk_str_of(lattice_plan_text(
-            &m->plan,
+        mk_str_of(mk_arena_printf(
+            &m->plan.arena,
             "A confidential inference broker for texts of up to %zu bytes. Its model is %s. Get "
             "coupons with `coalition broker buy`, and ask with `coalition broker ask`.",
             broker_prompt_room(m->plan.zipnet.payload, WORKERS), new_model_notice(m))));
@@ -263,7 +264,7 @@ static void new_save(struct making *m, struct mk_buf *text, bool secret, const c
                      const char *ending)
 {
     const char *path =
-        lattice_plan_text(&m->plan, "%s/%s%s%s", m->dir, secret ? "seats/" : "", stem, ending);
+        mk_arena_printf(&m->plan.arena, "%s/%s%s%s", m->dir, secret ? "seats/" : "", stem, ending);
 
     if (m->error == 0)
         m->error = mk_files_write(m->loop, path, secret ? MK_FILES_SECRET : 0, mk_buf_bytes(text),
@@ -280,7 +281,7 @@ static void new_save_worker(struct making *m, unsigned i)
     new_save(m, &text, true, roles[i], ".key");
     lattice_seat_format(&text, &m->seats[i], "worker");
     new_save(m, &text, true, roles[i], ".seat");
-    m->settings.seat = mk_str_of(lattice_plan_text(&m->plan, "seats/%s.seat", roles[i]));
+    m->settings.seat = mk_str_of(mk_arena_printf(&m->plan.arena, "seats/%s.seat", roles[i]));
     m->settings.mint = MK_STR("seats/mint.seat");
     m->settings.files = (struct broker_worker_paths){m->paths, m->worker.files.n};
     m->settings.timeout = m->window_ms / 2;
@@ -321,7 +322,7 @@ MK_STRUCT_DEFINE(broker_made, "BrokerMade", MADE_TABLE)
 
 static int new_make(struct making *m)
 {
-    const char *file = lattice_plan_text(&m->plan, "%s/coalition.toml", m->dir);
+    const char *file = mk_arena_printf(&m->plan.arena, "%s/coalition.toml", m->dir);
     int rv = lattice_plan_link(&m->plan, &m->fault);
 
     if (rv == 0)

@@ -2,35 +2,12 @@
  * never takes an author's words for markup. */
 #include "chronicle/notice.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 #include <string.h>
 
-#define FEED_TITLE_MAX 100u                /* bytes of a notice's first line */
-#define FEED_LAST_S UINT64_C(253402300799) /* the end of the year 9999 */
-#define FEED_DAY_S 86400u
-
-static unsigned feed_days_of_month(unsigned year, unsigned month)
-{
-    static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    bool leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-
-    return days[month - 1] + (month == 2 && leap);
-}
-
-void chronicle_time_print(struct mk_buf *out, uint64_t unix_ms)
-{
-    uint64_t unix_s = unix_ms / 1000 < FEED_LAST_S ? unix_ms / 1000 : FEED_LAST_S;
-    unsigned days = (unsigned)(unix_s / FEED_DAY_S), seconds = (unsigned)(unix_s % FEED_DAY_S);
-    unsigned year = 1970, month = 1;
-
-    while (days >= feed_days_of_month(year, month)) {
-        days -= feed_days_of_month(year, month);
-        year += month == 12;
-        month = month % 12 + 1;
-    }
-    mk_buf_printf(out, "%u-%02u-%02uT%02u:%02u:%02uZ", year, month, days + 1, seconds / 3600,
-                  seconds / 60 % 60, seconds % 60);
-}
+#define FEED_TITLE_MAX 100u /* bytes of a notice's first line */
 
 static void feed_put_text(struct mk_buf *out, struct mk_str text)
 {
@@ -48,6 +25,8 @@ static void feed_put_text(struct mk_buf *out, struct mk_str text)
 /** Appends <id> and <updated>. The id is a UUID of version 8 (RFC 9562), cut from a hash. */
 static void feed_put_identity(struct mk_buf *out, struct mk_id hash, uint64_t unix_ms)
 {
+    char date[MK_DATE_TEXT];
+
     char hex[MK_ID_HEX];
 
     hash.b[6] = 0x80 | (hash.b[6] & 0x0f);
@@ -55,7 +34,7 @@ static void feed_put_identity(struct mk_buf *out, struct mk_id hash, uint64_t un
     mk_id_hex(&hash, hex);
     mk_buf_printf(out, "<id>urn:uuid:%.8s-%.4s-%.4s-%.4s-%.12s</id>\n<updated>", hex, hex + 8,
                   hex + 12, hex + 16, hex + 20);
-    chronicle_time_print(out, unix_ms);
+    mk_buf_put_str(out, mk_date_text(unix_ms / 1000, date));
     mk_buf_put_str(out, "</updated>\n");
 }
 

@@ -63,8 +63,6 @@ void chronicle_feed_done(struct chronicle_feed *f);
 
 /** A terminated copy with blanks for control characters other than newlines. Lent from a. */
 const char *chronicle_printable(struct mk_str text, struct mk_arena *a);
-/** Appends a time as 2030-01-31T12:00:00Z. */
-void chronicle_time_print(struct mk_buf *out, uint64_t unix_ms);
 
 #ifdef __cplusplus
 }

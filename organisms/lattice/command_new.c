@@ -4,6 +4,8 @@
 #include "tally/contract.h"
 #include "threshold/json.h"
 
+#include <mosaik/text.h>
+
 #include <string.h>
 
 #define ENDPOINT_DEFAULT "http://" RELAY_LISTEN_DEFAULT
@@ -14,7 +16,7 @@ static const char *new_quote(struct lattice_plan *p, const char *text)
     struct mk_buf b = {0};
 
     mk_print_json_str(&b, mk_str_of(text));
-    text = lattice_plan_text(p, "%.*s", (int)b.n, (const char *)b.p);
+    text = mk_arena_printf(&p->arena, "%.*s", (int)b.n, (const char *)b.p);
     mk_buf_done(&b);
     return text;
 }
@@ -90,31 +92,32 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
     if (status == 0)
         status = lattice_tool_address(t, "--settlement", &p->atelier.settlement);
     p->settings[LATTICE_ATELIER] =
-        lattice_plan_text(p, "rpc_url = %s\n", new_quote(p, coa_tool_word(t, "--rpc", 0)));
+        mk_arena_printf(&p->arena, "rpc_url = %s\n", new_quote(p, coa_tool_word(t, "--rpc", 0)));
     p->settings[LATTICE_TALLY] =
-        lattice_plan_text(p, "%sbuilder = \"%s\"\n", p->settings[LATTICE_ATELIER],
-                          threshold_hex(MK_ID_BYTES(&p->atelier.builder), &p->arena));
+        mk_arena_printf(&p->arena, "%sbuilder = \"%s\"\n", p->settings[LATTICE_ATELIER],
+                        threshold_hex(MK_ID_BYTES(&p->atelier.builder), &p->arena));
     /* A plan that breaks a rule should cost no gas. */
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
     if (status == 0 && coa_tool_word(t, "--account", 0) != NULL)
         status = tally_contract_deploy(t, &p->atelier.settlement, &p->tally);
     p->settings[LATTICE_RELAY] =
-        lattice_plan_text(p, "endpoints = [%s]\nfee_recipient = \"%s\"\n",
-                          new_quote(p, endpoint != NULL ? endpoint : ENDPOINT_DEFAULT),
-                          threshold_hex(MK_ID_BYTES(&p->atelier.settlement), &p->arena));
+        mk_arena_printf(&p->arena, "endpoints = [%s]\nfee_recipient = \"%s\"\n",
+                        new_quote(p, endpoint != NULL ? endpoint : ENDPOINT_DEFAULT),
+                        threshold_hex(MK_ID_BYTES(&p->atelier.settlement), &p->arena));
     return status;
 }
 
 static void new_report(struct coa_tool *t, struct lattice_plan *p, const char *dir)
 {
     const bool whole = p->n == COA_LATTICE_ORGANISMS;
-    const char *file = lattice_plan_text(p, "%s/%s.toml", dir, whole ? "lattice" : "coalition");
+    const char *file =
+        mk_arena_printf(&p->arena, "%s/%s.toml", dir, whole ? "lattice" : "coalition");
     const char *with = "";
 
     for (unsigned o = 0; !whole && o < p->n; o++)
-        with =
-            lattice_plan_text(p, "%s --with %s/%s.toml", with, dir, COA_LATTICE_ORGANISM_NAMES[o]);
+        with = mk_arena_printf(&p->arena, "%s --with %s/%s.toml", with, dir,
+                               COA_LATTICE_ORGANISM_NAMES[o]);
     if (t->json)
         coa_tool_print(t, "{\"file\":%s}", new_quote(p, file));
     else

@@ -2,6 +2,7 @@
 #include "lattice/plan.h"
 #include "lattice/ceremony.h"
 
+#include <mosaik/text.h>
 #include <mosaik/world.h>
 
 #include <stdlib.h>
@@ -134,7 +135,7 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
         .contents = {&p->zipnet, &p->unseal, &p->offer, &p->atelier, &p->relay, &p->tally}};
     for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++)
         p->configs[o].name =
-            mk_str_of(lattice_plan_text(p, "%s.%s", name, COA_LATTICE_ORGANISM_NAMES[o]));
+            mk_str_of(mk_arena_printf(&p->arena, "%s.%s", name, COA_LATTICE_ORGANISM_NAMES[o]));
     plan_set_times(p, preset, slot_ms);
     p->zipnet.clock.genesis_ms = mk_wall_ms(e) / 1000 * 1000;
     mk_entropy(e, &p->port, sizeof p->port);

@@ -85,9 +85,6 @@ int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *r
 /** Writes ORGANISM.toml, seats/ and lattice.toml; for fewer than six, coalition.toml instead. */
 int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
                        struct mk_fault *reterr);
-/** A text, such as settings, that is lent until the plan is done. */
-const char *lattice_plan_text(struct lattice_plan *p, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
 /** Wipes it. */
 void lattice_plan_done(struct lattice_plan *p);
 

@@ -3,6 +3,7 @@
 #include "threshold/threshold.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,22 +19,6 @@ struct writer {
     struct mk_buf text; /* of the next file */
     int error;
 };
-
-const char *lattice_plan_text(struct lattice_plan *p, const char *fmt, ...)
-{
-    va_list measuring, printing;
-    size_t size;
-    char *text;
-
-    va_start(measuring, fmt);
-    va_copy(printing, measuring);
-    size = (size_t)vsnprintf(NULL, 0, fmt, measuring) + 1;
-    text = mk_arena_take(&p->arena, size);
-    vsnprintf(text, size, fmt, printing);
-    va_end(printing);
-    va_end(measuring);
-    return text;
-}
 
 static void files_put_head(const struct lattice_plan *p, struct mk_buf *out, const char *keys,
                            struct mk_str name)
@@ -78,7 +63,8 @@ static void files_save_keys(struct writer *w, const char *role, const struct mk_
     for (unsigned i = 0; i < n; i++) {
         mk_buf_reserve(&w->text, KEY_FILE_MAX);
         mk_key_format(&keys[i], &w->text);
-        files_save(w, MK_FILES_SECRET, lattice_plan_text(w->plan, "seats/%s-%u.key", role, i + 1));
+        files_save(w, MK_FILES_SECRET,
+                   mk_arena_printf(&w->plan->arena, "seats/%s-%u.key", role, i + 1));
     }
 }
 
@@ -88,20 +74,20 @@ static void files_save_organism(struct writer *w, enum lattice_organism o)
     struct lattice_plan *p = w->plan;
 
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
-        const char *stem = lattice_plan_text(p, "member-%u.%s", i + 1, name);
+        const char *stem = mk_arena_printf(&p->arena, "member-%u.%s", i + 1, name);
 
         if (p->seats[o][i].number != 0) {
             lattice_seat_format(&w->text, &p->seats[o][i], name);
-            files_save(w, MK_FILES_SECRET, lattice_plan_text(p, "seats/%s.seat", stem));
+            files_save(w, MK_FILES_SECRET, mk_arena_printf(&p->arena, "seats/%s.seat", stem));
             mk_buf_printf(&w->text, "seat = \"%s.seat\"\n", stem);
         }
         if (p->settings[o] != NULL)
             mk_buf_put_str(&w->text, p->settings[o]);
         /* The URL of a chain's node often has a token in it. */
-        files_save(w, MK_FILES_SECRET, lattice_plan_text(p, "seats/%s.settings.toml", stem));
+        files_save(w, MK_FILES_SECRET, mk_arena_printf(&p->arena, "seats/%s.settings.toml", stem));
     }
     lattice_plan_print(p, &w->text, o);
-    files_save(w, 0, lattice_plan_text(p, "%s.toml", name));
+    files_save(w, 0, mk_arena_printf(&p->arena, "%s.toml", name));
 }
 
 static void files_save_lattice(struct writer *w)

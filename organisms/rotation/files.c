@@ -1,31 +1,9 @@
 /* files.c - the texts and files of a rotation. */
 #include "rotation/internal.h"
 
+#include <mosaik/text.h>
+
 #include <stdio.h>
-
-const char *rotation_format(struct mk_arena *a, const char *fmt, ...)
-{
-    va_list ap;
-    size_t size;
-    char *text;
-
-    va_start(ap, fmt);
-    size = (size_t)vsnprintf(NULL, 0, fmt, ap) + 1;
-    va_end(ap);
-    text = mk_arena_take(a, size);
-    va_start(ap, fmt);
-    vsnprintf(text, size, fmt, ap);
-    va_end(ap);
-    return text;
-}
-
-struct mk_str rotation_keep(struct mk_arena *a, struct mk_buf *taken)
-{
-    struct mk_str text = mk_arena_str(a, (struct mk_str){(const char *)taken->p, taken->n});
-
-    mk_buf_done(taken);
-    return text;
-}
 
 const char *rotation_duration(struct mk_arena *a, uint64_t ms)
 {
@@ -37,7 +15,7 @@ const char *rotation_duration(struct mk_arena *a, uint64_t ms)
 
     while (u->letter != 's' && ms < 3 * u->ms)
         u++;
-    return rotation_format(a, "%" PRIu64 "%c", ms / u->ms + (ms % u->ms != 0), u->letter);
+    return mk_arena_printf(a, "%" PRIu64 "%c", ms / u->ms + (ms % u->ms != 0), u->letter);
 }
 
 int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path, struct mk_arena *a,
@@ -45,7 +23,7 @@ int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path, stru
 {
     struct mk_buf content = {0};
     int rv = mk_files_read(e, &content, path, 0, COA_FILE_MAX, reterr);
-    struct mk_str kept = rotation_keep(a, &content);
+    struct mk_str kept = mk_arena_keep(a, &content);
 
     if (rv == 0)
         *ret = MK_BYTES(kept.p, kept.n);
@@ -145,13 +123,13 @@ static int files_set_continuation(struct rotation *r, struct mk_buf *text,
     int rv = 0;
 
     mk_hex(root, c->root.b, sizeof c->root.b);
-    values[0] = rotation_format(a, "\"%s\"", mk_id_hex(&c->module, module));
-    values[1] = rotation_format(a, "%" PRIu64, c->size);
-    values[2] = rotation_format(a, "\"%s\"", root);
-    values[3] = rotation_format(a, "\"%s\"", mk_id_hex(&c->digest, digest));
+    values[0] = mk_arena_printf(a, "\"%s\"", mk_id_hex(&c->module, module));
+    values[1] = mk_arena_printf(a, "%" PRIu64, c->size);
+    values[2] = mk_arena_printf(a, "\"%s\"", root);
+    values[3] = mk_arena_printf(a, "\"%s\"", mk_id_hex(&c->digest, digest));
     coa_text_set(text, "chronicle.continues", "{ digest = \"\" }", NULL); /* unless it is there */
     for (size_t i = 0; rv == 0 && i < sizeof keys / sizeof *keys; i++)
-        rv = coa_text_set(text, rotation_format(a, "chronicle.continues.%s", keys[i]), values[i],
+        rv = coa_text_set(text, mk_arena_printf(a, "chronicle.continues.%s", keys[i]), values[i],
                           r->fault);
     return rv;
 }
@@ -182,7 +160,7 @@ static int files_set_spent_names(struct rotation *r, struct mk_buf *text)
         return 0;
     }
     mk_buf_put_u8(&list, ']');
-    return coa_text_set(text, "spent_names", rotation_keep(&r->arena, &list).p, r->fault);
+    return coa_text_set(text, "spent_names", mk_arena_keep(&r->arena, &list).p, r->fault);
 }
 
 /** The operator's file is replaced only by a text that can be read. */

@@ -73,10 +73,6 @@ struct rotation {
 
 /* --- files.c ---------------------------------------------------------------------------------- */
 
-const char *rotation_format(struct mk_arena *a, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-/** A terminated copy; the buffer is freed. */
-struct mk_str rotation_keep(struct mk_arena *a, struct mk_buf *taken);
 /** "90s", "36h", "7d"; rounded up. */
 const char *rotation_duration(struct mk_arena *a, uint64_t ms);
 int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path, struct mk_arena *a,

@@ -4,6 +4,7 @@
 
 #include <coalition/report.h>
 #include <mosaik/deployment.h>
+#include <mosaik/text.h>
 
 struct package {
     struct rotation *r;
@@ -14,7 +15,7 @@ static const char *package_name(struct rotation *r, const struct mk_id *id, cons
 {
     char hex[MK_ID_HEX];
 
-    return rotation_format(&r->arena, "%.16s.%s", mk_id_hex(id, hex), ending);
+    return mk_arena_printf(&r->arena, "%.16s.%s", mk_id_hex(id, hex), ending);
 }
 
 /* --- Deployments ------------------------------------------------------------------------------ */
@@ -97,7 +98,7 @@ static struct copy package_begin_named(struct package *p, const struct copy *by,
     const char *slash = strrchr(by->path, '/');
     int folder = slash != NULL && path.p[0] != '/' ? (int)(slash + 1 - by->path) : 0;
 
-    return package_begin(p, rotation_format(&p->r->arena, "%.*s%s", folder, by->path, path.p));
+    return package_begin(p, mk_arena_printf(&p->r->arena, "%.*s%s", folder, by->path, path.p));
 }
 
 /** Finishes it, and points the other's key at the copy. */
@@ -106,7 +107,7 @@ static void package_link(struct package *p, struct copy *by, const char *key, st
 {
     by->rv = package_finish(p, named, name);
     if (by->rv == 0)
-        by->rv = coa_text_set(&by->text, key, rotation_format(&p->r->arena, "\"%s\"", name),
+        by->rv = coa_text_set(&by->text, key, mk_arena_printf(&p->r->arena, "\"%s\"", name),
                               p->r->fault);
 }
 
@@ -123,7 +124,7 @@ static const char *package_file_of(struct rotation *r, const struct coa_organism
 static void package_member(struct package *p, struct copy *coalition, const struct coa_part *member)
 {
     const struct coa_lattice_file *lattice = member->notes->lattice;
-    const char *key = rotation_format(&p->r->arena, "%s.%zu.config",
+    const char *key = mk_arena_printf(&p->r->arena, "%s.%zu.config",
                                       lattice != NULL ? "lattice" : "organism", member->index);
     struct copy c = package_begin_named(p, coalition, member->notes->config);
 
@@ -223,10 +224,10 @@ int rotation_write_handshake(struct rotation *r)
     int rv = coa_handshake_make(&h, r->after.path, &r->loader.loader, r->fault);
 
     if (rv == 0)
-        rv = rotation_write(r, rotation_format(&r->arena, "handshake/%s.json", h.name.p),
+        rv = rotation_write(r, mk_arena_printf(&r->arena, "handshake/%s.json", h.name.p),
                             MK_BYTES(h.json.p, h.json.n));
     if (rv == 0)
-        rv = rotation_write(r, rotation_format(&r->arena, "handshake/%s.html", h.name.p),
+        rv = rotation_write(r, mk_arena_printf(&r->arena, "handshake/%s.html", h.name.p),
                             MK_BYTES(h.page.p, h.page.n));
     if (rv == 0)
         rotation_note(r, "give integrators %s and the page in %s", r->after.path,

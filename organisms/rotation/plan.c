@@ -6,6 +6,7 @@
 #include <coalition/report.h>
 #include <jansson.h>
 #include <mosaik/roster.h>
+#include <mosaik/text.h>
 
 #define PLAN_SUMMARY_MAX 2048u /* bytes; with the notes it must fit an entry of the Chronicle */
 #define PLAN_NOTES_MAX 4096u
@@ -198,7 +199,7 @@ static int plan_summarise(struct rotation *r)
                       json_string_value(json_object_get(change, "kind")),
                       json_string_value(json_object_get(change, "component")));
     }
-    r->summary = rotation_keep(&r->arena, &text).p;
+    r->summary = mk_arena_keep(&r->arena, &text).p;
     stop = json_string_value(json_object_get(diff, "stop"));
     rv = stop != NULL ? mk_fault(r->fault, MK_EREFUSED, "%s: %s", r->after.path, stop) : 0;
     json_decref(diff);
@@ -284,7 +285,7 @@ int rotation_plan(struct rotation *r)
     r->successor = r->after.ids.coalition_id;
     if (chronicle_trust_open(&next, &r->after.file, MK_BYTES(NULL, 0), &r->arena, NULL) == 0)
         r->successor = chronicle_successor_id(&next);
-    r->summary = rotation_format(&r->arena, "%s ends without a successor", old->instance_name.p);
+    r->summary = mk_arena_printf(&r->arena, "%s ends without a successor", old->instance_name.p);
     rv = plan_check_options(r);
     if (rv == 0 && r->after.path != NULL)
         rv = plan_summarise(r);
@@ -308,7 +309,7 @@ static const char *plan_naming(struct rotation *r, const char *text, bool starti
         if (starting ? m->starts : m->ends)
             mk_buf_printf(&names, "%s %s", names.n > 0 ? "," : text, p->ref.role.p);
     }
-    return names.n > 0 ? rotation_keep(&r->arena, &names).p : NULL;
+    return names.n > 0 ? mk_arena_keep(&r->arena, &names).p : NULL;
 }
 
 static const char *plan_if(bool needed, const char *text)
@@ -354,7 +355,7 @@ const char *rotation_describe(struct rotation *r, enum rotation_step step)
         return plan_if(goes_on, r->republishes ? "write the cards, the entries and the handshake"
                                                : "write the handshake");
     case ROTATION_DRAIN:
-        return plan_if(r->ends, rotation_format(a, "give integrators %s to move",
+        return plan_if(r->ends, mk_arena_printf(a, "give integrators %s to move",
                                                 rotation_duration(a, r->journal.window_ms)));
     case ROTATION_RETIRE:
         return plan_naming(r, "end the old deployments for good:", /* starting= */ false);

@@ -1,6 +1,8 @@
 /* release.c - reads a release (release.h). */
 #include "rotation/internal.h"
 
+#include <mosaik/text.h>
+
 #define RELEASE_ITEMS_MAX 4096u
 
 MK_ENUM_DEFINE(rotation_stage, "ReleaseStage", ROTATION_STAGE_TABLE)
@@ -71,6 +73,6 @@ const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
 {
     char peer[MK_ID_HEX], id[MK_ID_HEX];
 
-    return rotation_format(a, "%s/tickets/%s/%.16s.ticket", folder, mk_peer_hex(bearer, peer),
+    return mk_arena_printf(a, "%s/tickets/%s/%.16s.ticket", folder, mk_peer_hex(bearer, peer),
                            mk_id_hex(stable_id, id));
 }

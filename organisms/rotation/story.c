@@ -5,6 +5,8 @@
 #include "chronicle/copy.h"
 #include "rotation/internal.h"
 
+#include <mosaik/text.h>
+
 #define STORY_NONCE_BYTES 6u /* so that JSON shows it as a number */
 #define STORY_IMAGES_MAX 8u  /* of one side, in an advisory */
 #define STORY_REPEATED "author_nonce: this author used it"
@@ -86,7 +88,7 @@ static int story_warn_users(struct rotation *r, const struct coa_change *c)
     if (text.n == 0)
         return 0;
     text.n--; /* the last blank */
-    a = (struct chronicle_advisory){c->before->ref, rotation_keep(&r->arena, &text)};
+    a = (struct chronicle_advisory){c->before->ref, mk_arena_keep(&r->arena, &text)};
     return story_append(r, r->old_home, chronicle_kind_Advisory, &a.component.stable_id, &a);
 }
 
@@ -110,7 +112,7 @@ int rotation_tell_announcement(struct rotation *r)
                       rotation_duration(&r->arena, r->journal.window_ms));
     if (r->o->notes != NULL)
         mk_buf_printf(&text, " %s", r->o->notes);
-    a.text = rotation_keep(&r->arena, &text);
+    a.text = mk_arena_keep(&r->arena, &text);
     rv = story_append(r, home, chronicle_kind_Advisory, &r->plan, &a);
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++)
         rv = story_warn_users(r, &m->change);
@@ -217,7 +219,7 @@ int rotation_seal(struct rotation *r)
 /* Beside the folder, which goes to hosts that the Chronicle's ACL may not let read. */
 int rotation_archive(struct rotation *r)
 {
-    const char *folder = rotation_format(&r->arena, "%s.chronicle", r->o->folder);
+    const char *folder = mk_arena_printf(&r->arena, "%s.chronicle", r->o->folder);
     struct old_log log;
     uint64_t size;
     int rv = story_open_old(r, &log);

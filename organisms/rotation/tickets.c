@@ -4,6 +4,7 @@
 
 #include <mosaik/issuance.h>
 #include <mosaik/roster.h>
+#include <mosaik/text.h>
 
 #define TICKETS_LIFE_S (MK_TICKET_DAYS_MAX * ROTATION_DAY_MS / 1000)
 #define TICKETS_SESSION_S 3600u /* of a ticket that only the rotation itself shows */
@@ -98,7 +99,7 @@ static int tickets_get(struct rotation *r, struct mk_bytes *ret, const struct ro
         return 0;
     rv = rotation_signs_offline(r, issuer) ? tickets_sign(r, &ticket, &issuer->issuer.roster, c)
                                            : tickets_request(r, &ticket, &c);
-    kept = rotation_keep(&r->arena, &ticket);
+    kept = mk_arena_keep(&r->arena, &ticket);
     *ret = MK_BYTES(kept.p, kept.n);
     return rv != 0 || path == NULL ? rv : mk_files_write(r->o->loop, path, 0, *ret, r->fault);
 }

@@ -7,6 +7,7 @@
 #include "sources/child.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -156,7 +157,7 @@ int searcher_command_decide(struct coa_tool *t)
     }
     mk_input_close(&f.input);
     mk_buf_done(&f.line);
-    return decide_close(&a, searcher_format(&t->arena, "line %" PRIu64, f.number));
+    return decide_close(&a, mk_arena_printf(&t->arena, "line %" PRIu64, f.number));
 }
 
 /* --- backtest --------------------------------------------------------------------------------- */

@@ -8,6 +8,7 @@
 #include "sources/child.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -141,7 +142,7 @@ static void judge_ask(struct speaker *s)
     if (s->asked == 0 || slot - s->answered > OPEN_MAX)
         s->answered = slot - 1;
     s->asked = slot;
-    ask.text = mk_str_of(searcher_format(
+    ask.text = mk_str_of(mk_arena_printf(
         &arena, "How many digits has the winning price of slot %" PRIu64 ", in gwei?", slot));
     judge_say_event(s, slot, (struct voice_event){voice_event_Ask, .u.ask = ask});
     mk_arena_done(&arena);
@@ -270,8 +271,8 @@ static int judge_open(struct speaker *s, struct coa_coalition_file *own,
                       const struct searcher_folder *f)
 {
     struct mk_arena *a = &s->tool->arena;
-    const char *record = searcher_format(a, "%s/%s.deployment", f->dir, s->stem);
-    int rv = searcher_file_open(f->loop, own, searcher_format(a, "%s/%s.toml", f->dir, s->stem),
+    const char *record = mk_arena_printf(a, "%s/%s.deployment", f->dir, s->stem);
+    int rv = searcher_file_open(f->loop, own, mk_arena_printf(a, "%s/%s.toml", f->dir, s->stem),
                                 &s->fault);
 
     if (rv == 0 && (own->alone == NULL || own->alone->service != &agent_service ||
@@ -334,12 +335,12 @@ static int judge_run(struct speaker *s, struct agent_content content)
 
     coa_tool_loop(s->tool, &loop); /* reading FILE has opened it */
     searcher_folder_open(&f, s->tool, loop, dir != NULL ? dir : s->stem);
-    if (!searcher_folder_has(&f, searcher_format(a, "%s.toml", s->stem))) {
+    if (!searcher_folder_has(&f, mk_arena_printf(a, "%s.toml", s->stem))) {
         content.speaks = (struct agent_streams){&speaks, 1};
         searcher_folder_key(&f, &operator_, "operator.key");
         if (name == NULL)
             name =
-                searcher_format(a, "searcher-%.8s.%s", mk_peer_hex(&operator_.peer, hex), s->stem);
+                mk_arena_printf(a, "searcher-%.8s.%s", mk_peer_hex(&operator_.peer, hex), s->stem);
         searcher_folder_organism(&f, s->stem, name, &agent_service, &content, &operator_);
         mk_key_done(&operator_);
     }

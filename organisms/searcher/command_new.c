@@ -7,6 +7,7 @@
 #include "threshold/json.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
@@ -316,7 +317,7 @@ static int new_candidate(struct coa_tool *t, struct mk_env *loop, struct searche
     /* A successor needs a content that no earlier deployment had. */
     mk_entropy(loop, &seed, sizeof seed);
     d.content.model.seed = seed;
-    d.name = searcher_format(&t->arena, "candidate-%08x.searcher", seed);
+    d.name = mk_arena_printf(&t->arena, "candidate-%08x.searcher", seed);
     if (status == 0)
         status = new_complete(&d);
     if (status == 0)
@@ -324,7 +325,7 @@ static int new_candidate(struct coa_tool *t, struct mk_env *loop, struct searche
     if (status == 0)
         status = new_save(
             &d, &operator_,
-            searcher_format(&t->arena,
+            mk_arena_printf(&t->arena,
                             "Set candidate = \"%s\" in the settings of %s, and restart that.",
                             searcher_os_absolute(&t->arena, dir), h->folder));
     mk_key_done(&operator_);

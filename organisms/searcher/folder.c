@@ -3,6 +3,7 @@
 #include "threshold/threshold.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #define KEY_FILE_MAX 256u
 /* Below the ports that the kernel gives to those who connect. */
@@ -18,9 +19,9 @@ void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, struc
     *ret = (struct searcher_folder){t, loop, dir, coa_tool_word(t, "--listen", 0)};
     mk_entropy(loop, &drawn, sizeof drawn);
     if (ret->listen == NULL)
-        ret->listen = searcher_format(&t->arena, "127.0.0.1:%u", FIRST_PORT + drawn % PORTS);
+        ret->listen = mk_arena_printf(&t->arena, "127.0.0.1:%u", FIRST_PORT + drawn % PORTS);
     if (coa_contact_parse(
-            &contact, mk_str_of(searcher_format(&t->arena, "%064d@%s", 1, ret->listen)), NULL) != 0)
+            &contact, mk_str_of(mk_arena_printf(&t->arena, "%064d@%s", 1, ret->listen)), NULL) != 0)
         ret->error = mk_fault(&ret->fault, MK_EINVALID, "--listen: expected HOST:PORT");
 }
 
@@ -73,14 +74,14 @@ static void folder_sign(struct searcher_folder *f, const char *stem, const struc
     struct mk_arena *a = &f->tool->arena;
     struct coa_coalition_file file;
 
-    f->error = searcher_file_open(f->loop, &file, searcher_format(a, "%s/%s.toml", f->dir, stem),
+    f->error = searcher_file_open(f->loop, &file, mk_arena_printf(a, "%s/%s.toml", f->dir, stem),
                                   &f->fault);
     if (f->error == 0) {
         struct mk_deployment record = searcher_record_of(file.alone, a);
 
         f->error =
             searcher_record_write(f->loop, &record, operator_,
-                                  searcher_format(a, "%s/%s.deployment", f->dir, stem), &f->fault);
+                                  mk_arena_printf(a, "%s/%s.deployment", f->dir, stem), &f->fault);
     }
     coa_coalition_file_done(&file);
 }
@@ -101,7 +102,7 @@ void searcher_folder_organism(struct searcher_folder *f, const char *stem, const
     mk_key_done(&node);
     searcher_folder_put(f, "type", service->type);
     coa_print_toml(&f->text, &service->content, content);
-    searcher_folder_save(f, searcher_format(&f->tool->arena, "%s.toml", stem), 0);
+    searcher_folder_save(f, mk_arena_printf(&f->tool->arena, "%s.toml", stem), 0);
     if (f->error == 0)
         folder_sign(f, stem, operator_);
 }

@@ -3,6 +3,8 @@
 #include "searcher/bot.h"
 #include "searcher/flashbots.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 
 #define BUNDLES_MAX 64u /* of one signer */
@@ -106,7 +108,7 @@ static void gateway_head_came(struct evm_rpc *rpc, int status, json_t *result,
     s->number = head + 1;
     if (s->number < r->first_block || s->number > r->last_block)
         gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS,
-                       searcher_format(&s->arena,
+                       mk_arena_printf(&s->arena,
                                        "blockNumber: only the next block, 0x%" PRIx64
                                        ", can be bid for",
                                        s->number));

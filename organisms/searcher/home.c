@@ -6,6 +6,7 @@
 #include <coalition/retirement.h>
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -27,22 +28,6 @@ struct evm_address searcher_setting_address(struct mk_str text)
 const char *searcher_after(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
-}
-
-const char *searcher_format(struct mk_arena *a, const char *fmt, ...)
-{
-    va_list args;
-    size_t size;
-    char *text;
-
-    va_start(args, fmt);
-    size = (size_t)vsnprintf(NULL, 0, fmt, args) + 1;
-    va_end(args);
-    text = mk_arena_take(a, size);
-    va_start(args, fmt);
-    vsnprintf(text, size, fmt, args);
-    va_end(args);
-    return text;
 }
 
 /* --- single files ----------------------------------------------------------------------------- */
@@ -157,7 +142,7 @@ const char *searcher_folder_of(struct mk_arena *a, const char *path)
 {
     const char *slash = strrchr(path, '/');
 
-    return slash != NULL ? searcher_format(a, "%.*s", (int)(slash - path), path) : ".";
+    return slash != NULL ? mk_arena_printf(a, "%.*s", (int)(slash - path), path) : ".";
 }
 
 static int home_read_organism(struct mk_env *e, struct searcher_home *h, struct mk_fault *reterr)

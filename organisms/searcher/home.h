@@ -64,8 +64,6 @@ struct evm_address searcher_setting_address(struct mk_str text);
 const char *searcher_after(const char *text, const char *prefix);
 /** These are lent from a: the folder that holds a file, and any text. */
 const char *searcher_folder_of(struct mk_arena *a, const char *path);
-const char *searcher_format(struct mk_arena *a, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
 
 /** End it with _done(), also after a failure. */
 struct searcher_home {

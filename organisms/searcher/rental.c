@@ -9,6 +9,7 @@
 
 #include <mosaik/files.h>
 #include <mosaik/map.h>
+#include <mosaik/text.h>
 
 #define PRICE_AGE_MS (600u * 1000)
 #define RENEW_PART 10u /* it renews when a tenth of a grant is left */
@@ -153,7 +154,7 @@ static void rental_settled(void *owner, int status, const struct compute_rental 
     mk_host_log(b->base.host, "rented a machine for %s wei: grant %s", evm_wei_text(l->cost, cost),
                 mk_id_hex(&l->grant, grant));
     searcher_decider_run(b, l->decider,
-                         searcher_format(&arena, "%s --grant %s", l->rental->login, grant));
+                         mk_arena_printf(&arena, "%s --grant %s", l->rental->login, grant));
     mk_arena_done(&arena);
     lattice_wake(&b->base);
 }

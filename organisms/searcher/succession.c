@@ -10,6 +10,7 @@
 
 #include <mosaik/deployment.h>
 #include <mosaik/redeploy.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 
@@ -81,7 +82,7 @@ static int succession_start(struct searcher_succession *s, struct mk_fault *rete
         b->base.host,
         &(struct mk_successor){s->next.deployment, s->next.content_hash, s->next.roster.peers,
                                start.machine, &next->base.driver},
-        searcher_format(&b->base.arena, ".%" PRIu64, b->record.version), reterr);
+        mk_arena_printf(&b->base.arena, ".%" PRIu64, b->record.version), reterr);
 }
 
 static int succession_await_order(struct searcher_succession *s, struct mk_fault *reterr)

@@ -1,6 +1,7 @@
 /* backup_files.c - listing, copying and hashing files of any size (backup.h). */
 #include "backup.h"
-#include "text.h"
+
+#include <mosaik/text.h>
 
 #include <dirent.h>
 #include <errno.h>
@@ -20,7 +21,7 @@
 
 const char *backup_join(struct mk_arena *a, const char *folder, const char *name)
 {
-    return text_of_format(a, "%s/%s", folder, name);
+    return mk_arena_printf(a, "%s/%s", folder, name);
 }
 
 const char *backup_below(const char *path, const char *prefix)
@@ -68,7 +69,7 @@ int backup_list(json_t *paths, const char *folder, const char *part)
 
         if (status == 0 && strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
             strcmp(name, "lost+found") != 0)
-            status = backup_list_entry(paths, folder, text_of_format(&a, "%s%s", part, name), &a);
+            status = backup_list_entry(paths, folder, mk_arena_printf(&a, "%s%s", part, name), &a);
         free(entries[i]);
     }
     free(entries);

@@ -5,6 +5,7 @@
 
 #include <coalition/bind.h>
 #include <mosaik/proof.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -91,13 +92,9 @@ static json_t *proof_datum(const struct mk_type *t, struct mk_bytes b, bool json
 
 static json_t *proof_time(uint64_t unix_ms)
 {
-    time_t seconds = (time_t)(unix_ms / 1000);
-    char text[40];
-    struct tm utc;
+    char date[MK_DATE_TEXT];
 
-    if (unix_ms == 0 || gmtime_r(&seconds, &utc) == NULL)
-        return json_null();
-    return json_stringn(text, strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc));
+    return unix_ms == 0 ? json_null() : json_string(mk_date_text(unix_ms / 1000, date));
 }
 
 static json_t *proof_item(const struct mk_proven *p, bool json)

@@ -5,9 +5,8 @@
  * files can give a copy that never existed. Therefore the copy is opened as a store, and the files
  * that changed are copied again until it is whole. */
 #include "backup.h"
-#include "text.h"
 
-#include "chronicle/notice.h"
+#include <mosaik/text.h>
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -100,7 +99,7 @@ static int backup_named_files(struct backup *b)
             json_array_append_new(b->outside, json_string(path));
         else if (status == 0)
             status = backup_copy(
-                path, text_of_format(&b->arena, "%s/" BACKUP_FILES "%s", b->folder, name));
+                path, mk_arena_printf(&b->arena, "%s/" BACKUP_FILES "%s", b->folder, name));
     }
     return status;
 }
@@ -232,15 +231,14 @@ void backup_print(const char *folder, json_t *manifest, bool json)
 static int backup_finish(struct backup *b, time_t begun)
 {
     json_t *logs = json_array(), *manifest;
-    struct mk_buf stamp = {0};
+    char date[MK_DATE_TEXT];
     int status;
 
-    chronicle_time_print(&stamp, (uint64_t)begun * 1000);
     for (size_t i = 0; i < b->logs.n; i++)
         json_array_append_new(logs, backup_describe(&b->node, &b->logs.v[i]));
     manifest = json_pack("{s:s, s:o, s:s, s:s, s:o, s:O}", "format", BACKUP_FORMAT, "peer",
-                         json_id(&b->node.peer), "time", text_kept(&b->arena, &stamp), "node",
-                         basename(b->node.path), "logs", logs, "left_out", b->outside);
+                         json_id(&b->node.peer), "time", mk_date_text((uint64_t)begun, date),
+                         "node", basename(b->node.path), "logs", logs, "left_out", b->outside);
     status = backup_hash_all(b, manifest);
     if (status == 0)
         status = backup_write_manifest(b, manifest);

@@ -6,10 +6,10 @@
  * whole (docs/decisions.md). */
 #include "agent.h"
 #include "collection.h"
-#include "text.h"
 #include "trace.h"
 
 #include <mosaik/map.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -64,12 +64,13 @@ static void collection_parse(struct input *in, int argc, char **argv)
                  "WRITE...\ntxn FILE COMPONENT [--if ...] [--then ...] [--else ...]\nlease "
                  "grant|keep-alive|ttl|revoke|list FILE COMPONENT ...\nlock FILE COMPONENT SHAPE "
                  "NAME [KEY] [-- COMMAND...]",
-        .about = text_of_format(&arena,
-                                "Read, follow or write a collection. SHAPE is map, vec, set, cell, "
-                                "once or queue. get prints one verified entry, list prints all, "
-                                "watch prints each new version, and write waits until its change "
-                                "is certified. txn, lease and lock each have their own --help.\v%s",
-                                op_help),
+        .about =
+            mk_arena_printf(&arena,
+                            "Read, follow or write a collection. SHAPE is map, vec, set, cell, "
+                            "once or queue. get prints one verified entry, list prints all, "
+                            "watch prints each new version, and write waits until its change "
+                            "is certified. txn, lease and lock each have their own --help.\v%s",
+                            op_help),
         .options = options,
         .json = "Print JSON: one object, or one per change",
         .verbs =

@@ -3,7 +3,8 @@
  * Under sudo both become the owner of the node's folder first. So what they write belongs to the
  * unit's user, and a file that this user cannot read is reported now, not when the unit starts. */
 #include "host.h"
-#include "text.h"
+
+#include <mosaik/text.h>
 
 #include <errno.h>
 #include <grp.h>
@@ -48,7 +49,7 @@ static const char *host_absolute(struct input *in, const char *path)
         return path;
     if (getcwd(here, sizeof here) == NULL)
         wrong_usage("%s: the current folder is gone; give an absolute path", path);
-    return text_of_format(&in->arena, "%s/%s", here, path);
+    return mk_arena_printf(&in->arena, "%s/%s", here, path);
 }
 
 static int host_load_peer(const struct input *in, bool create, struct mk_peer *ret)
@@ -74,8 +75,8 @@ static int host_init(struct input *in, const struct mk_peer *peer)
     const char *address = in->words.v[1], *colon = strrchr(address, ':');
     bool has_port = colon != NULL && strchr(colon, ']') == NULL;
     char hex[MK_ID_HEX];
-    const char *text = text_of_format(&in->arena, "%s@%s%s", mk_peer_hex(peer, hex), address,
-                                      has_port ? "" : ":" PEER_PORT);
+    const char *text = mk_arena_printf(&in->arena, "%s@%s%s", mk_peer_hex(peer, hex), address,
+                                       has_port ? "" : ":" PEER_PORT);
     struct mk_fault fault = {{0}};
     struct coa_contact contact;
 
@@ -112,12 +113,12 @@ static int host_make_folder(const char *path)
 
 const char *host_found_mark(struct mk_arena *arena, const char *dir)
 {
-    return text_of_format(arena, "%s/found-once", dir);
+    return mk_arena_printf(arena, "%s/found-once", dir);
 }
 
 static int host_mark_founding(struct input *in)
 {
-    const char *state = text_of_format(&in->arena, "%s/" HOST_STATE, in->plan.dir);
+    const char *state = mk_arena_printf(&in->arena, "%s/" HOST_STATE, in->plan.dir);
     const char *mark = host_found_mark(&in->arena, state);
     struct mk_fault fault = {{0}};
     int rv;
@@ -156,7 +157,7 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     if (status == 0)
         status = host_write_config(in, mk_buf_bytes(&text));
     if (status == 0)
-        status = host_make_folder(text_of_format(&in->arena, "%s/" HOST_RELEASES, in->plan.dir));
+        status = host_make_folder(mk_arena_printf(&in->arena, "%s/" HOST_RELEASES, in->plan.dir));
     if (status == 0 && in->found)
         status = host_mark_founding(in);
     if (status == 0)
@@ -221,7 +222,7 @@ int cmd_host(int argc, char **argv)
     if (init && in.found)
         wrong_usage("--found goes with `configure`");
     in.plan.key = in.plan.key != NULL ? host_absolute(&in, in.plan.key) : "node.key";
-    in.config = text_of_format(&in.arena, "%s/node.toml", in.plan.dir);
+    in.config = mk_arena_printf(&in.arena, "%s/node.toml", in.plan.dir);
     in.key = path_beside(&in.arena, in.config, mk_str_of(in.plan.key));
     status = host_become_owner(in.plan.dir);
     if (status == 0)

@@ -1,7 +1,8 @@
 /* cmd_new.c - `coalition new organism NAME`: a service's folder from the templates of starter/, and
  * its line in all.c. */
 #include "program.h"
-#include "text.h"
+
+#include <mosaik/text.h>
 
 #include <ctype.h>
 #include <errno.h>
@@ -86,7 +87,7 @@ static const char *new_fill(struct starter *s, const char *text)
             mk_buf_put(&out, text, 1);
         text += k < SPELLINGS ? strlen(marks[k]) : 1;
     }
-    return text_kept(&s->arena, &out);
+    return mk_arena_keep(&s->arena, &out).p;
 }
 
 static int new_write(const char *path, const char *text, struct mk_fault *reterr)
@@ -99,7 +100,7 @@ static int new_folder(struct starter *s, struct mk_fault *reterr)
     int rv = 0;
 
     if (mkdir(s->folder, 0777) != 0 ||
-        mkdir(text_of_format(&s->arena, "%s/test", s->folder), 0777) != 0)
+        mkdir(mk_arena_printf(&s->arena, "%s/test", s->folder), 0777) != 0)
         return mk_fault(reterr, MK_EIO, "%s: %s", s->folder,
                         errno == EEXIST ? "it already exists; choose another name"
                                         : strerror(errno));
@@ -108,8 +109,8 @@ static int new_folder(struct starter *s, struct mk_fault *reterr)
 
         if (strcmp(name, "name.h.in") == 0)
             name = new_fill(s, "%name%.h.in");
-        rv = new_write(text_of_format(&s->arena, "%s/%.*s", s->folder,
-                                      (int)(strlen(name) - strlen(".in")), name),
+        rv = new_write(mk_arena_printf(&s->arena, "%s/%.*s", s->folder,
+                                       (int)(strlen(name) - strlen(".in")), name),
                        new_fill(s, starter_files[i][1]), reterr);
     }
     return rv;
@@ -123,7 +124,7 @@ static int new_list(struct starter *s, const char *path, const char **ret, struc
     struct mk_buf b = {0};
     int width, rv = read_file(path, &b, NULL);
 
-    text = text_kept(&s->arena, &b);
+    text = mk_arena_keep(&s->arena, &b).p;
     at = strstr(text, entry);
     if (rv != 0 || at == NULL)
         return mk_fault(reterr, MK_EINVALID,
@@ -136,7 +137,7 @@ static int new_list(struct starter *s, const char *path, const char **ret, struc
     width = (int)strcspn(at, "\\") - 1;
     while (strncmp(at, entry, strlen(entry)) == 0 && strcmp(at, line) < 0)
         at = strchrnul(at + 1, '\n');
-    *ret = text_of_format(&s->arena, "%.*s%-*s \\%s", (int)(at - text), text, width, line, at);
+    *ret = mk_arena_printf(&s->arena, "%.*s%-*s \\%s", (int)(at - text), text, width, line, at);
     return 0;
 }
 
@@ -148,8 +149,8 @@ int cmd_new(int argc, char **argv)
     int rv;
 
     new_parse(&s, argc, argv);
-    all = text_of_format(&s.arena, "%s/all.c", s.parent);
-    s.folder = text_of_format(&s.arena, "%s/%s", s.parent, s.name[AS_TYPE]);
+    all = mk_arena_printf(&s.arena, "%s/all.c", s.parent);
+    s.folder = mk_arena_printf(&s.arena, "%s/%s", s.parent, s.name[AS_TYPE]);
     rv = new_list(&s, all, &list, &fault);
     if (rv == 0)
         rv = new_folder(&s, &fault);

@@ -2,9 +2,9 @@
  * key, so the node need not run and never has to print a secret. */
 #include "host.h"
 #include "node_address.h"
-#include "text.h"
 
 #include <mosaik/page.h>
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -26,7 +26,7 @@ static const char *page_url(struct mk_arena *arena, const char *http)
         host = MK_STR("127.0.0.1");
     else if (mk_str_is(host, "[::]"))
         host = MK_STR("[::1]");
-    return text_of_format(arena, "http://%.*s:%s", (int)host.n, host.p, port);
+    return mk_arena_printf(arena, "http://%.*s:%s", (int)host.n, host.p, port);
 }
 
 static void page_print(struct mk_arena *arena, const struct mk_key *key, const char *url,
@@ -38,8 +38,8 @@ static void page_print(struct mk_arena *arena, const struct mk_key *key, const c
 
     mk_page_token(key, expires_s, token);
     if (url != NULL && url[0] != '\0')
-        link = text_of_format(arena, "%s%s#token=%s", url, url[strlen(url) - 1] == '/' ? "" : "/",
-                              token);
+        link = mk_arena_printf(arena, "%s%s#token=%s", url, url[strlen(url) - 1] == '/' ? "" : "/",
+                               token);
     if (json)
         print_json(json_pack("{s:s, s:s?, s:I}", "token", token, "link", link, "expires_ms",
                              (json_int_t)expires_s * 1000));

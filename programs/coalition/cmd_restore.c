@@ -7,7 +7,8 @@
  * No existing file is replaced, since it is at least as new as the backup. Each file appears whole
  * and the log appears last, so an interrupted restore can be run again. */
 #include "backup.h"
-#include "text.h"
+
+#include <mosaik/text.h>
 
 #include <errno.h>
 #include <stdio.h>
@@ -65,7 +66,7 @@ static const char *restore_source(struct restore *r, const char *name)
 /** No part of it is empty, "." or "..". */
 static bool restore_is_plain(struct restore *r, const char *name)
 {
-    const char *framed = text_of_format(&r->arena, "/%s/", name);
+    const char *framed = mk_arena_printf(&r->arena, "/%s/", name);
 
     return strstr(framed, "//") == NULL && strstr(framed, "/./") == NULL &&
            strstr(framed, "/../") == NULL;
@@ -135,7 +136,7 @@ static int restore_move(const char *from, const char *to)
 
 static int restore_file(struct restore *r, const char *from, const char *to)
 {
-    const char *temporary = text_of_format(&r->arena, "%s.restore.tmp", to);
+    const char *temporary = mk_arena_printf(&r->arena, "%s.restore.tmp", to);
     int status;
 
     if (access(to, F_OK) == 0) {

@@ -1,11 +1,11 @@
 /* cmd_rotate.c - `coalition rotate`: the command line of organisms/rotation. */
 #include "agent.h"
 #include "signing.h"
-#include "text.h"
 
 #include "rotation/rotation.h"
 
 #include <coalition/service.h>
+#include <mosaik/text.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -36,7 +36,7 @@ struct input {
 static void rotate_take_duration(const struct cli_option *o, const char *value)
 {
     struct mk_arena arena = {0};
-    const char *text = text_of_format(&arena, "\"%s\"", strcmp(value, "0") == 0 ? "0s" : value);
+    const char *text = mk_arena_printf(&arena, "\"%s\"", strcmp(value, "0") == 0 ? "0s" : value);
     uint64_t *ms = o->to;
     int rv = coa_read_json(ms, &coa_ms_type, o->name, mk_str_of(text), &arena, NULL);
 

@@ -5,13 +5,13 @@
  * Each look compares what it sees with what it has reported, so a change is printed once. */
 #include "agent.h"
 #include "supervise.h"
-#include "text.h"
 
 #include "atlas/atlas.h"
 #include "chronicle/notice.h"
 
 #include <mosaik/archive.h>
 #include <mosaik/issuance.h>
+#include <mosaik/text.h>
 #include <mosaik/world.h>
 
 #include <stdio.h>
@@ -105,11 +105,9 @@ static void watch_print_text(const struct chronicle_notice *n, const char *time)
 static void watch_print(struct watch *w, const struct chronicle_notice *n,
                         const struct chronicle_entry *entry)
 {
-    struct mk_buf stamp = {0};
-    const char *time;
+    char time[MK_DATE_TEXT];
 
-    chronicle_time_print(&stamp, entry != NULL ? entry->unix_ms : mk_wall_ms(w->agent.loop));
-    time = text_kept(&w->scratch, &stamp);
+    mk_date_text((entry != NULL ? entry->unix_ms : mk_wall_ms(w->agent.loop)) / 1000, time);
     if (w->words.json)
         print_json(json_pack("{s:s, s:s, s:s, s:s, s:s, s:o}", "event", n->kind, "time", time,
                              "component", n->component, "text", n->text, "action", n->action, "seq",
@@ -133,7 +131,7 @@ static const char *watch_with_id(struct watch *w, const char *words, const struc
 {
     char hex[MK_ID_HEX];
 
-    return text_of_format(&w->scratch, "%s %s.", words, mk_id_hex(id, hex));
+    return mk_arena_printf(&w->scratch, "%s %s.", words, mk_id_hex(id, hex));
 }
 
 /* --- what modules say ------------------------------------------------------------------------- */
@@ -170,7 +168,7 @@ static void watch_card(struct watch *w, const char *name, struct card_seen *seen
     if (card->successor_hint.some)
         action = watch_with_id(w, "Get a file that names its successor,", &card->successor_hint.v);
     if (card->status.tag != seen->status)
-        watch_say(w, "card", name, text_of_format(&w->scratch, "Its Atlas card says %s.", status),
+        watch_say(w, "card", name, mk_arena_printf(&w->scratch, "Its Atlas card says %s.", status),
                   card->status.tag != atlas_status_Active ? action : NULL);
     seen->status = card->status.tag;
     if (!card->ticket_root.some)
@@ -259,9 +257,9 @@ static void watch_missed(struct watch *w, struct watched *x, const struct mk_bon
         why = MK_STR("its members are linked, but serve no certificate");
     x->unreachable = true;
     watch_say(w, "unreachable", x->name,
-              text_of_format(&w->scratch, "%.*s\nIf this lasts, see the change channel: %s",
-                             (int)why.n, why.p,
-                             w->channel.url.n > 0 ? w->channel.url.p : "the file states none"),
+              mk_arena_printf(&w->scratch, "%.*s\nIf this lasts, see the change channel: %s",
+                              (int)why.n, why.p,
+                              w->channel.url.n > 0 ? w->channel.url.p : "the file states none"),
               NULL);
 }
 
@@ -293,13 +291,13 @@ static void watch_tickets(struct watch *w)
     uint64_t soon_s = mk_wall_ms(w->agent.loop) / 1000 + TICKET_WARNING_S;
 
     for (unsigned i = 0; i < w->reach.n_tickets; i++) {
-        struct mk_buf text = {0};
+        char date[MK_DATE_TEXT];
 
         if (w->expiry_s[i] == 0 || w->expiry_s[i] > soon_s)
             continue;
-        mk_buf_put_str(&text, "It is valid until ");
-        chronicle_time_print(&text, w->expiry_s[i] * 1000);
-        watch_say(w, "ticket", w->reach.tickets[i], text_kept(&w->scratch, &text),
+        mk_date_text(w->expiry_s[i], date);
+        watch_say(w, "ticket", w->reach.tickets[i],
+                  mk_arena_printf(&w->scratch, "It is valid until %s", date),
                   "Get a new ticket from its issuer.");
         w->expiry_s[i] = 0;
     }
@@ -376,8 +374,8 @@ static int watch_sum_up(struct watch *w)
         unreachable += x->unreachable;
     }
     watch_say(w, "checked", w->channel.name.p,
-              text_of_format(&w->scratch, "%zu of %zu components are usable; things to do: %u.",
-                             usable, w->n, w->actions),
+              mk_arena_printf(&w->scratch, "%zu of %zu components are usable; things to do: %u.",
+                              usable, w->n, w->actions),
               NULL);
     if (w->actions > 0)
         return STATUS_CHECK;

@@ -4,7 +4,8 @@
  * not repeat it. Deployments and settings are found beside the files, under the names that `up`
  * uses, and tickets in the node's folder. */
 #include "host.h"
-#include "text.h"
+
+#include <mosaik/text.h>
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -39,9 +40,9 @@ static bool file_find_host(struct draft *d, const struct coa_contacts *contacts)
         if (!mk_peer_eq(&contacts->v[i].peer, d->peer))
             continue;
         if (d->address == NULL)
-            d->address = text_of_format(&d->arena, "%s", address);
+            d->address = mk_arena_printf(&d->arena, "%s", address);
         else if (strcmp(strrchr(address, ':'), strrchr(d->address, ':')) != 0)
-            d->elsewhere = text_of_format(&d->arena, "%s", address);
+            d->elsewhere = mk_arena_printf(&d->arena, "%s", address);
         return true;
     }
     return false;
@@ -51,7 +52,7 @@ static bool file_find_host(struct draft *d, const struct coa_contacts *contacts)
 static const char *file_beside(struct draft *d, const char *file, const char *stem,
                                const char *suffix)
 {
-    const char *name = text_of_format(&d->arena, "%s%s", stem, suffix);
+    const char *name = mk_arena_printf(&d->arena, "%s%s", stem, suffix);
     const char *path = path_beside(&d->arena, file, mk_str_of(name));
 
     return access(path, F_OK) == 0 ? path : NULL;
@@ -59,7 +60,7 @@ static const char *file_beside(struct draft *d, const char *file, const char *st
 
 static const char *file_stem(struct draft *d, const char *path)
 {
-    char *stem = text_of_format(&d->arena, "%s", strrchr(path, '/') + 1);
+    char *stem = mk_arena_printf(&d->arena, "%s", strrchr(path, '/') + 1);
     char *dot = strrchr(stem, '.');
 
     if (dot != NULL)
@@ -230,7 +231,7 @@ static void file_put_tickets(const struct draft *d, struct mk_buf *text)
 static void file_put(struct draft *d, struct mk_buf *text)
 {
     /* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
-    const char *wildcard = text_of_format(
+    const char *wildcard = mk_arena_printf(
         &d->arena, "%s%s", d->address[0] == '[' ? "[::]" : "0.0.0.0", strrchr(d->address, ':'));
 
     mk_buf_put_str(text, "# Written by `coalition host configure`.");

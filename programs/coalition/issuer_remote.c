@@ -1,6 +1,8 @@
 /* issuer_remote.c - see issuer_remote.h. */
 #include "issuer_remote.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
@@ -55,18 +57,15 @@ static int remote_records(struct agent *a, struct mk_issued_list *ret, const str
 
 static void remote_print_record(struct agent *a, const struct mk_issued *r)
 {
-    char jti[MK_ID_HEX], sub[MK_ID_HEX], hex[MK_ID_HEX], until[32] = "";
+    char jti[MK_ID_HEX], sub[MK_ID_HEX], hex[MK_ID_HEX], until[MK_DATE_TEXT];
     const char *scope = !r->write ? "read" : r->read ? "read write" : "write";
     struct mk_str aud = mk_str_of(mk_id_hex(&r->aud, hex));
-    const time_t end = (time_t)r->exp;
     struct mk_arena arena = {0};
     struct coa_component c;
-    struct tm utc;
 
     if (coa_file_component(&c, &a->file, hex, &arena, NULL) == 0)
         aud = c.reference.label;
-    if (gmtime_r(&end, &utc) != NULL)
-        strftime(until, sizeof until, "%Y-%m-%dT%H:%M:%SZ", &utc);
+    mk_date_text(r->exp, until);
     mk_hex(jti, r->jti.b, sizeof r->jti.b);
     printf("%s  %s  %s  %-10s  %.*s%s\n", jti, mk_peer_hex(&r->sub, sub), until, scope, (int)aud.n,
            aud.p, r->revoked ? "  revoked" : "");

@@ -66,7 +66,6 @@ coalition_src = files(
   'status_print.c',
   'signing.c',
   'supervise.c',
-  'text.c',
   'trace.c',
   'up_advice.c',
   'up_dir.c',

@@ -1,6 +1,7 @@
 /* options.c - see options.h. glibc's argp splits the line and lays out the help. */
 #include "program.h"
-#include "text.h"
+
+#include <mosaik/text.h>
 
 #include <argp.h>
 #include <ctype.h>
@@ -116,7 +117,7 @@ void expect_words(const struct words *w, unsigned least, unsigned most, const ch
         else
             mk_buf_put_u8(&forms, (uint8_t)*c);
     }
-    usage = text_kept(&kept, &forms);
+    usage = mk_arena_keep(&kept, &forms).p;
     if (w->n < least)
         wrong_usage("an argument is missing: expected %s", usage);
     wrong_usage("too many arguments, from \"%s\" on: expected %s", w->v[most], usage);
@@ -131,7 +132,7 @@ static void options_check_verb(const char *word, const char *const *verbs)
             return;
     for (const char *const *v = verbs; *v != NULL; v++)
         mk_buf_printf(&list, "%s%s", v == verbs ? "" : v[1] != NULL ? ", " : " or ", *v);
-    wrong_usage("no command \"%s\"; expected %s", word, text_kept(&kept, &list));
+    wrong_usage("no command \"%s\"; expected %s", word, mk_arena_keep(&kept, &list).p);
 }
 
 static void options_check(const struct parsing *p)

@@ -1,13 +1,13 @@
 /* releases.c - see releases.h. Paths are kept as a node file would state them. */
 #include "releases.h"
 #include "program.h"
-#include "text.h"
 
 #include "rotation/release.h"
 
 #include <coalition/bind.h>
 #include <mosaik/redeploy.h>
 #include <mosaik/roster.h>
+#include <mosaik/text.h>
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -149,7 +149,7 @@ void releases_scan(struct releases *r)
     for (int i = 0; i < n; i++) {
         if (names[i]->d_name[0] != '.' && names[i]->d_type != DT_REG) {
             struct release *x = releases_take(
-                r, text_of_format(&scratch, "%s/%s", r->file.releases.p, names[i]->d_name));
+                r, mk_arena_printf(&scratch, "%s/%s", r->file.releases.p, names[i]->d_name));
 
             releases_read(r, x, &scratch);
             releases_insert(r, x);
@@ -275,7 +275,7 @@ bool releases_tickets(struct releases *r, struct coa_node_file *io)
 
 static struct mk_str releases_path(struct releases *r, const struct release *x, struct mk_str name)
 {
-    return mk_str_of(text_of_format(&r->arena, "%s/%.*s", x->folder, (int)name.n, name.p));
+    return mk_str_of(mk_arena_printf(&r->arena, "%s/%.*s", x->folder, (int)name.n, name.p));
 }
 
 /** The entry of the member that it replaces, or else of a module of its kind. */

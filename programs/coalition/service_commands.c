@@ -4,7 +4,8 @@
  * every command that its first words leave possible, and is then held to the one that it names. */
 #include "service_commands.h"
 #include "program.h"
-#include "text.h"
+
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -257,7 +258,7 @@ static unsigned parser_choose(struct parser *p)
                       : v[i + 1] != NULL ? ", "
                                          : " or ",
                       commands_name_after(v[i]->name, n));
-    text = text_kept(&p->arena, &verbs);
+    text = mk_arena_keep(&p->arena, &verbs).p;
     if (n < p->n_words)
         wrong_usage("no command \"%s\"; expected %s", p->words[n], text);
     wrong_usage("expected %s", text);
@@ -269,8 +270,8 @@ static int parser_take(struct parser *p, const struct given *g)
     struct service_call *call = &p->call;
     const struct cli_option *common = option_find(p->reach_options, g->option->name, 0);
     const char *name = g->option->name != NULL
-                           ? text_of_format(&p->arena, "--%s", g->option->name)
-                           : text_of_format(&p->arena, "-%c", g->option->letter);
+                           ? mk_arena_printf(&p->arena, "--%s", g->option->name)
+                           : mk_arena_printf(&p->arena, "-%c", g->option->letter);
     int at = usage_find(&call->usage, name);
 
     if (at >= 0)
@@ -337,8 +338,8 @@ static struct syntax parser_syntax(struct parser *p)
             mk_buf_printf(&about, "\nKeys of --json: %s.", c->keys);
         mk_buf_put_str(&about, next);
     }
-    return (struct syntax){.usage = text_kept(&p->arena, &lines),
-                           .about = text_kept(&p->arena, &about),
+    return (struct syntax){.usage = mk_arena_keep(&p->arena, &lines).p,
+                           .about = mk_arena_keep(&p->arena, &about).p,
                            .options = (void *)p->options.p,
                            .most = WORDS_ANY};
 }
@@ -371,7 +372,7 @@ int service_commands_run(int argc, char **argv)
     p.words[p.n_words++] = argv[0];
     p.candidates = commands_all(&p.arena);
     commands_narrow(p.candidates, (const char *const *)argv, (unsigned)argc);
-    p.call.family = argv[0] = text_of_format(&p.arena, "coalition %s", argv[0]);
+    p.call.family = argv[0] = mk_arena_printf(&p.arena, "coalition %s", argv[0]);
     status = parser_options(&p);
     if (status == 0) {
         parser_run(&p, argc, argv);

@@ -16,7 +16,6 @@
 
 #include "agent.h"
 #include "supervise.h"
-#include "text.h"
 
 #include <coalition/service.h>
 

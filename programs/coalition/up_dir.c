@@ -5,6 +5,7 @@
 #include "up.h"
 
 #include <coalition/service.h>
+#include <mosaik/text.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +18,7 @@
 
 const char *up_below(struct up *u, const char *name)
 {
-    return text_of_format(&u->arena, "%s/%s", u->dir, name);
+    return mk_arena_printf(&u->arena, "%s/%s", u->dir, name);
 }
 
 int up_make_dir(const char *path)

@@ -3,6 +3,8 @@
 #include "emit.h"
 #include "up.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 
 static const struct coa_lattice_file *lattices_at(const struct up *u, size_t i)
@@ -58,7 +60,7 @@ int up_write_lattices(struct up *u, struct emit_coalition *io)
         v[i].operator_ = io->operator_;
         if (lattices_at(u, i) == NULL)
             continue;
-        v[i].config = text_of_format(&u->arena, "lattice-%zu.toml", i + 1);
+        v[i].config = mk_arena_printf(&u->arena, "lattice-%zu.toml", i + 1);
         status = lattices_write(u, lattices_at(u, i), v[i].config);
     }
     return status;

@@ -6,6 +6,8 @@
 #include "components.h"
 #include "up.h"
 
+#include <mosaik/text.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,13 +26,13 @@ struct place {
 const char *up_place_name(struct up *u, const struct part *p, const char *role, unsigned i)
 {
     if (role == NULL)
-        return text_of_format(&u->arena, "%s-%u", p->name, i + 1);
-    return text_of_format(&u->arena, "%s.%s-%u", p->name, role, i + 1);
+        return mk_arena_printf(&u->arena, "%s-%u", p->name, i + 1);
+    return mk_arena_printf(&u->arena, "%s.%s-%u", p->name, role, i + 1);
 }
 
 const char *up_node_file(struct up *u, const char *node, const char *file)
 {
-    return text_of_format(&u->arena, "%s/%s/%s", u->dir, node, file);
+    return mk_arena_printf(&u->arena, "%s/%s/%s", u->dir, node, file);
 }
 
 /* --- the plan ----------------------------------------------------------------------------------
@@ -288,7 +290,7 @@ static const char *nodes_place_home(struct up *u, const char *name)
     if (stat(up_below(u, name), &st) != 0 || !S_ISREG(st.st_mode) ||
         load_kept(&u->arena, up_below(u, name), &text, NULL) != 0 || text.n < 2)
         return name;
-    return text_of_format(&u->arena, "%.*s", (int)text.n - 1, (const char *)text.p);
+    return mk_arena_printf(&u->arena, "%.*s", (int)text.n - 1, (const char *)text.p);
 }
 
 int up_each_node(struct up *u, int (*visit)(struct up *u, const char *node, const struct part *p))
@@ -320,8 +322,8 @@ int up_renew_source(struct up *u, const char *node, const struct part *p)
     if (p == NULL || !p->source_given)
         return 0;
     read_file(path, &b, NULL);
-    text = text_kept(&u->arena, &b);
-    before = text_of_format(&u->arena, "deployment = \"../%s\", source = '", p->record);
+    text = mk_arena_keep(&u->arena, &b).p;
+    before = mk_arena_printf(&u->arena, "deployment = \"../%s\", source = '", p->record);
     from = strstr(text, before);
     to = from != NULL ? strchr(from + strlen(before), '\'') : NULL;
     if (to == NULL) {

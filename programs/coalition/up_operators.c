@@ -6,6 +6,8 @@
  * observer's own deployment, which another content may name in turn. */
 #include "up.h"
 
+#include <mosaik/text.h>
+
 #include <string.h>
 #include <unistd.h>
 
@@ -72,7 +74,7 @@ static void operator_mentions_find(struct up *u, struct part *by, const struct m
 
 static const char *operator_path(struct up *u, const struct part *p)
 {
-    return up_below(u, text_of_format(&u->arena, "%s.operator.key", p->name));
+    return up_below(u, mk_arena_printf(&u->arena, "%s.operator.key", p->name));
 }
 
 /** Observers count voices by operator, so each observed organism has one of its own. */
@@ -118,8 +120,8 @@ static int operator_content_renew(struct part *p)
     struct mk_buf b = {0};
 
     coa_print_toml(&b, form, f->content);
-    if (coa_read(value, form, "content", mk_str_of(text_kept(&f->arena, &b)), &f->arena, &fault) !=
-        0)
+    if (coa_read(value, form, "content", mk_str_of(mk_arena_keep(&f->arena, &b).p), &f->arena,
+                 &fault) != 0)
         return complain(STATUS_USAGE, "%s: with the operators of `up`: %s", p->path, fault.text);
     mk_encode(&b, form->type, value);
     f->content = value;
@@ -154,7 +156,7 @@ static int operator_content_settle(struct up *u, struct part *p, const struct mk
         if (v[i].deployment == NULL)
             continue;
         status = operator_content_settle(
-            u, v[i].of, mentions, text_of_format(&u->arena, "%s -> %s", trail, v[i].of->name));
+            u, v[i].of, mentions, mk_arena_printf(&u->arena, "%s -> %s", trail, v[i].of->name));
         *v[i].deployment = v[i].of->ids.organism_id;
     }
     p->progress = PART_SETTLED;

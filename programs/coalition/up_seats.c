@@ -2,6 +2,8 @@
 #include "components.h"
 #include "up.h"
 
+#include <mosaik/text.h>
+
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +49,7 @@ int up_find_seat(struct up *u, const struct part *p, const struct mk_peer *peer,
     if (d == NULL)
         return 0;
     while (status == 0 && (e = readdir(d)) != NULL) {
-        const char *path = text_of_format(&u->arena, "%s/%s", folder, e->d_name);
+        const char *path = mk_arena_printf(&u->arena, "%s/%s", folder, e->d_name);
         struct mk_key key = {0};
 
         if (e->d_name[0] == '.' || e->d_name[seats_stem(e->d_name, ".key")] == '\0')
@@ -63,7 +65,7 @@ int up_find_seat(struct up *u, const struct part *p, const struct mk_peer *peer,
 
 const char *up_role_seat(struct up *u, const struct part *p, const char *role, unsigned i)
 {
-    const char *path = text_of_format(&u->arena, "%s/%s-%u.key", seats_folder(u, p), role, i + 1);
+    const char *path = mk_arena_printf(&u->arena, "%s/%s-%u.key", seats_folder(u, p), role, i + 1);
 
     return access(path, F_OK) == 0 ? path : NULL;
 }
@@ -72,10 +74,10 @@ int up_find_settings(struct up *u, const struct part *p, const char *seat, const
 {
     const char *base = p->organism != NULL ? basename(p->path) : p->name;
     const char *name =
-        text_of_format(&u->arena, "%.*s.settings.toml", seats_stem(base, ".toml"), base);
+        mk_arena_printf(&u->arena, "%.*s.settings.toml", seats_stem(base, ".toml"), base);
     const char *common = path_beside(&u->arena, p->path, mk_str_of(name));
     const char *own =
-        seat != NULL ? text_of_format(&u->arena, "%.*s.%s", seats_stem(seat, ".key"), seat, name)
+        seat != NULL ? mk_arena_printf(&u->arena, "%.*s.%s", seats_stem(seat, ".key"), seat, name)
                      : common;
     struct coa_node_component c = {0};
     struct mk_fault fault = {{0}};

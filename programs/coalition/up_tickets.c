@@ -8,6 +8,7 @@
 
 #include <coalition/changes.h>
 #include <mosaik/issuance.h>
+#include <mosaik/text.h>
 
 #include <sys/random.h>
 #include <time.h>
@@ -30,14 +31,14 @@ bool up_needs_ticket(const struct up *u, const struct part *p)
 
 const char *up_ticket_name(struct up *u, const struct part *p)
 {
-    return tickets_is_atlas(p) ? "ticket" : text_of_format(&u->arena, "%s.ticket", p->name);
+    return tickets_is_atlas(p) ? "ticket" : mk_arena_printf(&u->arena, "%s.ticket", p->name);
 }
 
 const char *up_operator_ticket(struct up *u, const struct part *p)
 {
     if (!u->issues || !(tickets_is_atlas(p) || up_needs_ticket(u, p)))
         return NULL;
-    return up_below(u, text_of_format(&u->arena, "operator.%s", up_ticket_name(u, p)));
+    return up_below(u, mk_arena_printf(&u->arena, "operator.%s", up_ticket_name(u, p)));
 }
 
 static void tickets_sign(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,

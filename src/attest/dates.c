@@ -2,10 +2,7 @@
  * leap day is the last of a year, and a month's first day is a linear function. */
 #include "attest/dates.h"
 
-#include <stdio.h>
-
 #define DAYS_TO_1970 719468u
-#define UNIX_END 253402300799u /* the last second of 9999 */
 
 static unsigned dates_month_days(unsigned year, unsigned month)
 {
@@ -29,26 +26,6 @@ int mk_date_to_unix(uint64_t *ret, const struct date *d)
            DAYS_TO_1970;
     *ret = ((days * 24 + d->hour) * 60 + d->minute) * 60 + d->second;
     return 0;
-}
-
-const char *mk_date_text(uint64_t s, char out[DATE_MAX])
-{
-    uint64_t days, era, of_era, year, of_year, month, day;
-
-    s = s > UNIX_END ? UNIX_END : s;
-    days = s / 86400 + DAYS_TO_1970;
-    era = days / 146097;
-    of_era = days % 146097;
-    year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-    of_year = of_era - (365 * year + year / 4 - year / 100);
-    month = (5 * of_year + 2) / 153;
-    day = of_year - (153 * month + 2) / 5 + 1;
-    month = month < 10 ? month + 3 : month - 9;
-    year += era * 400 + (month <= 2);
-    snprintf(out, DATE_MAX, "%04u-%02u-%02uT%02u:%02u:%02uZ", (unsigned)year % 10000,
-             (unsigned)month % 100, (unsigned)day % 100, (unsigned)(s / 3600 % 24),
-             (unsigned)(s / 60 % 60), (unsigned)(s % 60));
-    return out;
 }
 
 int mk_date_parse(uint64_t *ret, struct mk_str text)

@@ -5,6 +5,7 @@
 #include "attest/pem.h"
 #include "base/assert.h"
 #include <mosaik/crypto.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
@@ -12,7 +13,7 @@
 
 int mk_span_check(const struct span *s, const char *what, uint64_t now_s, struct mk_fault *reterr)
 {
-    char date[DATE_MAX];
+    char date[MK_DATE_TEXT];
 
     if (now_s >= s->to)
         return mk_fault(reterr, MK_ESTALE, "%s expired at %s", what, mk_date_text(s->to, date));

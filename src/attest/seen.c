@@ -8,6 +8,8 @@
 
 #include "attest/dates.h"
 
+#include <mosaik/text.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +32,7 @@ int mk_seen_check(const struct mk_collateral *c, const struct seen_item *fresh, 
                   struct mk_fault *reterr)
 {
     const struct seen_item *known = seen_find(c, fresh);
-    char date[DATE_MAX];
+    char date[MK_DATE_TEXT];
 
     if (known == NULL)
         return 0;

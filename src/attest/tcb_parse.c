@@ -7,6 +7,8 @@
 #include "attest/dates.h"
 #include "attest/tcb.h"
 
+#include <mosaik/text.h>
+
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>

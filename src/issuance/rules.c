@@ -5,6 +5,7 @@
 #include "tickets/times.h"
 
 #include <mosaik/standing.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -74,7 +75,7 @@ static int rules_not_revoked(struct mk_issuer_signer *s, const struct mk_peer *b
             rv = mk_fault(reterr, MK_EREFUSED,
                           "a ticket of this peer was revoked; until %s only the issuer's operator "
                           "can get it another",
-                          mk_ticket_utc(held.v[i].exp, until));
+                          mk_date_text(held.v[i].exp, until));
     }
     return rv;
 }

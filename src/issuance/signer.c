@@ -7,6 +7,8 @@
 #include "collections/certificate.h"
 #include "tickets/times.h"
 
+#include <mosaik/text.h>
+
 #include <stdio.h>
 
 #define CALLS_MAX 256u
@@ -77,7 +79,7 @@ static void signer_recorded_cb(struct mk_note *note, int status)
     if (status == 0) {
         mk_signer_log(c->signer, false, "signed ticket %s of %s for %s until %s", jti,
                       mk_peer_hex(&c->ticket.sub, sub), mk_id_hex(&c->ticket.aud, aud),
-                      mk_ticket_utc(c->ticket.exp, until));
+                      mk_date_text(c->ticket.exp, until));
     } else {
         mk_fault(&c->fault, status, "it cannot record the ticket: %s", mk_strerror(status));
         mk_signer_log(c->signer, true, "%s", c->fault.text);

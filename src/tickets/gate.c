@@ -11,6 +11,7 @@
 #include "tickets/standing.h"
 #include "tickets/times.h"
 #include <mosaik/standing.h>
+#include <mosaik/text.h>
 #include <mosaik/ticket.h>
 
 #include <stdio.h>
@@ -180,10 +181,10 @@ static const struct mk_evidence *gate_evidence(struct gate_case *c, struct mk_fa
         mk_fault(reterr, MK_EREFUSED, "there is no link on which a quote could be shown");
     else if (e->state == MK_EVIDENCE_GOOD && c->now_ms < e->from_ms)
         mk_fault(reterr, MK_EREFUSED, "the collateral of the quote is not valid before %s",
-                 mk_ticket_utc(e->from_ms / 1000, when));
+                 mk_date_text(e->from_ms / 1000, when));
     else if (e->state == MK_EVIDENCE_GOOD)
         mk_fault(reterr, MK_EREFUSED, "the collateral of the quote expired at %s",
-                 mk_ticket_utc(e->expires_ms / 1000, when));
+                 mk_date_text(e->expires_ms / 1000, when));
     else
         mk_fault(reterr, MK_EREFUSED, "%s", e->reason);
     c->pending = e != NULL && e->state == MK_EVIDENCE_PENDING;

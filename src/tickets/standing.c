@@ -3,6 +3,7 @@
 
 #include "tickets/times.h"
 #include <mosaik/standing.h>
+#include <mosaik/text.h>
 
 MK_STRUCT_DEFINE(mk_score, "Score", MK_SCORE_TABLE)
 MK_STRUCT_DEFINE(mk_settlement, "Settlement", MK_SETTLEMENT_TABLE)
@@ -45,7 +46,7 @@ static int standing_still_counts(uint64_t valid_until_ms, uint64_t now_ms, uint6
 
     if (valid_until_ms <= now_ms)
         return mk_fault(reterr, MK_EREFUSED, "the peer's card there ended at %s",
-                        mk_ticket_utc(valid_until_ms / 1000, text));
+                        mk_date_text(valid_until_ms / 1000, text));
     *end = valid_until_ms < again ? valid_until_ms : again;
     return 0;
 }

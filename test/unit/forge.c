@@ -11,6 +11,8 @@
 
 #include "attest/dates.h"
 
+#include <mosaik/text.h>
+
 static const struct forge_cert certs[] = {
     [FORGE_ROOT] = {.subject = "Forged Root CA",
                     .issuer = "Forged Root CA",
@@ -376,7 +378,7 @@ static void put_info(struct forge *f, struct mk_buf *out)
 {
     static const char zero[] = "000000000000000000000000000000000000000000000000"
                                "000000000000000000000000000000000000000000000000";
-    char from[DATE_MAX], to[DATE_MAX];
+    char from[MK_DATE_TEXT], to[MK_DATE_TEXT];
     struct mk_buf json = {0};
 
     mk_buf_printf(&json,
@@ -399,7 +401,7 @@ static void put_info(struct forge *f, struct mk_buf *out)
 
 static void put_identity(struct forge *f, struct mk_buf *out)
 {
-    char from[DATE_MAX], to[DATE_MAX];
+    char from[MK_DATE_TEXT], to[MK_DATE_TEXT];
     struct mk_buf json = {0};
 
     mk_buf_printf(&json,

@@ -5,6 +5,7 @@
 #include "attest/der.h"
 #include "attest/p256.h"
 #include <mosaik/attest.h>
+#include <mosaik/text.h>
 #include <stdio.h>
 
 static void test_pins(void **state)
@@ -278,7 +279,7 @@ static void test_dates(void **state)
                                       "2025-01-01T00:00:60Z",
                                       "1969-12-31T23:59:59Z",
                                       "2025-01-0aT00:00:00Z"};
-    char text[DATE_MAX];
+    char text[MK_DATE_TEXT];
     uint64_t s;
 
     (void)state;

@@ -7,6 +7,7 @@
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
 #include <mosaik/stream.h>
+#include <mosaik/text.h>
 
 #define START_SLOTS 30u
 #define JUST_BEFORE_MS 5u
@@ -133,7 +134,7 @@ static const void *bed_settings(struct lattice_bed *b, struct mk_env *e,
     if (seat->number != 0) {
         lattice_seat_format(&file, seat, service->type);
         bed_must(mk_files_write(e, service->type, MK_FILES_SECRET, mk_buf_bytes(&file), &fault));
-        text = lattice_plan_text(&b->plan, "seat = \"%s\"\n%s", service->type, text);
+        text = mk_arena_printf(&b->plan.arena, "seat = \"%s\"\n%s", service->type, text);
     }
     bed_must(coa_read(value, &service->settings, "settings", mk_str_of(text), &b->arena, &fault));
     mk_buf_done(&file);
@@ -255,8 +256,8 @@ void lattice_bed_start(struct lattice_bed *b)
 
     bed_must(lattice_plan_link(&b->plan, &fault));
     for (unsigned i = 0; i < BED_USER; i++)
-        b->hints[i] = mk_str_of(
-            lattice_plan_text(&b->plan, "%s@n%u:7000", mk_peer_hex(&bed_key(b, i)->peer, hex), i));
+        b->hints[i] = mk_str_of(mk_arena_printf(&b->plan.arena, "%s@n%u:7000",
+                                                mk_peer_hex(&bed_key(b, i)->peer, hex), i));
     for (unsigned o = 0; o < b->plan.n; o++) {
         const struct coa_organism_ids *ids = &b->plan.ids[o];
 

@@ -1,6 +1,8 @@
 /* chain.c - see chain.h. A block's hash is its number. */
 #include "chain.h"
 
+#include <mosaik/text.h>
+
 #define TRANSFER_GAS 21000u
 
 struct evm_account chain_account(unsigned number)
@@ -219,10 +221,10 @@ struct chain *chain_open(struct lattice_bed *b)
     *c = (struct chain){b, .server.asked = chain_asked, .timer.cb = chain_mine};
     snprintf(c->url, sizeof c->url, "http://n%u:80", CHAIN_NODE);
     chain_plan(p);
-    p->settings[LATTICE_ATELIER] = lattice_plan_text(p, "rpc_url = '%s'\n", c->url);
-    p->settings[LATTICE_RELAY] = lattice_plan_text(p, "endpoints = ['%s/']\n", c->url);
+    p->settings[LATTICE_ATELIER] = mk_arena_printf(&p->arena, "rpc_url = '%s'\n", c->url);
+    p->settings[LATTICE_RELAY] = mk_arena_printf(&p->arena, "endpoints = ['%s/']\n", c->url);
     p->settings[LATTICE_TALLY] =
-        lattice_plan_text(p, "rpc_url = '%s'\nbuilder = '%040d'\n", c->url, 0);
+        mk_arena_printf(&p->arena, "rpc_url = '%s'\nbuilder = '%040d'\n", c->url, 0);
     assert_int_equal(
         mk_http_listen(world_node(b->w, CHAIN_NODE), &c->server, strrchr(c->url, '/') + 1, NULL),
         0);

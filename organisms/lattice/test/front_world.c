@@ -4,6 +4,8 @@
 #include "unseal/internal.h"
 #include "zipnet/internal.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 
 static const struct unseal_order order = {{(const uint8_t *)"buy ten, quietly", 16}, {true, {{7}}}};
@@ -84,7 +86,7 @@ static void cheat_9_a_server_opens_one_set_and_notes_it_first(void **state)
     assert_int_equal(broadcast_of(b, slot)->cause.tag, lattice_cause_Late);
     assert_non_null(
         strstr((char *)b->log.p,
-               lattice_plan_text(&b->plan, "slot %" PRIu64 ": another set was opened", slot)));
+               mk_arena_printf(&b->plan.arena, "slot %" PRIu64 ": another set was opened", slot)));
     lattice_bed_free(b);
 }
 

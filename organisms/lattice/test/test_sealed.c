@@ -3,6 +3,8 @@
 
 #include "lattice/ceremony.h"
 
+#include <mosaik/text.h>
+
 #define TEXT(literal) MK_BYTES(literal, sizeof(literal) - 1)
 
 static struct mk_bytes sealed(struct rules *r, const struct lattice_key *to,
@@ -99,8 +101,8 @@ static void who_deals_wrongly_is_named(void **state)
                         &lattice_deal_type, &deals[1]);
     assert_int_equal(lattice_deals_join(&c, &key, &seat, members, deals, 3, a, &fault),
                      MK_EREFUSED);
-    assert_non_null(strstr(
-        fault.text, lattice_plan_text(r->plan, "%s is wrong", mk_peer_hex(&members[1].peer, hex))));
+    assert_non_null(strstr(fault.text, mk_arena_printf(&r->plan->arena, "%s is wrong",
+                                                       mk_peer_hex(&members[1].peer, hex))));
 }
 
 static void a_seat_is_read_as_editors_save_it(void **state)

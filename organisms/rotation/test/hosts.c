@@ -5,6 +5,7 @@
 
 #include <mosaik/issuance.h>
 #include <mosaik/redeploy.h>
+#include <mosaik/text.h>
 
 struct host {
     struct hosts *all;
@@ -35,10 +36,10 @@ void hosts_init(struct hosts *h, struct world *w)
     *h = (struct hosts){w, .committee = "", .loader = COA_SERVICE_LOADER(hosts_load, coa_services)};
     for (unsigned i = 0; i < HOSTS; i++) {
         mk_key_from_seed(&h->keys[i], (const uint8_t[32]){'h', (uint8_t)i});
-        h->committee = rotation_format(&h->arena, "%s'%s@n%u:7000',", h->committee,
+        h->committee = mk_arena_printf(&h->arena, "%s'%s@n%u:7000',", h->committee,
                                        mk_peer_hex(&h->keys[i].peer, hex), i);
     }
-    h->committee = rotation_format(&h->arena, "committee = [%s]\n", h->committee);
+    h->committee = mk_arena_printf(&h->arena, "committee = [%s]\n", h->committee);
 }
 
 static void hosts_add_signer(struct host *x, const struct coa_coalition_file *f)
@@ -161,7 +162,7 @@ static void *hosts_start(struct mk_env *e, unsigned i, void *arg)
 {
     struct hosts *h = arg;
     const struct mk_node_options o = {
-        &h->keys[i], .listen = rotation_format(&h->arena, "n%u:7000", i), .vouched = true};
+        &h->keys[i], .listen = mk_arena_printf(&h->arena, "n%u:7000", i), .vouched = true};
     struct host *x = mk_arena_take(&h->arena, sizeof *x);
 
     mk_env_vouch(e, &o.key->peer);

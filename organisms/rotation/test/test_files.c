@@ -2,6 +2,8 @@
 #include "rotation/internal.h"
 #include "unit.h"
 
+#include <mosaik/text.h>
+
 static void a_key_is_set_and_all_else_stays(void **state)
 {
     static const char *const cases[][3] = {
@@ -35,7 +37,7 @@ static void a_key_is_set_and_all_else_stays(void **state)
 
         mk_buf_put_str(&text, before);
         assert_int_equal(coa_text_set(&text, cases[i][0], "7", NULL) == 0, after != NULL);
-        assert_string_equal(rotation_keep(&arena, &text).p, after != NULL ? after : before);
+        assert_string_equal(mk_arena_keep(&arena, &text).p, after != NULL ? after : before);
     }
     mk_arena_done(&arena);
 }

@@ -12,6 +12,7 @@
 #include <mosaik/collection.h>
 #include <mosaik/feed.h>
 #include <mosaik/issuance.h>
+#include <mosaik/text.h>
 
 #include <stdlib.h>
 
@@ -69,7 +70,7 @@ static struct year {
 } y;
 
 #define OK(call) MUST(&y.h, call)
-#define TEXT(...) rotation_format(&y.h.arena, __VA_ARGS__)
+#define TEXT(...) mk_arena_printf(&y.h.arena, __VA_ARGS__)
 
 bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms);
 bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms)
@@ -137,7 +138,7 @@ static void year_put_coalition(unsigned month)
                   m->name, year_member("log", m->log),
                   m->second ? year_member("second", "second.toml") : "",
                   m->gated ? "{ require = 'own-issuer' }" : "", all, all,
-                  rotation_keep(&y.h.arena, &content).p, m->issuer, all));
+                  mk_arena_keep(&y.h.arena, &content).p, m->issuer, all));
 }
 
 static void year_read(unsigned month)
@@ -355,7 +356,7 @@ static void year_check_story(unsigned month)
         OK(chronicle_each(&old, &earlier[n - 1].source, year_entry_cb, &y.files[month - 1],
                           &y.h.fault));
     OK(chronicle_each(&new, &live, year_entry_cb, &y.files[month], &y.h.fault));
-    assert_string_equal(rotation_keep(&y.h.arena, &y.story).p, months[month].story);
+    assert_string_equal(mk_arena_keep(&y.h.arena, &y.story).p, months[month].story);
     OK(chronicle_verify(&new, &live, &report, earlier, n, &y.h.arena, &y.h.fault));
     assert_int_equal(report.findings.n, 0);
     assert_int_equal(report.segments, n + 1);

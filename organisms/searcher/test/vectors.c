@@ -8,6 +8,8 @@
 #include "searcher/lines.h"
 #include "searcher/swaps.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -366,7 +368,7 @@ static void vectors_replayed(struct searcher_replay *r, const struct searcher_hi
 static void vectors_backtest(struct judge *j, json_t *c)
 {
     const char *vectors = getenv("MK_VECTORS"); /* tidy: ok, as all tests find the data */
-    const char *path = searcher_format(
+    const char *path = mk_arena_printf(
         judge_arena(j), "%s/open/defi/mainnet-v2-swaps/block_%u.json",
         vectors != NULL ? vectors : "../shared/vectors", vectors_count(j, c, "block"));
     struct wanted w = {
