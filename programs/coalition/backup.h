@@ -8,11 +8,11 @@
 #ifndef PROGRAMS_BACKUP_H
 #define PROGRAMS_BACKUP_H
 
+#include "backup_manifest.h"
 #include "program.h"
 
 #include <mosaik/stored.h>
 
-#define BACKUP_FORMAT "coalition.backup.v1"
 #define BACKUP_MANIFEST "manifest.json"
 #define BACKUP_FILES "files/"
 #define BACKUP_DATA "data/"

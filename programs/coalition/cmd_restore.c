@@ -63,33 +63,19 @@ static const char *restore_source(struct restore *r, const char *name)
 
 /* --- verifying -------------------------------------------------------------------------------- */
 
-/** No part of it is empty, "." or "..". */
-static bool restore_is_plain(struct restore *r, const char *name)
-{
-    const char *framed = mk_arena_printf(&r->arena, "/%s/", name);
-
-    return strstr(framed, "//") == NULL && strstr(framed, "/./") == NULL &&
-           strstr(framed, "/../") == NULL;
-}
-
 static int restore_read_manifest(struct restore *r)
 {
     const char *path = restore_source(r, BACKUP_MANIFEST);
-    json_error_t error;
+    struct mk_fault fault = {{0}};
+    struct mk_bytes text;
 
     if (access(path, R_OK) != 0)
         return complain(STATUS_USAGE, "%s: %s; this is no backup, or an unfinished one", path,
                         strerror(errno));
-    r->manifest = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
-    if (r->manifest == NULL)
-        return complain(
-            STATUS_USAGE,
-            "%s:%d:%d: %s; it was damaged, or saved in another encoding than plain UTF-8", path,
-            error.line, error.column, error.text);
+    if (load_kept(&r->arena, path, &text, &fault) != 0 ||
+        backup_manifest_parse(&r->manifest, path, text, &fault) != 0)
+        return complain(STATUS_USAGE, "%s", fault.text);
     r->files = json_object_get(r->manifest, "files");
-    if (strcmp(text_at(r->manifest, "format"), BACKUP_FORMAT) != 0 ||
-        json_object_size(r->files) == 0 || !restore_is_plain(r, text_at(r->manifest, "node")))
-        return complain(STATUS_USAGE, "%s: it is no manifest of the format " BACKUP_FORMAT, path);
     return 0;
 }
 
@@ -98,11 +84,8 @@ static int restore_verify_file(struct restore *r, const char *name)
     const char *path = restore_source(r, name);
     char hex[MK_ID_HEX];
     struct mk_id hash;
-    int status;
+    int status = backup_hash(path, &hash, &r->bytes);
 
-    if (!restore_is_plain(r, name))
-        return complain(STATUS_USAGE, "%s: the manifest names a path outside the backup", path);
-    status = backup_hash(path, &hash, &r->bytes);
     if (status == 0 && strcmp(mk_id_hex(&hash, hex), text_at(r->files, name)) != 0)
         return complain(STATUS_CHECK, "%s: it differs from the manifest; use another backup", path);
     return status;

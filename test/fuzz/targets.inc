@@ -1,6 +1,7 @@
 /* The targets that are no datum types; `datum` stands for all of these. */
 X(datum, fuzz_any_datum, fuzz_make_any_datum)
 X(address, fuzz_address, fuzz_make_address)
+X(backup, fuzz_backup, fuzz_make_backup)
 X(base64url, fuzz_base64url, fuzz_make_base64url)
 X(batch, fuzz_batch, fuzz_make_batch)
 X(book, fuzz_book, fuzz_make_book)

@@ -1,0 +1,59 @@
+/* backup_manifest.c - see the header. */
+#include "backup_manifest.h"
+
+#include <string.h>
+
+/** No part of it is empty, "." or "..". */
+static bool manifest_is_plain(const char *name)
+{
+    for (;;) {
+        struct mk_str part = {name, strcspn(name, "/")};
+
+        if (part.n == 0 || mk_str_is(part, ".") || mk_str_is(part, ".."))
+            return false;
+        if (name[part.n] == '\0')
+            return true;
+        name += part.n + 1;
+    }
+}
+
+static int manifest_check(json_t *manifest, const char *path, struct mk_fault *reterr)
+{
+    const char *format = json_string_value(json_object_get(manifest, "format"));
+    const char *node = json_string_value(json_object_get(manifest, "node")), *name;
+    json_t *files = json_object_get(manifest, "files"), *hash;
+    bool plain;
+
+    if (!mk_str_is(mk_str_of(format), BACKUP_FORMAT) || node == NULL ||
+        json_object_size(files) == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "%s: it is no manifest of the format " BACKUP_FORMAT,
+                        path);
+    plain = manifest_is_plain(node);
+    json_object_foreach(files, name, hash)
+    {
+        plain &= manifest_is_plain(name);
+    }
+    return plain ? 0 : mk_fault(reterr, MK_EMALFORMED, "%s names a path outside the backup", path);
+}
+
+int backup_manifest_parse(json_t **ret, const char *path, struct mk_bytes text,
+                          struct mk_fault *reterr)
+{
+    json_error_t error;
+    json_t *manifest;
+    int rv;
+
+    text = text.n > 0 ? text : MK_BYTES("", 0);
+    manifest = json_loadb((const char *)text.p, text.n, JSON_REJECT_DUPLICATES, &error);
+    if (manifest == NULL)
+        return mk_fault(
+            reterr, MK_EMALFORMED,
+            "%s:%d:%d: %s; it was damaged, or saved in another encoding than plain UTF-8", path,
+            error.line, error.column, error.text);
+    rv = manifest_check(manifest, path, reterr);
+    if (rv == 0)
+        *ret = manifest;
+    else
+        json_decref(manifest);
+    return rv;
+}
