@@ -2,7 +2,7 @@
 
   live_changes.py PROGRAM
 
-The cases run in order. Speaks TAP.
+The cases run in order; TEST_LONG=1 adds `gap`. Speaks TAP.
 """
 import contextlib
 import datetime
@@ -19,10 +19,12 @@ import uuid
 from pathlib import Path
 from xml.etree import ElementTree
 
+import mosaik
 from frame import PATIENCE, PROGRAM, facts, refused, run, until, write
 from live_bed import gated_file, signers
+from mosaik.chronicle import Chronicle
 from service_bed import Running
-from tap import play
+from tap import Missing, play
 
 WAIT = ('--timeout', int(PATIENCE))
 ATOM = {'': 'http://www.w3.org/2005/Atom'}
@@ -147,6 +149,28 @@ def atom(up):
     assert updated.timestamp() == last['unix_ms'] // 1000
 
 
+def stock_reader(_):
+    """feedparser reads the feed without complaint, and takes an advisory for plain text"""
+    if not os.path.isdir('/usr/lib/python3/dist-packages/feedparser'):
+        raise Missing('needs python3-feedparser')
+    script = 'import feedparser, json; print(json.dumps(feedparser.parse("changes.atom"), default=str))'
+    parsed = json.loads(subprocess.check_output(['/usr/bin/python3', '-c', script]))
+    assert (parsed['bozo'], parsed['version'], parsed['feed']['title']) == (False, 'atom10', 'Changes of a&b'), parsed
+    assert len(parsed['entries']) == 12 and all(e['id'] and e['updated_parsed'] for e in parsed['entries'])
+    content = parsed['entries'][-1]['content'][0]
+    assert content['type'] == 'text/plain' and content['value'].startswith('<b>&amp;</b> ]]>'), content
+
+
+def unwatched(up):
+    """a member of which the file says too little is named, with what is missing"""
+    text = Path(up.file).read_text()
+    no_config = re.sub(r'(?m)^config *=.*\n', '', text)
+    assert 'add `config`' in once(write(up.dir, 'less.toml', no_config))[1]['unwatched', 'notes']['text']
+    no_operator = re.sub(r'(\[\[organism\]\][^\[]*)operator *=.*', r'\1', no_config)
+    seen = once(write(up.dir, 'less.toml', no_operator))[1]
+    assert 'nothing to bind' in seen['unwatched', 'notes']['text'] and '2 of 3' in seen['checked', 'a&b']['text']
+
+
 def cards(up):
     """a member's card announces its retirement and a new ticket root"""
     facts('atlas', 'publish', up.dir, '--member', LATTICE, '--status', 'Retiring', '--successor', OTHER,
@@ -175,6 +199,15 @@ def retirement(up):
     assert ('retired', 'notes') in once(up.dir)[1]
     lines = [(e['event'], e['component'], e['seq']) for e in events()]
     assert len(set(lines)) == len(lines), lines
+
+
+def gap(up):
+    """behind 16 MiB of entries, a latecomer is told that it lacks the oldest, and the feed has them"""
+    with mosaik.Agent() as agent, Chronicle(agent, up.file) as log:
+        for _ in range(2100):
+            log.append('other:filler', b'x' * 8192)
+    assert ('gap', 'chronicle') in once(up.dir)[1]
+    assert feed(up.dir).findall('entry/content', ATOM)[-1].text.startswith('<b>')
 
 
 def gated(_):
@@ -210,7 +243,8 @@ chronicle = {{ instance = "default", acl = [], {ALONE} }}
 publish.change_channel = "https://a.example/changes.atom"
 ''')
     with Running(folder, file, '--with', notes, '--http') as up, watching(up.dir, *WAIT):
-        return play([quiet, advisories, members_speak, entries, atom, cards, outdated, retirement, gated], up)
+        return play([quiet, advisories, members_speak, entries, atom, stock_reader, unwatched, cards, outdated,
+                     retirement, *([gap] if os.environ.get('TEST_LONG') else []), gated], up)
 
 
 with tempfile.TemporaryDirectory() as place:
