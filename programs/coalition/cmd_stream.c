@@ -116,8 +116,13 @@ static int stream_tail_one(const struct input *in, struct mk_feed *feed,
     struct mk_fault fault = {{0}};
     struct mk_bytes item;
     uint64_t index;
+    struct mk_feed_cursor before, here;
+    bool placed = mk_feed_cursor(feed, &before);
     int rv = mk_feed_next_wait(feed, &item, &index, in->reach.timeout_ms, &arena, &fault);
 
+    if (placed && mk_feed_cursor(feed, &here) && !mk_id_eq(&before.deployment, &here.deployment))
+        fprintf(stderr, "new deployment: the old one was read up to item %" PRIu64 "\n",
+                before.index);
     if (rv == 0 && mk_feed_lost(feed) > 0)
         fprintf(stderr, "lost: %" PRIu64 " items before %" PRIu64 "\n", mk_feed_lost(feed), index);
     if (rv == 0) {

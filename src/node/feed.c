@@ -24,6 +24,12 @@ struct queued {
     uint8_t p[];
 };
 
+/** Asks one peer for the Deployments that it knows. */
+struct inquiry {
+    struct mk_discovery_sync sync;
+    struct mk_feed *feed;
+};
+
 struct mk_feed {
     struct mk_bond_part part;
     struct mk_bond *bond; /* NULL once ended */
@@ -44,9 +50,18 @@ struct mk_feed {
     bool placed;   /* cursor means something */
     uint64_t lost; /* not told yet; and before the last one taken: */
     uint64_t lost_before;
+    bool unsure; /* the cursor's deployment may be newer than the bond's */
+    struct inquiry inquiries[MK_ROSTER_MAX];
+    size_t n_inquiries;
     int ended;
     struct mk_fault why;
 };
+
+static void feed_stop_inquiries(struct mk_feed *f)
+{
+    while (f->n_inquiries > 0)
+        mk_discovery_sync_cancel(&f->inquiries[--f->n_inquiries].sync);
+}
 
 static void feed_end(struct mk_feed *f, int status, const struct mk_fault *fault)
 {
@@ -56,17 +71,53 @@ static void feed_end(struct mk_feed *f, int status, const struct mk_fault *fault
     mk_signal_raise(&f->signal, NULL);
     if (fault != NULL)
         f->why = *fault;
+    feed_stop_inquiries(f);
     mk_follow_close(f->follow);
     f->follow = NULL;
     if (f->cbs.ended != NULL)
         f->cbs.ended(f, status, fault);
 }
 
-/** Both reasons to wait. */
+/** All reasons to wait. */
 static void feed_set_pause(struct mk_feed *f)
 {
     if (f->follow != NULL)
-        mk_follow_pause(f->follow, f->full || f->paused);
+        mk_follow_pause(f->follow, f->full || f->paused || f->n_inquiries > 0);
+}
+
+static void feed_inquiry_ended(struct mk_discovery_sync *s, int status,
+                               const struct mk_fault *fault)
+{
+    struct mk_feed *f = mk_container_of(s, struct inquiry, sync)->feed;
+
+    (void)status;
+    (void)fault;
+    feed_stop_inquiries(f);
+    feed_set_pause(f);
+    mk_bond_advance(f->bond);
+}
+
+/* An old file binds a replaced deployment until gossip brings the present one. A cursor in the
+ * present one must not get the old log again, so the feed waits for one linked peer's records. */
+static void feed_inquire(struct mk_feed *f)
+{
+    const struct mk_bond *b = f->bond;
+    bool through = b->component.n_through > 0;
+    const struct mk_peer *peers = through ? b->component.through : b->members;
+    size_t n = through ? b->component.n_through : b->n_members;
+
+    f->unsure = false;
+    for (size_t i = 0; i < n && f->n_inquiries < MK_ROSTER_MAX; i++) {
+        struct inquiry *q = &f->inquiries[f->n_inquiries];
+
+        if (mk_net_link(b->network->net, &peers[i]) == NULL ||
+            mk_peer_eq(&peers[i], &b->network->key.peer))
+            continue;
+        *q = (struct inquiry){{feed_inquiry_ended}, f};
+        f->n_inquiries++;
+        mk_discovery_sync(b->network->discovery, &q->sync, &peers[i], NULL);
+    }
+    feed_set_pause(f);
 }
 
 static void feed_enqueue(struct mk_feed *f, const struct mk_feed_cursor *here, struct mk_bytes item)
@@ -131,6 +182,8 @@ static void feed_follow_certified(struct mk_follow *fo, const struct mk_certific
 
     (void)c;
     mk_bond_remember(f->bond, false);
+    if (f->unsure)
+        feed_inquire(f);
     if (!f->placed && mk_follow_position(fo, &begin.index, &begin.commit))
         feed_place(f, &begin);
 }
@@ -155,21 +208,21 @@ static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
                                                 .gap = feed_follow_gap,
                                                 .failed = feed_follow_failed};
 
+static bool feed_resumes_here(const struct mk_feed *f)
+{
+    return mk_id_eq(&f->options.after.deployment, &f->bond->component.deployment);
+}
+
 /** A new deployment starts at index 1: nothing to resume after. */
 static enum mk_from_tag feed_from_tag(const struct mk_feed *f)
 {
-    if (f->follow != NULL)
-        return mk_from_Oldest;
     switch (f->options.from) {
     case MK_FEED_OLDEST:
         return mk_from_Oldest;
     case MK_FEED_NEWEST:
-        return mk_from_Newest;
+        return f->follow != NULL ? mk_from_Oldest : mk_from_Newest;
     case MK_FEED_AFTER:
-        return f->options.after.index > 0 &&
-                       mk_id_eq(&f->options.after.deployment, &f->bond->component.deployment)
-                   ? mk_from_After
-                   : mk_from_Oldest;
+        return f->options.after.index > 0 && feed_resumes_here(f) ? mk_from_After : mk_from_Oldest;
     }
     return mk_from_Newest;
 }
@@ -187,8 +240,11 @@ static void feed_part_rebind(struct mk_bond_part *p)
 
     if (f->ended != 0)
         return;
+    feed_stop_inquiries(f);
     mk_follow_close(f->follow);
     f->follow = NULL;
+    f->unsure = f->options.from == MK_FEED_AFTER && f->came == 0 && b->component.rebinds &&
+                !feed_resumes_here(f);
     rv = mk_follow_open(b->network->env, b->network->net, &f->follow, &b->component, b->memory, &o,
                         &follow_cbs, f, &b->report);
     if (rv != 0)
@@ -242,6 +298,7 @@ void mk_feed_close(struct mk_feed *f)
     if (f == NULL)
         return;
     mk_signal_close(&f->signal);
+    feed_stop_inquiries(f);
     mk_follow_close(f->follow);
     if (f->bond != NULL)
         mk_list_del(&f->part.node);
