@@ -13,6 +13,7 @@
 #include <mosaik/files.h>
 #include <mosaik/health.h>
 #include <mosaik/ticket.h>
+#include <mosaik/wallet.h>
 #include <mosaik/world.h>
 
 #include <inttypes.h>
@@ -65,7 +66,7 @@ struct rotation {
 
     struct rotation_journal journal;
     enum rotation_step step;
-    struct mk_bytes tickets[MK_TICKETS_MAX]; /* the caller's */
+    struct mk_bytes tickets[MK_WALLET_MAX]; /* the caller's */
     size_t n_tickets;
     struct mk_bond *bond; /* of rotation_bind() */
     struct mk_id bound;

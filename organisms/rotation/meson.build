@@ -4,4 +4,4 @@ organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_year': files('test/test_year.c', 'test/hosts.c')}
 organisms_live += {'rotate': files('test/live_rotate.py')}
-organisms_heavy += {'year': files('test/live_year.py')}
+organisms_heavy += {'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}

@@ -7,6 +7,7 @@
 #include <jansson.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
+#include <mosaik/wallet.h>
 
 #define PLAN_SUMMARY_MAX 2048u /* bytes; with the notes it must fit an entry of the Chronicle */
 #define PLAN_NOTES_MAX 4096u
@@ -146,12 +147,12 @@ static int plan_check_wallets(struct rotation *r, const struct mk_peers *peers)
             n += !coa_change_stays(&m->change) &&
                  plan_needs_ticket(r->new_home, m->change.after, &peers->v[i]);
         }
-        if (n > MK_TICKETS_MAX)
+        if (n > MK_WALLET_MAX)
             return mk_fault(
                 r->fault, MK_ELIMIT,
                 "member %.16s would need %u tickets for the old and the new deployments, and a "
-                "node shows at most %u; give some of the new committees other nodes",
-                mk_peer_hex(&peers->v[i], hex), n, MK_TICKETS_MAX);
+                "node holds at most %u; give some of the new committees other nodes",
+                mk_peer_hex(&peers->v[i], hex), n, MK_WALLET_MAX);
     }
     return 0;
 }

@@ -44,6 +44,9 @@ static int run_open(struct rotation *r, const struct rotation_options *o)
     if (o->keys.n == 0)
         return mk_fault(r->fault, MK_EINVALID, "it needs an operator's key");
     shown = mk_network_tickets(o->network, &r->n_tickets);
+    rv = mk_tickets_fit(shown, r->n_tickets, r->fault);
+    if (rv != 0)
+        return rv;
     for (size_t i = 0; i < r->n_tickets; i++)
         r->tickets[i] = MK_BYTES(mk_arena_copy(&r->arena, shown[i].p, shown[i].n), shown[i].n);
     rv = rotation_load(r, &r->before);

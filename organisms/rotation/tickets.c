@@ -118,7 +118,7 @@ int rotation_show_ticket(struct rotation *r, const struct mk_reference *to)
 {
     const struct rotation_side *issuer =
         rotation_gates(r->old_home, to) ? r->old_home : r->new_home;
-    bool needed = rotation_gates(issuer, to) && r->n_tickets < MK_TICKETS_MAX;
+    bool needed = rotation_gates(issuer, to) && r->n_tickets < MK_WALLET_MAX;
     struct mk_claims c;
     int rv;
 

@@ -7,6 +7,7 @@
 
 #include <mosaik/member.h>
 #include <mosaik/feed.h>
+#include <mosaik/wallet.h>
 #include <string.h>
 
 #define CLIENT_RETRY_MS_MAX 200u
@@ -206,6 +207,7 @@ static void client_make_request(struct pending *p)
 {
     struct signer_call *call = p->call;
     struct signer_client *c = call->client;
+    struct mk_bytes shown[MK_TICKETS_MAX];
     struct signer_request r = {*mk_network_peer(c->network), .body = call->body,
                                .floor = call->floor};
     struct mk_buf text = {0};
@@ -214,6 +216,8 @@ static void client_make_request(struct pending *p)
     mk_x25519(p->reply.b, p->secret.b, NULL);
     r.reply = (struct signer_opt_kex){true, p->reply};
     r.tickets.v = mk_network_tickets(c->network, &r.tickets.n);
+    r.tickets.n = mk_tickets_choose(shown, r.tickets.v, r.tickets.n, &c->key.stable_id);
+    r.tickets.v = shown;
     r.deadline_ms = mk_wall_ms(c->loop) + call->timeout_ms;
     signer_unsigned(&text, &signer_request_type, &r);
     mk_network_sign(c->network, SIGNER_TAG_REQUEST, &c->key.deployment, mk_buf_bytes(&text),

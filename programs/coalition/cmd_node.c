@@ -10,6 +10,7 @@
 #include <mosaik/loop.h>
 #include <mosaik/member.h>
 #include <mosaik/node.h>
+#include <mosaik/wallet.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,8 +40,8 @@ struct running {
     struct mk_fault failed; /* why the node ended by itself */
     struct component_use use;
     struct releases *releases;
-    struct stat tickets[MK_TICKETS_MAX]; /* as they were when they were read */
-    uint64_t retry_s[MK_TICKETS_MAX];    /* when to ask their issuers again */
+    struct stat tickets[MK_WALLET_MAX]; /* as they were when they were read */
+    uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
     const char *found_mark; /* see host_found_mark(); NULL: there is none */
@@ -104,13 +105,16 @@ static int node_read_tickets(struct running *r, const struct mk_bytes **ret, str
     struct mk_bytes *v = mk_arena_take(arena, (r->file.n_tickets + 1) * sizeof *v);
     int rv = 0;
 
+    if (r->file.n_tickets > MK_WALLET_MAX)
+        return mk_fault(fault, MK_EINVALID, "%s: `tickets` names more than %u files", r->config,
+                        MK_WALLET_MAX);
     for (size_t i = 0; i < r->file.n_tickets && rv == 0; i++) {
         if (stat(path_beside(&r->arena, r->config, r->file.tickets[i]), &r->tickets[i]) != 0)
             memset(&r->tickets[i], 0, sizeof r->tickets[i]); /* reading it says why */
         rv = load_kept(arena, path_beside(arena, r->config, r->file.tickets[i]), &v[i], fault);
     }
     *ret = v;
-    return rv;
+    return rv != 0 ? rv : mk_tickets_fit(v, r->file.n_tickets, fault);
 }
 
 static bool node_tickets_changed(struct running *r)
@@ -136,7 +140,7 @@ static void node_renew_tickets(struct running *r)
 {
     struct mk_arena arena = {0};
     struct mk_fault fault = {{0}};
-    const struct mk_bytes *tickets;
+    const struct mk_bytes *tickets = NULL;
     int rv = node_read_tickets(r, &tickets, &arena, &fault);
 
     if (rv == 0)
@@ -261,7 +265,7 @@ static int node_add_signer(void *arg, struct mk_issuer_options *o, struct mk_fau
 
 static int node_open(struct running *r, struct mk_fault *fault)
 {
-    const struct mk_bytes *tickets;
+    const struct mk_bytes *tickets = NULL;
     struct mk_str *hints = mk_arena_take(&r->arena, (r->file.peers.n + 1) * sizeof *hints);
     struct mk_node_options o = {.key = &r->key,
                                 .listen = r->file.listen.p,

@@ -8,6 +8,7 @@
 #include <mosaik/redeploy.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
+#include <mosaik/wallet.h>
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -167,12 +168,12 @@ static bool releases_names_us(const struct releases *r, const struct rotation_co
 
 /* --- tickets ---------------------------------------------------------------------------------- */
 
-/** A node shows only so many tickets. They get the places in this order, and the newest first. */
+/** A node holds only so many tickets. They get the places in this order, and the newest first. */
 enum need { NEED_MEMBER, NEED_CLIENT, NEED_RETIRED, NEEDS };
 
 struct candidate {
     struct mk_str path;
-    struct mk_id hash;
+    struct mk_bytes ticket;
     enum need need;
 };
 
@@ -214,9 +215,9 @@ static void releases_consider(struct releases *r, struct mk_buf *candidates, str
         c.need = releases_need(r, &claims.aud);
     else if (!stated)
         return;
-    c.hash = mk_hash(ticket);
+    c.ticket = ticket;
     for (size_t i = 0; !stated && i < candidates->n / sizeof *v; i++) {
-        if (mk_id_eq(&v[i].hash, &c.hash))
+        if (mk_bytes_eq(v[i].ticket, ticket))
             return;
     }
     mk_buf_put(candidates, &c, sizeof c);
@@ -225,6 +226,7 @@ static void releases_consider(struct releases *r, struct mk_buf *candidates, str
 static size_t releases_choose_tickets(struct releases *r, struct mk_str *ret,
                                       struct mk_arena *arena)
 {
+    struct mk_bytes chosen[MK_WALLET_MAX];
     struct mk_buf candidates = {0};
     const struct candidate *v;
     size_t n = 0;
@@ -241,8 +243,9 @@ static size_t releases_choose_tickets(struct releases *r, struct mk_str *ret,
     }
     v = (const void *)candidates.p;
     for (enum need need = 0; need < NEEDS; need++) {
-        for (size_t i = candidates.n / sizeof *v; i-- > 0 && n < MK_TICKETS_MAX;) {
-            if (v[i].need == need)
+        for (size_t i = candidates.n / sizeof *v; i-- > 0 && n < MK_WALLET_MAX;) {
+            chosen[n] = v[i].ticket;
+            if (v[i].need == need && mk_tickets_fit(chosen, n + 1, NULL) == 0)
                 ret[n++] = v[i].path;
         }
     }
@@ -259,7 +262,7 @@ bool releases_tickets(struct releases *r, struct coa_node_file *io)
 
     if (r->all == NULL)
         return false;
-    paths = mk_arena_take(&arena, MK_TICKETS_MAX * sizeof *paths);
+    paths = mk_arena_take(&arena, MK_WALLET_MAX * sizeof *paths);
     n = releases_choose_tickets(r, paths, &arena);
     changed = n != io->n_tickets;
     for (size_t i = 0; i < n && !changed; i++)

@@ -16,6 +16,8 @@
 #include "group/group_int.h"
 #include "group/written.h"
 
+#include <mosaik/wallet.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -149,6 +151,7 @@ static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
 static void found_tell_founded(struct mk_group *g)
 {
     for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_bytes shown[MK_TICKETS_MAX];
         struct mk_member_message hello = {
             .tag = mk_member_message_Hello,
             .u.hello = {.deployment = g->deployment,
@@ -156,7 +159,8 @@ static void found_tell_founded(struct mk_group *g)
                         .raft_id = g->found.raft_id,
                         .founded = true,
                         .epoch = mk_reseat_epoch(g),
-                        .tickets = {g->wallet->v, g->wallet->n}},
+                        .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n,
+                                                             &g->stable_id)}},
         };
 
         mk_member_send(g->members.v[i], &hello);

@@ -17,6 +17,8 @@
 #include "state/retirement.h"
 #include "tickets/copy.h"
 
+#include <mosaik/wallet.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -340,7 +342,8 @@ static bool peers_speaks(const struct mk_group *g)
     return g->found.named || g->life.state == MK_GROUP_DAMAGED;
 }
 
-static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret)
+static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret,
+                             struct mk_bytes shown[MK_TICKETS_MAX])
 {
     ret->tag = mk_member_message_Hello;
     ret->u.hello = (struct mk_member_hello){
@@ -354,15 +357,16 @@ static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret)
         .epoch = mk_reseat_epoch(g),
         .highest_signed = g->heads.highest_signed > g->heads.caught_up ? g->heads.highest_signed
                                                                        : g->heads.caught_up,
-        .tickets = {g->wallet->v, g->wallet->n},
+        .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n, &g->stable_id)},
     };
 }
 
 static void peers_send_hello(struct mk_member *m)
 {
+    struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_member_message msg;
 
-    peers_fill_hello(m->g, &msg);
+    peers_fill_hello(m->g, &msg, shown);
     mk_member_send(m, &msg);
 }
 
@@ -400,9 +404,10 @@ static void peers_member_open(struct mk_member *m, struct mk_link *l)
 {
     struct mk_group *g = m->g;
     struct mk_member_message msg;
+    struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_buf first = {0};
 
-    peers_fill_hello(g, &msg);
+    peers_fill_hello(g, &msg, shown);
     mk_encode(&first, &mk_member_message_type, &msg);
     peers_retry_later(m);
     if (mk_conv_open(l, &m->conv, "group", mk_buf_bytes(&first), &conv_cbs, m) != 0)

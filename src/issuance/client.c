@@ -4,6 +4,8 @@
 #include "node/request.h"
 #include "tickets/quorum.h"
 
+#include <mosaik/wallet.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -61,11 +63,6 @@ static int client_poll(struct client *c, const struct mk_issuer_request *r)
 
 /* --- tickets ---------------------------------------------------------------------------------- */
 
-bool mk_ticket_claims(struct mk_claims *ret, struct mk_bytes ticket)
-{
-    return mk_shown_claims(ticket, ret);
-}
-
 uint64_t mk_ticket_renewal_s(const struct mk_claims *c)
 {
     return c->exp - (c->exp - c->iat) / 3;
@@ -93,7 +90,9 @@ int mk_issuer_request_wait(struct mk_network *n, struct mk_buf *out,
                            const struct mk_ticket_request *r, uint32_t timeout_ms,
                            struct mk_fault *reterr)
 {
-    struct mk_issuer_issue x = {.tickets = {n->wallet.v, n->wallet.n}};
+    struct mk_bytes shown[MK_TICKETS_MAX];
+    struct mk_issuer_issue x = {
+        .tickets = {shown, mk_tickets_choose(shown, n->wallet.v, n->wallet.n, &r->root)}};
     struct mk_peer_signature shares[MK_ROSTER_MAX];
     struct mk_buf claims = {0};
     struct client c;

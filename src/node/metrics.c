@@ -10,6 +10,7 @@
 #include "node/series.h"
 #include "streams/consumer.h"
 #include "streams/producer.h"
+#include <mosaik/issuance.h>
 #include <mosaik/member.h>
 #include <mosaik/ticket.h>
 
@@ -655,7 +656,7 @@ static void metrics_put_tickets(struct mk_node *n, struct mk_buf *out)
     for (size_t i = 0; i < w->n; i++) {
         struct mk_claims claims;
 
-        if (mk_shown_claims(w->v[i], &claims))
+        if (mk_ticket_claims(&claims, w->v[i]))
             metrics_put_one(out, "ticket_end_seconds", "jti", metrics_short_hex(claims.jti, hex),
                             claims.exp);
     }

@@ -2,6 +2,8 @@
 #include "codec/scalar.h"
 #include "node/page.h"
 
+#include <mosaik/issuance.h>
+
 #include <string.h>
 
 static void overview_put_id(json_t *o, const char *key, const struct mk_id *id)
@@ -204,7 +206,7 @@ static json_t *overview_tickets(const struct mk_network *net)
     for (size_t i = 0; i < net->wallet.n; i++) {
         json_t *o;
 
-        if (!mk_shown_claims(net->wallet.v[i], &claims))
+        if (!mk_ticket_claims(&claims, net->wallet.v[i]))
             continue;
         o = json_object();
         overview_put_id(o, "audience", &claims.aud);

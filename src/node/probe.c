@@ -70,9 +70,10 @@ static int probe_greet(struct mk_bond *b, struct mk_link *link)
     static const struct mk_conv_cbs behind = {.message = probe_no_message,
                                               .closed = probe_behind_closed};
     struct mk_bond_probe *p = &b->probe;
+    struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_exec_hello hello = {.deployment = b->component.deployment,
                                   .stable_id = b->component.stable_id,
-                                  .tickets = mk_component_tickets(&b->component),
+                                  .tickets = mk_component_tickets(&b->component, shown),
                                   .epoch = mk_reader_epoch(b->memory)};
     struct mk_buf first = {0};
     int rv;

@@ -15,7 +15,9 @@
 #include "group/wire.h"
 #include "node/network.h"
 #include "tickets/copy.h"
+#include <mosaik/issuance.h>
 #include <mosaik/ticket.h>
+#include <mosaik/wallet.h>
 
 #include <stdio.h>
 
@@ -182,7 +184,7 @@ static int renewal_check_bearer(const struct mk_network *n, const struct mk_byte
         char named[MK_ID_HEX], own[MK_ID_HEX];
         struct mk_claims claims;
 
-        if (mk_shown_claims(tickets[i], &claims) && !mk_peer_eq(&claims.sub, self))
+        if (mk_ticket_claims(&claims, tickets[i]) && !mk_peer_eq(&claims.sub, self))
             return mk_fault(reterr, MK_EREFUSED,
                             "ticket %zu is another peer's: its sub is %.16s, this is %.16s", i,
                             mk_peer_hex(&claims.sub, named), mk_peer_hex(self, own));
@@ -193,10 +195,8 @@ static int renewal_check_bearer(const struct mk_network *n, const struct mk_byte
 static int renewal_check(const struct mk_bytes *tickets, size_t n_tickets, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
-    int rv = 0;
+    int rv = mk_tickets_fit(tickets, n_tickets, reterr);
 
-    if (n_tickets > MK_TICKETS_MAX)
-        return mk_fault(reterr, MK_ELIMIT, "at most %u tickets are shown", MK_TICKETS_MAX);
     for (size_t i = 0; i < n_tickets && rv == 0; i++) {
         struct mk_fault why = {{0}};
         struct mk_ticket t;
@@ -239,6 +239,9 @@ int mk_network_renew(struct mk_network *n, const struct mk_bytes *tickets, size_
     if (mk_discovery_show(n->discovery, n->wallet.v, n->wallet.n) != 0)
         mk_discovery_show(n->discovery, NULL, 0);
     mk_streams_renewed(&n->streams, n->wallet.v, n->wallet.n);
-    renewal_announce(n);
+    /* Peers take an announcement for the whole wallet, so a part would end the others' admissions.
+     */
+    if (n_tickets <= MK_TICKETS_MAX)
+        renewal_announce(n);
     return 0;
 }

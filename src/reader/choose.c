@@ -301,10 +301,12 @@ bool mk_chooser_hopeless(struct mk_chooser *c)
     return chooser_count(c, peers, chooser_is_final) == peers->n || chooser_is_shut_out(c, peers);
 }
 
-struct mk_wire_tickets mk_component_tickets(const struct mk_component *c)
+struct mk_wire_tickets mk_component_tickets(const struct mk_component *c,
+                                            struct mk_bytes room[MK_TICKETS_MAX])
 {
     if (c->wallet != NULL)
-        return (struct mk_wire_tickets){c->wallet->v, c->wallet->n};
+        return (struct mk_wire_tickets){
+            room, mk_tickets_choose(room, c->wallet->v, c->wallet->n, &c->stable_id)};
     return (struct mk_wire_tickets){c->tickets, c->n_tickets};
 }
 

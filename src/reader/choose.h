@@ -7,6 +7,8 @@
 #include "base/signal.h"
 #include "reader/client.h"
 
+#include <mosaik/wallet.h>
+
 #define MK_CHOICES_MAX (4u * MK_ROSTER_MAX) /* members of all epochs that were met */
 
 struct mk_choice {
@@ -64,8 +66,9 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret);
  * and the others cannot be reached: no use in waiting. */
 bool mk_chooser_hopeless(struct mk_chooser *c);
 
-/** What c shows, as it stands in a hello. Lent. */
-struct mk_wire_tickets mk_component_tickets(const struct mk_component *c);
+/** What c shows, as it stands in a hello. Lent from c and room. */
+struct mk_wire_tickets mk_component_tickets(const struct mk_component *c,
+                                            struct mk_bytes room[MK_TICKETS_MAX]);
 /** Deep copy of a component; tickets and peers into arena. */
 void mk_component_copy(struct mk_component *ret, const struct mk_component *c,
                        struct mk_arena *arena);

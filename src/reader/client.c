@@ -363,9 +363,10 @@ static const struct mk_conv_cbs client_conv_cbs = {
 
 static void client_open_conv(struct mk_client *c, struct mk_link *link)
 {
+    struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_exec_hello hello = {.deployment = c->component.deployment,
                                   .stable_id = c->component.stable_id,
-                                  .tickets = mk_component_tickets(&c->component),
+                                  .tickets = mk_component_tickets(&c->component, shown),
                                   .epoch = mk_reader_epoch(c->memory)};
     struct mk_buf first = {0};
     int rv;

@@ -448,12 +448,13 @@ static const struct mk_conv_cbs follow_conv_cbs = {.message = follow_message_cb,
 
 static void follow_ask(struct mk_follow *f, struct mk_link *link)
 {
+    struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_surface_hello hello = {.deployment = f->component.deployment,
                                      .stable_id = f->component.stable_id,
                                      .surface = f->o.surface,
                                      .epoch = mk_reader_epoch(f->memory),
                                      .from.tag = f->o.from,
-                                     .tickets = mk_component_tickets(&f->component)};
+                                     .tickets = mk_component_tickets(&f->component, shown)};
     struct mk_buf first = {0};
     int rv;
 

@@ -250,12 +250,13 @@ static const struct mk_conv_cbs lookups_conv_cbs = {
 static void lookups_open_conv(struct mk_lookups *l, struct mk_link *link)
 {
     struct mk_client *c = l->client;
+    struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_surface_hello hello = {.deployment = c->component.deployment,
                                      .stable_id = c->component.stable_id,
                                      .surface = l->surface,
                                      .epoch = mk_reader_epoch(c->memory),
                                      .from.tag = mk_from_Lookups,
-                                     .tickets = mk_component_tickets(&c->component)};
+                                     .tickets = mk_component_tickets(&c->component, shown)};
     struct mk_buf first = {0};
     int rv;
 

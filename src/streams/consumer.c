@@ -22,6 +22,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <mosaik/loop.h>
+#include <mosaik/wallet.h>
 
 #define AGAIN_MAX_MS 5000u
 #define BEGIN_MS 10000u /* for the producer's first message */
@@ -160,11 +161,13 @@ static void consumer_subscribe(struct mk_consumer *c)
 {
     struct mk_streams *s = c->streams;
     struct mk_link *l = mk_net_link(s->net, &c->options.producer);
+    struct mk_bytes shown[MK_TICKETS_MAX];
+    size_t n = mk_tickets_choose(shown, s->tickets, s->n_tickets, &c->judge.gate.stable_id);
     struct mk_subscribe hello = {.surface = c->options.surface,
                                  .run = c->run,
                                  .after = c->positioned ? c->last : 0,
                                  .newest = !c->positioned && c->options.from_newest,
-                                 .tickets = {s->tickets, s->n_tickets}};
+                                 .tickets = {shown, n}};
     struct mk_buf b = {0};
 
     if (l == NULL || c->conv != NULL)

@@ -11,6 +11,8 @@
 #include "streams/batch.h"
 #include "streams/producer.h"
 
+#include <mosaik/wallet.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -60,9 +62,11 @@ static bool subscriber_put_message(struct mk_subscriber *s, const struct mk_stre
 static bool subscriber_put_begin(struct mk_subscriber *s)
 {
     const struct mk_producer *p = s->producer;
-    struct mk_stream_message m = {
-        .tag = mk_stream_message_Begin,
-        .u.begin = {p->run, s->cursor, {p->streams->tickets, p->streams->n_tickets}}};
+    struct mk_bytes shown[MK_TICKETS_MAX];
+    size_t n = mk_tickets_choose(shown, p->streams->tickets, p->streams->n_tickets,
+                                 &p->judge.gate.stable_id);
+    struct mk_stream_message m = {.tag = mk_stream_message_Begin,
+                                  .u.begin = {p->run, s->cursor, {shown, n}}};
 
     s->begun = subscriber_put_message(s, &m);
     return s->begun;

@@ -27,10 +27,6 @@ def mistakes(h):
     fails(2, 'not a ticket', *args, '--reissue', '0.toml')
     fails(2, 'two coalition files', *rotation('0.toml', 'log.toml'))
     fails(1, '`name`', *rotation('0.toml', edit('0.toml', 'y.toml', (h.hosts[0].peer, stranger))))
-    gated = ''.join(f'[{m}]\ninstance = "i"\nacl = [{{ require = "own-issuer" }}]\n{h.committee}'
-                    for m in ('atlas', 'almanac', 'chronicle', 'compute', 'randomness'))
-    Path('five.toml').write_text(f'{h.head}instance_name = "five"\n{gated}[ticket_issuer]\nname = "one"\n{h.committee}')
-    fails(2, 'would need 10 tickets', *rotation('five.toml', edit('five.toml', 'y.toml', ('"one"', '"two"'))))
     assert not entries('0.toml')
 
 

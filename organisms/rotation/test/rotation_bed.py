@@ -102,10 +102,10 @@ class Harbour:
             checked('committee', '0.toml', '--component', name, '--wait', *WAIT)
 
 
-def main(cases, size):
+def main(cases, size, bed=Harbour):
     with tempfile.TemporaryDirectory(prefix='coalition-rotate-') as folder:
         os.chdir(folder)
-        harbour = Harbour(size)
+        harbour = bed(size)
         try:
             harbour.start()
             failed = play(cases, harbour, go_on=False)
