@@ -2,7 +2,7 @@
  *
  * A log carries its member's Raft id, and with it the votes and acknowledgements that the member
  * gave. A copy lacks the later ones, so a node may start on a copied log only if no other member of
- * that committee has a log. Both calls block. */
+ * that committee has a log. All calls block. */
 #ifndef MOSAIK_STORED_H
 #define MOSAIK_STORED_H
 
@@ -30,6 +30,14 @@ int mk_stored_logs_check(struct mk_env *e, struct mk_stored_logs *ret, struct mk
  * new Raft id. MK_EINUSE: a node has the directory; MK_ECORRUPT, MK_EIO, MK_ENOSPACE. */
 int mk_stored_logs_keep(struct mk_env *e, const struct mk_id *deployments, size_t n,
                         struct mk_fault *reterr);
+
+/** Durably notes, in a node's directory, that a deployment's notes and files come from a backup. */
+int mk_stored_mark_restored(struct mk_env *e, const struct mk_id *deployment,
+                            struct mk_fault *reterr);
+/** For a driver that must not act on old notes. It is also true if the mark cannot be read. */
+bool mk_stored_is_restored(struct mk_env *e, const struct mk_id *deployment);
+/** Removes the mark. A crash may bring it back. */
+void mk_stored_unmark(struct mk_env *e, const struct mk_id *deployment);
 
 #ifdef __cplusplus
 }

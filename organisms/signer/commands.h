@@ -48,6 +48,8 @@ int signer_session_edit(const struct signer_session *s, const char *path,
 /** What the members say of a deployment in their status. */
 struct signer_census {
     unsigned running, retired;
+    unsigned held;              /* restored members that wait for an import */
+    uint64_t held_at_epoch;     /* the highest target that one of those voted for */
     struct mk_str address;      /* of one that runs it */
     unsigned legacies;          /* from retired members; of them: */
     struct signer_adopt shares; /* the newest valid record */

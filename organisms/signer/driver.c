@@ -255,6 +255,7 @@ static void driver_serve(struct signer_driver *d)
         signer_vault_step(d);
     if (d->booted && d->key->content.key.n > 0) {
         signer_exchange_step(d);
+        signer_hold_step(d);
         signer_tasks_step(d);
         signer_offer_step(d);
     }

@@ -167,6 +167,8 @@ struct signer_driver {
     struct signer_guard guard;
     struct mk_note guard_note;
     uint64_t guard_version, guard_writing, guard_durable; /* counts of its changes */
+    bool held;                                            /* it came from a backup (hold.c) */
+    struct signer_opt_u64 old_orders;                     /* those before this process booted */
 
     struct signer_offer offer;
     struct signer_carrier *carrier;
@@ -220,6 +222,9 @@ void signer_dealer_speak(struct signer_driver *d);
 
 void signer_carrier_step(struct signer_driver *d, enum threshold_kind kind);
 void signer_carrier_stop(struct signer_driver *d);
+
+void signer_hold_start(struct signer_driver *d);
+void signer_hold_step(struct signer_driver *d);
 
 int signer_tasks_start(struct signer_driver *d, struct mk_fault *reterr);
 void signer_tasks_step(struct signer_driver *d);

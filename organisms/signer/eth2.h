@@ -92,6 +92,9 @@ MK_STRUCT_DECLARE(signer_maxima, SIGNER_MAXIMA_TABLE)
     F(S, mk_id, vote_root)
 MK_STRUCT_DECLARE(signer_guard, SIGNER_GUARD_TABLE)
 
+#define SIGNER_HELD_RULE \
+    "guard: it is as old as a backup; run `coalition signer interchange import` first"
+
 /** Records a duty and returns NULL, or returns the rule by which it could be slashed. */
 const char *signer_guard_pass(struct signer_guard *g, const struct signer_duty *d);
 /** Raises the guard to at least these. */

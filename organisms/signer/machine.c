@@ -62,6 +62,8 @@ static const char *machine_order(struct signer_machine *m, const struct signer_s
         rule = "number: a later order was given meanwhile";
     else if ((rule = machine_apply_order(m, &o->order)) == NULL)
         m->state.orders = o->number;
+    if (rule == NULL && o->order.tag == signer_order_Guard)
+        m->last_import = o->number;
     mk_buf_done(&text);
     return rule;
 }

@@ -143,6 +143,7 @@ struct signer_machine {
     struct society_table speakers, pairs, records, seats, deals, jobs, finished, rounds, batches,
         said, listings, vouchers, tallies;
     uint64_t guard_refusals; /* for a metric; no part of the state */
+    uint64_t last_import;    /* the number of the last Guard order that this process applied */
     /* While a command is applied. */
     struct mk_apply *apply;
     const struct signer_word *word;

@@ -69,7 +69,10 @@ void signer_report_status(const struct mk_driver *base, struct mk_buf *json)
                   report_epoch(d), d->holder != 0 ? "true" : "false",
                   d->m->state.attempt.running ? "true" : "false", d->m->jobs.n);
     mk_print_json_str(json, mk_str_of(d->trouble.text));
-    report_legacy(d, json);
+    if (d->held)
+        mk_buf_printf(json, ",\"held_at_epoch\":%" PRIu64, d->guard.highest.target.v);
+    else
+        report_legacy(d, json);
 }
 
 static void report_put(struct mk_metrics *out, unsigned metric, const char *label, uint64_t value)

@@ -359,6 +359,13 @@ static void session_count_legacy(const struct signer_session *s, struct signer_c
         io->shares = l.shares;
 }
 
+static void session_count_hold(struct signer_census *io, const json_t *epoch)
+{
+    io->held += epoch != NULL;
+    if ((uint64_t)json_integer_value(epoch) > io->held_at_epoch)
+        io->held_at_epoch = (uint64_t)json_integer_value(epoch);
+}
+
 static void session_count(const struct signer_session *s, struct signer_census *io,
                           const struct mk_status_answer *member)
 {
@@ -373,6 +380,7 @@ static void session_count(const struct signer_session *s, struct signer_census *
         if (!mk_bytes_eq(threshold_json_hex(&j, c, "deployment"), MK_ID_BYTES(&s->key.deployment)))
             continue;
         io->running++;
+        session_count_hold(io, json_object_get(json_object_get(c, "driver"), "held_at_epoch"));
         io->retired += threshold_json_has(c, "retired");
         io->address = mk_arena_str(&s->tool->arena, member->address);
         session_count_legacy(s, io, threshold_json_hex(&j, json_object_get(c, "driver"), "legacy"));
@@ -414,6 +422,8 @@ int signer_session_retire(struct signer_session *s, const struct signer_session 
 
         if (census.retired > 0)
             return 0;
+        if (census.held > 0)
+            return coa_tool_error(s->tool, MK_EREFUSED, "%s: " SIGNER_HELD_RULE, s->path);
         if (by.keys == NULL)
             return signer_session_need_operator(s);
         if (census.running > 0)

@@ -88,6 +88,7 @@ int signer_tasks_start(struct signer_driver *d, struct mk_fault *reterr)
     int rv = d->key->type == SIGNER_ETH2 ? mk_host_noted(d->host, TASKS_GUARD_NOTE, &value)
                                          : MK_ENOTFOUND;
 
+    signer_hold_start(d);
     d->guard_note.cb = tasks_guard_noted;
     if (rv == 0)
         rv = mk_decode(&d->guard, &signer_guard_type, mk_buf_bytes(&value), NULL, NULL);
@@ -111,6 +112,8 @@ static const char *task_judge_duty(struct signer_driver *d, struct task *t, stru
     struct signer_duty duty = {0};
     const char *rule;
 
+    if (d->held)
+        return SIGNER_HELD_RULE;
     mk_decode(&duty, &signer_duty_type, body, NULL, NULL);
     if (signer_duty_domain(&duty) == SIGNER_DOMAIN_EXIT && !tasks_allows(d, signer_consent_Exit))
         return "allow: the members' settings do not allow an exit";

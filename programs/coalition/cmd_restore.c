@@ -154,6 +154,31 @@ static int restore_part(struct restore *r, enum part part, const char *folder)
     return status;
 }
 
+/* The marks come before the data, so that no driver ever finds old notes without one. */
+static int restore_mark(struct restore *r)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_env *loop = NULL;
+    const char *hex;
+    json_t *named;
+    int rv, status = backup_make_parents(backup_join(&r->arena, r->node.dir, ""));
+
+    if (status != 0)
+        return status;
+    rv = mk_loop_open(&loop, r->node.dir, &fault);
+    for (size_t i = 0; rv == 0 && i < r->logs.n; i++)
+        rv = mk_stored_mark_restored(loop, &r->logs.v[i].roster.deployment, &fault);
+    json_object_foreach(r->node.components, hex, named)
+    {
+        struct mk_id deployment; /* its log may have been blank */
+
+        if (rv == 0 && mk_unhex(deployment.b, sizeof deployment.b, hex, strlen(hex)) == 0)
+            rv = mk_stored_mark_restored(loop, &deployment, &fault);
+    }
+    mk_loop_free(loop);
+    return rv != 0 ? complain_of(rv, &fault) : 0;
+}
+
 static int restore_prune(const char *stage, const struct mk_id *wanted, size_t n)
 {
     struct mk_fault fault = {{0}};
@@ -264,10 +289,10 @@ static void restore_report(struct restore *r)
         json_array_append_new(logs, log);
         if (!r->words.json)
             restore_print_log(r, log);
-        if (r->lost[i] && strcmp(text_at(log, "type"), "signer") == 0)
+        if (strcmp(text_at(log, "type"), "signer") == 0)
             complain(STATUS_DONE,
-                     "warning: if %s is a validator, its slashing guard went back too: keep the "
-                     "client stopped until `coalition signer interchange import` has raised it",
+                     "if %s is a validator, this member signs nothing until `coalition signer "
+                     "interchange import`",
                      backup_name_of(log));
     }
     if (r->words.json)
@@ -289,6 +314,8 @@ static int restore_run(struct restore *r)
         status = restore_check_place(r);
     if (status == 0)
         status = restore_choose(r);
+    if (status == 0)
+        status = restore_mark(r);
     if (status == 0)
         status = restore_part(r, PART_DATA, r->node.dir);
     if (status == 0)

@@ -3,7 +3,10 @@
 
 #include "group/written.h"
 
+#include <mosaik/files.h>
+
 #define STORED_TURN_MS 1000u
+#define STORED_MARKS "restored/"
 
 static int stored_skip_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
 {
@@ -98,4 +101,37 @@ int mk_stored_logs_keep(struct mk_env *e, const struct mk_id *deployments, size_
     while (!closed)
         mk_loop_turn(e, STORED_TURN_MS);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "log: %s", mk_strerror(rv));
+}
+
+struct stored_mark {
+    char path[sizeof STORED_MARKS + MK_ID_HEX];
+};
+
+static struct stored_mark stored_mark_of(const struct mk_id *deployment)
+{
+    struct stored_mark mark = {STORED_MARKS};
+
+    mk_id_hex(deployment, mark.path + sizeof STORED_MARKS - 1);
+    return mark;
+}
+
+int mk_stored_mark_restored(struct mk_env *e, const struct mk_id *deployment,
+                            struct mk_fault *reterr)
+{
+    return mk_files_write(e, stored_mark_of(deployment).path, MK_FILES_OWN, MK_BYTES("", 0),
+                          reterr);
+}
+
+bool mk_stored_is_restored(struct mk_env *e, const struct mk_id *deployment)
+{
+    struct mk_buf content = {0};
+    int rv = mk_files_read(e, &content, stored_mark_of(deployment).path, MK_FILES_OWN, 0, NULL);
+
+    mk_buf_done(&content);
+    return rv != MK_ENOTFOUND;
+}
+
+void mk_stored_unmark(struct mk_env *e, const struct mk_id *deployment)
+{
+    mk_files_remove(e, stored_mark_of(deployment).path, MK_FILES_OWN);
 }

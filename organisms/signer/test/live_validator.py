@@ -1,5 +1,6 @@
 """An Ethereum validator behind the remote signing API: live_validator.py PROGRAM. Speaks TAP."""
 import json
+import shutil
 import signal
 from pathlib import Path
 
@@ -99,4 +100,36 @@ def duties(folder):
     stock('validator', KEY, REQUESTS[0]['signingRoot'][2:], signature[2:])
 
 
-main(keystores, duties)
+def restored(folder):
+    """a validator that is back from a backup signs nothing, and does not move, until its history is imported"""
+    need_bls()
+    file, backup = validator_file(folder, 'v', 1, 1, key=KEY), Path(folder, 'backup')
+
+    def importing(slot, target):
+        text = json.dumps(history(slot, [{'source_epoch': '1', 'target_epoch': str(target)}]))
+        return 'signer', 'interchange', 'import', up.dir, write(folder, 'history', text), '--key', up.key, *WAIT
+
+    with Running(folder, file) as up:
+        node = Path(up.dir, 'v-1')
+        facts('signer', 'import', up.organism('v'), write(folder, 'secret', SECRET, 0o600), '--key', up.key, *WAIT)
+        facts(*importing(5, 2))
+        with served(up.dir) as url:
+            expect(url, 200, vote(1, 3))
+            facts(*importing(5, 3))  # the restored log replays this import, which must not count
+            facts('backup', node / 'node.toml', '-o', backup)
+            expect(url, 200, block(6))
+    shutil.rmtree(node / 'state')
+    facts('restore', backup, node, '--accept-loss', '--timeout', 1)
+    with Running(folder, file) as up, served(up.dir) as url:
+        expect(url, 412, block(6, 1), 'backup')
+        with Running(subfolder(folder, 'new'), validator_file(folder, 'new', 1, 1, key=KEY)) as new:
+            refused(1, 'backup', 'signer', 'carry', up.dir, new.dir, '--key', new.key, '--key', up.key, *WAIT)
+        refused(1, 'older than the backup', *importing(5, 2))
+        facts(*importing(6, 3))
+        expect(url, 412, block(6, 1), 'slot')
+        expect(url, 200, block(7))
+    with Running(folder, file) as up, served(up.dir) as url:
+        expect(url, 200, block(8))
+
+
+main(keystores, duties, restored)
