@@ -17,6 +17,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -25,6 +26,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 PATIENCE = 60  # seconds for a block that should take one or two
+DOOR_PORT = 7790  # a door listens on 127.0.0.1 alone, so it gets a free port instead of another address
 BLOCK = re.compile(r'^```(\w*)([^\n]*)\n(.*?)^```$', re.S | re.M)
 
 
@@ -80,6 +82,8 @@ class Page:
             os.symlink(path, os.path.join(bin_, os.path.basename(path)))
         # Addresses of nobody else: two runs of one page on one host do not meet.
         self.net = f'127.{20 + os.getpid() % 200}.{1 + os.getpid() // 200 % 250}.'
+        with socket.create_server(('127.0.0.1', 0)) as free:
+            self.door = f'127.0.0.1:{free.getsockname()[1]}'
         source = os.path.join(folder, '.source', 'examples')
         os.makedirs(source)
         for name in (n for n in os.listdir(os.path.join(ROOT, 'examples')) if n.endswith('.toml')):
@@ -98,6 +102,7 @@ class Page:
             shutil.copytree(os.path.join(ROOT, 'organisms'), os.path.join(where, 'organisms'))
         os.makedirs(where, exist_ok=True)
         script = block.script.replace('10.0.0.', self.net).replace('127.0.0.', self.net)
+        script = script.replace(f'{self.net}1:{DOOR_PORT}', self.door)
         with tempfile.TemporaryFile('w+', encoding='utf-8') as out:  # what goes on keeps it open
             p = subprocess.run(['bash', '-euo', 'pipefail', '-c', script], cwd=where, env=self.env,
                                stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT,
