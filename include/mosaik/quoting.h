@@ -1,4 +1,4 @@
-/* quoting.h - a quote of this machine, for a client. A driver has mk_host_quote(). */
+/* quoting.h - quotes of this machine and of others, for a client. A driver has mk_host_quote(). */
 #ifndef MOSAIK_QUOTING_H
 #define MOSAIK_QUOTING_H
 
@@ -14,6 +14,15 @@ extern "C" {
  * MK_ETIMEDOUT. */
 int mk_bond_quote_wait(struct mk_bond *b, const uint8_t data[64], struct mk_buf *out,
                        uint32_t timeout_ms, struct mk_fault *reterr);
+/** The same from configfs-tsm alone, for a program without a network. */
+int mk_guest_quote_wait(struct mk_env *e, const uint8_t data[64], struct mk_buf *out,
+                        struct mk_fault *reterr);
+
+/** Judges a quote that came by another way than a link, with the network's root, collateral and
+ * policy. It must show `data`. It takes milliseconds. MK_EREFUSED with the reason; MK_ENOTSUP: the
+ * network verifies no quotes; MK_EFULL: its verifier is at work, so ask again in a later turn. */
+int mk_network_judge_quote(struct mk_network *n, struct mk_measurements *ret, struct mk_bytes quote,
+                           const uint8_t data[64], struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

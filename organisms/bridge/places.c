@@ -102,12 +102,14 @@ bool bridge_places_offer(const struct bridge_seller *seller, struct bridge_offer
 void bridge_place_take(struct bridge_job *j, struct bridge_place *p)
 {
     if (j->place != NULL) {
+        j->place->machines--;
         j->place->depot->machines--;
         j->place->depot->used.millicores -= j->order.millicores;
         j->place->depot->used.ram_mib -= j->order.ram_mib;
     }
     j->place = p;
     if (p != NULL) {
+        p->machines++;
         p->depot->machines++;
         p->depot->used.millicores += j->order.millicores;
         p->depot->used.ram_mib += j->order.ram_mib;

@@ -86,8 +86,8 @@ static json_t *report_place(const struct bridge_place *p)
 
     return json_pack("{s:s, s:s%, s:s, s:i, s:I, s:s}", "backend", site->label, "type", type.p,
                      type.n, "state", obstacle != NULL ? obstacle : "open", "machines",
-                     (int)p->depot->machines, "clock_off_s", (json_int_t)(site->skew_ms / 1000),
-                     "trouble", site->trouble.text);
+                     (int)p->machines, "clock_off_s", (json_int_t)(site->skew_ms / 1000), "trouble",
+                     site->trouble.text);
 }
 
 json_t *bridge_report(const struct bridge_shop *s)

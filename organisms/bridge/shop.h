@@ -89,6 +89,7 @@ struct bridge_place {
     struct bridge_depot *depot;
     const struct bridge_type *type; /* NULL for a host */
     struct compute_rate rate;
+    unsigned machines;
     uint64_t rest_until_ms;
 };
 

@@ -197,3 +197,21 @@ int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *g
         return mk_fault(reterr, MK_EREFUSED, "receipt: its host or user is malformed");
     return 0;
 }
+
+struct mk_id compute_machine_binding(const struct mk_id *grant, const struct mk_id *image,
+                                     const uint8_t host_key[32])
+{
+    const struct mk_bytes parts[] = {
+        MK_ID_BYTES(grant), MK_ID_BYTES(image), {host_key, ACCESS_KEY}};
+
+    return mk_tagged("compute-machine", parts, 3);
+}
+
+void compute_machine_report_data(uint8_t ret[64], const struct mk_id *binding,
+                                 const struct mk_id *nonce)
+{
+    const struct mk_bytes parts[] = {MK_ID_BYTES(binding), MK_ID_BYTES(nonce)};
+    const struct mk_id halves[2] = {mk_tagged("compute-quote", parts, 2)};
+
+    memcpy(ret, halves, sizeof halves);
+}

@@ -78,6 +78,14 @@ int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *g
                           const struct mk_peer *operator_, const struct mk_id *module_id,
                           struct mk_fault *reterr);
 
+/** A login that runs this command with a nonce in hex gets the machine's TDX quote in base64. */
+#define COMPUTE_QUOTE_COMMAND "coalition-quote "
+/** What that quote vouches for, and the report_data that it must show. */
+struct mk_id compute_machine_binding(const struct mk_id *grant, const struct mk_id *image,
+                                     const uint8_t host_key[32]);
+void compute_machine_report_data(uint8_t ret[64], const struct mk_id *binding,
+                                 const struct mk_id *nonce);
+
 /* --- OpenSSH's formats (ssh.c) ---------------------------------------------------------------- */
 
 struct compute_login {

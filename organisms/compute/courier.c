@@ -2,9 +2,11 @@
  * again and again until the receipt is there or the module says that the grant is over. */
 #include "compute/courier.h"
 #include "bridge/mailbox.h"
+#include "compute/challenge.h"
 #include "threshold/threshold.h"
 
 #include <mosaik/http.h>
+#include <mosaik/quoting.h>
 
 #include <string.h>
 
@@ -19,6 +21,8 @@
 
 struct courier_errand {
     struct compute_claim claim;
+    struct compute_workload workload;
+    struct compute_challenge challenge;
     struct compute_letter letter;
     struct compute_card card;
     struct compute_receipt receipt;
@@ -57,14 +61,24 @@ static void courier_halt(struct compute_courier *c)
     mk_timer_stop(&c->timer);
     compute_call_cancel(&c->call);
     mk_http_cancel(&c->post);
+    compute_challenge_done(&c->errand.challenge);
     if (c->errand.mailbox != NULL)
         bridge_mailbox_cancel(c->errand.mailbox);
 }
 
+/* A receipt is only the provider's word, so a confidential machine must first show its quote. */
 static void courier_finish(struct compute_courier *c, int status)
 {
     const struct compute_claim claim = c->errand.claim;
+    struct courier_errand *e = &c->errand;
 
+    if (status == 0 && (e->workload.tdx || e->workload.mrtd.some) && e->challenge.until_ns == 0) {
+        const struct mk_id binding =
+            compute_machine_binding(&claim.grant, &e->workload.image, e->receipt.host_key.b);
+
+        compute_challenge_begin(&e->challenge, &c->client, &e->login, &binding);
+        return;
+    }
     courier_halt(c);
     claim.done(claim.owner, status, status == 0 ? &c->errand.login : NULL, &c->errand.fault);
 }
@@ -196,6 +210,25 @@ static int courier_choose_way(struct compute_courier *c, const struct compute_gr
     return compute_letter_check(&e->letter, grant, request, &module_id, 1, &e->fault);
 }
 
+/* A card need not have a quote, and a requester need not verify any. */
+static int courier_judge_card_quote(struct compute_courier *c, const struct mk_id *module_id)
+{
+    const struct compute_card *card = &c->errand.card;
+    struct mk_measurements measured;
+    struct mk_fault why;
+    uint8_t data[64];
+    int rv;
+
+    if (!card->quote.some)
+        return 0;
+    compute_card_report_data(data, card, module_id);
+    rv = mk_network_judge_quote(mk_bond_network(c->client.bond), &measured, card->quote.v, data,
+                                &why);
+    if (rv == 0 || rv == MK_ENOTSUP)
+        return 0;
+    return mk_fault(&c->errand.fault, rv, "tdx: the card's quote: %.300s", why.text);
+}
+
 /* The card's signature is checked, since the committee could have forged it. */
 static int courier_find_provider(struct compute_courier *c, const struct mk_peer *provider)
 {
@@ -216,6 +249,8 @@ static int courier_find_provider(struct compute_courier *c, const struct mk_peer
                         "the module named another provider than the grant's");
     courier_write(c);
     rv = compute_card_check(&e->card, &module_id, NULL, UINT64_MAX, &e->fault);
+    if (rv == 0)
+        rv = courier_judge_card_quote(c, &module_id);
     if (rv == 0)
         rv = courier_choose_way(c, &grant, &request);
     return rv != 0 ? rv : courier_deliver(c);
@@ -283,7 +318,9 @@ static void courier_step(struct mk_timer *t)
     if (e->url == NULL && c->call.flight == NULL)
         compute_call_query(&c->call, &c->client,
                            &(struct compute_query){.request = {true, e->claim.grant}});
-    if (e->mailbox != NULL)
+    if (e->challenge.until_ns != 0)
+        rv = compute_challenge_judge(&e->challenge, &c->client, &e->workload.mrtd, &e->fault);
+    else if (e->mailbox != NULL)
         rv = courier_collect(c);
     else if (e->url != NULL && !e->posting)
         rv = courier_deliver(c);
@@ -312,6 +349,7 @@ void compute_courier_claim(struct compute_courier *c, const struct compute_claim
 
     courier_forget(c);
     e->claim = *claim;
+    mk_datum_copy(&e->workload, &compute_workload_type, &claim->ask->workload, &e->arena);
     e->heard_ns = mk_now(c->client.loop);
     mk_encode(&e->content, &compute_workload_type, &claim->ask->workload);
     e->letter = (struct compute_letter){claim->grant, mk_buf_bytes(&e->content), claim->ask->acl_fp,

@@ -6,7 +6,10 @@
  *
  * The letter goes by HTTP to `compute provide`, and to a bridge through its zipnet or else its
  * stream `letters`. Card and receipt are checked against the provider's key. Nothing blocks unless
- * its name says so. */
+ * its name says so.
+ *
+ * Where the client's network verifies quotes, a card's quote must be good. A workload with `tdx` or
+ * `mrtd` needs such a network, and gets its login only after a good quote from the machine. */
 #ifndef ORGANISMS_COMPUTE_COURIER_H
 #define ORGANISMS_COMPUTE_COURIER_H
 

@@ -1,4 +1,4 @@
-organisms_src += files('access.c', 'admission.c', 'auction.c', 'card.c', 'client.c', 'commands.c', 'courier.c',
+organisms_src += files('access.c', 'admission.c', 'auction.c', 'card.c', 'challenge.c', 'client.c', 'commands.c', 'courier.c',
                        'driver.c', 'machine.c', 'order.c', 'print.c', 'provider.c', 'remote.c', 'renter.c', 'round.c',
                        'selling.c', 'service.c', 'shell.c', 'ssh.c', 'state.c', 'tenant.c', 'types.c')
 organisms_headers += ['compute/access.h', 'compute/admission.h', 'compute/card.h', 'compute/client.h',

@@ -107,6 +107,10 @@ int compute_tool_shell(struct coa_tool *t)
             coa_tool_misuse(t, "--from takes an http(s) URL of up to %u bytes", COMPUTE_TEXT_MAX);
     if (status == 0)
         status = compute_tool_client(t, &s.client, &s.spare);
+    if (status == 0 && (s.ask.workload.tdx || s.ask.workload.mrtd.some) &&
+        mk_network_witness(t->network) == NULL)
+        status =
+            coa_tool_misuse(t, "a TDX workload needs --attest FILE, to judge its machine's quote");
     if (status == 0)
         status = coa_tool_fail(t, compute_courier_open(&s.courier, &s.client, t->coalition, &fault),
                                &fault);

@@ -18,12 +18,17 @@ static pid_t door_servers[DOOR_CONNECTIONS]; /* unreaped children, or at most 0 
 static int door_write_keys(const struct compute_order *o)
 {
     struct mk_buf text = {0};
+    char hex[MK_ID_HEX];
+    struct mk_id binding;
     struct mk_key host;
     int rv;
 
     mk_key_from_seed(&host, o->host.b);
     compute_ssh_private_file(&text, &host);
     rv = os_write("host_key", mk_buf_bytes(&text));
+    binding = compute_machine_binding(&o->grant, &o->image, host.peer.b);
+    if (rv == 0)
+        rv = os_write("binding", MK_BYTES(mk_id_hex(&binding, hex), sizeof hex - 1));
     mk_key_done(&host);
     mk_wipe(text.p, text.n);
     mk_buf_clear(&text);

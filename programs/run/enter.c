@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -122,9 +123,13 @@ static pid_t enter_terminal(const struct termios *mode)
 
 int enter_sandbox(void)
 {
+    const char *command = getenv("SSH_ORIGINAL_COMMAND");
+    const size_t prefix = strlen(COMPUTE_QUOTE_COMMAND);
     struct termios mode;
     pid_t shell;
 
+    if (command != NULL && strncmp(command, COMPUTE_QUOTE_COMMAND, prefix) == 0)
+        return quote_print(command + prefix);
     if (enter_namespaces() != 0)
         return MK_EIO;
     shell = tcgetattr(STDIN_FILENO, &mode) == 0 ? enter_terminal(&mode) : fork();

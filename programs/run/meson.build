@@ -2,6 +2,6 @@
 run_exe = []
 if host_machine.cpu_family() in ['x86_64', 'aarch64']
   run_exe = executable('coalition-run', 'cgroup.c', 'confine.c', 'door.c', 'enter.c', 'image.c',
-                       'main.c', 'network.c', 'os.c', 'sandbox.c', 'supervisor.c',
+                       'main.c', 'network.c', 'os.c', 'quote.c', 'sandbox.c', 'supervisor.c',
                        dependencies: organisms_dep, install: true)
 endif

@@ -81,6 +81,8 @@ int confine_become_root(void); /* of the user namespace that this process has en
 int confine_lock(void);
 /* enter.c: an exit status, or an error. */
 int enter_sandbox(void);
+/* quote.c */
+int quote_print(const char *nonce_hex);
 
 /* door.c */
 int door_open(const struct compute_order *o, int *ret_listener, uint16_t *ret_port);

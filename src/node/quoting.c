@@ -31,6 +31,23 @@ static bool quoting_is_made(void *arg)
     return ((const struct quoting *)arg)->made;
 }
 
+int mk_guest_quote_wait(struct mk_env *e, const uint8_t data[64], struct mk_buf *out,
+                        struct mk_fault *reterr)
+{
+    struct mk_id entry = mk_hash(MK_BYTES(data, 64));
+    char hex[MK_ID_HEX];
+
+    return mk_tsm_quote(e, MK_TSM_DIR, mk_id_hex(&entry, hex), data, MK_QUOTE_MAX, out, reterr);
+}
+
+int mk_network_judge_quote(struct mk_network *n, struct mk_measurements *ret, struct mk_bytes quote,
+                           const uint8_t data[64], struct mk_fault *reterr)
+{
+    if (n->witness == NULL || mk_witness_attestation(n->witness) == NULL)
+        return mk_fault(reterr, MK_ENOTSUP, "no quotes are verified here; give an attest file");
+    return mk_witness_judge_quote(n->witness, ret, quote, data, reterr);
+}
+
 int mk_bond_quote_wait(struct mk_bond *b, const uint8_t data[64], struct mk_buf *out,
                        uint32_t timeout_ms, struct mk_fault *reterr)
 {
@@ -40,13 +57,8 @@ int mk_bond_quote_wait(struct mk_bond *b, const uint8_t data[64], struct mk_buf 
 
     if (n->witness != NULL)
         mk_witness_status(n->witness, &status);
-    if (status.source == MK_SOURCE_NONE) {
-        struct mk_id entry = mk_hash(MK_BYTES(data, sizeof q.order.data));
-        char hex[MK_ID_HEX];
-
-        return mk_tsm_quote(n->env, MK_TSM_DIR, mk_id_hex(&entry, hex), data, MK_QUOTE_MAX, out,
-                            reterr);
-    }
+    if (status.source == MK_SOURCE_NONE)
+        return mk_guest_quote_wait(n->env, data, out, reterr);
     memcpy(q.order.data, data, sizeof q.order.data);
     mk_witness_order(n->witness, &q.order);
     if (mk_loop_run_until(n->env, quoting_is_made, &q, timeout_ms))

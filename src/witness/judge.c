@@ -265,6 +265,25 @@ static void judge_next(struct mk_witness *w)
     mk_work_start(w->env, &j->work);
 }
 
+/* Between two works, root and collateral are free for the loop's thread. */
+int mk_witness_judge_quote(struct mk_witness *w, struct mk_measurements *ret, struct mk_bytes quote,
+                           const uint8_t data[64], struct mk_fault *reterr)
+{
+    struct judging j = {.w = w, .now_s = mk_wall_ms(w->env) / 1000};
+
+    judge_next(w);
+    if (w->judge.busy)
+        return mk_fault(reterr, MK_EFULL, "the verifier is at work");
+    mk_buf_put(&j.quote, quote.p, quote.n);
+    memcpy(j.data, data, sizeof j.data);
+    judge_run_verify(&j);
+    mk_buf_done(&j.quote);
+    if (j.evidence.state != MK_EVIDENCE_GOOD)
+        return mk_fault(reterr, MK_EREFUSED, "%s", j.evidence.reason);
+    *ret = j.evidence.measured;
+    return 0;
+}
+
 void mk_witness_judge_queue(struct attested *a)
 {
     judge_enqueue(a);

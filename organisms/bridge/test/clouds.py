@@ -11,14 +11,15 @@ from tap import until
 
 REGIONS = {'aws': 'eu-central-1', 'gcp': 'europe-west4', 'azure': 'westeurope'}
 CREATE = {'aws': 'aws.RunInstances', 'gcp': 'gcp.insert', 'azure': 'azure.put_vm'}
+MRTD = '22' * 48
 MICROUSD_A_SECOND = 100  # of the mock's types
 
 
 def opens(m):
     """every stall has a card, with a quote where the bridge runs in a guest"""
     m.cloud = m.enter_context(Cloud())
-    m.apis = m.cloud.apis
-    m.open(m.cloud.backend('aws', m.folder, machines=60), m.cloud.backend('gcp', m.folder) + 'tdx = true\n',
+    m.apis, m.attest = m.cloud.apis, ('--attest', m.folder / 'emulator/attest.toml')
+    m.open(m.cloud.backend('aws', m.folder, machines=60), m.cloud.backend('gcp', m.folder) + f'tdx = true\nmr_td = ["{MRTD}"]\n',
            m.cloud.backend('azure', m.folder), m.metal(), m.metal(REGIONS['azure']), rest='8s',
            up=['--http', '--tdx-emulator', m.folder / 'emulator'])
     m.first_cards = until(lambda: len(cards := m.cards()) == 4 and cards, 'four cards')

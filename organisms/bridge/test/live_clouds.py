@@ -3,11 +3,12 @@
 
   live_clouds.py PROGRAM
 """
+import shutil
 from pathlib import Path
 
-from clouds import CREATE, REGIONS, keeps_secrets, leaves_nothing, made, opens, plant, rent
+from clouds import CREATE, MRTD, REGIONS, keeps_secrets, leaves_nothing, made, opens, plant, rent
 from cloud.server import THROTTLED
-from live_bed import run
+from live_bed import ask, run
 from market import main
 from tap import until
 
@@ -20,12 +21,34 @@ def logs_in(m):
     m.rentals = {}
     for kind in REGIONS:
         m.cloud.fail(CREATE[kind], THROTTLED[kind], 'untold')
-        rental = m.rentals[kind] = rent(m, kind, tdx=kind == 'gcp')
+        rental = m.rentals[kind] = rent(m, kind)
         assert rental.shell('id -u; cat /proc/1/comm').split()[-2:] == ['0', 'run']
         (instance,) = made(m, rental)
         limits = instance.machine.run('cd /run/coalition/*/; cat cpu/cpu.cfs_quota_us memory/memory.limit_in_bytes')
         assert limits.split() == ['50000', str(256 << 20)]
     assert m.cloud.calls['gcp.token'] == m.cloud.calls['azure.token'] == 2 and made(m, m.rentals['gcp'])[0].confidential
+
+
+def attests(m):
+    """a TDX workload is entered only after good quotes on the card and from the machine, with its mrtd and its grant"""
+    def quoting(emulator):
+        machine.run(f'ln -sfn {m.folder / emulator} /run/coalition/emulator')
+        return rental.shell('echo in', *m.attest)
+
+    ask('emulator', m.folder / 'foreign', '--mr-td', MRTD)
+    ask('emulator', shutil.copytree(m.folder / 'emulator', m.folder / 'measured'), '--mr-td', MRTD)
+    rental = rent(m, 'gcp', tdx=True, mrtd=MRTD)
+    assert 'needs --attest' in rental.shell()
+    assert "the card's quote" in rental.shell('true', '--attest', m.folder / 'foreign/attest.toml') and not made(m, rental)
+    assert 'tdx: the machine' in (said := rental.shell('true', *m.attest)), said
+    machine = made(m, rental)[0].machine
+    for emulator, words in ('foreign', "the machine's quote"), ('emulator', 'another mrtd'):
+        assert words in (said := quoting(emulator)), said
+    assert (said := quoting('measured')).splitlines()[-1] == 'in', said
+    machine.run(f'printf {"0" * 64} >/run/coalition/{rental.grant[:40]}/binding')
+    assert 'report data' in quoting('measured')
+    machine.run(f'SSH_ORIGINAL_COMMAND="kill 1" {m.runner} enter {rental.grant} </dev/null || true')
+    rental.closed('process 1')
 
 
 def sweeps(m):
@@ -56,7 +79,7 @@ def mends(m):
     for instance in instances:
         instance.tags.clear()
     until(lambda: all(len(i.tags) == 2 for i in instances), 'the running bridge to mark them too')
-    assert m.state()['places'][0]['clock_off_s'] > 1100 and m.log().count('receipt 1') == 3 and 'receipt 2' not in m.log()
+    assert m.state()['places'][0]['clock_off_s'] > 1100 and all(r.log().count('receipt') == 1 for r in m.rentals.values())
     m.cloud.skew = 0
 
 
@@ -97,4 +120,4 @@ def goes_elsewhere(m):
     until(lambda: not m.cards()[REGIONS['aws']]['declared_rates'], 'a card without room')
 
 
-main(opens, logs_in, sweeps, mends, revoked, ended_by_hand, goes_elsewhere, leaves_nothing, keeps_secrets)
+main(opens, logs_in, attests, sweeps, mends, revoked, ended_by_hand, goes_elsewhere, leaves_nothing, keeps_secrets)

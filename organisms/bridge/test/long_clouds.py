@@ -72,7 +72,7 @@ def capped(m):
     m.restart(cap=f'{m.state()["spent_day_microusd"] / 1e6 + 0.4:.6f}')
     m.all_open()
     for rental in rent(m, 'gcp', tdx=True, mrtd='11' * 48), rent(m, 'aws', duration='2h'):
-        assert 'without a login' in rental.shell() and not made(m, rental)
+        assert 'without a login' in rental.shell('true', *m.attest) and not made(m, rental)
     rental = rent(m, 'aws').enter()
     assert m.places() == ['capped'] * 6 + ['open'] * 2
     until(lambda: not m.cards()[REGIONS['gcp']]['declared_rates'], 'a card without room')
