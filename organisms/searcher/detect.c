@@ -4,6 +4,7 @@
  * the best exact gain so far is computed exactly, so rounding never changes the result. */
 #include "searcher/exact.h"
 
+#include <float.h> /* tidy: ok, for bounds only */
 #include <string.h>
 
 typedef double estimate; /* tidy: ok, for bounds only */
@@ -20,10 +21,15 @@ struct rough_pool {
     uint16_t next;               /* of the same token, or NONE */
 };
 
+struct rough_token {
+    uint16_t first; /* of its pools */
+    estimate lowest_ask, highest_bid;
+};
+
 struct search {
     const struct searcher_pool *pools;
-    struct rough_pool rough[SEARCHER_POOLS_MAX];
-    uint16_t tokens[SEARCHER_POOLS_MAX]; /* the first pool of each */
+    struct rough_pool *rough;
+    struct rough_token *tokens;
     size_t n_tokens;
     /* The first pass only ranks the bounds. A second is needed if the runner-up could still win. */
     bool ranking;
@@ -41,7 +47,8 @@ static estimate detect_estimate(mk_u128_d n)
     return (estimate)(int64_t)(n >> half) * (estimate)unit + (estimate)(int64_t)(n & (unit - 1));
 }
 
-static uint16_t *detect_bucket(const struct search *s, uint16_t *buckets,
+/** The token of pool p; it is added if it is new. */
+static struct rough_token *detect_token_of(struct search *s, uint16_t *buckets,
                                const struct searcher_pool *p)
 {
     uint64_t at;
@@ -49,9 +56,13 @@ static uint16_t *detect_bucket(const struct search *s, uint16_t *buckets,
     memcpy(&at, p->token + sizeof p->token - sizeof at, sizeof at);
     at = at * GOLDEN_RATIO >> (64 - BUCKET_BITS);
     while (buckets[at] != NONE &&
-           memcmp(s->pools[buckets[at]].token, p->token, sizeof p->token) != 0)
+           memcmp(s->pools[s->tokens[buckets[at]].first].token, p->token, sizeof p->token) != 0)
         at = (at + 1) % BUCKETS;
-    return &buckets[at];
+    if (buckets[at] == NONE) {
+        buckets[at] = (uint16_t)s->n_tokens++;
+        s->tokens[buckets[at]] = (struct rough_token){NONE, .lowest_ask = DBL_MAX};
+    }
+    return &s->tokens[buckets[at]];
 }
 
 static void detect_group(struct search *s, size_t n)
@@ -59,11 +70,10 @@ static void detect_group(struct search *s, size_t n)
     uint16_t buckets[BUCKETS];
 
     memset(buckets, UINT8_MAX, sizeof buckets);
-    s->n_tokens = 0;
     for (uint16_t i = 0; i < n; i++) {
         const struct searcher_pool *p = &s->pools[i];
         struct rough_pool *r = &s->rough[i];
-        uint16_t *first;
+        struct rough_token *t;
 
         if (!searcher_pool_is_usable(p))
             continue;
@@ -72,14 +82,11 @@ static void detect_group(struct search *s, size_t n)
         r->kept = (SEARCHER_BPS - p->fee_bps) * (1.0 / SEARCHER_BPS);
         r->ask = r->coin / (r->amount * r->kept);
         r->bid = r->ask * r->kept * r->kept * SLACK;
-        first = detect_bucket(s, buckets, p);
-        if (*first == NONE) {
-            r->next = NONE;
-            *first = s->tokens[s->n_tokens++] = i;
-        } else {
-            r->next = s->rough[*first].next;
-            s->rough[*first].next = i;
-        }
+        t = detect_token_of(s, buckets, p);
+        r->next = t->first;
+        t->first = i;
+        t->lowest_ask = r->ask < t->lowest_ask ? r->ask : t->lowest_ask;
+        t->highest_bid = r->bid > t->highest_bid ? r->bid : t->highest_bid;
     }
 }
 
@@ -135,21 +142,16 @@ static void detect_pair(struct search *s, uint16_t buy, uint16_t sell)
 }
 
 /** Visits the pairs of one token in which one pool bids more than the other asks. */
-static void detect_token(struct search *s, uint16_t first)
+static void detect_token(struct search *s, const struct rough_token *t)
 {
     const struct rough_pool *r = s->rough;
-    estimate lowest_ask = r[first].ask, highest_bid = r[first].bid;
     uint16_t buys[SEARCHER_POOLS_MAX], sells[SEARCHER_POOLS_MAX];
     size_t n_buys = 0, n_sells = 0;
 
-    for (uint16_t i = r[first].next; i != NONE; i = r[i].next) {
-        lowest_ask = r[i].ask < lowest_ask ? r[i].ask : lowest_ask;
-        highest_bid = r[i].bid > highest_bid ? r[i].bid : highest_bid;
-    }
-    for (uint16_t i = first; highest_bid > lowest_ask && i != NONE; i = r[i].next) {
-        if (r[i].ask < highest_bid)
+    for (uint16_t i = t->first; i != NONE; i = r[i].next) {
+        if (r[i].ask < t->highest_bid)
             buys[n_buys++] = i;
-        if (r[i].bid > lowest_ask)
+        if (r[i].bid > t->lowest_ask)
             sells[n_sells++] = i;
     }
     for (size_t i = 0; i < n_buys; i++) {
@@ -163,13 +165,17 @@ static void detect_token(struct search *s, uint16_t first)
 static void detect_pass(struct search *s, bool ranking)
 {
     s->ranking = ranking;
-    for (size_t i = 0; i < s->n_tokens; i++)
-        detect_token(s, s->tokens[i]);
+    for (size_t i = 0; i < s->n_tokens; i++) {
+        if (s->tokens[i].highest_bid > s->tokens[i].lowest_ask)
+            detect_token(s, &s->tokens[i]);
+    }
 }
 
 bool searcher_detect(struct searcher_trade *ret, const struct searcher_pool *pools, size_t n)
 {
-    struct search s = {pools, .needed = 1};
+    struct rough_pool rough[SEARCHER_POOLS_MAX];
+    struct rough_token tokens[SEARCHER_POOLS_MAX];
+    struct search s = {pools, rough, tokens, .needed = 1};
 
     detect_group(&s, n < SEARCHER_POOLS_MAX ? n : SEARCHER_POOLS_MAX);
     detect_pass(&s, /* ranking= */ true);

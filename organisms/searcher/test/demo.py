@@ -11,7 +11,7 @@ from story import Story
 
 
 def tell(text):
-    print(f'\n{text.rstrip()}\n', flush=True)
+    print(f'\n{text.rstrip()}', flush=True)
 
 
 no_machines = isolate(PROGRAM)

@@ -166,10 +166,11 @@ def other_block(m):
     def attempt():
         slot = standing_bid(m, bot)
         nonce = m.chain.rpc('eth_getTransactionCount', bot.address, 'latest')
-        with paused(m.trial.proposer):
-            m.trial.commit('atelier', 'candidates', slot)
-            m.reach(0.05, 0.5)
-            m.chain.rpc('evm_mine', int(m.genesis_s) + slot * m.slot_s - 1)
+        m.trial.stop_proposer()
+        until(lambda: m.slot() > slot, 'the end of the slot')
+        m.chain.rpc('evm_mine', int(m.genesis_s) + slot * m.slot_s)
+        m.trial.start_proposer()
+        m.trial.commit('atelier', 'candidates', slot)
         bot.expect(slot, 'Failed')
         return nonce
     nonce, slot = retried(attempt), bot.lands()

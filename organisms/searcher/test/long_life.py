@@ -85,7 +85,7 @@ def reputation(m):
     folder = os.path.dirname(judges)
     with Running(folder, organism(folder, 'skill', 'reputation', 'enrol = "curated"\nwindow = "1s"\nleast = 1')) as up:
         for stem, role in (judges, 'judge'), (forecasters, 'voice'):
-            ask('enrol', up.file, 'skill', stem + '.deployment', '--role', role, '--key', up.key)
+            ask('enrol', up.file, 'skill', stem + '.deployment', '--as', role, '--key', up.key)
 
         def skilled():
             status, out, _ = run('reputation', 'ranks', up.organism('skill'), '--json')

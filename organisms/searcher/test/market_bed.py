@@ -53,9 +53,7 @@ class Market(contextlib.ExitStack):
         self.trial = t = self.enter_context(Trial(self.folder, '--slot', f'{self.slot_s}s', '--payload', 512,
                                                   wallets=wallets, verbose=verbose))
         if not preset:
-            t.edit('zipnet', places=max(60, 2 * wallets))
-            for organism, parts in STAGES.items():
-                t.edit(organism, **{key: round(part * self.slot_s * 1000) for key, part in parts.items()})
+            self.make_room(wallets)
         self.chain, self.lattice, self.bots = t.chain, t.file, []
         self.deploy({'plain': (6, 0, False), **(kinds or {})})
         atelier = Path(t.dir, 'atelier.toml').read_text()
@@ -64,6 +62,14 @@ class Market(contextlib.ExitStack):
         self.start_lattice()
         self.callback(self.stop_bots)
         return self
+
+    def make_room(self, wallets):
+        t = self.trial
+        for organism, parts in STAGES.items():
+            set_keys(Path(t.dir, organism + '.toml'), **{key: round(part * self.slot_s * 1000) for key, part in parts.items()})
+        verbose, t.verbose = t.verbose, False
+        t.edit('zipnet', places=max(60, 2 * wallets))
+        t.verbose = verbose
 
     def start_lattice(self):
         self.trial.show('up', self.lattice, '&')
@@ -163,9 +169,8 @@ class Market(contextlib.ExitStack):
         draft.replace(self.price)
 
     def stop_bots(self):
-        with contextlib.ExitStack() as stack:
-            for bot in self.bots:
-                stack.callback(bot.stop)
+        for bot in self.bots:
+            bot.stop()
 
 
 class Process:
@@ -194,7 +199,7 @@ class Process:
         process, self.process = self.process, None
         if process:
             process.terminate()
-            assert process.wait(PATIENCE) == 0 and 'Sanitizer' not in self.said(), self.said()[-3000:]
+            assert process.wait(PATIENCE) == 0 and 'Sanitizer' not in self.said(), f'status {process.returncode}: {self.said()[-3000:]}'
 
     def said(self):
         return self.log.read_text()
