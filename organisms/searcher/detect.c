@@ -49,7 +49,7 @@ static estimate detect_estimate(mk_u128_d n)
 
 /** The token of pool p; it is added if it is new. */
 static struct rough_token *detect_token_of(struct search *s, uint16_t *buckets,
-                               const struct searcher_pool *p)
+                                           const struct searcher_pool *p)
 {
     uint64_t at;
 
