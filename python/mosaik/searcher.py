@@ -185,6 +185,12 @@ def _crosses(buy: Pool, sell: Pool) -> bool:
     return sell.coin * sell.kept_bps * buy.amount * buy.kept_bps > buy.coin * sell.amount * BPS**2
 
 
+def _greatest(trades: Iterable[Optional[Trade]]) -> Optional[Trade]:
+    gaining = [trade for trade in trades if trade and trade.gross > 0]
+    gaining.sort(key=lambda trade: (-trade.gross, trade.buy.address, trade.sell.address))
+    return gaining[0] if gaining else None
+
+
 def best(buy: Pool, sell: Pool) -> Optional[Trade]:
     """The best trade in this direction; None if none gains."""
     if not (buy.usable and sell.usable and _crosses(buy, sell)):
@@ -193,7 +199,7 @@ def best(buy: Pool, sell: Pool) -> Optional[Trade]:
     root = math.isqrt(invariant * buy.kept_bps * sell.coin * sell.amount * sell.kept_bps)
     level = (root * buy.amount - invariant * sell.amount * BPS) // (root + invariant * sell.kept_bps)
     trades = (Trade(buy, sell, t, buy.cost(t), sell.proceeds(t)) for t in range(max(level, 1), min(level + 2, buy.amount)))
-    return max((trade for trade in trades if trade.gross > 0), key=lambda trade: trade.gross, default=None)
+    return _greatest(trades)
 
 
 def detect(pools: Iterable[Pool]) -> Optional[Trade]:
@@ -210,7 +216,7 @@ def detect(pools: Iterable[Pool]) -> Optional[Trade]:
                 if not _crosses(buy, sell):
                     break
                 trades.append(best(buy, sell))
-    return min(filter(None, trades), key=lambda t: (-t.gross, t.buy.address, t.sell.address), default=None)
+    return _greatest(trades)
 
 
 class Policy:
@@ -267,7 +273,8 @@ def serve(policy: Policy) -> None:
 def run(node_file: Union[str, os.PathLike[str]], policy: Policy, program: str = 'coalition') -> None:
     """Runs the bot of a node file until it ends or Ctrl-C is pressed. CalledProcessError: it failed, and said why."""
     ours, theirs = socket.socketpair()
-    with ours, theirs, subprocess.Popen([program, 'searcher', 'run', node_file, '--policy', 'fd:0'], stdin=theirs) as bot:
+    command = [program, 'searcher', 'run', os.fspath(node_file), '--policy', 'fd:0']
+    with ours, theirs, subprocess.Popen(command, stdin=theirs.fileno()) as bot:
         theirs.close()
         # The bot ends when the socket closes.
         with contextlib.suppress(KeyboardInterrupt, ConnectionError), ours, ours.makefile('r') as views, \
