@@ -264,10 +264,14 @@ def _answer_all(policy: Policy, views: IO[str], answers: IO[str]) -> None:
 
 
 def serve(policy: Policy) -> None:
-    """Answers views on standard input, for `exec:` and for `backtest`. What the policy prints goes to standard error."""
+    """Answers views on standard input, for `exec:` and for `backtest`. What the policy prints goes to standard error.
+
+    An exception ends it: a backtest then fails, and a bot starts it again.
+    """
     answers = sys.stdout
     with contextlib.redirect_stdout(sys.stderr):
-        _answer_all(policy, sys.stdin, answers)
+        for line in sys.stdin:
+            print(json.dumps(_ask(policy, View(line))), file=answers, flush=True)
 
 
 def run(node_file: Union[str, os.PathLike[str]], policy: Policy, program: str = 'coalition') -> None:

@@ -55,6 +55,7 @@ def bad_lines():
             (line + '\n' + json.dumps({**BARE, 'base_fee': 1.5}), 'two-pools', 2, 'line 2: base_fee'),
             (json.dumps({**BARE, 'orders': [['00' * 32, [2]]]}), 'two-pools', 2, 'orders'),
             (json.dumps({**BARE, 'pools': BARE['pools'] * 513}), 'two-pools', 2, 'too many'),
+            (line, PYTHON.replace('searcher.TwoPools()', 'None'), 1, 'AttributeError'),
             (line, 'mine', 2, 'exec:COMMAND'), (line, 'exec:true', 1, 'gave no answer'),
             (line, '''exec:read view; echo '{"slot":4}' ''', 1, 'for slot 4')):
         p = decide(text, policy)
