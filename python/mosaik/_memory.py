@@ -5,6 +5,7 @@ be repeated, so after a crash it only has to finish whatever this state shows as
 """
 from __future__ import annotations
 
+import inspect
 import json
 import os
 import pathlib
@@ -27,7 +28,12 @@ def variant_of(params: dict[str, int]) -> str:
 
 
 def policy_of(factory: Callable[..., Policy], variant: str, seed: int) -> Policy:
-    policy = factory(**json.loads(variant))
+    params = json.loads(variant)
+    try:
+        inspect.signature(factory, follow_wrapped=False).bind(**params)
+    except TypeError as e:
+        raise ValueError(f'the policy does not fit `params` {variant} in [content] of agent.toml: {e}') from None
+    policy = factory(**params)
     policy.seed = seed
     return policy
 

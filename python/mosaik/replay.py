@@ -65,7 +65,9 @@ def main() -> int:
     args = parser.parse_args()
     try:
         ran = [e['policy'] for kind, e in events_of(args.home / JOURNAL) if kind == 'started']
-        alike, difference = replay(args.home, _load(args.policy or (ran and ran[-1]) or ''))
+        if not ran:
+            parser.error(f'{args.home / JOURNAL} records no start: no agent has lived there')
+        alike, difference = replay(args.home, _load(args.policy or ran[-1] or ''))
     except FileNotFoundError:
         parser.error(f'{args.home} has no {JOURNAL}: no agent has lived there')
     except (OSError, ValueError) as e:

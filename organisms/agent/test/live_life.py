@@ -9,11 +9,12 @@ import contextlib
 import functools
 import itertools
 import pathlib
+import subprocess
 import sys
 import time
 import unittest
 
-from life_bed import PROPHET, acts, events, scratch
+from life_bed import PROPHET, PYTHON_ENV, acts, events, scratch
 from live_bed import ROOT, ask, run
 from service_bed import Running, organism
 from tap import PATIENCE, play
@@ -158,7 +159,7 @@ async def drain(me, surface):
 
 @asynchronous
 async def mistakes(bed):
-    """mistakes in [life] are named"""
+    """mistakes in [life] and `params` are named"""
     for number, (life, complaint) in enumerate((
             ('patience = 0', r'agent.toml:\d+.*patience'), ('flor = 0.5', r'agent.toml:\d+.*flor'),
             ('burn = "1000"', 'burn is ambiguous'),
@@ -166,6 +167,12 @@ async def mistakes(bed):
         with raises((ValueError, mosaik.MosaikError), complaint):
             async with bed.agent(home=bed.home(f'wrong{number}', life)) as me:
                 await me.live(Steady)
+    home = bed.home('unfit')
+    with raises(ValueError, '`params`.*agent.toml.*dry'):
+        async with bed.agent(home=home) as me:
+            await me.live(lambda wet, dry: Steady(wet))
+    replayed = subprocess.run([sys.executable, '-m', 'mosaik.replay', home], env=PYTHON_ENV, capture_output=True, text=True)
+    assert replayed.returncode == 2 and 'no agent has lived there' in replayed.stderr, replayed
 
 
 @asynchronous
