@@ -64,6 +64,11 @@ static int explain_fetch(struct explanation *x, uint64_t seq, struct mk_fault *r
     int rv = mk_query_wait(x->bond, &newest, MK_BYTES(x->stream.name, strlen(x->stream.name)),
                            MK_READ_LINEAR, coa_tool_left_ms(t), &t->arena, reterr);
 
+    if (rv == MK_ENOTFOUND)
+        return mk_fault(reterr, rv,
+                        "no tick of %s yet; if none comes, a member's log says which sources fail "
+                        "(under `coalition up`: DIR/MEMBER/log)",
+                        x->stream.name);
     if (rv != 0 || (rv = mk_decode(&x->tick, &price_tick_type, newest.answer, NULL, reterr)) != 0)
         return rv;
     if (seq > x->tick.seq)

@@ -56,4 +56,10 @@ def attested(folder):
         assert status != 0 and not out, said
 
 
-main(committee, attested)
+def silent(folder):
+    """without a tick, `explain` points to the members' logs"""
+    with Running(folder, oracle_file(folder, pair([{'command': 'false'}]))) as up:
+        refused(1, "a member's log", 'oracle', 'explain', up.organism('prices'), PAIR, '--timeout', PATIENCE)
+
+
+main(committee, attested, silent)
