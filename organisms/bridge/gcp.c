@@ -3,6 +3,7 @@
 #include "bridge/backend.h"
 #include "sources/json.h"
 
+#include <mosaik/text.h>
 #include <mosaik/base64.h>
 
 #include <inttypes.h>
@@ -20,8 +21,8 @@ static const struct bridge_step gcp_wait, gcp_get, gcp_mark, gcp_wait_deleted;
 
 static bool gcp_login(struct bridge_site *s, struct mk_str file)
 {
-    const size_t bom = bridge_begins(file, "\xef\xbb\xbf") ? 3 : 0;
-    json_t *account = json_loadb(file.p + bom, file.n - bom, 0, NULL);
+    const struct mk_bytes text = mk_without_bom(MK_BYTES(file.p, file.n));
+    json_t *account = json_loadb((const char *)text.p, text.n, 0, NULL);
     const char *email = bridge_json_at(account, "/client_email");
     const char *key = bridge_json_at(account, "/private_key");
     struct mk_buf trial = {0};

@@ -2,10 +2,10 @@
  */
 #include "broker/commands.h"
 
+#include <mosaik/text.h>
 #include <string.h>
 
 #define PATIENCE_S 120u
-#define BOM "\xef\xbb\xbf"
 
 MK_OPTION_DECLARE(broker_opt_text, mk_text)
 MK_OPTION_DEFINE(broker_opt_text, mk_text)
@@ -140,8 +140,7 @@ int broker_command_ask(struct coa_tool *t)
     broker_forbid_core_files();
     if (status == 0 && mk_str_is(a.text, "-")) {
         status = coa_tool_read(t, "-", false, &input);
-        if (input.n >= strlen(BOM) && memcmp(input.p, BOM, strlen(BOM)) == 0)
-            input = MK_BYTES(input.p + strlen(BOM), input.n - strlen(BOM));
+        input = mk_without_bom(input);
         while (input.n > 0 && (input.p[input.n - 1] == '\n' || input.p[input.n - 1] == '\r'))
             input.n--;
         a.text = (struct mk_str){(const char *)input.p, input.n};

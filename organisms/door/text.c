@@ -1,6 +1,7 @@
 /* text.c - see text.h. */
 #include "door/text.h"
 
+#include <mosaik/text.h>
 #include <mosaik/base64.h>
 
 #include <ctype.h>
@@ -66,10 +67,7 @@ json_t *door_base64url(struct mk_bytes b)
 
 json_t *door_parse(struct mk_bytes text)
 {
-    const struct mk_str mark = MK_STR("\xef\xbb\xbf");
-
-    if (text.n >= mark.n && memcmp(text.p, mark.p, mark.n) == 0)
-        text = MK_BYTES(text.p + mark.n, text.n - mark.n);
+    text = mk_without_bom(text);
     return json_loadb((const char *)text.p, text.n,
                       JSON_DECODE_ANY | JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
 }

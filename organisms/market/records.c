@@ -4,11 +4,10 @@
 
 #include "society/options.h"
 
+#include <mosaik/text.h>
 #include <jansson.h>
 #include <mosaik/feed.h>
 #include <string.h>
-
-#define UTF8_BOM "\xef\xbb\xbf"
 
 #define VERDICT_TABLE(F, S) \
     F(S, mk_id, lot)        \
@@ -151,11 +150,9 @@ static int records_check_file(struct coa_tool *t, const char *path)
 
     if (status != 0)
         return status;
+    bytes = mk_without_bom(bytes);
     text = bytes.n > 0 ? (struct mk_str){(const char *)bytes.p, bytes.n} : MK_STR("");
-    records_skip(&text,
-                 text.n >= strlen(UTF8_BOM) && memcmp(text.p, UTF8_BOM, strlen(UTF8_BOM)) == 0
-                     ? strlen(UTF8_BOM)
-                     : 0);
+    records_skip(&text, 0);
     if (text.n == 0)
         return coa_tool_error(t, MK_EMALFORMED,
                               "%s holds no record; `coalition market records` prints them", path);

@@ -3,6 +3,7 @@
  * A file that cannot be opened is never replaced: the member reports it and tries again. */
 #include "signer/driver.h"
 
+#include <mosaik/text.h>
 #include <inttypes.h>
 #include <mosaik/files.h>
 #include <string.h>
@@ -111,11 +112,12 @@ static void vault_password_end(struct mk_process *p, int status)
 
 struct mk_bytes signer_password_of(struct mk_bytes text)
 {
-    size_t from = text.n >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0, to = from;
+    size_t n = 0;
 
-    while (to < text.n && text.p[to] != '\r' && text.p[to] != '\n')
-        to++;
-    return to == from ? MK_BYTES("", 0) : MK_BYTES(text.p + from, to - from);
+    text = mk_without_bom(text);
+    while (n < text.n && text.p[n] != '\r' && text.p[n] != '\n')
+        n++;
+    return n == 0 ? MK_BYTES("", 0) : MK_BYTES(text.p, n);
 }
 
 /* Reads how the file is locked, or decides it for a new one. */

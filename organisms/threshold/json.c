@@ -1,13 +1,15 @@
 /* json.c - see json.h. */
 #include "threshold/json.h"
 
+#include <mosaik/text.h>
 #include <ctype.h>
 #include <string.h>
 
 struct mk_str threshold_trim(struct mk_bytes text)
 {
-    size_t from = text.n >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    size_t from = 0;
 
+    text = mk_without_bom(text);
     while (from < text.n && isspace(text.p[from]))
         from++;
     while (from < text.n && isspace(text.p[text.n - 1]))

@@ -1,6 +1,7 @@
 /* text.c - the line formats that carry no signature of their own: checkpoints and proofs. */
 #include "tlog/tlog.h"
 
+#include <mosaik/text.h>
 #include <inttypes.h>
 #include <mosaik/base64.h>
 #include <string.h>
@@ -58,9 +59,10 @@ int tlog_bytes_parse(struct mk_bytes *ret, struct mk_str text, struct mk_arena *
 struct mk_str tlog_text_clean(struct mk_bytes file, struct mk_arena *a)
 {
     char *text = mk_arena_take(a, file.n + 1);
-    size_t n = 0, start = file.n >= 3 && memcmp(file.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    size_t n = 0;
 
-    for (size_t i = start; i < file.n; i++) {
+    file = mk_without_bom(file);
+    for (size_t i = 0; i < file.n; i++) {
         if (file.p[i] != '\r')
             text[n++] = (char)file.p[i];
         else if (i + 1 == file.n || file.p[i + 1] != '\n')

@@ -1,6 +1,7 @@
 /* cmd_check.c - `coalition check WHAT ...`: the table of checks, and what they share. */
 #include "check.h"
 
+#include <mosaik/text.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -53,9 +54,8 @@ int cmd_check(int argc, char **argv)
 /* Is it hex as tools print it: in lines or groups, perhaps after a byte order mark and 0x? */
 static bool check_hex_digits(struct mk_buf *digits, struct mk_bytes text)
 {
-    size_t i = text.n >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-
-    for (; i < text.n; i++) {
+    text = mk_without_bom(text);
+    for (size_t i = 0; i < text.n; i++) {
         if (isxdigit(text.p[i]))
             mk_buf_put_u8(digits, text.p[i]);
         else if (tolower(text.p[i]) == 'x' && digits->n == 1 && text.p[i - 1] == '0')

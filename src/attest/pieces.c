@@ -6,8 +6,8 @@
 #include "attest/pieces.h"
 
 #include "attest/pem.h"
-#include "base/utf8.h"
 
+#include <mosaik/text.h>
 #include <ctype.h>
 #include <jansson.h>
 #include <mosaik/attest.h>

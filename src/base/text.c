@@ -1,6 +1,7 @@
 /* text.c - slices compared, hex, UTF-8. */
 #include "base/utf8.h"
 
+#include <mosaik/text.h>
 #include <mosaik/error.h>
 
 #include <string.h>

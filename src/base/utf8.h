@@ -6,7 +6,5 @@
 
 /** The length of the well-formed sequence at p (Unicode, table 3-7), or 0; n is at least 1. */
 size_t mk_utf8_sequence(const uint8_t *p, size_t n);
-/** A file's text without the byte order mark that some editors put first. */
-struct mk_bytes mk_without_bom(struct mk_bytes text);
 
 #endif

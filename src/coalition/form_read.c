@@ -9,6 +9,7 @@
 #include "codec/scalar.h"
 #include "coalition/form_number.h"
 
+#include <mosaik/text.h>
 #include <coalition/section.h>
 
 #include <ctype.h>
@@ -621,7 +622,7 @@ int coa_read(void *ret, const struct coa_form *f, const char *file, struct mk_st
     struct reader r = {.file = file, .arena = a, .reterr = reterr};
     struct mk_bytes bytes = MK_BYTES(text.p, text.n);
     struct coa_tree root = {0};
-    size_t blank = text.n >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    size_t blank = text.n - mk_without_bom(bytes).n;
     int rv;
 
     while (blank < text.n && strchr(" \t\r\n", text.p[blank]) != NULL && text.p[blank] != '\0')

@@ -3,9 +3,9 @@
  * A key is of one kind and knows the algorithms that it may serve; the kinds share no
  * algorithm. So when a token says HS256 and the set holds somebody's public key, no key
  * fits, whatever bytes that key has. */
+#include <mosaik/text.h>
 #include <mosaik/jwt.h>
 
-#include "base/utf8.h"
 #include <mosaik/base64.h>
 #include "crypto/ecdsa.h"
 #include "crypto/rsa.h"
