@@ -37,9 +37,9 @@ struct mk_successor {
     struct mk_machine *machine; /* both are taken, also on failure */
     struct mk_driver *driver;
 };
-/** Founds it in this member's node, or resumes it, with the same label, stable id, ACL and
- * operator. This component's label gets the suffix. Call it from a task or timer, after each start
- * of the node. MK_EEXISTS: the node runs it already; else it fails as mk_node_add(). */
+/** Founds the successor in this member's node, or resumes it, with the same label, stable id, ACL
+ * and operator. This component's label gets the suffix. Call it from a task or timer, after each
+ * start of the node. MK_EEXISTS: the node runs it already; else it fails as mk_node_add(). */
 int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, const char *suffix,
                           struct mk_fault *reterr);
 

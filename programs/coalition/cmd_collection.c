@@ -1,8 +1,8 @@
 /* cmd_collection.c - `coalition collection get|list|watch|write FILE COMPONENT SHAPE NAME ...`: a
  * collection of any shape, for operators.
  *
- * One entry is read with a proof, as `map get` is, but for a Vec's element: its identity in the
- * store is a label, not its index, so what stands at an index is read from a verified copy of the
+ * One entry is read with a proof, as `map get` is, except for a Vec's element: its identity in the
+ * store is a label, not its index, so the element at an index is read from a verified copy of the
  * whole (docs/decisions.md). */
 #include "agent.h"
 #include "collection.h"
@@ -246,7 +246,7 @@ static int collection_get_proven(struct agent *a, struct mk_bond *bond,
                          "KEY", &a->arena);
     if (rv != 0)
         return rv;
-    if (spec->kind == MK_SURFACE_QUEUE) /* with the priority, which stands before the value */
+    if (spec->kind == MK_SURFACE_QUEUE) /* with the priority, which comes before the value */
         rv = mk_map_lookup_wait(bond, spec, key, in->reach.max_age_ms, left_until(in->deadline),
                                 &value, &a->arena, &fault);
     else

@@ -14,7 +14,7 @@
 
 extern const char *const starter_files[][2]; /* made by tools/embed */
 
-/** What stands in a template for "vote-board", "vote_board", "VOTE_BOARD" and "VoteBoard". */
+/** A template's placeholders for "vote-board", "vote_board", "VOTE_BOARD" and "VoteBoard". */
 enum { AS_TYPE, AS_SYMBOL, AS_MACRO, AS_CAMEL, SPELLINGS };
 static const char *const marks[SPELLINGS] = {"%type%", "%name%", "%NAME%", "%Name%"};
 

@@ -177,8 +177,7 @@ static int stream_tail_committee(const struct input *in)
     return rv;
 }
 
-/* --- a producer's ------------------------------------------------------------------------------
- */
+/* --- a producer's ---------------------------------------------------------------------------- */
 
 struct direct {
     const struct input *in;

@@ -1,7 +1,8 @@
 /* service_commands.c - see service_commands.h.
  *
- * Options may stand before a verb (`atlas --json list`), so the line is parsed with the options of
- * every command that its first words leave possible, and is then held to the one that it names. */
+ * Options may come before a verb (`atlas --json list`), so the line is parsed with the options of
+ * every command that its first words leave possible, and is then checked against the one that it
+ * names. */
 #include "service_commands.h"
 #include "program.h"
 
@@ -36,8 +37,7 @@ struct parser {
     struct service_call call;
 };
 
-/* --- names -------------------------------------------------------------------------------------
- */
+/* --- names ----------------------------------------------------------------------------------- */
 
 /** Every command once, though several services may list it; ends with NULL. */
 static const struct coa_command **commands_all(struct mk_arena *a)
@@ -125,8 +125,7 @@ void service_commands_list(void)
     mk_arena_done(&a);
 }
 
-/* --- options -----------------------------------------------------------------------------------
- */
+/* --- options --------------------------------------------------------------------------------- */
 
 static const struct cli_option *option_find(const struct cli_option *o, const char *name,
                                             char letter)
@@ -236,8 +235,7 @@ static int parser_options(struct parser *p)
     return 0;
 }
 
-/* --- the command line --------------------------------------------------------------------------
- */
+/* --- the command line ------------------------------------------------------------------------ */
 
 /** Sets the command that the words name, and returns how many words its name has. */
 static unsigned parser_choose(struct parser *p)

@@ -10,7 +10,7 @@
  *   up_tickets.c  tickets for the members and the operator, where the file ships an issuer
  *   up_dir.c      whose directory it is; one that is there already is taken over
  *   up_advice.c   what to type next
- *   up_members.c  the processes, and what is said of them */
+ *   up_members.c  the processes, and reports on them */
 #ifndef PROGRAMS_UP_H
 #define PROGRAMS_UP_H
 

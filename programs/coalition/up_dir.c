@@ -1,4 +1,4 @@
-/* up_dir.c - the directory of `coalition up`: whose it is, and one that is there already.
+/* up_dir.c - the directory of `coalition up`: claiming it, and reusing an existing one.
  *
  * It belongs to one fingerprint for ever, and to one `up` at a time: a second one would start the
  * same members over and over. */

@@ -35,8 +35,7 @@ const char *up_node_file(struct up *u, const char *node, const char *file)
     return mk_arena_printf(&u->arena, "%s/%s/%s", u->dir, node, file);
 }
 
-/* --- the plan ----------------------------------------------------------------------------------
- */
+/* --- the plan -------------------------------------------------------------------------------- */
 
 static bool nodes_port_is_planned(const struct up *u, uint16_t port)
 {
@@ -153,8 +152,7 @@ void up_forget_plan(struct up *u)
         mk_key_done(&u->places->key);
 }
 
-/* --- node files --------------------------------------------------------------------------------
- */
+/* --- node files ------------------------------------------------------------------------------ */
 
 static void node_end_component(struct mk_buf *b, const char *settings)
 {
@@ -278,8 +276,7 @@ int up_write_nodes(struct up *u)
     return status;
 }
 
-/* --- a directory that is there ------------------------------------------------------------------
- */
+/* --- a directory that is there --------------------------------------------------------------- */
 
 /** The node in which a place runs. */
 static const char *nodes_place_home(struct up *u, const char *name)

@@ -69,8 +69,7 @@ static void operator_mentions_find(struct up *u, struct part *by, const struct m
     }
 }
 
-/* --- operators ---------------------------------------------------------------------------------
- */
+/* --- operators ------------------------------------------------------------------------------- */
 
 static const char *operator_path(struct up *u, const struct part *p)
 {
@@ -106,8 +105,7 @@ int up_save_operators(struct up *u)
     return status;
 }
 
-/* --- contents ----------------------------------------------------------------------------------
- */
+/* --- contents -------------------------------------------------------------------------------- */
 
 /** Takes the changed content through its text, which sorts and checks it again. */
 static int operator_content_renew(struct part *p)

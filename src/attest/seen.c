@@ -1,6 +1,6 @@
 /* seen.c - the newest that was ever seen of each document: its issue date and, of signed JSON, its
  * tcbEvaluationDataNumber. Documents are kept in memory alone; this outlives the process, so that
- * whoever writes into the collateral's directory cannot go back over a restart either.
+ * someone with write access to the collateral's directory cannot roll it back across a restart.
  *
  * Its bytes: a version, the root's id, a count, then kind, key, date and number of each, ascending.
  */

@@ -1,9 +1,9 @@
 /* tcb_parse.c - reads TCB infos and QE identities; see tcb.h.
  *
  * The documents are Intel's and their signature has been verified, or will be before anything
- * is read out of them; what is not understood is skipped, what is needed must be there in the
- * right form. A component's svn is a byte: of a greater number the low eight bits count, as in
- * Intel's own library. */
+ * is read out of them; unknown fields are skipped, and required ones must be present and well
+ * formed. A component's svn is a byte: of a greater number the low eight bits count, as in Intel's
+ * own library. */
 #include "attest/dates.h"
 #include "attest/tcb.h"
 

@@ -1,11 +1,11 @@
-/* change.c - what a leader is asked to do: submit, change the configuration, go.
+/* change.c - what a leader is asked to do: submit, change the configuration, hand over.
  *
  * Fault 4: a server whose own configuration does not list it as a voter refuses its
  * vote. After quick changes enough servers can be in that state to make elections
  * impossible. So a change waits until every voter of the new configuration holds
  * the present one, durably, and nearly all of the log: all but NEARLY entries, or what
  * there was a heartbeat ago, since under load the last entries are always on their way.
- * Who is to be promoted must hold the latter: it has then caught up with everything that
+ * A server that is to be promoted must hold the latter: it has then caught up with everything that
  * was committed before it was let in. */
 #include "base/assert.h"
 #include "consensus/core.h"

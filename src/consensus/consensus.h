@@ -9,8 +9,8 @@
  *   mk_consensus_effects(): what to persist, send, fetch, apply; when to call again
  *
  * Pure: no clock, no I/O, no logging, no randomness but the seed. The owner (a
- * group) calls inputs, then once a turn mk_consensus_effects(), and carries out
- * what it says IN THIS ORDER:
+ * group) calls inputs, then once per turn mk_consensus_effects(), and carries out what it says IN
+ * THIS ORDER:
  *
  *   1. fx.meta: append (term, vote) to the store.
  *   2. fx.persist_from: append the entries persist_from..persist_last to the store;
@@ -26,7 +26,7 @@
  *   6. fx.deadline_ms: call mk_consensus_timeout() then.
  *
  * When a batch of the store is durable: mk_consensus_persisted() with the last
- * (index, term) that was in it. An entry replaced meanwhile is told by its term.
+ * (index, term) that was in it. An entry replaced meanwhile is recognised by its term.
  *
  * Server ids are the random 64-bit Raft ids of spec/committees.md; 0 is nobody.
  * Times are milliseconds of the owner's monotonic clock. */
@@ -270,10 +270,9 @@ void mk_consensus_wake(struct mk_consensus *c, uint64_t now_ms);
  * snapshot's) would be; handle empty. MK_ENOTFOUND. */
 int mk_consensus_describe(const struct mk_consensus *c, struct mk_snapshot_meta *ret,
                           uint64_t index);
-/** The snapshot is durable: the log before it goes, but for `trailing` entries, kept
- * for followers that are a little behind. MK_EINVALID: not newer than the last,
- * not committed, or an install is under way. mk_consensus_first() tells the store
- * what may go. */
+/** The snapshot is durable: the log before it is dropped, except for `trailing` entries, kept for
+ * followers that are a little behind. MK_EINVALID: not newer than the last, not committed, or an
+ * install is under way. mk_consensus_first() tells the store what may go. */
 int mk_consensus_compact(struct mk_consensus *c, const struct mk_snapshot_meta *m,
                          unsigned trailing, uint64_t now_ms);
 int mk_consensus_fetched(struct mk_consensus *c, uint64_t index, uint64_t now_ms);
@@ -342,8 +341,8 @@ struct mk_consensus_short {
     uint64_t id;       /* 0: none */
     uint64_t had, has; /* the last entry: acknowledged, and now */
 };
-/** Leader only; told once. A member is believed to be short when it has said so to every question
- * for an election timeout, so what only came late is not taken for it. */
+/** Leader only; reported once. A member counts as short when all its answers for an election
+ * timeout have said so, which rules out answers that were only late. */
 bool mk_consensus_short(struct mk_consensus *c, struct mk_consensus_short *ret);
 /** Lent until the next input; NULL when not in memory. */
 const struct mk_entry *mk_consensus_entry(const struct mk_consensus *c, uint64_t index);

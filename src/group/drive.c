@@ -226,8 +226,7 @@ static void drive_persist_done(struct mk_store_wait *w, int status)
     mk_pending_persisted(g, index);
 }
 
-/* --- effects -----------------------------------------------------------------------------------
- */
+/* --- effects --------------------------------------------------------------------------------- */
 
 /* A planted bug: what is in the store already stays as it is there. */
 static bool drive_is_stored(struct mk_group *g, uint64_t index)

@@ -6,9 +6,9 @@
  *            with an empty log; it waits until it is given a seat (reseat.c)
  *
  * Storing: index 1 the configuration of the Raft ids, index 2 the Founding, both of
- * term 1, and the Founding as a fact, so that it can be given to whoever asks when the
- * log's beginning has gone into a snapshot. Consensus starts when that is durable; only
- * then does the founder send it. A blank member's hello is its asking.
+ * term 1, and the Founding as a fact, so that it can be given to a member that asks when the log's
+ * beginning has gone into a snapshot. Consensus starts when that is durable; only then does the
+ * founder send it. A blank member's hello counts as such a request.
  *
  * Failure modes: the founder dies before it stored: nothing happened. It dies after
  * some have it: they found the group with a majority of it, and give it to the rest.
@@ -147,7 +147,7 @@ static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
     return rv;
 }
 
-/* News for who knows us as blank. */
+/* Updates the peers that still know us as blank. */
 static void found_tell_founded(struct mk_group *g)
 {
     for (unsigned i = 0; i < g->members.n; i++) {
@@ -270,8 +270,7 @@ void mk_found_turn(struct mk_group *g)
     }
 }
 
-/* --- the others ---------------------------------------------------------------------------------
- */
+/* --- the others ------------------------------------------------------------------------------ */
 
 /* Everything but the raft_ids must equal our own files. */
 static bool found_as_planned(const struct mk_group *g, const struct mk_founding *f)
@@ -290,7 +289,7 @@ static bool found_as_planned(const struct mk_group *g, const struct mk_founding 
            found_distinct(f->raft_ids.v, f->raft_ids.n);
 }
 
-/* Has it our present id for us? Where later rosters are proven the group was founded long ago, and
+/* Does it list our present id? Where later rosters are proven the group was founded long ago, and
  * nothing that we are told begins a log of our own: it comes from the others. */
 static bool found_is_seated(const struct mk_group *g, const struct mk_founding *f)
 {

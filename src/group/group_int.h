@@ -183,7 +183,7 @@ void mk_waiters_forget(struct mk_group *g, struct mk_list *owner);
  * MK_EFULL, MK_ELIMIT: w is still the caller's. */
 int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
                    uint64_t number, struct mk_bytes command, struct mk_waiter *w);
-/** A command was applied (or found applied): whoever waits is answered. */
+/** A command was applied (or found applied): answers its waiters. */
 void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
                        uint64_t number, struct mk_bytes outcome);
 /** The leader answered a forwarded one. */
@@ -193,9 +193,9 @@ void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
 void mk_pending_routes_changed(struct mk_group *g);
 /** Proposes what is queued; part of the turn. */
 void mk_pending_turn(struct mk_group *g);
-void mk_pending_old(struct mk_group *g); /* what waits long is told why; part of the turn */
+void mk_pending_old(struct mk_group *g); /* explains long waits; part of the turn */
 void mk_pending_persisted(struct mk_group *g, uint64_t index);
-void mk_pending_fail(struct mk_group *g); /* the member has failed: whoever waits is told */
+void mk_pending_fail(struct mk_group *g); /* the member has failed: notifies all waiters */
 void mk_pending_init(struct mk_group *g);
 void mk_pending_close(struct mk_group *g);
 uint64_t mk_pending_deadline(const struct mk_group *g);
@@ -241,8 +241,7 @@ void mk_query_close(struct mk_group *g);
 void mk_query_turn(struct mk_group *g);
 uint64_t mk_query_deadline(const struct mk_group *g);
 
-/* --- heads --------------------------------------------------------------------------------------
- */
+/* --- heads ----------------------------------------------------------------------------------- */
 
 struct mk_kept_signature {
     bool have, verified;
@@ -252,7 +251,7 @@ struct mk_kept_signature {
 
 void mk_overdue_open(struct mk_group *g);
 void mk_overdue_close(struct mk_group *g);
-/** Nothing that is there now waits: it came with a snapshot, or by an earlier life. */
+/** No present commit counts as waiting: it came with a snapshot, or from an earlier run. */
 void mk_overdue_forget(struct mk_group *g);
 /** Entries were applied in this turn. */
 void mk_overdue_applied(struct mk_group *g);
@@ -304,7 +303,7 @@ void mk_reseat_init(struct mk_group *g);
 void mk_reseat_open(struct mk_group *g); /* what is durable of rosters */
 /** The state's roster or seats changed, or it was replaced as a whole. */
 void mk_reseat_applied(struct mk_group *g);
-/** An entry that others wait for was applied: they are told, once it is durable. */
+/** An entry that others wait for was applied: they are notified once it is durable. */
 void mk_reseat_say(struct mk_group *g);
 void mk_reseat_greet(struct mk_group *g, struct mk_member *m);
 void mk_reseat_received(struct mk_group *g, struct mk_member *m, uint64_t index);
@@ -319,7 +318,7 @@ void mk_reseat_turn(struct mk_group *g);
 void mk_reseat_look(struct mk_group *g);
 uint64_t mk_reseat_deadline(const struct mk_group *g);
 void mk_reseat_close(struct mk_group *g);
-/** A change was certified: whoever does not know it is given it. */
+/** A change was certified: sends it to the peers that lack it. */
 void mk_reseat_certified(struct mk_group *g);
 uint64_t mk_reseat_epoch(const struct mk_group *g); /* the newest that is known here */
 /** Up, but not with the Raft id of its seat. */
@@ -350,8 +349,7 @@ void mk_epoch_greet(struct mk_group *g, struct mk_member *m);
 void mk_epoch_received(struct mk_group *g, struct mk_member *m,
                        const struct mk_change_signature *s);
 
-/* --- versions --------------------------------------------------------------------------------
- */
+/* --- versions -------------------------------------------------------------------------------- */
 
 void mk_level_turn(struct mk_group *g); /* as leader: the next protocol, when all know it */
 uint64_t mk_level_deadline(const struct mk_group *g);
@@ -363,8 +361,7 @@ unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t new
 void mk_level_beyond(struct mk_group *g, uint16_t level);
 void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce);
 
-/* --- the rest
- * -------------------------------------------------------------------------------------- */
+/* --- the rest -------------------------------------------------------------------------------- */
 
 void mk_found_open(struct mk_group *g);
 void mk_found_turn(struct mk_group *g);
@@ -423,7 +420,7 @@ void mk_time_received(struct mk_group *g, struct mk_member *m, const struct mk_a
 void mk_time_applied(struct mk_group *g);
 uint64_t mk_time_deadline(const struct mk_group *g);
 
-/** Stored bytes are not what they were: file and place. It is told; who calls does what helps. */
+/** Reports damaged stored bytes, with file and position. The repair is up to the caller. */
 void mk_group_damaged(struct mk_group *g, const char *what);
 /* mend.c */
 /** Opens as damaged: nothing that is stored is used. */

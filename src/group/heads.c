@@ -4,14 +4,14 @@
  *   signatures of others, kept unverified --> enough for a majority of one of our own
  *   heads? --> verify as many as are needed --> certificate
  *
- * A signature costs 18 us to make and 49 us to verify, so: one a batch and surface, off
- * the latency path; verified only when somebody waits for a certificate (a reader, a
- * client's step two, the status) and only up to the majority. After a restart old marks
- * are passed over: of the entries that were in the log already only the newest head is
- * signed. What we sign follows from the committed log, so signing it twice is harmless.
+ * A signature costs 18 us to make and 49 us to verify, so: one per batch and surface, off the
+ * latency path; verified only when somebody waits for a certificate (a reader, a client's step two,
+ * the status) and only up to the majority. After a restart old marks are passed over: of the
+ * entries that were in the log already only the newest head is signed. What we sign follows from
+ * the committed log, so signing it twice is harmless.
  *
- * Of each member the newest few signatures a surface are kept: bounded, whatever it
- * sends. Only heads that we computed ourselves become certificates here.
+ * Of each member the newest few signatures per surface are kept: bounded, whatever it sends. Only
+ * heads that we computed ourselves become certificates here.
  *
  * A signature over another commit or state at an index that we know is verified at
  * once. It is kept beside ours as proof; its signer is dropped. Once a majority signed
@@ -501,8 +501,7 @@ void mk_heads_slot_free(struct mk_group *g, unsigned member)
             heads_kept_of(g, i, member, k)->have = false;
 }
 
-/* --- receiving ----------------------------------------------------------------------------------
- */
+/* --- receiving ------------------------------------------------------------------------------- */
 
 static int heads_surface_of(struct mk_group *g, const struct mk_head *h)
 {
@@ -538,8 +537,7 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
     }
 }
 
-/* --- open, close
- * ------------------------------------------------------------------------------------ */
+/* --- open, close ----------------------------------------------------------------------------- */
 
 void mk_heads_open(struct mk_group *g)
 {

@@ -9,8 +9,8 @@
  *
  * Failure modes: a refusal (by a clause, another deployment, another machine) is kept
  * with its text for the status, and tried again every 2 s at most while the link lives. A
- * member whose messages pile up is dropped and greeted anew: consensus repeats what
- * was lost, commands find their way anew. */
+ * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
+ * commands are routed again. */
 #include "group/beat.h"
 #include "group/group_int.h"
 #include "group/written.h"
@@ -266,15 +266,15 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
         mk_reseat_learn(g, &msg->u.changed, NULL); /* or known already, or not the next one */
         break;
     case mk_member_message_Propose:
-        mk_group_propose(g, &msg->u.propose, NULL); /* who asked sees what becomes of it */
+        mk_group_propose(g, &msg->u.propose, NULL); /* the requester watches the result */
         break;
     case mk_member_message_Check:
         if (mk_group_leads(g))
-            mk_group_check(g, msg->u.check.nonce, NULL); /* who asked sees what becomes of it */
+            mk_group_check(g, msg->u.check.nonce, NULL); /* the requester watches the result */
         break;
     case mk_member_message_Retire:
         if (mk_group_leads(g))
-            mk_group_retire(g, &msg->u.retire, NULL); /* who asked sees what becomes of it */
+            mk_group_retire(g, &msg->u.retire, NULL); /* the requester watches the result */
         break;
     case mk_member_message_Transfer:
         if (mk_group_leads(g))

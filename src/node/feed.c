@@ -5,9 +5,9 @@
  * the member keeps the rest in its history.
  *
  * The cursor is that of the user, not of the link: it moves when an item is handed out. Before the
- * first it is where the member began, once a certificate has shown that this is a place. What was
- * lost is told with the next item, so a cursor saved before that is one before the loss, and
- * whoever goes on there is told again. */
+ * first it is where the member began, once a certificate has shown that this is a place. A loss is
+ * reported with the next item, so a cursor saved earlier lies before the loss, and a feed that
+ * resumes there reports it again. */
 #include "node/feed.h"
 
 #include <stdio.h>

@@ -116,7 +116,7 @@ int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, co
     mk_node_list(h);
     mk_buf_done(&label);
     rv = member_add(h->of, &o, next->driver, reterr);
-    mk_node_unlist(h); /* whoever looks for the stable id finds the successor first */
+    mk_node_unlist(h); /* a search for the stable id finds the successor first */
     mk_node_list(h);
     return rv;
 }

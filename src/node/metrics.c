@@ -1,9 +1,8 @@
 /* metrics.c - a node's numbers in the text format of Prometheus (docs/metrics.md has each name).
  *
- * What there is is gathered first, a struct of plain numbers a component; tables then say which
- * number is which metric. So a metric's samples stand together, as the format wants them, and a
- * name stands once. Everything is read where it lies: a scrape costs what `coalition status` costs.
- */
+ * The values are gathered first, in a struct of plain numbers per component; tables then say which
+ * number is which metric. So a metric's samples come together, as the format wants them, and a name
+ * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
 #include "group/serve.h"
 #include "node/node.h"

@@ -40,10 +40,10 @@ struct mk_network {
     uint64_t tags_seen;             /* mk_discovery_tags_seq() by which streams were judged */
     struct mk_standings *standings; /* standing.c */
     struct mk_signal signal;        /* what is known of others changed */
-    struct mk_service status;       /* protocol "status"; served by who listens */
+    struct mk_service status;       /* protocol "status"; served if we listen */
     void (*tell)(void *arg, struct mk_buf *json); /* NULL: what mk_network_json() says */
     struct mk_service renewals;                   /* protocol "tickets" (renew.c) */
-    struct mk_list renewed;                       /* who told of others within the last second */
+    struct mk_list renewed;                       /* peers that renewed within the last second */
     struct mk_timer renewing;
     /** A peer shows other tickets; NULL: no components here. */
     void (*retake)(void *arg, const struct mk_peer *peer, const struct mk_wire_tickets *tickets);
@@ -52,7 +52,7 @@ struct mk_network {
     void *interrupted_arg;
 };
 
-/** What hangs on a bond and must be told when the bond moves to a deployment. */
+/** An object on a bond that must be notified when the bond moves to a deployment. */
 struct mk_bond_part {
     /** The bond has a (new) deployment: open or open again. */
     void (*rebind)(struct mk_bond_part *p);
@@ -122,7 +122,7 @@ unsigned mk_bond_linked(const struct mk_bond *b);
 /** Looks again at files, Deployments and links; moves the state. */
 void mk_bond_advance(struct mk_bond *b);
 void mk_bond_end_all(struct mk_network *n);
-/** What a member said, for people; the newest is told while the bond is not ready. */
+/** What a member said, for people; the newest is shown while the bond is not ready. */
 void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close, const char *text);
 /** Asks the linked members whether they run the deployment, if that is not under way. */
 void mk_bond_probe_begin(struct mk_bond *b);
@@ -150,7 +150,7 @@ struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *de
 uint64_t mk_bond_recall_version(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_version(struct mk_env *e, const struct mk_id *stable_id, uint64_t version);
 
-/** Copies; the streams and the entry are told by the caller. */
+/** Copies the tickets; the caller updates the streams and the entry. */
 void mk_network_keep_tickets(struct mk_network *n, const struct mk_bytes *tickets,
                              size_t n_tickets);
 int mk_network_renewals_serve(struct mk_network *n);

@@ -1,9 +1,9 @@
 /* probe.c - does any member that a bond is linked to run its deployment?
  *
- * A link says only that the peer is there. Who waits for a bond wants to know that the component
- * is: so a member is greeted as before a command ("exec"), and behind that under a name that
- * nobody serves. Both are answered in their order: when the second is refused and the first
- * stands, the deployment is run there, whoever is admitted to it. A member that does not run it
+ * A link says only that the peer is there. A caller that waits for a bond wants to know that the
+ * component is: so a member is greeted as before a command ("exec"), and behind that under a name
+ * that nobody serves. Both are answered in their order: when the second is refused and the first is
+ * not, the deployment is run there, whether or not we are admitted. A member that does not run it
  * refuses the first by name, and the next one is asked. When all that are linked said so, the bond
  * is not ready, and they are asked again every second: the component may be on its way. */
 #include "reader/client_int.h"
@@ -114,7 +114,7 @@ void mk_bond_probe_begin(struct mk_bond *b)
     if (p->asking || !b->bound)
         return;
     mk_timer_stop(&p->again);
-    if (mk_bond_linked(b) == 0) { /* who comes is asked when somebody waits */
+    if (mk_bond_linked(b) == 0) { /* a new link is probed when somebody waits */
         p->known = p->elsewhere = false;
         return;
     }

@@ -1,5 +1,4 @@
-/* renew.c - other tickets in the place of those that an agent shows, while it runs; the protocol
- * "tickets".
+/* renew.c - replaces the tickets that an agent shows, while it runs; the protocol "tickets".
  *
  *   we                                     each peer that we have a link to
  *   pc(tickets) opens it, and closes  ---> members, clients, readers, subscribers and producers of
@@ -9,9 +8,9 @@
  * next without a gap, and ends when what is shown no longer suffices. A peer that does not know the
  * protocol ends it when the ticket that it knows has expired, and admits the next conversation.
  *
- * What is told is believed of its sender alone, whose link it came on, and judged as ever. Judging
- * costs signatures, so of one peer it is done at once and then once a second at most: what comes in
- * between replaces what waits. */
+ * The tickets apply only to the peer on whose link they came, and are judged as usual. Judging
+ * costs signatures, so for one peer it is done at once and then once a second at most: what comes
+ * in between replaces what waits. */
 #include "group/wire.h"
 #include "node/network.h"
 #include "tickets/copy.h"
@@ -43,7 +42,7 @@ static const struct mk_conv_cbs conv_cbs = {.message = renewal_on_message,
 
 #define EVERY_NS (1000 * MK_MS)
 
-/** A peer that told of other tickets within the last second: at most one a link. */
+/** A peer that sent new tickets within the last second; at most one per link. */
 struct renewal {
     struct mk_list node; /* of network->renewed, by time */
     struct mk_peer peer;

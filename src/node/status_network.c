@@ -3,8 +3,8 @@
  * anybody may ask an agent that listens (reads are open: committees.md, and nothing here is
  * secret).
  *
- * The lists are as long as the program makes them, an answer is one message: of each the first so
- * many are told, of a producer's subscribers those furthest behind, and `not_shown` counts the
+ * The lists are as long as the program makes them, an answer is one message: each is cut to its
+ * first entries, a producer's subscribers to those furthest behind, and `not_shown` counts the
  * rest. */
 #include "node/status.h"
 #include "streams/consumer.h"
@@ -89,7 +89,7 @@ static json_t *status_attested_of(const struct mk_witness *w)
     return list;
 }
 
-/* What we show, and whom we believe: an emulator on either side is said aloud. */
+/* The quotes that we present and accept. An emulator on either side is stated explicitly. */
 static json_t *status_attestation_of(const struct mk_witness *w)
 {
     struct mk_witness_status st;

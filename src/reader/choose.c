@@ -2,9 +2,8 @@
  *
  * A member that failed is left alone for a while that doubles with each failure in a
  * row, so that a committee that refuses us is not asked a thousand times a second; a
- * link that comes up anew is not known here and changes nothing about that. A member
- * that lied is never asked again by this client: there are others, and its name was
- * reported. */
+ * link that comes up again is not known here and changes nothing about that. A member that lied is
+ * never asked again by this client: there are others, and its name was reported. */
 #include "reader/choose.h"
 
 #include "base/assert.h"
@@ -108,7 +107,7 @@ void mk_chooser_forgive(struct mk_chooser *c)
     }
 }
 
-/* Who refused the tickets that we had may admit those that we have. */
+/* A member that refused our old tickets may accept the new ones. */
 static void chooser_forget_refusals(struct mk_chooser *c)
 {
     const struct mk_wallet *w = c->component->wallet;

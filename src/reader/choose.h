@@ -42,7 +42,7 @@ void mk_chooser_init(struct mk_chooser *c, struct mk_env *e, struct mk_net *net,
 /** Chooses among the component's replicas, when it names any. */
 void mk_chooser_through(struct mk_chooser *c, struct mk_peers *replicas);
 void mk_chooser_done(struct mk_chooser *c);
-/** Who refused is asked again, at once; who lied is not. */
+/** Members that refused are retried at once; those that lied are not. */
 void mk_chooser_forgive(struct mk_chooser *c);
 /** Does the member that we use still show us what the ACL wants of it (VerifyPeerTdx)? If not,
  * detail says why. */

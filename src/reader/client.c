@@ -9,8 +9,8 @@
  * of its own; sessions of answered calls are used again, those with an unknown outcome
  * are not.
  *
- * Nothing of a certified outcome is told before the proofs add up; a member whose proofs
- * do not is dropped by name, and the call goes to another. A refusal cannot be proven. */
+ * No certified outcome is reported before the proofs add up; a member whose proofs do not is
+ * dropped by name, and the call goes to another. A refusal cannot be proven. */
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/sessions.h"
@@ -358,8 +358,7 @@ static void client_closed_cb(struct mk_conv *conv, unsigned close, const char *d
 static const struct mk_conv_cbs client_conv_cbs = {
     .message = client_message_cb, .writable = client_writable_cb, .closed = client_closed_cb};
 
-/* --- asking
- * --------------------------------------------------------------------------------------- */
+/* --- asking ---------------------------------------------------------------------------------- */
 
 static void client_open_conv(struct mk_client *c, struct mk_link *link)
 {
@@ -562,11 +561,10 @@ static void client_down_cb(struct mk_net_watch *w, const struct mk_peer *peer, u
     (void)w;
     (void)peer;
     (void)close;
-    (void)detail; /* the conversations are told by themselves */
+    (void)detail; /* the conversations get their own callbacks */
 }
 
-/* --- calls
- * -------------------------------------------------------------------------------------------- */
+/* --- calls ----------------------------------------------------------------------------------- */
 
 static int client_call_start(struct mk_client *c, struct mk_call *user, struct call **ret,
                              struct mk_bytes bytes, uint32_t timeout_ms)
@@ -628,8 +626,7 @@ int mk_client_query(struct mk_client *c, struct mk_call *user, struct mk_bytes q
     return 0;
 }
 
-/* --- open and close
- * --------------------------------------------------------------------------------------- */
+/* --- open and close -------------------------------------------------------------------------- */
 
 int mk_client_open(struct mk_env *e, struct mk_net *net, struct mk_client **ret,
                    const struct mk_component *component, struct mk_reader_memory *memory,

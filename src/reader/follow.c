@@ -5,12 +5,11 @@
  *    |   refused, closed, silent, lied (named)                         |  | welcome again:
  *    '-----------------------------'-----------------------------------'  '-- it fell behind
  *
- * A member is believed in nothing. What it sends goes into a chain (chain.h); when a
- * certificate of the roster covers it and it adds up, it is shown; when it does not, the
- * member is dropped by name and the next one continues at the last verified commit.
- * The certificate that counts is the newest of the reader's memory, which other readers
- * of the same deployment share: a member that is behind it shows nothing new until it
- * caught up, and is left when it takes too long.
+ * No member is trusted. What it sends goes into a chain (chain.h); when a certificate of the roster
+ * covers it and it adds up, it is shown; when it does not, the member is dropped by name and the
+ * next one continues at the last verified commit. The certificate that counts is the newest of the
+ * reader's memory, which other readers of the same deployment share: a member that is behind it
+ * shows nothing new until it caught up, and is left when it takes too long.
  *
  * The owner's callbacks may close the follow: it is then taken apart at once, and the
  * struct itself is freed when the event that called back is over (follow_leave). */
@@ -61,7 +60,7 @@ struct mk_follow {
     bool has_certificate;
     struct mk_certificate certificate;
     struct mk_peer_signature signatures[MK_ROSTER_MAX];
-    bool due_certified, due_snapshot; /* to be told */
+    bool due_certified, due_snapshot; /* to be reported */
     unsigned depth;                   /* events being handled */
     bool closed;                      /* in one of them */
 };
@@ -184,8 +183,8 @@ static void follow_deliver(struct mk_follow *f)
     }
 }
 
-/* What was verified by way of a snapshot is told as the snapshot, not commit by commit; but a
- * marker, which can only be the last one, is told. */
+/* Commits verified by way of a snapshot are reported as the snapshot, not one by one. The exception
+ * is a marker, which can only be the last one. */
 static void follow_swallow_commits(struct mk_follow *f)
 {
     struct mk_chain_commit c;
@@ -443,8 +442,7 @@ static void follow_closed_cb(struct mk_conv *c, unsigned close, const char *deta
 static const struct mk_conv_cbs follow_conv_cbs = {.message = follow_message_cb,
                                                    .closed = follow_closed_cb};
 
-/* --- choosing, asking ---------------------------------------------------------------------------
- */
+/* --- choosing, asking ------------------------------------------------------------------------ */
 
 static void follow_ask(struct mk_follow *f, struct mk_link *link)
 {
@@ -571,11 +569,10 @@ static void follow_down_cb(struct mk_net_watch *w, const struct mk_peer *peer, u
     (void)w;
     (void)peer;
     (void)close;
-    (void)detail; /* the conversation is told by itself */
+    (void)detail; /* the conversation gets its own callback */
 }
 
-/* --- open and close
- * -------------------------------------------------------------------------------- */
+/* --- open and close -------------------------------------------------------------------------- */
 
 int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
                    const struct mk_component *c, struct mk_reader_memory *memory,

@@ -7,15 +7,15 @@
  * A producer that accepts and says nothing is given up after BEGIN_MS.
  *
  * After each reconnection it resumes after the last item it delivered; the producer says
- * what of that is gone, or that it began anew. The pause doubles from 200 ms to 5 s as long
- * as no subscription comes about, so that one who is refused does not ask all the time.
+ * what of that is gone, or that it restarted. The pause doubles from 200 ms to 5 s as long as no
+ * subscription comes about, so that a refused consumer does not ask all the time.
  *
  * While paused, messages wait (deliver.c) and the producer keeps the cursor. When the
  * conversation ends meanwhile, its end waits behind them: what had come is delivered, then
- * the user is told, then it comes back.
+ * the user is notified, then the consumer reconnects.
  *
- * A user's callback may close the consumer. Whoever calls one raises `busy`, and the memory
- * goes when the last of them has returned. */
+ * A user's callback may close the consumer. Each caller of one raises `busy`, and the memory is
+ * freed when the last of them has returned. */
 #include "base/assert.h"
 #include "streams/consumer.h"
 

@@ -17,7 +17,7 @@
 #include <string.h>
 
 /* Bytes of items in a message: with its head it fits in one frame, so that it is handed over
- * at the other end where it lies, and no large queue stands before a later item. */
+ * at the other end where it lies, and no large queue delays a later item. */
 #define BATCH_BYTES 16000u
 
 static void subscriber_free(struct mk_subscriber *s)

@@ -5,9 +5,8 @@
  * clause any one ticket suffices, and of several the one that lasts longest
  * counts; across clauses the earliest end is when to judge again.
  *
- * What can refuse by mistake of ours is only what we cannot evaluate: clauses
- * for which this node has no evaluator refuse and say so. Nothing is ever
- * admitted because it was not understood. */
+ * The gate fails closed: clauses for which this node has no evaluator refuse and say so. Nothing is
+ * ever admitted because it was not understood. */
 #include "tickets/standing.h"
 #include "tickets/times.h"
 #include <mosaik/standing.h>

@@ -114,8 +114,7 @@ static void test_real_published(void **state)
     mk_arena_done(&arena);
 }
 
-/* --- event logs ----------------------------------------------------------------------------------
- */
+/* --- event logs ------------------------------------------------------------------------------ */
 
 static void put_u16(struct mk_buf *b, unsigned v)
 {
@@ -253,8 +252,7 @@ static void test_real_log(void **state)
     mk_buf_done(&quote);
 }
 
-/* --- dates and DER
- * ---------------------------------------------------------------------------------- */
+/* --- dates and DER --------------------------------------------------------------------------- */
 
 static void test_dates(void **state)
 {
