@@ -41,7 +41,8 @@ static enum bridge_next metal_failure(struct bridge_task *t, const struct bridge
     } failures[] = {
         {"Host key verification failed", "host key", BRIDGE_CLOSED},
         {"Permission denied (", "the host refuses `key`", BRIDGE_CLOSED},
-        {"not found", "ssh is missing here, or coalition-run there", BRIDGE_CLOSED},
+        {"not found", "ssh is missing here, or coalition-run there; `run` can name its path",
+         BRIDGE_CLOSED},
         {"No space left", "its disk is full", BRIDGE_ELSEWHERE},
         {"coalition-run: ", "the runner failed; try `coalition-run check` there", BRIDGE_ELSEWHERE},
     };

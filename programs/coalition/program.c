@@ -263,10 +263,28 @@ int load_coalition(struct coa_coalition_file *ret, const char *path)
     return 0;
 }
 
+static bool program_lacks_local_file(const char *directory)
+{
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool lacks;
+
+    if (fd < 0)
+        return false;
+    lacks = faccessat(fd, "local.toml", F_OK, 0) != 0 && errno == ENOENT;
+    close(fd);
+    return lacks;
+}
+
 int load_bindable(struct coa_coalition_file *ret, const char *path)
 {
     struct mk_fault fault = {{0}};
 
+    *ret = (struct coa_coalition_file){0};
+    if (program_lacks_local_file(path))
+        return complain(STATUS_USAGE,
+                        "%s: this directory has no local.toml; name a file, or wait until "
+                        "`coalition up` is ready",
+                        path);
     if (coa_file_open(ret, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&ret->warnings);
