@@ -6,6 +6,7 @@
 #     make demo-signer      a threshold key is born, signs and moves
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
 #     make demo-market      a searcher trades behind that order, and rents a machine with its gain
+#     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/install.md)
 #     make wheel    the wheel alone
@@ -21,7 +22,7 @@ LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 
-.PHONY: all setup build install package wheel demo demo-oracle demo-lattice demo-market demo-signer test nightly soak bench check format clean help
+.PHONY: all setup build install package wheel demo demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak bench check format clean help
 
 all: build
 
@@ -84,6 +85,13 @@ demo-market:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
 		organisms/searcher/test/demo.py $(BUILD)/programs/coalition/coalition
+
+practice-market:
+	@tools/setup test
+	@for set in evm chains; do tools/npm install $$set || exit; done
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
+		organisms/searcher/test/practice.py $(BUILD)/programs/coalition/coalition
 
 # STAGES="quick heavy sanitized" is what CI runs: docs/testing.md.
 test:
