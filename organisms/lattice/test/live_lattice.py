@@ -44,7 +44,7 @@ class Story:
             self.trial.proposer.wait()
             self.trial.start_proposer()
         elif victim:
-            tell(f'9. kill -9 of {victim}; `up` starts it again.')
+            tell(f'Meanwhile: kill -9 of {victim}; `up` starts it again.')
             self.up.kill([victim])
 
     def check_secrecy(self, raw):
@@ -110,6 +110,7 @@ class Story:
         tell(out + f'eth_getBalance of the refund address: {t.chain.balance(self.refund)}')
         assert status == 0 and t.chain.balance(self.refund) == 90000000000000000, err
         self.passed(8)
+        tell('It refuses a second attempt:')
         status, _, err = t.run('settle', t.file, self.slot, *t.on_chain, '--timeout', 60)
         tell(err)
         assert status == 1 and 'settled' in err, err
@@ -142,7 +143,7 @@ def acceptance():
                 print('# killing', victim, flush=True)
                 Story(trial, up, dict.fromkeys(range(1, 9), victim)).play()
             linger(trial, story.slot)
-        tell('10. The logs of all six replay, and every pointer resolves.')
+        tell('9. The logs of all six replay, and every pointer resolves.')
         trial.show('replay', up.dir)
         report = ask('replay', up.dir)
         evidence = report['evidence']
