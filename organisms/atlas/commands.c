@@ -8,6 +8,32 @@
 #include <strings.h>
 
 /** A member id, or the stable id that it comes from. */
+static int command_role(struct coa_tool *t, const char *name, struct mk_member_id *ret)
+{
+    const char *role = coa_tool_word(t, name, 0);
+    const struct coa_coalition_config *c;
+    struct coa_atlas_members m;
+    unsigned found = 0;
+    int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
+
+    if (status != 0)
+        return status;
+    c = &t->coalition->config;
+    m = coa_atlas_catalogue(&c->lattices, &c->organisms, &t->arena);
+    for (size_t i = 0; i < m.n; i++) {
+        if (mk_str_is(m.v[i].role, role)) {
+            *ret = mk_member_id_of(&m.v[i].stable_id);
+            found++;
+        }
+    }
+    if (found == 1)
+        return 0;
+    return coa_tool_misuse(t,
+                           "%s: expected a member id (40 hex digits) or stable id (64), or the "
+                           "role of exactly one member",
+                           name);
+}
+
 static int command_member(struct coa_tool *t, const char *name, struct mk_member_id *ret)
 {
     struct mk_str text = mk_str_of(coa_tool_word(t, name, 0));
@@ -16,8 +42,7 @@ static int command_member(struct coa_tool *t, const char *name, struct mk_member
     if (mk_id_unhex(&id, text) == 0)
         *ret = mk_member_id_of(&id);
     else if (mk_unhex(ret->b, sizeof ret->b, text.p, text.n) != 0)
-        return coa_tool_misuse(t, "%s: expected a member id (40 hex digits) or stable id (64)",
-                               name);
+        return command_role(t, name, ret);
     return 0;
 }
 
@@ -441,13 +466,13 @@ static const char *const verify_help[] = {"--max-age: Refuse a certificate older
                                           NULL};
 static const char *const watch_help[] = {"-n: Stop after N cards", NULL};
 static const char *const set_operator_help[] = {
-    "--member: The member's stable id, or member id",
+    "--member: The member's role, stable id or member id",
     "--to: The peer id of the new operator",
     "--key: The key of the member's present operator",
     NULL,
 };
 static const char *const publish_help[] = {
-    "--member: The member's stable id, or member id",
+    "--member: The member's role, stable id or member id",
     "--key: Whom we bind as; to publish, the operator's key",
     "--hint: An endpoint hint; may be repeated",
     "--status: Active, Retiring or Retired",

@@ -10,7 +10,7 @@
 
 #define NOTICE_NEW_FILE                                                                        \
     "Get the new coalition file from the operator, compare it with `coalition diff OLD NEW`, " \
-    "and restart with it."
+    "and restart with it once `coalition committee NEW --wait` succeeds."
 
 struct wording {
     const struct chronicle_channel *channel;
@@ -47,6 +47,8 @@ static void notice_published(struct wording *w, const struct chronicle_published
     /* A seal's id is not the final fingerprint, so showing it would mislead. */
     notice_put_id(w, "A new coalition file was published.\nIt replaces the fingerprint ",
                   p->previous.some ? &p->previous.v : ours);
+    mk_buf_put_str(&w->text, "\nThe new committees may not run yet. The new fingerprint depends on "
+                             "this entry, so only the operator's new handshake can state it.");
     w->action = NOTICE_NEW_FILE;
 }
 

@@ -127,6 +127,10 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
         r.step = step;
         rv = run_step(&r);
     }
+    if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS && r.starts)
+        rotation_note(
+            &r, "send %s, as it is now, to the operators of any hosts that lack this last copy",
+            o->folder);
     if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS)
         run_report(&r, "finished", "the rotation is complete");
     else if (rv == 0)

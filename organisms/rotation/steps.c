@@ -57,7 +57,8 @@ static int steps_is_unused(struct rotation *r, const struct rotation_view *v, vo
         return steps_works(r, v, unused);
     return mk_fault(r->fault, MK_ETIMEDOUT,
                     "clients and readers of the old %s: %" PRIu64
-                    "; wait until they have moved, or add --force",
+                    "; wait until they have moved, or add --force (a `coalition watch` of the old "
+                    "file counts too: restart it with the new one)",
                     v->of->label.p, v->readers + v->clients);
 }
 

@@ -260,19 +260,52 @@ const char *agent_silence_advice(struct agent *a)
                "; if all first members were replaced, name a present one in `peers`; " ADVICE_UP;
 }
 
+static bool agent_is_only_member(const struct agent *a, const struct mk_reference *r)
+{
+    struct coa_contact member;
+
+    return a->has_key && r->n_through == 0 && r->n_addresses == 1 &&
+           coa_contact_parse(&member, r->addresses[0], NULL) == 0 &&
+           mk_peer_eq(&member.peer, &a->key.peer);
+}
+
+/** Could the file's `peers` lead to a member that joined later? */
+static bool agent_has_other_peers(const struct agent *a)
+{
+    for (size_t i = 0; i < a->file.peers.n; i++) {
+        if (!mk_peer_eq(&a->file.peers.v[i].peer, &a->key.peer))
+            return true;
+    }
+    return false;
+}
+
+static int agent_refuse_own_key(const struct mk_reference *r)
+{
+    return complain(STATUS_USAGE,
+                    "--key is the key of the only member of %.*s, and a peer cannot connect to "
+                    "itself; give another key, or none",
+                    (int)r->label.n, r->label.p);
+}
+
 int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
                struct component *ret_component, struct mk_bond **ret)
 {
     struct mk_fault fault = {{0}};
+    bool only_member;
     int rv = agent_find(a, name, ret_component);
 
     if (rv != 0)
         return rv;
     ret_component->reference.through = a->through;
     ret_component->reference.n_through = a->n_through;
+    only_member = agent_is_only_member(a, &ret_component->reference);
+    if (only_member && !agent_has_other_peers(a))
+        return agent_refuse_own_key(&ret_component->reference);
     rv = mk_bond_open(a->net, ret, &ret_component->reference, &fault);
     if (rv == 0)
         rv = mk_bond_wait(*ret, timeout_ms, &fault);
+    if (only_member && status_of(rv) == STATUS_TIMEOUT)
+        return agent_refuse_own_key(&ret_component->reference);
     if (rv == MK_EUNREACHABLE && strstr(fault.text, "is not run here") != NULL)
         return complain(STATUS_TIMEOUT,
                         "%s; this file may have been replaced, so get the present one from %s",

@@ -2,6 +2,7 @@
  *
  *   BACKUP/manifest.json   whose it is, and each file's BLAKE3; written last
  *   BACKUP/files/          the node file, and the files of its folder that it names
+ *   BACKUP/outside/        the other files that it names, by their absolute paths
  *   BACKUP/data/           the node's `dir`
  *
  * Files get mode 0600 and folders 0700. Functions return an exit status, after a complaint. */
@@ -15,6 +16,7 @@
 
 #define BACKUP_MANIFEST "manifest.json"
 #define BACKUP_FILES "files/"
+#define BACKUP_OUTSIDE "outside/"
 #define BACKUP_DATA "data/"
 #define BACKUP_STAGE ".restoring" /* in the node's `dir` */
 

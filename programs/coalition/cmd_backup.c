@@ -26,7 +26,7 @@ struct backup {
     struct backup_node node;
     const char *data; /* the copy of its `dir` */
     struct mk_stored_logs logs;
-    json_t *outside; /* named files that are not in the backup */
+    json_t *left_out; /* named files that are not in the backup */
     struct mk_arena arena;
 };
 
@@ -81,6 +81,18 @@ static int backup_name_releases(struct backup *b)
     return status;
 }
 
+static int backup_outside_file(struct backup *b, const char *path)
+{
+    char folder[PATH_MAX];
+    const char *absolute;
+
+    if (realpath(path_beside(&b->arena, path, MK_STR(".")), folder) == NULL)
+        return backup_failed(path);
+    absolute = backup_join(&b->arena, folder, basename(path));
+    return backup_copy(
+        path, mk_arena_printf(&b->arena, "%s/" BACKUP_OUTSIDE "%s", b->folder, absolute + 1));
+}
+
 static int backup_named_files(struct backup *b)
 {
     const char *home = path_beside(&b->arena, b->node.path, MK_STR(".")), *path;
@@ -90,13 +102,15 @@ static int backup_named_files(struct backup *b)
     if (b->with_key)
         json_object_set_new_nocheck(b->node.named, b->node.key, json_true());
     else
-        json_array_append_new(b->outside, json_string(b->node.key));
+        json_array_append_new(b->left_out, json_string(b->node.key));
     json_object_foreach(b->node.named, path, unused)
     {
         const char *name = backup_inside(b, home, path);
 
-        if (name == NULL || access(path, F_OK) != 0)
-            json_array_append_new(b->outside, json_string(path));
+        if (access(path, F_OK) != 0)
+            json_array_append_new(b->left_out, json_string(path));
+        else if (status == 0 && name == NULL)
+            status = backup_outside_file(b, path);
         else if (status == 0)
             status = backup_copy(
                 path, mk_arena_printf(&b->arena, "%s/" BACKUP_FILES "%s", b->folder, name));
@@ -238,7 +252,7 @@ static int backup_finish(struct backup *b, time_t begun)
         json_array_append_new(logs, backup_describe(&b->node, &b->logs.v[i]));
     manifest = json_pack("{s:s, s:o, s:s, s:s, s:o, s:O}", "format", BACKUP_FORMAT, "peer",
                          json_id(&b->node.peer), "time", mk_date_text((uint64_t)begun, date),
-                         "node", basename(b->node.path), "logs", logs, "left_out", b->outside);
+                         "node", basename(b->node.path), "logs", logs, "left_out", b->left_out);
     status = backup_hash_all(b, manifest);
     if (status == 0)
         status = backup_write_manifest(b, manifest);
@@ -288,12 +302,12 @@ int cmd_backup(int argc, char **argv)
     int status;
 
     backup_parse(&b, argc, argv);
-    b.outside = json_array();
+    b.left_out = json_array();
     status = backup_node_open(&b.node, b.words.v[0]);
     if (status == 0)
         status = backup_run(&b);
     backup_node_close(&b.node);
-    json_decref(b.outside);
+    json_decref(b.left_out);
     mk_arena_done(&b.arena);
     return status;
 }

@@ -121,7 +121,8 @@ static void committee_parse(struct input *in, int argc, char **argv)
         .about =
             "Show a committee's members and their health, change its roster or leader, or compare "
             "the members' states. A change waits until it is complete.\vExits with 1 unless every "
-            "member votes. A member that lost its disk rejoins by itself and needs no command.",
+            "member votes, and for a retired committee. A member that lost its disk rejoins by "
+            "itself and needs no command.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,
@@ -183,6 +184,12 @@ static bool committee_survey(const struct component *c, struct view *v, uint32_t
     for (unsigned i = 0; i < v->health.n; i++)
         committee_add_course(v->course, v->health.members[i].node, v->health.members[i].component);
     return true;
+}
+
+/** It has a marker, though it may still answer look-ups. */
+static bool committee_is_retired(const struct view *v)
+{
+    return json_is_object(json_object_get(v->component, "retired"));
 }
 
 /* --- the next roster ---------------------------------------------------------------------- */
@@ -466,6 +473,7 @@ static void committee_print_view(const struct input *in, const struct view *v)
                               "why", text_at(c, "why"), "members", json_object_get(c, "members"));
 
         json_object_set_new(o, "healthy", json_boolean(h->verdict.why[0] == '\0'));
+        json_object_set_new(o, "retired", json_boolean(committee_is_retired(v)));
         if (v->recovery != NULL)
             json_object_set(o, "recovery", v->recovery);
         json_object_set_new(o, "voting", json_integer(h->verdict.voting));
@@ -476,7 +484,9 @@ static void committee_print_view(const struct input *in, const struct view *v)
         return;
     }
     printf("%s: epoch %lld, ", text_at(c, "component"), number_of(c, "epoch"));
-    if (h->verdict.why[0] == '\0')
+    if (committee_is_retired(v))
+        printf("retired; %u of %u members vote\n", h->verdict.voting, h->n);
+    else if (h->verdict.why[0] == '\0')
         printf("every member votes\n");
     else
         printf("not healthy: %u of %u members vote; %s\n", h->verdict.voting, h->n, h->verdict.why);
@@ -564,13 +574,19 @@ static int committee_report(const struct input *in, struct agent *a, const struc
                             struct view *v, uint64_t deadline)
 {
     bool changed = in->transfer || in->n_add + in->n_remove > 0;
-    bool healthy =
-        committee_healthy(a, c, v, in->wait || changed, in->wait ? deadline : deadline_in(LOOK_MS));
+    bool acted = changed || in->recover;
+    bool patient = acted || (in->wait && !committee_is_retired(v));
+    bool healthy = committee_healthy(a, c, v, patient, in->wait ? deadline : deadline_in(LOOK_MS));
 
     if (v->component == NULL)
         return complain(STATUS_TIMEOUT,
                         "no member answers any more; check the nodes with `coalition status`");
     committee_print_view(in, v);
+    if (committee_is_retired(v) && !acted)
+        return complain(
+            STATUS_CHECK,
+            "%s is retired: give the file that replaced %s, or choose another --component",
+            in->component, in->file);
     if (healthy || (changed && !in->wait))
         return STATUS_DONE;
     if (in->wait)

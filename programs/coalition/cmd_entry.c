@@ -24,6 +24,7 @@ struct entry_call {
     struct mk_str label;       /* of that component */
     const struct mk_surface_spec *spec;
     const struct coa_service *service; /* NULL: not known */
+    struct component bound;            /* set by entry_bond() */
 };
 
 #define ENTRY_AGAIN_MS 10u    /* before a member that was behind is asked again */
@@ -72,20 +73,19 @@ static int entry_find_map(struct entry_call *c)
 
 static int entry_bond(struct entry_call *c, struct mk_bond **ret)
 {
-    struct component component;
-
-    return agent_bond(&c->agent, c->stable_id, left_until(c->deadline), &component, ret);
+    return agent_bond(&c->agent, c->stable_id, left_until(c->deadline), &c->bound, ret);
 }
 
 static int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault)
 {
     if (err != MK_ERETIRED)
         return complain_of(err, fault);
-    return complain(status_of(err),
-                    "%.*s: %s; it serves no more reads or writes. Use the file of its replacement, "
-                    "or start afresh with `coalition up` in another --dir",
-                    (int)c->label.n, c->label.p,
-                    fault->text[0] != '\0' ? fault->text : mk_strerror(err));
+    return complain(
+        status_of(err),
+        "%.*s: %s; it serves no more reads or writes. Use the file of its replacement%s",
+        (int)c->label.n, c->label.p, fault->text[0] != '\0' ? fault->text : mk_strerror(err),
+        c->agent.of_up ? ", or start afresh with `coalition up` in another --dir"
+                       : "; ask its operator whether there is one");
 }
 
 /* --- writing ------------------------------------------------------------------------------ */
@@ -211,6 +211,33 @@ static void entry_print_all(struct entry_call *c, const struct mk_view *view, ui
     json_decref(entries);
 }
 
+static bool entry_is_listed(const struct agent *a, const struct mk_clause_peers *list)
+{
+    for (size_t i = 0; a->has_key && i < list->peers.n; i++) {
+        if (mk_peer_eq(&list->peers.v[i], &a->key.peer))
+            return true;
+    }
+    return false;
+}
+
+/** Does the file show that a write would be refused? The members would log the attempt. */
+static bool entry_is_only_reader(const struct entry_call *c, struct mk_bond *bond)
+{
+    struct mk_acl_clauses acl;
+    struct mk_bond_status st;
+
+    mk_bond_status(bond, &st);
+    if (c->bound.organism == NULL || !mk_id_eq(&st.deployment, &c->bound.reference.deployment))
+        return false; /* a later deployment may have another ACL */
+    acl = c->bound.organism->config.acl.clauses;
+    for (size_t i = 0; i < acl.n; i++) {
+        if (acl.v[i].tag == mk_acl_clause_PeerList &&
+            !entry_is_listed(&c->agent, &acl.v[i].u.peer_list))
+            return true;
+    }
+    return false;
+}
+
 /** Binds, and learns which version a read must have to include every finished write: a write that
  * removes no key passes through the log and is answered with it. 0 where that cannot be asked: of
  * other machines, through replicas, and by who may not write. */
@@ -223,7 +250,7 @@ static int entry_begin_read(struct entry_call *c, struct mk_bond **ret, uint64_t
 
     *ret_version = 0;
     if (rv != 0 || c->stale || c->reach.n_through > 0 || c->service == NULL ||
-        strcmp(c->service->type, "collections") != 0)
+        strcmp(c->service->type, "collections") != 0 || entry_is_only_reader(c, *ret))
         return rv;
     rv = mk_collection_write_wait(*ret, c->spec, &nothing, MK_STEP_COMMITTED,
                                   left_until(c->deadline), &newest, &fault);

@@ -192,6 +192,8 @@ static void node_run_until_stopped(struct running *r)
             node_renew_tickets(r);
         if (r->found_mark != NULL && mk_node_ready(r->node, NULL) && unlink(r->found_mark) == 0)
             r->found_mark = NULL;
+        if (releases_may_found(r->releases) && mk_node_ready(r->node, NULL))
+            releases_mark_founded(r->releases);
     }
 }
 

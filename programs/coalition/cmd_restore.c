@@ -302,6 +302,30 @@ static void restore_report(struct restore *r)
     json_decref(logs);
 }
 
+/* A manifest is not signed, so it must not choose where files are written. The operator does. */
+static void restore_advise_outside(struct restore *r)
+{
+    const char *path;
+    json_t *hash;
+
+    json_object_foreach(r->files, path, hash)
+    {
+        const char *name = backup_below(path, BACKUP_OUTSIDE);
+
+        if (name != NULL && access(mk_arena_printf(&r->arena, "/%s", name), R_OK) != 0)
+            complain(STATUS_DONE, "the node needs /%s: copy %s there, readable for its user", name,
+                     restore_source(r, path));
+    }
+}
+
+/* A backup lists only files, so it lacks this folder while that is empty. */
+static int restore_releases_folder(struct restore *r)
+{
+    const char *folder = path_beside(&r->arena, r->node.path, r->node.file.releases);
+
+    return backup_make_parents(backup_join(&r->arena, folder, ""));
+}
+
 static int restore_run(struct restore *r)
 {
     const char *folder = r->words.n > 1 && r->words.v[1][0] != '\0' ? r->words.v[1] : ".";
@@ -310,10 +334,13 @@ static int restore_run(struct restore *r)
     if (status == 0)
         status = backup_node_open(&r->node,
                                   backup_join(&r->arena, folder, text_at(r->manifest, "node")));
+    restore_advise_outside(r);
     if (status == 0)
         status = restore_check_place(r);
     if (status == 0)
         status = restore_choose(r);
+    if (status == 0 && r->node.file.releases.p != NULL)
+        status = restore_releases_folder(r);
     if (status == 0)
         status = restore_mark(r);
     if (status == 0)

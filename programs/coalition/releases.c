@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 struct release {
     struct release *next; /* oldest first */
@@ -28,6 +29,7 @@ struct hosted {
     struct hosted *next; /* those of releases, newest first; then those of the node file */
     struct coa_node_component entry;
     struct mk_id stable_id, deployment;
+    const char *mark; /* to write once it is founded; NULL: none is due */
 };
 
 struct releases {
@@ -37,6 +39,7 @@ struct releases {
     const struct mk_peer *peer;
     struct release *all;
     struct hosted *hosted;
+    bool loose; /* the last scan found a manifest outside any release's folder */
     struct mk_arena arena, ticket_paths;
 };
 
@@ -143,6 +146,7 @@ void releases_scan(struct releases *r)
 {
     struct mk_arena scratch = {0};
     struct dirent **names = NULL;
+    bool loose = false;
     int n = 0;
 
     if (r->file.releases.p != NULL)
@@ -155,8 +159,15 @@ void releases_scan(struct releases *r)
             releases_read(r, x, &scratch);
             releases_insert(r, x);
         }
+        loose |= strcmp(names[i]->d_name, ROTATION_MANIFEST) == 0;
         free(names[i]);
     }
+    if (loose && !r->loose)
+        complain(STATUS_DONE,
+                 "warning: %s/" ROTATION_MANIFEST
+                 " is not used: copy the rotation's folder there, not the files in it",
+                 r->file.releases.p);
+    r->loose = loose;
     free(names);
     mk_arena_done(&scratch);
 }
@@ -298,6 +309,39 @@ static struct coa_node_component releases_inherit(const struct releases *r,
     return alike != NULL ? alike->entry : (struct coa_node_component){0};
 }
 
+/* The mark lies beside the permission that it cancels, so it outlives `dir` and is in backups. */
+static const char *releases_mark_path(struct releases *r, const struct mk_id *deployment)
+{
+    char hex[MK_ID_HEX];
+
+    return mk_arena_printf(&r->arena, "%s/.founded-%s",
+                           path_beside(&r->arena, r->config, r->file.releases),
+                           mk_id_hex(deployment, hex));
+}
+
+bool releases_may_found(const struct releases *r)
+{
+    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        if (h->mark != NULL)
+            return true;
+    }
+    return false;
+}
+
+void releases_mark_founded(struct releases *r)
+{
+    struct mk_fault why = {{0}};
+
+    for (struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        if (h->mark != NULL && write_file(h->mark, MK_BYTES("", 0), 0644, &why) != 0 &&
+            access(h->mark, F_OK) != 0)
+            complain(STATUS_DONE,
+                     "warning: %s; the permission to found stays until the release's next copy",
+                     why.text);
+        h->mark = NULL;
+    }
+}
+
 static int releases_start_one(struct releases *r, const struct release *x,
                               const struct rotation_component *c, struct component_use use,
                               struct mk_fault *reterr)
@@ -316,7 +360,11 @@ static int releases_start_one(struct releases *r, const struct release *x,
     new.entry.deployment = (struct mk_str){0};
     if (rotation_release_has(&x->manifest, MK_STR(ROTATION_COALITION)))
         new.entry.coalition = releases_path(r, x, MK_STR(ROTATION_COALITION));
-    use.found = x->manifest.stage.tag == rotation_stage_Founding;
+    if (x->manifest.stage.tag == rotation_stage_Founding)
+        new.mark = releases_mark_path(r, &c->deployment);
+    if (new.mark != NULL && access(new.mark, F_OK) == 0)
+        new.mark = NULL;
+    use.found = new.mark != NULL;
     rv = each_component(r->config, &only, use, &r->arena, reterr);
     if (rv == 0)
         r->hosted = mk_arena_copy(&r->arena, &new, sizeof new);

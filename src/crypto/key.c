@@ -136,16 +136,21 @@ int mk_verify_record(const struct mk_peer *peer, const char *tag, const struct m
     return rv;
 }
 
+static bool key_is_line_end(struct mk_bytes rest)
+{
+    return mk_bytes_eq(rest, MK_BYTES("\n", 1)) || mk_bytes_eq(rest, MK_BYTES("\r\n", 2));
+}
+
 int mk_key_parse(struct mk_key *ret, struct mk_bytes file, struct mk_fault *reterr)
 {
-    const size_t tag = sizeof KEY_TAG - 1;
+    const size_t tag = sizeof KEY_TAG - 1, line = tag + 64;
     uint8_t seed[32];
     int rv;
 
     if (file.n < tag || memcmp(file.p, KEY_TAG, tag) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "not a key file: it must start with \"%s\"",
                         KEY_TAG);
-    if (file.n != tag + 65 || file.p[file.n - 1] != '\n')
+    if (file.n < line || !key_is_line_end(MK_BYTES(file.p + line, file.n - line)))
         return mk_fault(reterr, MK_EMALFORMED,
                         "a key file is one line with 64 hex digits after the tag");
     rv = mk_unhex(seed, sizeof seed, (const char *)file.p + tag, 64);

@@ -1,14 +1,17 @@
 /* admission.c - whom this member lets in: the gate's verdicts, and what is remembered of its
  * refusals, so that `status` can say which clause keeps whom out. */
+#include "group/admission.h"
 #include "group/group_int.h"
 #include "group/serve.h"
 
 #include <stdio.h>
 
-static void admission_note_refusal(struct mk_group *g, const struct mk_verdict *v)
+void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
 {
     struct mk_refusal *r = NULL;
 
+    if (v->admitted || v->pending)
+        return;
     for (unsigned i = 0; i < g->admission.n_refusals && r == NULL; i++) {
         if (g->admission.refusals[i].clause == v->clause)
             r = &g->admission.refusals[i];
@@ -26,8 +29,7 @@ void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_
                     enum mk_scope scope)
 {
     mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
-    if (!ret->admitted && !ret->pending)
-        admission_note_refusal(g, ret);
+    mk_admission_note(g, ret);
 }
 
 bool mk_group_refusal(const struct mk_group *g, unsigned i, struct mk_refusal *ret)

@@ -11,6 +11,7 @@
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
 #include "group/exec.h"
+#include "group/admission.h"
 #include "tickets/copy.h"
 
 #include <stdio.h>
@@ -34,8 +35,8 @@ static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
     struct mk_bearer b = {*mk_link_peer(x->conv->link), x->tickets, x->n_tickets};
     struct mk_verdict write, read;
 
-    mk_group_judge(g, &write, &b, MK_SCOPE_WRITE);
-    mk_group_judge(g, &read, &b, MK_SCOPE_READ);
+    mk_gate_judge(&g->gate, &write, &b, MK_SCOPE_WRITE, mk_wall_ms(g->env));
+    mk_gate_judge(&g->gate, &read, &b, MK_SCOPE_READ, mk_wall_ms(g->env));
     x->may_write = write.admitted;
     x->may_read = read.admitted;
     x->expires_ms = write.admitted ? write.expires_ms : write.again_ms;
@@ -43,10 +44,12 @@ static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
         x->expires_ms = read.expires_ms;
     if (!read.admitted && read.again_ms < x->expires_ms)
         x->expires_ms = read.again_ms;
-    snprintf(x->reason, sizeof x->reason, "%s", write.admitted ? read.reason : write.reason);
+    x->denied = write.admitted ? read : write;
     if (!write.pending && !read.pending && (write.admitted || read.admitted))
         return 0;
-    snprintf(detail, MK_REASON_MAX, "%s", write.admitted ? read.reason : write.reason);
+    mk_admission_note(g, &write);
+    mk_admission_note(g, &read);
+    snprintf(detail, MK_REASON_MAX, "%s", x->denied.reason);
     return write.pending || read.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
 }
 
@@ -216,13 +219,19 @@ static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const
     mk_buf_done(&b);
 }
 
+static void exec_deny(struct mk_exec_conv *x, uint64_t id)
+{
+    mk_admission_note(x->g, &x->denied);
+    exec_plain_error(x, id, MK_EREFUSED, x->denied.reason);
+}
+
 static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
 {
     struct mk_waiter *w;
     int rv;
 
     if (!x->may_write) {
-        exec_plain_error(x, c->id, MK_EREFUSED, x->reason);
+        exec_deny(x, c->id);
         return;
     }
     if (x->n_waiting >= MK_EXECUTING_MAX) {
@@ -245,7 +254,7 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
 static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
 {
     if (!x->may_read)
-        exec_plain_error(x, q->id, MK_EREFUSED, x->reason);
+        exec_deny(x, q->id);
     else if (x->n_waiting >= MK_EXECUTING_MAX)
         exec_plain_error(x, q->id, MK_EFULL, "too many requests of this client in flight");
     else

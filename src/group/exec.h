@@ -13,10 +13,10 @@ struct mk_exec_conv {
     struct mk_list waiters;
     unsigned n_waiting; /* commands and queries in flight */
     bool may_write, may_read;
-    uint64_t epoch;      /* the newest that it knows */
-    uint64_t expires_ms; /* of its admission; unix */
-    char reason[MK_REASON_MAX];
-    struct mk_peer hinted; /* the leader it was told of last */
+    uint64_t epoch;           /* the newest that it knows */
+    uint64_t expires_ms;      /* of its admission; unix */
+    struct mk_verdict denied; /* of the scope that it lacks; counted when it is used */
+    struct mk_peer hinted;    /* the leader it was told of last */
     struct mk_arena mem;
     struct mk_bytes *tickets;
     size_t n_tickets;

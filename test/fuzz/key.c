@@ -1,4 +1,4 @@
-/* key.c - the key file: what is accepted is written back as it was. */
+/* key.c - the key file: what is accepted is written back as it was, but for case and CRLF. */
 #include "targets.h"
 
 #include <mosaik/key.h>
@@ -22,6 +22,10 @@ bool fuzz_key(const uint8_t *p, size_t n)
     for (size_t i = 0; i < n; i++)
         if (lower[i] >= 'A' && lower[i] <= 'F')
             lower[i] = (char)(lower[i] + 32);
+    if (lower[n - 2] == '\r') {
+        lower[n - 2] = lower[n - 1];
+        n--;
+    }
     same = text.n == n && memcmp(text.p, lower, n) == 0;
     FUZZ_CHECK(same);
     mk_free(lower);

@@ -58,7 +58,10 @@ class Host:
 
     def type(self, block):
         """Runs a block of run_page.blocks()."""
-        (self.eventually if 'eventually' in block.options else self.run)(block.script, block.prints or '')
+        if 'eventually' in block.options:
+            self.eventually(block.script, block.prints or '')
+        else:
+            self.run(block.script, block.prints or '', int(block.options.get('status', 0)))
 
     def install(self):
         """What `make install` does as root."""

@@ -5,6 +5,7 @@ Each operator can log in only to its own hosts, and gets only the files that the
 """
 import re
 import shutil
+import subprocess
 from pathlib import Path
 
 from hosts_bed import ROOT, play_on_hosts
@@ -13,7 +14,7 @@ from run_page import blocks
 from tap import Missing, until
 
 LOGINS = {'north': ['a.example', 'b.example', 'c.example'], 'south': ['d.example', 'e.example', 'f.example']}
-FOUNDING, UPGRADE, JOINING = re.split('## (?:Upgrade|Add a host)\n', (ROOT / 'docs/hosts.md').read_text())
+FOUNDING, UPGRADE, ROTATION, JOINING = re.split('## (?:Upgrade|Rotate|Add a host)\n', (ROOT / 'docs/hosts.md').read_text())
 SENDS = re.compile(r'^(North|South) sends (.*?) to (North|South)', re.M)
 HEALTHY = 'coalition committee harbour.toml --wait'
 
@@ -24,7 +25,7 @@ def follow(hosts, text):
         hosts[block.options['on']].type(block)
     if sent:
         for name in re.findall('`(.*?)`', sent[2]):
-            shutil.copy(hosts[sent[1].lower()].home / name, hosts[sent[3].lower()].home)
+            subprocess.run(['cp', '-r', hosts[sent[1].lower()].home / name, hosts[sent[3].lower()].home], check=True)
         follow(hosts, text[sent.end():])
 
 
@@ -39,6 +40,14 @@ def founding(hosts):
         for name in (operator, *names):
             hosts[name].install()
     follow(hosts, FOUNDING)
+
+
+def refusals(hosts):
+    """a stranger's read is no refusal, and its write is one"""
+    north = hosts['north']
+    assert 'refused (' not in north.run('coalition get berths.toml 7; coalition status berths.toml')
+    north.run('coalition put berths.toml 7 Gull', status=1)
+    north.run('coalition status berths.toml', 'refused (1): clause 0 PeerList')
 
 
 def confined(hosts):
@@ -79,6 +88,13 @@ def upgrade(hosts):
     hosts['north'].eventually('coalition get berths.toml 8', 'Petrel')
 
 
+def rotation(hosts):
+    """the operators rotate the coalition, and every host has the last copy"""
+    follow(hosts, ROTATION)
+    for name in LOGINS['north'] + LOGINS['south'][:2]:
+        hosts[name].run('grep Complete /var/lib/coalition/releases/june/release.json')
+
+
 def joining(hosts):
     """a sixth host joins, with OPTIONS in /etc/default/coalition"""
     follow(hosts, JOINING)
@@ -113,4 +129,4 @@ def other_prefix(hosts):
 
 
 play_on_hosts([*LOGINS, *LOGINS['north'], *LOGINS['south'], 'bare.example'],
-              [founding, confined, killed, parted, upgrade, joining, removal, other_prefix])
+              [founding, refusals, confined, killed, parted, upgrade, rotation, joining, removal, other_prefix])

@@ -132,6 +132,22 @@ def mistakes():
         assert not os.path.exists('bad')
 
 
+def outside():
+    """files outside the node's folder are kept, restore says where they belong, and `releases` comes back"""
+    with Machines(solo=('a', MAP)) as m:
+        node, public = Path('a/node.toml'), Path('solo.toml').resolve()
+        m.healthy()
+        node.write_text(node.read_text().replace('solo.toml', str(public)) + 'releases = "releases"\n')
+        os.mkdir('a/releases')
+        m.back_up()
+        m.lose('a')
+        public.unlink()
+        status, _, err = run('restore', 'a.backup', 'a', '--accept-loss')
+        assert status == 2 and f'copy a.backup/outside{public} there' in err[-1] and not public.exists(), err
+        shutil.copy(f'a.backup/outside{public}', public)
+        assert restore('a', '--accept-loss') == ['solo'] and os.path.isdir('a/releases')
+
+
 def majority():
     """old backups on two of three elect nobody, and the survivor's newer write stays"""
     with Machines(notes=('abc', MAP), solo=('a', MAP)) as m:
@@ -249,4 +265,4 @@ def under_load():
         until(lambda: int(run('get', 'solo.toml', 'k')[1] or 0) >= before, 'the last write')
 
 
-sys.exit(1 if play([mistakes, majority, disaster, signer, zipnet, under_load]) else 0)
+sys.exit(1 if play([mistakes, outside, majority, disaster, signer, zipnet, under_load]) else 0)

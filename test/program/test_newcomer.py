@@ -131,7 +131,8 @@ def hints(folder):
     atlas = 'see `coalition atlas --help`'
     refused(2, atlas, 'atlas', 'get', SUPERCHAIN)
     refused(2, atlas, 'atlas', 'get', SUPERCHAIN, 'ab')
-    refused(2, atlas, 'atlas', 'publish', SUPERCHAIN, '--member', 'ab', '--key', none)
+    run('key', 'new', f'{folder}/hints.key')  # the word may be a role, so the file and the key are read
+    refused(2, atlas, 'atlas', 'publish', SUPERCHAIN, '--member', 'ab', '--key', f'{folder}/hints.key')
     refused(2, 'none: No such file', 'atlas', 'publish', SUPERCHAIN, '--member', 'ab' * 20, '--key', none)
     refused(2, 'see `coalition map --help`', 'map', 'get', SUPERCHAIN, 'atlas', 'cards')
     refused(2, '`coalition stream --help`', 'stream', 'publish')

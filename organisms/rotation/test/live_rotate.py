@@ -20,6 +20,9 @@ def mistakes(h):
     assert 'atlas, chronicle' in checked(*args, '--dry-run')
     assert before == (sorted(os.listdir()), Path('x.toml').read_text())
     stranger = key('stranger')
+    Path('stranger.key').write_bytes(Path('stranger.key').read_bytes().replace(b'\n', b'\r\n'))
+    fails(2, 'only member of atlas', 'atlas', 'list', '0.toml', '--key', 'hosts/0/node.key')
+    fails(2, 'role of exactly one', 'atlas', 'get', '0.toml', 'nobody')
     fails(2, 'no --key is that of', 'rotate', '0.toml', 'x.toml', '--key', 'stranger.key', '-o', 'to-x')
     fails(2, 'a majority', *args, '--issuer-key', 'stranger.key')
     fails(2, '0 departing members', *args, '--retire', 'log')
@@ -94,7 +97,38 @@ def cut_copy(h):
     fails(1, '--deliver failed', *h.args, '--deliver', 'cp -r "$1" cut; truncate -s -9 cut/coalition.toml; false')
     os.rename('cut', 'hosts/0/releases/to-1')
     until(lambda: 'coalition.toml is incomplete' in h.hosts[0].log(), 'a warning')
+    Path('hosts/0/releases/release.json').touch()
+    until(lambda: 'not the files in it' in h.hosts[0].log(), 'a warning of loose files')
+
+
+def go_ahead(h):
+    """at the seal, `watch` says how to tell that the new committees run"""
+    fails(1, 'once `coalition committee NEW --wait` succeeds', 'watch', '0.toml', '--once', *WAIT)
+    fails(3, 'no member', 'committee', '1.toml')
     checked(*h.args, '--until', 'publish')
+    checked('committee', '1.toml', '--wait', *WAIT)
+
+
+def founds_once(h):
+    """a host that never got the later copies of a release does not found again when its data is lost"""
+    host = Host('forgotten')
+    h.hosts.append(host)
+    old = edit(h.organism('once'), 'once.toml', (h.hosts[0].address, host.address),
+               ('"stream"', '"map"'), ('"u64"', '"u64>u64"'))
+    new = edit(old, 'twice.toml', ('acl = []', 'acl = [{ require = "readers" }]'))
+    host.configure(['{ file = "../../once.toml" }'])
+    host.start('--found')
+    releases = host.folder / 'releases'
+    assert 'this last copy' in checked(*rotation(old, new, '--grace', '0', '--deliver',
+                                                 f'test -e {releases}/$1 || cp -r $1 {releases}'))
+    assert 'Founding' in (releases / 'to-twice/release.json').read_text()
+    until(lambda: list(releases.glob('.founded-*')), 'the mark')
+    checked('retire', new, 'once', '--reason', 'emergency', '--key', 'operator.key', *WAIT)
+    fails(1, 'ask its operator', 'get', new, '1', *WAIT)
+    host.stop()
+    shutil.rmtree(host.folder / 'state')
+    host.start()
+    until(lambda: host.log().count('no state on this disk') == 2, 'both deployments to wait')
 
 
 def drain(h):
@@ -106,9 +140,10 @@ def drain(h):
     assert reader.stdout.readline()
     fails(3, 'drain: ', *h.args, '--timeout', '1')
     log = ask('organism', 'log.toml')['stable_id']
-    checked('atlas', 'publish', '0.toml', '--member', log, '--key', 'operator.key', '--hint', 'late')
+    checked('atlas', 'publish', '0.toml', '--member', 'log', '--key', 'operator.key', '--hint', 'late')
     checked('chronicle', 'append', '0.toml', 'other:note', 'late', '--key', 'stranger.key')
     checked(*h.args, '--force')
+    fails(1, 'atlas: epoch 1, retired', 'committee', '0.toml', '--wait', *WAIT)
     assert 'retired, replacement atlas' in reader.stdout.read()
     assert ask('atlas', 'get', '1.toml', log)['endpoint_hints'] == ['late']
     assert entries('0.toml', '--from', 'to-1.chronicle')[-1]['value'] == 'late'
@@ -154,4 +189,4 @@ def end(h):
     fails(1, 'retired', 'chronicle', 'append', '1.toml', 'advisory', 'late', '--key', 'operator.key')
 
 
-main([mistakes, ticket_root, measurements, second_seal, cut_copy, drain, retire, emergency, end], size=1)
+main([mistakes, ticket_root, measurements, second_seal, cut_copy, go_ahead, founds_once, drain, retire, emergency, end], size=1)
