@@ -190,15 +190,15 @@ bool searcher_get_address(struct evm_address *ret, const json_t *data, size_t i)
     return true;
 }
 
-/** The arguments of revert data, if it is this error; otherwise empty. */
-static struct mk_bytes calls_error_arguments(const struct mk_buf *data, const char *signature)
+/** The arguments of a call or an error, if it has this signature; otherwise empty. */
+static struct mk_bytes calls_arguments(struct mk_bytes data, const char *signature)
 {
     struct evm_word hash;
 
     mk_keccak256(hash.b, MK_BYTES(signature, strlen(signature)));
-    if (data->n < SELECTOR_LEN || memcmp(data->p, hash.b, SELECTOR_LEN) != 0)
+    if (data.n < SELECTOR_LEN || memcmp(data.p, hash.b, SELECTOR_LEN) != 0)
         return MK_BYTES(NULL, 0);
-    return MK_BYTES(data->p + SELECTOR_LEN, data->n - SELECTOR_LEN);
+    return MK_BYTES(data.p + SELECTOR_LEN, data.n - SELECTOR_LEN);
 }
 
 struct searcher_revert searcher_revert_of(const json_t *result)
@@ -211,14 +211,39 @@ struct searcher_revert searcher_revert_of(const json_t *result)
     /* Nodes differ in where they put the data. */
     if (evm_json_get_data(&data, json_object_get(json_object_get(result, "error"), "data")) != 0)
         evm_json_get_data(&data, json_object_get(result, "returnData"));
-    if (evm_abi_get(&pool, calls_error_arguments(&data, "Refused(address)"), 0) == 0) {
+    if (evm_abi_get(&pool, calls_arguments(mk_buf_bytes(&data), "Refused(address)"), 0) == 0) {
         r.pool = (struct lattice_opt_address){true, calls_address_in(&pool)};
         mk_fault(&r.reason, 0, "pool: fee? It refuses what its reserves and fee_bps allow");
-    } else if (evm_abi_get_dynamic(&text, calls_error_arguments(&data, "Error(string)"), 0, 1) ==
-                   0 &&
+    } else if (evm_abi_get_dynamic(&text, calls_arguments(mk_buf_bytes(&data), "Error(string)"), 0,
+                                   1) == 0 &&
                text.n <= REASON_MAX && mk_utf8_valid(text.p, text.n)) {
         mk_fault(&r.reason, 0, "%.*s", (int)text.n, (const char *)text.p);
     }
     mk_buf_done(&data);
     return r;
+}
+
+static bool calls_is_pool(const struct searcher_view *v, struct evm_address address)
+{
+    for (size_t i = 0; i < v->n_pools; i++) {
+        if (memcmp(v->pools[i].address, address.b, sizeof address.b) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool searcher_call_diverts(const struct searcher_call *call, const struct searcher_view *v)
+{
+    enum { RUN_BUY = 0, RUN_SELL = 1, RUN_SETTLEMENT = 8 };
+    const struct mk_bytes args = calls_arguments(call->data, RUN);
+    struct evm_word buy, sell, settlement;
+    struct evm_address payee;
+
+    if (evm_abi_get(&buy, args, RUN_BUY) != 0 || evm_abi_get(&sell, args, RUN_SELL) != 0 ||
+        evm_abi_get(&settlement, args, RUN_SETTLEMENT) != 0)
+        return args.n > 0;
+    payee = calls_address_in(&settlement);
+    return !calls_is_pool(v, calls_address_in(&buy)) ||
+           !calls_is_pool(v, calls_address_in(&sell)) ||
+           !evm_address_eq(&payee, &v->terms.settlement);
 }

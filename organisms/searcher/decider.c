@@ -58,14 +58,24 @@ static evm_wei decider_worth(const struct searcher_view *v, const struct evm_add
 
 bool searcher_answer_is_modest(const struct searcher_answer *answer, const struct searcher_view *v)
 {
+    mk_u128_d coin_left = searcher_share(v->desk.v.coin, v->desk.v.size_bps);
+    mk_u128_d amount_left = searcher_share(v->desk.v.amount, v->desk.v.size_bps);
+
     for (size_t i = 0; i < answer->n_calls; i++) {
-        if (memcmp(answer->calls[i].to, v->terms.contract.b, sizeof v->terms.contract.b) != 0)
+        const struct searcher_call *c = &answer->calls[i];
+
+        if (memcmp(c->to, v->terms.contract.b, sizeof v->terms.contract.b) != 0 ||
+            c->gas > v->terms.gas || searcher_call_diverts(c, v))
             return false;
     }
     for (size_t i = 0; i < answer->n_quotes; i++) {
         const struct searcher_quote *q = &answer->quotes[i];
         const evm_wei given = decider_worth(v, &q->gives, q->most);
+        mk_u128_d *left = evm_address_eq(&q->gives, &v->terms.wrapped) ? &coin_left : &amount_left;
 
+        if (q->most > *left)
+            return false;
+        *left -= q->most;
         if (given == SEARCHER_SATURATED ||
             decider_worth(v, &q->takes, q->price) <
                 searcher_share(given, SEARCHER_BPS - v->desk.v.skew_bps))
@@ -90,8 +100,8 @@ static void decider_heard(struct searcher_decider *d, struct mk_str line)
     if (searcher_answer_parse(&r->answer, r->slot, line, &r->arena, &fault) != 0)
         searcher_trouble(b, "policy: %s", fault.text);
     else if (d != &b->local && !searcher_answer_is_modest(&r->answer, &r->view))
-        searcher_trouble(
-            b, "machine: it may only call `contract`, and quote within `skew` of the price");
+        searcher_trouble(b, "machine: it may only call `contract` within `gas`, with the view's "
+                            "pools and settlement, and quote within `size` and `skew`");
     else
         decider_conclude(b, SEARCHER_NO_TRADE);
 }

@@ -74,7 +74,8 @@ static void driver_announce(struct searcher_bot *b, const struct searcher_report
     b->results[r->result.tag] += r->final;
     if (r->final && r->gain > 0 && r->result.tag == searcher_result_Landed)
         b->gained += (evm_wei)r->gain;
-    if (b->news.n < NEWS_MAX * sizeof *r)
+    /* A gateway has no policy that would take them, so they would stay in every view. */
+    if (b->gateway == NULL && b->news.n < NEWS_MAX * sizeof *r)
         mk_buf_put(&b->news, r, sizeof *r);
 }
 

@@ -5,8 +5,8 @@
 
 #define POLLS_A_SLOT 24u
 
-/* The calls of the batch. The last are a maker's inventory, or the contract's wrapped(). */
-enum { HEAD_BLOCK, HEAD_NONCE, HEAD_PENDING, HEAD_BALANCE, HEAD_COIN, HEAD_AMOUNT };
+/* The calls of the batch. The last are about a maker's tokens, or the contract's wrapped(). */
+enum { HEAD_BLOCK, HEAD_NONCE, HEAD_PENDING, HEAD_BALANCE, HEAD_COIN, HEAD_AMOUNT, HEAD_DECIMALS };
 
 static bool head_read_contract(struct searcher_bot *b, const json_t *results)
 {
@@ -15,6 +15,18 @@ static bool head_read_contract(struct searcher_bot *b, const json_t *results)
                searcher_get_number(&b->desk.amount, json_array_get(results, HEAD_AMOUNT), 0);
     return b->settings.wrapped.n > 0 ||
            searcher_get_address(&b->terms.wrapped, json_array_get(results, HEAD_COIN), 0);
+}
+
+/** With wrong decimals a quote would give one side of the inventory away. */
+static bool head_check_decimals(struct searcher_bot *b, const json_t *results)
+{
+    mk_u128_d stated = b->desk.decimals;
+
+    searcher_get_number(&stated, json_array_get(results, HEAD_DECIMALS), 0);
+    if (stated != b->desk.decimals)
+        return searcher_trouble(b, "decimals: the token has %u, not %u; correct the setting",
+                                (unsigned)stated, b->desk.decimals);
+    return true;
 }
 
 static bool head_read(struct searcher_bot *b, const json_t *results)
@@ -35,7 +47,7 @@ static bool head_read(struct searcher_bot *b, const json_t *results)
     if (pending > h->nonce && b->maker == NULL)
         searcher_trouble(
             b, "account: it is in use elsewhere; bids take the parent's nonce %" PRIu64, h->nonce);
-    return true;
+    return b->maker == NULL || head_check_decimals(b, results);
 }
 
 static void head_answered(struct evm_rpc *rpc, int status, json_t *results,
@@ -67,6 +79,7 @@ static void head_ask(struct searcher_bot *b)
     if (b->maker != NULL) {
         head_add_call(batch, searcher_balance_call(&b->terms.wrapped, &b->terms.contract));
         head_add_call(batch, searcher_balance_call(&b->desk.token, &b->terms.contract));
+        head_add_call(batch, searcher_read_call(&b->desk.token, "decimals()", NULL));
     } else if (b->settings.wrapped.n == 0) {
         head_add_call(batch, searcher_read_call(&b->terms.contract, "wrapped()", NULL));
     }

@@ -107,6 +107,14 @@ def stale_oracle(m):
     assert refusal(m, filling(m, newest_ask(m, bot), 1)) == '0x'
 
 
+def wrong_decimals(m):
+    """with other decimals than the token's it makes no quote"""
+    bot = m.desk.sibling(decimals=18).start()
+    bot.says('decimals: the token has 6, not 18')
+    bot.counts('no_view', 2)
+    assert bot.show()['quote']['seq'] == 0
+
+
 class Client:
     """It signs as Flashbots' clients do: the body's hash in hex, as a personal message."""
 
@@ -159,6 +167,7 @@ def gateway(m):
         c.bot.expect(order['slot'], 'Landed')
         winner = m.trial.commit('offer', 'outcomes', order['slot'])['winner']
         assert winner['offered'] == '600' and winner['bundle']['depends_on'] == [order['hash'][2:]]
+        assert c.bot.views(order['slot'])[-1]['reports'] == [], 'reports pile up in its views'
 
     def cancels():
         slot = m.reach(0.1, 0.2)
@@ -171,4 +180,4 @@ def gateway(m):
         retried(attempt)
 
 
-main([fills, price_moves, stale_oracle, gateway])
+main([fills, price_moves, stale_oracle, wrong_decimals, gateway])

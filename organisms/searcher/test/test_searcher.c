@@ -385,14 +385,37 @@ static void a_rented_machine_gives_nothing_away(void **state)
     searcher_two_pools(NULL, &v, &answer);
     assert_true(answer.n_quotes == SEARCHER_SIDES && searcher_answer_is_modest(&answer, &v));
     for (unsigned side = 0; side < SEARCHER_SIDES; side++) {
-        struct searcher_answer cheap = answer;
+        struct searcher_answer cheap = answer, large = answer;
 
         cheap.quotes[side].price -= cheap.quotes[side].price / 100;
         assert_false(searcher_answer_is_modest(&cheap, &v));
+        large.quotes[large.n_quotes++] = answer.quotes[side];
+        assert_false(searcher_answer_is_modest(&large, &v));
     }
     answer = (struct searcher_answer){.calls = {{{1}}, {{2}}}, .n_calls = 1};
     assert_true(searcher_answer_is_modest(&answer, &v));
     answer.n_calls++;
+    assert_false(searcher_answer_is_modest(&answer, &v));
+}
+
+static void a_rented_machine_diverts_no_trade(void **state)
+{
+    struct searcher_pool pools[] = {{{4}, {3}, 1000000, 1000000}, {{5}, {3}, 2000000, 1000000}};
+    struct searcher_view v = {.pools = pools,
+                              .n_pools = 2,
+                              .terms = {.settlement = {{6}}, .gas = 100, .share_bps = 9000}};
+    uint8_t *const addresses[] = {pools[0].address, pools[1].address, v.terms.settlement.b};
+    struct searcher_answer answer = {0};
+
+    (void)state;
+    searcher_two_pools(NULL, &v, &answer);
+    assert_true(answer.n_calls == 1 && searcher_answer_is_modest(&answer, &v));
+    for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++) {
+        addresses[i][1]++;
+        assert_false(searcher_answer_is_modest(&answer, &v));
+        addresses[i][1]--;
+    }
+    answer.calls[0].gas++;
     assert_false(searcher_answer_is_modest(&answer, &v));
 }
 
@@ -411,6 +434,7 @@ int main(void)
         cmocka_unit_test(the_detector_agrees_with_trying_every_pair),
         cmocka_unit_test(machines_follow_the_load),
         cmocka_unit_test(a_rented_machine_gives_nothing_away),
+        cmocka_unit_test(a_rented_machine_diverts_no_trade),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
