@@ -11,9 +11,9 @@
 #include <string.h>
 
 #define COURIER_CALL_MS 10000u
-#define COURIER_SILENCE_NS                                                \
-    (30 * MK_S) /* a provider that does not answer is given up after this \
-                 */
+/* A provider is given up when it has not answered, or has only said "not yet", for this long. */
+#define COURIER_SILENCE_NS (30 * MK_S)
+#define COURIER_BOOT_NS (600 * MK_S)
 /* A bridge keeps one receipt for a grant. If another login took its place, the claim starts over.
  */
 #define COURIER_DISPLACED_NS (15 * MK_S)
@@ -30,7 +30,7 @@ struct courier_errand {
     const char *url; /* either of these is set once the provider is known */
     struct bridge_mailbox *mailbox;
     bool posting;
-    uint64_t heard_ns;
+    uint64_t began_ns, heard_ns;
     struct mk_buf content, host_key, key, certificate;
     struct compute_remote login;
     struct mk_fault fault;
@@ -142,6 +142,9 @@ static void courier_posted(struct mk_http_call *call, int status, const struct m
                            mk_fault(&e->fault, MK_ETIMEDOUT, "the provider: %.300s", fault->text));
     } else if (m->status == 202) {
         e->heard_ns = mk_now(c->client.loop);
+        if (e->heard_ns > e->began_ns + COURIER_BOOT_NS)
+            courier_finish(c, mk_fault(&e->fault, MK_ETIMEDOUT,
+                                       "the provider's machine did not come up in time"));
     } else if (m->status == 200) {
         courier_finish(c, courier_read_receipt(c, m->body) == 0 ? 0 : MK_EREFUSED);
     } else {
@@ -350,7 +353,7 @@ void compute_courier_claim(struct compute_courier *c, const struct compute_claim
     courier_forget(c);
     e->claim = *claim;
     mk_datum_copy(&e->workload, &compute_workload_type, &claim->ask->workload, &e->arena);
-    e->heard_ns = mk_now(c->client.loop);
+    e->began_ns = e->heard_ns = mk_now(c->client.loop);
     mk_encode(&e->content, &compute_workload_type, &claim->ask->workload);
     e->letter = (struct compute_letter){claim->grant, mk_buf_bytes(&e->content), claim->ask->acl_fp,
                                         .size = claim->ask->workload.min_ram_mib << 20};

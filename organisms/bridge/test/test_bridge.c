@@ -96,28 +96,56 @@ static void forge(struct mk_http_server *s, struct mk_http_asked *a,
     mk_buf_done(&item);
 }
 
+static void put_off(struct mk_http_server *s, struct mk_http_asked *a,
+                    const struct mk_http_message *m)
+{
+    (void)s;
+    (void)m;
+    mk_http_answer(a, &(struct mk_http_message){202}, false);
+}
+
+struct failure {
+    int status;
+    const char *words;
+    bool came;
+};
+
 static void claimed(void *owner, int status, const struct compute_remote *login,
                     const struct mk_fault *fault)
 {
-    assert_true(status == MK_EREFUSED && login == NULL);
-    *(struct mk_fault *)owner = *fault;
+    struct failure *expected = owner;
+
+    assert_true(status == expected->status && login == NULL);
+    assert_non_null(strstr(fault->text, expected->words));
+    expected->came = true;
+}
+
+static void claim_fails(struct mk_http_server provider, uint64_t after_ms, struct failure expected)
+{
+    const struct compute_client client = {world_node(bed.w, 1), bed.module->bond, &bed.requester};
+    struct compute_courier *courier;
+
+    assert_int_equal(mk_http_listen(world_node(bed.w, 9), &provider, "n9:80", NULL), 0);
+    assert_int_equal(compute_courier_open(&courier, &client, NULL, NULL), 0);
+    bed_rival(COMPUTE_DIRECT_SCHEME "http://n9/");
+    compute_courier_claim(
+        courier, &(struct compute_claim){bed_rent(60).grant, &bed.ask, NULL, claimed, &expected});
+    world_kill(bed.w, bed.bridge->first); /* it has no part in this */
+    world_run(bed.w, after_ms);
+    BED_UNTIL(expected.came);
+    compute_courier_close(courier);
+    mk_http_close(&provider);
 }
 
 CASE(a_forged_receipt_is_refused)
 {
-    const struct compute_client client = {world_node(bed.w, 1), bed.module->bond, &bed.requester};
-    struct mk_http_server forger = {forge};
-    struct compute_courier *courier;
-    struct mk_fault said = {{0}};
+    claim_fails((struct mk_http_server){forge}, 0, (struct failure){MK_EREFUSED, "signature"});
+}
 
-    assert_int_equal(mk_http_listen(world_node(bed.w, 9), &forger, "n9:80", NULL), 0);
-    assert_int_equal(compute_courier_open(&courier, &client, NULL, NULL), 0);
-    bed_rival(COMPUTE_DIRECT_SCHEME "http://n9/");
-    compute_courier_claim(
-        courier, &(struct compute_claim){bed_rent(60).grant, &bed.ask, NULL, claimed, &said});
-    BED_UNTIL(strstr(said.text, "signature") != NULL);
-    compute_courier_close(courier);
-    mk_http_close(&forger);
+CASE(a_provider_that_is_never_ready_is_given_up)
+{
+    claim_fails((struct mk_http_server){put_off}, 10 * SOCIETY_MINUTE_MS,
+                (struct failure){MK_ETIMEDOUT, "did not come up"});
 }
 
 CASE(a_shuffle_without_rounds_is_waited_for)
@@ -382,6 +410,7 @@ int main(int argc, char **argv)
         SCENE(bad_letters_start_nothing),
         SCENE(only_a_new_login_key_gets_a_new_receipt),
         SCENE(a_forged_receipt_is_refused),
+        SCENE(a_provider_that_is_never_ready_is_given_up),
         cmocka_unit_test_teardown(a_shuffle_without_rounds_is_waited_for, bed_close),
         SCENE(a_grant_runs_to_its_end_whatever_our_clock_says),
         SCENE(what_cannot_be_served_closes_without_use),
