@@ -1,5 +1,6 @@
 /* form_keys.c - the keys of a form with what each takes and its default (coalition/service.h). */
 #include "coalition/form.h"
+#include "coalition/form_number.h"
 
 #include "codec/scalar.h"
 
@@ -43,6 +44,19 @@ static void keys_takes(struct mk_buf *out, const struct mk_type *t)
     }
 }
 
+/* Files mostly give `boot_ms` as `boot = "10m"`, and `step_bps` as `step = 0.02`. */
+static void keys_short_form(struct mk_buf *out, const struct mk_type *t, const char *name)
+{
+    size_t stem;
+    const enum form_unit unit = coa_form_unit_of(name, &stem);
+
+    for (size_t i = 0; i < t->n_fields; i++)
+        if (mk_str_is((struct mk_str){name, stem}, t->fields[i].name))
+            return; /* it has no unit, or another key has its short name */
+    mk_buf_printf(out, ", or `%.*s` as a %s", (int)stem, name,
+                  unit == FORM_BPS ? "fraction" : "time");
+}
+
 /** The text of b, which is empty afterwards. */
 static const char *keys_keep(struct mk_buf *b, struct mk_arena *a)
 {
@@ -71,6 +85,7 @@ static void keys_collect(struct mk_buf *keys, const struct coa_form *f, const ch
             continue;
         }
         keys_takes(&b, field->type);
+        keys_short_form(&b, f->type, field->name);
         key.takes = keys_keep(&b, a);
         if (field->type->kind == MK_KIND_OPTION && !*(const bool *)d && !needed) {
             key.otherwise = "none";

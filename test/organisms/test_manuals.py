@@ -54,6 +54,7 @@ def examples(_):
         assert run('services', folder.name, '--example')[1] == (folder / 'example.toml').read_text()
         status, text, _ = run('services', folder.name)
         assert status == 0 and not unnamed(service, f'```{text}```'), text
+        assert folder.name != 'bridge' or ('`boot` as a time' in text and '`step` as a fraction' in text), text
 
 
 def commands(_):
