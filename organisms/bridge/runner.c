@@ -3,6 +3,13 @@
 
 #include <string.h>
 
+/* Stock images mount /run with noexec and forward no packets. An image that forbids these changes
+ * may not need them, so the script goes on. */
+static const char runner_preparation[] =
+    "d=" COMPUTE_RUN_DIR "\n"
+    "mount --bind $d $d && mount -o remount,bind,exec $d || true\n"
+    "echo 1 >/proc/sys/net/ipv4/ip_forward || true\n";
+
 static json_t *runner_texts(struct compute_texts texts)
 {
     json_t *array = json_array();
@@ -30,15 +37,16 @@ json_t *bridge_order_json(struct bridge_task *t)
 const char *bridge_script(struct bridge_task *t)
 {
     const struct bridge_runner *runner = &t->site->settings->runner.v;
+    const char *preparation = t->site->settings->prepare ? runner_preparation : "";
     const char *folder = bridge_format(t, COMPUTE_RUN_DIR "/%s", t->machine.grant);
 
     return bridge_format(t,
-                         "#!/bin/sh\nset -eu\numask 077\nmkdir -p %s\ncd %s\n"
+                         "#!/bin/sh\nset -eu\numask 077\nmkdir -p %s\n%scd %s\n"
                          "cat >spec <<'END'\n%s\nEND\n"
                          "curl -fsS --retry 9 --retry-connrefused -o run '%.*s'\n"
                          "echo '%s  run' | sha256sum -c - >&2\n"
                          "chmod 700 run\nexec ./run start spec\n",
-                         folder, folder, bridge_json(t, bridge_order_json(t)),
+                         folder, preparation, folder, bridge_json(t, bridge_order_json(t)),
                          BRIDGE_TEXT(runner->url), bridge_hex(t, runner->sha256.b));
 }
 

@@ -36,6 +36,7 @@ const struct bridge_settings bridge_settings_defaults = {
     .rates = {.step_bps = 200, .margin_bps = 1000, .ceiling = 1000000},
     .least = 2000,
     .ends = compute_ends_Power,
+    .prepare = true,
     .boot_ms = SETTINGS_PERIOD_MS,
     .patience_ms = SETTINGS_PERIOD_MS,
     .rest_ms = SETTINGS_PERIOD_MS,

@@ -78,6 +78,7 @@ MK_OPTION_DECLARE(bridge_ranges, compute_texts)
     F(S, compute_opt_text, dashboard) \
     F(S, mk_u32, least)               \
     F(S, compute_ends, ends)          \
+    F(S, mk_bool, prepare)            \
     F(S, mk_u32, boot_ms)             \
     F(S, mk_u32, patience_ms)         \
     F(S, mk_u32, rest_ms)             \

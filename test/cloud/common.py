@@ -44,7 +44,7 @@ class Instance:
         self.machine = Machine()
         self.address = None if fault == 'no-address' else self.machine.address
         if script is not None and fault not in ('stuck', 'no-address'):
-            self.machine.boot(script)
+            self.machine.boot(script, forwards=False)
         api.instances.append(self)
 
     @property

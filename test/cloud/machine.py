@@ -17,13 +17,13 @@ isolated = False
 
 # Process 1 is this shell. It ends, and the machine with it, when its input closes.
 INIT = '''set -e
-mount -t tmpfs -o mode=755 run /run
+mount -t tmpfs -o mode=755,noexec run /run
 mkdir -p /run/systemd/resolve /run/sshd
 echo nameserver {gateway} >/run/systemd/resolve/resolv.conf
 echo; read -r _
 printf 'link set lo up\\naddress add {address} peer {gateway} dev eth0\\nlink set eth0 up\\nroute add default via {gateway}\\n' |
     ip -batch -
-echo 1 >/proc/sys/net/ipv4/ip_forward
+echo {forwards:d} >/proc/sys/net/ipv4/ip_forward
 sh -c "$1" >/run/console 2>&1 </dev/null &
 cat; exit'''
 
@@ -57,13 +57,13 @@ class Machine:
         self.address = f'192.0.2.{self.number}'
         self.cgroups = [c / f'machine-{os.getpid()}-{self.number}' for c in own_cgroups()]
 
-    def boot(self, script):
+    def boot(self, script, forwards=True):
         for cgroup in self.cgroups:
             cgroup.mkdir()
         join = ''.join(f'echo 0 >{c}/cgroup.procs\n' for c in self.cgroups)
         self.process = subprocess.Popen(
             ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', 'sh', '-c',
-             join + INIT.format(address=self.address, gateway=GATEWAY), 'init', script],
+             join + INIT.format(address=self.address, gateway=GATEWAY, forwards=forwards), 'init', script],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, env={'PATH': os.environ['PATH']})
         assert self.process.stdout.readline() == b'\n'
         self.boots += 1

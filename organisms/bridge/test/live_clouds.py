@@ -26,6 +26,7 @@ def logs_in(m):
         (instance,) = made(m, rental)
         limits = instance.machine.run('cd /run/coalition/*/; cat cpu/cpu.cfs_quota_us memory/memory.limit_in_bytes')
         assert limits.split() == ['50000', str(256 << 20)]
+        assert instance.machine.run('cat /proc/sys/net/ipv4/ip_forward') == '1\n'
     assert m.cloud.calls['gcp.token'] == m.cloud.calls['azure.token'] == 2 and made(m, m.rentals['gcp'])[0].confidential
 
 

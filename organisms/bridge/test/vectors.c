@@ -41,6 +41,7 @@ static struct vectors_bed *vectors_open(struct judge *j)
                  mk_str_of(bridge_json(&b->task, json_incref(spec))), judge_arena(j), &fault) != 0)
         judge_stop(j, script, "spec", "%s", fault.text);
     judge_same_integer(j, spec, "port", BRIDGE_DOOR_PORT);
+    b->settings.prepare = false; /* see "Decisions" in the README */
     b->settings.ends = b->order.ends;
     b->settings.runner.v.url = judge_text(j, runner, "0");
     memcpy(&b->settings.runner.v.sha256, judge_id(j, runner, "1"), sizeof(struct mk_b32));
