@@ -4,7 +4,7 @@ foreach tool : ['check-layers', 'check-public', 'check-conformance', 'tidy', 'ch
   test(tool, python, args: [root / 'tools' / tool], suite: 'house', timeout: 120)
 endforeach
 foreach tool : ['check-lint', 'check-types']
-  test(tool, find_program(root / 'tools' / tool), suite: 'house', timeout: 300)
+  test(tool, find_program(root / 'tools' / tool), suite: ['house', 'heavy'], timeout: 300)
 endforeach
 test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house')
 test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 120)

@@ -34,6 +34,8 @@ organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_
 organisms_live += {'modules': files('live_modules.py')}
 organisms_heavy += {'backup': files('live_backup.py')}
 organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
+# These wait longest; started last, they would leave the processors idle.
+organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
 # A live test gets the program as its argument and can import the beds and the package `mosaik`.
 organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 'test/live',
                                            root / 'test/wire', root / 'test/program', root / 'python'])
@@ -42,6 +44,7 @@ if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
     test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe, adaptive_exe],
          env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path()], protocol: 'tap',
+         priority: name in organisms_first ? 2 : 0,
          suite: name in organisms_long ? ['live', 'nightly'] : suites,
          timeout: name in organisms_long ? 1800 : 600)
   endforeach

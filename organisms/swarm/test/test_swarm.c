@@ -92,8 +92,6 @@ static void test_questions_that_never_close_make_way(void **state)
     struct mk_exhibit batch[MK_EVIDENCE_MAX];
 
     (void)state;
-    if (getenv("TEST_LONG") == NULL)
-        skip();
     for (ask.seq = 1; ask.seq <= SPAN_CASES_MAX; ask.seq++) {
         ask.question = mk_hash(MK_BYTES(&ask.seq, sizeof ask.seq));
         batch[(ask.seq - 1) % MK_EVIDENCE_MAX] = bed_commit(b, &judge, &ask);
@@ -116,5 +114,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_questions_that_never_close_make_way, setup, teardown),
     };
 
+    if (getenv("TEST_LONG") == NULL)
+        cmocka_set_skip_filter("test_questions_that_never_close_make_way");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
