@@ -254,7 +254,7 @@ static void test_not_even_the_requester_reads_partials(void **state)
         bool refused = false;
 
         assert_int_equal(mk_consumer_open(requester, &c, &partials, &cbs, &refused), 0);
-        BED_AWAIT(refused);
+        BED_AWAIT(*(bool *)mk_consumer_owner(c));
         mk_consumer_close(c);
     }
 }
