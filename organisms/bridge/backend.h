@@ -104,8 +104,9 @@ struct bridge_task {
     uint32_t wait_ms;
     unsigned failures, garbles, polls, pages;
     bool signing_in, fresh_token;
-    struct mk_buf link;    /* the next page or the operation; terminated */
-    struct mk_buf scratch; /* struct mk_buf each: the texts of one request and its answer */
+    struct mk_id login_hash; /* the site's, when the request was made */
+    struct mk_buf link;      /* the next page or the operation; terminated */
+    struct mk_buf scratch;   /* struct mk_buf each: the texts of one request and its answer */
 
     /* Results. */
     bool made;           /* a machine may exist, and cost money */

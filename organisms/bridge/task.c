@@ -109,6 +109,7 @@ void bridge_task_ask(struct bridge_task *t)
     const struct bridge_site *s = t->site;
 
     bridge_scratch_clear(t);
+    t->login_hash = s->login_hash;
     t->signing_in = s->backend->sign_in != NULL && !t->step->ssh && t->wall_ms >= s->token_until_ms;
     if (!t->signing_in) {
         t->step->ask(t);
@@ -183,7 +184,10 @@ static enum bridge_next task_hear_cloud(struct bridge_task *t, struct bridge_ans
     json_decref(a->json);
     if (creates && (a->status == 0 || next == BRIDGE_GARBLED))
         t->made = true;
-    return next == BRIDGE_CLOSED && misdated ? BRIDGE_AGAIN : next;
+    /* A refusal of the previous clock or login says nothing about the present one. */
+    if (next == BRIDGE_CLOSED && (misdated || !mk_id_eq(&t->login_hash, &t->site->login_hash)))
+        return BRIDGE_AGAIN;
+    return next;
 }
 
 static uint32_t task_retry_after_ms(const struct mk_http_message *m)

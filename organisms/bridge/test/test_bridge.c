@@ -363,6 +363,17 @@ static enum bridge_next refuse(struct bridge_task *t, unsigned status, const cha
     return next;
 }
 
+CASE(a_late_refusal_of_the_old_login_closes_nothing)
+{
+    struct bridge_site site = {&bridge_aws};
+    struct bridge_task t = {&site, bridge_aws.list};
+
+    assert_int_equal(refuse(&t, 401, "AuthFailure", 0), BRIDGE_CLOSED);
+    site.login_hash.b[0]++;
+    assert_int_equal(refuse(&t, 401, "AuthFailure", 0), BRIDGE_AGAIN);
+    bridge_task_done(&t);
+}
+
 CASE(retries_are_spread_and_bounded)
 {
     struct bridge_site site = {&bridge_aws};
@@ -424,6 +435,7 @@ int main(int argc, char **argv)
         SCENE(the_younger_of_two_bridges_stands_back),
         SCENE(after_a_rotation_grants_end_and_cards_move),
         cmocka_unit_test(strangers_neither_answer_nor_close),
+        cmocka_unit_test(a_late_refusal_of_the_old_login_closes_nothing),
         cmocka_unit_test(retries_are_spread_and_bounded),
         cmocka_unit_test(dates_of_all_three_clouds_are_read),
     };
