@@ -185,6 +185,9 @@ static int new_take_options(struct coa_tool *t, struct draft *d)
     if (coa_tool_word(t, "--oracle", 0) != NULL)
         s->oracle_file =
             mk_str_of(searcher_os_absolute(&t->arena, coa_tool_word(t, "--oracle", 0)));
+    if (status == 0 && s->token.n > 0 && coa_tool_word(t, "--pair", 0) == NULL)
+        return coa_tool_misuse(t, "--maker needs --pair, the oracle's price of the coin in that "
+                                  "token, such as ETH/USDC");
     if (s->token.n > 0) {
         d->content.kind.tag = searcher_kind_MarketMaker;
         d->content.least /= MAKER_TRIAL_PART;

@@ -136,7 +136,7 @@ static const char *const options[] = {
     "--contract: Deploy nothing, and use this contract of the account",
     "--maker: Be a market maker between the wrapped coin and this token",
     "--oracle: The file of an oracle, for a maker's quotes and the cost of machines",
-    "--pair: The oracle's price of the coin (default: ETH/USDC)",
+    "--pair: The oracle's price of the coin (default: ETH/USDC; a maker must name it)",
     "--share: The part of a trade's gain that it bids (default: 0.9)",
     "--policy: two-pools, the reference, or exec:COMMAND, which a bot runs in its directory",
     "--loss: Wei that it may lose in 7,200 slots (default: a tenth of a coin)",

@@ -49,7 +49,7 @@ def restock(m):
 def fills(m):
     """10: a taker fills a quote in two parts to the last unit; a second taker gets `filled`; a shadow counts the fills too"""
     token = m.tokens['plain']
-    m.desk = bot = m.new('desk', '--maker', token, '--oracle', m.oracle(4000))
+    m.desk = bot = m.new('desk', '--maker', token, '--pair', 'ETH/USDC', '--oracle', m.oracle(4000))
     for wallet in 1, 2:
         m.submit(token, 'set(address,uint256)', m.chain.senders[wallet], 10**15)
         m.submit(token, 'approve(address,uint256)', bot.contract, 10**15, wallet=wallet)
