@@ -74,9 +74,13 @@ static uint64_t env_wall_ms(struct mk_env *base)
 
 static void env_timer_start(struct mk_env *base, struct mk_timer *t, uint64_t at_ns)
 {
-    uint64_t now = env_now(base);
+    struct mk_uv_env *e = mk_uv_env_of(base);
 
-    mk_heap_put(&mk_uv_env_of(base)->timers, &t->item, at_ns <= now ? now + 1 : at_ns);
+    /* Within a turn, a time that has passed waits for the next one. Between turns the clock runs
+     * on, and moving such a time would let a stall of the process reorder the timers. */
+    if (e->turning && at_ns <= env_now(base))
+        at_ns = env_now(base) + 1;
+    mk_heap_put(&e->timers, &t->item, at_ns);
 }
 
 static void env_timer_stop(struct mk_env *base, struct mk_timer *t)

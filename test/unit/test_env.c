@@ -37,6 +37,9 @@ static void timers_fire_in_order(void **state)
     the_timers = ts;
     ts->e = f->a;
     for (unsigned i = 0; i < N_TIMERS; i++) {
+        /* Half way the process loses its processor, so that some of the times have passed. */
+        while (f->w == NULL && i == N_TIMERS / 2 && mk_clock(f->a) < now + 10 * MK_MS)
+            ;
         ts->t[i].cb = timers_cb;
         mk_timer_start(f->a, &ts->t[i], now + (i * 7919 % 50 + 1) * MK_MS);
     }
