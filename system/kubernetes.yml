@@ -45,7 +45,7 @@ spec:
                 matchLabels: {app.kubernetes.io/name: coalition}
       containers:
         - name: node
-          image: localhost/coalition:0.1.0
+          image: localhost/coalition:0.2.0
           workingDir: /var/lib/coalition
           command:
             - sh

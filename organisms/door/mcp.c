@@ -5,6 +5,7 @@
 #include "door/rpc.h"
 
 #include <mosaik/base64.h>
+#include <mosaik/version.h>
 
 #include <string.h>
 
@@ -33,7 +34,7 @@ static bool mcp_is_legacy(struct mk_str version)
 
 static json_t *mcp_server_info(void)
 {
-    return json_pack("{s:s,s:s}", "name", "coalition", "version", "0.1.0");
+    return json_pack("{s:s,s:s}", "name", "coalition", "version", MK_RELEASE);
 }
 
 json_t *door_mcp_text(const json_t *value)

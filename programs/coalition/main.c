@@ -4,11 +4,10 @@
 #include "service_commands.h"
 
 #include <mosaik/node.h>
+#include <mosaik/version.h>
 
 #include <stdio.h>
 #include <string.h>
-
-#define VERSION "0.1.0"
 
 static const struct command commands[] = {
     {"id", "print the id of each text", cmd_id},
@@ -122,7 +121,7 @@ int main(int argc, char **argv)
     }
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0 ||
         strcmp(argv[1], "version") == 0) {
-        printf("coalition %s (build %s)\n", VERSION, mk_build_id(build));
+        printf("coalition %s (build %s)\n", MK_RELEASE, mk_build_id(build));
         flush_output();
         return STATUS_DONE;
     }

@@ -9,6 +9,7 @@
 #include <coalition/service.h>
 #include <mosaik/issuers.h>
 #include <mosaik/standing.h>
+#include <mosaik/version.h>
 
 #include <mosaik/world.h>
 #include <stdio.h>
@@ -17,7 +18,7 @@
 
 const char *mkf_version(void)
 {
-    return "0.1.0";
+    return MK_RELEASE;
 }
 
 const char *mkf_error(int code)

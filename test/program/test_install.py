@@ -19,7 +19,7 @@ from installation import CC, TREE, flags, must, only, prefix, python_environment
 
 def install(folder):
     """the program, the libraries, the headers, the package are installed"""
-    assert must(only('bin/coalition'), '--version').startswith('coalition ')
+    assert must(only('bin/coalition'), '--version').split()[:2] == ['coalition', flags('--modversion')[0]]
     for name in ('libmosaik.a', 'libcoalition_organisms.a', 'libmosaik_ffi.so'):
         only('**/' + name)
     package = {os.path.basename(p) for p in glob.glob(ROOT + '/python/mosaik/*.py')}
