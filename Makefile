@@ -108,7 +108,7 @@ nightly:
 	@SIM_SEEDS=$${SIM_SEEDS:-1000} TXN_SEEDS=$${TXN_SEEDS:-200} LIVE_KILLS=$${LIVE_KILLS:-20} LEASE_ROUNDS=$${LEASE_ROUNDS:-30} \
 	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long plain asan tsan valgrind swarm soak writes package fuzz
 
-# Forty minutes (SOAK_MINUTES=...) of five members, and a million writes: docs/testing.md.
+# Forty minutes (SOAK_MINUTES=...) of five members, and ten million writes: docs/testing.md.
 soak:
 	@tools/setup test
 	@tools/run-tests soak writes

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #define TERMS_MAX 4096u
-#define CERTIFY_EVERY 8u /* entries */
-#define CERTIFIED_MAX 4096u
+#define CERTIFY_EVERY 8u  /* entries */
+#define CERTIFIED_MAX 64u /* the newest are kept, in a ring */
 #define ACKNOWLEDGED_MAX 1024u
 
 struct certified {
@@ -185,8 +185,8 @@ static void check_certified(struct cluster *c, unsigned surface, const struct mk
 {
     struct checks *k = c->checks;
 
-    for (unsigned i = k->n_certified; i > 0 && i + 64 > k->n_certified; i--) {
-        struct certified *x = &k->certified[i - 1];
+    for (unsigned i = 0; i < k->n_certified && i < CERTIFIED_MAX; i++) {
+        struct certified *x = &k->certified[i];
 
         if (x->surface != surface || x->index != h->index)
             continue;
@@ -195,8 +195,8 @@ static void check_certified(struct cluster *c, unsigned surface, const struct mk
                               (unsigned long long)h->index);
         return;
     }
-    if (k->n_certified < CERTIFIED_MAX)
-        k->certified[k->n_certified++] = (struct certified){surface, h->index, h->commit, h->state};
+    k->certified[k->n_certified++ % CERTIFIED_MAX] =
+        (struct certified){surface, h->index, h->commit, h->state};
 }
 
 /* The chain of epochs is followed as a reader does. */

@@ -67,6 +67,19 @@ void plan_long_life(struct plan *plan)
     plan->faults = 1 + (unsigned)prng_below(&p, 6);
 }
 
+void plan_days(struct plan *plan, unsigned days)
+{
+    plan->o.n = 3;
+    plan->o.old = 0;
+    plan->o.spares = 0;
+    plan->o.clients = 2;
+    plan->reader = false; /* fresh heads for it would cost signatures all night */
+    plan->kinds = ((1u << FAULT_KINDS) - 1) & ~(1u << FAULT_ROSTER);
+    plan->storms = days + 1;
+    plan->faults = 6;
+    plan->calm_ms = 10 * 60000;
+}
+
 void plan_weather(struct cluster *c, const struct plan *p)
 {
     world_link(c->w, WORLD_ALL, WORLD_ALL, p->link);

@@ -51,6 +51,9 @@ struct plan plan_draw(uint64_t seed);
 /** Few faults at a time and long calms between: groups fall quiet, history is forgotten,
  * certificates and links grow old, clocks drift apart. */
 void plan_long_life(struct plan *p);
+/** Three members, with a storm each day of every fault but a change of the roster.
+ * From the 50th day on, milliseconds no longer fit in 32 bits. */
+void plan_days(struct plan *plan, unsigned days);
 void plan_weather(struct cluster *c, const struct plan *p);
 /** Something happens, of the plan's kinds. */
 void fault(struct cluster *c, const struct plan *p);

@@ -9,6 +9,7 @@
  *     swarm --seed N            one, with a line
  *     swarm --seed N --print    ... and every event of both runs
  *     swarm --seed N --bug NAME ... with a planted bug
+ *     swarm --seed N --days D   ... once, as a life of D days with a storm on each
  *     swarm --once              seeds that found something once
  *     swarm --hunt              each planted bug: HUNT_SEEDS (1000) at most until it is caught
  *     swarm --hunt NAME         one of them
@@ -25,7 +26,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define DAY_MS 86400000u
+
 static const struct planted *bug; /* NULL: none */
+static uint64_t days;             /* 0: as long as the seed says */
 static FILE *print_to;
 static uint64_t simulated_ms; /* in both runs of all seeds */
 
@@ -139,6 +143,18 @@ static void calm(struct cluster *c, const struct plan *plan, struct watch *w)
     cluster_workload(c, plan->keys, plan->pause_ms);
 }
 
+/* Nobody asks until the day is over. The next storm shows whether the committee still answers. */
+static void night(struct cluster *c, const struct plan *plan)
+{
+    cluster_workload_stop(c);
+    world_run(c->w, DAY_MS - world_time(c->w) % DAY_MS);
+    printf("# day %llu: %llu operations answered\n",
+           (unsigned long long)(world_time(c->w) / DAY_MS),
+           (unsigned long long)cluster_operations(c));
+    fflush(stdout);
+    cluster_workload(c, plan->keys, plan->pause_ms);
+}
+
 static bool is_long_life(uint64_t seed)
 {
     return seed % LONG_LIFE_EVERY == 3;
@@ -151,7 +167,9 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
     struct watch *w;
     uint64_t hash;
 
-    if (seed % ATTESTED_EVERY == 0)
+    if (days > 0)
+        plan_days(&plan, (unsigned)days);
+    else if (seed % ATTESTED_EVERY == 0)
         attested_plan(&plan);
     else if (is_long_life(seed))
         plan_long_life(&plan);
@@ -171,6 +189,8 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
         storm(c, &plan);
         if (i + 1 < plan.storms)
             calm(c, &plan, w);
+        if (i < days)
+            night(c, &plan);
     }
     demand_evenness(c, w);
     cluster_check_history(c);
@@ -380,7 +400,7 @@ static int one(uint64_t seed, bool print)
 {
     uint64_t operations;
 
-    cluster_again = again(seed);
+    cluster_again = days > 0 ? NULL : again(seed);
     if (bug != NULL && bug->code != 0 && !planted_begin(bug))
         return 2;
     if (print) {
@@ -390,7 +410,10 @@ static int one(uint64_t seed, bool print)
         run(seed, &operations);
         return 0;
     }
-    operations = run_twice(seed);
+    if (days > 0)
+        run(seed, &operations);
+    else
+        operations = run_twice(seed);
     printf("seed %llu: %llu operations answered\n", (unsigned long long)seed,
            (unsigned long long)operations);
     return 0;
@@ -398,7 +421,7 @@ static int one(uint64_t seed, bool print)
 
 static const char usage[] =
     "usage: swarm                      seeds SIM_FROM (1) to SIM_SEEDS (200), every SIM_STEP-th\n"
-    "       swarm --seed N [--print] [--bug NAME]\n"
+    "       swarm --seed N [--print] [--bug NAME] [--days D]\n"
     "       swarm --once               seeds that found something once\n"
     "       swarm --hunt [NAME]        planted bugs, until each is caught\n";
 
@@ -409,14 +432,12 @@ static int misused(const char *word)
 }
 
 /* All of the text, in decimal. */
-static bool read_seed(const char *text, uint64_t *ret)
+static bool read_number(const char *text, uint64_t *ret)
 {
     const char *at = text;
-    uint64_t seed = 0;
 
-    for (; *at >= '0' && *at <= '9' && at - text < 19; at++)
-        seed = seed * 10 + (uint64_t)(*at - '0');
-    *ret = seed;
+    for (*ret = 0; *at >= '0' && *at <= '9' && at - text < 19; at++)
+        *ret = *ret * 10 + (uint64_t)(*at - '0');
     return at > text && *at == 0;
 }
 
@@ -441,7 +462,9 @@ int main(int argc, char **argv)
             print = true;
         } else if (strcmp(argv[i], "--bug") == 0 && (bug = planted_find(next)) != NULL) {
             i++;
-        } else if (strcmp(argv[i], "--seed") == 0 && read_seed(next, &seed)) {
+        } else if (strcmp(argv[i], "--days") == 0 && read_number(next, &days)) {
+            i++;
+        } else if (strcmp(argv[i], "--seed") == 0 && read_number(next, &seed)) {
             single = true;
             i++;
         } else {
