@@ -274,6 +274,8 @@ MK_SEQ_DECLARE(mk_ids, mk_id) /* up to 65536, any order */
 /** Appends pc(*value). The value must be well formed (a program's own values
  * are): asserts on unknown enum tags, checks nothing else. */
 void mk_encode(struct mk_buf *out, const struct mk_type *t, const void *value);
+/** pc(*value), lent from a. */
+struct mk_bytes mk_encode_in(struct mk_arena *a, const struct mk_type *t, const void *value);
 /** The length of pc(*value), without encoding. */
 size_t mk_encoded_len(const struct mk_type *t, const void *value);
 

@@ -25,6 +25,11 @@ bool mk_files_is_private(unsigned mode, unsigned owner);
 
 /** Resolves path against folder, unless it is absolute or folder is NULL. Lent from a. */
 const char *mk_files_join(struct mk_arena *a, const char *folder, struct mk_str path);
+/** Resolves a path that a file names against that file's folder. Lent from a. */
+const char *mk_files_beside(struct mk_arena *a, const char *file, struct mk_str path);
+
+/** Is anything there? What cannot be examined counts as present. */
+bool mk_files_exists(struct mk_env *e, const char *path, unsigned flags);
 
 /** Appends a regular file to out, which grows once, so wiping it leaves no copy of a secret.
  * MK_ENOTFOUND; MK_ELIMIT: it has more than max bytes; MK_EINVALID: it is not a regular file, or is

@@ -35,6 +35,9 @@ int mk_id_cmp(const struct mk_id *a, const struct mk_id *b);
 /** The same for peers. */
 bool mk_peer_eq(const struct mk_peer *a, const struct mk_peer *b);
 int mk_peer_cmp(const struct mk_peer *a, const struct mk_peer *b);
+/** Is it one of the n in v? */
+bool mk_id_among(const struct mk_id *id, const struct mk_id *v, size_t n);
+bool mk_peer_among(const struct mk_peer *peer, const struct mk_peer *v, size_t n);
 /** 64 digits; returns out. */
 char *mk_id_hex(const struct mk_id *a, char out[MK_ID_HEX]);
 char *mk_peer_hex(const struct mk_peer *a, char out[MK_ID_HEX]);

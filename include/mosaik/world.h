@@ -75,6 +75,21 @@ static inline struct mk_list *mk_list_pop(struct mk_list *head)
     for (struct mk_list *pos = (head)->next, *pos##_next = pos->next; pos != (head); \
          pos = pos##_next, pos##_next = pos->next)
 
+/** The struct that holds the node after `at` at this offset; NULL at the end of the list. */
+static inline void *mk_list_after(const struct mk_list *head, const struct mk_list *at,
+                                  size_t offset)
+{
+    return at->next != head ? (char *)at->next - offset : NULL;
+}
+
+/** Declares `type *item` and visits each struct that is in the list by its `member`. The body may
+ * remove or free that item, but no other. */
+#define mk_list_each_of(type, item, head, member)                                                  \
+    for (type *item = (type *)mk_list_after(head, head, offsetof(type, member)), *item##_next;     \
+         item != NULL &&                                                                           \
+         (item##_next = (type *)mk_list_after(head, &item->member, offsetof(type, member)), true); \
+         item = item##_next)
+
 /* --- time ------------------------------------------------------------------------------------- */
 
 #define MK_MS 1000000ull

@@ -199,14 +199,6 @@ static int committee_cmp_peers(const void *a, const void *b)
     return mk_peer_cmp(a, b);
 }
 
-static bool committee_is_among(const struct mk_peer *v, size_t n, const struct mk_peer *p)
-{
-    for (size_t i = 0; i < n; i++)
-        if (mk_peer_eq(&v[i], p))
-            return true;
-    return false;
-}
-
 /* Completes the start of a peer id from the present roster. */
 static int committee_find_member(struct mk_peer *ret, const struct view *v, const char *word)
 {
@@ -249,10 +241,10 @@ static int committee_next_roster(const struct input *in, const struct component 
         if (n == MK_ROSTER_MAX || hex == NULL || mk_peer_unhex(&peers[n], mk_str_of(hex)) != 0)
             return complain(STATUS_CHECK, "the member at %.*s reports a malformed roster",
                             (int)v->address.n, v->address.p);
-        n += !committee_is_among(in->leaving, in->n_remove, &peers[n]);
+        n += !mk_peer_among(&peers[n], in->leaving, in->n_remove);
     }
     for (i = 0; i < in->n_add; i++)
-        if (!committee_is_among(peers, n, &in->add[i]))
+        if (!mk_peer_among(&in->add[i], peers, n))
             peers[n++] = in->add[i];
     if (n == 0 || n > MK_ROSTER_MAX)
         return complain(STATUS_USAGE, "a roster has 1 to %u peers, this would have %zu",

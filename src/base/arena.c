@@ -72,6 +72,24 @@ struct mk_str mk_arena_str(struct mk_arena *a, struct mk_str s)
     return (struct mk_str){copy, s.n};
 }
 
+struct mk_bytes mk_arena_bytes(struct mk_arena *a, struct mk_bytes b)
+{
+    return MK_BYTES(mk_arena_copy(a, b.p, b.n), b.n);
+}
+
+char *mk_arena_hex(struct mk_arena *a, const void *p, size_t n)
+{
+    return mk_hex(mk_arena_take(a, 2 * n + 1), p, n);
+}
+
+struct mk_bytes mk_arena_keep_bytes(struct mk_arena *a, struct mk_buf *taken)
+{
+    struct mk_bytes kept = mk_arena_bytes(a, mk_buf_bytes(taken));
+
+    mk_buf_done(taken);
+    return kept;
+}
+
 void mk_arena_done(struct mk_arena *a)
 {
     while (a->chunks != NULL) {

@@ -76,6 +76,12 @@ void mk_buf_put_str(struct mk_buf *b, const char *terminated)
     mk_buf_put(b, terminated, strlen(terminated));
 }
 
+void mk_buf_put_hex(struct mk_buf *b, const void *p, size_t n)
+{
+    mk_hex((char *)mk_buf_grow(b, 2 * n + 1), p, n);
+    b->n--;
+}
+
 void mk_buf_printf(struct mk_buf *b, const char *fmt, ...)
 {
     va_list ap, again;
@@ -104,4 +110,16 @@ void mk_buf_drop_front(struct mk_buf *b, size_t n)
 struct mk_bytes mk_buf_bytes(const struct mk_buf *b)
 {
     return (struct mk_bytes){b->p, b->n};
+}
+
+struct mk_str mk_buf_str(const struct mk_buf *b)
+{
+    return (struct mk_str){(const char *)b->p, b->n};
+}
+
+char *mk_buf_text(struct mk_buf *b)
+{
+    mk_buf_reserve(b, 1);
+    b->p[b->n] = '\0';
+    return (char *)b->p;
 }

@@ -1,4 +1,4 @@
-/* text.c - slices compared, hex, UTF-8. */
+/* text.c - slices compared and parsed, hex, UTF-8. */
 #include "base/utf8.h"
 
 #include <mosaik/text.h>
@@ -9,6 +9,16 @@
 struct mk_str mk_str_of(const char *terminated)
 {
     return (struct mk_str){terminated, terminated == NULL ? 0 : strlen(terminated)};
+}
+
+struct mk_bytes mk_str_bytes(struct mk_str s)
+{
+    return MK_BYTES(s.p, s.n);
+}
+
+struct mk_str mk_bytes_str(struct mk_bytes b)
+{
+    return (struct mk_str){(const char *)b.p, b.n};
 }
 
 bool mk_str_eq(struct mk_str a, struct mk_str b)
@@ -36,7 +46,63 @@ int mk_bytes_cmp(struct mk_bytes a, struct mk_bytes b)
     return (a.n > b.n) - (a.n < b.n);
 }
 
-void mk_hex(char *out, const void *p, size_t n)
+bool mk_str_starts(struct mk_str s, const char *prefix)
+{
+    return mk_str_is((struct mk_str){s.p, mk_min(s.n, strlen(prefix))}, prefix);
+}
+
+bool mk_str_skip(struct mk_str *s, const char *prefix)
+{
+    const size_t n = strlen(prefix);
+
+    if (!mk_str_starts(*s, prefix))
+        return false;
+    if (n > 0)
+        *s = (struct mk_str){s->p + n, s->n - n};
+    return true;
+}
+
+struct mk_str mk_str_cut(struct mk_str *s, char separator)
+{
+    const char *at = s->n > 0 ? memchr(s->p, separator, s->n) : NULL;
+    const struct mk_str first = {s->p, at != NULL ? (size_t)(at - s->p) : s->n};
+
+    *s = at != NULL ? (struct mk_str){at + 1, s->n - first.n - 1} : (struct mk_str){0};
+    return first;
+}
+
+static bool text_is_blank(char c)
+{
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+struct mk_str mk_str_trim(struct mk_str s)
+{
+    while (s.n > 0 && text_is_blank(s.p[0]))
+        s = (struct mk_str){s.p + 1, s.n - 1};
+    while (s.n > 0 && text_is_blank(s.p[s.n - 1]))
+        s.n--;
+    return s;
+}
+
+int mk_str_u64(uint64_t *ret, struct mk_str digits, uint64_t max)
+{
+    uint64_t v = 0;
+
+    if (digits.n == 0)
+        return MK_EMALFORMED;
+    for (size_t i = 0; i < digits.n; i++) {
+        unsigned digit = (unsigned)(digits.p[i] - '0');
+
+        if (digit > 9 || digit > max || v > (max - digit) / 10)
+            return MK_EMALFORMED;
+        v = v * 10 + digit;
+    }
+    *ret = v;
+    return 0;
+}
+
+char *mk_hex(char *out, const void *p, size_t n)
 {
     static const char digits[] = "0123456789abcdef";
     const uint8_t *b = p;
@@ -46,6 +112,7 @@ void mk_hex(char *out, const void *p, size_t n)
         out[2 * i + 1] = digits[b[i] & 15];
     }
     out[2 * n] = '\0';
+    return out;
 }
 
 static int text_hex_digit(char c)

@@ -376,11 +376,7 @@ int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes bytes, struct 
 
 void mk_datum_copy(void *ret, const struct mk_type *t, const void *value, struct mk_arena *arena)
 {
-    struct mk_buf b = {0};
-    int rv;
+    int rv = mk_decode(ret, t, mk_encode_in(arena, t, value), arena, NULL);
 
-    mk_encode(&b, t, value);
-    rv = mk_decode(ret, t, MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n), arena, NULL);
     MK_ASSERT(rv == 0);
-    mk_buf_done(&b);
 }

@@ -199,6 +199,14 @@ static size_t encode_enum_len(const struct mk_type *t, const void *value)
     return n;
 }
 
+struct mk_bytes mk_encode_in(struct mk_arena *a, const struct mk_type *t, const void *value)
+{
+    struct mk_buf b = {0};
+
+    mk_encode(&b, t, value);
+    return mk_arena_keep_bytes(a, &b);
+}
+
 size_t mk_encoded_len(const struct mk_type *t, const void *value)
 {
     const uint8_t *p = value;

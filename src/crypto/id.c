@@ -37,6 +37,22 @@ int mk_peer_cmp(const struct mk_peer *a, const struct mk_peer *b)
     return memcmp(a->b, b->b, sizeof a->b);
 }
 
+bool mk_id_among(const struct mk_id *id, const struct mk_id *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (mk_id_eq(id, &v[i]))
+            return true;
+    return false;
+}
+
+bool mk_peer_among(const struct mk_peer *peer, const struct mk_peer *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (mk_peer_eq(peer, &v[i]))
+            return true;
+    return false;
+}
+
 char *mk_id_hex(const struct mk_id *a, char out[MK_ID_HEX])
 {
     mk_hex(out, a->b, sizeof a->b);

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -138,14 +139,31 @@ bool mk_files_is_private(unsigned mode, unsigned owner)
 const char *mk_files_join(struct mk_arena *a, const char *folder, struct mk_str path)
 {
     struct mk_buf b = {0};
-    const char *joined;
 
-    if (folder != NULL && (path.n == 0 || path.p[0] != '/'))
+    if (folder != NULL && !mk_str_starts(path, "/"))
         mk_buf_printf(&b, "%s/", folder);
     mk_buf_put(&b, path.p, path.n);
-    joined = mk_arena_str(a, (struct mk_str){(const char *)b.p, b.n}).p;
-    mk_buf_done(&b);
-    return joined;
+    return mk_arena_keep(a, &b).p;
+}
+
+const char *mk_files_beside(struct mk_arena *a, const char *file, struct mk_str path)
+{
+    const char *slash = strrchr(file, '/');
+    struct mk_buf b = {0};
+
+    if (path.n > 0 && path.p[0] != '/' && slash != NULL)
+        mk_buf_put(&b, file, (size_t)(slash - file) + 1);
+    mk_buf_put(&b, path.p, path.n);
+    return mk_arena_keep(a, &b).p;
+}
+
+bool mk_files_exists(struct mk_env *e, const char *path, unsigned flags)
+{
+    struct mk_buf nothing = {0};
+    const int rv = mk_files_read(e, &nothing, path, flags, 0, NULL);
+
+    mk_buf_done(&nothing);
+    return rv != MK_ENOTFOUND;
 }
 
 int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,

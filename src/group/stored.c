@@ -65,14 +65,6 @@ int mk_stored_logs_check(struct mk_env *e, struct mk_stored_logs *ret, struct mk
     return rv;
 }
 
-static bool stored_is_among(const struct mk_id *id, const struct mk_id *v, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        if (mk_id_eq(id, &v[i]))
-            return true;
-    return false;
-}
-
 static void stored_closed(void *closed)
 {
     *(bool *)closed = true;
@@ -91,7 +83,7 @@ int mk_stored_logs_keep(struct mk_env *e, const struct mk_id *deployments, size_
     if (rv != 0)
         return rv;
     while (rv == 0 && (id = mk_store_next(store, &cursor)) != NULL)
-        if (!stored_is_among(id, deployments, n))
+        if (!mk_id_among(id, deployments, n))
             rv = mk_store_remove(mk_store_find(store, id), &lsn);
     while (rv == 0 && mk_store_durable(store) < lsn) {
         mk_loop_turn(e, STORED_TURN_MS);
@@ -124,11 +116,7 @@ int mk_stored_mark_restored(struct mk_env *e, const struct mk_id *deployment,
 
 bool mk_stored_is_restored(struct mk_env *e, const struct mk_id *deployment)
 {
-    struct mk_buf content = {0};
-    int rv = mk_files_read(e, &content, stored_mark_of(deployment).path, MK_FILES_OWN, 0, NULL);
-
-    mk_buf_done(&content);
-    return rv != MK_ENOTFOUND;
+    return mk_files_exists(e, stored_mark_of(deployment).path, MK_FILES_OWN);
 }
 
 void mk_stored_unmark(struct mk_env *e, const struct mk_id *deployment)

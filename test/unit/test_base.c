@@ -1,6 +1,9 @@
 /* Slices, buffers, arenas, hex, UTF-8, faults. */
 #include "unit.h"
 
+#include <mosaik/files.h>
+#include <mosaik/world.h>
+
 static void test_hex(void **state)
 {
     uint8_t out[2] = {7, 7};
@@ -116,11 +119,99 @@ static void test_fault(void **state)
     assert_string_equal(mk_strerror(-999), "unknown error");
 }
 
+static void test_scanning(void **state)
+{
+    struct mk_str s = mk_str_trim(MK_STR(" \tto:a,, b,\r\n"));
+
+    (void)state;
+    assert_false(mk_str_starts((struct mk_str){"to:", 2}, "to:"));
+    assert_false(mk_str_skip(&s, "to;"));
+    assert_true(mk_str_skip(&s, "to:"));
+    assert_true(mk_str_is(mk_str_cut(&s, ','), "a"));
+    assert_true(mk_str_is(mk_str_cut(&s, ','), ""));
+    assert_true(mk_str_is(mk_str_cut(&s, ','), " b"));
+    assert_non_null(s.p);
+    assert_true(mk_str_is(mk_str_cut(&s, ','), ""));
+    assert_null(s.p);
+    assert_int_equal(mk_str_trim(MK_STR("  ")).n, 0);
+}
+
+static void test_numbers(void **state)
+{
+    static const char *const bad[] = {"", "-1", "+1", " 1", "1x", "18446744073709551616"};
+    uint64_t v;
+
+    (void)state;
+    assert_int_equal(mk_str_u64(&v, MK_STR("18446744073709551615"), UINT64_MAX), 0);
+    assert_int_equal(v, UINT64_MAX);
+    assert_int_equal(mk_str_u64(&v, MK_STR("05"), 5), 0);
+    assert_int_equal(mk_str_u64(&v, MK_STR("6"), 5), MK_EMALFORMED);
+    for (size_t i = 0; i < MK_COUNT(bad); i++)
+        assert_int_equal(mk_str_u64(&v, mk_str_of(bad[i]), UINT64_MAX), MK_EMALFORMED);
+    assert_int_equal(v, 5);
+    assert_int_equal(mk_min(2, UINT64_MAX), 2);
+    assert_int_equal(mk_max(2, UINT64_MAX), UINT64_MAX);
+    assert_int_equal(mk_add_sat(2, 3), 5);
+    assert_int_equal(mk_add_sat(2, UINT64_MAX - 1), UINT64_MAX);
+    assert_int_equal(mk_sub_sat(3, 2), 1);
+    assert_int_equal(mk_sub_sat(2, 3), 0);
+}
+
+static void test_texts(void **state)
+{
+    const struct {
+        uint8_t b[2];
+    } pair = {{0xab, 1}};
+    struct mk_arena a = {0};
+    struct mk_buf b = {0};
+
+    (void)state;
+    assert_string_equal(MK_HEX(&pair), "ab01");
+    assert_string_equal(mk_arena_hex(&a, pair.b, 1), "ab");
+    assert_string_equal(mk_buf_text(&b), "");
+    mk_buf_put_hex(&b, pair.b, 2);
+    mk_buf_put_u8(&b, '!');
+    assert_string_equal(mk_buf_text(&b), "ab01!");
+    assert_int_equal(mk_str_bytes(mk_buf_str(&b)).n, 5);
+    assert_true(mk_str_is(mk_bytes_str(mk_arena_keep_bytes(&a, &b)), "ab01!"));
+    assert_null(b.p);
+    assert_string_equal(mk_files_beside(&a, "d/e/file", MK_STR("x")), "d/e/x");
+    assert_string_equal(mk_files_beside(&a, "d/file", MK_STR("/x")), "/x");
+    assert_string_equal(mk_files_beside(&a, "file", MK_STR("x")), "x");
+    mk_arena_done(&a);
+}
+
+static void test_list_is_emptied_while_visited(void **state)
+{
+    struct digit {
+        int value;
+        struct mk_list node;
+    } v[] = {{.value = 1}, {.value = 2}, {.value = 3}};
+    struct mk_list head;
+    int seen = 0;
+
+    (void)state;
+    mk_list_init(&head);
+    for (size_t i = 0; i < MK_COUNT(v); i++)
+        mk_list_add_tail(&head, &v[i].node);
+    mk_list_each_of (struct digit, d, &head, node) {
+        mk_list_del(&d->node);
+        seen = 10 * seen + d->value;
+    }
+    mk_list_each_of (const struct digit, d, &head, node)
+        seen += d->value;
+    assert_int_equal(seen, 123);
+    assert_null(mk_list_after(&head, &head, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hex), cmocka_unit_test(test_utf8),  cmocka_unit_test(test_slices),
-        cmocka_unit_test(test_buf), cmocka_unit_test(test_arena), cmocka_unit_test(test_fault),
+        cmocka_unit_test(test_hex),      cmocka_unit_test(test_utf8),
+        cmocka_unit_test(test_slices),   cmocka_unit_test(test_buf),
+        cmocka_unit_test(test_arena),    cmocka_unit_test(test_fault),
+        cmocka_unit_test(test_scanning), cmocka_unit_test(test_numbers),
+        cmocka_unit_test(test_texts),    cmocka_unit_test(test_list_is_emptied_while_visited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
