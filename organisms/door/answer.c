@@ -148,7 +148,20 @@ static json_t *answer_pages(json_t *result)
     return pages;
 }
 
-int door_answer_check(const struct door_catalog *c, size_t *ret_items, json_t *answer,
+static json_t *answer_verdict(const struct answer *a, const json_t *page)
+{
+    const struct mk_peer_signatures *by = &mk_answer_certificate(&a->proof)->signatures;
+    json_t *signers = json_array();
+    char hex[MK_ID_HEX];
+
+    for (size_t i = 0; i < by->n; i++)
+        json_array_append_new(signers, json_string(mk_peer_hex(&by->v[i].peer, hex)));
+    return json_pack("{s:i,s:o,s:i}", "certified",
+                     (int)json_array_size(json_object_get(page, "items")), "signers", signers,
+                     "members", (int)a->members);
+}
+
+int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
                       struct mk_fault *reterr)
 {
     json_t *pages = answer_pages(answer), *result = answer;
@@ -169,7 +182,7 @@ int door_answer_check(const struct door_catalog *c, size_t *ret_items, json_t *a
     for (size_t i = 0; i < json_array_size(pages) && rv == 0; i++)
         rv = answer_compare(&a, json_array_get(pages, i), reterr);
     if (rv == 0)
-        *ret_items = json_array_size(json_object_get(json_array_get(pages, 0), "items"));
+        *ret = answer_verdict(&a, json_array_get(pages, 0));
     json_decref(pages);
     mk_buf_done(&a.encoded);
     mk_arena_done(&a.arena);

@@ -92,9 +92,10 @@ void door_put_cites(json_t *item, json_t *cites, const struct door_pointers *of)
 /* --- saved answers (answer.c) ----------------------------------------------------------------- */
 
 #define DOOR_PROOF_KEY "coalition/proof"
-/** Judges the result of a tool or resource, bare or in its JSON-RPC answer. *ret_items counts what
- * it shows. MK_EMALFORMED: it is no result; any other error names what was not certified. */
-int door_answer_check(const struct door_catalog *c, size_t *ret_items, json_t *answer,
+/** Judges the result of a tool or resource, bare or in its JSON-RPC answer. *ret is given: it
+ * has `certified`, the number of items shown, their `signers`, and the roster's size as `members`.
+ * MK_EMALFORMED: it is no result; any other error names what was not certified. */
+int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
                       struct mk_fault *reterr);
 
 #endif

@@ -160,20 +160,24 @@ static int service_check_answer(struct coa_tool *t)
     struct mk_bytes text;
     int rv, status = coa_tool_read(t, path, false, &text);
     struct door *d = NULL;
-    json_t *answer;
-    size_t n = 0;
+    struct mk_buf line = {0};
+    json_t *answer, *verdict;
 
     if (status == 0)
         status = service_open(t, &d, o);
     if (status != 0)
         return status;
     answer = door_parse(text);
-    rv = door_answer_check(&d->catalog, &n, answer, &fault);
+    rv = door_answer_check(&d->catalog, &verdict, answer, &fault);
     json_decref(answer);
     door_close(d);
     if (rv != 0)
         return coa_tool_error(t, rv, "%s: %s", path, fault.text);
-    coa_tool_print(t, t->json ? "{\"certified\":%zu}" : "items certified: %zu", n);
+    door_dump(&line, t->json ? verdict : json_object_get(verdict, "certified"));
+    coa_tool_print(t, "%s%.*s", t->json ? "" : "items certified: ", (int)line.n,
+                   (const char *)line.p);
+    mk_buf_done(&line);
+    json_decref(verdict);
     return 0;
 }
 
@@ -365,8 +369,8 @@ static const struct coa_command commands[] = {
     {"agent card", "COALITION [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",
-     "Check offline that a saved MCP result was certified.", "certified", service_check_answer,
-     answer_help, true},
+     "Check offline that a saved MCP result was certified.", "certified, signers, members",
+     service_check_answer, answer_help, true},
     {"check card", "URL [--file COALITION]", "Check that a door holds the key of its agent card.",
      "coalition, stable_id, peer", service_check_card, check_card_help},
     {"check trial",
