@@ -13,6 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define START_MS_A_PART 2000u /* all nodes start at once, and share this machine's processors */
+
 static volatile sig_atomic_t stopping;
 
 static void up_on_signal(int signo)
@@ -46,7 +48,8 @@ static struct atlas_card up_card_of(struct up *u, const struct coa_atlas_member 
  * stop. */
 static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *reterr)
 {
-    uint64_t deadline = deadline_in(PUBLISH_MS);
+    unsigned patience_ms = PUBLISH_MS + START_MS_A_PART * (u->n_parts - 1);
+    uint64_t deadline = deadline_in(patience_ms);
     struct mk_fault slice = {{0}};
     const char *why;
     int rv;
@@ -58,7 +61,7 @@ static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *ret
     if (stopping || rv == 0)
         return 0;
     why = strstr(slice.text, " ms: "); /* "not reachable within 200 ms": of the last slice */
-    return mk_fault(reterr, rv, "not ready within %u s: %s", PUBLISH_MS / 1000,
+    return mk_fault(reterr, rv, "not ready within %u s: %s", patience_ms / 1000,
                     why != NULL ? why + 5 : slice.text);
 }
 
