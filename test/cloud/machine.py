@@ -35,12 +35,14 @@ def ip(*commands):
 def isolate():
     """Moves this process into a network of its own. Returns why machines cannot run here, or None."""
     global isolated
-    if os.geteuid() != 0 or ctypes.CDLL(None).unshare(NEW_NETWORK) != 0:
-        return 'machines need root and namespaces'
+    if os.geteuid() != 0:
+        return 'machines need root'
     if os.path.exists('/sys/fs/cgroup/cgroup.controllers'):
         return 'cgroup v2 needs systemd, which these namespaces hide'
     if not all(os.access(c, os.W_OK) for c in own_cgroups()):
         return 'machines need writable cgroups'
+    if ctypes.CDLL(None).unshare(NEW_NETWORK) != 0:  # last, so that a caller who is refused keeps its network
+        return 'machines need network namespaces'
     ip('link set lo up', f'address add {GATEWAY}/32 dev lo', f'address add {DENIED}/32 dev lo')
     isolated = True
 
