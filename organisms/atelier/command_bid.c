@@ -2,7 +2,7 @@
 #include "atelier/executor.h"
 #include "lattice/commands.h"
 #include "offer/bid.h"
-#include "threshold/json.h"
+#include "web/json.h"
 
 #include <mosaik/files.h>
 
@@ -87,7 +87,7 @@ static int bid_read_txs(struct bidding *b)
 
         if (n + 1 == ATELIER_BUNDLE_MAX)
             return coa_tool_misuse(t, "--tx: a bundle has at most %u", n);
-        if (threshold_unhex(&b->txs[n], mk_str_of(word), &t->arena) != 0 ||
+        if (web_unhex(&b->txs[n], mk_str_of(word), &t->arena) != 0 ||
             evm_tx_decode(&tx, &sender, b->txs[n], &fault) != 0)
             return coa_tool_misuse(t, "--tx number %u: %s", n + 1, fault.text);
         if (tx.chain_id != b->payment.chain_id)
@@ -166,8 +166,8 @@ static int bid_send(struct bidding *b, struct mk_bond *bond)
     coa_tool_print(t,
                    t->json ? "{\"slot\":%" PRIu64 ",\"bid\":\"%s\",\"payment\":\"0x%s\"}"
                            : "slot %" PRIu64 ", bid %s, payment 0x%s",
-                   slot, threshold_hex(MK_ID_BYTES(&id), &t->arena),
-                   threshold_hex(MK_ID_BYTES(&payment), &t->arena));
+                   slot, web_hex(MK_ID_BYTES(&id), &t->arena),
+                   web_hex(MK_ID_BYTES(&payment), &t->arena));
     return 0;
 }
 

@@ -233,7 +233,7 @@ static enum bridge_next azure_hear_vm(struct bridge_task *t, const struct bridge
     if (mk_str_is(state, "Creating"))
         return BRIDGE_WAIT;
     for (size_t i = 0; i < json_array_size(statuses); i++)
-        if (bridge_listed(ended, sources_json_text(json_array_get(statuses, i), "code")))
+        if (bridge_listed(ended, web_get_str(json_array_get(statuses, i), "code")))
             return BRIDGE_GONE;
     return bridge_then(t, &azure_address);
 }

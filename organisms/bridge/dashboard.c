@@ -4,7 +4,7 @@
  * point a name of theirs at this address. */
 #include "bridge/shop.h"
 #include "sources/json.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,8 +41,8 @@ void bridge_dashboard_send(struct bridge_shop *s, const char *kind, const char *
     event = &d->events[++d->last % DASHBOARD_EVENTS];
     mk_buf_clear(event);
     mk_buf_printf(event, "id: %" PRIu64 "\nevent: %s\ndata: ", d->last, kind);
-    sources_json_put(event, json_pack("{s:I, s:s}", "at_ms", (json_int_t)mk_wall_ms(s->fleet.loop),
-                                      "text", text));
+    web_put(event,
+            json_pack("{s:I, s:s}", "at_ms", (json_int_t)mk_wall_ms(s->fleet.loop), "text", text));
     mk_buf_put_str(event, "\n\n");
     for (size_t i = 0; i < DASHBOARD_READERS; i++)
         if (d->readers[i] != NULL)
@@ -78,7 +78,7 @@ static void dashboard_subscribe(struct bridge_dashboard *d, struct mk_http_asked
         return;
     }
     d->readers[i] = a;
-    if (after.n == 0 || threshold_decimal(&id, after) != 0 || id < oldest || id > d->last)
+    if (after.n == 0 || mk_str_u64(&id, after, UINT64_MAX) != 0 || id < oldest || id > d->last)
         id = oldest;
     dashboard_answer(a, 200, "text/event-stream", ":\n\n");
     while (id < d->last)
@@ -133,7 +133,7 @@ static void dashboard_state(const struct bridge_dashboard *d, struct mk_http_ask
 {
     struct mk_buf json = {0};
 
-    sources_json_put(&json, bridge_report(d->shop));
+    web_put(&json, bridge_report(d->shop));
     mk_buf_put_u8(&json, 0);
     dashboard_answer(a, 200, "application/json", (const char *)json.p);
     mk_buf_done(&json);

@@ -286,7 +286,7 @@ static void driver_status(const struct mk_driver *d, struct mk_buf *json)
 {
     struct mk_buf object = {0};
 
-    sources_json_put(&object, bridge_report(DRIVER_OF(d, driver)));
+    web_put(&object, bridge_report(DRIVER_OF(d, driver)));
     mk_buf_put(json, object.p + 1, object.n - 2); /* without its braces */
     mk_buf_done(&object);
 }

@@ -129,8 +129,7 @@ static enum bridge_next task_hear_token(struct bridge_task *t, const struct brid
         return bridge_refusal(t, a->status, bridge_json_at(a->json, "/error"));
     if (!compute_is_plain(mk_str_of(token), "-._~+/="))
         return BRIDGE_GARBLED;
-    if (!sources_json_u64(&seconds, json_object_get(a->json, "expires_in")) || seconds == 0 ||
-        seconds > TASK_TOKEN_S)
+    if (!web_get_u64(&seconds, a->json, "expires_in") || seconds == 0 || seconds > TASK_TOKEN_S)
         seconds = TASK_TOKEN_S;
     bridge_keep(&t->site->token, mk_str_of(token));
     t->site->token_until_ms = t->wall_ms + seconds * 900; /* nine tenths of its life */

@@ -4,6 +4,7 @@
 #define ORGANISMS_CHAINS_BEACON_H
 
 #include "evm/rpc.h"
+#include "web/json.h"
 
 #define CHAINS_COMMITTEE_MAX 512u
 #define CHAINS_KEY_LEN 48u
@@ -39,10 +40,6 @@ struct chains_network {
 int chains_network_parse(struct chains_network *ret, struct mk_bytes file, struct mk_fault *reterr);
 enum chains_fork chains_fork_named(const char *name);
 enum chains_fork chains_fork_at(const struct chains_network *n, uint64_t slot);
-/** Parses JSON, which may begin with a byte order mark. *ret is given. MK_EMALFORMED. */
-int chains_json_parse(json_t **ret, struct mk_bytes text, struct mk_fault *reterr);
-/** A member that is a number or decimal text. False, and *ret unchanged, for anything else. */
-bool chains_json_u64(uint64_t *ret, const json_t *object, const char *key);
 
 /* --- SSZ Merkle trees (merkle.c) --- */
 

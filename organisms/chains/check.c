@@ -61,7 +61,9 @@ static int check_read_json(struct check *c, json_t **ret, const char *name)
 {
     int status = check_read(c, name);
 
-    return status != 0 ? status : check_status(c, chains_json_parse(ret, c->file, &c->fault));
+    if (status == 0 && (*ret = web_parse(c->file, &c->fault)) == NULL)
+        return check_status(c, MK_EMALFORMED);
+    return status;
 }
 
 static bool check_states(const json_t *object, const char *key, const struct evm_word *root)
@@ -112,7 +114,7 @@ static int check_header(struct check *c, const json_t *step, const char *name,
     const json_t *stated = json_object_get(json_object_get(step, "checks"), name);
     uint64_t slot;
 
-    if (!chains_json_u64(&slot, stated, "slot") || slot != h->slot)
+    if (!web_get_u64(&slot, stated, "slot") || slot != h->slot)
         return check_differs(c, name, "slot");
     if (!check_states(stated, "beacon_root", &h->root))
         return check_differs(c, name, "beacon_root");
@@ -130,7 +132,7 @@ static int check_steps(struct check *c, const json_t *steps)
         const json_t *forced = json_object_get(item, "force_update");
         const json_t *step = forced != NULL ? forced : json_object_get(item, "process_update");
 
-        if (!chains_json_u64(&c->current_slot, step, "current_slot"))
+        if (!web_get_u64(&c->current_slot, step, "current_slot"))
             return check_lacks(c, step != NULL ? "current_slot" : "process_update");
         if (forced != NULL)
             chains_store_force(&c->store, c->current_slot);
@@ -185,9 +187,9 @@ static int check_after(struct check *c, const json_t *meta, const char *name,
     uint64_t number;
     int status;
 
-    if (stated != NULL && (!chains_json_u64(&number, stated, "slot") || number != h->slot))
+    if (stated != NULL && (!web_get_u64(&number, stated, "slot") || number != h->slot))
         return check_differs(c, name, "slot");
-    if (chains_json_u64(&number, stated, "block_number") && number != h->block.number)
+    if (web_get_u64(&number, stated, "block_number") && number != h->block.number)
         return check_differs(c, name, "block_number");
     status = check_root(c, stated, name, "beacon_root", &h->root);
     return status != 0 ? status : check_root(c, stated, name, "state_root", &h->block.state_root);
@@ -198,7 +200,7 @@ static int check_recording(struct check *c, const json_t *meta)
     static const char *const updates[] = {"updates.json", "finality.json", "optimistic.json", NULL};
     int status;
 
-    if (!chains_json_u64(&c->current_slot, meta, "current_slot"))
+    if (!web_get_u64(&c->current_slot, meta, "current_slot"))
         return check_lacks(c, "current_slot");
     status = check_answer(c, CHAINS_BOOTSTRAP, "bootstrap.json");
     for (size_t i = 0; status == 0 && updates[i] != NULL; i++)

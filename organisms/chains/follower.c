@@ -171,7 +171,7 @@ static void follower_answered(struct mk_http_call *c, int status,
     if (status != 0)
         why = *fault;
     else if (answer->status == HTTP_OK)
-        status = chains_json_parse(&body, answer->body, &why);
+        status = (body = web_parse(answer->body, &why)) != NULL ? 0 : MK_EMALFORMED;
     else if (answer->status != HTTP_NOT_FOUND)
         status = mk_fault(&why, MK_EPROTOCOL, "HTTP status %u", answer->status);
     if (status == 0)

@@ -227,8 +227,7 @@ static void message_json_update(struct message_decoder *d, struct chains_update 
                        "sync_committee_bits");
     message_json_bytes(d, out->signature, sizeof out->signature, aggregate,
                        "sync_committee_signature");
-    message_expect(d, chains_json_u64(&out->signature_slot, data, "signature_slot"),
-                   "signature_slot");
+    message_expect(d, web_get_u64(&out->signature_slot, data, "signature_slot"), "signature_slot");
 }
 
 int chains_message_of_json(struct chains_update *out, const struct chains_network *n,

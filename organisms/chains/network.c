@@ -1,8 +1,6 @@
 /* network.c - a beacon chain's preset and fork schedule: mainnet's, or those of a chain file. */
 #include "chains/beacon.h"
 
-#include "threshold/json.h"
-
 #include <string.h>
 
 #define SLOT_SECONDS_MAX 3600u
@@ -42,31 +40,6 @@ enum chains_fork chains_fork_at(const struct chains_network *n, uint64_t slot)
     return fork;
 }
 
-int chains_json_parse(json_t **ret, struct mk_bytes text, struct mk_fault *reterr)
-{
-    struct mk_str trimmed = threshold_trim(text);
-    json_error_t error;
-    json_t *j = json_loadb(trimmed.p, trimmed.n, JSON_REJECT_DUPLICATES, &error);
-
-    if (j == NULL)
-        return mk_fault(reterr, MK_EMALFORMED, "not JSON in UTF-8: line %d: %s", error.line,
-                        error.text);
-    *ret = j;
-    return 0;
-}
-
-bool chains_json_u64(uint64_t *ret, const json_t *object, const char *key)
-{
-    const json_t *j = json_object_get(object, key);
-
-    if (json_is_string(j))
-        return threshold_decimal(ret, mk_str_of(json_string_value(j))) == 0;
-    if (!json_is_integer(j) || json_integer_value(j) < 0)
-        return false;
-    *ret = (uint64_t)json_integer_value(j);
-    return true;
-}
-
 static bool network_read_forks(struct chains_network *n, const json_t *list)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
@@ -74,7 +47,7 @@ static bool network_read_forks(struct chains_network *n, const json_t *list)
         const char *name = json_string_value(json_object_get(item, "name"));
         struct chains_activation a = {.scheduled = true}, *kept;
 
-        if (name == NULL || !chains_json_u64(&a.epoch, item, "epoch") ||
+        if (name == NULL || !web_get_u64(&a.epoch, item, "epoch") ||
             evm_json_get_exact(a.version, sizeof a.version, json_object_get(item, "version")) != 0)
             return false;
         kept = &n->forks[chains_fork_named(name)];
@@ -86,7 +59,7 @@ static bool network_read_forks(struct chains_network *n, const json_t *list)
 
 static bool network_optional(uint64_t *io, const json_t *file, const char *key)
 {
-    return json_object_get(file, key) == NULL || chains_json_u64(io, file, key);
+    return json_object_get(file, key) == NULL || web_get_u64(io, file, key);
 }
 
 static const char *network_read(struct chains_network *n, const json_t *file)
@@ -114,9 +87,9 @@ int chains_network_parse(struct chains_network *ret, struct mk_bytes file, struc
 {
     struct chains_network n;
     const char *problem;
-    json_t *j = NULL;
+    json_t *j = web_parse(file.n > 0 ? file : MK_BYTES(mainnet, strlen(mainnet)), reterr);
 
-    if (chains_json_parse(&j, file.n > 0 ? file : MK_BYTES(mainnet, strlen(mainnet)), reterr) != 0)
+    if (j == NULL)
         return MK_EMALFORMED;
     problem = network_read(&n, j);
     json_decref(j);

@@ -11,12 +11,12 @@
 static bool a2a_failed(struct door_exchange *x, const struct door_answer *a)
 {
     json_t *error = json_object_get(a->value, "error");
-    enum rpc_error code = door_is(error, "code", "not_found")  ? A2A_NO_TASK
-                          : door_is(error, "code", "argument") ? RPC_PARAMS
-                                                               : RPC_INTERNAL;
+    enum rpc_error code = web_is(error, "code", "not_found")  ? A2A_NO_TASK
+                          : web_is(error, "code", "argument") ? RPC_PARAMS
+                                                              : RPC_INTERNAL;
 
     if (error != NULL)
-        door_rpc_fail(x, code, door_text(error, "what"), NULL);
+        door_rpc_fail(x, code, web_get_text(error, "what"), NULL);
     return error != NULL;
 }
 
@@ -27,20 +27,20 @@ static void a2a_status_done(struct door_request *r, const struct door_answer *a)
                                          [board_state_Done] = "COMPLETED",
                                          [board_state_Parked] = "FAILED"};
     struct door_exchange *x = DOOR_EXCHANGE_OF(r);
-    const char *id = door_text(a->value, "id");
+    const char *id = web_get_text(a->value, "id");
     json_t *task, *result = json_object_get(a->value, "result");
 
     if (a2a_failed(x, a))
         return;
     task = json_pack("{s:s,s:s,s:{s:s+}}", "id", id, "contextId", id, "status", "state",
-                     "TASK_STATE_", states[door_number(a->value, "state")]);
+                     "TASK_STATE_", states[web_get_number(a->value, "state")]);
     if (result != NULL)
         json_object_set_new(task, "artifacts",
                             json_pack("[{s:s,s:[{s:O}],s:{s:s}}]", "artifactId", "result", "parts",
                                       json_is_string(result) ? "text" : "data", result, "metadata",
-                                      "ref", door_text(a->value, "ref")));
-    door_rpc_reply(x, door_is(x->message, "method", "GetTask") ? task
-                                                               : json_pack("{s:o}", "task", task));
+                                      "ref", web_get_text(a->value, "ref")));
+    door_rpc_reply(x, web_is(x->message, "method", "GetTask") ? task
+                                                              : json_pack("{s:o}", "task", task));
 }
 
 static void a2a_status(struct door_exchange *x, const char *id, bool wait)
@@ -59,7 +59,7 @@ static void a2a_posted(struct door_request *r, const struct door_answer *a)
         json_object_get(json_object_get(x->params, "configuration"), "returnImmediately");
 
     if (!a2a_failed(x, a))
-        a2a_status(x, door_text(a->value, "id"), !json_is_true(at_once));
+        a2a_status(x, web_get_text(a->value, "id"), !json_is_true(at_once));
 }
 
 /* The parts as lines; NULL if there is none, or one that is no text. */
@@ -77,17 +77,18 @@ static json_t *a2a_text(const json_t *parts)
         mk_buf_put_str(&all, i > 0 ? "\n" : "");
         mk_buf_put(&all, json_string_value(text), json_string_length(text));
     }
-    return json_array_size(parts) > 0 ? door_string_of(&all) : NULL;
+    return json_array_size(parts) > 0 ? web_json_string(&all) : NULL;
 }
 
 static void a2a_send_message(struct door_exchange *x)
 {
     json_t *message = json_object_get(x->params, "message");
-    struct mk_str id = door_str(json_object_get(message, "messageId"));
+    struct mk_str id = web_get_str(message, "messageId");
     struct mk_id caller = mk_id_of_text(mk_str_of(x->client->caller)),
                  once = mk_derive(&caller, id);
     json_t *text = a2a_text(json_object_get(message, "parts"));
-    json_t *arguments = json_pack("{s:o,s:o*}", "once", door_hex(MK_ID_BYTES(&once)), "text", text);
+    json_t *arguments =
+        json_pack("{s:o,s:o*}", "once", web_json_hex(MK_ID_BYTES(&once)), "text", text);
 
     x->request.done = a2a_posted;
     if (x->client->read_only || !door_offers(x->client->door, door_post_task.name))
@@ -96,7 +97,7 @@ static void a2a_send_message(struct door_exchange *x)
                       NULL);
     else if (id.n == 0)
         door_rpc_fail(x, RPC_PARAMS, "message.messageId is missing", NULL);
-    else if (door_text(message, "taskId")[0] != '\0')
+    else if (web_get_text(message, "taskId")[0] != '\0')
         door_rpc_fail(x, A2A_UNSUPPORTED, "A task takes no further messages", NULL);
     else if (text == NULL)
         door_rpc_fail(x, A2A_CONTENT_TYPE, "All parts of a message must be text", NULL);
@@ -115,11 +116,11 @@ void door_a2a_receive(struct door_client *client, const struct mk_http_message *
         return;
     if (!mk_str_is(mk_http_value(http, "A2A-Version"), "1.0"))
         door_rpc_fail(x, A2A_VERSION, "Send the header A2A-Version: 1.0", NULL);
-    else if (door_is(x->message, "method", "SendMessage"))
+    else if (web_is(x->message, "method", "SendMessage"))
         a2a_send_message(x);
-    else if (door_is(x->message, "method", "GetTask"))
-        a2a_status(x, door_text(x->params, "id"), false);
-    else if (door_is(x->message, "method", "CancelTask"))
+    else if (web_is(x->message, "method", "GetTask"))
+        a2a_status(x, web_get_text(x->params, "id"), false);
+    else if (web_is(x->message, "method", "CancelTask"))
         door_rpc_fail(x, A2A_NOT_CANCELABLE, "A task on the board cannot be taken back", NULL);
     else
         door_rpc_fail(x, A2A_UNSUPPORTED, "Only SendMessage and GetTask are supported", NULL);

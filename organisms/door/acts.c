@@ -37,14 +37,15 @@ json_t *door_mandate(struct door *d, struct mk_fault *reterr)
 static const char *acts_key(char out[MK_ID_HEX], const char *tool, const json_t *with_once)
 {
     struct mk_id scope = mk_id_of_text(mk_str_of(tool));
-    struct mk_id key = mk_derive(&scope, door_str(json_object_get(with_once, "once")));
+    struct mk_id key = mk_derive(&scope, web_get_str(with_once, "once"));
 
     return mk_id_hex(&key, out);
 }
 
 static bool acts_expired(const json_t *record, uint64_t now_ms)
 {
-    return door_number(record, "at") + DOOR_DAY_MS <= now_ms && door_number(record, "due") == 0;
+    return web_get_number(record, "at") + DOOR_DAY_MS <= now_ms &&
+           web_get_number(record, "due") == 0;
 }
 
 static void acts_keep(void *arg, json_t *record)
@@ -52,7 +53,7 @@ static void acts_keep(void *arg, json_t *record)
     struct door *d = arg;
     char key[MK_ID_HEX];
 
-    acts_key(key, door_text(record, "tool"), record);
+    acts_key(key, web_get_text(record, "tool"), record);
     if (acts_expired(record, mk_wall_ms(d->loop)))
         json_object_del(d->home.acts, key);
     else
@@ -74,8 +75,8 @@ struct door_deeds door_deeds(struct door *d, struct mk_arena *a)
             json_object_del(d->home.acts, key);
         else if (json_object_get(json_object_get(record, "outcome"), "error") == NULL)
             deeds.v[deeds.n++] =
-                (struct door_deed){door_text(record, "tool"), door_number(record, "at"),
-                                   door_number(record, "microusd")};
+                (struct door_deed){web_get_text(record, "tool"), web_get_number(record, "at"),
+                                   web_get_number(record, "microusd")};
     }
     return deeds;
 }
@@ -97,7 +98,7 @@ static json_t *acts_digest(const json_t *arguments)
     door_canonical(&text, arguments);
     digest = mk_hash(mk_buf_bytes(&text));
     mk_buf_done(&text);
-    return door_hex(MK_ID_BYTES(&digest));
+    return web_json_hex(MK_ID_BYTES(&digest));
 }
 
 static bool acts_is_running(struct door *d, const json_t *record, bool duty)
@@ -114,10 +115,10 @@ static bool acts_is_running(struct door *d, const json_t *record, bool duty)
 
 static void acts_start_duty(struct door *d, json_t *record)
 {
-    const struct door_tool *tool = door_tool_named(door_text(record, "tool"));
+    const struct door_tool *tool = door_tool_named(web_get_text(record, "tool"));
     struct door_call *c;
 
-    if (door_number(record, "due") == 0 || tool == NULL || tool->duty == NULL ||
+    if (web_get_number(record, "due") == 0 || tool == NULL || tool->duty == NULL ||
         acts_is_running(d, record, true))
         return;
     c = door_call_new(d, tool);
@@ -196,7 +197,7 @@ static bool acts_ask(struct door_call *c, const struct door_found *about)
         json_sprintf("%s wants to %s%s%s, for up to %" PRIu64 " micro-dollars ($%" PRIu64
                      ".%06" PRIu64 "). Allow this once?",
                      c->door->home.component->name, c->tool->name, ref != NULL ? " on " : "",
-                     door_str(ref).p, cost, cost / MICRO, cost % MICRO);
+                     web_str(ref).p, cost, cost / MICRO, cost % MICRO);
     json_decref(ref);
     return door_fail(c, "consent", "%s: no person has allowed it", c->tool->name);
 }
@@ -232,7 +233,7 @@ bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *
 
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number)
 {
-    struct mk_str once = door_str(json_object_get(with_once, "once"));
+    struct mk_str once = web_get_str(with_once, "once");
     struct mk_bytes parts[] = {{d->key.secret, sizeof d->key.secret},
                                MK_BYTES(once.p, once.n),
                                MK_BYTES(&number, sizeof number)};
@@ -246,8 +247,8 @@ static bool acts_is_settled(const struct door_call *c, const json_t *error)
     bool refused = c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
 
     return error == NULL ||
-           (!c->resumed && !c->sending && refused && !door_is(error, "code", "unknown") &&
-            !door_is(error, "code", "unreachable"));
+           (!c->resumed && !c->sending && refused && !web_is(error, "code", "unknown") &&
+            !web_is(error, "code", "unreachable"));
 }
 
 void door_act_end(struct door_call *c)

@@ -24,7 +24,7 @@ static int answer_read_proof(struct answer *a, json_t *text, struct mk_fault *re
     if (text == NULL)
         return mk_fault(reterr, MK_EREFUSED,
                         "it has no proof; only what read and verify show has one");
-    if (mk_base64url_get(&a->encoded, door_str(text)) != 0 ||
+    if (mk_base64url_get(&a->encoded, web_str(text)) != 0 ||
         mk_decode(&a->proof, &mk_answer_proof_type, mk_buf_bytes(&a->encoded), &a->arena, NULL) !=
             0)
         return mk_fault(reterr, MK_ESIGNATURE, "its proof is damaged");
@@ -48,7 +48,7 @@ static void answer_put_cites(const struct answer *a, json_t *item, json_t *shown
         const struct door_surface *s = door_surface_of(a->catalog, &p->surface);
 
         if (s != NULL &&
-            door_ref_parse(&ref, door_str(json_array_get(shown, json_array_size(cites)))) &&
+            door_ref_parse(&ref, web_str(json_array_get(shown, json_array_size(cites)))) &&
             door_ref_names(&ref, &p->commit))
             json_array_append_new(cites, door_ref(s->name, ref.index, &p->commit));
     }
@@ -90,7 +90,7 @@ static bool answer_is_page(const struct answer *a, json_t *page)
                0 &&
            json_is_array(items) &&
            (json_is_null(next) ||
-            (door_ref_parse(&ref, door_str(next)) && mk_str_is(ref.surface, a->surface->name)));
+            (door_ref_parse(&ref, web_str(next)) && mk_str_is(ref.surface, a->surface->name)));
 }
 
 /* Some JSON libraries save 47 as 47.0. Items hold no integer that this reading would round. */
@@ -99,7 +99,7 @@ static json_t *answer_as_reals(const json_t *v)
     struct mk_buf text = {0};
     json_t *copy;
 
-    door_dump(&text, v);
+    web_dump(&text, v, 0);
     copy = json_loadb((const char *)text.p, text.n, JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
     mk_buf_done(&text);
     return copy;
@@ -115,7 +115,7 @@ static int answer_compare(const struct answer *a, json_t *page, struct mk_fault 
     for (size_t i = 0; i < json_array_size(proven) && rv == 0; i++) {
         if (!json_equal(json_array_get(shown, i), json_array_get(proven, i)))
             rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu, %s, is not as it was certified", i + 1,
-                          door_text(json_array_get(proven, i), "ref"));
+                          web_get_text(json_array_get(proven, i), "ref"));
     }
     if (rv == 0 && json_array_size(shown) > json_array_size(proven))
         rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu is not in the proof",
@@ -139,7 +139,7 @@ static json_t *answer_pages(json_t *result)
         json_t *list = json_object_get(result, lists[k]);
 
         for (size_t i = 0; i < json_array_size(list); i++) {
-            struct mk_str text = door_str(json_object_get(json_array_get(list, i), "text"));
+            struct mk_str text = web_get_str(json_array_get(list, i), "text");
             json_t *page = door_parse(MK_BYTES(text.p, text.n));
 
             json_array_append_new(pages, page != NULL ? page : json_null());

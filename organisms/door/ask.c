@@ -63,7 +63,7 @@ static struct question *ask_find(const struct door_call *c)
 
         if (q->record == c->record)
             return q;
-        if (door_number(q->record, "at") + DOOR_DAY_MS <= mk_wall_ms(c->door->loop))
+        if (web_get_number(q->record, "at") + DOOR_DAY_MS <= mk_wall_ms(c->door->loop))
             ask_forget(q);
     }
     return NULL;
@@ -77,8 +77,8 @@ static bool ask_pay(struct door_call *c)
 
     if (broker_wallet_take(wallet, &coupon, &fault) != 0)
         return door_fail(c, "refused", "%s", fault.text);
-    if (door_act_begin(c, json_pack("{s:o}", "coupon", door_hex(MK_BYTES(&coupon, sizeof coupon))),
-                       NULL))
+    if (door_act_begin(
+            c, json_pack("{s:o}", "coupon", web_json_hex(MK_BYTES(&coupon, sizeof coupon))), NULL))
         return true;
     broker_wallet_put(wallet, &coupon, NULL);
     return false;
@@ -92,10 +92,10 @@ static void ask_answered(struct broker_ask *a)
 static void ask_send(struct door_call *c, struct mk_str text)
 {
     struct door *d = c->door;
-    struct mk_id secret = door_act_secret(d, c->record, door_number(c->record, "at"));
+    struct mk_id secret = door_act_secret(d, c->record, web_get_number(c->record, "at"));
     struct broker_secrets secrets = {mk_derive(&secret, MK_STR("k")),
                                      mk_derive(&secret, MK_STR("e"))};
-    struct mk_str coupon = door_str(json_object_get(c->record, "coupon"));
+    struct mk_str coupon = web_get_str(c->record, "coupon");
     struct question *q = mk_alloc(sizeof *q);
     struct mk_fault fault;
 
@@ -156,12 +156,12 @@ static void ask_conclude(struct door_call *c, struct question *q)
 
 static void ask_step(struct door_call *c)
 {
-    const struct mk_str text = door_str(json_object_get(c->arguments, "text"));
+    const struct mk_str text = web_get_str(c->arguments, "text");
     struct question *q = ask_find(c);
     struct mk_fault fault;
     int rv = ask_join(c->door, &fault);
 
-    c->limit_ms = 1000 * door_number(c->arguments, "wait_s");
+    c->limit_ms = 1000 * web_get_number(c->arguments, "wait_s");
     if (q != NULL && q->ask.finished)
         ask_conclude(c, q);
     else if (rv != 0)

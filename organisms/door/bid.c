@@ -72,8 +72,8 @@ static struct market_entries bid_entries(const json_t *of, struct mk_arena *a)
     size_t n = 0;
 
     if (items == NULL)
-        v[n++] =
-            (struct market_entry){(uint16_t)door_number(of, "units"), door_number(of, "amount")};
+        v[n++] = (struct market_entry){(uint16_t)web_get_number(of, "units"),
+                                       web_get_number(of, "amount")};
     for (; n < json_array_size(items) && n < MARKET_ENTRIES_MAX; n++) {
         v[n].item = (uint16_t)json_number_value(json_array_get(items, n));
         v[n].amount = (uint64_t)json_number_value(json_array_get(amounts, n));
@@ -84,8 +84,9 @@ static struct market_entries bid_entries(const json_t *of, struct mk_arena *a)
 /* Sends the bid of the record, or its envelope. */
 static void bid_send(struct door_call *c, const struct door_surface *rounds, bool sealed)
 {
-    struct market_offer offer = {door_id(c->record, "lot"), bid_entries(c->record, &c->arena),
-                                 door_act_secret(c->door, c->record, door_number(c->record, "at"))};
+    struct market_offer offer = {
+        web_get_id(c->record, "lot"), bid_entries(c->record, &c->arena),
+        door_act_secret(c->door, c->record, web_get_number(c->record, "at"))};
     struct market_command command = market_offer_command(&offer, &c->door->key.peer, sealed);
     struct mk_buf bytes = {0};
 
@@ -97,8 +98,8 @@ static void bid_send(struct door_call *c, const struct door_surface *rounds, boo
 /* These two put the entries into the note, and set what the bid can cost. */
 static bool bid_note_units(struct door_call *c, json_t *note, const struct market *terms)
 {
-    uint64_t units = door_number(c->arguments, "units");
-    uint64_t price = door_number(c->arguments, "microusd");
+    uint64_t units = web_get_number(c->arguments, "units");
+    uint64_t price = web_get_number(c->arguments, "microusd");
     uint64_t amount = terms->clearing <= market_clearing_Uniform ? price : units * price;
 
     if (units == 0 || price == 0)
@@ -139,7 +140,7 @@ static void bid_place(struct door_call *c, const struct door_found *lot,
     const struct market_posted *posted = &e->event.u.posted;
     uint64_t due = terms->sealed ? mk_wall_ms(c->door->loop) + LOT_MAX_MS : 0;
     json_t *note = json_pack("{s:s,s:o,s:I,s:I,s:I}", "market", lot->surface->name, "lot",
-                             door_hex(MK_ID_BYTES(&e->lot)), "from", (json_int_t)lot->ref.index,
+                             web_json_hex(MK_ID_BYTES(&e->lot)), "from", (json_int_t)lot->ref.index,
                              "closes", (json_int_t)posted->closes, "due", (json_int_t)due);
     bool valid = bid_is_numbered(terms) ? bid_note_items(c, note, terms, posted->units)
                                         : bid_note_units(c, note, terms);
@@ -175,10 +176,10 @@ static void bid_step(struct door_call *c)
 static bool bid_was_cleared(struct door_call *c, const struct door_surface *rounds)
 {
     const struct mk_archive_status *held = mk_archive_status(rounds->archive);
-    struct mk_id lot = door_id(c->record, "lot");
+    struct mk_id lot = web_get_id(c->record, "lot");
     struct market_event e;
 
-    for (uint64_t i = held->last; i > door_number(c->record, "from") && i >= held->first; i--) {
+    for (uint64_t i = held->last; i > web_get_number(c->record, "from") && i >= held->first; i--) {
         if (door_decode(&e, rounds, &market_surfaces[MARKET_ROUNDS], i, &c->arena) &&
             mk_id_eq(&e.lot, &lot))
             return true;
@@ -191,7 +192,7 @@ static bool bid_was_cleared(struct door_call *c, const struct door_surface *roun
 static bool bid_may_open(struct door_call *c, const struct market *terms)
 {
     const struct coa_clock *clock = &terms->frame.clock;
-    uint64_t closes = door_number(c->record, "closes");
+    uint64_t closes = web_get_number(c->record, "closes");
     struct door_surface *ticks = bid_ticks(c->door, terms);
     struct almanac_tick tick;
 
@@ -208,13 +209,13 @@ static bool bid_may_open(struct door_call *c, const struct market *terms)
 static void bid_open(struct door_call *c)
 {
     struct door_surface *rounds =
-        door_surface_named(&c->door->catalog, mk_str_of(door_text(c->record, "market")));
+        door_surface_named(&c->door->catalog, mk_str_of(web_get_text(c->record, "market")));
     const struct market *terms = bid_terms(rounds);
 
     if (c->sent && c->status == 0) {
         json_object_set_new(c->record, "opened", json_true());
         c->result = json_object();
-    } else if (terms == NULL || mk_wall_ms(c->door->loop) >= door_number(c->record, "due")) {
+    } else if (terms == NULL || mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due")) {
         door_fail(c, "not_found", "the market is gone");
     } else if (!door_need(c, rounds)) {
         return;

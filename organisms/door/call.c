@@ -169,9 +169,9 @@ static void call_count(const struct door_call *c)
     char labels[MK_NAME_MAX];
 
     snprintf(labels, sizeof labels, "tool=\"%s\",code=\"%s\"", c->tool != NULL ? c->tool->name : "",
-             error != NULL ? door_text(error, "code") : "ok");
+             error != NULL ? web_get_text(error, "code") : "ok");
     json_object_set_new(d->counts, labels,
-                        json_integer((json_int_t)door_number(d->counts, labels) + 1));
+                        json_integer((json_int_t)web_get_number(d->counts, labels) + 1));
     d->answered++;
     d->busy_ms += c->elapsed_ms;
 }

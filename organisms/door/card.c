@@ -40,7 +40,7 @@ void door_card_sign(json_t *card, const char *url, const struct mk_key *key, con
                     uint64_t now_ms)
 {
     json_t *header = json_pack("{s:s,s:s+,s:o,s:s}", "alg", "EdDSA", "jku", url, DOOR_JWKS_PATH,
-                               "kid", door_hex(MK_ID_BYTES(&key->peer)), "typ", "JOSE");
+                               "kid", web_json_hex(MK_ID_BYTES(&key->peer)), "typ", "JOSE");
     struct mk_signature signature;
     struct mk_buf input = {0};
     json_t *protected;
@@ -69,9 +69,9 @@ json_t *door_card_new(const struct door_card_facts *f, const char *url, const st
                              f->description.p, f->description.n, "version",
                              json_sprintf("%" PRIu64, f->version), "supportedInterfaces",
                              card_interfaces(url));
-    json_t *subject =
-        json_pack("{s:o,s:o,s:o}", "coalition", door_hex(MK_ID_BYTES(&f->coalition)), "stable_id",
-                  door_hex(MK_ID_BYTES(&f->stable_id)), "peer", door_hex(MK_ID_BYTES(&key->peer)));
+    json_t *subject = json_pack(
+        "{s:o,s:o,s:o}", "coalition", web_json_hex(MK_ID_BYTES(&f->coalition)), "stable_id",
+        web_json_hex(MK_ID_BYTES(&f->stable_id)), "peer", web_json_hex(MK_ID_BYTES(&key->peer)));
 
     json_object_set_new(
         card, "capabilities",
@@ -116,8 +116,8 @@ json_t *door_card_of(struct door *d, const char *url)
 json_t *door_card_jwks(const struct mk_peer *peer)
 {
     return json_pack("{s:[{s:s,s:s,s:o,s:o,s:s,s:s}]}", "keys", "kty", "OKP", "crv", "Ed25519", "x",
-                     door_base64url(MK_ID_BYTES(peer)), "kid", door_hex(MK_ID_BYTES(peer)), "alg",
-                     "EdDSA", "use", "sig");
+                     door_base64url(MK_ID_BYTES(peer)), "kid", web_json_hex(MK_ID_BYTES(peer)),
+                     "alg", "EdDSA", "use", "sig");
 }
 
 /* --- checking --------------------------------------------------------------------------------- */
@@ -129,10 +129,10 @@ static bool card_subject(struct door_card_subject *ret, const json_t *card)
     for (size_t i = 0; i < json_array_size(extensions); i++) {
         json_t *params = json_object_get(json_array_get(extensions, i), "params");
 
-        if (door_is(json_array_get(extensions, i), "uri", EXTENSION)) {
-            ret->coalition = door_id(params, "coalition");
-            ret->stable_id = door_id(params, "stable_id");
-            return mk_peer_unhex(&ret->peer, door_str(json_object_get(params, "peer"))) == 0;
+        if (web_is(json_array_get(extensions, i), "uri", EXTENSION)) {
+            ret->coalition = web_get_id(params, "coalition");
+            ret->stable_id = web_get_id(params, "stable_id");
+            return mk_peer_unhex(&ret->peer, web_get_str(params, "peer")) == 0;
         }
     }
     return false;
@@ -141,11 +141,11 @@ static bool card_subject(struct door_card_subject *ret, const json_t *card)
 /* The protected header of a signature by that peer; NULL: it is wrong. */
 static json_t *card_verify(json_t *card, const json_t *jws, const struct mk_peer *peer)
 {
-    const char *protected = door_text(jws, "protected");
+    const char *protected = web_get_text(jws, "protected");
     struct mk_buf input = {0}, signature = {0}, text = {0};
     json_t *header = NULL;
 
-    if (mk_base64url_get(&signature, mk_str_of(door_text(jws, "signature"))) == 0 &&
+    if (mk_base64url_get(&signature, mk_str_of(web_get_text(jws, "signature"))) == 0 &&
         signature.n == sizeof(struct mk_signature) &&
         mk_verify(peer, card_signing_input(&input, card, protected), (const void *)signature.p) ==
             0 &&
@@ -171,7 +171,7 @@ int door_card_check(struct door_card_subject *ret, json_t *card, const char *url
         json_t *header = card_verify(card, json_array_get(signatures, i), &ret->peer);
 
         is_signed |= header != NULL;
-        fresh |= door_is(header, "nonce", nonce) && door_is(header, "url", url);
+        fresh |= web_is(header, "nonce", nonce) && web_is(header, "url", url);
         json_decref(header);
     }
     if (!is_signed)

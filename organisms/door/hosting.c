@@ -33,7 +33,7 @@ static int hosting_derive(struct coa_organism_ids *ret, const struct door_compon
     int rv = 0;
 
     if (params != NULL) {
-        door_dump(&text, params);
+        web_dump(&text, params, 0);
         rv = coa_read_json(&content.params, &agent_params_type, "params",
                            (struct mk_str){(const char *)text.p, text.n}, &arena, reterr);
     }
@@ -173,7 +173,7 @@ static int hosting_run(struct door *d, struct door_hosted *h, struct mk_fault *r
 
 static int hosting_recall(struct door *d, const json_t *entry, struct mk_fault *reterr)
 {
-    struct mk_id origin = door_id(entry, "origin");
+    struct mk_id origin = web_get_id(entry, "origin");
     struct coa_organism_ids ids;
     struct door_component *k;
     int rv;
@@ -217,14 +217,14 @@ int door_hosting_start(struct door *d, struct mk_fault *reterr)
 
 static int hosting_remember(struct door *d, bool shadow, json_t *params, struct mk_fault *reterr)
 {
-    json_t *origin = door_hex(MK_ID_BYTES(&d->home.component->reference.deployment));
+    json_t *origin = web_json_hex(MK_ID_BYTES(&d->home.component->reference.deployment));
     json_t *history = d->home.history;
     struct mk_buf text = {0};
     int rv;
 
     json_array_append_new(
         history, json_pack("{s:o,s:b,s:O*}", "origin", origin, "shadow", shadow, "params", params));
-    door_dump(&text, history);
+    web_dump(&text, history, 0);
     rv = mk_files_write(d->loop, door_home_file(d, HISTORY), 0, mk_buf_bytes(&text), reterr);
     if (rv != 0)
         json_array_remove(history, json_array_size(history) - 1);

@@ -4,6 +4,7 @@
  * before the response. Host and Origin are checked first, since any web page can reach loopback. */
 #include "door/card.h"
 #include "door/rpc.h"
+#include "web/http.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -33,27 +34,10 @@ struct visit {
 
 /* --- answering -------------------------------------------------------------------------------- */
 
-/* body is taken. name is that of one more field, or NULL. */
-static void http_json(struct mk_http_asked *a, unsigned status, json_t *body, const char *name,
-                      const char *value)
+static void http_refuse(struct mk_http_asked *a, unsigned status, const char *why,
+                        const struct mk_http_field *extra)
 {
-    struct mk_http_field fields[3] = {{MK_STR("Content-Type"), MK_STR("application/json")},
-                                      {MK_STR("Cache-Control"), MK_STR("no-store")}};
-    struct mk_http_message m = {.status = status, .fields = fields, .n_fields = 2};
-    struct mk_buf text = {0};
-
-    if (name != NULL)
-        fields[m.n_fields++] = (struct mk_http_field){mk_str_of(name), mk_str_of(value)};
-    door_dump(&text, body);
-    m.body = mk_buf_bytes(&text);
-    mk_http_answer(a, &m, false);
-    mk_buf_done(&text);
-    json_decref(body);
-}
-
-static json_t *http_why(const char *text)
-{
-    return json_pack("{s:s}", "message", text);
+    web_answer_json(a, status, json_pack("{s:s}", "message", why), extra);
 }
 
 static void http_end_visit(struct visit *v)
@@ -65,15 +49,13 @@ static void http_end_visit(struct visit *v)
 
 static void http_event(struct visit *v, const json_t *message)
 {
-    const struct mk_http_field fields[] = {{MK_STR("Content-Type"), MK_STR("text/event-stream")},
-                                           {MK_STR("X-Accel-Buffering"), MK_STR("no")}};
     struct mk_buf event = {0};
 
     if (!v->streams)
-        mk_http_answer(v->asked, &(struct mk_http_message){.fields = fields, .n_fields = 2}, true);
+        web_answer(v->asked, 200, WEB_EVENTS, "", WEB_FIELD("X-Accel-Buffering", "no"));
     v->streams = true;
     mk_buf_put_str(&event, "data: ");
-    door_dump(&event, message);
+    web_dump(&event, message, 0);
     mk_buf_put_str(&event, "\n\n");
     mk_http_part(v->asked, mk_buf_bytes(&event));
     mk_buf_done(&event);
@@ -90,7 +72,7 @@ static void http_send(struct door_client *client, json_t *message, unsigned stat
     if (v->streams)
         mk_http_part(v->asked, (struct mk_bytes){0});
     else
-        http_json(v->asked, status, json_incref(message), NULL, NULL);
+        web_answer_json(v->asked, status, json_incref(message), NULL);
     http_end_visit(v);
 }
 
@@ -144,7 +126,7 @@ static bool http_is_ours(const struct server *s, const struct mk_http_message *m
 
 static bool http_has_scope(const json_t *claims, const char *scope)
 {
-    for (const char *at = door_text(claims, "scope"); *at != '\0'; at += strspn(at, " ")) {
+    for (const char *at = web_get_text(claims, "scope"); *at != '\0'; at += strspn(at, " ")) {
         struct mk_str word = {at, strcspn(at, " ")};
 
         if (mk_str_is(word, scope))
@@ -160,7 +142,7 @@ static unsigned http_admit_jwt(const struct server *s, struct door_client *io,
                                struct mk_bytes token)
 {
     json_t *endpoint = json_sprintf("%s/mcp", s->url), *claims = NULL;
-    struct mk_str audiences[] = {mk_str_of(s->url), door_str(endpoint)}, subject;
+    struct mk_str audiences[] = {mk_str_of(s->url), web_str(endpoint)}, subject;
     struct mk_jwt_policy policy = {.keys = s->keys, .audiences = audiences, .n_audiences = 2};
     struct mk_buf payload = {0};
     struct mk_id caller;
@@ -169,7 +151,7 @@ static unsigned http_admit_jwt(const struct server *s, struct door_client *io,
 
     if (mk_jwt_judge(&policy, token, mk_wall_ms(s->door->loop), &expires_ms, &payload, NULL) == 0) {
         claims = door_parse(mk_buf_bytes(&payload));
-        subject = door_str(json_object_get(claims, "sub"));
+        subject = web_get_str(claims, "sub");
         caller = mk_hash(subject.n > 0 ? MK_BYTES(subject.p, subject.n) : token);
         mk_id_hex(&caller, io->caller);
         io->read_only = !http_has_scope(claims, "write");
@@ -204,13 +186,11 @@ static void http_challenge(const struct server *s, struct mk_http_asked *a, unsi
                   status == 401 ? "invalid_token" : "insufficient_scope");
     if (s->auth_server != NULL)
         mk_buf_printf(&challenge, ", resource_metadata=\"%s" METADATA_PATH "\"", s->url);
-    mk_buf_put_u8(&challenge, 0);
-    http_json(
-        a, status,
-        http_why(s->keys != NULL
-                     ? "A JWT is required, with this door's URL as aud and the scope read or write"
-                     : "Send the line of this door's --token file as a bearer token"),
-        "WWW-Authenticate", (const char *)challenge.p);
+    http_refuse(a, status,
+                s->keys != NULL
+                    ? "A JWT is required, with this door's URL as aud and the scope read or write"
+                    : "Send the line of this door's --token file as a bearer token",
+                WEB_FIELD("WWW-Authenticate", mk_buf_text(&challenge)));
     mk_buf_done(&challenge);
 }
 
@@ -225,14 +205,14 @@ static void http_card(struct server *s, struct mk_http_asked *a, struct mk_str t
     json_t *card;
 
     if (nonce.n > NONCE_DIGITS_MAX || strspn(digits, HEX_DIGITS) != nonce.n) {
-        http_json(a, 400, http_why("nonce: up to 128 hex digits"), NULL, NULL);
+        http_refuse(a, 400, "nonce: up to 128 hex digits", NULL);
         return;
     }
     card = door_card_of(s->door, s->url);
     if (nonce.n > 0)
         door_card_sign(card, s->url, &s->door->key, mk_arena_str(arena, nonce).p,
                        mk_wall_ms(s->door->loop));
-    http_json(a, 200, card, NULL, NULL);
+    web_answer_json(a, 200, card, NULL);
 }
 
 /* RFC 9728. */
@@ -245,7 +225,6 @@ static json_t *http_metadata(const struct server *s)
 
 static void http_metrics(const struct door *d, struct mk_http_asked *a)
 {
-    struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("text/plain; version=0.0.4")};
     struct mk_buf text = {0};
     const char *labels;
     json_t *count;
@@ -261,9 +240,7 @@ static void http_metrics(const struct door *d, struct mk_http_asked *a)
                   "coalition_door_seconds_sum %" PRIu64 "e-3\ncoalition_door_seconds_count %" PRIu64
                   "\n",
                   d->busy_ms, d->answered);
-    mk_http_answer(
-        a, &(struct mk_http_message){.fields = &type, .n_fields = 1, .body = mk_buf_bytes(&text)},
-        false);
+    web_answer(a, 200, "text/plain; version=0.0.4", mk_buf_text(&text), NULL);
     mk_buf_done(&text);
 }
 
@@ -295,7 +272,7 @@ static void http_private(struct server *s, struct mk_http_asked *a, const struct
     else if (mk_str_is(path, "/metrics"))
         http_metrics(s->door, a);
     else if (!mk_str_is(m->method, "POST"))
-        http_json(a, 405, http_why("Use POST"), "Allow", "POST");
+        http_refuse(a, 405, "Use POST", WEB_FIELD("Allow", "POST"));
     else
         http_visit(s, a, m, &who, mk_str_is(path, "/a2a"));
 }
@@ -308,18 +285,17 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
     struct mk_str path = mk_http_path(m, &arena);
 
     if (!http_is_ours(s, m))
-        http_json(a, 403, http_why("Host and Origin must be loopback or the door's --url"), NULL,
-                  NULL);
+        http_refuse(a, 403, "Host and Origin must be loopback or the door's --url", NULL);
     else if (mk_str_is(path, "/mcp") || mk_str_is(path, "/a2a") || mk_str_is(path, "/metrics"))
         http_private(s, a, m, path);
     else if (mk_str_is(path, DOOR_CARD_PATH))
         http_card(s, a, m->target, &arena);
     else if (mk_str_is(path, DOOR_JWKS_PATH))
-        http_json(a, 200, door_card_jwks(&s->door->key.peer), NULL, NULL);
+        web_answer_json(a, 200, door_card_jwks(&s->door->key.peer), NULL);
     else if (s->auth_server != NULL && http_skip(&path, METADATA_PATH))
-        http_json(a, 200, http_metadata(s), NULL, NULL);
+        web_answer_json(a, 200, http_metadata(s), NULL);
     else
-        http_json(a, 404, http_why("MCP is at /mcp, A2A at /a2a"), NULL, NULL);
+        http_refuse(a, 404, "MCP is at /mcp, A2A at /a2a", NULL);
     mk_arena_done(&arena);
 }
 

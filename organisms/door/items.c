@@ -28,7 +28,7 @@ json_t *door_body(struct mk_bytes b)
 {
     json_t *text = json_stringn(b.n > 0 ? (const char *)b.p : "", b.n);
 
-    return text != NULL ? text : json_pack("{s:o}", "hex", door_hex(b));
+    return text != NULL ? text : json_pack("{s:o}", "hex", web_json_hex(b));
 }
 
 /* Also gathers the evidence pointers that it passes, unless found is NULL. */
@@ -91,7 +91,7 @@ static json_t *items_value(const struct mk_type *t, const void *value, struct do
         return door_body(*(const struct mk_bytes *)value);
     if (t->kind == MK_KIND_OPTION && *(const bool *)value)
         return items_value(t->inner, (const char *)value + t->offset, found);
-    return door_json_of(t, value);
+    return web_json_of(t, value);
 }
 
 /* Members do not decode what is written to a collection, so it may be no value of its type. */
@@ -102,7 +102,7 @@ static json_t *items_decode(const struct mk_type *t, struct mk_bytes encoded,
     void *value = mk_arena_take(&arena, t->size);
     json_t *v = mk_decode(value, t, encoded, &arena, NULL) == 0
                     ? items_value(t, value, found)
-                    : json_pack("{s:o}", "malformed", door_hex(encoded));
+                    : json_pack("{s:o}", "malformed", web_json_hex(encoded));
 
     mk_arena_done(&arena);
     return v;
@@ -131,14 +131,14 @@ static void items_put_entry(json_t *item, const struct door_surface *s,
     uint64_t priority;
     struct mk_bytes encoded = items_unrank(&priority, s, e->value.v);
     bool plain = items_is_hex(s->spec.key) && e->key.n == s->spec.key->size;
-    json_t *hex = door_hex(e->key);
-    json_t *value = raw ? door_hex(encoded) : items_decode(s->spec.value, encoded, NULL);
+    json_t *hex = web_json_hex(e->key);
+    json_t *value = raw ? web_json_hex(encoded) : items_decode(s->spec.value, encoded, NULL);
 
     json_object_set_new(item, "key",
                         json_sprintf("%s%s", raw || plain ? "" : HEX_KEY, json_string_value(hex)));
     json_decref(hex);
     if (s->spec.kind == MK_SURFACE_QUEUE)
-        json_object_set_new(item, "priority", door_json_of(&mk_u64_type, &priority));
+        json_object_set_new(item, "priority", web_json_of(&mk_u64_type, &priority));
     if (!raw && !plain && s->spec.key != NULL)
         value =
             json_pack("{s:o,s:o}", "key", items_decode(s->spec.key, e->key, NULL), "value", value);
@@ -171,7 +171,8 @@ json_t *door_items(const struct door_surface *s, const struct mk_answer_proof *p
         at.index = run->first.index + i;
         at.commit = mk_answer_commit(run, i);
         json_object_set_new(items_add(list, s, &at), raw ? "value" : "untrusted",
-                            raw ? door_hex(payload) : items_decode(s->spec.value, payload, NULL));
+                            raw ? web_json_hex(payload)
+                                : items_decode(s->spec.value, payload, NULL));
     }
     return list;
 }

@@ -71,7 +71,7 @@ int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fa
 
     if (j->failed)
         return mk_fault(reterr, MK_EIO, "%s: a write failed; the agent must be restarted", j->path);
-    door_dump(&text, line);
+    web_dump(&text, line, 0);
     mk_buf_put_u8(&text, '\n');
     j->lines++;
     errno = ENOSPC; /* what a short write means */
@@ -92,7 +92,7 @@ void door_journal_rotate(struct door_journal *j, struct mk_env *loop, json_t *ke
         return;
     json_object_foreach(kept, key, line)
     {
-        door_dump(&text, line);
+        web_dump(&text, line, 0);
         mk_buf_put_u8(&text, '\n');
     }
     mk_buf_printf(&old, "%s.1%c", j->path, '\0');

@@ -14,9 +14,9 @@ static json_t *life_describe(const struct door_component *k)
     const struct coa_organism_ids *ids = &k->hosted->ids;
 
     return json_pack("{s:s,s:o,s:o,s:o}", "name", k->name, "stable_id",
-                     door_hex(MK_ID_BYTES(&ids->stable_id)), "deployment",
-                     door_hex(MK_ID_BYTES(&ids->organism_id)), "content_hash",
-                     door_hex(MK_ID_BYTES(&ids->content_hash)));
+                     web_json_hex(MK_ID_BYTES(&ids->stable_id)), "deployment",
+                     web_json_hex(MK_ID_BYTES(&ids->organism_id)), "content_hash",
+                     web_json_hex(MK_ID_BYTES(&ids->content_hash)));
 }
 
 /* The present deployment, agent.toml, and the names of all components by their stable ids. */
@@ -30,12 +30,11 @@ static void life_self(struct door_call *c)
         json_object_set_new(names, mk_id_hex(&k->reference.stable_id, hex), json_string(k->name));
     c->result = life_describe(h->component);
     json_object_update_new(
-        c->result,
-        json_pack("{s:o,s:i,s:o,s:o,s:o}", "origin",
-                  door_hex(MK_ID_BYTES(&h->component->reference.deployment)), "members",
-                  (int)h->component->hosted->roster.peers.n, "content",
-                  door_json_of(&agent_content_type, h->component->organism->content), "life",
-                  door_json_of(&agent_life_type, &h->life), "components", names));
+        c->result, json_pack("{s:o,s:i,s:o,s:o,s:o}", "origin",
+                             web_json_hex(MK_ID_BYTES(&h->component->reference.deployment)),
+                             "members", (int)h->component->hosted->roster.peers.n, "content",
+                             web_json_of(&agent_content_type, h->component->organism->content),
+                             "life", web_json_of(&agent_life_type, &h->life), "components", names));
 }
 
 /* --- deployments ------------------------------------------------------------------------------ */
@@ -78,7 +77,7 @@ static void life_renew(struct door_call *c)
 
 static struct mk_opt_id life_optional_id(const json_t *object, const char *key)
 {
-    struct mk_id id = door_id(object, key);
+    struct mk_id id = web_get_id(object, key);
 
     return (struct mk_opt_id){!mk_id_is_zero(&id), id};
 }
@@ -86,7 +85,7 @@ static struct mk_opt_id life_optional_id(const json_t *object, const char *key)
 static struct mk_retirement_marker life_marker(const struct door *d, const json_t *successor)
 {
     struct mk_component_ref next = {MK_COMPONENT_ORGANISM, MK_STR("successor"),
-                                    door_id(successor, "stable_id"),
+                                    web_get_id(successor, "stable_id"),
                                     .deployment = life_optional_id(successor, "deployment")};
 
     if (!json_is_object(successor))
@@ -103,7 +102,7 @@ static struct mk_retirement_marker life_marker(const struct door *d, const json_
 /* {deployment, successor?: {stable_id, deployment?}} */
 static void life_retire(struct door_call *c)
 {
-    struct mk_id deployment = door_id(c->arguments, "deployment");
+    struct mk_id deployment = web_get_id(c->arguments, "deployment");
     const struct door_hosted *h = door_hosted_find(c->door, &deployment);
     struct mk_retirement_marker marker =
         life_marker(c->door, json_object_get(c->arguments, "successor"));
@@ -188,12 +187,12 @@ static void life_heartbeat(struct door_call *c)
     json_t *ref = json_object_get(c->arguments, "latest");
     struct chronicle_draft draft = {{chronicle_kind_Other, .u.other = {MK_STR("agent-heartbeat")}},
                                     ids->coalition_id,
-                                    .author_nonce = door_number(c->arguments, "nonce")};
+                                    .author_nonce = web_get_number(c->arguments, "nonce")};
     struct chronicle_agent_heartbeat beat = {mk_member_id_of(&own->stable_id),
                                              own->content_hash,
                                              {almanac->shipped ? almanac->module_id : MK_ZERO_ID,
-                                              door_number(c->arguments, "start"),
-                                              door_number(c->arguments, "end")}};
+                                              web_get_number(c->arguments, "start"),
+                                              web_get_number(c->arguments, "end")}};
     struct door_found latest = {0};
     struct mk_buf payload = {0};
 

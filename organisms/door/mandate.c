@@ -120,7 +120,7 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
 
 static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
 {
-    return mandate_rate(door_text(json_object_get(mandate, "may"), tool));
+    return mandate_rate(web_get_text(json_object_get(mandate, "may"), tool));
 }
 
 bool door_mandate_offers(const json_t *mandate, const char *tool)
@@ -130,7 +130,7 @@ bool door_mandate_offers(const json_t *mandate, const char *tool)
 
 uint64_t door_mandate_left(const json_t *mandate, struct door_deeds past, uint64_t now_ms)
 {
-    uint64_t left = door_number(mandate, "per_day");
+    uint64_t left = web_get_number(mandate, "per_day");
 
     for (size_t i = 0; i < past.n; i++) {
         if (past.v[i].at_ms + DOOR_DAY_MS > now_ms)
@@ -147,7 +147,7 @@ struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds 
 
     if (rate.count == 0)
         return (struct door_verdict){"may"};
-    if (deed->at_ms >= door_number(mandate, "until"))
+    if (deed->at_ms >= web_get_number(mandate, "until"))
         return (struct door_verdict){"until"};
     for (size_t i = past.n; i-- > 0;) {
         uint64_t ends_ms = past.v[i].at_ms + rate.span_ms;
@@ -156,10 +156,10 @@ struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds 
             ++recent == rate.count)
             return (struct door_verdict){"rate", ends_ms - deed->at_ms};
     }
-    if (deed->microusd > door_number(mandate, "per_act"))
+    if (deed->microusd > web_get_number(mandate, "per_act"))
         return (struct door_verdict){"per_act"};
     if (deed->microusd > door_mandate_left(mandate, past, deed->at_ms))
         return (struct door_verdict){"per_day"};
-    return (struct door_verdict){.confirm = rate.confirm ||
-                                            deed->microusd > door_number(mandate, "confirm_over")};
+    return (struct door_verdict){
+        .confirm = rate.confirm || deed->microusd > web_get_number(mandate, "confirm_over")};
 }

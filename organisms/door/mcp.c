@@ -41,8 +41,8 @@ json_t *door_mcp_text(const json_t *value)
 {
     struct mk_buf text = {0};
 
-    door_dump(&text, value);
-    return door_string_of(&text);
+    web_dump(&text, value, 0);
+    return web_json_string(&text);
 }
 
 void door_mcp_reply(struct door_exchange *x, json_t *result, int ttl_ms)
@@ -63,7 +63,7 @@ static json_t *mcp_greeting(const struct door_exchange *x)
 {
     return json_pack("{s:{s:{},s:{s:b}},s:s}", "capabilities", "tools", "resources", "subscribe",
                      x->modern || !x->client->http, "instructions",
-                     door_text(x->client->door->schema, "instructions"));
+                     web_get_text(x->client->door->schema, "instructions"));
 }
 
 static void mcp_discover(struct door_exchange *x)
@@ -76,7 +76,7 @@ static void mcp_discover(struct door_exchange *x)
 
 static void mcp_initialize(struct door_exchange *x)
 {
-    struct mk_str asked = door_str(json_object_get(x->params, "protocolVersion"));
+    struct mk_str asked = web_get_str(x->params, "protocolVersion");
     json_t *result = mcp_greeting(x);
 
     x->client->greeted = true;
@@ -114,7 +114,7 @@ static void mcp_dispatch(struct door_exchange *x)
     };
 
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
-        if (methods[i].exists && door_is(x->message, "method", methods[i].name)) {
+        if (methods[i].exists && web_is(x->message, "method", methods[i].name)) {
             methods[i].run(x);
             return;
         }
@@ -125,7 +125,7 @@ static void mcp_dispatch(struct door_exchange *x)
 /* A value that does not fit into a header is written =?base64?...?=. */
 static bool mcp_header_is(const struct mk_http_message *http, const char *name, const json_t *value)
 {
-    struct mk_str header = mk_http_value(http, name), wanted = door_str(value);
+    struct mk_str header = mk_http_value(http, name), wanted = web_str(value);
     struct mk_buf wrapped = {0};
     bool same;
 
@@ -141,9 +141,9 @@ static bool mcp_header_is(const struct mk_http_message *http, const char *name, 
 /* A proxy may have routed or authorised the request by its headers. */
 static bool mcp_headers_agree(const struct door_exchange *x, const struct mk_http_message *http)
 {
-    const char *named = door_is(x->message, "method", "tools/call")       ? "name"
-                        : door_is(x->message, "method", "resources/read") ? "uri"
-                                                                          : NULL;
+    const char *named = web_is(x->message, "method", "tools/call")       ? "name"
+                        : web_is(x->message, "method", "resources/read") ? "uri"
+                                                                         : NULL;
 
     return mk_str_is(mk_http_value(http, "MCP-Protocol-Version"), MODERN) &&
            mcp_header_is(http, "Mcp-Method", json_object_get(x->message, "method")) &&
@@ -157,8 +157,8 @@ static void mcp_request(struct door_exchange *x, const struct mk_http_message *h
     bool stated =
         version != NULL && json_is_object(json_object_get(x->meta, MCP_META "clientCapabilities"));
     bool greeted = http != NULL || x->client->greeted ||
-                   door_is(x->message, "method", "initialize") ||
-                   door_is(x->message, "method", "ping");
+                   web_is(x->message, "method", "initialize") ||
+                   web_is(x->message, "method", "ping");
 
     x->modern = version != NULL || (header.n > 0 && !mcp_is_legacy(header));
     if (x->modern ? !stated : !greeted)
@@ -167,7 +167,7 @@ static void mcp_request(struct door_exchange *x, const struct mk_http_message *h
                       "protocolVersion and clientCapabilities are required; older "
                       "clients begin with initialize",
                       NULL);
-    else if (x->modern && !mk_str_is(door_str(version), MODERN))
+    else if (x->modern && !mk_str_is(web_str(version), MODERN))
         door_rpc_fail(x, MCP_VERSION, "Unsupported protocol version",
                       json_pack("{s:o,s:O}", "supported", mcp_versions(), "requested", version));
     else if (x->modern && http != NULL && !mcp_headers_agree(x, http))
@@ -188,9 +188,9 @@ static void mcp_notice(struct door_client *client, json_t *message)
     {
         struct door_exchange *x = mk_container_of(at, struct door_exchange, node);
 
-        if (door_is(message, "method", "notifications/cancelled") && json_equal(x->id, cancelled))
+        if (web_is(message, "method", "notifications/cancelled") && json_equal(x->id, cancelled))
             door_rpc_drop(x);
-        else if (x->question != 0 && x->question == door_number(message, "id"))
+        else if (x->question != 0 && x->question == web_get_number(message, "id"))
             door_mcp_decide(x, json_object_get(message, "result"));
     }
 }

@@ -24,14 +24,14 @@ static json_t *resources_uri(const struct door_surface *s)
     resources_escape(&uri, s->component->name);
     mk_buf_put_u8(&uri, '/');
     resources_escape(&uri, s->spec.name);
-    return door_string_of(&uri);
+    return web_json_string(&uri);
 }
 
 static struct door_surface *resources_find(const struct door_exchange *x, const char *uri)
 {
     for (struct door_surface *s = x->client->door->catalog.surfaces; s != NULL; s = s->next) {
         json_t *its = resources_uri(s);
-        bool same = mk_str_is(door_str(its), uri);
+        bool same = mk_str_is(web_str(its), uri);
 
         json_decref(its);
         if (same)
@@ -43,11 +43,11 @@ static struct door_surface *resources_find(const struct door_exchange *x, const 
 /* The surface of the parameter `uri`. NULL: the exchange has ended. */
 static struct door_surface *resources_named(struct door_exchange *x)
 {
-    struct door_surface *s = resources_find(x, door_text(x->params, "uri"));
+    struct door_surface *s = resources_find(x, web_get_text(x->params, "uri"));
 
     if (s == NULL)
         door_rpc_fail(x, RPC_PARAMS, "Resource not found",
-                      json_pack("{s:s}", "uri", door_text(x->params, "uri")));
+                      json_pack("{s:s}", "uri", web_get_text(x->params, "uri")));
     return s;
 }
 
@@ -76,10 +76,10 @@ static void resources_read_done(struct door_request *r, const struct door_answer
     json_t *error = json_object_get(a->value, "error"), *content;
 
     if (error != NULL) {
-        door_rpc_fail(x, RPC_INTERNAL, door_text(error, "what"), json_incref(error));
+        door_rpc_fail(x, RPC_INTERNAL, web_get_text(error, "what"), json_incref(error));
         return;
     }
-    content = json_pack("{s:s,s:s,s:o}", "uri", door_text(x->params, "uri"), "mimeType", MIME,
+    content = json_pack("{s:s,s:s,s:o}", "uri", web_get_text(x->params, "uri"), "mimeType", MIME,
                         "text", door_mcp_text(a->value));
     door_mcp_reply(
         x, json_pack("{s:[o],s:{s:O}}", "contents", content, "_meta", DOOR_PROOF_KEY, a->proof), 0);
@@ -141,7 +141,7 @@ void door_mcp_listen(struct door_exchange *x)
 
     x->watched = json_object();
     for (size_t i = 0; i < json_array_size(wanted); i++) {
-        const char *uri = door_str(json_array_get(wanted, i)).p;
+        const char *uri = web_str(json_array_get(wanted, i)).p;
 
         if (resources_find(x, uri) != NULL) {
             json_object_set_new(x->watched, uri, json_integer(resources_index(x, uri)));
@@ -168,7 +168,7 @@ static json_t *resources_legacy(struct door_client *client)
 
 void door_mcp_subscribe(struct door_exchange *x)
 {
-    const char *uri = door_text(x->params, "uri");
+    const char *uri = web_get_text(x->params, "uri");
     json_t *watched = resources_legacy(x->client);
 
     if (resources_named(x) == NULL)
@@ -186,6 +186,6 @@ void door_mcp_subscribe(struct door_exchange *x)
 
 void door_mcp_unsubscribe(struct door_exchange *x)
 {
-    json_object_del(resources_legacy(x->client), door_text(x->params, "uri"));
+    json_object_del(resources_legacy(x->client), web_get_text(x->params, "uri"));
     door_rpc_reply(x, json_object());
 }

@@ -42,7 +42,7 @@ json_t *door_consent_state(const struct mk_id *key, const char *caller, const js
 bool door_consent_holds(const struct mk_id *key, const char *caller, const json_t *params,
                         uint64_t now_ms)
 {
-    struct mk_str shown = door_str(json_object_get(params, "requestState"));
+    struct mk_str shown = web_get_str(params, "requestState");
     struct mk_buf state = {0};
     uint64_t expires_ms;
     json_t *expected;
@@ -157,7 +157,7 @@ static void tools_waiting(struct door_request *r)
 /* The tool's name without its prefix; "" where that is missing. */
 static const char *tools_name(const struct door_exchange *x)
 {
-    const char *name = door_text(x->params, "name");
+    const char *name = web_get_text(x->params, "name");
     size_t n = strlen(DOOR_TOOL_PREFIX);
 
     return strncmp(name, DOOR_TOOL_PREFIX, n) == 0 ? name + n : "";
@@ -165,7 +165,7 @@ static const char *tools_name(const struct door_exchange *x)
 
 static void tools_start(struct door_exchange *x, bool confirmed)
 {
-    const char *trace = door_text(x->meta, "traceparent");
+    const char *trace = web_get_text(x->meta, "traceparent");
 
     x->request = (struct door_request){.done = tools_done,
                                        .waiting = tools_waiting,
@@ -180,7 +180,7 @@ void door_mcp_decide(struct door_exchange *x, const json_t *elicited)
 
     x->question = 0;
     mk_timer_stop(&x->timer);
-    if (door_is(elicited, "action", "accept") &&
+    if (web_is(elicited, "action", "accept") &&
         json_is_true(json_object_get(json_object_get(elicited, "content"), "allow"))) {
         tools_start(x, true);
         return;

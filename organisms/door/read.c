@@ -23,7 +23,7 @@ static json_t *read_you(struct door_call *c)
             json_object_set(may, tool, rate);
     }
     json_decref(mandate);
-    return json_pack("{s:o,s:s*,s:o,s:I}", "peer", door_hex(MK_ID_BYTES(&d->key.peer)), "name",
+    return json_pack("{s:o,s:s*,s:o,s:I}", "peer", web_json_hex(MK_ID_BYTES(&d->key.peer)), "name",
                      own != NULL ? own->name : NULL, "may", may, "left_today_microusd",
                      (json_int_t)left);
 }
@@ -70,7 +70,7 @@ static void read_overview(struct door_call *c)
 {
     const struct door_catalog *catalog = &c->door->catalog;
     json_t *after = json_object_get(c->arguments, "after"), *items, *you;
-    const struct door_surface *last = door_surface_named(catalog, door_str(after));
+    const struct door_surface *last = door_surface_named(catalog, web_str(after));
     const struct door_surface *s = last != NULL ? last->next : catalog->surfaces;
     struct mk_str name = catalog->file.config.instance_name;
     size_t used;
@@ -83,7 +83,7 @@ static void read_overview(struct door_call *c)
     items = json_array();
     c->result =
         json_pack("{s:{s:s%,s:o},s:o,s:o}", "coalition", "name", name.p, name.n, "fingerprint",
-                  door_hex(MK_ID_BYTES(&catalog->fingerprint)), "you", you, "items", items);
+                  web_json_hex(MK_ID_BYTES(&catalog->fingerprint)), "you", you, "items", items);
     for (used = door_size(c->result); s != NULL && used < DOOR_PAGE_BYTES - OVERVIEW_SPARE;
          s = s->next) {
         json_t *item = read_describe(c->door, s, json_object_get(you, "may"));
@@ -107,10 +107,11 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
     struct mk_buf encoded = {0};
 
     if (c->raw) {
-        c->result = json_pack("{s:o,s:O?,s:b,s:s%,s:o}", "items", items, "next",
-                              json_object_get(json_array_get(items, n - 1), "ref"), "more", false,
-                              "layout", s->layout.p, s->layout.n, "deployment",
-                              door_hex(MK_ID_BYTES(&mk_answer_certificate(p)->head.deployment)));
+        c->result =
+            json_pack("{s:o,s:O?,s:b,s:s%,s:o}", "items", items, "next",
+                      json_object_get(json_array_get(items, n - 1), "ref"), "more", false, "layout",
+                      s->layout.p, s->layout.n, "deployment",
+                      web_json_hex(MK_ID_BYTES(&mk_answer_certificate(p)->head.deployment)));
         return n;
     }
     c->result = door_page(items, n);
@@ -128,7 +129,7 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
 
 static uint64_t read_wait_ms(const struct door_call *c)
 {
-    return 1000 * door_number(c->arguments, "wait_s");
+    return 1000 * web_get_number(c->arguments, "wait_s");
 }
 
 /* There is no news. After wait_s the answer is an empty page, whose `next` is the head. */
@@ -150,7 +151,7 @@ static void read_nothing(struct door_call *c, struct door_surface *s)
 static void read_stream(struct door_call *c, struct door_surface *s, const struct door_ref *after)
 {
     const struct mk_archive_status *held = mk_archive_status(s->archive);
-    uint64_t limit = door_number(c->arguments, "limit"), first = held->first, last = held->last;
+    uint64_t limit = web_get_number(c->arguments, "limit"), first = held->first, last = held->last;
     struct mk_answer_proof proof;
     struct door_found found;
 
@@ -180,9 +181,9 @@ static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct doo
     char hex[MK_ID_HEX];
     struct door_found f;
 
-    if (door_key_parse(ret, s, door_str(key), &c->arena))
+    if (door_key_parse(ret, s, web_str(key), &c->arena))
         return true;
-    if (door_ref_parse(&f.ref, door_str(key)) && !mk_str_is(f.ref.surface, s->name)) {
+    if (door_ref_parse(&f.ref, web_str(key)) && !mk_str_is(f.ref.surface, s->name)) {
         if (!door_find(c, &f, "key", key))
             return false;
         if (door_key_parse(ret, s, mk_str_of(mk_id_hex(&f.pointer.commit, hex)), &c->arena))
@@ -213,7 +214,7 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
     struct mk_id cursor = after != NULL ? after->cursor : MK_ZERO_ID;
     struct mk_archive_state *state =
         after == NULL || mk_id_is_zero(&cursor) ? NULL : mk_archive_state(s->archive, after->index);
-    size_t limit = door_number(c->arguments, "limit"), n = 0, shown;
+    size_t limit = web_get_number(c->arguments, "limit"), n = 0, shown;
     struct mk_bytes keys[LIMIT_MAX + 1], value;
     struct mk_answer_proof proof;
     char hex[MK_ID_HEX];
@@ -231,7 +232,7 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
         cursor = mk_hash(keys[shown - 1]);
         json_object_set_new(
             c->result, "next",
-            json_sprintf("%s@%s", door_text(c->result, "next"), mk_id_hex(&cursor, hex)));
+            json_sprintf("%s@%s", web_get_text(c->result, "next"), mk_id_hex(&cursor, hex)));
         json_object_set_new(c->result, "more", json_true());
     }
 }
@@ -239,7 +240,7 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
 static void read_surface(struct door_call *c, struct door_surface *s, const struct door_ref *after)
 {
     const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
-    struct mk_id followed = door_id(json_object_get(c->arguments, "extra"), "deployment");
+    struct mk_id followed = web_get_id(json_object_get(c->arguments, "extra"), "deployment");
     const struct door_ref oldest = {0};
     struct mk_answer_proof proof;
 
@@ -261,7 +262,7 @@ static void read_surface(struct door_call *c, struct door_surface *s, const stru
 static void read_step(struct door_call *c)
 {
     struct door_surface *s =
-        door_surface_named(&c->door->catalog, door_str(json_object_get(c->arguments, "surface")));
+        door_surface_named(&c->door->catalog, web_get_str(c->arguments, "surface"));
     json_t *text = json_object_get(c->arguments, "after");
     struct door_ref after;
 
@@ -270,7 +271,7 @@ static void read_step(struct door_call *c)
     if (s == NULL)
         door_fail(c, "not_found", "surface: the coalition has none of that name");
     else if (text != NULL &&
-             (!door_ref_parse(&after, door_str(text)) || !mk_str_is(after.surface, s->name)))
+             (!door_ref_parse(&after, web_str(text)) || !mk_str_is(after.surface, s->name)))
         door_fail(c, "argument", "after: a ref of %s", s->name);
     else if (text != NULL ? door_need(c, s) : door_need_current(c, s))
         read_surface(c, s, text != NULL ? &after : NULL);

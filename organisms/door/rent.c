@@ -26,11 +26,11 @@ static struct compute_submit rent_request(struct door_call *c, const struct mk_i
     s.evidence.content = MK_BYTES(mk_arena_copy(&c->arena, content.p, content.n), content.n);
     mk_buf_done(&content);
     s.request = (struct compute_request){
-        .nonce = door_number(c->arguments, "nonce"),
+        .nonce = web_get_number(c->arguments, "nonce"),
         .workload = ask->stable_id,
         .pin = {true, compute_content_hash(s.evidence.content, &s.evidence.acl_fp)},
         .duration_sec = rent_seconds(c->door),
-        .deadline = door_number(c->arguments, "deadline")};
+        .deadline = web_get_number(c->arguments, "deadline")};
     compute_request_sign(&s.request, module, &c->door->key);
     return s;
 }
@@ -77,7 +77,7 @@ void door_quote(struct door_call *c)
     submit = rent_request(c, &module.deployment);
     id = compute_request_id(&submit.request, &module.deployment);
     c->result = json_pack(
-        "{s:o,s:o,s:I}", "prices", prices, "request", door_hex(MK_ID_BYTES(&id)), "unit_ms",
+        "{s:o,s:o,s:I}", "prices", prices, "request", web_json_hex(MK_ID_BYTES(&id)), "unit_ms",
         (json_int_t)compute_unit_ms(&((const struct coa_compute_content *)module.content)->clock));
 }
 

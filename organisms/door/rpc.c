@@ -77,8 +77,8 @@ struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message
     mk_list_add_tail(&client->exchanges, &x->node);
     if (message == NULL)
         door_rpc_fail(x, RPC_PARSE, "Parse error: expected one JSON message of up to 1 MiB", NULL);
-    else if (x->id == NULL || !door_is(message, "jsonrpc", "2.0") ||
-             door_text(message, "method")[0] == '\0')
+    else if (x->id == NULL || !web_is(message, "jsonrpc", "2.0") ||
+             web_get_text(message, "method")[0] == '\0')
         door_rpc_fail(x, RPC_INVALID,
                       "Invalid request: expected one object with jsonrpc, id and method", NULL);
     else if (in_flight >= RPC_CALLS_MAX)

@@ -24,7 +24,7 @@ static bool rules_has(const json_t *object, const char *key)
 /* Counts the windows in a row in which something holds. */
 static uint64_t rules_streak(json_t *state, const char *key, bool holds)
 {
-    uint64_t n = holds ? door_number(state, key) + 1 : 0;
+    uint64_t n = holds ? web_get_number(state, key) + 1 : 0;
 
     json_object_set_new(state, key, json_integer((json_int_t)n));
     return n;
@@ -42,7 +42,7 @@ static json_int_t rules_mean_card(json_t *state, const json_t *seen, uint64_t ov
         json_object_set_new(state, "cards", cards = json_array());
     while (json_array_size(cards) > 0 && json_array_size(cards) >= over)
         json_array_remove(cards, 0);
-    json_array_append_new(cards, json_integer((json_int_t)door_number(seen, "score")));
+    json_array_append_new(cards, json_integer((json_int_t)web_get_number(seen, "score")));
     for (size_t i = 0; i < json_array_size(cards); i++)
         sum += rules_integer_at(cards, i);
     return sum / (json_int_t)json_array_size(cards);
@@ -53,7 +53,7 @@ static bool rules_is_alone(json_t *state, const json_t *seen, uint64_t fresh)
     if (!rules_has(seen, "partner"))
         return json_is_true(json_object_get(state, "met"));
     json_object_set_new(state, "met", json_true());
-    return door_number(seen, "partner") > fresh;
+    return web_get_number(seen, "partner") > fresh;
 }
 
 static const char *rules_reason_to_retire(const json_t *life, const json_t *state)
@@ -62,7 +62,7 @@ static const char *rules_reason_to_retire(const json_t *life, const json_t *stat
         {"unread", "unread"}, {"broke", "patience"}, {"alone", "patience"}, {"low", "patience"}};
 
     for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
-        if (door_number(state, limits[i][0]) >= door_number(life, limits[i][1]))
+        if (web_get_number(state, limits[i][0]) >= web_get_number(life, limits[i][1]))
             return limits[i][0];
     }
     return NULL;
@@ -72,22 +72,23 @@ static json_t *rules_window(json_t *arguments)
 {
     json_t *life = json_object_get(arguments, "life"), *seen = json_object_get(arguments, "seen");
     json_t *state = json_deep_copy(json_object_get(arguments, "state")), *may = json_array();
-    json_int_t mean = rules_mean_card(state, seen, door_number(life, "over"));
-    bool judged = rules_streak(state, "age", true) > door_number(life, "grace");
-    bool low = judged && mean < (json_int_t)door_number(life, "floor");
-    bool broke = rules_has(seen, "purse") && door_number(seen, "purse") < door_number(seen, "burn");
-    bool alone = rules_is_alone(state, seen, door_number(life, "fresh"));
+    json_int_t mean = rules_mean_card(state, seen, web_get_number(life, "over"));
+    bool judged = rules_streak(state, "age", true) > web_get_number(life, "grace");
+    bool low = judged && mean < (json_int_t)web_get_number(life, "floor");
+    bool broke =
+        rules_has(seen, "purse") && web_get_number(seen, "purse") < web_get_number(seen, "burn");
+    bool alone = rules_is_alone(state, seen, web_get_number(life, "fresh"));
     const char *retire;
 
     rules_streak(state, "low", low);
     rules_streak(state, "broke", broke);
     rules_streak(state, "alone", alone);
     if (json_is_string(json_object_get(seen, "report")))
-        rules_streak(state, "unread", door_is(seen, "report", "Abandoned"));
+        rules_streak(state, "unread", web_is(seen, "report", "Abandoned"));
     retire = rules_reason_to_retire(life, state);
     if (retire == NULL && !alone)
         json_array_append_new(may, json_string("speak"));
-    if (retire == NULL && !broke && mean >= (json_int_t)door_number(life, "author"))
+    if (retire == NULL && !broke && mean >= (json_int_t)web_get_number(life, "author"))
         json_array_append_new(may, json_string("experiment"));
     if (retire == NULL && !broke && !low)
         json_array_append_new(may, json_string("top up"));
@@ -103,10 +104,10 @@ static bool rules_may_succeed(const json_t *arguments, const char *id)
     json_t *gone = json_object_get(arguments, "gone");
 
     for (size_t i = 0; i < json_array_size(gone); i++) {
-        if (strncmp(id, door_str(json_array_get(gone, i)).p, MEMBER_DIGITS) == 0)
+        if (strncmp(id, web_str(json_array_get(gone, i)).p, MEMBER_DIGITS) == 0)
             return false;
     }
-    return strncmp(id, door_text(arguments, "me"), MEMBER_DIGITS) != 0;
+    return strncmp(id, web_get_text(arguments, "me"), MEMBER_DIGITS) != 0;
 }
 
 static json_t *rules_leader(const json_t *arguments)
@@ -115,14 +116,14 @@ static json_t *rules_leader(const json_t *arguments)
 
     for (size_t i = 0; i < json_array_size(ranks); i++) {
         json_t *entry = json_array_get(ranks, i);
-        const char *member = door_text(entry, "member");
-        uint64_t rank = door_number(entry, "rank"), to_beat = door_number(best, "rank");
+        const char *member = web_get_text(entry, "member");
+        uint64_t rank = web_get_number(entry, "rank"), to_beat = web_get_number(best, "rank");
 
-        if (rank == 0 || door_text(entry, "key")[0] == '\0' ||
+        if (rank == 0 || web_get_text(entry, "key")[0] == '\0' ||
             !rules_may_succeed(arguments, member))
             continue;
         if (best == NULL || rank < to_beat ||
-            (rank == to_beat && strcmp(member, door_text(best, "member")) < 0))
+            (rank == to_beat && strcmp(member, web_get_text(best, "member")) < 0))
             best = entry;
     }
     return json_object_get(best, "member");
@@ -137,13 +138,13 @@ static json_t *rules_successor(json_t *arguments)
         json_t *heir = json_array_get(choices, i);
         const char *key = "stable_id";
 
-        if (mk_str_is(door_str(heir), "adopted")) {
+        if (mk_str_is(web_str(heir), "adopted")) {
             key = "deployment";
             heir = json_array_get(running, json_array_size(running) - 1);
-        } else if (mk_str_is(door_str(heir), "leader")) {
+        } else if (mk_str_is(web_str(heir), "leader")) {
             key = "member";
             heir = rules_leader(arguments);
-        } else if (!rules_may_succeed(arguments, door_str(heir).p)) {
+        } else if (!rules_may_succeed(arguments, web_str(heir).p)) {
             heir = NULL;
         }
         if (heir != NULL)
@@ -157,7 +158,7 @@ static json_t *rules_successor(json_t *arguments)
 static json_t *rules_scores(json_t *arguments)
 {
     json_t *forecasts = json_object_get(arguments, "forecasts"), *scores = json_array();
-    uint64_t outcome = door_number(arguments, "outcome");
+    uint64_t outcome = web_get_number(arguments, "outcome");
 
     for (size_t i = 0; i < json_array_size(forecasts); i++) {
         json_t *given = json_array_get(forecasts, i);
@@ -179,9 +180,9 @@ static json_t *rules_verdict(json_t *arguments)
 {
     json_t *own = json_object_get(arguments, "own");
     json_t *candidate = json_object_get(arguments, "candidate");
-    const struct agent_bar bar = {(uint16_t)door_number(arguments, "least"),
-                                  (uint16_t)door_number(arguments, "margin"),
-                                  (uint32_t)door_number(arguments, "strength")};
+    const struct agent_bar bar = {(uint16_t)web_get_number(arguments, "least"),
+                                  (uint16_t)web_get_number(arguments, "margin"),
+                                  (uint32_t)web_get_number(arguments, "strength")};
     struct agent_tally tally = {0};
     struct agent_trial trial;
 
@@ -189,7 +190,7 @@ static json_t *rules_verdict(json_t *arguments)
         agent_tally_add(&tally, (int32_t)rules_integer_at(own, i),
                         (int32_t)rules_integer_at(candidate, i));
     trial = agent_tally_judge(&tally, &bar);
-    return door_json_of(&agent_trial_type, &trial);
+    return web_json_of(&agent_trial_type, &trial);
 }
 
 json_t *door_rule(const char *name, json_t *arguments)

@@ -17,7 +17,8 @@ static json_t *schema_tool(json_t *file, const char *name, json_t *tool)
     json_object_update_existing(arguments, json_object_get(file, "shared_arguments"));
     return json_pack(
         "{s:s+,s:s,s:s,s:o,s:O,s:o}", "name", DOOR_TOOL_PREFIX, name, "title",
-        door_text(tool, "title"), "description", door_text(tool, "description"), "inputSchema",
+        web_get_text(tool, "title"), "description", web_get_text(tool, "description"),
+        "inputSchema",
         json_pack("{s:s,s:O,s:O*,s:b}", "type", "object", "properties", arguments, "required",
                   json_object_get(tool, "required"), "additionalProperties", false),
         "outputSchema", json_object_get(json_object_get(file, "outputs"), acts ? "act" : "read"),
@@ -41,19 +42,15 @@ json_t *door_schema_load(void)
 
 json_t *door_schema_error(const json_t *schema, const char *code, const char *what)
 {
-    size_t n = strlen(what);
-
-    while (!mk_utf8_valid(what, n)) /* a fault's text may be cut within a character */
-        n--;
-    return json_pack("{s:{s:s,s:s%,s:s}}", "error", "code", code, "what", what, n, "next",
-                     door_text(json_object_get(schema, "errors"), code));
+    return json_pack("{s:{s:s,s:o,s:s}}", "error", "code", code, "what", web_json_message(what),
+                     "next", web_get_text(json_object_get(schema, "errors"), code));
 }
 
 static int schema_check_string(json_t *rule, const char *name, json_t *v, struct mk_fault *reterr)
 {
-    uint64_t least = door_number(rule, "minLength"), most = door_number(rule, "maxLength");
+    uint64_t least = web_get_number(rule, "minLength"), most = web_get_number(rule, "maxLength");
     json_t *choices = json_object_get(rule, "enum");
-    size_t n = door_characters(door_str(v));
+    size_t n = door_characters(web_str(v));
     bool listed = choices == NULL;
 
     most = most != 0 ? most : TEXT_MAX;
@@ -69,8 +66,8 @@ static int schema_check_string(json_t *rule, const char *name, json_t *v, struct
 
 static int schema_check_number(json_t *rule, const char *name, json_t *v, struct mk_fault *reterr)
 {
-    uint64_t least = door_number(rule, "minimum"), most = door_number(rule, "maximum");
-    bool whole = door_is(rule, "type", "integer");
+    uint64_t least = web_get_number(rule, "minimum"), most = web_get_number(rule, "maximum");
+    bool whole = web_is(rule, "type", "integer");
 
     if (!json_is_number(v) || json_number_value(v) < least || json_number_value(v) > most ||
         (whole && json_number_value(v) != (json_int_t)json_number_value(v)))
@@ -81,12 +78,12 @@ static int schema_check_number(json_t *rule, const char *name, json_t *v, struct
 
 static int schema_check_value(json_t *rule, const char *name, json_t *v, struct mk_fault *reterr)
 {
-    uint64_t least = door_number(rule, "minItems"), most = door_number(rule, "maxItems");
+    uint64_t least = web_get_number(rule, "minItems"), most = web_get_number(rule, "maxItems");
     int rv = 0;
 
-    if (door_is(rule, "type", "string"))
+    if (web_is(rule, "type", "string"))
         return schema_check_string(rule, name, v, reterr);
-    if (!door_is(rule, "type", "array"))
+    if (!web_is(rule, "type", "array"))
         return schema_check_number(rule, name, v, reterr);
     if (!json_is_array(v) || json_array_size(v) < least || json_array_size(v) > most)
         return mk_fault(reterr, MK_EINVALID, "%s: a list of %" PRIu64 " to %" PRIu64, name, least,

@@ -2,6 +2,7 @@
 #include "atlas/atlas.h"
 #include "door/card.h"
 #include "door/rpc.h"
+#include "web/http.h"
 
 #include <string.h>
 
@@ -72,12 +73,6 @@ static int service_open(struct coa_tool *t, struct door **ret, struct door_optio
     return status != 0 ? status : coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
 }
 
-static void service_stop(void *loop, int signo)
-{
-    (void)signo;
-    mk_loop_stop(loop);
-}
-
 static int service_mcp(struct coa_tool *t)
 {
     static const char *const of_http[] = {"--token", "--issuer", "--auth-server", "--url", NULL};
@@ -94,7 +89,7 @@ static int service_mcp(struct coa_tool *t)
         status = service_open(t, &d, o);
     if (status != 0)
         return status;
-    mk_loop_on_signal(d->loop, service_stop, d->loop);
+    web_stop_on_signal(d->loop);
     status = http ? door_serve_http(d, t) : door_serve_stdio(d, t);
     door_close(d);
     return status;
@@ -136,18 +131,13 @@ static int service_card(struct coa_tool *t)
                              .offline = true};
     const char *url;
     int status = door_tool_url(t, "--url", &url);
-    json_t *card, *text;
     struct door *d = NULL;
 
     if (status == 0)
         status = service_open(t, &d, o);
     if (status != 0)
         return status;
-    card = door_card_of(d, url);
-    text = door_mcp_text(card);
-    coa_tool_print(t, "%s", json_string_value(text));
-    json_decref(text);
-    json_decref(card);
+    web_print(t, door_card_of(d, url));
     door_close(d);
     return 0;
 }
@@ -173,7 +163,7 @@ static int service_check_answer(struct coa_tool *t)
     door_close(d);
     if (rv != 0)
         return coa_tool_error(t, rv, "%s: %s", path, fault.text);
-    door_dump(&line, t->json ? verdict : json_object_get(verdict, "certified"));
+    web_dump(&line, t->json ? verdict : json_object_get(verdict, "certified"), 0);
     coa_tool_print(t, "%s%.*s", t->json ? "" : "items certified: ", (int)line.n,
                    (const char *)line.p);
     mk_buf_done(&line);

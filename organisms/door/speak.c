@@ -36,11 +36,12 @@ static struct mk_id speak_digest(struct mk_bytes word)
 
 static bool speak_was_said(struct door_call *c, const struct door_surface *s)
 {
-    struct mk_id wanted = door_id(c->record, "word");
+    struct mk_id wanted = web_get_id(c->record, "word");
     struct mk_bytes word;
 
     for (uint64_t i = mk_archive_status(s->archive)->last;
-         i > door_number(c->record, "from") && mk_archive_item(s->archive, i, &word, NULL); i--) {
+         i > web_get_number(c->record, "from") && mk_archive_item(s->archive, i, &word, NULL);
+         i--) {
         struct mk_id digest = speak_digest(word);
 
         if (mk_id_eq(&digest, &wanted)) {
@@ -59,7 +60,7 @@ static bool speak_has_turn(const struct door_call *c)
         const struct door_call *other = mk_container_of(at, struct door_call, node);
 
         if (other != c && other->tool == c->tool && other->result == NULL &&
-            door_number(other->scratch, "seq") != 0)
+            web_get_number(other->scratch, "seq") != 0)
             return false;
     }
     return true;
@@ -68,7 +69,7 @@ static bool speak_has_turn(const struct door_call *c)
 /* A word that waits for its turn gets its whole timeout again whenever the stream moves. */
 static void speak_extend_deadline(struct door_call *c, uint64_t next)
 {
-    if (door_number(c->scratch, "seq") != 0 || door_number(c->scratch, "next") == next)
+    if (web_get_number(c->scratch, "seq") != 0 || web_get_number(c->scratch, "next") == next)
         return;
     json_object_set_new(c->scratch, "next", json_integer((json_int_t)next));
     c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
@@ -88,7 +89,7 @@ static uint64_t speak_next(struct door_call *c)
         return door_fail_by(c, s->component, c->status, &c->fault);
     next = mk_archive_status(s->archive)->last + 1;
     speak_extend_deadline(c, next);
-    return speak_has_turn(c) && next > door_number(c->scratch, "seq") ? next : 0;
+    return speak_has_turn(c) && next > web_get_number(c->scratch, "seq") ? next : 0;
 }
 
 static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
@@ -109,7 +110,8 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
     mk_encode(&payload, voice_surfaces[stream].value, word);
     speak.payload = mk_buf_bytes(&payload);
     digest = speak_digest(speak.payload);
-    note = json_pack("{s:o,s:I}", "word", door_hex(MK_ID_BYTES(&digest)), "from", (json_int_t)from);
+    note = json_pack("{s:o,s:I}", "word", web_json_hex(MK_ID_BYTES(&digest)), "from",
+                     (json_int_t)from);
     if (door_act_begin(c, note, about) && !speak_was_said(c, s)) {
         json_object_set_new(c->scratch, "seq", json_integer((json_int_t)held->last + 1));
         agent_speak_sign(&speak, &held->newest->head.deployment, &c->door->key);
@@ -122,7 +124,7 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
 
 static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret)
 {
-    struct mk_str to = door_str(json_object_get(c->arguments, "to"));
+    struct mk_str to = web_get_str(c->arguments, "to");
     const struct door_component *k = c->door->catalog.components;
 
     ret->some = to.n > 0;
@@ -143,8 +145,8 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
     struct voice_act cited;
     struct door_found f;
 
-    io->thread = mk_derive(&c->door->home.component->reference.stable_id,
-                           door_str(json_object_get(c->arguments, "once")));
+    io->thread =
+        mk_derive(&c->door->home.component->reference.stable_id, web_get_str(c->arguments, "once"));
     for (size_t i = json_array_size(refs); i-- > 0;) {
         if (!door_find(c, &f, "cites", json_array_get(refs, i)) ||
             !door_decode(&cited, f.surface, &voice_surfaces[VOICE_ACTS], f.ref.index, &c->arena))
@@ -162,7 +164,7 @@ static bool speak_take_extras(struct door_call *c, struct voice_act *io)
     uint8_t *body;
 
     if (door_extra(c, "thread") != NULL)
-        io->thread = door_id(json_object_get(c->arguments, "extra"), "thread");
+        io->thread = web_get_id(json_object_get(c->arguments, "extra"), "thread");
     if (door_extra(c, "hex") == NULL)
         return true;
     body = mk_arena_take(&c->arena, digits.n / 2 + 1);
@@ -173,13 +175,13 @@ static bool speak_take_extras(struct door_call *c, struct voice_act *io)
 
 static void speak_say(struct door_call *c)
 {
-    struct mk_str text = door_str(json_object_get(c->arguments, "text"));
+    struct mk_str text = web_get_str(c->arguments, "text");
     struct voice_act act = {.seq = speak_next(c), .body = MK_BYTES(text.p, text.n)};
 
     if (act.seq == 0 || !speak_addressee(c, &act.to) || !door_cites(c, &act.cites, NULL))
         return;
     for (size_t i = 0; i < voice_kind_type.n_fields; i++) {
-        if (strcasecmp(voice_kind_type.fields[i].name, door_text(c->arguments, "kind")) == 0)
+        if (strcasecmp(voice_kind_type.fields[i].name, web_get_text(c->arguments, "kind")) == 0)
             act.kind.tag = voice_kind_type.fields[i].tag;
     }
     speak_continue(c, &act);
@@ -236,7 +238,7 @@ static void speak_forecast(struct door_call *c)
 static void speak_label(struct door_call *c)
 {
     struct voice_opinion opinion = {.seq = speak_next(c),
-                                    .label = (uint32_t)door_number(c->arguments, "label")};
+                                    .label = (uint32_t)web_get_number(c->arguments, "label")};
     struct door_found f;
 
     if (opinion.seq == 0 || !door_find(c, &f, "input", json_object_get(c->arguments, "input")) ||

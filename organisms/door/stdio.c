@@ -22,12 +22,9 @@ static void stdio_stop_when_idle(struct stdio *s)
 static void stdio_send(struct door_client *client, json_t *message, unsigned status)
 {
     struct stdio *s = mk_container_of(client, struct stdio, client);
-    struct mk_buf line = {0};
 
     (void)status;
-    door_dump(&line, message);
-    s->tool->ops->print(s->tool, mk_buf_bytes(&line));
-    mk_buf_done(&line);
+    web_print(s->tool, json_incref(message));
     stdio_stop_when_idle(s);
 }
 
@@ -50,7 +47,7 @@ static void stdio_end(struct mk_input *in, int status)
     {
         struct door_exchange *x = mk_container_of(at, struct door_exchange, node);
 
-        if (x->request.call == NULL || door_number(x->request.call->arguments, "wait_s") > 0)
+        if (x->request.call == NULL || web_get_number(x->request.call->arguments, "wait_s") > 0)
             door_rpc_drop(x);
     }
     stdio_stop_when_idle(s);

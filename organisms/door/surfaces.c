@@ -143,7 +143,7 @@ bool door_find(struct door_call *c, struct door_found *ret, const char *name, js
     uint64_t head;
 
     *ret = (struct door_found){0};
-    if (!door_ref_parse(&ret->ref, door_str(ref)))
+    if (!door_ref_parse(&ret->ref, web_str(ref)))
         return door_fail(c, "argument", "%s: a ref is component:surface#index~check", name);
     s = ret->surface = door_surface_named(&c->door->catalog, ret->ref.surface);
     if (s == NULL)

@@ -79,11 +79,11 @@ static bool tasks_happened(const struct view *v, struct board_trace *ret,
                            enum board_event_tag event)
 {
     const struct door_call *c = v->call;
-    struct mk_id id = door_id(c->record, "task");
+    struct mk_id id = web_get_id(c->record, "task");
     struct board_task task;
 
     if (c->record == NULL ||
-        !tasks_search(v, ret, &id, event, &c->door->key.peer, door_number(c->record, "from")))
+        !tasks_search(v, ret, &id, event, &c->door->key.peer, web_get_number(c->record, "from")))
         return false;
     return tasks_get(v, &task, &id) ? task.seq >= ret->seq : c->resumed;
 }
@@ -101,7 +101,7 @@ static bool tasks_unsent(const struct view *v)
 static void tasks_send(const struct view *v, const struct mk_id *id,
                        const struct board_command *command, const struct door_found *about)
 {
-    json_t *note = json_pack("{s:o,s:I}", "task", door_hex(MK_ID_BYTES(id)), "from",
+    json_t *note = json_pack("{s:o,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "from",
                              (json_int_t)v->head->index);
 
     if (v->call->record != NULL)
@@ -112,7 +112,7 @@ static void tasks_send(const struct view *v, const struct mk_id *id,
 
 static bool tasks_body(struct door_call *c, struct mk_bytes *ret, const char *name)
 {
-    struct mk_str text = door_str(json_object_get(c->arguments, name));
+    struct mk_str text = web_get_str(c->arguments, name);
 
     *ret = MK_BYTES(text.p, text.n);
     return text.n <= BOARD_BODY_MAX ||
@@ -148,7 +148,7 @@ static void tasks_post(struct door_call *c)
         return;
     if (tasks_happened(&v, &trace, board_event_Posted)) {
         c->result = json_pack("{s:o,s:s}", "ref", door_ref_at(v.traces, trace.seq), "id",
-                              door_text(c->record, "task"));
+                              web_get_text(c->record, "task"));
         return;
     }
     if (!tasks_unsent(&v) || !tasks_body(c, &post->body, "text") ||
@@ -156,7 +156,7 @@ static void tasks_post(struct door_call *c)
         return;
     /* `from` tells this post from one that had the same `once` on an earlier day. */
     id = door_act_secret(c->door, c->arguments,
-                         c->record != NULL ? door_number(c->record, "from") : v.head->index);
+                         c->record != NULL ? web_get_number(c->record, "from") : v.head->index);
     post->nonce = mk_read_u64le(&(struct mk_reader){id.b, sizeof id.b});
     id = society_posted_id("task|", &v.head->deployment, &c->door->key.peer, post->nonce);
     tasks_send(&v, &id, &command, NULL);
@@ -245,7 +245,7 @@ static void tasks_taken(const struct view *v, const struct board_trace *claimed)
 {
     struct door_call *c = v->call;
     uint64_t due =
-        mk_wall_ms(c->door->loop) + SOCIETY_MINUTE_MS * door_number(c->arguments, "minutes");
+        mk_wall_ms(c->door->loop) + SOCIETY_MINUTE_MS * web_get_number(c->arguments, "minutes");
     struct board_trace posted;
     json_t *ref, *body, *shown;
 
@@ -253,7 +253,7 @@ static void tasks_taken(const struct view *v, const struct board_trace *claimed)
         posted = *claimed;
     ref = door_ref_at(v->traces, posted.seq);
     body = mk_utf8_valid(posted.body.p, posted.body.n) ? door_body(posted.body)
-                                                       : door_hex(posted.body);
+                                                       : web_json_hex(posted.body);
     shown = door_shown(body, DOOR_PAGE_BYTES, json_string_value(ref));
     for (size_t most = DOOR_PAGE_BYTES / 2; json_string_length(shown) > DOOR_PAGE_BYTES;
          most /= 2) {
@@ -269,7 +269,8 @@ static void tasks_taken(const struct view *v, const struct board_trace *claimed)
 static void tasks_take(struct door_call *c)
 {
     bool named = json_object_get(c->arguments, "task") != NULL;
-    struct board_command command = {board_command_Claim, .u.claim = {door_id(c->record, "task")}};
+    struct board_command command = {board_command_Claim,
+                                    .u.claim = {web_get_id(c->record, "task")}};
     struct mk_id *id = &command.u.claim.task;
     struct board_trace claimed;
     struct board_task task;
@@ -299,9 +300,9 @@ static void tasks_take(struct door_call *c)
 /* Renews the lease until the task is finished or lost, and gives it back when `due` has come. */
 static void tasks_hold(struct door_call *c)
 {
-    struct board_fenced held = {door_id(c->record, "task"),
-                                (uint32_t)door_number(c->record, "fence")};
-    bool over = mk_wall_ms(c->door->loop) >= door_number(c->record, "due");
+    struct board_fenced held = {web_get_id(c->record, "task"),
+                                (uint32_t)web_get_number(c->record, "fence")};
+    bool over = mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due");
     struct board_command command = {over ? board_command_Release : board_command_Renew,
                                     .u.renew = held};
     struct board_task task = {0};
@@ -320,7 +321,7 @@ static void tasks_hold(struct door_call *c)
 /* Of {id, wait} it gives {id, state, ref?, result?}. With wait, once the task has ended. */
 static void tasks_status(struct door_call *c)
 {
-    struct mk_id id = door_id(c->arguments, "id");
+    struct mk_id id = web_get_id(c->arguments, "id");
     struct board_trace done;
     struct board_task task;
     struct view v;
@@ -338,7 +339,7 @@ static void tasks_status(struct door_call *c)
     if (task.seq > v.head->index)
         return;
     c->result =
-        json_pack("{s:o,s:i}", "id", door_hex(MK_ID_BYTES(&id)), "state", (int)task.state.tag);
+        json_pack("{s:o,s:i}", "id", web_json_hex(MK_ID_BYTES(&id)), "state", (int)task.state.tag);
     if (tasks_search(&v, &done, &id, board_event_Done, NULL, task.seq - 1))
         json_object_update_new(c->result,
                                json_pack("{s:o,s:o}", "ref", door_ref_at(v.traces, done.seq),

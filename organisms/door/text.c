@@ -8,61 +8,16 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define DUMP_FLAGS (JSON_COMPACT | JSON_ENCODE_ANY)
 #define INDEX_DIGITS_MAX 18u
 
 /* --- JSON ------------------------------------------------------------------------------------- */
-
-struct mk_str door_str(const json_t *v)
-{
-    return (struct mk_str){json_is_string(v) ? json_string_value(v) : "", json_string_length(v)};
-}
-
-const char *door_text(const json_t *object, const char *key)
-{
-    return door_str(json_object_get(object, key)).p;
-}
-
-uint64_t door_number(const json_t *object, const char *key)
-{
-    return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
-bool door_is(const json_t *object, const char *key, const char *text)
-{
-    return mk_str_is(door_str(json_object_get(object, key)), text);
-}
-
-struct mk_id door_id(const json_t *object, const char *key)
-{
-    struct mk_id id;
-
-    return mk_id_unhex(&id, door_str(json_object_get(object, key))) == 0 ? id : MK_ZERO_ID;
-}
-
-json_t *door_string_of(struct mk_buf *taken)
-{
-    json_t *s = json_stringn(taken->n > 0 ? (const char *)taken->p : "", taken->n);
-
-    mk_buf_done(taken);
-    return s;
-}
-
-json_t *door_hex(struct mk_bytes b)
-{
-    struct mk_buf out = {0};
-
-    mk_hex((char *)mk_buf_grow(&out, 2 * b.n + 1), b.p, b.n);
-    out.n--;
-    return door_string_of(&out);
-}
 
 json_t *door_base64url(struct mk_bytes b)
 {
     struct mk_buf out = {0};
 
     mk_base64url_put(&out, b);
-    return door_string_of(&out);
+    return web_json_string(&out);
 }
 
 json_t *door_parse(struct mk_bytes text)
@@ -72,33 +27,11 @@ json_t *door_parse(struct mk_bytes text)
                       JSON_DECODE_ANY | JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
 }
 
-json_t *door_json_of(const struct mk_type *type, const void *value)
-{
-    struct mk_buf text = {0};
-    json_t *json;
-
-    mk_print_json(&text, type, value);
-    json = door_parse(mk_buf_bytes(&text));
-    mk_buf_done(&text);
-    return json;
-}
-
-static int text_append(const char *p, size_t n, void *out)
-{
-    mk_buf_put(out, p, n);
-    return 0;
-}
-
-void door_dump(struct mk_buf *out, const json_t *v)
-{
-    json_dump_callback(v, text_append, out, DUMP_FLAGS);
-}
-
 void door_canonical(struct mk_buf *out, const json_t *v)
 {
     size_t i = out->n;
 
-    json_dump_callback(v, text_append, out, DUMP_FLAGS | JSON_SORT_KEYS);
+    web_dump(out, v, JSON_SORT_KEYS);
     for (; i < out->n; i++) { /* jansson writes \u001F where the RFC wants \u001f */
         if (out->p[i] == '\\' && out->p[++i] == 'u')
             out->p[i + 4] = (uint8_t)tolower(out->p[i + 4]);
@@ -107,7 +40,7 @@ void door_canonical(struct mk_buf *out, const json_t *v)
 
 size_t door_size(const json_t *v)
 {
-    return json_dumpb(v, NULL, 0, DUMP_FLAGS);
+    return json_dumpb(v, NULL, 0, JSON_COMPACT | JSON_ENCODE_ANY);
 }
 
 /* --- refs ------------------------------------------------------------------------------------- */
@@ -257,7 +190,7 @@ static json_t *text_show_string(struct mk_str s, size_t most, const char *ref)
     }
     if (s.n > 0)
         mk_buf_printf(&out, " \u2026 (%zu more: %s)", door_characters(s), ref);
-    return door_string_of(&out);
+    return web_json_string(&out);
 }
 
 json_t *door_shown(json_t *value, size_t most, const char *ref)
@@ -266,7 +199,7 @@ json_t *door_shown(json_t *value, size_t most, const char *ref)
     json_t *copy, *member;
 
     if (json_is_string(value))
-        return text_show_string(door_str(value), most, ref);
+        return text_show_string(web_str(value), most, ref);
     if (!json_is_array(value) && !json_is_object(value))
         return json_incref(value);
     copy = json_is_array(value) ? json_array() : json_object();
@@ -288,7 +221,7 @@ static json_t *text_fit(json_t *item, bool first)
     static const size_t cuts[] = {2000, 500, 100};
     size_t tries = first ? sizeof cuts / sizeof cuts[0] : 1;
     json_t *fitted = json_copy(item), *words = json_object_get(item, "untrusted");
-    const char *ref = door_text(item, "ref");
+    const char *ref = web_get_text(item, "ref");
 
     if (words == NULL)
         return fitted;

@@ -3,33 +3,19 @@
 #ifndef DOOR_TEXT_H
 #define DOOR_TEXT_H
 
-#include <jansson.h>
-#include <mosaik/datum.h>
+#include "web/json.h"
 
 #define DOOR_PAGE_BYTES 12000u
 #define DOOR_CHECK_BYTES 4u
 
 /* --- JSON ------------------------------------------------------------------------------------- */
 
-/** A member of an object. A text is "" and a number is 0 where it is missing or of another type. */
-const char *door_text(const json_t *object, const char *key);
-uint64_t door_number(const json_t *object, const char *key);
-bool door_is(const json_t *object, const char *key, const char *text);
-/** A string with its length, since it may hold zero bytes; empty if v is none. */
-struct mk_str door_str(const json_t *v);
-/** A member that is 64 hex digits; zero otherwise. */
-struct mk_id door_id(const json_t *object, const char *key);
-json_t *door_hex(struct mk_bytes b);
 json_t *door_base64url(struct mk_bytes b);
-/** The string in a buffer, which is freed. */
-json_t *door_string_of(struct mk_buf *taken);
-/** Strict JSON, which may begin with a byte order mark; NULL: it is none. */
+/** As web_parse(), but any value, whose strings may hold zero bytes. NULL: it is none. */
 json_t *door_parse(struct mk_bytes text);
-/** A datum as mk_print_json() has it. */
-json_t *door_json_of(const struct mk_type *type, const void *value);
-/** Append the compact form, and the canonical one of RFC 8785. */
-void door_dump(struct mk_buf *out, const json_t *v);
+/** Appends the canonical form of RFC 8785. */
 void door_canonical(struct mk_buf *out, const json_t *v);
+/** Bytes of the compact form. */
 size_t door_size(const json_t *v);
 
 /* --- refs: component:surface#index~check, and @cursor within a collection --------------------- */

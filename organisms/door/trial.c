@@ -133,9 +133,9 @@ static struct agent_tally trial_tally(struct audit *a, struct door_surface *cons
         struct voice_question q;
 
         if (trial_decode(a, &q, s[JUDGE], i) && q.event.tag == voice_event_Answer &&
-            door_number(index[JUDGE], mk_id_hex(&q.question, id)) == i &&
-            trial_decode(a, &own, s[OWN], door_number(index[OWN], id)) &&
-            trial_decode(a, &candidate, s[CANDIDATE], door_number(index[CANDIDATE], id)) &&
+            web_get_number(index[JUDGE], mk_id_hex(&q.question, id)) == i &&
+            trial_decode(a, &own, s[OWN], web_get_number(index[OWN], id)) &&
+            trial_decode(a, &candidate, s[CANDIDATE], web_get_number(index[CANDIDATE], id)) &&
             own.p.n == candidate.p.n && q.event.u.answer.outcome < own.p.n)
             agent_tally_add(&tally, reputation_brier(&own.p, q.event.u.answer.outcome),
                             reputation_brier(&candidate.p, q.event.u.answer.outcome));

@@ -1,5 +1,6 @@
 /* json.c - values as a node's JSON has them (rpc.h). */
 #include "evm/rpc.h"
+#include "web/json.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -52,24 +53,19 @@ json_t *evm_json_call(const struct evm_address *to, const char *signature,
     return params;
 }
 
-static struct mk_str json_text_of(const json_t *j)
-{
-    return (struct mk_str){json_string_value(j), json_string_length(j)};
-}
-
 int evm_json_get_data(struct mk_buf *out, const json_t *j)
 {
-    return json_is_string(j) ? evm_unhex(out, json_text_of(j)) : MK_EMALFORMED;
+    return json_is_string(j) ? evm_unhex(out, web_str(j)) : MK_EMALFORMED;
 }
 
 int evm_json_get_exact(void *ret, size_t n, const json_t *j)
 {
-    return json_is_string(j) ? evm_unhex_exact(ret, n, json_text_of(j)) : MK_EMALFORMED;
+    return json_is_string(j) ? evm_unhex_exact(ret, n, web_str(j)) : MK_EMALFORMED;
 }
 
 int evm_json_get_word(struct evm_word *ret, const json_t *j)
 {
-    struct mk_str text = json_text_of(j);
+    struct mk_str text = web_str(j);
     struct evm_word word;
     char padded[2 * sizeof word.b];
 
@@ -92,7 +88,7 @@ int evm_json_get_quantity(mk_u128_d *ret, const json_t *j)
 
 int evm_json_get_decimal(mk_u128_d *ret, const json_t *j)
 {
-    const struct mk_str text = json_text_of(j);
+    const struct mk_str text = web_str(j);
     mk_u128_d number = 0;
 
     if (text.n == 0)
@@ -118,14 +114,7 @@ int evm_json_get_u64(uint64_t *ret, const json_t *j)
     return 0;
 }
 
-static int json_gather(const char *text, size_t n, void *out)
-{
-    mk_buf_put(out, text, n);
-    return 0;
-}
-
 void evm_json_put(struct mk_buf *out, json_t *j)
 {
-    json_dump_callback(j, json_gather, out, JSON_COMPACT);
-    json_decref(j);
+    web_put(out, j);
 }

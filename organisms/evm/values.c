@@ -1,7 +1,7 @@
 /* values.c - hex, addresses, words and account keys as people and nodes write them. */
 #include "evm/evm.h"
 
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <ctype.h>
 #include <mosaik/crypto.h>
@@ -97,7 +97,7 @@ int evm_account_parse(struct evm_account *ret, struct mk_bytes file, struct mk_f
     struct evm_account a;
     int rv = 0;
 
-    if (evm_unhex_exact(a.key, sizeof a.key, threshold_trim(file)) != 0 ||
+    if (evm_unhex_exact(a.key, sizeof a.key, web_trim(file)) != 0 ||
         mk_evm_address(a.address.b, a.key) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED,
                       "an account file is UTF-8 text with a secp256k1 key of 64 hex digits; "

@@ -49,9 +49,9 @@ static const char *book_number(mk_i128_d *ret, mk_u128_d *ret_written, const jso
 {
     struct sources_decimal written = {0};
 
-    sources_decimal_parse(&written, sources_json_str(j));
+    sources_decimal_parse(&written, web_str(j));
     *ret_written = written.digits;
-    return sources_decimal_exact(ret, sources_json_str(j), scale);
+    return sources_decimal_exact(ret, web_str(j), scale);
 }
 
 /* Sizes are absolute, and 0 removes the level. */
@@ -124,7 +124,7 @@ static const char *book_binance_whole(struct feed_book *b, const struct sources_
 {
     uint64_t id;
 
-    if (!sources_json_u64(&id, json_object_get(m->body, "lastUpdateId")) || id < b->last_id)
+    if (!web_get_u64(&id, m->body, "lastUpdateId") || id < b->last_id)
         return NULL;
     b->last_id = id;
     return book_replace(b, m->body, m->raw);
@@ -134,11 +134,10 @@ static const char *book_binance_difference(struct feed_book *b, const struct sou
 {
     uint64_t first, last;
 
-    if (!sources_json_is(m->body, "e", "depthUpdate") ||
-        !mk_str_eq(sources_json_text(m->body, "s"), b->cex->symbol))
+    if (!web_is(m->body, "e", "depthUpdate") ||
+        !mk_str_eq(web_get_str(m->body, "s"), b->cex->symbol))
         return NULL;
-    if (!sources_json_u64(&first, json_object_get(m->body, "U")) ||
-        !sources_json_u64(&last, json_object_get(m->body, "u")))
+    if (!web_get_u64(&first, m->body, "U") || !web_get_u64(&last, m->body, "u"))
         return malformed;
     if (!b->ready) {
         mk_put_varint(&b->waiting, m->raw.n);
@@ -210,10 +209,10 @@ static const char *book_kraken(struct feed_book *b, const struct sources_message
     uint64_t stated;
     uint32_t crc;
 
-    if (!sources_json_is(m->body, "channel", "book") ||
-        !mk_str_eq(sources_json_text(data, "symbol"), b->cex->symbol))
+    if (!web_is(m->body, "channel", "book") ||
+        !mk_str_eq(web_get_str(data, "symbol"), b->cex->symbol))
         return NULL;
-    if (sources_json_is(m->body, "type", "snapshot"))
+    if (web_is(m->body, "type", "snapshot"))
         rule = book_replace(b, data, m->raw);
     else if (b->ready)
         rule = book_update(b, json_object_get(data, "bids"), json_object_get(data, "asks"), m->raw);
@@ -225,8 +224,7 @@ static const char *book_kraken(struct feed_book *b, const struct sources_message
             mk_buf_drop_front(&b->sides[side],
                               (book_count(b, side) - depth) * sizeof(struct book_level));
     crc = ~book_crc_side(book_crc_side(UINT32_MAX, b, FEED_ASKS), b, FEED_BIDS);
-    if (rule == NULL &&
-        !(sources_json_u64(&stated, json_object_get(data, "checksum")) && stated == crc))
+    if (rule == NULL && !(web_get_u64(&stated, data, "checksum") && stated == crc))
         return "book: a wrong checksum";
     return rule;
 }
@@ -238,15 +236,15 @@ static const char *book_coinbase(struct feed_book *b, const struct sources_messa
     const json_t *changes = json_object_get(m->body, "changes");
     const char *rule = json_is_array(changes) ? NULL : malformed;
 
-    if (!mk_str_eq(sources_json_text(m->body, "product_id"), b->cex->symbol))
+    if (!mk_str_eq(web_get_str(m->body, "product_id"), b->cex->symbol))
         return NULL;
-    if (sources_json_is(m->body, "type", "snapshot"))
+    if (web_is(m->body, "type", "snapshot"))
         return book_replace(b, m->body, m->raw);
-    if (!b->ready || !sources_json_is(m->body, "type", "l2update"))
+    if (!b->ready || !web_is(m->body, "type", "l2update"))
         return NULL;
     for (size_t i = 0; i < json_array_size(changes) && rule == NULL; i++) {
         const json_t *change = json_array_get(changes, i);
-        struct mk_str side = sources_json_str(json_array_get(change, 0));
+        struct mk_str side = web_str(json_array_get(change, 0));
 
         if (!mk_str_is(side, "buy") && !mk_str_is(side, "sell"))
             return malformed;

@@ -2,7 +2,7 @@
 #include "lattice/commands.h"
 #include "relay/wire.h"
 #include "tally/contract.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <mosaik/text.h>
 
@@ -95,7 +95,7 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         mk_arena_printf(&p->arena, "rpc_url = %s\n", new_quote(p, coa_tool_word(t, "--rpc", 0)));
     p->settings[LATTICE_TALLY] =
         mk_arena_printf(&p->arena, "%sbuilder = \"%s\"\n", p->settings[LATTICE_ATELIER],
-                        threshold_hex(MK_ID_BYTES(&p->atelier.builder), &p->arena));
+                        web_hex(MK_ID_BYTES(&p->atelier.builder), &p->arena));
     /* A plan that breaks a rule should cost no gas. */
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
@@ -104,7 +104,7 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
     p->settings[LATTICE_RELAY] =
         mk_arena_printf(&p->arena, "endpoints = [%s]\nfee_recipient = \"%s\"\n",
                         new_quote(p, endpoint != NULL ? endpoint : ENDPOINT_DEFAULT),
-                        threshold_hex(MK_ID_BYTES(&p->atelier.settlement), &p->arena));
+                        web_hex(MK_ID_BYTES(&p->atelier.settlement), &p->arena));
     return status;
 }
 

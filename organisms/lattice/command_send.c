@@ -2,7 +2,7 @@
  * leaves, also after Ctrl-C. Where the pool is closed to readers, a broadcast that has it suffices.
  */
 #include "lattice/commands.h"
-#include "threshold/json.h"
+#include "web/text.h"
 #include "unseal/wallet.h"
 
 #include <mosaik/feed.h>
@@ -41,7 +41,7 @@ static int send_read_tx(struct sending *s)
 
     if (status != 0)
         return status;
-    if (threshold_unhex(&s->tx, threshold_trim(hex), &s->tool->arena) != 0 || s->tx.n == 0)
+    if (web_unhex(&s->tx, web_trim(hex), &s->tool->arena) != 0 || s->tx.n == 0)
         return coa_tool_misuse(s->tool, "TX: expected hex digits, with or without 0x");
     if (atelier == NULL || coa_tool_word(s->tool, "--raw", 0) != NULL)
         return 0;

@@ -1,7 +1,7 @@
 /* page.c - the page /lattice. Each organism answers /TYPE.json?slot=N from its own state, with that
  * slot and those before it; page.js puts the six together. */
 #include "lattice/driver.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -57,7 +57,7 @@ static bool page_put_data(const struct lattice_driver *d, struct mk_str path, st
         return false;
     if (!mk_str_is(path, ".json") &&
         (path.n < prefix || memcmp(path.p, SLOT_QUERY, prefix) != 0 ||
-         threshold_decimal(&slot, (struct mk_str){path.p + prefix, path.n - prefix}) != 0))
+         mk_str_u64(&slot, (struct mk_str){path.p + prefix, path.n - prefix}, UINT64_MAX) != 0))
         return false;
     mk_buf_put_str(out, "{\"lattice\":");
     mk_print_json_str(out, mk_str_of(d->lattice));

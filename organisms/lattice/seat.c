@@ -1,6 +1,6 @@
 /* seat.c - the file that holds a seat's secret (lattice.h). No message quotes its content. */
 #include "lattice/lattice.h"
-#include "threshold/json.h"
+#include "web/text.h"
 #include "threshold/threshold.h"
 
 #include <mosaik/files.h>
@@ -34,7 +34,7 @@ static struct mk_str seat_word(struct mk_reader *in)
 int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file, const char *organism,
                        struct mk_fault *reterr)
 {
-    const struct mk_str line = threshold_trim(file);
+    const struct mk_str line = web_trim(file);
     struct mk_reader in = {(const uint8_t *)line.p, line.n};
     struct mk_str digits;
     uint64_t number = 0;
@@ -44,7 +44,7 @@ int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file, const cha
     if (!mk_str_is(seat_word(&in), organism))
         return mk_fault(reterr, MK_EMALFORMED, "this is a seat of another organism than %s",
                         organism);
-    threshold_decimal(&number, seat_word(&in));
+    mk_str_u64(&number, seat_word(&in), UINT64_MAX);
     digits = seat_word(&in);
     if (number == 0 || number > MK_ROSTER_MAX || in.n > 0 ||
         mk_unhex(ret->secret, sizeof ret->secret, digits.p, digits.n) != 0)

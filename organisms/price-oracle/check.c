@@ -2,7 +2,7 @@
 #include "price-oracle/internal.h"
 
 #include "sources/venue.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 #include <string.h>
 
@@ -20,7 +20,7 @@ static bool check_next_line(struct mk_bytes *ret, struct mk_bytes *rest, int *nu
         *ret = MK_BYTES(rest->p, end != NULL ? (size_t)(end - rest->p) + 1 : rest->n);
         *rest = MK_BYTES(rest->p + ret->n, rest->n - ret->n);
         ++*number;
-        if (threshold_trim(*ret).n > 0)
+        if (web_trim(*ret).n > 0)
             return true;
     }
     return false;
@@ -31,7 +31,7 @@ static int check_read(struct coa_tool *t, struct mk_bytes *ret)
     const char *path = coa_tool_word(t, "FILE", 0);
     int status = coa_tool_read(t, path, false, ret);
 
-    if (status == 0 && threshold_trim(*ret).n == 0)
+    if (status == 0 && web_trim(*ret).n == 0)
         return coa_tool_error(t, MK_EMALFORMED, "%s: the file is empty", path);
     if (status == 0 && (!mk_utf8_valid(ret->p, ret->n) || memchr(ret->p, 0, ret->n) != NULL))
         return coa_tool_error(t, MK_EMALFORMED,
@@ -49,15 +49,15 @@ static void check_print_frame(struct coa_tool *t, int line, json_t *result, uint
 
     if (t->json) {
         json_object_set_new(result, "line", json_integer(line));
-        sources_print(t, json_incref(result));
+        web_print(t, json_incref(result));
         return;
     }
-    mk_fault(&printable, 0, "%s", sources_json_text(result, "why").p);
-    if (sources_decimal_exact(&price.mantissa, sources_json_text(result, "mantissa"), 0) == NULL) {
+    mk_fault(&printable, 0, "%s", web_get_text(result, "why"));
+    if (sources_decimal_exact(&price.mantissa, web_get_str(result, "mantissa"), 0) == NULL) {
         price_decimal_format(&price, text);
-        mk_fault(&printable, 0, "%s %s", sources_json_text(result, "symbol").p, text);
+        mk_fault(&printable, 0, "%s %s", web_get_text(result, "symbol"), text);
     }
-    coa_tool_print(t, "%d %s%s%s", line, sources_json_text(result, "verdict").p,
+    coa_tool_print(t, "%d %s%s%s", line, web_get_text(result, "verdict"),
                    printable.text[0] != '\0' ? " " : "", printable.text);
 }
 
@@ -94,7 +94,7 @@ int price_oracle_check_frames(struct coa_tool *t)
                                     coa_tool_word(t, "FILE", 0), number);
         else
             check_print_frame(t, number, result, capture.scale);
-        refused += sources_json_is(result, "verdict", "refused");
+        refused += web_is(result, "verdict", "refused");
         json_decref(result);
     }
     mk_buf_done(&capture.tickers);
@@ -122,18 +122,17 @@ static uint32_t check_number(const json_t *j, size_t otherwise, uint32_t max)
 {
     uint64_t n = otherwise;
 
-    return (j == NULL || sources_json_u64(&n, j)) && n <= max ? (uint32_t)n : 0;
+    return (j == NULL || web_u64(&n, j)) && n <= max ? (uint32_t)n : 0;
 }
 
 static const char *check_read_policy(struct price_oracle_pair *pair, const json_t *c)
 {
     struct price_oracle_filter *filter = &pair->policy.u.weighted_median;
 
-    if (sources_json_is(c, "policy", "Vwap") || sources_json_is(c, "policy", "vwap"))
+    if (web_is(c, "policy", "Vwap") || web_is(c, "policy", "vwap"))
         pair->policy.tag = price_oracle_policy_Vwap;
-    else if (json_object_get(c, "policy") != NULL &&
-             !sources_json_is(c, "policy", "WeightedMedian") &&
-             !sources_json_is(c, "policy", "weighted-median"))
+    else if (json_object_get(c, "policy") != NULL && !web_is(c, "policy", "WeightedMedian") &&
+             !web_is(c, "policy", "weighted-median"))
         return "policy is weighted-median or vwap";
     filter->k = (uint16_t)check_number(json_object_get(c, "k"), PRICE_ORACLE_DEFAULT_K, UINT16_MAX);
     filter->floor_bps = (uint16_t)check_number(json_object_get(c, "floor_bps"),
@@ -164,8 +163,7 @@ const char *price_oracle_case_tick(json_t **ret, const json_t *c)
         const json_t *quote = json_array_get(quotes, i);
 
         if (!json_is_null(quote) &&
-            (sources_decimal_exact(&values[i], sources_json_str(quote), 0) != NULL ||
-             values[i] == 0))
+            (sources_decimal_exact(&values[i], web_str(quote), 0) != NULL || values[i] == 0))
             return "a quote is a whole mantissa from 1 to 10^30 - 1, or null";
         weights[i] = check_number(json_array_get(stated, i), 1, UINT32_MAX);
     }
@@ -191,7 +189,7 @@ static int check_case(struct coa_tool *t, const json_t *c, struct check_count *c
     count->cases++;
     if (rule != NULL)
         return coa_tool_error(t, MK_EMALFORMED, "case %d: %s", count->cases, rule);
-    sources_json_put(&text, tick);
+    web_put(&text, tick);
     sources_json_parse(&comparable, mk_buf_bytes(&text));
     differs = expected != NULL && !json_equal(expected, comparable);
     count->differing += differs;
@@ -222,11 +220,11 @@ static int check_cases(struct coa_tool *t, json_t *j, struct check_count *count)
 static int check_malformed(struct coa_tool *t, const char *path, struct mk_bytes text,
                            const char *rule)
 {
-    struct threshold_json j;
+    struct web_reader j;
     struct mk_fault fault;
 
-    threshold_json_open(&j, text, &t->arena);
-    if (threshold_json_close(&j, &fault) != 0)
+    web_reader_open(&j, text, &t->arena);
+    if (web_reader_close(&j, &fault) != 0)
         rule = fault.text;
     return coa_tool_error(t, MK_EMALFORMED, "%s: %s", path, rule);
 }

@@ -81,9 +81,9 @@ static bool driver_read_quotes(struct price_oracle_quote *by_source, size_t n_so
         uint64_t source, age_ms;
         mk_i128_d price;
 
-        if (!sources_json_u64(&source, json_array_get(q, 0)) || source >= n_sources ||
-            sources_decimal_exact(&price, sources_json_str(json_array_get(q, 1)), 0) != NULL ||
-            !sources_json_u64(&age_ms, json_array_get(q, 2)) || age_ms > UINT32_MAX)
+        if (!web_u64(&source, json_array_get(q, 0)) || source >= n_sources ||
+            sources_decimal_exact(&price, web_str(json_array_get(q, 1)), 0) != NULL ||
+            !web_u64(&age_ms, json_array_get(q, 2)) || age_ms > UINT32_MAX)
             return false;
         by_source[source] = (struct price_oracle_quote){(uint16_t)source, price, (uint32_t)age_ms};
     }
@@ -94,15 +94,15 @@ static bool driver_line(struct sources_child *c, const json_t *line, struct mk_s
 {
     struct price_oracle_member *m = MEMBER_OF(c, child);
     struct price_oracle_quote by_source[PRICE_ORACLE_SOURCES_MAX];
-    struct mk_str evidence = sources_json_text(line, "evidence");
+    struct mk_str evidence = web_get_str(line, "evidence");
     struct price_oracle_observation o = {0};
 
     (void)text;
-    if (sources_json_u64(&m->close_due, json_object_get(line, "close"))) {
+    if (web_get_u64(&m->close_due, line, "close")) {
         driver_changed(&m->driver);
         return true;
     }
-    if (!sources_json_u64(&o.round, json_object_get(line, "round")) ||
+    if (!web_get_u64(&o.round, line, "round") ||
         mk_unhex(o.evidence.b, sizeof o.evidence.b, evidence.p, evidence.n) != 0 ||
         !driver_read_quotes(by_source, c->n_sources, json_object_get(line, "quotes")))
         return false;

@@ -125,13 +125,12 @@ static void explain_print_json(const struct explanation *x)
                                (int)x->pair->weights.v[i], "counted", x->counted >> i & 1));
     }
     mk_print_json(&certificate, &mk_certificate_type, &x->certificate);
-    sources_print(x->tool,
-                  json_pack("{ss ss ss sI sI sI sb so so}", "pair", x->stream.name, "price",
-                            x->price, "confidence", x->confidence, "seq", (json_int_t)x->tick.seq,
-                            "timestamp_ms", (json_int_t)x->tick.timestamp_ms, "age_ms",
-                            (json_int_t)x->age_ms, "stale", x->tick.stale, "sources", sources,
-                            "certificate",
-                            json_loadb((const char *)certificate.p, certificate.n, 0, NULL)));
+    web_print(x->tool,
+              json_pack("{ss ss ss sI sI sI sb so so}", "pair", x->stream.name, "price", x->price,
+                        "confidence", x->confidence, "seq", (json_int_t)x->tick.seq, "timestamp_ms",
+                        (json_int_t)x->tick.timestamp_ms, "age_ms", (json_int_t)x->age_ms, "stale",
+                        x->tick.stale, "sources", sources, "certificate",
+                        json_loadb((const char *)certificate.p, certificate.n, 0, NULL)));
     mk_buf_done(&certificate);
 }
 

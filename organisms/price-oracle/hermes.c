@@ -2,7 +2,7 @@
 #include "price-oracle/history.h"
 
 #include "evm/evm.h"
-#include "threshold/json.h"
+#include "web/http.h"
 
 #include <mosaik/base64.h>
 #include <mosaik/loop.h>
@@ -78,15 +78,12 @@ static void hermes_update_add(json_t *update, const struct hermes_request *r,
     const struct price_tick *t = &p->tick;
     struct mk_buf text = {0};
 
-    if (r->base64) {
+    if (r->base64)
         mk_base64_put(&text, proof);
-        mk_buf_put_u8(&text, 0);
-    } else {
-        mk_hex((char *)mk_buf_grow(&text, 2 * proof.n + 1), proof.p, proof.n);
-    }
+    else
+        mk_buf_put_hex(&text, proof.p, proof.n);
     json_array_append_new(json_object_get(json_object_get(update, "binary"), "data"),
-                          json_string((const char *)text.p));
-    mk_buf_done(&text);
+                          web_json_string(&text));
     if (r->unparsed)
         return;
     json_array_append_new(
@@ -96,34 +93,6 @@ static void hermes_update_add(json_t *update, const struct hermes_request *r,
                   t->stale, "ema_price", hermes_dated_price(p->mean_price, p->mean_confidence, t),
                   "metadata", "slot", (json_int_t)t->seq, "prev_publish_time",
                   p->previous_ms > 0 ? json_integer((json_int_t)(p->previous_ms / 1000)) : NULL));
-}
-
-static void hermes_answer(const struct hermes_request *r, unsigned status, const char *type,
-                          struct mk_bytes body, bool more)
-{
-    const struct mk_http_field fields[] = {{MK_STR("Content-Type"), mk_str_of(type)},
-                                           {MK_STR("Cache-Control"), MK_STR("no-store")}};
-
-    mk_http_answer(r->asked,
-                   &(struct mk_http_message){.status = status,
-                                             .fields = fields,
-                                             .n_fields = sizeof fields / sizeof *fields,
-                                             .body = body},
-                   more);
-}
-
-static void hermes_answer_text(const struct hermes_request *r, unsigned status, const char *text)
-{
-    hermes_answer(r, status, "text/plain", MK_BYTES(text, strlen(text)), false);
-}
-
-static void hermes_answer_json(const struct hermes_request *r, json_t *taken)
-{
-    struct mk_buf body = {0};
-
-    sources_json_put(&body, taken);
-    hermes_answer(r, 200, "application/json", mk_buf_bytes(&body), false);
-    mk_buf_done(&body);
 }
 
 /* unix_s NULL: the latest. */
@@ -139,16 +108,16 @@ static void hermes_answer_prices(const struct hermes_request *r, const uint64_t 
 
         if (p == NULL) {
             json_decref(update);
-            hermes_answer_text(r, 404,
-                               unix_s != NULL ? "No tick of that time is kept.\n"
-                                              : "There is no tick yet.\n");
+            web_answer_text(r->asked, 404,
+                            unix_s != NULL ? "No tick of that time is kept.\n"
+                                           : "There is no tick yet.\n");
             return;
         }
         price_oracle_history_prove(&proof, p);
         hermes_update_add(update, r, r->pairs[i], p, mk_buf_bytes(&proof));
         mk_buf_done(&proof);
     }
-    hermes_answer_json(r, update);
+    web_answer_json(r->asked, 200, update, NULL);
 }
 
 static void hermes_answer_feeds(const struct hermes *h, const struct hermes_request *r)
@@ -166,7 +135,7 @@ static void hermes_answer_feeds(const struct hermes *h, const struct hermes_requ
                                             (size_t)(slash - name), "quote_currency", slash + 1,
                                             "symbol", "Crypto.", name, "display_symbol", name));
     }
-    hermes_answer_json(r, feeds);
+    web_answer_json(r->asked, 200, feeds, NULL);
 }
 
 /* --- requests --- */
@@ -232,20 +201,20 @@ static void hermes_route_update(struct hermes *h, const struct hermes_request *r
     uint64_t unix_s;
 
     if (r->has_unknown && (!r->ignores_unknown || r->n == 0)) {
-        hermes_answer_text(r, 404, "A price id is unknown; /v2/price_feeds lists them.\n");
+        web_answer_text(r->asked, 404, "A price id is unknown; /v2/price_feeds lists them.\n");
     } else if (r->n == 0) {
-        hermes_answer_text(r, 400, "Name the prices with ids[]=ID.\n");
+        web_answer_text(r->asked, 400, "Name the prices with ids[]=ID.\n");
     } else if (mk_str_is(which, "latest")) {
         hermes_answer_prices(r, NULL);
-    } else if (threshold_decimal(&unix_s, which) == 0) {
+    } else if (mk_str_u64(&unix_s, which, UINT64_MAX) == 0) {
         hermes_answer_prices(r, &unix_s);
     } else if (!mk_str_is(which, "stream")) {
-        hermes_answer_text(r, 400, "Ask for latest, stream, or a time in unix seconds.\n");
+        web_answer_text(r->asked, 400, "Ask for latest, stream, or a time in unix seconds.\n");
     } else if (h->n_streams == STREAMS_MAX) {
-        hermes_answer_text(r, 503, "Too many streams are open.\n");
+        web_answer_text(r->asked, 503, "Too many streams are open.\n");
     } else {
         h->streams[h->n_streams++] = *r;
-        hermes_answer(r, 200, "text/event-stream", MK_BYTES("", 0), true);
+        web_answer(r->asked, 200, WEB_EVENTS, "", NULL);
     }
 }
 
@@ -265,15 +234,15 @@ static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
         hermes_read_parameter(h, &r, name, hermes_take(&p, "&", &arena));
     }
     if (!mk_str_is(m->method, "GET"))
-        hermes_answer_text(&r, 405, "Use GET.\n");
+        web_answer_text(a, 405, "Use GET.\n");
     else if (r.error != NULL)
-        hermes_answer_text(&r, 400, r.error);
+        web_answer_text(a, 400, r.error);
     else if (mk_str_is(path, "/v2/price_feeds"))
         hermes_answer_feeds(h, &r);
     else if (strncmp(path.p, UPDATES_PATH, strlen(UPDATES_PATH)) == 0)
         hermes_route_update(h, &r, mk_str_of(path.p + strlen(UPDATES_PATH)));
     else
-        hermes_answer_text(&r, 404, "Try /v2/price_feeds.\n");
+        web_answer_text(a, 404, "Try /v2/price_feeds.\n");
     mk_arena_done(&arena);
 }
 
@@ -319,7 +288,7 @@ static void hermes_tick(struct mk_evidence_feed *feed, const struct mk_exhibit *
         hermes_update_add(update, r, pair, p, mk_buf_bytes(&proof));
         mk_buf_clear(&event);
         mk_buf_put_str(&event, "data:");
-        sources_json_put(&event, update);
+        web_put(&event, update);
         mk_buf_put_str(&event, "\n\n");
         mk_http_part(r->asked, mk_buf_bytes(&event));
     }
@@ -375,7 +344,8 @@ static int hermes_run(struct hermes *h, const char *address)
                    (int)(strrchr(address, ':') - address), address, mk_http_port(&h->http));
     h->keep_alive.cb = hermes_keep_alive;
     hermes_keep_alive(&h->keep_alive);
-    sources_run_until_signal(h->env);
+    web_stop_on_signal(h->env);
+    mk_loop_run(h->env);
     mk_timer_stop(&h->keep_alive);
     mk_http_close(&h->http);
     return h->status;

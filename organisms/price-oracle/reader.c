@@ -47,16 +47,16 @@ static void reader_print_round(struct reader *r, uint64_t now_ms)
                                                 (json_int_t)(now_ms - s->time_ms)));
     }
     hash = mk_hasher_end(&evidence);
-    sources_print(r->program.tool, json_pack("{sI sI ss so}", "round", (json_int_t)r->round,
-                                             "time_ms", (json_int_t)now_ms, "evidence",
-                                             mk_id_hex(&hash, hex), "quotes", quotes));
+    web_print(r->program.tool,
+              json_pack("{sI sI ss so}", "round", (json_int_t)r->round, "time_ms",
+                        (json_int_t)now_ms, "evidence", mk_id_hex(&hash, hex), "quotes", quotes));
 }
 
 static void reader_print_close(struct mk_timer *t)
 {
     struct reader *r = mk_container_of(t, struct reader, close);
 
-    sources_print(r->program.tool, json_pack("{sI}", "close", (json_int_t)r->round));
+    web_print(r->program.tool, json_pack("{sI}", "close", (json_int_t)r->round));
 }
 
 static void reader_wake_in(struct reader *r, struct mk_timer *t, uint64_t ms)

@@ -1,6 +1,6 @@
 /* commands.c - `coalition randomness ...`. */
 #include "randomness/internal.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <inttypes.h>
 #include <mosaik/feed.h>
@@ -48,8 +48,8 @@ static void command_say_tick(struct coa_tool *t, const struct randomness_tick *t
         coa_tool_say(t, &randomness_tick_type, tick);
     else
         coa_tool_print(t, "round %" PRIu64 ", value %s, provider %s", tick->round,
-                       threshold_hex(MK_ID_BYTES(&tick->value), a),
-                       threshold_hex(MK_ID_BYTES(&tick->provider), a));
+                       web_hex(MK_ID_BYTES(&tick->value), a),
+                       web_hex(MK_ID_BYTES(&tick->provider), a));
 }
 
 /* Prints `count` ticks, or goes on for ever where that is 0. */

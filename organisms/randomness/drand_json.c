@@ -1,6 +1,6 @@
 /* drand_json.c - chains and rounds as drand's HTTP API prints them. */
 #include "randomness/drand.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 #include <string.h>
 
@@ -30,7 +30,7 @@ int randomness_chain_known(struct randomness_chain *ret, const char *name, struc
                                          .genesis = drand_networks[i].genesis,
                                          .period = drand_networks[i].period,
                                          .first = 1};
-        return threshold_unhex(&ret->public_key, mk_str_of(drand_networks[i].key), a);
+        return web_unhex(&ret->public_key, mk_str_of(drand_networks[i].key), a);
     }
     return MK_ENOTFOUND;
 }
@@ -38,51 +38,51 @@ int randomness_chain_known(struct randomness_chain *ret, const char *name, struc
 int randomness_chain_parse(struct randomness_chain *ret, struct mk_bytes json, struct mk_arena *a,
                            struct mk_fault *reterr)
 {
-    struct threshold_json j;
+    struct web_reader j;
     const char *scheme;
     uint64_t period;
 
     /* Answers from before there were several schemes name none. */
     *ret = (struct randomness_chain){.scheme = MK_STR("pedersen-bls-chained"), .first = 1};
-    threshold_json_open(&j, json, a);
-    scheme = threshold_json_either(j.root, "scheme", "schemeID");
-    if (threshold_json_has(j.root, scheme))
-        ret->scheme = threshold_json_text(&j, j.root, scheme);
-    ret->public_key = threshold_json_hex(&j, j.root, "public_key");
-    ret->genesis = threshold_json_number(&j, j.root, "genesis_time");
-    period = threshold_json_number(&j, j.root, "period");
+    web_reader_open(&j, json, a);
+    scheme = web_reader_either(j.root, "scheme", "schemeID");
+    if (web_has(j.root, scheme))
+        ret->scheme = web_read_text(&j, j.root, scheme);
+    ret->public_key = web_read_hex(&j, j.root, "public_key");
+    ret->genesis = web_read_number(&j, j.root, "genesis_time");
+    period = web_read_number(&j, j.root, "period");
     if (period > UINT32_MAX)
-        threshold_json_fail(&j, "period", "it is too long");
+        web_reader_fail(&j, "period", "it is too long");
     ret->period = (uint32_t)period;
-    return threshold_json_close(&j, reterr);
+    return web_reader_close(&j, reterr);
 }
 
-static void drand_read_round(struct threshold_json *j, struct randomness_round *ret, json_t *o)
+static void drand_read_round(struct web_reader *j, struct randomness_round *ret, json_t *o)
 {
-    ret->round = threshold_json_number(j, o, "round");
-    ret->proof.signature = threshold_json_hex(j, o, "signature");
-    if (threshold_json_has(o, "previous_signature"))
-        ret->proof.previous = threshold_json_hex(j, o, "previous_signature");
-    if (threshold_json_has(o, "randomness"))
-        ret->randomness = threshold_json_hex(j, o, "randomness");
+    ret->round = web_read_number(j, o, "round");
+    ret->proof.signature = web_read_hex(j, o, "signature");
+    if (web_has(o, "previous_signature"))
+        ret->proof.previous = web_read_hex(j, o, "previous_signature");
+    if (web_has(o, "randomness"))
+        ret->randomness = web_read_hex(j, o, "randomness");
 }
 
 int randomness_rounds_parse(const struct randomness_round **ret, size_t *ret_n,
                             struct mk_bytes json, struct mk_arena *a, struct mk_fault *reterr)
 {
     struct randomness_round *rounds;
-    struct threshold_json j;
+    struct web_reader j;
     size_t n;
 
-    threshold_json_open(&j, json, a);
+    web_reader_open(&j, json, a);
     n = json_is_array(j.root) ? json_array_size(j.root) : 1;
     if (n == 0)
-        threshold_json_fail(&j, "round", "the list is empty");
+        web_reader_fail(&j, "round", "the list is empty");
     rounds = mk_arena_take(a, (n + 1) * sizeof *rounds);
     for (size_t i = 0; i < n && !j.failed; i++)
         drand_read_round(&j, &rounds[i],
                          json_is_array(j.root) ? json_array_get(j.root, i) : j.root);
     *ret = rounds;
     *ret_n = n;
-    return threshold_json_close(&j, reterr);
+    return web_reader_close(&j, reterr);
 }

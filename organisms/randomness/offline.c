@@ -1,6 +1,6 @@
 /* offline.c - `check drand`, `check vrf` and `randomness source`. */
 #include "randomness/internal.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -32,7 +32,7 @@ static int offline_verdict(struct coa_tool *t, const char *head, const char *key
     if (reason == NULL)
         coa_tool_print(
             t, t->json ? "{%s\"verdict\":\"ok\",\"%s\":\"%s\",\"reason\":null}" : "%sok, %s %s",
-            head, key, threshold_hex(value, &t->arena));
+            head, key, web_hex(value, &t->arena));
     else if (t->json)
         coa_tool_print(t, "{%s\"verdict\":\"refused\",\"%s\":null,\"reason\":\"%s\"}", head, key,
                        reason);
@@ -85,11 +85,11 @@ static int offline_proof(struct coa_tool *t, struct mk_bytes *ret)
     const char *word = coa_tool_word(t, "PROOF", 0);
     int status;
 
-    if (threshold_unhex(ret, mk_str_of(word), &t->arena) == 0)
+    if (web_unhex(ret, mk_str_of(word), &t->arena) == 0)
         return 0;
     status = coa_tool_read(t, word, false, ret);
     if (status == 0 && ret->n != RANDOMNESS_VRF_PROOF_LEN &&
-        threshold_unhex(ret, threshold_trim(*ret), &t->arena) != 0)
+        web_unhex(ret, web_trim(*ret), &t->arena) != 0)
         return coa_tool_error(t, MK_EMALFORMED, "%s: it holds neither 80 bytes nor a line of hex",
                               word);
     return status;
@@ -102,10 +102,10 @@ int randomness_check_vrf(struct coa_tool *t)
     uint8_t beta[64] = {0};
     int status;
 
-    if (threshold_unhex(&key, mk_str_of(coa_tool_word(t, "--key", 0)), &t->arena) != 0 ||
+    if (web_unhex(&key, mk_str_of(coa_tool_word(t, "--key", 0)), &t->arena) != 0 ||
         key.n != sizeof(struct mk_peer))
         return coa_tool_misuse(t, "--key takes 64 hex digits");
-    if (threshold_unhex(&alpha, mk_str_of(coa_tool_word(t, "--alpha", 0)), &t->arena) != 0)
+    if (web_unhex(&alpha, mk_str_of(coa_tool_word(t, "--alpha", 0)), &t->arena) != 0)
         return coa_tool_misuse(t, "--alpha takes hex");
     status = offline_proof(t, &proof);
     if (status != 0)
@@ -207,8 +207,8 @@ int randomness_print_source(struct coa_tool *t)
     else
         coa_tool_print(
             t, "[[randomness.sources]]\nscheme   = \"%s\"\nprovider = \"%s\"\nparams   = \"%s\"",
-            source.scheme.p, threshold_hex(MK_ID_BYTES(&source.provider), &t->arena),
-            threshold_hex(source.params, &t->arena));
+            source.scheme.p, web_hex(MK_ID_BYTES(&source.provider), &t->arena),
+            web_hex(source.params, &t->arena));
     mk_buf_done(&params);
     return 0;
 }

@@ -1,6 +1,6 @@
 /* wire.c - see wire.h. */
 #include "relay/wire.h"
-#include "threshold/json.h"
+#include "web/json.h"
 
 #include <string.h>
 
@@ -45,9 +45,9 @@ json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
     json_object_set_new(j, "gas", evm_json_decimal(c->gas));
     json_object_set_new(j, "value", evm_json_decimal(c->value));
     json_object_set_new(j, "candidate",
-                        json_string(threshold_hex(MK_ID_BYTES(&o->proof.pointer.commit), &arena)));
+                        json_string(web_hex(MK_ID_BYTES(&o->proof.pointer.commit), &arena)));
     json_object_set_new(j, "txs", evm_json_raw_txs(o->block.txs.v, o->block.txs.n));
-    json_object_set_new(j, "proof", json_string(threshold_hex(mk_buf_bytes(&proof), &arena)));
+    json_object_set_new(j, "proof", json_string(web_hex(mk_buf_bytes(&proof), &arena)));
     mk_buf_done(&proof);
     mk_arena_done(&arena);
     return j;
@@ -55,7 +55,7 @@ json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
 
 static bool wire_unhex(struct mk_bytes *ret, const json_t *j, struct mk_arena *a)
 {
-    return json_is_string(j) && threshold_unhex(ret, mk_str_of(json_string_value(j)), a) == 0;
+    return json_is_string(j) && web_unhex(ret, mk_str_of(json_string_value(j)), a) == 0;
 }
 
 static int wire_resolve(const struct mk_exhibit *proof, const struct lattice_source *atelier,

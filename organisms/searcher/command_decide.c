@@ -121,7 +121,7 @@ static void decide_line_came(struct mk_input *in, struct mk_str line, int status
     struct filter *f = mk_container_of(in, struct filter, input);
 
     (void)status;
-    line = threshold_trim(MK_BYTES(line.p, line.n));
+    line = web_trim(MK_BYTES(line.p, line.n));
     mk_buf_put(&f->line, line.p, line.n);
     f->number++;
     mk_input_pause(in, line.n > 0);
@@ -223,13 +223,12 @@ static void decide_past_token(struct searcher_replay *r, const struct searcher_h
     if (b->asker.error != 0)
         return;
     if (t->json)
-        sources_print(t,
-                      json_pack("{sIsosIsososososo}", "block", (json_int_t)h->block, "token",
-                                evm_json_address(&h->token), "pools", (json_int_t)h->n_pools,
-                                "best", evm_json_decimal(gross), "after_swap",
-                                gross > 0 ? json_integer((json_int_t)h->after_swap) : json_null(),
-                                "trade", decide_trade_json(&h->best), "at_end",
-                                evm_json_decimal(h->at_end), "pay", evm_json_decimal(b->pay)));
+        web_print(t, json_pack("{sIsosIsososososo}", "block", (json_int_t)h->block, "token",
+                               evm_json_address(&h->token), "pools", (json_int_t)h->n_pools, "best",
+                               evm_json_decimal(gross), "after_swap",
+                               gross > 0 ? json_integer((json_int_t)h->after_swap) : json_null(),
+                               "trade", decide_trade_json(&h->best), "at_end",
+                               evm_json_decimal(h->at_end), "pay", evm_json_decimal(b->pay)));
     else if (gross == 0)
         coa_tool_print(t, "block %" PRIu64 ", token %s: no trade; the policy bids %s", h->block,
                        evm_address_text(&h->token, token), evm_wei_text(b->pay, pay));
@@ -265,7 +264,7 @@ static void decide_past_views(struct backtest *b, struct mk_bytes rest)
     while (rest.n > 0) {
         const uint8_t *end = memchr(rest.p, '\n', rest.n);
         const size_t n = end != NULL ? (size_t)(end - rest.p) + 1 : rest.n;
-        const struct mk_str line = threshold_trim(MK_BYTES(rest.p, n));
+        const struct mk_str line = web_trim(MK_BYTES(rest.p, n));
 
         if (line.n > 0)
             decide_past_view(b, line);
@@ -276,14 +275,14 @@ static void decide_past_views(struct backtest *b, struct mk_bytes rest)
 static void decide_past_file(struct backtest *b, struct mk_bytes text)
 {
     struct mk_arena arena = {0};
-    struct threshold_json j;
+    struct web_reader j;
 
-    threshold_json_open(&j, text, &arena);
-    if (threshold_json_has(j.root, "swaps"))
+    web_reader_open(&j, text, &arena);
+    if (web_has(j.root, "swaps"))
         searcher_replay_block(&b->replay, &j);
     else if (!j.failed)
         decide_past_views(b, text);
-    if (threshold_json_close(&j, &b->asker.fault) != 0)
+    if (web_reader_close(&j, &b->asker.fault) != 0)
         b->asker.error = MK_EMALFORMED;
     mk_arena_done(&arena);
 }

@@ -6,6 +6,7 @@
 #include "offer/bid.h"
 #include "searcher/commands.h"
 #include "sources/child.h"
+#include "web/http.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -306,7 +307,8 @@ static int judge_serve(struct speaker *s, const struct searcher_folder *f)
     if (s->error == 0) {
         s->cbs.ended = judge_feed_ended;
         mk_evidence_feed_open(bond, &feed, &s->source, 0, NULL, &s->cbs, s);
-        sources_run_until_signal(s->loop);
+        web_stop_on_signal(s->loop);
+        mk_loop_run(s->loop);
     }
     mk_evidence_feed_close(feed);
     mk_bond_close(bond);

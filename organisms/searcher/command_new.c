@@ -4,7 +4,7 @@
 #include "searcher/os.h"
 #include "sources/child.h"
 #include "sources/ratio.h"
-#include "threshold/json.h"
+#include "web/json.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -66,8 +66,8 @@ static int new_save(struct draft *d, const struct mk_key *operator_, const char 
     if (f->error != 0)
         return coa_tool_fail(t, f->error, &f->fault);
     if (t->json)
-        sources_print(t, json_pack("{ssss%}", "node", node, "contract", d->settings.contract.p,
-                                   d->settings.contract.n));
+        web_print(t, json_pack("{ssss%}", "node", node, "contract", d->settings.contract.p,
+                               d->settings.contract.n));
     else
         coa_tool_print(t, "Wrote %s. %s Run it with\n\n  coalition searcher run %s", f->dir, advice,
                        node);
@@ -100,7 +100,7 @@ static int new_take_pools(struct coa_tool *t, struct searcher_listing *ret)
         if (ret->n == SEARCHER_POOLS_MAX)
             return coa_tool_misuse(t, "--pool: a bot has at most %u", SEARCHER_POOLS_MAX);
         if (word[length] == ':' &&
-            (threshold_decimal(&fee_bps, mk_str_of(word + length + 1)) != 0 ||
+            (mk_str_u64(&fee_bps, mk_str_of(word + length + 1), UINT64_MAX) != 0 ||
              fee_bps >= SEARCHER_BPS))
             return coa_tool_misuse(t, "--pool: expected ADDRESS or ADDRESS:FEE_BPS, as 0x...:25");
         v[ret->n] = (struct searcher_listed){{word, length}, (uint16_t)fee_bps};

@@ -4,7 +4,7 @@
 #include "searcher/calls.h"
 #include "searcher/os.h"
 #include "sources/child.h"
-#include "threshold/json.h"
+#include "web/json.h"
 #include "typed.h"
 
 #include <mosaik/files.h>
@@ -224,10 +224,10 @@ static int commands_withdraw(struct coa_tool *t, struct mk_env *loop, struct sea
     status = searcher_tool_send(t, loop, &receipt, o,
                                 mk_files_join(&t->arena, h->folder, h->settings.account), &data);
     if (status == 0)
-        coa_tool_print(
-            t,
-            t->json ? "{\"amount\":\"%s\",\"tx\":\"0x%s\"}" : "moved %s units to the account: 0x%s",
-            evm_wei_text(amount, text), threshold_hex(MK_ID_BYTES(&receipt.hash), &t->arena));
+        coa_tool_print(t,
+                       t->json ? "{\"amount\":\"%s\",\"tx\":\"0x%s\"}"
+                               : "moved %s units to the account: 0x%s",
+                       evm_wei_text(amount, text), web_hex(MK_ID_BYTES(&receipt.hash), &t->arena));
     return status;
 }
 
@@ -256,10 +256,10 @@ int searcher_command_fill(struct coa_tool *t)
         return coa_tool_misuse(t, "--amount: it must be from 1 to the quote's `most`");
     searcher_put_fill(&data, &q, amount);
     if (t->json)
-        sources_print(t, json_pack("{soso}", "data", evm_json_data(mk_buf_bytes(&data)), "cost",
-                                   evm_json_decimal(searcher_quote_cost(&q, amount))));
+        web_print(t, json_pack("{soso}", "data", evm_json_data(mk_buf_bytes(&data)), "cost",
+                               evm_json_decimal(searcher_quote_cost(&q, amount))));
     else
-        coa_tool_print(t, "0x%s", threshold_hex(mk_buf_bytes(&data), &t->arena));
+        coa_tool_print(t, "0x%s", web_hex(mk_buf_bytes(&data), &t->arena));
     mk_buf_done(&data);
     return 0;
 }

@@ -5,7 +5,7 @@
 #include "searcher/bot.h"
 #include "searcher/os.h"
 #include "sources/child.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <limits.h>
 #include <string.h>
@@ -262,7 +262,7 @@ int searcher_deciders_open(struct searcher_bot *b, struct mk_fault *reterr)
         decider_run_in_folder(b, command);
     if (command != NULL || mk_str_is(b->settings.policy, SEARCHER_REFERENCE))
         return 0;
-    if (number == NULL || threshold_decimal(&fd, mk_str_of(number)) != 0 || fd > INT_MAX)
+    if (number == NULL || mk_str_u64(&fd, mk_str_of(number), UINT64_MAX) != 0 || fd > INT_MAX)
         return mk_fault(reterr, MK_EINVALID,
                         "policy is \"%s\"; it must be two-pools, exec:COMMAND or fd:N", policy);
     b->policy_fd = (int)fd;

@@ -1,7 +1,7 @@
 /* flashbots.c - see flashbots.h. */
 #include "searcher/flashbots.h"
 #include "atelier/executor.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #define NO_REVERTS "a lattice takes a bundle whole or not at all"
 
 struct parser {
-    struct threshold_json json;
+    struct web_reader json;
     uint64_t chain_id;
     struct searcher_request request;
     struct mk_bytes *txs;
@@ -22,17 +22,17 @@ static uint64_t flashbots_number(struct parser *p, const json_t *o, const char *
 {
     uint64_t number = 0;
 
-    if (threshold_json_has(o, key) && evm_json_get_u64(&number, json_object_get(o, key)) != 0)
-        return threshold_json_number(&p->json, o, key);
+    if (web_has(o, key) && evm_json_get_u64(&number, json_object_get(o, key)) != 0)
+        return web_read_number(&p->json, o, key);
     return number;
 }
 
 static const json_t *flashbots_items(struct parser *p, const json_t *o, const char *key)
 {
-    const json_t *list = threshold_json_list(&p->json, o, key);
+    const json_t *list = web_read_list(&p->json, o, key);
 
     if (json_array_size(list) > ATELIER_BUNDLE_MAX)
-        threshold_json_fail(&p->json, key, "a bundle has at most 128");
+        web_reader_fail(&p->json, key, "a bundle has at most 128");
     p->request.bundle.txs.v = p->txs =
         mk_arena_take(p->json.arena, ATELIER_BUNDLE_MAX * sizeof *p->txs);
     p->request.bundle.depends_on.v = p->orders =
@@ -46,9 +46,9 @@ static void flashbots_add_tx(struct parser *p, const json_t *hex)
     struct mk_bytes raw;
 
     if (!json_is_string(hex) ||
-        threshold_unhex(&raw, mk_str_of(json_string_value(hex)), p->json.arena) != 0 ||
+        web_unhex(&raw, mk_str_of(json_string_value(hex)), p->json.arena) != 0 ||
         !atelier_entry_decode(&entry, raw, p->chain_id)) {
-        threshold_json_fail(&p->json, "txs", "expected signed transactions of this chain");
+        web_reader_fail(&p->json, "txs", "expected signed transactions of this chain");
         return;
     }
     p->txs[p->request.bundle.txs.n++] = raw;
@@ -60,9 +60,9 @@ static void flashbots_add_order(struct parser *p, const json_t *item)
     struct evm_word *hash = &p->orders[p->request.bundle.depends_on.n++];
 
     if (p->request.bundle.txs.n > 0)
-        threshold_json_fail(&p->json, "body",
-                            "a bundle stands behind the orders, so hashes come first");
-    threshold_json_fixed(&p->json, hash, sizeof *hash, item, "hash");
+        web_reader_fail(&p->json, "body",
+                        "a bundle stands behind the orders, so hashes come first");
+    web_read_fixed(&p->json, hash, sizeof *hash, item, "hash");
     mk_buf_put(&p->hashes, hash, sizeof *hash);
 }
 
@@ -73,7 +73,7 @@ static void flashbots_read_eth(struct parser *p, const json_t *o)
     for (size_t i = 0; i < json_array_size(txs); i++)
         flashbots_add_tx(p, json_array_get(txs, i));
     if (json_array_size(json_object_get(o, "revertingTxHashes")) > 0)
-        threshold_json_fail(&p->json, "revertingTxHashes", NO_REVERTS);
+        web_reader_fail(&p->json, "revertingTxHashes", NO_REVERTS);
     p->request.first_block = flashbots_number(p, o, "blockNumber");
     p->request.min_time = flashbots_number(p, o, "minTimestamp");
     p->request.max_time = flashbots_number(p, o, "maxTimestamp");
@@ -84,23 +84,22 @@ static void flashbots_read_mev(struct parser *p, const json_t *o)
     const json_t *body = flashbots_items(p, o, "body"),
                  *inclusion = json_object_get(o, "inclusion");
 
-    if (!mk_str_is(threshold_json_text(&p->json, o, "version"), "v0.1"))
-        threshold_json_fail(&p->json, "version", "expected v0.1");
+    if (!mk_str_is(web_read_text(&p->json, o, "version"), "v0.1"))
+        web_reader_fail(&p->json, "version", "expected v0.1");
     for (size_t i = 0; i < json_array_size(body); i++) {
         const json_t *item = json_array_get(body, i);
 
         if (json_is_true(json_object_get(item, "canRevert")))
-            threshold_json_fail(&p->json, "canRevert", NO_REVERTS);
-        else if (threshold_json_has(item, "bundle"))
-            threshold_json_fail(&p->json, "body", "bundles cannot be nested here");
-        else if (threshold_json_has(item, "hash"))
+            web_reader_fail(&p->json, "canRevert", NO_REVERTS);
+        else if (web_has(item, "bundle"))
+            web_reader_fail(&p->json, "body", "bundles cannot be nested here");
+        else if (web_has(item, "hash"))
             flashbots_add_order(p, item);
         else
             flashbots_add_tx(p, json_object_get(item, "tx"));
     }
     if (json_array_size(json_object_get(json_object_get(o, "validity"), "refund")) > 0)
-        threshold_json_fail(&p->json, "refund",
-                            "the lattice's own rule divides what a bundle pays");
+        web_reader_fail(&p->json, "refund", "the lattice's own rule divides what a bundle pays");
     p->request.first_block = flashbots_number(p, inclusion, "block");
     p->request.last_block = flashbots_number(p, inclusion, "maxBlock");
 }
@@ -112,10 +111,10 @@ static void flashbots_finish(struct parser *p, const json_t *o)
     mk_keccak256(r->hash.b, mk_buf_bytes(&p->hashes));
     mk_buf_done(&p->hashes);
     r->name = mk_hash(MK_ID_BYTES(&r->hash));
-    if (r->cancels || threshold_json_has(o, "replacementUuid"))
-        r->name = mk_id_of_text(threshold_json_text(&p->json, o, "replacementUuid"));
+    if (r->cancels || web_has(o, "replacementUuid"))
+        r->name = mk_id_of_text(web_read_text(&p->json, o, "replacementUuid"));
     if (!r->cancels && r->bundle.txs.n == 0)
-        threshold_json_fail(&p->json, "txs", "a bundle needs a transaction");
+        web_reader_fail(&p->json, "txs", "a bundle needs a transaction");
     if (r->last_block == 0)
         r->last_block = r->first_block;
 }
@@ -140,7 +139,7 @@ int searcher_request_parse(struct searcher_request *ret, const json_t *message, 
         return mk_fault(reterr, SEARCHER_RPC_NO_METHOD,
                         "the methods are eth_sendBundle, eth_cancelBundle and mev_sendBundle");
     flashbots_finish(&p, o);
-    if (threshold_json_close(&p.json, reterr) != 0)
+    if (web_reader_close(&p.json, reterr) != 0)
         return SEARCHER_RPC_PARAMS;
     *ret = p.request;
     return 0;

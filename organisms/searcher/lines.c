@@ -117,49 +117,48 @@ void searcher_policy_ask(struct searcher_policy *p, struct mk_buf *out,
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static mk_u128_d lines_amount(struct threshold_json *j, const json_t *value, const char *name)
+static mk_u128_d lines_amount(struct web_reader *j, const json_t *value, const char *name)
 {
     mk_u128_d amount = 0;
 
     if (json_is_integer(value) && json_integer_value(value) >= 0)
         return (mk_u128_d)json_integer_value(value);
     if (evm_json_get_decimal(&amount, value) != 0)
-        threshold_json_fail(j, name, "expected a whole number as decimal text");
+        web_reader_fail(j, name, "expected a whole number as decimal text");
     return amount;
 }
 
-mk_u128_d searcher_json_amount(struct threshold_json *j, const json_t *o, const char *key)
+mk_u128_d searcher_json_amount(struct web_reader *j, const json_t *o, const char *key)
 {
     return lines_amount(j, json_object_get(o, key), key);
 }
 
-static uint64_t lines_below(struct threshold_json *j, const json_t *value, const char *name,
+static uint64_t lines_below(struct web_reader *j, const json_t *value, const char *name,
                             uint64_t limit)
 {
     const mk_u128_d number = lines_amount(j, value, name);
 
     if (number >= limit)
-        threshold_json_fail(j, name, "the number is too large");
+        web_reader_fail(j, name, "the number is too large");
     return (uint64_t)number;
 }
 
 /** A list that may be left out. NULL if it is, or if it is bad. */
-static const json_t *lines_list(struct threshold_json *j, const char *key, size_t most)
+static const json_t *lines_list(struct web_reader *j, const char *key, size_t most)
 {
-    const json_t *list =
-        threshold_json_has(j->root, key) ? threshold_json_list(j, j->root, key) : NULL;
+    const json_t *list = web_has(j->root, key) ? web_read_list(j, j->root, key) : NULL;
 
     if (json_array_size(list) > most)
-        threshold_json_fail(j, key, "there are too many");
+        web_reader_fail(j, key, "there are too many");
     return j->failed ? NULL : list;
 }
 
-static void lines_read_datum(struct threshold_json *j, void *io, const struct mk_type *type,
+static void lines_read_datum(struct web_reader *j, void *io, const struct mk_type *type,
                              const char *key)
 {
     struct mk_buf text = {0};
 
-    if (j->failed || !threshold_json_has(j->root, key))
+    if (j->failed || !web_has(j->root, key))
         return;
     evm_json_put(&text, json_incref(json_object_get(j->root, key)));
     j->failed = coa_read_json(io, type, key, mk_arena_str(j->arena, searcher_line_of(&text)),
@@ -167,7 +166,7 @@ static void lines_read_datum(struct threshold_json *j, void *io, const struct mk
     mk_buf_done(&text);
 }
 
-static void lines_read_pools(struct threshold_json *j, struct searcher_view *v)
+static void lines_read_pools(struct web_reader *j, struct searcher_view *v)
 {
     const json_t *list = lines_list(j, "pools", SEARCHER_POOLS_MAX);
     struct searcher_pool *p = mk_arena_take(j->arena, json_array_size(list) * sizeof *p);
@@ -178,7 +177,7 @@ static void lines_read_pools(struct threshold_json *j, struct searcher_view *v)
         if (evm_json_get_exact(p->address, sizeof p->address, json_array_get(row, POOL_ADDRESS)) !=
                 0 ||
             evm_json_get_exact(p->token, sizeof p->token, json_array_get(row, POOL_TOKEN)) != 0)
-            threshold_json_fail(j, "pools", "expected [address, token, coin, amount, fee_bps]");
+            web_reader_fail(j, "pools", "expected [address, token, coin, amount, fee_bps]");
         p->coin = lines_amount(j, json_array_get(row, POOL_COIN), "coin");
         p->amount = lines_amount(j, json_array_get(row, POOL_AMOUNT), "amount");
         p->fee_bps =
@@ -186,7 +185,7 @@ static void lines_read_pools(struct threshold_json *j, struct searcher_view *v)
     }
 }
 
-static void lines_read_orders(struct threshold_json *j, struct searcher_view *v)
+static void lines_read_orders(struct web_reader *j, struct searcher_view *v)
 {
     const json_t *list = lines_list(j, "orders", LATTICE_LIST_MAX);
     struct searcher_order *o = mk_arena_take(j->arena, json_array_size(list) * sizeof *o);
@@ -197,18 +196,18 @@ static void lines_read_orders(struct threshold_json *j, struct searcher_view *v)
 
         if (evm_json_get_exact(o->hash, sizeof o->hash, json_array_get(row, 0)) != 0 ||
             !json_is_array(touched))
-            threshold_json_fail(j, "orders", "expected [hash, [pool numbers]]");
+            web_reader_fail(j, "orders", "expected [hash, [pool numbers]]");
         for (o->pools = pools; o->n_pools < json_array_size(touched); o->n_pools++)
             pools[o->n_pools] =
                 (uint16_t)lines_below(j, json_array_get(touched, o->n_pools), "orders", v->n_pools);
     }
 }
 
-static void lines_open(struct threshold_json *j, struct mk_str line, struct mk_arena *a)
+static void lines_open(struct web_reader *j, struct mk_str line, struct mk_arena *a)
 {
-    threshold_json_open(j, MK_BYTES(line.p, line.n), a);
+    web_reader_open(j, MK_BYTES(line.p, line.n), a);
     if (!json_is_object(j->root))
-        threshold_json_fail(j, "line", "expected one JSON object");
+        web_reader_fail(j, "line", "expected one JSON object");
 }
 
 int searcher_view_parse(struct searcher_view *ret, struct mk_str line, struct mk_arena *a,
@@ -216,7 +215,7 @@ int searcher_view_parse(struct searcher_view *ret, struct mk_str line, struct mk
 {
     struct searcher_view v = {
         .terms = {.gas = SEARCHER_DEFAULT_GAS, .share_bps = SEARCHER_DEFAULT_SHARE_BPS}};
-    struct threshold_json j;
+    struct web_reader j;
 
     lines_open(&j, line, a);
     v.slot = lines_below(&j, json_object_get(j.root, "slot"), "slot", INT64_MAX);
@@ -233,10 +232,10 @@ int searcher_view_parse(struct searcher_view *ret, struct mk_str line, struct mk
     lines_read_datum(&j, &v.reports, &searcher_reports_type, "reports");
     if (!j.failed)
         *ret = v;
-    return threshold_json_close(&j, reterr);
+    return web_reader_close(&j, reterr);
 }
 
-static void lines_read_calls(struct threshold_json *j, struct searcher_answer *io)
+static void lines_read_calls(struct web_reader *j, struct searcher_answer *io)
 {
     const json_t *list = lines_list(j, "calls", SEARCHER_CALLS_MAX);
 
@@ -244,15 +243,15 @@ static void lines_read_calls(struct threshold_json *j, struct searcher_answer *i
         const json_t *o = json_array_get(list, io->n_calls);
         struct searcher_call *c = &io->calls[io->n_calls];
 
-        threshold_json_fixed(j, c->to, sizeof c->to, o, "to");
-        c->data = threshold_json_hex(j, o, "data");
+        web_read_fixed(j, c->to, sizeof c->to, o, "to");
+        c->data = web_read_hex(j, o, "data");
         c->gas = (uint32_t)lines_below(j, json_object_get(o, "gas"), "gas", UINT32_MAX + 1ull);
     }
     if (io->n_calls > 0)
         io->pay = searcher_json_amount(j, j->root, "pay");
 }
 
-static void lines_read_quotes(struct threshold_json *j, struct searcher_answer *io)
+static void lines_read_quotes(struct web_reader *j, struct searcher_answer *io)
 {
     const json_t *list = lines_list(j, "quotes", SEARCHER_QUOTES_MAX);
 
@@ -260,12 +259,12 @@ static void lines_read_quotes(struct threshold_json *j, struct searcher_answer *
         const json_t *o = json_array_get(list, io->n_quotes);
         struct searcher_quote *q = &io->quotes[io->n_quotes];
 
-        threshold_json_fixed(j, &q->gives, sizeof q->gives, o, "gives");
-        threshold_json_fixed(j, &q->takes, sizeof q->takes, o, "takes");
+        web_read_fixed(j, &q->gives, sizeof q->gives, o, "gives");
+        web_read_fixed(j, &q->takes, sizeof q->takes, o, "takes");
         q->most = searcher_json_amount(j, o, "most");
         q->price = searcher_json_amount(j, o, "price");
         if (q->most == 0 || q->price == 0)
-            threshold_json_fail(j, "quotes", "most and price must be above 0");
+            web_reader_fail(j, "quotes", "most and price must be above 0");
     }
 }
 
@@ -273,15 +272,15 @@ int searcher_answer_parse(struct searcher_answer *ret, uint64_t slot, struct mk_
                           struct mk_arena *a, struct mk_fault *reterr)
 {
     struct searcher_answer answer = {0};
-    struct threshold_json j;
+    struct web_reader j;
     uint64_t named = slot;
 
     lines_open(&j, line, a);
     if (json_object_size(j.root) > 0)
-        named = threshold_json_number(&j, j.root, "slot");
+        named = web_read_number(&j, j.root, "slot");
     lines_read_calls(&j, &answer);
     lines_read_quotes(&j, &answer);
-    if (threshold_json_close(&j, reterr) != 0)
+    if (web_reader_close(&j, reterr) != 0)
         return MK_EMALFORMED;
     if (named != slot)
         return mk_fault(reterr, MK_ESTALE, "its answer is for slot %" PRIu64, named);

@@ -5,7 +5,7 @@
 #define ORGANISMS_SEARCHER_LINES_H
 
 #include "searcher/policy.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 #define SEARCHER_LINE_MAX (1u << 20)
 #define SEARCHER_DEFAULT_GAS 200000u
@@ -13,7 +13,7 @@
 
 struct mk_str searcher_line_of(const struct mk_buf *b);
 /** A member that is decimal text or a whole number. */
-mk_u128_d searcher_json_amount(struct threshold_json *j, const json_t *o, const char *key);
+mk_u128_d searcher_json_amount(struct web_reader *j, const json_t *o, const char *key);
 
 void searcher_view_put(struct mk_buf *out, const struct searcher_view *v);
 int searcher_view_parse(struct searcher_view *ret, struct mk_str line, struct mk_arena *a,

@@ -16,7 +16,7 @@ struct block {
     size_t n;
 };
 
-static struct swap swaps_read(struct threshold_json *j, const json_t *o,
+static struct swap swaps_read(struct web_reader *j, const json_t *o,
                               const struct evm_address *wrapped)
 {
     static const char *const before[] = {"reserve0", "reserve1"};
@@ -25,10 +25,10 @@ static struct swap swaps_read(struct threshold_json *j, const json_t *o,
     struct evm_address tokens[2] = {0};
     unsigned coin;
 
-    threshold_json_fixed(j, &s.tx, sizeof s.tx, o, "tx");
-    threshold_json_fixed(j, s.before.address, sizeof s.before.address, o, "pair");
-    threshold_json_fixed(j, &tokens[0], sizeof tokens[0], o, "token0");
-    threshold_json_fixed(j, &tokens[1], sizeof tokens[1], o, "token1");
+    web_read_fixed(j, &s.tx, sizeof s.tx, o, "tx");
+    web_read_fixed(j, s.before.address, sizeof s.before.address, o, "pair");
+    web_read_fixed(j, &tokens[0], sizeof tokens[0], o, "token0");
+    web_read_fixed(j, &tokens[1], sizeof tokens[1], o, "token1");
     coin = !evm_address_eq(&tokens[0], wrapped);
     s.counts = evm_address_eq(&tokens[coin], wrapped) &&
                !json_is_false(json_object_get(o, "k_holds_30bps"));
@@ -94,15 +94,15 @@ static void swaps_play(struct searcher_replay *r, struct searcher_hindsight *h,
     r->token(r, h);
 }
 
-void searcher_replay_block(struct searcher_replay *r, struct threshold_json *j)
+void searcher_replay_block(struct searcher_replay *r, struct web_reader *j)
 {
-    const json_t *list = threshold_json_list(j, j->root, "swaps");
-    struct block b = {threshold_json_number(j, j->root, "block"), .n = json_array_size(list)};
+    const json_t *list = web_read_list(j, j->root, "swaps");
+    struct block b = {web_read_number(j, j->root, "block"), .n = json_array_size(list)};
     const uint8_t *token = NULL;
     struct searcher_pool *pools;
 
     if (b.n > SEARCHER_POOLS_MAX) {
-        threshold_json_fail(j, "swaps", "a block has at most 1,024");
+        web_reader_fail(j, "swaps", "a block has at most 1,024");
         return;
     }
     pools = mk_arena_take(j->arena, b.n * sizeof *pools);

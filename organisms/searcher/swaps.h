@@ -4,7 +4,7 @@
 #define ORGANISMS_SEARCHER_SWAPS_H
 
 #include "searcher/policy.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 #define SEARCHER_MAINNET_WETH "0xc02aaa39b223fe8d0a0e5c4f27ead9083c756cc2"
 
@@ -26,6 +26,6 @@ struct searcher_replay {
     void (*token)(struct searcher_replay *r, const struct searcher_hindsight *h);
 };
 /** Replays j->root. If that is malformed, j fails and nothing is called. */
-void searcher_replay_block(struct searcher_replay *r, struct threshold_json *j);
+void searcher_replay_block(struct searcher_replay *r, struct web_reader *j);
 
 #endif /* ORGANISMS_SEARCHER_SWAPS_H */

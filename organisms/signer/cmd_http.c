@@ -1,6 +1,7 @@
 /* cmd_http.c - `coalition signer http`: Ethereum's remote signing API for validators' keys, and
  * drand's HTTP API for beacons. It is a requester like any other and holds no share. */
 #include "signer/commands.h"
+#include "web/http.h"
 
 #include <inttypes.h>
 #include <mosaik/http.h>
@@ -50,40 +51,11 @@ struct waiting {
     bool wants_json;
 };
 
-static void http_reply(struct mk_http_asked *a, unsigned status, const char *type,
-                       struct mk_bytes body, bool to_any_page)
+/* Any web page may read a beacon. */
+static void http_json(struct mk_http_asked *a, enum signer_type of, json_t *taken)
 {
-    const struct mk_http_field fields[] = {{MK_STR("Content-Type"), mk_str_of(type)},
-                                           {MK_STR("X-Content-Type-Options"), MK_STR("nosniff")},
-                                           {MK_STR("Access-Control-Allow-Origin"), MK_STR("*")}};
-
-    mk_http_answer(
-        a,
-        &(struct mk_http_message){
-            .status = status, .fields = fields, .n_fields = to_any_page ? 3 : 2, .body = body},
-        false);
-}
-
-static void http_text(struct mk_http_asked *a, unsigned status, const char *text)
-{
-    http_reply(a, status, "text/plain; charset=utf-8", MK_BYTES(text, strlen(text)), false);
-}
-
-static void http_json(struct mk_http_asked *a, enum signer_type of, struct mk_buf *taken)
-{
-    http_reply(a, 200, "application/json", mk_buf_bytes(taken), of == SIGNER_BEACON);
-    mk_buf_done(taken);
-}
-
-/* Takes a beginning off the path, if it has it. */
-static bool http_take(struct exchange *x, const char *prefix)
-{
-    size_t n = strlen(prefix);
-
-    if (x->path.n < n || memcmp(x->path.p, prefix, n) != 0)
-        return false;
-    x->path = (struct mk_str){x->path.p + n, x->path.n - n};
-    return true;
+    web_answer_json(a, 200, taken,
+                    of == SIGNER_BEACON ? WEB_FIELD("Access-Control-Allow-Origin", "*") : NULL);
 }
 
 /* --- waiting for the committee ---------------------------------------------------------------- */
@@ -99,22 +71,20 @@ static void http_forget(struct waiting *w)
 
 static void http_deliver(const struct waiting *w)
 {
-    char signature[2 * SIGNER_SIGNATURE_MAX + sizeof "0x"] = "0x", hex[MK_ID_HEX];
+    char signature[2 * SIGNER_SIGNATURE_MAX + sizeof "0x"] = "0x";
     enum signer_type type = signer_client_key(w->call.client)->type;
-    struct mk_buf json = {0};
     struct mk_id value;
 
     mk_hex(signature + 2, w->call.signature, w->call.signature_len);
     mk_sha256(value.b, MK_BYTES(w->call.signature, w->call.signature_len));
     if (type == SIGNER_BEACON)
-        mk_buf_printf(&json, "{\"round\":%" PRIu64 ",\"randomness\":\"%s\",\"signature\":\"%s\"}",
-                      signer_beacon_round(w->call.body), mk_id_hex(&value, hex), signature + 2);
+        http_json(w->asked, type,
+                  json_pack("{sI ss ss}", "round", (json_int_t)signer_beacon_round(w->call.body),
+                            "randomness", MK_HEX(&value), "signature", signature + 2));
     else if (w->wants_json)
-        mk_buf_printf(&json, "{\"signature\":\"%s\"}", signature);
-    if (json.n > 0)
-        http_json(w->asked, type, &json);
+        http_json(w->asked, type, json_pack("{ss}", "signature", signature));
     else
-        http_text(w->asked, 200, signature);
+        web_answer_text(w->asked, 200, signature);
 }
 
 static void http_ended(struct signer_call *call)
@@ -124,7 +94,7 @@ static void http_ended(struct signer_call *call)
     if (call->status == 0)
         http_deliver(w);
     else
-        http_text(w->asked, call->status == MK_EREFUSED ? 412 : 503, call->fault.text);
+        web_answer_text(w->asked, call->status == MK_EREFUSED ? 412 : 503, call->fault.text);
     http_forget(w);
 }
 
@@ -176,15 +146,12 @@ static const struct served *http_find(const struct server *s, enum signer_type t
 
 static void http_list(struct exchange *x, enum signer_type type, const char *prefix)
 {
-    struct mk_buf json = {0};
+    json_t *names = json_array();
 
-    mk_buf_put_u8(&json, '[');
     for (const struct served *s = x->server->signers; s < x->server->signers + x->server->n; s++)
         if (s->key->type == type)
-            mk_buf_printf(&json, "%s\"%s%s\"", json.n > 1 ? "," : "", prefix,
-                          threshold_hex(http_name(s), &x->arena));
-    mk_buf_put_u8(&json, ']');
-    http_json(x->asked, type, &json);
+            json_array_append_new(names, json_pack("s+", prefix, web_hex(http_name(s), &x->arena)));
+    http_json(x->asked, type, names);
 }
 
 /* --- Ethereum --------------------------------------------------------------------------------- */
@@ -198,16 +165,16 @@ static void http_sign(struct exchange *x)
     struct mk_buf body = {0};
     struct mk_fault fault;
 
-    threshold_unhex(&key, x->path, &x->arena);
+    web_unhex(&key, x->path, &x->arena);
     signer = http_find(x->server, SIGNER_ETH2, &key);
     if (!mk_str_is(x->message->method, "POST")) {
-        http_text(x->asked, 405, "use POST");
+        web_answer_text(x->asked, 405, "use POST");
     } else if (mk_http_value(x->message, "Origin").p != NULL) {
-        http_text(x->asked, 403, "requests from web pages are not signed");
+        web_answer_text(x->asked, 403, "requests from web pages are not signed");
     } else if (signer == NULL) {
-        http_text(x->asked, 404, "no such key");
+        web_answer_text(x->asked, 404, "no such key");
     } else if (signer_duty_parse(&duty, x->message->body, x->server->genesis_fork, &fault) != 0) {
-        http_text(x->asked, 400, fault.text);
+        web_answer_text(x->asked, 400, fault.text);
     } else {
         mk_encode(&body, &signer_duty_type, &duty);
         http_await(x, signer, body, 0);
@@ -236,17 +203,13 @@ static struct mk_id http_chain_hash(const struct signer_key *k)
 static void http_info(struct exchange *x, const struct served *beacon)
 {
     struct randomness_chain chain = signer_beacon_chain(beacon->key);
-    struct mk_buf json = {0};
-    char hex[MK_ID_HEX];
 
-    mk_buf_printf(&json, "{\"public_key\":\"%s\",\"period\":%" PRIu32 ",\"genesis_time\":%" PRIu64,
-                  threshold_hex(chain.public_key, &x->arena), chain.period, chain.genesis);
-    mk_buf_printf(&json, ",\"hash\":\"%s\"", mk_id_hex(&beacon->hash, hex));
-    mk_buf_printf(&json, ",\"groupHash\":\"%s\"", mk_id_hex(&beacon->key->stable_id, hex));
-    mk_buf_printf(&json, ",\"schemeID\":\"%s\",\"metadata\":{\"beaconID\":", chain.scheme.p);
-    mk_print_json_str(&json, mk_str_of(beacon->key->name));
-    mk_buf_put_str(&json, "}}");
-    http_json(x->asked, SIGNER_BEACON, &json);
+    http_json(x->asked, SIGNER_BEACON,
+              json_pack("{so sI sI ss ss ss s{ss}}", "public_key", web_json_hex(chain.public_key),
+                        "period", (json_int_t)chain.period, "genesis_time",
+                        (json_int_t)chain.genesis, "hash", MK_HEX(&beacon->hash), "groupHash",
+                        MK_HEX(&beacon->key->stable_id), "schemeID", chain.scheme.p, "metadata",
+                        "beaconID", beacon->key->name));
 }
 
 static void http_round(struct exchange *x, const struct served *beacon)
@@ -255,15 +218,15 @@ static void http_round(struct exchange *x, const struct served *beacon)
     uint64_t round = 0, now = mk_wall_ms(x->server->loop), ready_ms;
     struct mk_buf body = {0};
 
-    if (!mk_str_is(x->path, "latest") && threshold_decimal(&round, x->path) != 0) {
-        http_text(x->asked, 400, "a round is a number, or latest");
+    if (!mk_str_is(x->path, "latest") && mk_str_u64(&round, x->path, UINT64_MAX) != 0) {
+        web_answer_text(x->asked, 400, "a round is a number, or latest");
         return;
     }
     if (round == 0)
         round = randomness_drand_round_at(&chain, now);
     ready_ms = randomness_drand_time_ms(&chain, round) + HTTP_ROUND_MS;
     if (ready_ms > now + HTTP_SKEW_MS) {
-        http_text(x->asked, 404, "that round is still to come");
+        web_answer_text(x->asked, 404, "that round is still to come");
         return;
     }
     signer_beacon_body(mk_buf_grow(&body, sizeof round), round);
@@ -282,10 +245,10 @@ static void http_drand(struct exchange *x)
         x->path = (struct mk_str){x->path.p + MK_ID_HEX, x->path.n - MK_ID_HEX};
     if (beacon != NULL && mk_str_is(x->path, "/info"))
         http_info(x, beacon);
-    else if (beacon != NULL && http_take(x, "/public/"))
+    else if (beacon != NULL && mk_str_skip(&x->path, "/public/"))
         http_round(x, beacon);
     else
-        http_text(x->asked, 404, "not found");
+        web_answer_text(x->asked, 404, "not found");
 }
 
 /* --- the server ------------------------------------------------------------------------------- */
@@ -296,12 +259,12 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
     struct exchange x = {mk_container_of(http, struct server, http), a, m};
 
     x.path = mk_http_path(m, &x.arena);
-    if (http_take(&x, "/api/v1/eth2/sign/"))
+    if (mk_str_skip(&x.path, "/api/v1/eth2/sign/"))
         http_sign(&x);
     else if (!mk_str_is(m->method, "GET") && !mk_str_is(m->method, "HEAD"))
-        http_text(a, 405, "use GET");
+        web_answer_text(a, 405, "use GET");
     else if (mk_str_is(x.path, "/upcheck"))
-        http_text(a, 200, "OK");
+        web_answer_text(a, 200, "OK");
     else if (mk_str_is(x.path, "/api/v1/eth2/publicKeys"))
         http_list(&x, SIGNER_ETH2, "0x");
     else if (mk_str_is(x.path, "/chains"))
@@ -340,18 +303,12 @@ static int http_configure(struct coa_tool *t, struct server *s)
     int status = signer_read_call_options(t, &s->floor, &s->deadline_ms);
 
     if (status == 0 && fork != NULL &&
-        (threshold_unhex(&version, mk_str_of(fork), &t->arena) != 0 ||
+        (web_unhex(&version, mk_str_of(fork), &t->arena) != 0 ||
          mk_decode(&s->genesis_fork, &signer_b4_type, version, NULL, NULL) != 0))
         return coa_tool_misuse(t, "--genesis-fork takes 8 hex digits");
     for (unsigned i = 0; status == 0 && (path = coa_tool_word(t, "ORGANISM", i)) != NULL; i++)
         status = http_add(t, s, path);
     return status;
-}
-
-static void http_stop(void *loop, int signo)
-{
-    (void)signo;
-    mk_loop_stop(loop);
 }
 
 int signer_cmd_http(struct coa_tool *t)
@@ -368,7 +325,7 @@ int signer_cmd_http(struct coa_tool *t)
             t, mk_http_listen(s.loop, &s.http, address != NULL ? address : HTTP_LISTEN, &fault),
             &fault);
     if (status == 0) {
-        mk_loop_on_signal(s.loop, http_stop, s.loop);
+        web_stop_on_signal(s.loop);
         coa_tool_print(t, t->json ? "{\"port\":%u}" : "listening on port %u; Ctrl-C stops it",
                        mk_http_port(&s.http));
         mk_loop_run(s.loop);

@@ -32,7 +32,7 @@ static int keys_write(const struct signer_session *s)
 {
     char value[2 * MK_POINT_LEN_MAX + sizeof "\"\""];
 
-    snprintf(value, sizeof value, "\"%s\"", threshold_hex(s->key.content.key, &s->tool->arena));
+    snprintf(value, sizeof value, "\"%s\"", web_hex(s->key.content.key, &s->tool->arena));
     return signer_session_edit(s, s->path, (const char *const[][2]){{"key", value}}, 1);
 }
 

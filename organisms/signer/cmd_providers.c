@@ -120,8 +120,8 @@ static const char *providers_find_terms(struct coa_tool *t, struct signer_terms 
             rv = coa_read_tree(&settings, &signer_service.settings, c->settings_table, &t->arena,
                                NULL);
         else if (c->settings.p != NULL && coa_tool_read(t, path, false, &text) == 0)
-            rv = coa_read(&settings, &signer_service.settings, path, threshold_trim(text),
-                          &t->arena, NULL);
+            rv = coa_read(&settings, &signer_service.settings, path, web_trim(text), &t->arena,
+                          NULL);
         if (rv == 0 && settings.card.some) {
             *ret = settings.card.v;
             return path;

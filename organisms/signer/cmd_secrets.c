@@ -48,8 +48,7 @@ static int secrets_open_raw(struct coa_tool *t, uint8_t ret[32], const char *pat
         return status;
     if (mk_key_parse(&key, text, NULL) == 0)
         raw = MK_BYTES(key.secret, THRESHOLD_SCALAR_LEN);
-    else if (threshold_unhex(&raw, threshold_trim(text), &t->arena) != 0 ||
-             raw.n != THRESHOLD_SCALAR_LEN)
+    else if (web_unhex(&raw, web_trim(text), &t->arena) != 0 || raw.n != THRESHOLD_SCALAR_LEN)
         return coa_tool_error(
             t, MK_EMALFORMED,
             "%s: expected 64 hex digits or a key file; a keystore needs --password-file", path);

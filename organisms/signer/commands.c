@@ -8,7 +8,7 @@
 
 static int command_hex(struct coa_tool *t, struct mk_bytes *ret, const char *option)
 {
-    if (threshold_unhex(ret, mk_str_of(coa_tool_word(t, option, 0)), &t->arena) != 0)
+    if (web_unhex(ret, mk_str_of(coa_tool_word(t, option, 0)), &t->arena) != 0)
         return coa_tool_misuse(t, "%s takes an even number of hex digits", option);
     return 0;
 }
@@ -29,7 +29,7 @@ int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io
     uint64_t seconds;
 
     if (deadline != NULL) {
-        if (threshold_decimal(&seconds, mk_str_of(deadline)) != 0 || seconds == 0 ||
+        if (mk_str_u64(&seconds, mk_str_of(deadline), UINT64_MAX) != 0 || seconds == 0 ||
             seconds > SIGNER_DEADLINE_MS_MAX / 1000)
             return coa_tool_misuse(t, "--deadline takes 1 to 600 seconds");
         *io_deadline_ms = (uint32_t)seconds * 1000;
@@ -58,10 +58,10 @@ static void command_say_signature(struct coa_tool *t, const struct signer_call *
     if (t->json)
         coa_tool_say(t, &signer_signed_facts_type, &facts);
     else if (of_fleet)
-        coa_tool_print(t, "%s=%s", threshold_hex(facts.key, &t->arena),
-                       threshold_hex(facts.signature, &t->arena));
+        coa_tool_print(t, "%s=%s", web_hex(facts.key, &t->arena),
+                       web_hex(facts.signature, &t->arena));
     else
-        coa_tool_print(t, "%s", threshold_hex(facts.signature, &t->arena));
+        coa_tool_print(t, "%s", web_hex(facts.signature, &t->arena));
 }
 
 static int command_ask(struct coa_tool *t, struct signer_call *calls, unsigned n)

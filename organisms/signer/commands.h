@@ -4,7 +4,7 @@
 
 #include "signer/client.h"
 #include "signer/wire.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 /* --- session.c -------------------------------------------------------------------------------- */
 

@@ -1,7 +1,7 @@
 /* eth2_request.c - the bodies of Ethereum's remote signing API, with the sizes of the mainnet
  * preset. */
 #include "signer/eth2.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 #include <string.h>
 #include <strings.h>
@@ -15,7 +15,7 @@
 #define REQUEST_ADDRESS_LEN 20u
 
 struct request {
-    struct threshold_json json;
+    struct web_reader json;
     struct signer_duty duty;
     uint64_t epoch; /* chooses the fork's version */
 };
@@ -24,14 +24,14 @@ struct request {
 
 static struct mk_id request_number(struct request *r, const json_t *o, const char *key)
 {
-    return signer_ssz_number(threshold_json_number(&r->json, o, key));
+    return signer_ssz_number(web_read_number(&r->json, o, key));
 }
 
 static struct mk_id request_bytes(struct request *r, const json_t *o, const char *key, size_t n)
 {
     uint8_t bytes[REQUEST_SIGNATURE_LEN];
 
-    threshold_json_fixed(&r->json, bytes, n, o, key);
+    web_read_fixed(&r->json, bytes, n, o, key);
     return signer_ssz_merkleize(MK_BYTES(bytes, n), 0);
 }
 
@@ -43,14 +43,14 @@ static struct mk_id request_root(struct request *r, const json_t *o, const char 
 /* The highest set bit marks the end of a bit list. */
 static struct mk_id request_bits(struct request *r, const json_t *o, const char *key, size_t limit)
 {
-    struct mk_bytes given = threshold_json_hex(&r->json, o, key);
+    struct mk_bytes given = web_read_hex(&r->json, o, key);
     size_t length = SIZE_MAX;
     uint8_t *bits;
 
     for (unsigned bit = 0; given.n > 0 && given.p[given.n - 1] >> bit != 0; bit++)
         length = 8 * (given.n - 1) + bit;
     if (length > limit) {
-        threshold_json_fail(&r->json, key, "it is no SSZ bit list within this fork's limit");
+        web_reader_fail(&r->json, key, "it is no SSZ bit list within this fork's limit");
         return MK_ZERO_ID;
     }
     bits = mk_arena_copy(r->json.arena, given.p, given.n);
@@ -63,13 +63,13 @@ static struct mk_id request_bits(struct request *r, const json_t *o, const char 
 /* These two also note the epoch. */
 static struct mk_id request_slot(struct request *r, const json_t *o)
 {
-    r->epoch = threshold_json_number(&r->json, o, "slot") / REQUEST_SLOTS_PER_EPOCH;
+    r->epoch = web_read_number(&r->json, o, "slot") / REQUEST_SLOTS_PER_EPOCH;
     return request_number(r, o, "slot");
 }
 
 static struct mk_id request_epoch(struct request *r, const json_t *o)
 {
-    r->epoch = threshold_json_number(&r->json, o, "epoch");
+    r->epoch = web_read_number(&r->json, o, "epoch");
     return signer_ssz_number(r->epoch);
 }
 
@@ -77,39 +77,35 @@ static struct mk_id request_epoch(struct request *r, const json_t *o)
 
 static struct signer_block request_block(struct request *r, const json_t *o)
 {
-    const json_t *header = threshold_json_object(&r->json, o, "block_header");
+    const json_t *header = web_read_object(&r->json, o, "block_header");
 
     request_slot(r, header);
-    return (struct signer_block){threshold_json_number(&r->json, header, "slot"),
-                                 threshold_json_number(&r->json, header, "proposer_index"),
-                                 request_root(r, header, "parent_root"),
-                                 request_root(r, header, "state_root"),
-                                 request_root(r, header, "body_root")};
+    return (struct signer_block){
+        web_read_number(&r->json, header, "slot"),
+        web_read_number(&r->json, header, "proposer_index"), request_root(r, header, "parent_root"),
+        request_root(r, header, "state_root"), request_root(r, header, "body_root")};
 }
 
 static struct signer_vote request_vote(struct request *r, const json_t *o)
 {
-    const json_t *source = threshold_json_object(&r->json, o, "source");
-    const json_t *target = threshold_json_object(&r->json, o, "target");
+    const json_t *source = web_read_object(&r->json, o, "source");
+    const json_t *target = web_read_object(&r->json, o, "target");
 
     request_epoch(r, target);
-    return (struct signer_vote){threshold_json_number(&r->json, o, "slot"),
-                                threshold_json_number(&r->json, o, "index"),
-                                request_root(r, o, "beacon_block_root"),
-                                threshold_json_number(&r->json, source, "epoch"),
-                                request_root(r, source, "root"),
-                                r->epoch,
-                                request_root(r, target, "root")};
+    return (struct signer_vote){
+        web_read_number(&r->json, o, "slot"),    web_read_number(&r->json, o, "index"),
+        request_root(r, o, "beacon_block_root"), web_read_number(&r->json, source, "epoch"),
+        request_root(r, source, "root"),         r->epoch,
+        request_root(r, target, "root")};
 }
 
 /* Clients send Electra's form under both types, so its extra field tells it apart. */
 static struct mk_id request_aggregate(struct request *r, const json_t *o)
 {
-    const json_t *proof =
-        threshold_json_has(o, "data") ? threshold_json_object(&r->json, o, "data") : o;
-    const json_t *a = threshold_json_object(&r->json, proof, "aggregate");
-    const json_t *data = threshold_json_object(&r->json, a, "data");
-    bool electra = threshold_json_has(a, "committee_bits");
+    const json_t *proof = web_has(o, "data") ? web_read_object(&r->json, o, "data") : o;
+    const json_t *a = web_read_object(&r->json, proof, "aggregate");
+    const json_t *data = web_read_object(&r->json, a, "data");
+    bool electra = web_has(a, "committee_bits");
     struct signer_vote vote = request_vote(r, data);
     struct mk_id aggregate = SIGNER_SSZ_CONTAINER(
         request_bits(r, a, "aggregation_bits",
@@ -141,15 +137,15 @@ static struct mk_id request_sync_selection(struct request *r, const json_t *o)
 /* The minimal preset has a shorter vector of bits, with the same root. */
 static struct mk_id request_contribution(struct request *r, const json_t *o)
 {
-    const json_t *c = threshold_json_object(&r->json, o, "contribution");
-    struct mk_bytes bits = threshold_json_hex(&r->json, c, "aggregation_bits");
+    const json_t *c = web_read_object(&r->json, o, "contribution");
+    struct mk_bytes bits = web_read_hex(&r->json, c, "aggregation_bits");
     struct mk_id contribution = SIGNER_SSZ_CONTAINER(
         request_slot(r, c), request_root(r, c, "beacon_block_root"),
         request_number(r, c, "subcommittee_index"), signer_ssz_merkleize(bits, 0),
         request_bytes(r, c, "signature", REQUEST_SIGNATURE_LEN));
 
     if (bits.n > REQUEST_SYNC_BITS_LEN)
-        threshold_json_fail(&r->json, "aggregation_bits", "it has at most 16 bytes");
+        web_reader_fail(&r->json, "aggregation_bits", "it has at most 16 bytes");
     return SIGNER_SSZ_CONTAINER(request_number(r, o, "aggregator_index"), contribution,
                                 request_bytes(r, o, "selection_proof", REQUEST_SIGNATURE_LEN));
 }
@@ -164,8 +160,7 @@ static struct mk_id request_registration(struct request *r, const json_t *o)
 
 static struct mk_id request_deposit(struct request *r, const json_t *o)
 {
-    threshold_json_fixed(&r->json, &r->duty.version, sizeof r->duty.version, o,
-                         "genesis_fork_version");
+    web_read_fixed(&r->json, &r->duty.version, sizeof r->duty.version, o, "genesis_fork_version");
     return SIGNER_SSZ_CONTAINER(request_bytes(r, o, "pubkey", SIGNER_ETH2_KEY_LEN),
                                 request_root(r, o, "withdrawal_credentials"),
                                 request_number(r, o, "amount"));
@@ -198,20 +193,20 @@ static const struct request_type {
 
 static void request_fork(struct request *r)
 {
-    const json_t *info = threshold_json_object(&r->json, r->json.root, "fork_info");
-    const json_t *fork = threshold_json_object(&r->json, info, "fork");
-    const char *version = r->epoch < threshold_json_number(&r->json, fork, "epoch")
-                              ? threshold_json_either(fork, "previousVersion", "previous_version")
-                              : threshold_json_either(fork, "currentVersion", "current_version");
+    const json_t *info = web_read_object(&r->json, r->json.root, "fork_info");
+    const json_t *fork = web_read_object(&r->json, info, "fork");
+    const char *version = r->epoch < web_read_number(&r->json, fork, "epoch")
+                              ? web_reader_either(fork, "previousVersion", "previous_version")
+                              : web_reader_either(fork, "currentVersion", "current_version");
 
-    threshold_json_fixed(&r->json, &r->duty.version, sizeof r->duty.version, fork, version);
+    web_read_fixed(&r->json, &r->duty.version, sizeof r->duty.version, fork, version);
     r->duty.chain = request_root(r, info, "genesis_validators_root");
 }
 
 static void request_read(struct request *r, const struct request_type *type)
 {
-    const json_t *o = threshold_json_object(&r->json, r->json.root, type->field);
-    const char *stated_key = threshold_json_either(r->json.root, "signingRoot", "signing_root");
+    const json_t *o = web_read_object(&r->json, r->json.root, type->field);
+    const char *stated_key = web_reader_either(r->json.root, "signingRoot", "signing_root");
     struct mk_id stated, computed;
 
     if (type->domain == SIGNER_DOMAIN_BLOCK)
@@ -223,15 +218,15 @@ static void request_read(struct request *r, const struct request_type *type)
             signer_object_Other, .u.other = {signer_domain_bytes(type->domain), type->root(r, o)}};
     if (type->domain != SIGNER_DOMAIN_DEPOSIT && type->domain != SIGNER_DOMAIN_BUILDER)
         request_fork(r);
-    if (!threshold_json_has(r->json.root, stated_key))
+    if (!web_has(r->json.root, stated_key))
         return;
     stated = request_root(r, r->json.root, stated_key);
     computed = signer_duty_root(&r->duty);
     if (!mk_id_eq(&stated, &computed))
-        threshold_json_fail(&r->json, stated_key,
-                            type->domain == SIGNER_DOMAIN_BUILDER
-                                ? "it is not this object's; is --genesis-fork right?"
-                                : "it is not this object's");
+        web_reader_fail(&r->json, stated_key,
+                        type->domain == SIGNER_DOMAIN_BUILDER
+                            ? "it is not this object's; is --genesis-fork right?"
+                            : "it is not this object's");
 }
 
 int signer_duty_parse(struct signer_duty *ret, struct mk_bytes json, struct signer_b4 genesis_fork,
@@ -242,15 +237,15 @@ int signer_duty_parse(struct signer_duty *ret, struct mk_bytes json, struct sign
     struct mk_arena arena = {0};
     struct mk_str name;
 
-    threshold_json_open(&r.json, json, &arena);
-    name = threshold_json_text(&r.json, r.json.root, "type");
+    web_reader_open(&r.json, json, &arena);
+    name = web_read_text(&r.json, r.json.root, "type");
     while (type->name != NULL && strcasecmp(type->name, name.p) != 0)
         type++;
     if (type->name != NULL)
         request_read(&r, type);
     else
-        threshold_json_fail(&r.json, "type", "it is no duty of Bellatrix or a later fork");
+        web_reader_fail(&r.json, "type", "it is no duty of Bellatrix or a later fork");
     *ret = r.duty;
     mk_arena_done(&arena);
-    return threshold_json_close(&r.json, reterr);
+    return web_reader_close(&r.json, reterr);
 }

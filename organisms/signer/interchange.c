@@ -1,23 +1,23 @@
 /* interchange.c - Ethereum's slashing protection files (EIP-3076). */
 #include "signer/eth2.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 #include "threshold/threshold.h"
 
 #include <inttypes.h>
 
 #define INTERCHANGE_VERSION 5u
 
-static struct signer_opt_u64 interchange_number(struct threshold_json *j, const json_t *o,
+static struct signer_opt_u64 interchange_number(struct web_reader *j, const json_t *o,
                                                 const char *key)
 {
-    return (struct signer_opt_u64){true, threshold_json_number(j, o, key)};
+    return (struct signer_opt_u64){true, web_read_number(j, o, key)};
 }
 
-static void interchange_read_history(struct threshold_json *j, struct signer_guard *io,
+static void interchange_read_history(struct web_reader *j, struct signer_guard *io,
                                      const json_t *entry)
 {
-    const json_t *blocks = threshold_json_list(j, entry, "signed_blocks");
-    const json_t *votes = threshold_json_list(j, entry, "signed_attestations");
+    const json_t *blocks = web_read_list(j, entry, "signed_blocks");
+    const json_t *votes = web_read_list(j, entry, "signed_attestations");
 
     for (size_t i = 0; i < json_array_size(blocks); i++)
         signer_guard_raise(io, &(struct signer_maxima){.slot = interchange_number(
@@ -38,24 +38,24 @@ int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
     struct signer_guard guard = {0};
     struct mk_arena arena = {0};
     const json_t *metadata, *data;
-    struct threshold_json j;
+    struct web_reader j;
     struct mk_id stated;
     bool listed = false;
 
-    threshold_json_open(&j, json, &arena);
-    metadata = threshold_json_object(&j, j.root, "metadata");
-    if (threshold_json_number(&j, metadata, "interchange_format_version") != INTERCHANGE_VERSION)
-        threshold_json_fail(&j, "interchange_format_version", "it must be 5");
-    threshold_json_fixed(&j, &stated, sizeof stated, metadata, "genesis_validators_root");
-    data = threshold_json_list(&j, j.root, "data");
+    web_reader_open(&j, json, &arena);
+    metadata = web_read_object(&j, j.root, "metadata");
+    if (web_read_number(&j, metadata, "interchange_format_version") != INTERCHANGE_VERSION)
+        web_reader_fail(&j, "interchange_format_version", "it must be 5");
+    web_read_fixed(&j, &stated, sizeof stated, metadata, "genesis_validators_root");
+    data = web_read_list(&j, j.root, "data");
     for (size_t i = 0; i < json_array_size(data); i++) {
-        if (!mk_bytes_eq(key, threshold_json_hex(&j, json_array_get(data, i), "pubkey")))
+        if (!mk_bytes_eq(key, web_read_hex(&j, json_array_get(data, i), "pubkey")))
             continue;
         interchange_read_history(&j, &guard, json_array_get(data, i));
         listed = true;
     }
     mk_arena_done(&arena);
-    if (threshold_json_close(&j, reterr) != 0)
+    if (web_reader_close(&j, reterr) != 0)
         return MK_EMALFORMED;
     if (!mk_id_eq(&stated, chain))
         return mk_fault(reterr, MK_EREFUSED,
@@ -76,9 +76,8 @@ void signer_interchange_print(struct mk_buf *out, const struct signer_maxima *m,
     mk_buf_printf(out,
                   "{\"metadata\":{\"interchange_format_version\":\"%u\",\"genesis_validators_"
                   "root\":\"0x%s\"},",
-                  INTERCHANGE_VERSION, threshold_hex(MK_ID_BYTES(chain), &arena));
-    mk_buf_printf(out, "\"data\":[{\"pubkey\":\"0x%s\",\"signed_blocks\":[",
-                  threshold_hex(key, &arena));
+                  INTERCHANGE_VERSION, web_hex(MK_ID_BYTES(chain), &arena));
+    mk_buf_printf(out, "\"data\":[{\"pubkey\":\"0x%s\",\"signed_blocks\":[", web_hex(key, &arena));
     if (m->slot.some)
         mk_buf_printf(out, "{\"slot\":\"%" PRIu64 "\"}", m->slot.v);
     mk_buf_put_str(out, "],\"signed_attestations\":[");

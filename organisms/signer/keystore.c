@@ -1,6 +1,6 @@
 /* keystore.c - Ethereum's encrypted keystores (EIP-2335). */
 #include "signer/eth2.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 #include "threshold/threshold.h"
 
 #include <string.h>
@@ -9,27 +9,25 @@
 #define KEYSTORE_VERSION 4u
 #define KEYSTORE_AES_KEY_LEN 16u
 
-static bool keystore_says(struct threshold_json *j, const json_t *o, const char *key,
-                          const char *value)
+static bool keystore_says(struct web_reader *j, const json_t *o, const char *key, const char *value)
 {
-    return mk_str_is(threshold_json_text(j, o, key), value);
+    return mk_str_is(web_read_text(j, o, key), value);
 }
 
-static void keystore_read_kdf(struct threshold_json *j, struct signer_keystore *ret,
-                              const json_t *kdf)
+static void keystore_read_kdf(struct web_reader *j, struct signer_keystore *ret, const json_t *kdf)
 {
-    const json_t *params = threshold_json_object(j, kdf, "params");
+    const json_t *params = web_read_object(j, kdf, "params");
 
-    ret->salt = threshold_json_hex(j, params, "salt");
+    ret->salt = web_read_hex(j, params, "salt");
     if (keystore_says(j, kdf, "function", "scrypt")) {
-        ret->n = threshold_json_number(j, params, "n");
-        ret->r = threshold_json_number(j, params, "r");
-        ret->p = threshold_json_number(j, params, "p");
+        ret->n = web_read_number(j, params, "n");
+        ret->r = web_read_number(j, params, "r");
+        ret->p = web_read_number(j, params, "p");
     } else if (keystore_says(j, kdf, "function", "pbkdf2") &&
                keystore_says(j, params, "prf", "hmac-sha256")) {
-        ret->rounds = threshold_json_number(j, params, "c");
+        ret->rounds = web_read_number(j, params, "c");
     } else {
-        threshold_json_fail(j, "kdf", "it must be scrypt, or pbkdf2 with hmac-sha256");
+        web_reader_fail(j, "kdf", "it must be scrypt, or pbkdf2 with hmac-sha256");
     }
 }
 
@@ -37,27 +35,25 @@ int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json, str
                           struct mk_fault *reterr)
 {
     const json_t *crypto, *checksum, *cipher;
-    struct threshold_json j;
+    struct web_reader j;
 
     *ret = (struct signer_keystore){0};
-    threshold_json_open(&j, json, a);
-    if (threshold_json_number(&j, j.root, "version") != KEYSTORE_VERSION)
-        threshold_json_fail(&j, "version", "it must be 4, a keystore of EIP-2335");
-    if (threshold_json_has(j.root, "pubkey"))
-        ret->key = threshold_json_hex(&j, j.root, "pubkey");
-    crypto = threshold_json_object(&j, j.root, "crypto");
-    keystore_read_kdf(&j, ret, threshold_json_object(&j, crypto, "kdf"));
-    checksum = threshold_json_object(&j, crypto, "checksum");
-    cipher = threshold_json_object(&j, crypto, "cipher");
+    web_reader_open(&j, json, a);
+    if (web_read_number(&j, j.root, "version") != KEYSTORE_VERSION)
+        web_reader_fail(&j, "version", "it must be 4, a keystore of EIP-2335");
+    if (web_has(j.root, "pubkey"))
+        ret->key = web_read_hex(&j, j.root, "pubkey");
+    crypto = web_read_object(&j, j.root, "crypto");
+    keystore_read_kdf(&j, ret, web_read_object(&j, crypto, "kdf"));
+    checksum = web_read_object(&j, crypto, "checksum");
+    cipher = web_read_object(&j, crypto, "cipher");
     if (!keystore_says(&j, checksum, "function", "sha256") ||
         !keystore_says(&j, cipher, "function", "aes-128-ctr"))
-        threshold_json_fail(&j, "function",
-                            "the checksum must be sha256 and the cipher aes-128-ctr");
-    threshold_json_fixed(&j, ret->checksum, sizeof ret->checksum, checksum, "message");
-    threshold_json_fixed(&j, ret->encrypted, sizeof ret->encrypted, cipher, "message");
-    threshold_json_fixed(&j, ret->iv, sizeof ret->iv, threshold_json_object(&j, cipher, "params"),
-                         "iv");
-    return threshold_json_close(&j, reterr);
+        web_reader_fail(&j, "function", "the checksum must be sha256 and the cipher aes-128-ctr");
+    web_read_fixed(&j, ret->checksum, sizeof ret->checksum, checksum, "message");
+    web_read_fixed(&j, ret->encrypted, sizeof ret->encrypted, cipher, "message");
+    web_read_fixed(&j, ret->iv, sizeof ret->iv, web_read_object(&j, cipher, "params"), "iv");
+    return web_reader_close(&j, reterr);
 }
 
 /* Appends the password as the standard hashes it: in NFKD form, without control characters. */
@@ -100,7 +96,7 @@ static const char *keystore_hint(struct mk_bytes password)
 {
     if (password.n == 0)
         return "; it is empty";
-    return threshold_trim(password).n < password.n ? "; the blanks at its ends are part of it" : "";
+    return web_trim(password).n < password.n ? "; the blanks at its ends are part of it" : "";
 }
 
 int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password,

@@ -1,6 +1,6 @@
 /* report.c - a member's status and metrics. */
 #include "signer/driver.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <inttypes.h>
 
@@ -54,7 +54,7 @@ static void report_legacy(const struct signer_driver *d, struct mk_buf *json)
     signer_guard_raise(&guard, &d->m->state.guard.highest);
     mk_encode(&legacy, &signer_legacy_type,
               &(struct signer_legacy){{kept->deployment, kept->record}, guard.highest});
-    mk_buf_printf(json, ",\"legacy\":\"%s\"", threshold_hex(mk_buf_bytes(&legacy), &arena));
+    mk_buf_printf(json, ",\"legacy\":\"%s\"", web_hex(mk_buf_bytes(&legacy), &arena));
     mk_buf_done(&legacy);
     mk_arena_done(&arena);
 }

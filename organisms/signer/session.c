@@ -158,7 +158,7 @@ static bool session_edit_lines(struct mk_buf *out, struct mk_bytes text,
     while (text.n > 0) {
         const uint8_t *end = memchr(text.p, '\n', text.n);
         struct mk_bytes line = {text.p, end != NULL ? (size_t)(end - text.p) + 1 : text.n};
-        struct mk_str bare = threshold_trim(line);
+        struct mk_str bare = web_trim(line);
         bool header = bare.n > 0 && bare.p[0] == '[', replaced = false;
 
         inside = header ? session_begins(bare, "[content]", " \t#") : inside;
@@ -369,24 +369,24 @@ static void session_count_hold(struct signer_census *io, const json_t *epoch)
 static void session_count(const struct signer_session *s, struct signer_census *io,
                           const struct mk_status_answer *member)
 {
-    struct threshold_json j;
+    struct web_reader j;
     const json_t *components;
 
-    threshold_json_open(&j, mk_buf_bytes(&member->json), &s->tool->arena);
-    components = threshold_json_list(&j, j.root, "components");
+    web_reader_open(&j, mk_buf_bytes(&member->json), &s->tool->arena);
+    components = web_read_list(&j, j.root, "components");
     for (size_t i = 0; i < json_array_size(components); i++) {
         const json_t *c = json_array_get(components, i);
 
-        if (!mk_bytes_eq(threshold_json_hex(&j, c, "deployment"), MK_ID_BYTES(&s->key.deployment)))
+        if (!mk_bytes_eq(web_read_hex(&j, c, "deployment"), MK_ID_BYTES(&s->key.deployment)))
             continue;
         io->running++;
         session_count_hold(io, json_object_get(json_object_get(c, "driver"), "held_at_epoch"));
-        io->retired += threshold_json_has(c, "retired");
+        io->retired += web_has(c, "retired");
         io->address = mk_arena_str(&s->tool->arena, member->address);
-        session_count_legacy(s, io, threshold_json_hex(&j, json_object_get(c, "driver"), "legacy"));
+        session_count_legacy(s, io, web_read_hex(&j, json_object_get(c, "driver"), "legacy"));
         break;
     }
-    threshold_json_close(&j, NULL);
+    web_reader_close(&j, NULL);
 }
 
 struct signer_census signer_session_census(struct signer_session *s)

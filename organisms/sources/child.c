@@ -37,12 +37,11 @@ static bool child_state(struct sources_child *c, const json_t *o)
     uint8_t state = 0;
     uint64_t source;
 
-    while (state <= SOURCES_FRESH && !sources_json_is(o, "state", sources_state_names[state]))
+    while (state <= SOURCES_FRESH && !web_is(o, "state", sources_state_names[state]))
         state++;
-    if (state > SOURCES_FRESH || !sources_json_u64(&source, json_object_get(o, "source")) ||
-        source >= c->n_sources)
+    if (state > SOURCES_FRESH || !web_get_u64(&source, o, "source") || source >= c->n_sources)
         return false;
-    sources_child_note_state(c, source, state, sources_json_text(o, "why").p);
+    sources_child_note_state(c, source, state, web_get_text(o, "why"));
     return true;
 }
 
@@ -56,7 +55,7 @@ static void child_line(struct sources_child *c, struct mk_str text, int status)
         c->counts = json_incref(json_object_get(o, "counts"));
     } else if (json_object_get(o, "warning") != NULL) {
         if (child_may_log(c))
-            mk_host_log(c->host, "%s", sources_json_text(o, "warning").p);
+            mk_host_log(c->host, "%s", web_get_text(o, "warning"));
     } else if (good) {
         good = json_object_get(o, "state") != NULL ? child_state(c, o) : c->line(c, o, text);
     }
@@ -196,7 +195,7 @@ uint64_t sources_child_count(const struct sources_child *c, const char *key)
 {
     uint64_t n;
 
-    return sources_json_u64(&n, json_object_get(c->counts, key)) ? n : 0;
+    return web_get_u64(&n, c->counts, key) ? n : 0;
 }
 
 void sources_child_status(const struct sources_child *c, struct mk_buf *json)
@@ -224,7 +223,7 @@ void sources_child_metrics(const struct sources_child *c, struct mk_metrics *m,
     mk_metric_put(m, &list[SOURCES_METRIC_CONNECTS], NULL, sources_child_count(c, "connects"));
     json_object_foreach(refused, rule, count)
     {
-        if (sources_json_u64(&n, count))
+        if (web_u64(&n, count))
             mk_metric_put(m, &list[SOURCES_METRIC_REFUSED], &rule, n);
     }
 }

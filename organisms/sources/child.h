@@ -96,9 +96,5 @@ int sources_program_open(struct sources_program *p, void *ret_content, struct co
                          const struct coa_service *service);
 /** Runs until a signal or mk_loop_stop(). */
 void sources_program_run(struct sources_program *p);
-/** Runs a command's loop in the same way. */
-void sources_run_until_signal(struct mk_env *e);
-/** Prints a value, which is taken, on one line. */
-void sources_print(struct coa_tool *t, json_t *j);
 
 #endif /* ORGANISMS_SOURCES_CHILD_H */

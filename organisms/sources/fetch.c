@@ -1,7 +1,7 @@
 /* fetch.c - polls a URL, or reads the lines of a command or a file. */
 #include "sources/fetch.h"
 
-#include "threshold/json.h"
+#include "web/text.h"
 
 #define REOPEN_NS MK_S
 
@@ -59,7 +59,7 @@ static void fetch_line(struct mk_input *in, struct mk_str line, int status)
 
     if (status != 0)
         sources_refuse(f->source, "line: longer than 64 KiB");
-    else if (threshold_trim(m.body).n > 0)
+    else if (web_trim(m.body).n > 0)
         f->fetched(f, &m);
 }
 

@@ -6,7 +6,6 @@
 
 #include "price-feed/price_feed.h"
 #include "sources/ratio.h"
-#include "threshold/json.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -140,7 +139,7 @@ static json_t *json_read_value(struct json_parser *j)
 
 const char *sources_json_parse(json_t **ret, struct mk_bytes text)
 {
-    struct mk_str trimmed = threshold_trim(text);
+    struct mk_str trimmed = web_trim(text);
     struct json_parser j = {.rule = "json: malformed"};
     struct mk_buf terminated = {0};
 
@@ -154,27 +153,6 @@ const char *sources_json_parse(json_t **ret, struct mk_bytes text)
     }
     mk_buf_done(&terminated);
     return *ret != NULL ? NULL : j.rule;
-}
-
-struct mk_str sources_json_str(const json_t *j)
-{
-    return json_is_string(j) ? (struct mk_str){json_string_value(j), json_string_length(j)}
-                             : MK_STR("");
-}
-
-struct mk_str sources_json_text(const json_t *object, const char *key)
-{
-    return sources_json_str(json_object_get(object, key));
-}
-
-bool sources_json_is(const json_t *object, const char *key, const char *text)
-{
-    return mk_str_is(sources_json_text(object, key), text);
-}
-
-bool sources_json_u64(uint64_t *ret, const json_t *j)
-{
-    return threshold_decimal(ret, sources_json_str(j)) == 0;
 }
 
 const json_t *sources_json_pointer(const json_t *root, struct mk_str pointer)
@@ -192,7 +170,7 @@ const json_t *sources_json_pointer(const json_t *root, struct mk_str pointer)
                 key[n++] = pointer.p[at];
         }
         key[n] = '\0';
-        if (json_is_array(root) && threshold_decimal(&index, mk_str_of(key)) == 0)
+        if (json_is_array(root) && mk_str_u64(&index, mk_str_of(key), UINT64_MAX) == 0)
             root = json_array_get(root, index);
         else
             root = json_object_get(root, key);
@@ -222,7 +200,7 @@ const char *sources_json_rfc3339(uint64_t *ret, const json_t *j)
     static const char wanted[] = "time: RFC 3339 in UTC is wanted";
     enum { YEAR, MONTH, DAY, HOUR, MINUTE, SECOND, FIELDS };
     unsigned v[FIELDS] = {0}, field = YEAR, ms = 0;
-    const char *p = sources_json_str(j).p;
+    const char *p = web_str(j).p;
     uint64_t hours;
 
     for (const char *shape = "####-##-##T##:##:##"; *shape != '\0'; shape++, p++) {
@@ -252,7 +230,7 @@ const char *sources_json_time(uint64_t *ret, const json_t *j)
     struct sources_ratio number;
     struct sources_big ms;
 
-    if (sources_decimal_parse(&d, sources_json_str(j)) != NULL)
+    if (sources_decimal_parse(&d, web_str(j)) != NULL)
         return sources_json_rfc3339(ret, j) == NULL
                    ? NULL
                    : "time: unix time or RFC 3339 in UTC is wanted";
@@ -274,16 +252,4 @@ json_t *sources_json_mantissa(mk_i128_d n)
 
     price_decimal_format(&(struct price_decimal){n, 0}, text);
     return json_string(text);
-}
-
-static int json_append(const char *p, size_t n, void *out)
-{
-    mk_buf_put(out, p, n);
-    return 0;
-}
-
-void sources_json_put(struct mk_buf *out, json_t *j)
-{
-    json_dump_callback(j, json_append, out, JSON_COMPACT | JSON_ENCODE_ANY);
-    json_decref(j);
 }

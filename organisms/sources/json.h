@@ -6,17 +6,10 @@
 #ifndef ORGANISMS_SOURCES_JSON_H
 #define ORGANISMS_SOURCES_JSON_H
 
-#include <jansson.h>
-#include <mosaik/datum.h>
+#include "web/json.h"
 
 /** *ret is given, and NULL on failure. */
 const char *sources_json_parse(json_t **ret, struct mk_bytes text);
-/** The text of a string or number, and of an object's member; lent, and terminated. */
-struct mk_str sources_json_str(const json_t *j);
-struct mk_str sources_json_text(const json_t *object, const char *key);
-bool sources_json_is(const json_t *object, const char *key, const char *text);
-/** False unless it is a whole number of 64 bits. */
-bool sources_json_u64(uint64_t *ret, const json_t *j);
 /** The value at a JSON pointer (RFC 6901). */
 const json_t *sources_json_pointer(const json_t *root, struct mk_str pointer);
 /** Unix ms of an RFC 3339 time in UTC. */
@@ -25,7 +18,5 @@ const char *sources_json_rfc3339(uint64_t *ret, const json_t *j);
 const char *sources_json_time(uint64_t *ret, const json_t *j);
 /** A mantissa as a JSON string; given. */
 json_t *sources_json_mantissa(mk_i128_d n);
-/** Appends the compact text of a value, which is taken. */
-void sources_json_put(struct mk_buf *out, json_t *j);
 
 #endif /* ORGANISMS_SOURCES_JSON_H */

@@ -1,37 +1,19 @@
 /* program.c - what the commands `oracle read` and `feed read` share. */
 #include "sources/child.h"
+#include "web/http.h"
 
 #include <mosaik/loop.h>
 #include <string.h>
 
 #define COUNTS_INTERVAL_NS MK_S
 
-void sources_print(struct coa_tool *t, json_t *j)
-{
-    struct mk_buf line = {0};
-
-    sources_json_put(&line, j);
-    coa_tool_print(t, "%.*s", (int)line.n, (const char *)line.p);
-    mk_buf_done(&line);
-}
-
-/* A fault's text may have been cut inside of a character. */
-static json_t *program_text(const char *text)
-{
-    size_t n = strlen(text);
-
-    while (!mk_utf8_valid(text, n))
-        n--;
-    return json_stringn(text, n);
-}
-
 static void program_changed(struct sources_reader *r, const struct sources_source *s)
 {
     struct sources_program *p = mk_container_of(r, struct sources_program, reader);
 
-    sources_print(p->tool,
-                  json_pack("{si ss so}", "source", (int)(s - p->first), "state",
-                            sources_state_names[s->state], "why", program_text(s->why.text)));
+    web_print(p->tool,
+              json_pack("{si ss so}", "source", (int)(s - p->first), "state",
+                        sources_state_names[s->state], "why", web_json_message(s->why.text)));
 }
 
 static void program_warn(struct sources_reader *r, const char *text)
@@ -39,7 +21,7 @@ static void program_warn(struct sources_reader *r, const char *text)
     struct sources_program *p = mk_container_of(r, struct sources_program, reader);
 
     if (p->driven)
-        sources_print(p->tool, json_pack("{so}", "warning", program_text(text)));
+        web_print(p->tool, json_pack("{so}", "warning", web_json_message(text)));
     else
         coa_tool_note(p->tool, "%s", text);
 }
@@ -53,10 +35,10 @@ static void program_print_counts(struct mk_timer *t)
     for (size_t i = 0; i < SOURCES_RULES_MAX && r->refused[i].rule != NULL; i++)
         json_object_set_new(refused, r->refused[i].rule,
                             json_integer((json_int_t)r->refused[i].count));
-    sources_print(p->tool,
-                  json_pack("{s{sI sI sI so sI}}", "counts", "quotes", (json_int_t)r->quotes,
-                            "ignored", (json_int_t)r->ignored, "connects", (json_int_t)r->connects,
-                            "refused", refused, "light_head_ms", (json_int_t)r->light_head_ms));
+    web_print(p->tool,
+              json_pack("{s{sI sI sI so sI}}", "counts", "quotes", (json_int_t)r->quotes, "ignored",
+                        (json_int_t)r->ignored, "connects", (json_int_t)r->connects, "refused",
+                        refused, "light_head_ms", (json_int_t)r->light_head_ms));
     mk_timer_start(r->env, t, mk_now(r->env) + COUNTS_INTERVAL_NS);
 }
 
@@ -168,22 +150,11 @@ int sources_program_open(struct sources_program *p, void *ret_content, struct co
     return status;
 }
 
-static void program_signal(void *loop, int number)
-{
-    (void)number;
-    mk_loop_stop(loop);
-}
-
-void sources_run_until_signal(struct mk_env *e)
-{
-    mk_loop_on_signal(e, program_signal, e);
-    mk_loop_run(e);
-}
-
 void sources_program_run(struct sources_program *p)
 {
     if (p->driven || coa_tool_word(p->tool, "--counts", 0) != NULL)
         program_print_counts(&p->counts);
-    sources_run_until_signal(p->reader.env);
+    web_stop_on_signal(p->reader.env);
+    mk_loop_run(p->reader.env);
     mk_timer_stop(&p->counts);
 }

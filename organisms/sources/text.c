@@ -16,7 +16,7 @@ static const char *text_read(struct sources_decimal *ret, uint64_t *ret_time_ms,
     }
     if (price == NULL)
         return "price: missing";
-    rule = sources_decimal_parse(ret, sources_json_str(price));
+    rule = sources_decimal_parse(ret, web_str(price));
     if (rule != NULL || !dated)
         return rule;
     return when == NULL ? "time: missing" : sources_json_time(ret_time_ms, when);

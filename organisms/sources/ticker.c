@@ -22,7 +22,7 @@ static struct sources_verdict ticker_quote(struct sources_ticker *t,
     if (!mk_str_eq(m->symbol, t->symbol))
         return VERDICT(SOURCES_IGNORED, "another symbol");
     if (m->sequenced) {
-        if (!sources_json_u64(&sequence, m->sequence))
+        if (!web_u64(&sequence, m->sequence))
             return VERDICT(SOURCES_REFUSED, "sequence: a number is wanted");
         if (sequence < t->next_sequence)
             return VERDICT(SOURCES_IGNORED, "not newer");
@@ -105,7 +105,7 @@ json_t *sources_capture_judge(struct sources_capture *c, struct mk_bytes line)
         json_decref(frame);
         return NULL;
     }
-    raw = sources_json_text(frame, "raw");
+    raw = web_get_str(frame, "raw");
     sources_message_parse(&m, c->venue, MK_BYTES(raw.p, raw.n));
     v = ticker_judge_captured(c, &m, now_ms);
     if (v.kind == SOURCES_QUOTE &&

@@ -26,9 +26,9 @@ static void venue_ticker(struct sources_message *m, const json_t *o, const char 
                          const char *bid, const char *ask, const char *sequence)
 {
     m->kind = SOURCES_TICKER;
-    m->symbol = sources_json_text(o, symbol);
-    m->bid = sources_json_text(o, bid);
-    m->ask = sources_json_text(o, ask);
+    m->symbol = web_get_str(o, symbol);
+    m->bid = web_get_str(o, bid);
+    m->ask = web_get_str(o, ask);
     m->sequenced = sequence != NULL;
     m->sequence = m->sequenced ? json_object_get(o, sequence) : NULL;
 }
@@ -42,23 +42,22 @@ static void venue_binance(struct sources_message *m, const json_t *o)
     event = json_object_get(o, "e");
     if (json_object_get(o, "error") != NULL || json_object_get(o, "code") != NULL) {
         m->kind = SOURCES_DENIED;
-    } else if (mk_str_is(sources_json_str(event), "serverShutdown")) {
+    } else if (mk_str_is(web_str(event), "serverShutdown")) {
         m->kind = SOURCES_SHUTDOWN;
-    } else if ((event == NULL || mk_str_is(sources_json_str(event), "bookTicker")) &&
+    } else if ((event == NULL || mk_str_is(web_str(event), "bookTicker")) &&
                json_object_get(o, "result") == NULL) {
         venue_ticker(m, o, "s", "b", "a", "u");
-        if (!sources_json_u64(&m->time_ms, json_object_get(o, "E")) ||
-            m->time_ms > BINANCE_TIME_MAX)
+        if (!web_get_u64(&m->time_ms, o, "E") || m->time_ms > BINANCE_TIME_MAX)
             m->time_ms = SOURCES_NO_TIME;
     }
 }
 
 static void venue_coinbase(struct sources_message *m, const json_t *o)
 {
-    if (sources_json_is(o, "type", "ticker")) {
+    if (web_is(o, "type", "ticker")) {
         venue_ticker(m, o, "product_id", "best_bid", "best_ask", "sequence");
         m->rule = sources_json_rfc3339(&m->time_ms, json_object_get(o, "time"));
-    } else if (sources_json_is(o, "type", "error")) {
+    } else if (web_is(o, "type", "error")) {
         m->kind = SOURCES_DENIED;
     }
 }
@@ -67,14 +66,14 @@ static void venue_kraken(struct sources_message *m, const json_t *o)
 {
     const json_t *data = json_object_get(o, "data"), *item = json_array_get(data, 0);
     bool single = json_array_size(data) == 1 && json_is_object(item);
-    struct mk_str channel = sources_json_text(o, "channel");
+    struct mk_str channel = web_get_str(o, "channel");
 
     if (json_is_false(json_object_get(o, "success"))) {
         m->kind = SOURCES_DENIED;
     } else if (mk_str_is(channel, "heartbeat")) {
         m->kind = SOURCES_HEARTBEAT;
     } else if (mk_str_is(channel, "status") && single) {
-        venue_status(m, sources_json_text(item, "system"));
+        venue_status(m, web_get_str(item, "system"));
     } else if (mk_str_is(channel, "ticker") && single) {
         venue_ticker(m, item, "symbol", "bid", "ask", NULL);
         if (json_object_get(item, "timestamp") != NULL)
@@ -86,18 +85,17 @@ static void venue_kraken(struct sources_message *m, const json_t *o)
 
 static void venue_kraken_v1(struct sources_message *m, const json_t *o)
 {
-    if (sources_json_is(o, "event", "heartbeat")) {
+    if (web_is(o, "event", "heartbeat")) {
         m->kind = SOURCES_HEARTBEAT;
-    } else if (sources_json_is(o, "event", "systemStatus")) {
-        venue_status(m, sources_json_text(o, "status"));
-    } else if (sources_json_is(o, "status", "error")) {
+    } else if (web_is(o, "event", "systemStatus")) {
+        venue_status(m, web_get_str(o, "status"));
+    } else if (web_is(o, "status", "error")) {
         m->kind = SOURCES_DENIED;
-    } else if (json_array_size(o) == 4 &&
-               mk_str_is(sources_json_str(json_array_get(o, 2)), "ticker")) {
+    } else if (json_array_size(o) == 4 && mk_str_is(web_str(json_array_get(o, 2)), "ticker")) {
         m->kind = SOURCES_TICKER;
-        m->symbol = sources_json_str(json_array_get(o, 3));
-        m->bid = sources_json_str(sources_json_pointer(o, MK_STR("/1/b/0")));
-        m->ask = sources_json_str(sources_json_pointer(o, MK_STR("/1/a/0")));
+        m->symbol = web_str(json_array_get(o, 3));
+        m->bid = web_str(sources_json_pointer(o, MK_STR("/1/b/0")));
+        m->ask = web_str(sources_json_pointer(o, MK_STR("/1/a/0")));
     }
 }
 
@@ -175,9 +173,9 @@ void sources_venue_subscribe(struct mk_buf *url, struct mk_buf *message, uint32_
         venue_binance_streams(url, symbols, levels);
         break;
     case sources_venue_Coinbase:
-        sources_json_put(message, json_pack("{ss sO s[ss]}", "type", "subscribe", "product_ids",
-                                            symbols, "channels",
-                                            levels == 0 ? "ticker" : "level2_batch", "heartbeat"));
+        web_put(message,
+                json_pack("{ss sO s[ss]}", "type", "subscribe", "product_ids", symbols, "channels",
+                          levels == 0 ? "ticker" : "level2_batch", "heartbeat"));
         break;
     case sources_venue_Kraken:
         if (levels == 0)
@@ -185,11 +183,11 @@ void sources_venue_subscribe(struct mk_buf *url, struct mk_buf *message, uint32_
         else
             params = json_pack("{ss si}", "channel", "book", "depth", sources_kraken_depth(levels));
         json_object_set(params, "symbol", symbols);
-        sources_json_put(message, json_pack("{ss so}", "method", "subscribe", "params", params));
+        web_put(message, json_pack("{ss so}", "method", "subscribe", "params", params));
         break;
     case sources_venue_KrakenV1:
-        sources_json_put(message, json_pack("{ss sO s{ss}}", "event", "subscribe", "pair", symbols,
-                                            "subscription", "name", "ticker"));
+        web_put(message, json_pack("{ss sO s{ss}}", "event", "subscribe", "pair", symbols,
+                                   "subscription", "name", "ticker"));
         break;
     }
 }

@@ -1,7 +1,7 @@
 /* commands.c - `coalition lattice deploy` and `lattice settle`: transactions for the contract. */
 #include "lattice/commands.h"
 #include "tally/internal.h"
-#include "threshold/json.h"
+#include "web/json.h"
 
 #include <mosaik/feed.h>
 
@@ -91,7 +91,7 @@ static int commands_deploy(struct coa_tool *t)
         status = tally_contract_deploy(t, &address, f.organisms[LATTICE_TALLY]->content);
     if (status == 0)
         coa_tool_print(t, t->json ? "{\"settlement\":\"%s\"}" : "settlement = \"%s\"",
-                       threshold_hex(MK_ID_BYTES(&address), &t->arena));
+                       web_hex(MK_ID_BYTES(&address), &t->arena));
     return status;
 }
 
@@ -135,7 +135,7 @@ static int commands_gather(struct coa_tool *t, struct mk_bond *bond, struct mk_b
 static void commands_report(struct coa_tool *t, const struct tally_refund *r,
                             const struct evm_receipt *receipt)
 {
-    const char *hash = threshold_hex(MK_ID_BYTES(&receipt->hash), &t->arena);
+    const char *hash = web_hex(MK_ID_BYTES(&receipt->hash), &t->arena);
     char to[EVM_ADDRESS_TEXT], ether[EVM_AMOUNT_TEXT];
     struct mk_buf json = {0};
 

@@ -1,6 +1,6 @@
 /* share_file.c - see share_file.h. */
 #include "threshold/share_file.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <string.h>
 
@@ -38,8 +38,8 @@ static bool share_parse_kdf(struct threshold_lock *ret, struct mk_str kdf)
     if (mk_str_is(kdf, "file"))
         return true;
     if (!mk_str_is(share_field(&kdf, ','), "argon2id") ||
-        threshold_decimal(&kib, share_field(&kdf, ',')) != 0 ||
-        threshold_decimal(&passes, kdf) != 0)
+        mk_str_u64(&kib, share_field(&kdf, ','), UINT64_MAX) != 0 ||
+        mk_str_u64(&passes, kdf, UINT64_MAX) != 0)
         return false;
     ret->kib = (uint32_t)kib;
     ret->passes = (uint32_t)passes;
@@ -48,7 +48,7 @@ static bool share_parse_kdf(struct threshold_lock *ret, struct mk_str kdf)
 
 static int share_parse(struct share_line *ret, struct mk_bytes text, struct mk_fault *reterr)
 {
-    struct mk_str rest = threshold_trim(text), magic = share_field(&rest, ' ');
+    struct mk_str rest = web_trim(text), magic = share_field(&rest, ' ');
     struct mk_str kdf = share_field(&rest, ' '), salt = share_field(&rest, ' ');
     struct mk_str fresh = share_field(&rest, ' ');
 

@@ -76,7 +76,7 @@ static void door_answered(struct door_request *r, const struct door_answer *a)
     struct mk_buf *out = &c->owner->answers;
 
     mk_buf_printf(out, "[%" PRIu64 ",", c->id);
-    door_dump(out, a->value);
+    web_dump(out, a->value, 0);
     mk_buf_put_u8(out, ',');
     mk_print_json_str(out, mk_str_of(a->question != NULL ? a->question : ""));
     mk_buf_put_str(out, "]\n");
@@ -109,7 +109,7 @@ void mkf_door_rule(const char *name, const char *arguments, struct mkf_bytes *re
     json_t *result = parsed != NULL ? door_rule(name, parsed) : NULL;
     struct mk_buf text = {0};
 
-    door_dump(&text, result != NULL ? result : json_null());
+    web_dump(&text, result != NULL ? result : json_null(), 0);
     *ret = mkf_bytes(mk_buf_bytes(&text));
     json_decref(result);
     json_decref(parsed);

@@ -25,8 +25,8 @@ bool fuzz_door(const uint8_t *p, size_t n)
     {
         json_t *checked = door_schema_check(tool, input, NULL);
 
-        FUZZ_CHECK(door_number(checked, "limit") <= 50);
-        accepted |= door_ref_parse(&ref, door_str(json_object_get(checked, "after")));
+        FUZZ_CHECK(web_get_number(checked, "limit") <= 50);
+        accepted |= door_ref_parse(&ref, web_get_str(checked, "after"));
         json_decref(checked);
     }
     json_decref(text);

@@ -32,7 +32,7 @@ bool fuzz_light_client(const uint8_t *p, size_t n)
     bool decoded = chains_network_parse(&network, MK_BYTES(p, n), NULL) == 0;
     json_t *j = NULL;
 
-    chains_json_parse(&j, MK_BYTES(p, n), NULL);
+    j = web_parse(MK_BYTES(p, n), NULL);
     store.network = deneb;
     for (enum chains_message kind = CHAINS_BOOTSTRAP; kind <= CHAINS_UPDATE; kind++) {
         if (chains_message_of_json(&m, &deneb, kind, j, NULL) != 0 &&

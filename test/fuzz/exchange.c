@@ -3,14 +3,14 @@
 
 #include "feed/book.h"
 #include "sources/websocket.h"
-#include "threshold/json.h"
+#include "web/json.h"
 
 #include <string.h>
 
 /* Our parser and jansson's must accept the same texts, apart from their limits. */
 static void exchange_compare_parsers(struct mk_bytes text)
 {
-    struct mk_str trimmed = threshold_trim(text);
+    struct mk_str trimmed = web_trim(text);
     json_error_t error = {0};
     json_t *ours, *theirs = json_loadb(trimmed.p, trimmed.n,
                                        JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, &error);

@@ -47,15 +47,15 @@ bool fuzz_searcher(const uint8_t *p, size_t n)
     struct searcher_request request;
     struct mk_arena arena = {0};
     struct evm_address signer;
-    struct threshold_json j;
+    struct web_reader j;
     bool accepted = searcher_fuzz_lines(text, &arena);
 
     FUZZ_CHECK(!searcher_request_signer(&signer, text, MK_BYTES(p, n)));
-    threshold_json_open(&j, MK_BYTES(p, n), &arena);
+    web_reader_open(&j, MK_BYTES(p, n), &arena);
     searcher_revert_of(j.root);
     accepted |= searcher_request_parse(&request, j.root, CHAIN, &arena, NULL) == 0;
     searcher_replay_block(&(struct searcher_replay){.token = searcher_fuzz_token}, &j);
-    accepted |= threshold_json_close(&j, NULL) == 0;
+    accepted |= web_reader_close(&j, NULL) == 0;
     mk_arena_done(&arena);
     return accepted;
 }

@@ -51,7 +51,7 @@ static double ours_us(struct mk_str text)
     double start = measure_cpu_us(0);
     json_t *j = NULL;
 
-    require(chains_json_parse(&j, MK_BYTES(text.p, text.n), NULL) == 0 &&
+    require((j = web_parse(MK_BYTES(text.p, text.n), NULL)) != NULL &&
                 chains_message_of_json(&update, &store.network, CHAINS_UPDATE, j, NULL) == 0 &&
                 chains_store_update(&store, &update, UINT64_MAX, NULL) == 0,
             "an update");

@@ -77,7 +77,8 @@ static size_t refuse_altered_account(const char *name, const char *member)
     json_t *all, *result, *item;
     size_t i;
 
-    assert_int_equal(chains_json_parse(&all, load(name), NULL), 0);
+    all = web_parse(load(name), NULL);
+    assert_non_null(all);
     result = json_object_get(all, member);
     state_root = word_at(json_object_get(all, "block"), "stateRoot");
     evm_json_get_exact(&account, sizeof account, json_object_get(result, "address"));
@@ -127,7 +128,8 @@ static void test_each_altered_byte_of_a_message_is_refused(void **state)
     if (mk_suite_check(&mk_bls_g1, NULL) != 0)
         skip();
     assert_int_equal(chains_network_parse(&n, meta, NULL), 0);
-    assert_int_equal(chains_json_parse(&j, meta, NULL), 0);
+    j = web_parse(meta, NULL);
+    assert_non_null(j);
     checkpoint = word_at(j, "trusted_block_root");
     json_decref(j);
     for (enum chains_message kind = CHAINS_BOOTSTRAP; kind <= CHAINS_UPDATE; kind++) {
@@ -264,7 +266,8 @@ static void test_the_builtin_mainnet_is_the_recorded_one(void **state)
         assert_int_equal(builtin.forks[fork].epoch, recorded.forks[fork].epoch);
         assert_memory_equal(builtin.forks[fork].version, recorded.forks[fork].version, 4);
     }
-    assert_int_equal(chains_json_parse(&j, load("mainnet/bootstrap.json"), NULL), 0);
+    j = web_parse(load("mainnet/bootstrap.json"), NULL);
+    assert_non_null(j);
     assert_int_equal(chains_message_of_json(&bootstrap, &builtin, CHAINS_BOOTSTRAP, j, NULL), 0);
     assert_int_equal(builtin.genesis_time + bootstrap.attested.slot * builtin.seconds_per_slot,
                      bootstrap.attested.block.time_s);

@@ -31,7 +31,7 @@ static void test_pages_are_bounded(void **state)
             for (unsigned i = test_draw(&seed, 2500); i > 0; i--)
                 mk_buf_put_str(&words, piece);
             json_array_append_new(
-                items, json_pack("{s:s,s:o}", "ref", "r", "untrusted", door_string_of(&words)));
+                items, json_pack("{s:s,s:o}", "ref", "r", "untrusted", web_json_string(&words)));
         }
         page = door_page(items, 10);
         shown = json_object_get(page, "items");
@@ -61,8 +61,8 @@ static void test_mandate_file(void **state)
     json_t *m = test_mandate("until = 2027-01-31T02:00:00+02:00\nspend.per_act = '0.05'", &fault);
 
     (void)state;
-    assert_int_equal(door_number(m, "until"), 1801353600000);
-    assert_int_equal(door_number(m, "per_act"), 50000);
+    assert_int_equal(web_get_number(m, "until"), 1801353600000);
+    assert_int_equal(web_get_number(m, "per_act"), 50000);
     json_decref(m);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         assert_null(test_mandate(bad[i], &fault));

@@ -29,7 +29,7 @@ static void vectors_texts(struct judge *j, json_t *c)
     }
     judge_same_json(j, c, "tools", tools);
     judge_same_json(j, c, "errors", json_incref(json_object_get(schema, "errors")));
-    judge_same_text(j, c, "instructions", mk_str_of(door_text(schema, "instructions")));
+    judge_same_text(j, c, "instructions", mk_str_of(web_get_text(schema, "instructions")));
 }
 
 static void vectors_ref(struct judge *j, json_t *c)
@@ -164,8 +164,8 @@ static void vectors_purse(struct judge *j, json_t *section)
         if (door_purse_check(purse, vectors_own(j, step), &says) == 0)
             door_purse_apply(purse, step);
         judge_same_text(j, c, "says", mk_str_of(says.text));
-        judge_same_integer(j, c, "operating", door_number(parts, "operating"));
-        judge_same_integer(j, c, "experiment", door_number(parts, "experiment"));
+        judge_same_integer(j, c, "operating", web_get_number(parts, "operating"));
+        judge_same_integer(j, c, "experiment", web_get_number(parts, "experiment"));
     }
 }
 JUDGE_SECTION("purse", NULL, vectors_purse)

@@ -1,7 +1,7 @@
 /* archive.c - bodies under their hashes. Only the reader and `feed audit` use it, never a node. */
 #include "feed/internal.h"
 
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -21,12 +21,12 @@ static bool archive_parse_limit(struct feed_archive *archive, struct mk_str text
     } units[] = {{"s", 1000},       {"m", 60000},      {"h", 3600000},    {"d", 86400000},
                  {"KiB", 1u << 10}, {"MiB", 1u << 20}, {"GiB", 1u << 30}, {"TiB", 1ull << 40}};
     struct mk_str digits = {text.p, text.n > 0 ? strspn(text.p, "0123456789") : 0};
-    struct mk_str unit = threshold_trim(MK_BYTES(text.p + digits.n, text.n - digits.n));
+    struct mk_str unit = web_trim(MK_BYTES(text.p + digits.n, text.n - digits.n));
     uint64_t n, *limit = unit.n == 1 ? &archive->max_age_ms : &archive->max_bytes;
 
     for (size_t i = 0; i < sizeof units / sizeof *units; i++)
         if (mk_str_is(unit, units[i].name))
-            return threshold_decimal(&n, digits) == 0 && n > 0 &&
+            return mk_str_u64(&n, digits, UINT64_MAX) == 0 && n > 0 &&
                    !__builtin_mul_overflow(n, units[i].factor, limit);
     return false;
 }
@@ -35,13 +35,13 @@ int feed_archive_parse(struct feed_archive *ret, struct mk_str setting, struct m
                        struct mk_fault *reterr)
 {
     const char *p = mk_arena_str(a, setting).p;
-    struct mk_str folder = threshold_trim(MK_BYTES(p, strcspn(p, ",")));
+    struct mk_str folder = web_trim(MK_BYTES(p, strcspn(p, ",")));
     struct feed_archive archive = {mk_arena_str(a, folder).p, UINT64_MAX, UINT64_MAX};
     bool good = folder.n > 0;
 
     while (good && (p = strchr(p, ',')) != NULL) {
         p++;
-        good = archive_parse_limit(&archive, threshold_trim(MK_BYTES(p, strcspn(p, ","))));
+        good = archive_parse_limit(&archive, web_trim(MK_BYTES(p, strcspn(p, ","))));
     }
     if (!good)
         return mk_fault(reterr, MK_EMALFORMED,

@@ -146,7 +146,7 @@ static void oracle_same_tick(struct judge *j, json_t *c, json_t *inputs)
     json_t *tick = NULL;
     const char *rule;
 
-    sources_json_put(text, inputs);
+    web_put(text, inputs);
     sources_json_parse(&inputs, mk_buf_bytes(text));
     rule = price_oracle_case_tick(&tick, inputs);
     json_decref(inputs);
@@ -255,7 +255,7 @@ static void oracle_dirty(struct judge *j, json_t *c)
     json_t *messages = judge_list(j, c, "messages"), *last = json_null();
 
     for (size_t i = 0; i < json_array_size(messages); i++) {
-        struct mk_str text = sources_json_str(json_array_get(messages, i));
+        struct mk_str text = web_str(json_array_get(messages, i));
         struct sources_message m;
         struct sources_verdict v;
         mk_i128_d mantissa;

@@ -4,7 +4,7 @@
 #include "node/node.h"
 #include "randomness/internal.h"
 #include "sim_committee.h"
-#include "threshold/json.h"
+#include "web/text.h"
 #include "twins.h"
 
 #define PERIOD_MS 1000u
@@ -23,7 +23,7 @@ static const char *file_with(const char *scheme, const struct mk_type *type, con
     mk_buf_printf(&text,
                   "%.*ssources = [{ scheme = \"%s\", provider = \"%040d\", params = \"%s\" }]\n",
                   (int)(strstr(example.text, "[[randomness") - example.text), example.text, scheme,
-                  1, threshold_hex(mk_buf_bytes(&encoded), &arena));
+                  1, web_hex(mk_buf_bytes(&encoded), &arena));
     kept = mk_arena_str(&arena, (struct mk_str){(char *)text.p, text.n}).p;
     coa_example_done(&example);
     mk_buf_done(&text);
@@ -119,12 +119,12 @@ static void test_a_real_round_of_quicknet(void **state)
     if (mk_suite_check(&mk_bls_g1, NULL) != 0)
         skip();
     randomness_chain_known(&chain, "quicknet", &arena);
-    threshold_unhex(&c.proof,
-                    MK_STR("30"
-                           "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38"
-                           "c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
-                           "00"),
-                    &arena);
+    web_unhex(&c.proof,
+              MK_STR("30"
+                     "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38"
+                     "c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
+                     "00"),
+              &arena);
     mk_sha256(c.value.b, MK_BYTES(c.proof.p + 1, c.proof.n - 2));
     for (chain.first = 1; chain.first <= 2; chain.first++) {
         struct twins *t = twins_open(&randomness_service,

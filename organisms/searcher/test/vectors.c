@@ -374,13 +374,13 @@ static void vectors_backtest(struct judge *j, json_t *c)
     struct wanted w = {
         {searcher_setting_address(MK_STR(SEARCHER_MAINNET_WETH)), .token = vectors_replayed},
         .found.token = searcher_setting_address(judge_text(j, c, "token"))};
-    struct threshold_json block = {json_load_file(path, 0, NULL), judge_arena(j)};
+    struct web_reader block = {json_load_file(path, 0, NULL), judge_arena(j)};
     const struct searcher_trade *best = &w.found.best;
 
     if (block.root == NULL)
         judge_leave(j, "the swaps are not in $MK_VECTORS/open/defi");
     searcher_replay_block(&w.replay, &block);
-    threshold_json_close(&block, NULL);
+    web_reader_close(&block, NULL);
     vectors_same(j, c, "pools", w.found.n_pools);
     vectors_same(j, c, "best", best->y - best->x);
     vectors_same(j, c, "at_end", w.found.at_end);

@@ -3,7 +3,7 @@
 
 #include "compute/card.h"
 #include "node/node.h"
-#include "threshold/json.h"
+#include "web/text.h"
 
 #include <mosaik/files.h>
 #include <sodium.h>
@@ -277,7 +277,7 @@ void bed_open(uint64_t seed, const char *content, unsigned n)
         "schema_version = 1\nkind = \"organism\"\nname = \"bed\"\nacl = []\ncommittee = [");
     for (unsigned i = 1; i <= n; i++)
         mk_buf_printf(&own.text, "\"%s@n%u:7000\",",
-                      threshold_hex(MK_ID_BYTES(&bed.keys[i].peer), &bed.arena), i);
+                      web_hex(MK_ID_BYTES(&bed.keys[i].peer), &bed.arena), i);
     mk_buf_printf(&own.text, "]\n[content]\ntype = \"signer\"\ncommittee_size = %u\n%s", n,
                   content);
     if ((rv = bed_read_file()) == MK_ENOTSUP)
@@ -309,7 +309,7 @@ void bed_create(void)
 {
     BED_AWAIT(bed_has_epoch(1));
     mk_buf_printf(&own.text, "key = \"%s\"\n",
-                  threshold_hex(bed_machine(1)->key.content.key, &bed.arena));
+                  web_hex(bed_machine(1)->key.content.key, &bed.arena));
     bed_must(bed_read_file());
     bed_must(
         signer_client_open(&bed.client, world_node(bed.w, 0), own.network, &own.file, &bed.fault));

@@ -3,7 +3,7 @@
 
 #include "threshold/bls.h"
 #include "threshold/frost.h"
-#include "threshold/json.h"
+#include "web/reader.h"
 
 static struct mk_arena arena;
 
@@ -45,7 +45,7 @@ static struct mk_bytes hex(const char *text)
 {
     struct mk_bytes b;
 
-    assert_int_equal(threshold_unhex(&b, mk_str_of(text), &arena), 0);
+    assert_int_equal(web_unhex(&b, mk_str_of(text), &arena), 0);
     return b;
 }
 
@@ -64,8 +64,8 @@ static void frost_example(const struct threshold_frost *f, const char *path)
 {
     const uint16_t signers = THRESHOLD_ONE(1) | THRESHOLD_ONE(3);
     json_t *file = vectors_json(path), *inputs = json_object_get(file, "inputs");
-    struct mk_bytes key = member(inputs, threshold_json_either(inputs, "group_public_key",
-                                                               "verifying_key_key")),
+    struct mk_bytes key = member(
+                        inputs, web_reader_either(inputs, "group_public_key", "verifying_key_key")),
                     partials[THRESHOLD_SLOTS];
     struct threshold_nonce nonces[THRESHOLD_SLOTS];
     struct threshold_pair pairs[THRESHOLD_SLOTS];

@@ -1,0 +1,45 @@
+/* http.c - see http.h. */
+#include "web/http.h"
+
+#include <mosaik/loop.h>
+#include <string.h>
+
+void web_answer(struct mk_http_asked *a, unsigned status, const char *type, const char *body,
+                const struct mk_http_field *extra)
+{
+    struct mk_http_field fields[4] = {{MK_STR("Content-Type"), mk_str_of(type)},
+                                      {MK_STR("X-Content-Type-Options"), MK_STR("nosniff")},
+                                      {MK_STR("Cache-Control"), MK_STR("no-store")}};
+    struct mk_http_message m = {status, .fields = fields, .n_fields = MK_COUNT(fields) - 1,
+                                .body = MK_BYTES(body, strlen(body))};
+
+    if (extra != NULL)
+        fields[m.n_fields++] = *extra;
+    mk_http_answer(a, &m, /* more= */ strcmp(type, WEB_EVENTS) == 0);
+}
+
+void web_answer_text(struct mk_http_asked *a, unsigned status, const char *text)
+{
+    web_answer(a, status, "text/plain; charset=utf-8", text, NULL);
+}
+
+void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
+                     const struct mk_http_field *extra)
+{
+    struct mk_buf body = {0};
+
+    web_put(&body, taken);
+    web_answer(a, status, "application/json", mk_buf_text(&body), extra);
+    mk_buf_done(&body);
+}
+
+static void http_stop(void *loop, int signo)
+{
+    (void)signo;
+    mk_loop_stop(loop);
+}
+
+void web_stop_on_signal(struct mk_env *loop)
+{
+    mk_loop_on_signal(loop, http_stop, loop);
+}

@@ -1,0 +1,23 @@
+/* http.h - the usual answers of a server, and its end. */
+#ifndef ORGANISMS_WEB_HTTP_H
+#define ORGANISMS_WEB_HTTP_H
+
+#include "web/json.h"
+
+#include <mosaik/http.h>
+
+#define WEB_EVENTS "text/event-stream"
+#define WEB_FIELD(name, value) (&(struct mk_http_field){MK_STR(name), mk_str_of(value)})
+
+/** Answers with a body of that type, which browsers neither store nor take for another type. extra
+ * is one more field, or NULL. An answer of the type WEB_EVENTS goes on with mk_http_part(). */
+void web_answer(struct mk_http_asked *a, unsigned status, const char *type, const char *body,
+                const struct mk_http_field *extra);
+void web_answer_text(struct mk_http_asked *a, unsigned status, const char *text);
+void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
+                     const struct mk_http_field *extra);
+
+/** Makes SIGINT and SIGTERM end mk_loop_run(), so that a server can close properly. */
+void web_stop_on_signal(struct mk_env *loop);
+
+#endif

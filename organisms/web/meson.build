@@ -1,0 +1,1 @@
+organisms_src += files('http.c', 'json.c', 'reader.c', 'text.c')
