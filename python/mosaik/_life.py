@@ -74,12 +74,15 @@ class Life:
                  policy=source and f'{os.path.abspath(source)}:{getattr(factory, "__qualname__", "")}')
 
     def check(self, strange_params: list[str]) -> None:
-        senses = self.senses
+        senses, content = self.senses, self.about['content']
         for broken, advice in (
-                (not senses.judges, 'no question can be answered: agent.toml needs "forecasts" in `speaks` and a '
-                                    'judge of this coalition in `judges`, and the mandate must offer forecast'),
+                ('forecasts' not in content['speaks'], 'agent.toml needs "forecasts" in `speaks`'),
+                (not set(content['judges']) & set(self.about['components']),
+                 '`judges` of agent.toml names no member of this coalition; give the `name` of its organism file'),
+                (not senses.judges, 'no question can be answered: mandate.toml must have forecast in `may`, and a '
+                                    'judge must have a stream of questions'),
                 (strange_params, f'life.variants may only vary what `params` has, not {strange_params}'),
-                (self.variants and 'acts' not in self.about['content']['speaks'], 'trials need "acts" in `speaks`'),
+                (self.variants and 'acts' not in content['speaks'], 'trials need "acts" in `speaks`'),
                 (self.variants and not senses.reputation, 'trials need a reputation; name it in [life]'),
                 (self.variants and self.about['members'] > 1, 'only a committee of one can run trials'),
                 (self.life['workload'] and 'compute:grants' not in senses.holds,
@@ -416,6 +419,8 @@ class Life:
             if self.life['workload']:
                 jobs.append(self.chore('top-up', TopUp(self.senses, self.life).step))
             await _first(jobs)
+        else:
+            log.info('%s has decided to retire, which is final; `coalition agent new` begins another life', self.about['name'])
         await self.persist(self.retire)
         if 'deployment' in ((self.memory.farewell or {})['successor'] or ()):
             await self.work()  # its successor is its shadow, which needs this process
