@@ -82,10 +82,16 @@ unit_tests = {
 unit_stages = {'store': ['heavy'], 'store_crash': ['heavy'], 'store_damage': ['heavy'],
                'store_snapshots': ['heavy'], 'world': ['nightly']}
 long_units = ['store_crash', 'store_damage', 'strangers_crowds', 'strangers_handshake']
+# These meet deadlines of the product on real sockets: a stall must not count.
+idle_units = ['link', 'node', 'node_refusals', 'node_tickets', 'strangers', 'strangers_crowds',
+              'strangers_handshake', 'tsm']
+idle_clock_dep = declare_dependency(sources: 'idle_clock.c',
+                                    link_args: '-Wl,--wrap=uv_hrtime,--wrap=uv_run')
 unit_exes = {}
 foreach name, extra : unit_tests
   exe = executable('test_' + name, ['test_' + name + '.c'] + extra, include_directories: inc,
-                   dependencies: [organisms_dep, mosaik_dep, sim_dep, cmocka_dep])
+                   dependencies: [organisms_dep, mosaik_dep, sim_dep, cmocka_dep,
+                                  name in idle_units ? idle_clock_dep : []])
   unit_exes += {name: exe}
   test(name, exe,
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], timeout: 300,

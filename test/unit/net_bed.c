@@ -60,10 +60,6 @@ void bed_run(struct bed *b, uint32_t ms)
         return;
     }
     mk_loop_run_until(b->live, never, NULL, ms);
-    /* On a busy machine all that time may pass in one turn. Both ends of every connection are in
-     * this loop, so what is under way needs turns and no more time. */
-    for (uint32_t turn = 0; turn < ms; turn++)
-        mk_loop_turn(b->live, 0);
 }
 
 /* --- conversations ------------------------------------------------------------------- */

@@ -123,13 +123,10 @@ static struct rogue *rogue_wanted(struct bed *bed, struct bed_peer *p, struct mk
 }
 
 #define SILENT 40u
-#define FLOOD_NS (5 * MK_S) /* of the ten: the other five are for what comes then */
 
-/* So many that more are too many. False: it took so long that they will be forgotten soon. */
-static bool flood(struct bed *bed, struct bed_peer *p)
+/* So many that more are too many. */
+static void flood(struct bed *bed, struct bed_peer *p)
 {
-    uint64_t begun = mk_now(p->env);
-
     for (unsigned i = 0; i < MK_NET_LINKS_SOURCE_MAX; i++) {
         struct rogue *r = rogue_connected(bed, p, /* raw= */ true);
 
@@ -137,7 +134,6 @@ static bool flood(struct bed *bed, struct bed_peer *p)
         bed_run(bed, 2);
         rogue_free(r);
     }
-    return mk_now(p->env) - begun < FLOOD_NS;
 }
 
 /* More connections from one address in ten seconds than are tolerable, one after the other: then
@@ -151,8 +147,7 @@ static void test_flood_from_one_address(void **state)
     struct mk_dial d = {0};
     struct mk_net_stats s;
 
-    while (!flood(bed, p))
-        bed_run(bed, 10000); /* on a busy machine: until they are forgotten, then again */
+    flood(bed, p);
     for (unsigned i = 0; i < SILENT; i++) { /* the beginning of a record, and no more */
         silent[i] = rogue_connected(bed, p, /* raw= */ true);
         rogue_send_raw(silent[i], "\x16", 1);
