@@ -1,6 +1,7 @@
 /* enter.c - `run enter`, the forced command of a login: a shell inside the sandbox. */
 #include "run.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <pty.h>
@@ -135,5 +136,7 @@ int enter_sandbox(void)
     shell = tcgetattr(STDIN_FILENO, &mode) == 0 ? enter_terminal(&mode) : fork();
     if (shell == 0)
         enter_shell();
+    if (shell < 0 && errno == ENOMEM) /* also the answer of a namespace whose process 1 is gone */
+        return run_refuse("the workload has just ended, or is out of memory");
     return shell > 0 ? os_wait(shell) : os_fail("starting a shell");
 }

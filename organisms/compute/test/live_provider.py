@@ -149,8 +149,10 @@ def images(b):
 
 def ends(b):
     """a session ends with its grant or its process 1, and nothing is left behind"""
-    p = b.shell('sleep 600', '--for', '4s')
-    assert p.returncode in (137, 255) or 'grant' in p.stderr or 'in time' in p.stderr, p  # killed, or too late
+    for seconds in 4, 12, 36:  # on a slow machine a short grant is over before the login
+        if (p := b.shell('echo in; sleep 600', '--for', f'{seconds}s')).stdout:
+            break
+    assert p.stdout == 'in\n' and p.returncode in (137, 255), p
     b.shell('kill 1', '--for', '5m')
     b.closed('process 1')
     until(lambda: not workloads(), 'the workloads to be removed')
