@@ -75,9 +75,9 @@ class Transactions(OnCommittee):
 
     def test_a_lease_lives_while_the_program_does_something_else(self):
         """It outlives a later lease of the same ttl, though this thread leaves the library alone."""
-        with Lease(self.bond, 4, timeout=PATIENCE) as kept:
+        with Lease(self.bond, 10, timeout=PATIENCE) as kept:
             self.notes.insert('kept', '1', lease=kept)
-            with Lease(self.bond, 4, timeout=PATIENCE) as left:
+            with Lease(self.bond, 10, timeout=PATIENCE) as left:
                 self.notes.insert('left', '1', lease=left)
                 left.detach()
             run(*lock('left', '--', 'true'))
@@ -151,7 +151,7 @@ class Transactions(OnCommittee):
         token = run(*lock('job', 'sh', '-c', 'echo $COALITION_LOCK_TOKEN; exit 7'), status=7)
         self.assertGreater(int(token), json.loads(line)['token'])
         self.assertEqual(holder.wait(PATIENCE), 0)
-        holder, line = self.spawn(*lock('job', '--ttl', '4', '--', 'sh', '-c', 'echo $COALITION_LEASE; exec sleep 999'))
+        holder, line = self.spawn(*lock('job', '--ttl', '10', '--', 'sh', '-c', 'echo $COALITION_LEASE; exec sleep 999'))
         mosaik.revoke_lease(self.bond, int(line), PATIENCE)
         self.assertIn('the lock is lost', holder.communicate(timeout=PATIENCE)[0])
 

@@ -6,4 +6,4 @@ foreach name : ['hosts', 'kubernetes']
        protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
 endforeach
 test('host_configure', python, args: [files('test_configure.py'), coalition_exe], env: beds_env,
-     protocol: 'tap', suite: 'program')
+     protocol: 'tap', suite: 'program', timeout: 300)

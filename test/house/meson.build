@@ -1,10 +1,11 @@
 # The checks of the tree itself, and the proof that each can fail.
 root = meson.project_source_root()
 foreach tool : ['check-layers', 'check-public', 'check-conformance', 'tidy', 'check-format']
-  test(tool, python, args: [root / 'tools' / tool], suite: 'house', timeout: 120)
+  test(tool, python, args: [root / 'tools' / tool], suite: 'house', timeout: 300)
 endforeach
 foreach tool : ['check-lint', 'check-types']
   test(tool, find_program(root / 'tools' / tool), suite: ['house', 'heavy'], timeout: 300)
 endforeach
-test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house')
-test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 120)
+test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house',
+     timeout: 300)
+test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 300)

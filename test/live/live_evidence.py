@@ -170,7 +170,7 @@ def followed(bed):
     assert r['ok'] and e['unresolved'] is None, r
     assert e['pointers'] >= 5 and e['in_logs'] == e['pointers'] - e['refused'], e
     beside = [w for f in bed.feeds for w in ('--with', f.dir)]
-    furthest = bed.members[pointers().index(e['pointers'])].dir
+    furthest = bed.members[next(i for i, n in enumerate(pointers()) if n >= e['pointers'])].dir
     e = ask('replay', furthest, *beside)['evidence']
     assert e['in_logs'] == e['pointers'] - e['refused'] > 0 and e['not_followed'] == 0, e
     e = ask('replay', furthest)['evidence']

@@ -307,7 +307,10 @@ def another_measurement_is_refused(s):
 def expired_collateral_lets_go(s):
     """Renewed for some seconds only: then nobody is believed, readers neither, until it is
     renewed."""
-    began = time.monotonic()
+    def today():
+        return time.strftime('%Y-%m-%d', time.gmtime())
+
+    began, first_day = time.monotonic(), today()
     status, _, err = s.publish('--attest', s.attest)
     assert status == 0 and len(s.all()) == 3, err
     # a reader is to be served before they end
@@ -325,7 +328,7 @@ def expired_collateral_lets_go(s):
             reader.kill()
             reader.communicate()
     whys = until(lambda: 'expired' in (said := s.whys()) and said, 'the bonds to end')
-    assert 'RequireTdx' in whys and time.strftime('%Y-%m-', time.gmtime()) in whys, whys
+    assert 'RequireTdx' in whys and any(day in whys for day in (first_day, today())), whys
     status, _, err = s.publish('--attest', s.attest, timeout=3)
     assert status != 0, 'a committee of nobody committed'
     emulator(s.emulator)

@@ -100,7 +100,9 @@ def chain(folder):
             until(lambda: 'watcher says b in c' in dict(up.logs())['c.watcher-1'], 'the watcher')
             until(lambda: 'stale: too late' in dict(up.logs())['c-1'], 'a driver to hear of its refusal')
             for started in up.members.values():
-                assert 'coalition_' in fetch(started['http'], '/metrics') if options else 'http' not in started
+                assert ('http' in started) == bool(options)
+                if options:
+                    until(lambda: 'coalition_' in fetch(started['http'], '/metrics'), 'its metrics')
     assert re.findall(r'member says (\w+)', dict(up.logs())['c-1']) == ['c', 'seated', 'a'] * 2
     assert toml(up.organism('a'))['operator'] == operator
     for name, source in ('ba', 'cb'):

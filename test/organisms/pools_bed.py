@@ -34,7 +34,7 @@ class Pools:
     """Two pools of USDC (token 0) and ETH (token 1) at one price, for the time of a block."""
 
     def __init__(self, folder, price=2000):
-        self.price = price
+        self.price, self.mining = price, False
         self.chain_file = str(pathlib.Path(folder, 'chain.json'))
 
     def __enter__(self):
@@ -82,6 +82,9 @@ class Pools:
 
     def keep_mining(self):
         """From now on a block comes each second, with the wall clock's time."""
+        if self.mining:  # a block could overtake the time that is given below
+            return
+        self.mining = True
         self.chain.rpc('anvil_removeBlockTimestampInterval')
         self.chain.rpc('evm_mine', int(time.time()))
         self.chain.rpc('evm_setIntervalMining', 1)

@@ -1,4 +1,5 @@
 """For the live tests of services: a service's example, and `coalition up` for the time of a block."""
+import contextlib
 import os
 import signal
 
@@ -15,6 +16,16 @@ if os.environ.pop('LD_PRELOAD', None):
 def example(folder, service):
     """Writes the service's example as SERVICE.toml and returns its path."""
     return write(folder, service + '.toml', checked('services', service, '--example'))
+
+
+def stored_bytes(folder):
+    """The contents of all files below the folder of running nodes, whose temporary files come and go."""
+    contents = []
+    for parent, _, names in os.walk(folder):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError), open(os.path.join(parent, name), 'rb') as file:
+                contents.append(file.read())
+    return b''.join(contents)
 
 
 class Running(Up):

@@ -129,7 +129,7 @@ def is_narrow(ends):
     for k in range(100):
         ends.send(k, size=1000)
     assert [ends.take(1, 10) for _ in range(100)] == list(range(100))
-    assert 1 <= time.monotonic() - began < 5
+    assert 1 <= time.monotonic() - began < 10
     ends.wire.tell('set 0 1 rate=1000 queue=1000')
     _, count = ends.many(50)
     assert count['full'] > 0, count

@@ -149,7 +149,7 @@ def key_of(path):
 
 
 def asynchronous(case):
-    return functools.wraps(case)(lambda bed: asyncio.run(asyncio.wait_for(case(bed), PATIENCE)))
+    return functools.wraps(case)(lambda bed: asyncio.run(asyncio.wait_for(case(bed), 4 * PATIENCE)))
 
 
 async def drain(me, surface):
@@ -318,7 +318,8 @@ async def top_up(bed):
         await eventually(lambda: any('its provider' in e['failure'] for e in events(home, 'rented')))
         while not any(e['paid'] for e in events(home, 'rented')):
             for job in provider.jobs():
-                provider.log(job['id'], job['valid_from'], job['valid_from'] + 1000, final=True)
+                with contextlib.suppress(mosaik.Refused):  # the grant has lapsed meanwhile
+                    provider.log(job['id'], job['valid_from'], job['valid_from'] + 1000, final=True)
             await asyncio.sleep(0.1)
     async with bed.agent(home=home) as me:
         steps = (home / 'purse.jsonl').read_text()

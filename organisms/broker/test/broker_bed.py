@@ -12,6 +12,7 @@ from tap import note, until
 
 sys.path.append(f'{ROOT}/organisms/door/test')
 from door_bed import Door, Running  # noqa: E402
+from service_bed import stored_bytes  # noqa: E402
 
 PATIENCE = 280
 SECRET = 'yellow books'  # in every prompt, also in those of `broker smoke`
@@ -112,11 +113,10 @@ class Broker(Running):
 
     def search(self):
         """No file, page or metric of any node has a text or the asking agent, and only stored state has the buyer."""
-        files = [p for p in Path(self.dir).rglob('*') if p.is_file()]
-        logs = [p.read_text() for p in files if p.name == 'log']
+        logs = [p.read_text() for p in Path(self.dir).glob('*/log')]
         pages = self.get('/broker') + self.get('/broker.json')
         shown = ''.join([*logs, pages, self.said(), *(until(lambda: self.get('/metrics', m), m) for m in self.members)]).encode()
-        stored = b''.join(p.read_bytes() for p in files)
+        stored = stored_bytes(self.dir)
         assert len(logs) == len(self.members) and b'prompt01' in stored and b'coalition_broker_answers_total' in shown
         everything = (shown + stored).lower()
         for secret in SECRET, 'libros amarillos', 'inquirer', self.peer[:16]:

@@ -35,7 +35,7 @@ def smoke(b):
     accounts = b.books(10)['accounts']
     assert sum(a['microusd'] for a in accounts) == 300_000
     assert [a['dissent'] for a in accounts] == [0, 0, 1] or accounts[2]['missed'], accounts
-    assert b.row('Answers', 'agreed') == {'value': 10} and 'class=red' in b.get('/broker')
+    until(lambda: b.row('Answers', 'agreed') == {'value': 10} and 'class=red' in b.get('/broker'), 'the page')
 
 
 def outcomes(b):

@@ -60,8 +60,10 @@ class Bed:
         self.member = ask('agent', 'new', 'insider', '-o', self.insider)
         text = (EXAMPLES / 'society.toml').read_text()
         text += f'[[organism]]\nrole = "insider"\nstable_id = "{self.member["stable_id"]}"\n'
+        board = pathlib.Path(ROOT, 'organisms/board/example.toml').read_text()
         files = [self.write('weather.toml', (EXAMPLES / 'prophet/weather.toml').read_text() + MORE_SURFACES),
-                 *(f'{ROOT}/organisms/{name}/example.toml' for name in ('board', 'market', 'price-feed'))]
+                 self.write('board.toml', board.replace('"5s"', '"15s"')),  # a lease outlasts a door's restarts
+                 *(f'{ROOT}/organisms/{name}/example.toml' for name in ('market', 'price-feed'))]
         self.up = Running(folder, self.write('society.toml', text), *(f'--with={file}' for file in files),
                           f'--source=price-feed.example=exec:{ROOT}/examples/prices')
         self.file = self.up.file

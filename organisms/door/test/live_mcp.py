@@ -279,7 +279,8 @@ def outage(bed):
         for member in list(bed.up.stopped):
             bed.up.signal(member, signal.SIGCONT)
         ref = until(lambda: door.value('post_task', once='b', text='second')['ref'], 'a majority')
-        assert [i['ref'] for i in door.tool('read', surface='board:traces', after=before)['items']] == [ref]
+        traces = until(lambda: door.value('read', surface='board:traces', after=before)['items'], 'the traces')
+        assert [i['ref'] for i in traces] == [ref]
 
 
 def roster(bed):
@@ -321,7 +322,7 @@ def tickets(bed):
 def gone(bed):
     """without its committee a read is `unreachable`, and what was read still holds (10)"""
     with Door(bed.file, timeout=1) as door:
-        ref = door.newest(PRICES)['ref']
+        ref = until(lambda: door.value('read', surface=PRICES, limit=1)['items'], 'a tick')[0]['ref']
         assert bed.up.stop() == 0
         until(lambda: door.value('read', surface=PRICES)['error']['code'] == 'unreachable', 'the loss')
         assert door.tool('verify', ref=ref)

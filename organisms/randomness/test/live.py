@@ -30,6 +30,9 @@ def rounds(folder):
             while ticks[-1]['round'] < waited_for:
                 ticks.append(feed.next(PATIENCE).value)
         up.signal(members[1], signal.SIGCONT)
+        while len({t['round'] % 2 for t in ticks}) < 2:  # a late round is skipped
+            assert len(ticks) < 100, ticks
+            ticks.append(feed.next(PATIENCE).value)
         numbers = [t['round'] for t in ticks]
         assert numbers == sorted(set(numbers)) and len({t['value'] for t in ticks}) == len(ticks), numbers
         assert {(t['round'] % 2, len(t['proof']) == 80) for t in ticks} == {(0, True), (1, False)}

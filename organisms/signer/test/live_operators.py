@@ -47,7 +47,8 @@ def operator_key(folder):
             later.enter_context(newcomer.running([file], '--join'))
             ordered('committee', file, '-c', 'vault', '--add', newcomer.peer, '--remove', nodes[2].peer, *WAIT)
             until(lambda: sign(file, b'x')['epoch'] == 2, 'shares for the new roster')
-            assert (epochs_held(newcomer), epochs_held(nodes[2])) == ([2], [1])
+            until(lambda: epochs_held(newcomer) == [2], 'the newcomer to store its share')
+            assert epochs_held(nodes[2]) == [1]
             with nodes[2].running([file]):
                 until(lambda: epochs_held(nodes[2]) == [], 'a member that was removed while down to erase its share')
             ordered('retire', file, 'vault', '--reason', 'retired', *WAIT)
@@ -85,7 +86,7 @@ def rotation(folder):
     rotate = ('signer', 'rotate', file, '--key', folder + '/operator', '--overlap', '1s')
     with founded(nodes, file):
         old = facts('signer', 'create', file, *WAIT)['key']
-        assert run(*rotate, '--timeout', 1)[0] == 3
+        until(lambda: run(*rotate, '--timeout', 1)[0] == 3 and os.path.exists(following), 'the next file')
     with founded(nodes, file, following):
         assert sign(file, b'x')['key'] == old
         assert facts(*rotate, *WAIT)['key'] == sign(following, b'x')['key'] != old

@@ -4,7 +4,7 @@ import shutil
 import signal
 from pathlib import Path
 
-from frame import facts, main, refused, run, write
+from frame import facts, main, refused, run, until, write
 from node_bed import fetch, subfolder
 from remote_api import CHAIN, FORK_INFO, HEAD, KEY, KEYSTORES, PASSWORD, REQUESTS, SECRET, VERSION, vote_data
 from service_bed import Running
@@ -93,7 +93,8 @@ def duties(folder):
             signature = json.loads(fetch(url + SIGN, REQUESTS[0], Accept='application/json')[1])['signature']
             assert_refusals(url)
         export = ('signer', 'interchange', 'export', up.dir, Path(folder, 'left'))
-        assert 'retire' in run(*export, '--timeout', 1)[2][-1] and not export[-1].exists()
+        until(lambda: 'retire' in run(*export, '--timeout', 1)[2][-1], 'the refusal')
+        assert not export[-1].exists()
         assert_guard_moves(folder, up)
         facts(*export, *WAIT)
         assert json.loads(export[-1].read_text()) == history(6, [{'source_epoch': '2', 'target_epoch': '3'}])

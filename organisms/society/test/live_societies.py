@@ -143,7 +143,7 @@ def page(up, _):
         return json.loads(fetch(up, 'reputation-1', '/society.json' + query))
     streams = until(lambda: all(s['items'] for s in data()['streams']) and data()['streams'], 'items of every stream')
     assert sorted(s['organism'] for s in streams) == ['board', 'lenient', 'market', 'reputation', 'scored', 'swarm']
-    assert up.good.member in [c['from'] for c in data()['citations']]
+    until(lambda: up.good.member in [c['from'] for c in data()['citations']], 'the citation')
     later = data('?after=' + ','.join(str(s['last'] - 1) for s in streams))['streams']
     assert [s['items'][0] for s in later] == [s['items'][-1] for s in streams]
     assert '<main>' in fetch(up, 'board-1', '/society') and fetch(up, 'paid-1', '/society.json') == 404
@@ -172,7 +172,7 @@ def files(folder):
 
     def clause(kind, name, more=''):
         return f'{{ require = "{kind}", organism = "{ask("stable-id", name)["stable_id"]}"{more} }}'
-    return [one('board', 'board', 'lease = "2s"'), one('market', 'market', 'opening = "2s"\nbench = 0'),
+    return [one('board', 'board', 'lease = "15s"'), one('market', 'market', 'opening = "2s"\nbench = 0'),
             one('reputation', 'reputation', 'enrol = "open"\nwindow = 1\nleast = 1\nvalid = "4s"'),
             one('lenient', 'reputation', 'enrol = "open"\nwindow = 1\nleast = 1'),
             one('swarm', 'swarm', 'enrol = "open"'),

@@ -4,13 +4,14 @@
   live_triangle.py PROGRAM
 """
 import contextlib
+import json
 import os
 import sys
 import tempfile
 import time
 
 from frame import write
-from live_bed import ask, checked
+from live_bed import checked, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
@@ -55,7 +56,8 @@ def held(up, agent, voices):
     available = agent.bind_file(up.file, 'shards').open('available', PATIENCE)
     entry = until(lambda: agent.run(0.01) or available.get(SUBJECT), 'the blob')
     assert (entry['until_ms'], entry['of']) == (end, pointers), entry
-    assert ask('map', 'get', up.file, 'shards', 'available', SUBJECT)['value']['bytes'] == 9
+    printed = until(lambda: run('map', 'get', up.file, 'shards', 'available', SUBJECT, '--json')[1], 'any member to have it')
+    assert json.loads(printed)['value']['bytes'] == 9
 
 
 def main():

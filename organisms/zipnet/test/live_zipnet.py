@@ -11,7 +11,7 @@ from pathlib import Path
 import mosaik
 from frame import facts, main, refused, run, until
 from mosaik.zipnet import Client
-from service_bed import Running
+from service_bed import Running, stored_bytes
 
 PATIENCE = 200
 ORDER = b'a text that only the pool may show'
@@ -92,7 +92,7 @@ def messages(folder):
         assert item(agent, file, 'zipnet', 'broadcasts', slot)['items'] == [b'in the clear'.ljust(256, b'\0')]
         until(lambda: item(agent, file, 'unseal', 'pool', client.order(ORDER, timeout=PATIENCE))['orders'], 'a pool')
 
-        stored = b''.join(p.read_bytes() for p in Path(up.dir, 'mix.zipnet-2').rglob('*') if p.is_file())
+        stored = stored_bytes(Path(up.dir, 'mix.zipnet-2'))
         assert b'in the clear' in stored and ORDER not in stored
         until(lambda: run('replay', up.dir)[0] == 0, 'every pointer to resolve')
 
