@@ -86,14 +86,14 @@ int chronicle_proof_check(const struct chronicle_trust *t, struct chronicle_prov
 MK_STRUCT_DECLARE(chronicle_finding, CHRONICLE_FINDING_TABLE)
 MK_SEQ_DECLARE(chronicle_findings, chronicle_finding)
 MK_SEQ_DECLARE(chronicle_warnings, mk_text)
-#define CHRONICLE_REPORT_TABLE(F, S)                                \
-    F(S, mk_text, verdict) /* "ok", or "convicted" with findings */ \
-    F(S, mk_u64, size)     /* the last seq */                       \
-    F(S, mk_b32, root)                                              \
-    F(S, mk_id, digest)                                             \
-    F(S, mk_u32, segments) /* that were read */                     \
-    F(S, mk_u64, anchors)  /* that agree with the log */            \
-    F(S, chronicle_findings, findings)                              \
+#define CHRONICLE_REPORT_TABLE(F, S)                                                    \
+    F(S, mk_text, verdict) /* "ok", "behind" a witness, or "convicted" with findings */ \
+    F(S, mk_u64, size)     /* the last seq */                                           \
+    F(S, mk_b32, root)                                                                  \
+    F(S, mk_id, digest)                                                                 \
+    F(S, mk_u32, segments) /* that were read */                                         \
+    F(S, mk_u64, anchors)  /* that agree with the log */                                \
+    F(S, chronicle_findings, findings)                                                  \
     F(S, chronicle_warnings, warnings) /* what could not be checked */
 MK_STRUCT_DECLARE(chronicle_report, CHRONICLE_REPORT_TABLE)
 

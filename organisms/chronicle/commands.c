@@ -395,6 +395,9 @@ static void command_print_report(struct coa_tool *t, const struct chronicle_repo
     }
     coa_tool_print(t, "%s: entries %" PRIu64 ", segments %u, matching anchors %" PRIu64,
                    r->verdict.p, r->size, r->segments, r->anchors);
+    if (mk_str_is(r->verdict, "ok") &&
+        (coa_tool_word(t, "--archive", 0) != NULL || coa_tool_word(t, "--proof", 0) != NULL))
+        coa_tool_print(t, "the log extends each archive and proof given");
     for (size_t i = 0; i < r->findings.n; i++) {
         const struct chronicle_finding *f = &r->findings.v[i];
         struct mk_buf line = {0};
@@ -437,7 +440,7 @@ static int command_verify(struct coa_tool *t)
     if (rv != 0)
         return coa_tool_fail(t, rv, &fault);
     command_print_report(t, &report);
-    return report.findings.n > 0;
+    return !mk_str_is(report.verdict, "ok");
 }
 
 #define COMMAND_SOURCE " [--from SOURCE] [--deployment FILE]"

@@ -34,6 +34,7 @@ struct verify {
     struct mk_buf warnings;
     uint64_t anchors, anchored_seq; /* how many agree, and the highest of them */
     uint32_t segments;
+    bool behind; /* the subject ends before a witness does */
 };
 
 __attribute__((format(printf, 2, 3))) static void verify_warn(struct verify *v, const char *fmt,
@@ -91,6 +92,7 @@ static int verify_read(struct verify *v, struct verify_witness *w,
 static void verify_shorter(struct verify *v, struct chronicle_copy *c, const char *by,
                            const char *name)
 {
+    v->behind |= c == &v->subject;
     if (c->source->current)
         chronicle_convict(c, c->log.tree.size, "dropped", by, name, "the log ends before it");
     else
@@ -316,7 +318,9 @@ static struct chronicle_report verify_report(const struct verify *v)
     const struct mk_buf *findings = &v->subject.findings, *warnings = &v->warnings;
 
     return (struct chronicle_report){
-        .verdict = mk_str_of(findings->n == 0 ? "ok" : "convicted"),
+        .verdict = mk_str_of(findings->n > 0 ? "convicted"
+                             : v->behind     ? "behind"
+                                             : "ok"),
         .size = end.size,
         .root = end.root,
         .digest = end.digest,

@@ -102,7 +102,7 @@ class Chronicle(Part):
     @checked
     def verify(self, *, archives: Sequence[Path] = (), earlier: Sequence[Path] = (), anchors: Sequence[Path] = (),
                rpc: Optional[str] = None, proofs: Sequence[Path] = ()) -> dict[str, Any]:
-        """The report of `chronicle verify`. Its `verdict` is "ok", or "convicted" with `findings`."""
+        """The report of `chronicle verify`. Its `verdict` is "ok", "behind", or "convicted" with `findings`."""
         by_kind = (archives, earlier, anchors, [rpc] if rpc else [], proofs)  # as chronicle_witness_kind
         kinds = bytes(kind for kind, places in enumerate(by_kind) for _ in places)
         locations = [os.fspath(place) for places in by_kind for place in places]

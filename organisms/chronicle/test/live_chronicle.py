@@ -96,6 +96,8 @@ def proves(up):
             log.prove(SIZE)
         assert log.verify(archives=['kept'], proofs=[write('.', 'proof', proof)])['verdict'] == 'ok'
     assert facts('chronicle', 'check', up.file, 'proof')['seq'] == 100
+    status, out, _ = run('chronicle', 'verify', up.file, '--from', 'kept', '--proof', 'proof')
+    assert status == 1 and out.startswith('behind: entries 3,'), out
 
 
 def survives(up):
