@@ -21,13 +21,20 @@ static int manifest_check(json_t *manifest, const char *path, struct mk_fault *r
 {
     const char *format = json_string_value(json_object_get(manifest, "format"));
     const char *node = json_string_value(json_object_get(manifest, "node")), *name;
-    json_t *files = json_object_get(manifest, "files"), *hash;
+    json_t *files = json_object_get(manifest, "files"), *hash, *log;
+    size_t i;
     bool plain;
 
     if (!mk_str_is(mk_str_of(format), BACKUP_FORMAT) || node == NULL ||
         json_object_size(files) == 0)
         return mk_fault(reterr, MK_EMALFORMED, "%s: it is no manifest of the format " BACKUP_FORMAT,
                         path);
+    json_array_foreach(json_object_get(manifest, "logs"), i, log)
+    {
+        if (json_unpack_ex(log, NULL, JSON_VALIDATE_ONLY, "{s:I, s:I}", "entries", "members") != 0)
+            return mk_fault(reterr, MK_EMALFORMED,
+                            "%s: a log's entries and members must be integers", path);
+    }
     plain = manifest_is_plain(node);
     json_object_foreach(files, name, hash)
     {

@@ -303,7 +303,7 @@ int cmd_backup(int argc, char **argv)
 
     backup_parse(&b, argc, argv);
     b.left_out = json_array();
-    status = backup_node_open(&b.node, b.words.v[0]);
+    status = backup_node_open(&b.node, file_in_folder(b.words.v[0], "node.toml"));
     if (status == 0)
         status = backup_run(&b);
     backup_node_close(&b.node);

@@ -1,5 +1,6 @@
 /* cmd_check.c - `coalition check WHAT ...`: the table of checks, and what they share. */
 #include "check.h"
+#include "service_commands.h"
 
 #include <mosaik/text.h>
 #include <ctype.h>
@@ -16,14 +17,15 @@ static const struct command checks[] = {
 };
 #define N_CHECKS (sizeof checks / sizeof checks[0])
 
-static void check_print_help(FILE *out)
+static void check_print_help(void)
 {
-    fprintf(out,
-            "Usage: coalition check WHAT [ARGUMENT...]\nVerify data offline.\n\nWHAT is one of:\n");
+    printf("Usage: coalition check WHAT [ARGUMENT...]\nVerify data offline.\n\nWHAT is one of:\n");
     for (size_t i = 0; i < N_CHECKS; i++)
-        fprintf(out, "  %-12s %s\n", checks[i].name, checks[i].summary);
-    fprintf(out, "\nSee `coalition check WHAT --help`. Exit status: 0 valid, 1 an item is "
-                 "refused,\n2 wrong usage or a bad file.\n");
+        printf("  %-12s %s\n", checks[i].name, checks[i].summary);
+    printf("\nChecks of services:\n");
+    service_commands_list("check ", 12);
+    printf("\nSee `coalition check WHAT --help`. Exit status: 0 valid, 1 an item is "
+           "refused,\n2 wrong usage or a bad file.\n");
 }
 
 int cmd_check(int argc, char **argv)
@@ -33,8 +35,8 @@ int cmd_check(int argc, char **argv)
     if (argc < 2)
         return complain(STATUS_USAGE,
                         "coalition check: a check is missing; `coalition check --help` lists them");
-    if (strcmp(argv[1], "--help") == 0) {
-        check_print_help(stdout);
+    if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
+        check_print_help();
         return STATUS_DONE;
     }
     for (size_t i = 0; i < N_CHECKS; i++) {

@@ -160,7 +160,10 @@ static int map_get(struct agent *a, struct mk_bond *bond, const struct mk_surfac
 
     n = strlen(in->words.v[4]) / 2;
     if (n > sizeof key || mk_unhex(key, n, in->words.v[4], strlen(in->words.v[4])) != 0)
-        return complain(STATUS_USAGE, "%s: expected hex, two digits per byte", in->words.v[4]);
+        return complain(
+            STATUS_USAGE,
+            "%s: expected hex, two digits per byte; `coalition get` takes a key as text",
+            in->words.v[4]);
     rv = mk_map_lookup_wait(bond, spec, MK_BYTES(key, n), in->reach.max_age_ms,
                             in->reach.timeout_ms, &value, &a->arena, &fault);
     if (rv == MK_ENOTFOUND)

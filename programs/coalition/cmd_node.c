@@ -417,7 +417,7 @@ static void node_parse(struct input *in, int argc, char **argv)
     struct words w;
 
     parse_command(&w, &syntax, argc, argv);
-    in->config = w.v[0];
+    in->config = file_in_folder(w.v[0], "node.toml");
     in->log_json = strcmp(format, "json") == 0;
     if (!in->log_json && strcmp(format, "text") != 0)
         wrong_usage("--log is \"%s\"; it must be text or json", format);

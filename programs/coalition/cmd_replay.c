@@ -389,6 +389,8 @@ static int replay_report(struct replaying *all, const struct followed *f, json_t
                         "%s: %s: entry %" PRIu64 " rests on what is not there (clock %" PRIu64
                         "): %s",
                         f->at->member, f->at->label, f->cite.entry, f->cite.pointer.clock, f->why);
+    if (!json && all->n > 1)
+        printf("ok: no two members differ on an entry that both have\n");
     return STATUS_DONE;
 }
 

@@ -169,10 +169,11 @@ static int tickets_take_audience(struct mk_claims *c, const struct issuer *i, co
     if (mk_id_unhex(&c->aud, mk_str_of(aud)) == 0)
         return 0;
     if (coa_module_kind_of(&kind, mk_str_of(aud)) != 0)
-        return complain(STATUS_USAGE,
-                        "--aud is \"%s\"; it must be a stable id of 64 hex digits, without 0x, or "
-                        "the kind of a module",
-                        aud);
+        return complain(
+            STATUS_USAGE,
+            "--aud is \"%s\"; it must be a stable id of 64 hex digits, without 0x, or "
+            "the kind of a module; `coalition freeze` prints the stable id of each role",
+            aud);
     if (!i->ids.modules[kind].shipped)
         return complain(STATUS_CHECK, "--aud: the coalition does not ship %s", aud);
     c->aud = i->ids.modules[kind].module_root;

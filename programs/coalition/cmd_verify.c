@@ -259,7 +259,7 @@ int cmd_verify(int argc, char **argv)
     int status;
 
     verify_parse(&in, argc, argv);
-    status = load_coalition(&f, in.file);
+    status = load_coalition(&f, file_in_folder(in.file, "local.toml"));
     if (status != 0) {
         json_decref(c.differences);
         return status;

@@ -57,7 +57,7 @@ static void main_print_help(void)
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
         printf("  %-12s %s\n", commands[i].name, commands[i].summary);
     printf("\nCommands of services:\n");
-    service_commands_list();
+    service_commands_list("", 22);
     printf("\nSee `coalition COMMAND --help`. Exit status: 0 done, 1 a check failed or the\nitem "
            "was not found, 2 wrong usage or a bad file, 3 not reachable in time.\n");
 }
@@ -77,7 +77,8 @@ static int main_run(const struct command *c, int argc, char **argv)
 /* `help COMMAND` is `COMMAND --help`, and `ls` is `list`. */
 static void main_aliases(int argc, char **argv)
 {
-    static const char *const listers[] = {"atlas", "map", "collection", "committee"};
+    static const char *const listers[] = {"atlas",     "map",     "collection", "committee",
+                                          "chronicle", "compute", "tickets"};
     static char help[] = "--help", list[] = "list";
 
     if (argc > 2 && strcmp(argv[1], "help") == 0) {

@@ -4,6 +4,7 @@
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <mosaik/key.h>
+#include <mosaik/text.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -50,9 +51,11 @@ void complain_through(void (*print)(const char *event, const char *text))
     complaint_printer = print;
 }
 
-/* A member's refusal arrives as text, and knows nothing of this program's options. */
+/* A member's refusal and a decoder's fault know nothing of this program's options. */
 static const char *program_advice(const char *complaint)
 {
+    if (strstr(complaint, ": not a ticket") != NULL)
+        return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
     return strstr(complaint, "the peer shows no ticket") != NULL
                ? "; give a command --ticket FILE with its holder's --key, and a node `tickets` "
                  "(see `coalition tickets --help`)"
@@ -216,6 +219,14 @@ const char *path_beside(struct mk_arena *arena, const char *file, struct mk_str 
     return joined;
 }
 
+const char *file_in_folder(const char *path, const char *name)
+{
+    static struct mk_arena arena; /* of the few paths that a command line names */
+    const char *inside = mk_arena_printf(&arena, "%s/%s", path, name);
+
+    return path[0] != '\0' && access(inside, F_OK) == 0 ? inside : path;
+}
+
 int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
               struct mk_fault *reterr)
 {
@@ -280,11 +291,12 @@ int load_bindable(struct coa_coalition_file *ret, const char *path)
     struct mk_fault fault = {{0}};
 
     *ret = (struct coa_coalition_file){0};
-    if (program_lacks_local_file(path))
-        return complain(STATUS_USAGE,
-                        "%s: this directory has no local.toml; name a file, or wait until "
-                        "`coalition up` is ready",
-                        path);
+    if (program_lacks_local_file(path)) {
+        const char *meant = file_in_folder(file_in_folder(path, "coalition.toml"), "lattice.toml");
+
+        return complain(STATUS_USAGE, "%s: this directory has no local.toml; name %s", path,
+                        meant != path ? meant : "a file, or wait until `coalition up` is ready");
+    }
     if (coa_file_open(ret, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&ret->warnings);

@@ -83,6 +83,8 @@ int complain_of(int err, const struct mk_fault *f);
 /** The whole file, "-" for standard input; at most COA_SERIALISED_MAX bytes. MK_ENOTFOUND,
  * MK_ELIMIT, MK_EIO with the reason in reterr. */
 int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
+/** path/name if path is a folder with such a file, else path itself. */
+const char *file_in_folder(const char *path, const char *name);
 /** The same for a file that the user named: whatever is wrong with it is MK_EINVALID (status 2). */
 int read_named(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
 /** As read_named(), lent from arena. */

@@ -114,13 +114,15 @@ unsigned service_commands_match(int argc, char **argv)
     return n;
 }
 
-void service_commands_list(void)
+void service_commands_list(const char *prefix, int width)
 {
     struct mk_arena a = {0};
     const struct coa_command **v = commands_all(&a);
 
     for (unsigned i = 0; v[i] != NULL; i++) {
-        printf("  %-22s %.*s\n", v[i]->name, (int)strcspn(v[i]->about, "\n"), v[i]->about);
+        if (mk_str_starts(mk_str_of(v[i]->name), prefix))
+            printf("  %-*s %.*s\n", width, v[i]->name + strlen(prefix),
+                   (int)strcspn(v[i]->about, "\n"), v[i]->about);
     }
     mk_arena_done(&a);
 }
@@ -305,6 +307,15 @@ static void parser_take_all(struct parser *p, unsigned n_name)
     p->n_words = kept;
 }
 
+/** A node's folder stands for its file, as in the program's own commands. */
+static void parser_find_node(struct usage *u, const char *name)
+{
+    int at = usage_find(u, name);
+
+    if (at >= 0 && u->v[at].n_given > 0)
+        u->v[at].given[0] = file_in_folder(u->v[at].given[0], "node.toml");
+}
+
 static void parser_end(struct parser *p)
 {
     struct service_call *call = &p->call;
@@ -320,6 +331,8 @@ static void parser_end(struct parser *p)
         p->n_words--;
     if (usage_match(&call->usage, p->words + n, p->n_words - n, &fault) != 0)
         wrong_usage("%s: %s %s", fault.text, call->command->name, call->command->usage);
+    parser_find_node(&call->usage, "NODE");
+    parser_find_node(&call->usage, "--node");
 }
 
 static struct syntax parser_syntax(struct parser *p)

@@ -17,8 +17,8 @@ struct service_call {
     bool json;
 };
 
-/** A line a command, for `coalition --help`. */
-void service_commands_list(void);
+/** Prints a line of help for each command whose name begins with prefix, which is left out. */
+void service_commands_list(const char *prefix, int width);
 /** How many of these words, from the first on, begin the name of some command. */
 unsigned service_commands_match(int argc, char **argv);
 /** Parses and runs one; argv[0] is its family's word. A status. */

@@ -86,7 +86,9 @@ static bool scan_skip_quoted(struct scan *s)
 static int scan_plain(struct scan *s)
 {
     if (*s->p >= 0x80) /* toml++ relies on some of them not to come where it looks for blanks */
-        return scan_fail(s, MK_EMALFORMED, "a character that only strings and comments may hold");
+        return scan_fail(s, MK_EMALFORMED,
+                         "a character that only strings and comments may hold, such as a no-break "
+                         "space or a curly quote; type it again in ASCII");
     switch (*s->p) {
     case '#':
         while (s->p < s->end && *s->p != '\n')
@@ -135,6 +137,8 @@ static int scan_controls_fail(struct scan *s)
     while (s->p < s->end) {
         bool line_end = *s->p == '\n' || scan_sees(s, "\r\n");
 
+        if (*s->p == '\r' && !line_end)
+            return scan_fail(s, MK_EMALFORMED, "a lone carriage return; end lines with LF or CRLF");
         if ((*s->p < ' ' && *s->p != '\t' && !line_end) || *s->p == 0x7f)
             return scan_fail(s, MK_EMALFORMED,
                              "a control character; in a string write \\u and four digits");

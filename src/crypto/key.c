@@ -10,6 +10,7 @@
  * a signature that only a cofactored verifier accepts. */
 #include <mosaik/crypto.h>
 #include <mosaik/key.h>
+#include <mosaik/text.h>
 
 #include "base/assert.h"
 #include "crypto/sodium_ready.h"
@@ -136,24 +137,19 @@ int mk_verify_record(const struct mk_peer *peer, const char *tag, const struct m
     return rv;
 }
 
-static bool key_is_line_end(struct mk_bytes rest)
-{
-    return mk_bytes_eq(rest, MK_BYTES("\n", 1)) || mk_bytes_eq(rest, MK_BYTES("\r\n", 2));
-}
-
 int mk_key_parse(struct mk_key *ret, struct mk_bytes file, struct mk_fault *reterr)
 {
-    const size_t tag = sizeof KEY_TAG - 1, line = tag + 64;
+    struct mk_str line = mk_str_trim(mk_bytes_str(mk_without_bom(file)));
     uint8_t seed[32];
     int rv;
 
-    if (file.n < tag || memcmp(file.p, KEY_TAG, tag) != 0)
+    if (!mk_str_skip(&line, KEY_TAG))
         return mk_fault(reterr, MK_EMALFORMED, "not a key file: it must start with \"%s\"",
                         KEY_TAG);
-    if (file.n < line || !key_is_line_end(MK_BYTES(file.p + line, file.n - line)))
+    if (line.n != 2 * sizeof seed)
         return mk_fault(reterr, MK_EMALFORMED,
                         "a key file is one line with 64 hex digits after the tag");
-    rv = mk_unhex(seed, sizeof seed, (const char *)file.p + tag, 64);
+    rv = mk_unhex(seed, sizeof seed, line.p, line.n);
     if (rv != 0)
         return mk_fault(reterr, rv, "the seed in a key file is 64 hex digits");
     mk_key_from_seed(ret, seed);

@@ -219,7 +219,7 @@ static int jwk_material(struct key *k, const json_t *o, struct mk_fault *reterr)
     }
     k->kind = KIND_PUBLIC;
     if (!mk_str_is(kty, "EC") && !mk_str_is(kty, "OKP"))
-        return mk_fault(reterr, MK_ENOTSUP, "kty is not supported");
+        return mk_fault(reterr, MK_ENOTSUP, "kty is not supported; expected EC, OKP, RSA or oct");
     rv = mk_json_str(&crv, o, "crv", reterr);
     if (rv != 0)
         return rv;

@@ -1,7 +1,8 @@
-/* key.c - the key file: what is accepted is written back as it was, but for case and CRLF. */
+/* key.c - the key file: what is accepted is written back as it was, but for case and blanks. */
 #include "targets.h"
 
 #include <mosaik/key.h>
+#include <mosaik/text.h>
 #include <string.h>
 
 bool fuzz_key(const uint8_t *p, size_t n)
@@ -9,6 +10,7 @@ bool fuzz_key(const uint8_t *p, size_t n)
     struct mk_key key;
     struct mk_fault fault = {{0}};
     struct mk_buf text = {0};
+    struct mk_str line = mk_str_trim(mk_bytes_str(mk_without_bom(MK_BYTES(p, n))));
     char *lower;
     bool same;
 
@@ -18,15 +20,11 @@ bool fuzz_key(const uint8_t *p, size_t n)
     }
     mk_key_format(&key, &text);
     mk_key_done(&key);
-    lower = mk_memdup(p, n);
-    for (size_t i = 0; i < n; i++)
+    lower = mk_memdup(line.p, line.n);
+    for (size_t i = 0; i < line.n; i++)
         if (lower[i] >= 'A' && lower[i] <= 'F')
             lower[i] = (char)(lower[i] + 32);
-    if (lower[n - 2] == '\r') {
-        lower[n - 2] = lower[n - 1];
-        n--;
-    }
-    same = text.n == n && memcmp(text.p, lower, n) == 0;
+    same = text.n == line.n + 1 && memcmp(text.p, lower, line.n) == 0;
     FUZZ_CHECK(same);
     mk_free(lower);
     mk_buf_done(&text);

@@ -7,10 +7,12 @@ Every wrong usage and every bad file is status 2 and one line that names the rul
 is. Speaks TAP.
 """
 import fcntl
+import json
 import os
 import socket
 import subprocess
 import time
+from pathlib import Path
 
 import frame
 from frame import ROOT, facts, refused, run, write
@@ -186,5 +188,42 @@ def components(folder):
         refused(1, f'http: cannot listen on {address}: Address already in use', 'node', node)
 
 
-frame.main(usage, keys, kinds, maps, deadline, output, words, hints, mistyped, locked,
+def edited(folder):
+    """a key survives an editor; what an editor does to TOML, a ticket or a manifest is named"""
+    key = Path(folder, 'k')
+    peer = facts('key', 'new', key)
+    line = key.read_bytes().strip()
+    for text in (line, line + b' \r\n\r\n', b'\xef\xbb\xbf' + line + b'\n'):
+        key.write_bytes(text)
+        assert facts('key', 'show', key) == peer, text
+    key.write_bytes(line + b'\n' + line)
+    refused(2, 'one line', 'key', 'show', key)
+    refused(2, '1:6: a lone carriage return', 'freeze', write(folder, 'f', 'a = 1\rb = 2\r'))
+    refused(2, 'no-break space', 'freeze', write(folder, 'f', 'a\u00a0= 1\n'))
+    refused(2, 'xxd -r -p', 'tickets', 'show', write(folder, 'f', 'ab' * 300))
+    write(folder, 'manifest.json', json.dumps({'format': 'coalition.backup.v1', 'node': 'n', 'files': {'f': ''},
+                                               'logs': [{'entries': '31', 'members': 3}]}))
+    refused(2, 'must be integers', 'restore', folder, '--check')
+
+
+def folders(folder):
+    """a folder stands for its node.toml or local.toml, and another file in it is suggested"""
+    write(folder, 'node.toml', 'colour = 1\n')
+    for command in (['node'], ['backup', '-o', Path(folder, 'copy')], ['bridge', 'sweep']):
+        refused(2, 'node.toml:1:', *command, folder)
+    text = run('services', 'almanac', '--example')[1]
+    file = write(folder, 'coalition.toml', text)
+    refused(2, f'name {file}', 'bind', folder)
+    write(folder, 'local.toml', text)
+    assert facts('verify', folder, facts('freeze', folder)['coalition_id'])['ok']
+
+
+def listed(folder):
+    """`check --help` has the checks of services too, and `ls` is `list` everywhere"""
+    assert {'tdx', 'drand', 'light-client'} <= set(run('check', '-h')[1].split())
+    for family in ('chronicle', 'compute', 'tickets'):
+        assert run(family, 'ls') == run(family, 'list')
+
+
+frame.main(edited, folders, listed, usage, keys, kinds, maps, deadline, output, words, hints, mistyped, locked,
            components)

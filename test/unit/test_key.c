@@ -125,7 +125,7 @@ static void test_file(void **state)
     unit_assert_hex(k.peer.b, sizeof k.peer.b, PUB);
     mk_key_format(&k, &out);
     assert_true(mk_bytes_eq(mk_buf_bytes(&out), MK_BYTES(good, sizeof good - 1)));
-    assert_int_equal(mk_key_parse(&k, MK_BYTES(good, sizeof good - 2), &f), MK_EMALFORMED);
+    assert_int_equal(mk_key_parse(&k, MK_BYTES(good, sizeof good - 3), &f), MK_EMALFORMED);
     assert_int_equal(mk_key_parse(&k, MK_BYTES("-----BEGIN", 10), &f), MK_EMALFORMED);
     out.p[30] = 'g';
     assert_int_equal(mk_key_parse(&k, mk_buf_bytes(&out), &f), MK_EMALFORMED);
