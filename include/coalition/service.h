@@ -7,7 +7,7 @@
  *         .type = "tally",
  *         .about = "Counts what members say.",
  *         .content = {&tally_content_type, .needs = "options"},
- *         .surfaces = tally_surfaces,
+ *         COA_SURFACES(tally_surfaces),
  *         .machine = tally_open,
  *     };
  *
@@ -37,6 +37,7 @@
 #include <coalition/tool.h>
 #include <mosaik/machine.h>
 #include <mosaik/node.h>
+#include <mosaik/values.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -85,8 +86,10 @@ struct coa_service {
     const char *type;  /* of [content] and of the folder, NULL: commands alone (`lattice`) */
     const char *about; /* one sentence */
     struct coa_form content, settings;
-    /** Lists the surfaces for a content and returns their number; names are allocated from a. If it
-     * is NULL, the surfaces are those that the file declares with [[surface]]. */
+    const struct mk_surface_spec *specs; /* its surfaces; COA_SURFACES() sets both */
+    unsigned n_specs;
+    /** Instead, where they depend on the content: lists them and returns their number; names are
+     * allocated from a. With neither, they are those that the file declares with [[surface]]. */
     unsigned (*surfaces)(const void *content, struct mk_surface_spec ret[MK_SURFACES_MAX],
                          struct mk_arena *a);
     int (*machine)(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
@@ -97,7 +100,7 @@ struct coa_service {
     /** Adjusts the founding record. io holds the roster, the default operator and the operators
      * that the coalition file states. If NULL, only the component's own operator is recorded. */
     void (*founding)(struct mk_founding *io, const struct coa_start *s, struct mk_arena *a);
-    const struct mk_type *const *values; /* the types on its surfaces, found by name */
+    const struct mk_type *const *values; /* types found by name, besides those of `specs` */
     const char *const *signs;  /* prefixes of tags that the node's key signs for it, "zipnet." */
     const char *const *beside; /* what `up` runs besides the committee, "aggregator" */
     const struct coa_command *commands;
@@ -111,7 +114,7 @@ struct coa_service {
     const struct mk_type *command, *query;
     bool evidenced;    /* a command travels inside of pc(Evidenced) */
     bool reads_source; /* its driver reads `source`, so `up` runs one member unless told more */
-    /** Appends a value of one of `values` as `stream tail` prints it: a line without its end, or a
+    /** Appends a value of one of its types as `stream tail` prints it: a line without its end, or a
      * JSON object. If it is NULL or returns false, the type's generic format is used. */
     bool (*show)(struct mk_buf *out, const struct mk_type *type, const void *value, bool json);
     /** Returns a static warning for a content that is legal but unwise, else NULL. */
@@ -125,15 +128,18 @@ struct coa_service {
     const char *(*content_id)(struct mk_id *ret, const void *content);
 };
 
+/** The fields `specs` and `n_specs`, of an array. */
+#define COA_SURFACES(array) .specs = (array), .n_specs = MK_COUNT(array)
+
 /** Defines a static function for coa_service.surfaces that lists the array `specs`. */
 #define COA_FIXED_SURFACES(function, specs)                                                        \
     static unsigned function(const void *content, struct mk_surface_spec *ret, struct mk_arena *a) \
     {                                                                                              \
         (void)content;                                                                             \
         (void)a;                                                                                   \
-        for (size_t i = 0; i < sizeof specs / sizeof specs[0]; i++)                                \
+        for (size_t i = 0; i < MK_COUNT(specs); i++)                                               \
             ret[i] = specs[i];                                                                     \
-        return sizeof specs / sizeof specs[0];                                                     \
+        return MK_COUNT(specs);                                                                    \
     }
 
 /** All services of this build (organisms/all.c). */
@@ -161,13 +167,21 @@ int coa_service_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
 const struct coa_service *coa_service_of(const struct coa_service *const *services,
                                          struct mk_str type);
 
+/** Lists a service's surfaces for a content, and returns their number; lent from a. 0: s is NULL,
+ * or leaves them to the file. */
+unsigned coa_service_surfaces(const struct coa_service *s,
+                              struct mk_surface_spec ret[MK_SURFACES_MAX], const void *content,
+                              struct mk_arena *a);
+/** The i-th of the named types of its `specs` and its `values`; NULL after the last. */
+const struct mk_type *coa_service_type(const struct coa_service *s, size_t i);
+
 /** Fills io from an organism file: content, ids, declared surfaces. Lent from f. */
 void coa_organism_start(struct coa_start *io, const struct coa_organism_file *f);
 /** The same for a module that a coalition ships. Lent from c and a. MK_ENOTFOUND, MK_EMALFORMED. */
 int coa_module_start(struct coa_start *io, const struct coa_coalition_config *c,
                      enum coa_module_kind kind, struct mk_arena *a, struct mk_fault *reterr);
 
-/** A type by its name ("PriceTick", "str", what services list in `values`), or by its layout, which
+/** A type by its name ("PriceTick", "str", one of coa_service_type()), or by its layout, which
  * is then built in a. MK_EMALFORMED: neither. */
 int coa_type_of(const struct mk_type **ret, const struct coa_service *const *services,
                 struct mk_str text, struct mk_arena *a, struct mk_fault *reterr);

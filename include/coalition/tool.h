@@ -17,7 +17,7 @@
 #define COALITION_TOOL_H
 
 #include <coalition/file.h>
-#include <mosaik/network.h>
+#include <mosaik/values.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -52,7 +52,9 @@ struct coa_tool {
     bool json;             /* --json */
     uint64_t max_age_ms;   /* --max-age; 0: any age */
     struct mk_arena arena; /* the command may allocate from it */
-    /* Set by coa_tool_bond(), else NULL. */
+    struct mk_env *loop;   /* of the command and its bonds: for timers, entropy, HTTP */
+    bool interrupted;      /* see coa_tool_catch_interrupt() */
+                           /* Set by coa_tool_bond(), else NULL. */
     const struct coa_coalition_file *coalition;
     const struct coa_organism_file *organism; /* the component's own file, where it is at hand */
     struct mk_network *network; /* of the file that was opened last, also by coa_tool_coalition() */
@@ -68,7 +70,6 @@ struct coa_tool_ops {
     int (*read)(struct coa_tool *t, const char *path, bool secret, struct mk_bytes *ret);
     int (*write)(struct coa_tool *t, const char *path, bool secret, struct mk_bytes content);
     int (*key)(struct coa_tool *t, const char *path, const struct mk_key **ret);
-    int (*loop)(struct coa_tool *t, struct mk_env **ret);
     int (*bond)(struct coa_tool *t, const char *file, const char *component, struct mk_bond **ret);
     uint32_t (*left_ms)(const struct coa_tool *t);
     void (*print)(struct coa_tool *t, struct mk_bytes line);
@@ -82,10 +83,23 @@ struct coa_tool_ops {
 
 /** The i-th "FILE", or value of "--body" ("" where an option has none); NULL past the last. */
 const char *coa_tool_word(const struct coa_tool *t, const char *name, unsigned i);
-/** That word as a value of a type, by the rules of files (service.h): a number, "10m" for a coa_ms,
- * a choice's name, hex, a text. *io keeps its value where the word was not given. */
+/** The first of them, or `otherwise`; whether there is any; how many there are. */
+const char *coa_tool_word_or(const struct coa_tool *t, const char *name, const char *otherwise);
+bool coa_tool_has(const struct coa_tool *t, const char *name);
+unsigned coa_tool_count(const struct coa_tool *t, const char *name);
+/** The i-th word as a value of a type, by the rules of files (service.h): a number, "10m" for a
+ * coa_ms, a choice's name, hex, a text. *io keeps its value where the word was not given. */
 int coa_tool_value(struct coa_tool *t, const char *name, unsigned i, const struct mk_type *type,
                    void *io);
+/** The same for each of a list of arguments, which ends with a zero. */
+struct coa_tool_option {
+    const char *name;
+    const struct mk_type *type;
+    void *value;
+};
+int coa_tool_values(struct coa_tool *t, const struct coa_tool_option *options);
+/** The bytes of a word that is given, or standard input if it is "-". */
+int coa_tool_text(struct coa_tool *t, const char *name, struct mk_bytes *ret);
 /** A whole file of up to 16 MiB; "-" is standard input. A secret one must have mode 0600, and its
  * bytes are wiped at the end. */
 int coa_tool_read(struct coa_tool *t, const char *path, bool secret, struct mk_bytes *ret);
@@ -102,7 +116,11 @@ int coa_tool_key(struct coa_tool *t, unsigned i, const struct mk_key **ret);
 
 /* --- the network ------------------------------------------------------------------------------ */
 
-/** The loop of the command and of its bonds: for timers, entropy, HTTP. */
+/** Makes SIGINT and SIGTERM set t->interrupted instead of ending the program. Call it once. */
+void coa_tool_catch_interrupt(struct coa_tool *t);
+/** Runs the loop for so long. False: the command was interrupted. */
+bool coa_tool_pause(struct coa_tool *t, uint32_t ms);
+/** Gives t->loop. */
 int coa_tool_loop(struct coa_tool *t, struct mk_env **ret);
 /** Binds a component of a coalition file, by role, name or stable id, and waits until the bond is
  * ready. component NULL: the organism of an organism file. */
@@ -113,6 +131,22 @@ uint32_t coa_tool_left_ms(const struct coa_tool *t);
 /** Sends pc(*command) and waits for its certificate. ret may be NULL. */
 int coa_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
                      const void *command, struct mk_outcome *ret);
+/** Sends pc(*query) as a linearizable query, and decodes the answer. */
+int coa_tool_query(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
+                   const void *query, const struct mk_type *answer_type, void *ret);
+
+/** For coa_tool_tail(). */
+struct coa_tool_tail {
+    const struct mk_surface_spec *stream;
+    /** Prints a decoded item, which is lent. An MK_E code with reterr ends the command. */
+    int (*show)(struct coa_tool *t, const void *arg, uint64_t index, const void *item,
+                struct mk_fault *reterr);
+    const void *arg;
+    uint64_t count;      /* UINT64_MAX: it goes on, and waits, for ever */
+    uint32_t cadence_ms; /* otherwise it waits for each item this much longer than --timeout */
+};
+/** Shows a stream's certified items as they come; with --oldest, from the oldest retained. */
+int coa_tool_tail(struct coa_tool *t, struct mk_bond *bond, const struct coa_tool_tail *tail);
 
 /* --- output ----------------------------------------------------------------------------------- */
 
@@ -120,6 +154,8 @@ int coa_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_t
 void coa_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value);
 /** Prints a line of the command's own making, which is a JSON object if t->json. */
 void coa_tool_print(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/** The same of a buffer, which is taken. A last line end in it is not doubled. */
+void coa_tool_print_buf(struct coa_tool *t, struct mk_buf *text);
 /** Prints the fault's text and returns the status that fits err: 2 for MK_EINVALID, MK_EMALFORMED
  * and MK_ELIMIT, 3 where nobody answered in time, else 1. For err 0 it says nothing and returns
  * 0. */

@@ -1,8 +1,6 @@
 /* service.c - Almanac as a service (coalition/service.h). */
 #include "almanac/internal.h"
 
-COA_FIXED_SURFACES(service_surfaces, almanac_surfaces)
-
 static bool service_show(struct mk_buf *out, const struct mk_type *type, const void *value,
                          bool json)
 {
@@ -24,20 +22,18 @@ static int service_check(const void *value, struct mk_fault *reterr)
 }
 
 static const struct coa_almanac_content defaults = {.cadence_ms = 1000, .first_seq = 1};
-static const struct mk_type *const values[] = {&almanac_tick_type, NULL};
 
 const struct coa_service almanac_service = {
     .type = "almanac",
     .about = "The coalition's shared tick: consecutive numbers at a steady cadence.",
     .content = {&coa_almanac_content_type, &defaults, .check = service_check},
-    .surfaces = service_surfaces,
+    COA_SURFACES(almanac_surfaces),
     .machine = almanac_machine_new,
     .driver = almanac_driver_new,
     .command = &almanac_command_type,
     .query = &almanac_query_type,
     .commands = almanac_commands,
     .metrics = almanac_metrics,
-    .values = values,
     .show = service_show,
     .signs = (const char *const[]){"almanac.", NULL},
 };

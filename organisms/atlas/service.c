@@ -2,8 +2,6 @@
  * coalition that ships it. */
 #include "atlas/internal.h"
 
-COA_FIXED_SURFACES(service_surfaces, atlas_surfaces)
-
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr)
 {
@@ -18,19 +16,16 @@ static void service_founding(struct mk_founding *io, const struct coa_start *s, 
     (void)a;
 }
 
-static const struct mk_type *const values[] = {&atlas_card_type, NULL};
-
 const struct coa_service atlas_service = {
     .type = "atlas",
     .about = "The coalition's directory: a signed card of each member.",
     .content = {.type = &coa_atlas_content_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(atlas_surfaces),
     .machine = service_machine,
     .driver = atlas_driver_new,
     .founding = service_founding,
     .command = &atlas_command_type,
     .query = &mk_member_id_type,
     .commands = atlas_commands,
-    .values = values,
     .signs = (const char *const[]){"atlas.", NULL},
 };

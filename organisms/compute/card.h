@@ -3,8 +3,7 @@
 #ifndef ORGANISMS_COMPUTE_CARD_H
 #define ORGANISMS_COMPUTE_CARD_H
 
-#include <mosaik/datum.h>
-#include <mosaik/key.h>
+#include <mosaik/values.h>
 
 #ifdef __cplusplus
 extern "C" {

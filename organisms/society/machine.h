@@ -5,6 +5,8 @@
 #include "society/table.h"
 #include "voice/voice.h"
 
+#include <mosaik/values.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

@@ -296,9 +296,9 @@ static void page_add_coalition(struct society_page *p, const struct coa_start *s
 
         if (mk_id_eq(&v[i].reference.stable_id, &s->stable_id))
             own->label = v[i].reference.label;
-        else if (f != NULL && f->service != NULL && f->service->surfaces != NULL &&
-                 !mk_acl_gates_readers(&f->config.acl))
-            page_add(p, &v[i].reference, specs, f->service->surfaces(f->content, specs, &p->arena),
+        else if (f != NULL && !mk_acl_gates_readers(&f->config.acl))
+            page_add(p, &v[i].reference, specs,
+                     coa_service_surfaces(f->service, specs, f->content, &p->arena),
                      /* own= */ false);
     }
 }

@@ -72,14 +72,14 @@ static bool stream_print_by_service(const struct mk_type *type, struct mk_bytes 
     bool shown = false;
 
     for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
-        const struct mk_type *const *v = (*s)->show != NULL ? (*s)->values : NULL;
+        const struct mk_type *t;
 
-        for (; !shown && v != NULL && *v != NULL; v++) {
-            struct mk_id listed = mk_schema_digest(*v);
-            void *value = mk_arena_take(&arena, (*v)->size);
+        for (size_t i = 0; !shown && (*s)->show != NULL && (t = coa_service_type(*s, i)) != NULL;
+             i++) {
+            struct mk_id listed = mk_schema_digest(t);
+            void *value = mk_id_eq(&listed, &digest) ? mk_decode_in(&arena, t, item) : NULL;
 
-            shown = mk_id_eq(&listed, &digest) && mk_decode(value, *v, item, &arena, NULL) == 0 &&
-                    (*s)->show(&line, *v, value, json);
+            shown = value != NULL && (*s)->show(&line, t, value, json);
         }
     }
     if (shown)

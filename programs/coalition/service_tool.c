@@ -24,7 +24,6 @@ struct tool {
     struct coa_tool base;
     struct service_call *call;
     uint64_t deadline;
-    struct mk_env *loop;
     struct mk_bond *traced;
     struct held *held;
 };
@@ -87,17 +86,6 @@ static int tool_key(struct coa_tool *t, const char *path, const struct mk_key **
     return tool_fail(t, rv, &fault);
 }
 
-static int tool_loop(struct coa_tool *t, struct mk_env **ret)
-{
-    struct tool *tool = TOOL_OF(t);
-    struct mk_fault fault = {{0}};
-    int rv = tool->loop == NULL ? mk_loop_open(&tool->loop, NULL, &fault) : 0;
-
-    if (rv == 0)
-        *ret = tool->loop;
-    return tool_fail(t, rv, &fault);
-}
-
 static uint32_t tool_left_ms(const struct coa_tool *t)
 {
     return left_until(TOOL_OF(t)->deadline);
@@ -108,11 +96,12 @@ static int tool_agent(struct coa_tool *t, const char *file, struct agent **ret)
 {
     struct reach *reach = &TOOL_OF(t)->call->reach;
     struct held *h = TOOL_OF(t)->held;
-    int status = tool_loop(t, &reach->loop);
+    int status = 0;
 
     while (h != NULL && (h->file == NULL || strcmp(h->file, file) != 0))
         h = h->next;
-    if (status == 0 && h == NULL) {
+    if (h == NULL) {
+        reach->loop = t->loop;
         h = tool_hold(t);
         reach->key = tool_word(t, "--key", 0);
         status = agent_open(&h->agent, file, reach);
@@ -190,16 +179,18 @@ static void tool_print(struct coa_tool *t, struct mk_bytes line)
 
 int service_tool_run(struct service_call *call)
 {
-    static const struct coa_tool_ops ops = {tool_word, tool_read,      tool_write,   tool_key,
-                                            tool_loop, tool_bond,      tool_left_ms, tool_print,
-                                            tool_fail, tool_coalition, service_spawn};
+    static const struct coa_tool_ops ops = {tool_word,      tool_read,    tool_write, tool_key,
+                                            tool_bond,      tool_left_ms, tool_print, tool_fail,
+                                            tool_coalition, service_spawn};
     struct tool tool = {.base = {.ops = &ops,
                                  .name = call->family,
                                  .json = call->json,
                                  .max_age_ms = call->reach.max_age_ms},
                         .call = call,
                         .deadline = deadline_in(call->reach.timeout_ms)};
-    int status = call->command->run(&tool.base);
+    struct mk_fault fault;
+    int rv = mk_loop_open(&tool.base.loop, NULL, &fault);
+    int status = rv == 0 ? call->command->run(&tool.base) : complain_of(rv, &fault);
     json_t *course = status == 0 && !call->json ? tool_trace(&tool) : NULL;
 
     trace_print(course);
@@ -211,7 +202,7 @@ int service_tool_run(struct service_call *call)
             mk_wipe(h->bytes.p, h->bytes.n);
         mk_buf_done(&h->bytes);
     }
-    mk_loop_free(tool.loop);
+    mk_loop_free(tool.base.loop);
     mk_arena_done(&tool.base.arena);
     return status;
 }

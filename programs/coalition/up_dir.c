@@ -56,7 +56,8 @@ static int dir_check_unchanged(struct up *u, const struct part *p,
     bool same = agent_same_surfaces(p->organism, kept);
     struct coa_organism_ids ids;
 
-    if (p->organism->service->surfaces != NULL && u->file.alone == NULL)
+    if ((p->organism->service->n_specs > 0 || p->organism->service->surfaces != NULL) &&
+        u->file.alone == NULL)
         return 0; /* a coalition's directory is started as it is */
     coa_organism_file_ids(kept, &ids);
     if (same && (p->service->succeeds_itself || mk_id_eq(&ids.organism_id, &p->ids.organism_id)))

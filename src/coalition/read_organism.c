@@ -319,10 +319,8 @@ static size_t organism_put_surfaces(struct reader *r, const struct coa_organism_
                                     struct coa_surface *ret)
 {
     struct mk_surface_spec *specs = mk_arena_take(r->arena, MK_SURFACES_MAX * sizeof *specs);
-    size_t n = 0;
+    size_t n = coa_service_surfaces(f->service, specs, f->content, r->arena);
 
-    if (f->service != NULL && f->service->surfaces != NULL)
-        n = f->service->surfaces(f->content, specs, r->arena);
     for (size_t i = 0; i < n; i++) {
         struct mk_buf layout = {0};
 

@@ -33,6 +33,28 @@ const struct coa_service *coa_service_of(const struct coa_service *const *servic
     return NULL;
 }
 
+unsigned coa_service_surfaces(const struct coa_service *s,
+                              struct mk_surface_spec ret[MK_SURFACES_MAX], const void *content,
+                              struct mk_arena *a)
+{
+    if (s == NULL)
+        return 0;
+    for (unsigned i = 0; i < s->n_specs; i++)
+        ret[i] = s->specs[i];
+    return s->surfaces != NULL ? s->surfaces(content, ret, a) : s->n_specs;
+}
+
+const struct mk_type *coa_service_type(const struct coa_service *s, size_t i)
+{
+    for (unsigned k = 0; k < 2 * s->n_specs; k++) {
+        const struct mk_type *t = k % 2 == 0 ? s->specs[k / 2].key : s->specs[k / 2].value;
+
+        if (t != NULL && t->name != NULL && i-- == 0)
+            return t;
+    }
+    return s->values != NULL ? s->values[i] : NULL;
+}
+
 int coa_type_of(const struct mk_type **ret, const struct coa_service *const *services,
                 struct mk_str text, struct mk_arena *a, struct mk_fault *reterr)
 {
@@ -43,7 +65,7 @@ int coa_type_of(const struct mk_type **ret, const struct coa_service *const *ser
                  {"member_id", &mk_member_id_type},
                  {"Score", &mk_score_type},
                  {"Settlement", &mk_settlement_type}};
-    const struct mk_type *key;
+    const struct mk_type *key, *t;
 
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         if (mk_str_is(text, types[i].name)) {
@@ -54,11 +76,9 @@ int coa_type_of(const struct mk_type **ret, const struct coa_service *const *ser
     if (mk_str_is(text, "AtlasCard"))
         text = MK_STR("MemberCard");
     for (; services != NULL && *services != NULL; services++) {
-        const struct mk_type *const *v = (*services)->values;
-
-        for (; v != NULL && *v != NULL; v++) {
-            if ((*v)->name != NULL && mk_str_is(text, (*v)->name)) {
-                *ret = *v;
+        for (size_t i = 0; (t = coa_service_type(*services, i)) != NULL; i++) {
+            if (t->name != NULL && mk_str_is(text, t->name)) {
+                *ret = t;
                 return 0;
             }
         }

@@ -1,6 +1,8 @@
 /* tool.c - what a service's command calls (coalition/tool.h), on top of its runner's operations. */
 #include "coalition/form.h"
 
+#include <mosaik/feed.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -9,6 +11,25 @@
 const char *coa_tool_word(const struct coa_tool *t, const char *name, unsigned i)
 {
     return t->ops->word(t, name, i);
+}
+
+const char *coa_tool_word_or(const struct coa_tool *t, const char *name, const char *otherwise)
+{
+    return coa_tool_has(t, name) ? coa_tool_word(t, name, 0) : otherwise;
+}
+
+bool coa_tool_has(const struct coa_tool *t, const char *name)
+{
+    return coa_tool_word(t, name, 0) != NULL;
+}
+
+unsigned coa_tool_count(const struct coa_tool *t, const char *name)
+{
+    unsigned n = 0;
+
+    while (coa_tool_word(t, name, n) != NULL)
+        n++;
+    return n;
 }
 
 /* The word is read as the only key of a table, so that rules and messages are those of files. */
@@ -31,6 +52,23 @@ int coa_tool_value(struct coa_tool *t, const char *name, unsigned i, const struc
     rv = coa_form_read(&r, &table, &(struct coa_form){.type = &holder}, name, io);
     mk_buf_done(&r.warnings);
     return rv == 0 ? 0 : coa_tool_misuse(t, "%s", fault.text + strspn(fault.text, ":0 "));
+}
+
+int coa_tool_values(struct coa_tool *t, const struct coa_tool_option *options)
+{
+    int status = 0;
+
+    for (; options->name != NULL && status == 0; options++)
+        status = coa_tool_value(t, options->name, 0, options->type, options->value);
+    return status;
+}
+
+int coa_tool_text(struct coa_tool *t, const char *name, struct mk_bytes *ret)
+{
+    const char *word = coa_tool_word(t, name, 0);
+
+    *ret = MK_BYTES(word, strlen(word));
+    return strcmp(word, "-") == 0 ? coa_tool_read(t, word, /* secret= */ false, ret) : 0;
 }
 
 int coa_tool_read(struct coa_tool *t, const char *path, bool secret, struct mk_bytes *ret)
@@ -57,9 +95,31 @@ int coa_tool_key(struct coa_tool *t, unsigned i, const struct mk_key **ret)
 
 /* --- the network ------------------------------------------------------------------------------ */
 
+static void tool_interrupt(void *t, int signo)
+{
+    (void)signo;
+    ((struct coa_tool *)t)->interrupted = true;
+}
+
+void coa_tool_catch_interrupt(struct coa_tool *t)
+{
+    mk_loop_on_signal(t->loop, tool_interrupt, t);
+}
+
+static bool tool_is_interrupted(void *t)
+{
+    return ((struct coa_tool *)t)->interrupted;
+}
+
+bool coa_tool_pause(struct coa_tool *t, uint32_t ms)
+{
+    return !mk_loop_run_until(t->loop, tool_is_interrupted, t, ms);
+}
+
 int coa_tool_loop(struct coa_tool *t, struct mk_env **ret)
 {
-    return t->ops->loop(t, ret);
+    *ret = t->loop;
+    return 0;
 }
 
 int coa_tool_bond(struct coa_tool *t, const char *file, const char *component, struct mk_bond **ret)
@@ -88,6 +148,48 @@ int coa_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_t
     return coa_tool_fail(t, rv, &fault);
 }
 
+int coa_tool_query(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
+                   const void *query, const struct mk_type *answer_type, void *ret)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_outcome outcome;
+    int rv = mk_query_wait(bond, &outcome, mk_encode_in(&t->arena, type, query), MK_READ_LINEAR,
+                           coa_tool_left_ms(t), &t->arena, &fault);
+
+    if (rv == 0)
+        rv = mk_decode(ret, answer_type, outcome.answer, &t->arena, &fault);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+int coa_tool_tail(struct coa_tool *t, struct mk_bond *bond, const struct coa_tool_tail *tail)
+{
+    const struct mk_feed_options from = {coa_tool_has(t, "--oldest") ? MK_FEED_OLDEST
+                                                                     : MK_FEED_NEWEST};
+    const uint32_t wait_ms =
+        tail->count == UINT64_MAX ? UINT32_MAX : coa_tool_left_ms(t) + tail->cadence_ms;
+    void *value = mk_arena_take(&t->arena, tail->stream->value->size);
+    struct mk_fault fault = {{0}};
+    struct mk_feed *feed = NULL;
+    int rv = mk_feed_open(bond, &feed, tail->stream, &from, NULL, NULL);
+
+    for (uint64_t i = 0; rv == 0 && i < tail->count; i++) {
+        struct mk_arena arena = {0};
+        struct mk_bytes item;
+        uint64_t index;
+
+        do
+            rv = mk_feed_next_wait(feed, &item, &index, wait_ms, &arena, &fault);
+        while (rv == MK_ETIMEDOUT && tail->count == UINT64_MAX);
+        if (rv == 0)
+            rv = mk_decode(value, tail->stream->value, item, &arena, &fault);
+        if (rv == 0)
+            rv = tail->show(t, tail->arg, index, value, &fault);
+        mk_arena_done(&arena);
+    }
+    mk_feed_close(feed);
+    return coa_tool_fail(t, rv, &fault);
+}
+
 /* --- output ----------------------------------------------------------------------------------- */
 
 /** As JSON, which escapes what a terminal would obey; hex loses its quotes. */
@@ -113,8 +215,15 @@ void coa_tool_say(struct coa_tool *t, const struct mk_type *type, const void *va
         for (size_t i = 0; i < type->n_fields; i++)
             tool_put_field(&line, &type->fields[i], value);
     }
-    t->ops->print(t, mk_buf_bytes(&line));
-    mk_buf_done(&line);
+    coa_tool_print_buf(t, &line);
+}
+
+void coa_tool_print_buf(struct coa_tool *t, struct mk_buf *text)
+{
+    if (text->n > 0 && text->p[text->n - 1] == '\n')
+        text->n--;
+    t->ops->print(t, mk_buf_bytes(text));
+    mk_buf_done(text);
 }
 
 void coa_tool_print(struct coa_tool *t, const char *fmt, ...)

@@ -3,6 +3,8 @@
 #include "node/interrupt.h"
 
 #include <mosaik/embed.h>
+#include <mosaik/node.h>
+#include <mosaik/values.h>
 
 struct exec_call {
     struct mk_call call;
@@ -66,6 +68,35 @@ int mk_query(struct mk_bond *b, struct mk_exec *x, struct mk_bytes query, enum m
     return rv;
 }
 
+int mk_execute_value(struct mk_bond *b, struct mk_exec *x, const struct mk_type *t,
+                     const void *command, enum mk_step step, uint32_t timeout_ms)
+{
+    struct mk_buf encoded = {0};
+    int rv;
+
+    mk_encode(&encoded, t, command);
+    rv = mk_execute(b, x, mk_buf_bytes(&encoded), step, timeout_ms);
+    mk_buf_done(&encoded);
+    return rv;
+}
+
+int mk_host_execute_value(struct mk_host *h, struct mk_exec *x, const struct mk_type *t,
+                          const void *command)
+{
+    struct mk_buf encoded = {0};
+    int rv;
+
+    mk_encode(&encoded, t, command);
+    rv = mk_host_execute(h, x, mk_buf_bytes(&encoded));
+    mk_buf_done(&encoded);
+    return rv;
+}
+
+void mk_exec_abandon(struct mk_exec *x)
+{
+    ((struct exec_call *)x->impl)->x = NULL;
+}
+
 /* --- blocking ------------------------------------------------------------------------------ */
 
 struct exec_wait {
@@ -113,11 +144,9 @@ bool mk_wait_interrupted(struct mk_network *n, struct mk_wait *w, uint32_t timeo
 static int exec_wait_for(struct mk_bond *b, struct exec_wait *w, uint32_t timeout_ms,
                          struct mk_fault *reterr)
 {
-    struct exec_call *call = w->x.impl;
-
     while (!w->wait.done) {
         if (mk_wait_interrupted(b->network, &w->wait, timeout_ms > 0 ? timeout_ms : 1)) {
-            call->x = NULL;
+            mk_exec_abandon(&w->x);
             return mk_fault(reterr, MK_ECANCELED, "interrupted; the outcome is not known");
         }
     }

@@ -99,6 +99,7 @@ static void state_apply_genesis(struct mk_state *s, const struct mk_founding *f,
         if (s->machine->ops->founded != NULL) {
             mk_apply_begin(&s->apply, s, s->index, NULL);
             s->machine->ops->founded(s->machine, &s->apply);
+            mk_arena_done(&s->apply.arena);
         }
     }
     mk_buf_done(&pc);
@@ -178,6 +179,7 @@ static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
     if (s->machine->ops->advanced != NULL && !mk_state_retired(s)) {
         mk_apply_begin(&s->apply, s, s->index, NULL);
         s->machine->ops->advanced(s->machine, &s->apply);
+        mk_arena_done(&s->apply.arena);
         ret->changed = s->apply.changed;
     }
 }
@@ -202,6 +204,7 @@ static void state_run_command(struct mk_state *s, const struct mk_execute *x,
     mk_apply_begin(a, s, s->index, &x->sender);
     rv = mk_state_retired(s) ? state_refuse_retired(a)
                              : s->machine->ops->apply(s->machine, a, x->command);
+    mk_arena_done(&a->arena);
     MK_ASSERT(rv == 0 || !a->mutated);
     mk_buf_clear(&s->outcome);
     if (rv == 0)

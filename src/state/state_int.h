@@ -20,6 +20,7 @@ struct mk_apply {
     struct mk_buf refs;           /* pc of each CommitRef */
     size_t n_refs;
     struct mk_buf answer;
+    struct mk_arena arena; /* the machine's, for one call */
     bool mutated, refused;
     char rule[MK_RULE_MAX];
     uint64_t changed;

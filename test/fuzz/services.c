@@ -77,8 +77,8 @@ bool fuzz_service_content(const uint8_t *p, size_t n)
         services_read(&s->settings, text, &bytes, &a);
     start.content = services_read(&s->content, text, &bytes, &a);
     start.encoded = mk_buf_bytes(&bytes);
-    if (start.content != NULL && s->surfaces != NULL)
-        FUZZ_CHECK(s->surfaces(start.content, specs, &a) <= MK_SURFACES_MAX);
+    if (start.content != NULL)
+        FUZZ_CHECK(coa_service_surfaces(s, specs, start.content, &a) <= MK_SURFACES_MAX);
     if (start.content != NULL && s->machine(&m, &start, &fault) == 0)
         m->ops->free(m);
     mk_buf_done(&bytes);

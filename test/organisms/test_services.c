@@ -44,9 +44,11 @@ static uintptr_t names_digest(struct mk_id id)
 
 static void names_collect(struct mk_buf *names, const struct coa_service *s)
 {
+    const struct mk_type *t;
+
     names_add(names, "service", s->type, (uintptr_t)s);
-    for (const struct mk_type *const *v = s->values; v != NULL && *v != NULL; v++)
-        names_add(names, "type", (*v)->name, names_digest(mk_schema_digest(*v)));
+    for (size_t i = 0; (t = coa_service_type(s, i)) != NULL; i++)
+        names_add(names, "type", t->name, names_digest(mk_schema_digest(t)));
     for (const char *const *tag = s->signs; tag != NULL && *tag != NULL; tag++)
         names_add(names, "tag", *tag, (uintptr_t)s);
     for (const struct coa_command *c = s->commands; c != NULL && c->name != NULL; c++)
@@ -93,7 +95,7 @@ static void test_shared_names_are_found(void **state)
 {
     const struct coa_service *atlas = coa_service_of(coa_services, MK_STR("atlas"));
     const struct mk_type card = {.kind = MK_KIND_STRUCT, .name = "MemberCard"};
-    struct coa_service other = {.commands = atlas->commands, .values = atlas->values};
+    struct coa_service other = {.commands = atlas->commands, .specs = atlas->specs, .n_specs = 1};
     const struct coa_service *const both[] = {atlas, &other, NULL};
 
     (void)state;
@@ -154,7 +156,8 @@ static void surface_type_is_listed(const struct coa_service *s, const struct mk_
     const struct mk_type *named = NULL;
     struct mk_arena a = {0};
 
-    if (type == NULL || type->name == NULL || type->name[0] == '\0' || s->surfaces == NULL)
+    if (type == NULL || type->name == NULL || type->name[0] == '\0' ||
+        (s->n_specs == 0 && s->surfaces == NULL))
         return;
     if (coa_type_of(&named, coa_services, mk_str_of(type->name), &a, NULL) != 0 ||
         names_digest(mk_schema_digest(named)) != names_digest(mk_schema_digest(type)))

@@ -82,14 +82,13 @@ void rules_turn(struct rules *r, uint64_t slot, unsigned stage)
 
 const void *rules_item(struct rules *r, unsigned surface, uint64_t slot)
 {
-    struct mk_surface_spec specs[MK_SURFACES_MAX];
+    const struct mk_surface_spec *specs = r->service->specs;
     struct mk_arena *a = &r->bed->arena;
     struct mk_bytes item;
     void *value;
 
     if (lattice_find(twins_surfaces(r->twins), surface, slot, &item) == 0)
         return NULL;
-    r->service->surfaces(NULL, specs, a);
     value = mk_arena_take(a, specs[surface].value->size);
     item.p = mk_arena_copy(a, item.p, item.n);
     assert_int_equal(mk_decode(value, specs[surface].value, item, a, NULL), 0);

@@ -136,9 +136,10 @@ static struct mk_surface_spec surfaces_find(struct judge *j, json_t *c)
 
     if (mk_str_is(organism, "agent") && voice_stream_of(name) < VOICE_STREAMS)
         return voice_surfaces[voice_stream_of(name)];
-    if (service == NULL || service->surfaces == NULL || service->content.defaults == NULL)
+    if (service == NULL || (service->n_specs == 0 && service->surfaces == NULL) ||
+        service->content.defaults == NULL)
         judge_leave(j, "this build has no such service");
-    n = service->surfaces(service->content.defaults, specs, judge_arena(j));
+    n = coa_service_surfaces(service, specs, service->content.defaults, judge_arena(j));
     for (unsigned i = 0; i < n; i++)
         if (mk_str_is(name, specs[i].name))
             return specs[i];
