@@ -17,7 +17,7 @@ static _Atomic uint64_t now_ns = 3600000000000; /* an hour after the boot */
 
 uint64_t __wrap_uv_hrtime(void)
 {
-    return now_ns += READING_NS;
+    return atomic_fetch_add(&now_ns, READING_NS);
 }
 
 int __wrap_uv_run(uv_loop_t *loop, uv_run_mode mode)
