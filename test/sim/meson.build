@@ -1,7 +1,9 @@
 sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_net.c', 'sim_program.c', 'world.c')
 sim_lib = static_library('sim', sim_src, include_directories: [inc, include_directories('.')],
                          dependencies: [mosaik_dep])
-sim_dep = declare_dependency(link_with: sim_lib, include_directories: include_directories('.'))
+seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: mosaik_dep)
+sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
+                             include_directories: include_directories('.'))
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c']}
 heavy_scenarios = ['clocks', 'disks', 'leases', 'many', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
