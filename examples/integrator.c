@@ -149,7 +149,7 @@ int main(int argc, char **argv)
     /* 1. The file brings addresses; which coalition it is, was compiled in. */
     must(coa_file_open(&file, argc > 1 ? argv[1] : "local.toml", &loader, &fault), "file");
     coa_coalition_derive(&file.config, &ids, NULL);
-    must(mk_id_eq(&compiled, &ids.coalition_id) ? 0 : MK_EIDENTITY,
+    must(mk_id_eq(&compiled, &ids.coalition_id) ? 0 : MK_EREFUSED,
          "this file is of another coalition");
 
     /* 2. One network handle, with a fresh key. */

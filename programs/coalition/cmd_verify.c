@@ -5,6 +5,7 @@
  * cover. Members: each operator's own handshake against what the coalition says of
  * its member. Nothing here proves who wrote what; it finds copies that drifted. */
 #include "program.h"
+#include "verify_keys.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -95,6 +96,7 @@ struct statement {
     struct mk_opt_id content_hash;
     bool lattice;
     char name[MK_NAME_MAX + 1]; /* "" when not stated */
+    json_t *keys;               /* owned */
 };
 
 static int verify_take_hex(struct mk_id *ret, const json_t *object, const char *key)
@@ -129,7 +131,7 @@ static int verify_read_handshake(struct statement *ret, const char *path, struct
         ret->lattice = kind != NULL && strcmp(kind, "lattice") == 0;
         snprintf(ret->name, sizeof ret->name, "%s", name != NULL ? name : "");
     }
-    json_decref(o);
+    ret->keys = o;
     return status;
 }
 
@@ -143,6 +145,7 @@ static int verify_read_organism(struct statement *ret, const char *path, struct 
         return complain(STATUS_USAGE, "%s", fault.text);
     coa_organism_file_ids(&f, &ids);
     ret->stable_id = ids.stable_id;
+    ret->keys = verify_keys_of(&f.notes, NULL);
     ret->content_hash = (struct mk_opt_id){true, ids.content_hash};
     snprintf(ret->name, sizeof ret->name, "%s", f.config.name.p);
     coa_organism_file_done(&f);
@@ -171,11 +174,15 @@ static int verify_read_statement(struct statement *ret, const char *path)
     return status;
 }
 
-static void verify_check_pin(struct check *c, const char *list, size_t i, const struct statement *s,
-                             const struct mk_opt_id *pin)
+static void verify_check_entry(struct check *c, const char *list, size_t i,
+                               const struct statement *s, const struct mk_opt_id *pin,
+                               const struct coa_notes *notes)
 {
     char path[64];
 
+    snprintf(path, sizeof path, "%s[%zu]", list, i);
+    if (!c->f->serialised)
+        verify_keys(c->differences, path, &notes[i], s->keys);
     if (!pin->some || !s->content_hash.some)
         return;
     snprintf(path, sizeof path, "%s[%zu].content_hash", list, i);
@@ -192,7 +199,7 @@ static void verify_check_member(struct check *c, const char *file, const struct 
         const struct coa_lattice_ref *l = &config->lattices.v[i];
 
         if (mk_id_eq(&l->stable_id, &s->stable_id)) {
-            verify_check_pin(c, "lattices", i, s, &l->content_hash);
+            verify_check_entry(c, "lattices", i, s, &l->content_hash, c->f->lattices);
             return;
         }
     }
@@ -200,7 +207,7 @@ static void verify_check_member(struct check *c, const char *file, const struct 
         const struct coa_organism_ref *o = &config->organisms.v[i];
 
         if (mk_id_eq(&o->stable_id, &s->stable_id)) {
-            verify_check_pin(c, "organisms", i, s, &o->content_hash);
+            verify_check_entry(c, "organisms", i, s, &o->content_hash, c->f->organisms);
             return;
         }
     }
@@ -273,6 +280,7 @@ int cmd_verify(int argc, char **argv)
         status = verify_read_statement(&s, in.members[i]);
         if (status == 0)
             verify_check_member(&c, in.members[i], &s);
+        json_decref(s.keys);
     }
     ok = json_array_size(c.differences) == 0;
     if (status == 0 && in.json)

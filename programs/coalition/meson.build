@@ -76,6 +76,7 @@ coalition_src = files(
   'up_parts.c',
   'up_seats.c',
   'up_tickets.c',
+  'verify_keys.c',
   'usage.c',
 )
 # What `coalition new organism` writes.

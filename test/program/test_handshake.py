@@ -218,6 +218,32 @@ content_hash = "{got['content_hash']}"
     missing, got, _ = handshake(coalition, folder)
     assert [m for m in missing if m.startswith('lattice')] == ['lattice[0].handshake']
     assert got['lattices'][0]['chain_id'] == 7
+    assert differing(coalition, files[0]) == []
+    with open(os.path.join(folder, 'relay.toml'), encoding='utf-8') as f:
+        write(folder, 'relay.toml', f.read().replace('05' * 32, '08' * 32))
+    assert differing(coalition, files[0]) == ['lattices[0].relay.operator']
+
+
+def differing(coalition, member):
+    status, out, _ = run('verify', coalition, facts('freeze', coalition)['coalition_id'], '--member', member, '--json')
+    paths = [d['path'] for d in json.loads(out)['differences']]
+    assert status == bool(paths), out
+    return paths
+
+
+def members_keys(folder):
+    """verify refuses a file that trusts other keys for a member than its operator states"""
+    def organism(name, operator, peer, port=1):
+        return write(folder, name, f'schema_version = 1\nkind = "organism"\nname = "m"\noperator = "{operator * 32}"\n'
+                     + (f'committee = ["{peer * 32}@127.0.0.1:{port}"]\n' if peer else '') + 'acl = []\n[content]\nhex = "00"\n')
+    stated = organism('stated.toml', '05', '06')
+    coalition = write(folder, 'c.toml', 'schema_version = 1\ninstance_name = "c"\n[[organism]]\nrole = "m"\n'
+                      f'config = "m.toml"\nstable_id = "{handshake(stated, folder)[1]["stable_id"]}"\n')
+    for operator, peer, wrong in ('05', '06', []), ('05', '', []), ('07', '06', ['operator']), ('05', '07', ['committee']):
+        organism('m.toml', operator, peer, port=2)
+        for member in stated, os.path.join(folder, 'm.json'):
+            assert differing(coalition, member) == ['organisms[0].' + key for key in wrong], (operator, peer, member)
+    assert differing(coalition, organism('stated.toml', '05', '')) == ['organisms[0].committee']
 
 
 def composite(folder):
@@ -239,4 +265,5 @@ def every_service(folder):
         assert all(c['machine']['signature'] for c in got.get('modules', [got]) if c.get('shipped', True)), path
 
 
-frame.main(composite, every_service, complete, roll_call, taken_away, not_shipped, strangers_text, same_bytes, members)
+frame.main(composite, every_service, complete, roll_call, taken_away, not_shipped, strangers_text, same_bytes, members,
+           members_keys)
