@@ -83,7 +83,7 @@ static int command_tail(struct coa_tool *t)
     struct mk_feed *feed;
     struct mk_id module;
     uint64_t count = 0;
-    int rv, status = coa_tool_value(t, "-n", 0, &mk_u64_type, &count);
+    int rv, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &count);
 
     if (status == 0)
         status = command_bind(t, &bond, &module);
@@ -223,11 +223,14 @@ static int command_register(struct coa_tool *t)
 const struct coa_command randomness_commands[] = {
     {"randomness status", "COALITION", "Show which round is open.",
      "round, previous, skipped, time_ms, skip_at_ms", command_status},
-    {"randomness tail", "COALITION [-n N] [--oldest]", "Print the rounds as they are certified.",
-     COMMAND_TICK_KEYS, command_tail,
-     COMMAND_HELP("-n: Stop after N rounds", "--oldest: Begin with the oldest retained round")},
+    {"randomness tail", "COALITION [-n/--count N] [--oldest]",
+     "Print the rounds as they are certified.", COMMAND_TICK_KEYS, command_tail,
+     COMMAND_HELP("--count: Stop after N rounds",
+                  "--oldest: Begin with the oldest retained round")},
     {"randomness get", "COALITION ROUND", "Print a round's value, and wait if it is still to come.",
      COMMAND_TICK_KEYS, command_get},
+    {"randomness verify", "COALITION ROUND", "Check the sources' proofs up to a round.",
+     "round, value, verified, skipped", randomness_command_verify},
     {"randomness draw", "COALITION LABEL [--round N] [--below N]",
      "Derive a draw for one purpose from a round's value.\nAnnounce the round and the label before "
      "the value exists.",

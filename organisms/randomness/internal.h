@@ -37,6 +37,20 @@ int randomness_driver_new(struct mk_driver **ret, const struct coa_start *s,
                           struct mk_fault *reterr);
 extern const struct mk_metric randomness_metrics[];
 
+/** A reader's own check of the beacon (verify.c). Zero it, and set `sources`. */
+struct randomness_audit {
+    struct randomness_sources sources;
+    struct mk_evidence_book book;
+    uint64_t index, round; /* these three, and `proven`, are of the last tick */
+    struct mk_b32 value;
+    bool proven;
+    uint64_t verified, skipped; /* rounds so far */
+};
+/** Takes the tick at this index of the stream. MK_ESIGNATURE: its source did not make it. */
+int randomness_audit_tick(struct randomness_audit *a, const struct randomness_tick *tick,
+                          uint64_t index, struct mk_fault *reterr);
+int randomness_command_verify(struct coa_tool *t);
+
 /* The commands that need no network (offline.c). */
 int randomness_check_drand(struct coa_tool *t);
 int randomness_check_vrf(struct coa_tool *t);

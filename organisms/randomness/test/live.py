@@ -39,7 +39,8 @@ def rounds(folder):
         assert beacon.open_round(PATIENCE) > numbers[-1]
         drawn = facts('randomness', 'draw', up.file, 'dé', '--round', numbers[1], '--below', 1000003, *WAIT)
         assert drawn['number'] == beacon.below(1000003, numbers[1], 'dé')
-        assert facts('randomness', 'tail', up.file, '--oldest', '-n', 1, *WAIT)['value'] == beacon.tick(numbers[0])['value']
+        assert facts('randomness', 'tail', up.file, '--oldest', '--count', 1, *WAIT)['value'] == beacon.tick(numbers[0])['value']
+        assert facts('randomness', 'verify', up.file, numbers[-1], *WAIT)['value'] == ticks[-1]['value']
         again = ('--value', ticks[0]['value'], '--proof', ticks[0]['proof'].hex())
         assert 'is open, not' in run('randomness', 'commit', up.file, numbers[0], *again, *WAIT)[2][0]
         assert facts('randomness', 'register', up.file, '--key', key, *WAIT)['schemes'] == ['vrf', 'tdx-attested']

@@ -89,6 +89,35 @@ static void test_a_round_has_one_source_and_one_value(void **state)
     assert_true(twins_close(t));
 }
 
+static int audit(struct randomness_audit *a, struct randomness_commit c, uint64_t index)
+{
+    const struct randomness_tick tick = {c.round, .value = c.value, .proof = c.proof};
+
+    return randomness_audit_tick(a, &tick, index, NULL);
+}
+
+static void test_a_reader_refuses_a_value_that_the_committee_chose(void **state)
+{
+    struct randomness_commit first, chosen, fourth;
+    struct randomness_audit a = {0};
+    struct coa_example example;
+
+    (void)state;
+    assert_int_equal(coa_example_open(&example, &randomness_service, NULL, NULL), 0);
+    assert_int_equal(randomness_sources_init(&a.sources, &example.start, NULL), 0);
+    chosen = first = proven(&a.sources.module, (struct randomness_position){1}, 1);
+    fourth = proven(&a.sources.module, (struct randomness_position){4, first.value}, 0);
+    chosen.value.b[0] ^= 1;
+    assert_int_equal(audit(&a, chosen, 1), MK_ESIGNATURE);
+    assert_int_equal(audit(&a, first, 1), 0);
+    assert_int_equal(audit(&a, fourth, 2), 0);
+    assert_true(a.proven && a.verified == 2 && a.skipped == 2);
+    assert_int_equal(audit(&a, chosen, 9), 0); /* after a gap */
+    assert_true(!a.proven && a.verified == 2);
+    randomness_sources_done(&a.sources);
+    coa_example_done(&example);
+}
+
 /* All that a dishonest majority has is the clock: it can skip, and still cannot choose a value. */
 static void test_a_skip_takes_ten_periods_and_is_final(void **state)
 {
@@ -260,6 +289,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_round_has_one_source_and_one_value),
+        cmocka_unit_test(test_a_reader_refuses_a_value_that_the_committee_chose),
         cmocka_unit_test(test_a_skip_takes_ten_periods_and_is_final),
         cmocka_unit_test(test_a_real_round_of_quicknet),
         cmocka_unit_test(test_a_quote_binds_platform_image_and_value),
