@@ -6,6 +6,7 @@ endforeach
 foreach page, programs : {'collections': [coalition_exe], 'transactions': [coalition_exe],
                           'embedding': [coalition_exe, shelf_exe], 'publishing': [coalition_exe],
                           'tickets': [coalition_exe], 'agents': [coalition_exe], 'attestation': [coalition_exe],
+                          'auditors': [coalition_exe],
                           'contributors': [coalition_exe, files('tree/make', 'tree/meson')],
                           'operators': [runbook, coalition_exe]}
   test('page_' + page, python, args: [apart, files('run_page.py', '../../docs/' + page + '.md')] + programs,
