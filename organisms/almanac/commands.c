@@ -48,7 +48,7 @@ static int command_tail(struct coa_tool *t)
     struct coa_start module = {0};
     struct mk_feed *feed = NULL;
     uint32_t patience_ms;
-    int rv, status = coa_tool_value(t, "-n", 0, &mk_u64_type, &count);
+    int rv, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &count);
 
     if (status == 0)
         status = command_bond(t, &bond);
@@ -92,7 +92,7 @@ static int command_get(struct coa_tool *t)
 }
 
 static const char *const tail_help[] = {
-    "-n: Stop after N ticks; fail if one is overdue by the timeout",
+    "--count: Stop after N ticks; fail if one is overdue by the timeout",
     "--oldest: Begin with the oldest tick that is retained",
     NULL,
 };
@@ -103,7 +103,7 @@ static const char *const get_help[] = {
 };
 
 const struct coa_command almanac_commands[] = {
-    {"almanac tail", "COALITION [-n N] [--oldest]", "Print certified ticks as they happen.",
+    {"almanac tail", "COALITION [-n/--count N] [--oldest]", "Print certified ticks as they happen.",
      "seq, observed_at", command_tail, tail_help},
     {"almanac get", "COALITION [--tick SEQ | --at MS]",
      "Print when a tick happened, or find the tick of a time.\n"

@@ -302,7 +302,7 @@ static int command_watch(struct coa_tool *t)
     struct mk_bond *bond = NULL;
     struct mk_env *loop = NULL;
     struct mk_map *m = NULL;
-    int rv, status = coa_tool_value(t, "-n", 0, &mk_u64_type, &w.left);
+    int rv, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &w.left);
 
     if (status == 0)
         status = coa_tool_loop(t, &loop);
@@ -464,7 +464,7 @@ static int command_set_operator(struct coa_tool *t)
 
 static const char *const verify_help[] = {"--max-age: Refuse a certificate older than S seconds",
                                           NULL};
-static const char *const watch_help[] = {"-n: Stop after N cards", NULL};
+static const char *const watch_help[] = {"--count: Stop after N cards", NULL};
 static const char *const set_operator_help[] = {
     "--member: The member's role, stable id or member id",
     "--to: The peer id of the new operator",
@@ -494,8 +494,9 @@ const struct coa_command atlas_commands[] = {
      "[--content-hash ID] [--issuer ID] [--measurements JSON] [--trace]",
      "Publish the next version of a member's card.", "member_id, version", command_publish,
      publish_help},
-    {"atlas watch", "FILE [-n N]", "Print all cards, then each new version as it is certified.",
-     "the fields of a card", command_watch, watch_help},
+    {"atlas watch", "FILE [-n/--count N]",
+     "Print all cards, then each new version as it is certified.", "the fields of a card",
+     command_watch, watch_help},
     {"atlas successor", "FILE MEMBER [--max-age S]",
      "Follow a member's successor hints to the last one.\nA member without a hint is its own.",
      "stable_id, has_card", command_successor},

@@ -133,7 +133,7 @@ static const char *const options[] = {
     "--cites: A JSON list of evidence pointers",
     "--task: The task's id",
     "--amount: What the mark adds to the task's strength",
-    "--fence: The fence that `board claim` printed",
+    "--fence: The fence that `board claim` printed; the holder must give it",
     "-o: Also write the body to this file",
     NULL};
 

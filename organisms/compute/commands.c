@@ -225,8 +225,8 @@ const struct coa_command compute_commands[] = {
      "logged_to, used",
      commands_show},
     {"compute list", "COALITION MAP [--max-age S]",
-     "List the certified providers, requests or grants.", "the fields of each entry",
-     commands_list},
+     "List the certified providers, requests or grants.\nMAP is one of those three words.",
+     "the fields of each entry", commands_list},
     {"compute provide",
      COMMANDS_CARD_USAGE
      " [--images STORE...] [--listen IP] [--address HOST] [--port N] [--deny RANGE...] "

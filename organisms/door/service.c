@@ -158,7 +158,9 @@ static int service_check_answer(struct coa_tool *t)
     if (status != 0)
         return status;
     answer = door_parse(text);
-    rv = door_answer_check(&d->catalog, &verdict, answer, &fault);
+    if (answer == NULL)
+        answer = web_parse(text, &fault); /* it names the line */
+    rv = answer != NULL ? door_answer_check(&d->catalog, &verdict, answer, &fault) : MK_EMALFORMED;
     json_decref(answer);
     door_close(d);
     if (rv != 0)

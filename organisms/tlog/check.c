@@ -1,5 +1,6 @@
 /* check.c - `coalition check merkle` and `check note`, for the proofs and notes of any log. */
 #include "tlog/tlog.h"
+#include "web/json.h"
 
 #include <coalition/service.h>
 #include <inttypes.h>
@@ -106,16 +107,15 @@ static int check_merkle_file(struct coa_tool *t, const char *path)
 {
     struct mk_buf line = {0};
     struct mk_bytes file;
-    struct mk_str text;
+    struct mk_fault fault;
     const char *reason;
     json_t *j;
     int status = coa_tool_read(t, path, false, &file);
 
     if (status != 0)
         return status;
-    text = tlog_text_clean(file, &t->arena);
-    j = json_loadb(text.p, text.n, JSON_REJECT_DUPLICATES, NULL);
-    reason = check_proof(j);
+    j = web_parse(file, &fault);
+    reason = j != NULL ? check_proof(j) : fault.text;
     json_decref(j);
     check_put_verdict(&line, t->json, path, reason);
     check_print(t, &line);

@@ -124,10 +124,28 @@ static int tool_coalition(struct coa_tool *t, const char *file)
     return status;
 }
 
+/** The file's only component, or its only organism of the type that the command is named after. */
+static const struct component *tool_implied(struct agent *a, struct mk_str command)
+{
+    const struct mk_str type = mk_str_cut(&command, ' ');
+    struct component *all, *found = NULL;
+    size_t n = agent_components(a, &all), matches = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct coa_organism_file *o = all[i].organism;
+
+        if (n == 1 || (o != NULL && mk_str_eq(o->content_type, type))) {
+            found = &all[i];
+            matches++;
+        }
+    }
+    return matches == 1 ? found : NULL;
+}
+
 static int tool_bond(struct coa_tool *t, const char *file, const char *name, struct mk_bond **ret)
 {
     struct tool *tool = TOOL_OF(t);
-    struct component c, *all;
+    struct component c;
     struct agent *a = NULL;
     char hex[MK_ID_HEX];
     int status = tool_agent(t, file, &a);
@@ -135,10 +153,13 @@ static int tool_bond(struct coa_tool *t, const char *file, const char *name, str
     if (status != 0)
         return status;
     if (name == NULL) {
-        if (agent_components(a, &all) != 1)
-            return complain(STATUS_USAGE, "%s: this is a coalition file; give the organism's",
-                            file);
-        name = mk_id_hex(&all[0].reference.stable_id, hex);
+        const struct component *implied = tool_implied(a, mk_str_of(tool->call->command->name));
+
+        if (implied == NULL)
+            return complain(
+                STATUS_USAGE, "%s: this is a coalition file; give the organism's %s", file,
+                usage_find(&tool->call->usage, "ROLE") >= 0 ? "role after it" : "own file");
+        name = mk_id_hex(&implied->reference.stable_id, hex);
     }
     status = agent_bond(a, name, tool_left_ms(t), &c, ret);
     if (status != 0)

@@ -45,6 +45,7 @@ def knock(up, agent, role):
 def tasks(up, stack):
     """a task is released when its work fails, renewed meanwhile, and finished from the command line"""
     board, rival = (Board(stack.enter_context(Agent()).bind_file(up.file, 'board'), PATIENCE) for _ in range(2))
+    assert 'role after it' in run('board', 'post', up.file, '--body', 'one of three boards')[2]
     posted = ask('board', 'post', up.file, 'board', '--body', 'Grüße', *WAIT)['task']
     assert rival.mark(posted, 7) == 7
     with suppress(ZeroDivisionError), board.take(PATIENCE) as task:
@@ -80,7 +81,7 @@ def trade(up, stack):
             if len(seller.cleared(lot)['bids']) == 2:
                 break
     assert award == {'peer': buyer.bond.agent.peer, 'item': 0, 'quantity': 1, 'pays': 25_000}
-    record = json.dumps(ask('market', 'records', up.file, 'market', '--lot', lot, *WAIT), indent=1)
+    record = json.dumps(ask('market', 'records', up.file, '--lot', lot, *WAIT), indent=1)
     assert checked('check', 'clearing', write(up.dir, 'lot', '\ufeff' + record)) == f'lot {lot}: ok\n'
     assert 'MarketSettlement' in knock(up, buyer.bond.agent, 'paid') and not seller.card(award['peer'])
     seller.settle(lot, award['peer'], 'receipt')

@@ -26,6 +26,7 @@ def malformed(folder):
     """what is no proof or no note is refused, and what is no key is a usage error"""
     path = write(folder, 'rubbish', 'rubbish\n')
     assert facts('check', 'merkle', path, status=1)['verdict'] == 'refused'
+    assert 'line 2' in run('check', 'merkle', write(folder, 'comma', '{"proof": [],\n}'))[1]
     assert facts('check', 'note', path, '--key', TESSERA_KEY, status=1)['verdict'] == 'refused'
     refused(2, 'does not fit', 'check', 'note', path, '--key', 'x' + TESSERA_KEY)
 
