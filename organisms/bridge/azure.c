@@ -280,10 +280,13 @@ static enum bridge_next azure_hear_list(struct bridge_task *t, const struct brid
     json_array_foreach(json_object_get(a->json, "value"), i, group)
     {
         const char *name = bridge_json_at(group, "/name");
+        /* A list that is filtered by a tag may come without any tags. */
+        const char *mark = json_object_size(json_object_get(group, "tags")) > 0
+                               ? bridge_json_at(group, "/tags/" BRIDGE_MARK)
+                               : t->site->mark;
 
         if (bridge_begins(mk_str_of(name), "g-"))
-            bridge_found(t, bridge_json_at(group, "/tags/" BRIDGE_MARK), name + strlen("g-"),
-                         t->machine.id, "");
+            bridge_found(t, mark, name + strlen("g-"), t->machine.id, "");
     }
     return bridge_turn_page(t, next);
 }

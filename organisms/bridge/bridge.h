@@ -12,6 +12,7 @@ extern "C" {
 #endif
 
 #define BRIDGE_STALLS_MAX 32u
+#define BRIDGE_MACHINES_MAX 400u /* their purchases must fit into one command */
 #define BRIDGE_SCHEME "bridge.v1"
 #define BRIDGE_CLOSE_TAG "bridge.close.v1"
 
@@ -59,18 +60,50 @@ MK_STRUCT_DECLARE(bridge_drop, BRIDGE_DROP_TABLE)
     F(S, mk_peer, key)           \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(bridge_close, BRIDGE_CLOSE_TABLE)
-/** Only members send Answer and Drop. */
+
+/** What the next leader must know about one grant. */
+#define BRIDGE_PURCHASE_TABLE(F, S)                                               \
+    F(S, mk_id, grant)                                                            \
+    F(S, mk_u64, valid_to)                                                        \
+    F(S, mk_u32, site) /* 0: it has no machine */                                 \
+    F(S, mk_u8, type)                                                             \
+    F(S, mk_u8, failed) /* machines before this one */                            \
+    F(S, mk_u8, token_number)                                                     \
+    F(S, mk_u64, cost)                                                            \
+    F(S, mk_u32, day)            /* on which the cost was counted */              \
+    F(S, mk_bool, served)        /* the workload has run on this machine */       \
+    F(S, compute_meter, carried) /* used on the machines before */                \
+    F(S, mk_u16, number)         /* of the receipt */                             \
+    F(S, mk_u64, letter)         /* the position of the letter that it answers */ \
+    F(S, mk_u64, index)          /* of its commit; 0: unknown */                  \
+    F(S, mk_id, commit)
+MK_STRUCT_DECLARE(bridge_purchase, BRIDGE_PURCHASE_TABLE)
+MK_SEQ_DECLARE(bridge_purchases, bridge_purchase)
+#define BRIDGE_SPENT_TABLE(F, S)                   \
+    F(S, mk_u64, seq) /* one more than the last */ \
+    F(S, mk_u32, day) /* since 1970, in UTC */     \
+    F(S, mk_u64, today)                            \
+    F(S, mk_u64, this_month)                       \
+    F(S, mk_u64, total)                            \
+    F(S, mk_u64, earned)                           \
+    F(S, bridge_purchases, purchases)
+MK_STRUCT_DECLARE(bridge_spent, BRIDGE_SPENT_TABLE)
+
+/** Only members send Answer, Drop and Spend. */
 #define BRIDGE_COMMAND_TABLE(F, S)          \
     F(S, Post, 0, bridge_post, post)        \
     F(S, Answer, 1, bridge_receipt, answer) \
     F(S, Drop, 2, bridge_drop, drop)        \
-    F(S, Close, 3, bridge_close, close)
+    F(S, Close, 3, bridge_close, close)     \
+    F(S, Spend, 4, bridge_spent, spend)
 MK_ENUM_DECLARE(bridge_command, BRIDGE_COMMAND_TABLE)
 
 extern const struct coa_service bridge_service;
 /** For coa_service.machine; and whether that machine has applied a Close. */
 int bridge_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
 bool bridge_machine_closed(const struct mk_machine *m);
+/** Its last Spend, or zeros. The purchases are lent until it applies a command. */
+struct bridge_spent bridge_machine_spent(const struct mk_machine *m);
 
 /* --- keys and arithmetic (rules.c). Money is in micro-dollars. -------------------------------- */
 

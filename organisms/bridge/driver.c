@@ -135,6 +135,7 @@ static void driver_set_open(struct bridge_shop *s, bool open)
 {
     driver_put_down(s);
     s->open = open;
+    s->purse.current = false;
     s->opened_ms = bridge_ms(s);
     for (size_t i = 0; i < s->content.stalls.n; i++) {
         compute_call_cancel(&s->sellers[i].call);
@@ -165,7 +166,6 @@ static void driver_serve(struct bridge_shop *s)
     }
     if (bridge_stands_back(s))
         driver_put_down(s);
-    bridge_purse_turn(s);
     if (!s->module_retired) /* a successor's machines would look like orphans */
         bridge_places_turn(s);
     bridge_inbox_turn(s);
@@ -179,12 +179,13 @@ static void driver_turn(struct mk_timer *t)
     struct bridge_shop *s = DRIVER_OF(t, timer);
 
     s->turn_ms = UINT64_MAX;
-    if (driver_has_work(s) != s->open)
-        driver_set_open(s, !s->open);
-    if (!s->open)
-        return;
-    bridge_wake(s, DRIVER_TURN_MS);
-    driver_serve(s);
+    if (driver_has_work(s) != s->open || !s->purse.current)
+        driver_set_open(s, driver_has_work(s));
+    bridge_purse_turn(s);
+    if (s->open)
+        bridge_wake(s, DRIVER_TURN_MS);
+    if (s->purse.current)
+        driver_serve(s);
 }
 
 static void driver_changed(struct mk_driver *d)
@@ -251,8 +252,6 @@ static int driver_start(struct mk_driver *d, struct mk_host *h, struct mk_fault 
         rv = driver_bind(s, reterr);
     if (rv == 0)
         rv = driver_open_stalls(s, reterr);
-    if (rv == 0)
-        rv = bridge_purse_open(s, reterr);
     if (rv == 0 && s->fleet.settings.dashboard.some)
         rv = bridge_dashboard_open(s, reterr);
     if (rv == 0)

@@ -1,16 +1,18 @@
-/* machine.c - the bridge's two surfaces. Items are sealed, so the rules only know their size. */
+/* machine.c - the bridge's two surfaces, and what it has spent. Items are sealed, so the rules only
+ * know their size. */
 #include "bridge/bridge.h"
+#include "society/machine.h"
 #include "typed.h"
 
 #include <mosaik/roster.h>
 
 struct machine {
-    struct mk_machine base;
+    struct society_machine base;
     struct bridge_content content;
-    struct mk_arena arena;
     bool closed;
+    struct society_table spent; /* has only the last */
 };
-#define MACHINE_OF(m) mk_container_of(m, struct machine, base)
+#define MACHINE_OF(m) mk_container_of(m, struct machine, base.machine)
 
 const struct mk_surface_spec bridge_surfaces[BRIDGE_SURFACES] = {
     {MK_SURFACE_STREAM, "letters", NULL, &bridge_posted_type},
@@ -56,6 +58,22 @@ static int machine_close(struct machine *m, struct mk_apply *a, const struct bri
     return 0;
 }
 
+struct bridge_spent bridge_machine_spent(const struct mk_machine *m)
+{
+    const struct bridge_spent *last = society_table_oldest(&MACHINE_OF(m)->spent);
+
+    return last != NULL ? *last : (struct bridge_spent){0};
+}
+
+static int machine_spend(struct machine *m, struct mk_apply *a, const struct bridge_spent *spent)
+{
+    if (spent->seq != bridge_machine_spent(&m->base.machine).seq + 1)
+        return mk_refuse(a, "seq: another leader has spent meanwhile");
+    society_table_clear(&m->spent);
+    society_table_put(&m->spent, spent);
+    return 0;
+}
+
 static int machine_dispatch(struct machine *m, struct mk_apply *a, const struct bridge_command *c)
 {
     const struct mk_peer *sender = mk_apply_sender(a);
@@ -65,7 +83,9 @@ static int machine_dispatch(struct machine *m, struct mk_apply *a, const struct 
     if (c->tag == bridge_command_Close)
         return machine_close(m, a, &c->u.close);
     if (sender == NULL || !mk_roster_has(mk_apply_roster(a), sender))
-        return mk_refuse(a, "sender: only the bridge's members keep its receipts");
+        return mk_refuse(a, "sender: only the bridge's members keep its receipts and books");
+    if (c->tag == bridge_command_Spend)
+        return machine_spend(m, a, &c->u.spend);
     if (c->tag == bridge_command_Answer)
         return machine_answer(a, &c->u.answer);
     for (size_t i = 0; i < c->u.drop.grants.n; i++)
@@ -86,22 +106,6 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     return rv;
 }
 
-static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
-{
-    mk_encode(out, &mk_bool_type, &MACHINE_OF(m)->closed);
-}
-
-static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
-{
-    return mk_decode(&MACHINE_OF(m)->closed, &mk_bool_type, snapshot, NULL, reterr);
-}
-
-static void machine_free(struct mk_machine *m)
-{
-    mk_arena_done(&MACHINE_OF(m)->arena);
-    mk_free(MACHINE_OF(m));
-}
-
 bool bridge_machine_closed(const struct mk_machine *m)
 {
     return MACHINE_OF(m)->closed;
@@ -115,15 +119,16 @@ int bridge_machine_new(struct mk_machine **ret, const struct coa_start *s, struc
         .surfaces = bridge_surfaces,
         .n_surfaces = BRIDGE_SURFACES,
         .apply = machine_apply,
-        .snapshot = machine_snapshot,
-        .restore = machine_restore,
-        .free = machine_free,
+        .snapshot = society_machine_snapshot,
+        .restore = society_machine_restore,
+        .free = society_machine_free,
     };
     struct machine *m = mk_alloc(sizeof *m);
 
     (void)reterr;
-    m->base.ops = &ops;
-    mk_datum_copy(&m->content, &bridge_content_type, s->content, &m->arena);
-    *ret = &m->base;
+    m->base = (struct society_machine){{&ops}, &mk_bool_type, &m->closed};
+    society_machine_table(&m->base, &m->spent, &bridge_spent_type, sizeof(uint64_t));
+    mk_datum_copy(&m->content, &bridge_content_type, s->content, &m->base.arena);
+    *ret = &m->base.machine;
     return 0;
 }

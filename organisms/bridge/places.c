@@ -91,7 +91,7 @@ bool bridge_places_offer(const struct bridge_seller *seller, struct bridge_offer
     const struct bridge_place *p = places_next(seller, NULL);
     const struct bridge_purse *purse = &seller->shop->purse;
 
-    if (p == NULL || bridge_retiring(seller->shop) || purse->retry_ms != 0 ||
+    if (p == NULL || bridge_retiring(seller->shop) ||
         purse->spent.purchases.n == BRIDGE_MACHINES_MAX ||
         seller->n_jobs >= COMPUTE_REPORT_JOBS_MAX - 1)
         return false;

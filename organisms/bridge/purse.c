@@ -1,40 +1,14 @@
-/* purse.c - the note `spent`: what was spent, and where each grant's machine was asked for.
+/* purse.c - what was spent, and where each grant's machine was asked for.
  *
- * A purchase is durable before its request leaves. So a crash neither passes a cap nor pays twice,
- * and the next start repeats the very same request. */
+ * The committee has a purchase in its log before the request leaves. So neither a crash nor another
+ * leader passes a cap or pays twice: whoever leads next repeats the very same request. A leader
+ * begins by writing back what it has read, which the machine refuses if that was not the latest. */
 #include "bridge/os.h"
 #include "bridge/shop.h"
 
+#include <mosaik/member.h>
+
 #include <inttypes.h>
-
-#define PURSE_NOTE "spent"
-#define PURSE_RETRY_MS 5000u
-
-MK_STRUCT_DEFINE(bridge_purchase, "BridgePurchase", BRIDGE_PURCHASE_TABLE)
-MK_SEQ_DEFINE(bridge_purchases, bridge_purchase, BRIDGE_MACHINES_MAX, 0)
-MK_STRUCT_DEFINE(bridge_spent, "BridgeSpent", BRIDGE_SPENT_TABLE)
-
-int bridge_purse_open(struct bridge_shop *s, struct mk_fault *reterr)
-{
-    struct bridge_purse *p = &s->purse;
-    struct mk_arena arena = {0};
-    struct mk_buf note = {0};
-    int rv = mk_host_noted(s->host, PURSE_NOTE, &note);
-
-    if (rv == 0)
-        rv = mk_decode(&p->spent, &bridge_spent_type, mk_buf_bytes(&note), &arena, NULL);
-    for (size_t i = 0; rv == 0 && i < p->spent.purchases.n; i++)
-        p->purchases[i] = p->spent.purchases.v[i];
-    p->spent.purchases.v = p->purchases;
-    mk_arena_done(&arena);
-    mk_buf_done(&note);
-    if (rv == 0 || rv == MK_ENOTFOUND)
-        return 0;
-    return mk_fault(reterr, MK_EIO,
-                    "the note `" PURSE_NOTE
-                    "`: %s; restore it, or remove it and let the caps count from zero",
-                    mk_strerror(rv));
-}
 
 bool bridge_purse_affords(const struct bridge_shop *s, uint64_t *ret_cost,
                           const struct bridge_place *p, uint64_t ms)
@@ -113,20 +87,45 @@ void bridge_purse_forget(struct bridge_shop *s, const struct mk_id *grant)
     s->purse.version++;
 }
 
-static void purse_written(struct mk_note *n, int status)
+static void purse_read(struct bridge_purse *p, const struct mk_machine *machine)
 {
-    struct bridge_shop *s = mk_container_of(n, struct bridge_shop, purse.note);
+    p->spent = bridge_machine_spent(machine);
+    for (size_t i = 0; i < p->spent.purchases.n; i++)
+        p->purchases[i] = p->spent.purchases.v[i];
+    p->spent.purchases.v = p->purchases;
+    p->version++;
+}
+
+static void purse_written(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                          const struct mk_fault *fault)
+{
+    struct bridge_shop *s = mk_container_of(x, struct bridge_shop, purse.exec);
     struct bridge_purse *p = &s->purse;
 
-    if (status == 0)
+    (void)outcome;
+    (void)fault;
+    if (status == 0) {
         p->durable = p->writing;
-    else if (p->retry_ms == 0)
-        bridge_event(s, "spend", NULL,
-                     "`" PURSE_NOTE "` cannot be written, so nothing is bought: %s",
-                     mk_strerror(status));
-    p->retry_ms = status == 0 ? 0 : bridge_ms(s) + PURSE_RETRY_MS;
+        bridge_wake(s, 0);
+    }
+    p->current = s->open && (status == 0 || status == MK_ERETIRED);
     p->writing = 0;
-    bridge_wake(s, 0);
+}
+
+static void purse_write(struct bridge_purse *p, struct mk_host *host)
+{
+    struct mk_buf command = {0};
+    int rv;
+
+    p->writing = p->version;
+    p->spent.seq++;
+    p->exec.cb = purse_written;
+    mk_encode(&command, &bridge_command_type,
+              &(struct bridge_command){bridge_command_Spend, .u.spend = p->spent});
+    rv = mk_host_execute(host, &p->exec, mk_buf_bytes(&command));
+    if (rv != 0)
+        purse_written(&p->exec, rv, NULL, NULL);
+    mk_buf_done(&command);
 }
 
 static void purse_begin_day(struct bridge_shop *s, uint32_t day)
@@ -147,15 +146,12 @@ void bridge_purse_turn(struct bridge_shop *s)
 {
     const uint32_t day = (uint32_t)(s->module_ms / SOCIETY_DAY_MS);
     struct bridge_purse *p = &s->purse;
-    struct mk_buf note = {0};
+    const bool retired = p->current && mk_host_marker(s->host).n > 0;
 
+    if (!p->current && p->writing == 0)
+        purse_read(p, s->start.machine);
     if (day > p->spent.day)
         purse_begin_day(s, day);
-    if (p->writing != 0 || p->durable == p->version || bridge_ms(s) < p->retry_ms)
-        return;
-    p->writing = p->version;
-    p->note.cb = purse_written;
-    mk_encode(&note, &bridge_spent_type, &p->spent);
-    mk_host_note(s->host, &p->note, PURSE_NOTE, mk_buf_bytes(&note));
-    mk_buf_done(&note);
+    if (s->open && !retired && p->writing == 0 && p->durable != p->version)
+        purse_write(p, s->host);
 }

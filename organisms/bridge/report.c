@@ -52,8 +52,8 @@ static const char *report_state(const struct bridge_shop *s)
         return "stopped: another bridge has this secret";
     if (s->module_error != 0)
         return "the module cannot be read";
-    if (s->purse.retry_ms != 0)
-        return "`spent` cannot be written";
+    if (!s->purse.current)
+        return "it waits for its committee";
     if (bridge_retiring(s))
         return "retiring";
     if (s->n_places == 0)

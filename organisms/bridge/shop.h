@@ -16,43 +16,15 @@
 #include <mosaik/feed.h>
 #include <mosaik/map.h>
 
-#define BRIDGE_MACHINES_MAX 400u /* their purchases must fit into one note */
 #define BRIDGE_RULES_MAX 24u
 #define BRIDGE_MAPS (COMPUTE_PROVIDERS + 1)
-
-/** What must outlast a crash about one grant. */
-#define BRIDGE_PURCHASE_TABLE(F, S)                                               \
-    F(S, mk_id, grant)                                                            \
-    F(S, mk_u64, valid_to)                                                        \
-    F(S, mk_u32, site) /* 0: it has no machine */                                 \
-    F(S, mk_u8, type)                                                             \
-    F(S, mk_u8, failed) /* machines before this one */                            \
-    F(S, mk_u8, token_number)                                                     \
-    F(S, mk_u64, cost)                                                            \
-    F(S, mk_u32, day)            /* on which the cost was counted */              \
-    F(S, mk_bool, served)        /* the workload has run on this machine */       \
-    F(S, compute_meter, carried) /* used on the machines before */                \
-    F(S, mk_u16, number)         /* of the receipt */                             \
-    F(S, mk_u64, letter)         /* the position of the letter that it answers */ \
-    F(S, mk_u64, index)          /* of its commit; 0: unknown */                  \
-    F(S, mk_id, commit)
-MK_STRUCT_DECLARE(bridge_purchase, BRIDGE_PURCHASE_TABLE)
-MK_SEQ_DECLARE(bridge_purchases, bridge_purchase)
-#define BRIDGE_SPENT_TABLE(F, S)               \
-    F(S, mk_u32, day) /* since 1970, in UTC */ \
-    F(S, mk_u64, today)                        \
-    F(S, mk_u64, this_month)                   \
-    F(S, mk_u64, total)                        \
-    F(S, mk_u64, earned)                       \
-    F(S, bridge_purchases, purchases)
-MK_STRUCT_DECLARE(bridge_spent, BRIDGE_SPENT_TABLE)
 
 struct bridge_purse {
     struct bridge_spent spent;
     struct bridge_purchase purchases[BRIDGE_MACHINES_MAX];
     uint64_t version, writing, durable; /* counts of changes; writing 0: no write is under way */
-    uint64_t retry_ms;                  /* not 0: the last write failed */
-    struct mk_note note;
+    bool current; /* this leader's last Spend was taken, so it has missed nobody else's */
+    struct mk_exec exec;
 };
 
 struct bridge_seller {
@@ -205,7 +177,6 @@ void bridge_event(struct bridge_shop *s, const char *kind, const struct bridge_j
                   const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
 /* purse.c */
-int bridge_purse_open(struct bridge_shop *s, struct mk_fault *reterr);
 void bridge_purse_turn(struct bridge_shop *s);
 /** False: that time at that place would pass a cap. */
 bool bridge_purse_affords(const struct bridge_shop *s, uint64_t *ret_cost,

@@ -274,17 +274,63 @@ CASE(any_fault_leaves_one_machine_and_one_receipt)
     }
 }
 
+static unsigned change_leader(void)
+{
+    sim_committee_strike(bed.bridge, SIM_KILL_LEADER);
+    sim_committee_leader(bed.bridge);
+    sim_committee_recover(bed.bridge);
+    return sim_committee_leader(bed.bridge);
+}
+
+CASE(a_returning_leader_keeps_the_machine_that_another_bought)
+{
+    for (unsigned old_survives = 2; old_survives-- > 0;) {
+        struct compute_letter l;
+        unsigned first;
+
+        bed_open(1, 3);
+        first = change_leader();
+        l = served(3000);
+        world_run(bed.w, 1000);
+        change_leader();
+        world_run(bed.w, 15000);
+        bed.hosts[0].trouble = "ssh: Connection timed out";
+        BED_UNTIL(bed_receipt(&l).number == 2);
+        BED_UNTIL(change_leader() == first);
+        bed.hosts[0].trouble = NULL;
+        bed.hosts[0].n = old_survives;
+        world_run(bed.w, 60000);
+        assert_true(STARTS == 2 && bed.hosts[0].n == 0 && bed.hosts[1].n == 1 && RECEIPTS == 2);
+        change_leader();
+        world_run(bed.w, 1000);
+        assert_int_equal(bed_shop(bed.bridge)->purse.spent.earned, bed_job(&l)->cost_microusd);
+        bed_close(NULL);
+    }
+}
+
+static bool is_paying(void *job)
+{
+    return ((struct bridge_job *)job)->phase == BRIDGE_JOB_PAYING;
+}
+
 CASE(nothing_is_bought_until_spent_is_written)
 {
-    const struct compute_letter l = bed_rent(600);
+    struct compute_letter l;
+    unsigned leader;
 
-    world_disk_fail(bed.w, bed.bridge->first, "spent", MK_ENOSPACE, 1000);
-    bed_post(l, &bed.requester);
+    bed_open(1, 3);
+    l = served(600);
+    leader = sim_committee_leader(bed.bridge);
+    bed.hosts[0].n = 0;
+    assert_true(world_run_until(bed.w, is_paying, bridge_job_of(bed_shop(bed.bridge), &l.grant),
+                                SIM_PATIENCE_MS));
+    for (unsigned i = 1; i < 3; i++)
+        world_kill(bed.w, bed.bridge->first + (leader + i) % 3);
     world_run(bed.w, 20000);
-    assert_true(STARTS == 0 && bed_card().declared_rates.n == 0 &&
-                bed_state_is(bed.bridge, "`spent`"));
-    world_disk_fail(bed.w, bed.bridge->first, NULL, 0, 0);
-    BED_UNTIL(bed_receipt(&l).number == 1);
+    assert_int_equal(STARTS, 1);
+    sim_committee_recover(bed.bridge);
+    BED_UNTIL(bed_receipt(&l).number == 2);
+    assert_int_equal(STARTS, 2);
 }
 
 CASE(no_orphan_is_ended_without_the_module)
@@ -351,6 +397,17 @@ CASE(strangers_neither_answer_nor_close)
     assert_true(twins_close(t));
 }
 
+CASE(only_a_member_that_knows_the_last_spend_makes_the_next)
+{
+    const struct bridge_command spend = {bridge_command_Spend, .u.spend = {.seq = 1}};
+    struct twins *t = twins_open(&bridge_service, NULL);
+
+    assert_int_equal(twins_send(t, &t->stranger, &bridge_command_type, &spend), MK_EREFUSED);
+    assert_int_equal(twins_send(t, &t->members[0], &bridge_command_type, &spend), 0);
+    assert_int_equal(twins_send(t, &t->members[0], &bridge_command_type, &spend), MK_EREFUSED);
+    assert_true(twins_close(t));
+}
+
 static enum bridge_next refuse(struct bridge_task *t, unsigned status, const char *code,
                                uint32_t chance)
 {
@@ -398,6 +455,24 @@ CASE(retries_are_spread_and_bounded)
     bridge_task_done(&t);
 }
 
+CASE(azure_may_list_our_groups_without_their_tags)
+{
+    struct bridge_site site = {&bridge_azure, .mark = "ours"};
+    struct bridge_task t = {&site, bridge_azure.list};
+    const char *list = bridge_format(&t,
+                                     "{\"value\":[{\"name\":\"g-%040d\"},{\"name\":\"g-shop\"},"
+                                     "{\"name\":\"g-%040d\",\"tags\":{\"owner\":\"another\"}}]}",
+                                     1, 2);
+
+    assert_int_equal(
+        bridge_task_hear(&t, &(struct mk_http_message){200, .body = MK_BYTES(list, strlen(list))},
+                         0),
+        BRIDGE_UP);
+    assert_int_equal(t.found.n, sizeof(struct bridge_machine));
+    assert_string_equal(((struct bridge_machine *)t.found.p)->grant, bridge_format(&t, "%040d", 1));
+    bridge_task_done(&t);
+}
+
 CASE(dates_of_all_three_clouds_are_read)
 {
     assert_int_equal(bridge_date_parse("Fri, 15 Jan 2027 08:00:00 GMT"), 1800000000000);
@@ -430,13 +505,16 @@ int main(int argc, char **argv)
         SCENE(a_log_begins_where_the_module_says),
         SCENE(the_price_follows_demand),
         cmocka_unit_test(any_fault_leaves_one_machine_and_one_receipt),
-        SCENE(nothing_is_bought_until_spent_is_written),
+        cmocka_unit_test(a_returning_leader_keeps_the_machine_that_another_bought),
+        cmocka_unit_test_teardown(nothing_is_bought_until_spent_is_written, bed_close),
         SCENE(no_orphan_is_ended_without_the_module),
         SCENE(the_younger_of_two_bridges_stands_back),
         SCENE(after_a_rotation_grants_end_and_cards_move),
         cmocka_unit_test(strangers_neither_answer_nor_close),
+        cmocka_unit_test(only_a_member_that_knows_the_last_spend_makes_the_next),
         cmocka_unit_test(a_late_refusal_of_the_old_login_closes_nothing),
         cmocka_unit_test(retries_are_spread_and_bounded),
+        cmocka_unit_test(azure_may_list_our_groups_without_their_tags),
         cmocka_unit_test(dates_of_all_three_clouds_are_read),
     };
 
