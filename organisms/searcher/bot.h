@@ -2,7 +2,7 @@
  *
  *     head.c -> view.c -> decider.c -> round.c -> bidder.c -> reporter.c        a searcher
  *               view.c -> gateway.c ------------> bidder.c -> reporter.c        a gateway
- *     head.c -> maker.c -> decider.c -> maker.c -> fills.c                      a market maker
+ *     head.c -> maker.c -> decider.c -> maker.c -> standing.c, fills.c          a market maker
  *
  * Beside them run archive.c, price.c, rental.c, trial.c and succession.c. As in
  * lattice/driver.h, each has a step that compares what is with what should be. Only the machine's
@@ -21,6 +21,7 @@
 #include <mosaik/process.h>
 
 #define SEARCHER_TROUBLES_MAX 16u /* that are logged in one slot */
+#define SEARCHER_NONCES_A_MS (SEARCHER_QUOTES_MAX * SEARCHER_SIDES)
 
 struct searcher_bot;
 
@@ -100,6 +101,13 @@ struct searcher_shadow {
     mk_i128_d gain;
 };
 
+/** The nonces of a desk's quotes. */
+struct searcher_standing {
+    struct searcher_nonce *v; /* given */
+    size_t n;
+    uint64_t least, revoked; /* those below are cancelled; are to be cancelled */
+};
+
 struct searcher_bot {
     struct lattice_driver base;
     struct mk_driver_ops ops;
@@ -128,6 +136,7 @@ struct searcher_bot {
     struct atelier_executor executor;
     void (*simulated)(struct searcher_bot *b, const struct atelier_run *run);
     struct searcher_shadow shadow;
+    struct searcher_standing standing;
 
     uint64_t question; /* counts the views */
     struct searcher_decider local, remote[SEARCHER_MACHINES_MAX];
@@ -227,6 +236,17 @@ bool searcher_answer_is_modest(const struct searcher_answer *answer, const struc
 /** Counts a decision, and moves l->machines between the two bounds. */
 void searcher_load_note(struct searcher_load *l, bool slow, unsigned least, unsigned most);
 
+/* --- standing.c ------------------------------------------------------------------------------- */
+
+/** Adds calls about the standing quotes to the end of a batch, and reads their results. */
+void searcher_standing_ask(struct searcher_bot *b, json_t *batch);
+void searcher_standing_hear(struct searcher_standing *s, const json_t *results, size_t first);
+/** Moves `revoked` past all quotes, also a predecessor's. False: none of them stands. */
+bool searcher_standing_revoke(struct searcher_bot *b);
+/** Makes a quote a renewal if it can be one, and shrinks it until its side offers no more than
+ * `room` in all, or than before. False: nothing is left of it. */
+bool searcher_standing_fit(struct searcher_bot *b, struct searcher_quote *io, mk_u128_d room);
+
 /* --- the other parts, a file each. _open sets the part's pointer, also if it fails ----------- */
 
 void searcher_archive_open(struct searcher_bot *b);
@@ -244,7 +264,7 @@ void searcher_bidder_offer(struct searcher_bidder *d, evm_wei pay,
 /** Are the slot's intents complete? */
 bool searcher_bidder_settled(const struct searcher_bidder *d, uint64_t slot);
 
-void searcher_reporter_open(struct searcher_bot *b);
+int searcher_reporter_open(struct searcher_bot *b, struct mk_fault *reterr);
 void searcher_reporter_step(struct searcher_reporter *p);
 void searcher_reporter_close(struct searcher_reporter *p);
 
@@ -267,6 +287,7 @@ void searcher_maker_answered(struct searcher_maker *k);
 void searcher_fills_open(struct searcher_bot *b);
 void searcher_fills_step(struct searcher_fills *f);
 void searcher_fills_close(struct searcher_fills *f);
+bool searcher_fills_are_readable(const struct searcher_fills *f);
 /** Remembers the round's price and quotes, by which fills of its block are valued. */
 void searcher_fills_mark(struct searcher_fills *f, const struct searcher_quote *quotes, size_t n);
 

@@ -16,6 +16,7 @@
  */
 #define HANG_SLOTS 2u
 #define HANG_DOUBLINGS_MAX 8u
+#define LOGIN_DOUBLINGS 4u /* before its first answer, a rented machine may have to boot */
 #define SLOW_PERCENT 80u
 #define SLOW_FOR_MORE 8 /* of the last 32 decisions */
 #define QUICK_FOR_FEWER 256u
@@ -154,6 +155,7 @@ void searcher_decider_run(struct searcher_bot *b, struct searcher_decider *d, co
     decider_halt(d);
     mk_free(d->command);
     d->bot = b;
+    d->hangs = 0;
     d->command = command != NULL ? mk_strdup(command) : NULL;
 }
 
@@ -162,8 +164,18 @@ static void decider_keep_running(struct searcher_decider *d)
     struct searcher_bot *b = d->bot;
     struct mk_fault fault;
 
-    if (d->command == NULL || d->running || !lattice_reached(&b->base, d->start_ms))
+    if (d->command == NULL)
         return;
+    if (d->busy &&
+        lattice_reached(&b->base,
+                        d->asked_ms + ((uint64_t)b->base.clock.slot_ms * HANG_SLOTS << d->hangs))) {
+        d->hangs += d->hangs < HANG_DOUBLINGS_MAX;
+        decider_restart(d, "it hangs");
+    }
+    if (d->running || !lattice_reached(&b->base, d->start_ms))
+        return;
+    if (d != &b->local && d->hangs < LOGIN_DOUBLINGS)
+        d->hangs = LOGIN_DOUBLINGS;
     d->process = (struct mk_process){decider_process_line, decider_process_end};
     d->running = true;
     if (mk_process_open(b->base.loop, &d->process, d->command, '\n', SEARCHER_LINE_MAX, &fault) !=
@@ -206,12 +218,7 @@ static void decider_ask_local(struct searcher_bot *b)
 static void decider_step_local(struct searcher_bot *b)
 {
     struct searcher_decider *d = &b->local;
-    const uint64_t patience_ms = (uint64_t)b->base.clock.slot_ms * HANG_SLOTS << d->hangs;
 
-    if (d->command != NULL && d->busy && lattice_reached(&b->base, d->asked_ms + patience_ms)) {
-        d->hangs += d->hangs < HANG_DOUBLINGS_MAX;
-        decider_restart(d, "it hangs");
-    }
     decider_keep_running(d);
     if (decider_take_question(b, d))
         decider_ask_local(b);

@@ -136,7 +136,8 @@ static int driver_start_searcher(struct searcher_bot *b, struct mk_fault *reterr
     int rv = searcher_bidder_open(b, reterr);
 
     b->pools = lattice_follow(&b->base, &b->machine->content.unseal, &unseal_evidence, POOLS_KEPT);
-    searcher_reporter_open(b);
+    if (rv == 0)
+        rv = searcher_reporter_open(b, reterr);
     if (rv == 0 && b->settings.gateway.n > 0 && !b->settings.shadow)
         rv = searcher_gateway_open(b, reterr);
     return rv;
@@ -212,10 +213,10 @@ static void driver_stop(struct lattice_driver *base)
         b->predecessor->successor = NULL;
     if (b->succession != NULL)
         searcher_succession_close(b->succession);
-    if (b->bidder != NULL) {
+    if (b->bidder != NULL)
         searcher_bidder_close(b->bidder);
+    if (b->reporter != NULL)
         searcher_reporter_close(b->reporter);
-    }
     if (b->archive != NULL)
         searcher_archive_close(b->archive);
     searcher_home_done(&b->candidate);

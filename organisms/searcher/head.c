@@ -5,8 +5,17 @@
 
 #define POLLS_A_SLOT 24u
 
-/* The calls of the batch. The last are about a maker's tokens, or the contract's wrapped(). */
-enum { HEAD_BLOCK, HEAD_NONCE, HEAD_PENDING, HEAD_BALANCE, HEAD_COIN, HEAD_AMOUNT, HEAD_DECIMALS };
+/* The calls of the batch. The last are about a maker's desk, or the contract's wrapped(). */
+enum {
+    HEAD_BLOCK,
+    HEAD_NONCE,
+    HEAD_PENDING,
+    HEAD_BALANCE,
+    HEAD_COIN,
+    HEAD_AMOUNT,
+    HEAD_DECIMALS,
+    HEAD_STANDING
+};
 
 static bool head_read_contract(struct searcher_bot *b, const json_t *results)
 {
@@ -47,6 +56,7 @@ static bool head_read(struct searcher_bot *b, const json_t *results)
     if (pending > h->nonce && b->maker == NULL)
         searcher_trouble(
             b, "account: it is in use elsewhere; bids take the parent's nonce %" PRIu64, h->nonce);
+    searcher_standing_hear(&b->standing, results, HEAD_STANDING);
     return b->maker == NULL || head_check_decimals(b, results);
 }
 
@@ -80,6 +90,7 @@ static void head_ask(struct searcher_bot *b)
         head_add_call(batch, searcher_balance_call(&b->terms.wrapped, &b->terms.contract));
         head_add_call(batch, searcher_balance_call(&b->desk.token, &b->terms.contract));
         head_add_call(batch, searcher_read_call(&b->desk.token, "decimals()", NULL));
+        searcher_standing_ask(b, batch);
     } else if (b->settings.wrapped.n == 0) {
         head_add_call(batch, searcher_read_call(&b->terms.contract, "wrapped()", NULL));
     }

@@ -98,11 +98,11 @@ static void machine_forget(struct searcher_machine *m, uint64_t present)
     }
 }
 
-/** Decodes the i-th cited commit, which must be of this slot. Each begins with its slot. */
-static int machine_cited(struct searcher_machine *m, struct mk_apply *a, void *ret, size_t i,
+/** Decodes the first cited commit, which must be of this slot. Each begins with its slot. */
+static int machine_cited(struct searcher_machine *m, struct mk_apply *a, void *ret,
                          const struct mk_evidence_surface *surface, uint64_t slot)
 {
-    const int rv = lattice_cited(&m->base, a, ret, i, surface, surface->spec->name);
+    const int rv = lattice_cited(&m->base, a, ret, 0, surface, surface->spec->name);
 
     if (rv == 0 && *(const uint64_t *)ret != slot)
         return mk_refuse(a, "%s: of another slot", surface->spec->name);
@@ -116,7 +116,7 @@ static int machine_observe(struct searcher_machine *m, struct mk_apply *a,
 
     if (!searcher_observation_is_new(m, o))
         return mk_refuse(a, "slot: not above %" PRIu64, m->last.observation.slot);
-    if (o->pool.some && machine_cited(m, a, &pool, 0, &unseal_evidence, o->slot) != 0)
+    if (o->pool.some && machine_cited(m, a, &pool, &unseal_evidence, o->slot) != 0)
         return MK_EREFUSED;
     m->last.slots += o->slot > m->last.observation.slot;
     m->last.observation = *o;
@@ -214,7 +214,7 @@ static int machine_open_report(struct searcher_machine *m, struct mk_apply *a,
     const bool shadow = r->result.tag == searcher_result_Shadow;
     struct offer_outcome outcome = {0};
 
-    if (r->outcome.some && machine_cited(m, a, &outcome, 0, &offer_evidence, r->slot) != 0)
+    if (r->outcome.some && machine_cited(m, a, &outcome, &offer_evidence, r->slot) != 0)
         return MK_EREFUSED;
     r->offered = outcome.winner.some ? outcome.winner.v.offered : 0;
     r->price = outcome.winner.some ? outcome.winner.v.price : 0;
@@ -263,6 +263,7 @@ static void machine_book(struct searcher_machine *m, struct mk_apply *a,
     const struct society_at at = machine_at(m, r->slot);
 
     society_map_set(&m->outcomes, a, &at, r);
+    m->last.unreported = 0;
     if (stake != NULL && r->result.tag == searcher_result_Landed) {
         stake->landed = true;
         stake->final = r->final;
@@ -284,8 +285,12 @@ static int machine_report(struct searcher_machine *m, struct mk_apply *a, struct
 
     if (r.gain >= SEARCHER_GAIN_LIMIT || r.gain <= -SEARCHER_GAIN_LIMIT)
         return mk_refuse(a, "gain: 2^96 wei or more");
-    if (r.refund.some && machine_cited(m, a, &refund, r.outcome.some, &tally_evidence, r.slot) != 0)
+    if (r.refund.some &&
+        lattice_cited(&m->base, a, &refund, r.outcome.some, &tally_evidence, "refunds") != 0)
         return MK_EREFUSED;
+    if (r.refund.some && refund.slot != r.slot &&
+        mk_sub_sat(refund.slot, r.slot) < SEARCHER_REFUND_SLOTS)
+        return mk_refuse(a, "refunds: of another slot");
     if (searcher_report_find(&old, m, mk_apply_surfaces(a), r.slot))
         rv = machine_amend_report(a, &r, &old);
     else
@@ -327,6 +332,7 @@ static int machine_quote(struct searcher_machine *m, struct mk_apply *a,
         return mk_refuse(a, "seq: the next one is %" PRIu64, m->last.quote.seq + 1);
     if (searcher_loss_reached(m, m->last.observation.slot))
         return mk_refuse(a, "loss: limit reached");
+    m->last.first_nonce = q->seq == 1 ? q->nonce : mk_min(q->nonce, m->last.first_nonce);
     m->last.quote = *q;
     lattice_publish(&m->base, a, SEARCHER_QUOTES, q);
     return 0;
@@ -341,6 +347,8 @@ static int machine_fill(struct searcher_machine *m, struct mk_apply *a,
         return mk_refuse(a, "kind: only a market maker has fills");
     if (society_map_get(&m->fills, a, &key, NULL))
         return mk_refuse(a, "fill: it is known");
+    if (m->last.unreported == 0)
+        m->last.unreported = f->fill.number;
     m->last.fill = f->fill;
     society_map_set(&m->fills, a, &key, &f->fill);
     return 0;

@@ -6,8 +6,9 @@
 #include "searcher/searcher.h"
 #include "society/map.h"
 
-#define SEARCHER_STAKES_MAX 8192u /* more than a day of bids, at 12 s */
-#define SEARCHER_REORG_SLOTS 128u /* for so long a final report can still become Reorged */
+#define SEARCHER_STAKES_MAX 8192u  /* more than a day of bids, at 12 s */
+#define SEARCHER_REORG_SLOTS 128u  /* for so long a final report can still become Reorged */
+#define SEARCHER_REFUND_SLOTS 256u /* after so many, tally has refunded a slot or given it up */
 
 /** A bid whose report may still change. */
 #define SEARCHER_STAKE_TABLE(F, S) \

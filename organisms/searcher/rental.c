@@ -2,7 +2,8 @@
  *
  * Before a request it spends what the cheapest card would charge, and the request names that
  * commit. After the grant a second Spend names the request, and takes what the grant cost beyond
- * that. Money for a request that nobody took counts for the next one. */
+ * that. Only then does it claim the machine, so it never owes anything: a grant that the budget
+ * cannot pay stays unused. Money for a request that brought no machine counts for the next one. */
 #include "compute/client.h"
 #include "searcher/bot.h"
 #include "sources/child.h"
@@ -19,12 +20,12 @@ struct lease {
     struct searcher_decider *decider;
     struct compute_renter *renter; /* NULL: this machine is not wanted */
     struct lattice_proposal spend;
-    enum { LEASE_IDLE, LEASE_DEPOSITING, LEASE_COVERED, LEASE_OWING, LEASE_PAYING } phase;
+    enum { LEASE_IDLE, LEASE_DEPOSITING, LEASE_COVERED, LEASE_GRANTED, LEASE_PAYING } phase;
     evm_wei deposit, spending; /* spent and not used; on its way */
     struct price_decimal price;
     struct mk_id settlement, grant;
     evm_wei cost;
-    uint64_t until_ms;
+    uint64_t granted_ms, until_ms; /* when the newest grant came; when the one in use ends */
 };
 
 struct searcher_rental {
@@ -97,16 +98,32 @@ static struct mk_id rental_settlement(const struct searcher_bot *b,
     return hash;
 }
 
+static void rental_claim(struct lease *l)
+{
+    struct searcher_bot *b = l->rental->bot;
+    char cost[EVM_AMOUNT_TEXT];
+    struct mk_buf command = {0};
+
+    l->until_ms = l->granted_ms + 1000ull * b->settings.rent_s;
+    mk_host_log(b->base.host, "rented a machine for %s wei: grant %s", evm_wei_text(l->cost, cost),
+                MK_HEX(&l->grant));
+    mk_buf_printf(&command, "%s --grant %s", l->rental->login, MK_HEX(&l->grant));
+    searcher_decider_run(b, l->decider, mk_buf_text(&command));
+    mk_buf_done(&command);
+    lattice_wake(&b->base);
+}
+
 static void rental_spent(struct lease *l)
 {
     struct searcher_bot *b = l->rental->bot;
 
     if (l->spend.status != 0) {
         searcher_log_refusal(b, &l->spend, "Spend");
-        l->phase = l->phase == LEASE_PAYING ? LEASE_OWING : LEASE_IDLE;
+        l->phase = l->phase == LEASE_PAYING ? LEASE_GRANTED : LEASE_IDLE;
     } else if (l->phase == LEASE_PAYING) {
         l->deposit = l->deposit + l->spending - l->cost;
         l->phase = LEASE_IDLE;
+        rental_claim(l);
     } else {
         l->deposit += l->spending;
         l->settlement = rental_settlement(b, &l->spend.commit);
@@ -140,22 +157,15 @@ static void rental_settled(void *owner, int status, const struct compute_rental 
 {
     struct lease *l = owner;
     struct searcher_bot *b = l->rental->bot;
-    char grant[MK_ID_HEX], cost[EVM_AMOUNT_TEXT];
-    struct mk_arena arena = {0};
 
     if (status != 0) {
         searcher_trouble(b, "machine: %s; it asks again", fault->text);
         return;
     }
-    l->phase = LEASE_OWING;
+    l->phase = LEASE_GRANTED;
     l->grant = rental->grant.request_id;
     l->cost = searcher_in_wei(rental->cost_microusd, SEARCHER_MICROUSD_DECIMALS, &l->price);
-    l->until_ms = searcher_now_ms(b) + 1000ull * b->settings.rent_s;
-    mk_host_log(b->base.host, "rented a machine for %s wei: grant %s", evm_wei_text(l->cost, cost),
-                mk_id_hex(&l->grant, grant));
-    searcher_decider_run(b, l->decider,
-                         mk_arena_printf(&arena, "%s --grant %s", l->rental->login, grant));
-    mk_arena_done(&arena);
+    l->granted_ms = searcher_now_ms(b);
     lattice_wake(&b->base);
 }
 
@@ -166,9 +176,8 @@ static void rental_step_lease(struct searcher_rental *r, struct lease *l, bool w
 
     if ((l->phase == LEASE_DEPOSITING || l->phase == LEASE_PAYING) && !l->spend.sending)
         rental_spent(l);
-    if (l->phase == LEASE_OWING && lattice_due(&r->bot->base, &l->spend, l->until_ms, 0) &&
-        rental_spend(l, &l->grant))
-        l->phase = LEASE_PAYING;
+    if (l->phase == LEASE_GRANTED && lattice_due(&r->bot->base, &l->spend, l->granted_ms, 0))
+        l->phase = rental_spend(l, &l->grant) ? LEASE_PAYING : LEASE_IDLE;
     if (l->decider->command != NULL && lattice_reached(&r->bot->base, l->until_ms))
         searcher_decider_run(r->bot, l->decider, NULL);
     if (wanted && l->renter == NULL)

@@ -8,7 +8,7 @@
 
 #include <inttypes.h>
 
-#define COMMITS_KEPT 256u /* tally, too, gives a slot up after so many */
+#define COMMITS_KEPT SEARCHER_REFUND_SLOTS
 #define LOOKS_A_SLOT 4u
 
 /* Its wealth is what the account and the contract hold, in coins and in wrapped coins. */
@@ -26,7 +26,11 @@ struct searcher_reporter {
     struct searcher_bot *bot;
     struct lattice_input *outcomes, *candidates, *refunds;
     struct finding findings[COMMITS_KEPT]; /* by slot */
-    /* The one look at the chain that is under way. */
+    /* All refunds that tally retains, followed once a bid waits for an old one. */
+    struct mk_bond *tally;
+    struct mk_feed *history;
+    struct society_table refunded; /* the slots that were found there */
+                                   /* The one look at the chain that is under way. */
     struct finding *looking;
     bool measuring; /* the gain is wanted too */
     struct evm_word tx;
@@ -220,6 +224,43 @@ static void reporter_open_stake(struct searcher_reporter *p, const struct search
         searcher_send_report(p->bot, r, outcome, NULL);
 }
 
+static void reporter_old_refund(struct mk_feed *feed, uint64_t index, struct mk_bytes item)
+{
+    struct searcher_reporter *p = mk_feed_owner(feed);
+    const uint64_t slot = mk_read_varint(&(struct mk_reader){item.p, item.n});
+    const struct searcher_stake *s = society_table_find(&p->bot->machine->stakes, &slot);
+
+    (void)index;
+    if (s != NULL && !s->final)
+        society_table_put(&p->refunded, &slot);
+    society_table_trim(&p->refunded, SEARCHER_STAKES_MAX);
+}
+
+static void reporter_history_ended(struct mk_feed *feed, int status, const struct mk_fault *fault)
+{
+    struct searcher_reporter *p = mk_feed_owner(feed);
+
+    searcher_trouble(p->bot, "refunds: %s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_feed_close(feed);
+    p->history = NULL;
+}
+
+/** What makes the slot final, or NULL. Evidence does not reach far back, so the newest refund
+ * stands for an old one that the bot has read. */
+static const struct lattice_item *reporter_refund(struct searcher_reporter *p, uint64_t slot)
+{
+    static const struct mk_feed_cbs cbs = {.item = reporter_old_refund,
+                                           .ended = reporter_history_ended};
+    const struct lattice_item *own = lattice_input_find(p->refunds, slot);
+
+    if (own != NULL || !reporter_reached(p->refunds, slot + SEARCHER_REFUND_SLOTS))
+        return own;
+    if (p->history == NULL)
+        mk_feed_open(p->tally, &p->history, tally_evidence.spec, NULL, &cbs, p);
+    return society_table_find(&p->refunded, &slot) != NULL ? lattice_input_newest(p->refunds)
+                                                           : NULL;
+}
+
 static void reporter_landed_stake(struct searcher_reporter *p, const struct searcher_stake *s)
 {
     const bool recent = !reporter_reached(p->outcomes, s->slot + SEARCHER_REORG_SLOTS);
@@ -233,9 +274,8 @@ static void reporter_landed_stake(struct searcher_reporter *p, const struct sear
                              NULL, NULL);
         return;
     }
-    if (!s->final && reporter_reached(p->refunds, s->slot) &&
-        !reporter_reached(p->refunds, s->slot + 2 * COMMITS_KEPT))
-        refund = lattice_input_find(p->refunds, s->slot);
+    if (!s->final && reporter_reached(p->refunds, s->slot))
+        refund = reporter_refund(p, s->slot);
     if (refund != NULL)
         searcher_send_report(p->bot, (struct searcher_report){s->slot, {searcher_result_Landed}},
                              NULL, refund);
@@ -272,7 +312,7 @@ void searcher_reporter_step(struct searcher_reporter *p)
     }
 }
 
-void searcher_reporter_open(struct searcher_bot *b)
+int searcher_reporter_open(struct searcher_bot *b, struct mk_fault *reterr)
 {
     struct searcher_reporter *p = b->reporter = mk_arena_take(&b->base.arena, sizeof *p);
 
@@ -282,9 +322,15 @@ void searcher_reporter_open(struct searcher_bot *b)
     p->candidates = lattice_follow(&b->base, &b->tally.atelier, &atelier_evidence, COMMITS_KEPT);
     p->refunds =
         lattice_follow(&b->base, &b->machine->content.tally, &tally_evidence, COMMITS_KEPT);
+    p->refunded = (struct society_table){&mk_u64_type, sizeof(uint64_t)};
+    return lattice_source_bond(mk_host_network(b->base.host), &p->tally, &b->machine->content.tally,
+                               "tally", reterr);
 }
 
 void searcher_reporter_close(struct searcher_reporter *p)
 {
     evm_rpc_cancel(&p->rpc);
+    mk_feed_close(p->history);
+    mk_bond_close(p->tally);
+    society_table_clear(&p->refunded);
 }

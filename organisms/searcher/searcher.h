@@ -158,14 +158,16 @@ struct mk_id searcher_fill_key(const struct searcher_filled *f);
 MK_ENUM_DECLARE(searcher_command, SEARCHER_COMMAND_TABLE)
 
 /** The answer to any query: the newest value of each surface, or zeros. */
-#define SEARCHER_SUMMARY_TABLE(F, S)             \
-    F(S, mk_u64, slots) /* that were observed */ \
-    F(S, searcher_observation, observation)      \
-    F(S, searcher_intent, intent)                \
-    F(S, searcher_budget, budget)                \
-    F(S, searcher_experiment, experiment)        \
-    F(S, searcher_quote, quote)                  \
-    F(S, searcher_fill, fill)
+#define SEARCHER_SUMMARY_TABLE(F, S)                              \
+    F(S, mk_u64, slots) /* that were observed */                  \
+    F(S, searcher_observation, observation)                       \
+    F(S, searcher_intent, intent)                                 \
+    F(S, searcher_budget, budget)                                 \
+    F(S, searcher_experiment, experiment)                         \
+    F(S, searcher_quote, quote)                                   \
+    F(S, searcher_fill, fill)                                     \
+    F(S, mk_u64, first_nonce) /* the lowest that it has quoted */ \
+    F(S, mk_u64, unreported)  /* the block of the first fill since the last report */
 MK_STRUCT_DECLARE(searcher_summary, SEARCHER_SUMMARY_TABLE)
 
 /** A gain, divided between the two parts of a budget. */

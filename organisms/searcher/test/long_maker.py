@@ -43,7 +43,7 @@ def fill(m, *calls):
 def restock(m):
     sent = [m.submit(token, 'set(address,uint256)', m.desk.contract, units) for token, units in zip((m.coin, m.tokens['plain']), INVENTORY)]
     m.receipt(sent[-1])
-    m.desk.counts('bid')
+    m.desk.counts('bid', 3)  # until no older quote takes up room
 
 
 def fills(m):

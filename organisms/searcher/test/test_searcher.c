@@ -208,6 +208,7 @@ static void only_a_refund_funds_the_budget(void **state)
     assert_false(books_outcome(b, 5).final);
     assert_string_equal(books_send(b, Spend, .spend = {false, 1}), "budget: 0 wei, 1 needed");
     assert_string_equal(books_refund(b, 5, 4), "refunds: of another slot");
+    assert_string_equal(books_refund(b, 5, 260), "refunds: of another slot");
     assert_taken(books_refund(b, 5, 5));
     assert_string_equal(books_refund(b, 5, 5), "report: it is final");
     assert_string_equal(books_send(b, Spend, .spend = {true, 31}), "budget: 30 wei, 31 needed");
