@@ -2,6 +2,7 @@
 #include "searcher/calls.h"
 #include "atelier/executor.h"
 #include "searcher/contracts.inc"
+#include "searcher/exact.h"
 
 #include <string.h>
 
@@ -12,6 +13,8 @@
     "Quote(address gives,address takes,uint256 most,uint256 price,uint64 until,uint64 nonce)"
 #define QUOTE_FIELDS 6u
 #define REASON_MAX 100u
+
+enum { RUN_BUY = 0, RUN_SELL = 1, RUN_COST = 5, RUN_PROCEEDS = 6, RUN_SETTLEMENT = 8 };
 
 struct evm_address searcher_address(const uint8_t bytes[20])
 {
@@ -223,6 +226,21 @@ struct searcher_revert searcher_revert_of(const json_t *result)
     return r;
 }
 
+bool searcher_bid_keeps(mk_i128_d *ret, const struct searcher_answer *bid, evm_wei base_fee)
+{
+    const struct mk_bytes args = calls_arguments(bid->calls[0].data, RUN);
+    struct evm_word word;
+    evm_wei cost, proceeds;
+
+    if (bid->n_calls != 1 || evm_abi_get(&word, args, RUN_COST) != 0 ||
+        evm_word_number(&cost, &word) != 0 || evm_abi_get(&word, args, RUN_PROCEEDS) != 0 ||
+        evm_word_number(&proceeds, &word) != 0)
+        return false;
+    *ret =
+        searcher_gain(proceeds, cost + bid->pay + searcher_gas_cost(bid->calls[0].gas, base_fee));
+    return true;
+}
+
 static bool calls_is_pool(const struct searcher_view *v, struct evm_address address)
 {
     for (size_t i = 0; i < v->n_pools; i++) {
@@ -234,7 +252,6 @@ static bool calls_is_pool(const struct searcher_view *v, struct evm_address addr
 
 bool searcher_call_diverts(const struct searcher_call *call, const struct searcher_view *v)
 {
-    enum { RUN_BUY = 0, RUN_SELL = 1, RUN_SETTLEMENT = 8 };
     const struct mk_bytes args = calls_arguments(call->data, RUN);
     struct evm_word buy, sell, settlement;
     struct evm_address payee;

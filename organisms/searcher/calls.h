@@ -17,6 +17,8 @@ struct evm_tx searcher_call_tx(const struct searcher_call *call, uint64_t chain_
 bool searcher_call_names(const struct searcher_call *call, const uint8_t address[20]);
 /** Is it an Arbitrage.run with a pool or a settlement that the view does not have? */
 bool searcher_call_diverts(const struct searcher_call *call, const struct searcher_view *v);
+/** What a bid leaves after its pay and its declared gas. False: it is not one Arbitrage.run. */
+bool searcher_bid_keeps(mk_i128_d *ret, const struct searcher_answer *bid, evm_wei base_fee);
 /** What the desk's owner signs. */
 struct evm_word searcher_quote_digest(const struct searcher_quote *q, uint64_t chain_id,
                                       const struct evm_address *desk);

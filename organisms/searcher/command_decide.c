@@ -1,5 +1,6 @@
 /* command_decide.c - `searcher decide` and `searcher backtest`: a policy without a bot. */
 #include "lattice/commands.h"
+#include "searcher/calls.h"
 #include "searcher/commands.h"
 #include "searcher/lines.h"
 #include "searcher/os.h"
@@ -23,6 +24,8 @@ struct asker {
     const char *command; /* NULL: the reference */
     struct mk_process process;
     struct mk_buf answer;
+    struct searcher_answer parsed;
+    struct mk_arena arena; /* of the last view and its answer */
     bool answered, ended;
     int error;
     struct mk_fault fault;
@@ -70,6 +73,7 @@ static int decide_close(struct asker *a, const char *where)
 {
     mk_process_close(&a->process);
     mk_buf_done(&a->answer);
+    mk_arena_done(&a->arena);
     return a->error == 0 ? 0 : coa_tool_error(a->tool, a->error, "%s: %s", where, a->fault.text);
 }
 
@@ -84,27 +88,30 @@ static void decide_ask_process(struct asker *a, struct mk_str line)
             "the policy gave no answer; it must print and flush one line for each that it reads");
 }
 
-/** Leaves the answer to a view's line in a->answer, and returns what it pays. */
-static evm_wei decide_ask(struct asker *a, uint64_t *ret_slot, struct mk_str line)
+/** The view is lent until the next one is parsed. */
+static struct searcher_view decide_parse(struct asker *a, struct mk_str line)
 {
-    struct searcher_answer answer = {0};
     struct searcher_view view = {0};
-    struct mk_arena arena = {0};
+
+    mk_arena_done(&a->arena);
+    if (a->error == 0)
+        a->error = searcher_view_parse(&view, line, &a->arena, &a->fault);
+    return view;
+}
+
+/** Leaves the answer to a view, which has that line, in a->answer and a->parsed. */
+static void decide_ask(struct asker *a, struct searcher_view view, struct mk_str line)
+{
     struct mk_fault why;
 
     mk_buf_clear(&a->answer);
-    if (a->error == 0)
-        a->error = searcher_view_parse(&view, line, &arena, &a->fault);
     if (a->error == 0 && a->command != NULL)
         decide_ask_process(a, line);
     else if (a->error == 0)
         searcher_policy_ask(&(struct searcher_policy){searcher_two_pools}, &a->answer, &view);
     if (a->error == 0 &&
-        searcher_answer_parse(&answer, view.slot, searcher_line_of(&a->answer), &arena, &why) != 0)
+        searcher_answer_parse(&a->parsed, view.slot, mk_buf_str(&a->answer), &a->arena, &why) != 0)
         a->error = mk_fault(&a->fault, MK_EPROTOCOL, "policy: %.300s", why.text);
-    mk_arena_done(&arena);
-    *ret_slot = view.slot;
-    return answer.pay;
 }
 
 /* --- decide ----------------------------------------------------------------------------------- */
@@ -137,7 +144,6 @@ int searcher_command_decide(struct coa_tool *t)
 {
     struct filter f = {{decide_line_came, decide_input_ended}};
     struct asker a;
-    uint64_t slot;
     const int status = decide_open(&a, t);
 
     if (status != 0)
@@ -149,7 +155,7 @@ int searcher_command_decide(struct coa_tool *t)
         mk_loop_turn(a.loop, ANSWER_PATIENCE_MS);
         if (f.line.n == 0)
             continue;
-        decide_ask(&a, &slot, searcher_line_of(&f.line));
+        decide_ask(&a, decide_parse(&a, mk_buf_str(&f.line)), mk_buf_str(&f.line));
         if (a.error == 0)
             coa_tool_print(t, "%.*s", (int)a.answer.n, (const char *)a.answer.p);
         mk_buf_clear(&f.line);
@@ -167,39 +173,42 @@ struct backtest {
     struct searcher_replay replay;
     evm_wei base_fee;
     evm_wei pay; /* the policy's highest bid for the present token */
+    uint16_t share_bps;
     uint64_t views, bids;
+    /* Of kept views: what the last slot's last bid keeps, and the sum for the slots before. */
+    uint64_t slot;
+    mk_i128_d keeps, kept;
 };
 #define BACKTEST_OF(r) mk_container_of(r, struct backtest, replay)
 
-static evm_wei decide_count(struct backtest *b, uint64_t *ret_slot, struct mk_str line)
+/** Returns what the policy bids. */
+static evm_wei decide_count(struct backtest *b, struct searcher_view view)
 {
-    const evm_wei pay = decide_ask(&b->asker, ret_slot, line);
+    struct mk_buf line = {0};
 
+    searcher_view_put(&line, &view);
+    decide_ask(&b->asker, view, mk_buf_str(&line));
+    mk_buf_done(&line);
     b->views++;
-    b->bids += pay > 0;
-    return pay;
+    b->bids += b->asker.parsed.pay > 0;
+    return b->asker.parsed.pay;
 }
 
 static void decide_past_state(struct searcher_replay *r, uint64_t block,
                               const struct searcher_pool *pools, size_t n)
 {
     struct backtest *b = BACKTEST_OF(r);
-    const struct searcher_view view = {block,
-                                       block,
-                                       .base_fee = b->base_fee,
-                                       .left_ms = REPLAYED_LEFT_MS,
-                                       .pools = pools,
-                                       .n_pools = n,
-                                       .terms = {.wrapped = r->wrapped,
-                                                 .gas = SEARCHER_DEFAULT_GAS,
-                                                 .share_bps = SEARCHER_DEFAULT_SHARE_BPS}};
-    struct mk_buf line = {0};
-    evm_wei pay;
+    const struct searcher_view view = {
+        block,
+        block,
+        .base_fee = b->base_fee,
+        .left_ms = REPLAYED_LEFT_MS,
+        .pools = pools,
+        .n_pools = n,
+        .terms = {.wrapped = r->wrapped, .gas = SEARCHER_DEFAULT_GAS, .share_bps = b->share_bps}};
+    const evm_wei pay = decide_count(b, view);
 
-    searcher_view_put(&line, &view);
-    pay = decide_count(b, &block, searcher_line_of(&line));
     b->pay = pay > b->pay ? pay : b->pay;
-    mk_buf_done(&line);
 }
 
 static json_t *decide_trade_json(const struct searcher_trade *t)
@@ -243,32 +252,39 @@ static void decide_past_token(struct searcher_replay *r, const struct searcher_h
 
 static void decide_past_view(struct backtest *b, struct mk_str line)
 {
-    const struct mk_id id = mk_hash(MK_BYTES(line.p, line.n));
-    char hex[MK_ID_HEX], text[EVM_AMOUNT_TEXT];
-    const struct asker *a = &b->asker;
-    uint64_t slot;
-    const evm_wei pay = decide_count(b, &slot, line);
+    const struct mk_id id = mk_hash(mk_str_bytes(line));
+    struct asker *a = &b->asker;
+    struct coa_tool *t = a->tool;
+    struct searcher_view view = decide_parse(a, line);
+    bool known;
 
+    if (coa_tool_has(t, "--share"))
+        view.terms.share_bps = b->share_bps;
+    if (coa_tool_has(t, "--base-fee"))
+        view.base_fee = b->base_fee;
+    decide_count(b, view);
     if (a->error != 0)
         return;
-    if (a->tool->json)
-        coa_tool_print(a->tool, "{\"slot\":%" PRIu64 ",\"view\":\"%s\",\"answer\":%.*s}", slot,
-                       mk_id_hex(&id, hex), (int)a->answer.n, (const char *)a->answer.p);
-    else if (pay > 0)
-        coa_tool_print(a->tool, "slot %" PRIu64 ", view %s: the policy bids %s", slot,
-                       mk_id_hex(&id, hex), evm_wei_text(pay, text));
+    b->kept += view.slot != b->slot ? b->keeps : 0;
+    b->slot = view.slot;
+    b->keeps = 0;
+    known = searcher_bid_keeps(&b->keeps, &a->parsed, view.base_fee);
+    if (t->json)
+        coa_tool_print(t, "{\"slot\":%" PRIu64 ",\"view\":\"%s\",\"answer\":%s}", view.slot,
+                       MK_HEX(&id), mk_buf_text(&a->answer));
+    else if (a->parsed.pay > 0)
+        coa_tool_print(t, "slot %" PRIu64 ", view %.8s: the policy bids %s coins and keeps %s",
+                       view.slot, MK_HEX(&id), searcher_tool_coins(t, (mk_i128_d)a->parsed.pay),
+                       known ? searcher_tool_coins(t, b->keeps) : "an unknown amount");
 }
 
-static void decide_past_views(struct backtest *b, struct mk_bytes rest)
+static void decide_past_views(struct backtest *b, struct mk_str rest)
 {
-    while (rest.n > 0) {
-        const uint8_t *end = memchr(rest.p, '\n', rest.n);
-        const size_t n = end != NULL ? (size_t)(end - rest.p) + 1 : rest.n;
-        const struct mk_str line = web_trim(MK_BYTES(rest.p, n));
+    while (rest.p != NULL) {
+        const struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
 
         if (line.n > 0)
             decide_past_view(b, line);
-        rest = MK_BYTES(rest.p + n, rest.n - n);
     }
 }
 
@@ -281,7 +297,7 @@ static void decide_past_file(struct backtest *b, struct mk_bytes text)
     if (web_has(j.root, "swaps"))
         searcher_replay_block(&b->replay, &j);
     else if (!j.failed)
-        decide_past_views(b, text);
+        decide_past_views(b, web_trim(text));
     if (web_reader_close(&j, &b->asker.fault) != 0)
         b->asker.error = MK_EMALFORMED;
     mk_arena_done(&arena);
@@ -290,7 +306,8 @@ static void decide_past_file(struct backtest *b, struct mk_bytes text)
 int searcher_command_backtest(struct coa_tool *t)
 {
     struct backtest b = {.replay = {searcher_setting_address(MK_STR(SEARCHER_MAINNET_WETH)),
-                                    decide_past_state, decide_past_token}};
+                                    decide_past_state, decide_past_token},
+                         .share_bps = SEARCHER_DEFAULT_SHARE_BPS};
     const char *path = coa_tool_word(t, "DIR", 0), *const *files =
                                                        searcher_os_json_files(&t->arena, path);
     int status = lattice_tool_address(t, "--wrapped", &b.replay.wrapped);
@@ -299,6 +316,8 @@ int searcher_command_backtest(struct coa_tool *t)
         status = coa_tool_misuse(t, "%s has neither kept views nor block_*.json", path);
     if (status == 0)
         status = coa_tool_value(t, "--base-fee", 0, &mk_u128_type, &b.base_fee);
+    if (status == 0)
+        status = searcher_tool_share(t, &b.share_bps);
     if (status == 0)
         status = decide_open(&b.asker, t);
     for (; status == 0 && b.asker.error == 0 && *files != NULL; files++) {
@@ -314,5 +333,10 @@ int searcher_command_backtest(struct coa_tool *t)
     }
     if (status == 0 && b.asker.error == 0 && !t->json)
         coa_tool_print(t, "the policy bid in %" PRIu64 " of %" PRIu64 " views", b.bids, b.views);
+    if (status == 0 && b.asker.error == 0 && !t->json && b.slot != 0)
+        coa_tool_print(t,
+                       "its two-pool trades keep %s coins if they all win\n"
+                       "kept views have the settings of their time; --share tries another",
+                       searcher_tool_coins(t, b.kept + b.keeps));
     return decide_close(&b.asker, path) | status;
 }

@@ -108,7 +108,7 @@ static int new_take_pools(struct coa_tool *t, struct searcher_listing *ret)
     return 0;
 }
 
-static int new_take_share(struct coa_tool *t, uint16_t *io)
+int searcher_tool_share(struct coa_tool *t, uint16_t *io)
 {
     const unsigned bps_decimals = 4;
     const char *word = coa_tool_word(t, "--share", 0);
@@ -136,7 +136,7 @@ static int new_complete(struct draft *d)
     new_take_text(t, &d->settings.policy, "--policy");
     d->content.model.weights = mk_id_of_text(d->settings.policy);
     if (status == 0)
-        status = new_take_share(t, &d->settings.share_bps);
+        status = searcher_tool_share(t, &d->settings.share_bps);
     if (f->error == 0)
         f->error = mk_validate(&searcher_settings_type, &d->settings, &f->fault);
     if (f->error == 0)

@@ -141,6 +141,14 @@ int searcher_tool_summary(struct coa_tool *t, struct mk_bond *bond, struct searc
     return coa_tool_fail(t, coa_typed_query(bond, call, coa_tool_left_ms(t), &fault), &fault);
 }
 
+const char *searcher_tool_coins(struct coa_tool *t, mk_i128_d wei)
+{
+    char text[EVM_AMOUNT_TEXT];
+
+    return mk_arena_printf(&t->arena, "%s%s", wei < 0 ? "-" : "",
+                           evm_ether_text(wei < 0 ? -(evm_wei)wei : (evm_wei)wei, text));
+}
+
 static void commands_print_summary(struct coa_tool *t, const struct searcher_summary *s)
 {
     const struct searcher_experiment *e = &s->experiment;
@@ -154,6 +162,8 @@ static void commands_print_summary(struct coa_tool *t, const struct searcher_sum
         coa_tool_print(t, "quotes      %" PRIu64, s->quote.seq);
     if (s->fill.number != 0)
         coa_tool_print(t, "last fill   block %" PRIu64, s->fill.number);
+    coa_tool_print(t, "gain        %s coins after gas; slots that landed: %" PRIu64,
+                   searcher_tool_coins(t, s->gain), s->landed);
     coa_tool_print(t, "budget      %s coins to operate, %s for experiments",
                    evm_ether_text(s->budget.operating, one),
                    evm_ether_text(s->budget.experiment, other));
@@ -168,10 +178,18 @@ int searcher_command_show(struct coa_tool *t)
     const char *file = coa_tool_word(t, "FILE", 0);
     struct searcher_summary summary = {0};
     struct mk_bond *bond = NULL;
-    int status = coa_tool_coalition(t, file);
+    struct searcher_home home;
+    int status;
 
-    if (status == 0)
-        status = coa_tool_bond(t, file, t->coalition->alone != NULL ? NULL : "searcher", &bond);
+    if (searcher_home_read(t->loop, &home, file, NULL) == 0)
+        file = mk_arena_str(&t->arena, mk_str_of(home.coalition_path)).p;
+    searcher_home_done(&home);
+    status = coa_tool_coalition(t, file);
+    if (status != 0)
+        return status;
+    status = coa_tool_bond(t, file, t->coalition->alone != NULL ? NULL : "searcher", &bond);
+    if (status != 0)
+        coa_tool_note(t, "a bot shows its books only while `coalition searcher run` runs");
     if (status == 0)
         status = searcher_tool_summary(t, bond, &summary);
     if (status == 0 && t->json)
@@ -224,10 +242,12 @@ static int commands_withdraw(struct coa_tool *t, struct mk_env *loop, struct sea
     status = searcher_tool_send(t, loop, &receipt, o,
                                 mk_files_join(&t->arena, h->folder, h->settings.account), &data);
     if (status == 0)
-        coa_tool_print(t,
-                       t->json ? "{\"amount\":\"%s\",\"tx\":\"0x%s\"}"
-                               : "moved %s units to the account: 0x%s",
-                       evm_wei_text(amount, text), web_hex(MK_ID_BYTES(&receipt.hash), &t->arena));
+        coa_tool_print(
+            t,
+            t->json
+                ? "{\"amount\":\"%s\",\"tx\":\"0x%s\"}"
+                : "moved %s of the token's least units (wei) to the account in transaction 0x%s",
+            evm_wei_text(amount, text), web_hex(MK_ID_BYTES(&receipt.hash), &t->arena));
     return status;
 }
 

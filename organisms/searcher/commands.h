@@ -19,6 +19,10 @@ int searcher_command_forecast(struct coa_tool *t);
 
 /** Reads the word FILE, a lattice file. */
 int searcher_tool_lattice(struct coa_tool *t, const struct coa_lattice_file **ret);
+/** Reads --share, if it is given. */
+int searcher_tool_share(struct coa_tool *t, uint16_t *io_bps);
+/** An amount in coins, with its sign; lent from t. */
+const char *searcher_tool_coins(struct coa_tool *t, mk_i128_d wei);
 /** Reads the files of the word NODE, and runs a command on them. */
 int searcher_tool_at_home(struct coa_tool *t, int (*run)(struct coa_tool *t, struct mk_env *loop,
                                                          struct searcher_home *h));

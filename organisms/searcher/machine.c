@@ -264,6 +264,9 @@ static void machine_book(struct searcher_machine *m, struct mk_apply *a,
 
     society_map_set(&m->outcomes, a, &at, r);
     m->last.unreported = 0;
+    m->last.landed += r->result.tag == searcher_result_Landed;
+    m->last.landed -= old->slot != 0; /* only a report of Landed is ever amended */
+    m->last.gain += r->gain - old->gain;
     if (stake != NULL && r->result.tag == searcher_result_Landed) {
         stake->landed = true;
         stake->final = r->final;

@@ -157,7 +157,7 @@ struct mk_id searcher_fill_key(const struct searcher_filled *f);
     F(S, Fill, 6, searcher_filled, fill)
 MK_ENUM_DECLARE(searcher_command, SEARCHER_COMMAND_TABLE)
 
-/** The answer to any query: the newest value of each surface, or zeros. */
+/** The answer to any query: the newest value of each surface, or zeros, and some totals. */
 #define SEARCHER_SUMMARY_TABLE(F, S)                              \
     F(S, mk_u64, slots) /* that were observed */                  \
     F(S, searcher_observation, observation)                       \
@@ -166,6 +166,8 @@ MK_ENUM_DECLARE(searcher_command, SEARCHER_COMMAND_TABLE)
     F(S, searcher_experiment, experiment)                         \
     F(S, searcher_quote, quote)                                   \
     F(S, searcher_fill, fill)                                     \
+    F(S, mk_u64, landed)      /* reports that say so */           \
+    F(S, mk_i128, gain)       /* of all reports, final or not */  \
     F(S, mk_u64, first_nonce) /* the lowest that it has quoted */ \
     F(S, mk_u64, unreported)  /* the block of the first fill since the last report */
 MK_STRUCT_DECLARE(searcher_summary, SEARCHER_SUMMARY_TABLE)

@@ -150,7 +150,7 @@ static const char *const options[] = {
     "--log: text (default) or json",
     "--token: Another token than the wrapped coin",
     "--amount: In the token's least units (default: all)",
-    "--base-fee: Wei for a unit of gas in past blocks (default: 0)",
+    "--base-fee: Wei for a unit of gas (default: a kept view's own, else 0)",
     "--dir: Where it keeps its keys and its log; made at the first start",
     NULL,
 };
@@ -170,8 +170,10 @@ static const struct coa_command commands[] = {
      "eth_cancelBundle and mev_sendBundle to the `signers` of its settings.",
      NULL, searcher_command_run, options, true},
     {"searcher show", "FILE",
-     "Print a bot's budget and what it did last.\nFILE is its coalition or organism file.",
-     "slots, observation, intent, budget, experiment, quote, fill, first_nonce, unreported",
+     "Print a bot's gain, its budget and what it did last.\nFILE is its directory, coalition file "
+     "or organism file.",
+     "slots, observation, intent, budget, experiment, quote, fill, landed, gain, first_nonce, "
+     "unreported",
      searcher_command_show},
     {"searcher withdraw", "NODE [--token ADDRESS] [--amount UNITS]",
      "Move gains or inventory from a bot's contract to its account.", "amount, tx",
@@ -179,7 +181,8 @@ static const struct coa_command commands[] = {
     {"searcher decide", "[--policy POLICY]",
      "Run a policy as a filter: lines of views in, answers out.", NULL, searcher_command_decide,
      options, true},
-    {"searcher backtest", "DIR [--policy POLICY] [--wrapped ADDRESS] [--base-fee WEI]",
+    {"searcher backtest",
+     "DIR [--policy POLICY] [--share PART] [--wrapped ADDRESS] [--base-fee WEI]",
      "Ask a policy about kept views, or about the swaps of past blocks.",
      "slot, view, answer; or block, token, pools, best, after_swap, trade, at_end, pay",
      searcher_command_backtest, options, true},

@@ -174,6 +174,8 @@ class Trade:
 
     def bid(self, share: Optional[float] = None) -> Optional[Bid]:
         """Bids that share (by default the settings') of what gas leaves. None: it is not worth it."""
+        if share is not None and not 0 <= share <= 1:
+            raise ValueError(f'share is {share}; it must be from 0 to 1')
         view = self.view
         left = self.gross - view.gas * view.base_fee
         pay = max(view.reserve, left * round((view.share if share is None else share) * BPS) // BPS)

@@ -21,6 +21,7 @@ def trades(m):
     observed = [o['view'] for o in bot.history('observations') if o['slot'] == story.slot]
     again = [json.loads(line) for line in checked('searcher', 'backtest', str(bot.dir / 'data'), '--json').splitlines()]
     assert [a['answer']['pay'] for a in again if a['view'] == observed[-1]] == [str(story.pay)], 'a kept view decides alike'
+    assert ask('searcher', 'show', str(bot.dir))['landed'] > 0
 
 
 def outbid(m):

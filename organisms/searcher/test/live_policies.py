@@ -8,6 +8,7 @@ import os
 import random
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 from live_bed import PROGRAM, ROOT, checked, run
@@ -62,6 +63,17 @@ def bad_lines():
         assert p.returncode == status and why in p.stderr, p
 
 
+def kept_views():
+    """backtest sums what the last bid of each slot keeps, also at another share or base fee"""
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, 'views.jsonl').write_text(''.join(json.dumps({**BARE, 'slot': slot}) + '\n' for slot in (5, 5, 6)))
+        for kept, *options in (('0.00479504258642392',), ('0.023975212932119594', '--share', '0.5', '--policy', PYTHON),
+                               ('0.024175212932119594', '--share', '0.5', '--base-fee', '0')):
+            assert f'keep {kept} coins' in (said := checked('searcher', 'backtest', folder, *options)), said
+    code = 'p = searcher.TwoPools(); p.decide = lambda v: searcher.detect(v.pools).bid(1.5); searcher.serve(p)'
+    assert 'from 0 to 1' in decide(json.dumps(BARE), PYTHON.replace('searcher.serve(searcher.TwoPools())', code)).stderr
+
+
 def real_swaps():
     """9: backtest finds the trades of real blocks, and asks the example about them"""
     folder = Path(os.environ['MK_VECTORS'], 'open/defi/mainnet-v2-swaps')
@@ -76,4 +88,4 @@ def real_swaps():
     assert run('searcher', 'backtest', str(folder / 'none'))[0] == 2
 
 
-sys.exit(play([languages_agree, bad_lines, real_swaps]))
+sys.exit(play([languages_agree, bad_lines, kept_views, real_swaps]))

@@ -214,9 +214,11 @@ static void only_a_refund_funds_the_budget(void **state)
     assert_string_equal(books_send(b, Spend, .spend = {true, 31}), "budget: 30 wei, 31 needed");
     assert_taken(books_send(b, Spend, .spend = {false, 900}));
     assert_true(books_summary(b).budget.operating == 70);
+    assert_true(books_summary(b).landed == 1 && books_summary(b).gain == 1000);
     assert_taken(books_send(b, Report, .report = {5, {searcher_result_Reorged}}));
     assert_true(books_summary(b).budget.operating == 0 && books_summary(b).budget.experiment == 0 &&
                 books_outcome(b, 5).gain == 0);
+    assert_true(books_summary(b).landed == 0 && books_summary(b).gain == 0);
 }
 
 static void ten_losing_slots_stop_the_bids(void **state)
