@@ -12,7 +12,7 @@
 #define AWS_VISIBLE_MS 60000u /* a new instance may stay unknown for this long */
 #define AWS_PAIRS_MAX 24u
 #define AWS_INSTANCE "*/reservationSet/item/instancesSet/item"
-#define AWS_CALL(t, action, pairs) aws_call(t, action, pairs, BRIDGE_COUNT(pairs))
+#define AWS_CALL(t, action, pairs) aws_call(t, action, pairs, MK_COUNT(pairs))
 
 static const struct bridge_step aws_describe, aws_mark;
 

@@ -46,7 +46,7 @@ static const char *azure_sign_in(struct bridge_task *t)
                                   {"grant_type", "client_credentials"},
                                   {"scope", AZURE_SCOPE}};
 
-    return bridge_form(t, pairs, BRIDGE_COUNT(pairs));
+    return bridge_form(t, pairs, MK_COUNT(pairs));
 }
 
 static const char *azure_code(struct bridge_task *t, const struct bridge_answer *a)
@@ -73,8 +73,8 @@ static const char *azure_group(struct bridge_task *t, const char *rest)
 /* The bearer token goes wherever a link leads, so it must lead to the endpoint. */
 static bool azure_is_ours(struct bridge_task *t, struct mk_str url)
 {
-    return bridge_begins(url, bridge_format(t, "%s/", t->site->endpoint)) ||
-           bridge_begins(url, bridge_format(t, "%s:443/", t->site->endpoint));
+    return mk_str_starts(url, bridge_format(t, "%s/", t->site->endpoint)) ||
+           mk_str_starts(url, bridge_format(t, "%s:443/", t->site->endpoint));
 }
 
 /* --- making ----------------------------------------------------------------------------------- */
@@ -105,7 +105,7 @@ static json_t *azure_image(const char *text)
     if (text[0] == '/')
         return json_pack("{s:s}", "id", text);
     image = json_object();
-    for (size_t i = 0; i < BRIDGE_COUNT(parts); i++) {
+    for (size_t i = 0; i < MK_COUNT(parts); i++) {
         const size_t n = strcspn(text, ":");
 
         json_object_set_new(image, parts[i], json_stringn(text, n));
@@ -285,7 +285,7 @@ static enum bridge_next azure_hear_list(struct bridge_task *t, const struct brid
                                ? bridge_json_at(group, "/tags/" BRIDGE_MARK)
                                : t->site->mark;
 
-        if (bridge_begins(mk_str_of(name), "g-"))
+        if (mk_str_starts(mk_str_of(name), "g-"))
             bridge_found(t, mark, name + strlen("g-"), t->machine.id, "");
     }
     return bridge_turn_page(t, next);

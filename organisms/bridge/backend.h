@@ -176,7 +176,6 @@ uint64_t bridge_task_now_ms(const struct bridge_task *t);
 /* --- request.c. Texts are terminated, lent until the next request, and then wiped. ------------ */
 
 bool bridge_listed(const char *const *list, struct mk_str text);
-bool bridge_begins(struct mk_str text, const char *prefix);
 /** Replaces a terminated text that may be secret; reads it back, as "" if there is none. */
 void bridge_keep(struct mk_buf *b, struct mk_str text);
 const char *bridge_kept(const struct mk_buf *b);

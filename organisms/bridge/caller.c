@@ -10,10 +10,8 @@
 
 static void caller_wake(struct bridge_caller *c, uint64_t in_ms)
 {
-    const uint64_t at_ms = bridge_fleet_ms(c->fleet) + in_ms;
-
     mk_timer_start(c->fleet->loop, &c->timer,
-                   (at_ms < c->deadline_ms ? at_ms : c->deadline_ms) * MK_MS);
+                   mk_min(bridge_fleet_ms(c->fleet) + in_ms, c->deadline_ms) * MK_MS);
 }
 
 static void caller_hang_up(struct bridge_caller *c)
@@ -108,7 +106,7 @@ static int caller_send(struct bridge_caller *c, const struct bridge_call *call)
         const struct mk_http_message m = {.method = mk_str_of(call->method),
                                           .fields = call->fields,
                                           .n_fields = call->n_fields,
-                                          .body = MK_BYTES(body.p, body.n)};
+                                          .body = mk_str_bytes(body)};
 
         c->http.done = caller_answered;
         return mk_http_send(c->fleet->loop, &c->http, call->url, &m, NULL, BRIDGE_BODY_MAX,

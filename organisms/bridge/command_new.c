@@ -37,15 +37,6 @@ static const char *new_path(struct making *m, const char *name)
     return mk_files_join(&m->tool->arena, m->dir, mk_str_of(name));
 }
 
-static bool new_exists(struct making *m, const char *path)
-{
-    struct mk_buf nothing = {0};
-    const int rv = mk_files_read(m->loop, &nothing, path, 0, 0, NULL);
-
-    mk_buf_done(&nothing);
-    return rv != MK_ENOTFOUND;
-}
-
 /* --- stalls ----------------------------------------------------------------------------------- */
 
 static int new_open_fleet(struct making *m)
@@ -53,16 +44,17 @@ static int new_open_fleet(struct making *m)
     const char *path = new_path(m, NEW_SETTINGS), *template = bridge_template[0][1];
     struct bridge_settings settings = {0};
     struct mk_id secret;
-    int rv = new_exists(m, path) ? 0
-                                 : mk_files_write(m->loop, path, 0,
-                                                  MK_BYTES(template, strlen(template)), &m->fault);
+    int rv =
+        mk_files_exists(m->loop, path, 0)
+            ? 0
+            : mk_files_write(m->loop, path, 0, MK_BYTES(template, strlen(template)), &m->fault);
 
     if (rv == 0)
         rv = bridge_settings_read(&settings, m->loop, path, &m->tool->arena, &m->fault);
     if (rv == 0 && settings.secret.some) {
         path = mk_files_join(&m->tool->arena, m->dir, settings.secret.v);
         mk_entropy(m->loop, &secret, sizeof secret);
-        if (!new_exists(m, path))
+        if (!mk_files_exists(m->loop, path, 0))
             rv = mk_files_write(m->loop, path, MK_FILES_SECRET, MK_ID_BYTES(&secret), &m->fault);
         mk_wipe(&secret, sizeof secret);
     }
@@ -105,13 +97,13 @@ static int new_find_stalls(struct making *m)
 static void new_list(struct making *m, const char *role, const struct mk_id *stable_id,
                      const char *config)
 {
-    char hex[MK_ID_HEX], folder[PATH_MAX];
+    char folder[PATH_MAX];
 
     if (m->join != NULL && realpath(m->dir, folder) != NULL)
         config = mk_arena_printf(&m->plan.arena, "%s/%s", folder, config);
     mk_buf_printf(&m->coalition,
                   "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\nconfig = ", role,
-                  mk_id_hex(stable_id, hex));
+                  MK_HEX(stable_id));
     mk_print_json_str(&m->coalition, mk_str_of(config));
     mk_buf_put_u8(&m->coalition, '\n');
 }
@@ -174,7 +166,6 @@ static int new_save_key(struct making *m, const struct mk_key *key, const char *
 
 static int new_save_organism(struct making *m)
 {
-    char operator_[MK_ID_HEX], member[MK_ID_HEX];
     struct mk_buf text = {0};
     struct mk_id seed;
     struct mk_key key;
@@ -187,8 +178,7 @@ static int new_save_organism(struct making *m)
     mk_buf_printf(
         &text,
         "\noperator = \"%s\"\ncommittee = [\"%s@127.0.0.1:%u\"]\n\n[content]\ntype = \"bridge\"\n",
-        mk_peer_hex(&m->plan.operator_.peer, operator_), mk_peer_hex(&key.peer, member),
-        m->plan.port + LATTICE_PLAN_MEMBERS);
+        MK_HEX(&m->plan.operator_.peer), MK_HEX(&key.peer), m->plan.port + LATTICE_PLAN_MEMBERS);
     coa_print_toml(&text, &bridge_service.content, &m->content);
     rv = new_save_key(m, &key, "seats/bridge.key");
     if (rv == 0)
@@ -203,7 +193,7 @@ static int new_make(struct making *m)
 {
     int rv = lattice_plan_check_dir(m->loop, m->dir, &m->fault);
 
-    if (rv == 0 && new_exists(m, new_path(m, "bridge.toml")))
+    if (rv == 0 && mk_files_exists(m->loop, new_path(m, "bridge.toml"), 0))
         rv = mk_fault(&m->fault, MK_EEXISTS, "%s has a bridge; choose another directory", m->dir);
     if (rv == 0)
         rv = lattice_plan_link(&m->plan, &m->fault);
@@ -248,17 +238,16 @@ static void new_report(struct making *m)
 static int new_read_options(struct making *m)
 {
     struct coa_tool *t = m->tool;
-    const char *name = coa_tool_word(t, "--name", 0);
     uint64_t slot_ms = 0;
     int status = coa_tool_value(t, "--slot", 0, &coa_ms_type, &slot_ms);
 
-    m->content.shuffle.some = coa_tool_word(t, "--shuffle", 0) != NULL;
+    m->content.shuffle.some = coa_tool_has(t, "--shuffle");
     if (status == 0 && (slot_ms > UINT32_MAX || (slot_ms > 0 && !m->content.shuffle.some)))
         status = coa_tool_misuse(t, "--slot needs --shuffle, and is at most 49d");
     if (status != 0)
         return status;
-    lattice_plan_init(&m->plan, m->loop, name != NULL ? name : "market", LATTICE_ZIPNET + 1,
-                      lattice_preset_L2, (uint32_t)slot_ms);
+    lattice_plan_init(&m->plan, m->loop, coa_tool_word_or(t, "--name", "market"),
+                      LATTICE_ZIPNET + 1, lattice_preset_L2, (uint32_t)slot_ms);
     /* Nothing is built behind this zipnet, so a slow round may take nearly the whole slot. */
     m->plan.zipnet.fold_ms = m->plan.zipnet.clock.slot_ms / 2;
     m->plan.zipnet.done_ms = m->plan.zipnet.clock.slot_ms / 10;
@@ -272,11 +261,10 @@ static int new_read_options(struct making *m)
 
 int bridge_command_new(struct coa_tool *t)
 {
-    struct making m = {t, .dir = coa_tool_word(t, "-o", 0), .join = coa_tool_word(t, "--join", 0)};
-    int status = coa_tool_loop(t, &m.loop);
+    struct making m = {t, t->loop, .dir = coa_tool_word(t, "-o", 0),
+                       .join = coa_tool_word(t, "--join", 0)};
+    int status = new_read_options(&m);
 
-    if (status == 0)
-        status = new_read_options(&m);
     if (status == 0)
         status = coa_tool_fail(t, new_make(&m), &m.fault);
     if (status == 0)

@@ -7,11 +7,9 @@
 #include <mosaik/files.h>
 #include <mosaik/map.h>
 
-#include <string.h>
-
 struct bridge_node {
     struct coa_tool *tool;
-    const char *folder, *coalition;
+    const char *path, *coalition;
     struct coa_node_file file;
     struct coa_organism_file organism;
     const struct bridge_content *content;
@@ -24,20 +22,9 @@ struct bridge_node {
 
 /* --- a node's files --------------------------------------------------------------------------- */
 
-static const char *commands_folder(struct coa_tool *t, const char *path)
-{
-    const char *slash = strrchr(path, '/');
-
-    return slash != NULL
-               ? mk_arena_str(&t->arena,
-                              (struct mk_str){path, (size_t)(slash - path) + (slash == path)})
-                     .p
-               : ".";
-}
-
 static const char *commands_beside(struct bridge_node *n, struct mk_str path)
 {
-    return mk_files_join(&n->tool->arena, n->folder, path);
+    return mk_files_beside(&n->tool->arena, n->path, path);
 }
 
 static int commands_read_organism(struct bridge_node *n, struct coa_organism_file *ret,
@@ -58,14 +45,14 @@ static int commands_open_fleet(struct bridge_node *n, const struct coa_node_comp
 {
     struct bridge_settings settings = bridge_settings_defaults;
     struct coa_tool *t = n->tool;
-    const char *folder = n->folder;
+    const char *folder = commands_beside(n, MK_STR("."));
     int rv = 0;
 
     if (c->settings_table != NULL) {
         rv = coa_read_tree(&settings, &bridge_service.settings, c->settings_table, &t->arena,
                            &n->fault);
     } else if (c->settings.p != NULL) {
-        folder = commands_folder(t, commands_beside(n, c->settings));
+        folder = mk_files_beside(&t->arena, commands_beside(n, c->settings), MK_STR("."));
         rv = bridge_settings_read(&settings, n->module.loop, commands_beside(n, c->settings),
                                   &t->arena, &n->fault);
     }
@@ -102,13 +89,11 @@ static int commands_find_bridge(struct bridge_node *n)
 static int commands_on_node(struct coa_tool *t, int (*run)(struct bridge_node *n))
 {
     const char *path = coa_tool_word(t, "NODE", 0);
-    struct bridge_node n = {t, commands_folder(t, path)};
+    struct bridge_node n = {t, path, .module = {t->loop}};
     struct mk_reference module;
     struct mk_bytes bytes;
-    int status = coa_tool_loop(t, &n.module.loop);
+    int status = coa_tool_read(t, path, false, &bytes);
 
-    if (status == 0)
-        status = coa_tool_read(t, path, false, &bytes);
     if (status == 0)
         status = coa_tool_fail(t, coa_node_file_parse(&n.file, path, bytes, &n.fault), &n.fault);
     if (status == 0)
@@ -210,7 +195,7 @@ static int commands_find_signer(struct bridge_node *n, const struct mk_key **ret
     struct mk_bytes bytes;
     int status;
 
-    if (coa_tool_word(n->tool, "--key", 0) != NULL)
+    if (coa_tool_has(n->tool, "--key"))
         return coa_tool_key(n->tool, 0, ret);
     if (n->organism.notes.committee.n != 1)
         return coa_tool_misuse(n->tool, "a bridge of several members needs its operator's --key");
@@ -249,7 +234,6 @@ static int commands_commit_marker(struct bridge_node *n, const struct mk_id *dep
     const struct coa_contacts members = n->organism.notes.committee;
     int rv = mk_fault(&n->fault, MK_EUNREACHABLE,
                       "its file has no `committee`; finish with `coalition retire`");
-    char hex[MK_ID_HEX];
 
     for (size_t i = 0; (rv == MK_EUNREACHABLE || rv == MK_ENOTLEADER) && i < members.n; i++)
         rv = mk_node_retire(n->tool->network, members.v[i].address, deployment, marker,
@@ -258,7 +242,7 @@ static int commands_commit_marker(struct bridge_node *n, const struct mk_id *dep
         coa_tool_print(n->tool,
                        n->tool->json ? "{\"deployment\":\"%s\"}"
                                      : "Deployment %s is retired. Its node may be stopped.",
-                       mk_id_hex(deployment, hex));
+                       MK_HEX(deployment));
     return coa_tool_fail(n->tool, rv, &n->fault);
 }
 
@@ -269,7 +253,6 @@ static int commands_retire_node(struct bridge_node *n)
     const struct mk_key *signer = NULL;
     struct coa_organism_ids ids;
     struct mk_bond *bond = NULL;
-    char hex[MK_ID_HEX];
     int status = commands_make_marker(n, &marker);
 
     coa_organism_file_ids(&n->organism, &ids);
@@ -278,7 +261,7 @@ static int commands_retire_node(struct bridge_node *n)
     if (status == 0)
         status = commands_find_signer(n, &signer);
     if (status == 0)
-        status = coa_tool_bond(n->tool, n->coalition, mk_id_hex(&ids.stable_id, hex), &bond);
+        status = coa_tool_bond(n->tool, n->coalition, MK_HEX(&ids.stable_id), &bond);
     if (status == 0)
         status = coa_tool_execute(n->tool, bond, &bridge_command_type, &close, NULL);
     for (size_t i = 0; status == 0 && i < n->content->stalls.n; i++)

@@ -3,6 +3,7 @@
  * The token keeps other users of the machine out. The check of Host keeps out foreign pages that
  * point a name of theirs at this address. */
 #include "bridge/shop.h"
+#include "web/http.h"
 #include "sources/json.h"
 #include "web/text.h"
 
@@ -49,21 +50,6 @@ void bridge_dashboard_send(struct bridge_shop *s, const char *kind, const char *
             mk_http_part(d->readers[i], mk_buf_bytes(event));
 }
 
-static void dashboard_answer(struct mk_http_asked *a, unsigned status, const char *type,
-                             const char *body)
-{
-    const struct mk_http_field fields[] = {
-        {MK_STR("Content-Type"), mk_str_of(type)},
-        {MK_STR("Content-Security-Policy"), MK_STR(DASHBOARD_POLICY)},
-        {MK_STR("X-Content-Type-Options"), MK_STR("nosniff")},
-        {MK_STR("Cache-Control"), MK_STR("no-store")},
-        {MK_STR("Allow"), MK_STR("GET")}};
-    const struct mk_http_message m = {status, .fields = fields, .n_fields = BRIDGE_COUNT(fields),
-                                      .body = MK_BYTES(body, strlen(body))};
-
-    mk_http_answer(a, &m, strcmp(type, "text/event-stream") == 0);
-}
-
 static void dashboard_subscribe(struct bridge_dashboard *d, struct mk_http_asked *a,
                                 struct mk_str after)
 {
@@ -74,13 +60,13 @@ static void dashboard_subscribe(struct bridge_dashboard *d, struct mk_http_asked
     while (i < DASHBOARD_READERS && d->readers[i] != NULL)
         i++;
     if (i == DASHBOARD_READERS) {
-        dashboard_answer(a, 503, "text/plain", "Too many readers.\n");
+        web_answer_text(a, 503, "Too many readers.\n");
         return;
     }
     d->readers[i] = a;
     if (after.n == 0 || mk_str_u64(&id, after, UINT64_MAX) != 0 || id < oldest || id > d->last)
         id = oldest;
-    dashboard_answer(a, 200, "text/event-stream", ":\n\n");
+    web_answer(a, 200, WEB_EVENTS, ":\n\n", NULL);
     while (id < d->last)
         mk_http_part(a, mk_buf_bytes(&d->events[++id % DASHBOARD_EVENTS]));
 }
@@ -125,18 +111,7 @@ static void dashboard_admit(const struct bridge_dashboard *d, struct mk_http_ask
     snprintf(cookie, sizeof cookie, "%s%s; HttpOnly; SameSite=Strict; Path=/", d->cookie, d->token);
     fields[0].value = mk_str_of(cookie);
     mk_http_answer(
-        a, &(struct mk_http_message){303, .fields = fields, .n_fields = BRIDGE_COUNT(fields)},
-        false);
-}
-
-static void dashboard_state(const struct bridge_dashboard *d, struct mk_http_asked *a)
-{
-    struct mk_buf json = {0};
-
-    web_put(&json, bridge_report(d->shop));
-    mk_buf_put_u8(&json, 0);
-    dashboard_answer(a, 200, "application/json", (const char *)json.p);
-    mk_buf_done(&json);
+        a, &(struct mk_http_message){303, .fields = fields, .n_fields = MK_COUNT(fields)}, false);
 }
 
 static void dashboard_asked(struct mk_http_server *server, struct mk_http_asked *a,
@@ -145,25 +120,24 @@ static void dashboard_asked(struct mk_http_server *server, struct mk_http_asked 
     struct bridge_dashboard *d = DASHBOARD_OF(server);
 
     if (!dashboard_is_local(m))
-        dashboard_answer(a, 403, "text/plain",
-                         "Open this page directly, as 127.0.0.1 or localhost.\n");
+        web_answer_text(a, 403, "Open this page directly, as 127.0.0.1 or localhost.\n");
     else if (!mk_str_is(m->method, "GET"))
-        dashboard_answer(a, 405, "text/plain", "This page changes nothing.\n");
+        web_answer(a, 405, "text/plain", "This page changes nothing.\n", WEB_FIELD("Allow", "GET"));
     else if (dashboard_has_token(d, m->target, DASHBOARD_ENTRY))
         dashboard_admit(d, a);
     else if (!dashboard_has_token(d, mk_http_value(m, "Cookie"), d->cookie))
-        dashboard_answer(a, 401, "text/plain",
-                         "Open the URL that the node logged when it started.\n");
+        web_answer_text(a, 401, "Open the URL that the node logged when it started.\n");
     else if (mk_str_is(m->target, "/"))
-        dashboard_answer(a, 200, "text/html; charset=utf-8", bridge_embedded[DASHBOARD_PAGE][1]);
+        web_answer(a, 200, "text/html; charset=utf-8", bridge_embedded[DASHBOARD_PAGE][1],
+                   WEB_FIELD("Content-Security-Policy", DASHBOARD_POLICY));
     else if (mk_str_is(m->target, "/page.js"))
-        dashboard_answer(a, 200, "text/javascript", bridge_embedded[DASHBOARD_SCRIPT][1]);
+        web_answer(a, 200, "text/javascript", bridge_embedded[DASHBOARD_SCRIPT][1], NULL);
     else if (mk_str_is(m->target, "/state.json"))
-        dashboard_state(d, a);
+        web_answer_json(a, 200, bridge_report(d->shop), NULL);
     else if (mk_str_is(m->target, "/events"))
         dashboard_subscribe(d, a, mk_http_value(m, "Last-Event-ID"));
     else
-        dashboard_answer(a, 404, "text/plain", "There is no such page.\n");
+        web_answer_text(a, 404, "There is no such page.\n");
 }
 
 int bridge_dashboard_open(struct bridge_shop *s, struct mk_fault *reterr)

@@ -120,7 +120,8 @@ static void driver_follow(struct bridge_shop *s)
 /* Forgets all that the next opening finds again. Machines run on. */
 static void driver_put_down(struct bridge_shop *s)
 {
-    mk_list_each(at, &s->jobs) bridge_job_free(BRIDGE_JOB_OF(at));
+    mk_list_each_of (struct bridge_job, j, &s->jobs, node)
+        bridge_job_free(j);
     bridge_inbox_close(s);
     for (size_t i = 0; s->depots != NULL && i < s->fleet.n_sites; i++) {
         bridge_sweep_stop(&s->depots[i].sweep);
@@ -169,7 +170,8 @@ static void driver_serve(struct bridge_shop *s)
     if (!s->module_retired) /* a successor's machines would look like orphans */
         bridge_places_turn(s);
     bridge_inbox_turn(s);
-    mk_list_each(at, &s->jobs) bridge_job_turn(BRIDGE_JOB_OF(at));
+    mk_list_each_of (struct bridge_job, j, &s->jobs, node)
+        bridge_job_turn(j);
     for (size_t i = 0; i < s->content.stalls.n; i++)
         bridge_seller_turn(&s->sellers[i]);
 }

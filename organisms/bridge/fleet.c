@@ -49,7 +49,7 @@ static uint32_t fleet_site_id(const struct bridge_site *s)
     struct mk_id id =
         mk_derive(&s->stall.provider, s->host != NULL ? s->host->host : mk_str_of(s->endpoint));
 
-    for (size_t i = 0; i < BRIDGE_COUNT(scopes); i++)
+    for (size_t i = 0; i < MK_COUNT(scopes); i++)
         id = mk_derive(&id, bridge_account_place(s->account, scopes[i]));
     return mk_read_u32le(&(struct mk_reader){id.b, sizeof id.b}) ^
            (s->host != NULL ? s->host->ssh_port : 0);
@@ -121,14 +121,12 @@ int bridge_fleet_open(struct bridge_fleet *f, struct mk_env *loop, const struct 
 int bridge_site_check(const struct bridge_site *site, const struct bridge_content *c,
                       struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX];
-
     if (bridge_stall_of(c, &site->stall.provider) == NULL)
         return mk_fault(reterr, MK_EINVALID,
                         "%s: deploy a content whose `stalls` have { region = \"%.*s\", tdx = %s, "
                         "provider = \"%s\" }",
                         site->label, BRIDGE_TEXT(site->stall.region),
-                        site->stall.tdx ? "true" : "false", mk_id_hex(&site->stall.provider, hex));
+                        site->stall.tdx ? "true" : "false", MK_HEX(&site->stall.provider));
     if (bridge_has_backend(c, site->account->kind))
         return 0;
     return mk_fault(reterr, MK_EINVALID, "%s: deploy a content whose `backends` have \"%s\"",
@@ -153,7 +151,7 @@ int bridge_module_reference(struct mk_reference *ret, const struct bridge_conten
         return mk_fault(reterr, MK_EINVALID,
                         "the bridge's content names another module than the coalition's, which is "
                         "module = \"%s\"",
-                        mk_id_hex(&module.reference.deployment, (char[MK_ID_HEX]){0}));
+                        MK_HEX(&module.reference.deployment));
     *ret = module.reference;
     return 0;
 }

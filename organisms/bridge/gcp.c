@@ -21,7 +21,7 @@ static const struct bridge_step gcp_wait, gcp_get, gcp_mark, gcp_wait_deleted;
 
 static bool gcp_login(struct bridge_site *s, struct mk_str file)
 {
-    const struct mk_bytes text = mk_without_bom(MK_BYTES(file.p, file.n));
+    const struct mk_bytes text = mk_without_bom(mk_str_bytes(file));
     json_t *account = json_loadb((const char *)text.p, text.n, 0, NULL);
     const char *email = bridge_json_at(account, "/client_email");
     const char *key = bridge_json_at(account, "/private_key");
@@ -63,7 +63,7 @@ static const char *gcp_sign_in(struct bridge_task *t)
     struct bridge_pair pairs[] = {{"assertion", gcp_assertion(t)},
                                   {"grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"}};
 
-    return bridge_form(t, pairs, BRIDGE_COUNT(pairs));
+    return bridge_form(t, pairs, MK_COUNT(pairs));
 }
 
 /* A refused call gives a `reason`, and a failed operation a `code`. */
@@ -113,8 +113,7 @@ static const char *gcp_request_id(struct bridge_task *t, uint8_t n)
 
 static json_t *gcp_scheduling(struct bridge_task *t)
 {
-    const uint64_t now = bridge_task_now_ms(t) / 1000;
-    const uint64_t left = t->order->until > now ? t->order->until - now : 0;
+    const uint64_t left = mk_sub_sat(t->order->until, bridge_task_now_ms(t) / 1000);
 
     return json_pack("{s:b, s:s, s:s, s:{s:s}}", "automaticRestart", false,
                      "instanceTerminationAction", "DELETE", "onHostMaintenance", "TERMINATE",
@@ -235,7 +234,7 @@ static void gcp_ask_list(struct bridge_task *t)
 
     bridge_request(t, "GET",
                    bridge_format(t, "%s/aggregated/instances?%s", gcp_project(t),
-                                 bridge_form(t, query, BRIDGE_COUNT(query))),
+                                 bridge_form(t, query, MK_COUNT(query))),
                    NULL);
 }
 
@@ -251,7 +250,7 @@ static enum bridge_next gcp_hear_list(struct bridge_task *t, const struct bridge
         {
             const char *name = bridge_json_at(vm, "/name");
 
-            if (bridge_begins(mk_str_of(scope), "zones/") && bridge_begins(mk_str_of(name), "g-"))
+            if (mk_str_starts(mk_str_of(scope), "zones/") && mk_str_starts(mk_str_of(name), "g-"))
                 bridge_found(t, bridge_json_at(vm, "/labels/" BRIDGE_MARK), name + strlen("g-"),
                              scope + strlen("zones/"), bridge_json_at(vm, "/creationTimestamp"));
         }

@@ -240,7 +240,7 @@ static void inbox_executed(struct mk_exec *x, int status, const struct mk_outcom
         j->answered = false;
     } else if (j != NULL && outcome->commits.n > 0) {
         if (j->purchase.index == 0)
-            s->purse.spent.earned = society_add(s->purse.spent.earned, j->grant.cost_microusd);
+            s->purse.spent.earned = mk_add_sat(s->purse.spent.earned, j->grant.cost_microusd);
         j->purchase.index = outcome->commits.v[0].index;
         j->purchase.commit = outcome->commits.v[0].commit;
         bridge_purse_put(s, &j->purchase);
@@ -252,13 +252,10 @@ static void inbox_executed(struct mk_exec *x, int status, const struct mk_outcom
 static bool inbox_send(struct bridge_shop *s, const struct bridge_command *command,
                        const struct mk_id *grant)
 {
-    struct mk_buf bytes = {0};
-
-    mk_encode(&bytes, &bridge_command_type, command);
     s->inbox.answering = *grant;
     s->inbox.exec.cb = inbox_executed;
-    s->inbox.executing = mk_host_execute(s->host, &s->inbox.exec, mk_buf_bytes(&bytes)) == 0;
-    mk_buf_done(&bytes);
+    s->inbox.executing =
+        mk_host_execute_value(s->host, &s->inbox.exec, &bridge_command_type, command) == 0;
     return s->inbox.executing;
 }
 
@@ -304,10 +301,7 @@ static void inbox_drop_old(struct bridge_shop *s)
 
 static void inbox_tend_receipts(struct bridge_shop *s)
 {
-    mk_list_each(at, &s->jobs)
-    {
-        struct bridge_job *j = BRIDGE_JOB_OF(at);
-
+    mk_list_each_of (struct bridge_job, j, &s->jobs, node) {
         if (!s->inbox.executing && j->phase == BRIDGE_JOB_RUNNING &&
             j->workload == BRIDGE_RUNNING && j->addressed && !j->answered)
             inbox_answer(s, j);
@@ -343,7 +337,8 @@ void bridge_inbox_turn(struct bridge_shop *s)
         mk_feed_open(in->shuffle, &in->broadcasts, &zipnet_surfaces[ZIPNET_BROADCASTS], NULL, &cbs,
                      s);
     inbox_read_posts(s);
-    mk_list_each(at, &in->early) inbox_try(s, mk_container_of(at, struct inbox_letter, node));
+    mk_list_each_of (struct inbox_letter, letter, &in->early, node)
+        inbox_try(s, letter);
     if (bridge_ms(s) >= in->send_ms)
         inbox_tend_receipts(s);
 }
@@ -353,6 +348,6 @@ void bridge_inbox_close(struct bridge_shop *s)
     mk_feed_close(s->inbox.broadcasts);
     s->inbox.broadcasts = NULL;
     s->inbox.read = s->inbox.round_ms = 0;
-    mk_list_each(at, &s->inbox.early)
-        inbox_forget(s, mk_container_of(at, struct inbox_letter, node));
+    mk_list_each_of (struct inbox_letter, letter, &s->inbox.early, node)
+        inbox_forget(s, letter);
 }

@@ -19,11 +19,6 @@
 const char *const bridge_phase_names[BRIDGE_JOB_PHASES] = {
     "waiting", "paying", "provisioning", "booting", "running", "ending", "done"};
 
-static uint64_t job_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static const struct bridge_settings *job_settings(const struct bridge_job *j)
 {
     return &j->seller->shop->fleet.settings;
@@ -41,7 +36,7 @@ static uint64_t job_now(const struct bridge_job *j)
 
 static uint64_t job_left_ms(const struct bridge_job *j)
 {
-    return j->grant.valid_to - job_min(j->grant.valid_to, bridge_module_ms(j->seller->shop));
+    return mk_sub_sat(j->grant.valid_to, bridge_module_ms(j->seller->shop));
 }
 
 static void job_enter(struct bridge_job *j, enum bridge_phase phase)
@@ -61,7 +56,7 @@ static void job_call(struct bridge_job *j, const struct bridge_step *step, uint6
     if (j->place->type != NULL)
         task.type = j->place->type->name;
     j->caller.done = done;
-    bridge_caller_start(&j->caller, &task, job_min(limit_ms, job_settings(j)->boot_ms));
+    bridge_caller_start(&j->caller, &task, mk_min(limit_ms, job_settings(j)->boot_ms));
 }
 
 /* Keeps what a task has learnt about the machine. */
@@ -151,7 +146,7 @@ static void job_replace(struct bridge_job *j, const char *why)
 
 static void job_probe_in(struct bridge_job *j, uint64_t ms)
 {
-    j->probe_ms = job_now(j) + job_min(ms, job_min(JOB_METER_MS, job_settings(j)->log_every_ms));
+    j->probe_ms = job_now(j) + mk_min(ms, mk_min(JOB_METER_MS, job_settings(j)->log_every_ms));
 }
 
 static void job_probe_soon(struct bridge_job *j)
@@ -288,10 +283,7 @@ static void job_buy(struct bridge_job *j)
 /* The module frees a grant's capacity before its machine is gone. */
 static bool job_expects_room(const struct bridge_job *j)
 {
-    mk_list_each(at, &j->seller->shop->jobs)
-    {
-        const struct bridge_job *other = BRIDGE_JOB_OF(at);
-
+    mk_list_each_of (struct bridge_job, other, &j->seller->shop->jobs, node) {
         if (other->seller == j->seller && other->place != NULL &&
             (other->final || job_left_ms(other) == 0))
             return true;
@@ -375,8 +367,8 @@ void bridge_job_adopt(struct bridge_job *j, struct bridge_place *p, const struct
     j->purchase.site = p->depot->sweep.site->id;
     j->purchase.carried = (struct compute_meter){0};
     job_resume(j, p);
-    j->resumed =
-        false; /* nothing was paid here, so a machine that is gone is not asked for again */
+    /* Nothing was paid here, so a machine that is gone is not asked for again. */
+    j->resumed = false;
 }
 
 struct bridge_job *bridge_job_new(struct bridge_seller *seller, const struct compute_job *grant)
@@ -409,10 +401,9 @@ struct bridge_job *bridge_job_new(struct bridge_seller *seller, const struct com
 
 struct bridge_job *bridge_job_of(struct bridge_shop *s, const struct mk_id *grant)
 {
-    mk_list_each(at, &s->jobs)
-    {
-        if (mk_id_eq(&BRIDGE_JOB_OF(at)->grant.id, grant))
-            return BRIDGE_JOB_OF(at);
+    mk_list_each_of (struct bridge_job, job, &s->jobs, node) {
+        if (mk_id_eq(&job->grant.id, grant))
+            return job;
     }
     return NULL;
 }

@@ -2,7 +2,6 @@
  * know their size. */
 #include "bridge/bridge.h"
 #include "society/machine.h"
-#include "typed.h"
 
 #include <mosaik/roster.h>
 
@@ -28,22 +27,20 @@ static int machine_post(const struct machine *m, struct mk_apply *a, struct mk_b
         return mk_refuse(a, "shuffle: this bridge takes letters only through its zipnet");
     if (item.n != COMPUTE_ITEM_SIZE)
         return mk_refuse(a, "item: a letter has %u bytes", COMPUTE_ITEM_SIZE);
-    return coa_typed_write(a, bridge_surfaces, BRIDGE_LETTERS, NULL, &posted);
+    mk_apply_append(a, BRIDGE_LETTERS, &posted);
+    return 0;
 }
 
 static int machine_answer(struct mk_apply *a, const struct bridge_receipt *r)
 {
-    struct bridge_sealed sealed;
-    struct mk_bytes stored;
+    const struct bridge_sealed *old = mk_apply_get(a, BRIDGE_RECEIPTS, &r->grant);
+    const struct bridge_sealed sealed = {r->item, mk_apply_time_ms(a)};
 
     if (r->item.n != COMPUTE_ITEM_SIZE)
         return mk_refuse(a, "item: a receipt has %u bytes", COMPUTE_ITEM_SIZE);
-    if (mk_map_get(mk_apply_surfaces(a), BRIDGE_RECEIPTS, MK_ID_BYTES(&r->grant), &stored) == 0 &&
-        mk_decode(&sealed, &bridge_sealed_type, stored, NULL, NULL) == 0 &&
-        mk_bytes_eq(sealed.item, r->item))
+    if (old != NULL && mk_bytes_eq(old->item, r->item))
         return 0;
-    sealed = (struct bridge_sealed){r->item, mk_apply_time_ms(a)};
-    return coa_typed_write(a, bridge_surfaces, BRIDGE_RECEIPTS, &r->grant, &sealed);
+    return mk_apply_set(a, BRIDGE_RECEIPTS, &r->grant, &sealed);
 }
 
 static int machine_close(struct machine *m, struct mk_apply *a, const struct bridge_close *c)
@@ -74,10 +71,14 @@ static int machine_spend(struct machine *m, struct mk_apply *a, const struct bri
     return 0;
 }
 
-static int machine_dispatch(struct machine *m, struct mk_apply *a, const struct bridge_command *c)
+static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes bytes)
 {
+    const struct bridge_command *c = mk_apply_command(a, &bridge_command_type, bytes);
     const struct mk_peer *sender = mk_apply_sender(a);
+    struct machine *m = MACHINE_OF(base);
 
+    if (c == NULL)
+        return MK_EREFUSED;
     if (c->tag == bridge_command_Post)
         return machine_post(m, a, c->u.post.item);
     if (c->tag == bridge_command_Close)
@@ -89,21 +90,8 @@ static int machine_dispatch(struct machine *m, struct mk_apply *a, const struct 
     if (c->tag == bridge_command_Answer)
         return machine_answer(a, &c->u.answer);
     for (size_t i = 0; i < c->u.drop.grants.n; i++)
-        coa_typed_write(a, bridge_surfaces, BRIDGE_RECEIPTS, &c->u.drop.grants.v[i], NULL);
+        mk_apply_set(a, BRIDGE_RECEIPTS, &c->u.drop.grants.v[i], NULL);
     return 0;
-}
-
-static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
-{
-    struct bridge_command command;
-    struct mk_arena arena = {0};
-    struct mk_fault fault;
-    int rv = mk_decode(&command, &bridge_command_type, bytes, &arena, &fault) == 0
-                 ? machine_dispatch(MACHINE_OF(m), a, &command)
-                 : mk_refuse(a, "command: %.140s", fault.text);
-
-    mk_arena_done(&arena);
-    return rv;
 }
 
 bool bridge_machine_closed(const struct mk_machine *m)

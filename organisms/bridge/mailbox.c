@@ -133,14 +133,12 @@ static int mailbox_join(struct bridge_mailbox *m, struct mk_list *all,
 {
     const struct mk_id *id = &m->content.shuffle.v.stable_id;
     struct coa_component zipnet;
-    char hex[MK_ID_HEX];
     int rv;
 
     for (struct mk_list *at = all->next; at != &m->node; at = at->next)
         if (mk_id_eq(&MAILBOX_OF(at, node)->content.shuffle.v.stable_id, id))
             m->shuffle = MAILBOX_OF(at, node)->shuffle;
-    if (m->shuffle != NULL ||
-        coa_file_component(&zipnet, file, mk_id_hex(id, hex), &m->arena, NULL) != 0 ||
+    if (m->shuffle != NULL || coa_file_component(&zipnet, file, MK_HEX(id), &m->arena, NULL) != 0 ||
         mailbox_content(&zipnet, "zipnet") == NULL)
         return 0;
     rv = mk_bond_open(m->options.network, &m->shuffle_bond, &zipnet.reference, reterr);
@@ -188,10 +186,7 @@ int bridge_mailboxes_open(struct mk_list *all, const struct coa_coalition_file *
 
 struct bridge_mailbox *bridge_mailbox_of(struct mk_list *all, const struct mk_id *provider)
 {
-    mk_list_each(at, all)
-    {
-        struct bridge_mailbox *m = MAILBOX_OF(at, node);
-
+    mk_list_each_of (struct bridge_mailbox, m, all, node) {
         if (bridge_stall_of(&m->content, provider) != NULL &&
             m->content.shuffle.some == (m->shuffle != NULL))
             return m;
@@ -201,9 +196,8 @@ struct bridge_mailbox *bridge_mailbox_of(struct mk_list *all, const struct mk_id
 
 bool bridge_mailboxes_joined(void *all)
 {
-    mk_list_each(at, (struct mk_list *)all)
-    {
-        const struct zipnet_client *shuffle = MAILBOX_OF(at, node)->shuffle;
+    mk_list_each_of (struct bridge_mailbox, m, (struct mk_list *)all, node) {
+        const struct zipnet_client *shuffle = m->shuffle;
 
         if (shuffle != NULL && zipnet_client_status(shuffle)->slot == 0 &&
             zipnet_client_status(shuffle)->error == 0)
@@ -214,10 +208,9 @@ bool bridge_mailboxes_joined(void *all)
 
 void bridge_mailboxes_leave_wait(struct mk_list *all, uint32_t timeout_ms)
 {
-    mk_list_each(at, all)
-    {
-        if (MAILBOX_OF(at, node)->shuffle_bond != NULL)
-            zipnet_client_leave_wait(MAILBOX_OF(at, node)->shuffle, timeout_ms);
+    mk_list_each_of (struct bridge_mailbox, m, all, node) {
+        if (m->shuffle_bond != NULL)
+            zipnet_client_leave_wait(m->shuffle, timeout_ms);
     }
 }
 

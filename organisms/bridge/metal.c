@@ -47,7 +47,7 @@ static enum bridge_next metal_failure(struct bridge_task *t, const struct bridge
         {"coalition-run: ", "the runner failed; try `coalition-run check` there", BRIDGE_ELSEWHERE},
     };
 
-    for (size_t i = 0; i < BRIDGE_COUNT(failures); i++)
+    for (size_t i = 0; i < MK_COUNT(failures); i++)
         if (metal_says(a->body, failures[i].words))
             return mk_fault(&t->why, failures[i].next, "metal: %s", failures[i].why);
     return bridge_refusal(t, 0, "");

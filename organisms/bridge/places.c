@@ -9,11 +9,6 @@
 
 /* --- room ------------------------------------------------------------------------------------- */
 
-static uint64_t places_left(uint64_t all, uint64_t used)
-{
-    return all > used ? all - used : 0;
-}
-
 static struct bridge_size places_room(const struct bridge_place *p)
 {
     const struct bridge_depot *d = p->depot;
@@ -25,8 +20,8 @@ static struct bridge_size places_room(const struct bridge_place *p)
         return (struct bridge_size){0};
     if (h == NULL)
         return (struct bridge_size){p->type->millicores, p->type->ram_mib};
-    return (struct bridge_size){places_left(h->millicores, d->used.millicores),
-                                places_left(h->ram_mib, d->used.ram_mib)};
+    return (struct bridge_size){mk_sub_sat(h->millicores, d->used.millicores),
+                                mk_sub_sat(h->ram_mib, d->used.ram_mib)};
 }
 
 /* As bridge_place_obstacle(), for a machine that runs that long. */
@@ -55,7 +50,7 @@ const char *bridge_place_obstacle(const struct bridge_place *p)
 static bool places_fit(const struct bridge_place *p, const struct bridge_job *j)
 {
     const struct bridge_measurements known = p->depot->sweep.site->account->mr_td;
-    const uint64_t left_ms = places_left(j->grant.valid_to, bridge_module_ms(j->seller->shop));
+    const uint64_t left_ms = mk_sub_sat(j->grant.valid_to, bridge_module_ms(j->seller->shop));
     const struct bridge_size room = places_room(p);
     bool measured = !j->mrtd.some;
 
@@ -178,10 +173,9 @@ static bool places_wanted(struct bridge_sweep *sweep, const struct bridge_machin
     struct bridge_shop *s = d->seller->shop;
     struct bridge_job *j = NULL;
 
-    mk_list_each(at, &s->jobs)
-    {
-        if (strcmp(BRIDGE_JOB_OF(at)->machine.grant, m->grant) == 0)
-            j = BRIDGE_JOB_OF(at);
+    mk_list_each_of (struct bridge_job, job, &s->jobs, node) {
+        if (strcmp(job->machine.grant, m->grant) == 0)
+            j = job;
     }
     if (j == NULL)
         return grant != NULL || s->module_retired;
@@ -217,10 +211,7 @@ static void places_swept(struct bridge_sweep *sweep)
     }
     if (!closed && !sweep->judged && d->sweep_ms > bridge_ms(s) + PLACES_RETRY_MS)
         d->sweep_ms = bridge_ms(s) + PLACES_RETRY_MS;
-    mk_list_each(at, &s->jobs)
-    {
-        struct bridge_job *j = BRIDGE_JOB_OF(at);
-
+    mk_list_each_of (struct bridge_job, j, &s->jobs, node) {
         /* A machine that the list lacks has lost its tags, or is gone. */
         if (sweep->judged && j->phase == BRIDGE_JOB_RUNNING && j->place->depot == d &&
             j->seen_ms < d->swept_ms)

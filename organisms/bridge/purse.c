@@ -114,18 +114,15 @@ static void purse_written(struct mk_exec *x, int status, const struct mk_outcome
 
 static void purse_write(struct bridge_purse *p, struct mk_host *host)
 {
-    struct mk_buf command = {0};
     int rv;
 
     p->writing = p->version;
     p->spent.seq++;
     p->exec.cb = purse_written;
-    mk_encode(&command, &bridge_command_type,
-              &(struct bridge_command){bridge_command_Spend, .u.spend = p->spent});
-    rv = mk_host_execute(host, &p->exec, mk_buf_bytes(&command));
+    rv = mk_host_execute_value(host, &p->exec, &bridge_command_type,
+                               &(struct bridge_command){bridge_command_Spend, .u.spend = p->spent});
     if (rv != 0)
         purse_written(&p->exec, rv, NULL, NULL);
-    mk_buf_done(&command);
 }
 
 static void purse_begin_day(struct bridge_shop *s, uint32_t day)

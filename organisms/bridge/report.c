@@ -38,7 +38,8 @@ static uint64_t report_jobs(const struct bridge_shop *s, enum bridge_phase phase
 {
     uint64_t n = 0;
 
-    mk_list_each(at, &s->jobs) n += BRIDGE_JOB_OF(at)->phase == phase;
+    mk_list_each_of (struct bridge_job, j, &s->jobs, node)
+        n += j->phase == phase;
     return n;
 }
 

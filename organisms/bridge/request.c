@@ -17,11 +17,6 @@ bool bridge_listed(const char *const *list, struct mk_str text)
     return false;
 }
 
-bool bridge_begins(struct mk_str text, const char *prefix)
-{
-    return text.n >= strlen(prefix) && memcmp(text.p, prefix, strlen(prefix)) == 0;
-}
-
 void bridge_keep(struct mk_buf *b, struct mk_str text)
 {
     threshold_buf_wipe(b);

@@ -80,9 +80,7 @@ uint64_t bridge_price_next(const struct bridge_rates *r, uint64_t price, uint64_
         price += rules_scale_up(price, r->step_bps, COMPUTE_BPS);
     else if (busy_bps < RULES_IDLE_BPS && lost)
         price -= price * r->step_bps / COMPUTE_BPS;
-    if (price < least)
-        price = least;
-    return price < r->ceiling ? price : r->ceiling;
+    return mk_min(mk_max(price, least), r->ceiling);
 }
 
 bool bridge_cost_within(uint64_t *ret, uint64_t seconds, uint64_t hour, uint64_t spent,

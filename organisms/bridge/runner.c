@@ -71,7 +71,7 @@ enum bridge_next bridge_hear_status(struct bridge_task *t, const struct bridge_a
     struct compute_status s;
 
     if (bridge_next_status(&output, &s, &arena)) {
-        for (unsigned i = 0; i < BRIDGE_COUNT(states); i++)
+        for (unsigned i = 0; i < MK_COUNT(states); i++)
             if (mk_str_is(s.state, states[i]))
                 t->workload = i;
         t->meter = s.meter;
@@ -88,8 +88,8 @@ bool bridge_ended_itself(const struct mk_fault *why)
 {
     static const char *const reasons[] = {"image", "out of memory", "the workload", "the grant"};
 
-    for (size_t i = 0; i < BRIDGE_COUNT(reasons); i++)
-        if (bridge_begins(mk_str_of(why->text), reasons[i]))
+    for (size_t i = 0; i < MK_COUNT(reasons); i++)
+        if (mk_str_starts(mk_str_of(why->text), reasons[i]))
             return true;
     return false;
 }

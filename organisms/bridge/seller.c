@@ -9,29 +9,16 @@
 #include <string.h>
 
 #define SELLER_POLL_MS 1000u
-#define SELLER_CLOCK_STEP_MS                                             \
-    5000u /* the module's clock, which dates cards, may move this seldom \
-           */
+#define SELLER_CLOCK_STEP_MS 5000u /* the clock that dates cards may move this seldom */
 #define SELLER_TWIN_CARDS 3u
 
 /* --- the card --------------------------------------------------------------------------------- */
-
-static struct mk_id seller_card_hash(const struct compute_card *card)
-{
-    struct mk_buf bytes = {0};
-    struct mk_id hash;
-
-    mk_encode(&bytes, &compute_card_type, card);
-    hash = mk_hash(mk_buf_bytes(&bytes));
-    mk_buf_done(&bytes);
-    return hash;
-}
 
 static void seller_post(struct bridge_seller *seller, const struct compute_report *r,
                         const struct compute_card *card)
 {
     const uint64_t age = r->now - r->refreshed_at;
-    const struct mk_id hash = seller_card_hash(card);
+    const struct mk_id hash = mk_hash_value("", NULL, &compute_card_type, card);
     const bool changed = !mk_id_eq(&hash, &seller->card);
 
     if (!changed && r->registered && r->refreshed_at == seller->dated &&
@@ -50,7 +37,7 @@ static void seller_post(struct bridge_seller *seller, const struct compute_repor
 static void seller_renew_card(struct bridge_seller *seller, const struct compute_report *r)
 {
     const struct bridge_shuffle *shuffle = &seller->shop->content.shuffle;
-    char hex[MK_ID_HEX], zipnet[sizeof "zipnet " + MK_ID_HEX];
+    char zipnet[sizeof "zipnet " + MK_ID_HEX];
     struct mk_str schemes[2] = {MK_STR(BRIDGE_SCHEME)};
     struct compute_card card = {.capabilities = {{&seller->stall->region, 1}, seller->stall->tdx},
                                 .quote = {seller->quote.n > 0, mk_buf_bytes(&seller->quote)},
@@ -62,7 +49,7 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
     /* A card without room before the first list would only hold up the real one. */
     if (r->now <= r->refreshed_at || (!offers && !bridge_places_searched(seller)))
         return;
-    snprintf(zipnet, sizeof zipnet, "zipnet %s", mk_id_hex(&shuffle->v.stable_id, hex));
+    snprintf(zipnet, sizeof zipnet, "zipnet %s", MK_HEX(&shuffle->v.stable_id));
     schemes[1] = mk_str_of(zipnet);
     bridge_card_fill(&card, seller->granted, offers ? &offer : NULL);
     seller_post(seller, r, &card);
@@ -103,7 +90,7 @@ unsigned bridge_seller_rank(const struct bridge_seller *seller, uint64_t price)
         if (mk_decode(&card, &compute_card_type, value, &arena, NULL) != 0 ||
             !compute_suits(&card.capabilities, &w) ||
             mk_id_eq(&card.provider_id, &seller->keys.provider) ||
-            society_add(card.refreshed_at, s->card_max_age) < s->module_ms)
+            mk_add_sat(card.refreshed_at, s->card_max_age) < s->module_ms)
             continue;
         for (size_t i = 0; i < card.declared_rates.n; i++)
             cheaper |= card.declared_rates.v[i].core_hour_microusd < price;
@@ -120,8 +107,7 @@ static void seller_log(struct bridge_seller *seller, const struct bridge_job *j)
     const struct mk_id *stable_id = &seller->shop->start.stable_id;
     struct compute_log log = {.grant_id = j->grant.id,
                               .start = j->grant.logged_to,
-                              .end = j->metered_to > j->grant.logged_to ? j->metered_to
-                                                                        : j->grant.logged_to,
+                              .end = mk_max(j->metered_to, j->grant.logged_to),
                               .final = j->final,
                               .usage = compute_usage_since(&j->meter, &j->grant.used)};
     /* What a lost machine has used is logged at once. */
@@ -179,10 +165,9 @@ static void seller_take_grants(struct bridge_seller *seller, struct compute_jobs
 {
     struct bridge_shop *s = seller->shop;
 
-    mk_list_each(at, &s->jobs)
-    {
-        if (BRIDGE_JOB_OF(at)->seller == seller)
-            BRIDGE_JOB_OF(at)->listed = false;
+    mk_list_each_of (struct bridge_job, job, &s->jobs, node) {
+        if (job->seller == seller)
+            job->listed = false;
     }
     seller->granted = (struct bridge_size){0};
     seller->n_jobs = grants.n;
@@ -217,10 +202,7 @@ static void seller_hear(struct bridge_seller *seller, const struct compute_repor
         return;
     seller_take_grants(seller, r->jobs);
     seller_tend_card(seller, r);
-    mk_list_each(at, &s->jobs)
-    {
-        const struct bridge_job *j = BRIDGE_JOB_OF(at);
-
+    mk_list_each_of (struct bridge_job, j, &s->jobs, node) {
         if (j->seller == seller && j->listed && seller->call.flight == NULL)
             seller_log(seller, j);
     }

@@ -27,18 +27,15 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return 0;
 }
 
-COA_FIXED_SURFACES(service_surfaces, bridge_surfaces)
-
 const struct coa_service bridge_service = {
     .type = "bridge",
     .about = "Sells machines of clouds and of its own through a Compute module.",
     .content = {&bridge_content_type, .check = service_check},
     .settings = {&bridge_settings_type, &bridge_settings_defaults,
                  .shorten = bridge_settings_shorten, .check = bridge_settings_check},
-    .surfaces = service_surfaces,
+    COA_SURFACES(bridge_surfaces),
     .machine = bridge_machine_new,
     .driver = bridge_driver_new,
-    .values = (const struct mk_type *const[]){&bridge_posted_type, &bridge_sealed_type, NULL},
     .commands = bridge_commands,
     .metrics = bridge_metrics,
     .command = &bridge_command_type,

@@ -158,7 +158,7 @@ static int settings_check_numbers(const struct bridge_settings *s, struct mk_fau
                                 s->log_every_ms,  s->card_every_ms, s->price_every_ms,
                                 s->sweep_every_ms};
 
-    for (size_t i = 0; i < BRIDGE_COUNT(periods); i++)
+    for (size_t i = 0; i < MK_COUNT(periods); i++)
         if (periods[i] < SOCIETY_SECOND_MS)
             return SETTINGS_REFUSE("every time is at least \"1s\"");
     if (s->rates.step_bps > COMPUTE_BPS || s->rates.ceiling > COMPUTE_MICROUSD_MAX)
@@ -183,8 +183,8 @@ int bridge_settings_check(const void *settings, struct mk_fault *reterr)
         return SETTINGS_REFUSE(
             "`deny` has no default; list the ranges that workloads must not reach, "
             "above all your cloud's metadata address and your private networks");
-    if (s->dashboard.some && !bridge_begins(s->dashboard.v, "127.0.0.1:") &&
-        !bridge_begins(s->dashboard.v, "[::1]:"))
+    if (s->dashboard.some && !mk_str_starts(s->dashboard.v, "127.0.0.1:") &&
+        !mk_str_starts(s->dashboard.v, "[::1]:"))
         return SETTINGS_REFUSE(
             "dashboard: it listens on 127.0.0.1:PORT; reach it through `ssh -L`");
     for (size_t i = 0; i < s->backend.n; i++)

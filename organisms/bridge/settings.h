@@ -5,7 +5,6 @@
 #include "bridge/bridge.h"
 
 #define BRIDGE_TYPES_MAX 16u
-#define BRIDGE_COUNT(array) (sizeof(array) / sizeof(array)[0])
 
 #define BRIDGE_TYPE_TABLE(F, S) \
     F(S, mk_name, name)         \

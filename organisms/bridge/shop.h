@@ -108,7 +108,6 @@ struct bridge_job {
     struct compute_meter meter; /* of all its machines */
     uint64_t metered_to;        /* by the module's clock */
 };
-#define BRIDGE_JOB_OF(at) mk_container_of(at, struct bridge_job, node)
 
 struct bridge_inbox {
     struct mk_bond *shuffle;

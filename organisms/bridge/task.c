@@ -4,7 +4,6 @@
 #include "bridge/os.h"
 #include "sources/json.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -191,13 +190,10 @@ static enum bridge_next task_hear_cloud(struct bridge_task *t, struct bridge_ans
 
 static uint32_t task_retry_after_ms(const struct mk_http_message *m)
 {
-    const struct mk_str text = mk_http_value(m, "Retry-After");
-    uint32_t seconds = 0;
+    uint64_t seconds = 0;
 
-    for (size_t i = 0;
-         i < text.n && isdigit((unsigned char)text.p[i]) && seconds < TASK_RETRY_AFTER_MAX_S; i++)
-        seconds = 10 * seconds + (uint32_t)(text.p[i] - '0');
-    return 1000 * seconds;
+    mk_str_u64(&seconds, mk_http_value(m, "Retry-After"), UINT64_MAX);
+    return 1000 * (uint32_t)mk_min(seconds, TASK_RETRY_AFTER_MAX_S);
 }
 
 static uint32_t task_pause_ms(struct bridge_task *t, enum bridge_next next, uint32_t chance)

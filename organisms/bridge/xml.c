@@ -56,8 +56,8 @@ void bridge_xml_text(struct mk_buf *out, struct mk_str content)
         char c = content.p[0];
         size_t n = 1;
 
-        for (size_t i = 0; content.p[0] == '&' && i < BRIDGE_COUNT(entities); i++) {
-            if (bridge_begins(content, entities[i])) {
+        for (size_t i = 0; content.p[0] == '&' && i < MK_COUNT(entities); i++) {
+            if (mk_str_starts(content, entities[i])) {
                 c = characters[i];
                 n = strlen(entities[i]);
             }

@@ -47,12 +47,11 @@ static void archive_written(struct mk_work *w)
 void searcher_archive_step(struct searcher_archive *a)
 {
     const uint64_t ring = KEPT_MS / a->bot->base.clock.slot_ms + 1;
-    char hex[MK_ID_HEX];
 
     if (!a->dirty || a->writing)
         return;
     snprintf(a->path, sizeof a->path, "views/%.16s/%" PRIu64 ".jsonl",
-             mk_id_hex(&a->bot->machine->base.deployment, hex), a->slot % ring);
+             MK_HEX(&a->bot->machine->base.deployment), a->slot % ring);
     mk_buf_clear(&a->content);
     mk_buf_put(&a->content, a->lines.p, a->lines.n);
     a->dirty = false;

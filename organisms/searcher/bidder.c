@@ -11,10 +11,9 @@
 
 static const struct mk_evidence_surface bids_evidence = {&offer_surfaces[OFFER_BIDS], "slot"};
 
-/** A bid on its way. Its answer may come after the bidder is gone. */
+/** The bid that is on its way. */
 struct flight {
     struct mk_exec exec;
-    struct searcher_bidder *bidder;
     struct searcher_intent intent;
     evm_wei pay;
 };
@@ -29,29 +28,22 @@ struct searcher_bidder {
     evm_wei pay;
     struct offer_bundle bundle; /* without transactions: a withdrawal */
     struct mk_arena arena;
-    struct flight *flight;
+    struct flight flight;
+    bool flying;
     struct lattice_proposal intend;
     uint64_t compared; /* the last slot whose `bids` agree with the intents */
 };
 
-static void bidder_intend(struct searcher_bidder *d, const struct searcher_intent *intent)
-{
-    lattice_propose(&d->bot->base, &d->intend,
-                    &(struct searcher_command){searcher_command_Intend, .u.intend = *intent}, NULL,
-                    0);
-}
-
 static void bidder_taken(struct searcher_bidder *d, const struct flight *f)
 {
     struct searcher_bot *b = d->bot;
-    char pay[EVM_AMOUNT_TEXT];
 
     if (f->pay == 0)
         mk_host_log(b->base.host, "slot %" PRIu64 ": withdrew the bid", f->intent.slot);
     else
         mk_host_log(b->base.host, "slot %" PRIu64 ": bid %s wei, version %" PRIu64, f->intent.slot,
-                    evm_wei_text(f->pay, pay), f->intent.version);
-    bidder_intend(d, &f->intent);
+                    SEARCHER_WEI(f->pay), f->intent.version);
+    lattice_propose_value(&d->bot->base, &d->intend, &searcher_intent_type, &f->intent);
 }
 
 static void bidder_refused(struct searcher_bidder *d, uint64_t slot, const char *why)
@@ -67,29 +59,26 @@ static void bidder_refused(struct searcher_bidder *d, uint64_t slot, const char 
 static void bidder_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                             const struct mk_fault *fault)
 {
-    struct flight *f = mk_container_of(x, struct flight, exec);
-    struct searcher_bidder *d = f->bidder;
+    struct searcher_bidder *d = mk_container_of(x, struct searcher_bidder, flight.exec);
 
     (void)outcome;
-    if (d != NULL) {
-        d->flight = NULL;
-        if (status == 0)
-            bidder_taken(d, f);
-        else
-            bidder_refused(d, f->intent.slot,
-                           fault != NULL ? fault->text : "the lattice's `offer` is not reached");
-        lattice_wake(&d->bot->base);
-    }
-    mk_free(f);
+    d->flying = false;
+    if (status == 0)
+        bidder_taken(d, &d->flight);
+    else
+        bidder_refused(d, d->flight.intent.slot,
+                       fault != NULL ? fault->text : "the lattice's `offer` is not reached");
+    lattice_wake(&d->bot->base);
 }
 
 static void bidder_launch(struct searcher_bidder *d, const struct offer_bid *bid)
 {
-    struct flight *f = d->flight = mk_alloc(sizeof *f);
+    struct flight *f = &d->flight;
     struct mk_buf command = {0};
     int rv;
 
-    *f = (struct flight){{bidder_answered}, d, {bid->slot, .version = bid->version}, d->pay};
+    d->flying = true;
+    *f = (struct flight){{bidder_answered}, {bid->slot, .version = bid->version}, d->pay};
     f->intent.bid = offer_bid_id(&d->bot->machine->content.offer.deployment, bid);
     d->standing = bid->sealed.some;
     if (d->standing) {
@@ -156,9 +145,10 @@ static void bidder_compare(struct searcher_bidder *d, const struct offer_bids *b
             lattice_find(mk_host_surfaces(b->base.host), SEARCHER_OBSERVATIONS, bids->slot,
                          &observation) != 0) {
             mk_host_log(b->base.host, "slot %" PRIu64 ": found its bid in `bids`", bids->slot);
-            bidder_intend(
-                d, &(struct searcher_intent){bids->slot, e->bid, e->bundle,
-                                             bids->slot == last->slot ? last->version + 1 : 1});
+            lattice_propose_value(
+                &d->bot->base, &d->intend, &searcher_intent_type,
+                &(struct searcher_intent){bids->slot, e->bid, e->bundle,
+                                          bids->slot == last->slot ? last->version + 1 : 1});
             return;
         }
     }
@@ -166,7 +156,7 @@ static void bidder_compare(struct searcher_bidder *d, const struct offer_bids *b
 
 static bool bidder_is_idle(const struct searcher_bidder *d)
 {
-    return d->flight == NULL && !d->intend.sending;
+    return !d->flying && !d->intend.sending;
 }
 
 bool searcher_bidder_settled(const struct searcher_bidder *d, uint64_t slot)
@@ -204,8 +194,8 @@ int searcher_bidder_open(struct searcher_bot *b, struct mk_fault *reterr)
 
 void searcher_bidder_close(struct searcher_bidder *d)
 {
-    if (d->flight != NULL)
-        d->flight->bidder = NULL;
+    if (d->flying)
+        mk_exec_abandon(&d->flight.exec);
     mk_bond_close(d->bond);
     mk_arena_done(&d->arena);
 }

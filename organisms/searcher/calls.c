@@ -80,7 +80,7 @@ bool searcher_bid(struct searcher_answer *ret, const struct searcher_view *v,
 
     if (pay == 0)
         return false;
-    evm_abi_call(&data, RUN, args, sizeof args / sizeof args[0]);
+    evm_abi_call(&data, RUN, args, MK_COUNT(args));
     memcpy(ret->run, data.p, sizeof ret->run);
     mk_buf_done(&data);
     ret->pay = pay;
@@ -139,7 +139,7 @@ void searcher_put_fill(struct mk_buf *out, const struct searcher_quote *q, mk_u1
                                    evm_abi_uint(*v), evm_abi_word(r), evm_abi_word(s)};
 
     calls_quote_fields(fields, q);
-    evm_abi_call(out, FILL, args, sizeof args / sizeof args[0]);
+    evm_abi_call(out, FILL, args, MK_COUNT(args));
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

@@ -54,12 +54,10 @@ static bool decide_is_over(void *asker)
 static int decide_open(struct asker *a, struct coa_tool *t)
 {
     const char *policy = coa_tool_word(t, "--policy", 0);
-    int status;
 
-    *a = (struct asker){t, .process = {decide_answered, decide_ended}};
-    status = coa_tool_loop(t, &a->loop);
-    if (status != 0 || policy == NULL || strcmp(policy, SEARCHER_REFERENCE) == 0)
-        return status;
+    *a = (struct asker){t, t->loop, .process = {decide_answered, decide_ended}};
+    if (policy == NULL || strcmp(policy, SEARCHER_REFERENCE) == 0)
+        return 0;
     a->command = searcher_after(policy, SEARCHER_EXEC);
     if (a->command == NULL)
         return coa_tool_misuse(t, "--policy: expected two-pools or exec:COMMAND");
@@ -128,7 +126,7 @@ static void decide_line_came(struct mk_input *in, struct mk_str line, int status
     struct filter *f = mk_container_of(in, struct filter, input);
 
     (void)status;
-    line = web_trim(MK_BYTES(line.p, line.n));
+    line = web_trim(mk_str_bytes(line));
     mk_buf_put(&f->line, line.p, line.n);
     f->number++;
     mk_input_pause(in, line.n > 0);
@@ -223,8 +221,7 @@ static json_t *decide_trade_json(const struct searcher_trade *t)
 
 static void decide_past_token(struct searcher_replay *r, const struct searcher_hindsight *h)
 {
-    char token[EVM_ADDRESS_TEXT], best[EVM_AMOUNT_TEXT], at_end[EVM_AMOUNT_TEXT],
-        pay[EVM_AMOUNT_TEXT];
+    char token[EVM_ADDRESS_TEXT];
     const evm_wei gross = h->best.y - h->best.x;
     struct backtest *b = BACKTEST_OF(r);
     struct coa_tool *t = b->asker.tool;
@@ -240,13 +237,13 @@ static void decide_past_token(struct searcher_replay *r, const struct searcher_h
                                evm_json_decimal(h->at_end), "pay", evm_json_decimal(b->pay)));
     else if (gross == 0)
         coa_tool_print(t, "block %" PRIu64 ", token %s: no trade; the policy bids %s", h->block,
-                       evm_address_text(&h->token, token), evm_wei_text(b->pay, pay));
+                       evm_address_text(&h->token, token), SEARCHER_WEI(b->pay));
     else
         coa_tool_print(t,
                        "block %" PRIu64
                        ", token %s: %s wei behind swap %zu, %s at the end; the policy bids %s",
-                       h->block, evm_address_text(&h->token, token), evm_wei_text(gross, best),
-                       h->after_swap, evm_wei_text(h->at_end, at_end), evm_wei_text(b->pay, pay));
+                       h->block, evm_address_text(&h->token, token), SEARCHER_WEI(gross),
+                       h->after_swap, SEARCHER_WEI(h->at_end), SEARCHER_WEI(b->pay));
     b->pay = 0;
 }
 
@@ -308,8 +305,8 @@ int searcher_command_backtest(struct coa_tool *t)
     struct backtest b = {.replay = {searcher_setting_address(MK_STR(SEARCHER_MAINNET_WETH)),
                                     decide_past_state, decide_past_token},
                          .share_bps = SEARCHER_DEFAULT_SHARE_BPS};
-    const char *path = coa_tool_word(t, "DIR", 0), *const *files =
-                                                       searcher_os_json_files(&t->arena, path);
+    const char *path = coa_tool_word(t, "DIR", 0);
+    const char *const *files = searcher_os_json_files(&t->arena, path);
     int status = lattice_tool_address(t, "--wrapped", &b.replay.wrapped);
 
     if (status == 0 && *files == NULL)

@@ -70,7 +70,6 @@ static void judge_drop_word(struct speaker *s)
 
 static void judge_speak(struct speaker *s)
 {
-    struct mk_buf payload = {0}, command = {0};
     struct agent_speak speak = {0};
     struct word *w;
 
@@ -78,13 +77,9 @@ static void judge_speak(struct speaker *s)
         return;
     w = mk_container_of(s->words.next, struct word, node);
     w->u.question.seq = mk_surface_index(mk_host_surfaces(s->host), 0) + 1;
-    mk_encode(&payload, s->stream->value, &w->u);
-    speak.payload = mk_buf_bytes(&payload);
+    speak.payload = mk_encode_in(&w->arena, s->stream->value, &w->u);
     agent_speak_sign(&speak, &s->record.deployment, &s->key);
-    mk_encode(&command, &agent_speak_type, &speak);
-    s->speaking = mk_host_execute(s->host, &s->exec, mk_buf_bytes(&command)) == 0;
-    mk_buf_done(&payload);
-    mk_buf_done(&command);
+    s->speaking = mk_host_execute_value(s->host, &s->exec, &agent_speak_type, &speak) == 0;
 }
 
 static void judge_fail(struct speaker *s, int status, const struct mk_fault *fault)
@@ -253,18 +248,15 @@ static int judge_host(struct speaker *s, const struct coa_organism_file *own)
                                      r->addresses.n,       &founding,    &own->config.acl,
                                      .driver = &s->driver, .found = true};
     const char *listen = strchr(own->notes.committee.v[0].address.p, '@') + 1;
-    struct mk_buf record = {0};
     int rv = mk_node_open(s->loop, &s->node, &(struct mk_node_options){&s->key, .listen = listen},
                           &s->fault);
 
     s->driver.ops = &ops;
-    mk_encode(&record, &mk_deployment_type, r);
-    o.record = mk_buf_bytes(&record);
+    o.record = mk_encode_in(&s->tool->arena, &mk_deployment_type, r);
     if (rv == 0)
         rv = agent_machine_new(&o.machine, &(struct coa_start){own->content}, &s->fault);
     if (rv == 0)
         rv = mk_node_add(s->node, &o, &s->fault);
-    mk_buf_done(&record);
     return rv;
 }
 
@@ -326,23 +318,18 @@ static int judge_serve(struct speaker *s, const struct searcher_folder *f)
 /** Makes its files at the first start. */
 static int judge_run(struct speaker *s, struct agent_content content)
 {
-    const char *dir = coa_tool_word(s->tool, "--dir", 0),
-               *name = coa_tool_word(s->tool, "--name", 0);
+    const char *name = coa_tool_word(s->tool, "--name", 0);
     const struct mk_str speaks = mk_str_of(s->stream->name);
     struct mk_arena *a = &s->tool->arena;
-    struct mk_env *loop = NULL;
     struct searcher_folder f;
     struct mk_key operator_;
-    char hex[MK_ID_HEX];
 
-    coa_tool_loop(s->tool, &loop); /* reading FILE has opened it */
-    searcher_folder_open(&f, s->tool, loop, dir != NULL ? dir : s->stem);
+    searcher_folder_open(&f, s->tool, coa_tool_word_or(s->tool, "--dir", s->stem));
     if (!searcher_folder_has(&f, mk_arena_printf(a, "%s.toml", s->stem))) {
         content.speaks = (struct agent_streams){&speaks, 1};
         searcher_folder_key(&f, &operator_, "operator.key");
         if (name == NULL)
-            name =
-                mk_arena_printf(a, "searcher-%.8s.%s", mk_peer_hex(&operator_.peer, hex), s->stem);
+            name = mk_arena_printf(a, "searcher-%.8s.%s", MK_HEX(&operator_.peer), s->stem);
         searcher_folder_organism(&f, s->stem, name, &agent_service, &content, &operator_);
         mk_key_done(&operator_);
     }

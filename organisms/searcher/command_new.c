@@ -27,17 +27,16 @@ static void new_save_coalition(struct draft *d, const struct mk_key *operator_)
 {
     const struct mk_id stable_id = coa_stable_id(mk_str_of(d->name), &MK_UNIVERSE);
     struct searcher_folder *f = &d->folder;
-    char hex[MK_ID_HEX];
 
     mk_buf_printf(&f->text, "schema_version = %u\n", COA_SCHEMA_VERSION);
     searcher_folder_put(f, "instance_name", d->name);
     mk_buf_put_str(&f->text, "\n[[lattice]]\n");
     searcher_folder_put(f, "name", mk_arena_str(&f->tool->arena, d->lattice_name).p);
-    searcher_folder_put(f, "stable_id", mk_id_hex(&d->content.lattice, hex));
+    searcher_folder_put(f, "stable_id", MK_HEX(&d->content.lattice));
     searcher_folder_put(f, "config", searcher_os_absolute(&f->tool->arena, d->lattice_path));
     mk_buf_put_str(&f->text, "\n[[organism]]\nrole = \"searcher\"\nconfig = \"searcher.toml\"\n");
-    searcher_folder_put(f, "stable_id", mk_id_hex(&stable_id, hex));
-    searcher_folder_put(f, "operator", mk_peer_hex(&operator_->peer, hex));
+    searcher_folder_put(f, "stable_id", MK_HEX(&stable_id));
+    searcher_folder_put(f, "operator", MK_HEX(&operator_->peer));
     searcher_folder_save(f, "coalition.toml", 0);
 }
 
@@ -78,7 +77,7 @@ static int new_save(struct draft *d, const struct mk_key *operator_, const char 
 
 static void new_take_text(struct coa_tool *t, struct mk_str *io, const char *option)
 {
-    if (coa_tool_word(t, option, 0) != NULL)
+    if (coa_tool_has(t, option))
         *io = mk_str_of(coa_tool_word(t, option, 0));
 }
 
@@ -141,7 +140,7 @@ static int new_complete(struct draft *d)
         f->error = mk_validate(&searcher_settings_type, &d->settings, &f->fault);
     if (f->error == 0)
         f->error = searcher_service.settings.check(&d->settings, &f->fault);
-    for (size_t i = 0; f->error == 0 && i < sizeof written / sizeof written[0]; i++) {
+    for (size_t i = 0; f->error == 0 && i < MK_COUNT(written); i++) {
         if (searcher_folder_has(f, written[i]))
             f->error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
                                 searcher_folder_path(f, written[i]));
@@ -182,10 +181,10 @@ static int new_take_options(struct coa_tool *t, struct draft *d)
     new_take_text(t, &s->contract, "--contract");
     new_take_text(t, &s->token, "--maker");
     new_take_text(t, &s->pair, "--pair");
-    if (coa_tool_word(t, "--oracle", 0) != NULL)
+    if (coa_tool_has(t, "--oracle"))
         s->oracle_file =
             mk_str_of(searcher_os_absolute(&t->arena, coa_tool_word(t, "--oracle", 0)));
-    if (status == 0 && s->token.n > 0 && coa_tool_word(t, "--pair", 0) == NULL)
+    if (status == 0 && s->token.n > 0 && !coa_tool_has(t, "--pair"))
         return coa_tool_misuse(t, "--maker needs --pair, the oracle's price of the coin in that "
                                   "token, such as ETH/USDC");
     if (s->token.n > 0) {
@@ -228,20 +227,19 @@ static int new_prepare_chain(struct coa_tool *t, struct draft *d)
     const struct evm_address wrapped = searcher_setting_address(s->wrapped);
     struct evm_receipt receipt = {0};
     struct mk_buf data = {0};
-    int status = searcher_tool_check_node(t, d->folder.loop, s->rpc_url.p, &d->content);
+    int status = searcher_tool_check_node(t, s->rpc_url.p, &d->content);
 
     if (status == 0)
         status = new_ask_decimals(d, &s->decimals, s->wrapped);
     if (status == 0 && s->token.n > 0)
         status = new_ask_decimals(d, &s->decimals, s->token);
-    if (status != 0 || coa_tool_word(t, "--contract", 0) != NULL)
+    if (status != 0 || coa_tool_has(t, "--contract"))
         return status;
     coa_tool_note(t, "deploying the contract; this takes a block");
     searcher_put_creation(&data, s->token.n > 0, &wrapped);
-    status =
-        searcher_tool_send(t, d->folder.loop, &receipt,
-                           (struct evm_send_options){s->rpc_url.p, .chain_id = d->content.chain_id},
-                           s->account.p, &data);
+    status = searcher_tool_send(
+        t, &receipt, (struct evm_send_options){s->rpc_url.p, .chain_id = d->content.chain_id},
+        s->account.p, &data);
     s->contract =
         mk_str_of(evm_address_text(&receipt.contract, mk_arena_take(&t->arena, EVM_ADDRESS_TEXT)));
     if (status == 0)
@@ -255,13 +253,10 @@ int searcher_command_new(struct coa_tool *t)
         .name = "searcher-alpha.searcher",
         .content = *(const struct searcher_content *)searcher_service.content.defaults,
         .settings = *(const struct searcher_settings *)searcher_service.settings.defaults};
-    struct mk_env *loop = NULL;
     struct mk_key operator_;
-    int status = coa_tool_loop(t, &loop);
+    int status;
 
-    if (status != 0)
-        return status;
-    searcher_folder_open(&d.folder, t, loop, coa_tool_word(t, "-o", 0));
+    searcher_folder_open(&d.folder, t, coa_tool_word(t, "-o", 0));
     status = new_take_lattice(t, &d);
     if (status == 0)
         status = new_take_options(t, &d);
@@ -296,12 +291,11 @@ static int new_inherit_lattice(struct coa_tool *t, struct draft *d, const struct
     while (notes->lattice != l)
         notes++;
     d->lattice_name = l->config.name;
-    d->lattice_path =
-        mk_files_join(&t->arena, searcher_folder_of(&t->arena, h->coalition_path), notes->config);
+    d->lattice_path = mk_files_beside(&t->arena, h->coalition_path, notes->config);
     return 0;
 }
 
-static int new_candidate(struct coa_tool *t, struct mk_env *loop, struct searcher_home *h)
+static int new_candidate(struct coa_tool *t, struct searcher_home *h)
 {
     struct draft d = {.content = *h->content, .settings = h->settings};
     struct mk_str *paths[] = {&d.settings.account, &d.settings.operator_key,
@@ -312,19 +306,19 @@ static int new_candidate(struct coa_tool *t, struct mk_env *loop, struct searche
     uint32_t seed;
     int status = new_inherit_lattice(t, &d, h);
 
-    searcher_folder_open(&d.folder, t, loop, dir);
-    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
+    searcher_folder_open(&d.folder, t, dir);
+    for (size_t i = 0; i < MK_COUNT(paths); i++)
         new_make_absolute(t, paths[i], h->folder);
     d.settings.shadow = true;
     d.settings.candidate = MK_STR("");
     /* A successor needs a content that no earlier deployment had. */
-    mk_entropy(loop, &seed, sizeof seed);
+    mk_entropy(t->loop, &seed, sizeof seed);
     d.content.model.seed = seed;
     d.name = mk_arena_printf(&t->arena, "candidate-%08x.searcher", seed);
     if (status == 0)
         status = new_complete(&d);
     if (status == 0)
-        status = searcher_tool_operator(t, loop, &operator_, h);
+        status = searcher_tool_operator(t, &operator_, h);
     if (status == 0)
         status = new_save(
             &d, &operator_,

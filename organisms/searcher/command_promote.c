@@ -86,7 +86,7 @@ static int promote_order(struct promotion *p)
         return status;
     if ((s.experiment.verdict.tag != agent_verdict_Adopt ||
          !mk_id_eq(&s.experiment.candidate, &p->candidate.ids.organism_id)) &&
-        coa_tool_word(p->tool, "--force", 0) == NULL)
+        !coa_tool_has(p->tool, "--force"))
         return coa_tool_error(
             p->tool, MK_EREFUSED,
             "the last experiment has not adopted this candidate; wait for one, or give --force");
@@ -130,12 +130,11 @@ static int promote_retire(struct promotion *p)
                           &marker, &(struct mk_signers){&p->key, 1}, RETIRE_MS, &p->fault);
 }
 
-static int promote_run(struct coa_tool *t, struct mk_env *loop, struct searcher_home *h)
+static int promote_run(struct coa_tool *t, struct searcher_home *h)
 {
-    struct promotion p = {t, loop, .name = mk_arena_str(&t->arena, h->organism.config.name),
+    struct promotion p = {t, t->loop, .name = mk_arena_str(&t->arena, h->organism.config.name),
                           .home = h};
-    char hex[MK_ID_HEX];
-    int status = searcher_tool_operator(t, loop, &p.key, h);
+    int status = searcher_tool_operator(t, &p.key, h);
 
     if (status == 0)
         status = coa_tool_coalition(t, mk_arena_str(&t->arena, mk_str_of(h->coalition_path)).p);
@@ -152,7 +151,7 @@ static int promote_run(struct coa_tool *t, struct mk_env *loop, struct searcher_
                        t->json ? "{\"deployment\":\"%s\",\"version\":%" PRIu64 "}"
                                : "deployment %s, version %" PRIu64
                                  ", has taken over; stop the candidate, but keep its directory",
-                       mk_id_hex(&p.next.deployment, hex), p.next.version);
+                       MK_HEX(&p.next.deployment), p.next.version);
     mk_bond_close(p.bond);
     searcher_home_done(&p.candidate);
     mk_key_done(&p.key);

@@ -5,7 +5,6 @@
 #include "searcher/os.h"
 #include "sources/child.h"
 #include "web/json.h"
-#include "typed.h"
 
 #include <mosaik/files.h>
 
@@ -28,25 +27,21 @@ int searcher_tool_lattice(struct coa_tool *t, const struct coa_lattice_file **re
                                  path);
 }
 
-int searcher_tool_at_home(struct coa_tool *t, int (*run)(struct coa_tool *t, struct mk_env *loop,
-                                                         struct searcher_home *h))
+int searcher_tool_at_home(struct coa_tool *t,
+                          int (*run)(struct coa_tool *t, struct searcher_home *h))
 {
     struct searcher_home home = {0};
-    struct mk_env *loop = NULL;
     struct mk_fault fault;
-    int status = coa_tool_loop(t, &loop);
+    int status = coa_tool_fail(
+        t, searcher_home_read(t->loop, &home, coa_tool_word(t, "NODE", 0), &fault), &fault);
 
     if (status == 0)
-        status = coa_tool_fail(
-            t, searcher_home_read(loop, &home, coa_tool_word(t, "NODE", 0), &fault), &fault);
-    if (status == 0)
-        status = run(t, loop, &home);
+        status = run(t, &home);
     searcher_home_done(&home);
     return status;
 }
 
-int searcher_tool_operator(struct coa_tool *t, struct mk_env *loop, struct mk_key *ret,
-                           const struct searcher_home *h)
+int searcher_tool_operator(struct coa_tool *t, struct mk_key *ret, const struct searcher_home *h)
 {
     const struct mk_opt_peer owner = h->organism.notes.operator;
     const char *path = coa_tool_word(t, "--operator", 0);
@@ -56,23 +51,22 @@ int searcher_tool_operator(struct coa_tool *t, struct mk_env *loop, struct mk_ke
         path = mk_files_join(&t->arena, h->folder,
                              h->settings.operator_key.n > 0 ? h->settings.operator_key
                                                             : MK_STR("operator.key"));
-    if (searcher_key_read(loop, ret, path, &fault) != 0)
+    if (searcher_key_read(t->loop, ret, path, &fault) != 0)
         return coa_tool_misuse(t, "%s; --operator names the operator's key", fault.text);
     if (!mk_peer_eq(&ret->peer, &owner.v))
         return coa_tool_misuse(t, "%s is not the key of this searcher's operator", path);
     return 0;
 }
 
-int searcher_tool_check_node(struct coa_tool *t, struct mk_env *loop, const char *url,
-                             const struct searcher_content *c)
+int searcher_tool_check_node(struct coa_tool *t, const char *url, const struct searcher_content *c)
 {
     struct mk_fault fault;
     json_t *result = NULL;
-    int rv = evm_chain_wait(loop, url, c->chain_id, coa_tool_left_ms(t), &fault);
+    int rv = evm_chain_wait(t->loop, url, c->chain_id, coa_tool_left_ms(t), &fault);
 
     if (rv != 0 || c->kind.tag == searcher_kind_MarketMaker)
         return coa_tool_fail(t, rv, &fault);
-    rv = evm_rpc_wait(loop, &result, url, "eth_simulateV1",
+    rv = evm_rpc_wait(t->loop, &result, url, "eth_simulateV1",
                       json_pack("[{s[{s[]}]}s]", "blockStateCalls", "calls", "latest"),
                       coa_tool_left_ms(t), &fault);
     json_decref(result);
@@ -82,18 +76,18 @@ int searcher_tool_check_node(struct coa_tool *t, struct mk_env *loop, const char
                                 fault.text);
 }
 
-int searcher_tool_send(struct coa_tool *t, struct mk_env *loop, struct evm_receipt *ret,
-                       struct evm_send_options o, const char *account, struct mk_buf *data)
+int searcher_tool_send(struct coa_tool *t, struct evm_receipt *ret, struct evm_send_options o,
+                       const char *account, struct mk_buf *data)
 {
     struct evm_account from;
     struct mk_fault fault;
-    int rv = evm_account_load(loop, &from, account, &fault);
+    int rv = evm_account_load(t->loop, &from, account, &fault);
 
     o.account = &from;
     o.data = mk_buf_bytes(data);
     o.timeout_ms = BLOCK_PATIENCE_MS;
     if (rv == 0)
-        rv = evm_send_wait(loop, ret, &o, &fault);
+        rv = evm_send_wait(t->loop, ret, &o, &fault);
     mk_wipe(&from, sizeof from);
     mk_buf_done(data);
     return coa_tool_fail(t, rv, &fault);
@@ -101,14 +95,14 @@ int searcher_tool_send(struct coa_tool *t, struct mk_env *loop, struct evm_recei
 
 /* --- run and gateway -------------------------------------------------------------------------- */
 
-static int commands_run(struct coa_tool *t, struct mk_env *loop, struct searcher_home *h)
+static int commands_run(struct coa_tool *t, struct searcher_home *h)
 {
     static const char *const passed_on[] = {"--http", "--log"};
     const struct searcher_overrides overrides = {coa_tool_word(t, "--policy", 0),
                                                  coa_tool_word(t, "--listen", 0)};
     const char *argv[NODE_WORDS_MAX] = {"coalition", "node", h->path}, **word = &argv[3];
-    const int status = searcher_tool_check_node(
-        t, loop, mk_arena_str(&t->arena, h->settings.rpc_url).p, h->content);
+    const int status =
+        searcher_tool_check_node(t, mk_arena_str(&t->arena, h->settings.rpc_url).p, h->content);
     struct mk_fault fault;
 
     if (status != 0)
@@ -117,8 +111,8 @@ static int commands_run(struct coa_tool *t, struct mk_env *loop, struct searcher
         return coa_tool_misuse(
             t, "%s has other components or members; run it with `coalition node`", h->path);
     *word++ = "--found";
-    for (size_t i = 0; i < sizeof passed_on / sizeof passed_on[0]; i++) {
-        if (coa_tool_word(t, passed_on[i], 0) != NULL) {
+    for (size_t i = 0; i < MK_COUNT(passed_on); i++) {
+        if (coa_tool_has(t, passed_on[i])) {
             *word++ = passed_on[i];
             *word++ = coa_tool_word(t, passed_on[i], 0);
         }
@@ -135,10 +129,7 @@ int searcher_command_run(struct coa_tool *t)
 
 int searcher_tool_summary(struct coa_tool *t, struct mk_bond *bond, struct searcher_summary *ret)
 {
-    const struct typed_call call = {&mk_u8_type, &(uint8_t){0}, &searcher_summary_type, ret};
-    struct mk_fault fault;
-
-    return coa_tool_fail(t, coa_typed_query(bond, call, coa_tool_left_ms(t), &fault), &fault);
+    return coa_tool_query(t, bond, &mk_u8_type, &(uint8_t){0}, &searcher_summary_type, ret);
 }
 
 const char *searcher_tool_coins(struct coa_tool *t, mk_i128_d wei)
@@ -201,12 +192,12 @@ int searcher_command_show(struct coa_tool *t)
 
 /* --- withdraw and fill ------------------------------------------------------------------------ */
 
-static int commands_ask_balance(struct coa_tool *t, struct mk_env *loop, mk_u128_d *ret,
+static int commands_ask_balance(struct coa_tool *t, mk_u128_d *ret,
                                 const struct evm_send_options *o, const struct evm_address *token)
 {
     struct mk_fault fault;
     json_t *result = NULL;
-    int rv = evm_rpc_wait(loop, &result, o->url, "eth_call",
+    int rv = evm_rpc_wait(t->loop, &result, o->url, "eth_call",
                           json_pack("[os]", searcher_balance_call(token, o->to), "latest"),
                           coa_tool_left_ms(t), &fault);
 
@@ -216,7 +207,7 @@ static int commands_ask_balance(struct coa_tool *t, struct mk_env *loop, mk_u128
     return coa_tool_fail(t, rv, &fault);
 }
 
-static int commands_withdraw(struct coa_tool *t, struct mk_env *loop, struct searcher_home *h)
+static int commands_withdraw(struct coa_tool *t, struct searcher_home *h)
 {
     const struct evm_address contract = searcher_setting_address(h->settings.contract);
     const struct evm_send_options o = {mk_arena_str(&t->arena, h->settings.rpc_url).p,
@@ -229,7 +220,7 @@ static int commands_withdraw(struct coa_tool *t, struct mk_env *loop, struct sea
     int status = lattice_tool_address(t, "--token", &token);
 
     if (status == 0)
-        status = commands_ask_balance(t, loop, &amount, &o, &token);
+        status = commands_ask_balance(t, &amount, &o, &token);
     if (status == 0)
         status = coa_tool_value(t, "--amount", 0, &mk_u128_type, &amount);
     if (status != 0)
@@ -239,7 +230,7 @@ static int commands_withdraw(struct coa_tool *t, struct mk_env *loop, struct sea
     coa_tool_note(t, "this takes a block");
     evm_abi_call(&data, "take(address,uint256)",
                  (struct evm_abi[]){evm_abi_address(&token), evm_abi_uint(amount)}, 2);
-    status = searcher_tool_send(t, loop, &receipt, o,
+    status = searcher_tool_send(t, &receipt, o,
                                 mk_files_join(&t->arena, h->folder, h->settings.account), &data);
     if (status == 0)
         coa_tool_print(

@@ -24,18 +24,16 @@ int searcher_tool_share(struct coa_tool *t, uint16_t *io_bps);
 /** An amount in coins, with its sign; lent from t. */
 const char *searcher_tool_coins(struct coa_tool *t, mk_i128_d wei);
 /** Reads the files of the word NODE, and runs a command on them. */
-int searcher_tool_at_home(struct coa_tool *t, int (*run)(struct coa_tool *t, struct mk_env *loop,
-                                                         struct searcher_home *h));
+int searcher_tool_at_home(struct coa_tool *t,
+                          int (*run)(struct coa_tool *t, struct searcher_home *h));
 /** Reads the key of --operator, or else the one that the bot's files have. */
-int searcher_tool_operator(struct coa_tool *t, struct mk_env *loop, struct mk_key *ret,
-                           const struct searcher_home *h);
+int searcher_tool_operator(struct coa_tool *t, struct mk_key *ret, const struct searcher_home *h);
 int searcher_tool_summary(struct coa_tool *t, struct mk_bond *bond, struct searcher_summary *ret);
 /** Is the node of that chain, and can it simulate if this kind of bot needs that? */
-int searcher_tool_check_node(struct coa_tool *t, struct mk_env *loop, const char *url,
-                             const struct searcher_content *c);
+int searcher_tool_check_node(struct coa_tool *t, const char *url, const struct searcher_content *c);
 /** Sends data, which is freed, from an account file, and waits for its block. */
-int searcher_tool_send(struct coa_tool *t, struct mk_env *loop, struct evm_receipt *ret,
-                       struct evm_send_options o, const char *account, struct mk_buf *data);
+int searcher_tool_send(struct coa_tool *t, struct evm_receipt *ret, struct evm_send_options o,
+                       const char *account, struct mk_buf *data);
 
 /* --- folder.c: the files of a committee of one ------------------------------------------------ */
 
@@ -50,8 +48,7 @@ struct searcher_folder {
     struct mk_fault fault;
 };
 /** Takes the address from --listen, or draws one on loopback. */
-void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, struct mk_env *loop,
-                          const char *dir);
+void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, const char *dir);
 const char *searcher_folder_path(const struct searcher_folder *f, const char *name);
 bool searcher_folder_has(const struct searcher_folder *f, const char *name);
 /** Appends the line `key = "value"`. */

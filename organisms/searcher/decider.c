@@ -203,7 +203,7 @@ static void decider_ask_local(struct searcher_bot *b)
     if (r->view.reports.n > 0)
         mk_buf_drop_front(&b->news, r->view.reports.n * sizeof *r->view.reports.v);
     if (b->local.command != NULL) {
-        mk_process_write(&b->local.process, searcher_line_of(&r->line));
+        mk_process_write(&b->local.process, mk_buf_str(&r->line));
     } else if (b->policy_fd >= 0) {
         mk_buf_put(&b->policy_unsent, r->line.p, r->line.n);
         mk_buf_put_u8(&b->policy_unsent, '\n');
@@ -235,7 +235,7 @@ void searcher_deciders_step(struct searcher_bot *b)
     for (unsigned i = 0; i < SEARCHER_MACHINES_MAX; i++) {
         decider_keep_running(&b->remote[i]);
         if (decider_take_question(b, &b->remote[i]))
-            mk_process_write(&b->remote[i].process, searcher_line_of(&r->line));
+            mk_process_write(&b->remote[i].process, mk_buf_str(&r->line));
     }
     decider_step_local(b);
     if (r->asking && lattice_reached(&b->base, r->asked_ms + r->view.left_ms)) {

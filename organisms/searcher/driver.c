@@ -62,12 +62,9 @@ void searcher_send_report(struct searcher_bot *b, struct searcher_report r,
 /** Tells the log, the metrics and the policy of a report that the machine has taken. */
 static void driver_announce(struct searcher_bot *b, const struct searcher_report *r)
 {
-    char gain[EVM_AMOUNT_TEXT];
-
     mk_host_log(b->base.host, "slot %" PRIu64 ": %s%s, gain %s%s wei", r->slot,
                 searcher_result_type.fields[r->result.tag].name, r->final ? ", final" : "",
-                r->gain < 0 ? "-" : "",
-                evm_wei_text((evm_wei)(r->gain < 0 ? -r->gain : r->gain), gain));
+                r->gain < 0 ? "-" : "", SEARCHER_WEI((evm_wei)(r->gain < 0 ? -r->gain : r->gain)));
     if (r->result.tag == searcher_result_LeftOut || r->result.tag == searcher_result_Failed)
         searcher_trouble(
             b, "`coalition lattice slot LATTICE %" PRIu64 "` shows how far that bid came", r->slot);

@@ -1,6 +1,5 @@
 /* exact.c - all integer arithmetic of trades, bids, quotes and budgets. Products have up to 512
- * bits.
- */
+ * bits. */
 #include "searcher/exact.h"
 #include "sources/ratio.h"
 

@@ -145,9 +145,7 @@ static bool fills_book(struct searcher_fills *f, const struct searcher_filled *f
     if (!b->settings.shadow && mk_map_get(mk_host_surfaces(b->base.host), SEARCHER_FILLS,
                                           MK_ID_BYTES(&key), &known) != 0) {
         if (lattice_due(&b->base, &f->fill, filled->fill.number, filled->log))
-            lattice_propose(&b->base, &f->fill,
-                            &(struct searcher_command){searcher_command_Fill, .u.fill = *filled},
-                            NULL, 0);
+            lattice_propose_value(&b->base, &f->fill, &searcher_filled_type, filled);
         return false;
     }
     fills_add(f, filled->fill);

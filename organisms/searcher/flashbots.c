@@ -150,12 +150,10 @@ static struct evm_word flashbots_digest(struct mk_bytes body)
 {
     struct mk_buf message = {0};
     struct evm_word hash;
-    char hex[MK_ID_HEX];
 
     mk_keccak256(hash.b, body);
-    mk_hex(hex, hash.b, sizeof hash.b);
-    mk_buf_printf(&message, "\031Ethereum Signed Message:\n%zu0x%s", strlen("0x") + strlen(hex),
-                  hex);
+    mk_buf_printf(&message, "\031Ethereum Signed Message:\n%zu0x%s",
+                  strlen("0x") + 2 * sizeof hash.b, MK_HEX(&hash));
     mk_keccak256(hash.b, mk_buf_bytes(&message));
     mk_buf_done(&message);
     return hash;
@@ -163,17 +161,14 @@ static struct evm_word flashbots_digest(struct mk_bytes body)
 
 bool searcher_request_signer(struct evm_address *ret, struct mk_str header, struct mk_bytes body)
 {
-    const char *colon = header.n > 0 ? memchr(header.p, ':', header.n) : NULL;
-    const size_t split = colon != NULL ? (size_t)(colon - header.p) : 0;
+    const struct mk_str address = mk_str_cut(&header, ':');
     const struct evm_word digest = flashbots_digest(body);
     struct lattice_ecdsa signature;
     uint8_t *v = &signature.b[sizeof signature.b - 1];
     struct evm_address claimed;
 
-    if (colon == NULL ||
-        evm_unhex_exact(&claimed, sizeof claimed, (struct mk_str){header.p, split}) != 0 ||
-        evm_unhex_exact(&signature, sizeof signature,
-                        (struct mk_str){colon + 1, header.n - split - 1}) != 0)
+    if (header.p == NULL || evm_unhex_exact(&claimed, sizeof claimed, address) != 0 ||
+        evm_unhex_exact(&signature, sizeof signature, header) != 0)
         return false;
     if (*v < PARITY_OFFSET) /* as Go's clients send it */
         *v += PARITY_OFFSET;

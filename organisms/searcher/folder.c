@@ -10,14 +10,13 @@
 #define FIRST_PORT 10000u
 #define PORTS 10000u
 
-void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, struct mk_env *loop,
-                          const char *dir)
+void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, const char *dir)
 {
     struct coa_contact contact;
     uint32_t drawn;
 
-    *ret = (struct searcher_folder){t, loop, dir, coa_tool_word(t, "--listen", 0)};
-    mk_entropy(loop, &drawn, sizeof drawn);
+    *ret = (struct searcher_folder){t, t->loop, dir, coa_tool_word(t, "--listen", 0)};
+    mk_entropy(t->loop, &drawn, sizeof drawn);
     if (ret->listen == NULL)
         ret->listen = mk_arena_printf(&t->arena, "127.0.0.1:%u", FIRST_PORT + drawn % PORTS);
     if (coa_contact_parse(
@@ -32,11 +31,7 @@ const char *searcher_folder_path(const struct searcher_folder *f, const char *na
 
 bool searcher_folder_has(const struct searcher_folder *f, const char *name)
 {
-    struct mk_buf nothing = {0};
-    const int rv = mk_files_read(f->loop, &nothing, searcher_folder_path(f, name), 0, 0, NULL);
-
-    mk_buf_done(&nothing);
-    return rv != MK_ENOTFOUND;
+    return mk_files_exists(f->loop, searcher_folder_path(f, name), 0);
 }
 
 void searcher_folder_put(struct searcher_folder *f, const char *key, const char *value)
@@ -90,14 +85,13 @@ void searcher_folder_organism(struct searcher_folder *f, const char *stem, const
                               const struct coa_service *service, const void *content,
                               const struct mk_key *operator_)
 {
-    char hex[MK_ID_HEX];
     struct mk_key node;
 
     searcher_folder_key(f, &node, "node.key");
     mk_buf_printf(&f->text, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
     searcher_folder_put(f, "name", name);
-    searcher_folder_put(f, "operator", mk_peer_hex(&operator_->peer, hex));
-    mk_buf_printf(&f->text, "committee = [\"%s@%s\"]\n\n[content]\n", mk_peer_hex(&node.peer, hex),
+    searcher_folder_put(f, "operator", MK_HEX(&operator_->peer));
+    mk_buf_printf(&f->text, "committee = [\"%s@%s\"]\n\n[content]\n", MK_HEX(&node.peer),
                   f->listen);
     mk_key_done(&node);
     searcher_folder_put(f, "type", service->type);

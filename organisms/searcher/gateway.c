@@ -2,6 +2,7 @@
  * the slot's orders, and the one that brings the settlement most is the bid. */
 #include "searcher/bot.h"
 #include "searcher/flashbots.h"
+#include "web/http.h"
 
 #include <mosaik/text.h>
 
@@ -27,7 +28,6 @@ struct submission {
     evm_wei pay;
     struct mk_arena arena;
 };
-#define SUBMISSION_OF(n) mk_container_of(n, struct submission, node)
 
 struct searcher_gateway {
     struct searcher_bot *bot;
@@ -54,15 +54,8 @@ static void gateway_drop(struct submission *s)
 /** value is taken. */
 static void gateway_answer(struct submission *s, unsigned status, const char *key, json_t *value)
 {
-    const struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("application/json")};
-    struct mk_buf body = {0};
-
-    evm_json_put(&body, json_pack("{sssO?so?}", "jsonrpc", "2.0", "id", s->id, key, value));
-    mk_http_answer(s->asked,
-                   &(struct mk_http_message){status, .fields = &type, .n_fields = 1,
-                                             .body = mk_buf_bytes(&body)},
-                   /* more= */ false);
-    mk_buf_done(&body);
+    web_answer_json(s->asked, status,
+                    json_pack("{sssO?so?}", "jsonrpc", "2.0", "id", s->id, key, value), NULL);
     s->asked = NULL;
     lattice_wake(&s->gateway->bot->base);
 }
@@ -78,10 +71,7 @@ static unsigned gateway_make_room(const struct submission *s)
 {
     unsigned others = 0;
 
-    mk_list_each(node, &s->gateway->submissions)
-    {
-        struct submission *old = SUBMISSION_OF(node);
-
+    mk_list_each_of (struct submission, old, &s->gateway->submissions, node) {
         if (old->asked != NULL ||
             !evm_address_eq(&old->request.bundle.payee, &s->request.bundle.payee))
             continue;
@@ -178,10 +168,10 @@ static void gateway_asked(struct mk_http_server *server, struct mk_http_asked *a
 
 static void gateway_gone(struct mk_http_server *server, struct mk_http_asked *a)
 {
-    mk_list_each(node, &mk_container_of(server, struct searcher_gateway, server)->submissions)
-    {
-        if (SUBMISSION_OF(node)->asked == a)
-            gateway_drop(SUBMISSION_OF(node));
+    mk_list_each_of (struct submission, s,
+                     &mk_container_of(server, struct searcher_gateway, server)->submissions, node) {
+        if (s->asked == a)
+            gateway_drop(s);
     }
 }
 
@@ -191,15 +181,14 @@ static void gateway_simulated(struct searcher_bot *b, const struct atelier_run *
 {
     struct submission *s = b->gateway->simulating;
     struct searcher_revert why = {{"it pays the settlement nothing"}};
-    char hash[MK_ID_HEX];
 
     if (s == NULL)
         return;
     s->question = b->question;
     s->pay = searcher_bundle_ran(&why, run) ? run->brought : 0;
-    mk_hex(hash, s->request.hash.b, sizeof s->request.hash.b);
     if (s->pay == 0)
-        searcher_trouble(b, "simulation: bundle 0x%s: %s", hash, why.reason.text);
+        searcher_trouble(b, "simulation: bundle 0x%s: %s", MK_HEX(&s->request.hash),
+                         why.reason.text);
 }
 
 static bool gateway_fits(const struct submission *s, const struct searcher_view *v)
@@ -216,10 +205,7 @@ void searcher_gateway_step(struct searcher_gateway *g)
 
     if (!b->round.viewed)
         return;
-    mk_list_each(node, &g->submissions)
-    {
-        struct submission *s = SUBMISSION_OF(node);
-
+    mk_list_each_of (struct submission, s, &g->submissions, node) {
         if (!gateway_fits(s, &b->round.view))
             continue;
         if (s->question == b->question && s->pay > best->pay)
@@ -260,6 +246,6 @@ int searcher_gateway_open(struct searcher_bot *b, struct mk_fault *reterr)
 void searcher_gateway_close(struct searcher_gateway *g)
 {
     mk_http_close(&g->server);
-    while (!mk_list_empty(&g->submissions))
-        gateway_drop(SUBMISSION_OF(g->submissions.next));
+    mk_list_each_of (struct submission, s, &g->submissions, node)
+        gateway_drop(s);
 }

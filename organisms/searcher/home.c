@@ -1,6 +1,5 @@
 /* home.c - see home.h. */
 #include "searcher/home.h"
-#include "searcher/lines.h"
 #include "threshold/threshold.h"
 
 #include <coalition/retirement.h>
@@ -8,7 +7,6 @@
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
-#include <stdio.h>
 #include <string.h>
 
 struct home_loader {
@@ -45,7 +43,7 @@ static int home_keep(struct mk_env *e, struct mk_bytes *ret, const char *path, s
     struct mk_buf file = {0};
     const int rv = mk_files_read(e, &file, path, 0, COA_FILE_MAX, reterr);
 
-    *ret = MK_BYTES(mk_arena_str(a, searcher_line_of(&file)).p, file.n);
+    *ret = MK_BYTES(mk_arena_str(a, mk_buf_str(&file)).p, file.n);
     mk_buf_done(&file);
     return rv;
 }
@@ -138,7 +136,7 @@ int searcher_find_lattice(const struct coa_lattice_file **ret, const struct coa_
 
 /* --- a bot's files ---------------------------------------------------------------------------- */
 
-const char *searcher_folder_of(struct mk_arena *a, const char *path)
+static const char *home_folder_of(struct mk_arena *a, const char *path)
 {
     const char *slash = strrchr(path, '/');
 
@@ -175,7 +173,7 @@ static int home_read_settings(struct mk_env *e, struct searcher_home *h, struct 
         const char *path = mk_files_join(&h->arena, h->folder, c->settings);
         struct mk_bytes text;
 
-        h->folder = searcher_folder_of(&h->arena, path);
+        h->folder = home_folder_of(&h->arena, path);
         rv = home_keep(e, &text, path, &h->arena, reterr);
         if (rv == 0)
             rv = coa_read(&h->settings, form, path, (struct mk_str){(const char *)text.p, text.n},
@@ -198,7 +196,7 @@ int searcher_home_read(struct mk_env *e, struct searcher_home *ret, const char *
         ret->path = mk_arena_str(&ret->arena, mk_str_of(path)).p;
         rv = home_keep(e, &text, path, &ret->arena, reterr);
     }
-    ret->folder = searcher_folder_of(&ret->arena, ret->path);
+    ret->folder = home_folder_of(&ret->arena, ret->path);
     if (rv == 0)
         rv = coa_node_file_parse(&ret->node, ret->path, text, reterr);
     if (rv == 0 && (ret->node.n_components == 0 || ret->node.components[0].coalition.p == NULL))

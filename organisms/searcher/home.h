@@ -62,8 +62,6 @@ MK_STRUCT_DECLARE(searcher_settings, SEARCHER_SETTINGS_TABLE)
 struct evm_address searcher_setting_address(struct mk_str text);
 /** What follows the prefix; NULL if the text does not begin with it. */
 const char *searcher_after(const char *text, const char *prefix);
-/** These are lent from a: the folder that holds a file, and any text. */
-const char *searcher_folder_of(struct mk_arena *a, const char *path);
 
 /** End it with _done(), also after a failure. */
 struct searcher_home {

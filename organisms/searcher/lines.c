@@ -6,30 +6,23 @@
 
 enum { POOL_ADDRESS, POOL_TOKEN, POOL_COIN, POOL_AMOUNT, POOL_FEE };
 
-struct mk_str searcher_line_of(const struct mk_buf *b)
-{
-    return (struct mk_str){(const char *)b->p, b->n};
-}
-
 /* --- writing ---------------------------------------------------------------------------------- */
 
 static void lines_put_pool(struct mk_buf *out, const struct searcher_pool *p)
 {
-    char address[EVM_ADDRESS_TEXT], token[EVM_ADDRESS_TEXT], coin[EVM_AMOUNT_TEXT],
-        amount[EVM_AMOUNT_TEXT];
+    char address[EVM_ADDRESS_TEXT], token[EVM_ADDRESS_TEXT];
 
     mk_hex(address, p->address, sizeof p->address);
     mk_hex(token, p->token, sizeof p->token);
     mk_buf_printf(out, "[\"0x%s\",\"0x%s\",\"%s\",\"%s\",%u]", address, token,
-                  evm_wei_text(p->coin, coin), evm_wei_text(p->amount, amount), p->fee_bps);
+                  SEARCHER_WEI(p->coin), SEARCHER_WEI(p->amount), p->fee_bps);
 }
 
 static void lines_put_order(struct mk_buf *out, const struct searcher_order *o)
 {
-    char hash[MK_ID_HEX];
-
-    mk_hex(hash, o->hash, sizeof o->hash);
-    mk_buf_printf(out, "[\"0x%s\",[", hash);
+    mk_buf_put_str(out, "[\"0x");
+    mk_buf_put_hex(out, o->hash, sizeof o->hash);
+    mk_buf_put_str(out, "\",[");
     for (size_t i = 0; i < o->n_pools; i++)
         mk_buf_printf(out, i > 0 ? ",%u" : "%u", o->pools[i]);
     mk_buf_put_str(out, "]]");
@@ -37,13 +30,10 @@ static void lines_put_order(struct mk_buf *out, const struct searcher_order *o)
 
 void searcher_view_put(struct mk_buf *out, const struct searcher_view *v)
 {
-    char base_fee[EVM_AMOUNT_TEXT], reserve[EVM_AMOUNT_TEXT];
-
     mk_buf_printf(out, "{\"slot\":%" PRIu64 ",\"number\":%" PRIu64 ",\"time\":%" PRIu64, v->slot,
                   v->number, v->time);
     mk_buf_printf(out, ",\"base_fee\":\"%s\",\"reserve\":\"%s\",\"left_ms\":%u,\"pools\":[",
-                  evm_wei_text(v->base_fee, base_fee), evm_wei_text(v->reserve, reserve),
-                  v->left_ms);
+                  SEARCHER_WEI(v->base_fee), SEARCHER_WEI(v->reserve), v->left_ms);
     for (size_t i = 0; i < v->n_pools; i++) {
         mk_buf_put_str(out, i > 0 ? "," : "");
         lines_put_pool(out, &v->pools[i]);
@@ -161,8 +151,8 @@ static void lines_read_datum(struct web_reader *j, void *io, const struct mk_typ
     if (j->failed || !web_has(j->root, key))
         return;
     evm_json_put(&text, json_incref(json_object_get(j->root, key)));
-    j->failed = coa_read_json(io, type, key, mk_arena_str(j->arena, searcher_line_of(&text)),
-                              j->arena, &j->fault) != 0;
+    j->failed = coa_read_json(io, type, key, mk_arena_str(j->arena, mk_buf_str(&text)), j->arena,
+                              &j->fault) != 0;
     mk_buf_done(&text);
 }
 
@@ -205,7 +195,7 @@ static void lines_read_orders(struct web_reader *j, struct searcher_view *v)
 
 static void lines_open(struct web_reader *j, struct mk_str line, struct mk_arena *a)
 {
-    web_reader_open(j, MK_BYTES(line.p, line.n), a);
+    web_reader_open(j, mk_str_bytes(line), a);
     if (!json_is_object(j->root))
         web_reader_fail(j, "line", "expected one JSON object");
 }

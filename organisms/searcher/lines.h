@@ -10,8 +10,9 @@
 #define SEARCHER_LINE_MAX (1u << 20)
 #define SEARCHER_DEFAULT_GAS 200000u
 #define SEARCHER_DEFAULT_SHARE_BPS 9000u
+/** An amount as decimal text. Like MK_HEX(), it is only for arguments. */
+#define SEARCHER_WEI(amount) evm_wei_text(amount, (char[EVM_AMOUNT_TEXT]){0})
 
-struct mk_str searcher_line_of(const struct mk_buf *b);
 /** A member that is decimal text or a whole number. */
 mk_u128_d searcher_json_amount(struct web_reader *j, const json_t *o, const char *key);
 

@@ -2,6 +2,7 @@
  * certified commits; what happened on the chain is the bot's word. */
 #include "searcher/machine.h"
 #include "offer/offer.h"
+#include "searcher/lines.h"
 #include "tally/tally.h"
 #include "unseal/unseal.h"
 
@@ -49,11 +50,6 @@ static bool machine_is_maker(const struct searcher_machine *m)
     return m->content.kind.tag == searcher_kind_MarketMaker;
 }
 
-static bool machine_is_older(uint64_t slot, uint64_t present, uint64_t slots)
-{
-    return slot < present && present - slot > slots;
-}
-
 /* --- observations and intents ----------------------------------------------------------------- */
 
 bool searcher_observation_is_new(const struct searcher_machine *m,
@@ -73,7 +69,7 @@ bool searcher_loss_reached(const struct searcher_machine *m, uint64_t slot)
     for (size_t i = 0; i < m->gains.n; i++) {
         const struct searcher_slot_gain *g = society_table_at(&m->gains, i);
 
-        if (machine_is_older(g->slot, slot, m->content.loss_slots))
+        if (mk_sub_sat(slot, g->slot) > m->content.loss_slots)
             continue;
         if (g->gain > 0)
             won += (evm_wei)g->gain;
@@ -88,12 +84,12 @@ static void machine_forget(struct searcher_machine *m, uint64_t present)
     const struct searcher_slot_gain *g;
 
     while ((g = society_table_oldest(&m->gains)) != NULL &&
-           machine_is_older(g->slot, present, m->content.loss_slots))
+           mk_sub_sat(present, g->slot) > m->content.loss_slots)
         society_table_remove(&m->gains, g);
     for (size_t i = m->stakes.n; i-- > 0;) {
         const struct searcher_stake *s = society_table_at(&m->stakes, i);
 
-        if (s->final && machine_is_older(s->slot, present, SEARCHER_REORG_SLOTS))
+        if (s->final && mk_sub_sat(present, s->slot) > SEARCHER_REORG_SLOTS)
             society_table_remove(&m->stakes, s);
     }
 }
@@ -165,14 +161,12 @@ static int machine_intend(struct searcher_machine *m, struct mk_apply *a,
 
 static void machine_publish_budget(const struct searcher_machine *m, struct mk_apply *a)
 {
-    struct mk_buf value = {0};
+    const struct mk_bytes value =
+        mk_encode_in(mk_apply_arena(a), &searcher_budget_type, &m->last.budget);
     struct mk_written written;
 
-    mk_encode(&value, &searcher_budget_type, &m->last.budget);
-    mk_collection_apply(a, SEARCHER_BUDGET,
-                        &(struct mk_op){mk_op_Write, .u.write = {mk_buf_bytes(&value)}}, &written,
-                        NULL);
-    mk_buf_done(&value);
+    mk_collection_apply(a, SEARCHER_BUDGET, &(struct mk_op){mk_op_Write, .u.write = {value}},
+                        &written, NULL);
 }
 
 static struct searcher_budget machine_income(const struct searcher_machine *m,
@@ -193,11 +187,10 @@ static int machine_spend(struct searcher_machine *m, struct mk_apply *a,
                          const struct searcher_spend *s)
 {
     evm_wei *part = s->experiment ? &m->last.budget.experiment : &m->last.budget.operating;
-    char has[EVM_AMOUNT_TEXT], needs[EVM_AMOUNT_TEXT];
 
     if (s->amount > *part)
-        return mk_refuse(a, "budget: %s wei, %s needed", evm_wei_text(*part, has),
-                         evm_wei_text(s->amount, needs));
+        return mk_refuse(a, "budget: %s wei, %s needed", SEARCHER_WEI(*part),
+                         SEARCHER_WEI(s->amount));
     *part -= s->amount;
     m->last.budget.request = s->request;
     machine_publish_budget(m, a);

@@ -93,16 +93,15 @@ void searcher_maker_answered(struct searcher_maker *k)
 static void maker_publish(struct searcher_maker *k)
 {
     struct searcher_bot *b = k->bot;
-    struct searcher_command c = {searcher_command_Quote, .u.quote = k->queue[k->n_sent++]};
-    struct evm_word digest;
+    struct searcher_quote q = k->queue[k->n_sent++];
 
-    if (!searcher_standing_fit(b, &c.u.quote, k->offered[maker_side(b, &c.u.quote)]))
+    if (!searcher_standing_fit(b, &q, k->offered[maker_side(b, &q)]))
         return;
     b->round.end = SEARCHER_BID;
-    digest = searcher_quote_digest(&c.u.quote, b->atelier.chain_id, &b->terms.contract);
-    c.u.quote.seq = b->machine->last.quote.seq + 1;
-    mk_evm_sign(c.u.quote.signature.b, b->account.key, digest.b);
-    lattice_propose(&b->base, &k->quote, &c, NULL, 0);
+    q.seq = b->machine->last.quote.seq + 1;
+    mk_evm_sign(q.signature.b, b->account.key,
+                searcher_quote_digest(&q, b->atelier.chain_id, &b->terms.contract).b);
+    lattice_propose_value(&b->base, &k->quote, &searcher_quote_type, &q);
 }
 
 /** By half the spread, or more. */

@@ -71,16 +71,13 @@ static bool rental_spend(struct lease *l, const struct mk_id *request)
     const bool experiment = b->settings.rent_as_experiment;
     const evm_wei budget =
         experiment ? b->machine->last.budget.experiment : b->machine->last.budget.operating;
-    char has[EVM_AMOUNT_TEXT], needs[EVM_AMOUNT_TEXT];
 
     l->spending = l->cost > l->deposit ? l->cost - l->deposit : 0;
     if (l->spending > budget)
-        return searcher_trouble(b, "budget: %s wei, %s needed", evm_wei_text(budget, has),
-                                evm_wei_text(l->spending, needs));
-    lattice_propose(&b->base, &l->spend,
-                    &(struct searcher_command){searcher_command_Spend,
-                                               .u.spend = {experiment, l->spending, *request}},
-                    NULL, 0);
+        return searcher_trouble(b, "budget: %s wei, %s needed", SEARCHER_WEI(budget),
+                                SEARCHER_WEI(l->spending));
+    lattice_propose_value(&b->base, &l->spend, &searcher_spend_type,
+                          &(struct searcher_spend){experiment, l->spending, *request});
     return true;
 }
 
@@ -89,23 +86,17 @@ static struct mk_id rental_settlement(const struct searcher_bot *b,
 {
     const struct mk_evidence_pointer pointer = {mk_member_id_of(&b->stable_id), commit->surface,
                                                 commit->index, commit->commit};
-    struct mk_buf encoded = {0};
-    struct mk_id hash;
 
-    mk_encode(&encoded, &mk_evidence_pointer_type, &pointer);
-    hash = mk_hash(mk_buf_bytes(&encoded));
-    mk_buf_done(&encoded);
-    return hash;
+    return mk_hash_value("", NULL, &mk_evidence_pointer_type, &pointer);
 }
 
 static void rental_claim(struct lease *l)
 {
     struct searcher_bot *b = l->rental->bot;
-    char cost[EVM_AMOUNT_TEXT];
     struct mk_buf command = {0};
 
     l->until_ms = l->granted_ms + 1000ull * b->settings.rent_s;
-    mk_host_log(b->base.host, "rented a machine for %s wei: grant %s", evm_wei_text(l->cost, cost),
+    mk_host_log(b->base.host, "rented a machine for %s wei: grant %s", SEARCHER_WEI(l->cost),
                 MK_HEX(&l->grant));
     mk_buf_printf(&command, "%s --grant %s", l->rental->login, MK_HEX(&l->grant));
     searcher_decider_run(b, l->decider, mk_buf_text(&command));
@@ -205,7 +196,7 @@ static const char *rental_command(struct mk_arena *a, const char *const *words)
         mk_buf_put_u8(&text, ' ');
         sources_put_shell_word(&text, *words);
     }
-    kept = mk_arena_str(a, searcher_line_of(&text)).p;
+    kept = mk_arena_str(a, mk_buf_str(&text)).p;
     mk_buf_done(&text);
     return kept;
 }

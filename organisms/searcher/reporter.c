@@ -87,7 +87,7 @@ static void reporter_ask_wealth(const struct searcher_bot *b, json_t *batch,
 {
     const struct evm_address *holders[] = {&b->account.address, &b->terms.contract};
 
-    for (size_t i = 0; i < sizeof holders / sizeof holders[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(holders); i++) {
         evm_batch_add(batch, "eth_getBalance",
                       json_pack("[oo]", evm_json_address(holders[i]), evm_json_block(block)));
         evm_batch_add(batch, "eth_call",

@@ -149,7 +149,6 @@ static evm_wei round_gas_cost(const struct searcher_round *r, unsigned margin)
 static void round_simulated(struct searcher_bot *b, const struct atelier_run *run)
 {
     struct searcher_round *r = &b->round;
-    char brought[EVM_AMOUNT_TEXT], pay[EVM_AMOUNT_TEXT];
     struct searcher_revert why;
 
     if (!searcher_bundle_ran(&why, run)) {
@@ -161,7 +160,7 @@ static void round_simulated(struct searcher_bot *b, const struct atelier_run *ru
     round_blame(b, NULL);
     if (run->brought < r->answer.pay) {
         searcher_trouble(b, "simulation: the settlement gets %s wei of %s",
-                         evm_wei_text(run->brought, brought), evm_wei_text(r->answer.pay, pay));
+                         SEARCHER_WEI(run->brought), SEARCHER_WEI(r->answer.pay));
         round_abstain(b, SEARCHER_SIMULATION);
     } else if (b->settings.shadow) {
         b->shadow = (struct searcher_shadow){
@@ -219,14 +218,13 @@ int searcher_bundle_check(const struct searcher_bot *b, const struct offer_bundl
 static bool round_can_send(struct searcher_bot *b, const struct offer_bundle *bundle)
 {
     const evm_wei needed = round_gas_cost(&b->round, SEARCHER_GAS_MARGIN);
-    char has[EVM_AMOUNT_TEXT], needs[EVM_AMOUNT_TEXT];
     struct mk_fault fault;
 
     if (searcher_bundle_check(b, bundle, &fault) != 0)
         return searcher_trouble(b, "%s", fault.text);
     if (b->head.balance < needed)
-        return searcher_trouble(b, "account: %s wei, %s needed", evm_wei_text(b->head.balance, has),
-                                evm_wei_text(needed, needs));
+        return searcher_trouble(b, "account: %s wei, %s needed", SEARCHER_WEI(b->head.balance),
+                                SEARCHER_WEI(needed));
     return true;
 }
 

@@ -117,7 +117,7 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
         {"min_machines", s->min_machines, 0, s->max_machines},
     };
 
-    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(ranges); i++) {
         if (lattice_range_check(ranges[i].key, ranges[i].value, ranges[i].least, ranges[i].most,
                                 reterr) != 0)
             return MK_EMALFORMED;
@@ -213,8 +213,6 @@ static unsigned service_members(const void *content)
     return 1;
 }
 
-COA_FIXED_SURFACES(service_surfaces, searcher_surfaces)
-
 const struct coa_service searcher_service = {
     .type = "searcher",
     .about = "Bids on a lattice or quotes prices, and keeps its books in public.",
@@ -222,16 +220,12 @@ const struct coa_service searcher_service = {
                 .check = service_check_content},
     .settings = {&searcher_settings_type, &settings_defaults, .shorten = service_shorten_settings,
                  .check = service_check_settings},
-    .surfaces = service_surfaces,
+    COA_SURFACES(searcher_surfaces),
     .machine = searcher_machine_new,
     .driver = searcher_driver_new,
     .command = &searcher_command_type,
     .evidenced = true,
     .members = service_members,
-    .values = (const struct mk_type *const[]){&searcher_observation_type, &searcher_intent_type,
-                                              &society_at_type, &searcher_report_type,
-                                              &searcher_budget_type, &searcher_experiment_type,
-                                              &searcher_quote_type, &searcher_fill_type, NULL},
     .commands = commands,
     .metrics = searcher_metrics,
 };

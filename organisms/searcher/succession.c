@@ -3,9 +3,7 @@
  * The order to do so is the next Deployment, signed, in SEARCHER_PROMOTION_FILE. `searcher promote`
  * writes it, or the bot itself if it may. Since the file stays, a restart takes the same way:
  *
- *     stop bidding -> run the successor in this node -> probation -> publish the Deployment ->
- * retire
- */
+ *     stop bidding -> run the successor in this node -> probation -> publish -> retire */
 #include "searcher/bot.h"
 
 #include <mosaik/deployment.h>

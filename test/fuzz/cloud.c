@@ -17,14 +17,14 @@ static void cloud_converse(struct bridge_task *t, const uint8_t *p, const uint8_
     enum bridge_next next = BRIDGE_CALL;
 
     while (next < BRIDGE_UP && p < end) {
-        struct mk_http_message m = {statuses[*p++ % BRIDGE_COUNT(statuses)]};
+        struct mk_http_message m = {statuses[*p++ % MK_COUNT(statuses)]};
 
         m.body = MK_BYTES(p, strnlen((const char *)p, (size_t)(end - p)));
         p += m.body.n + (p + m.body.n < end);
         bridge_task_ask(t);
         FUZZ_CHECK(t->call.url == NULL ||
-                   bridge_begins(mk_str_of(t->call.url), CLOUD_ENDPOINT "/") ||
-                   bridge_begins(mk_str_of(t->call.url), CLOUD_ENDPOINT ":443/"));
+                   mk_str_starts(mk_str_of(t->call.url), CLOUD_ENDPOINT "/") ||
+                   mk_str_starts(mk_str_of(t->call.url), CLOUD_ENDPOINT ":443/"));
         next = bridge_task_hear(t, &m, 0);
     }
 }
@@ -44,7 +44,7 @@ bool fuzz_cloud(const uint8_t *p, size_t n)
     struct bridge_site site = {
         b,   &settings,          &account, &host, &MK_UNIVERSE, {MK_STR("r")}, CLOUD_ENDPOINT,
         "m", .token_until_ms = 1};
-    struct bridge_task task = {&site, steps[choice / CLOUD_BACKENDS % BRIDGE_COUNT(steps)], &order,
+    struct bridge_task task = {&site, steps[choice / CLOUD_BACKENDS % MK_COUNT(steps)], &order,
                                MK_STR("t"), .machine = {CLOUD_NAME}};
 
     if (n == 0)

@@ -21,15 +21,15 @@ static bool searcher_fuzz_lines(struct mk_str line, struct mk_arena *a)
 
     if (searcher_view_parse(&view, line, a, NULL) == 0) {
         searcher_view_put(&again, &view);
-        FUZZ_CHECK(searcher_view_parse(&view, searcher_line_of(&again), a, NULL) == 0);
+        FUZZ_CHECK(searcher_view_parse(&view, mk_buf_str(&again), a, NULL) == 0);
         searcher_policy_ask(&(struct searcher_policy){searcher_two_pools}, &answered, &view);
     } else if (searcher_answer_parse(&answer, SLOT, line, a, NULL) == 0) {
         searcher_answer_put(&answered, SLOT, &answer);
     } else {
         accepted = false;
     }
-    FUZZ_CHECK(!accepted || searcher_answer_parse(&answer, view.slot, searcher_line_of(&answered),
-                                                  a, NULL) == 0);
+    FUZZ_CHECK(!accepted ||
+               searcher_answer_parse(&answer, view.slot, mk_buf_str(&answered), a, NULL) == 0);
     mk_buf_done(&again);
     mk_buf_done(&answered);
     return accepted;

@@ -269,7 +269,7 @@ static void vectors_surfaces(struct judge *j, json_t *c)
 {
     struct mk_buf *layout = judge_buf(j);
 
-    if (!bridge_begins(judge_text(j, c, "content_layout"), bridge_content_type.name))
+    if (!mk_str_starts(judge_text(j, c, "content_layout"), bridge_content_type.name))
         return;
     mk_layout(layout, &bridge_content_type);
     judge_same_text(j, c, "content_layout", (struct mk_str){(char *)layout->p, layout->n});

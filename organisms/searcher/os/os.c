@@ -145,7 +145,7 @@ static void os_serve(int fd, struct searcher_policy *p)
             continue;
         mk_buf_put(&line, piece, (size_t)n);
         if (piece[n - 1] == '\n') {
-            os_answer(fd, p, searcher_line_of(&line));
+            os_answer(fd, p, mk_buf_str(&line));
             mk_buf_clear(&line);
         }
     }

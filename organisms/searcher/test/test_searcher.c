@@ -47,8 +47,7 @@ static int books_open(void **state, enum searcher_kind_tag kind)
         &text,
         "schema_version = 1\nkind = \"organism\"\nname = \"s\"\n[content]\ntype = \"searcher\"\n");
     coa_print_toml(&text, &searcher_service.content, &c);
-    b->twins =
-        twins_open(&searcher_service, mk_arena_str(&b->scratch.arena, searcher_line_of(&text)).p);
+    b->twins = twins_open(&searcher_service, mk_arena_str(&b->scratch.arena, mk_buf_str(&text)).p);
     mk_buf_done(&text);
     return 0;
 }
@@ -413,7 +412,7 @@ static void a_rented_machine_diverts_no_trade(void **state)
     (void)state;
     searcher_two_pools(NULL, &v, &answer);
     assert_true(answer.n_calls == 1 && searcher_answer_is_modest(&answer, &v));
-    for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(addresses); i++) {
         addresses[i][1]++;
         assert_false(searcher_answer_is_modest(&answer, &v));
         addresses[i][1]--;

@@ -56,7 +56,7 @@ static void vectors_surfaces(struct judge *j, json_t *c)
     if (json_object_get(surfaces, "observations") == NULL)
         return;
     mk_layout(layout, &searcher_content_type);
-    judge_same_text(j, c, "content_layout", searcher_line_of(layout));
+    judge_same_text(j, c, "content_layout", mk_buf_str(layout));
     for (unsigned i = 0; i < SEARCHER_SURFACES; i++)
         judge_same_id(j, judge_at(j, surfaces, searcher_surfaces[i].name), "id",
                       mk_surface_id(&searcher_surfaces[i], judge_id(j, c, "stable_id")));
