@@ -2,6 +2,7 @@
 #
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
+#     make demo-society     a whole coalition with agents, on a page; STAY=1 keeps it running
 #     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
@@ -21,8 +22,10 @@ JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
+# Runs a script that stands on the beds of the live tests.
+PLAY = PYTHONPATH=test/organisms:test/live:test/wire:test/program:python python3 -B
 
-.PHONY: all setup build install package wheel demo demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak day bench check format clean help
 
 all: build
 
@@ -60,12 +63,18 @@ demo:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
 	@tools/demo $(BUILD)
 
+demo-society:
+	@tools/setup test npm $$([ "$$(id -u)" != 0 ] || echo sandbox)
+	@for set in evm chains; do tools/npm install $$set || exit; done
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) PATIENCE=$${PATIENCE:-180} $(PLAY) test/society/demo.py \
+		$(BUILD)/programs/coalition/coalition $(if $(STAY),--stay) $(if $(PAGE_PORT),--port $(PAGE_PORT))
+
 demo-oracle:
 	@tools/setup test npm
 	@for set in evm chains hermes; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@PYTHONPATH=test/organisms:test/live:test/wire:test/program \
-	    python3 -B organisms/price-oracle/test/demo.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) organisms/price-oracle/test/demo.py $(BUILD)/programs/coalition/coalition
 
 demo-signer:
 	@tools/setup test
@@ -76,22 +85,19 @@ demo-lattice:
 	@tools/setup test
 	@tools/npm install evm
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
-		organisms/lattice/test/live_lattice.py $(BUILD)/programs/coalition/coalition --demo
+	@$(PLAY) organisms/lattice/test/live_lattice.py $(BUILD)/programs/coalition/coalition --demo
 
 demo-market:
 	@tools/setup test npm sandbox
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
-		organisms/searcher/test/demo.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) organisms/searcher/test/demo.py $(BUILD)/programs/coalition/coalition
 
 practice-market:
 	@tools/setup test
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@PYTHONPATH=test/organisms:test/live:test/wire:test/program python3 -B \
-		organisms/searcher/test/practice.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) organisms/searcher/test/practice.py $(BUILD)/programs/coalition/coalition
 
 # STAGES="quick heavy sanitized" is what CI runs: docs/testing.md.
 test:
@@ -112,6 +118,12 @@ nightly:
 soak:
 	@tools/setup test
 	@tools/run-tests soak writes
+
+# All services side by side for a day (SOCIETY_MINUTES=...): docs/society.md.
+day:
+	@tools/setup test npm sandbox
+	@for set in evm chains; do tools/npm install $$set || exit; done
+	@SOCIETY_SAMPLES=$(abspath build/day.jsonl) tools/run-tests day && python3 -B test/society/growth.py build/day.jsonl
 
 # JSON=1 prints one object a row.
 bench:

@@ -34,6 +34,10 @@ organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_
 organisms_live += {'modules': files('live_modules.py')}
 organisms_heavy += {'backup': files('live_backup.py')}
 organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
+organisms_live += {'day_growth': files('../society/test_growth.py')}
+if sanitizer == 'none' # its agents load the library into a plain Python
+  organisms_long += {'demo_society': files('../society/long_demo.py')}
+endif
 # These wait longest; started last, they would leave the processors idle.
 organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
 # A live test gets the program as its argument and can import the beds and the package `mosaik`.
@@ -49,6 +53,8 @@ if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc
          timeout: name in organisms_long ? 1800 : 600)
   endforeach
 endif
+test('live_day', python, args: [apart, files('../society/day.py'), coalition_exe], depends: [mosaik_ffi, run_exe],
+     env: python_env + [organisms_path], protocol: 'tap', suite: 'alone', timeout: 0)
 foreach name, args : {
   'service_commands': [files('test_commands.py'), starter_exe],
   'service_manuals': [files('test_manuals.py'), coalition_exe, root / 'organisms'],

@@ -1,0 +1,65 @@
+"""A stranger who believes nothing that it cannot check offline.
+
+It reads through `coalition mcp`, saves each answer in proofs/, and has `coalition check answer` verify the saved file
+against the coalition's. The signers that it names are those of the certificate in that file.
+"""
+import contextlib
+import json
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from live_bed import ROOT, ask
+from tap import Unanswered, until
+
+sys.path.append(f'{ROOT}/organisms/door/test')
+from door_bed import Door  # noqa: E402
+
+
+@dataclass
+class Proof:
+    ref: str
+    signers: list  # names
+    members: int
+    file: Path
+    value: dict = None
+
+
+class Auditor(contextlib.ExitStack):
+    def __init__(self, society):
+        super().__init__()
+        self.society, self.folder = society, society.home / 'proofs'
+        self.folder.mkdir()
+        self.others = [f'--with={file}' for file in society.agent_files]
+        self.door = self.enter_context(Door(society.file, '--expect', society.frozen['coalition_id'], *self.others))
+
+    def call(self, tool, **arguments):
+        result = self.door.call(tool, arguments)['result']
+        if result.get('isError'):
+            raise Unanswered(result['structuredContent']['error'])
+        return result
+
+    def items(self, surface, **arguments):
+        return self.call('read', surface=surface, **{'limit': 50, **arguments})['structuredContent']['items']
+
+    def item(self, surface, wanted=lambda value: True):
+        """Waits for such an item of a stream, and proves the newest."""
+        found = until(lambda: [i for i in self.items(surface, limit=10) if wanted(i['untrusted'])], f'an item of {surface}')[-1]
+        return self.check(self.call('verify', ref=found['ref']))
+
+    def entry(self, surface, key=None, wanted=lambda value: True):
+        """Waits until a map has such a value under the key, and proves it."""
+        def read():
+            result = self.call('read', surface=surface, key=key)
+            return wanted(result['structuredContent']['items'][0]['untrusted']) and result
+        return self.check(until(read, f'an entry of {surface}'))
+
+    def check(self, result):
+        item = result['structuredContent']['items'][0]
+        file = self.folder / (item['ref'].translate(str.maketrans(':/#~', '----')) + '.json')
+        file.write_text(json.dumps(result))
+        verdict = ask('check', 'answer', file, '--file', self.society.file, *self.others)
+        return Proof(item['ref'], self.named(verdict['signers']), verdict['members'], file, item['untrusted'])
+
+    def named(self, peers):
+        return sorted(self.society.names[peer] for peer in peers)
