@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 Path = Union[str, os.PathLike[str]]
 _SLICE_MS = 200
+_RECORDS_MS = 6000
 _OUTCOME = 'Outcome{status:u32,rule:str,commits:*{surface:id,index:u64,commit:id},answer:bytes}'
 
 __all__ = ['Agent', 'Bond', 'Surface', 'Trace', 'id_of', 'fingerprint', 'new_key', 'peer_of']
@@ -421,6 +422,8 @@ class Bond(Part):
     def wait(self, timeout: float = 10) -> Bond:
         """Until a member is linked. Unreachable or Refused say why not."""
         wait_in_slices(timeout, lambda ms: check(library.bond_wait, self.handle, ms))
+        # A slice may be too short to hear of a newer Deployment.
+        check(library.bond_wait, self.handle, min(milliseconds(timeout), _RECORDS_MS))
         return self
 
     @checked

@@ -187,6 +187,8 @@ void mk_discovery_sync(struct mk_discovery *d, struct mk_discovery_sync *s,
                        const struct mk_peer *peer, const char *address);
 /** cb is not called any more. Safe when done. */
 void mk_discovery_sync_cancel(struct mk_discovery_sync *s);
+/** Do we hold the records that this peer had when it was linked? */
+bool mk_discovery_synced(struct mk_discovery *d, const struct mk_peer *peer);
 /** A peer's fresh entry, also our own; lent until the loop is entered again
  * or we publish. MK_ENOTFOUND. */
 int mk_discovery_entry(struct mk_discovery *d, struct mk_peer_entry *ret,

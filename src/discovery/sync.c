@@ -25,6 +25,13 @@ void mk_discovery_sync_cancel(struct mk_discovery_sync *s)
     s->d = NULL;
 }
 
+bool mk_discovery_synced(struct mk_discovery *d, const struct mk_peer *peer)
+{
+    const struct mk_gossip *g = mk_gossip_find(d, peer);
+
+    return mk_peer_eq(peer, &d->self) || (g != NULL && g->rounds > 0);
+}
+
 static void sync_end(struct mk_discovery_sync *s, int status, const struct mk_fault *fault)
 {
     mk_discovery_sync_cancel(s);

@@ -12,9 +12,12 @@
  * Every decision is in mk_bond_advance(), called whenever a link, a Deployment or
  * a certificate came or went. */
 #include "node/network.h"
+#include "node/request.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define BOND_RECORDS_MS 3000u /* for a linked peer to send the Deployments that it knows */
 
 /* --- what members said, for people ------------------------------------------------------ */
 
@@ -532,13 +535,43 @@ static bool bond_settled(void *arg)
            (b->state == MK_BOND_READY && (b->probe.known || bond_through_linked(b) > 0));
 }
 
+static bool bond_has_records(void *arg)
+{
+    const struct mk_bond *b = arg;
+    bool has = b->version > 0 || !b->component.rebinds || b->state == MK_BOND_FAILED;
+
+    for (size_t i = 0; !has && i < b->n_members; i++)
+        has = mk_discovery_synced(b->network->discovery, &b->members[i]);
+    for (size_t i = 0; !has && i < b->component.n_through; i++)
+        has = mk_discovery_synced(b->network->discovery, &b->component.through[i]);
+    return has;
+}
+
+/* An old file binds a replaced deployment until gossip brings the present one. A look-up would get
+ * its last values, and the move would cancel a command. A peer may be too busy to gossip, so this
+ * takes at most half of the caller's time. */
+static void bond_wait_for_records(struct mk_bond *b, uint64_t deadline_ns)
+{
+    struct mk_env *e = b->network->env;
+    uint32_t due_ms, half_ms = mk_request_left(e, deadline_ns) / 2;
+
+    if (b->records_due_ns == 0)
+        b->records_due_ns = mk_clock(e) + BOND_RECORDS_MS * MK_MS;
+    due_ms = mk_request_left(e, b->records_due_ns);
+    mk_loop_run_until(e, bond_has_records, b, due_ms < half_ms ? due_ms : half_ms);
+    mk_bond_advance(b);
+    mk_loop_run_until(e, bond_settled, b, mk_request_left(e, deadline_ns) + 1);
+}
+
 int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr)
 {
+    uint64_t deadline_ns = mk_clock(b->network->env) + timeout_ms * MK_MS;
     char text[400];
 
     if (b->probe.elsewhere)
         mk_bond_probe_begin(b); /* that was then */
-    mk_loop_run_until(b->network->env, bond_settled, b, timeout_ms);
+    if (mk_loop_run_until(b->network->env, bond_settled, b, timeout_ms) && !bond_has_records(b))
+        bond_wait_for_records(b, deadline_ns);
     if (b->state == MK_BOND_READY)
         return 0;
     if (b->state == MK_BOND_FAILED) {

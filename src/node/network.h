@@ -96,6 +96,7 @@ struct mk_bond {
     size_t n_members;
     uint64_t epoch; /* of the newest roster that was looked at; 0: none */
 
+    uint64_t records_due_ns; /* mk_bond_wait() expects Deployments until then; 0: not yet */
     struct mk_bond_probe probe;
     struct mk_succession *succession; /* while it is bound */
 
