@@ -197,9 +197,30 @@ static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
         f->cbs.gap(f, from, to);
 }
 
+static bool feed_resumes_here(const struct mk_feed *f)
+{
+    return mk_id_eq(&f->options.after.deployment, &f->bond->component.deployment);
+}
+
+/** Has no member yet served the feed from the cursor that it was opened with? */
+static bool feed_doubts_cursor(const struct mk_feed *f)
+{
+    return f->follow != NULL && mk_follow_certificate(f->follow) == NULL && f->cursor.index > 0 &&
+           feed_resumes_here(f);
+}
+
 static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk_fault *fault)
 {
-    feed_end(mk_follow_owner(fo), status, fault);
+    struct mk_feed *f = mk_follow_owner(fo);
+    struct mk_fault why = *fault;
+
+    if (status == MK_EUNREACHABLE && feed_doubts_cursor(f) &&
+        strstr(why.text, MK_FOLLOW_DIVERGES) != NULL)
+        status = mk_fault(&why, MK_ECONFLICT,
+                          "%s: the cursor (item %llu) is of another history than the members "
+                          "serve; if their operator began again, start without it",
+                          f->spec->name, (unsigned long long)f->cursor.index);
+    feed_end(f, status, &why);
 }
 
 static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
@@ -207,11 +228,6 @@ static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
                                                 .certified = feed_follow_certified,
                                                 .gap = feed_follow_gap,
                                                 .failed = feed_follow_failed};
-
-static bool feed_resumes_here(const struct mk_feed *f)
-{
-    return mk_id_eq(&f->options.after.deployment, &f->bond->component.deployment);
-}
 
 /** A new deployment starts at index 1: nothing to resume after. */
 static enum mk_from_tag feed_from_tag(const struct mk_feed *f)
@@ -382,6 +398,11 @@ static int feed_no_item(const struct mk_feed *f, uint32_t timeout_ms, struct mk_
         why = st.text[0] != '\0'            ? st.text
               : f->bond->said[0][0] != '\0' ? f->bond->said[0]
                                             : "members are linked, but none served it";
+    if (st.state == MK_BOND_READY && feed_doubts_cursor(f))
+        return mk_fault(reterr, MK_ETIMEDOUT,
+                        "%s: no item within %u ms: no member has confirmed the cursor (item %llu); "
+                        "if this lasts, it may be of another history (%s)",
+                        f->spec->name, timeout_ms, (unsigned long long)f->cursor.index, why);
     return mk_fault(reterr, MK_ETIMEDOUT, "%s: no item within %u ms%s%s", f->spec->name, timeout_ms,
                     why[0] != '\0' ? ": " : "", why);
 }

@@ -75,6 +75,9 @@ int mk_client_query(struct mk_client *c, struct mk_call *call, struct mk_bytes q
 
 struct mk_follow;
 
+/** Why a member is dropped whose history lacks the commit that the follower has. */
+#define MK_FOLLOW_DIVERGES "it continues at another commit than the one that was asked for"
+
 /** In the order of one delivery: certified, gap, snapshot, commit...; the state of the follow
  * (map, certificate) is already that of the certificate in all of them. A callback may close or
  * pause the follow. */

@@ -266,7 +266,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         return;
     }
     if (c->is_map || (c->have && w->next <= c->index + 1 && !mk_id_is_zero(&c->commit))) {
-        follow_reject_liar(f, "it continues at another commit than the one that was asked for");
+        follow_reject_liar(f, MK_FOLLOW_DIVERGES);
         return;
     }
     if (c->have && w->next > c->index + 1) {

@@ -147,12 +147,36 @@ static void test_a_feed_goes_on_at_a_cursor(void **state)
                      MK_EINVALID);
 }
 
+static void test_a_cursor_of_another_history(void **state)
+{
+    struct mk_feed_options o = {.from = MK_FEED_AFTER};
+    struct bed *b = *state;
+    struct mk_fault fault;
+    struct mk_bytes item;
+    struct mk_feed *f;
+
+    put(b, "+x", NULL);
+    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], NULL, NULL, NULL), 0);
+    take(b, f, 1);
+    assert_true(mk_feed_cursor(f, &o.after));
+    mk_feed_close(f);
+    o.after.index = 2; /* ahead of the log, and then with another hash than its item */
+    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], &o, NULL, NULL), 0);
+    assert_int_equal(mk_feed_next_wait(f, &item, NULL, 10, &b->arena, &fault), MK_ETIMEDOUT);
+    assert_non_null(strstr(fault.text, "the cursor (item 2)"));
+    put(b, "+x", NULL);
+    assert_int_equal(mk_feed_next_wait(f, &item, NULL, WAIT_MS, &b->arena, &fault), MK_ECONFLICT);
+    assert_non_null(strstr(fault.text, "the cursor (item 2) is of another history"));
+    mk_feed_close(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_A_NODE(test_a_paused_feed),
         ON_A_NODE(test_a_feed_that_was_paused_early),
         ON_A_NODE(test_a_feed_goes_on_at_a_cursor),
+        ON_A_NODE(test_a_cursor_of_another_history),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
