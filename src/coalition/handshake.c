@@ -212,7 +212,7 @@ static void handshake_describe(struct part *p)
     handshake_state(p, "failure_policy", handshake_either(n->failure_policy, m->failure_policy),
                     p->needs & NEED_FAILURE_POLICY);
     handshake_state(p, "retention", handshake_either(n->retention, m->retention),
-                    p->needs & NEED_RETENTION);
+                    (p->needs & NEED_RETENTION) && json_object_get(p->o, "retention") == NULL);
 }
 
 static void handshake_publish(struct handshake *h, const struct coa_publish *p)

@@ -3,6 +3,7 @@
 #include "coalition/handshake.h"
 
 #include <coalition/service.h>
+#include <mosaik/retention.h>
 
 json_t *coa_handshake_datum(const struct mk_type *t, const void *value)
 {
@@ -11,6 +12,24 @@ json_t *coa_handshake_datum(const struct mk_type *t, const void *value)
 
     mk_print_json(&text, t, value);
     o = json_loadb((const char *)text.p, text.n, JSON_DECODE_ANY, NULL);
+    mk_buf_done(&text);
+    return o;
+}
+
+/** What every member keeps of each surface, whatever else its operator promises. */
+static json_t *handshake_retention(const struct mk_machine_ops *ops)
+{
+    struct mk_buf text = {0};
+    struct mk_retention kept;
+    json_t *o;
+
+    for (unsigned i = 0; i < ops->n_surfaces; i++) {
+        mk_retention_declared(&ops->surfaces[i], &kept);
+        mk_buf_printf(&text, "%s%s: %llu commits, within %g MiB", i > 0 ? "; " : "",
+                      ops->surfaces[i].name, (unsigned long long)kept.commits,
+                      (double)kept.bytes / (1 << 20));
+    }
+    o = json_stringn((const char *)text.p, text.n);
     mk_buf_done(&text);
     return o;
 }
@@ -30,6 +49,7 @@ static void handshake_machine(json_t *o, const struct coa_service *service,
                         json_pack("{s:s, s:I, s:o}", "name", m->ops->name, "version",
                                   (json_int_t)m->ops->version, "signature",
                                   coa_json_id(&signature)));
+    json_object_set_new(o, "retention", handshake_retention(m->ops));
     m->ops->free(m);
 }
 

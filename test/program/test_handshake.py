@@ -180,8 +180,8 @@ def members(folder):
     ids = facts('organism', FEED)
     assert all(got[k] == ids[k] for k in ('stable_id', 'content_hash', 'organism_id'))
     assert got['kind'] == 'organism' and got['composite'] is False and 'open to everyone' in page.text
-    assert missing == ['description', 'state_machine', 'failure_policy', 'retention',
-                       'publish.change_channel']
+    assert missing == ['description', 'state_machine', 'failure_policy', 'publish.change_channel']
+    assert got['retention'] == 'EUR/USD: 65536 commits, within 16 MiB' and got['retention'] in page.text
     six = ('zipnet', 'unseal', 'offer', 'atelier', 'relay', 'tally')
     for name in six:
         write(folder, name + '.toml', f'schema_version = 1\nkind = "organism"\nname = "{name}"\n'
