@@ -102,6 +102,8 @@ int chronicle_command_advise(struct coa_tool *t)
 
     if (status != 0)
         return status;
+    if (coa_module_body(&t->coalition->config, COA_CHRONICLE) == NULL)
+        return coa_tool_misuse(t, "this file ships no Chronicle; use your change channel");
     channel = chronicle_channel_of(t->coalition, &t->arena);
     status = announce_compose(t, &channel, &payload);
     d.coalition = channel.ids.coalition_id;

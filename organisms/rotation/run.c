@@ -89,6 +89,19 @@ static int run_read_journal(struct rotation *r)
                     r->o->folder);
 }
 
+/** Says what the operator must see to, while the rotation can still be abandoned. */
+static void run_warn(struct rotation *r)
+{
+    if (!rotation_ships(r->old_home, COA_CHRONICLE))
+        rotation_note(r, "there is no Chronicle to announce it in%s: tell integrators yourself",
+                      r->o->notes != NULL ? ", so --notes reach nobody" : "");
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->starts && m->ends && !m->change.after->component.is_module)
+            rotation_note(r, "the new %s starts empty; rotation.md shows how to carry keys over",
+                          m->change.after->ref.role.p);
+    }
+}
+
 static int run_step(struct rotation *r)
 {
     const char *text = rotation_describe(r, r->step);
@@ -126,6 +139,8 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
     for (unsigned step = 0; rv == 0 && step <= o->until && step < ROTATION_STEPS; step++) {
         r.step = step;
         rv = run_step(&r);
+        if (rv == 0 && step == ROTATION_CHECK && r.journal.steps_done <= ROTATION_RETIRE)
+            run_warn(&r);
     }
     if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS && r.starts)
         rotation_note(

@@ -287,6 +287,20 @@ static int agent_refuse_own_key(const struct mk_reference *r)
                     (int)r->label.n, r->label.p);
 }
 
+bool agent_excludes(const struct component *c, const struct mk_peer *peer)
+{
+    const struct mk_acl_composition *acl = c->reference.acl;
+
+    for (size_t i = 0; acl != NULL && i < acl->clauses.n; i++) {
+        const struct mk_clause_peers *list = &acl->clauses.v[i].u.peer_list;
+
+        if (acl->clauses.v[i].tag == mk_acl_clause_PeerList &&
+            (peer == NULL || !mk_peer_among(peer, list->peers.v, list->peers.n)))
+            return true;
+    }
+    return false;
+}
+
 int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
                struct component *ret_component, struct mk_bond **ret)
 {

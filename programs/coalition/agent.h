@@ -56,6 +56,8 @@ struct mk_status_answer;
 size_t agent_members(struct agent *a, struct mk_status_answer **ret);
 /** A status, after a complaint that names what there is. */
 int agent_find(struct agent *a, const char *name, struct component *ret);
+/** Does a `peers` clause of its ACL leave this peer out? NULL stands for a fresh key. */
+bool agent_excludes(const struct component *c, const struct mk_peer *peer);
 /** Finds, binds, waits. */
 int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
                struct component *ret_component, struct mk_bond **ret);

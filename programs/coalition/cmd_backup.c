@@ -233,7 +233,8 @@ void backup_print(const char *folder, json_t *manifest, bool json)
            json_object_size(json_object_get(manifest, "files")), number_of(manifest, "bytes"));
     json_array_foreach(json_object_get(manifest, "logs"), i, v)
     {
-        printf("  %s: up to entry %lld\n", backup_name_of(v), number_of(v, "entries"));
+        printf("  %s: up to entry %lld of deployment %.16s\n", backup_name_of(v),
+               number_of(v, "entries"), text_at(v, "deployment"));
     }
     json_array_foreach(json_object_get(manifest, "left_out"), i, v)
     {

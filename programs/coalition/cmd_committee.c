@@ -67,8 +67,6 @@ static void committee_check_input(const struct input *in)
     const struct signing *s = &in->signing;
     bool roster = in->n_add + in->n_remove > 0;
 
-    if (in->component == NULL && (in->transfer || in->check || in->recover || roster))
-        wrong_usage("--component is missing: name the committee to act on");
     committee_check_peer(in->to);
     for (unsigned i = 0; i < in->n_remove; i++)
         committee_check_peer(in->remove[i]);
@@ -603,11 +601,18 @@ static int committee_reach(const struct input *in, struct agent *a, const struct
 static int committee_run(struct input *in, struct agent *a, struct component c, uint64_t deadline)
 {
     struct view v = {0};
+    char hex[MK_ID_HEX];
     int status;
 
     if (c.reference.n_addresses == 0)
         return complain(STATUS_USAGE, "%s: %s states no committee; " ADVICE_FILE, in->file,
                         in->component);
+    for (unsigned i = 0; i < in->n_add; i++)
+        if (agent_excludes(&c, &in->add[i]))
+            return complain(STATUS_CHECK,
+                            "the ACL of %s does not list %.16s, so it could never vote; add a "
+                            "listed peer, or change the ACL with `coalition rotate`",
+                            in->component, mk_peer_hex(&in->add[i], hex));
     v.survey = mk_survey_new(a->net);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);
@@ -630,13 +635,16 @@ static int committee_run_chosen(struct input *in, struct agent *a)
 {
     uint64_t deadline = deadline_in(in->timeout_ms);
     struct component named, *all;
+    size_t n = agent_components(a, &all);
     int status = 0;
 
     if (in->component != NULL) {
         status = agent_find(a, in->component, &named);
         return status != 0 ? status : committee_run(in, a, named, deadline);
     }
-    for (size_t i = 0, n = agent_components(a, &all); i < n && status != STATUS_TIMEOUT; i++) {
+    if (n > 1 && (in->transfer || in->check || in->recover || in->n_add + in->n_remove > 0))
+        return complain(STATUS_USAGE, "--component is missing: name the committee to act on");
+    for (size_t i = 0; i < n && status != STATUS_TIMEOUT; i++) {
         int verdict;
 
         if (all[i].reference.n_addresses == 0)

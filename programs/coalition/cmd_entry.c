@@ -17,7 +17,9 @@ struct entry_call {
     struct words words; /* FILE, then keys and values */
     struct reach reach;
     const char *map, *component, *prefix, *proof;
-    bool stale; /* any certified version will do */
+    bool stale;   /* any certified version will do */
+    bool null;    /* a listing ends each word with NUL */
+    bool retired; /* the committee said so to a write */
     uint64_t deadline, lease;
     struct agent agent;
     char stable_id[MK_ID_HEX]; /* of the component that has the map */
@@ -85,7 +87,8 @@ static int entry_complain(const struct entry_call *c, int err, const struct mk_f
         "%.*s: %s; it serves no more reads or writes. Use the file of its replacement%s",
         (int)c->label.n, c->label.p, fault->text[0] != '\0' ? fault->text : mk_strerror(err),
         c->agent.of_up ? ", or start afresh with `coalition up` in another --dir"
-                       : "; ask its operator whether there is one");
+        : strstr(fault->text, "replacement") != NULL ? ""
+                                                     : "; ask its operator whether there is one");
 }
 
 /* --- writing ------------------------------------------------------------------------------ */
@@ -202,8 +205,8 @@ static void entry_print_all(struct entry_call *c, const struct mk_view *view, ui
         if (c->words.json) {
             json_array_append_new(entries, entry_json(c, &v[i]));
         } else {
-            entry_print(v[i].word, '\t');
-            entry_print(datum_word(c->spec->value, v[i].value, arena), '\n');
+            entry_print(v[i].word, c->null ? '\0' : '\t');
+            entry_print(datum_word(c->spec->value, v[i].value, arena), c->null ? '\0' : '\n');
         }
     }
     if (c->words.json)
@@ -211,31 +214,15 @@ static void entry_print_all(struct entry_call *c, const struct mk_view *view, ui
     json_decref(entries);
 }
 
-static bool entry_is_listed(const struct agent *a, const struct mk_clause_peers *list)
-{
-    for (size_t i = 0; a->has_key && i < list->peers.n; i++) {
-        if (mk_peer_eq(&list->peers.v[i], &a->key.peer))
-            return true;
-    }
-    return false;
-}
-
 /** Does the file show that a write would be refused? The members would log the attempt. */
 static bool entry_is_only_reader(const struct entry_call *c, struct mk_bond *bond)
 {
-    struct mk_acl_clauses acl;
     struct mk_bond_status st;
 
     mk_bond_status(bond, &st);
     if (c->bound.organism == NULL || !mk_id_eq(&st.deployment, &c->bound.reference.deployment))
         return false; /* a later deployment may have another ACL */
-    acl = c->bound.organism->config.acl.clauses;
-    for (size_t i = 0; i < acl.n; i++) {
-        if (acl.v[i].tag == mk_acl_clause_PeerList &&
-            !entry_is_listed(&c->agent, &acl.v[i].u.peer_list))
-            return true;
-    }
-    return false;
+    return agent_excludes(&c->bound, c->agent.has_key ? &c->agent.key.peer : NULL);
 }
 
 /** Binds, and learns which version a read must have to include every finished write: a write that
@@ -260,7 +247,32 @@ static int entry_begin_read(struct entry_call *c, struct mk_bond **ret, uint64_t
             "no majority confirmed the newest version in time; --stale reads what one member has");
     if (rv == 0)
         *ret_version = newest.version;
+    c->retired = rv == MK_ERETIRED;
     return 0;
+}
+
+static void entry_print_copy(struct mk_collection *copy)
+{
+    entry_print_all(mk_collection_owner(copy), mk_collection_view(copy),
+                    mk_collection_version(copy));
+}
+
+/** A retired map is listed for as long as it answers look-ups. The bond has seen the marker, so the
+ * next snapshot is the final one. It is printed as it comes, since the copy ends right after it. */
+static int entry_list_retired(struct entry_call *c, struct mk_bond *bond, struct mk_fault *reterr)
+{
+    static const struct mk_collection_cbs cbs = {.synced = entry_print_copy};
+    struct mk_collection *copy;
+    struct mk_bytes unused;
+    int rv = mk_collection_lookup_wait(bond, c->spec, MK_BYTES("", 0), 0, left_until(c->deadline),
+                                       &unused, &c->agent.arena, reterr);
+
+    if (rv != 0 && rv != MK_ENOTFOUND)
+        return rv;
+    mk_collection_open(bond, &copy, c->spec, &cbs, c);
+    rv = mk_collection_wait(copy, 0, left_until(c->deadline), reterr);
+    mk_collection_close(copy);
+    return rv == MK_ERETIRED ? 0 : rv;
 }
 
 static int entry_list(struct entry_call *c)
@@ -273,11 +285,15 @@ static int entry_list(struct entry_call *c)
 
     if (rv != 0)
         return rv;
-    mk_collection_open(bond, &copy, c->spec, NULL, NULL);
+    if (c->retired && !c->bound.reference.operator_.some)
+        version = UINT64_MAX; /* up to the marker, also from a member that lags */
+    mk_collection_open(bond, &copy, c->spec, NULL, c);
     rv = mk_collection_wait(copy, version, left_until(c->deadline), &fault);
     if (rv == 0)
-        entry_print_all(c, mk_collection_view(copy), mk_collection_version(copy));
+        entry_print_copy(copy);
     mk_collection_close(copy);
+    if (rv == MK_ERETIRED)
+        rv = entry_list_retired(c, bond, &fault);
     return rv != 0 ? entry_complain(c, rv, &fault) : 0;
 }
 
@@ -456,6 +472,8 @@ int cmd_get(int argc, char **argv)
     struct entry_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     const struct cli_option options[] = {
         {"prefix", 0, "TEXT", "List the keys that begin with TEXT", .text = &c.prefix},
+        {"null", 0, NULL, "End each listed key and value with NUL, for `xargs -0`",
+         .given = &c.null},
         {"proof", 0, "OUT",
          "Write the proof of the key's value or absence to this file, for `coalition check proof`",
          .text = &c.proof},

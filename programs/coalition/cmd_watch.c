@@ -21,6 +21,8 @@
 #define TICKET_WARNING_S (3u * 86400u)
 
 #define ACTION_ASK "Ask its operator, or see the change channel, for a newer file."
+#define ACTION_EMPTY \
+    "Its collections began empty: check that your keys were carried over. " ACTION_ASK
 
 struct watched {
     const char *name;
@@ -200,13 +202,17 @@ static void watch_atlas(struct watch *w, const struct watched *x, uint64_t versi
 
 static void watch_deployment(struct watch *w, struct watched *x, const struct mk_bond_status *st)
 {
+    bool keyed = false;
+
     if (mk_id_eq(&st->deployment, &x->deployment))
         return;
+    for (unsigned i = 0; i < x->component->n_surfaces; i++)
+        keyed |= mk_surface_keyed(x->component->surfaces[i].kind);
     if (!mk_id_eq(&x->deployment, &MK_ZERO_ID))
         watch_say(
             w, "moved", x->name,
             watch_with_id(w, "Bonds follow by themselves to the new deployment", &st->deployment),
-            NULL);
+            keyed ? ACTION_EMPTY : NULL);
     x->deployment = st->deployment;
     x->epoch = x->read = 0;
     x->ended = false;
@@ -268,6 +274,11 @@ static void watch_component(struct watch *w, struct watched *x)
     struct mk_bond_status st;
 
     mk_bond_status(x->bond, &st);
+    if (w->once && x->epoch == 0 &&
+        st.state == MK_BOND_READY) { /* a Deployment may be on its way */
+        mk_bond_wait(x->bond, left_until(x->patience), NULL);
+        mk_bond_status(x->bond, &st);
+    }
     watch_deployment(w, x, &st);
     if (!x->ended && st.state == MK_BOND_FAILED) {
         watch_say(w, "failed", x->name, st.text, ACTION_ASK);

@@ -165,6 +165,11 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
     unsigned connected = 0;
     char hex[MK_ID_HEX];
 
+    if (any_deployment && r->has_version0) { /* after a rotation, nodes run several */
+        mk_survey_health(s, ret, committee, r, /* any_deployment= */ false);
+        if (ret->best >= 0)
+            return;
+    }
     *ret = (struct mk_health){.best = -1};
     mk_id_hex(any_deployment ? &r->stable_id : &r->deployment, hex);
     for (; (a = mk_survey_member(s, committee, ret->n)) != NULL; ret->n++) {

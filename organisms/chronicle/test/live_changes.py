@@ -184,7 +184,7 @@ def outdated(up):
     old = shutil.copytree(up.dir, 'old', ignore=shutil.ignore_patterns('*-1'))
     notes, local = Path(old, 'notes.toml'), Path(old, 'local.toml')
     notes.write_text(re.sub(r'(?m)^acl *=.*', f'acl = [{{ require = "peers", peers = ["{OTHER}"] }}]', notes.read_text()))
-    assert once(old)[1]['moved', 'notes']['action'] is None
+    assert 'began empty' in once(old)[1]['moved', 'notes']['action']
     pin = facts('organism', notes)['content_hash']
     local.write_text(local.read_text().replace('[[organism]]', f'[[organism]]\ncontent_hash = "{pin}"'))
     seen = until(lambda: ('failed', 'notes') in (s := once(old, '--timeout', 2)[1]) and s, 'the pin to fail')

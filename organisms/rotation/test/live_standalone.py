@@ -1,0 +1,80 @@
+"""A map without a coalition is rotated: what its operator and the holders of its old file see."""
+import json
+import subprocess
+
+import mosaik
+from live_bed import PROGRAM, ask, checked, run
+from rotation_bed import WAIT, Harbour, edit, fails, key, main, rotation
+from tap import PATIENCE
+
+WRITER = ('--key', 'writer.key', *WAIT)
+ROTATE = rotation('old.toml', 'new.toml')
+ENTRIES = {'a': 'two\nlines', 'b\tc': '', '-d': '"Albatross" \\'}
+
+
+class Standalone(Harbour):
+    def start(self):
+        host, = self.hosts
+        edit(self.organism('berths'), 'old.toml', ('"stream"', '"map"'), ('"u64"', '"str>str"'),
+             ('acl = []', f'acl = [{{ require = "peers", peers = ["{host.peer}", "{key("writer")}"] }}]'))
+        edit('old.toml', 'new.toml', ('peers = [', f'peers = ["{key("second")}", '))
+        for name in 'old', 'new':
+            edit(f'{name}.toml', f'only-{name}.toml', ('operator', '# operator'))
+        host.configure(['{ file = "../../old.toml" }'])
+        host.start('--found')
+        checked('committee', 'old.toml', '--wait', *WAIT)
+        checked('put', 'old.toml', *WRITER, '--', *sum(ENTRIES.items(), ()))
+
+
+def excluded(h):
+    """`committee --add` refuses a peer that the ACL excludes; the only component needs no name"""
+    fails(1, 'the ACL of berths does not list', 'committee', 'old.toml', '--add', key('stranger'), '--key', 'operator.key')
+    fails(2, '--component is missing', 'committee', '0.toml', '--recover')
+
+
+def no_chronicle(h):
+    """`rotate` and `advise` say that nobody is told, and `rotate` that the map starts empty"""
+    for last in ('--dry-run',), ('--until', 'publish'):
+        said = checked(*ROTATE, '--notes', 'Move today.', *last)
+        assert 'no Chronicle' in said and '--notes' in said and 'berths starts empty' in said, said
+    assert 'no Chronicle' not in checked(*rotation('0.toml', edit('0.toml', '1.toml', ('"one"', '"two"')), '--dry-run'))
+    fails(2, 'no Chronicle', 'advise', 'old.toml', 'Hello.', '--key', 'operator.key')
+
+
+def carried(h):
+    """a retired map is listed during its grace, and any text survives the copy"""
+    checked('retire', 'old.toml', 'berths', '--reason', 'rotation', '--to', 'new.toml:berths', '--at', '2100-01-01T00:00:00Z',
+            '--key', 'operator.key', *WAIT)
+    fails(1, 'retired', 'put', 'old.toml', 'late', 'x', *WRITER)
+    listing = checked('get', 'only-old.toml', '--null', *WRITER)
+    subprocess.run(['xargs', '-0', PROGRAM, 'put', 'only-new.toml', *WRITER, '--'], input=listing.encode(), check=True, capture_output=True)
+    assert {e['key']: e['value'] for e in ask('get', 'only-new.toml', *WRITER)['entries']} == ENTRIES
+
+
+def old_file(h):
+    """after the cutover every new process with the old file uses the new deployment"""
+    checked(*ROTATE)
+    for i in map(str, range(10)):
+        checked('put', 'old.toml', 'n', i, *WRITER)
+        assert checked('get', 'old.toml', 'n', *WAIT).strip() == i
+        with mosaik.Agent() as agent:
+            assert agent.bind_file('old.toml').wait(PATIENCE).status()['version'] > 0
+
+
+def watched(h):
+    """`watch` says that the map began empty, until it gets the new file"""
+    status, out, _ = run('watch', 'old.toml', '--once', '--json', *WAIT)
+    moved = json.loads(out.splitlines()[0])
+    assert status == 1 and moved['event'] == 'moved' and 'began empty' in moved['action'], out
+    checked('watch', 'new.toml', '--once', *WAIT)
+
+
+def two_deployments(h):
+    """`status` judges the deployment of its file, and `backup` tells the two apart"""
+    checked('retire', 'new.toml', 'berths', '--reason', 'emergency', '--key', 'operator.key', *WAIT)
+    fails(1, 'retired', 'get', 'new.toml', *WRITER)
+    assert [ask('status', file, *WAIT)['spanned'][0].get('retired') for file in ('old.toml', 'new.toml')] == [None, True]
+    assert ask('organism', 'new.toml')['organism_id'][:16] in checked('backup', 'hosts/0/node.toml', '-o', 'copy')
+
+
+main([excluded, no_chronicle, carried, old_file, watched, two_deployments], size=1, bed=Standalone)
