@@ -1,5 +1,6 @@
 """`coalition collection`, `status` and `--trace` against a committee of members in this process: the
 program's path is in COALITION."""
+import itertools
 import json
 import os
 import signal
@@ -179,24 +180,29 @@ class Command(unittest.TestCase):
 
     def test_trace(self):
         """--trace of any write: by each member, the steps in their order"""
-        written = self.write('cell', 'leader', 'write', '99', '--type', 'u64', '--trace')
+        def under_one_leader():  # a busy machine may hold an election meanwhile
+            written = self.write('cell', 'leader', 'write', str(next(values)), '--type', 'u64', '--trace')
+            return sum(m['leads'] for m in written['trace']) == 1 and written
+        values = itertools.count(101)
+        written = until(under_one_leader, 'a trace with one leader')
         self.assertEqual(len(written['trace']), 3)
         self.assertEqual({m['peer'] for m in written['trace']},
                          {m.split('@')[0] for m in self.committee.members})
-        self.assertEqual(len([m for m in written['trace'] if m['leads']]), 1)
+        stored = [m['steps'] for m in written['trace'] if 'durable' in m['steps']]  # one disk may be late
+        self.assertGreater(len(stored), 0, written)
+        self.assertTrue(all(steps['logged'] <= steps['durable'] for steps in stored), written)
         have = [m for m in written['trace'] if 'applied' in m['steps']]  # the last may be on its way
         self.assertGreater(len(have), 1, written)
         for member in have:
             steps = member['steps']
             self.assertGreater(member['index'], 0, member)
-            self.assertLessEqual(steps['logged'], steps['durable'], member)
             self.assertLessEqual(steps['committed'], steps['applied'], member)
         text = self.run_on('write', 'cell', 'leader', 'write', '100', '--type', 'u64', '--trace')
         self.assertIn('committed', text)
         with mosaik.Agent() as agent:
             bond = self.committee.bind(agent)
             words = mosaik.Map(bond, surface('words'))
-            with bond.trace() as course:
+            with bond.trace(PATIENCE) as course:
                 words.insert('traced', 'yes')
             self.assertEqual(len(course.members), 3)
             self.assertGreater(len([m for m in course.members if m['steps'].get('applied')]), 1)

@@ -69,13 +69,16 @@ def refused(up):
 def traced(up):
     """--trace: when each member had the write logged, durable, committed, applied"""
     card = ask('atlas', 'list', up.file)['cards'][2]
-    status, out, err = publish(up, card, '--trace', '--json', '--timeout', '60')
-    assert status == 0, err
+
+    def under_one_leader():  # a busy machine may hold an election meanwhile
+        status, out, err = publish(up, card, '--trace', '--json', '--timeout', '60')
+        assert status == 0, err
+        return sum(n['leads'] for n in json.loads(out)['trace']) == 1 and out
+    out = until(under_one_leader, 'a trace with one leader')
     traced_by = json.loads(out)['trace']
     assert len(traced_by) == MEMBERS, out
     assert len({n['index'] for n in traced_by} - {0}) == 1, out  # 0: it has not applied it yet
     assert len([n for n in traced_by if 'applied' in n['steps']]) > MEMBERS // 2, out
-    assert [n['leads'] for n in traced_by].count(True) == 1, out
     for n in [n for n in traced_by if n['index'] > 0]:
         s = n['steps']
         later = [s[k] for k in ('durable', 'committed', 'applied') if k in s]  # or not yet

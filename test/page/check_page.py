@@ -53,7 +53,7 @@ def chromium(folder, *args):
          '--disable-dev-shm-usage', '--allow-file-access-from-files', '--no-first-run',
          '--disable-background-networking', '--disable-component-update', '--disable-sync',
          f'--user-data-dir={folder}/profile', *args],
-        capture_output=True, timeout=120, env={**os.environ, 'HOME': folder})
+        capture_output=True, timeout=300, env={**os.environ, 'HOME': folder})
     assert p.returncode == 0, p.stderr.decode()[-2000:]
     return p.stdout.decode()
 

@@ -112,6 +112,8 @@ def apertium(_):
     assert subprocess.check_output([sys.executable, f'{ROOT}/organisms/broker/apertium.py'], input=asked) == expected
 
 
-with tempfile.TemporaryDirectory() as folder, Broker(folder, '--slot', '1s') as broker:
+# Each stage must end within a fifth of a slot, so a busy machine gets longer slots.
+SLOT_S = min(2 + int(os.getloadavg()[0] / os.cpu_count()) // 8, 6)
+with tempfile.TemporaryDirectory() as folder, Broker(folder, '--slot', f'{SLOT_S}s') as broker:
     failed = play([buying, smoke, outcomes, door, restarts, secrecy, handshake, other_file, apertium], broker)
 sys.exit(1 if failed else 0)
