@@ -1,28 +1,6 @@
 /* typed.c - see typed.h. */
 #include "typed.h"
 
-int coa_typed_write(struct mk_apply *a, const struct mk_surface_spec *specs, unsigned surface,
-                    const void *key, const void *value)
-{
-    struct mk_buf k = {0}, v = {0};
-    bool changed;
-    int rv = 0;
-
-    if (key != NULL)
-        mk_encode(&k, specs[surface].key, key);
-    if (value != NULL)
-        mk_encode(&v, specs[surface].value, value);
-    if (key == NULL)
-        mk_stream_append(a, surface, mk_buf_bytes(&v));
-    else if (value != NULL)
-        rv = mk_map_insert(a, surface, mk_buf_bytes(&k), mk_buf_bytes(&v), &changed);
-    else
-        rv = mk_map_remove(a, surface, mk_buf_bytes(&k), &changed);
-    mk_buf_done(&k);
-    mk_buf_done(&v);
-    return rv;
-}
-
 static int typed_wait(struct mk_bond *b, const struct typed_call *c, bool query,
                       uint32_t timeout_ms, struct mk_fault *reterr)
 {

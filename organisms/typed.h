@@ -1,14 +1,8 @@
-/* typed.h - the calls of machine.h and network.h for values instead of their encodings. */
+/* typed.h - blocking commands and queries whose answers are values too (mosaik/values.h). */
 #ifndef ORGANISMS_TYPED_H
 #define ORGANISMS_TYPED_H
 
-#include <mosaik/machine.h>
-#include <mosaik/network.h>
-
-/** Writes to specs[surface]: a stream's item if key is NULL, else a map's entry, which a value of
- * NULL removes. Returns as mk_map_insert(). */
-int coa_typed_write(struct mk_apply *a, const struct mk_surface_spec *specs, unsigned surface,
-                    const void *key, const void *value);
+#include <mosaik/values.h>
 
 /** A command or a query, and where its answer goes. */
 struct typed_call {

@@ -122,7 +122,6 @@ static void driver_send(struct almanac_driver *d, enum almanac_command_tag tag, 
 {
     struct almanac_observation v[ALMANAC_OPEN_MAX];
     struct almanac_command c = {.tag = tag};
-    struct mk_buf command = {0};
 
     if (end <= d->sent_end && !driver_reached(d, d->retry_ns))
         return;
@@ -132,18 +131,16 @@ static void driver_send(struct almanac_driver *d, enum almanac_command_tag tag, 
         const struct mk_b16 record = almanac_observation_record(seq, ms);
 
         v[seq - first] = (struct almanac_observation){*mk_host_peer(d->host), ms};
-        mk_host_sign(d->host, ALMANAC_OBSERVATION_TAG, MK_BYTES(record.b, sizeof record.b),
+        mk_host_sign(d->host, ALMANAC_OBSERVATION_TAG, MK_ID_BYTES(&record),
                      &v[seq - first].signature);
     }
     if (tag == almanac_command_Tick)
         c.u.tick = (struct almanac_tick){first, {v, 1}};
     else
         c.u.observe = (struct almanac_report){first, d->plan.last_due_ms, {v, end - first}};
-    mk_encode(&command, &almanac_command_type, &c);
     d->deadlines += tag == almanac_command_Tick;
     d->sent_end = end;
-    d->sending = mk_host_execute(d->host, &d->exec, mk_buf_bytes(&command)) == 0;
-    mk_buf_done(&command);
+    d->sending = mk_host_execute_value(d->host, &d->exec, &almanac_command_type, &c) == 0;
 }
 
 static void driver_send_next(struct almanac_driver *d)

@@ -3,7 +3,6 @@
  * Only the round after the last tick can close, so no election or restart can skip or
  * repeat a number. An observation counts by its signature; who sends it does not matter. */
 #include "almanac/internal.h"
-#include "typed.h"
 
 #include <mosaik/roster.h>
 
@@ -121,7 +120,7 @@ static void machine_close(struct almanac *m, struct mk_apply *a)
 {
     const struct almanac_tick tick = {m->rounds.next, machine_seen(&m->rounds, m->rounds.next)};
 
-    coa_typed_write(a, almanac_surfaces, ALMANAC_TICKS, NULL, &tick);
+    mk_apply_append(a, ALMANAC_TICKS, &tick);
     machine_keep_time(m, almanac_bracket_of(&tick, machine_last_time(m)).time_ms);
     m->rounds.open[m->rounds.next++ % ALMANAC_OPEN_MAX].n = 0;
 }
@@ -168,19 +167,13 @@ static int machine_tick(struct almanac *m, struct mk_apply *a, const struct alma
 
 static int machine_apply(struct mk_machine *machine, struct mk_apply *a, struct mk_bytes command)
 {
-    struct mk_arena arena = {0};
-    struct almanac_command c;
-    struct mk_fault fault;
-    int rv = mk_decode(&c, &almanac_command_type, command, &arena, &fault);
+    const struct almanac_command *c = mk_apply_command(a, &almanac_command_type, command);
 
-    if (rv != 0)
-        rv = mk_refuse(a, "command: %.120s", fault.text);
-    else if (c.tag == almanac_command_Tick)
-        rv = machine_tick(ALMANAC_OF(machine), a, &c.u.tick);
-    else
-        rv = machine_observe(ALMANAC_OF(machine), a, &c.u.observe);
-    mk_arena_done(&arena);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (c->tag == almanac_command_Tick)
+        return machine_tick(ALMANAC_OF(machine), a, &c->u.tick);
+    return machine_observe(ALMANAC_OF(machine), a, &c->u.observe);
 }
 
 /* --- queries ---------------------------------------------------------------------------------- */

@@ -52,8 +52,8 @@ int almanac_observation_verify(const struct almanac_observation *o, const struct
 {
     struct mk_b16 record = almanac_observation_record(seq, o->unix_ms);
 
-    return mk_verify_record(&o->peer, ALMANAC_OBSERVATION_TAG, module_id,
-                            MK_BYTES(record.b, sizeof record.b), &o->signature);
+    return mk_verify_record(&o->peer, ALMANAC_OBSERVATION_TAG, module_id, MK_ID_BYTES(&record),
+                            &o->signature);
 }
 
 int almanac_tick_check(const struct almanac_tick *t, uint64_t index, uint64_t first_seq,

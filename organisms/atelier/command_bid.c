@@ -7,7 +7,6 @@
 #include <mosaik/files.h>
 
 #include <inttypes.h>
-#include <string.h>
 
 #define SETTINGS_BESIDE "seats/member-1.atelier.settings.toml"
 
@@ -23,18 +22,16 @@ struct bidding {
 
 static int bid_find_node(struct bidding *b)
 {
-    const char *file = coa_tool_word(b->tool, "FILE", 0), *slash = strrchr(file, '/');
     struct mk_arena *a = &b->tool->arena;
-    const char *folder =
-        slash != NULL ? mk_arena_str(a, (struct mk_str){file, (size_t)(slash - file)}).p : NULL;
-    const char *path = mk_files_join(a, folder, MK_STR(SETTINGS_BESIDE));
+    const char *path =
+        mk_files_beside(a, coa_tool_word(b->tool, "FILE", 0), MK_STR(SETTINGS_BESIDE));
     struct atelier_settings settings;
     struct mk_buf text = {0};
 
     b->url = coa_tool_word(b->tool, "--rpc", 0);
     if (b->url == NULL && mk_files_read(b->files.loop, &text, path, 0, MK_TEXT_MAX, NULL) == 0 &&
-        coa_read(&settings, &(struct coa_form){&atelier_settings_type}, path,
-                 (struct mk_str){(const char *)text.p, text.n}, a, NULL) == 0 &&
+        coa_read(&settings, &(struct coa_form){&atelier_settings_type}, path, mk_buf_str(&text), a,
+                 NULL) == 0 &&
         settings.rpc_url.n > 0)
         b->url = mk_arena_str(a, settings.rpc_url).p;
     mk_buf_done(&text);
@@ -62,8 +59,7 @@ static int bid_ask_node(struct bidding *b, struct mk_fault *reterr)
                     evm_json_get_quantity(&b->payment.max_fee, price) != 0))
         rv = mk_fault(reterr, MK_EPROTOCOL, "the node's nonce or gas price is no number");
     b->payment.max_fee *= 2; /* the base fee may rise until the slot */
-    if (rv == 0 && coa_tool_word(b->tool, "--tx", 0) == NULL &&
-        evm_json_get_quantity(&balance, funds) == 0 &&
+    if (rv == 0 && !coa_tool_has(b->tool, "--tx") && evm_json_get_quantity(&balance, funds) == 0 &&
         balance < b->payment.value + b->payment.max_fee * b->payment.gas)
         rv = mk_fault(reterr, MK_EREFUSED, "the account cannot pay the offer and its gas; fund it");
     json_decref(who);
@@ -102,12 +98,9 @@ static int bid_read_txs(struct bidding *b)
 
 static int bid_read_depends(struct coa_tool *t, struct lattice_hashes *ret)
 {
-    struct evm_word *v;
-    unsigned n = 0;
+    const unsigned n = coa_tool_count(t, "--depends-on");
+    struct evm_word *v = mk_arena_take(&t->arena, n * sizeof *v);
 
-    while (coa_tool_word(t, "--depends-on", n) != NULL)
-        n++;
-    v = mk_arena_take(&t->arena, n * sizeof *v);
     for (unsigned i = 0; i < n; i++) {
         if (evm_unhex_exact(&v[i], sizeof *v, mk_str_of(coa_tool_word(t, "--depends-on", i))) != 0)
             return coa_tool_misuse(t, "--depends-on: a transaction's hash has 64 hex digits");
@@ -166,8 +159,7 @@ static int bid_send(struct bidding *b, struct mk_bond *bond)
     coa_tool_print(t,
                    t->json ? "{\"slot\":%" PRIu64 ",\"bid\":\"%s\",\"payment\":\"0x%s\"}"
                            : "slot %" PRIu64 ", bid %s, payment 0x%s",
-                   slot, web_hex(MK_ID_BYTES(&id), &t->arena),
-                   web_hex(MK_ID_BYTES(&payment), &t->arena));
+                   slot, MK_HEX(&id), MK_HEX(&payment));
     return 0;
 }
 

@@ -39,13 +39,15 @@ void atelier_executor_simulate(struct atelier_executor *x, json_t *block, atelie
                   x->content->clock.slot_ms);
 }
 
-static void executor_add_probe(const struct atelier_content *c, json_t *calls)
+/** Adds a call that reads the income, and returns its place. */
+static size_t executor_add_probe(const struct atelier_content *c, json_t *calls)
 {
     json_t *call =
         c->payer ? json_pack("{ss}", "to", PROBE_ADDRESS) : tally_contract_earned(&c->settlement);
 
     json_object_set_new(call, "gas", evm_json_quantity(ATELIER_READ_GAS));
     json_array_append_new(calls, call);
+    return json_array_size(calls) - 1;
 }
 
 static void executor_add_kept(const struct atelier_run *r, json_t *calls, size_t first, size_t end)
@@ -64,9 +66,9 @@ static void executor_try(struct atelier_executor *x, size_t n)
 
     x->run.tried = n;
     executor_add_kept(&x->run, calls, 0, x->run.list.orders.n);
-    executor_add_probe(x->content, calls);
+    x->run.probe_before = executor_add_probe(x->content, calls);
     executor_add_kept(&x->run, calls, x->run.list.orders.n, n);
-    executor_add_probe(x->content, calls);
+    x->run.probe_after = executor_add_probe(x->content, calls);
     if (x->reads != NULL) {
         const uint64_t gas = x->run.parent_gas_limit + json_array_size(x->reads) * ATELIER_READ_GAS;
 
@@ -119,41 +121,54 @@ static bool executor_read_probe(evm_wei *ret, const json_t *call)
            evm_json_get_quantity(ret, json_object_get(call, "returnData")) == 0;
 }
 
+/** Leaves out the orders that reverted; `calls` begins with those that are kept. True if any did.
+ */
+static bool executor_drop_reverted(struct atelier_run *r, const json_t *calls)
+{
+    const size_t kept = lattice_bit_count(r->built.kept);
+
+    for (size_t i = 0, at = 0; i < r->list.orders.n; i++) {
+        if (lattice_bit(r->built.kept, i) && !evm_json_succeeded(json_array_get(calls, at++)))
+            atelier_leave_out(r, i, atelier_why_reverted);
+    }
+    return lattice_bit_count(r->built.kept) < kept;
+}
+
+/** Leaves out a bundle that reverted or pays less than it offered. It comes last, so the orders
+ * need not run again without it. */
+static void executor_judge_bundle(struct atelier_run *r, evm_wei income_before)
+{
+    bool ran = true;
+
+    for (size_t at = r->probe_before + 1; at < r->probe_after; at++)
+        ran &= evm_json_succeeded(json_array_get(r->calls, at));
+    if (!ran || r->income < income_before + r->list.winner.offered) {
+        atelier_leave_out(r, r->list.orders.n, ran ? atelier_why_underpaid : atelier_why_reverted);
+        r->income = income_before;
+    }
+    r->brought = r->income - income_before;
+}
+
 static int executor_simulated(struct atelier_executor *x, json_t *result, struct mk_fault *reterr)
 {
     json_t *calls = json_object_get(json_array_get(result, 0), "calls");
     struct atelier_run *r = &x->run;
-    const size_t kept = lattice_bit_count(r->built.kept), bundle = r->list.orders.n;
-    bool bundle_ran = true;
     evm_wei before;
-    size_t at = 0;
 
     if (r->bisecting)
         return executor_bisect(x, /* failed= */ false);
-    if (json_array_size(calls) != kept + 2 + json_array_size(x->reads))
+    if (json_array_size(calls) != r->probe_after + 1 + json_array_size(x->reads))
         return mk_fault(reterr, MK_EPROTOCOL, "eth_simulateV1: the result lacks calls");
-    for (size_t i = 0; i < bundle; i++) {
-        if (lattice_bit(r->built.kept, i) && !evm_json_succeeded(json_array_get(calls, at++)) &&
-            r->rounds < ROUNDS_MAX)
-            atelier_leave_out(r, i, atelier_why_reverted);
-    }
-    if (!executor_read_probe(&before, json_array_get(calls, at++)) ||
-        !executor_read_probe(&r->income, json_array_get(calls, kept + 1)))
+    if (!executor_read_probe(&before, json_array_get(calls, r->probe_before)) ||
+        !executor_read_probe(&r->income, json_array_get(calls, r->probe_after)))
         return mk_fault(reterr, MK_EPROTOCOL, TALLY_CONTRACT_MISSING);
-    if (lattice_bit_count(r->built.kept) < kept) {
+    if (r->rounds < ROUNDS_MAX && executor_drop_reverted(r, calls)) {
         r->rounds++;
         executor_round(x);
         return 0;
     }
-    while (at <= kept)
-        bundle_ran &= evm_json_succeeded(json_array_get(calls, at++));
-    /* The bundle comes last, so the orders need not run again without it. */
-    if (!bundle_ran || r->income < before + r->list.winner.offered) {
-        atelier_leave_out(r, bundle, bundle_ran ? atelier_why_underpaid : atelier_why_reverted);
-        r->income = before;
-    }
-    r->brought = r->income - before;
     r->calls = json_incref(calls);
+    executor_judge_bundle(r, before);
     if (x->content->payer && x->reads == NULL && lattice_bit_count(r->built.kept) > 0)
         return atelier_payer_start(x, reterr);
     atelier_executor_end(x, NULL);

@@ -53,6 +53,7 @@ struct atelier_run {
     /* The results of the last simulation: the kept orders, a probe, the bundle, a probe, `reads`.
      */
     json_t *calls;
+    size_t probe_before, probe_after; /* their places among those */
     uint64_t parent_gas_limit;
     unsigned rounds; /* simulations in which orders reverted */
     /* The search for a transaction at which the node fails: the shortest beginning of the list that

@@ -35,9 +35,10 @@ static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
 
 /* --- the list --------------------------------------------------------------------------------- */
 
-static struct atelier_entries machine_bundle(struct atelier *m, const struct offer_winner *w)
+static struct atelier_entries machine_bundle(struct atelier *m, struct mk_apply *a,
+                                             const struct offer_winner *w)
 {
-    struct atelier_entry *v = mk_arena_take(&m->base.scratch, w->bundle.txs.n * sizeof *v);
+    struct atelier_entry *v = mk_arena_take(mk_apply_arena(a), w->bundle.txs.n * sizeof *v);
     bool valid = w->price <= w->offered && w->offered < OFFER_AMOUNT_LIMIT;
 
     for (size_t i = 0; valid && i < w->bundle.txs.n; i++) {
@@ -93,12 +94,12 @@ static int machine_take(struct atelier *m, struct mk_apply *a,
     l = atelier_list_of(m);
     *taken = (struct mk_opt_evidence_pointer){true, *input};
     if (is_pool) {
-        l.orders = atelier_list_orders(pool.orders, m->content.chain_id, &m->base.scratch);
+        l.orders = atelier_list_orders(pool.orders, m->content.chain_id, mk_apply_arena(a));
         m->invalid += pool.orders.n - l.orders.n;
     }
     if (outcome.winner.some) {
         l.winner = outcome.winner.v;
-        l.bundle = machine_bundle(m, &l.winner);
+        l.bundle = machine_bundle(m, a, &l.winner);
     }
     society_table_put(&m->list, &l);
     if (l.pool.some && l.outcome.some)
@@ -150,13 +151,13 @@ static int machine_assemble(struct atelier *m, struct mk_apply *a, struct atelie
 {
     const struct atelier_list l = atelier_list_of(m);
     struct mk_bytes *txs =
-        mk_arena_take(&m->base.scratch, (atelier_list_len(&l) + ATELIER_TAIL) * sizeof *txs);
+        mk_arena_take(mk_apply_arena(a), (atelier_list_len(&l) + ATELIER_TAIL) * sizeof *txs);
     const bool pays = m->content.payer && lattice_bit_count(b->kept) > 0;
     struct evm_tx tail[ATELIER_TAIL] = {0};
     mk_u128_d gas = 0;
     size_t n = 0;
 
-    *ret = atelier_list_candidate(&l, &m->content, b->kept, &m->base.scratch);
+    *ret = atelier_list_candidate(&l, &m->content, b->kept, mk_apply_arena(a));
     if (pays ? !machine_read_tail(&m->content, tail, b->tail, ret->earned) : b->tail.n > 0)
         return mk_refuse(a, "tail: not the payer's");
     if (pays != (b->header.n > 0))
@@ -211,7 +212,7 @@ static int machine_built(struct atelier *m, struct mk_apply *a, const struct ate
     if (block.txs.n == 0) {
         machine_abandon(&m->base, a, lattice_cause_NoInput);
     } else {
-        lattice_publish(&m->base, a, ATELIER_BLOCKS, &block);
+        mk_apply_append(a, ATELIER_BLOCKS, &block);
         machine_finish(m, a, &candidate);
     }
     return 0;

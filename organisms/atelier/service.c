@@ -19,8 +19,6 @@ static int service_check(const void *value, struct mk_fault *reterr)
                                "inputs_ms, done_ms", reterr);
 }
 
-COA_FIXED_SURFACES(service_surfaces, atelier_surfaces)
-
 static const char *const bid_options[] = {
     "--pay: The offer, in wei",
     "--account: The account file that pays it",
@@ -47,12 +45,11 @@ const struct coa_service atelier_service = {
                 "clock unseal offer chain_id settlement fee_recipient builder inputs_ms done_ms",
                 .check = service_check},
     .settings = {&atelier_settings_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(atelier_surfaces),
     .machine = atelier_machine_new,
     .driver = atelier_driver_new,
     .command = &atelier_command_type,
     .evidenced = true,
-    .values = (const struct mk_type *const[]){&atelier_candidate_type, &atelier_block_type, NULL},
     .signs = (const char *const[]){"atelier.", NULL},
     .commands = commands,
     .metrics = atelier_metrics,

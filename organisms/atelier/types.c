@@ -24,11 +24,5 @@ const struct atelier_content atelier_defaults = {
 
 struct mk_id atelier_block_id(const struct atelier_block *b)
 {
-    struct mk_buf encoded = {0};
-    struct mk_id id;
-
-    mk_encode(&encoded, &atelier_block_type, b);
-    id = mk_hash(mk_buf_bytes(&encoded));
-    mk_buf_done(&encoded);
-    return id;
+    return mk_hash_value("", NULL, &atelier_block_type, b);
 }

@@ -1,7 +1,6 @@
 /* card.c - the shapes of Atlas, and the two signatures in them. */
 #include "atlas/atlas.h"
 #include "atlas/internal.h"
-#include "compute/card.h"
 
 #define CARD_TAG "atlas.card.v1"
 #define OPERATOR_TAG "atlas.operator.v1"
@@ -17,22 +16,22 @@ void atlas_card_sign(struct atlas_card *card, const struct mk_id *module_id,
                      const struct mk_key *operator_)
 {
     card->operator= operator_->peer;
-    compute_sign(&atlas_card_type, card, CARD_TAG, module_id, operator_);
+    mk_sign_value(&atlas_card_type, card, CARD_TAG, module_id, operator_);
 }
 
 int atlas_card_verify(const struct atlas_card *card, const struct mk_id *module_id)
 {
-    return compute_verify(&atlas_card_type, card, CARD_TAG, module_id, &card->operator);
+    return mk_verify_value(&atlas_card_type, card, CARD_TAG, module_id, &card->operator);
 }
 
 void atlas_set_operator_sign(struct atlas_set_operator *s, const struct mk_id *module_id,
                              const struct mk_key *before)
 {
-    compute_sign(&atlas_set_operator_type, s, OPERATOR_TAG, module_id, before);
+    mk_sign_value(&atlas_set_operator_type, s, OPERATOR_TAG, module_id, before);
 }
 
 int atlas_set_operator_verify(const struct atlas_set_operator *s, const struct mk_id *module_id,
                               const struct mk_peer *before)
 {
-    return compute_verify(&atlas_set_operator_type, s, OPERATOR_TAG, module_id, before);
+    return mk_verify_value(&atlas_set_operator_type, s, OPERATOR_TAG, module_id, before);
 }

@@ -61,26 +61,23 @@ static void command_print_hint(struct coa_tool *t, struct mk_str hint)
             mk_print_json_str(&quoted, hint);
     }
     if (quoted.n > 0)
-        hint = (struct mk_str){(const char *)quoted.p, quoted.n};
+        hint = mk_buf_str(&quoted);
     coa_tool_print(t, "    %.*s", (int)hint.n, hint.p);
     mk_buf_done(&quoted);
 }
 
 static void command_print_card(struct coa_tool *t, const struct atlas_card *c)
 {
-    char hex[MK_ID_HEX];
-
     if (t->json) {
         coa_tool_say(t, &atlas_card_type, c);
         return;
     }
-    mk_hex(hex, c->member_id.b, sizeof c->member_id.b);
-    coa_tool_print(t, "%s  %-10.*s %-8s version %" PRIu64, hex, (int)c->role.n, c->role.p,
-                   atlas_status_type.fields[c->status.tag].name, c->version);
+    coa_tool_print(t, "%s  %-10.*s %-8s version %" PRIu64, MK_HEX(&c->member_id), (int)c->role.n,
+                   c->role.p, atlas_status_type.fields[c->status.tag].name, c->version);
     for (size_t i = 0; i < c->endpoint_hints.n; i++)
         command_print_hint(t, c->endpoint_hints.v[i]);
     if (c->successor_hint.some)
-        coa_tool_print(t, "    successor %s", mk_id_hex(&c->successor_hint.v, hex));
+        coa_tool_print(t, "    successor %s", MK_HEX(&c->successor_hint.v));
 }
 
 static void command_print_cards(struct coa_tool *t, const struct mk_map *m)
@@ -208,17 +205,14 @@ static int command_successor(struct coa_tool *t)
 
 static int command_check_age(struct coa_tool *t, const char *path, uint64_t time_ms)
 {
-    struct mk_env *loop = NULL;
     uint32_t max_s = 0;
     int status = coa_tool_value(t, "--max-age", 0, &mk_u32_type, &max_s);
 
-    if (status == 0 && max_s > 0)
-        status = coa_tool_loop(t, &loop);
-    if (status != 0 || max_s == 0 || mk_wall_ms(loop) <= time_ms + max_s * 1000ull)
+    if (status != 0 || max_s == 0 || mk_wall_ms(t->loop) <= time_ms + max_s * 1000ull)
         return status;
     return coa_tool_error(t, MK_EREFUSED,
                           "%s: it is valid, but %" PRIu64 " s old; download it again", path,
-                          (mk_wall_ms(loop) - time_ms) / 1000);
+                          (mk_wall_ms(t->loop) - time_ms) / 1000);
 }
 
 static int command_verify(struct coa_tool *t)
@@ -237,8 +231,7 @@ static int command_verify(struct coa_tool *t)
         return status;
     rv = coa_file_component(&atlas, t->coalition, "atlas", &t->arena, &fault);
     if (rv == 0)
-        rv = coa_read_json(&d, &atlas_directory_type, path,
-                           (struct mk_str){(const char *)text.p, text.n}, &t->arena, &fault);
+        rv = coa_read_json(&d, &atlas_directory_type, path, mk_bytes_str(text), &t->arena, &fault);
     if (rv != 0)
         return coa_tool_fail(t, rv, &fault);
     rv = atlas_directory_check(&d, &atlas.reference, &fault);
@@ -300,12 +293,9 @@ static int command_watch(struct coa_tool *t)
     static const struct mk_map_cbs cbs = {watch_synced_cb, watch_changed_cb, watch_ended_cb};
     struct watch w = {.tool = t, .left = UINT64_MAX};
     struct mk_bond *bond = NULL;
-    struct mk_env *loop = NULL;
     struct mk_map *m = NULL;
     int rv, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &w.left);
 
-    if (status == 0)
-        status = coa_tool_loop(t, &loop);
     if (status == 0)
         status = command_bond(t, &bond);
     if (status == 0)
@@ -314,7 +304,7 @@ static int command_watch(struct coa_tool *t)
         return status;
     rv = mk_map_wait(m, 0, coa_tool_left_ms(t), &w.fault);
     while (rv == 0 && w.left > 0 && (rv = w.status) == 0)
-        mk_loop_turn(loop, UINT16_MAX);
+        mk_loop_turn(t->loop, UINT16_MAX);
     mk_map_close(m);
     return coa_tool_fail(t, rv, &w.fault);
 }
@@ -378,7 +368,7 @@ static int publish_complain(struct coa_tool *t, int err, const struct mk_fault *
 
 /** Publishes the next version of the stored card, or *io as the first. */
 static int publish_next(struct coa_tool *t, struct mk_bond *bond, const struct mk_key *key,
-                        struct mk_env *loop, struct atlas_card *io)
+                        struct atlas_card *io)
 {
     const struct atlas_card first = *io;
     struct mk_fault fault = {{0}};
@@ -400,17 +390,15 @@ static int publish_next(struct coa_tool *t, struct mk_bond *bond, const struct m
         /* A member that was away for a while serves a card that is certified but behind. */
         if (rv != MK_ESTALE || coa_tool_left_ms(t) <= 1)
             return publish_complain(t, rv, &fault);
-        mk_loop_turn(loop, 50);
+        mk_loop_turn(t->loop, 50);
     }
 }
 
 static int command_publish(struct coa_tool *t)
 {
     struct atlas_card card = {0};
-    char hex[2 * sizeof card.member_id.b + 1];
     const struct mk_key *key;
     struct mk_bond *bond;
-    struct mk_env *loop;
     int status = command_member(t, "--member", &card.member_id);
 
     if (status == 0)
@@ -418,18 +406,16 @@ static int command_publish(struct coa_tool *t)
     if (status == 0)
         status = coa_tool_key(t, 0, &key);
     if (status == 0)
-        status = coa_tool_loop(t, &loop);
-    if (status == 0)
         status = command_bond(t, &bond);
     if (status == 0)
         status = command_entry(t, "--member", &card);
     if (status == 0)
-        status = publish_next(t, bond, key, loop, &card);
+        status = publish_next(t, bond, key, &card);
     if (status != 0)
         return status;
-    mk_hex(hex, card.member_id.b, sizeof card.member_id.b);
     if (t->json)
-        coa_tool_print(t, "{\"member_id\":\"%s\",\"version\":%" PRIu64 "}", hex, card.version);
+        coa_tool_print(t, "{\"member_id\":\"%s\",\"version\":%" PRIu64 "}", MK_HEX(&card.member_id),
+                       card.version);
     else
         command_print_card(t, &card);
     return 0;

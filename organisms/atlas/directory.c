@@ -14,14 +14,11 @@ int atlas_directory_check(const struct atlas_directory *d, const struct mk_refer
 {
     struct mk_arena arena = {0};
     struct mk_certified_entry *v = mk_arena_take(&arena, (d->cards.n + 1) * sizeof *v);
-    struct mk_buf card = {0};
     int rv;
 
     for (size_t i = 0; i < d->cards.n; i++) {
-        mk_buf_clear(&card);
-        mk_encode(&card, &atlas_card_type, &d->cards.v[i]);
-        v[i].key = MK_BYTES(d->cards.v[i].member_id.b, sizeof(struct mk_member_id));
-        v[i].value = MK_BYTES(mk_arena_copy(&arena, card.p, card.n), card.n);
+        v[i].key = MK_ID_BYTES(&d->cards.v[i].member_id);
+        v[i].value = mk_encode_in(&arena, &atlas_card_type, &d->cards.v[i]);
     }
     rv = mk_certified_map_check(&d->proof, atlas, &atlas_surfaces[ATLAS_CARDS], v, d->cards.n,
                                 reterr);
@@ -30,7 +27,6 @@ int atlas_directory_check(const struct atlas_directory *d, const struct mk_refer
             rv = mk_fault(reterr, MK_ESIGNATURE,
                           "the committee certified card %zu, which its operator did not sign", i);
     }
-    mk_buf_done(&card);
     mk_arena_done(&arena);
     return rv;
 }
@@ -80,10 +76,8 @@ static void directory_renew(struct atlas_driver *d)
 static bool directory_page(struct mk_driver *driver, struct mk_str path, struct mk_buf *ret)
 {
     struct atlas_driver *d = DRIVER_OF(driver);
-    struct mk_str name = {path.p, 0};
+    const struct mk_str name = mk_str_cut(&path, '?');
 
-    while (name.n < path.n && path.p[name.n] != '?')
-        name.n++;
     if (name.n > 0 && !mk_str_is(name, ".json"))
         return false;
     directory_renew(d);
@@ -105,18 +99,6 @@ static void directory_stop(struct mk_driver *driver)
     mk_free(DRIVER_OF(driver));
 }
 
-/** HTTP has no tickets, so the page would show everybody what the ACL keeps from them. */
-static bool directory_is_gated(const struct coa_coalition_file *f)
-{
-    const struct mk_acl_composition *acl = &f->config.atlas->body.acl;
-
-    for (size_t i = 0; i < acl->clauses.n; i++) {
-        if (acl->clauses.v[i].tag == mk_acl_clause_GateReaders)
-            return true;
-    }
-    return false;
-}
-
 int atlas_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct mk_driver_ops ops = {
@@ -126,7 +108,8 @@ int atlas_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
     struct atlas_driver *d;
 
     (void)reterr;
-    if (s->coalition == NULL || directory_is_gated(s->coalition))
+    /* HTTP has no tickets, so the page would show everybody what the ACL keeps from them. */
+    if (s->coalition == NULL || mk_acl_gates_readers(&s->coalition->config.atlas->body.acl))
         return 0;
     d = mk_alloc(sizeof *d);
     d->driver.ops = &ops;

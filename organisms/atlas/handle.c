@@ -58,11 +58,9 @@ int atlas_successor(const struct mk_map *m, const struct mk_id *stable_id,
             goto out;
         }
         path[++hops] = card.successor_hint.v;
-        for (unsigned i = 0; i < hops; i++) {
-            if (mk_id_eq(&path[i], &path[hops])) {
-                rv = mk_fault(reterr, MK_ECONFLICT, "the successor hints form a loop");
-                goto out;
-            }
+        if (mk_id_among(&path[hops], path, hops)) {
+            rv = mk_fault(reterr, MK_ECONFLICT, "the successor hints form a loop");
+            goto out;
         }
     }
     *ret_stable_id = path[hops];

@@ -13,21 +13,13 @@ const struct mk_surface_spec atlas_surfaces[1] = {
     {.kind = MK_SURFACE_MAP, .name = "cards", .key = &mk_member_id_type, .value = &atlas_card_type},
 };
 
-struct member {
-    const struct coa_atlas_member *entry; /* of the catalogue */
-    bool has_operator;
-    struct mk_peer operator_;
-    uint64_t version; /* of the last SetOperator; 0: as founded */
-};
-
 struct atlas {
     struct mk_machine machine;
     struct mk_arena arena;
     struct coa_atlas_content content;
-    struct member *members; /* as content.members */
-    struct member **by_id;  /* the same, sorted by stable id */
-    bool has_default;
-    struct mk_peer default_operator;
+    const struct coa_atlas_member **by_id; /* content.members, sorted by stable id */
+    struct atlas_member_state *states;     /* in the order of content.members */
+    struct mk_opt_peer default_operator;
 };
 
 /* What a snapshot carries beside the map: members in catalogue order. */
@@ -40,56 +32,50 @@ MK_STRUCT_DEFINE(atlas_member_state, "MemberState", ATLAS_MEMBER_STATE_TABLE)
 MK_SEQ_DEFINE(atlas_member_states, atlas_member_state, COA_MEMBERS_MAX, 0)
 MK_STRUCT_DEFINE(atlas_state, "AtlasState", ATLAS_STATE_TABLE)
 
-static int compare_members(const void *x, const void *y)
+static int atlas_by_stable_id(const void *x, const void *y)
 {
-    const struct member *const *a = x, *const *b = y;
+    const struct coa_atlas_member *const *a = x, *const *b = y;
 
-    return mk_id_cmp(&(*a)->entry->stable_id, &(*b)->entry->stable_id);
+    return mk_id_cmp(&(*a)->stable_id, &(*b)->stable_id);
 }
 
-static struct member *find_member(struct atlas *a, const struct mk_id *stable_id)
+static struct atlas_member_state *atlas_find(const struct atlas *a, const struct mk_id *stable_id)
 {
-    size_t low = 0, high = a->content.members.n;
+    const struct coa_atlas_member *key = &(struct coa_atlas_member){.stable_id = *stable_id};
+    const struct coa_atlas_member **found =
+        bsearch(&key, a->by_id, a->content.members.n, sizeof key, atlas_by_stable_id);
 
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-        int order = mk_id_cmp(stable_id, &a->by_id[mid]->entry->stable_id);
-
-        if (order == 0)
-            return a->by_id[mid];
-        if (order < 0)
-            high = mid;
-        else
-            low = mid + 1;
-    }
-    return NULL;
+    return found != NULL ? &a->states[*found - a->content.members.v] : NULL;
 }
 
 /** The member's operator, else the default one, else NULL. */
-static const struct mk_peer *operator_of(const struct atlas *a, const struct member *m)
+static const struct mk_peer *atlas_operator_of(const struct atlas *a,
+                                               const struct atlas_member_state *m)
 {
-    if (m->has_operator)
-        return &m->operator_;
-    return a->has_default ? &a->default_operator : NULL;
+    const struct mk_opt_peer *stated = m->operator.some ? &m->operator: & a->default_operator;
+
+    return stated->some ? &stated->v : NULL;
 }
 
 /* --- publish -------------------------------------------------------------------------------- */
 
 /** The rules that need the card and the catalogue alone. */
-static int check_card(struct atlas *a, struct mk_apply *ap, const struct atlas_card *c)
+static int atlas_check_card(struct atlas *a, struct mk_apply *ap, const struct atlas_card *c)
 {
-    const struct member *m = find_member(a, &c->stable_id);
+    const struct atlas_member_state *m = atlas_find(a, &c->stable_id);
     const struct mk_member_id fits = mk_member_id_of(&c->stable_id);
+    const struct coa_atlas_member *entry;
     const struct mk_peer *by;
 
     if (m == NULL)
         return mk_refuse(ap, "stable_id: not in this coalition's catalogue");
-    if (c->kind != m->entry->kind || !mk_str_eq(c->role, m->entry->role))
-        return mk_refuse(ap, "kind and role: the catalogue says kind %u, role %.*s", m->entry->kind,
-                         (int)m->entry->role.n, m->entry->role.p);
+    entry = &a->content.members.v[m - a->states];
+    if (c->kind != entry->kind || !mk_str_eq(c->role, entry->role))
+        return mk_refuse(ap, "kind and role: the catalogue says kind %u, role %.*s", entry->kind,
+                         (int)entry->role.n, entry->role.p);
     if (memcmp(c->member_id.b, fits.b, sizeof fits.b) != 0)
         return mk_refuse(ap, "member_id: not the first 20 bytes of the stable id");
-    by = operator_of(a, m);
+    by = atlas_operator_of(a, m);
     if (by == NULL)
         return mk_refuse(ap, "operator: this member has none, and there is no default operator");
     if (!mk_peer_eq(&c->operator, by))
@@ -102,8 +88,8 @@ static int check_card(struct atlas *a, struct mk_apply *ap, const struct atlas_c
 }
 
 /** The rules that compare with the stored card. */
-static int check_successor_of(struct mk_apply *ap, const struct atlas_card *c,
-                              const struct atlas_card *stored)
+static int atlas_check_successor_of(struct mk_apply *ap, const struct atlas_card *c,
+                                    const struct atlas_card *stored)
 {
     const uint64_t before = stored != NULL ? stored->version : 0;
 
@@ -120,76 +106,53 @@ static int check_successor_of(struct mk_apply *ap, const struct atlas_card *c,
     return 0;
 }
 
-static int publish(struct atlas *a, struct mk_apply *ap, const struct atlas_card *c)
+static int atlas_publish(struct atlas *a, struct mk_apply *ap, const struct atlas_card *c)
 {
-    struct mk_arena arena = {0};
-    struct atlas_card stored;
-    struct mk_bytes key = MK_BYTES(c->member_id.b, sizeof c->member_id.b), old;
-    struct mk_buf value = {0};
-    bool has_stored, changed;
-    int rv;
+    const struct atlas_card *stored = mk_apply_get(ap, ATLAS_CARDS, &c->member_id);
+    int rv = atlas_check_card(a, ap, c);
 
-    rv = check_card(a, ap, c);
     if (rv != 0)
         return rv;
-    mk_encode(&value, &atlas_card_type, c);
-    has_stored = mk_map_get(mk_apply_surfaces(ap), ATLAS_CARDS, key, &old) == 0;
-    if (has_stored && mk_bytes_eq(old, mk_buf_bytes(&value)))
-        goto out; /* byte for byte the stored one: accepted again, changes nothing */
-    if (has_stored) {
-        rv = mk_decode(&stored, &atlas_card_type, old, &arena, NULL);
-        if (rv != 0)
-            goto out;
-    }
-    rv = check_successor_of(ap, c, has_stored ? &stored : NULL);
-    if (rv == 0)
-        rv = mk_map_insert(ap, ATLAS_CARDS, key, mk_buf_bytes(&value), &changed);
-out:
-    mk_buf_done(&value);
-    mk_arena_done(&arena);
-    return rv;
+    if (stored != NULL && stored->version == c->version &&
+        mk_bytes_eq(mk_encode_in(mk_apply_arena(ap), &atlas_card_type, stored),
+                    mk_encode_in(mk_apply_arena(ap), &atlas_card_type, c)))
+        return 0; /* a retry is accepted and changes nothing */
+    rv = atlas_check_successor_of(ap, c, stored);
+    return rv != 0 ? rv : mk_apply_set(ap, ATLAS_CARDS, &c->member_id, c);
 }
 
 /* --- set operator ---------------------------------------------------------------------------- */
 
-static int set_operator(struct atlas *a, struct mk_apply *ap, const struct atlas_set_operator *s)
+static int atlas_set_operator(struct atlas *a, struct mk_apply *ap,
+                              const struct atlas_set_operator *s)
 {
-    struct member *m = find_member(a, &s->member);
+    struct atlas_member_state *m = atlas_find(a, &s->member);
     const struct mk_peer *before;
 
     if (m == NULL)
         return mk_refuse(ap, "member: not in this coalition's catalogue");
     if (s->version != m->version + 1)
         return mk_refuse(ap, "version: must be %llu", (unsigned long long)(m->version + 1));
-    before = operator_of(a, m);
+    before = atlas_operator_of(a, m);
     if (before == NULL)
         return mk_refuse(
             ap, "signature: this member has no operator, and there is no default operator");
     if (atlas_set_operator_verify(s, mk_apply_deployment(ap), before) != 0)
         return mk_refuse(ap, "signature: not by the operator before");
-    m->has_operator = true;
-    m->operator_ = s->operator;
-    m->version = s->version;
+    *m = (struct atlas_member_state){{true, s->operator}, s->version};
     return 0;
 }
 
 static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct mk_bytes command)
 {
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
-    struct mk_arena arena = {0};
-    struct atlas_command c;
-    struct mk_fault fault;
-    int rv;
+    const struct atlas_command *c = mk_apply_command(ap, &atlas_command_type, command);
 
-    rv = mk_decode(&c, &atlas_command_type, command, &arena, &fault);
-    if (rv != 0)
-        rv = mk_refuse(ap, "command: %.120s", fault.text);
-    else if (c.tag == atlas_command_Publish)
-        rv = publish(a, ap, &c.u.publish);
-    else
-        rv = set_operator(a, ap, &c.u.set_operator);
-    mk_arena_done(&arena);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (c->tag == atlas_command_Publish)
+        return atlas_publish(a, ap, &c->u.publish);
+    return atlas_set_operator(a, ap, &c->u.set_operator);
 }
 
 /* --- founding, snapshot ---------------------------------------------------------------------- */
@@ -199,33 +162,21 @@ static void atlas_founded(struct mk_machine *machine, struct mk_apply *ap)
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
     const struct mk_founding *f = mk_apply_founding(ap);
 
-    a->has_default = f->default_operator.some;
-    a->default_operator = f->default_operator.v;
+    a->default_operator = f->default_operator;
     for (size_t i = 0; i < f->operators.n; i++) {
-        struct member *m = find_member(a, &f->operators.v[i].member);
+        struct atlas_member_state *m = atlas_find(a, &f->operators.v[i].member);
 
-        if (m == NULL)
-            continue;
-        m->has_operator = true;
-        m->operator_ = f->operators.v[i].operator;
+        if (m != NULL)
+            *m = (struct atlas_member_state){{true, f->operators.v[i].operator} };
     }
 }
 
 static void atlas_snapshot(const struct mk_machine *machine, struct mk_buf *out)
 {
     const struct atlas *a = mk_container_of(machine, struct atlas, machine);
-    struct atlas_member_state *states = mk_alloc((a->content.members.n + 1) * sizeof *states);
-    struct atlas_state s = {.default_operator = {a->has_default, a->default_operator},
-                            .members = {states, a->content.members.n}};
+    const struct atlas_state s = {a->default_operator, {a->states, a->content.members.n}};
 
-    for (size_t i = 0; i < a->content.members.n; i++) {
-        const struct member *m = &a->members[i];
-
-        states[i] = (struct atlas_member_state){.operator= {m->has_operator, m->operator_},
-                                                .version = m->version};
-    }
     mk_encode(out, &atlas_state_type, &s);
-    mk_free(states);
 }
 
 static int atlas_restore(struct mk_machine *machine, struct mk_bytes snapshot,
@@ -241,13 +192,9 @@ static int atlas_restore(struct mk_machine *machine, struct mk_bytes snapshot,
                       "atlas: the snapshot has %zu members, the catalogue %zu", s.members.n,
                       a->content.members.n);
     if (rv == 0) {
-        a->has_default = s.default_operator.some;
-        a->default_operator = s.default_operator.v;
-        for (size_t i = 0; i < s.members.n; i++) {
-            a->members[i].has_operator = s.members.v[i].operator.some;
-            a->members[i].operator_ = s.members.v[i].operator.v;
-            a->members[i].version = s.members.v[i].version;
-        }
+        a->default_operator = s.default_operator;
+        for (size_t i = 0; i < s.members.n; i++)
+            a->states[i] = s.members.v[i];
     }
     mk_arena_done(&arena);
     return rv;
@@ -256,14 +203,14 @@ static int atlas_restore(struct mk_machine *machine, struct mk_bytes snapshot,
 static int atlas_query_operator(struct atlas *a, const struct mk_id *stable_id,
                                 struct mk_buf *answer, struct mk_fault *reterr)
 {
-    const struct member *m = find_member(a, stable_id);
+    const struct atlas_member_state *m = atlas_find(a, stable_id);
     struct atlas_member_state state = {0};
 
     if (m == NULL)
         return mk_fault(reterr, MK_ENOTFOUND, "member: not in this coalition's catalogue");
     state.version = m->version;
-    if (operator_of(a, m) != NULL)
-        state.operator=(struct mk_opt_peer){true, *operator_of(a, m)};
+    if (atlas_operator_of(a, m) != NULL)
+        state.operator=(struct mk_opt_peer){true, *atlas_operator_of(a, m)};
     mk_encode(answer, &atlas_member_state_type, &state);
     return 0;
 }
@@ -317,13 +264,11 @@ int atlas_machine_new(struct mk_machine **ret, struct mk_bytes content, struct m
         return rv;
     }
     a->machine.ops = &atlas_ops;
-    a->members = mk_arena_take(&a->arena, (a->content.members.n + 1) * sizeof *a->members);
+    a->states = mk_arena_take(&a->arena, (a->content.members.n + 1) * sizeof *a->states);
     a->by_id = mk_arena_take(&a->arena, (a->content.members.n + 1) * sizeof *a->by_id);
-    for (size_t i = 0; i < a->content.members.n; i++) {
-        a->members[i].entry = &a->content.members.v[i];
-        a->by_id[i] = &a->members[i];
-    }
-    qsort(a->by_id, a->content.members.n, sizeof *a->by_id, compare_members);
+    for (size_t i = 0; i < a->content.members.n; i++)
+        a->by_id[i] = &a->content.members.v[i];
+    qsort(a->by_id, a->content.members.n, sizeof *a->by_id, atlas_by_stable_id);
     *ret = &a->machine;
     return 0;
 }

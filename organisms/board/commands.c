@@ -4,8 +4,6 @@
 #include "society/options.h"
 #include "typed.h"
 
-#include <string.h>
-
 #define RESULT_KEYS "task, state, fence, strength, body"
 #define RESULT_TABLE(F, S)   \
     F(S, mk_id, task)        \
@@ -98,10 +96,10 @@ static int command_claim(struct coa_tool *t)
         status = coa_tool_key(t, 0, &key);
     if (status == 0)
         status = society_bind(t, "board", &bond);
-    if (status == 0 && coa_tool_word(t, "--task", 0) == NULL)
-        status = society_ask(t, bond, &board_query_type,
-                             &(struct board_query){board_query_Next, .u.next = {key->peer}},
-                             &mk_ids_type, &tasks);
+    if (status == 0 && !coa_tool_has(t, "--task"))
+        status = coa_tool_query(t, bond, &board_query_type,
+                                &(struct board_query){board_query_Next, .u.next = {key->peer}},
+                                &mk_ids_type, &tasks);
     if (status != 0)
         return status;
     for (size_t i = 0; i < tasks.n && rv == MK_EREFUSED; i++)
@@ -121,7 +119,7 @@ static int command_show(struct coa_tool *t)
     if (status == 0)
         status = society_bind(t, "board", &bond);
     if (status == 0)
-        status = society_ask(t, bond, &board_query_type, &q, &board_entry_type, &e);
+        status = coa_tool_query(t, bond, &board_query_type, &q, &board_entry_type, &e);
     return status != 0 ? status : command_deliver(t, &e);
 }
 

@@ -25,11 +25,11 @@ static void machine_redate_tasks(struct board_machine *b, struct mk_apply *a,
 
         if (running)
             held->until_ms =
-                society_add(held->until_ms, b->progress.now_ms - before - BOARD_STEP_MS);
+                mk_add_sat(held->until_ms, b->progress.now_ms - before - BOARD_STEP_MS);
         if (recent)
             e->task.at_ms = b->progress.now_ms;
         if (running || recent)
-            society_set(&b->base, a, BOARD_TASKS, &e->id, &e->task);
+            mk_apply_set(a, BOARD_TASKS, &e->id, &e->task);
     }
 }
 
@@ -67,10 +67,10 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
     const struct board_entry *ended[] = {society_table_oldest(&b->done),
                                          society_table_oldest(&b->parked)};
     const struct board_touch *mark = society_table_oldest(&b->marks);
-    uint64_t due = mark != NULL ? society_add(mark->at_ms, b->terms.half_life) : UINT64_MAX;
+    uint64_t due = mark != NULL ? mk_add_sat(mark->at_ms, b->terms.half_life) : UINT64_MAX;
 
-    for (size_t i = 0; i < sizeof ended / sizeof ended[0]; i++)
-        if (ended[i] != NULL && society_add(ended[i]->task.at_ms, b->terms.keep) < due)
+    for (size_t i = 0; i < MK_COUNT(ended); i++)
+        if (ended[i] != NULL && mk_add_sat(ended[i]->task.at_ms, b->terms.keep) < due)
             due = ended[i]->task.at_ms + b->terms.keep;
     return b->progress.wake_ms > b->progress.now_ms ? b->progress.wake_ms : due;
 }

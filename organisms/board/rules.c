@@ -32,8 +32,8 @@ static void rules_forget(struct board_machine *b, struct mk_apply *a, struct soc
     const struct board_entry *e;
 
     while ((e = society_table_oldest(t)) != NULL &&
-           (t->n > limit || society_add(e->task.at_ms, b->terms.keep) <= b->progress.now_ms)) {
-        society_set(&b->base, a, BOARD_TASKS, &e->id, NULL);
+           (t->n > limit || mk_add_sat(e->task.at_ms, b->terms.keep) <= b->progress.now_ms)) {
+        mk_apply_set(a, BOARD_TASKS, &e->id, NULL);
         society_table_remove(t, e);
     }
 }
@@ -45,26 +45,25 @@ void board_sweep(struct board_machine *b, struct mk_apply *a)
     rules_forget(b, a, &b->parked, b->terms.open); /* they keep their bodies */
     rules_forget(b, a, &b->done, SOCIETY_KEYS_MAX - b->unfinished.n - b->parked.n);
     while ((mark = society_table_oldest(&b->marks)) != NULL &&
-           society_add(mark->at_ms, b->terms.half_life) <= b->progress.now_ms)
+           mk_add_sat(mark->at_ms, b->terms.half_life) <= b->progress.now_ms)
         society_table_remove(&b->marks, mark);
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
-static void rules_trace(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                        const struct mk_peer *author, struct board_trace trace)
+static void rules_trace(struct mk_apply *a, struct board_entry *e, const struct mk_peer *author,
+                        struct board_trace trace)
 {
     trace.task = e->id;
     trace.author = *author;
     trace.fence = e->task.fence;
-    society_publish(&b->base, a, BOARD_TRACES, &trace);
+    society_publish(a, BOARD_TRACES, &trace);
     e->task.seq = trace.seq;
 }
 
-static void rules_event(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                        enum board_event_tag event)
+static void rules_event(struct mk_apply *a, struct board_entry *e, enum board_event_tag event)
 {
-    rules_trace(b, a, e, mk_apply_sender(a), (struct board_trace){.event.tag = event});
+    rules_trace(a, e, mk_apply_sender(a), (struct board_trace){.event.tag = event});
 }
 
 static void rules_stamp(const struct board_machine *b, struct board_task *task)
@@ -143,7 +142,7 @@ static int rules_post(struct board_machine *b, struct mk_apply *a, const struct 
 
     if (rules_check_room(b, a) != 0)
         return MK_EREFUSED;
-    rules_trace(b, a, &e, &e.task.author,
+    rules_trace(a, &e, &e.task.author,
                 (struct board_trace){
                     .event.tag = board_event_Posted, .body = post->body, .cites = post->cites});
     e.posted = e.task.seq;
@@ -163,13 +162,13 @@ static int rules_mark(struct board_machine *b, struct mk_apply *a, struct board_
         return mk_refuse(a, "amount: a mark is 1 to %u", b->terms.mark);
     if (last != NULL)
         return mk_refuse(a, "half_life: this peer may mark this task again at %llu",
-                         (unsigned long long)society_add(last->at_ms, b->terms.half_life));
+                         (unsigned long long)mk_add_sat(last->at_ms, b->terms.half_life));
     if (b->marks.n >= SOCIETY_KEYS_MAX)
         return mk_refuse(a, "full: the board takes %u marks in a half_life", SOCIETY_KEYS_MAX);
     society_table_put(&b->marks, &touch);
     rules_stamp(b, &e->task);
-    e->task.strength = society_add(e->task.strength, mark->amount);
-    rules_trace(b, a, e, &touch.peer,
+    e->task.strength = mk_add_sat(e->task.strength, mark->amount);
+    rules_trace(a, e, &touch.peer,
                 (struct board_trace){.event = {board_event_Marked, .u.marked = {mark->amount}},
                                      .cites = mark->cites});
     return 0;
@@ -178,7 +177,7 @@ static int rules_mark(struct board_machine *b, struct mk_apply *a, struct board_
 static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
 {
     const struct board_held held = {*mk_apply_sender(a),
-                                    society_add(b->progress.now_ms, b->terms.lease)};
+                                    mk_add_sat(b->progress.now_ms, b->terms.lease)};
     struct board_task *task = &e->task;
 
     if (!board_claimable(task, b->progress.now_ms))
@@ -186,7 +185,7 @@ static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board
     if (rules_check_claims(b, a) != 0)
         return MK_EREFUSED;
     if (task->state.tag == board_state_Held) {
-        rules_trace(b, a, e, &task->state.u.held.by,
+        rules_trace(a, e, &task->state.u.held.by,
                     (struct board_trace){.event.tag = board_event_Lapsed});
         rules_let_go(b, e);
         task->lapsed++;
@@ -195,14 +194,14 @@ static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board
     if (task->lapsed >= b->terms.attempts) {
         task->state.tag = board_state_Parked;
         rules_stamp(b, task);
-        rules_event(b, a, e, board_event_Parked);
+        rules_event(a, e, board_event_Parked);
         rules_move(&b->unfinished, &b->parked, e);
         return 0;
     }
     task->state = (struct board_state){board_state_Held, .u.held = held};
     task->fence++;
     society_table_put(&b->holds, &(struct board_touch){held.by, e->id});
-    rules_event(b, a, e, board_event_Claimed);
+    rules_event(a, e, board_event_Claimed);
     return 0;
 }
 
@@ -213,7 +212,7 @@ static int rules_renew(struct board_machine *b, struct mk_apply *a, struct board
     if (rules_check_holder(a, task, fence) != 0 ||
         (board_claimable(task, b->progress.now_ms) && rules_check_claims(b, a) != 0))
         return MK_EREFUSED;
-    task->state.u.held.until_ms = society_add(b->progress.now_ms, b->terms.lease);
+    task->state.u.held.until_ms = mk_add_sat(b->progress.now_ms, b->terms.lease);
     return 0;
 }
 
@@ -223,7 +222,7 @@ static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct boar
         return MK_EREFUSED;
     e->task.state.tag = board_state_Open;
     e->task.lapsed = 0;
-    rules_event(b, a, e, board_event_Released);
+    rules_event(a, e, board_event_Released);
     rules_move(&b->parked, &b->unfinished, e);
     return 0;
 }
@@ -236,7 +235,7 @@ static int rules_release(struct board_machine *b, struct mk_apply *a, struct boa
     if (rules_check_holder(a, &e->task, fence) != 0)
         return MK_EREFUSED;
     rules_let_go(b, e);
-    rules_event(b, a, e, board_event_Released);
+    rules_event(a, e, board_event_Released);
     return 0;
 }
 
@@ -250,7 +249,7 @@ static int rules_done(struct board_machine *b, struct mk_apply *a, struct board_
                                          .u.done = {*mk_apply_sender(a), mk_hash(done->result)}};
     e->body.n = 0;
     rules_stamp(b, &e->task);
-    rules_trace(b, a, e, mk_apply_sender(a),
+    rules_trace(a, e, mk_apply_sender(a),
                 (struct board_trace){
                     .event.tag = board_event_Done, .body = done->result, .cites = done->cites});
     rules_move(&b->unfinished, &b->done, e);
@@ -296,8 +295,8 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
     answer = *board_find(b, &id);
     if (c->tag != board_command_Claim)
         answer.body.n = 0;
-    society_set(&b->base, a, BOARD_TASKS, &id, &answer.task);
-    society_answer(a, &board_entry_type, &answer);
+    mk_apply_set(a, BOARD_TASKS, &id, &answer.task);
+    mk_apply_answer(a, &board_entry_type, &answer);
     board_sweep(b, a);
     b->progress.wake_ms = b->progress.now_ms + BOARD_STEP_MS;
     return 0;
@@ -305,15 +304,7 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
-    struct mk_arena arena = {0};
-    struct board_command c;
-    struct mk_fault fault;
-    int rv;
+    const struct board_command *c = mk_apply_command(a, &board_command_type, command);
 
-    if (mk_decode(&c, &board_command_type, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.140s", fault.text);
-    else
-        rv = rules_run(board_machine_of(m), a, &c);
-    mk_arena_done(&arena);
-    return rv;
+    return c != NULL ? rules_run(board_machine_of(m), a, c) : MK_EREFUSED;
 }

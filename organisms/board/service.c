@@ -27,15 +27,13 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return 0;
 }
 
-COA_FIXED_SURFACES(service_surfaces, board_surfaces)
-
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 {
     static const char *const states[] = {"open", "held", "done", "parked"};
     const struct board_machine *b = board_machine_of(society_reported(d));
     const size_t counts[] = {b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n};
 
-    for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(counts); i++)
         mk_metric_put(out, &metrics[METRIC_TASKS], &states[i], counts[i]);
     mk_metric_put(out, &metrics[METRIC_LAPSED], NULL, b->progress.lapsed);
 }
@@ -63,16 +61,14 @@ static const struct board defaults = {.half_life = 10 * SOCIETY_MINUTE_MS,
                                       .open = 1000,
                                       .mark = 1000,
                                       .keep = 7 * SOCIETY_DAY_MS};
-static const struct mk_type *const values[] = {&board_task_type, &board_trace_type, NULL};
 
 const struct coa_service board_service = {
     .type = "board",
     .about = "Holds tasks that agents post, claim under a lease and finish.",
     .content = {.type = &board_type, .defaults = &defaults, .check = service_check},
-    .surfaces = service_surfaces,
+    COA_SURFACES(board_surfaces),
     .machine = board_machine_open,
     .driver = service_driver,
-    .values = values,
     .commands = board_commands,
     .metrics = metrics,
     .command = &board_command_type,

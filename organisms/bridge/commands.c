@@ -256,8 +256,8 @@ static int commands_retire_node(struct bridge_node *n)
     int status = commands_make_marker(n, &marker);
 
     coa_organism_file_ids(&n->organism, &ids);
-    compute_sign(&bridge_close_type, &close.u.close, BRIDGE_CLOSE_TAG, &ids.organism_id,
-                 &n->keys[0].operator_);
+    mk_sign_value(&bridge_close_type, &close.u.close, BRIDGE_CLOSE_TAG, &ids.organism_id,
+                  &n->keys[0].operator_);
     if (status == 0)
         status = commands_find_signer(n, &signer);
     if (status == 0)

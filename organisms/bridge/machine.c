@@ -48,7 +48,7 @@ static int machine_close(struct machine *m, struct mk_apply *a, const struct bri
     const struct mk_id provider = compute_provider_id(&c->key);
 
     if (bridge_stall_of(&m->content, &provider) == NULL ||
-        compute_verify(&bridge_close_type, c, BRIDGE_CLOSE_TAG, mk_apply_deployment(a), &c->key) !=
+        mk_verify_value(&bridge_close_type, c, BRIDGE_CLOSE_TAG, mk_apply_deployment(a), &c->key) !=
             0)
         return mk_refuse(a, "signature: not that of a stall's operator");
     m->closed = true;

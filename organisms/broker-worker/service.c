@@ -6,7 +6,6 @@
 
 static const struct mk_surface_spec surfaces[] = {
     {MK_SURFACE_STREAM, "answers", NULL, &voice_answer_type}};
-COA_FIXED_SURFACES(service_surfaces, surfaces)
 
 static int service_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
@@ -15,6 +14,7 @@ static int service_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     struct mk_fault fault;
     int rv = 0;
 
+    (void)m;
     if (!mk_peer_eq(mk_apply_sender(a), mk_apply_roster(a)->peers.v))
         rv = mk_refuse(a, "sender: only the worker itself answers");
     else if (command.n > MK_EVIDENCE_PAYLOAD_MAX)
@@ -22,7 +22,7 @@ static int service_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     else if (voice_decode(&answer, VOICE_ANSWERS, command, &arena, &fault) != 0)
         rv = mk_refuse(a, "command: %.140s", fault.text);
     else
-        society_publish(mk_container_of(m, struct society_machine, machine), a, 0, &answer);
+        society_publish(a, 0, &answer);
     mk_arena_done(&arena);
     return rv;
 }
@@ -98,11 +98,10 @@ const struct coa_service broker_worker_service = {
     .about = "Runs a broker's model, and publishes answers that only their clients can read.",
     .content = {&broker_worker_content_type},
     .settings = {&broker_worker_settings_type, &defaults},
-    .surfaces = service_surfaces,
+    COA_SURFACES(surfaces),
     .machine = service_machine,
     .driver = broker_worker_driver_new,
     .members = service_members,
     .command = &voice_answer_type,
-    .values = (const struct mk_type *const[]){&voice_answer_type, NULL},
     .metrics = broker_worker_metrics,
 };

@@ -24,7 +24,7 @@ void broker_publish_books(struct broker_machine *m, struct mk_apply *a)
 
     for (size_t i = 0; i < books.accounts.n; i++)
         accounts[i] = broker_account_of(m, i);
-    society_publish(&m->base, a, BROKER_BOOKS, &books);
+    society_publish(a, BROKER_BOOKS, &books);
 }
 
 static int machine_observe(struct mk_machine *machine, struct span *s, struct mk_apply *a,

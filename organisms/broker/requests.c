@@ -53,7 +53,7 @@ static void requests_publish(struct broker_machine *m, struct mk_apply *a, struc
         p->totals.declined++;
         break;
     }
-    society_publish(&m->base, a, BROKER_RESULTS, r);
+    society_publish(a, BROKER_RESULTS, r);
 }
 
 static struct broker_result requests_result(const struct broker_machine *m,
@@ -77,7 +77,7 @@ static void requests_conclude(struct broker_machine *m, struct mk_apply *a,
     q->published = true;
     society_table_remove(&m->holds, &q->seed);
     if (requests_spends(r))
-        society_set(&m->base, a, BROKER_SPENT, &q->seed, &q->id);
+        mk_apply_set(a, BROKER_SPENT, &q->seed, &q->id);
     requests_publish(m, a, r);
 }
 
@@ -124,7 +124,7 @@ void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_app
                          const struct span_datum *d, struct mk_arena *arena)
 {
     struct broker_job job = {
-        0, society_add(span_now(s), m->content.frame.window), {broker_work_Infer}};
+        0, mk_add_sat(span_now(s), m->content.frame.window), {broker_work_Infer}};
     struct broker_order *admitted;
     struct society_range open;
     struct unseal_pool pool;
@@ -147,7 +147,7 @@ void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_app
     }
     job.work.u.infer = (struct broker_infer){pool.slot, {admitted, n}};
     if (n > 0)
-        society_publish(&m->base, a, BROKER_JOBS, &job);
+        society_publish(a, BROKER_JOBS, &job);
 }
 
 /* --- answers ---------------------------------------------------------------------------------- */

@@ -104,9 +104,9 @@ static int sales_issue(struct broker_machine *m, const struct span *s, struct mk
         return mk_refuse(a, "blinded: expected %u points of ristretto255", p.quantity);
     p.issue = (struct mk_opt_id){true, id};
     p.blinded = issue->blinded;
-    p.due_ms = society_add(span_now(s), m->content.frame.window);
+    p.due_ms = mk_add_sat(span_now(s), m->content.frame.window);
     society_table_put(&m->purchases, &p);
-    society_publish(&m->base, a, BROKER_JOBS,
+    society_publish(a, BROKER_JOBS,
                     &(struct broker_job){0, p.due_ms, {broker_work_Issue, .u.issue = *issue}});
     return 0;
 }
@@ -125,13 +125,13 @@ static int sales_mint(struct broker_machine *m, struct mk_apply *a, struct broke
         return 0; /* another worker was faster */
     if (!broker_mint_verify(&m->content.mint, found->blinded, mint))
         return mk_refuse(a, "proof: these points were not evaluated with the content's mint");
-    society_publish(&m->base, a, BROKER_MINT, mint);
+    society_publish(a, BROKER_MINT, mint);
     p = *found;
     p.minted = mint->seq;
     p.blinded.n = 0;
     society_table_put(&m->purchases, &p);
     totals->sold += p.quantity;
-    totals->prepaid_microusd = society_add(totals->prepaid_microusd, p.microusd);
+    totals->prepaid_microusd = mk_add_sat(totals->prepaid_microusd, p.microusd);
     broker_publish_books(m, a);
     return 0;
 }

@@ -50,8 +50,6 @@ static const char *service_warning(const void *content)
                : "needs is no majority, so the fastest workers decide each answer";
 }
 
-COA_FIXED_SURFACES(service_surfaces, broker_surfaces)
-
 const struct coa_service broker_service = {
     .type = "broker",
     .about =
@@ -61,7 +59,7 @@ const struct coa_service broker_service = {
                             .answer_bytes = 965),
     .check_span = span_check_span,
     .warning = service_warning,
-    .surfaces = service_surfaces,
+    COA_SURFACES(broker_surfaces),
     .machine = broker_machine_open,
     .driver = broker_driver_new,
     .values = (const struct mk_type *const[]){&broker_result_type, &broker_mint_type,

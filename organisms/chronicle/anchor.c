@@ -11,11 +11,8 @@ enum { ANCHOR_SEQ, ANCHOR_DIGEST, ANCHOR_ROOT, ANCHOR_WORDS };
 
 void chronicle_anchor_put(struct mk_buf *out, const struct coa_continuation *anchor)
 {
-    char module[MK_ID_HEX], digest[MK_ID_HEX], root[MK_ID_HEX];
-
-    mk_hex(root, anchor->root.b, sizeof anchor->root.b);
-    mk_buf_printf(out, "%s %" PRIu64 " %s %s\n", mk_id_hex(&anchor->module, module), anchor->size,
-                  mk_id_hex(&anchor->digest, digest), root);
+    mk_buf_printf(out, "%s %" PRIu64 " %s %s\n", MK_HEX(&anchor->module), anchor->size,
+                  MK_HEX(&anchor->digest), MK_HEX(&anchor->root));
 }
 
 int chronicle_anchors_parse(struct mk_buf *out, const char *name, struct mk_bytes file,
@@ -134,13 +131,13 @@ static int anchor_take_page(struct mk_buf *out, const struct mk_id *module, cons
     return rv == 0 ? 0 : anchor_no_contract(reterr);
 }
 
-/** Replaces *io with the result of a call. */
-static int anchor_ask(const struct chronicle_source *rpc, json_t **io, const char *method,
-                      json_t *params, struct mk_fault *reterr)
+/** Replaces *io with the result of an eth_call. */
+static int anchor_call(const struct chronicle_source *rpc, json_t **io, json_t *params,
+                       struct mk_fault *reterr)
 {
     json_decref(*io);
     *io = NULL;
-    return evm_rpc_wait(rpc->loop, io, rpc->name, method, params, rpc->timeout_ms, reterr);
+    return evm_rpc_wait(rpc->loop, io, rpc->name, "eth_call", params, rpc->timeout_ms, reterr);
 }
 
 int chronicle_contract_read(struct mk_buf *out, const struct chronicle_trust *t,
@@ -152,20 +149,18 @@ int chronicle_contract_read(struct mk_buf *out, const struct chronicle_trust *t,
     int rv = chronicle_contract_parse(&c, t->content.anchor, reterr);
 
     if (rv == 0)
-        rv = anchor_ask(rpc, &result, "eth_chainId", NULL, reterr);
+        rv = evm_chain_wait(rpc->loop, rpc->name, c.chain_id, rpc->timeout_ms, reterr);
     if (rv == 0)
-        rv = evm_chain_check(result, c.chain_id, reterr);
-    if (rv == 0)
-        rv = anchor_ask(rpc, &result, "eth_call", chronicle_contract_count(&c, &t->module), reterr);
+        rv = anchor_call(rpc, &result, chronicle_contract_count(&c, &t->module), reterr);
     if (rv == 0)
         rv = chronicle_contract_counted(&count, result, reterr);
     for (uint64_t index = 0; index < count && rv == 0; index += ANCHOR_PAGE) {
         const struct evm_abi args[] = {evm_abi_word(t->module.b), evm_abi_uint(index),
                                        evm_abi_uint(ANCHOR_PAGE)};
 
-        rv =
-            anchor_ask(rpc, &result, "eth_call",
-                       evm_json_call(&c.address, "read(bytes32,uint256,uint256)", args, 3), reterr);
+        rv = anchor_call(rpc, &result,
+                         evm_json_call(&c.address, "read(bytes32,uint256,uint256)", args, 3),
+                         reterr);
         if (rv == 0)
             rv = anchor_take_page(out, &t->module, result, reterr);
     }

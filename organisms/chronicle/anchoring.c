@@ -15,10 +15,7 @@
 /** Anchors that the published checkpoint covers and that are not made yet, up to max. */
 static size_t anchoring_missing(const struct chronicle_duty *d, uint32_t every, size_t max)
 {
-    uint64_t size = d->machine->published.size;
-    uint64_t n = size > d->entries ? (size - d->entries) / every : 0;
-
-    return n < max ? n : max;
+    return mk_min(mk_sub_sat(d->machine->published.size, d->entries) / every, max);
 }
 
 /* --- to a file -------------------------------------------------------------------------------- */

@@ -7,21 +7,22 @@
 
 #define ANNOUNCE_TEXT_MAX 7000u /* leaves room in the payload for any reference */
 
-static int announce_read_text(struct coa_tool *t, struct mk_buf *out)
+static int announce_read_text(struct coa_tool *t, struct mk_str *ret)
 {
-    const char *word = coa_tool_word(t, "TEXT", 0);
-    struct mk_bytes given = MK_BYTES(word, strlen(word));
-    int status = strcmp(word, "-") == 0 ? coa_tool_read(t, word, false, &given) : 0;
-    struct mk_str text;
+    struct mk_bytes given;
+    int status = coa_tool_text(t, "TEXT", &given);
 
     if (status != 0)
         return status;
-    text = tlog_text_clean(given, &t->arena);
-    if (text.n <= 1)
+    *ret = tlog_text_clean(given, &t->arena);
+    ret->n--; /* without the last newline */
+    if (ret->n == 0)
         return coa_tool_misuse(t, "the text is empty");
-    if (!mk_utf8_valid(text.p, text.n) || memchr(text.p, 0, text.n) != NULL)
+    if (!mk_utf8_valid(ret->p, ret->n) || memchr(ret->p, 0, ret->n) != NULL)
         return coa_tool_misuse(t, "the text is not UTF-8; convert it with iconv");
-    mk_buf_put(out, text.p, text.n - 1); /* without the last newline */
+    if (ret->n > ANNOUNCE_TEXT_MAX)
+        return coa_tool_misuse(t, "the text has %zu bytes and the limit is %u; link to the rest",
+                               ret->n, ANNOUNCE_TEXT_MAX);
     return 0;
 }
 
@@ -30,7 +31,6 @@ static int announce_find_subject(struct coa_tool *t, const struct chronicle_chan
 {
     const char *name = coa_tool_word(t, "--about", 0);
     struct mk_buf known = {0};
-    char hex[MK_ID_HEX];
     unsigned found = 0;
     int status = 0;
 
@@ -40,7 +40,7 @@ static int announce_find_subject(struct coa_tool *t, const struct chronicle_chan
     for (const struct chronicle_subject *s = c->subjects; s < c->subjects + c->n_subjects; s++) {
         mk_buf_printf(&known, "%s%s", known.n > 0 ? ", " : "", s->ref.role.p);
         if (mk_str_is(s->ref.role, name) || (s->name.n > 0 && mk_str_is(s->name, name)) ||
-            strcmp(mk_id_hex(&s->ref.stable_id, hex), name) == 0) {
+            strcmp(MK_HEX(&s->ref.stable_id), name) == 0) {
             *ret = s->ref;
             found++;
         }
@@ -51,26 +51,6 @@ static int announce_find_subject(struct coa_tool *t, const struct chronicle_chan
     else if (found > 1)
         status = coa_tool_misuse(t, "--about: several are called %s; give the stable id", name);
     mk_buf_done(&known);
-    return status;
-}
-
-/** Appends pc(Advisory). */
-static int announce_compose(struct coa_tool *t, const struct chronicle_channel *c,
-                            struct mk_buf *out)
-{
-    struct chronicle_advisory advisory;
-    struct mk_buf text = {0};
-    int status = announce_find_subject(t, c, &advisory.component);
-
-    if (status == 0)
-        status = announce_read_text(t, &text);
-    if (status == 0 && text.n > ANNOUNCE_TEXT_MAX)
-        status = coa_tool_misuse(t, "the text has %zu bytes and the limit is %u; link to the rest",
-                                 text.n, ANNOUNCE_TEXT_MAX);
-    advisory.text = (struct mk_str){(const char *)text.p, text.n};
-    if (status == 0)
-        mk_encode(out, &chronicle_advisory_type, &advisory);
-    mk_buf_done(&text);
     return status;
 }
 
@@ -97,7 +77,7 @@ int chronicle_command_advise(struct coa_tool *t)
 {
     struct chronicle_draft d = {.kind.tag = chronicle_kind_Advisory};
     struct chronicle_channel channel;
-    struct mk_buf payload = {0};
+    struct chronicle_advisory advisory;
     int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
 
     if (status != 0)
@@ -105,15 +85,15 @@ int chronicle_command_advise(struct coa_tool *t)
     if (coa_module_body(&t->coalition->config, COA_CHRONICLE) == NULL)
         return coa_tool_misuse(t, "this file ships no Chronicle; use your change channel");
     channel = chronicle_channel_of(t->coalition, &t->arena);
-    status = announce_compose(t, &channel, &payload);
+    status = announce_find_subject(t, &channel, &advisory.component);
+    if (status == 0)
+        status = announce_read_text(t, &advisory.text);
+    if (status != 0)
+        return status;
     d.coalition = channel.ids.coalition_id;
-    d.payload = mk_buf_bytes(&payload);
-    if (status == 0)
-        status = announce_check_author(t, &channel, &d);
-    if (status == 0)
-        status = chronicle_tool_append(t, &d);
-    mk_buf_done(&payload);
-    return status;
+    d.payload = mk_encode_in(&t->arena, &chronicle_advisory_type, &advisory);
+    status = announce_check_author(t, &channel, &d);
+    return status != 0 ? status : chronicle_tool_append(t, &d);
 }
 
 struct gathering {
@@ -148,7 +128,7 @@ int chronicle_command_feed(struct coa_tool *t)
     if (status == 0 && path != NULL)
         status = coa_tool_write(t, path, false, mk_buf_bytes(&atom));
     else if (status == 0)
-        coa_tool_print(t, "%.*s", (int)atom.n - 1, (const char *)atom.p);
+        coa_tool_print_buf(t, &atom);
     mk_buf_done(&atom);
     chronicle_feed_done(&g.feed);
     return status;

@@ -7,9 +7,7 @@
 
 static struct mk_str checkpoint_origin(char out[CHRONICLE_KEY_NAME_MAX], const struct mk_id *module)
 {
-    char hex[MK_ID_HEX];
-
-    snprintf(out, CHRONICLE_KEY_NAME_MAX, CHRONICLE_ORIGIN "%s", mk_id_hex(module, hex));
+    snprintf(out, CHRONICLE_KEY_NAME_MAX, CHRONICLE_ORIGIN "%s", MK_HEX(module));
     return mk_str_of(out);
 }
 

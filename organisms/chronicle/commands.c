@@ -5,17 +5,9 @@
 #include "chronicle/member.h"
 
 #include <inttypes.h>
-#include <mosaik/feed.h>
-#include <string.h>
 
 #define COMMAND_NONCE_BITS 53u /* so that JSON shows it as a number */
 #define COMMAND_DEPLOY_MS 120000u
-
-static void command_print(struct coa_tool *t, struct mk_buf *line)
-{
-    coa_tool_print(t, "%.*s", (int)line->n, (const char *)line->p);
-    mk_buf_done(line);
-}
 
 static void command_print_entry(void *tool, const struct chronicle_entry *e)
 {
@@ -23,7 +15,7 @@ static void command_print_entry(void *tool, const struct chronicle_entry *e)
     struct mk_buf line = {0};
 
     chronicle_entry_print(&line, e, t->coalition, t->json);
-    command_print(t, &line);
+    coa_tool_print_buf(t, &line);
 }
 
 static void command_progress(const struct chronicle_source *s, uint64_t entries, uint64_t of)
@@ -39,13 +31,12 @@ static int command_source(struct coa_tool *t, struct chronicle_source *ret, cons
 {
     uint32_t timeout_ms = coa_tool_left_ms(t);
     struct mk_bond *bond = NULL;
-    struct mk_env *loop = NULL;
-    int status = coa_tool_loop(t, &loop);
+    int status = 0;
 
-    if (status == 0 && location == NULL)
+    if (location == NULL)
         status = coa_tool_bond(t, coa_tool_word(t, "FILE", 0), "chronicle", &bond);
-    *ret = location == NULL ? chronicle_source_live(loop, bond, timeout_ms)
-                            : chronicle_source_at(loop, location, timeout_ms);
+    *ret = location == NULL ? chronicle_source_live(t->loop, bond, timeout_ms)
+                            : chronicle_source_at(t->loop, location, timeout_ms);
     ret->progress = command_progress;
     ret->owner = t;
     return status;
@@ -98,11 +89,10 @@ static int command_send(struct coa_tool *t, const struct command_log *log, uint6
 
 static int command_draft(struct coa_tool *t, struct chronicle_draft *io)
 {
-    const char *text = coa_tool_word(t, "PAYLOAD", 0);
-    struct mk_bytes payload = MK_BYTES(text, strlen(text));
+    struct mk_bytes payload;
     struct coa_coalition_ids ids;
     struct mk_fault fault;
-    int status = strcmp(text, "-") == 0 ? coa_tool_read(t, text, false, &payload) : 0;
+    int status = coa_tool_text(t, "PAYLOAD", &payload);
 
     if (status != 0)
         return status;
@@ -110,7 +100,7 @@ static int command_draft(struct coa_tool *t, struct chronicle_draft *io)
     if (chronicle_draft_parse(io, &ids.coalition_id, coa_tool_word(t, "KIND", 0), payload,
                               &t->arena, &fault) != 0)
         return coa_tool_fail(t, MK_EINVALID, &fault);
-    io->tick.some = coa_tool_word(t, "--tick", 0) != NULL;
+    io->tick.some = coa_tool_has(t, "--tick");
     io->tick.v.almanac = ids.modules[COA_ALMANAC].module_id;
     if (io->tick.some && !ids.modules[COA_ALMANAC].shipped)
         return coa_tool_misuse(t, "--tick: this coalition ships no Almanac");
@@ -143,7 +133,6 @@ static int command_append(struct coa_tool *t)
 static int command_print_continuation(struct coa_tool *t, const struct command_log *log,
                                       uint64_t seq)
 {
-    char module[MK_ID_HEX], root[MK_ID_HEX], digest[MK_ID_HEX];
     struct chronicle_copy c;
     struct mk_fault fault;
     int rv = chronicle_copy_load_sound(&c, &log->trust, &log->source, &t->arena, &fault);
@@ -153,15 +142,13 @@ static int command_print_continuation(struct coa_tool *t, const struct command_l
     if (rv == 0) {
         struct coa_continuation end = chronicle_log_state(&c.log, seq - c.log.before.size);
 
-        mk_hex(root, end.root.b, sizeof end.root.b);
         if (t->json)
             coa_tool_say(t, &coa_continuation_type, &end);
         else
             coa_tool_print(t,
                            "continues = { module = \"%s\", size = %" PRIu64
                            ", root = \"%s\", digest = \"%s\" }",
-                           mk_id_hex(&end.module, module), seq, root,
-                           mk_id_hex(&end.digest, digest));
+                           MK_HEX(&end.module), seq, MK_HEX(&end.root), MK_HEX(&end.digest));
     }
     chronicle_copy_done(&c);
     return coa_tool_fail(t, rv, &fault);
@@ -172,7 +159,6 @@ static int command_seal(struct coa_tool *t)
     struct chronicle_draft d = {.kind.tag = chronicle_kind_Published};
     struct chronicle_published published = {0};
     struct chronicle_trust next;
-    struct mk_buf payload = {0};
     struct command_log log;
     uint64_t seq = 0;
     int status = command_trust(t, &next, "NEXT", NULL);
@@ -185,11 +171,9 @@ static int command_seal(struct coa_tool *t)
         return status;
     published.coalition = chronicle_successor_id(&next);
     published.previous = (struct mk_opt_id){true, log.trust.coalition};
-    mk_encode(&payload, &chronicle_published_type, &published);
     d.coalition = log.trust.coalition;
-    d.payload = mk_buf_bytes(&payload);
+    d.payload = mk_encode_in(&t->arena, &chronicle_published_type, &published);
     status = command_send(t, &log, &seq, &d);
-    mk_buf_done(&payload);
     return status != 0 ? status : command_print_continuation(t, &log, seq);
 }
 
@@ -220,16 +204,13 @@ static int command_contract(struct coa_tool *t)
     struct evm_receipt receipt;
     struct mk_buf data = {0};
     struct mk_fault fault;
-    struct mk_env *loop;
     int status = evm_tool_account(t, "--account", &account);
 
     if (status == 0)
         status = command_contract_data(t, &data, account.address);
-    if (status == 0)
-        status = coa_tool_loop(t, &loop);
     o.data = mk_buf_bytes(&data);
     if (status == 0)
-        status = coa_tool_fail(t, evm_send_wait(loop, &receipt, &o, &fault), &fault);
+        status = coa_tool_fail(t, evm_send_wait(t->loop, &receipt, &o, &fault), &fault);
     if (status == 0)
         coa_tool_print(
             t, t->json ? "{\"anchor\":\"evm:%" PRIu64 ":%s\"}" : "anchor = \"evm:%" PRIu64 ":%s\"",
@@ -241,49 +222,28 @@ static int command_contract(struct coa_tool *t)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static int command_tail_one(struct coa_tool *t, const struct command_log *log, struct mk_feed *feed,
-                            struct mk_fault *reterr)
+/* A certificate alone would let a majority speak in the operator's name. */
+static int command_show_checked(struct coa_tool *t, const void *module, uint64_t index,
+                                const void *entry, struct mk_fault *reterr)
 {
-    struct chronicle_entry e;
-    struct mk_arena a = {0};
-    struct mk_bytes item;
-    uint64_t index;
-    int rv;
+    int rv = chronicle_entry_check(entry, module, reterr);
 
-    do
-        rv = mk_feed_next_wait(feed, &item, &index, log->source.timeout_ms, &a, reterr);
-    while (rv == MK_ETIMEDOUT && coa_tool_word(t, "--count", 0) == NULL);
+    (void)index;
     if (rv == 0)
-        rv = mk_decode(&e, &chronicle_entry_type, item, NULL, reterr);
-    if (rv == 0) /* a certificate alone would let a majority speak in the operator's name */
-        rv = chronicle_entry_check(&e, &log->trust.module, reterr);
-    if (rv == 0)
-        command_print_entry(t, &e);
-    mk_arena_done(&a);
+        command_print_entry(t, entry);
     return rv;
 }
 
 static int command_tail(struct coa_tool *t)
 {
-    struct mk_feed_options o = {coa_tool_word(t, "--oldest", 0) != NULL ? MK_FEED_OLDEST
-                                                                        : MK_FEED_NEWEST};
-    struct mk_fault fault = {{0}};
-    uint64_t count = UINT64_MAX;
     struct command_log log;
-    struct mk_feed *feed;
-    int rv = 0, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &count);
+    struct coa_tool_tail tail = {chronicle_surfaces, command_show_checked, &log.trust.module,
+                                 UINT64_MAX};
+    int status = coa_tool_value(t, "--count", 0, &mk_u64_type, &tail.count);
 
     if (status == 0)
         status = chronicle_tool_open(t, &log);
-    if (status == 0)
-        status = coa_tool_fail(
-            t, mk_feed_open(log.source.bond, &feed, chronicle_surfaces, &o, NULL, NULL), NULL);
-    if (status != 0)
-        return status;
-    for (; count > 0 && rv == 0; count--)
-        rv = command_tail_one(t, &log, feed, &fault);
-    mk_feed_close(feed);
-    return coa_tool_fail(t, rv, &fault);
+    return status != 0 ? status : coa_tool_tail(t, log.source.bond, &tail);
 }
 
 static int command_list(struct coa_tool *t)
@@ -358,12 +318,11 @@ static int command_prove(struct coa_tool *t)
             coa_tool_fail(t, chronicle_prove(&log.trust, &log.source, &proof, seq, &fault), &fault);
     if (status == 0 && t->json) {
         mk_buf_printf(&line, "{\"seq\":%" PRIu64 ",\"proof\":", seq);
-        mk_print_json_str(&line, (struct mk_str){(char *)proof.p, proof.n});
+        mk_print_json_str(&line, mk_buf_str(&proof));
         mk_buf_put_u8(&line, '}');
-        command_print(t, &line);
+        coa_tool_print_buf(t, &line);
     } else if (status == 0) {
-        proof.n--; /* printing adds the last newline */
-        command_print(t, &proof);
+        coa_tool_print_buf(t, &proof);
     }
     mk_buf_done(&proof);
     return status;
@@ -395,8 +354,7 @@ static void command_print_report(struct coa_tool *t, const struct chronicle_repo
     }
     coa_tool_print(t, "%s: entries %" PRIu64 ", segments %u, matching anchors %" PRIu64,
                    r->verdict.p, r->size, r->segments, r->anchors);
-    if (mk_str_is(r->verdict, "ok") &&
-        (coa_tool_word(t, "--archive", 0) != NULL || coa_tool_word(t, "--proof", 0) != NULL))
+    if (mk_str_is(r->verdict, "ok") && (coa_tool_has(t, "--archive") || coa_tool_has(t, "--proof")))
         coa_tool_print(t, "the log extends each archive and proof given");
     for (size_t i = 0; i < r->findings.n; i++) {
         const struct chronicle_finding *f = &r->findings.v[i];
@@ -405,7 +363,7 @@ static void command_print_report(struct coa_tool *t, const struct chronicle_repo
         mk_buf_printf(&line, f->seq != 0 ? "entry %" PRIu64 : "the log", f->seq);
         mk_buf_printf(&line, " %s: %s (evidence: %s, from %s)", f->what.p, f->detail.p, f->by.p,
                       f->source.p);
-        command_print(t, &line);
+        coa_tool_print_buf(t, &line);
     }
     for (size_t i = 0; i < r->warnings.n; i++)
         coa_tool_print(t, "warning: %s", r->warnings.v[i].p);
@@ -428,9 +386,9 @@ static int command_verify(struct coa_tool *t)
 
     if (status != 0)
         return status;
-    for (w.kind = 0; w.kind < sizeof options / sizeof *options; w.kind++) {
+    for (w.kind = 0; w.kind < MK_COUNT(options); w.kind++) {
         for (unsigned i = 0; (location = coa_tool_word(t, options[w.kind], i)) != NULL; i++) {
-            command_source(t, &w.source, location); /* cannot fail: the loop is open */
+            command_source(t, &w.source, location); /* cannot fail: it binds nothing */
             mk_buf_put(&witnesses, &w, sizeof w);
         }
     }

@@ -134,15 +134,12 @@ static int copy_check_tiles(struct chronicle_copy *c, struct mk_fault *reterr)
 /** An archive keeps the manifest, which is believed once the segment is an earlier one. */
 static void copy_check_manifest(struct chronicle_copy *c, const struct chronicle_trust *t)
 {
-    struct mk_buf expected = {0};
+    const struct chronicle_manifest due = {t->first, c->head.manifest.changes,
+                                           t->content.continues};
 
-    mk_encode(
-        &expected, &chronicle_manifest_type,
-        &(struct chronicle_manifest){t->first, c->head.manifest.changes, t->content.continues});
-    if (!mk_bytes_eq(mk_buf_bytes(&expected), c->head.manifest_file))
+    if (!mk_bytes_eq(mk_encode_in(c->arena, &chronicle_manifest_type, &due), c->head.manifest_file))
         chronicle_convict(c, CHRONICLE_NOWHERE, "changed", "manifest", NULL,
                           "its first roster or its continuation is not the coalition file's");
-    mk_buf_done(&expected);
 }
 
 int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust *t,

@@ -13,7 +13,6 @@ struct driver {
     struct mk_host *host;
     const struct chronicle_machine *machine;
     struct chronicle_duty *duties[DRIVER_DUTIES + 1]; /* up to the first NULL */
-    bool gated;                       /* readers need a ticket, which HTTP cannot show */
     struct chronicle_channel channel; /* without subjects if the driver got no coalition file */
     struct chronicle_feed feed;
     uint64_t fed; /* entries that the feed has seen */
@@ -79,7 +78,7 @@ static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)
     const uint64_t entries[] = {d->machine->log.tree.size, d->machine->published.size,
                                 driver_done(d, DRIVER_ARCHIVING), driver_done(d, DRIVER_ANCHORING)};
 
-    for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
+    for (size_t i = 0; i < MK_COUNT(stages); i++)
         mk_metric_put(m, &chronicle_metrics[METRIC_ENTRIES], &stages[i], entries[i]);
     mk_metric_put(m, &chronicle_metrics[METRIC_BYTES], NULL, d->machine->log.bundles.n);
     for (struct chronicle_duty *const *duty = d->duties; *duty != NULL; duty++)
@@ -104,7 +103,7 @@ static bool driver_page(struct mk_driver *base, struct mk_str target, struct mk_
     struct mk_buf scratch = {0};
     struct mk_bytes file;
 
-    if (d->gated || tlog_cut(&path, '/').n > 0)
+    if (mk_host_gates_readers(d->host) || tlog_cut(&path, '/').n > 0)
         return false;
     if (mk_str_is(path, "feed.atom") && d->channel.n_subjects > 0) {
         driver_put_feed(d, ret);
@@ -136,18 +135,6 @@ static const struct mk_driver_ops driver_ops = {.start = driver_start,
                                                 .stop = driver_stop,
                                                 .metrics = driver_metrics,
                                                 .page = driver_page};
-
-static bool driver_is_gated(const struct coa_start *s)
-{
-    const struct coa_module_config *body =
-        s->coalition != NULL ? coa_module_body(&s->coalition->config, COA_CHRONICLE) : NULL;
-
-    for (size_t i = 0; body != NULL && i < body->acl.clauses.n; i++) {
-        if (body->acl.clauses.v[i].tag == mk_acl_clause_GateReaders)
-            return true;
-    }
-    return false;
-}
 
 static const char *driver_setting(struct driver *d, const char *folder, struct mk_str stated,
                                   const char *otherwise)
@@ -193,7 +180,6 @@ int chronicle_driver_new(struct mk_driver **ret, const struct coa_start *s, stru
     d = mk_alloc(sizeof *d);
     d->base.ops = &driver_ops;
     d->machine = mk_container_of(s->machine, struct chronicle_machine, machine);
-    d->gated = driver_is_gated(s);
     if (s->coalition != NULL)
         d->channel = chronicle_channel_of(s->coalition, &d->arena);
     rv = driver_add_duties(d, s, reterr);

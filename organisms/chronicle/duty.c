@@ -111,7 +111,6 @@ static void duty_cosign(struct chronicle_duty *d)
     struct duty_cosigning *c = mk_container_of(d, struct duty_cosigning, duty);
     const struct mk_roster_change *change = duty_next_change(d);
     struct chronicle_command command = {chronicle_command_Cosign};
-    struct mk_buf bytes = {0};
     struct mk_fault fault;
     int rv;
 
@@ -119,9 +118,7 @@ static void duty_cosign(struct chronicle_duty *d)
         command = (struct chronicle_command){chronicle_command_Rotate, .u.rotate = *change};
     else
         command.u.cosign = duty_cosignature(d);
-    mk_encode(&bytes, &chronicle_command_type, &command);
-    rv = mk_host_execute(d->host, &c->exec, mk_buf_bytes(&bytes));
-    mk_buf_done(&bytes);
+    rv = mk_host_execute_value(d->host, &c->exec, &chronicle_command_type, &command);
     if (rv != 0)
         duty_cosigned(&c->exec, mk_fault(&fault, rv, "%s", mk_strerror(rv)), NULL, &fault);
 }

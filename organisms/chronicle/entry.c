@@ -39,9 +39,8 @@ const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kin
 const void *chronicle_entry_value(const struct chronicle_entry *e, struct mk_arena *a)
 {
     const struct mk_type *type = chronicle_payload_type_of(&e->kind);
-    void *value = type != NULL ? mk_arena_take(a, type->size) : NULL;
 
-    return value != NULL && mk_decode(value, type, e->payload, a, NULL) == 0 ? value : NULL;
+    return type != NULL ? mk_decode_in(a, type, e->payload) : NULL;
 }
 
 /* --- signatures ------------------------------------------------------------------------------- */
@@ -135,7 +134,7 @@ static int entry_parse_kind(struct chronicle_kind *ret, const char *text, struct
     return rv;
 }
 
-static int entry_parse_value(struct mk_buf *out, const struct mk_type *type,
+static int entry_parse_value(struct mk_bytes *ret, const struct mk_type *type,
                              const struct mk_id *coalition, struct mk_str text, struct mk_arena *a,
                              struct mk_fault *reterr)
 {
@@ -152,7 +151,7 @@ static int entry_parse_value(struct mk_buf *out, const struct mk_type *type,
         rv = coa_read_json(value, type, "payload", text, a, &why);
     }
     if (rv == 0) {
-        mk_encode(out, type, value);
+        *ret = mk_encode_in(a, type, value);
         return 0;
     }
     mk_layout(&layout, type);
@@ -167,15 +166,12 @@ int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalit
 {
     int rv = entry_parse_kind(&io->kind, kind, reterr);
     const struct mk_type *type = rv == 0 ? chronicle_payload_type_of(&io->kind) : NULL;
-    struct mk_buf encoded = {0};
 
     io->coalition = *coalition;
     io->payload = payload;
     if (type != NULL)
-        rv = entry_parse_value(&encoded, type, coalition, tlog_text_clean(payload, a), a, reterr);
-    if (encoded.n > 0)
-        io->payload = MK_BYTES(mk_arena_copy(a, encoded.p, encoded.n), encoded.n);
-    mk_buf_done(&encoded);
+        rv = entry_parse_value(&io->payload, type, coalition, tlog_text_clean(payload, a), a,
+                               reterr);
     if (rv == 0 && io->payload.n > CHRONICLE_PAYLOAD_MAX)
         return mk_fault(reterr, MK_ELIMIT,
                         "the payload has %zu bytes and the limit is %u; append its hash instead",

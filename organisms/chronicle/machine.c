@@ -161,39 +161,29 @@ static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
         .author_signature = d->author_signature,
         .previous = chronicle_log_previous(&m->log, m->log.tree.size),
     };
-    struct mk_buf bytes = {0};
+    const struct mk_bytes bytes = mk_encode_in(mk_apply_arena(a), &chronicle_entry_type, &e);
     int rv = machine_check(m, a, &e);
 
     if (rv != 0)
         return rv;
-    mk_encode(&bytes, &chronicle_entry_type, &e);
-    chronicle_log_append(&m->log, mk_buf_bytes(&bytes));
-    mk_stream_append(a, MACHINE_ENTRIES, mk_buf_bytes(&bytes));
+    chronicle_log_append(&m->log, bytes);
+    mk_stream_append(a, MACHINE_ENTRIES, bytes);
     machine_open_round(m);
-    mk_buf_clear(&bytes);
-    mk_encode(&bytes, &mk_u64_type, &e.seq);
-    mk_answer(a, mk_buf_bytes(&bytes));
-    mk_buf_done(&bytes);
+    mk_apply_answer(a, &mk_u64_type, &e.seq);
     return 0;
 }
 
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
-    struct mk_arena arena = {0};
-    struct chronicle_command c;
-    struct mk_fault fault;
-    int rv = mk_decode(&c, &chronicle_command_type, command, &arena, &fault);
+    const struct chronicle_command *c = mk_apply_command(a, &chronicle_command_type, command);
 
-    if (rv != 0)
-        rv = mk_refuse(a, "command: %.120s", fault.text);
-    else if (c.tag == chronicle_command_Append)
-        rv = machine_append(MACHINE_OF(base), a, &c.u.append);
-    else if (c.tag == chronicle_command_Cosign)
-        rv = machine_cosign(MACHINE_OF(base), a, &c.u.cosign);
-    else
-        rv = machine_rotate(MACHINE_OF(base), a, &c.u.rotate);
-    mk_arena_done(&arena);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (c->tag == chronicle_command_Append)
+        return machine_append(MACHINE_OF(base), a, &c->u.append);
+    if (c->tag == chronicle_command_Cosign)
+        return machine_cosign(MACHINE_OF(base), a, &c->u.cosign);
+    return machine_rotate(MACHINE_OF(base), a, &c->u.rotate);
 }
 
 static void machine_founded(struct mk_machine *base, struct mk_apply *a)
@@ -246,8 +236,7 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
         return MK_EMALFORMED;
     file = chronicle_machine_file(MACHINE_OF(base), q.path, &scratch);
     if (q.offset < file.n)
-        mk_buf_put(answer, file.p + q.offset,
-                   file.n - q.offset < MK_ANSWER_MAX ? file.n - q.offset : MK_ANSWER_MAX);
+        mk_buf_put(answer, file.p + q.offset, mk_min(file.n - q.offset, MK_ANSWER_MAX));
     mk_buf_done(&scratch);
     return 0;
 }

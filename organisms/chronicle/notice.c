@@ -21,9 +21,7 @@ struct wording {
 
 static void notice_put_id(struct wording *w, const char *before, const struct mk_id *id)
 {
-    char hex[MK_ID_HEX];
-
-    mk_buf_printf(&w->text, "%s%s.", before, mk_id_hex(id, hex));
+    mk_buf_printf(&w->text, "%s%s.", before, MK_HEX(id));
 }
 
 /** The file's role counts, so that one member's operator cannot write under another's name. */
@@ -198,7 +196,7 @@ const char *chronicle_printable(struct mk_str text, struct mk_arena *a)
 /** text is taken. */
 static const char *notice_keep(struct mk_buf *text, struct mk_arena *a)
 {
-    const char *kept = chronicle_printable((struct mk_str){(const char *)text->p, text->n}, a);
+    const char *kept = chronicle_printable(mk_buf_str(text), a);
 
     mk_buf_done(text);
     return kept;

@@ -3,8 +3,6 @@
 
 MK_STRUCT_DEFINE(chronicle_settings, "ChronicleSettings", CHRONICLE_SETTINGS_TABLE)
 
-COA_FIXED_SURFACES(service_surfaces, chronicle_surfaces)
-
 /* A node file's [anchor] calls the account `key`. */
 static int service_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
@@ -20,13 +18,12 @@ const struct coa_service chronicle_service = {
     .about = "The coalition's tamper-evident log, cosigned by its committee and anchored outside.",
     .content = {&coa_chronicle_content_type, &defaults},
     .settings = {&chronicle_settings_type, .shorten = service_shorten},
-    .surfaces = service_surfaces,
+    COA_SURFACES(chronicle_surfaces),
     .machine = chronicle_machine_new,
     .driver = chronicle_driver_new,
     .command = &chronicle_command_type,
     .query = &chronicle_query_type,
     .commands = chronicle_commands,
     .metrics = chronicle_metrics,
-    .values = (const struct mk_type *const[]){&chronicle_entry_type, NULL},
     .signs = (const char *const[]){"chronicle.", NULL},
 };

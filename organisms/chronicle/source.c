@@ -48,16 +48,13 @@ static int source_query(const struct chronicle_source *s, struct mk_buf *out, co
 
     mk_buf_clear(out);
     do {
-        struct mk_buf query = {0};
+        const struct chronicle_query query = {mk_str_of(path), (uint32_t)out->n};
         struct mk_arena a = {0};
 
-        mk_encode(&query, &chronicle_query_type,
-                  &(struct chronicle_query){mk_str_of(path), (uint32_t)out->n});
-        rv = mk_query_wait(s->bond, &outcome, mk_buf_bytes(&query), MK_READ_LINEAR, s->timeout_ms,
-                           &a, reterr);
+        rv = mk_query_wait(s->bond, &outcome, mk_encode_in(&a, &chronicle_query_type, &query),
+                           MK_READ_LINEAR, s->timeout_ms, &a, reterr);
         if (rv == 0)
             mk_buf_put(out, outcome.answer.p, outcome.answer.n);
-        mk_buf_done(&query);
         mk_arena_done(&a);
     } while (rv == 0 && outcome.answer.n == MK_ANSWER_MAX && out->n < CHRONICLE_FILE_MAX);
     return rv;
@@ -76,10 +73,9 @@ static int source_await_checkpoint(const struct chronicle_source *s, struct mk_b
     uint64_t size = 0, deadline = mk_now(s->loop) + s->timeout_ms * MK_MS;
     struct tlog_checkpoint c;
 
-    tlog_number_parse(&size, (struct mk_str){(char *)out->p, out->n});
+    tlog_number_parse(&size, mk_buf_str(out));
     while (rv == 0 && (rv = source_query(s, out, "checkpoint", reterr)) == 0) {
-        if (tlog_checkpoint_parse(&c, (struct mk_str){(char *)out->p, out->n}, NULL) == 0 &&
-            c.size >= size)
+        if (tlog_checkpoint_parse(&c, mk_buf_str(out), NULL) == 0 && c.size >= size)
             return 0;
         if (mk_now(s->loop) >= deadline)
             return mk_fault(reterr, MK_ETIMEDOUT,

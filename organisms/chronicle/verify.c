@@ -164,12 +164,11 @@ static void verify_proof(struct verify *v, const struct verify_witness *w)
     struct chronicle_entry was = w->proven.entry;
     uint64_t index = was.seq - chronicle_log_seq(&c->log, 0);
     bool inside = index < c->log.tree.size;
-    struct mk_buf bytes = {0};
 
     if (inside)
         was.previous = chronicle_log_previous(&c->log, index); /* no fault of this entry */
-    mk_encode(&bytes, &chronicle_entry_type, &was);
-    if (inside && !mk_bytes_eq(mk_buf_bytes(&bytes), chronicle_log_bytes(&c->log, index)))
+    if (inside && !mk_bytes_eq(mk_encode_in(v->arena, &chronicle_entry_type, &was),
+                               chronicle_log_bytes(&c->log, index)))
         chronicle_convict(c, index, verify_diagnose(&c->log, index, &was, NULL), "proof", w->name,
                           "the committee cosigned another entry in its place");
     else if (w->proven.size > c->log.tree.size)
@@ -177,7 +176,6 @@ static void verify_proof(struct verify *v, const struct verify_witness *w)
     else if (!chronicle_log_has_root(&c->log, w->proven.size, &w->proven.root))
         chronicle_convict(c, CHRONICLE_NOWHERE, "forked", "proof", w->name,
                           "the log does not extend the proof's checkpoint");
-    mk_buf_done(&bytes);
 }
 
 /* --- anchors and segments --------------------------------------------------------------------- */
@@ -275,8 +273,6 @@ static void verify_seal(struct verify *v, struct chronicle_copy *old,
 /** The segment that c continues, if it was given. */
 static struct chronicle_copy *verify_earlier(struct verify *v, const struct chronicle_copy *c)
 {
-    char hex[MK_ID_HEX];
-
     if (mk_id_is_zero(&c->log.before.module) && c->log.before.size == 0)
         return NULL;
     for (struct verify_witness *w = v->witnesses; w < v->witnesses + v->n_witnesses; w++) {
@@ -288,7 +284,7 @@ static struct chronicle_copy *verify_earlier(struct verify *v, const struct chro
         }
     }
     verify_warn(v, "entries 1 to %" PRIu64 " were not read; give the log %s with --earlier",
-                c->log.before.size, mk_id_hex(&c->log.before.module, hex));
+                c->log.before.size, MK_HEX(&c->log.before.module));
     return NULL;
 }
 

@@ -157,8 +157,8 @@ int compute_letter_check(const struct compute_letter *l, const struct compute_gr
     const struct compute_submit submit = {*r, {l->content, l->acl_fp}};
 
     if (!mk_id_eq(&g->request_id, &l->grant) ||
-        compute_verify(&compute_letter_type, l, COMPUTE_LETTER_TAG, module_id, &r->requester_key) !=
-            0)
+        mk_verify_value(&compute_letter_type, l, COMPUTE_LETTER_TAG, module_id,
+                        &r->requester_key) != 0)
         return mk_fault(reterr, MK_EREFUSED, "letter: not its requester");
     if (l->from.some && !compute_is_url(l->from.v))
         return mk_fault(reterr, MK_EREFUSED, "from: not an http(s) URL");
@@ -179,7 +179,7 @@ int compute_receipt_issue(struct mk_buf *out, const struct compute_issuer *by,
     mk_key_done(&host);
     compute_ssh_certificate(&certificate, l, by->secret);
     r.certificate = mk_buf_bytes(&certificate);
-    compute_sign(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, by->module_id, by->key);
+    mk_sign_value(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, by->module_id, by->key);
     rv = compute_receipt_seal(out, &r, reply->b, by->secret);
     mk_buf_done(&certificate);
     return rv;
@@ -190,7 +190,7 @@ int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *g
                           struct mk_fault *reterr)
 {
     if (!mk_id_eq(&r->grant, grant) ||
-        compute_verify(&compute_receipt_type, r, COMPUTE_RECEIPT_TAG, module_id, operator_) != 0)
+        mk_verify_value(&compute_receipt_type, r, COMPUTE_RECEIPT_TAG, module_id, operator_) != 0)
         return mk_fault(reterr, MK_EREFUSED,
                         "signature: the provider did not sign this receipt for this grant");
     if (!compute_is_plain(r->host, ".-:") || !compute_is_plain(r->user, ".-_"))

@@ -77,16 +77,6 @@ static uint64_t auction_trait(const struct mk_str *region, bool tdx)
     return 1ull << (2 * bit + tdx);
 }
 
-static uint64_t auction_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t auction_max(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* What the rule minimises, for a seller that asks this price. */
 static mk_u128_d auction_key(const struct auction *a, const struct compute_seller *s,
                              mk_u128_d price)
@@ -94,7 +84,7 @@ static mk_u128_d auction_key(const struct auction *a, const struct compute_selle
     if (a->rule == coa_clearing_FirstFit)
         return s->registration;
     return a->rule == coa_clearing_LowestRate ? price
-                                              : price * COMPUTE_BPS / auction_max(s->score_bps, 1);
+                                              : price * COMPUTE_BPS / mk_max(s->score_bps, 1);
 }
 
 /* --- the tree --------------------------------------------------------------------------------- */
@@ -134,9 +124,9 @@ static bool auction_summarise(struct auction *a, size_t at)
     const struct auction_node *left = &a->nodes[2 * at], *right = left + 1;
     const struct auction_node *x = left->traits != 0 ? left : right,
                               *y = right->traits != 0 ? right : left;
-    struct auction_node both = {auction_min(x->core, y->core), auction_min(x->gib, y->gib),
-                                auction_max(x->millicores, y->millicores),
-                                auction_max(x->ram_mib, y->ram_mib), x->traits | y->traits};
+    struct auction_node both = {mk_min(x->core, y->core), mk_min(x->gib, y->gib),
+                                mk_max(x->millicores, y->millicores),
+                                mk_max(x->ram_mib, y->ram_mib), x->traits | y->traits};
     bool changed = memcmp(&both, &a->nodes[at], sizeof both) != 0;
 
     a->nodes[at] = both;
@@ -274,7 +264,7 @@ static bool auction_serve(struct auction *a, struct compute_buyer *b)
         .trait = auction_trait(w->region.some ? &w->region.v : NULL, w->tdx),
         .core_weight = priced ? w->min_cpu_millicores * AUCTION_MIB_PER_GIB : AUCTION_DIVISOR,
         .gib_weight = priced ? w->min_ram_mib * AUCTION_MILLI : 0,
-        .seconds = priced ? auction_max(b->duration_sec, 1) : 1,
+        .seconds = priced ? mk_max(b->duration_sec, 1) : 1,
         .best = AUCTION_UNBOUNDED,
         .limit = AUCTION_UNBOUNDED - 1,
     };
@@ -298,9 +288,8 @@ size_t compute_auction(enum coa_clearing_tag rule, struct compute_seller *seller
     if (n_offers == 0)
         return 0;
     for (size_t i = 0; i < n_buyers; i++) {
-        a.least_millicores =
-            auction_min(a.least_millicores, buyers[i].workload->min_cpu_millicores);
-        a.least_ram_mib = auction_min(a.least_ram_mib, buyers[i].workload->min_ram_mib);
+        a.least_millicores = mk_min(a.least_millicores, buyers[i].workload->min_cpu_millicores);
+        a.least_ram_mib = mk_min(a.least_ram_mib, buyers[i].workload->min_ram_mib);
     }
     next = offers = mk_alloc(n_offers * sizeof *offers);
     a.nodes = mk_alloc(4 * n_offers * sizeof *a.nodes);

@@ -15,39 +15,6 @@ MK_STRUCT_DEFINE(compute_rate, "DeclaredRate", COMPUTE_RATE_TABLE)
 MK_SEQ_DEFINE(compute_rates, compute_rate, COMPUTE_LIST_MAX, 0)
 MK_STRUCT_DEFINE(compute_card, "ProviderCard", COMPUTE_CARD_TABLE)
 
-/* Appends what is signed, and returns the offset of the signature in the struct. */
-static size_t card_message(struct mk_buf *out, const struct mk_type *type, const void *value,
-                           const char *tag, const struct mk_id *module_id)
-{
-    mk_buf_put_str(out, tag);
-    mk_buf_put(out, module_id->b, sizeof module_id->b);
-    mk_encode(out, type, value);
-    out->n -= sizeof(struct mk_signature);
-    return type->fields[type->n_fields - 1].offset;
-}
-
-void compute_sign(const struct mk_type *type, void *value, const char *tag,
-                  const struct mk_id *module_id, const struct mk_key *key)
-{
-    struct mk_buf message = {0};
-    void *signature = (char *)value + card_message(&message, type, value, tag, module_id);
-
-    mk_sign(key, mk_buf_bytes(&message), signature);
-    mk_buf_done(&message);
-}
-
-int compute_verify(const struct mk_type *type, const void *value, const char *tag,
-                   const struct mk_id *module_id, const struct mk_peer *signer)
-{
-    struct mk_buf message = {0};
-    const void *signature =
-        (const char *)value + card_message(&message, type, value, tag, module_id);
-    int rv = mk_verify(signer, mk_buf_bytes(&message), signature);
-
-    mk_buf_done(&message);
-    return rv;
-}
-
 struct mk_id compute_provider_id(const struct mk_peer *operator_)
 {
     return mk_hash(MK_ID_BYTES(operator_));
@@ -65,7 +32,7 @@ void compute_card_sign(struct compute_card *card, const struct mk_id *module_id,
 {
     card->operator= operator_->peer;
     card->provider_id = compute_provider_id(&operator_->peer);
-    compute_sign(&compute_card_type, card, CARD_TAG, module_id, operator_);
+    mk_sign_value(&compute_card_type, card, CARD_TAG, module_id, operator_);
 }
 
 int compute_card_check(const struct compute_card *card, const struct mk_id *module_id,
@@ -85,7 +52,7 @@ int compute_card_check(const struct compute_card *card, const struct mk_id *modu
             rate->gib_hour_microusd > COMPUTE_MICROUSD_MAX)
             return mk_fault(reterr, MK_EREFUSED, "declared_rates: over 2^40 micro-dollars");
     }
-    if (compute_verify(&compute_card_type, card, CARD_TAG, module_id, &card->operator) != 0)
+    if (mk_verify_value(&compute_card_type, card, CARD_TAG, module_id, &card->operator) != 0)
         return mk_fault(reterr, MK_EREFUSED,
                         "signature: not the operator's over this card and this module");
     if (stored_at != NULL && card->refreshed_at <= *stored_at)

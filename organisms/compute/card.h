@@ -67,13 +67,6 @@ int compute_card_check(const struct compute_card *card, const struct mk_id *modu
 void compute_card_report_data(uint8_t ret[64], const struct compute_card *card,
                               const struct mk_id *module_id);
 
-/** For a struct whose last field is a signature over tag || module_id || the encoding of the other
- * fields: fills that field in, or checks it (0 or MK_ESIGNATURE). */
-void compute_sign(const struct mk_type *type, void *value, const char *tag,
-                  const struct mk_id *module_id, const struct mk_key *key);
-int compute_verify(const struct mk_type *type, const void *value, const char *tag,
-                   const struct mk_id *module_id, const struct mk_peer *signer);
-
 #ifdef __cplusplus
 }
 #endif

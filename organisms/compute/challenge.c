@@ -27,7 +27,7 @@ static void challenge_exited(struct mk_process *p, int status)
 void compute_challenge_begin(struct compute_challenge *x, const struct compute_client *c,
                              const struct compute_remote *login, const struct mk_id *binding)
 {
-    char command[sizeof COMPUTE_QUOTE_COMMAND + MK_ID_HEX], hex[MK_ID_HEX];
+    char command[sizeof COMPUTE_QUOTE_COMMAND + MK_ID_HEX];
     struct compute_remote remote = *login;
     struct mk_id nonce;
 
@@ -36,7 +36,7 @@ void compute_challenge_begin(struct compute_challenge *x, const struct compute_c
                                     .said = {"it does not answer"}};
     mk_entropy(c->loop, &nonce, sizeof nonce);
     compute_machine_report_data(x->data, binding, &nonce);
-    snprintf(command, sizeof command, COMPUTE_QUOTE_COMMAND "%s", mk_id_hex(&nonce, hex));
+    snprintf(command, sizeof command, COMPUTE_QUOTE_COMMAND "%s", MK_HEX(&nonce));
     remote.control = true;
     x->over = compute_ssh_open(c->loop, &x->ssh, &remote, command, 0, &x->said) != 0;
 }

@@ -40,11 +40,11 @@ void compute_command_sign(struct compute_command *io, const struct mk_id *module
         compute_card_sign(&io->u.card, module_id, key);
     } else if (io->tag == compute_command_Deregister) {
         io->u.deregister.provider = compute_provider_id(&key->peer);
-        compute_sign(&compute_deregister_type, &io->u.deregister, COMPUTE_DEREGISTER_TAG, module_id,
-                     key);
+        mk_sign_value(&compute_deregister_type, &io->u.deregister, COMPUTE_DEREGISTER_TAG,
+                      module_id, key);
     } else if (io->tag == compute_command_Log) {
         io->u.log.provider = compute_party_id(&key->peer);
-        compute_sign(&compute_log_type, &io->u.log, COMPUTE_LOG_TAG, module_id, key);
+        mk_sign_value(&compute_log_type, &io->u.log, COMPUTE_LOG_TAG, module_id, key);
     }
 }
 
@@ -72,14 +72,10 @@ int compute_report_wait(const struct compute_client *c, struct compute_report *r
                         const struct compute_query *q, uint32_t timeout_ms, struct mk_arena *a,
                         struct mk_fault *reterr)
 {
-    struct mk_buf bytes = {0};
     struct mk_outcome outcome;
-    int rv;
+    int rv = mk_query_wait(c->bond, &outcome, mk_encode_in(a, &compute_query_type, q),
+                           MK_READ_LINEAR, timeout_ms, a, reterr);
 
-    mk_encode(&bytes, &compute_query_type, q);
-    rv = mk_query_wait(c->bond, &outcome, mk_buf_bytes(&bytes), MK_READ_LINEAR, timeout_ms, a,
-                       reterr);
-    mk_buf_done(&bytes);
     return rv != 0 ? rv : client_report(ret, outcome.answer, a, reterr);
 }
 
@@ -152,45 +148,35 @@ int compute_send_wait(const struct compute_client *c, struct compute_command *io
 
 /* --- from callbacks --------------------------------------------------------------------------- */
 
-/* A mk_exec cannot be canceled, so it lives apart from its owner. */
-struct compute_flight {
-    struct mk_exec exec;
-    struct compute_call *call; /* NULL: abandoned */
-    bool query;
-};
-
 static void client_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                             const struct mk_fault *fault)
 {
-    struct compute_flight *f = mk_container_of(x, struct compute_flight, exec);
+    struct compute_call *call = mk_container_of(x, struct compute_call, exec);
+    const bool query = call->flight == &compute_report_type;
     struct mk_fault why = fault != NULL ? *fault : (struct mk_fault){{0}};
     struct compute_report report;
     struct mk_arena arena = {0};
 
-    if (status == 0 && f->query)
+    if (status == 0 && query)
         status = client_report(&report, outcome->answer, &arena, &why);
-    if (f->call != NULL) {
-        f->call->flight = NULL;
-        f->call->cb(f->call, status, status == 0 && f->query ? &report : NULL, &why);
-    }
+    call->flight = NULL;
+    call->cb(call, status, status == 0 && query ? &report : NULL, &why);
     mk_arena_done(&arena);
-    mk_free(f);
 }
 
 static int client_launch(struct compute_call *call, struct mk_bond *bond, struct mk_buf bytes,
                          bool query)
 {
-    struct compute_flight *f = mk_alloc(sizeof *f);
     int rv;
 
-    *f = (struct compute_flight){{client_answered}, call, query};
-    rv = query ? mk_query(bond, &f->exec, mk_buf_bytes(&bytes), MK_READ_LINEAR, CLIENT_TIMEOUT_MS)
-               : mk_execute(bond, &f->exec, mk_buf_bytes(&bytes), MK_STEP_CERTIFIED,
-                            CLIENT_TIMEOUT_MS);
+    compute_call_cancel(call);
+    call->exec.cb = client_answered;
+    rv = query
+             ? mk_query(bond, &call->exec, mk_buf_bytes(&bytes), MK_READ_LINEAR, CLIENT_TIMEOUT_MS)
+             : mk_execute(bond, &call->exec, mk_buf_bytes(&bytes), MK_STEP_CERTIFIED,
+                          CLIENT_TIMEOUT_MS);
     if (rv == 0)
-        call->flight = f;
-    else
-        mk_free(f);
+        call->flight = query ? &compute_report_type : &mk_unit_type;
     mk_buf_done(&bytes);
     return rv;
 }
@@ -218,6 +204,6 @@ int compute_call_execute(struct compute_call *call, struct mk_bond *bond, struct
 void compute_call_cancel(struct compute_call *call)
 {
     if (call->flight != NULL)
-        call->flight->call = NULL;
+        mk_exec_abandon(&call->exec);
     call->flight = NULL;
 }

@@ -106,7 +106,8 @@ struct compute_call {
     /** report is lent, and NULL unless a query succeeded. fault is never NULL. */
     void (*cb)(struct compute_call *call, int status, const struct compute_report *report,
                const struct mk_fault *fault);
-    struct compute_flight *flight; /* NULL: idle */
+    const struct mk_type *flight; /* of the answer that it waits for; NULL: idle */
+    struct mk_exec exec;
 };
 /** 0 and later cb, or as mk_execute(). A command is signed first. */
 int compute_call_query(struct compute_call *call, const struct compute_client *c,

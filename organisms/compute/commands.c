@@ -11,24 +11,16 @@
 #define COMMANDS_WAIT_MS_MAX 86400000u
 #define COMMANDS_EXPIRY_MS 10000u /* for the module to report that a deadline has passed */
 
-int compute_tool_options(struct coa_tool *t, const struct compute_option *options)
-{
-    int status = 0;
-
-    for (; options->name != NULL && status == 0; options++)
-        status = coa_tool_value(t, options->name, 0, options->type, options->value);
-    return status;
-}
-
 int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare)
 {
-    int status = coa_tool_loop(t, &ret->loop);
+    int status = 0;
     struct mk_id seed;
 
+    ret->loop = t->loop;
     ret->key = spare;
-    if (status == 0 && coa_tool_word(t, "--key", 0) != NULL) {
+    if (coa_tool_has(t, "--key")) {
         status = coa_tool_key(t, 0, &ret->key);
-    } else if (status == 0 && spare != NULL) {
+    } else if (spare != NULL) {
         mk_entropy(ret->loop, &seed, sizeof seed);
         mk_key_from_seed(spare, seed.b);
         mk_wipe(&seed, sizeof seed);
@@ -76,11 +68,11 @@ static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, co
 int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret)
 {
     uint64_t duration_ms = 1000, wait_ms = COMMANDS_WAIT_MS;
-    const struct compute_option options[] = {{"--for", &coa_ms_type, &duration_ms},
-                                             {"--wait", &coa_ms_type, &wait_ms},
-                                             {"--settlement", &mk_id_type, &ret->settlement},
-                                             {0}};
-    int status = compute_tool_options(t, options);
+    const struct coa_tool_option options[] = {{"--for", &coa_ms_type, &duration_ms},
+                                              {"--wait", &coa_ms_type, &wait_ms},
+                                              {"--settlement", &mk_id_type, &ret->settlement},
+                                              {0}};
+    int status = coa_tool_values(t, options);
 
     if (status != 0)
         return status;
@@ -107,7 +99,6 @@ int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
 
 static int commands_request(struct coa_tool *t)
 {
-    char grant[MK_ID_HEX], provider[MK_ID_HEX];
     struct compute_client client;
     struct compute_ask ask = {0};
     struct compute_rental r;
@@ -121,12 +112,11 @@ static int commands_request(struct coa_tool *t)
     mk_key_done(&spare);
     if (status != 0)
         return status;
-    mk_hex(provider, &r.grant.provider, sizeof r.grant.provider);
     if (t->json)
         coa_tool_say(t, &compute_rental_type, &r);
     else
         coa_tool_print(t, "grant %s: %u s at provider %.16s for $%" PRIu64 ".%06" PRIu64,
-                       mk_id_hex(&r.grant.request_id, grant), ask.duration_sec, provider,
+                       MK_HEX(&r.grant.request_id), ask.duration_sec, MK_HEX(&r.grant.provider),
                        r.cost_microusd / 1000000, r.cost_microusd % 1000000);
     return 0;
 }

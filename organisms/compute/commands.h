@@ -6,13 +6,6 @@
 
 extern const struct coa_command compute_commands[];
 
-/** An option and the variable that gets its value; a list ends with a zero. */
-struct compute_option {
-    const char *name;
-    const struct mk_type *type;
-    void *value;
-};
-int compute_tool_options(struct coa_tool *t, const struct compute_option *options);
 /** Binds the module of COALITION. Without --key the client has `spare`, filled with a new key
  * unless it is NULL. */
 int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare);

@@ -31,7 +31,7 @@ struct courier_errand {
     struct bridge_mailbox *mailbox;
     bool posting;
     uint64_t began_ns, heard_ns;
-    struct mk_buf content, host_key, key, certificate;
+    struct mk_buf host_key, key, certificate;
     struct compute_remote login;
     struct mk_fault fault;
     struct mk_arena arena;
@@ -98,7 +98,7 @@ static void courier_write(struct compute_courier *c)
     compute_ssh_private_file(&e->key, &login);
     memcpy(&e->letter.ssh, &login.peer, sizeof e->letter.ssh);
     mk_x25519(e->letter.reply.b, e->reply_secret.b, NULL);
-    compute_sign(&compute_letter_type, &e->letter, COMPUTE_LETTER_TAG, &module_id, c->client.key);
+    mk_sign_value(&compute_letter_type, &e->letter, COMPUTE_LETTER_TAG, &module_id, c->client.key);
     mk_key_done(&login);
     mk_wipe(&seed, sizeof seed);
     e->heard_ns = mk_now(c->client.loop);
@@ -191,15 +191,14 @@ static int courier_look_up(struct compute_courier *c, void *ret, enum compute_su
 static int courier_choose_way(struct compute_courier *c, const struct compute_grant *grant,
                               const struct compute_request *request)
 {
-    const size_t prefix = strlen(COMPUTE_DIRECT_SCHEME);
     struct mk_id module_id = compute_module_id(&c->client);
     struct courier_errand *e = &c->errand;
 
     for (size_t i = 0; i < e->card.schemes.n; i++) {
-        const char *scheme = mk_arena_str(&e->arena, e->card.schemes.v[i]).p;
+        struct mk_str scheme = e->card.schemes.v[i];
 
-        if (strncmp(scheme, COMPUTE_DIRECT_SCHEME, prefix) == 0)
-            e->url = scheme + prefix;
+        if (mk_str_skip(&scheme, COMPUTE_DIRECT_SCHEME))
+            e->url = mk_arena_str(&e->arena, scheme).p;
     }
     if (e->url != NULL)
         return 0;
@@ -339,7 +338,6 @@ static void courier_forget(struct compute_courier *c)
 
     courier_halt(c);
     threshold_buf_wipe(&e->key);
-    mk_buf_done(&e->content);
     mk_buf_done(&e->host_key);
     mk_buf_done(&e->certificate);
     mk_arena_done(&e->arena);
@@ -354,9 +352,9 @@ void compute_courier_claim(struct compute_courier *c, const struct compute_claim
     e->claim = *claim;
     mk_datum_copy(&e->workload, &compute_workload_type, &claim->ask->workload, &e->arena);
     e->began_ns = e->heard_ns = mk_now(c->client.loop);
-    mk_encode(&e->content, &compute_workload_type, &claim->ask->workload);
-    e->letter = (struct compute_letter){claim->grant, mk_buf_bytes(&e->content), claim->ask->acl_fp,
-                                        .size = claim->ask->workload.min_ram_mib << 20};
+    e->letter = (struct compute_letter){
+        claim->grant, mk_encode_in(&e->arena, &compute_workload_type, &e->workload),
+        claim->ask->acl_fp, .size = claim->ask->workload.min_ram_mib << 20};
     if (claim->from != NULL)
         e->letter.from =
             (struct compute_opt_text){true, mk_arena_str(&e->arena, mk_str_of(claim->from))};

@@ -142,8 +142,8 @@ static bool driver_sync_scores(struct driver *d)
         return false;
     if (!mk_map_synced(d->scores))
         return false;
-    for (size_t i = 0; c->n_open > 0 && i < c->n_accounts; i++) {
-        const struct compute_account *p = &c->accounts[++d->turn % c->n_accounts];
+    for (size_t i = 0; c->n_open > 0 && i < c->accounts.n; i++) {
+        const struct compute_account *p = compute_account_at(c, ++d->turn % c->accounts.n);
 
         if (driver_score_outdated(d, p)) {
             mk_collection_prove(d->reputation, &d->proving, &mk_scores_spec, MK_ID_BYTES(&p->key),
@@ -239,8 +239,9 @@ static size_t driver_providers(const struct compute *c)
 {
     size_t n = 0;
 
-    for (size_t i = 0; i < c->n_accounts; i++)
-        n += c->accounts[i].registration != 0 && compute_fresh(c, &c->accounts[i]);
+    for (size_t i = 0; i < c->accounts.n; i++)
+        n += compute_account_at(c, i)->registration != 0 &&
+             compute_fresh(c, compute_account_at(c, i));
     return n;
 }
 
@@ -258,7 +259,7 @@ static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)
     const uint64_t values[] = {c->n_open, driver_providers(c), c->progress.round,
                                c->progress.granted, c->progress.expired};
 
-    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(values); i++)
         mk_metric_put(m, &compute_metrics[i], NULL, values[i]);
 }
 

@@ -3,9 +3,7 @@
  * No rule looks at who sent a command. Signatures and proofs in the command say whose it is, and
  * admission is left to the ACL. */
 #include "compute/state.h"
-#include "society/numbers.h"
 #include "almanac/almanac.h"
-#include "typed.h"
 
 #include <mosaik/deployment.h>
 #include <mosaik/proof.h>
@@ -78,8 +76,8 @@ static int machine_check_request(struct mk_apply *a, struct compute_entry *io,
     io->job.ram_mib = io->workload.min_ram_mib;
     if (io->job.millicores > COMPUTE_SIZE_MAX || io->job.ram_mib > COMPUTE_SIZE_MAX)
         return mk_refuse(a, "content: over 2^32 millicores or MiB");
-    if (compute_verify(&compute_request_type, r, COMPUTE_REQUEST_TAG, mk_apply_deployment(a),
-                       &r->requester_key) != 0)
+    if (mk_verify_value(&compute_request_type, r, COMPUTE_REQUEST_TAG, mk_apply_deployment(a),
+                        &r->requester_key) != 0)
         return mk_refuse(a, "signature: not the requester's over this request and this module");
     return machine_check_content(a, s, &io->content_hash);
 }
@@ -100,8 +98,8 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
             return mk_refuse(a, "deadline: before the module's time, %" PRIu64, c->progress.now);
         if (compute_entry_add(c, a, &e) == NULL)
             return mk_refuse(a, "full: %zu requests are open of %zu kept; try again later",
-                             c->n_open, c->n_entries);
-        coa_typed_write(a, compute_surfaces, COMPUTE_REQUESTS, &e.job.id, r);
+                             c->n_open, c->entries.n);
+        mk_apply_set(a, COMPUTE_REQUESTS, &e.job.id, r);
         c->progress.changed = true;
     }
     mk_answer(a, MK_ID_BYTES(&e.job.id));
@@ -129,32 +127,26 @@ static int machine_register(struct compute *c, struct mk_apply *a, const struct 
     if (p->registration == 0)
         p->registration = mk_apply_index(a);
     p->refreshed_at = card->refreshed_at;
-    coa_typed_write(a, compute_surfaces, COMPUTE_PROVIDERS, &card->provider_id, card);
+    mk_apply_set(a, COMPUTE_PROVIDERS, &card->provider_id, card);
     c->progress.changed = true;
     return 0;
 }
 
 static int machine_deregister(struct compute *c, struct mk_apply *a,
-                              const struct compute_deregister *d, struct mk_arena *arena)
+                              const struct compute_deregister *d)
 {
-    struct compute_account *p = NULL;
-    struct compute_card card;
-    struct mk_bytes stored;
-    bool changed;
+    const struct compute_card *card = mk_apply_get(a, COMPUTE_PROVIDERS, &d->provider);
+    struct compute_account *p = card != NULL ? compute_account_of(c, &card->operator) : NULL;
 
-    if (mk_map_get(mk_apply_surfaces(a), COMPUTE_PROVIDERS, MK_ID_BYTES(&d->provider), &stored) ==
-            0 &&
-        mk_decode(&card, &compute_card_type, stored, arena, NULL) == 0)
-        p = compute_account_of(c, &card.operator);
     if (p == NULL)
         return mk_refuse(a, "provider: it has no card here");
-    if (compute_verify(&compute_deregister_type, d, COMPUTE_DEREGISTER_TAG, mk_apply_deployment(a),
-                       &p->key) != 0)
+    if (mk_verify_value(&compute_deregister_type, d, COMPUTE_DEREGISTER_TAG, mk_apply_deployment(a),
+                        &p->key) != 0)
         return mk_refuse(a, "signature: not the provider's");
     if (d->refreshed_at != p->refreshed_at)
         return mk_refuse(a, "refreshed_at: the stored card has %" PRIu64, p->refreshed_at);
     p->registration = 0;
-    return mk_map_remove(a, COMPUTE_PROVIDERS, MK_ID_BYTES(&d->provider), &changed);
+    return mk_apply_set(a, COMPUTE_PROVIDERS, &d->provider, NULL);
 }
 
 static int machine_log(struct compute *c, struct mk_apply *a, const struct compute_log *log)
@@ -176,21 +168,20 @@ static int machine_log(struct compute *c, struct mk_apply *a, const struct compu
         return mk_refuse(a, "window: it must end after it starts");
     job->logged_to = log->end;
     job->used.cpu_core_seconds =
-        society_add(job->used.cpu_core_seconds, log->usage.cpu_core_seconds);
-    job->used.ram_mib_seconds = society_add(job->used.ram_mib_seconds, log->usage.ram_mib_seconds);
-    job->used.net_bytes = society_add(job->used.net_bytes, log->usage.net_bytes);
+        mk_add_sat(job->used.cpu_core_seconds, log->usage.cpu_core_seconds);
+    job->used.ram_mib_seconds = mk_add_sat(job->used.ram_mib_seconds, log->usage.ram_mib_seconds);
+    job->used.net_bytes = mk_add_sat(job->used.net_bytes, log->usage.net_bytes);
     if (log->final) {
         compute_job_move(c, job, compute_phase_Closed);
         compute_reschedule(c);
     }
-    coa_typed_write(a, compute_surfaces, COMPUTE_LOGS, NULL, log);
+    mk_apply_append(a, COMPUTE_LOGS, log);
     return 0;
 }
 
 /* --- what other components certify ------------------------------------------------------------ */
 
-static int machine_score(struct compute *c, struct mk_apply *a, struct mk_bytes proof,
-                         struct mk_arena *arena)
+static int machine_score(struct compute *c, struct mk_apply *a, struct mk_bytes proof)
 {
     static const struct mk_proof_rules rules = {.surface = &mk_scores_spec};
     struct mk_reference anchor = {MK_STR("provider_reputation"), c->content.provider_reputation.v};
@@ -203,7 +194,7 @@ static int machine_score(struct compute *c, struct mk_apply *a, struct mk_bytes 
     if (!compute_uses_scores(c))
         return mk_refuse(a, "score: this module clears without scores");
     anchor.operator_ = machine_operator(a, &anchor.stable_id);
-    if (mk_proof_check(&proven, proof, &anchor, &rules, arena, &fault) != 0 ||
+    if (mk_proof_check(&proven, proof, &anchor, &rules, mk_apply_arena(a), &fault) != 0 ||
         mk_decode(&key, &mk_peer_type, proven.key, NULL, &fault) != 0 ||
         (proven.present && mk_decode(&score, &mk_score_type, proven.value, NULL, &fault) != 0))
         return mk_refuse(a, "proof: %.140s", fault.text);
@@ -245,39 +236,30 @@ static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_e
 
 /* --- the machine ------------------------------------------------------------------------------ */
 
-static int machine_dispatch(struct compute *c, struct mk_apply *a,
-                            const struct compute_command *command, struct mk_arena *arena)
+static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
 {
+    const struct compute_command *command = mk_apply_command(a, &compute_command_type, bytes);
+    struct compute *c = COMPUTE_OF(m);
+
+    if (command == NULL)
+        return MK_EREFUSED;
     switch ((enum compute_command_tag)command->tag) {
     case compute_command_Submit:
         return machine_submit(c, a, &command->u.submit);
     case compute_command_Register:
         return machine_register(c, a, &command->u.card);
     case compute_command_Deregister:
-        return machine_deregister(c, a, &command->u.deregister, arena);
+        return machine_deregister(c, a, &command->u.deregister);
     case compute_command_Log:
         return machine_log(c, a, &command->u.log);
     case compute_command_Clear:
         return compute_round(c, a, command->u.clear.round);
     case compute_command_Score:
-        return machine_score(c, a, command->u.score.proof, arena);
+        return machine_score(c, a, command->u.score.proof);
     case compute_command_Tick:
         break;
     }
     return machine_tick(c, a, &command->u.tick);
-}
-
-static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
-{
-    struct compute_command command;
-    struct mk_arena arena = {0};
-    struct mk_fault fault;
-    int rv = mk_decode(&command, &compute_command_type, bytes, &arena, &fault) == 0
-                 ? machine_dispatch(COMPUTE_OF(m), a, &command, &arena)
-                 : mk_refuse(a, "command: %.140s", fault.text);
-
-    mk_arena_done(&arena);
-    return rv;
 }
 
 static void machine_report_provider(const struct compute *c, struct compute_report *io,
@@ -289,9 +271,8 @@ static void machine_report_provider(const struct compute *c, struct compute_repo
     io->registered = p != NULL && p->registration != 0;
     io->refreshed_at = p != NULL ? p->refreshed_at : 0;
     io->jobs.v = jobs;
-    for (size_t i = 0; i < c->n_entries && io->jobs.n < COMPUTE_REPORT_JOBS_MAX; i++) {
-        const struct compute_job *job = &c->entries[i]->job;
-
+    for (const struct compute_job *job = society_table_oldest(&c->entries);
+         job != NULL && io->jobs.n < COMPUTE_REPORT_JOBS_MAX; job = society_table_newer(job)) {
         if ((job->phase == compute_phase_Granted || job->phase == compute_phase_Ended) &&
             mk_peer_eq(&job->provider_key, key))
             jobs[io->jobs.n++] = *job;
@@ -328,8 +309,8 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     uint64_t before = c->progress.time_ms;
 
     c->progress.time_ms = mk_apply_time_ms(a);
-    for (size_t i = 0; i < c->n_accounts; i++) {
-        uint64_t lapses = c->accounts[i].score.valid_until_ms;
+    for (size_t i = 0; i < c->accounts.n; i++) {
+        uint64_t lapses = compute_account_at(c, i)->score.valid_until_ms;
 
         if (before < lapses && lapses <= c->progress.time_ms)
             c->progress.changed = true;
@@ -341,10 +322,12 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
 /* A provider that has sold its card's room may offer more, but only in a card of a later time. */
 static bool machine_holds_up_a_card(const struct compute *c)
 {
-    for (size_t i = 0; c->n_open > 0 && i < c->n_accounts; i++)
-        if (c->accounts[i].held_millicores > 0 &&
-            c->accounts[i].refreshed_at == c->progress.time_ms)
+    for (size_t i = 0; c->n_open > 0 && i < c->accounts.n; i++) {
+        const struct compute_account *p = compute_account_at(c, i);
+
+        if (p->held_millicores > 0 && p->refreshed_at == c->progress.time_ms)
             return true;
+    }
     return false;
 }
 
@@ -378,8 +361,6 @@ struct mk_machine *compute_machine_new(const struct coa_compute_content *content
     };
     struct compute *c = mk_alloc(sizeof *c);
 
-    c->machine.ops = &ops;
-    c->content = *content;
-    c->next_expiry = UINT64_MAX;
+    *c = compute_empty(&ops, content);
     return &c->machine;
 }

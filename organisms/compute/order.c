@@ -26,7 +26,7 @@ bool compute_is_plain(struct mk_str text, const char *others)
 
 static bool order_begins(struct mk_str text, const char *prefix)
 {
-    return text.n > strlen(prefix) && memcmp(text.p, prefix, strlen(prefix)) == 0;
+    return mk_str_skip(&text, prefix) && text.n > 0;
 }
 
 bool compute_is_url(struct mk_str text)
@@ -71,15 +71,10 @@ void compute_order_key(struct compute_order *io, const struct mk_id *secret)
     mk_key_done(&ca);
 }
 
-static uint64_t order_excess(uint64_t sum, uint64_t logged)
-{
-    return sum > logged ? sum - logged : 0;
-}
-
 struct compute_usage compute_usage_since(const struct compute_meter *m,
                                          const struct compute_usage *logged)
 {
-    return (struct compute_usage){order_excess(m->cpu_ns / MK_S, logged->cpu_core_seconds),
-                                  order_excess(m->mib_ms / 1000, logged->ram_mib_seconds),
-                                  order_excess(m->net_bytes, logged->net_bytes)};
+    return (struct compute_usage){mk_sub_sat(m->cpu_ns / MK_S, logged->cpu_core_seconds),
+                                  mk_sub_sat(m->mib_ms / 1000, logged->ram_mib_seconds),
+                                  mk_sub_sat(m->net_bytes, logged->net_bytes)};
 }

@@ -3,16 +3,7 @@
 
 #include <inttypes.h>
 
-#define PRINT_ID_BYTES 8
 #define PRINT_MICRO 1000000u
-
-static void print_id(struct mk_buf *out, const char *before, const void *id, size_t n)
-{
-    char hex[MK_ID_HEX];
-
-    mk_hex(hex, id, n);
-    mk_buf_printf(out, "%s%s", before, hex);
-}
 
 static void print_dollars(struct mk_buf *out, const char *before, uint64_t microusd)
 {
@@ -24,9 +15,9 @@ static void print_card(struct mk_buf *out, const struct compute_card *card)
 {
     const struct compute_capabilities *c = &card->capabilities;
 
-    print_id(out, "provider ", &card->provider_id, PRINT_ID_BYTES);
-    mk_buf_printf(out, ": %" PRIu64 " millicores, %" PRIu64 " MiB%s", c->max_cpu_millicores,
-                  c->max_ram_mib, c->tdx_capable ? ", TDX" : "");
+    mk_buf_printf(out, "provider %.16s: %" PRIu64 " millicores, %" PRIu64 " MiB%s",
+                  MK_HEX(&card->provider_id), c->max_cpu_millicores, c->max_ram_mib,
+                  c->tdx_capable ? ", TDX" : "");
     for (size_t i = 0; i < c->regions.n; i++) {
         mk_buf_put_str(out, i == 0 ? " in " : ", ");
         mk_print_json_str(out, c->regions.v[i]);
@@ -39,9 +30,8 @@ static void print_card(struct mk_buf *out, const struct compute_card *card)
 
 static void print_grant(struct mk_buf *out, const struct compute_grant *g)
 {
-    print_id(out, "grant ", &g->request_id, sizeof g->request_id);
-    print_id(out, ": provider ", &g->provider, PRINT_ID_BYTES);
-    mk_buf_printf(out, ", valid from %" PRIu64 " to %" PRIu64, g->valid_from, g->valid_to);
+    mk_buf_printf(out, "grant %s: provider %.16s, valid from %" PRIu64 " to %" PRIu64,
+                  MK_HEX(&g->request_id), MK_HEX(&g->provider), g->valid_from, g->valid_to);
 }
 
 static void print_job(struct mk_buf *out, const struct compute_job *job)
@@ -54,7 +44,7 @@ static void print_job(struct mk_buf *out, const struct compute_job *job)
                   job->ram_mib);
     if (job->phase < compute_phase_Granted)
         return;
-    print_id(out, " at provider ", &provider, PRINT_ID_BYTES);
+    mk_buf_printf(out, " at provider %.16s", MK_HEX(&provider));
     print_dollars(out, " for ", job->cost_microusd);
     mk_buf_printf(out,
                   "; used %" PRIu64 " core-seconds, %" PRIu64 " MiB-seconds, %" PRIu64 " bytes",

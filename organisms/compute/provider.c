@@ -101,9 +101,7 @@ static void provider_forget(struct compute_tenant *t)
 /* Removes what has ended and has its final log. */
 static void provider_sweep(struct compute_provider *p)
 {
-    mk_list_each(at, &p->tenants)
-    {
-        struct compute_tenant *t = mk_container_of(at, struct compute_tenant, node);
+    mk_list_each_of (struct compute_tenant, t, &p->tenants, node) {
         uint64_t unlisted_ns = mk_now(p->client.loop) - t->listed_ns;
 
         if (unlisted_ns == 0 || t->busy)

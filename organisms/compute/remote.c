@@ -39,7 +39,7 @@ static void remote_send_file(struct mk_process *p, const char *prefix, struct mk
             mk_buf_put_u8(&line, text.p[i]);
     }
     mk_buf_put_str(&line, "\\n");
-    mk_process_write(p, (struct mk_str){(const char *)line.p, line.n});
+    mk_process_write(p, mk_buf_str(&line));
     threshold_buf_wipe(&line);
 }
 

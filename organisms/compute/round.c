@@ -1,37 +1,26 @@
 /* round.c - one Clear: finds who may take part, runs the auction, and writes its results. */
 #include "compute/auction.h"
 #include "compute/state.h"
-#include "typed.h"
 
 #include <inttypes.h>
 
-/* A card may shrink below what was granted under an earlier one. */
-static uint64_t round_left(uint64_t capacity, uint64_t held)
-{
-    return capacity > held ? capacity - held : 0;
-}
-
-static bool round_seller(const struct compute *c, struct compute_seller *ret,
-                         const struct mk_surfaces *s, const struct compute_account *p,
-                         struct mk_arena *arena)
+static bool round_seller(const struct compute *c, struct compute_seller *ret, struct mk_apply *a,
+                         const struct compute_account *p)
 {
     uint16_t score =
         p->score.valid_until_ms > c->progress.time_ms ? p->score.score_bps : COMPUTE_SCORE_DEFAULT;
-    struct compute_card *card = mk_arena_take(arena, sizeof *card);
+    const struct compute_card *card;
     struct mk_id id = compute_provider_id(&p->key);
-    struct mk_bytes stored;
 
     /* Even the default score needs a proof, or a leader could hide a bad score by omitting it. */
     if (compute_uses_scores(c) && (p->proven_ms == 0 || score < c->content.reputation_floor_bps))
         return false;
-    if (!compute_fresh(c, p) || mk_map_get(s, COMPUTE_PROVIDERS, MK_ID_BYTES(&id), &stored) != 0)
+    if (!compute_fresh(c, p) || (card = mk_apply_get(a, COMPUTE_PROVIDERS, &id)) == NULL)
         return false;
-    stored.p = mk_arena_copy(arena, stored.p, stored.n); /* it must outlast our writes */
-    if (mk_decode(card, &compute_card_type, stored, arena, NULL) != 0)
-        return false;
+    /* A card may shrink below what was granted under an earlier one. */
     *ret = (struct compute_seller){
-        card, round_left(card->capabilities.max_cpu_millicores, p->held_millicores),
-        round_left(card->capabilities.max_ram_mib, p->held_ram_mib), p->registration, score};
+        card, mk_sub_sat(card->capabilities.max_cpu_millicores, p->held_millicores),
+        mk_sub_sat(card->capabilities.max_ram_mib, p->held_ram_mib), p->registration, score};
     return true;
 }
 
@@ -54,7 +43,7 @@ static void round_grant(struct compute *c, struct mk_apply *a, const struct comp
     e->job.valid_from = e->job.logged_to = grant.valid_from;
     e->job.valid_to = grant.valid_to;
     compute_job_move(c, &e->job, compute_phase_Granted);
-    coa_typed_write(a, compute_surfaces, COMPUTE_GRANTS, b->id, &grant);
+    mk_apply_set(a, COMPUTE_GRANTS, b->id, &grant);
 }
 
 static void round_record(const struct compute *c, struct mk_apply *a, const struct compute_buyer *b)
@@ -73,22 +62,21 @@ static void round_record(const struct compute *c, struct mk_apply *a, const stru
         record.region = card->capabilities.regions.v[0];
     mk_map_get(mk_apply_surfaces(a), COMPUTE_PROVIDERS, MK_ID_BYTES(&card->provider_id), &stored);
     record.evidence = mk_hash(stored);
-    coa_typed_write(a, compute_surfaces, COMPUTE_CLEARINGS, NULL, &record);
+    mk_apply_append(a, COMPUTE_CLEARINGS, &record);
 }
 
 static void round_run(struct compute *c, struct mk_apply *a)
 {
-    struct mk_arena arena = {0};
-    struct compute_seller *sellers = mk_arena_take(&arena, (c->n_accounts + 1) * sizeof *sellers);
-    struct compute_buyer *buyers = mk_arena_take(&arena, c->n_open * sizeof *buyers);
+    struct mk_arena *arena = mk_apply_arena(a);
+    struct compute_seller *sellers = mk_arena_take(arena, (c->accounts.n + 1) * sizeof *sellers);
+    struct compute_buyer *buyers = mk_arena_take(arena, c->n_open * sizeof *buyers);
     size_t n_sellers = 0, n_buyers = 0, won;
 
-    for (size_t i = 0; i < c->n_accounts; i++)
-        if (round_seller(c, &sellers[n_sellers], mk_apply_surfaces(a), &c->accounts[i], &arena))
+    for (size_t i = 0; i < c->accounts.n; i++)
+        if (round_seller(c, &sellers[n_sellers], a, compute_account_at(c, i)))
             n_sellers++;
-    for (size_t i = 0; i < c->n_entries; i++) {
-        const struct compute_entry *e = c->entries[i];
-
+    for (const struct compute_entry *e = society_table_oldest(&c->entries); e != NULL;
+         e = society_table_newer(e)) {
         if (e->job.phase == compute_phase_Open)
             buyers[n_buyers++] = (struct compute_buyer){&e->job.id, &e->workload, e->duration_sec};
     }
@@ -102,7 +90,6 @@ static void round_run(struct compute *c, struct mk_apply *a)
     }
     c->progress.changed = won == COMPUTE_ROUND_MAX;
     compute_reschedule(c);
-    mk_arena_done(&arena);
 }
 
 int compute_round(struct compute *c, struct mk_apply *a, uint64_t round)

@@ -1,5 +1,6 @@
 /* selling.c - a provider's commands: `compute provide`, `register` and `deregister`. */
 #include "compute/commands.h"
+#include "web/http.h"
 
 #include <string.h>
 
@@ -48,15 +49,15 @@ static int selling_price(struct coa_tool *t, const char *name, uint64_t *io)
 static int selling_card(struct coa_tool *t, struct compute_card *io)
 {
     struct compute_rate *rate = mk_arena_take(&t->arena, sizeof *rate);
-    const struct compute_option options[] = {
+    const struct coa_tool_option options[] = {
         {"--cpu", &mk_u64_type, &io->capabilities.max_cpu_millicores},
         {"--ram", &mk_u64_type, &io->capabilities.max_ram_mib},
         {0}};
-    int status = compute_tool_options(t, options);
+    int status = coa_tool_values(t, options);
 
     rate->backend = MK_STR("metal");
     io->declared_rates = (struct compute_rates){rate, 1};
-    io->capabilities.tdx_capable = coa_tool_word(t, "--tdx", 0) != NULL;
+    io->capabilities.tdx_capable = coa_tool_has(t, "--tdx");
     if (status == 0)
         status = selling_price(t, "--core-hour", &rate->core_hour_microusd);
     if (status == 0)
@@ -79,7 +80,6 @@ static int selling_send(struct coa_tool *t, struct compute_command *command)
 int compute_tool_register(struct coa_tool *t)
 {
     struct compute_command command = {compute_command_Register, .u.card = {.refreshed_at = 0}};
-    char hex[MK_ID_HEX];
     int status = selling_card(t, &command.u.card);
 
     if (status == 0)
@@ -87,7 +87,7 @@ int compute_tool_register(struct coa_tool *t)
     if (status == 0 && t->json)
         coa_tool_say(t, &compute_card_type, &command.u.card);
     else if (status == 0)
-        coa_tool_print(t, "registered provider %s", mk_id_hex(&command.u.card.provider_id, hex));
+        coa_tool_print(t, "registered provider %s", MK_HEX(&command.u.card.provider_id));
     return status;
 }
 
@@ -96,29 +96,23 @@ int compute_tool_deregister(struct coa_tool *t)
     return selling_send(t, &(struct compute_command){compute_command_Deregister});
 }
 
-static const char *selling_word(struct coa_tool *t, const char *name, const char *otherwise)
-{
-    return coa_tool_word(t, name, 0) != NULL ? coa_tool_word(t, name, 0) : otherwise;
-}
-
 static int selling_options(struct coa_tool *t, struct compute_provider_options *o)
 {
     static const struct mk_str private_ranges[] = {
         MK_STR_INIT("169.254.0.0/16"), MK_STR_INIT("10.0.0.0/8"), MK_STR_INIT("100.64.0.0/10"),
         MK_STR_INIT("172.16.0.0/12"), MK_STR_INIT("192.168.0.0/16")};
-    const struct compute_option options[] = {{"--port", &mk_u16_type, &o->port},
-                                             {"--log-every", &coa_ms_type, &o->log_every_ms},
-                                             {"--patience", &coa_ms_type, &o->patience_ms},
-                                             {0}};
-    const char *listen = selling_word(t, "--listen", "127.0.0.1");
-    int status = compute_tool_options(t, options);
+    const struct coa_tool_option options[] = {{"--port", &mk_u16_type, &o->port},
+                                              {"--log-every", &coa_ms_type, &o->log_every_ms},
+                                              {"--patience", &coa_ms_type, &o->patience_ms},
+                                              {0}};
+    const char *listen = coa_tool_word_or(t, "--listen", "127.0.0.1");
+    int status = coa_tool_values(t, options);
 
-    o->address = selling_word(t, "--address", listen);
-    o->runner = selling_word(t, "--runner", "coalition-run");
-    o->dir = selling_word(t, "--dir", COMPUTE_RUN_DIR);
+    o->address = coa_tool_word_or(t, "--address", listen);
+    o->runner = coa_tool_word_or(t, "--runner", "coalition-run");
+    o->dir = coa_tool_word_or(t, "--dir", COMPUTE_RUN_DIR);
     o->order.listen = (struct compute_opt_text){true, mk_str_of(listen)};
-    o->order.deny =
-        (struct compute_texts){private_ranges, sizeof private_ranges / sizeof *private_ranges};
+    o->order.deny = (struct compute_texts){private_ranges, MK_COUNT(private_ranges)};
     if (o->port > UINT16_MAX - COMPUTE_REPORT_JOBS_MAX)
         return coa_tool_misuse(t, "--port must leave %u ports above it", COMPUTE_REPORT_JOBS_MAX);
     if (o->port != 0) {
@@ -138,7 +132,6 @@ static void selling_event(void *owner, const char *event, const struct mk_id *gr
     struct compute_event e = {
         mk_str_of(event), {grant != NULL, grant != NULL ? *grant : MK_ZERO_ID}, mk_str_of(text)};
     struct selling *s = owner;
-    char hex[MK_ID_HEX];
 
     s->registered |= strcmp(event, "registered") == 0;
     if (strcmp(event, "failed") == 0) {
@@ -147,16 +140,10 @@ static void selling_event(void *owner, const char *event, const struct mk_id *gr
     } else if (s->tool->json) {
         coa_tool_say(s->tool, &compute_event_type, &e);
     } else if (grant != NULL) {
-        coa_tool_print(s->tool, "%s %.16s: %s", event, mk_id_hex(grant, hex), text);
+        coa_tool_print(s->tool, "%s %.16s: %s", event, MK_HEX(grant), text);
     } else {
         coa_tool_print(s->tool, "%s: %s", event, text);
     }
-}
-
-static void selling_interrupted(void *loop, int signo)
-{
-    (void)signo;
-    mk_loop_stop(loop);
 }
 
 int compute_tool_provide(struct coa_tool *t)
@@ -177,7 +164,7 @@ int compute_tool_provide(struct coa_tool *t)
         status = coa_tool_fail(t, compute_provider_open(&s.client, &provider, &o, &fault), &fault);
     if (status != 0)
         return status;
-    mk_loop_on_signal(s.client.loop, selling_interrupted, s.client.loop);
+    web_stop_on_signal(t->loop);
     mk_loop_run(s.client.loop);
     compute_provider_close(provider);
     if (s.status != 0 || !s.registered)

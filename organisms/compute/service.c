@@ -3,9 +3,6 @@
 #include "compute/state.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-COA_FIXED_SURFACES(service_surfaces, compute_surfaces)
 
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr)
@@ -43,21 +40,16 @@ static void service_founding(struct mk_founding *io, const struct coa_start *s, 
     io->operators = (struct mk_member_operators){v, n};
 }
 
-static const struct mk_type *const service_values[] = {&compute_request_type,  &compute_grant_type,
-                                                       &compute_card_type,     &compute_log_type,
-                                                       &compute_clearing_type, NULL};
-
 const struct coa_service compute_service = {
     .type = "compute",
     .about = "A market for machines: clears requests against providers' cards.",
     .content = {.type = &coa_compute_content_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(compute_surfaces),
     .machine = service_machine,
     .driver = compute_driver_new,
     .founding = service_founding,
     .command = &compute_command_type,
     .query = &compute_query_type,
-    .values = service_values,
     .commands = compute_commands,
     .metrics = compute_metrics,
 };

@@ -41,7 +41,7 @@ static int shell_claim(struct shell *s, const char *from)
     char hex[MK_ID_HEX];
 
     mk_id_hex(&s->grant, hex);
-    if (coa_tool_word(s->tool, "--command", 0) == NULL) /* a command's output stays its own */
+    if (!coa_tool_has(s->tool, "--command")) /* a command's output stays its own */
         coa_tool_print(s->tool, "grant %s: waiting for the machine", hex);
     compute_courier_claim(s->courier,
                           &(struct compute_claim){s->grant, &s->ask, from, shell_answered, s});
@@ -85,7 +85,7 @@ static int shell_get_grant(struct shell *s)
     struct compute_rental rental;
     int status;
 
-    if (coa_tool_word(t, "--grant", 0) != NULL)
+    if (coa_tool_has(t, "--grant"))
         return coa_tool_value(t, "--grant", 0, &mk_id_type, &s->grant);
     compute_courier_join_wait(s->courier, SHELL_JOIN_MS);
     status = compute_tool_rent(t, &rental, &s->client, &s->ask);

@@ -2,7 +2,6 @@
 #include "compute/access.h"
 
 #include <mosaik/base64.h>
-#include <stdio.h>
 #include <string.h>
 
 #define SSH_KEY_TYPE "ssh-ed25519"

@@ -8,6 +8,7 @@
 #define ORGANISMS_COMPUTE_STATE_H
 
 #include "compute/compute.h"
+#include "society/table.h"
 
 #include <coalition/service.h>
 #include <mosaik/driver.h>
@@ -19,7 +20,7 @@
     F(S, compute_job, job)        \
     F(S, mk_u32, duration_sec)    \
     F(S, mk_id, content_hash)     \
-    F(S, compute_workload, workload) /* owns its region */
+    F(S, compute_workload, workload)
 MK_STRUCT_DECLARE(compute_entry, COMPUTE_ENTRY_TABLE)
 
 /** A provider. It outlives its card, so that old cards stay refused and its grants still count. */
@@ -47,12 +48,11 @@ struct compute {
     struct mk_machine machine;
     struct coa_compute_content content;
     struct compute_progress progress;
-    struct compute_entry **entries; /* in commit order */
-    struct compute_entry **by_id;
-    size_t n_entries, n_open;
-    uint64_t next_expiry;             /* the earliest time at which an entry changes its phase */
-    struct compute_account *accounts; /* sorted by key */
-    size_t n_accounts;
+    struct society_table
+        entries; /* of compute_entry, which begins with its job and that with its id */
+    struct society_table accounts; /* of compute_account */
+    size_t n_open;
+    uint64_t next_expiry;         /* the earliest time at which an entry changes its phase */
     struct mk_evidence_book book; /* of the Almanac */
 };
 #define COMPUTE_OF(m) mk_container_of(m, struct compute, machine)
@@ -60,6 +60,7 @@ struct compute {
 /* state.c. The look-ups return NULL for what is unknown. */
 struct compute_entry *compute_entry_of(const struct compute *c, const struct mk_id *id);
 struct compute_account *compute_account_of(const struct compute *c, const struct mk_peer *key);
+struct compute_account *compute_account_at(const struct compute *c, size_t i);
 /** These add a new one, forgetting finished ones to make room. NULL: there is no room. */
 struct compute_entry *compute_entry_add(struct compute *c, struct mk_apply *a,
                                         const struct compute_entry *e);
@@ -74,6 +75,8 @@ void compute_advance(struct compute *c, uint64_t now);
 bool compute_fresh(const struct compute *c, const struct compute_account *p);
 bool compute_uses_scores(const struct compute *c);
 bool compute_round_due(const struct compute *c);
+struct compute compute_empty(const struct mk_machine_ops *ops,
+                             const struct coa_compute_content *content);
 void compute_snapshot(const struct mk_machine *m, struct mk_buf *out);
 int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr);
 void compute_free(struct mk_machine *m);

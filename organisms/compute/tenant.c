@@ -8,10 +8,7 @@
 
 struct compute_tenant *compute_tenant_of(struct compute_provider *p, const struct mk_id *grant)
 {
-    mk_list_each(at, &p->tenants)
-    {
-        struct compute_tenant *t = mk_container_of(at, struct compute_tenant, node);
-
+    mk_list_each_of (struct compute_tenant, t, &p->tenants, node) {
         if (mk_id_eq(&t->job.id, grant))
             return t;
     }
@@ -69,15 +66,12 @@ static void tenant_runner_ended(struct mk_process *process, int status)
 
 void compute_tenant_run(struct compute_tenant *t, const char *verb)
 {
-    char hex[MK_ID_HEX];
-
     if (t->busy)
         return;
     t->runner = (struct mk_process){tenant_heard, tenant_runner_ended};
     t->asked_ns = mk_now(t->provider->client.loop);
     t->busy = compute_runner_open(t->provider, &t->runner, verb,
-                                  strcmp(verb, "start") == 0 ? "-" : mk_id_hex(&t->job.id, hex),
-                                  NULL) == 0;
+                                  strcmp(verb, "start") == 0 ? "-" : MK_HEX(&t->job.id), NULL) == 0;
 }
 
 /* --- letters ---------------------------------------------------------------------------------- */
@@ -95,10 +89,7 @@ static bool tenant_fits(struct compute_provider *p, const struct compute_workloa
     const struct compute_capabilities *c = &p->options.card.capabilities;
     mk_u128_d millicores = w->min_cpu_millicores, ram_mib = w->min_ram_mib;
 
-    mk_list_each(at, &p->tenants)
-    {
-        const struct compute_tenant *t = mk_container_of(at, struct compute_tenant, node);
-
+    mk_list_each_of (const struct compute_tenant, t, &p->tenants, node) {
         if (t->state != TENANT_ABSENT && t->state != TENANT_ENDED) {
             millicores += t->job.millicores;
             ram_mib += t->job.ram_mib;
@@ -115,7 +106,7 @@ static void tenant_order(struct compute_tenant *t, struct compute_order *o)
     compute_order_key(o, &t->provider->secret);
     mk_print_json(&json, &compute_order_type, o);
     compute_tenant_run(t, "start");
-    if (t->busy && mk_process_write(&t->runner, (struct mk_str){(const char *)json.p, json.n}) == 0)
+    if (t->busy && mk_process_write(&t->runner, mk_buf_str(&json)) == 0)
         t->state = TENANT_STARTING;
     mk_wipe(&o->host, sizeof o->host);
     mk_wipe(json.p, json.n);

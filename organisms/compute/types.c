@@ -35,7 +35,7 @@ void compute_request_sign(struct compute_request *r, const struct mk_id *module_
 {
     r->requester_key = key->peer;
     r->requester = compute_party_id(&key->peer);
-    compute_sign(&compute_request_type, r, COMPUTE_REQUEST_TAG, module_id, key);
+    mk_sign_value(&compute_request_type, r, COMPUTE_REQUEST_TAG, module_id, key);
 }
 
 struct mk_id compute_request_id(const struct compute_request *r, const struct mk_id *module_id)
@@ -78,8 +78,8 @@ int compute_grant_check(const struct compute_grant *g, const struct compute_subm
     struct compute_workload w;
 
     if (!mk_id_eq(&id, &g->request_id) ||
-        compute_verify(&compute_request_type, r, COMPUTE_REQUEST_TAG, module_id,
-                       &r->requester_key) != 0)
+        mk_verify_value(&compute_request_type, r, COMPUTE_REQUEST_TAG, module_id,
+                        &r->requester_key) != 0)
         return mk_fault(reterr, MK_EREFUSED, "grant: not of a request that its requester signed");
     if (!mk_id_eq(&hash, &g->content_hash) || (r->pin.some && !mk_id_eq(&hash, &r->pin.v)) ||
         mk_decode(&w, &compute_workload_type, s->evidence.content, NULL, NULL) != 0)
@@ -104,7 +104,7 @@ int compute_log_check(const struct compute_log *log, const struct mk_peer *opera
 
     if (memcmp(&provider, &log->provider, sizeof provider) != 0)
         return mk_fault(reterr, MK_EREFUSED, "provider: not the grant's provider");
-    if (compute_verify(&compute_log_type, log, COMPUTE_LOG_TAG, module_id, operator_) != 0)
+    if (mk_verify_value(&compute_log_type, log, COMPUTE_LOG_TAG, module_id, operator_) != 0)
         return mk_fault(reterr, MK_EREFUSED,
                         "signature: not the provider's over this log and this module");
     return 0;

@@ -5,8 +5,9 @@
 #include "correlate/correlate.h"
 
 #include "price-feed/price_feed.h"
+#include "society/observer.h"
 
-#include <stdio.h>
+#include <mosaik/text.h>
 #include <string.h>
 
 MK_STRUCT_DEFINE(correlate_row, "Row", CORRELATE_ROW_TABLE)
@@ -29,18 +30,12 @@ const struct mk_metric correlate_metrics[] = {
 };
 
 struct correlator {
-    struct mk_machine machine;
+    struct society_machine base;
     struct span_rules rules;
-    char pair[2 * MK_NAME_MAX + 2];
     struct mk_surface_spec ticks;
     uint64_t window;
     unsigned quorum, scale;
 };
-
-static struct correlator *machine_of(struct mk_machine *m)
-{
-    return mk_container_of(m, struct correlator, machine);
-}
 
 /* Reads a tick at our scale. False: it is no price, or it cannot be stated exactly. */
 static bool machine_read(const struct correlator *c, const struct span_datum *d,
@@ -48,30 +43,20 @@ static bool machine_read(const struct correlator *c, const struct span_datum *d,
 {
     struct price_decimal *p = &ret->price;
 
-    if (mk_decode(ret, &price_tick_type, d->commit->payload, NULL, NULL) != 0 || p->mantissa <= 0)
+    if (d->value == NULL)
         return false;
+    *ret = *(const struct price_tick *)d->value;
     for (; p->scale > c->scale && p->mantissa % 10 == 0; p->scale--)
         p->mantissa /= 10;
     for (; p->scale < c->scale && (mk_u128_d)p->mantissa <= ~(mk_u128_d)0 / 20; p->scale++)
         p->mantissa *= 10;
-    return p->scale == c->scale;
-}
-
-/* seq: the field of item that gets the commit's index. */
-static void machine_publish(struct mk_apply *a, unsigned surface, const void *item, uint64_t *seq)
-{
-    struct mk_buf b = {0};
-
-    *seq = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
-    mk_encode(&b, correlate_surfaces[surface].value, item);
-    mk_stream_append(a, surface, mk_buf_bytes(&b));
-    mk_buf_done(&b);
+    return p->mantissa > 0 && p->scale == c->scale;
 }
 
 static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
                        const struct span_datum *d, struct mk_buf *ret_key)
 {
-    const struct correlator *c = machine_of(m);
+    const struct correlator *c = SOCIETY_OF(m, correlator);
     struct price_tick tick;
     uint64_t bin;
 
@@ -81,7 +66,7 @@ static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
     if (bin > (span_now(s) + AHEAD_MS) / c->window || bin + 2 <= span_now(s) / c->window) {
         struct correlate_late late = {.bin = bin, .evidence = d->commit->pointer};
 
-        machine_publish(a, CORRELATE_LATE, &late, &late.seq);
+        society_publish(a, CORRELATE_LATE, &late);
         return MK_ESTALE;
     }
     mk_buf_put_u64le(ret_key, bin);
@@ -114,7 +99,7 @@ static void machine_fold(struct mk_machine *m, struct span_case *bin, const stru
     size_t n, at = 0;
     struct correlate_row *rows = machine_rows(bin, &n, &arena);
 
-    machine_read(machine_of(m), d, &tick);
+    machine_read(SOCIETY_OF(m, correlator), d, &tick);
     while (at < n && memcmp(&rows[at].tick.member, member, sizeof *member) < 0)
         at++;
     if (at == n || memcmp(&rows[at].tick.member, member, sizeof *member) != 0)
@@ -135,9 +120,9 @@ static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *
     struct correlate_row *rows = machine_rows(bin, &n, &arena);
 
     (void)s;
-    if (n >= machine_of(m)->quorum)
+    if (n >= SOCIETY_OF(m, correlator)->quorum)
         correlate_join(&joined, rows, n);
-    machine_publish(a, CORRELATE_JOINED, &joined, &joined.seq);
+    society_publish(a, CORRELATE_JOINED, &joined);
     mk_arena_done(&arena);
 }
 
@@ -148,39 +133,27 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
     mk_metric_put(out, &correlate_metrics[0], NULL, mk_surface_index(s, CORRELATE_LATE));
 }
 
-static void machine_free(struct mk_machine *m)
-{
-    mk_free(machine_of(m));
-}
-
 int correlate_machine_new(struct mk_machine **ret, const struct correlate *content,
                           struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {.name = "correlate",
-                                              .version = 1,
-                                              .surfaces = correlate_surfaces,
-                                              .n_surfaces = CORRELATE_SURFACES,
-                                              .free = machine_free};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("correlate", correlate_surfaces)};
     struct correlator *c;
     int rv = correlate_check(content, reterr);
 
     if (rv != 0)
         return rv;
     c = mk_alloc(sizeof *c);
-    c->machine.ops = &ops;
+    c->base.machine.ops = &ops;
     c->window = content->frame.window;
     c->quorum = content->frame.quorum;
     c->scale = content->scale;
-    snprintf(c->pair, sizeof c->pair, "%.*s/%.*s", (int)content->base.n, content->base.p,
-             (int)content->quote.n, content->quote.p);
-    c->ticks = price_feed_surface(c->pair);
+    c->ticks = price_feed_surface(mk_arena_printf(&c->base.arena, "%.*s/%.*s", (int)content->base.n,
+                                                  content->base.p, (int)content->quote.n,
+                                                  content->quote.p));
     c->rules = (struct span_rules){.cited[SPAN_VOICE] = {{&c->ticks, "seq"}},
                                    .key = machine_key,
                                    .fold = machine_fold,
                                    .seal = machine_seal,
                                    .metrics = machine_metrics};
-    rv = span_machine_new(ret, &c->machine, &c->rules, &content->frame, reterr);
-    if (rv != 0)
-        mk_free(c);
-    return rv;
+    return society_observe(ret, &c->base, &c->rules, &content->frame, reterr);
 }

@@ -53,8 +53,7 @@ static int command_challenge(struct coa_tool *t)
     int status = command_ask(t, &bond, &data);
 
     if (status == 0)
-        coa_tool_say(t, &fabric_to_quote_type,
-                     &(struct fabric_to_quote){MK_BYTES(data.b, sizeof data.b)});
+        coa_tool_say(t, &fabric_to_quote_type, &(struct fabric_to_quote){MK_ID_BYTES(&data)});
     return status;
 }
 

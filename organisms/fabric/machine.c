@@ -34,7 +34,7 @@ void fabric_publish(struct society_map *scores, struct mk_apply *a, struct span_
     const struct mk_score score = {card->score_bps, card->valid_until_ms};
 
     society_map_set(scores, a, &card->peer, score.valid_until_ms > 0 ? &score : NULL);
-    society_publish(scores->machine, a, FABRIC_ATTESTED, card);
+    society_publish(a, FABRIC_ATTESTED, card);
 }
 
 static int machine_challenge(struct fabric_machine *f, struct mk_apply *a)
@@ -53,7 +53,7 @@ static int machine_challenge(struct fabric_machine *f, struct mk_apply *a)
     c.nonce = mk_hasher_end(&h);
     society_table_put(&f->challenges, &c);
     society_table_trim(&f->challenges, SOCIETY_KEYS_MAX);
-    society_answer(a, &mk_id_type, &c.nonce);
+    mk_apply_answer(a, &mk_id_type, &c.nonce);
     return 0;
 }
 
@@ -87,7 +87,7 @@ static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const st
                           struct mk_id evidence)
 {
     struct span_attested card = {.peer = *mk_apply_sender(a),
-                                 .valid_until_ms = society_add(f->now_ms, f->content.valid_ms),
+                                 .valid_until_ms = mk_add_sat(f->now_ms, f->content.valid_ms),
                                  .measurements.some = true,
                                  .evidence = evidence};
     struct mk_quote_verdict v;
@@ -112,7 +112,7 @@ static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const st
     mk_measurements_of(&q->td, &card.measurements.v);
     society_table_remove(&f->challenges, &card.peer);
     fabric_publish(&f->scores, a, &card);
-    society_answer(a, &mk_score_type, &(struct mk_score){card.score_bps, card.valid_until_ms});
+    mk_apply_answer(a, &mk_score_type, &(struct mk_score){card.score_bps, card.valid_until_ms});
     f->claims[FABRIC_OK]++;
     return 0;
 }
@@ -141,21 +141,15 @@ static int machine_claim(struct fabric_machine *f, struct mk_apply *a, struct mk
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     struct fabric_machine *f = SOCIETY_OF(m, fabric_machine);
-    struct mk_arena arena = {0};
-    struct fabric_command c;
-    struct mk_fault why;
-    int rv;
+    const struct fabric_command *c = mk_apply_command(a, &fabric_command_type, command);
 
-    if (mk_decode(&c, &fabric_command_type, command, &arena, &why) != 0)
-        rv = mk_refuse(a, "command: %.140s", why.text);
-    else if (c.tag == fabric_command_Collateral)
-        rv = fabric_collateral_apply(f, a, &c.u.collateral.docs);
-    else if (c.tag == fabric_command_Challenge)
-        rv = machine_challenge(f, a);
-    else
-        rv = machine_claim(f, a, c.u.claim.quote);
-    mk_arena_done(&arena);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (c->tag == fabric_command_Collateral)
+        return fabric_collateral_apply(f, a, &c->u.collateral.docs);
+    if (c->tag == fabric_command_Challenge)
+        return machine_challenge(f, a);
+    return machine_claim(f, a, c->u.claim.quote);
 }
 
 static void machine_advanced(struct mk_machine *m, struct mk_apply *a)

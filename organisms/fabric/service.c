@@ -57,8 +57,6 @@ static int service_driver(struct mk_driver **ret, const struct coa_start *s,
     return 0;
 }
 
-COA_FIXED_SURFACES(service_surfaces, fabric_surfaces)
-
 static const struct fabric defaults = {.challenge_ms = SOCIETY_MINUTE_MS,
                                        .valid_ms = SOCIETY_DAY_MS};
 
@@ -66,10 +64,9 @@ const struct coa_service fabric_service = {
     .type = "fabric",
     .about = "Verifies TDX quotes in its own log, and publishes which keys are attested.",
     .content = {.type = &fabric_type, .defaults = &defaults, .check = service_check},
-    .surfaces = service_surfaces,
+    COA_SURFACES(fabric_surfaces),
     .machine = fabric_machine_open,
     .driver = service_driver,
-    .values = (const struct mk_type *const[]){&mk_score_type, &span_attested_type, NULL},
     .commands = fabric_commands,
     .metrics = metrics,
     .command = &fabric_command_type,

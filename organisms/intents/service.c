@@ -50,7 +50,7 @@ static bool router_may_send(const struct router *r, const struct intents_intent 
 
 static void router_open_window(const struct router *r, struct span *s)
 {
-    span_open(s, MK_BYTES("w", 1), society_add(span_now(s), r->content.frame.window));
+    span_open(s, MK_BYTES("w", 1), mk_add_sat(span_now(s), r->content.frame.window));
 }
 
 static void router_time_passed(struct mk_machine *m, struct span *s, struct mk_apply *a)
@@ -132,26 +132,20 @@ static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
     /* Machine time may have stood still, and catching up would leave no time for quotes. */
     if (idle && r->open.n > 0)
         r->restart_ms = mk_apply_time_ms(a) + SOCIETY_SECOND_MS;
-    society_answer(a, &mk_id_type, &open.id);
+    mk_apply_answer(a, &mk_id_type, &open.id);
     return 0;
 }
 
 static int router_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
                           struct mk_bytes command)
 {
-    struct mk_arena arena = {0};
-    struct intents_command c;
-    struct mk_fault why;
-    int rv;
+    const struct intents_command *c = mk_apply_command(a, &intents_command_type, command);
 
-    if (mk_decode(&c, &intents_command_type, command, &arena, &why) != 0)
-        rv = mk_refuse(a, "command: %.140s", why.text);
-    else if (c.tag == intents_command_Publish)
-        rv = router_publish(SOCIETY_OF(m, router), s, a, &c.u.publish);
-    else
-        rv = router_quote(SOCIETY_OF(m, router), a, &c.u.quote);
-    mk_arena_done(&arena);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (c->tag == intents_command_Publish)
+        return router_publish(SOCIETY_OF(m, router), s, a, &c->u.publish);
+    return router_quote(SOCIETY_OF(m, router), a, &c->u.quote);
 }
 
 /* A lattice has reached a slot. Those more than `keep` before it leave the map. */
@@ -160,39 +154,34 @@ static void router_reach_slot(struct router *r, struct mk_apply *a, struct mk_me
 {
     const struct intents_head *head =
         society_table_ensure(&r->heads, &(struct intents_head){lattice, slot});
-    uint64_t keep = r->content.keep, newest = society_add(head->slot, r->content.lead);
+    uint64_t keep = r->content.keep, newest = mk_add_sat(head->slot, r->content.lead);
     struct society_at old = {lattice, head->slot > keep ? head->slot - keep : 0};
 
     if (slot <= head->slot)
         return;
     for (; old.slot <= newest && slot - old.slot > keep; old.slot++)
-        society_set(&r->base, a, INTENTS_ROUTED, &old, NULL);
+        mk_apply_set(a, INTENTS_ROUTED, &old, NULL);
     society_table_put(&r->heads, &(struct intents_head){lattice, slot, .total = head->total});
 }
 
 static int router_take_pool(struct mk_machine *m, struct span *s, struct mk_apply *a,
                             const struct span_datum *d, struct mk_buf *ret_key)
 {
-    const size_t prefix = strlen(INTENTS_PREFIX);
     struct intents_open open = {.seen = {true, d->commit->pointer}};
     struct router *r = SOCIETY_OF(m, router);
-    struct mk_arena arena = {0};
-    struct unseal_pool pool;
+    const struct unseal_pool *pool = d->value;
 
     (void)ret_key;
-    if (mk_decode(&pool, &unseal_pool_type, d->commit->payload, &arena, NULL) != 0)
-        pool.orders.n = 0;
     router_reach_slot(r, a, mk_member_id_of(society_lattice_of(&r->content, &open.seen.v.member)),
                       open.seen.v.clock);
-    for (size_t i = 0; i < pool.orders.n; i++) {
-        struct mk_bytes tx = pool.orders.v[i].tx;
+    for (size_t i = 0; pool != NULL && i < pool->orders.n; i++) {
+        struct mk_str tx = mk_bytes_str(pool->orders.v[i].tx);
 
-        if (tx.n > prefix && memcmp(tx.p, INTENTS_PREFIX, prefix) == 0 &&
-            mk_decode(&open.intent, &intents_intent_type, MK_BYTES(tx.p + prefix, tx.n - prefix),
-                      &arena, NULL) == 0)
+        if (mk_str_skip(&tx, INTENTS_PREFIX) &&
+            mk_decode(&open.intent, &intents_intent_type, mk_str_bytes(tx), mk_apply_arena(a),
+                      NULL) == 0)
             router_admit(r, s, a, &open);
     }
-    mk_arena_done(&arena);
     return MK_ENOTFOUND; /* a pool belongs to no case of the frame */
 }
 
@@ -216,7 +205,7 @@ static size_t router_slots(const struct router *r, const struct span *s, struct 
 
         if (voice.waited_for && head != NULL && head->routed.n < r->content.room)
             ret[n++] =
-                (struct intents_slot){{head->lattice, society_add(head->slot, r->content.lead)},
+                (struct intents_slot){{head->lattice, mk_add_sat(head->slot, r->content.lead)},
                                       r->content.room - (unsigned)head->routed.n};
     }
     return n;
@@ -266,9 +255,8 @@ static void router_fill(struct router *r, struct mk_apply *a, const struct inten
     }
     if (all.n == head->routed.n)
         return;
-    society_set(
-        &r->base, a, INTENTS_ROUTED, &slot->at,
-        &(struct intents_routed){mk_surface_index(mk_apply_surfaces(a), INTENTS_ROUTED) + 1, all});
+    mk_apply_set(a, INTENTS_ROUTED, &slot->at,
+                 &(struct intents_routed){society_next_seq(a, INTENTS_ROUTED), all});
     society_table_put(&r->heads, &(struct intents_head){head->lattice, head->slot, all,
                                                         head->total + all.n - head->routed.n});
 }
@@ -332,14 +320,12 @@ static void router_metrics(const struct mk_machine *m, const struct mk_surfaces 
                            struct mk_metrics *out)
 {
     const struct society_table *heads = &SOCIETY_OF(m, router)->heads;
-    char hex[MK_ID_HEX];
 
     (void)s;
     for (size_t i = 0; i < heads->n; i++) {
         const struct intents_head *head = society_table_at(heads, i);
 
-        mk_hex(hex, &head->lattice, sizeof head->lattice);
-        mk_metric_put(out, &metrics[0], &(const char *){hex}, head->total);
+        mk_metric_put(out, &metrics[0], &(const char *){MK_HEX(&head->lattice)}, head->total);
     }
 }
 
@@ -384,8 +370,6 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
     return society_observe(ret, &r->base, &rules, &r->content.frame, reterr);
 }
 
-COA_FIXED_SURFACES(router_surfaces, intents_surfaces)
-
 static const struct intents defaults = {SOCIETY_FRAME(2 * SOCIETY_SECOND_MS, 0), .lead = 1,
                                         .room = 64, .keep = 1000};
 
@@ -395,11 +379,10 @@ const struct coa_service intents_service = {
     .content = {&intents_type, &defaults, "lattices", span_shorten, router_check,
                 society_lattices_complete},
     .check_span = society_lattices_check_span,
-    .surfaces = router_surfaces,
+    COA_SURFACES(intents_surfaces),
     .machine = router_new,
     .driver = span_service_driver,
-    .values = (const struct mk_type *const[]){&society_at_type, &intents_routed_type,
-                                              &intents_intent_type, NULL},
+    .values = (const struct mk_type *const[]){&intents_intent_type, NULL},
     .commands = span_commands,
     .metrics = metrics,
     .command = &span_command_type,

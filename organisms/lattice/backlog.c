@@ -25,13 +25,11 @@ size_t lattice_vote(struct society_table *votes, struct mk_apply *a, const struc
 {
     struct lattice_ballot ballot = {*(const uint64_t *)record, *lattice_record_peer(t, record)};
     struct society_range range;
-    struct mk_buf b = {0};
+    const struct mk_bytes b = mk_encode_in(mk_apply_arena(a), t, record);
     size_t alike = 0;
 
-    mk_encode(&b, t, record);
     ballot.digest =
         mk_hash(MK_BYTES(b.p, b.n - sizeof(struct mk_peer) - sizeof(struct mk_signature)));
-    mk_buf_done(&b);
     society_table_put(votes, &ballot);
     range = society_table_range(votes, &ballot.slot, sizeof ballot.slot);
     for (size_t i = range.first; i < range.end; i++) {
@@ -69,12 +67,8 @@ static uint64_t backlog_earliest(const struct society_table *t)
 {
     uint64_t earliest = UINT64_MAX;
 
-    for (size_t i = 0; i < t->n; i++) {
-        const uint64_t *slot = society_table_at(t, i);
-
-        if (*slot < earliest)
-            earliest = *slot;
-    }
+    for (size_t i = 0; i < t->n; i++)
+        earliest = mk_min(earliest, *(const uint64_t *)society_table_at(t, i));
     return earliest;
 }
 

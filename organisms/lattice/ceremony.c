@@ -49,9 +49,7 @@ int lattice_deal_make(const struct lattice_ceremony *c, struct lattice_deal *ret
 
 static int ceremony_blame(const struct mk_peer *dealer, const char *what, struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX];
-
-    return mk_fault(reterr, MK_EREFUSED, "the deal of %s %s", mk_peer_hex(dealer, hex), what);
+    return mk_fault(reterr, MK_EREFUSED, "the deal of %s %s", MK_HEX(dealer), what);
 }
 
 /** Puts the deal at its seat. Returns NULL, or what is wrong with it. */

@@ -3,6 +3,7 @@
 
 #include <mosaik/roster.h>
 
+#include <mosaik/text.h>
 #include <string.h>
 
 #define PROBLEMS_MAX 64u
@@ -41,23 +42,17 @@ static const void *check_content(const struct check *c, enum lattice_organism o)
 
 static void check_that(struct check *c, bool holds, enum lattice_organism o, const char *otherwise)
 {
-    struct mk_fault line;
-
-    if (holds || c->result.problems.n == PROBLEMS_MAX)
-        return;
-    mk_fault(&line, 0, "%s: %s", COA_LATTICE_ORGANISM_NAMES[o], otherwise);
-    c->problems[c->result.problems.n++] = mk_arena_str(&c->tool->arena, mk_str_of(line.text));
+    if (!holds && c->result.problems.n < PROBLEMS_MAX)
+        c->problems[c->result.problems.n++] = mk_str_of(
+            mk_arena_printf(&c->tool->arena, "%s: %s", COA_LATTICE_ORGANISM_NAMES[o], otherwise));
 }
 
 static void check_id(struct check *c, enum lattice_organism o, enum lattice_organism of,
                      const char *key, const uint8_t stated[32], const uint8_t due[32])
 {
-    struct mk_fault line;
-    char hex[MK_ID_HEX];
-
-    mk_hex(hex, due, sizeof(struct mk_id));
-    mk_fault(&line, 0, "%s.%s must be %s", COA_LATTICE_ORGANISM_NAMES[of], key, hex);
-    check_that(c, memcmp(stated, due, sizeof(struct mk_id)) == 0, o, line.text);
+    check_that(c, memcmp(stated, due, sizeof(struct mk_id)) == 0, o,
+               mk_arena_printf(&c->tool->arena, "%s.%s must be %s", COA_LATTICE_ORGANISM_NAMES[of],
+                               key, mk_arena_hex(&c->tool->arena, due, sizeof(struct mk_id))));
 }
 
 static void check_source(struct check *c, enum lattice_organism o, const struct lattice_source *s,

@@ -53,15 +53,12 @@ int lattice_command_deal(struct coa_tool *t)
     struct lattice_deal deal;
     struct mk_buf text = {0};
     struct mk_fault fault;
-    struct mk_env *loop = NULL;
     uint8_t seed[32];
     int status = deal_ceremony(t, &c, &key);
 
-    if (status == 0)
-        status = coa_tool_loop(t, &loop);
     if (status != 0)
         return status;
-    mk_entropy(loop, seed, sizeof seed);
+    mk_entropy(t->loop, seed, sizeof seed);
     status = coa_tool_fail(t, lattice_deal_make(&c, &deal, key, seed, &t->arena, &fault), &fault);
     mk_wipe(seed, sizeof seed);
     if (status != 0)
@@ -82,9 +79,7 @@ static int deal_read(struct coa_tool *t, const char *path, struct lattice_deal *
 
     if (status != 0)
         return status;
-    return coa_tool_fail(t,
-                         coa_read(ret, &deal_form, path,
-                                  (struct mk_str){(const char *)text.p, text.n}, &t->arena, &fault),
+    return coa_tool_fail(t, coa_read(ret, &deal_form, path, mk_bytes_str(text), &t->arena, &fault),
                          &fault);
 }
 
@@ -123,12 +118,11 @@ int lattice_command_join(struct coa_tool *t)
         status = deal_save_seat(t, &seat);
     if (status != 0)
         return status;
-    coa_print_toml(&text, &(struct coa_form){&lattice_joined_type}, &joined);
     if (t->json)
-        coa_tool_say(t, &lattice_joined_type, &joined);
+        mk_print_json(&text, &lattice_joined_type, &joined);
     else
-        coa_tool_print(t, "%.*s", (int)text.n - 1, (const char *)text.p);
-    mk_buf_done(&text);
+        coa_print_toml(&text, &(struct coa_form){&lattice_joined_type}, &joined);
+    coa_tool_print_buf(t, &text);
     return 0;
 }
 
@@ -137,7 +131,6 @@ int lattice_command_seat(struct coa_tool *t)
     const char *name = coa_tool_word(t, "ORGANISM", 0);
     const bool server = strcmp(name, "zipnet") == 0;
     struct lattice_seat seat = {0};
-    struct mk_env *loop = NULL;
     struct mk_b32 public;
     char hex[MK_ID_HEX];
     uint8_t number = 0;
@@ -147,12 +140,10 @@ int lattice_command_seat(struct coa_tool *t)
         ((!server && strcmp(name, "tally") != 0) || number == 0 || number > MK_ROSTER_MAX))
         status = coa_tool_misuse(t, "expected zipnet or tally, and a number from 1 to %u",
                                  MK_ROSTER_MAX);
-    if (status == 0)
-        status = coa_tool_loop(t, &loop);
     if (status != 0)
         return status;
     mk_hex(hex, public.b,
-           lattice_seat_draw(loop, &seat, public.b, server ? LATTICE_ZIPNET : LATTICE_TALLY));
+           lattice_seat_draw(t->loop, &seat, public.b, server ? LATTICE_ZIPNET : LATTICE_TALLY));
     seat.number = number;
     status = deal_save_seat(t, &seat);
     if (status == 0)

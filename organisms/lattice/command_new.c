@@ -2,7 +2,6 @@
 #include "lattice/commands.h"
 #include "relay/wire.h"
 #include "tally/contract.h"
-#include "web/text.h"
 
 #include <mosaik/text.h>
 
@@ -16,9 +15,7 @@ static const char *new_quote(struct lattice_plan *p, const char *text)
     struct mk_buf b = {0};
 
     mk_print_json_str(&b, mk_str_of(text));
-    text = mk_arena_printf(&p->arena, "%.*s", (int)b.n, (const char *)b.p);
-    mk_buf_done(&b);
-    return text;
+    return mk_arena_keep(&p->arena, &b).p;
 }
 
 /** How many organisms are asked for. */
@@ -27,13 +24,12 @@ static int new_count(struct coa_tool *t, unsigned *ret)
     static const char *const of_chain[] = {"--rpc", "--proposer"};
     const char *only = coa_tool_word(t, "--only", 0);
 
-    for (size_t i = 0; i < sizeof of_chain / sizeof of_chain[0]; i++) {
-        if ((coa_tool_word(t, of_chain[i], 0) == NULL) == (only == NULL))
+    for (size_t i = 0; i < MK_COUNT(of_chain); i++) {
+        if ((!coa_tool_has(t, of_chain[i])) == (only == NULL))
             return coa_tool_misuse(t, only == NULL ? "--chain needs %s" : "--only takes no %s",
                                    of_chain[i]);
     }
-    if ((only == NULL) !=
-        (coa_tool_word(t, "--account", 0) != NULL || coa_tool_word(t, "--settlement", 0) != NULL))
+    if ((only == NULL) != (coa_tool_has(t, "--account") || coa_tool_has(t, "--settlement")))
         return coa_tool_misuse(t, only == NULL ? "--chain needs --account, to deploy the contract"
                                                : "--only has no contract");
     if (only == NULL)
@@ -47,27 +43,26 @@ static int new_count(struct coa_tool *t, unsigned *ret)
     return 0;
 }
 
-static int new_begin(struct coa_tool *t, struct lattice_plan *ret, struct mk_env *loop)
+static int new_begin(struct coa_tool *t, struct lattice_plan *ret)
 {
-    lattice_preset_d preset =
-        coa_tool_word(t, "--only", 0) != NULL ? lattice_preset_L2 : lattice_preset_Trials;
+    lattice_preset_d preset = coa_tool_has(t, "--only") ? lattice_preset_L2 : lattice_preset_Trials;
     coa_ms_d slot_ms = 0;
     uint32_t genesis_s = 0;
+    const struct coa_tool_option options[] = {{"--preset", &lattice_preset_type, &preset},
+                                              {"--slot", &coa_ms_type, &slot_ms},
+                                              {"--genesis", &mk_u32_type, &genesis_s},
+                                              {0}};
     unsigned n = 0;
     int status = new_count(t, &n);
 
     if (status == 0)
-        status = coa_tool_value(t, "--preset", 0, &lattice_preset_type, &preset);
-    if (status == 0)
-        status = coa_tool_value(t, "--slot", 0, &coa_ms_type, &slot_ms);
-    if (status == 0)
-        status = coa_tool_value(t, "--genesis", 0, &mk_u32_type, &genesis_s);
+        status = coa_tool_values(t, options);
     if (status == 0 && (slot_ms > UINT32_MAX || preset > lattice_preset_Trials))
         status = coa_tool_misuse(t, "--slot or --preset is out of range");
     if (status != 0)
         return status;
-    lattice_plan_init(ret, loop, coa_tool_word(t, "NAME", 0), n, preset, (uint32_t)slot_ms);
-    if (coa_tool_word(t, "--genesis", 0) != NULL)
+    lattice_plan_init(ret, t->loop, coa_tool_word(t, "NAME", 0), n, preset, (uint32_t)slot_ms);
+    if (coa_tool_has(t, "--genesis"))
         ret->zipnet.clock.genesis_ms = 1000ull * genesis_s;
     status = coa_tool_value(t, "--port", 0, &mk_u16_type, &ret->port);
     if (status == 0 && (ret->port == 0 || ret->port > UINT16_MAX - LATTICE_PLAN_MEMBERS))
@@ -78,7 +73,6 @@ static int new_begin(struct coa_tool *t, struct lattice_plan *ret, struct mk_env
 
 static int new_chain(struct coa_tool *t, struct lattice_plan *p)
 {
-    const char *endpoint = coa_tool_word(t, "--endpoint", 0);
     struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
     struct mk_fault fault;
     int status = coa_tool_value(t, "--chain", 0, &mk_u64_type, &p->atelier.chain_id);
@@ -95,16 +89,16 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         mk_arena_printf(&p->arena, "rpc_url = %s\n", new_quote(p, coa_tool_word(t, "--rpc", 0)));
     p->settings[LATTICE_TALLY] =
         mk_arena_printf(&p->arena, "%sbuilder = \"%s\"\n", p->settings[LATTICE_ATELIER],
-                        web_hex(MK_ID_BYTES(&p->atelier.builder), &p->arena));
+                        MK_HEX(&p->atelier.builder));
     /* A plan that breaks a rule should cost no gas. */
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
-    if (status == 0 && coa_tool_word(t, "--account", 0) != NULL)
+    if (status == 0 && coa_tool_has(t, "--account"))
         status = tally_contract_deploy(t, &p->atelier.settlement, &p->tally);
     p->settings[LATTICE_RELAY] =
         mk_arena_printf(&p->arena, "endpoints = [%s]\nfee_recipient = \"%s\"\n",
-                        new_quote(p, endpoint != NULL ? endpoint : ENDPOINT_DEFAULT),
-                        web_hex(MK_ID_BYTES(&p->atelier.settlement), &p->arena));
+                        new_quote(p, coa_tool_word_or(t, "--endpoint", ENDPOINT_DEFAULT)),
+                        MK_HEX(&p->atelier.settlement));
     return status;
 }
 
@@ -130,20 +124,17 @@ int lattice_command_new(struct coa_tool *t)
 {
     const char *dir = coa_tool_word(t, "-o", 0);
     struct lattice_plan plan = {0};
-    struct mk_env *loop = NULL;
     struct mk_fault fault;
-    int status = coa_tool_loop(t, &loop);
+    int status = new_begin(t, &plan);
 
     if (status == 0)
-        status = new_begin(t, &plan, loop);
-    if (status == 0)
-        status = coa_tool_fail(t, lattice_plan_check_dir(loop, dir, &fault), &fault);
+        status = coa_tool_fail(t, lattice_plan_check_dir(t->loop, dir, &fault), &fault);
     if (status == 0 && plan.n == COA_LATTICE_ORGANISMS)
         status = new_chain(t, &plan);
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_link(&plan, &fault), &fault);
     if (status == 0)
-        status = coa_tool_fail(t, lattice_plan_write(&plan, loop, dir, &fault), &fault);
+        status = coa_tool_fail(t, lattice_plan_write(&plan, t->loop, dir, &fault), &fault);
     if (status == 0)
         new_report(t, &plan, dir);
     lattice_plan_done(&plan);

@@ -22,7 +22,7 @@ struct sending {
     struct unseal_letter letter;
     struct mk_feed *pools;
     uint16_t cover; /* rounds besides that of the order */
-    bool queued, interrupted, pool_closed;
+    bool queued, pool_closed;
     unsigned attempts;
     size_t crowd;
     struct mk_fault noted;
@@ -32,18 +32,17 @@ struct sending {
 static int send_read_tx(struct sending *s)
 {
     const struct coa_organism_file *atelier = s->files.organisms[LATTICE_ATELIER];
-    const char *word = coa_tool_word(s->tool, "TX", 0);
-    struct mk_bytes hex = MK_BYTES(word, strlen(word));
+    struct mk_bytes hex;
     struct evm_address sender;
     struct mk_fault fault;
     struct evm_tx tx;
-    int status = strcmp(word, "-") == 0 ? coa_tool_read(s->tool, word, false, &hex) : 0;
+    int status = coa_tool_text(s->tool, "TX", &hex);
 
     if (status != 0)
         return status;
     if (web_unhex(&s->tx, web_trim(hex), &s->tool->arena) != 0 || s->tx.n == 0)
         return coa_tool_misuse(s->tool, "TX: expected hex digits, with or without 0x");
-    if (atelier == NULL || coa_tool_word(s->tool, "--raw", 0) != NULL)
+    if (atelier == NULL || coa_tool_has(s->tool, "--raw"))
         return 0;
     if (evm_tx_decode(&tx, &sender, s->tx, &fault) != 0)
         return coa_tool_error(s->tool, MK_EMALFORMED, "TX: %s", fault.text);
@@ -86,17 +85,11 @@ static void send_pool_ended(struct mk_feed *f, int status, const struct mk_fault
     ((struct sending *)mk_feed_owner(f))->pool_closed = true;
 }
 
-static void send_interrupt(void *sending, int signo)
-{
-    (void)signo;
-    ((struct sending *)sending)->interrupted = true;
-}
-
 static int send_open(struct sending *s)
 {
     static const struct mk_feed_cbs cbs = {.item = send_pool, .ended = send_pool_ended};
     struct coa_tool *t = s->tool;
-    struct unseal_order order = {s->tx, {coa_tool_word(t, "--refund", 0) != NULL}};
+    struct unseal_order order = {s->tx, {coa_tool_has(t, "--refund")}};
     struct mk_bond *zipnet = NULL, *unseal = NULL;
     struct mk_fault fault;
     int rv, status = lattice_tool_address(t, "--refund", &order.refund.v);
@@ -147,7 +140,7 @@ static int send_run(struct sending *s)
 {
     const struct zipnet_client_status *client = zipnet_client_status(s->client);
     const uint64_t patience_ms =
-        coa_tool_word(s->tool, "--timeout", 0) != NULL
+        coa_tool_has(s->tool, "--timeout")
             ? coa_tool_left_ms(s->tool)
             : (uint64_t)(PATIENCE_SLOTS + s->cover) * s->files.clock->slot_ms;
     const uint64_t deadline_ns = mk_now(s->files.loop) + patience_ms * MK_MS;
@@ -155,8 +148,8 @@ static int send_run(struct sending *s)
 
     mk_entropy(s->files.loop, &quiet, sizeof quiet);
     quiet %= s->cover + 1u;
-    mk_loop_on_signal(s->files.loop, send_interrupt, s);
-    while (!send_may_leave(s, client) && !s->interrupted && client->error == 0 &&
+    coa_tool_catch_interrupt(s->tool);
+    while (!send_may_leave(s, client) && !s->tool->interrupted && client->error == 0 &&
            mk_now(s->files.loop) < deadline_ns) {
         if (!s->queued && send_arrival(s) == 0 && s->newest_pool >= s->broadcast_slot &&
             client->envelopes >= quiet)
@@ -168,7 +161,7 @@ static int send_run(struct sending *s)
         return 0;
     return coa_tool_error(
         s->tool,
-        s->interrupted       ? MK_ECANCELED
+        s->tool->interrupted ? MK_ECANCELED
         : client->error != 0 ? client->error
                              : MK_ETIMEDOUT,
         "no pool has the order yet (%s); `coalition lattice slot` shows what is missing",
@@ -179,23 +172,20 @@ static int send_run(struct sending *s)
 static void send_report(const struct sending *s)
 {
     struct mk_id hash;
-    char hex[MK_ID_HEX];
 
     mk_keccak256(hash.b, s->tx);
     coa_tool_print(s->tool,
                    s->tool->json ? "{\"slot\":%" PRIu64
                                    ",\"hash\":\"0x%s\",\"attempts\":%u,\"crowd\":%zu}"
                                  : "slot %" PRIu64 ", hash 0x%s, attempts %u, crowd %zu",
-                   send_arrival(s), mk_id_hex(&hash, hex), s->attempts, s->crowd);
+                   send_arrival(s), MK_HEX(&hash), s->attempts, s->crowd);
 }
 
 int lattice_command_send(struct coa_tool *t)
 {
-    /* The signal hook outlives this call. */
-    struct sending *s = mk_arena_take(&t->arena, sizeof *s);
+    struct sending *s = &(struct sending){t};
     int status = lattice_tool_open(t, &s->files);
 
-    s->tool = t;
     if (status == 0)
         status = coa_tool_value(t, "--cover", 0, &mk_u16_type, &s->cover);
     if (status == 0)

@@ -5,10 +5,6 @@
 
 #include "lattice/plan.h"
 
-#ifdef __cplusplus
-extern "C" {
-#endif
-
 /** The organisms that a file names, by enum lattice_organism; NULL where it has none. Lent until
  * the command ends. */
 struct lattice_files {
@@ -38,9 +34,5 @@ int lattice_command_seat(struct coa_tool *t);
 int lattice_command_check(struct coa_tool *t);
 int lattice_command_send(struct coa_tool *t);
 int lattice_command_slot(struct coa_tool *t);
-
-#ifdef __cplusplus
-}
-#endif
 
 #endif /* ORGANISMS_LATTICE_COMMANDS_H */

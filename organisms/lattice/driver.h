@@ -15,10 +15,6 @@
 
 #include <mosaik/driver.h>
 
-#ifdef __cplusplus
-extern "C" {
-#endif
-
 struct lattice_driver;
 
 /** All but step may be NULL. */
@@ -127,9 +123,5 @@ bool lattice_take_due(struct lattice_driver *d, const struct lattice_item *item)
 bool lattice_page(const struct lattice_driver *d, struct mk_str path, struct mk_buf *ret);
 void lattice_inputs_sync(struct lattice_driver *d);
 void lattice_inputs_close(struct lattice_driver *d);
-
-#ifdef __cplusplus
-}
-#endif
 
 #endif /* ORGANISMS_LATTICE_DRIVER_H */

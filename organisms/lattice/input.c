@@ -157,10 +157,7 @@ struct lattice_input *lattice_follow(struct lattice_driver *d, const struct latt
 
 void lattice_inputs_sync(struct lattice_driver *d)
 {
-    mk_list_each(node, &d->inputs)
-    {
-        struct lattice_input *in = mk_container_of(node, struct lattice_input, node);
-
+    mk_list_each_of (struct lattice_input, in, &d->inputs, node) {
         if (in->failed)
             input_unbind(in);
         if (in->bond == NULL && lattice_reached(d, in->again_ms))
@@ -170,10 +167,7 @@ void lattice_inputs_sync(struct lattice_driver *d)
 
 void lattice_inputs_close(struct lattice_driver *d)
 {
-    mk_list_each(node, &d->inputs)
-    {
-        struct lattice_input *in = mk_container_of(node, struct lattice_input, node);
-
+    mk_list_each_of (struct lattice_input, in, &d->inputs, node) {
         input_unbind(in);
         while (in->n > 0)
             input_drop(in, in->items.next);

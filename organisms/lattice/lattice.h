@@ -7,6 +7,7 @@
 
 #include <mosaik/crypto.h>
 #include <mosaik/evidence.h>
+#include <mosaik/values.h>
 
 #ifdef __cplusplus
 extern "C" {

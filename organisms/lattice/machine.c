@@ -1,8 +1,6 @@
 /* machine.c - see machine.h. */
 #include "lattice/machine.h"
 
-#include "typed.h"
-
 #include <mosaik/roster.h>
 
 #include <inttypes.h>
@@ -66,7 +64,7 @@ int lattice_cited(struct lattice_machine *m, struct mk_apply *a, void *ret, size
         if (m->cited[k] == surface && !mk_id_eq(&all[i].deployment, &m->sources[k].deployment))
             return mk_refuse(a, "%s: of another deployment", field);
     }
-    if (mk_decode(ret, surface->spec->value, all[i].payload, &m->scratch, &fault) != 0)
+    if (mk_decode(ret, surface->spec->value, all[i].payload, mk_apply_arena(a), &fault) != 0)
         return mk_refuse(a, "%s: %.120s", field, fault.text);
     return 0;
 }
@@ -97,15 +95,9 @@ static struct lattice_cause machine_cause(const struct lattice_machine *m, const
     return *(const struct lattice_cause *)(const void *)((const char *)item + second->offset);
 }
 
-void lattice_publish(struct lattice_machine *m, struct mk_apply *a, unsigned surface,
-                     const void *item)
-{
-    coa_typed_write(a, m->rules->surfaces, surface, NULL, item);
-}
-
 void lattice_finish(struct lattice_machine *m, struct mk_apply *a, const void *item)
 {
-    lattice_publish(m, a, m->rules->result, item);
+    mk_apply_append(a, m->rules->result, item);
     m->ended[machine_cause(m, item).tag]++;
     m->restored = false;
     m->over = true;
@@ -202,18 +194,13 @@ static const struct mk_field *machine_variant(const struct lattice_machine *m, c
 static int machine_apply(struct mk_machine *machine, struct mk_apply *a, struct mk_bytes command)
 {
     struct lattice_machine *m = MACHINE_OF(machine);
-    char *c = mk_arena_take(&m->scratch, m->rules->command->size);
-    struct mk_fault fault;
-    int rv = mk_decode(c, m->rules->command, command, &m->scratch, &fault);
+    const char *c = mk_apply_command(a, m->rules->command, command);
 
-    if (rv != 0)
-        rv = mk_refuse(a, "command: %.120s", fault.text);
-    else if (machine_variant(m, c)->type == &lattice_turn_type)
-        rv = machine_turn(m, a, (const void *)(c + machine_variant(m, c)->offset));
-    else
-        rv = m->rules->apply(m, a, c);
-    mk_arena_done(&m->scratch);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (machine_variant(m, c)->type == &lattice_turn_type)
+        return machine_turn(m, a, (const void *)(c + machine_variant(m, c)->offset));
+    return m->rules->apply(m, a, c);
 }
 
 void lattice_machine_report(const struct lattice_machine *m, const struct mk_surfaces *s,
@@ -221,13 +208,13 @@ void lattice_machine_report(const struct lattice_machine *m, const struct mk_sur
 {
     const struct mk_type *type = m->rules->surfaces[m->rules->result].value;
     struct mk_arena arena = {0};
-    void *item = mk_arena_take(&arena, type->size);
+    const void *item;
     struct mk_bytes bytes = {0};
 
     io->index = lattice_find(s, m->rules->result, io->slot, &bytes);
     if (io->slot <= m->slot)
         io->stage = (uint8_t)(io->slot == m->slot ? m->stages : m->rules->n_stages);
-    if (io->index != 0 && mk_decode(item, type, bytes, &arena, NULL) == 0) {
+    if (io->index != 0 && (item = mk_decode_in(&arena, type, bytes)) != NULL) {
         io->cause = (struct lattice_opt_cause){true, machine_cause(m, item)};
         m->rules->describe(m, text, io->slot, item);
     } else if (m->rules->n_stages > 0 && lattice_is_over(m, io->slot)) {
@@ -239,7 +226,7 @@ void lattice_machine_report(const struct lattice_machine *m, const struct mk_sur
     } else {
         m->rules->describe(m, text, io->slot, NULL);
     }
-    io->text = (struct mk_str){(const char *)text->p, text->n};
+    io->text = mk_buf_str(text);
     mk_arena_done(&arena);
 }
 
@@ -292,8 +279,8 @@ static int machine_cites(const struct mk_machine *inner, struct mk_bytes command
 {
     const struct lattice_machine *m = MACHINE_OF(inner);
     struct mk_arena arena = {0};
-    char *c = mk_arena_take(&arena, m->rules->command->size);
-    int rv = mk_decode(c, m->rules->command, command, &arena, NULL) == 0 ? 0 : MK_EMALFORMED;
+    const char *c = mk_decode_in(&arena, m->rules->command, command);
+    const int rv = c != NULL ? 0 : MK_EMALFORMED;
 
     *ret_n = 0;
     for (size_t i = 0; rv == 0 && i < machine_variant(m, c)->type->n_fields; i++) {

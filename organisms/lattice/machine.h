@@ -14,10 +14,6 @@
 
 #include <coalition/service.h>
 
-#ifdef __cplusplus
-extern "C" {
-#endif
-
 #define LATTICE_STAGES_MAX 3u
 #define LATTICE_SOURCES_MAX 3u
 
@@ -55,7 +51,6 @@ struct lattice_machine {
     struct society_machine state;
     const struct lattice_rules *rules;
     struct mk_id deployment;
-    struct mk_arena scratch;        /* emptied after each command */
     uint64_t slot;                  /* the present one */
     unsigned stages;                /* how many of its stages have begun */
     bool over;                      /* it has its commit */
@@ -104,9 +99,6 @@ int lattice_enter(struct lattice_machine *m, struct mk_apply *a, uint64_t slot);
 
 /* --- commits ---------------------------------------------------------------------------------- */
 
-/** Appends a value to one of the machine's streams. */
-void lattice_publish(struct lattice_machine *m, struct mk_apply *a, unsigned surface,
-                     const void *item);
 /** Appends to the stream `result`, which ends the item's slot. */
 void lattice_finish(struct lattice_machine *m, struct mk_apply *a, const void *item);
 /** The index of a slot's commit on a stream, and its bytes (lent); 0 if none is retained. */
@@ -121,9 +113,5 @@ bool lattice_is_over(const struct lattice_machine *m, uint64_t slot);
 /** Would this member's Turn tell the machine anything? */
 bool lattice_needs_turn(const struct lattice_machine *m, const struct mk_peer *member,
                         uint64_t slot, unsigned stage);
-
-#ifdef __cplusplus
-}
-#endif
 
 #endif /* ORGANISMS_LATTICE_MACHINE_H */

@@ -64,7 +64,7 @@ static struct lattice_points opening_heads(const struct lattice_opening *o, stru
 int lattice_opening_take(struct lattice_opening *o, struct mk_apply *a,
                          const struct lattice_shares *s)
 {
-    const struct lattice_points heads = opening_heads(o, &o->machine->scratch);
+    const struct lattice_points heads = opening_heads(o, mk_apply_arena(a));
     const struct mk_id of = lattice_heads_id(heads);
     struct lattice_label label;
     int rv = lattice_check_slot(o->machine, a, s->slot);
@@ -91,7 +91,7 @@ bool lattice_opening_complete(const struct lattice_opening *o)
     return o->shares.n >= o->key.threshold;
 }
 
-struct mk_bytes lattice_opening_read(struct lattice_opening *o, size_t i)
+struct mk_bytes lattice_opening_read(const struct lattice_opening *o, struct mk_apply *a, size_t i)
 {
     const struct lattice_label label = lattice_opening_label(o, i);
     struct lattice_shares shares[MK_ROSTER_MAX] = {{0}};
@@ -106,7 +106,7 @@ struct mk_bytes lattice_opening_read(struct lattice_opening *o, size_t i)
     }
     secret = lattice_shares_combine(shares, o->key.threshold, i);
     if (lattice_open(&plain, &label, opening_listed(o, i)->ciphertext, &secret) == 0)
-        kept = MK_BYTES(mk_arena_copy(&o->machine->scratch, plain.p, plain.n), plain.n);
+        kept = MK_BYTES(mk_arena_copy(mk_apply_arena(a), plain.p, plain.n), plain.n);
     mk_buf_done(&plain);
     return kept;
 }

@@ -7,10 +7,6 @@
 #include "lattice/driver.h"
 #include "lattice/seal.h"
 
-#ifdef __cplusplus
-extern "C" {
-#endif
-
 #define LATTICE_OPENING_MAX 256u /* ciphertexts */
 
 /** A part of a machine's state. */
@@ -33,7 +29,7 @@ bool lattice_opening_complete(const struct lattice_opening *o);
 /** The label of the i-th ciphertext. */
 struct lattice_label lattice_opening_label(const struct lattice_opening *o, size_t i);
 /** Its plaintext, lent until the command ends; empty if it does not open. */
-struct mk_bytes lattice_opening_read(struct lattice_opening *o, size_t i);
+struct mk_bytes lattice_opening_read(const struct lattice_opening *o, struct mk_apply *a, size_t i);
 /** Appends "waits for shares: 1 of 2". */
 void lattice_opening_describe(const struct lattice_opening *o, struct mk_buf *text);
 
@@ -43,9 +39,5 @@ int lattice_opening_check_seat(const struct lattice_opening *o, struct lattice_d
 /** For step(): proposes this seat's shares through p, if they are missing. */
 void lattice_opening_step(const struct lattice_opening *o, struct lattice_driver *d,
                           struct lattice_proposal *p);
-
-#ifdef __cplusplus
-}
-#endif
 
 #endif /* ORGANISMS_LATTICE_OPENING_H */

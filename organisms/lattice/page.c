@@ -1,10 +1,8 @@
 /* page.c - the page /lattice. Each organism answers /TYPE.json?slot=N from its own state, with that
  * slot and those before it; page.js puts the six together. */
 #include "lattice/driver.h"
-#include "web/text.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #define SLOTS_SHOWN 16u
 #define ITEM_MAX (32u << 10) /* bytes of a commit that is shown */
@@ -47,7 +45,6 @@ static void page_put_commits(const struct lattice_driver *d, uint64_t slot, stru
 
 static bool page_put_data(const struct lattice_driver *d, struct mk_str path, struct mk_buf *out)
 {
-    const size_t prefix = strlen(SLOT_QUERY);
     const uint64_t now_ms = mk_host_time_ms(d->host);
     const uint64_t present = lattice_slot_at(&d->clock, now_ms, d->clock.slot_ms);
     uint64_t slot = present;
@@ -56,8 +53,7 @@ static bool page_put_data(const struct lattice_driver *d, struct mk_str path, st
         mk_host_gates_readers(d->host))
         return false;
     if (!mk_str_is(path, ".json") &&
-        (path.n < prefix || memcmp(path.p, SLOT_QUERY, prefix) != 0 ||
-         mk_str_u64(&slot, (struct mk_str){path.p + prefix, path.n - prefix}, UINT64_MAX) != 0))
+        (!mk_str_skip(&path, SLOT_QUERY) || mk_str_u64(&slot, path, UINT64_MAX) != 0))
         return false;
     mk_buf_put_str(out, "{\"lattice\":");
     mk_print_json_str(out, mk_str_of(d->lattice));

@@ -33,7 +33,7 @@ static void plan_set_times(struct lattice_plan *p, enum lattice_preset_number pr
     };
     const uint64_t usual_ms = times[0].by_preset[preset];
 
-    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(times); i++)
         *times[i].time =
             (uint32_t)(times[i].by_preset[preset] * (slot_ms != 0 ? slot_ms : usual_ms) / usual_ms);
     p->tally.confirmations = confirmations[preset];
@@ -159,11 +159,7 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
 /** Derives the ids of an organism whose content is complete. */
 static struct lattice_source plan_derive(struct lattice_plan *p, enum lattice_organism o)
 {
-    struct mk_buf b = {0};
-
-    mk_encode(&b, lattice_content_types[o], p->contents[o]);
-    p->configs[o].content = MK_BYTES(mk_arena_copy(&p->arena, b.p, b.n), b.n);
-    mk_buf_done(&b);
+    p->configs[o].content = mk_encode_in(&p->arena, lattice_content_types[o], p->contents[o]);
     coa_organism_derive(&p->configs[o], &p->ids[o], NULL);
     return (struct lattice_source){p->ids[o].stable_id, p->ids[o].organism_id, p->operator_.peer};
 }

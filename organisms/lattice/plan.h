@@ -17,10 +17,6 @@
 
 #include <coalition/service.h>
 
-#ifdef __cplusplus
-extern "C" {
-#endif
-
 #define LATTICE_PLAN_MEMBERS 3u
 #define LATTICE_PLAN_COVERS 3u
 
@@ -87,9 +83,5 @@ int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir
                        struct mk_fault *reterr);
 /** Wipes it. */
 void lattice_plan_done(struct lattice_plan *p);
-
-#ifdef __cplusplus
-}
-#endif
 
 #endif /* ORGANISMS_LATTICE_PLAN_H */

@@ -6,7 +6,6 @@
 #include <mosaik/text.h>
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define KEY_FILE_MAX 256u
 
@@ -23,21 +22,16 @@ struct writer {
 static void files_put_head(const struct lattice_plan *p, struct mk_buf *out, const char *keys,
                            struct mk_str name)
 {
-    char hex[MK_ID_HEX];
-
     mk_buf_printf(out, "schema_version = %u\n%s = ", COA_SCHEMA_VERSION, keys);
     mk_print_json_str(out, name);
-    mk_buf_printf(out, "\noperator = \"%s\"\n", mk_peer_hex(&p->operator_.peer, hex));
+    mk_buf_printf(out, "\noperator = \"%s\"\n", MK_HEX(&p->operator_.peer));
 }
 
 static void files_put_members(const struct lattice_plan *p, struct mk_buf *out, const char *key)
 {
-    char hex[MK_ID_HEX];
-
     mk_buf_printf(out, "%s = [\n", key);
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
-        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", mk_peer_hex(&p->peers[i], hex),
-                      p->port + i);
+        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", MK_HEX(&p->peers[i]), p->port + i);
     mk_buf_put_str(out, "]\n");
 }
 
@@ -102,7 +96,7 @@ static void files_save_lattice(struct writer *w)
 
 static void files_save_coalition(struct writer *w)
 {
-    char stable_id[MK_ID_HEX], content_hash[MK_ID_HEX];
+    char content_hash[MK_ID_HEX];
 
     files_put_head(w->plan, &w->text, "instance_name", mk_str_of(w->plan->name));
     files_put_members(w->plan, &w->text, "peers");
@@ -111,7 +105,7 @@ static void files_save_coalition(struct writer *w)
             &w->text,
             "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = \"%s\"\nconfig = "
             "\"%s.toml\"\n",
-            COA_LATTICE_ORGANISM_NAMES[o], mk_id_hex(&w->plan->ids[o].stable_id, stable_id),
+            COA_LATTICE_ORGANISM_NAMES[o], MK_HEX(&w->plan->ids[o].stable_id),
             mk_id_hex(&w->plan->ids[o].content_hash, content_hash), COA_LATTICE_ORGANISM_NAMES[o]);
     files_save(w, 0, "coalition.toml");
 }
@@ -124,7 +118,7 @@ int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *r
     struct mk_buf nothing = {0};
     int rv = 0;
 
-    for (size_t i = 0; rv == 0 && i < sizeof names / sizeof names[0]; i++) {
+    for (size_t i = 0; rv == 0 && i < MK_COUNT(names); i++) {
         const char *path = mk_files_join(&arena, dir, mk_str_of(names[i]));
 
         rv = mk_files_read(e, &nothing, path, 0, 0, reterr);

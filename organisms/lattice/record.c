@@ -23,12 +23,6 @@ static const char *record_tag(char out[TAG_MAX], const char *organism, const str
     return out;
 }
 
-static void record_put_unsigned(struct mk_buf *out, const struct mk_type *t, const void *record)
-{
-    mk_encode(out, t, record);
-    out->n -= sizeof(struct mk_signature);
-}
-
 const struct mk_peer *lattice_record_peer(const struct mk_type *t, const void *record)
 {
     return &record_tail(t, record)->peer;
@@ -40,9 +34,7 @@ void lattice_record_message(struct mk_buf *out, const char *organism,
 {
     char tag[TAG_MAX];
 
-    mk_buf_put_str(out, record_tag(tag, organism, t));
-    mk_buf_put(out, deployment->b, sizeof deployment->b);
-    record_put_unsigned(out, t, record);
+    mk_signed_message(out, t, record, record_tag(tag, organism, t), deployment);
 }
 
 void lattice_record_sign(struct lattice_signer by, const char *organism,
@@ -54,11 +46,11 @@ void lattice_record_sign(struct lattice_signer by, const char *organism,
 
     if (by.key != NULL) {
         tail->peer = by.key->peer;
-        lattice_record_message(&b, organism, deployment, t, record);
-        mk_sign(by.key, mk_buf_bytes(&b), &tail->signature);
+        mk_sign_value(t, record, record_tag(tag, organism, t), deployment, by.key);
     } else {
         tail->peer = *mk_network_peer(by.network);
-        record_put_unsigned(&b, t, record);
+        mk_encode(&b, t, record);
+        b.n -= sizeof tail->signature;
         mk_network_sign(by.network, record_tag(tag, organism, t), deployment, mk_buf_bytes(&b),
                         &tail->signature);
     }
@@ -80,12 +72,8 @@ struct mk_id lattice_record_id(const char *organism, const struct mk_id *deploym
 int lattice_record_verify(const char *organism, const struct mk_id *deployment,
                           const struct mk_type *t, const void *record)
 {
-    const struct record_tail *tail = record_tail(t, record);
-    struct mk_buf b = {0};
-    int rv;
+    char tag[TAG_MAX];
 
-    lattice_record_message(&b, organism, deployment, t, record);
-    rv = mk_verify(&tail->peer, mk_buf_bytes(&b), &tail->signature);
-    mk_buf_done(&b);
-    return rv;
+    return mk_verify_value(t, record, record_tag(tag, organism, t), deployment,
+                           lattice_record_peer(t, record));
 }

@@ -344,7 +344,7 @@ static struct mk_scalar seal_seat_challenge(const struct proof *p, const struct 
 
     mk_buf_put_str(&t, "lattice.share.v1");
     lattice_context_put(&t, l, seat);
-    for (size_t i = 0; i < sizeof points / sizeof points[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(points); i++)
         threshold_put_point(GROUP, &t, points[i]);
     return seal_hash(&t);
 }

@@ -12,12 +12,10 @@
 
 void lattice_seat_format(struct mk_buf *out, const struct lattice_seat *s, const char *organism)
 {
-    char hex[2 * sizeof s->secret + 1];
-
-    mk_hex(hex, s->secret, sizeof s->secret);
-    mk_buf_reserve(out, FILE_MAX);
-    mk_buf_printf(out, MAGIC " %s %u %s\n", organism, s->number, hex);
-    mk_wipe(hex, sizeof hex);
+    mk_buf_reserve(out, FILE_MAX); /* a buffer that grows leaves copies behind */
+    mk_buf_printf(out, MAGIC " %s %u ", organism, s->number);
+    mk_buf_put_hex(out, s->secret, sizeof s->secret);
+    mk_buf_put_u8(out, '\n');
 }
 
 static struct mk_str seat_word(struct mk_reader *in)

@@ -15,8 +15,7 @@ uint64_t lattice_time_ms(const struct lattice_clock *c, uint64_t slot, uint32_t 
 
 uint64_t lattice_slot_at(const struct lattice_clock *c, uint64_t now_ms, uint32_t before_ms)
 {
-    return now_ms + before_ms < c->genesis_ms ? 0
-                                              : (now_ms + before_ms - c->genesis_ms) / c->slot_ms;
+    return mk_sub_sat(now_ms + before_ms, c->genesis_ms) / c->slot_ms;
 }
 
 void lattice_keepalive(struct mk_network *n, const struct lattice_clock *c)

@@ -11,7 +11,7 @@ int lattice_tool_open(struct coa_tool *t, struct lattice_files *ret)
     int status = coa_tool_coalition(t, file);
     size_t n;
 
-    *ret = (struct lattice_files){0};
+    *ret = (struct lattice_files){.loop = t->loop};
     if (status != 0)
         return status;
     coa_coalition_derive(&t->coalition->config, &ids, NULL);
@@ -32,7 +32,7 @@ int lattice_tool_open(struct coa_tool *t, struct lattice_files *ret)
     if (ret->clock == NULL)
         return coa_tool_error(t, MK_EINVALID,
                               "%s has no lattice; `coalition lattice new` makes one", file);
-    return coa_tool_loop(t, &ret->loop);
+    return 0;
 }
 
 int lattice_tool_need(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o)
@@ -46,12 +46,11 @@ int lattice_tool_need(struct coa_tool *t, const struct lattice_files *f, enum la
 int lattice_tool_bond(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o,
                       struct mk_bond **ret)
 {
-    char hex[MK_ID_HEX];
     int status = lattice_tool_need(t, f, o);
 
     if (status != 0)
         return status;
-    return coa_tool_bond(t, coa_tool_word(t, "FILE", 0), mk_id_hex(&f->ids[o].stable_id, hex), ret);
+    return coa_tool_bond(t, coa_tool_word(t, "FILE", 0), MK_HEX(&f->ids[o].stable_id), ret);
 }
 
 uint32_t lattice_tool_patience_ms(const struct coa_tool *t, const struct lattice_clock *c,
@@ -59,7 +58,7 @@ uint32_t lattice_tool_patience_ms(const struct coa_tool *t, const struct lattice
 {
     uint64_t ms = coa_tool_left_ms(t);
 
-    if (coa_tool_word(t, "--timeout", 0) == NULL)
+    if (!coa_tool_has(t, "--timeout"))
         ms += (uint64_t)slots * c->slot_ms;
     return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }

@@ -64,18 +64,16 @@ static struct ledger_shares ledger_merge(const struct tally_payments *payments,
 static void ledger_book(struct ledger_machine *l, struct mk_apply *a, const struct society_at *at,
                         const struct ledger_shared *row)
 {
-    const struct society_map balances = {&l->base, LEDGER_BALANCES}; /* to read: none is evicted */
-
     l->rows++;
     society_map_set(&l->shared, a, at, row);
     for (size_t i = 0; i < row->shares.n; i++) {
         const struct ledger_account account = {at->member, row->shares.v[i].account};
-        struct ledger_balance balance = {0};
+        const struct ledger_balance *before = mk_apply_get(a, LEDGER_BALANCES, &account);
+        const struct ledger_balance balance = {
+            society_next_seq(a, LEDGER_BALANCES),
+            ledger_add(before != NULL ? before->amount : 0, row->shares.v[i].amount)};
 
-        society_map_get(&balances, a, &account, &balance);
-        balance = (struct ledger_balance){society_map_seq(&balances, a),
-                                          ledger_add(balance.amount, row->shares.v[i].amount)};
-        society_set(&l->base, a, LEDGER_BALANCES, &account, &balance);
+        mk_apply_set(a, LEDGER_BALANCES, &account, &balance);
     }
 }
 
@@ -86,19 +84,17 @@ static int ledger_take_refund(struct mk_machine *m, struct span *s, struct mk_ap
     struct ledger_machine *l = SOCIETY_OF(m, ledger_machine);
     const struct society_at at = {mk_member_id_of(society_lattice_of(&l->content, &of->member)),
                                   of->clock};
-    struct mk_arena arena = {0};
-    struct tally_refund refund;
+    const struct tally_refund *refund = d->value;
 
     (void)s;
     (void)ret_key;
-    if (society_map_get(&l->shared, a, &at, NULL))
+    if (mk_apply_get(a, LEDGER_SHARED, &at) != NULL)
         return MK_ESTALE;
-    if (mk_decode(&refund, &tally_refund_type, d->commit->payload, &arena, NULL) == 0 &&
-        refund.payments.n <= PAYMENTS_MAX)
+    if (refund != NULL && refund->payments.n <= PAYMENTS_MAX)
         ledger_book(l, a, &at,
-                    &(struct ledger_shared){society_map_seq(&l->shared, a),
-                                            ledger_merge(&refund.payments, &arena), *of});
-    mk_arena_done(&arena);
+                    &(struct ledger_shared){society_next_seq(a, LEDGER_SHARED),
+                                            ledger_merge(&refund->payments, mk_apply_arena(a)),
+                                            *of});
     return MK_ENOTFOUND; /* a refund belongs to no case of the frame */
 }
 
@@ -128,8 +124,6 @@ static int ledger_open(struct mk_machine **ret, const struct coa_start *start,
     return society_observe(ret, &l->base, &rules, &l->content.frame, reterr);
 }
 
-COA_FIXED_SURFACES(ledger_list_surfaces, ledger_surfaces)
-
 static const struct society_lattices defaults = {SOCIETY_FRAME(5 * SOCIETY_SECOND_MS, 0)};
 
 const struct coa_service ledger_service = {
@@ -138,11 +132,9 @@ const struct coa_service ledger_service = {
     .content = {&society_lattices_type, &defaults, "lattices", span_shorten, society_lattices_check,
                 society_lattices_complete},
     .check_span = society_lattices_check_span,
-    .surfaces = ledger_list_surfaces,
+    COA_SURFACES(ledger_surfaces),
     .machine = ledger_open,
     .driver = span_service_driver,
-    .values = (const struct mk_type *const[]){&society_at_type, &ledger_account_type,
-                                              &ledger_shared_type, &ledger_balance_type, NULL},
     .commands = span_commands,
     .metrics = metrics,
     .command = &span_command_type,

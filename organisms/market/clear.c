@@ -5,19 +5,6 @@
 
 #include <stdlib.h>
 
-static struct mk_id clear_draw(const struct market_record *r)
-{
-    struct mk_buf b = {0};
-    struct mk_id draw;
-
-    mk_buf_put_str(&b, "draw|");
-    mk_buf_put(&b, &r->lot, sizeof r->lot);
-    mk_encode(&b, &market_bids_type, &r->cleared.bids);
-    draw = mk_hash(mk_buf_bytes(&b));
-    mk_buf_done(&b);
-    return draw;
-}
-
 /* --- auctions --------------------------------------------------------------------------------- */
 
 /* Turns an entry's amount into its surplus over the reserve. False: the entry cannot win. */
@@ -169,7 +156,7 @@ void market_clear(struct market_record *r, struct mk_arena *arena)
         [market_clearing_Match] = market_auction_match,
     };
 
-    r->cleared.draw = clear_draw(r);
+    r->cleared.draw = mk_hash_value("draw|", &r->lot, &market_bids_type, &r->cleared.bids);
     r->cleared.awards.n = 0;
     r->cleared.matched.n = r->clearing == market_clearing_Pool ? r->cleared.bids.n : 0;
     if (r->clearing == market_clearing_Pool)
@@ -183,8 +170,6 @@ void market_clear(struct market_record *r, struct mk_arena *arena)
 static int clear_compare(const struct market_cleared *due, const struct market_cleared *said,
                          struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX];
-
     if (!mk_id_eq(&due->draw, &said->draw))
         return mk_fault(reterr, MK_EREFUSED, "the draw is not that of these bids");
     if (due->awards.n != said->awards.n || due->matched.n != said->matched.n)
@@ -195,9 +180,9 @@ static int clear_compare(const struct market_cleared *due, const struct market_c
 
         if (!mk_peer_eq(&a->peer, &b->peer) || a->item != b->item || a->quantity != b->quantity ||
             a->pays != b->pays)
-            return mk_fault(
-                reterr, MK_EREFUSED, "award %zu should be item %u, quantity %u, pays %llu, to %s",
-                i, a->item, a->quantity, (unsigned long long)a->pays, mk_peer_hex(&a->peer, hex));
+            return mk_fault(reterr, MK_EREFUSED,
+                            "award %zu should be item %u, quantity %u, pays %llu, to %s", i,
+                            a->item, a->quantity, (unsigned long long)a->pays, MK_HEX(&a->peer));
     }
     for (size_t i = 0; i < due->matched.n; i++)
         if (due->matched.v[i] != said->matched.v[i])

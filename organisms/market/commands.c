@@ -3,7 +3,6 @@
 
 #include "society/options.h"
 
-#include <mosaik/loop.h>
 #include <mosaik/world.h>
 #include <string.h>
 
@@ -14,12 +13,6 @@
 MK_STRUCT_DECLARE(market_result, RESULT_TABLE)
 MK_STRUCT_DEFINE(market_result, "MarketResult", RESULT_TABLE)
 
-static bool command_never(void *arg)
-{
-    (void)arg;
-    return false;
-}
-
 /* With --wait it tries again for as long as the market says that it is too early. */
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct market_command *c)
 {
@@ -27,19 +20,16 @@ static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct m
     struct market_result result;
     struct mk_outcome outcome;
     struct mk_fault fault;
-    struct mk_env *loop;
-    int rv, status = coa_tool_loop(t, &loop);
+    int rv;
 
-    if (status != 0)
-        return status;
     span_own_put(&command, &market_command_type, c);
     for (;;) {
         rv = mk_execute_wait(bond, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED,
                              coa_tool_left_ms(t), &t->arena, &fault);
         if (rv != MK_EREFUSED || strstr(fault.text, TOO_EARLY) == NULL ||
-            coa_tool_word(t, "--wait", 0) == NULL || coa_tool_left_ms(t) < 2 * RETRY_MS)
+            !coa_tool_has(t, "--wait") || coa_tool_left_ms(t) < 2 * RETRY_MS)
             break;
-        mk_loop_run_until(loop, command_never, NULL, RETRY_MS);
+        coa_tool_pause(t, RETRY_MS);
     }
     mk_buf_done(&command);
     if (rv == 0)
@@ -71,7 +61,7 @@ static int command_check_closes(struct coa_tool *t, struct mk_bond *bond, uint64
 {
     struct market_terms terms;
     int status =
-        society_ask(t, bond, &mk_unit_type, &(struct mk_unit){0}, &market_terms_type, &terms);
+        coa_tool_query(t, bond, &mk_unit_type, &(struct mk_unit){0}, &market_terms_type, &terms);
 
     if (status == 0 && terms.cadence_ms == 0 && closes <= now_ms)
         return coa_tool_error(t, MK_EREFUSED, "closes: it must lie after now, which is %llu",
@@ -83,7 +73,6 @@ static int command_post(struct coa_tool *t)
 {
     struct market_command c = {market_command_Post,
                                .u.post = {.units = 1, .about = command_text_id(t, "--about")}};
-    struct mk_env *loop = NULL;
     struct mk_bond *bond = NULL;
     uint64_t open_ms = 0;
     int status = society_read_options(t, &market_post_type, &c.u.post, "about");
@@ -91,15 +80,13 @@ static int command_post(struct coa_tool *t)
     if (status == 0)
         status = coa_tool_value(t, "--for", 0, &coa_ms_type, &open_ms);
     if (status == 0)
-        status = coa_tool_loop(t, &loop);
-    if (status == 0)
         status = society_bind(t, "market", &bond);
     if (status != 0)
         return status;
     if (open_ms > 0)
-        c.u.post.closes = society_add(mk_wall_ms(loop), open_ms);
-    else if (coa_tool_word(t, "--nonce", 0) == NULL) /* a retry may come after the closing */
-        status = command_check_closes(t, bond, c.u.post.closes, mk_wall_ms(loop));
+        c.u.post.closes = mk_add_sat(mk_wall_ms(t->loop), open_ms);
+    else if (!coa_tool_has(t, "--nonce")) /* a retry may come after the closing */
+        status = command_check_closes(t, bond, c.u.post.closes, mk_wall_ms(t->loop));
     return status != 0 ? status : command_send(t, bond, &c);
 }
 
@@ -112,8 +99,8 @@ static int command_read_entry(struct coa_tool *t, const char *word, struct marke
 
     if (colon != NULL && word[strspn(word, "0123456789.:")] == '\0') {
         mk_buf_printf(&text, "item = '%.*s'\namount = '%s'", (int)(colon - word), word, colon + 1);
-        rv = coa_read(ret, &(struct coa_form){&market_entry_type}, "",
-                      (struct mk_str){(const char *)text.p, text.n}, &t->arena, NULL);
+        rv = coa_read(ret, &(struct coa_form){&market_entry_type}, "", mk_buf_str(&text), &t->arena,
+                      NULL);
     }
     mk_buf_done(&text);
     return rv == 0 ? 0
@@ -138,7 +125,7 @@ static int command_read_offer(struct coa_tool *t, struct market_offer *ret,
         status = coa_tool_misuse(t, "--%s", market_entries_rule(&ret->entries));
     if (status == 0)
         status = coa_tool_key(t, 0, ret_key);
-    if (status == 0 && coa_tool_word(t, "--salt", 0) == NULL)
+    if (status == 0 && !coa_tool_has(t, "--salt"))
         ret->salt = market_salt(*ret_key, &ret->lot);
     return status;
 }

@@ -29,7 +29,7 @@ static void machine_enter(struct span *s, struct market_lot *lot, enum market_ph
                           uint64_t length)
 {
     lot->phase = (uint8_t)phase;
-    lot->until = society_add(span_now(s), length);
+    lot->until = mk_add_sat(span_now(s), length);
     span_open(s, MK_ID_BYTES(&lot->id), lot->until);
 }
 
@@ -37,7 +37,7 @@ static void machine_bench(struct market_machine *m, const struct span *s,
                           const struct mk_peer *peer)
 {
     society_table_put(&m->bench,
-                      &(struct market_benched){*peer, society_add(span_now(s), m->content.bench)});
+                      &(struct market_benched){*peer, mk_add_sat(span_now(s), m->content.bench)});
     society_table_trim(&m->bench, SOCIETY_KEYS_MAX);
 }
 
@@ -75,7 +75,6 @@ static void machine_clear(struct market_machine *m, struct span *s, struct mk_ap
                               lot->posted,
                               {.bids = {bids}, .unopened = {unopened}, .matched = {merits}}};
     struct market_cleared *c = &r.cleared;
-    struct mk_arena arena = {0};
 
     for (size_t i = tenders.first; i < tenders.end && i - tenders.first < MARKET_BIDS_MAX; i++) {
         const struct market_tender *t = society_table_at(&m->tenders, i);
@@ -89,14 +88,13 @@ static void machine_clear(struct market_machine *m, struct span *s, struct mk_ap
         }
     }
     if (market_record_rule(&r) == NULL) /* a snapshot can hold anything */
-        market_clear(&r, &arena);
-    society_publish(&m->base, a, MARKET_ROUNDS,
+        market_clear(&r, mk_apply_arena(a));
+    society_publish(a, MARKET_ROUNDS,
                     &(struct market_event){0, lot->id, {market_step_Cleared, .u.cleared = *c}});
     for (size_t i = 0; i < c->awards.n; i++)
         machine_owe(m, &r, i);
     machine_enter(s, lot, MARKET_SETTLING, c->awards.n > 0 ? m->content.settling : 0);
     society_table_remove_range(&m->tenders, tenders);
-    mk_arena_done(&arena);
 }
 
 static void machine_end(struct market_machine *m, const struct span *s, struct mk_apply *a,
@@ -111,7 +109,7 @@ static void machine_end(struct market_machine *m, const struct span *s, struct m
 
         if (d->amount == 0)
             continue;
-        society_publish(&m->base, a, MARKET_ROUNDS, &failed);
+        society_publish(a, MARKET_ROUNDS, &failed);
         if (!d->claimed)
             machine_bench(m, s, &d->payer);
     }
@@ -179,15 +177,11 @@ static int machine_key(struct mk_machine *machine, struct span *s, struct mk_app
                        const struct span_datum *d, struct mk_buf *ret_key)
 {
     struct market_machine *m = market_machine_of(machine);
-    struct mk_arena arena = {0};
-    struct reputation_ranks ranks;
 
     (void)a;
     (void)ret_key;
-    if (mk_decode(&ranks, &reputation_ranks_type, d->commit->payload, &arena, NULL) == 0)
-        for (size_t i = 0; i < m->lots.n; i++)
-            machine_score(m, s, society_table_at(&m->lots, i), &ranks);
-    mk_arena_done(&arena);
+    for (size_t i = 0; d->value != NULL && i < m->lots.n; i++)
+        machine_score(m, s, society_table_at(&m->lots, i), d->value);
     return MK_ENOTFOUND;
 }
 
@@ -208,8 +202,8 @@ static uint64_t machine_waits_for(const struct mk_machine *machine)
     const struct market_machine *m = market_machine_of(machine);
     const struct market_benched *b = society_table_oldest(&m->bench);
     uint64_t step = m->content.valid_ms / STEPS_PER_CARD + 1;
-    uint64_t due = society_add(m->progress.time_ms,
-                               m->debts.n > 0 && step < IDLE_STEP_MS ? step : IDLE_STEP_MS);
+    uint64_t due = mk_add_sat(m->progress.time_ms,
+                              m->debts.n > 0 && step < IDLE_STEP_MS ? step : IDLE_STEP_MS);
 
     return b != NULL && m->cadence_ms == 0 && b->until > m->progress.time_ms && b->until < due
                ? b->until
@@ -264,10 +258,7 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
     struct market_machine *m = mk_alloc(sizeof *m);
 
     m->base = (struct society_machine){{&ops}, &market_progress_type, &m->progress};
-    m->content = *c;
-    m->content.frame.members = (struct span_members){0};
-    m->content.payees.v =
-        mk_arena_copy(&m->base.arena, c->payees.v, c->payees.n * sizeof *c->payees.v);
+    mk_datum_copy(&m->content, &market_type, c, &m->base.arena);
     m->cadence_ms = c->frame.clock.tag == coa_clock_Tick ? c->frame.clock.u.tick.cadence_ms : 0;
     society_machine_table(&m->base, &m->lots, &market_lot_type, sizeof(struct mk_id));
     society_machine_table(&m->base, &m->tenders, &market_tender_type,

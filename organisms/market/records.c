@@ -7,7 +7,6 @@
 #include <mosaik/text.h>
 #include <jansson.h>
 #include <mosaik/feed.h>
-#include <string.h>
 
 #define VERDICT_TABLE(F, S) \
     F(S, mk_id, lot)        \
@@ -38,9 +37,8 @@ static void records_take(struct listing *x, const struct market_event *e)
     mk_print_json(&json, &market_record_type,
                   &(struct market_record){e->lot, x->terms.clearing, x->terms.bound, lot->posted,
                                           e->event.u.cleared});
-    coa_tool_print(x->tool, "%.*s", (int)json.n, (const char *)json.p);
+    coa_tool_print_buf(x->tool, &json);
     x->printed++;
-    mk_buf_done(&json);
     society_table_remove(&x->posted, lot);
 }
 
@@ -69,7 +67,7 @@ static int records_follow(struct listing *x, struct mk_feed *feed, struct mk_fau
 
 int market_command_records(struct coa_tool *t)
 {
-    struct listing x = {t, .only.some = coa_tool_word(t, "--lot", 0) != NULL,
+    struct listing x = {t, .only.some = coa_tool_has(t, "--lot"),
                         .posted = {&market_lot_type, sizeof(struct mk_id)}};
     struct mk_bond *bond = NULL;
     struct mk_feed *feed;
@@ -79,8 +77,8 @@ int market_command_records(struct coa_tool *t)
     if (status == 0)
         status = society_bind(t, "market", &bond);
     if (status == 0)
-        status =
-            society_ask(t, bond, &mk_unit_type, &(struct mk_unit){0}, &market_terms_type, &x.terms);
+        status = coa_tool_query(t, bond, &mk_unit_type, &(struct mk_unit){0}, &market_terms_type,
+                                &x.terms);
     if (status != 0)
         return status;
     /* A member's answer is not certified, so the market's own file is believed first. */
@@ -101,14 +99,6 @@ int market_command_records(struct coa_tool *t)
 
 /* --- check clearing --------------------------------------------------------------------------- */
 
-static void records_skip(struct mk_str *text, size_t n)
-{
-    while (n < text->n && text->p[n] != '\0' && strchr(" \t\r\n", text->p[n]) != NULL)
-        n++;
-    text->p += n;
-    text->n -= n;
-}
-
 /* Takes the next JSON value off text, whether it has one line or several. */
 static int records_read(struct market_record *ret, struct mk_str *text, struct mk_arena *arena,
                         struct mk_fault *reterr)
@@ -120,7 +110,7 @@ static int records_read(struct market_record *ret, struct mk_str *text, struct m
     if (value == NULL)
         return mk_fault(reterr, MK_EMALFORMED, "not JSON in UTF-8 (%s)", error.text);
     json_decref(value);
-    records_skip(text, one.n);
+    *text = mk_str_trim((struct mk_str){text->p + one.n, text->n - one.n});
     return coa_read_json(ret, &market_record_type, "JSON", one, arena, reterr);
 }
 
@@ -128,15 +118,13 @@ static int records_judge(struct coa_tool *t, const struct market_record *r)
 {
     struct mk_fault why = {{0}};
     bool follows = market_verify(r, &why) == 0;
-    char hex[MK_ID_HEX];
 
     if (t->json)
         coa_tool_say(t, &market_verdict_type,
                      &(struct market_verdict){r->lot, mk_str_of(follows ? "ok" : "refused"),
                                               mk_str_of(why.text)});
     else
-        coa_tool_print(t, "lot %s: %s%s", mk_id_hex(&r->lot, hex),
-                       follows ? "ok" : "refused: ", why.text);
+        coa_tool_print(t, "lot %s: %s%s", MK_HEX(&r->lot), follows ? "ok" : "refused: ", why.text);
     return follows ? 0 : 1;
 }
 
@@ -150,9 +138,7 @@ static int records_check_file(struct coa_tool *t, const char *path)
 
     if (status != 0)
         return status;
-    bytes = mk_without_bom(bytes);
-    text = bytes.n > 0 ? (struct mk_str){(const char *)bytes.p, bytes.n} : MK_STR("");
-    records_skip(&text, 0);
+    text = mk_str_trim(mk_bytes_str(mk_without_bom(bytes)));
     if (text.n == 0)
         return coa_tool_error(t, MK_EMALFORMED,
                               "%s holds no record; `coalition market records` prints them", path);

@@ -43,7 +43,7 @@ static int rules_post(struct market_machine *m, struct span *s, struct mk_apply 
     if (!span_open(s, MK_ID_BYTES(id), lot.until))
         return mk_refuse(a, "full: %u lots are under way; try again later", SPAN_CASES_MAX);
     society_table_put(&m->lots, &lot);
-    society_publish(&m->base, a, MARKET_ROUNDS,
+    society_publish(a, MARKET_ROUNDS,
                     &(struct market_event){0, *id, {market_step_Posted, .u.posted = lot.posted}});
     return 0;
 }
@@ -110,25 +110,18 @@ static int rules_bid(struct market_machine *m, const struct span *s, struct mk_a
 
 /* --- settling --------------------------------------------------------------------------------- */
 
-static bool rules_earns_card(const struct market_peers *payees, const struct mk_peer *payee)
-{
-    for (size_t i = 0; i < payees->n; i++)
-        if (mk_peer_eq(&payees->v[i], payee))
-            return true;
-    return payees->n == 0;
-}
-
 static void rules_paid(struct market_machine *m, struct mk_apply *a, const struct market_debt *debt,
                        const struct mk_id *evidence)
 {
+    const struct market_peers *payees = &m->content.payees;
     const struct market_settled settled = {debt->payer, debt->payee, debt->amount, *evidence};
     const struct mk_settlement card = {*evidence,
-                                       society_add(mk_apply_time_ms(a), m->content.valid_ms)};
+                                       mk_add_sat(mk_apply_time_ms(a), m->content.valid_ms)};
 
     society_publish(
-        &m->base, a, MARKET_ROUNDS,
+        a, MARKET_ROUNDS,
         &(struct market_event){0, debt->lot, {market_step_Settled, .u.settled = settled}});
-    if (rules_earns_card(&m->content.payees, &debt->payee))
+    if (payees->n == 0 || mk_peer_among(&debt->payee, payees->v, payees->n))
         society_map_set(&m->cards, a, &debt->payer, &card);
     m->progress.settled++;
     society_table_remove(&m->debts, debt);
@@ -185,24 +178,17 @@ static int rules_dispatch(struct market_machine *m, struct span *s, struct mk_ap
 int market_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,
                  struct mk_bytes command)
 {
-    struct mk_arena arena = {0};
-    struct market_command c;
-    struct mk_fault fault;
-    int rv;
+    const struct market_command *c = mk_apply_command(a, &market_command_type, command);
+    struct mk_id id;
 
-    if (mk_decode(&c, &market_command_type, command, &arena, &fault) != 0) {
-        rv = mk_refuse(a, "command: %.140s", fault.text);
-    } else {
-        /* All commands but Post begin with the lot's id. */
-        struct mk_id id = c.tag == market_command_Post
-                              ? society_posted_id("lot|", mk_apply_deployment(a),
-                                                  mk_apply_sender(a), c.u.post.nonce)
-                              : c.u.bid.lot;
-
-        rv = rules_dispatch(market_machine_of(machine), s, a, &id, &c);
-        if (rv == 0)
-            mk_answer(a, MK_ID_BYTES(&id));
-    }
-    mk_arena_done(&arena);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    /* All commands but Post begin with the lot's id. */
+    id = c->tag == market_command_Post ? society_posted_id("lot|", mk_apply_deployment(a),
+                                                           mk_apply_sender(a), c->u.post.nonce)
+                                       : c->u.bid.lot;
+    if (rules_dispatch(market_machine_of(machine), s, a, &id, c) != 0)
+        return MK_EREFUSED;
+    mk_answer(a, MK_ID_BYTES(&id));
+    return 0;
 }

@@ -18,10 +18,6 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return span_check_roles(&m->frame, 1u << SPAN_RANKS, reterr);
 }
 
-COA_FIXED_SURFACES(service_surfaces, market_surfaces)
-
-static const struct mk_type *const values[] = {&market_event_type, &mk_settlement_type, NULL};
-
 const struct coa_service market_service = {
     .type = "market",
     .about = "Clears the lots that peers post, and certifies who has paid.",
@@ -30,10 +26,9 @@ const struct coa_service market_service = {
         .sealed = true, .opening = 10 * SOCIETY_SECOND_MS, .settling = SOCIETY_HOUR_MS,
         .valid_ms = 30 * SOCIETY_DAY_MS, .bench = SOCIETY_DAY_MS, .bound = 1000000),
     .check_span = span_check_span,
-    .surfaces = service_surfaces,
+    COA_SURFACES(market_surfaces),
     .machine = market_machine_open,
     .driver = span_service_driver,
-    .values = values,
     .commands = market_commands,
     .metrics = market_metrics,
     .command = &span_command_type,

@@ -56,8 +56,8 @@ MK_STRUCT_DECLARE(market_progress, MARKET_PROGRESS_TABLE)
 
 struct market_machine {
     struct society_machine base;
-    struct market content; /* without the frame's members */
-    uint32_t cadence_ms;   /* 0: the clock is machine time */
+    struct market content;
+    uint32_t cadence_ms; /* 0: the clock is machine time */
     struct market_progress progress;
     struct society_table lots, tenders, debts, bench;
     struct society_table over; /* the ids of past lots */

@@ -102,7 +102,7 @@ static int machine_entry_order(const void *a, const void *b)
 
 static struct offer_entries machine_publish_bids(struct offer *m, struct mk_apply *a)
 {
-    struct offer_entry *v = mk_arena_take(&m->base.scratch, (m->bids.n + 1) * sizeof *v);
+    struct offer_entry *v = mk_arena_take(mk_apply_arena(a), (m->bids.n + 1) * sizeof *v);
     struct offer_bids all = {m->base.slot, {v, 0}};
 
     for (size_t i = 0; i < m->bids.n; i++) {
@@ -113,7 +113,7 @@ static struct offer_entries machine_publish_bids(struct offer *m, struct mk_appl
                 (struct offer_entry){s->bid, s->searcher, mk_hash(s->sealed.v.bundle)};
     }
     qsort(v, all.bids.n, sizeof *v, machine_entry_order);
-    lattice_publish(&m->base, a, OFFER_BIDS, &all);
+    mk_apply_append(a, OFFER_BIDS, &all);
     return all.bids;
 }
 
@@ -158,9 +158,9 @@ static void machine_stage(struct lattice_machine *base, struct mk_apply *a, unsi
 /* --- opening ---------------------------------------------------------------------------------- */
 
 /** The highest of the opened bids, or NULL; lent until the command ends. */
-static struct offer_winner *machine_highest(struct offer *m)
+static struct offer_winner *machine_highest(struct offer *m, struct mk_apply *a)
 {
-    struct offer_winner *v = mk_arena_take(&m->base.scratch, m->bids.n * sizeof *v);
+    struct offer_winner *v = mk_arena_take(mk_apply_arena(a), m->bids.n * sizeof *v);
 
     for (size_t i = 0; i < m->bids.n; i++)
         v[i] = (struct offer_winner){machine_at(m, i)->bid, machine_at(m, i)->searcher,
@@ -170,7 +170,7 @@ static struct offer_winner *machine_highest(struct offer *m)
 
 static void machine_ask_for_bundle(struct offer *m, struct mk_apply *a)
 {
-    const struct offer_winner *highest = machine_highest(m);
+    const struct offer_winner *highest = machine_highest(m, a);
     struct lattice_label label;
 
     if (highest == NULL || m->spoiled > SPOILED_MAX) {
@@ -186,7 +186,7 @@ static void machine_read_prices(struct offer *m, struct mk_apply *a)
 {
     for (size_t i = 0; i < m->opening.sealed.n; i++) {
         const struct lattice_label label = lattice_opening_label(&m->opening, i);
-        const struct mk_bytes plain = lattice_opening_read(&m->opening, i);
+        const struct mk_bytes plain = lattice_opening_read(&m->opening, a, i);
         struct offer_standing *s = machine_find(m, &label.who);
 
         for (size_t at = plain.n; s != NULL && at-- > 0;)
@@ -197,8 +197,8 @@ static void machine_read_prices(struct offer *m, struct mk_apply *a)
 
 static void machine_read_bundle(struct offer *m, struct mk_apply *a, struct offer_winner *highest)
 {
-    if (lattice_unpad(&highest->bundle, &offer_bundle_type, lattice_opening_read(&m->opening, 0),
-                      &m->base.scratch) == 0) {
+    if (lattice_unpad(&highest->bundle, &offer_bundle_type, lattice_opening_read(&m->opening, a, 0),
+                      mk_apply_arena(a)) == 0) {
         machine_finish(m, a, lattice_cause_Done, highest);
         return;
     }
@@ -219,7 +219,7 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
     rv = lattice_opening_take(&m->opening, a, &c->u.shares);
     if (rv != 0 || !lattice_opening_complete(&m->opening))
         return rv;
-    highest = machine_highest(m);
+    highest = machine_highest(m, a);
     if (highest == NULL)
         machine_read_prices(m, a);
     else

@@ -19,8 +19,6 @@ static int service_check(const void *value, struct mk_fault *reterr)
                                3, "open_ms, close_ms, done_ms", reterr);
 }
 
-COA_FIXED_SURFACES(service_surfaces, offer_surfaces)
-
 const struct offer_content offer_defaults = {.bundle_bytes = 16384, .max_bids = 64};
 
 const struct coa_service offer_service = {
@@ -29,11 +27,10 @@ const struct coa_service offer_service = {
     .content = {&offer_content_type, &offer_defaults, "clock key open_ms close_ms done_ms",
                 .check = service_check},
     .settings = {&lattice_settings_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(offer_surfaces),
     .machine = offer_machine_new,
     .driver = offer_driver_new,
     .command = &offer_command_type,
-    .values = (const struct mk_type *const[]){&offer_bids_type, &offer_outcome_type, NULL},
     .signs = (const char *const[]){"offer.", NULL},
     .metrics = offer_metrics,
 };

@@ -1,9 +1,7 @@
 /* commands.c - `coalition randomness ...`. */
 #include "randomness/internal.h"
-#include "web/text.h"
 
 #include <inttypes.h>
-#include <mosaik/feed.h>
 #include <string.h>
 
 static int command_bind(struct coa_tool *t, struct mk_bond **ret, struct mk_id *ret_module)
@@ -41,60 +39,37 @@ static int command_status(struct coa_tool *t)
     return status;
 }
 
-static void command_say_tick(struct coa_tool *t, const struct randomness_tick *tick,
-                             struct mk_arena *a)
+static void command_say_tick(struct coa_tool *t, const struct randomness_tick *tick)
 {
     if (t->json)
         coa_tool_say(t, &randomness_tick_type, tick);
     else
         coa_tool_print(t, "round %" PRIu64 ", value %s, provider %s", tick->round,
-                       web_hex(MK_ID_BYTES(&tick->value), a),
-                       web_hex(MK_ID_BYTES(&tick->provider), a));
+                       MK_HEX(&tick->value), MK_HEX(&tick->provider));
 }
 
-/* Prints `count` ticks, or goes on for ever where that is 0. */
-static int command_follow(struct coa_tool *t, struct mk_feed *feed, uint64_t count)
+static int command_show_tick(struct coa_tool *t, const void *arg, uint64_t index, const void *tick,
+                             struct mk_fault *reterr)
 {
-    struct mk_fault fault;
-    int rv = 0;
-
-    for (uint64_t i = 0; rv == 0 && (count == 0 || i < count); i++) {
-        struct randomness_tick tick;
-        struct mk_arena arena = {0};
-        struct mk_bytes item;
-        uint64_t index;
-
-        rv = mk_feed_next_wait(feed, &item, &index, count == 0 ? UINT32_MAX : coa_tool_left_ms(t),
-                               &arena, &fault);
-        if (rv == 0)
-            rv = mk_decode(&tick, &randomness_tick_type, item, NULL, &fault);
-        if (rv == 0)
-            command_say_tick(t, &tick, &arena);
-        mk_arena_done(&arena);
-    }
-    return coa_tool_fail(t, rv, &fault);
+    (void)arg;
+    (void)index;
+    (void)reterr;
+    command_say_tick(t, tick);
+    return 0;
 }
 
 static int command_tail(struct coa_tool *t)
 {
-    struct mk_feed_options from = {coa_tool_word(t, "--oldest", 0) != NULL ? MK_FEED_OLDEST
-                                                                           : MK_FEED_NEWEST};
-    struct mk_bond *bond;
-    struct mk_feed *feed;
+    struct coa_tool_tail tail = {&randomness_surfaces[RANDOMNESS_BEACON], command_show_tick};
+    struct mk_bond *bond = NULL;
     struct mk_id module;
-    uint64_t count = 0;
-    int rv, status = coa_tool_value(t, "--count", 0, &mk_u64_type, &count);
+    int status = coa_tool_value(t, "--count", 0, &mk_u64_type, &tail.count);
 
+    if (tail.count == 0)
+        tail.count = UINT64_MAX;
     if (status == 0)
         status = command_bind(t, &bond, &module);
-    if (status != 0)
-        return status;
-    rv = mk_feed_open(bond, &feed, &randomness_surfaces[RANDOMNESS_BEACON], &from, NULL, NULL);
-    if (rv != 0)
-        return coa_tool_error(t, rv, "beacon: %s", mk_strerror(rv));
-    status = command_follow(t, feed, count);
-    mk_feed_close(feed);
-    return status;
+    return status != 0 ? status : coa_tool_tail(t, bond, &tail);
 }
 
 /* The tick of the round that this argument names, else of the open round. */
@@ -108,7 +83,7 @@ static int command_tick(struct coa_tool *t, struct randomness_tick *ret, struct 
 
     if (status == 0)
         status = command_bind(t, &bond, ret_module);
-    if (status == 0 && coa_tool_word(t, argument, 0) == NULL)
+    if (status == 0 && !coa_tool_has(t, argument))
         status = command_position(t, bond, &at);
     if (status != 0)
         return status;
@@ -124,7 +99,7 @@ static int command_get(struct coa_tool *t)
     int status = command_tick(t, &tick, &module, "ROUND");
 
     if (status == 0)
-        command_say_tick(t, &tick, &t->arena);
+        command_say_tick(t, &tick);
     return status;
 }
 
@@ -139,7 +114,7 @@ MK_STRUCT_DEFINE(randomness_drawn, "BeaconDraw", COMMAND_DRAW_TABLE)
 
 static int command_draw(struct coa_tool *t)
 {
-    struct randomness_drawn drawn = {.number.some = coa_tool_word(t, "--below", 0) != NULL};
+    struct randomness_drawn drawn = {.number.some = coa_tool_has(t, "--below")};
     struct randomness_tick tick;
     struct mk_id module;
     uint64_t bound = 1;

@@ -23,7 +23,7 @@ static const struct {
 
 int randomness_chain_known(struct randomness_chain *ret, const char *name, struct mk_arena *a)
 {
-    for (size_t i = 0; i < sizeof drand_networks / sizeof drand_networks[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(drand_networks); i++) {
         if (strcmp(name, drand_networks[i].name) != 0)
             continue;
         *ret = (struct randomness_chain){.scheme = mk_str_of(drand_networks[i].scheme),

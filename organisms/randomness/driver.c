@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <mosaik/files.h>
 #include <mosaik/http.h>
-#include <string.h>
 
 #define DRIVER_HTTP_BODY_MAX 4096u
 #define DRIVER_HTTP_TIMEOUT_MS 5000u
@@ -105,9 +104,8 @@ static void driver_fetch(struct driver *d, const struct supply *supply)
 
     mk_buf_put(&url, base.p, base.n - (base.n > 0 && base.p[base.n - 1] == '/'));
     mk_buf_printf(&url, "/public/%" PRIu64, randomness_chain_round(&d->supplier.sources, d->round));
-    mk_buf_put_u8(&url, 0);
     d->waiting = true;
-    rv = mk_http_send(mk_host_loop(d->supplier.host), &d->call, (const char *)url.p, NULL, NULL,
+    rv = mk_http_send(mk_host_loop(d->supplier.host), &d->call, mk_buf_text(&url), NULL, NULL,
                       DRIVER_HTTP_BODY_MAX, DRIVER_HTTP_TIMEOUT_MS, &fault);
     if (rv != 0)
         driver_fetched(&d->call, rv, NULL, &fault);

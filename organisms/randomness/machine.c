@@ -1,7 +1,6 @@
 /* machine.c - one round is open at a time. It ends with a value that its source proves, or with a
  * skip after ten periods. Who sends a command never matters. */
 #include "randomness/internal.h"
-#include "typed.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -16,28 +15,25 @@ struct machine {
 };
 #define MACHINE_OF(m) mk_container_of(m, struct machine, base)
 
-static int machine_register(struct machine *m, struct mk_apply *a, const struct compute_card *card,
-                            struct mk_arena *arena)
+static int machine_register(struct machine *m, struct mk_apply *a, const struct compute_card *card)
 {
-    struct mk_bytes key = MK_ID_BYTES(&card->provider_id), stored;
-    bool listed = false, known;
-    struct compute_card before;
+    const struct compute_card *before = mk_apply_get(a, RANDOMNESS_PROVIDERS, &card->provider_id);
+    bool listed = false;
     struct mk_fault fault;
     int rv;
 
     for (size_t i = 0; i < m->sources.n; i++)
-        listed |= memcmp(&m->sources.v[i].provider, key.p, sizeof(struct mk_member_id)) == 0;
+        listed |=
+            memcmp(&m->sources.v[i].provider, &card->provider_id, sizeof(struct mk_member_id)) == 0;
     if (!listed)
         return mk_refuse(a, "provider: the card describes no source of this module");
-    known = mk_map_get(mk_apply_surfaces(a), RANDOMNESS_PROVIDERS, key, &stored) == 0 &&
-            mk_decode(&before, &compute_card_type, stored, arena, NULL) == 0;
-    rv = compute_card_check(card, &m->sources.module, known ? &before.refreshed_at : NULL,
+    rv = compute_card_check(card, &m->sources.module, before != NULL ? &before->refreshed_at : NULL,
                             mk_apply_time_ms(a), &fault);
     if (rv != 0) {
         mk_refuse(a, "%s", fault.text);
         return rv;
     }
-    return coa_typed_write(a, randomness_surfaces, RANDOMNESS_PROVIDERS, &card->provider_id, card);
+    return mk_apply_set(a, RANDOMNESS_PROVIDERS, &card->provider_id, card);
 }
 
 static int machine_check_round(const struct machine *m, struct mk_apply *a, uint64_t round)
@@ -70,7 +66,7 @@ static int machine_commit(struct machine *m, struct mk_apply *a, const struct ra
     if (randomness_verify(&m->sources, &m->at, c, &m->book, &fault) != 0)
         return mk_refuse(a, "proof: %.150s", fault.text);
     tick.provider = randomness_source_of(&m->sources, c->round)->provider;
-    coa_typed_write(a, randomness_surfaces, RANDOMNESS_BEACON, NULL, &tick);
+    mk_apply_append(a, RANDOMNESS_BEACON, &tick);
     m->at.previous = c->value;
     machine_open_next(m);
     return 0;
@@ -92,22 +88,15 @@ static int machine_skip(struct machine *m, struct mk_apply *a, uint64_t round)
 
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
-    struct machine *m = MACHINE_OF(base);
-    struct randomness_command c;
-    struct mk_arena arena = {0};
-    struct mk_fault fault;
-    int rv;
+    const struct randomness_command *c = mk_apply_command(a, &randomness_command_type, command);
 
-    if (mk_decode(&c, &randomness_command_type, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.120s", fault.text);
-    else if (c.tag == randomness_command_RegisterProvider)
-        rv = machine_register(m, a, &c.u.card, &arena);
-    else if (c.tag == randomness_command_CommitBeacon)
-        rv = machine_commit(m, a, &c.u.commit);
-    else
-        rv = machine_skip(m, a, c.u.skipped.round);
-    mk_arena_done(&arena);
-    return rv;
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (c->tag == randomness_command_RegisterProvider)
+        return machine_register(MACHINE_OF(base), a, &c->u.card);
+    if (c->tag == randomness_command_CommitBeacon)
+        return machine_commit(MACHINE_OF(base), a, &c->u.commit);
+    return machine_skip(MACHINE_OF(base), a, c->u.skipped.round);
 }
 
 /* Machine time moves in steps and may be old when a round opens, so the ten periods count from the
@@ -120,9 +109,7 @@ static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
     m->at.time_ms = mk_apply_time_ms(a);
     if (m->sources.n == 0 || m->at.skip_at_ms != 0)
         return;
-    from = randomness_due_ms(&m->sources, m->at.round);
-    if (from < m->at.time_ms)
-        from = m->at.time_ms;
+    from = mk_max(randomness_due_ms(&m->sources, m->at.round), m->at.time_ms);
     m->at.skip_at_ms = from + (uint64_t)RANDOMNESS_SKIP_PERIODS * m->sources.period_ms;
 }
 

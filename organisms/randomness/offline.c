@@ -3,7 +3,6 @@
 #include "web/text.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 static int offline_chain(struct coa_tool *t, struct randomness_chain *ret,
                          struct randomness_drand *ret_drand)
@@ -177,9 +176,9 @@ static int offline_params(struct coa_tool *t, struct mk_buf *out, struct mk_str 
                  {"--module", "external", offline_module_params}};
     struct mk_key vrf;
 
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(kinds); i++) {
         *ret_scheme = mk_str_of(kinds[i].scheme);
-        if (coa_tool_word(t, kinds[i].option, 0) != NULL)
+        if (coa_tool_has(t, kinds[i].option))
             return kinds[i].params(t, out);
     }
     *ret_scheme = MK_STR("vrf");
@@ -207,8 +206,7 @@ int randomness_print_source(struct coa_tool *t)
     else
         coa_tool_print(
             t, "[[randomness.sources]]\nscheme   = \"%s\"\nprovider = \"%s\"\nparams   = \"%s\"",
-            source.scheme.p, web_hex(MK_ID_BYTES(&source.provider), &t->arena),
-            web_hex(source.params, &t->arena));
+            source.scheme.p, MK_HEX(&source.provider), web_hex(source.params, &t->arena));
     mk_buf_done(&params);
     return 0;
 }

@@ -22,8 +22,6 @@ const struct mk_surface_spec randomness_surfaces[] = {
     [RANDOMNESS_PROVIDERS] = {MK_SURFACE_MAP, "providers", &mk_id_type, &compute_card_type},
 };
 
-COA_FIXED_SURFACES(service_surfaces, randomness_surfaces)
-
 static const struct coa_randomness_content service_defaults = {.period_ms = 3000, .first_round = 1};
 
 const struct coa_service randomness_service = {
@@ -31,11 +29,10 @@ const struct coa_service randomness_service = {
     .about = "The coalition's beacon: a verified random value for each round.",
     .content = {&coa_randomness_content_type, &service_defaults},
     .settings = {&randomness_settings_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(randomness_surfaces),
     .machine = randomness_machine_new,
     .driver = randomness_driver_new,
     .command = &randomness_command_type,
-    .values = (const struct mk_type *const[]){&randomness_tick_type, &compute_card_type, NULL},
     .commands = randomness_commands,
     .metrics = randomness_metrics,
 };

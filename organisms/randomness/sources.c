@@ -44,7 +44,7 @@ static int sources_decode(struct randomness_source *ret, const struct coa_source
 {
     struct mk_bytes params = {mk_arena_copy(a, s->params.p, s->params.n), s->params.n};
 
-    for (unsigned i = 0; i < sizeof sources_schemes / sizeof sources_schemes[0]; i++) {
+    for (unsigned i = 0; i < MK_COUNT(sources_schemes); i++) {
         if (!mk_str_is(s->scheme, sources_schemes[i].name))
             continue;
         ret->scheme = i;

@@ -8,12 +8,6 @@
 #define SUPPLIER_POLL_MS_MAX 500u
 #define SUPPLIER_TIMEOUT_MS 5000u
 
-/* A call on a bond gets its callback even after the supplier has stopped, so it lives apart. */
-struct randomness_call {
-    struct mk_exec exec;
-    struct randomness_supplier *supplier; /* NULL: stopped */
-};
-
 static uint64_t supplier_poll_ms(const struct randomness_supplier *s)
 {
     uint64_t ms = SUPPLIER_POLL_MS_MIN + s->sources.period_ms / SUPPLIER_POLLS_PER_PERIOD;
@@ -73,58 +67,38 @@ static void supplier_observe(struct randomness_supplier *s, const struct randomn
         s->wanted(s, now - s->due_ms);
 }
 
-static struct mk_exec *supplier_begin_call(struct randomness_supplier *s, struct mk_exec exec)
-{
-    s->call = mk_alloc(sizeof *s->call);
-    *s->call = (struct randomness_call){exec, s};
-    return &s->call->exec;
-}
-
-static struct randomness_supplier *supplier_end_call(struct mk_exec *x)
-{
-    struct randomness_call *call = mk_container_of(x, struct randomness_call, exec);
-    struct randomness_supplier *s = call->supplier;
-
-    mk_free(call);
-    if (s != NULL)
-        s->call = NULL;
-    return s;
-}
-
 static void supplier_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                               const struct mk_fault *fault)
 {
-    struct randomness_supplier *s = supplier_end_call(x);
+    struct randomness_supplier *s = mk_container_of(x, struct randomness_supplier, call);
     struct randomness_position at;
 
     (void)fault; /* the bond's status tells */
-    if (s != NULL && status == 0 &&
-        mk_decode(&at, &randomness_position_type, outcome->answer, NULL, NULL) == 0)
+    s->calling = false;
+    if (status == 0 && mk_decode(&at, &randomness_position_type, outcome->answer, NULL, NULL) == 0)
         supplier_observe(s, &at);
 }
 
 void randomness_supplier_poll(struct randomness_supplier *s)
 {
-    struct mk_exec *x;
-
-    if (s->call != NULL)
+    if (s->calling)
         return;
-    if (s->bond == NULL) {
+    s->call.cb = supplier_answered;
+    if (s->bond == NULL)
         supplier_observe(s, randomness_machine_position(s->machine));
-        return;
-    }
-    x = supplier_begin_call(s, (struct mk_exec){.cb = supplier_answered});
-    if (mk_query(s->bond, x, MK_BYTES(NULL, 0), MK_READ_LINEAR, SUPPLIER_TIMEOUT_MS) != 0)
-        supplier_end_call(x);
+    else
+        s->calling = mk_query(s->bond, &s->call, MK_BYTES(NULL, 0), MK_READ_LINEAR,
+                              SUPPLIER_TIMEOUT_MS) == 0;
 }
 
 static void supplier_sent(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                           const struct mk_fault *fault)
 {
-    struct randomness_supplier *s = supplier_end_call(x);
+    struct randomness_supplier *s = mk_container_of(x, struct randomness_supplier, call);
 
     (void)outcome;
-    if (s == NULL || status == MK_ECANCELED || status == MK_ESTALE) /* stale: another was first */
+    s->calling = false;
+    if (status == MK_ECANCELED || status == MK_ESTALE) /* stale: another was first */
         return;
     if (status != 0) {
         randomness_supplier_fail(s, fault != NULL ? fault->text : mk_strerror(status));
@@ -137,21 +111,14 @@ static void supplier_sent(struct mk_exec *x, int status, const struct mk_outcome
 
 void randomness_supplier_send(struct randomness_supplier *s, const struct randomness_command *c)
 {
-    struct mk_buf bytes = {0};
-    struct mk_exec *x;
-    int rv;
-
-    if (s->call != NULL)
+    if (s->calling)
         return;
-    x = supplier_begin_call(s, (struct mk_exec){.cb = supplier_sent});
-    mk_encode(&bytes, &randomness_command_type, c);
+    s->call.cb = supplier_sent;
     if (s->bond == NULL)
-        rv = mk_host_execute(s->host, x, mk_buf_bytes(&bytes));
+        s->calling = mk_host_execute_value(s->host, &s->call, &randomness_command_type, c) == 0;
     else
-        rv = mk_execute(s->bond, x, mk_buf_bytes(&bytes), MK_STEP_COMMITTED, SUPPLIER_TIMEOUT_MS);
-    if (rv != 0)
-        supplier_end_call(x);
-    mk_buf_done(&bytes);
+        s->calling = mk_execute_value(s->bond, &s->call, &randomness_command_type, c,
+                                      MK_STEP_COMMITTED, SUPPLIER_TIMEOUT_MS) == 0;
 }
 
 void randomness_supplier_send_bls(struct randomness_supplier *s, uint64_t round,
@@ -184,10 +151,8 @@ void randomness_supplier_start(struct randomness_supplier *s, struct mk_host *h)
 
 void randomness_supplier_stop(struct randomness_supplier *s)
 {
-    if (s->call != NULL && s->bond != NULL)
-        s->call->supplier = NULL;
-    else
-        mk_free(s->call); /* the host drops the callbacks of a driver that stops */
+    if (s->calling && s->bond != NULL) /* the host drops the callbacks of a driver that stops */
+        mk_exec_abandon(&s->call);
     mk_timer_stop(&s->timer);
     randomness_sources_done(&s->sources);
 }

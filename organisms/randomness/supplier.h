@@ -23,7 +23,8 @@ struct randomness_supplier {
     uint64_t accepted, failures;
     struct mk_fault trouble; /* the last failure; "" after a success */
     struct mk_timer timer;
-    struct randomness_call *call; /* under way */
+    struct mk_exec call;
+    bool calling;
 };
 
 void randomness_supplier_start(struct randomness_supplier *s, struct mk_host *h);

@@ -114,9 +114,9 @@ static json_t *boost_payload(const json_t *header, struct lattice_blobs txs)
     json_t *j = json_pack("{sos[]}", "transactions", evm_json_raw_txs(txs.v, txs.n), "withdrawals");
     mk_u128_d number;
 
-    for (size_t i = 0; i < sizeof data / sizeof data[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(data); i++)
         json_object_set(j, data[i][0], json_object_get(header, data[i][1]));
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(numbers); i++) {
         if (evm_json_get_quantity(&number, json_object_get(header, numbers[i][1])) == 0)
             json_object_set_new(j, numbers[i][0], evm_json_decimal(number));
     }

@@ -4,6 +4,7 @@
  * due, the main loop has anvil mine. While anvil is away, slots are skipped. */
 #include "lattice/commands.h"
 #include "relay/internal.h"
+#include "web/http.h"
 
 #include <inttypes.h>
 
@@ -26,7 +27,6 @@ struct proposer {
     const char *url;
     struct evm_account account;
     struct mk_http_server server;
-    bool stopping;
     int error; /* of a call to anvil; later ones are skipped until it is reported */
     struct mk_fault fault;
     struct evm_block head;
@@ -64,24 +64,21 @@ static void proposer_asked(struct mk_http_server *s, struct mk_http_asked *a,
                            const struct mk_http_message *m)
 {
     struct proposer *p = mk_container_of(s, struct proposer, server);
-    const struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("application/json")};
-    struct mk_http_message answer = {HTTP_NOT_FOUND, .fields = &type, .n_fields = 1};
+    unsigned status = HTTP_NOT_FOUND;
     struct mk_fault why = {"post blocks to " RELAY_BLOCKS_PATH};
     json_t *request = relay_json_of(m);
     struct mk_arena arena = {0};
-    struct mk_buf body = {0};
     struct relay_offer offer;
 
     if (mk_str_is(m->method, "POST") && mk_str_is(m->target, RELAY_BLOCKS_PATH))
-        answer.status = relay_offer_verify(&offer, request, &p->relay->atelier, &arena, &why) == 0
-                            ? proposer_choose(p, &offer, &why)
-                            : HTTP_BAD_REQUEST;
-    evm_json_put(&body, answer.status == HTTP_OK
-                            ? relay_ack_json(&offer, p->relay->chain_id, &p->account)
-                            : json_pack("{siss}", "code", (int)answer.status, "message", why.text));
-    answer.body = mk_buf_bytes(&body);
-    mk_http_answer(a, &answer, /* more= */ false);
-    mk_buf_done(&body);
+        status = relay_offer_verify(&offer, request, &p->relay->atelier, &arena, &why) == 0
+                     ? proposer_choose(p, &offer, &why)
+                     : HTTP_BAD_REQUEST;
+    web_answer_json(a, status,
+                    status == HTTP_OK
+                        ? relay_ack_json(&offer, p->relay->chain_id, &p->account)
+                        : json_pack("{siss}", "code", (int)status, "message", why.text),
+                    NULL);
     mk_arena_done(&arena);
     json_decref(request);
 }
@@ -186,21 +183,10 @@ static void proposer_mine(struct proposer *p)
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-static void proposer_interrupt(void *proposer, int signo)
-{
-    (void)signo;
-    ((struct proposer *)proposer)->stopping = true;
-}
-
-static bool proposer_is_stopping(void *proposer)
-{
-    return ((struct proposer *)proposer)->stopping;
-}
-
 static void proposer_run(struct proposer *p)
 {
-    mk_loop_on_signal(p->loop, proposer_interrupt, p);
-    while (!p->stopping) {
+    coa_tool_catch_interrupt(p->tool);
+    while (!p->tool->interrupted) {
         const uint64_t due_ms = lattice_time_ms(&p->relay->clock, p->slot, 0),
                        now_ms = mk_wall_ms(p->loop);
 
@@ -208,16 +194,15 @@ static void proposer_run(struct proposer *p)
         if (now_ms >= due_ms)
             proposer_mine(p);
         else if (due_ms - now_ms <= HEAD_EVERY_MS)
-            mk_loop_run_until(p->loop, proposer_is_stopping, p, (uint32_t)(due_ms - now_ms));
-        else if (!mk_loop_run_until(p->loop, proposer_is_stopping, p, HEAD_EVERY_MS))
+            coa_tool_pause(p->tool, (uint32_t)(due_ms - now_ms));
+        else if (coa_tool_pause(p->tool, HEAD_EVERY_MS))
             proposer_read_head(p);
     }
 }
 
 static int proposer_open(struct proposer *p)
 {
-    const char *given = coa_tool_word(p->tool, "--listen", 0),
-               *address = given != NULL ? given : RELAY_LISTEN_DEFAULT;
+    const char *address = coa_tool_word_or(p->tool, "--listen", RELAY_LISTEN_DEFAULT);
     char text[EVM_ADDRESS_TEXT];
     bool has_turns = false;
 
@@ -240,7 +225,6 @@ static int proposer_open(struct proposer *p)
 
 int relay_command_proposer(struct coa_tool *t)
 {
-    /* The signal hook outlives this call. */
     struct proposer *p = mk_arena_take(&t->arena, sizeof *p);
     struct lattice_files f;
     int status = lattice_tool_open(t, &f);

@@ -13,8 +13,6 @@ static int service_check(const void *value, struct mk_fault *reterr)
     return lattice_times_check(&c->clock, NULL, 0, "", reterr);
 }
 
-COA_FIXED_SURFACES(service_surfaces, relay_surfaces)
-
 static const char *const proposer_options[] = {
     "--rpc: An anvil that was started with --no-mining --order fifo",
     "--account: The account file of one of relay's proposers",
@@ -34,12 +32,11 @@ const struct coa_service relay_service = {
     .about = "Offers each block to the chain's proposer, and records that it was taken.",
     .content = {&relay_content_type, NULL, "clock atelier chain_id", .check = service_check},
     .settings = {&relay_settings_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(relay_surfaces),
     .machine = relay_machine_new,
     .driver = relay_driver_new,
     .command = &relay_command_type,
     .evidenced = true,
-    .values = (const struct mk_type *const[]){&relay_accepted_type, NULL},
     .signs = (const char *const[]){"relay.", NULL},
     .commands = commands,
     .metrics = relay_metrics,

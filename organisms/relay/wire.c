@@ -32,7 +32,6 @@ json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
 {
     const struct atelier_candidate *c = &o->candidate;
     json_t *j = json_pack("{ss}", "lattice", lattice);
-    struct mk_arena arena = {0};
     struct mk_buf proof = {0};
 
     mk_encode(&proof, &mk_exhibit_type, &o->proof);
@@ -44,12 +43,10 @@ json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
                         fee_recipient.some ? evm_json_address(&fee_recipient.v) : json_null());
     json_object_set_new(j, "gas", evm_json_decimal(c->gas));
     json_object_set_new(j, "value", evm_json_decimal(c->value));
-    json_object_set_new(j, "candidate",
-                        json_string(web_hex(MK_ID_BYTES(&o->proof.pointer.commit), &arena)));
+    json_object_set_new(j, "candidate", json_string(MK_HEX(&o->proof.pointer.commit)));
     json_object_set_new(j, "txs", evm_json_raw_txs(o->block.txs.v, o->block.txs.n));
-    json_object_set_new(j, "proof", json_string(web_hex(mk_buf_bytes(&proof), &arena)));
+    json_object_set_new(j, "proof", web_json_hex(mk_buf_bytes(&proof)));
     mk_buf_done(&proof);
-    mk_arena_done(&arena);
     return j;
 }
 

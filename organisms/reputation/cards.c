@@ -66,20 +66,18 @@ static uint64_t cards_update(const struct reputation_machine *r, struct mk_apply
                              const struct reputation_claim *claim)
 {
     uint64_t now = mk_apply_time_ms(a), half = r->content.valid_ms / 2;
-    struct mk_score card = {0};
-    struct mk_bytes value;
+    const struct mk_score *stored = mk_apply_get(a, REPUTATION_SCORES, &claim->key);
+    struct mk_score card = stored != NULL ? *stored : (struct mk_score){0};
 
-    if (mk_map_get(mk_apply_surfaces(a), REPUTATION_SCORES, MK_ID_BYTES(&claim->key), &value) == 0)
-        mk_decode(&card, &mk_score_type, value, NULL, NULL);
     if (!claim->earned && card.valid_until_ms > now)
         return card.valid_until_ms;
     if (!claim->earned) {
-        society_set(&r->base, a, REPUTATION_SCORES, &claim->key, NULL);
+        mk_apply_set(a, REPUTATION_SCORES, &claim->key, NULL);
         return UINT64_MAX;
     }
-    if (card.score_bps != claim->score_bps || card.valid_until_ms <= society_add(now, half)) {
-        card = (struct mk_score){claim->score_bps, society_add(now, r->content.valid_ms)};
-        society_set(&r->base, a, REPUTATION_SCORES, &claim->key, &card);
+    if (card.score_bps != claim->score_bps || card.valid_until_ms <= mk_add_sat(now, half)) {
+        card = (struct mk_score){claim->score_bps, mk_add_sat(now, r->content.valid_ms)};
+        mk_apply_set(a, REPUTATION_SCORES, &claim->key, &card);
     }
     return card.valid_until_ms - half;
 }
@@ -90,12 +88,9 @@ void reputation_issue_cards(struct reputation_machine *r, const struct span *s, 
 
     cards_gather(&claims, r, s, mk_apply_surfaces(a));
     r->progress.renew_ms = UINT64_MAX;
-    for (size_t i = 0; i < claims.n; i++) {
-        uint64_t again = cards_update(r, a, society_table_at(&claims, i));
-
-        if (again < r->progress.renew_ms)
-            r->progress.renew_ms = again;
-    }
+    for (size_t i = 0; i < claims.n; i++)
+        r->progress.renew_ms =
+            mk_min(r->progress.renew_ms, cards_update(r, a, society_table_at(&claims, i)));
     society_table_clear(&claims);
 }
 

@@ -40,15 +40,14 @@ static int command_best_first(const void *x, const void *y)
 static void command_print_table(struct coa_tool *t, const struct reputation_entries *entries)
 {
     struct reputation_entry *v = mk_arena_copy(&t->arena, entries->v, entries->n * sizeof *v);
-    char member[MK_ID_HEX], rank[sizeof "65535"];
+    char rank[sizeof "65535"];
 
     qsort(v, entries->n, sizeof *v, command_best_first);
     coa_tool_print(t, "rank  score  last round  samples  member");
     for (size_t i = 0; i < entries->n; i++) {
-        mk_hex(member, &v[i].member, sizeof v[i].member);
         snprintf(rank, sizeof rank, "%u", v[i].rank);
         coa_tool_print(t, "%4s  %5u  %10d  %7u  %s", v[i].rank > 0 ? rank : "-", v[i].score_bps,
-                       v[i].fresh_bps, v[i].samples, member);
+                       v[i].fresh_bps, v[i].samples, MK_HEX(&v[i].member));
     }
 }
 
@@ -59,8 +58,8 @@ static int command_ranks(struct coa_tool *t)
     int status = society_bind(t, "reputation", &bond);
 
     if (status == 0)
-        status = society_ask(t, bond, &mk_unit_type, &(struct mk_unit){0}, &reputation_ranks_type,
-                             &ranks);
+        status = coa_tool_query(t, bond, &mk_unit_type, &(struct mk_unit){0},
+                                &reputation_ranks_type, &ranks);
     if (status != 0)
         return status;
     if (t->json)

@@ -73,15 +73,15 @@ static int machine_hear_question(struct reputation_machine *r, struct span *s, s
 static void machine_hear_game(struct reputation_machine *r, struct span *s,
                               const struct span_datum *d)
 {
-    struct voice_game game;
+    const struct voice_game *game =
+        d->role == SPAN_JUDGE ? society_hear(&r->heard, VOICE_GAMES, d) : NULL;
 
-    if (d->role != SPAN_JUDGE || !society_hear(&r->heard, &game, VOICE_GAMES, d->commit, NULL) ||
-        !reputation_present(r, s, &game.a) || !reputation_present(r, s, &game.b))
+    if (game == NULL || !reputation_present(r, s, &game->a) || !reputation_present(r, s, &game->b))
         return;
-    reputation_sample(r, s, &game.a, game.a_bps, 1, &d->commit->pointer);
-    reputation_sample(r, s, &game.b, SOCIETY_BPS - game.a_bps, 1, &d->commit->pointer);
-    reputation_elo_play(&reputation_subject(r, &game.a)->elo, &reputation_subject(r, &game.b)->elo,
-                        game.a_bps);
+    reputation_sample(r, s, &game->a, game->a_bps, 1, &d->commit->pointer);
+    reputation_sample(r, s, &game->b, SOCIETY_BPS - game->a_bps, 1, &d->commit->pointer);
+    reputation_elo_play(&reputation_subject(r, &game->a)->elo,
+                        &reputation_subject(r, &game->b)->elo, game->a_bps);
 }
 
 /* --- the frame's calls ------------------------------------------------------------------------ */
@@ -125,24 +125,14 @@ static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *
 static int machine_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
                            struct mk_bytes command)
 {
-    struct mk_arena arena = {0};
-    struct reputation_command c;
-    struct mk_fault fault;
-    int rv;
+    const struct reputation_command *c = mk_apply_command(a, &reputation_command_type, command);
 
-    if (mk_decode(&c, &reputation_command_type, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.140s", fault.text);
-    else
-        rv = reputation_set_staff(machine_of(m), s, a, &c.u.staff.peers);
-    mk_arena_done(&arena);
-    return rv;
+    return c != NULL ? reputation_set_staff(machine_of(m), s, a, &c->u.staff.peers) : MK_EREFUSED;
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *m)
 {
-    const struct reputation_progress *p = &machine_of(m)->progress;
-
-    return p->renew_ms < p->closes_ms ? p->renew_ms : p->closes_ms;
+    return mk_min(machine_of(m)->progress.renew_ms, machine_of(m)->progress.closes_ms);
 }
 
 static void machine_advanced(struct mk_machine *m, struct span *s, struct mk_apply *a)
@@ -245,9 +235,7 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
     struct reputation_machine *r = mk_alloc(sizeof *r);
 
     r->base = (struct society_machine){{&ops}, &reputation_progress_type, &r->progress};
-    r->content = *c;
-    r->content.frame.members = (struct span_members){0};
-    r->content.seeds.v = mk_arena_copy(&r->base.arena, c->seeds.v, c->seeds.n * sizeof *c->seeds.v);
+    mk_datum_copy(&r->content, &reputation_type, c, &r->base.arena);
     r->rules = (struct span_rules){.key = machine_key,
                                    .seal = machine_seal,
                                    .command = machine_command,

@@ -108,37 +108,34 @@ static void ratings_retry(struct reputation_machine *r, struct span *s, const st
     }
 }
 
-static void ratings_hear_market(struct reputation_machine *r, struct span *s, struct mk_bytes item)
+static void ratings_hear_market(struct reputation_machine *r, struct span *s,
+                                const struct market_event *e)
 {
-    struct mk_arena arena = {0};
-    struct market_event e;
-    const struct market_settled *paid = &e.event.u.settled;
+    const struct market_settled *paid = &e->event.u.settled;
 
     /* A payment of nothing would add to `samples` for free. */
-    if (mk_decode(&e, &market_event_type, item, &arena, NULL) == 0 &&
-        e.event.tag == market_step_Settled && paid->amount > 0) {
-        society_table_ensure(
-            &r->deals, &(struct reputation_deal){e.lot, paid->payer, paid->payee, paid->amount});
-        society_table_ensure(
-            &r->deals, &(struct reputation_deal){e.lot, paid->payee, paid->payer, paid->amount});
-        society_table_trim(&r->deals, SOCIETY_KEYS_MAX);
-        ratings_retry(r, s, &e.lot);
-    }
-    mk_arena_done(&arena);
+    if (e->event.tag != market_step_Settled || paid->amount == 0)
+        return;
+    society_table_ensure(&r->deals,
+                         &(struct reputation_deal){e->lot, paid->payer, paid->payee, paid->amount});
+    society_table_ensure(&r->deals,
+                         &(struct reputation_deal){e->lot, paid->payee, paid->payer, paid->amount});
+    society_table_trim(&r->deals, SOCIETY_KEYS_MAX);
+    ratings_retry(r, s, &e->lot);
 }
 
 void reputation_ratings_hear(struct reputation_machine *r, struct span *s,
                              const struct span_datum *d, bool new_signer)
 {
     const struct mk_evidence_pointer *p = &d->commit->pointer;
-    struct voice_rating said;
+    const struct voice_rating *said;
 
     if (new_signer)
         ratings_retry(r, s, NULL);
-    if (d->role == SPAN_MARKET) {
-        ratings_hear_market(r, s, d->commit->payload);
-    } else if (society_hear(&r->heard, &said, VOICE_RATINGS, d->commit, NULL)) {
-        const struct reputation_rating x = {p->member, said.rated, said.lot, said.value_bps, *p};
+    if (d->role == SPAN_MARKET && d->value != NULL) {
+        ratings_hear_market(r, s, d->value);
+    } else if ((said = society_hear(&r->heard, VOICE_RATINGS, d)) != NULL) {
+        const struct reputation_rating x = {p->member, said->rated, said->lot, said->value_bps, *p};
 
         if (!ratings_count(r, s, &x))
             society_table_ensure(&r->waiting, &x);

@@ -34,7 +34,7 @@ void reputation_sample(struct reputation_machine *r, struct span *s,
     subject->entry.last = (struct mk_opt_evidence_pointer){true, *evidence};
     if (!r->progress.in_round)
         r->progress.in_round =
-            span_open(s, MK_BYTES("", 0), society_add(span_now(s), r->content.frame.window));
+            span_open(s, MK_BYTES("", 0), mk_add_sat(span_now(s), r->content.frame.window));
 }
 
 static void rounds_score(const struct reputation_machine *r, struct reputation_subject *subject,
@@ -76,7 +76,7 @@ static void rounds_publish(struct reputation_machine *r, const struct span *s, s
         if (reputation_present(r, s, &subject->entry.member))
             entries[ranks.entries.n++] = subject->entry;
     }
-    society_publish(&r->base, a, REPUTATION_RANKS, &ranks);
+    society_publish(a, REPUTATION_RANKS, &ranks);
 }
 
 void reputation_end_round(struct reputation_machine *r, const struct span *s, struct mk_apply *a)

@@ -35,7 +35,7 @@ static void served_grant(struct reputation_machine *r, struct span *s,
 
     *row = (struct reputation_grant){row->id,     g->provider, g->valid_from,
                                      g->valid_to, row->used,   *pointer};
-    span_open(s, MK_ID_BYTES(&row->id), society_add(g->valid_to, r->content.frame.window));
+    span_open(s, MK_ID_BYTES(&row->id), mk_add_sat(g->valid_to, r->content.frame.window));
 }
 
 static void served_log(struct reputation_machine *r, const struct compute_log *log)
@@ -47,7 +47,7 @@ static void served_log(struct reputation_machine *r, const struct compute_log *l
         (u->cpu_core_seconds == 0 && u->ram_mib_seconds == 0 && u->net_bytes == 0))
         return;
     row = society_table_ensure(&r->grants, &(struct reputation_grant){log->grant_id});
-    row->used = society_add(row->used, log->end - log->start);
+    row->used = mk_add_sat(row->used, log->end - log->start);
 }
 
 static void served_card(struct reputation_machine *r, const struct compute_card *card)
@@ -57,26 +57,10 @@ static void served_card(struct reputation_machine *r, const struct compute_card 
     reputation_add_signer(r, &provider, &card->operator);
 }
 
-/* A stream's item, or the value that a commit of a map inserts; else NULL. */
-static const void *served_value(const struct mk_resolved *c, struct mk_arena *arena)
-{
-    void *value = mk_arena_take(arena, c->spec->value->size);
-    struct mk_bytes bytes = c->payload;
-    struct mk_map_op op;
-
-    if (mk_surface_keyed(c->spec->kind)) {
-        if (mk_decode(&op, &mk_map_op_type, bytes, arena, NULL) != 0 || op.tag != mk_map_op_Insert)
-            return NULL;
-        bytes = op.u.insert.value;
-    }
-    return mk_decode(value, c->spec->value, bytes, arena, NULL) == 0 ? value : NULL;
-}
-
 void reputation_served_hear(struct reputation_machine *r, struct span *s,
                             const struct span_datum *d)
 {
-    struct mk_arena arena = {0};
-    const void *value = served_value(d->commit, &arena);
+    const void *value = d->value;
     const struct mk_type *type = value != NULL ? d->commit->spec->value : NULL;
 
     if (type == &compute_grant_type)
@@ -86,7 +70,6 @@ void reputation_served_hear(struct reputation_machine *r, struct span *s,
     else if (type == &compute_card_type)
         served_card(r, value);
     society_table_trim(&r->grants, SOCIETY_KEYS_MAX);
-    mk_arena_done(&arena);
 }
 
 void reputation_served_end(struct reputation_machine *r, struct span *s, struct mk_bytes grant)

@@ -30,10 +30,6 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return span_check_roles(&c->frame, roles[c->rule], reterr);
 }
 
-COA_FIXED_SURFACES(service_surfaces, reputation_surfaces)
-
-static const struct mk_type *const values[] = {&mk_score_type, &reputation_ranks_type, NULL};
-
 const struct coa_service reputation_service = {
     .type = "reputation",
     .about = "Scores and ranks its members by what came true, and issues cards for gates.",
@@ -41,10 +37,9 @@ const struct coa_service reputation_service = {
                             .half_life = 30, .prior_bps = SOCIETY_NEUTRAL_BPS, .prior_weight = 5,
                             .least = 10, .valid_ms = 10 * SOCIETY_MINUTE_MS, .seed_bps = 2000),
     .check_span = span_check_span,
-    .surfaces = service_surfaces,
+    COA_SURFACES(reputation_surfaces),
     .machine = reputation_machine_open,
     .driver = span_service_driver,
-    .values = values,
     .commands = reputation_commands,
     .metrics = reputation_metrics,
     .command = &span_command_type,

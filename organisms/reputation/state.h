@@ -35,7 +35,7 @@ MK_STRUCT_DECLARE(reputation_progress, REPUTATION_PROGRESS_TABLE)
 
 struct reputation_machine {
     struct society_machine base;
-    struct reputation content; /* without the frame's members */
+    struct reputation content;
     struct span_rules rules;
     struct reputation_progress progress;
     struct society_table subjects, signers, staff, heard;

@@ -68,22 +68,24 @@ static int roll_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
 {
     const struct mk_member_id *fabric = &d->commit->pointer.member;
     struct roll_machine *r = SOCIETY_OF(m, roll_machine);
-    struct span_attested said, agreed;
-    struct mk_score before = {0};
+    const struct span_attested *said = d->value;
+    struct span_attested agreed;
+    const struct mk_score *before, none = {0};
 
     (void)ret_key;
-    if (mk_decode(&said, &span_attested_type, d->commit->payload, NULL, NULL) != 0 ||
-        said.score_bps > SOCIETY_BPS)
+    if (said == NULL || said->score_bps > SOCIETY_BPS)
         return MK_ENOTFOUND;
     society_table_put(&r->cards, &(struct roll_card){*fabric,
-                                                     said.peer,
-                                                     {said.score_bps, said.valid_until_ms},
+                                                     said->peer,
+                                                     {said->score_bps, said->valid_until_ms},
                                                      d->commit->pointer});
     society_table_trim_range(&r->cards, society_table_range(&r->cards, fabric, sizeof *fabric),
                              ROLL_CARDS_MAX);
-    agreed = roll_call(r, s, &said.peer, mk_apply_time_ms(a));
-    society_map_get(&r->scores, a, &said.peer, &before);
-    if (agreed.score_bps != before.score_bps || agreed.valid_until_ms != before.valid_until_ms)
+    agreed = roll_call(r, s, &said->peer, mk_apply_time_ms(a));
+    before = mk_apply_get(a, FABRIC_SCORES, &said->peer);
+    if (before == NULL)
+        before = &none;
+    if (agreed.score_bps != before->score_bps || agreed.valid_until_ms != before->valid_until_ms)
         fabric_publish(&r->scores, a, &agreed);
     return MK_ENOTFOUND;
 }
@@ -103,16 +105,13 @@ static int roll_open(struct mk_machine **ret, const struct coa_start *start,
     return society_observe(ret, &r->base, &rules, &content->frame, reterr);
 }
 
-COA_FIXED_SURFACES(roll_list_surfaces, fabric_surfaces)
-
 const struct coa_service roll_service = {
     .type = "roll",
     .about = "Calls a peer attested when a quorum of fabrics does.",
     .content =
         SOCIETY_FORM(roll, society_check_quorum, .frame = SOCIETY_FRAME(10 * SOCIETY_SECOND_MS, 2)),
-    .surfaces = roll_list_surfaces,
+    COA_SURFACES(fabric_surfaces),
     .machine = roll_open,
-    .values = (const struct mk_type *const[]){&mk_score_type, &span_attested_type, NULL},
     .metrics = (const struct mk_metric[]){SPAN_METRICS, {0}},
     SOCIETY_OBSERVER,
 };

@@ -116,7 +116,7 @@ static int machine_observe(struct searcher_machine *m, struct mk_apply *a,
         return MK_EREFUSED;
     m->last.slots += o->slot > m->last.observation.slot;
     m->last.observation = *o;
-    lattice_publish(&m->base, a, SEARCHER_OBSERVATIONS, o);
+    mk_apply_append(a, SEARCHER_OBSERVATIONS, o);
     machine_forget(m, o->slot);
     return 0;
 }
@@ -153,7 +153,7 @@ static int machine_intend(struct searcher_machine *m, struct mk_apply *a,
         society_table_put(&m->stakes, &(struct searcher_stake){i->slot, i->bid});
     society_table_trim(&m->stakes, SEARCHER_STAKES_MAX);
     m->last.intent = *i;
-    lattice_publish(&m->base, a, SEARCHER_INTENTS, i);
+    mk_apply_append(a, SEARCHER_INTENTS, i);
     return 0;
 }
 
@@ -314,7 +314,7 @@ static int machine_judge(struct searcher_machine *m, struct mk_apply *a,
     if (e.to < e.from || e.to > last.slot || e.slots > e.to - e.from + 1)
         return mk_refuse(a, "slots: the candidate has not observed so many");
     e.verdict.tag = searcher_verdict(&e, m->content.least, m->content.margin_bps);
-    society_publish(&m->base.state, a, SEARCHER_EXPERIMENTS, &e);
+    society_publish(a, SEARCHER_EXPERIMENTS, &e);
     m->last.experiment = e;
     return 0;
 }
@@ -330,7 +330,7 @@ static int machine_quote(struct searcher_machine *m, struct mk_apply *a,
         return mk_refuse(a, "loss: limit reached");
     m->last.first_nonce = q->seq == 1 ? q->nonce : mk_min(q->nonce, m->last.first_nonce);
     m->last.quote = *q;
-    lattice_publish(&m->base, a, SEARCHER_QUOTES, q);
+    mk_apply_append(a, SEARCHER_QUOTES, q);
     return 0;
 }
 
@@ -341,7 +341,7 @@ static int machine_fill(struct searcher_machine *m, struct mk_apply *a,
 
     if (!machine_is_maker(m))
         return mk_refuse(a, "kind: only a market maker has fills");
-    if (society_map_get(&m->fills, a, &key, NULL))
+    if (mk_apply_get(a, m->fills.surface, &key) != NULL)
         return mk_refuse(a, "fill: it is known");
     if (m->last.unreported == 0)
         m->last.unreported = f->fill.number;

@@ -54,7 +54,7 @@ static bool shards_list(struct shards_machine *x, const struct span *s, struct m
         of[n++] = c->evidence;
     }
     if (n >= x->quorum) {
-        const struct shards_held held = {society_map_seq(&x->available, a),
+        const struct shards_held held = {society_next_seq(a, SHARDS_AVAILABLE),
                                          bytes,
                                          society_kth_greatest(ends, n, x->quorum),
                                          {of, n}};
@@ -68,15 +68,10 @@ static bool shards_list(struct shards_machine *x, const struct span *s, struct m
 static void shards_recount(struct shards_machine *x, const struct span *s, struct mk_apply *a,
                            const struct mk_id *blob, uint64_t bytes)
 {
-    struct mk_arena arena = {0};
-    struct shards_held held;
-    struct mk_bytes stored;
+    const struct shards_held *held = mk_apply_get(a, SHARDS_AVAILABLE, blob);
 
-    if (mk_map_get(mk_apply_surfaces(a), SHARDS_AVAILABLE, MK_ID_BYTES(blob), &stored) == 0 &&
-        mk_decode(&held, &shards_held_type, stored, &arena, NULL) == 0 && held.bytes == bytes &&
-        !shards_list(x, s, a, blob, bytes))
+    if (held != NULL && held->bytes == bytes && !shards_list(x, s, a, blob, bytes))
         society_map_set(&x->available, a, blob, NULL);
-    mk_arena_done(&arena);
 }
 
 static int shards_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
@@ -84,21 +79,21 @@ static int shards_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
 {
     const struct mk_member_id *voice = &d->commit->pointer.member;
     struct shards_machine *x = SOCIETY_OF(m, shards_machine);
-    struct voice_available said;
+    const struct voice_available *said = society_hear(&x->heard, VOICE_SHARDS, d);
 
     (void)ret_key;
-    if (society_hear(&x->heard, &said, VOICE_SHARDS, d->commit, NULL)) {
-        const struct shards_claim claim = {*voice, said.blob, said.bytes, said.until_ms,
+    if (said != NULL) {
+        const struct shards_claim claim = {*voice, said->blob, said->bytes, said->until_ms,
                                            d->commit->pointer};
         const struct shards_claim *earlier = society_table_find(&x->claims, &claim);
-        uint64_t bytes_before = earlier != NULL ? earlier->bytes : said.bytes;
+        uint64_t bytes_before = earlier != NULL ? earlier->bytes : said->bytes;
 
         society_table_put(&x->claims, &claim);
         society_table_trim_range(&x->claims, society_table_range(&x->claims, voice, sizeof *voice),
                                  SHARDS_CLAIMS_MAX);
-        if (bytes_before != said.bytes)
-            shards_recount(x, s, a, &said.blob, bytes_before);
-        shards_list(x, s, a, &said.blob, said.bytes);
+        if (bytes_before != said->bytes)
+            shards_recount(x, s, a, &said->blob, bytes_before);
+        shards_list(x, s, a, &said->blob, said->bytes);
     }
     return MK_ENOTFOUND;
 }
@@ -129,16 +124,13 @@ static int shards_open(struct mk_machine **ret, const struct coa_start *start,
     return society_observe(ret, &x->base, &rules, &content->frame, reterr);
 }
 
-COA_FIXED_SURFACES(shards_list_surfaces, shards_surfaces)
-
 const struct coa_service shards_service = {
     .type = "shards",
     .about = "Lists the blobs that a quorum of availability layers holds.",
     .content =
         SOCIETY_FORM(shards, society_check_quorum, .frame = SOCIETY_FRAME(SOCIETY_MINUTE_MS, 2)),
-    .surfaces = shards_list_surfaces,
+    COA_SURFACES(shards_surfaces),
     .machine = shards_open,
-    .values = (const struct mk_type *const[]){&shards_held_type, NULL},
     .metrics = metrics,
     SOCIETY_OBSERVER,
 };

@@ -294,7 +294,7 @@ static void ceremony_install(struct signer_machine *m, const struct signer_recor
         m->state.created_ms = m->state.time_ms;
     m->state.refreshed_ms = m->state.time_ms;
     m->state.ordered = false;
-    society_set(&m->base, m->apply, SIGNER_KEYS, &r->epoch, r);
+    mk_apply_set(m->apply, SIGNER_KEYS, &r->epoch, r);
     society_table_put(&m->records, &(struct signer_kept_record){SIGNER_CURRENT, *signed_under, *r});
     society_table_remove(&m->records, &(uint8_t){SIGNER_SOURCE});
     signer_ceremony_end(m);

@@ -151,7 +151,7 @@ static int providers_publish_card(struct signer_session *s, const struct coa_nod
         status = providers_read_key(t, &key, providers_beside(t, stated_in, terms.operator_key));
     if (status == 0) {
         c.u.card.operator= key.peer;
-        compute_sign(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, &key);
+        mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, &key);
         status = coa_tool_execute(t, s->bond, &signer_command_type, &c, NULL);
     }
     if (status == 0)

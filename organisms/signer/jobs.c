@@ -53,7 +53,7 @@ static void jobs_finish(struct signer_machine *m, struct signer_job *job,
     struct signer_outcome outcome = {
         .request = job->id, .result = result, .at_ms = m->state.time_ms};
 
-    society_publish(&m->base, m->apply, SIGNER_OUTCOMES, &outcome);
+    society_publish(m->apply, SIGNER_OUTCOMES, &outcome);
     society_table_put(&m->finished, &(struct signer_finished){job->id, m->state.time_ms,
                                                               job->request.reply, signature});
     society_table_remove(&m->jobs, job);
@@ -191,7 +191,7 @@ const char *signer_jobs_request(struct signer_machine *m, const struct signer_re
             return rule;
         jobs_open(m, &id, r);
     }
-    society_answer(m->apply, &mk_bool_type, &(bool){society_table_find(&m->jobs, &id) != NULL});
+    mk_apply_answer(m->apply, &mk_bool_type, &(bool){society_table_find(&m->jobs, &id) != NULL});
     return NULL;
 }
 

@@ -50,7 +50,7 @@ static bool market_assess(struct signer_machine *m, struct signer_provider *p)
 
 static void market_publish(struct signer_machine *m, const struct signer_listing *l)
 {
-    society_set(&m->base, m->apply, SIGNER_PROVIDERS, &l->id, &l->provider);
+    mk_apply_set(m->apply, SIGNER_PROVIDERS, &l->id, &l->provider);
 }
 
 const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *judge,
@@ -93,8 +93,8 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
     bool takes_over =
         stored != NULL && !mk_peer_eq(&stored->provider.card.operator, & card->operator);
 
-    if (compute_verify(&signer_card_type, card, SIGNER_TAG_CARD, &m->key.deployment,
-                       &card->operator) != 0)
+    if (mk_verify_value(&signer_card_type, card, SIGNER_TAG_CARD, &m->key.deployment,
+                        &card->operator) != 0)
         return "signature: the card's operator did not sign it for this deployment";
     if (card->refreshed_ms > m->state.time_ms || !market_is_fresh(m, card))
         return "refreshed_ms: it is after the committee's time, or too long before";
@@ -115,7 +115,7 @@ void signer_market_advance(struct signer_machine *m)
         struct signer_listing *l = society_table_at(&m->listings, i);
 
         if (!market_is_fresh(m, &l->provider.card)) {
-            society_set(&m->base, m->apply, SIGNER_PROVIDERS, &l->id, NULL);
+            mk_apply_set(m->apply, SIGNER_PROVIDERS, &l->id, NULL);
             if (threshold_number(signer_roster(m), &l->provider.card.peer) == 0)
                 society_table_remove_range(&m->vouchers,
                                            society_table_range(&m->vouchers, &l->id, sizeof l->id));
@@ -210,6 +210,6 @@ void signer_market_elect(struct signer_machine *m, uint64_t round)
     }
     elected.seats.n = signer_elect(&m->key, seats, eligible, n, round);
     signer_publish_event(m, (struct signer_event){signer_event_Elected, .u.elected = elected});
-    society_answer(m->apply, &signer_elected_type, &elected);
+    mk_apply_answer(m->apply, &signer_elected_type, &elected);
     mk_free(eligible);
 }

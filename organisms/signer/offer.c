@@ -47,8 +47,8 @@ static void offer_publish(struct mk_quoting *q, int status, struct mk_bytes quot
     (void)fault; /* a card is valid without a quote */
     c.u.card.quote = (struct signer_opt_quote){status == 0, quote};
     c.u.card.operator= d->offer.operator_.peer;
-    compute_sign(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &d->key->deployment,
-                 &d->offer.operator_);
+    mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &d->key->deployment,
+                  &d->offer.operator_);
     mk_encode(&command, &signer_command_type, &c);
     status = mk_host_execute(d->host, &d->offer.exec, mk_buf_bytes(&command));
     if (status != 0)

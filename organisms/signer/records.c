@@ -46,16 +46,16 @@ bool signer_word_valid(const struct signer_signed_word *w, const struct mk_id *d
 
 bool signer_request_valid(const struct signer_request *r, const struct mk_id *deployment)
 {
-    return compute_verify(&signer_request_type, r, SIGNER_TAG_REQUEST, deployment, &r->requester) ==
-           0;
+    return mk_verify_value(&signer_request_type, r, SIGNER_TAG_REQUEST, deployment,
+                           &r->requester) == 0;
 }
 
 bool signer_partial_valid(const struct signer_partial *p, const struct signer_record *r,
                           const struct mk_id *deployment)
 {
     return p->epoch == r->epoch && p->number >= 1 && p->number <= r->holders.n &&
-           compute_verify(&signer_partial_type, p, SIGNER_TAG_PARTIAL, deployment,
-                          &r->holders.v[p->number - 1]) == 0;
+           mk_verify_value(&signer_partial_type, p, SIGNER_TAG_PARTIAL, deployment,
+                           &r->holders.v[p->number - 1]) == 0;
 }
 
 struct mk_id signer_request_id(const struct signer_request *r, const struct mk_id *deployment)

@@ -10,7 +10,6 @@ const struct mk_surface_spec signer_surfaces[] = {
     [SIGNER_EVENTS] = {MK_SURFACE_STREAM, "events", NULL, &signer_event_type},
     [SIGNER_OUTCOMES] = {MK_SURFACE_STREAM, "outcomes", NULL, &signer_outcome_type},
 };
-COA_FIXED_SURFACES(service_surfaces, signer_surfaces)
 
 static const struct signer_content service_defaults = {.type_tag = MK_STR_INIT("opaque-bytes.v1"),
                                                        .generation = 1,
@@ -68,7 +67,7 @@ const struct coa_service signer_service = {
     .content = {&signer_content_type, &service_defaults, "scheme threshold committee_size",
                 .check = signer_content_check},
     .settings = {&signer_settings_type, .check = service_check_settings},
-    .surfaces = service_surfaces,
+    COA_SURFACES(signer_surfaces),
     .machine = service_machine,
     .driver = signer_driver_new,
     .derive = service_derive,

@@ -1,13 +1,5 @@
 /* machine.c - see machine.h. */
 #include "society/machine.h"
-#include "typed.h"
-
-#define HEARD_TABLE(F, S)                                         \
-    F(S, mk_member_id, member)                                    \
-    F(S, mk_id, deployment) /* a new one counts from the start */ \
-    F(S, mk_u64, seq)
-MK_STRUCT_DECLARE(society_heard, HEARD_TABLE)
-MK_STRUCT_DEFINE(society_heard, "SocietyHeard", HEARD_TABLE)
 
 static struct society_machine *machine_of(const struct mk_machine *m)
 {
@@ -56,45 +48,13 @@ void society_machine_free(struct mk_machine *m)
     mk_free(s);
 }
 
-void society_publish(const struct society_machine *m, struct mk_apply *a, unsigned surface,
-                     void *item)
+uint64_t society_next_seq(const struct mk_apply *a, unsigned surface)
 {
-    *(uint64_t *)item = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
-    coa_typed_write(a, m->machine.ops->surfaces, surface, NULL, item);
+    return mk_surface_index(mk_apply_surfaces(a), surface) + 1;
 }
 
-void society_set(const struct society_machine *m, struct mk_apply *a, unsigned surface,
-                 const void *key, const void *value)
+void society_publish(struct mk_apply *a, unsigned surface, void *item)
 {
-    coa_typed_write(a, m->machine.ops->surfaces, surface, key, value);
-}
-
-void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value)
-{
-    struct mk_buf b = {0};
-
-    mk_encode(&b, type, value);
-    mk_answer(a, mk_buf_bytes(&b));
-    mk_buf_done(&b);
-}
-
-void society_machine_heard(struct society_machine *m, struct society_table *heard)
-{
-    society_machine_table(m, heard, &society_heard_type, SOCIETY_KEY(society_heard, deployment));
-}
-
-bool society_hear(struct society_table *heard, void *ret, enum voice_stream stream,
-                  const struct mk_resolved *commit, struct mk_arena *arena)
-{
-    struct society_heard now = {commit->pointer.member, commit->deployment, commit->pointer.clock};
-    struct society_heard *last = society_table_find(heard, &now);
-
-    if ((last != NULL && now.seq <= last->seq) ||
-        voice_decode(ret, stream, commit->payload, arena, NULL) != 0)
-        return false;
-    if (last != NULL)
-        last->seq = now.seq;
-    else
-        society_table_put(heard, &now);
-    return true;
+    *(uint64_t *)item = society_next_seq(a, surface);
+    mk_apply_append(a, surface, item);
 }

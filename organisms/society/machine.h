@@ -32,22 +32,10 @@ int society_machine_restore(struct mk_machine *m, struct mk_bytes snapshot,
                             struct mk_fault *reterr);
 void society_machine_free(struct mk_machine *m);
 
-/** Appends an item to a stream of m. The item's first field, `seq`, is set to the commit's index.
- */
-void society_publish(const struct society_machine *m, struct mk_apply *a, unsigned surface,
-                     void *item);
-/** Sets an entry of a map of m; value NULL removes it. Both are of the map's types. */
-void society_set(const struct society_machine *m, struct mk_apply *a, unsigned surface,
-                 const void *key, const void *value);
-/** Answers the command with pc(*value). */
-void society_answer(struct mk_apply *a, const struct mk_type *type, const void *value);
-
-/** Makes *heard the table in which society_hear() keeps each member's last `seq`. */
-void society_machine_heard(struct society_machine *m, struct society_table *heard);
-/** Decodes an observed commit of a member's only stream. False: it is to be passed over, because it
- * breaks a rule of voice_check() or its `seq` does not ascend. */
-bool society_hear(struct society_table *heard, void *ret, enum voice_stream stream,
-                  const struct mk_resolved *commit, struct mk_arena *arena);
+/** The index that the surface's next commit will have, for a value's `seq`. */
+uint64_t society_next_seq(const struct mk_apply *a, unsigned surface);
+/** Appends an item to a stream, after setting its first field, `seq`, to that. */
+void society_publish(struct mk_apply *a, unsigned surface, void *item);
 
 #ifdef __cplusplus
 }

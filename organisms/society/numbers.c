@@ -1,6 +1,7 @@
 /* numbers.c - see numbers.h. */
 #include "society/numbers.h"
 
+#include <mosaik/values.h>
 #include <stdlib.h>
 
 #define SCHEMA_VERSION 1
@@ -23,11 +24,6 @@ static const uint64_t numbers_roots[KEEP_BITS] = {
 unsigned society_bits(uint64_t x)
 {
     return x == 0 ? 0 : 64 - (unsigned)__builtin_clzll(x);
-}
-
-uint64_t society_add(uint64_t x, uint64_t y)
-{
-    return x > UINT64_MAX - y ? UINT64_MAX : x + y;
 }
 
 uint64_t society_isqrt(mk_u128_d x)
@@ -121,13 +117,7 @@ bool society_median(uint64_t *ret, struct society_weighted *v, size_t n)
 
 struct mk_id society_tie(const struct mk_id *draw, const uint8_t who[32])
 {
-    struct mk_hasher h;
-
-    mk_hasher_init(&h);
-    mk_hasher_put_str(&h, "tie|");
-    mk_hasher_put(&h, draw, sizeof *draw);
-    mk_hasher_put(&h, who, sizeof(struct mk_id));
-    return mk_hasher_end(&h);
+    return mk_hash_value("tie|", draw, &mk_b32_type, who);
 }
 
 struct mk_id society_posted_id(const char *tag, const struct mk_id *organism,

@@ -22,8 +22,6 @@ extern "C" {
 
 /** The length of x in bits; 0 for 0. */
 unsigned society_bits(uint64_t x);
-/** x + y, or UINT64_MAX if that overflows. */
-uint64_t society_add(uint64_t x, uint64_t y);
 /** The greatest r with r * r <= x. */
 uint64_t society_isqrt(mk_u128_d x);
 /** log2(x) in units of 1/65536; x is at least 1. */

@@ -1,6 +1,35 @@
 /* observer.c - what the services of societies on the frame have in common (observer.h). */
 #include "society/observer.h"
 
+#define HEARD_TABLE(F, S)                                         \
+    F(S, mk_member_id, member)                                    \
+    F(S, mk_id, deployment) /* a new one counts from the start */ \
+    F(S, mk_u64, seq)
+MK_STRUCT_DECLARE(society_heard, HEARD_TABLE)
+MK_STRUCT_DEFINE(society_heard, "SocietyHeard", HEARD_TABLE)
+
+void society_machine_heard(struct society_machine *m, struct society_table *heard)
+{
+    society_machine_table(m, heard, &society_heard_type, SOCIETY_KEY(society_heard, deployment));
+}
+
+const void *society_hear(struct society_table *heard, enum voice_stream stream,
+                         const struct span_datum *d)
+{
+    const struct mk_resolved *commit = d->commit;
+    struct society_heard now = {commit->pointer.member, commit->deployment, commit->pointer.clock};
+    struct society_heard *last = society_table_find(heard, &now);
+
+    if ((last != NULL && now.seq <= last->seq) || d->value == NULL ||
+        voice_check(stream, d->value, NULL) != 0)
+        return NULL;
+    if (last != NULL)
+        last->seq = now.seq;
+    else
+        society_table_put(heard, &now);
+    return d->value;
+}
+
 int society_check_window(const void *content, struct mk_fault *reterr)
 {
     if (((const struct span_frame *)content)->window == 0)
@@ -30,9 +59,7 @@ int society_query_length(struct mk_machine *m, const struct mk_surfaces *s, stru
                          struct mk_buf *answer, struct mk_fault *reterr)
 {
     for (unsigned i = 0; i < m->ops->n_surfaces; i++) {
-        struct mk_str name = mk_str_of(m->ops->surfaces[i].name);
-
-        if (mk_bytes_eq(query, MK_BYTES(name.p, name.n))) {
+        if (mk_str_is(mk_bytes_str(query), m->ops->surfaces[i].name)) {
             mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, i)});
             return 0;
         }

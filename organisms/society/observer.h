@@ -37,6 +37,13 @@ int society_check_quorum(const void *content, struct mk_fault *reterr);
 int society_observe(struct mk_machine **ret, struct society_machine *m,
                     const struct span_rules *rules, const struct span_frame *frame,
                     struct mk_fault *reterr);
+/** Makes *heard the table in which society_hear() keeps each member's last `seq`. */
+void society_machine_heard(struct society_machine *m, struct society_table *heard);
+/** The observed item of a member's only stream. NULL: it is to be passed over, because it breaks a
+ * rule of voice_check() or its `seq` does not ascend. */
+const void *society_hear(struct society_table *heard, enum voice_stream stream,
+                         const struct span_datum *d);
+
 /** A query function. It answers a surface's name with the number of its commits, so that a reader
  * knows when it has them all. */
 int society_query_length(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,

@@ -1,33 +1,22 @@
 /* options.c - see options.h. */
 #include "society/options.h"
-#include "typed.h"
 
 #include <mosaik/world.h>
-#include <stdio.h>
+#include <mosaik/text.h>
 #include <string.h>
-
-static int options_random(struct coa_tool *t, void *ret, size_t size)
-{
-    struct mk_env *loop;
-    int status = coa_tool_loop(t, &loop);
-
-    if (status == 0)
-        mk_entropy(loop, ret, size);
-    return status;
-}
 
 static int options_field(struct coa_tool *t, const struct mk_field *f, void *io)
 {
-    char option[MK_NAME_MAX];
+    const char *option = mk_arena_printf(&t->arena, "--%s", f->name);
+    const char *word = coa_tool_word(t, option, 0);
     struct mk_fault fault;
-    const char *word;
 
-    snprintf(option, sizeof option, "--%s", f->name);
-    word = coa_tool_word(t, option, 0);
-    if (f->type->kind == MK_KIND_BYTES && coa_tool_word(t, "--file", 0) != NULL)
+    if (f->type->kind == MK_KIND_BYTES && coa_tool_has(t, "--file"))
         return coa_tool_read(t, coa_tool_word(t, "--file", 0), /* secret= */ false, io);
+    if (word == NULL && strcmp(f->name, "nonce") == 0)
+        mk_entropy(t->loop, io, f->type->size);
     if (word == NULL)
-        return strcmp(f->name, "nonce") == 0 ? options_random(t, io, f->type->size) : 0;
+        return 0;
     if (f->type->kind == MK_KIND_SEQ)
         return coa_tool_fail(
             t, coa_read_json(io, f->type, option, mk_str_of(word), &t->arena, &fault), &fault);
@@ -62,13 +51,4 @@ int society_bind(struct coa_tool *t, const char *type, struct mk_bond **ret)
         return coa_tool_error(t, MK_EINVALID, "that organism is of type %s; name one of type %s",
                               t->organism->service->type, type);
     return status;
-}
-
-int society_ask(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *query_type,
-                const void *query, const struct mk_type *answer_type, void *ret)
-{
-    const struct typed_call call = {query_type, query, answer_type, ret, &t->arena};
-    struct mk_fault fault;
-
-    return coa_tool_fail(t, coa_typed_query(bond, call, coa_tool_left_ms(t), &fault), &fault);
 }

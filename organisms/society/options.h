@@ -13,8 +13,5 @@ int society_read_options(struct coa_tool *t, const struct mk_type *type, void *i
                          const char *except);
 /** Binds ROLE of COALITION, or the organism of an organism file, which must be of this type. */
 int society_bind(struct coa_tool *t, const char *type, struct mk_bond **ret);
-/** Sends pc(*query) as a linearizable query, and decodes the answer. */
-int society_ask(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *query_type,
-                const void *query, const struct mk_type *answer_type, void *ret);
 
 #endif /* ORGANISMS_SOCIETY_OPTIONS_H */

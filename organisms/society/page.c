@@ -84,8 +84,7 @@ static void page_ended(struct mk_feed *feed, int status, const struct mk_fault *
 
 static void page_unfollow(struct page_stream *s)
 {
-    if (s->feed != NULL)
-        mk_feed_close(s->feed);
+    mk_feed_close(s->feed);
     mk_bond_close(s->bond);
     while (s->n > 0)
         page_drop_oldest(s);
@@ -125,9 +124,9 @@ void society_page_observed(struct society_page *p, const struct mk_surface_spec 
     struct voice_cites cites = {0};
 
     if (p != NULL && !e->marker && spec->kind == MK_SURFACE_STREAM) {
-        void *item = mk_arena_take(&arena, spec->value->size);
+        const void *item = mk_decode_in(&arena, spec->value, e->payload);
 
-        if (mk_decode(item, spec->value, e->payload, &arena, NULL) == 0)
+        if (item != NULL)
             cites = voice_cites_of(spec->value, item);
     }
     for (size_t i = 0; i < cites.n; i++) {
@@ -166,9 +165,9 @@ static void page_put_items(const struct society_page *p, const struct page_strea
         bytes += page_read(p, s, index).n;
     while (index++ < s->last) {
         struct mk_arena arena = {0};
-        void *item = mk_arena_take(&arena, s->spec.value->size);
+        const void *item = mk_decode_in(&arena, s->spec.value, page_read(p, s, index));
 
-        if (mk_decode(item, s->spec.value, page_read(p, s, index), &arena, NULL) == 0) {
+        if (item != NULL) {
             mk_buf_put_str(out, out->n > start ? "," : "");
             mk_print_json(out, s->spec.value, item);
         }
@@ -195,32 +194,19 @@ static void page_put_stream(const struct society_page *p, struct page_stream *s,
     mk_buf_put_str(out, "]}");
 }
 
-/* Takes the next run of digits off the query; 0 if there is none. */
-static uint64_t page_next_number(struct mk_reader *query)
-{
-    uint64_t number = 0;
-    bool found = false;
-
-    while (query->n > 0) {
-        unsigned digit = mk_read_u8(query) - (unsigned)'0';
-
-        if (digit > 9 && found)
-            break;
-        found = digit <= 9;
-        number = found ? 10 * number + digit : 0;
-    }
-    return number;
-}
-
-static void page_put_data(struct society_page *p, struct mk_reader query, struct mk_buf *out)
+static void page_put_data(struct society_page *p, struct mk_str query, struct mk_buf *out)
 {
     struct mk_env *loop = mk_host_loop(p->host);
 
+    mk_str_skip(&query, "after=");
     mk_timer_start(loop, &p->idle, mk_now(loop) + IDLE_NS);
     mk_buf_put_str(out, "{\"streams\":[");
     for (unsigned i = 0; i < p->n_streams; i++) {
+        uint64_t after = 0;
+
+        mk_str_u64(&after, mk_str_cut(&query, ','), UINT64_MAX);
         mk_buf_put_str(out, i > 0 ? "," : "");
-        page_put_stream(p, &p->streams[i], page_next_number(&query), out);
+        page_put_stream(p, &p->streams[i], after, out);
     }
     mk_buf_put_str(out, "],\"citations\":[");
     for (size_t i = 0; i < p->citations.n; i++) {
@@ -232,8 +218,7 @@ static void page_put_data(struct society_page *p, struct mk_reader query, struct
 
 bool society_page_get(struct society_page *p, struct mk_str path, struct mk_buf *ret)
 {
-    const char *query = memchr(path.p, '?', path.n);
-    struct mk_str name = {path.p, query != NULL ? (size_t)(query - path.p) : path.n};
+    const struct mk_str name = mk_str_cut(&path, '?');
 
     if (p == NULL || mk_host_gates_readers(p->host))
         return false;
@@ -242,7 +227,7 @@ bool society_page_get(struct society_page *p, struct mk_str path, struct mk_buf 
     else if (mk_str_is(name, ".js"))
         mk_buf_put_str(ret, society_page_files[1][1]);
     else if (mk_str_is(name, ".json"))
-        page_put_data(p, (struct mk_reader){(const uint8_t *)query, path.n - name.n}, ret);
+        page_put_data(p, path, ret);
     else
         return false;
     return true;
@@ -275,7 +260,7 @@ static void page_add(struct society_page *p, const struct mk_reference *r,
     static const char *const drawn[] = {"Ranks", "MarketEvent", "Trace", "SwarmForecast"};
 
     for (unsigned i = 0; i < n; i++)
-        for (size_t k = 0; k < sizeof drawn / sizeof drawn[0] && p->n_streams < STREAMS_MAX; k++)
+        for (size_t k = 0; k < MK_COUNT(drawn) && p->n_streams < STREAMS_MAX; k++)
             if (specs[i].value->name != NULL && strcmp(specs[i].value->name, drawn[k]) == 0)
                 p->streams[p->n_streams++] =
                     (struct page_stream){page_copy_reference(r, &p->arena), specs[i], own, i};

@@ -1,7 +1,7 @@
 /* questions.c - see questions.h. */
 #include "society/questions.h"
 
-#include "society/numbers.h"
+#include "society/observer.h"
 
 MK_STRUCT_DEFINE(society_question, "SocietyQuestion", SOCIETY_QUESTION_TABLE)
 MK_STRUCT_DEFINE(society_statement, "SocietyStatement", SOCIETY_STATEMENT_TABLE)
@@ -78,7 +78,7 @@ static bool questions_answer_fits(const struct society_question *question,
 {
     return answer->outcome == SOCIETY_VOID ||
            (answer->outcome < question->outcomes &&
-            society_add(answer->observed_ms, ANSWER_AHEAD_MS) >= question->closes_ms);
+            mk_add_sat(answer->observed_ms, ANSWER_AHEAD_MS) >= question->closes_ms);
 }
 
 /* A voice's last forecast counts, and a judge's first answer. */
@@ -150,25 +150,22 @@ int society_questions_hear(struct society_questions *q, const struct society_que
 {
     struct society_statement said = {.pointer = d->commit->pointer,
                                      .observed_ms = mk_apply_time_ms(a)};
-    struct mk_arena arena = {0};
-    struct voice_forecast forecast;
-    struct voice_question judged;
-    int rv = MK_ENOTFOUND;
+    const struct voice_forecast *forecast =
+        d->role == SPAN_VOICE ? society_hear(&q->heard, VOICE_FORECASTS, d) : NULL;
+    const struct voice_question *judged =
+        d->role == SPAN_JUDGE ? society_hear(&q->heard, VOICE_QUESTIONS, d) : NULL;
 
-    if (d->role == SPAN_VOICE &&
-        society_hear(&q->heard, &forecast, VOICE_FORECASTS, d->commit, &arena)) {
-        said.question = forecast.question;
-        said.p = forecast.p;
-        rv = questions_state(q, ret, &said);
-    } else if (d->role == SPAN_JUDGE &&
-               society_hear(&q->heard, &judged, VOICE_QUESTIONS, d->commit, &arena)) {
-        const struct voice_event *e = &judged.event;
-
-        said.question = judged.question;
-        said.outcome = e->tag == voice_event_Answer ? e->u.answer.outcome : SOCIETY_VOID;
-        rv = e->tag == voice_event_Ask ? questions_ask(q, ret, s, &judged.question, &e->u.ask)
-                                       : questions_state(q, ret, &said);
+    if (forecast != NULL) {
+        said.question = forecast->question;
+        said.p = forecast->p;
+        return questions_state(q, ret, &said);
     }
-    mk_arena_done(&arena);
-    return rv;
+    if (judged == NULL)
+        return MK_ENOTFOUND;
+    if (judged->event.tag == voice_event_Ask)
+        return questions_ask(q, ret, s, &judged->question, &judged->event.u.ask);
+    said.question = judged->question;
+    said.outcome =
+        judged->event.tag == voice_event_Answer ? judged->event.u.answer.outcome : SOCIETY_VOID;
+    return questions_state(q, ret, &said);
 }

@@ -53,6 +53,13 @@ void *society_table_oldest(const struct society_table *t)
     return t->oldest != NULL ? t->oldest->value : NULL;
 }
 
+void *society_table_newer(const void *row)
+{
+    struct society_row *newer = mk_container_of(row, struct society_row, value)->newer;
+
+    return newer != NULL ? newer->value : NULL;
+}
+
 static void table_free_row(struct society_row *row)
 {
     mk_arena_done(&row->arena);

@@ -38,6 +38,8 @@ struct society_range society_table_range(const struct society_table *t, const vo
 void *society_table_at(const struct society_table *t, size_t i);
 /** The row that was put longest ago, or NULL. */
 void *society_table_oldest(const struct society_table *t);
+/** The row that was put next after this one, or NULL. */
+void *society_table_newer(const void *row);
 
 /** Copies a row that mk_validate() accepts; it replaces one with its key and becomes the newest. */
 void *society_table_put(struct society_table *t, const void *row);

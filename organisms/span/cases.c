@@ -148,12 +148,11 @@ bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
     size_t number = (size_t)(seat - s->seats);
     struct span_open_case *c = case_find(s, key);
     struct span_case view;
-    uint64_t due;
     bool all;
 
     if (c == NULL) {
-        if (s->frame.window == 0 || __builtin_add_overflow(span_now(s), s->frame.window, &due))
-            due = UINT64_MAX;
+        uint64_t due = s->frame.window > 0 ? mk_add_sat(span_now(s), s->frame.window) : UINT64_MAX;
+
         if (!span_open(s, key, due))
             return false;
         c = case_find(s, key);

@@ -44,18 +44,20 @@ static int command_read_dismiss(struct coa_tool *t, const char *word, struct spa
     return status;
 }
 
+static int command_execute(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c,
+                           struct mk_outcome *ret)
+{
+    const struct mk_evidenced wrapped = {mk_encode_in(&t->arena, &span_command_type, c)};
+
+    return coa_tool_execute(t, bond, &mk_evidenced_type, &wrapped, ret);
+}
+
 int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
                       const void *command, struct mk_outcome *ret)
 {
-    struct mk_buf own = {0};
-    struct mk_fault fault;
-    int rv;
+    const struct span_own own = {mk_encode_in(&t->arena, type, command)};
 
-    span_own_put(&own, type, command);
-    rv = mk_execute_wait(bond, ret, mk_buf_bytes(&own), MK_STEP_CERTIFIED, coa_tool_left_ms(t),
-                         &t->arena, &fault);
-    mk_buf_done(&own);
-    return coa_tool_fail(t, rv, &fault);
+    return command_execute(t, bond, &(struct span_command){span_command_Own, .u.own = own}, ret);
 }
 
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c)
@@ -65,15 +67,10 @@ static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct s
             ? (struct span_result){mk_member_id_of(&c->u.enrol.record.stable_id),
                                    MK_STR("enrolled")}
             : (struct span_result){c->u.dismiss.member, MK_STR("dismissed")};
-    struct mk_buf command = {0};
-    int status;
+    int status = command_execute(t, bond, c, NULL);
 
-    mk_encode(&command, &span_command_type, c);
-    status = coa_tool_execute(t, bond, &mk_evidenced_type,
-                              &(struct mk_evidenced){mk_buf_bytes(&command)}, NULL);
     if (status == 0)
         coa_tool_say(t, &span_result_type, &result);
-    mk_buf_done(&command);
     return status;
 }
 
@@ -83,13 +80,10 @@ static int command_run(struct coa_tool *t,
 {
     const char *role = coa_tool_word(t, "ROLE", 0);
     struct mk_bond *bond = NULL;
-    struct span_command *v;
-    unsigned n = 0;
+    const unsigned n = coa_tool_count(t, "RECORD");
+    struct span_command *v = mk_arena_take(&t->arena, n * sizeof *v);
     int status = 0;
 
-    while (coa_tool_word(t, "RECORD", n) != NULL)
-        n++;
-    v = mk_arena_take(&t->arena, n * sizeof *v);
     for (unsigned i = 0; i < n && status == 0; i++)
         status = read(t, coa_tool_word(t, "RECORD", i), &v[i]);
     if (status == 0)

@@ -9,7 +9,6 @@
 #include <mosaik/roster.h>
 
 #include <stdio.h>
-#include <string.h>
 
 MK_SEQ_DEFINE(span_pointers, mk_evidence_pointer, MK_EVIDENCE_MAX, MK_SEQ_NONEMPTY)
 MK_STRUCT_DEFINE(span_observe, "Observe", SPAN_OBSERVE_TABLE)
@@ -41,8 +40,7 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
     uint64_t own =
         s->inner->ops->waits_for != NULL ? s->inner->ops->waits_for(s->inner) : UINT64_MAX;
 
-    if (own < due)
-        due = own;
+    due = mk_min(due, own);
     return p->wake_ms > p->time_ms && p->wake_ms < due ? p->wake_ms : due;
 }
 
@@ -101,21 +99,14 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
 
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
+    const struct mk_evidenced *in = mk_apply_command(a, &mk_evidenced_type, command);
+    const struct span_command *c =
+        in != NULL ? mk_apply_command(a, &span_command_type, in->command) : NULL;
     struct span *s = span_of(m);
-    struct mk_arena arena = {0};
-    struct mk_evidenced in;
-    struct span_command c;
-    struct mk_fault fault;
-    int rv;
+    int rv = c != NULL ? machine_dispatch(s, a, c, &in->evidence) : MK_EREFUSED;
 
-    if (mk_decode(&in, &mk_evidenced_type, command, &arena, &fault) != 0 ||
-        mk_decode(&c, &span_command_type, in.command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.120s", fault.text);
-    else
-        rv = machine_dispatch(s, a, &c, &in.evidence);
     if (rv == 0)
         s->progress.wake_ms = s->progress.time_ms + AWAKE_MS;
-    mk_arena_done(&arena);
     return rv;
 }
 
@@ -137,7 +128,7 @@ static void machine_free(struct mk_machine *m)
         s->inner->ops->free(s->inner);
     span_cases_clear(s);
     span_seats_clear(s);
-    mk_free(s->cards);
+    society_table_clear(&s->cards);
     mk_free(s);
 }
 
@@ -173,6 +164,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
     int rv;
 
     s->rules = *rules;
+    s->cards = (struct society_table){&span_card_type, sizeof(struct mk_peer)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);

@@ -4,7 +4,6 @@
  * change. A member that certified two histories is no reason to refuse: the command succeeds, and
  * marks that member as forked. */
 #include "span/state.h"
-#include "society/machine.h"
 
 #include <string.h>
 
@@ -103,8 +102,8 @@ static bool observe_for_frame(struct span *s, const struct span_datum *d)
         return true;
     if (d->role == SPAN_CLOCK)
         span_advance(s, d->commit->pointer.clock);
-    if (d->role == SPAN_FABRIC)
-        span_cards_learn(s, d->commit->payload);
+    if (d->role == SPAN_FABRIC && d->value != NULL)
+        span_cards_learn(s, d->value);
     return d->role == SPAN_CLOCK || d->role == SPAN_FABRIC;
 }
 
@@ -131,6 +130,20 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
         observe_for_organism(s, a, seat, d, counts);
 }
 
+static const void *observe_value(const struct mk_resolved *c, struct mk_arena *arena)
+{
+    const struct mk_map_op *op;
+
+    if (c->marker)
+        return NULL;
+    if (!mk_surface_keyed(c->spec->kind))
+        return mk_decode_in(arena, c->spec->value, c->payload);
+    op = mk_decode_in(arena, &mk_map_op_type, c->payload);
+    if (op == NULL || op->tag != mk_map_op_Insert)
+        return NULL;
+    return mk_decode_in(arena, c->spec->value, op->u.insert.value);
+}
+
 static void observe_one(struct span *s, struct mk_apply *a, const struct observed *o,
                         const struct mk_exhibit *e, struct span_counts *counts)
 {
@@ -151,6 +164,7 @@ static void observe_one(struct span *s, struct mk_apply *a, const struct observe
     mk_apply_cite(a, &e->pointer, /* resolved= */ true, "");
     for (size_t i = 0; i < d.n_signers; i++)
         signers[i] = e->certificate.signatures.v[i].peer;
+    d.value = observe_value(&o->commit, mk_apply_arena(a));
     span_take(s, a, seat, cursor, &d, counts);
 }
 
@@ -163,7 +177,7 @@ static void observe_answer(struct span *s, struct mk_apply *a, const struct span
     total->late += counts->late;
     total->flood += counts->flood;
     total->unattested += counts->unattested;
-    society_answer(a, &span_counts_type, counts);
+    mk_apply_answer(a, &span_counts_type, counts);
 }
 
 int span_apply_observe(struct span *s, struct mk_apply *a, const struct span_pointers *pointers,

@@ -17,12 +17,8 @@ static struct lag report_lag(const struct span_driver *d, const struct span_sour
     struct lag lag = {.ms = oldest != NULL ? (mk_now(d->loop) - oldest->since_ns) / MK_MS : 0};
 
     mk_hex(lag.member, &d->span->seats[src->seat].member.stable_id, sizeof(struct mk_member_id));
-    for (unsigned i = 0; i < SPAN_CITED_MAX; i++) {
-        uint64_t observed = span_source_cursor(src, i).index;
-
-        if (src->feeds[i].received > observed)
-            lag.commits += src->feeds[i].received - observed;
-    }
+    for (unsigned i = 0; i < SPAN_CITED_MAX; i++)
+        lag.commits += mk_sub_sat(src->feeds[i].received, span_source_cursor(src, i).index);
     return lag;
 }
 

@@ -72,8 +72,7 @@ static struct span_saved_seat snapshot_seat(const struct span_seat *seat, struct
         v[i] = (struct span_saved_history){seat->histories[i].deployment,
                                            {seat->histories[i].cursors, SPAN_CITED_MAX}};
     mk_evidence_book_snapshot(&seat->book, &book);
-    saved.book = MK_BYTES(mk_arena_copy(arena, book.p, book.n), book.n);
-    mk_buf_done(&book);
+    saved.book = mk_arena_keep_bytes(arena, &book);
     return saved;
 }
 
@@ -83,8 +82,9 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
     struct mk_arena arena = {0};
     struct span_saved_seat *seats = mk_arena_take(&arena, s->n_seats * sizeof *seats);
     struct span_saved_case *cases = mk_arena_take(&arena, s->n_cases * sizeof *cases);
+    struct span_card *cards = mk_arena_take(&arena, s->cards.n * sizeof *cards);
     struct span_saved saved = {
-        s->progress, {seats, s->n_seats}, {cases, s->n_cases}, {s->cards, s->n_cards}};
+        s->progress, {seats, s->n_seats}, {cases, s->n_cases}, {cards, s->cards.n}};
     struct mk_buf inner = {0};
 
     for (size_t i = 0; i < s->n_seats; i++)
@@ -95,6 +95,8 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
         cases[i] = (struct span_saved_case){mk_buf_bytes(&c->key), mk_buf_bytes(&c->kept),
                                             c->opened, c->due, c->spoke};
     }
+    for (size_t i = 0; i < s->cards.n; i++)
+        cards[i] = *(const struct span_card *)society_table_at(&s->cards, i);
     if (s->inner->ops->snapshot != NULL)
         s->inner->ops->snapshot(s->inner, &inner);
     saved.inner = mk_buf_bytes(&inner);
@@ -151,10 +153,10 @@ static int snapshot_restore_all(struct span *s, const struct span_saved *saved,
 
     span_seats_clear(s);
     span_cases_clear(s);
-    mk_free(s->cards);
+    society_table_clear(&s->cards);
     s->progress = saved->progress;
-    s->n_cards = saved->cards.n;
-    s->cards = s->n_cards > 0 ? mk_memdup(saved->cards.v, s->n_cards * sizeof *s->cards) : NULL;
+    for (size_t i = 0; i < saved->cards.n; i++)
+        society_table_put(&s->cards, &saved->cards.v[i]);
     for (size_t i = 0; i < saved->seats.n && whole; i++)
         whole = snapshot_restore_seat(s, &saved->seats.v[i]);
     for (size_t i = 0; i < saved->cases.n && whole; i++)

@@ -53,18 +53,16 @@ static void source_drop(struct span_source *src, struct span_waiting *w)
 static void source_enqueue(struct span_source *src, unsigned surface, const struct mk_exhibit *e)
 {
     struct span_waiting *w = mk_alloc(sizeof *w);
-    struct mk_buf b = {0};
+    const struct mk_bytes copy = mk_encode_in(&w->arena, &mk_exhibit_type, e);
 
-    mk_encode(&b, &mk_exhibit_type, e);
-    *w = (struct span_waiting){
-        .since_ns = mk_now(src->driver->loop), .surface = surface, .size = b.n};
+    w->since_ns = mk_now(src->driver->loop);
+    w->surface = surface;
+    w->size = copy.n;
     mk_list_add_tail(&src->queue, &w->node);
     src->queued++;
     src->queued_bytes += w->size;
-    if (mk_decode(&w->exhibit, &mk_exhibit_type, MK_BYTES(mk_arena_copy(&w->arena, b.p, b.n), b.n),
-                  &w->arena, NULL) != 0)
+    if (mk_decode(&w->exhibit, &mk_exhibit_type, copy, &w->arena, NULL) != 0)
         source_drop(src, w);
-    mk_buf_done(&b);
 }
 
 /* A commit that contradicts the state stays: observing it convicts the member. */

@@ -148,6 +148,9 @@ struct span_datum {
     enum span_role role;
     const struct mk_peer *operator_, *signers; /* signers: the keys that certified it */
     size_t n_signers;
+    /** The stream's item, or the value that a map inserts, decoded. NULL: there is none, or it is
+     * malformed. */
+    const void *value;
 };
 
 struct span_case {

@@ -8,6 +8,7 @@
 #ifndef ORGANISMS_SPAN_STATE_H
 #define ORGANISMS_SPAN_STATE_H
 
+#include "society/table.h"
 #include "span/span.h"
 
 #define SPAN_CARDS_MAX 65536u
@@ -84,8 +85,7 @@ struct span {
     size_t n_seats;
     struct span_open_case *by_key[SPAN_CASES_MAX], *by_due[SPAN_CASES_MAX];
     size_t n_cases;
-    struct span_card *cards; /* sorted by peer */
-    size_t n_cards;
+    struct society_table cards; /* of span_card */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)
@@ -132,7 +132,7 @@ void span_cases_seal(struct span *s, struct mk_apply *a);
 void span_cases_clear(struct span *s);
 
 /* cards.c */
-void span_cards_learn(struct span *s, struct mk_bytes attested);
+void span_cards_learn(struct span *s, const struct span_attested *x);
 bool span_cards_cover(const struct span *s, const struct span_datum *d);
 
 /* snapshot.c */

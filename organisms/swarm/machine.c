@@ -38,24 +38,19 @@ static struct swarm_machine *machine_of(const struct mk_machine *m)
     return SOCIETY_OF(m, swarm_machine);
 }
 
-static void machine_hear_ranks(struct swarm_machine *w, const struct mk_resolved *commit)
+static void machine_hear_ranks(struct swarm_machine *w, const struct span_datum *d)
 {
+    const struct reputation_entries *e = &((const struct reputation_ranks *)d->value)->entries;
     uint64_t weights[REPUTATION_SUBJECTS_MAX];
-    struct mk_arena arena = {0};
-    struct reputation_ranks ranks;
-    const struct reputation_entries *e = &ranks.entries;
 
-    if (mk_decode(&ranks, &reputation_ranks_type, commit->payload, &arena, NULL) == 0) {
-        for (size_t i = 0; i < e->n; i++)
-            weights[i] = e->v[i].rank > 0 ? e->v[i].score_bps : 0;
-        swarm_weigh(weights, e->n);
-        society_table_clear(&w->weights);
-        for (size_t i = 0; i < e->n; i++)
-            society_table_put(&w->weights,
-                              &(struct swarm_weight){e->v[i].member, (uint16_t)weights[i]});
-        w->ranks = (struct mk_opt_evidence_pointer){true, commit->pointer};
-    }
-    mk_arena_done(&arena);
+    for (size_t i = 0; i < e->n; i++)
+        weights[i] = e->v[i].rank > 0 ? e->v[i].score_bps : 0;
+    swarm_weigh(weights, e->n);
+    society_table_clear(&w->weights);
+    for (size_t i = 0; i < e->n; i++)
+        society_table_put(&w->weights,
+                          &(struct swarm_weight){e->v[i].member, (uint16_t)weights[i]});
+    w->ranks = (struct mk_opt_evidence_pointer){true, d->commit->pointer};
 }
 
 static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
@@ -66,8 +61,8 @@ static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
     int rv;
 
     (void)ret_key;
-    if (d->role == SPAN_RANKS) {
-        machine_hear_ranks(w, d->commit);
+    if (d->role == SPAN_RANKS && d->value != NULL) {
+        machine_hear_ranks(w, d);
         return MK_ENOTFOUND;
     }
     rv = society_questions_hear(&w->questions, &q, s, a, d);
@@ -103,7 +98,7 @@ static void machine_publish(const struct swarm_machine *w, const struct span *s,
         out.p = (struct voice_probabilities){p, q->outcomes};
         out.of = (struct voice_cites){of, n};
     }
-    society_publish(&w->base, a, SWARM_FORECASTS, &out);
+    society_publish(a, SWARM_FORECASTS, &out);
 }
 
 static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *a,
@@ -123,14 +118,12 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
                             struct mk_metrics *out)
 {
     const struct society_table *weights = &machine_of(m)->weights;
-    char member[MK_ID_HEX];
 
     (void)s;
     for (size_t i = 0; i < weights->n; i++) {
         const struct swarm_weight *row = society_table_at(weights, i);
 
-        mk_hex(member, &row->member, sizeof row->member);
-        mk_metric_put(out, &swarm_metrics[0], (const char *[]){member}, row->weight);
+        mk_metric_put(out, &swarm_metrics[0], (const char *[]){MK_HEX(&row->member)}, row->weight);
     }
 }
 

@@ -16,17 +16,12 @@ static int service_check(const void *content, struct mk_fault *reterr)
                             reterr);
 }
 
-COA_FIXED_SURFACES(service_surfaces, swarm_surfaces)
-
-static const struct mk_type *const values[] = {&swarm_forecast_type, NULL};
-
 const struct coa_service swarm_service = {
     .type = "swarm",
     .about = "Makes one forecast of many, weighted by reputation.",
     .content = SOCIETY_FORM(swarm, service_check, .frame = {.per_operator = 1, .quorum = 3}),
-    .surfaces = service_surfaces,
+    COA_SURFACES(swarm_surfaces),
     .machine = swarm_machine_open,
-    .values = values,
     .metrics = swarm_metrics,
     SOCIETY_OBSERVER,
 };

@@ -43,14 +43,13 @@ static int commands_send(struct coa_tool *t, struct evm_receipt *ret, const stru
 {
     struct evm_account account;
     struct evm_send_options o = {coa_tool_word(t, "--rpc", 0), &account, c->chain_id, to};
-    struct miner m = {.rpc.done = commands_mined, .timer.cb = commands_mine, .options = &o};
+    struct miner m = {
+        .rpc.done = commands_mined, .timer.cb = commands_mine, .loop = t->loop, .options = &o};
     struct mk_fault fault;
-    int status = coa_tool_loop(t, &m.loop);
+    int status = evm_tool_account(t, "--account", &account);
 
     o.data = mk_buf_bytes(data);
     o.timeout_ms = lattice_tool_patience_ms(t, &c->clock, PATIENCE_SLOTS);
-    if (status == 0)
-        status = evm_tool_account(t, "--account", &account);
     if (status == 0) {
         coa_tool_note(t, "%s; this takes a block",
                       to == NULL ? "deploying the settlement contract" : "sending the attestation");
@@ -91,7 +90,7 @@ static int commands_deploy(struct coa_tool *t)
         status = tally_contract_deploy(t, &address, f.organisms[LATTICE_TALLY]->content);
     if (status == 0)
         coa_tool_print(t, t->json ? "{\"settlement\":\"%s\"}" : "settlement = \"%s\"",
-                       web_hex(MK_ID_BYTES(&address), &t->arena));
+                       MK_HEX(&address));
     return status;
 }
 

@@ -23,14 +23,14 @@ void tally_contract_create(struct mk_buf *out, const struct tally_content *c)
     for (size_t i = 0; i < c->signers.n; i++)
         signers[i] = evm_abi_address(&c->signers.v[i]);
     evm_unhex(out, MK_STR(LATTICE_SETTLEMENT_BYTECODE));
-    evm_abi_encode(out, args, sizeof args / sizeof args[0]);
+    evm_abi_encode(out, args, MK_COUNT(args));
 }
 
 static struct evm_abi contract_payment(const struct tally_payment *p, struct mk_arena *a)
 {
     const struct evm_abi fields[] = {evm_abi_address(&p->to), evm_abi_uint(p->amount)};
 
-    return evm_abi_tuple(mk_arena_copy(a, fields, sizeof fields), sizeof fields / sizeof fields[0]);
+    return evm_abi_tuple(mk_arena_copy(a, fields, sizeof fields), MK_COUNT(fields));
 }
 
 void tally_contract_settle(struct mk_buf *out, const struct tally_refund *r,
@@ -48,7 +48,7 @@ void tally_contract_settle(struct mk_buf *out, const struct tally_refund *r,
     for (size_t i = 0; i < signatures.n; i++)
         signed_by[i] = evm_abi_bytes(MK_ID_BYTES(&signatures.v[i]));
     evm_abi_call(out, "settle(uint64,uint64,bytes32,(address,uint256)[],bytes[])", args,
-                 sizeof args / sizeof args[0]);
+                 MK_COUNT(args));
     mk_arena_done(&arena);
 }
 
@@ -72,7 +72,6 @@ struct evm_word tally_refund_digest(const struct tally_content *c, const struct 
     const struct evm_abi fields[] = {evm_abi_uint(r->slot), evm_abi_uint(r->number),
                                      evm_abi_word(r->block.b), contract_payments_hash(r->payments)};
 
-    return evm_typed_digest(
-        "Lattice", "1", c->chain_id, &c->settlement,
-        evm_typed_hash(REFUND_TYPE PAYMENT_TYPE, fields, sizeof fields / sizeof fields[0]));
+    return evm_typed_digest("Lattice", "1", c->chain_id, &c->settlement,
+                            evm_typed_hash(REFUND_TYPE PAYMENT_TYPE, fields, MK_COUNT(fields)));
 }

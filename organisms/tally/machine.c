@@ -58,8 +58,8 @@ static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *
     if (lattice_vote(&m->slots.votes, a, &tally_seen_type, s) <
         mk_roster_majority(mk_apply_roster(a)))
         return 0;
-    refund.payments = tally_divide(s, &o->candidate, &o->proposer, &m->base.scratch);
-    lattice_publish(&m->base, a, TALLY_REFUNDS, &refund);
+    refund.payments = tally_divide(s, &o->candidate, &o->proposer, mk_apply_arena(a));
+    mk_apply_append(a, TALLY_REFUNDS, &refund);
     o->digest = (struct lattice_opt_hash){true, tally_refund_digest(&m->content, &refund)};
     society_table_put(&m->divided, &s->block);
     society_table_trim(&m->divided, LATTICE_BACKLOG_MAX);
@@ -70,7 +70,7 @@ static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *
 static int machine_attest(struct tally *m, struct mk_apply *a, struct tally_open o,
                           const struct lattice_ecdsa *signature)
 {
-    struct lattice_ecdsa *v = mk_arena_take(&m->base.scratch, (o.signatures.n + 1) * sizeof *v);
+    struct lattice_ecdsa *v = mk_arena_take(mk_apply_arena(a), (o.signatures.n + 1) * sizeof *v);
     struct evm_address signer;
     uint64_t bit = 0;
     size_t rank;

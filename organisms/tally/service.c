@@ -24,8 +24,6 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     return 0;
 }
 
-COA_FIXED_SURFACES(service_surfaces, tally_surfaces)
-
 const struct coa_service tally_service = {
     .type = "tally",
     .about = "Divides what each block earned, and signs the payments for the settlement contract.",
@@ -33,12 +31,11 @@ const struct coa_service tally_service = {
                 "clock atelier relay chain_id settlement threshold signers confirmations",
                 .check = service_check},
     .settings = {&tally_settings_type, .check = service_check_settings},
-    .surfaces = service_surfaces,
+    COA_SURFACES(tally_surfaces),
     .machine = tally_machine_new,
     .driver = tally_driver_new,
     .command = &tally_command_type,
     .evidenced = true,
-    .values = (const struct mk_type *const[]){&tally_refund_type, &tally_attestation_type, NULL},
     .signs = (const char *const[]){"tally.", NULL},
     .commands = tally_commands,
     .metrics = tally_metrics,

@@ -10,28 +10,16 @@
 
 struct mk_str tlog_cut(struct mk_str *io, char separator)
 {
-    const char *end = io->n > 0 ? memchr(io->p, separator, io->n) : NULL;
-    struct mk_str part = {io->p, end != NULL ? (size_t)(end - io->p) : io->n};
+    const struct mk_str part = mk_str_cut(io, separator);
 
-    *io = end != NULL ? (struct mk_str){end + 1, io->n - part.n - 1} : MK_STR("");
+    if (io->p == NULL)
+        *io = MK_STR("");
     return part;
 }
 
 int tlog_number_parse(uint64_t *ret, struct mk_str text)
 {
-    uint64_t number = 0;
-
-    if (text.n == 0 || (text.n > 1 && text.p[0] == '0'))
-        return MK_EMALFORMED;
-    for (size_t i = 0; i < text.n; i++) {
-        unsigned digit = (unsigned)(text.p[i] - '0');
-
-        if (digit > 9 || number > (UINT64_MAX - digit) / 10)
-            return MK_EMALFORMED;
-        number = number * 10 + digit;
-    }
-    *ret = number;
-    return 0;
+    return text.n > 1 && text.p[0] == '0' ? MK_EMALFORMED : mk_str_u64(ret, text, UINT64_MAX);
 }
 
 int tlog_hash_parse(struct mk_b32 *ret, struct mk_str text)

@@ -62,14 +62,14 @@ bool unseal_orders_have(struct unseal_orders orders, struct mk_bytes tx)
 
 static void machine_open(struct unseal *m, struct mk_apply *a)
 {
-    struct unseal_order *v = mk_arena_take(&m->base.scratch, m->opening.sealed.n * sizeof *v);
+    struct unseal_order *v = mk_arena_take(mk_apply_arena(a), m->opening.sealed.n * sizeof *v);
     struct unseal_orders orders = {v, 0};
 
     for (size_t i = 0; i < m->opening.sealed.n; i++) {
         struct unseal_order order;
 
-        if (lattice_unpad(&order, &unseal_order_type, lattice_opening_read(&m->opening, i), NULL) ==
-                0 &&
+        if (lattice_unpad(&order, &unseal_order_type, lattice_opening_read(&m->opening, a, i),
+                          NULL) == 0 &&
             !unseal_orders_have(orders, order.tx))
             v[orders.n++] = order;
         else

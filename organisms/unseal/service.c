@@ -12,8 +12,6 @@ static int service_check(const void *value, struct mk_fault *reterr)
     return lattice_times_check(&c->clock, &c->done_ms, 1, "done_ms", reterr);
 }
 
-COA_FIXED_SURFACES(service_surfaces, unseal_surfaces)
-
 static const struct unseal_content defaults = {.payload = 1024};
 
 const struct coa_service unseal_service = {
@@ -22,12 +20,11 @@ const struct coa_service unseal_service = {
     .content = {&unseal_content_type, &defaults, "clock zipnet key done_ms",
                 .check = service_check},
     .settings = {&lattice_settings_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(unseal_surfaces),
     .machine = unseal_machine_new,
     .driver = unseal_driver_new,
     .command = &unseal_command_type,
     .evidenced = true,
-    .values = (const struct mk_type *const[]){&unseal_pool_type, NULL},
     .signs = (const char *const[]){"unseal.", NULL},
     .metrics = unseal_metrics,
 };

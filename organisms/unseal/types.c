@@ -19,7 +19,7 @@ const struct mk_type unseal_pool_type = {.kind = MK_KIND_STRUCT,
                                          .name = "Pool",
                                          .size = sizeof(struct unseal_pool),
                                          .fields = pool_fields,
-                                         .n_fields = sizeof pool_fields / sizeof pool_fields[0],
+                                         .n_fields = MK_COUNT(pool_fields),
                                          .token = "unseal_pool"};
 
 const struct mk_surface_spec unseal_surfaces[UNSEAL_SURFACES] = {

@@ -58,29 +58,23 @@ struct vote_label vote_decide(const uint32_t *labels, size_t n, unsigned voices,
 static int vote_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
                     const struct span_datum *d, struct mk_buf *ret_key)
 {
-    struct vote_machine *v = SOCIETY_OF(m, vote_machine);
-    struct voice_opinion opinion;
-    struct mk_arena arena = {0};
-    bool counts = society_hear(&v->heard, &opinion, VOICE_OPINIONS, d->commit, &arena);
+    const struct voice_opinion *opinion =
+        society_hear(&SOCIETY_OF(m, vote_machine)->heard, VOICE_OPINIONS, d);
 
     (void)s;
-    mk_arena_done(&arena);
-    if (!counts)
+    if (opinion == NULL)
         return MK_ENOTFOUND;
-    mk_buf_put(ret_key, &opinion.input, sizeof opinion.input);
-    return society_map_get(&v->labels, a, &opinion.input, NULL) ? MK_ESTALE : 0;
+    mk_buf_put(ret_key, &opinion->input, sizeof opinion->input);
+    return mk_apply_get(a, VOTE_LABELS, &opinion->input) != NULL ? MK_ESTALE : 0;
 }
 
 static void vote_fold(struct mk_machine *m, struct span_case *c, const struct span_datum *d)
 {
-    struct voice_opinion opinion;
-    struct mk_arena arena = {0};
+    const struct voice_opinion *opinion = d->value;
 
     (void)c;
-    voice_decode(&opinion, VOICE_OPINIONS, d->commit->payload, &arena, NULL);
     society_table_put(&SOCIETY_OF(m, vote_machine)->ballots,
-                      &(struct vote_ballot){opinion.input, d->commit->pointer, opinion.label});
-    mk_arena_done(&arena);
+                      &(struct vote_ballot){opinion->input, d->commit->pointer, opinion->label});
 }
 
 /* A case's verdict as it stands, and the arrays behind it. */
@@ -130,13 +124,13 @@ static void vote_seal(struct mk_machine *m, struct span *s, struct mk_apply *a, 
     struct vote_count n;
 
     vote_count(v, &n, s, c);
-    n.verdict.seq = society_map_seq(&v->labels, a);
+    n.verdict.seq = society_next_seq(a, VOTE_LABELS);
     v->undecided += !n.verdict.label.some;
     society_map_set(&v->labels, a, &n.input, &n.verdict);
     for (size_t i = 0; i < n.verdict.spoke; i++)
         if (!n.verdict.label.some || n.labels[i] != n.verdict.label.v)
             society_publish(
-                &v->base, a, VOTE_DISSENTS,
+                a, VOTE_DISSENTS,
                 &(struct vote_dissent){0, n.input, n.votes[i].member, n.labels[i], n.votes[i]});
     society_table_remove_range(&v->ballots,
                                society_table_range(&v->ballots, &n.input, sizeof n.input));
@@ -186,15 +180,12 @@ static int vote_check(const void *content, struct mk_fault *reterr)
     return society_check_window(content, reterr);
 }
 
-COA_FIXED_SURFACES(vote_list_surfaces, vote_surfaces)
-
 const struct coa_service vote_service = {
     .type = "vote",
     .about = "Labels each input as a majority of its voices does, and names those that dissent.",
     .content = SOCIETY_FORM(vote, vote_check, .frame = SOCIETY_FRAME(10 * SOCIETY_SECOND_MS, 0)),
-    .surfaces = vote_list_surfaces,
+    COA_SURFACES(vote_surfaces),
     .machine = vote_open,
-    .values = (const struct mk_type *const[]){&vote_verdict_type, &vote_dissent_type, NULL},
     .metrics = metrics,
     SOCIETY_OBSERVER,
 };

@@ -56,7 +56,7 @@ enum watchdog_verdict_tag watchdog_judge(const struct watchdog_report *r, uint32
 static void watchdog_begin(struct mk_machine *m, struct span *s)
 {
     span_open(s, MK_BYTES("w", 1),
-              society_add(span_now(s), SOCIETY_OF(m, watchdog_machine)->window));
+              mk_add_sat(span_now(s), SOCIETY_OF(m, watchdog_machine)->window));
 }
 
 static void watchdog_count(struct watchdog_machine *w, const struct span *s,
@@ -83,18 +83,11 @@ static int watchdog_key(struct mk_machine *m, struct span *s, struct mk_apply *a
                         const struct span_datum *d, struct mk_buf *ret_key)
 {
     struct watchdog_machine *w = SOCIETY_OF(m, watchdog_machine);
-    struct mk_arena arena = {0};
-    union {
-        struct voice_act act;
-        struct voice_forecast forecast;
-        struct voice_opinion opinion;
-    } item;
 
     (void)a;
     (void)ret_key;
-    if (society_hear(&w->heard, &item, w->stream, d->commit, &arena))
-        watchdog_count(w, s, d, voice_cites_of(d->commit->spec->value, &item));
-    mk_arena_done(&arena);
+    if (society_hear(&w->heard, w->stream, d) != NULL)
+        watchdog_count(w, s, d, voice_cites_of(d->commit->spec->value, d->value));
     return MK_ENOTFOUND;
 }
 
@@ -126,7 +119,7 @@ static void watchdog_seal(struct mk_machine *m, struct span *s, struct mk_apply 
         r.verdict.tag = voice.forked ? watchdog_verdict_Forked
                                      : watchdog_judge(&r, w->least_cites, w->least_readers);
         w->verdicts[r.verdict.tag]++;
-        society_publish(&w->base, a, WATCHDOG_REPORTS, &r);
+        society_publish(a, WATCHDOG_REPORTS, &r);
     }
     for (size_t i = 0; i < w->activity.n; i++)
         ((struct watchdog_activity *)society_table_at(&w->activity, i))->commits = 0;
@@ -140,7 +133,7 @@ static void watchdog_metrics(const struct mk_machine *m, const struct mk_surface
     static const char *const names[] = {"active", "at_risk", "abandoned", "silent", "forked"};
 
     (void)s;
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(names); i++)
         mk_metric_put(out, &metrics[0], &names[i], SOCIETY_OF(m, watchdog_machine)->verdicts[i]);
 }
 
@@ -181,16 +174,13 @@ static int watchdog_open(struct mk_machine **ret, const struct coa_start *start,
     return society_observe(ret, &w->base, &w->rules, &c->frame, reterr);
 }
 
-COA_FIXED_SURFACES(watchdog_list_surfaces, watchdog_surfaces)
-
 const struct coa_service watchdog_service = {
     .type = "watchdog",
     .about = "Reports each window which voices are cited by others, and which have gone silent.",
     .content = SOCIETY_FORM(watchdog, watchdog_check, .frame = SOCIETY_FRAME(SOCIETY_HOUR_MS, 0),
                             .watch = {"acts", 4}, .cites = 3, .readers = 2),
-    .surfaces = watchdog_list_surfaces,
+    COA_SURFACES(watchdog_surfaces),
     .machine = watchdog_open,
-    .values = (const struct mk_type *const[]){&watchdog_report_type, NULL},
     .metrics = metrics,
     SOCIETY_OBSERVER,
 };

@@ -18,13 +18,6 @@
 #define HOLD_MS 25u
 #define VERDICT_SLOTS 2u /* after so many slots without a broadcast, an attempt counts as lost */
 
-/* A command cannot be cancelled, so its memory may outlive the client. */
-struct request {
-    struct mk_exec exec;
-    struct zipnet_client *client; /* NULL once nobody waits for it */
-    struct zipnet_command command;
-};
-
 struct zipnet_client {
     struct zipnet_client_options o;
     struct zipnet_content content;
@@ -36,7 +29,9 @@ struct zipnet_client {
     struct mk_feed *broadcasts;
     struct mk_producer *envelopes;
     struct mk_consumer *folds[ZIPNET_AGGREGATORS_MAX];
-    struct request *request;
+    struct mk_exec request;
+    struct zipnet_command sent; /* by that request */
+    bool requesting;
     uint64_t joined_slot;
     struct mk_task task;
     struct mk_buf held; /* pc(Envelope) that waits for the timer */
@@ -140,19 +135,14 @@ static void client_broadcast(struct mk_feed *f, uint64_t index, struct mk_bytes 
 static void client_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                             const struct mk_fault *fault)
 {
-    struct request *r = mk_container_of(x, struct request, exec);
-    struct zipnet_client *c = r->client;
-    const struct zipnet_command sent = r->command;
+    struct zipnet_client *c = mk_container_of(x, struct zipnet_client, request);
 
     (void)outcome;
-    mk_free(r);
-    if (c == NULL)
-        return;
-    c->request = NULL;
+    c->requesting = false;
     if (c->status.error != 0)
-        c->status.left = sent.tag == zipnet_command_Leave;
+        c->status.left = c->sent.tag == zipnet_command_Leave;
     else if (status == 0)
-        c->joined_slot = sent.u.join.slot;
+        c->joined_slot = c->sent.u.join.slot;
     else /* a ticket may come or a place become free, so the next round tries again */
         mk_fault(&c->status.why, 0, "cannot join: %s",
                  fault != NULL ? fault->text : mk_strerror(status));
@@ -162,20 +152,19 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
 static void client_request(struct zipnet_client *c, struct zipnet_command command)
 {
     const struct mk_id deployment = client_bond(c).deployment;
-    struct mk_buf b = {0};
     int rv;
 
     lattice_record_sign((struct lattice_signer){.network = mk_bond_network(c->o.bond)}, "zipnet",
                         &deployment, zipnet_command_type.fields[command.tag].type, &command.u);
-    mk_encode(&b, &zipnet_command_type, &command);
-    if (c->request != NULL)
-        c->request->client = NULL;
-    c->request = mk_alloc(sizeof *c->request);
-    *c->request = (struct request){{client_answered}, c, command};
-    rv = mk_execute(c->o.bond, &c->request->exec, mk_buf_bytes(&b), MK_STEP_COMMITTED, COMMAND_MS);
+    if (c->requesting)
+        mk_exec_abandon(&c->request);
+    c->request.cb = client_answered;
+    c->sent = command;
+    c->requesting = true;
+    rv = mk_execute_value(c->o.bond, &c->request, &zipnet_command_type, &command, MK_STEP_COMMITTED,
+                          COMMAND_MS);
     if (rv != 0)
-        client_answered(&c->request->exec, rv, NULL, NULL);
-    mk_buf_done(&b);
+        client_answered(&c->request, rv, NULL, NULL);
 }
 
 void zipnet_client_leave(struct zipnet_client *c)
@@ -236,7 +225,7 @@ static void client_enter(struct zipnet_client *c, const struct zipnet_round *rou
     const bool listed = zipnet_key_index(round->clients, &c->dh) < n;
 
     c->status.slot = round->slot;
-    if (c->request == NULL && (!listed || round->slot - c->joined_slot >= ZIPNET_JOIN_SLOTS / 2))
+    if (!c->requesting && (!listed || round->slot - c->joined_slot >= ZIPNET_JOIN_SLOTS / 2))
         client_request(
             c, (struct zipnet_command){zipnet_command_Join, .u.join = {round->slot, c->dh}});
     if (c->attempt_slot != 0 && round->slot - c->attempt_slot >= VERDICT_SLOTS)
@@ -372,8 +361,8 @@ void zipnet_client_close(struct zipnet_client *c)
 {
     if (c == NULL)
         return;
-    if (c->request != NULL)
-        c->request->client = NULL;
+    if (c->requesting)
+        mk_exec_abandon(&c->request);
     mk_collection_close(c->round);
     mk_feed_close(c->broadcasts);
     for (size_t i = 0; i < ZIPNET_AGGREGATORS_MAX; i++)

@@ -6,7 +6,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define JOINS_MAX (8 * ZIPNET_CLIENTS_MAX)
 
@@ -60,7 +59,7 @@ unsigned zipnet_server_number(const struct zipnet_content *c, const struct mk_pe
 
 bool zipnet_is_aggregator(const struct zipnet_content *c, const struct mk_peer *peer)
 {
-    return threshold_number((struct mk_peers){c->aggregators.v, c->aggregators.n}, peer) != 0;
+    return mk_peer_among(peer, c->aggregators.v, c->aggregators.n);
 }
 
 /* --- clients ---------------------------------------------------------------------------------- */
@@ -109,8 +108,7 @@ static int machine_join(struct zipnet *m, struct mk_apply *a, const struct zipne
         return rv;
     society_table_put(&m->joins, &(struct zipnet_last_join){j->peer, j->slot});
     society_table_trim(&m->joins, JOINS_MAX);
-    society_set(&m->base.state, a, ZIPNET_CLIENTS, &j->peer,
-                &(struct zipnet_joined){j->dh, j->slot});
+    mk_apply_set(a, ZIPNET_CLIENTS, &j->peer, &(struct zipnet_joined){j->dh, j->slot});
     return 0;
 }
 
@@ -121,7 +119,7 @@ static int machine_leave(struct zipnet *m, struct mk_apply *a, const struct zipn
 
     if (rv == 0 && zipnet_clients_get(mk_apply_surfaces(a), &l->peer, &client) &&
         zipnet_key_order(&client.dh, &l->dh) == 0)
-        society_set(&m->base.state, a, ZIPNET_CLIENTS, &l->peer, NULL);
+        mk_apply_set(a, ZIPNET_CLIENTS, &l->peer, NULL);
     return rv;
 }
 
@@ -131,7 +129,7 @@ static int machine_leave(struct zipnet *m, struct mk_apply *a, const struct zipn
 static void machine_finish(struct zipnet *m, struct mk_apply *a, enum lattice_cause_tag cause,
                            uint8_t *sum)
 {
-    const struct zipnet_round round = zipnet_round_of(mk_apply_surfaces(a), &m->base.scratch);
+    const struct zipnet_round round = zipnet_round_of(mk_apply_surfaces(a), mk_apply_arena(a));
     const struct zipnet_frame frame = zipnet_frame_of(&m->content, &m->base.deployment, &round);
     const struct zipnet_set *set = society_table_oldest(&m->set);
     struct zipnet_broadcast b = {m->base.slot, {cause}, frame.round};
@@ -139,7 +137,7 @@ static void machine_finish(struct zipnet *m, struct mk_apply *a, enum lattice_ca
     if (set != NULL)
         b.present = set->present;
     if (sum != NULL)
-        zipnet_read(&frame, &b, sum, &m->base.scratch);
+        zipnet_read(&frame, &b, sum, mk_apply_arena(a));
     m->present = lattice_bit_count(b.present);
     m->lost += b.lost;
     lattice_finish(&m->base, a, &b);
@@ -160,27 +158,24 @@ static void machine_open(struct lattice_machine *base, struct mk_apply *a, unsig
     struct zipnet *m = ZIPNET_OF(base);
     const struct mk_surfaces *s = mk_apply_surfaces(a);
     struct mk_b32 *keys =
-        mk_arena_take(&base->scratch, (mk_map_count(s, ZIPNET_CLIENTS) + 1) * sizeof *keys);
+        mk_arena_take(mk_apply_arena(a), (mk_map_count(s, ZIPNET_CLIENTS) + 1) * sizeof *keys);
     struct zipnet_round round = {base->slot, {keys, 0}};
     struct mk_id cursor = {{0}};
     struct zipnet_joined client;
     struct mk_written written;
-    struct mk_buf cell = {0};
+    struct mk_op write = {mk_op_Write};
     struct mk_peer peer;
 
     (void)stage;
     while (zipnet_clients_next(s, &cursor, &peer, &client)) {
         if (machine_expired(m, client.joined))
-            society_set(&base->state, a, ZIPNET_CLIENTS, &peer, NULL);
+            mk_apply_set(a, ZIPNET_CLIENTS, &peer, NULL);
         else
             keys[round.clients.n++] = client.dh;
     }
     qsort(keys, round.clients.n, sizeof *keys, zipnet_key_order);
-    mk_encode(&cell, &zipnet_round_type, &round);
-    mk_collection_apply(a, ZIPNET_ROUND,
-                        &(struct mk_op){mk_op_Write, .u.write = {mk_buf_bytes(&cell)}}, &written,
-                        NULL);
-    mk_buf_done(&cell);
+    write.u.write.value = mk_encode_in(mk_apply_arena(a), &zipnet_round_type, &round);
+    mk_collection_apply(a, ZIPNET_ROUND, &write, &written, NULL);
     if (round.clients.n < m->content.min_clients)
         machine_finish(m, a, lattice_cause_TooFew, NULL);
 }
@@ -194,7 +189,7 @@ static int machine_check_sum(const struct zipnet *m, struct mk_apply *a, struct 
 
 static int machine_aggregate(struct zipnet *m, struct mk_apply *a, const struct zipnet_aggregate *g)
 {
-    const struct zipnet_round round = zipnet_round_of(mk_apply_surfaces(a), &m->base.scratch);
+    const struct zipnet_round round = zipnet_round_of(mk_apply_surfaces(a), mk_apply_arena(a));
     const struct zipnet_frame frame = zipnet_frame_of(&m->content, &m->base.deployment, &round);
     struct zipnet_set set = {.present = g->present, .sum = g->sum};
     struct mk_fault fault;
@@ -239,7 +234,7 @@ static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zi
     if (machine_check_sum(m, a, p->sum) != 0 ||
         lattice_check_signed(&m->base, a, &zipnet_partial_type, p) != 0)
         return MK_EREFUSED;
-    sum = mk_arena_copy(&m->base.scratch, set->sum.p, set->sum.n);
+    sum = mk_arena_copy(mk_apply_arena(a), set->sum.p, set->sum.n);
     zipnet_xor(sum, p->sum);
     next = *set;
     next.sum.p = sum;

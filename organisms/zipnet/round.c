@@ -20,15 +20,9 @@ size_t zipnet_sum_len(const struct zipnet_content *c)
 struct zipnet_frame zipnet_frame_of(const struct zipnet_content *c, const struct mk_id *deployment,
                                     const struct zipnet_round *r)
 {
-    struct zipnet_frame f = {c, *deployment, r->slot};
-    struct mk_buf b = {0};
+    const struct mk_id round = mk_hash_value("zipnet.round.v1", deployment, &zipnet_round_type, r);
 
-    mk_buf_put_str(&b, "zipnet.round.v1");
-    mk_buf_put(&b, deployment->b, sizeof deployment->b);
-    mk_encode(&b, &zipnet_round_type, r);
-    f.round = mk_hash(mk_buf_bytes(&b));
-    mk_buf_done(&b);
-    return f;
+    return (struct zipnet_frame){c, *deployment, r->slot, .round = round};
 }
 
 void zipnet_xor(uint8_t *io, struct mk_bytes x)

@@ -61,8 +61,6 @@ static int service_driver(struct mk_driver **ret, const struct coa_start *s,
     return 0;
 }
 
-COA_FIXED_SURFACES(service_surfaces, zipnet_surfaces)
-
 const struct zipnet_content zipnet_defaults = {
     .places = 60, .payload = 1024, .copies = 3, .min_clients = 3, .max_clients = 256};
 
@@ -72,12 +70,10 @@ const struct coa_service zipnet_service = {
     .content = {&zipnet_content_type, &zipnet_defaults,
                 "clock servers aggregators open_ms fold_ms done_ms", .check = zipnet_content_check},
     .settings = {&lattice_settings_type},
-    .surfaces = service_surfaces,
+    COA_SURFACES(zipnet_surfaces),
     .machine = zipnet_machine_new,
     .driver = service_driver,
     .command = &zipnet_command_type,
-    .values = (const struct mk_type *const[]){&zipnet_joined_type, &zipnet_round_type,
-                                              &zipnet_broadcast_type, NULL},
     .signs = (const char *const[]){"zipnet.", NULL},
     .beside = (const char *const[]){"aggregator", "cover", NULL},
     .metrics = zipnet_metrics,

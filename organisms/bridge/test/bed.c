@@ -234,8 +234,8 @@ void bed_post(struct compute_letter l, const struct mk_key *signer)
     struct bridge_command c = {bridge_command_Post};
     struct mk_buf item = {0};
 
-    compute_sign(&compute_letter_type, &l, COMPUTE_LETTER_TAG, &bed.module->reference.deployment,
-                 signer);
+    mk_sign_value(&compute_letter_type, &l, COMPUTE_LETTER_TAG, &bed.module->reference.deployment,
+                  signer);
     compute_letter_seal(&item, &l, bed.stall.reply.b, l.signature.b);
     c.u.post.item = mk_buf_bytes(&item);
     assert_int_equal(sim_committee_send(bed.bridge, &bridge_command_type, &c), 0);

@@ -388,8 +388,8 @@ CASE(strangers_neither_answer_nor_close)
     struct twins *t = twins_open(&bridge_service, NULL);
     struct bridge_command close = {bridge_command_Close, .u.close = {t->stranger.peer}};
 
-    compute_sign(&bridge_close_type, &close.u.close, BRIDGE_CLOSE_TAG, &t->example.start.deployment,
-                 &t->stranger);
+    mk_sign_value(&bridge_close_type, &close.u.close, BRIDGE_CLOSE_TAG,
+                  &t->example.start.deployment, &t->stranger);
     assert_int_equal(twins_send(t, &t->stranger, &bridge_command_type, &answer), MK_EREFUSED);
     assert_int_equal(twins_send(t, &t->members[0], &bridge_command_type, &answer), 0);
     assert_int_equal(twins_send(t, &t->stranger, &bridge_command_type, &drop), MK_EREFUSED);

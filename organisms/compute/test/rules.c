@@ -202,11 +202,11 @@ static void test_receipts_are_checked(void **state)
     struct mk_buf item = {0};
 
     (void)state;
-    compute_sign(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, &bed_module, bed_key(1));
+    mk_sign_value(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, &bed_module, bed_key(1));
     assert_int_equal(compute_receipt_check(&r, &r.grant, provider, &bed_module, NULL), MK_EREFUSED);
     r.host = MK_STR("host");
     assert_int_equal(compute_receipt_check(&r, &r.grant, provider, &bed_module, NULL), MK_EREFUSED);
-    compute_sign(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, &bed_module, bed_key(1));
+    mk_sign_value(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, &bed_module, bed_key(1));
     assert_int_equal(compute_receipt_check(&r, &r.grant, provider, &bed_module, NULL), 0);
     assert_int_equal(compute_receipt_seal(&item, &r, MK_ZERO_ID.b, &secret), MK_EREFUSED);
     mk_x25519(to.b, secret.b, NULL);

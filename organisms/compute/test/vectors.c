@@ -51,8 +51,8 @@ static void vectors_letter(struct judge *j, json_t *c)
 
     memcpy(&l.ssh, &vectors_key(j, c, "login_seed", "login")->peer, sizeof l.ssh);
     mk_x25519(l.reply.b, judge_id(j, c, "reply_secret")->b, NULL);
-    compute_sign(&compute_letter_type, &l, COMPUTE_LETTER_TAG, judge_id(j, c, "module"),
-                 vectors_key(j, c, "requester_seed", "requester_key"));
+    mk_sign_value(&compute_letter_type, &l, COMPUTE_LETTER_TAG, judge_id(j, c, "module"),
+                  vectors_key(j, c, "requester_seed", "requester_key"));
     compute_letter_seal(item, &l, judge_id(j, keys, "reply")->b, judge_id(j, c, "ephemeral")->b);
     judge_decoded(j, c, "content", &compute_workload_type);
     judge_same_bytes(j, c, "reply", MK_ID_BYTES(&l.reply));
@@ -99,8 +99,8 @@ static void vectors_receipt(struct judge *j, json_t *c)
     memcpy(&r.host_key, judge_id(j, keys, "host_key"), sizeof r.host_key);
     compute_ssh_certificate(certificate, &l, judge_id(j, keys, "secret"));
     r.certificate = mk_buf_bytes(certificate);
-    compute_sign(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, judge_id(j, letter, "module"),
-                 vectors_key(j, keys, "operator_seed", "operator"));
+    mk_sign_value(&compute_receipt_type, &r, COMPUTE_RECEIPT_TAG, judge_id(j, letter, "module"),
+                  vectors_key(j, keys, "operator_seed", "operator"));
     compute_receipt_seal(item, &r, judge_id(j, letter, "reply")->b, judge_id(j, keys, "secret"));
     judge_same_bytes(j, c, "certificate", r.certificate);
     judge_same_encoding(j, c, "pc", &compute_receipt_type, &r);

@@ -409,7 +409,7 @@ struct signer_request bed_request(const char *body)
 
 struct signer_command bed_signed(struct signer_request r)
 {
-    compute_sign(&signer_request_type, &r, SIGNER_TAG_REQUEST, &bed.key.deployment, &bed.keys[0]);
+    mk_sign_value(&signer_request_type, &r, SIGNER_TAG_REQUEST, &bed.key.deployment, &bed.keys[0]);
     return (struct signer_command){signer_command_Request, .u.request = r};
 }
 

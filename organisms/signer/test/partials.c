@@ -23,8 +23,8 @@ static bool flip_partial(struct signer_word *w, unsigned holder, unsigned node)
         if (p->number != CHEATER)
             continue;
         p->share = bed_flipped(p->share, p->share.n - 1);
-        compute_sign(&signer_partial_type, p, SIGNER_TAG_PARTIAL, &bed.key.deployment,
-                     &bed.keys[CHEATER]);
+        mk_sign_value(&signer_partial_type, p, SIGNER_TAG_PARTIAL, &bed.key.deployment,
+                      &bed.keys[CHEATER]);
         w->u.combined.signature.n = 0;
         return true;
     }

@@ -21,8 +21,8 @@ static void test_a_bad_request_is_refused_by_its_rule(void **state)
     c = bed_signed(good);
     c.u.request.body = BED_TEXT("y");
     BED_REFUSED(bed_send(c), "signature:");
-    compute_sign(&signer_request_type, &c.u.request, SIGNER_TAG_REQUEST, &bed_machine(1)->twin,
-                 &bed.keys[0]);
+    mk_sign_value(&signer_request_type, &c.u.request, SIGNER_TAG_REQUEST, &bed_machine(1)->twin,
+                  &bed.keys[0]);
     BED_REFUSED(bed_send(c), "for this deployment");
     r = good;
     r.reply = (struct signer_opt_kex){true, {{1}}};
@@ -160,7 +160,7 @@ static int offer_card(const struct mk_peer *peer, const struct mk_key *operator_
     struct signer_card card = signer_card_of(&bed.key, &terms, peer, bed_machine(1)->state.time_ms);
 
     card.operator= operator_->peer;
-    compute_sign(&signer_card_type, &card, SIGNER_TAG_CARD, &bed.key.deployment, operator_);
+    mk_sign_value(&signer_card_type, &card, SIGNER_TAG_CARD, &bed.key.deployment, operator_);
     return bed_send((struct signer_command){signer_command_Card, .u.card = card});
 }
 

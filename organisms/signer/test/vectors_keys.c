@@ -254,7 +254,7 @@ static void *keys_signed_again(struct judge *j, json_t *c, const struct mk_type 
     struct mk_key key;
 
     mk_key_from_seed(&key, judge_id(j, c, seed)->b);
-    compute_sign(type, record, tag, judge_id(j, c, "deployment"), &key);
+    mk_sign_value(type, record, tag, judge_id(j, c, "deployment"), &key);
     judge_same_encoding(j, c, type->name, type, record);
     return record;
 }
