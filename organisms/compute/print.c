@@ -2,6 +2,7 @@
 #include "compute/commands.h"
 
 #include <inttypes.h>
+#include <mosaik/text.h>
 
 #define PRINT_MICRO 1000000u
 
@@ -28,10 +29,28 @@ static void print_card(struct mk_buf *out, const struct compute_card *card)
     }
 }
 
-static void print_grant(struct mk_buf *out, const struct compute_grant *g)
+/** A module whose clock is an Almanac counts ticks, which have no date. */
+static bool print_has_dates(const struct coa_tool *t)
 {
-    mk_buf_printf(out, "grant %s: provider %.16s, valid from %" PRIu64 " to %" PRIu64,
-                  MK_HEX(&g->request_id), MK_HEX(&g->provider), g->valid_from, g->valid_to);
+    const struct coa_module_config *body = coa_module_body(&t->coalition->config, COA_COMPUTE);
+    struct coa_compute_content content;
+
+    return body != NULL &&
+           mk_decode(&content, &coa_compute_content_type, body->content, NULL, NULL) == 0 &&
+           content.clock.tag == coa_clock_Millis;
+}
+
+static void print_grant(struct mk_buf *out, const struct compute_grant *g, bool dates)
+{
+    char from[MK_DATE_TEXT], to[MK_DATE_TEXT];
+
+    mk_buf_printf(out, "grant %s: provider %.16s, granted from ", MK_HEX(&g->request_id),
+                  MK_HEX(&g->provider));
+    if (dates)
+        mk_buf_printf(out, "%s to %s", mk_date_text(g->valid_from / 1000, from),
+                      mk_date_text(g->valid_to / 1000, to));
+    else
+        mk_buf_printf(out, "%" PRIu64 " to %" PRIu64, g->valid_from, g->valid_to);
 }
 
 static void print_job(struct mk_buf *out, const struct compute_job *job)
@@ -46,9 +65,12 @@ static void print_job(struct mk_buf *out, const struct compute_job *job)
         return;
     mk_buf_printf(out, " at provider %.16s", MK_HEX(&provider));
     print_dollars(out, " for ", job->cost_microusd);
-    mk_buf_printf(out,
-                  "; used %" PRIu64 " core-seconds, %" PRIu64 " MiB-seconds, %" PRIu64 " bytes",
-                  job->used.cpu_core_seconds, job->used.ram_mib_seconds, job->used.net_bytes);
+    if (job->logged_to == job->valid_from && job->phase != compute_phase_Closed)
+        mk_buf_put_str(out, "; no usage is logged yet");
+    else
+        mk_buf_printf(out,
+                      "; used %" PRIu64 " core-seconds, %" PRIu64 " MiB-seconds, %" PRIu64 " bytes",
+                      job->used.cpu_core_seconds, job->used.ram_mib_seconds, job->used.net_bytes);
 }
 
 void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value)
@@ -58,7 +80,7 @@ void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void
     if (type == &compute_card_type)
         print_card(&line, value);
     else if (type == &compute_grant_type)
-        print_grant(&line, value);
+        print_grant(&line, value, print_has_dates(t));
     else if (type == &compute_job_type)
         print_job(&line, value);
     if (t->json || line.n == 0)

@@ -127,7 +127,7 @@ static void provider_accepted(struct compute_provider *p)
                  log->final ? compute_tenant_of(p, &log->grant_id)->why.text : "");
         p->options.event(p->options.owner, log->final ? "closed" : "logged", &log->grant_id,
                          text.text);
-    } else if (!p->registered) {
+    } else if (!p->registered || !p->report.registered) { /* somebody may have withdrawn the card */
         p->registered = true;
         p->options.event(p->options.owner, "registered", NULL, p->scheme);
     }

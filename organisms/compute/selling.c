@@ -93,7 +93,12 @@ int compute_tool_register(struct coa_tool *t)
 
 int compute_tool_deregister(struct coa_tool *t)
 {
-    return selling_send(t, &(struct compute_command){compute_command_Deregister});
+    int status = selling_send(t, &(struct compute_command){compute_command_Deregister});
+
+    if (status == 0)
+        coa_tool_note(t, "the card is withdrawn; stop any `compute provide` with this key, or it "
+                         "posts the card again");
+    return status;
 }
 
 static int selling_options(struct coa_tool *t, struct compute_provider_options *o)
@@ -140,7 +145,7 @@ static void selling_event(void *owner, const char *event, const struct mk_id *gr
     } else if (s->tool->json) {
         coa_tool_say(s->tool, &compute_event_type, &e);
     } else if (grant != NULL) {
-        coa_tool_print(s->tool, "%s %.16s: %s", event, MK_HEX(grant), text);
+        coa_tool_print(s->tool, "%s %s: %s", event, MK_HEX(grant), text);
     } else {
         coa_tool_print(s->tool, "%s: %s", event, text);
     }
@@ -169,6 +174,10 @@ int compute_tool_provide(struct coa_tool *t)
     compute_provider_close(provider);
     if (s.status != 0 || !s.registered)
         return s.status;
-    return coa_tool_fail(t, compute_send_wait(&s.client, &farewell, SELLING_FAREWELL_MS, &fault),
-                         &fault);
+    status = coa_tool_fail(t, compute_send_wait(&s.client, &farewell, SELLING_FAREWELL_MS, &fault),
+                           &fault);
+    if (status == 0)
+        selling_event(&s, "withdrawn", NULL,
+                      "workloads run on to their end; the next start logs them");
+    return status;
 }

@@ -29,6 +29,9 @@ static void shell_answered(void *owner, int status, const struct compute_remote 
     s->answered = true;
     s->login = login;
     s->status = coa_tool_fail(s->tool, status, fault);
+    if (status == MK_EREFUSED && coa_tool_has(s->tool, "--grant") &&
+        !coa_tool_has(s->tool, "--key"))
+        coa_tool_note(s->tool, "--grant needs the --key with which the grant was requested");
 }
 
 static bool shell_is_answered(void *arg)

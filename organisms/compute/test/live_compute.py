@@ -4,6 +4,7 @@
   live_compute.py PROGRAM
 """
 import os
+import re
 import sys
 import tempfile
 
@@ -39,8 +40,10 @@ def commands(up, *_):
     rental = ask('compute', 'request', up.file, '--workload', FILE, '--for', '1h')
     assert rental['cost_microusd'] == 11000 and card['provider_id'].startswith(rental['grant']['provider']), rental
     assert ask('compute', 'show', up.file, rental['grant']['request_id'])['provider_key'] == card['operator']
-    until(lambda: rental['grant']['request_id'] in checked('compute', 'list', up.file, 'grants'), 'the list')
-    assert checked('compute', 'show', up.file, rental['grant']['request_id']).startswith('Granted: 500 millicores')
+    listed = rental['grant']['request_id'] + r'.* from \d{4}-\S+Z to '
+    until(lambda: re.search(listed, checked('compute', 'list', up.file, 'grants')), 'the list')
+    shown = checked('compute', 'show', up.file, rental['grant']['request_id'])
+    assert shown.startswith('Granted: 500 millicores') and 'no usage is logged yet' in shown, shown
     assert 'core-hour $0.020000' in checked('compute', 'list', up.file, 'providers')
     checked('compute', 'deregister', up.file, '--key', up.key)
     status, _, err = answered('compute', 'request', up.file, '--workload', FILE, '--for', '1h', '--wait', '1s')

@@ -94,7 +94,9 @@ def logs_in(b):
     assert words.endswith('bin dev etc kept proc root tmp'), words
     b.cgroups = [Path('/run/coalition', b.grant[:40], c).resolve(True) for c in ('pids', 'cpu', 'cpuacct', 'memory')]
     assert (b.cgroups[0] / 'pids.max').read_text() == '4096\n'
-    assert 'letter: not its requester' in b.shell('true', '--grant', b.grant).stderr
+    refusal = b.shell('true', '--grant', b.grant).stderr
+    assert 'letter: not its requester' in refusal and 'needs the --key' in refusal, refusal
+    assert f'started {b.grant}:' in Path('events').read_text()
 
 
 def terminal(b):
@@ -158,7 +160,7 @@ def ends(b):
     until(lambda: not workloads(), 'the workloads to be removed')
     assert 'coa' not in sh('ip link; nft list ruleset') and not any(c.exists() for c in b.cgroups)
     b.provider.terminate()
-    assert b.provider.wait(PATIENCE) == 0
+    assert b.provider.wait(PATIENCE) == 0 and 'withdrawn:' in Path('events').read_text()
 
 
 def main():
