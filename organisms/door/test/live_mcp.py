@@ -108,6 +108,8 @@ def once(bed):
         verified = door.call('verify', {'ref': ref})
         assert verified['result']['structuredContent']['items'][0]['cites'] == word['cites']
         assert bed.check_answer(verified, '--with', home) == (0, '')
+        assert ask('check', 'answer', bed.folder / 'answer.json', '--file', bed.file, '--with', home) == {
+            'certified': 1, 'signers': [ask('key', 'show', f'{home}/peer.key')['peer']], 'members': 1}
         assert 'Handoff' in door.fails('refused', 'say', once='h', text='x', kind='handoff')['what']
         for i in range(59):
             door.send(door.calling('say', {'once': str(i), 'text': 'same'}))
