@@ -64,11 +64,10 @@ class Everything(Society):
         for role in 'vote', 'shards':
             self.beside(role, {'enrol': 'curated'})
         self.beside('watchdog', {'enrol': 'curated', 'window': '1m', 'watch': 'opinions'})
-        lattice = ask('lattice', 'check', self.lattice)['stable_id']
         for role, source in ('intents', 'unseal'), ('ledger', 'tally'):
             source = ask('organism', self.home / f'dev/{source}.toml')['stable_id']
-            self.beside(role, {'lattices': [lattice], 'members': self.observed([source])},
-                        span={'lattice': [{'name': 'dev', 'stable_id': lattice}]})
+            self.beside(role, {'lattices': [self.lattice_id], 'members': self.observed([source])},
+                        span={'lattice': [{'name': 'dev', 'stable_id': self.lattice_id}]})
 
     def make_broker(self):
         self.broker = self.home / 'broker'

@@ -128,8 +128,8 @@ class Harbour:
         """The searcher rents a machine with its gain"""
         s = self.s
         if s.no_machines:
-            return self.narrator.skip(f'Left out, because {s.no_machines}. A rented machine is a set of namespaces here. '
-                                      'Run `sudo make demo-society` on a host with cgroup v1 to see it.')
+            return self.narrator.skip(f'Left out, because {s.no_machines}. This step needs root and cgroup v1: '
+                                      'on such a host, `sudo make demo-society` installs the rest.')
         until(lambda: self.auditor.items('compute:providers'), "the bridge's offer")
         s.bot.set(workload=s.workload, compute_file=s.file, oracle_file=s.file, min_machines=1).start()
         cost, request = s.bot.says(r'rented a machine for (\d+) wei: grant (\w+)').groups()

@@ -48,6 +48,7 @@ class Society(Market):
     def start_lattice(self):
         """The lattice runs as a part of the coalition. Contracts are deployed first, while nobody else mines."""
         self.home = Path(self.folder)
+        self.lattice_id = ask('lattice', 'check', self.lattice)['stable_id']
         self.hosts, self.steward = self.committee('host'), self.key('steward')
         self.chain.rpc('evm_setAutomine', True)
         self.make_agents()
@@ -136,7 +137,6 @@ class Society(Market):
         self.write('chronicle.settings', rpc_url=self.chain.url, account=account)
         dice = [self.key('dice-1'), self.key('dice-2')]
         self.write('randomness.settings', supply=[{'source': n, 'key': str(key)} for n, key in enumerate(dice)])
-        self.lattice_id = ask('lattice', 'check', self.lattice)['stable_id']
         module = {'instance': 'default', 'acl': [], 'committee': self.hosts}
         sections = [
             ('[atlas]', module),
