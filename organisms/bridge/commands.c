@@ -219,8 +219,10 @@ static int commands_drain(struct bridge_node *n, size_t stall)
         compute_pause(&n->module);
         rv = compute_report_wait(&n->module, &r, &query, BRIDGE_CALL_MS, &arena, &n->fault);
         if (rv == 0 && r.jobs.n != told)
-            coa_tool_note(n->tool, "%.*s sells no more; grants left: %zu",
-                          BRIDGE_TEXT(n->content->stalls.v[stall].region), r.jobs.n);
+            coa_tool_note(
+                n->tool,
+                "%.*s sells no more; grants left: %zu; after them it waits one `card_every`",
+                BRIDGE_TEXT(n->content->stalls.v[stall].region), r.jobs.n);
         told = r.jobs.n;
         mk_arena_done(&arena);
     }

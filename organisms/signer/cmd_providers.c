@@ -141,10 +141,10 @@ static int providers_publish_card(struct signer_session *s, const struct coa_nod
     int status;
 
     if (stated_in == NULL)
-        return coa_tool_error(
-            t, MK_EINVALID,
-            "%s: no component has settings with card = { operator_key, fee_wei, capacity }",
-            node_path);
+        return coa_tool_error(t, MK_EINVALID,
+                              "%s: no component has settings with card = { operator_key, fee_wei, "
+                              "capacity, level, address }",
+                              node_path);
     status = providers_read_key(t, &key, providers_beside(t, node_path, node->key));
     c.u.card = signer_card_of(&s->key, &terms, &key.peer, s->view.time_ms);
     if (status == 0)
