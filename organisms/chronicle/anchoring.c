@@ -13,16 +13,20 @@
 #define ANCHORING_RAISES_MAX 8u          /* so fees rise to three times the going price at most */
 
 /** Anchors that the published checkpoint covers and that are not made yet, up to max. */
-static size_t anchoring_missing(const struct chronicle_duty *d, uint32_t every, size_t max)
+static size_t anchoring_missing(const struct chronicle_duty *d, size_t max)
 {
-    return mk_min(mk_sub_sat(d->machine->published.size, d->entries) / every, max);
+    return mk_min(mk_sub_sat(d->machine->published.size, d->entries) / d->every, max);
+}
+
+static bool anchoring_due(const struct chronicle_duty *d)
+{
+    return anchoring_missing(d, 1) > 0;
 }
 
 /* --- to a file -------------------------------------------------------------------------------- */
 
 struct anchoring_file {
     struct chronicle_duty duty;
-    uint32_t every;
     struct mk_work work; /* owns the fields below while it runs */
     struct mk_env *loop;
     const char *path;
@@ -34,11 +38,6 @@ struct anchoring_file {
     struct mk_fault fault;
 };
 
-static bool anchoring_file_due(const struct chronicle_duty *d)
-{
-    return anchoring_missing(d, mk_container_of(d, struct anchoring_file, duty)->every, 1) > 0;
-}
-
 /** Adds those of the batch that follow the file's last anchor without a gap. */
 static void anchoring_file_extend(struct anchoring_file *f, struct mk_buf *file,
                                   const struct mk_buf *anchors)
@@ -46,13 +45,13 @@ static void anchoring_file_extend(struct anchoring_file *f, struct mk_buf *file,
     const struct coa_continuation *v = (const void *)anchors->p;
 
     for (size_t i = 0; i < anchors->n / sizeof *v; i++) {
-        if (mk_id_eq(&v[i].module, &f->batch[0].module) && v[i].size == f->last_seq + f->every)
+        if (mk_id_eq(&v[i].module, &f->batch[0].module) && v[i].size == f->last_seq + f->duty.every)
             f->last_seq = v[i].size;
     }
     if (file->n > 0 && file->p[file->n - 1] != '\n')
         mk_buf_put_u8(file, '\n');
     for (size_t i = 0; i < f->n; i++) {
-        if (f->batch[i].size == f->last_seq + f->every) {
+        if (f->batch[i].size == f->last_seq + f->duty.every) {
             chronicle_anchor_put(file, &f->batch[i]);
             f->last_seq = f->batch[i].size;
         }
@@ -92,9 +91,9 @@ static void anchoring_file_attempt(struct chronicle_duty *d)
 
     f->loop = mk_host_loop(d->host);
     f->last_seq = d->machine->log.before.size;
-    f->n = anchoring_missing(d, f->every, ANCHORING_FILE_BATCH);
+    f->n = anchoring_missing(d, ANCHORING_FILE_BATCH);
     for (size_t i = 0; i < f->n; i++)
-        f->batch[i] = chronicle_log_state(&d->machine->log, d->entries + (i + 1) * f->every);
+        f->batch[i] = chronicle_log_state(&d->machine->log, d->entries + (i + 1) * f->duty.every);
     mk_work_start(f->loop, &f->work);
 }
 
@@ -108,10 +107,10 @@ struct chronicle_duty *chronicle_file_anchoring_new(uint32_t every, const char *
 {
     struct anchoring_file *f = mk_alloc(sizeof *f);
 
-    f->duty = (struct chronicle_duty){"anchoring", ANCHORING_PACE_NS, anchoring_file_due,
+    f->duty = (struct chronicle_duty){"anchoring", ANCHORING_PACE_NS, anchoring_due,
                                       anchoring_file_attempt, anchoring_file_cancel};
     f->work = (struct mk_work){anchoring_file_run, anchoring_file_done};
-    f->every = every;
+    f->duty.every = every;
     f->path = path;
     f->flags = flags;
     return &f->duty;
@@ -121,7 +120,6 @@ struct chronicle_duty *chronicle_file_anchoring_new(uint32_t every, const char *
 
 struct anchoring_evm {
     struct chronicle_duty duty;
-    uint32_t every;
     struct chronicle_contract contract;
     const char *url, *account_path;
     struct evm_account account;
@@ -130,11 +128,6 @@ struct anchoring_evm {
     struct evm_rpc count;
     struct evm_send send;
 };
-
-static bool anchoring_evm_due(const struct chronicle_duty *d)
-{
-    return anchoring_missing(d, mk_container_of(d, struct anchoring_evm, duty)->every, 1) > 0;
-}
 
 /* Only the next attempt's count marks the anchors as made. */
 static void anchoring_evm_sent(struct evm_send *s, int status, const struct mk_fault *fault)
@@ -151,8 +144,8 @@ static void anchoring_evm_send(struct anchoring_evm *e)
     struct chronicle_duty *d = &e->duty;
     struct mk_buf data = {0};
 
-    chronicle_contract_append(&data, &d->machine->log, e->every, d->entries / e->every,
-                              anchoring_missing(d, e->every, CHRONICLE_ANCHOR_BATCH));
+    chronicle_contract_append(&data, &d->machine->log, e->duty.every, d->entries / e->duty.every,
+                              anchoring_missing(d, CHRONICLE_ANCHOR_BATCH));
     evm_send_start(mk_host_loop(d->host), &e->send,
                    &(struct evm_send_options){.url = e->url,
                                               .account = &e->account,
@@ -174,11 +167,11 @@ static void anchoring_evm_counted(struct evm_rpc *r, int status, json_t *result,
 
     if (status == 0)
         status = chronicle_contract_counted(&count, result, &why);
-    if (status == 0 && d->entries != count * e->every) {
-        d->entries = count * e->every;
+    if (status == 0 && d->entries != count * e->duty.every) {
+        d->entries = count * e->duty.every;
         e->standby_ns = e->raises = 0;
     }
-    if (status == 0 && anchoring_evm_due(d)) {
+    if (status == 0 && anchoring_due(d)) {
         if (e->standby_ns == 0)
             e->standby_ns = now + ANCHORING_STANDBY_NS;
         if (mk_host_leads(d->host) || now >= e->standby_ns) {
@@ -221,9 +214,9 @@ struct chronicle_duty *chronicle_evm_anchoring_new(uint32_t every,
 {
     struct anchoring_evm *e = mk_alloc(sizeof *e);
 
-    e->duty = (struct chronicle_duty){"anchoring", ANCHORING_PACE_NS, anchoring_evm_due,
+    e->duty = (struct chronicle_duty){"anchoring", ANCHORING_PACE_NS, anchoring_due,
                                       anchoring_evm_attempt, anchoring_evm_cancel};
-    e->every = every;
+    e->duty.every = every;
     e->contract = *c;
     e->url = url;
     e->account_path = account;

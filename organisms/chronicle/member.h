@@ -58,6 +58,7 @@ struct chronicle_duty {
     struct mk_host *host;
     const struct chronicle_machine *machine;
     uint64_t entries; /* that it has dealt with */
+    uint32_t every;   /* of anchoring: the entries from one anchor to the next */
     uint64_t failures;
     int status; /* of the last attempt, as is the fault */
     struct mk_fault fault;

@@ -203,7 +203,7 @@ static void verify_anchors(struct verify *v, struct chronicle_copy *c,
         }
         agreed = anchors[i].size;
         v->anchors++;
-        v->anchored_seq = agreed > v->anchored_seq ? agreed : v->anchored_seq;
+        v->anchored_seq = mk_max(v->anchored_seq, agreed);
     }
 }
 

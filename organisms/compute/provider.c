@@ -50,12 +50,10 @@ static void provider_log(struct compute_provider *p, const struct compute_tenant
     const struct compute_job *job = &t->job;
     struct compute_log log = {.grant_id = job->id,
                               .start = job->logged_to,
-                              .end = now < job->valid_to ? now : job->valid_to,
+                              .end = mk_max(job->logged_to, mk_min(now, job->valid_to)),
                               .final = t->state == TENANT_ENDED,
                               .usage = compute_usage_since(&t->meter, &job->used)};
 
-    if (log.end < log.start)
-        log.end = log.start;
     if (!log.final &&
         log.end - log.start < compute_units(p->options.log_every_ms, p->report.unit_ms))
         return;

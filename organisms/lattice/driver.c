@@ -21,8 +21,7 @@ bool lattice_reached(struct lattice_driver *d, uint64_t at_ms)
 {
     if (mk_host_time_ms(d->host) >= at_ms)
         return true;
-    if (at_ms < d->alarm_ms)
-        d->alarm_ms = at_ms;
+    d->alarm_ms = mk_min(d->alarm_ms, at_ms);
     return false;
 }
 

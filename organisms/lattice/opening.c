@@ -118,12 +118,13 @@ void lattice_opening_describe(const struct lattice_opening *o, struct mk_buf *te
 
 /* --- the driver's side ------------------------------------------------------------------------ */
 
-int lattice_opening_check_seat(const struct lattice_opening *o, struct lattice_driver *d,
-                               struct mk_fault *reterr)
+#define OPENER_OF(d) mk_container_of(d, struct lattice_opener, base)
+
+int lattice_opener_start(struct lattice_driver *d, struct mk_fault *reterr)
 {
     if (d->seat.number == 0)
         mk_host_log(d->host, "this member has no `seat` in its settings, so it opens nothing");
-    else if (!lattice_key_has_seat(&o->key, &d->seat))
+    else if (!lattice_key_has_seat(&OPENER_OF(d)->opening->key, &d->seat))
         return mk_fault(reterr, MK_EINVALID,
                         "%s: this seat is of another ceremony than the content's key",
                         d->seat_path);
@@ -142,9 +143,10 @@ static bool opening_is_checked(const struct lattice_opening *o)
     return true;
 }
 
-void lattice_opening_step(const struct lattice_opening *o, struct lattice_driver *d,
-                          struct lattice_proposal *p)
+void lattice_opener_step(struct lattice_driver *d)
 {
+    const struct lattice_opening *o = OPENER_OF(d)->opening;
+    struct lattice_proposal *p = &OPENER_OF(d)->shares;
     const uint32_t done_ms = d->stage_ms[d->machine->rules->n_stages - 1];
     const uint8_t seat = (uint8_t)d->seat.number;
     struct mk_arena arena = {0};

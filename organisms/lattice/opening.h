@@ -33,11 +33,15 @@ struct mk_bytes lattice_opening_read(const struct lattice_opening *o, struct mk_
 /** Appends "waits for shares: 1 of 2". */
 void lattice_opening_describe(const struct lattice_opening *o, struct mk_buf *text);
 
-/** For a driver's start(). MK_EINVALID: its seat is not of this key. */
-int lattice_opening_check_seat(const struct lattice_opening *o, struct lattice_driver *d,
-                               struct mk_fault *reterr);
-/** For step(): proposes this seat's shares through p, if they are missing. */
-void lattice_opening_step(const struct lattice_opening *o, struct lattice_driver *d,
-                          struct lattice_proposal *p);
+/** The first field of a driver whose machine has an opening. */
+struct lattice_opener {
+    struct lattice_driver base;
+    const struct lattice_opening *opening;
+    struct lattice_proposal shares;
+};
+/** Its start(). MK_EINVALID: its seat is not of this key. */
+int lattice_opener_start(struct lattice_driver *d, struct mk_fault *reterr);
+/** Its step(): proposes this seat's shares, if they are missing. */
+void lattice_opener_step(struct lattice_driver *d);
 
 #endif /* ORGANISMS_LATTICE_OPENING_H */

@@ -1,8 +1,6 @@
 /* service.c - the market as a service (coalition/service.h). */
 #include "market/state.h"
 
-#include <mosaik/standing.h>
-
 static int service_check(const void *content, struct mk_fault *reterr)
 {
     const struct market *m = content;

@@ -4,16 +4,17 @@
 #include <inttypes.h>
 #include <string.h>
 
-static int command_bind(struct coa_tool *t, struct mk_bond **ret, struct mk_id *ret_module)
+static int command_bind(struct coa_tool *t, struct mk_bond **ret)
+{
+    return coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), "randomness", ret);
+}
+
+static struct mk_id command_module(const struct mk_bond *bond)
 {
     struct mk_bond_status bound;
-    int status = coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), "randomness", ret);
 
-    if (status == 0) {
-        mk_bond_status(*ret, &bound);
-        *ret_module = bound.deployment;
-    }
-    return status;
+    mk_bond_status(bond, &bound);
+    return bound.deployment;
 }
 
 static int command_position(struct coa_tool *t, struct mk_bond *bond,
@@ -29,8 +30,7 @@ static int command_status(struct coa_tool *t)
 {
     struct randomness_position at;
     struct mk_bond *bond;
-    struct mk_id module;
-    int status = command_bind(t, &bond, &module);
+    int status = command_bind(t, &bond);
 
     if (status == 0)
         status = command_position(t, bond, &at);
@@ -62,13 +62,12 @@ static int command_tail(struct coa_tool *t)
 {
     struct coa_tool_tail tail = {&randomness_surfaces[RANDOMNESS_BEACON], command_show_tick};
     struct mk_bond *bond = NULL;
-    struct mk_id module;
     int status = coa_tool_value(t, "--count", 0, &mk_u64_type, &tail.count);
 
     if (tail.count == 0)
         tail.count = UINT64_MAX;
     if (status == 0)
-        status = command_bind(t, &bond, &module);
+        status = command_bind(t, &bond);
     return status != 0 ? status : coa_tool_tail(t, bond, &tail);
 }
 
@@ -82,11 +81,12 @@ static int command_tick(struct coa_tool *t, struct randomness_tick *ret, struct 
     int status = coa_tool_value(t, argument, 0, &mk_u64_type, &at.round);
 
     if (status == 0)
-        status = command_bind(t, &bond, ret_module);
+        status = command_bind(t, &bond);
     if (status == 0 && !coa_tool_has(t, argument))
         status = command_position(t, bond, &at);
     if (status != 0)
         return status;
+    *ret_module = command_module(bond);
     return coa_tool_fail(
         t, randomness_tick_wait(bond, ret, at.round, coa_tool_left_ms(t), &t->arena, &fault),
         &fault);
@@ -138,7 +138,6 @@ static int command_commit(struct coa_tool *t)
 {
     struct randomness_command c = {.tag = randomness_command_CommitBeacon};
     struct mk_bond *bond;
-    struct mk_id module;
     int status = coa_tool_value(t, "ROUND", 0, &mk_u64_type, &c.u.commit.round);
 
     if (status == 0)
@@ -146,7 +145,7 @@ static int command_commit(struct coa_tool *t)
     if (status == 0)
         status = coa_tool_value(t, "--proof", 0, &randomness_proof_type, &c.u.commit.proof);
     if (status == 0)
-        status = command_bind(t, &bond, &module);
+        status = command_bind(t, &bond);
     return status != 0 ? status : coa_tool_execute(t, bond, &randomness_command_type, &c, NULL);
 }
 
@@ -177,7 +176,7 @@ static int command_register(struct coa_tool *t)
     int status = coa_tool_key(t, 0, &key);
 
     if (status == 0)
-        status = command_bind(t, &bond, &module);
+        status = command_bind(t, &bond);
     if (status == 0)
         status = command_position(t, bond, &at);
     if (status != 0)
@@ -185,6 +184,7 @@ static int command_register(struct coa_tool *t)
     c.u.card.refreshed_at = at.time_ms;
     c.u.card.schemes = command_schemes(t, &key->peer);
     mk_x25519_of_peer(c.u.card.reply.b, &key->peer);
+    module = command_module(bond);
     compute_card_sign(&c.u.card, &module, key);
     status = coa_tool_execute(t, bond, &randomness_command_type, &c, NULL);
     if (status == 0)

@@ -10,9 +10,8 @@
 
 static uint64_t supplier_poll_ms(const struct randomness_supplier *s)
 {
-    uint64_t ms = SUPPLIER_POLL_MS_MIN + s->sources.period_ms / SUPPLIER_POLLS_PER_PERIOD;
-
-    return ms < SUPPLIER_POLL_MS_MAX ? ms : SUPPLIER_POLL_MS_MAX;
+    return mk_min(SUPPLIER_POLL_MS_MIN + s->sources.period_ms / SUPPLIER_POLLS_PER_PERIOD,
+                  SUPPLIER_POLL_MS_MAX);
 }
 
 static void supplier_wake_in(struct randomness_supplier *s, uint64_t ms)

@@ -1,8 +1,6 @@
 /* service.c - the reputation as a service (coalition/service.h). */
 #include "reputation/state.h"
 
-#include <mosaik/standing.h>
-
 #define JUDGED (1u << SPAN_VOICE | 1u << SPAN_JUDGE)
 #define RATED (1u << SPAN_VOICE | 1u << SPAN_MARKET)
 

@@ -12,8 +12,7 @@ void span_advance(struct span *s, uint64_t now)
 
     for (size_t i = 0; first && i < s->n_seats; i++)
         s->seats[i].activity.heard = now;
-    if (now > s->progress.now)
-        s->progress.now = now;
+    s->progress.now = mk_max(s->progress.now, now);
     if (first && s->rules.started != NULL)
         s->rules.started(s->inner, s);
 }

@@ -2,30 +2,25 @@
 #include "unseal/internal.h"
 
 struct unseal_driver {
-    struct lattice_driver base;
+    struct lattice_opener opener;
     const struct unseal *machine;
     struct lattice_input *broadcasts;
-    struct lattice_proposal take, shares;
+    struct lattice_proposal take;
 };
-#define DRIVER_OF(d) mk_container_of(d, struct unseal_driver, base)
+#define DRIVER_OF(d) mk_container_of(d, struct unseal_driver, opener.base)
 
 static void driver_step(struct lattice_driver *base)
 {
     struct unseal_driver *d = DRIVER_OF(base);
     const struct lattice_item *item = lattice_input_newest(d->broadcasts);
 
-    lattice_opening_step(&d->machine->opening, base, &d->shares);
+    lattice_opener_step(base);
     if (item != NULL && item->slot > base->machine->slot && lattice_take_due(base, item) &&
         lattice_due(base, &d->take, item->slot, 0)) {
         const struct unseal_command c = {unseal_command_Take, .u.take = {item->exhibit.pointer}};
 
         lattice_propose(base, &d->take, &c, &item->exhibit, 1);
     }
-}
-
-static int driver_start(struct lattice_driver *d, struct mk_fault *reterr)
-{
-    return lattice_opening_check_seat(&DRIVER_OF(d)->machine->opening, d, reterr);
 }
 
 const struct mk_metric unseal_metrics[] = {
@@ -41,7 +36,7 @@ static void driver_metrics(const struct lattice_driver *d, struct mk_metrics *m)
 
 int unseal_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct lattice_driver_ops ops = {driver_start, driver_step,
+    static const struct lattice_driver_ops ops = {lattice_opener_start, driver_step,
                                                   .metrics = driver_metrics};
     const struct lattice_settings *settings = s->settings;
     const struct unseal_content *c = s->content;
@@ -52,8 +47,9 @@ int unseal_driver_new(struct mk_driver **ret, const struct coa_start *s, struct 
         return 0;
     d = lattice_driver_new(sizeof *d, &ops, s, &c->clock, settings->seat);
     d->machine = lattice_machine_of(s->machine);
-    d->broadcasts = lattice_follow(&d->base, &c->zipnet, &zipnet_evidence, 1);
-    d->base.stage_ms[0] = c->done_ms;
-    *ret = &d->base.driver;
+    d->opener.opening = &d->machine->opening;
+    d->broadcasts = lattice_follow(&d->opener.base, &c->zipnet, &zipnet_evidence, 1);
+    d->opener.base.stage_ms[0] = c->done_ms;
+    *ret = &d->opener.base.driver;
     return 0;
 }
