@@ -1,5 +1,7 @@
 /* bind.c - what a file knows of a component, as a reference. */
 #include <coalition/bind.h>
+
+#include "coalition/referenced.h"
 #include <mosaik/issuers.h>
 
 static void bind_put_addresses(struct mk_reference *ret, const struct coa_contacts *c,
@@ -34,16 +36,6 @@ int coa_module_reference(const struct coa_coalition_file *f, const struct coa_co
     return 0;
 }
 
-static struct mk_roster bind_roster_of(const struct coa_contacts *c, const struct mk_id *deployment,
-                                       struct mk_arena *arena)
-{
-    struct mk_peer *peers = mk_arena_take(arena, c->n * sizeof *peers);
-
-    for (size_t i = 0; i < c->n; i++)
-        peers[i] = c->v[i].peer;
-    return (struct mk_roster){.deployment = *deployment, .epoch = 1, .peers = {peers, c->n}};
-}
-
 void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct mk_reference *ret,
                           struct mk_arena *arena)
 {
@@ -67,7 +59,7 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
         r.deployment = ids.organism_id;
         r.deployed_content = ids.content_hash;
         r.acl = &own->config.acl;
-        r.roster = bind_roster_of(committee, &ids.organism_id, arena);
+        coa_roster_of(committee, &ids.organism_id, &r.roster, arena);
     }
     bind_put_addresses(&r, committee, arena);
     *ret = r;
@@ -88,10 +80,8 @@ int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalit
 
         if (x->committee.n == 0 && x->operator.some)
             rv = mk_issuer_book_await(book, &(struct mk_issuer_source){x->root, x->operator.v}, reterr);
-        if (x->committee.n == 0)
-            continue;
-        roster = bind_roster_of(&x->committee, &MK_ZERO_ID, &arena);
-        rv = mk_issuer_book_add(book, &x->root, &roster, reterr);
+        if (coa_roster_of(&x->committee, &MK_ZERO_ID, &roster, &arena))
+            rv = mk_issuer_book_add(book, &x->root, &roster, reterr);
     }
     mk_arena_done(&arena);
     return rv;

@@ -4,15 +4,14 @@
 
 #include <coalition/changes.h>
 #include <coalition/service.h>
+#include <mosaik/text.h>
 
 #include <string.h>
-
-#define BOM "\xef\xbb\xbf"
 
 /** The offset of a place. Columns count code points. */
 static size_t edit_offset(const struct mk_buf *text, struct toml_place place)
 {
-    size_t at = text->n >= strlen(BOM) && memcmp(text->p, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
+    size_t at = text->n - mk_without_bom(mk_buf_bytes(text)).n;
 
     for (uint32_t line = 1; line < place.line && at < text->n; at++)
         line += text->p[at] == '\n';

@@ -33,11 +33,9 @@ static void toml_text(struct mk_buf *out, struct mk_str s)
 
 static void toml_hex(struct mk_buf *out, const void *p, size_t n)
 {
-    char *hex = mk_alloc(2 * n + 1);
-
-    mk_hex(hex, p, n);
-    mk_buf_printf(out, "\"%s\"", hex);
-    mk_free(hex);
+    mk_buf_put_u8(out, '"');
+    mk_buf_put_hex(out, p, n);
+    mk_buf_put_u8(out, '"');
 }
 
 static void toml_name(struct mk_buf *out, const char *variant)

@@ -5,6 +5,8 @@
  * parsed. */
 #include "coalition/toml.h"
 
+#include <mosaik/text.h>
+
 #include <jansson.h>
 #include <string.h>
 
@@ -155,7 +157,7 @@ int coa_json_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes
     const char *text = mk_arena_str(arena, (struct mk_str){(const char *)bytes.p, bytes.n}).p;
     struct json_walk w = {.p = text, .end = text + bytes.n, .at = {1, 1}, .arena = arena};
     struct toml_doc doc = {file, arena};
-    size_t mark = strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; /* a byte order mark */
+    size_t mark = bytes.n - mk_without_bom(bytes).n;
     json_error_t e;
     json_t *v = json_loadb(text + mark, bytes.n - mark,
                            JSON_DECODE_ANY | JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, &e);

@@ -12,18 +12,18 @@ struct input {
 };
 
 #define AT(member) offsetof(struct input, clause.u.member)
-#define REQUIRE                                   \
-    {                                             \
-        "require", coa_read_ignore, 0, true, 0, 0 \
+#define REQUIRE                             \
+    {                                       \
+        "require", coa_read_ignore, 0, true \
     }
-#define REGISTER(of, name)                                             \
-    {                                                                  \
-#name, coa_read_opt_b48, AT(of.measurements.name), false, 0, 0 \
+#define REGISTER(of, name)                                       \
+    {                                                            \
+#name, coa_read_opt_b48, AT(of.measurements.name), false \
     }
-#define TDX(of)                                                                            \
-    REQUIRE, {"mr_td", coa_read_b48, AT(of.measurements.mr_td), true, 0, 0},               \
-        REGISTER(of, mr_config_id), REGISTER(of, mr_owner), REGISTER(of, mr_owner_config), \
-        REGISTER(of, rtmr0), REGISTER(of, rtmr1), REGISTER(of, rtmr2), REGISTER(of, rtmr3)
+#define TDX(of)                                                                                    \
+    REQUIRE, {"mr_td", coa_read_b48, AT(of.measurements.mr_td), true}, REGISTER(of, mr_config_id), \
+        REGISTER(of, mr_owner), REGISTER(of, mr_owner_config), REGISTER(of, rtmr0),                \
+        REGISTER(of, rtmr1), REGISTER(of, rtmr2), REGISTER(of, rtmr3)
 
 static int acl_measurements_cmp(const void *a, const void *b)
 {
@@ -89,39 +89,39 @@ static int acl_read_peers(struct reader *r, const struct coa_tree *n, const stru
 static const struct field own_fields[] = {REQUIRE};
 static const struct field issuer_fields[] = {
     REQUIRE,
-    {"root", coa_read_id, AT(recognise_issuer.root), true, 0, 0},
-    {"operator", coa_read_opt_peer, offsetof(struct input, foreign.operator), false, 0, 0},
-    {"committee", coa_read_committee, offsetof(struct input, foreign.committee), false, 0, 0},
+    {"root", coa_read_id, AT(recognise_issuer.root), true},
+    {"operator", coa_read_opt_peer, offsetof(struct input, foreign.operator), false},
+    {"committee", coa_read_committee, offsetof(struct input, foreign.committee), false},
 };
 static const struct field tdx_fields[] = {TDX(require_tdx)};
 static const struct field peer_tdx_fields[] = {TDX(verify_peer_tdx)};
 static const struct field tdx_in_fields[] = {REQUIRE,
-                                             {"set", acl_read_set, AT(tdx_in_set.set), true, 0, 0}};
+                                             {"set", acl_read_set, AT(tdx_in_set.set), true}};
 static const struct field peer_tdx_in_fields[] = {
-    REQUIRE, {"set", acl_read_set, AT(peer_tdx_in_set.set), true, 0, 0}};
+    REQUIRE, {"set", acl_read_set, AT(peer_tdx_in_set.set), true}};
 static const struct field jwt_fields[] = {
     REQUIRE,
     {"issuer", coa_read_text, AT(require_jwt.issuer), true, 1, MK_JWT_ISSUER_MAX},
-    {"algorithm", coa_read_name, AT(require_jwt.algorithm), true, 0, 0},
+    {"algorithm", coa_read_name, AT(require_jwt.algorithm), true},
     {"key", coa_read_hex, AT(require_jwt.key), true, 32, 67},
 };
 static const struct field reputation_fields[] = {
     REQUIRE,
-    {"organism", coa_read_id, AT(reputation_floor.organism), true, 0, 0},
-    {"floor", coa_read_bps, AT(reputation_floor.floor_bps), true, 0, 0},
+    {"organism", coa_read_id, AT(reputation_floor.organism), true},
+    {"floor", coa_read_bps, AT(reputation_floor.floor_bps), true},
 };
 static const struct field settlement_fields[] = {
-    REQUIRE, {"organism", coa_read_id, AT(market_settlement.organism), true, 0, 0}};
+    REQUIRE, {"organism", coa_read_id, AT(market_settlement.organism), true}};
 static const struct field compute_fields[] = {
-    REQUIRE, {"module", coa_read_id, AT(compute_module_pin.module), true, 0, 0}};
+    REQUIRE, {"module", coa_read_id, AT(compute_module_pin.module), true}};
 static const struct field requester_fields[] = {
-    REQUIRE, {"module", coa_read_id, AT(requester_acl.module), true, 0, 0}};
+    REQUIRE, {"module", coa_read_id, AT(requester_acl.module), true}};
 static const struct field attestation_fields[] = {
     REQUIRE, {"level", coa_read_u8, AT(attestation_floor.level), true, 0, 4}};
-static const struct field peers_fields[] = {
-    REQUIRE, {"peers", acl_read_peers, AT(peer_list.peers), true, 0, 0}};
+static const struct field peers_fields[] = {REQUIRE,
+                                            {"peers", acl_read_peers, AT(peer_list.peers), true}};
 static const struct field any_fields[] = {
-    REQUIRE, {"roots", acl_read_roots, AT(recognise_any_issuer.roots), true, 0, 0}};
+    REQUIRE, {"roots", acl_read_roots, AT(recognise_any_issuer.roots), true}};
 
 static const struct clause_kind {
     const char *name;
@@ -150,13 +150,9 @@ static const struct clause_kind {
 
 static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struct clause_kind **ret)
 {
-    const struct coa_tree *require = NULL;
+    const struct coa_tree *require = coa_tree_key(n, MK_STR("require"));
     int rv;
 
-    for (size_t i = 0; i < n->n; i++) {
-        if (mk_str_is(n->children[i].key, "require"))
-            require = &n->children[i];
-    }
     if (require == NULL)
         return coa_reader_fail(r, n->at,
                                "a clause has no require; write { require = \"...\", ... }");

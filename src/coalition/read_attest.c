@@ -12,30 +12,19 @@
     }
 
 static int attest_read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
-                             struct mk_str **ret, size_t *ret_n)
+                             const struct mk_str **ret, size_t *ret_n)
 {
-    int rv = coa_read_expect(r, n, TOML_ARRAY);
-
-    if (rv != 0)
-        return rv;
-    if (n->n > PUBLISHED_FILES_MAX)
+    if (n->kind == TOML_ARRAY && n->n > PUBLISHED_FILES_MAX)
         return coa_reader_fail(r, n->at, "at most %u entries", PUBLISHED_FILES_MAX);
-    *ret = mk_arena_take(r->arena, (n->n + 1) * sizeof **ret);
-    for (size_t i = 0; rv == 0 && i < n->n; i++)
-        rv = coa_read_text(r, &n->children[i], f, &(*ret)[i]);
-    *ret_n = n->n;
-    return rv;
+    return coa_read_texts(r, n, f, ret, ret_n);
 }
 
 static int attest_read_published(struct reader *r, const struct coa_tree *n, const struct field *f,
                                  void *ret)
 {
     struct coa_attest *a = ret;
-    struct mk_str *v = NULL;
-    int rv = attest_read_texts(r, n, f, &v, &a->n_published);
 
-    a->published = v;
-    return rv;
+    return attest_read_texts(r, n, f, &a->published, &a->n_published);
 }
 
 /* Names of TCB statuses into bits; Revoked is never accepted. */
@@ -43,7 +32,7 @@ static int attest_read_statuses(struct reader *r, const struct coa_tree *n, cons
                                 void *ret)
 {
     struct coa_attest *a = ret;
-    struct mk_str *v = NULL;
+    const struct mk_str *v = NULL;
     size_t count = 0;
     int rv = attest_read_texts(r, n, f, &v, &count);
 

@@ -7,7 +7,9 @@
 #include "coalition/duplicates.h"
 #include "coalition/read_module.h"
 #include "coalition/referenced.h"
+#include "coalition/serialise.h"
 
+#include <ctype.h>
 #include <string.h>
 
 /* A stable id and its position in the file. */
@@ -72,51 +74,26 @@ static int coalition_read_config(struct reader *r, const struct coa_tree *n, con
     return coa_read_text(r, n, &path, &o->notes.config);
 }
 
-static int coalition_read_lattices(struct reader *r, const struct coa_tree *n,
-                                   const struct field *f, void *ret)
-{
-    static const struct field fields[] = {
-        {"name", coa_read_name, offsetof(struct member_input, role), true, 0, 0},
-        {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true, 0,
-         0},
-        {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false, 0, 0},
-        {"config", coalition_read_config, 0, false, 0, 0},
-        {"config_optional", coa_read_bool, offsetof(struct member_input, config_optional), false, 0,
-         0},
-        NOTES_FIELDS(struct member_input),
-    };
-    struct member_inputs *l = ret;
-    void *v = NULL;
-    int rv;
+static const struct field lattice_fields[] = {
+    {"name", coa_read_name, offsetof(struct member_input, role), true},
+    {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true},
+    {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false},
+    {"config", coalition_read_config, 0, false},
+    {"config_optional", coa_read_bool, offsetof(struct member_input, config_optional), false},
+    NOTES_FIELDS(struct member_input),
+};
+static const struct rows lattice_rows = {"[[lattice]]", sizeof(struct member_input),
+                                         FIELDS(lattice_fields)};
 
-    (void)f;
-    rv = coa_read_tables(r, n, "[[lattice]]", COA_MEMBERS_MAX, FIELDS(fields), sizeof *l->v, &v,
-                         &l->n);
-    l->v = v;
-    return rv;
-}
-
-static int coalition_read_organisms(struct reader *r, const struct coa_tree *n,
-                                    const struct field *f, void *ret)
-{
-    static const struct field fields[] = {
-        {"role", coa_read_name, offsetof(struct member_input, role), true, 0, 0},
-        {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true, 0,
-         0},
-        {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false, 0, 0},
-        {"config", coalition_read_config, 0, false, 0, 0},
-        NOTES_FIELDS(struct member_input),
-    };
-    struct member_inputs *o = ret;
-    void *v = NULL;
-    int rv;
-
-    (void)f;
-    rv = coa_read_tables(r, n, "[[organism]]", COA_MEMBERS_MAX, FIELDS(fields), sizeof *o->v, &v,
-                         &o->n);
-    o->v = v;
-    return rv;
-}
+static const struct field organism_fields[] = {
+    {"role", coa_read_name, offsetof(struct member_input, role), true},
+    {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true},
+    {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false},
+    {"config", coalition_read_config, 0, false},
+    NOTES_FIELDS(struct member_input),
+};
+static const struct rows organism_rows = {"[[organism]]", sizeof(struct member_input),
+                                          FIELDS(organism_fields)};
 
 static int coalition_read_one_module(struct reader *r, const struct coa_tree *n,
                                      const struct field *f, void *ret)
@@ -128,8 +105,8 @@ static int coalition_read_issuer(struct reader *r, const struct coa_tree *n, con
                                  void *ret)
 {
     static const struct field fields[] = {
-        {"name", coa_read_name, offsetof(struct issuer_input, name), true, 0, 0},
-        {"acl", coa_read_acl, offsetof(struct issuer_input, acl), false, 0, 0},
+        {"name", coa_read_name, offsetof(struct issuer_input, name), true},
+        {"acl", coa_read_acl, offsetof(struct issuer_input, acl), false},
         NOTES_FIELDS(struct issuer_input),
     };
     struct issuer_input *issuer = ret;
@@ -198,22 +175,24 @@ static int coalition_read_names(struct reader *r, const struct coa_tree *n, cons
     }
 
 static const struct field top_fields[] = {
-    {"schema_version", coa_read_schema_version, 0, true, 0, 0},
-    {"kind", coalition_read_kind, 0, false, 0, 0},
-    {"instance_name", coa_read_name, offsetof(struct input, instance_name), true, 0, 0},
-    {"retirement_policy", coalition_read_policy, offsetof(struct input, policy), false, 0, 0},
-    {"operator", coa_read_opt_peer, offsetof(struct input, operator), false, 0, 0},
-    {"peers", coa_read_contacts, offsetof(struct input, peers), false, 0, 0},
-    {"lattice", coalition_read_lattices, offsetof(struct input, lattices), false, 0, 0},
-    {"organism", coalition_read_organisms, offsetof(struct input, organisms), false, 0, 0},
+    {"schema_version", coa_read_schema_version, 0, true},
+    {"kind", coalition_read_kind, 0, false},
+    {"instance_name", coa_read_name, offsetof(struct input, instance_name), true},
+    {"retirement_policy", coalition_read_policy, offsetof(struct input, policy), false},
+    {"operator", coa_read_opt_peer, offsetof(struct input, operator), false},
+    {"peers", coa_read_contacts, offsetof(struct input, peers), false},
+    {"lattice", coa_read_rows, offsetof(struct input, lattices), .max = COA_MEMBERS_MAX,
+     .rows = &lattice_rows},
+    {"organism", coa_read_rows, offsetof(struct input, organisms), .max = COA_MEMBERS_MAX,
+     .rows = &organism_rows},
     MODULE(COA_ATLAS, "atlas"),
     MODULE(COA_ALMANAC, "almanac"),
     MODULE(COA_CHRONICLE, "chronicle"),
     MODULE(COA_COMPUTE, "compute"),
     MODULE(COA_RANDOMNESS, "randomness"),
-    {"ticket_issuer", coalition_read_issuer, offsetof(struct input, issuer), false, 0, 0},
-    {"publish", coa_read_publish, offsetof(struct input, publish), false, 0, 0},
-    {"spent_names", coalition_read_names, offsetof(struct input, spent_names), false, 0, 0},
+    {"ticket_issuer", coalition_read_issuer, offsetof(struct input, issuer), false},
+    {"publish", coa_read_publish, offsetof(struct input, publish), false},
+    {"spent_names", coalition_read_names, offsetof(struct input, spent_names), false},
 };
 
 /* --- from tables to the config ------------------------------------------------------ */
@@ -290,30 +269,6 @@ static int coalition_take_members(struct reader *r, const struct input *in,
     return 0;
 }
 
-static void coalition_set_module(struct coa_coalition_config *c, enum coa_module_kind kind,
-                                 struct coa_module_config *body)
-{
-    switch (kind) { /* each config type is its body alone */
-    case COA_ATLAS:
-        c->atlas = mk_container_of(body, struct coa_atlas_config, body);
-        break;
-    case COA_ALMANAC:
-        c->almanac = mk_container_of(body, struct coa_almanac_config, body);
-        break;
-    case COA_CHRONICLE:
-        c->chronicle = mk_container_of(body, struct coa_chronicle_config, body);
-        break;
-    case COA_COMPUTE:
-        c->compute = mk_container_of(body, struct coa_compute_config, body);
-        break;
-    case COA_RANDOMNESS:
-        c->randomness = mk_container_of(body, struct coa_randomness_config, body);
-        break;
-    default:
-        break;
-    }
-}
-
 static int coalition_take_modules(struct reader *r, const struct input *in,
                                   struct coa_coalition_file *f)
 {
@@ -323,15 +278,14 @@ static int coalition_take_modules(struct reader *r, const struct input *in,
     if (in->modules[COA_ATLAS].shipped)
         members = coa_atlas_catalogue(&f->config.lattices, &f->config.organisms, r->arena);
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++) {
-        struct coa_module_config *body;
+        struct coa_module_config body;
 
         if (!in->modules[i].shipped)
             continue;
-        body = mk_arena_take(r->arena, sizeof *body);
-        rv = coa_module_encode(r, &in->modules[i], (enum coa_module_kind)i, members, body);
+        rv = coa_module_encode(r, &in->modules[i], (enum coa_module_kind)i, members, &body);
         if (rv != 0)
             return rv;
-        coalition_set_module(&f->config, (enum coa_module_kind)i, body);
+        coa_config_set_module(&f->config, i, &body, r->arena);
         f->modules[i] = in->modules[i].notes;
     }
     return 0;
@@ -389,24 +343,15 @@ static int coalition_parse_toml(struct coa_coalition_file *f, const char *name,
     return rv;
 }
 
-static bool coalition_is_space(uint8_t c)
-{
-    return c == ' ' || c == '\n' || c == '\r' || c == '\t';
-}
-
 /* The bytes without white space around, when they are hex digits alone. */
 static bool coalition_hex_only(struct mk_bytes bytes, struct mk_str *ret)
 {
-    while (bytes.n > 0 && coalition_is_space(bytes.p[0]))
-        bytes = (struct mk_bytes){bytes.p + 1, bytes.n - 1};
-    while (bytes.n > 0 && coalition_is_space(bytes.p[bytes.n - 1]))
-        bytes.n--;
-    for (size_t i = 0; i < bytes.n; i++) {
-        if (strchr("0123456789abcdefABCDEF", bytes.p[i]) == NULL || bytes.p[i] == 0)
+    *ret = mk_str_trim(mk_bytes_str(bytes));
+    for (size_t i = 0; i < ret->n; i++) {
+        if (!isxdigit((unsigned char)ret->p[i]))
             return false;
     }
-    *ret = (struct mk_str){(const char *)bytes.p, bytes.n};
-    return bytes.n > 0;
+    return ret->n > 0;
 }
 
 static int coalition_parse_hex(struct coa_coalition_file *f, const char *name, struct mk_str digits,

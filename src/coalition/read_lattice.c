@@ -46,9 +46,9 @@ static int lattice_read_path(struct reader *r, const struct coa_tree *n, const s
     }
 
 static const struct field top_fields[] = {
-    {"schema_version", coa_read_schema_version, 0, true, 0, 0},
-    {"kind", lattice_read_kind, 0, true, 0, 0},
-    {"name", coa_read_name, offsetof(struct input, name), true, 0, 0},
+    {"schema_version", coa_read_schema_version, 0, true},
+    {"kind", lattice_read_kind, 0, true},
+    {"name", coa_read_name, offsetof(struct input, name), true},
     {"chain_id", coa_read_u64, offsetof(struct input, chain_id), true, 0, INT64_MAX},
     ORGANISM(0, "zipnet"),
     ORGANISM(1, "unseal"),
@@ -56,7 +56,7 @@ static const struct field top_fields[] = {
     ORGANISM(3, "atelier"),
     ORGANISM(4, "relay"),
     ORGANISM(5, "tally"),
-    {"publish", coa_read_publish, offsetof(struct input, publish), false, 0, 0},
+    {"publish", coa_read_publish, offsetof(struct input, publish), false},
     NOTES_FIELDS(struct input),
 };
 

@@ -7,19 +7,18 @@
 #include <string.h>
 
 #define AT(member) offsetof(struct module_input, member)
-#define COMMON                                             \
-    {"instance", coa_read_name, AT(instance), true, 0, 0}, \
-        {"acl", coa_read_acl, AT(acl), false, 0, 0},       \
-        {"stance", coa_read_opt_id, AT(stance), false, 0, 0}, NOTES_FIELDS(struct module_input)
+#define COMMON                                                                              \
+    {"instance", coa_read_name, AT(instance), true}, {"acl", coa_read_acl, AT(acl), false}, \
+        {"stance", coa_read_opt_id, AT(stance), false}, NOTES_FIELDS(struct module_input)
 
 static int module_read_continues(struct reader *r, const struct coa_tree *n, const struct field *f,
                                  void *ret)
 {
     static const struct field fields[] = {
-        {"module", coa_read_id, offsetof(struct coa_continuation, module), true, 0, 0},
+        {"module", coa_read_id, offsetof(struct coa_continuation, module), true},
         {"size", coa_read_u64, offsetof(struct coa_continuation, size), true, 1, INT64_MAX},
-        {"root", coa_read_b32, offsetof(struct coa_continuation, root), true, 0, 0},
-        {"digest", coa_read_id, offsetof(struct coa_continuation, digest), true, 0, 0},
+        {"root", coa_read_b32, offsetof(struct coa_continuation, root), true},
+        {"digest", coa_read_id, offsetof(struct coa_continuation, digest), true},
     };
     struct coa_opt_continuation *c = ret;
 
@@ -33,7 +32,7 @@ static int module_read_clock(struct reader *r, const struct coa_tree *n, const s
                              void *ret)
 {
     static const struct field fields[] = {
-        {"almanac", coa_read_id, offsetof(struct coa_clock_tick, almanac), true, 0, 0},
+        {"almanac", coa_read_id, offsetof(struct coa_clock_tick, almanac), true},
         {"cadence_ms", coa_read_u32, offsetof(struct coa_clock_tick, cadence_ms), true,
          COA_CADENCE_MS_MIN, COA_CADENCE_MS_MAX},
     };
@@ -71,25 +70,13 @@ static int module_read_clearing(struct reader *r, const struct coa_tree *n, cons
                            n->text.p);
 }
 
-static int module_read_sources(struct reader *r, const struct coa_tree *n, const struct field *f,
-                               void *ret)
-{
-    static const struct field fields[] = {
-        {"scheme", coa_read_name, offsetof(struct coa_source, scheme), true, 0, 0},
-        {"provider", coa_read_member_id, offsetof(struct coa_source, provider), true, 0, 0},
-        {"params", coa_read_hex, offsetof(struct coa_source, params), true, 0,
-         COA_SOURCE_PARAMS_MAX},
-    };
-    struct coa_sources *sources = ret;
-    void *v = NULL;
-    int rv;
-
-    (void)f;
-    rv = coa_read_tables(r, n, "[[randomness.sources]]", COA_SOURCES_MAX, FIELDS(fields),
-                         sizeof(struct coa_source), &v, &sources->n);
-    sources->v = v;
-    return rv;
-}
+static const struct field source_fields[] = {
+    {"scheme", coa_read_name, offsetof(struct coa_source, scheme), true},
+    {"provider", coa_read_member_id, offsetof(struct coa_source, provider), true},
+    {"params", coa_read_hex, offsetof(struct coa_source, params), true, 0, COA_SOURCE_PARAMS_MAX},
+};
+static const struct rows source_rows = {"[[randomness.sources]]", sizeof(struct coa_source),
+                                        FIELDS(source_fields)};
 
 static const struct field atlas_fields[] = {COMMON};
 static const struct field almanac_fields[] = {
@@ -101,21 +88,22 @@ static const struct field almanac_fields[] = {
 static const struct field chronicle_fields[] = {
     COMMON,
     {"schema", coa_read_u16, AT(chronicle.schema), false, 1, UINT16_MAX},
-    {"anchor", coa_read_name, AT(chronicle.anchor), false, 0, 0},
+    {"anchor", coa_read_name, AT(chronicle.anchor), false},
     {"anchor_every", coa_read_u32, AT(chronicle.anchor_every), false, 1, UINT32_MAX},
-    {"continues", module_read_continues, AT(chronicle.continues), false, 0, 0},
+    {"continues", module_read_continues, AT(chronicle.continues), false},
 };
 static const struct field compute_fields[] = {
     COMMON,
-    {"clock", module_read_clock, AT(compute.clock), false, 0, 0},
-    {"provider_reputation", coa_read_opt_id, AT(compute.provider_reputation), false, 0, 0},
-    {"reputation_floor", coa_read_bps, AT(compute.reputation_floor_bps), false, 0, 0},
+    {"clock", module_read_clock, AT(compute.clock), false},
+    {"provider_reputation", coa_read_opt_id, AT(compute.provider_reputation), false},
+    {"reputation_floor", coa_read_bps, AT(compute.reputation_floor_bps), false},
     {"card_max_age", coa_read_u64, AT(compute.card_max_age), false, 0, INT64_MAX},
-    {"clearing", module_read_clearing, AT(compute.clearing), false, 0, 0},
+    {"clearing", module_read_clearing, AT(compute.clearing), false},
 };
 static const struct field randomness_fields[] = {
     COMMON,
-    {"sources", module_read_sources, AT(randomness.sources), false, 0, 0},
+    {"sources", coa_read_rows, AT(randomness.sources), .max = COA_SOURCES_MAX,
+     .rows = &source_rows},
     {"period_ms", coa_read_u32, AT(randomness.period_ms), false, 1, UINT32_MAX},
     {"first_round", coa_read_u64, AT(randomness.first_round), false, 0, INT64_MAX},
 };
@@ -185,22 +173,17 @@ int coa_module_encode(struct reader *r, const struct module_input *in, enum coa_
     struct coa_compute_content compute = in->compute;
     struct coa_randomness_content randomness = in->randomness;
     const void *contents[COA_MODULE_KINDS] = {&atlas, &almanac, &chronicle, &compute, &randomness};
-    struct mk_buf bytes = {0};
+    struct mk_bytes bytes;
     struct mk_fault rule;
-    int rv;
 
     almanac.stance = chronicle.stance = compute.stance = randomness.stance = in->stance;
     if (kind == COA_RANDOMNESS)
         module_warn_lone_vrf(r, in);
     for (size_t i = 0; i < in->randomness.sources.n; i++)
         module_warn_period(r, in, i);
-    mk_encode(&bytes, coa_module_content_type(kind), contents[kind]);
-    rv = coa_module_content_check(kind, mk_buf_bytes(&bytes), &rule);
-    if (rv != 0)
-        rv = coa_reader_fail(r, in->at, "%s: %s", tables[kind].what, rule.text);
-    else
-        *ret = (struct coa_module_config){
-            in->instance, {mk_arena_copy(r->arena, bytes.p, bytes.n), bytes.n}, in->acl};
-    mk_buf_done(&bytes);
-    return rv;
+    bytes = mk_encode_in(r->arena, coa_module_content_type(kind), contents[kind]);
+    if (coa_module_content_check(kind, bytes, &rule) != 0)
+        return coa_reader_fail(r, in->at, "%s: %s", tables[kind].what, rule.text);
+    *ret = (struct coa_module_config){in->instance, bytes, in->acl};
+    return 0;
 }

@@ -75,10 +75,9 @@ static int node_read_components(struct reader *r, const struct coa_tree *n, cons
         TEXT(struct coa_node_component, "deployment", deployment, false),
         TEXT(struct coa_node_component, "source", source, false),
         TEXT(struct coa_node_component, "retention", retention, false),
-        {"replica", coa_read_bool, offsetof(struct coa_node_component, replica), false, 0, 0},
-        {"read_leases", coa_read_bool, offsetof(struct coa_node_component, read_leases), false, 0,
-         0},
-        {"private", coa_read_bool, offsetof(struct coa_node_component, private_), false, 0, 0},
+        {"replica", coa_read_bool, offsetof(struct coa_node_component, replica), false},
+        {"read_leases", coa_read_bool, offsetof(struct coa_node_component, read_leases), false},
+        {"private", coa_read_bool, offsetof(struct coa_node_component, private_), false},
         {"settings", node_read_settings, 0, false, 1, 4096},
         TEXT(struct coa_node_component, "coalition", coalition, false),
         TEXT(struct coa_node_component, "role", role, false),
@@ -139,44 +138,18 @@ static int node_read_tickets(struct reader *r, const struct coa_tree *n, const s
                              void *ret)
 {
     struct coa_node_file *file = ret;
-    struct mk_str *v;
-    int rv;
 
-    rv = coa_read_expect(r, n, TOML_ARRAY);
-    if (rv != 0)
-        return rv;
-    v = mk_arena_take(r->arena, n->n * sizeof *v);
-    for (size_t i = 0; i < n->n; i++) {
-        rv = coa_read_text(r, &n->children[i], f, &v[i]);
-        if (rv != 0)
-            return rv;
-    }
-    file->tickets = v;
-    file->n_tickets = n->n;
-    return 0;
+    return coa_read_texts(r, n, f, &file->tickets, &file->n_tickets);
 }
 
 static int node_read_tags(struct reader *r, const struct coa_tree *n, const struct field *f,
                           void *ret)
 {
     struct coa_node_file *file = ret;
-    struct mk_str *v;
-    int rv;
 
-    rv = coa_read_expect(r, n, TOML_ARRAY);
-    if (rv != 0)
-        return rv;
-    if (n->n > COA_TAGS_MAX)
+    if (n->kind == TOML_ARRAY && n->n > COA_TAGS_MAX)
         return coa_reader_fail(r, n->at, "at most %u tags", COA_TAGS_MAX);
-    v = mk_arena_take(r->arena, (n->n + 1) * sizeof *v);
-    for (size_t i = 0; i < n->n; i++) {
-        rv = coa_read_text(r, &n->children[i], f, &v[i]);
-        if (rv != 0)
-            return rv;
-    }
-    file->tags = v;
-    file->n_tags = n->n;
-    return 0;
+    return coa_read_texts(r, n, f, &file->tags, &file->n_tags);
 }
 
 static const struct field node_fields[] = {
@@ -188,11 +161,11 @@ static const struct field node_fields[] = {
     {"tickets", node_read_tickets, 0, false, 1, 4096},
     TEXT(struct coa_node_file, "lan", lan, false),
     {"tags", node_read_tags, 0, false, 1, 128},
-    {"peers", coa_read_contacts, offsetof(struct coa_node_file, peers), false, 0, 0},
-    {"components", node_read_components, 0, true, 0, 0},
-    {"anchor", node_read_anchor, 0, false, 0, 0},
-    {"attest", coa_read_attest, 0, false, 0, 0},
-    {"coalition", coa_read_ignore, 0, false, 0, 0},
+    {"peers", coa_read_contacts, offsetof(struct coa_node_file, peers), false},
+    {"components", node_read_components, 0, true},
+    {"anchor", node_read_anchor, 0, false},
+    {"attest", coa_read_attest, 0, false},
+    {"coalition", coa_read_ignore, 0, false},
     TEXT(struct coa_node_file, "releases", releases, false),
 };
 

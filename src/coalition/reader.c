@@ -165,6 +165,20 @@ int coa_read_tables(struct reader *r, const struct coa_tree *n, const char *what
     return 0;
 }
 
+int coa_read_rows(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+{
+    const struct rows *t = f->rows;
+    struct {
+        void *v;
+        size_t n;
+    } all = {0};
+    int rv =
+        coa_read_tables(r, n, t->what, f->max, t->fields, t->n_fields, t->size, &all.v, &all.n);
+
+    memcpy(ret, &all, sizeof all);
+    return rv;
+}
+
 const char *coa_reader_name(const struct coa_tree *n)
 {
     return n->key.n > 0 ? n->key.p : "an item";
@@ -244,6 +258,19 @@ int coa_read_text(struct reader *r, const struct coa_tree *n, const struct field
         return coa_reader_fail(r, n->at, "%s holds U+0000; a text must not", coa_reader_name(n));
     *(struct mk_str *)ret = n->text;
     return 0;
+}
+
+int coa_read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
+                   const struct mk_str **ret, size_t *ret_n)
+{
+    struct mk_str *v = mk_arena_take(r->arena, (n->n + 1) * sizeof *v);
+    int rv = coa_read_expect(r, n, TOML_ARRAY);
+
+    for (size_t i = 0; rv == 0 && i < n->n; i++)
+        rv = coa_read_text(r, &n->children[i], f, &v[i]);
+    *ret = v;
+    *ret_n = rv == 0 ? n->n : 0;
+    return rv;
 }
 
 static int reader_read_integer(struct reader *r, const struct coa_tree *n, const struct field *f,
@@ -433,12 +460,12 @@ int coa_read_opt_b48(struct reader *r, const struct coa_tree *n, const struct fi
     return coa_read_b48(r, n, f, &b->v);
 }
 
-#define REGISTER(name)                                                               \
-    {                                                                                \
-#name, coa_read_opt_b48, offsetof(struct mk_measurements, name), false, 0, 0 \
+#define REGISTER(name)                                                         \
+    {                                                                          \
+#name, coa_read_opt_b48, offsetof(struct mk_measurements, name), false \
     }
 const struct field coa_measurements_fields[] = {
-    {"mr_td", coa_read_b48, offsetof(struct mk_measurements, mr_td), true, 0, 0},
+    {"mr_td", coa_read_b48, offsetof(struct mk_measurements, mr_td), true},
     REGISTER(mr_config_id),
     REGISTER(mr_owner),
     REGISTER(mr_owner_config),
@@ -499,16 +526,11 @@ int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, st
 
 static const char *reader_port_rule(struct mk_str port)
 {
-    unsigned long v = 0;
+    uint64_t v;
 
-    if (port.n == 0 || port.n > 5 || port.p[0] == '0')
+    if (mk_str_u64(&v, port, UINT16_MAX) != 0 || port.p[0] == '0')
         return "the port must be 1 to 65535";
-    for (size_t i = 0; i < port.n; i++) {
-        if (port.p[i] < '0' || port.p[i] > '9')
-            return "the port must be 1 to 65535";
-        v = v * 10 + (unsigned long)(port.p[i] - '0');
-    }
-    return v > 65535 ? "the port must be 1 to 65535" : NULL;
+    return NULL;
 }
 
 static const char *reader_host_rule(struct mk_str host)

@@ -34,7 +34,16 @@ struct field {
     int (*read)(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret);
     size_t offset; /* of ret in the struct */
     bool required;
-    uint64_t min, max; /* of numbers; of bytes */
+    uint64_t min, max;       /* of numbers; of bytes; max also of rows */
+    const struct rows *rows; /* for coa_read_rows */
+};
+
+/** An array of tables, and the struct that each becomes. */
+struct rows {
+    const char *what; /* for messages: "[[lattice]]" */
+    size_t size;
+    const struct field *fields;
+    size_t n_fields;
 };
 
 #define FIELDS(a) (a), sizeof(a) / sizeof(a)[0]
@@ -89,8 +98,12 @@ field_read coa_read_committee;    /* struct coa_contacts, sorted, 1 to 15 */
 field_read coa_read_contacts;     /* struct coa_contacts, in order */
 field_read coa_read_acl;          /* struct mk_acl_composition, by r->own */
 field_read coa_read_publish;      /* struct coa_publish */
+field_read coa_read_rows;         /* struct { T *v; size_t n; }, by f->rows */
 field_read coa_read_attest;       /* into a struct coa_node_file */
 
+/** An array of texts, each within f's limits; given from the arena. */
+int coa_read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
+                   const struct mk_str **ret, size_t *ret_n);
 /** size bytes of hex; what says what they are: "an id". */
 int coa_read_digits(struct reader *r, const struct coa_tree *n, const char *what, void *out,
                     size_t size);
@@ -103,13 +116,13 @@ int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, st
 
 /** The keys that may stand beside any component, for a struct with a member `notes`. */
 #define NOTES_FIELDS(S)                                                                        \
-    {"operator", coa_read_opt_peer, offsetof(S, notes.operator), false, 0, 0},                 \
-        {"committee", coa_read_committee, offsetof(S, notes.committee), false, 0, 0},          \
+    {"operator", coa_read_opt_peer, offsetof(S, notes.operator), false},                       \
+        {"committee", coa_read_committee, offsetof(S, notes.committee), false},                \
         {"handshake", coa_read_text, offsetof(S, notes.handshake), false, 1, 2048},            \
         {"description", coa_read_text, offsetof(S, notes.description), false, 1, 65536},       \
-        {"measurements", coa_read_measurements, offsetof(S, notes.measurements), false, 0, 0}, \
+        {"measurements", coa_read_measurements, offsetof(S, notes.measurements), false},       \
         {"state_machine", coa_read_text, offsetof(S, notes.state_machine), false, 1, 65536},   \
-        {"ticket_root", coa_read_opt_id, offsetof(S, notes.ticket_root), false, 0, 0},         \
+        {"ticket_root", coa_read_opt_id, offsetof(S, notes.ticket_root), false},               \
         {"operator_name", coa_read_text, offsetof(S, notes.operator_name), false, 1, 2048},    \
         {"failure_policy", coa_read_text, offsetof(S, notes.failure_policy), false, 1, 65536}, \
     {                                                                                          \

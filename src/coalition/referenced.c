@@ -1,26 +1,14 @@
 /* referenced.c - see referenced.h. A path in a file is relative to that file's folder. */
 #include "coalition/referenced.h"
 
+#include <mosaik/files.h>
+
 #include <string.h>
-
-static const char *referenced_join(struct reader *r, struct mk_str path)
-{
-    const char *slash = strrchr(r->file, '/');
-    struct mk_buf out = {0};
-    const char *joined;
-
-    if (path.p[0] != '/' && slash != NULL)
-        mk_buf_put(&out, r->file, (size_t)(slash + 1 - r->file));
-    mk_buf_put(&out, path.p, path.n);
-    joined = mk_arena_str(r->arena, (struct mk_str){(const char *)out.p, out.n}).p;
-    mk_buf_done(&out);
-    return joined;
-}
 
 int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
                         const struct coa_organism_file **ret)
 {
-    const char *full = referenced_join(r, path);
+    const char *full = mk_files_beside(r->arena, r->file, path);
     struct coa_organism_file *f;
     struct mk_buf bytes = {0};
     struct mk_fault why = {{0}};
@@ -92,7 +80,7 @@ int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str
                            bool optional, const struct coa_lattice_ref *ref,
                            const struct coa_lattice_file **ret)
 {
-    const char *full = referenced_join(r, path);
+    const char *full = mk_files_beside(r->arena, r->file, path);
     struct coa_lattice_file *f;
     struct coa_organism_ids ids;
     struct mk_buf bytes = {0};

@@ -32,13 +32,12 @@ void coa_coalition_encode(const struct coa_coalition_config *c, struct mk_buf *o
     mk_encode(out, &coa_serial_coalition_type, &s);
 }
 
-static int serialise_set_module(struct coa_coalition_config *c, const struct coa_serial_module *m,
-                                struct mk_arena *arena, struct mk_fault *reterr)
+int coa_config_set_module(struct coa_coalition_config *c, unsigned kind,
+                          const struct coa_module_config *body, struct mk_arena *arena)
 {
-    struct coa_module_config body = {m->instance, m->content, m->acl};
-    struct coa_module_config *copy = mk_arena_copy(arena, &body, sizeof body);
+    struct coa_module_config *copy = mk_arena_copy(arena, body, sizeof *body);
 
-    switch (m->kind) { /* each config type is its body alone */
+    switch (kind) { /* each config type is its body alone */
     case COA_ATLAS:
         c->atlas = mk_container_of(copy, struct coa_atlas_config, body);
         return 0;
@@ -55,7 +54,7 @@ static int serialise_set_module(struct coa_coalition_config *c, const struct coa
         c->randomness = mk_container_of(copy, struct coa_randomness_config, body);
         return 0;
     default:
-        return mk_fault(reterr, MK_EMALFORMED, "a module's kind is 0 to 4");
+        return MK_EMALFORMED;
     }
 }
 
@@ -77,12 +76,16 @@ int coa_coalition_decode(struct coa_coalition_config *ret, struct mk_bytes in,
         .organisms = s.organisms,
         .retirement_policy = (enum coa_retirement_policy)s.retirement_policy,
     };
-    for (size_t i = 0; i < s.modules.n && rv == 0; i++)
-        rv = serialise_set_module(&c, &s.modules.v[i], arena, reterr);
-    if (rv == 0 && s.ticket_issuer.some)
+    for (size_t i = 0; i < s.modules.n; i++) {
+        const struct coa_serial_module *m = &s.modules.v[i];
+        const struct coa_module_config body = {m->instance, m->content, m->acl};
+
+        if (coa_config_set_module(&c, m->kind, &body, arena) != 0)
+            return mk_fault(reterr, MK_EMALFORMED, "a module's kind is 0 to 4");
+    }
+    if (s.ticket_issuer.some)
         c.ticket_issuer = mk_arena_copy(arena, &s.ticket_issuer.v, sizeof s.ticket_issuer.v);
-    if (rv == 0)
-        rv = coa_coalition_check(&c, reterr);
+    rv = coa_coalition_check(&c, reterr);
     if (rv == 0)
         *ret = c;
     return rv;

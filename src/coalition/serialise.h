@@ -23,4 +23,8 @@ MK_SEQ_DECLARE(coa_serial_modules, coa_serial_module) /* in COA_MODULES order, d
     F(S, mk_u8, retirement_policy)
 MK_STRUCT_DECLARE(coa_serial_coalition, COA_SERIAL_COALITION_TABLE)
 
+/** Puts a copy of body into the slot of that kind. MK_EMALFORMED: there is no such kind. */
+int coa_config_set_module(struct coa_coalition_config *c, unsigned kind,
+                          const struct coa_module_config *body, struct mk_arena *arena);
+
 #endif
