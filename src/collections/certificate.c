@@ -62,10 +62,7 @@ struct mk_id mk_roster_id(const struct mk_roster *r)
 
 bool mk_roster_has(const struct mk_roster *r, const struct mk_peer *p)
 {
-    for (size_t i = 0; i < r->peers.n; i++)
-        if (mk_peer_eq(&r->peers.v[i], p))
-            return true;
-    return false;
+    return mk_peer_among(p, r->peers.v, r->peers.n);
 }
 
 size_t mk_roster_majority(const struct mk_roster *r)

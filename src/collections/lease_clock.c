@@ -18,12 +18,6 @@
 #define TICK_MS 1000u /* members log their clocks no more often */
 #define LATE_MS 2000u /* a tick may wait for that limit, and be lost once in an election */
 
-/* Members sign any number they like. */
-static uint64_t clock_add(uint64_t time_ms, uint64_t ms)
-{
-    return time_ms > UINT64_MAX - ms ? UINT64_MAX : time_ms + ms;
-}
-
 static struct mk_lease_reading clock_reading(const struct mk_leases *t, uint64_t ms, uint64_t index)
 {
     for (unsigned i = 0; i < MK_ROSTER_MAX; i++)
@@ -53,24 +47,24 @@ void mk_leases_renew(struct mk_leases *t, struct mk_lease_record *l,
 static uint64_t clock_next_tick(const struct mk_leases *t)
 {
     const struct mk_lease_record *l = mk_leases_first(t, /* running= */ true);
-    uint64_t tick = clock_add(t->now.ms, TICK_MS);
+    uint64_t tick = mk_add_sat(t->now.ms, TICK_MS);
 
     if (l == NULL)
         return UINT64_MAX;
-    if (l->at > clock_add(tick, MK_LEASE_GRACE_MS))
+    if (l->at > mk_add_sat(tick, MK_LEASE_GRACE_MS))
         return l->at - MK_LEASE_GRACE_MS;
     /* A tick less than a second before the deadline would delay the one at the deadline. */
-    return l->at < clock_add(tick, TICK_MS / 2) ? l->at : tick;
+    return l->at < mk_add_sat(tick, TICK_MS / 2) ? l->at : tick;
 }
 
 uint64_t mk_leases_waits_for(const struct mk_leases *t)
 {
-    return mk_order_count(&t->renewed) > 0 ? clock_add(t->now.ms, 1) : clock_next_tick(t);
+    return mk_order_count(&t->renewed) > 0 ? mk_add_sat(t->now.ms, 1) : clock_next_tick(t);
 }
 
 static void clock_grant_grace(struct mk_leases *t, uint64_t time_ms)
 {
-    uint64_t least = clock_add(time_ms, MK_LEASE_GRACE_MS);
+    uint64_t least = mk_add_sat(time_ms, MK_LEASE_GRACE_MS);
     struct mk_lease_record *l;
 
     while ((l = mk_leases_first(t, /* running= */ true)) != NULL && l->at < least)
@@ -79,7 +73,7 @@ static void clock_grant_grace(struct mk_leases *t, uint64_t time_ms)
 
 static void clock_start_renewed(struct mk_leases *t, struct mk_lease_reading now)
 {
-    bool jumped = now.ms > clock_add(t->now.ms, TICK_MS + LATE_MS);
+    bool jumped = now.ms > mk_add_sat(t->now.ms, TICK_MS + LATE_MS);
     struct mk_lease_record *l;
 
     while ((l = mk_leases_first(t, /* running= */ false)) != NULL && l->at < now.seen) {
@@ -88,7 +82,7 @@ static void clock_start_renewed(struct mk_leases *t, struct mk_lease_reading now
         bool outage = jumped && l->ttl_ms < MK_LEASE_GRACE_MS && l->id < t->now.seen;
 
         mk_leases_schedule(t, l, /* running= */ true,
-                           clock_add(now.ms, outage ? MK_LEASE_GRACE_MS : l->ttl_ms));
+                           mk_add_sat(now.ms, outage ? MK_LEASE_GRACE_MS : l->ttl_ms));
     }
 }
 
@@ -101,7 +95,7 @@ uint64_t mk_leases_advance(struct mk_leases *t, struct mk_surfaces *s,
         return 0;
     clock_observe(t, m);
     now = clock_reading(t, m->time_ms, m->index);
-    if (now.ms > clock_add(clock_next_tick(t), LATE_MS))
+    if (now.ms > mk_add_sat(clock_next_tick(t), LATE_MS))
         clock_grant_grace(t, now.ms);
     clock_start_renewed(t, now);
     t->now = now;

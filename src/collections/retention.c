@@ -12,18 +12,13 @@ void mk_retention_declared(const struct mk_surface_spec *s, struct mk_retention 
                                  .bytes = s->retain_bytes > 0 ? s->retain_bytes : MK_RETAIN_BYTES};
 }
 
-static uint64_t retention_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 void mk_retention_raise(struct mk_retention *r, const struct mk_retention *by)
 {
     r->commits = by->commits > r->commits ? by->commits : r->commits;
     r->ms = by->ms > r->ms ? by->ms : r->ms;
     r->bytes = by->bytes > r->bytes ? by->bytes : r->bytes;
-    r->commits = retention_min(r->commits, MK_RETAIN_COMMITS_MAX);
-    r->bytes = retention_min(r->bytes, MK_RETAIN_BYTES_MAX);
+    r->commits = mk_min(r->commits, MK_RETAIN_COMMITS_MAX);
+    r->bytes = mk_min(r->bytes, MK_RETAIN_BYTES_MAX);
 }
 
 /* --- text ----------------------------------------------------------------------------------- */

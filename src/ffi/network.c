@@ -143,13 +143,11 @@ int mkf_agent_tag(struct mkf_agent *a, const char *const *tags, size_t n, char *
 
 bool mkf_agent_tagged(struct mkf_agent *a, const char *peer, const char *tag_id)
 {
-    struct mk_id who, tag;
-    struct mk_peer p;
+    struct mk_peer who;
+    struct mk_id tag;
 
-    if (mk_id_unhex(&who, mk_str_of(peer)) != 0 || mk_id_unhex(&tag, mk_str_of(tag_id)) != 0)
-        return false;
-    memcpy(p.b, who.b, sizeof p.b);
-    return mk_network_tagged(a->net, &p, &tag);
+    return mk_peer_unhex(&who, mk_str_of(peer)) == 0 && mk_id_unhex(&tag, mk_str_of(tag_id)) == 0 &&
+           mk_network_tagged(a->net, &who, &tag);
 }
 
 unsigned mkf_agent_peers(struct mkf_agent *a)

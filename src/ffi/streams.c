@@ -18,62 +18,26 @@
 
 #define CURSOR_PARTS 4u
 
-/** The parts after the word, all there: hex ids as wanted, numbers anything that strtoull takes. */
+/** The parts after the word. MK_EMALFORMED: another word, or too many; missing ones are empty. */
 static int stream_cursor_parts(const char *text, const char *word,
-                               char parts[CURSOR_PARTS][MK_ID_HEX])
+                               struct mk_str parts[CURSOR_PARTS])
 {
-    size_t n = strlen(word);
+    struct mk_str rest = mk_str_of(text), first = mk_str_cut(&rest, ':');
 
-    if (strncmp(text, word, n) != 0)
-        return MK_EMALFORMED;
-    text += n;
-    for (unsigned i = 0; i < CURSOR_PARTS; i++) {
-        n = strcspn(text + 1, ":");
-        if (text[0] != ':' || n == 0 || n >= MK_ID_HEX)
-            return MK_EMALFORMED;
-        memcpy(parts[i], text + 1, n);
-        parts[i][n] = '\0';
-        text += 1 + n;
-    }
-    return text[0] == '\0' ? 0 : MK_EMALFORMED;
-}
-
-static int stream_cursor_number(uint64_t *ret, const char *digits)
-{
-    struct mk_str s = mk_str_of(digits);
-    uint64_t value = 0;
-
-    for (size_t i = 0; i < s.n; i++) {
-        unsigned d = (unsigned char)s.p[i] - '0';
-
-        if (d > 9 || value > (UINT64_MAX - d) / 10)
-            return MK_EMALFORMED;
-        value = value * 10 + d;
-    }
-    *ret = value;
-    return 0;
+    for (unsigned i = 0; i < CURSOR_PARTS; i++)
+        parts[i] = mk_str_cut(&rest, ':');
+    return mk_str_is(first, word) && rest.p == NULL ? 0 : MK_EMALFORMED;
 }
 
 static int stream_feed_cursor_parse(struct mk_feed_cursor *ret, const char *text, char *err)
 {
-    char p[CURSOR_PARTS][MK_ID_HEX];
+    struct mk_str p[CURSOR_PARTS];
 
-    if (stream_cursor_parts(text, "feed", p) != 0 ||
-        mk_id_unhex(&ret->surface, mk_str_of(p[0])) != 0 ||
-        mk_id_unhex(&ret->deployment, mk_str_of(p[1])) != 0 ||
-        stream_cursor_number(&ret->index, p[2]) != 0 ||
-        mk_id_unhex(&ret->commit, mk_str_of(p[3])) != 0)
+    if (stream_cursor_parts(text, "feed", p) != 0 || mk_id_unhex(&ret->surface, p[0]) != 0 ||
+        mk_id_unhex(&ret->deployment, p[1]) != 0 ||
+        mk_str_u64(&ret->index, p[2], UINT64_MAX) != 0 || mk_id_unhex(&ret->commit, p[3]) != 0)
         return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is not a cursor of a feed");
     return 0;
-}
-
-static void stream_put_hex(struct mk_buf *b, const uint8_t p[32])
-{
-    struct mk_id id;
-    char hex[MK_ID_HEX];
-
-    memcpy(id.b, p, sizeof id.b);
-    mk_buf_printf(b, ":%s", mk_id_hex(&id, hex));
 }
 
 /* --- feeds ----------------------------------------------------------------------------------- */
@@ -128,13 +92,9 @@ void mkf_feed_cursor(struct mkf_agent *a, const struct mk_feed *f, struct mkf_by
     struct mk_feed_cursor c;
 
     mk_buf_clear(&a->lent);
-    if (mk_feed_cursor(f, &c)) {
-        mk_buf_printf(&a->lent, "feed");
-        stream_put_hex(&a->lent, c.surface.b);
-        stream_put_hex(&a->lent, c.deployment.b);
-        mk_buf_printf(&a->lent, ":%llu", (unsigned long long)c.index);
-        stream_put_hex(&a->lent, c.commit.b);
-    }
+    if (mk_feed_cursor(f, &c))
+        mk_buf_printf(&a->lent, "feed:%s:%s:%llu:%s", MK_HEX(&c.surface), MK_HEX(&c.deployment),
+                      (unsigned long long)c.index, MK_HEX(&c.commit));
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
 }
 
@@ -325,15 +285,13 @@ static void stream_on_state(struct mk_consumer *consumer, bool subscribed, unsig
 
 static int stream_cursor_parse(struct mk_consumer_options *o, const char *text, char *err)
 {
-    char p[CURSOR_PARTS][MK_ID_HEX];
+    struct mk_str p[CURSOR_PARTS];
     struct mk_peer producer;
     struct mk_id surface;
 
-    if (stream_cursor_parts(text, "stream", p) != 0 ||
-        mk_id_unhex(&surface, mk_str_of(p[0])) != 0 ||
-        mk_peer_unhex(&producer, mk_str_of(p[1])) != 0 ||
-        stream_cursor_number(&o->run, p[2]) != 0 || stream_cursor_number(&o->after, p[3]) != 0 ||
-        o->run == 0)
+    if (stream_cursor_parts(text, "stream", p) != 0 || mk_id_unhex(&surface, p[0]) != 0 ||
+        mk_peer_unhex(&producer, p[1]) != 0 || mk_str_u64(&o->run, p[2], UINT64_MAX) != 0 ||
+        mk_str_u64(&o->after, p[3], UINT64_MAX) != 0 || o->run == 0)
         return mk_fault(mkf_fault(err), MK_EMALFORMED, "after: this is not a cursor of a consumer");
     if (!mk_id_eq(&surface, &o->surface) || !mk_peer_eq(&producer, &o->producer))
         return mk_fault(mkf_fault(err), MK_EINVALID, "after: the cursor is for another stream");
@@ -345,13 +303,9 @@ void mkf_consumer_cursor(const struct mkf_consumer *c, struct mkf_bytes *ret)
     struct mk_buf *b = &c->agent->lent;
 
     mk_buf_clear(b);
-    if (c->cursor.run != 0) {
-        mk_buf_printf(b, "stream");
-        stream_put_hex(b, c->surface.b);
-        stream_put_hex(b, c->producer.b);
-        mk_buf_printf(b, ":%llu:%llu", (unsigned long long)c->cursor.run,
-                      (unsigned long long)c->cursor.last);
-    }
+    if (c->cursor.run != 0)
+        mk_buf_printf(b, "stream:%s:%s:%llu:%llu", MK_HEX(&c->surface), MK_HEX(&c->producer),
+                      (unsigned long long)c->cursor.run, (unsigned long long)c->cursor.last);
     *ret = mkf_bytes(mk_buf_bytes(b));
 }
 

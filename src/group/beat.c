@@ -16,11 +16,6 @@
 
 static const struct mk_conv_cbs conv_cbs;
 
-static uint64_t beat_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static void beat_arm(struct mk_hub *h, uint64_t at)
 {
     if (h->tick.armed && h->tick_ns <= at)
@@ -43,15 +38,7 @@ struct mk_process *mk_beats_find(struct mk_hub *h, const struct mk_peer *peer)
 
 static bool beat_send(struct mk_process *p, const struct mk_beat_message *m)
 {
-    struct mk_buf b = {0};
-    bool said;
-
-    if (p->conv == NULL)
-        return false;
-    mk_encode(&b, &mk_beat_message_type, m);
-    said = mk_conv_send(p->conv, mk_buf_bytes(&b)) == 0;
-    mk_buf_done(&b);
-    return said;
+    return p->conv != NULL && mk_conv_send_datum(p->conv, &mk_beat_message_type, m) == 0;
 }
 
 static const struct mk_beat_message hello = {.tag = mk_beat_message_Hello,
@@ -62,14 +49,11 @@ static const struct mk_beat_message hello = {.tag = mk_beat_message_Hello,
 static void beat_process_open(struct mk_process *p)
 {
     struct mk_link *l = mk_net_link(p->hub->net, &p->peer);
-    struct mk_buf first = {0};
 
     if (p->conv != NULL || l == NULL || mk_peer_cmp(mk_net_self(p->hub->net), &p->peer) > 0)
         return;
-    mk_encode(&first, &mk_beat_message_type, &hello);
-    if (mk_conv_open(l, &p->conv, "beat", mk_buf_bytes(&first), &conv_cbs, p) != 0)
+    if (mk_conv_open_datum(l, &p->conv, "beat", &mk_beat_message_type, &hello, &conv_cbs, p) != 0)
         p->conv = NULL;
-    mk_buf_done(&first);
 }
 
 /* The groups that rest with it wake; those that do not are left alone. */
@@ -267,7 +251,7 @@ static void beat_tick_cb(struct mk_timer *t)
             p->heard_ns = now;
         beat_process_tick(p, now);
         if (p->resting > 0)
-            next = beat_min(next, beat_min(now + BEAT_NS, p->heard_ns + SILENT_NS));
+            next = mk_min(next, mk_min(now + BEAT_NS, p->heard_ns + SILENT_NS));
         if (p->conv == NULL && p->retry_ns != 0 && p->retry_ns < next &&
             mk_net_link(h->net, &p->peer) != NULL)
             next = p->retry_ns;

@@ -3,6 +3,7 @@
 #include "group/serve.h"
 #include "group/written.h"
 #include "state/retirement.h"
+#include "tickets/copy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -66,19 +67,6 @@ static const struct mk_certificate *group_host_certificate(struct mk_serve_host 
 
 /* --- opening ------------------------------------------------------------------------------- */
 
-/* A deep copy through the encoding. */
-static void group_copy_datum(struct mk_group *g, void *ret, const struct mk_type *t,
-                             const void *value)
-{
-    struct mk_buf b = {0};
-    const void *bytes;
-
-    mk_encode(&b, t, value);
-    bytes = mk_arena_copy(&g->mem, b.p, b.n);
-    MK_ASSERT(mk_decode(ret, t, MK_BYTES(bytes, b.n), &g->mem, NULL) == 0);
-    mk_buf_done(&b);
-}
-
 static void group_copy_plan(struct mk_group *g, const struct mk_group_options *o)
 {
     struct mk_founding bare = {0};
@@ -88,16 +76,13 @@ static void group_copy_plan(struct mk_group *g, const struct mk_group_options *o
     bare.deployment = o->deployment;
     bare.roster = *o->roster;
     bare.raft_ids = (struct mk_raft_ids){0};
-    group_copy_datum(g, &g->plan, &mk_founding_type, &bare);
+    mk_datum_copy(&g->plan, &mk_founding_type, &bare, &g->mem);
 }
 
 static void group_keep_tickets(struct mk_group *g, const struct mk_group_options *o)
 {
-    struct mk_bytes *v = mk_arena_take(&g->mem, (o->n_tickets + 1) * sizeof *v);
-
-    for (size_t i = 0; i < o->n_tickets; i++)
-        v[i] = MK_BYTES(mk_arena_copy(&g->mem, o->tickets[i].p, o->tickets[i].n), o->tickets[i].n);
-    g->own_wallet = (struct mk_wallet){.v = v, .n = o->n_tickets};
+    g->own_wallet = (struct mk_wallet){.v = mk_tickets_copy(o->tickets, o->n_tickets, &g->mem),
+                                       .n = o->n_tickets};
     g->wallet = o->wallet != NULL ? o->wallet : &g->own_wallet;
 }
 
@@ -108,7 +93,7 @@ static void group_copy_options(struct mk_group *g, const struct mk_group_options
     g->machine_id = mk_machine_signature(o->machine->ops);
     group_copy_plan(g, o);
     g->key = o->key;
-    group_copy_datum(g, &g->acl, &mk_acl_composition_type, o->acl);
+    mk_datum_copy(&g->acl, &mk_acl_composition_type, o->acl, &g->mem);
     g->gate = (struct mk_gate){&g->acl,
                                o->stable_id,
                                o->own_issuer,

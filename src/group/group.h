@@ -28,7 +28,6 @@ struct mk_group;
 
 #define MK_EXECUTING_MAX 4096u     /* commands of one client conversation in flight */
 #define MK_PROPOSED_MAX (8u << 20) /* bytes proposed and not yet applied; above it, "full" */
-#define MK_FOLLOWERS_MAX 1024u     /* reader conversations of one group */
 
 struct mk_group_options {
     struct mk_id deployment; /* organism_id or module_id */

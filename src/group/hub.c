@@ -196,13 +196,10 @@ static unsigned hub_accept_rosters(struct mk_service *s, struct mk_conv *c, stru
         return hub_no_such(h, &known.deployment, NULL, detail);
     for (unsigned i = 1; i <= HUB_CHANGES_MAX && rv == 0; i++) {
         struct mk_roster_change change;
-        struct mk_buf b = {0};
 
         if (!mk_lineage_change(g, &change, known.epoch + i, &arena))
             break;
-        mk_encode(&b, &mk_roster_change_type, &change);
-        rv = mk_conv_send(c, mk_buf_bytes(&b));
-        mk_buf_done(&b);
+        rv = mk_conv_send_datum(c, &mk_roster_change_type, &change);
     }
     mk_arena_done(&arena);
     mk_conv_close(c, MK_CLOSE_NONE, "");

@@ -152,13 +152,8 @@ static bool lineage_finish(struct mk_showing *s, unsigned close, const char *det
 /* false: it is over. */
 static bool lineage_send(struct mk_showing *s, const struct mk_roster_message *m)
 {
-    struct mk_buf b = {0};
-    int rv;
-
-    mk_encode(&b, &mk_roster_message_type, m);
-    rv = mk_conv_send(s->conv, mk_buf_bytes(&b));
-    mk_buf_done(&b);
-    return rv == 0 || lineage_finish(s, MK_CLOSE_SLOW, "it does not read");
+    return mk_conv_send_datum(s->conv, &mk_roster_message_type, m) == 0 ||
+           lineage_finish(s, MK_CLOSE_SLOW, "it does not read");
 }
 
 static void lineage_known_here(const struct mk_group *g, struct mk_roster_message *ret)
@@ -320,17 +315,14 @@ static void lineage_open_with(struct mk_group *g, struct mk_link *l)
 {
     struct mk_roster_message m;
     struct mk_showing *s;
-    struct mk_buf first = {0};
 
     if (g->lineage.n_showings[true] >= OWN_MAX || lineage_is_shown(g, mk_link_peer(l), true))
         return;
     s = lineage_showing_new(g, true);
     s->asked = true;
     lineage_known_here(g, &m);
-    mk_encode(&first, &mk_roster_message_type, &m);
-    if (mk_conv_open(l, &s->conv, "roster", mk_buf_bytes(&first), &conv_cbs, s) != 0)
+    if (mk_conv_open_datum(l, &s->conv, "roster", &mk_roster_message_type, &m, &conv_cbs, s) != 0)
         lineage_forget(s);
-    mk_buf_done(&first);
 }
 
 /* false: all that are heard now showed something just now. */

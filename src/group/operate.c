@@ -10,15 +10,6 @@
 
 #include <string.h>
 
-static void operate_short_hex(const struct mk_peer *p, char out[17])
-{
-    char hex[MK_ID_HEX];
-
-    mk_peer_hex(p, hex);
-    memcpy(out, hex, 16);
-    out[16] = 0;
-}
-
 /* The peer that is new and that cannot be of this group: it knows too little; NULL: none. */
 static const struct mk_peer *operate_outdated(const struct mk_group *g, const struct mk_roster *r)
 {
@@ -80,13 +71,13 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
         return mk_fault(reterr, MK_EREFUSED, "roster: a member is being replaced; ask again");
     absent = operate_missing(g, &p->roster);
     if (absent != NULL) {
-        operate_short_hex(absent, hex);
+        mk_hex(hex, absent, 8);
         return mk_fault(reterr, MK_EREFUSED,
                         "roster: %s is new and has no link to the leader; start it first", hex);
     }
     absent = operate_outdated(g, &p->roster);
     if (absent != NULL) {
-        operate_short_hex(absent, hex);
+        mk_hex(hex, absent, 8);
         return mk_fault(
             reterr, MK_EREFUSED, "roster: %s knows protocols up to %u, the group works at %u", hex,
             mk_link_protocols(mk_net_link(g->outer, absent)).newest, mk_state_level(g->st));

@@ -405,15 +405,12 @@ static void peers_member_open(struct mk_member *m, struct mk_link *l)
     struct mk_group *g = m->g;
     struct mk_member_message msg;
     struct mk_bytes shown[MK_TICKETS_MAX];
-    struct mk_buf first = {0};
 
     peers_fill_hello(g, &msg, shown);
-    mk_encode(&first, &mk_member_message_type, &msg);
     peers_retry_later(m);
-    if (mk_conv_open(l, &m->conv, "group", mk_buf_bytes(&first), &conv_cbs, m) != 0)
+    if (mk_conv_open_datum(l, &m->conv, "group", &mk_member_message_type, &msg, &conv_cbs, m) != 0)
         m->conv = NULL;
     m->out.conv = m->conv;
-    mk_buf_done(&first);
 }
 
 /* --- sending --------------------------------------------------------------------------- */

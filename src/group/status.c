@@ -38,15 +38,6 @@ static bool status_hears(const struct mk_member *m)
     return m->up && !mk_link_is_silent(m->conv->link);
 }
 
-static void status_short_hex(const struct mk_peer *p, char out[17])
-{
-    char hex[MK_ID_HEX];
-
-    mk_peer_hex(p, hex);
-    memcpy(out, hex, 16);
-    out[16] = 0;
-}
-
 /* Blank: whom the founder still waits for, or that there is no Founding yet. */
 static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 {
@@ -59,7 +50,7 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
         return;
     }
     if (!g->options.found || g->members.self != 0) {
-        status_short_hex(&g->reseat.roster.peers.v[0], peer);
+        mk_hex(peer, &g->reseat.roster.peers.v[0], 8);
         snprintf(out, n, "waits for the founding from %s (the founder) or any member", peer);
         return;
     }
@@ -69,7 +60,7 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 
         if (i == g->members.self || (m->up && !m->founded))
             continue;
-        status_short_hex(&m->peer, peer);
+        mk_hex(peer, &m->peer, 8);
         at += (size_t)snprintf(out + at, n - at, " %s%s", peer,
                                m->refused   ? " (refused)"
                                : m->founded ? " (not blank)"

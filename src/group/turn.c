@@ -45,11 +45,6 @@ static void turn_tell(struct mk_group *g)
     }
 }
 
-static uint64_t turn_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t turn_founded_deadline(const struct mk_group *g)
 {
     uint64_t ms = mk_candidacy_deadline(g), at = ms == UINT64_MAX ? UINT64_MAX : ms * MK_MS;
@@ -57,28 +52,28 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     if (g->candidacy.waits)
         at = UINT64_MAX; /* until it is its turn */
     if (g->drive.nudge_ns != 0)
-        at = turn_min(at, g->drive.nudge_ns);
+        at = mk_min(at, g->drive.nudge_ns);
     if (mk_state_index(g->st) < g->drive.commit &&
         mk_consensus_entry(g->drive.raft, mk_state_index(g->st) + 1) != NULL)
         at = mk_now(g->env); /* another slice */
-    at = turn_min(at, mk_quiet_deadline(g));
-    at = turn_min(at, mk_marks_deadline(g));
-    at = turn_min(at, mk_reseat_deadline(g));
-    at = turn_min(at, mk_level_deadline(g));
-    at = turn_min(at, mk_time_deadline(g));
-    at = turn_min(at, mk_snap_give_deadline(g));
-    return turn_min(at, mk_snap_deadline(g));
+    at = mk_min(at, mk_quiet_deadline(g));
+    at = mk_min(at, mk_marks_deadline(g));
+    at = mk_min(at, mk_reseat_deadline(g));
+    at = mk_min(at, mk_level_deadline(g));
+    at = mk_min(at, mk_time_deadline(g));
+    at = mk_min(at, mk_snap_give_deadline(g));
+    return mk_min(at, mk_snap_deadline(g));
 }
 
 static void turn_rearm(struct mk_group *g)
 {
-    uint64_t at = turn_min(mk_peers_deadline(g), mk_exec_deadline(g));
+    uint64_t at = mk_min(mk_peers_deadline(g), mk_exec_deadline(g));
 
-    at = turn_min(at, turn_min(mk_pending_deadline(g), mk_query_deadline(g)));
-    at = turn_min(at, mk_mend_deadline(g));
-    at = turn_min(at, mk_lineage_deadline(g));
+    at = mk_min(at, mk_min(mk_pending_deadline(g), mk_query_deadline(g)));
+    at = mk_min(at, mk_mend_deadline(g));
+    at = mk_min(at, mk_lineage_deadline(g));
     if (g->drive.raft != NULL)
-        at = turn_min(at, turn_founded_deadline(g));
+        at = mk_min(at, turn_founded_deadline(g));
     if (at == g->turn.timer_ns && g->turn.timer.armed)
         return;
     g->turn.timer_ns = at;

@@ -142,7 +142,7 @@ static void conv_end(struct conv *c, unsigned close, const char *detail)
 
     conv_detach(c);
     c->ended = true;
-    if (held)
+    if (held && c->pub.cbs->closed != NULL)
         c->pub.cbs->closed(&c->pub, close, detail);
     conv_free(c);
     mk_link_check_use(l);
@@ -549,6 +549,19 @@ int mk_conv_open(struct mk_link *l, struct mk_conv **ret, const char *proto, str
     return 0;
 }
 
+int mk_conv_open_datum(struct mk_link *l, struct mk_conv **ret, const char *proto,
+                       const struct mk_type *t, const void *first, const struct mk_conv_cbs *cbs,
+                       void *owner)
+{
+    struct mk_buf b = {0};
+    int rv;
+
+    mk_encode(&b, t, first);
+    rv = mk_conv_open(l, ret, proto, mk_buf_bytes(&b), cbs, owner);
+    mk_buf_done(&b);
+    return rv;
+}
+
 int mk_conv_sendv(struct mk_conv *conv, const struct mk_bytes *parts, size_t n_parts)
 {
     struct conv *c = mk_container_of(conv, struct conv, pub);
@@ -568,6 +581,17 @@ int mk_conv_sendv(struct mk_conv *conv, const struct mk_bytes *parts, size_t n_p
     }
     conv_queue(c, parts, n_parts, total);
     return 0;
+}
+
+int mk_conv_send_datum(struct mk_conv *c, const struct mk_type *t, const void *value)
+{
+    struct mk_buf b = {0};
+    int rv;
+
+    mk_encode(&b, t, value);
+    rv = mk_conv_send(c, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+    return rv;
 }
 
 int mk_conv_send(struct mk_conv *c, struct mk_bytes m)

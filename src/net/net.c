@@ -469,16 +469,9 @@ void mk_net_stats(const struct mk_net *net, struct mk_net_stats *ret)
 /* "1" .. "65535", no other spelling. */
 static bool net_port_is_valid(struct mk_str s)
 {
-    unsigned v = 0;
+    uint64_t port;
 
-    if (s.n == 0 || s.n > 5 || s.p[0] == '0')
-        return false;
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] < '0' || s.p[i] > '9')
-            return false;
-        v = v * 10 + (unsigned)(s.p[i] - '0');
-    }
-    return v <= 65535;
+    return mk_str_u64(&port, s, UINT16_MAX) == 0 && s.p[0] != '0';
 }
 
 int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256], struct mk_str text,

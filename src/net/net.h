@@ -24,6 +24,7 @@
 
 #include "base/protocol.h"
 #include "env/env.h"
+#include <mosaik/datum.h>
 #include <mosaik/key.h>
 
 struct mk_net;
@@ -125,7 +126,7 @@ uint16_t mk_net_port(const struct mk_net *net); /* of the first listener, 0 with
 /** Link events, any number of watchers. */
 struct mk_net_watch {
     void (*up)(struct mk_net_watch *w, struct mk_link *l);
-    /** detail: the other side's or our text, lent. */
+    /** detail: the other side's or our text, lent. May be NULL. */
     void (*down)(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
                  const char *detail);
     /** A peer and we are of another version or network, or it does not let us into the one that we
@@ -192,7 +193,7 @@ struct mk_conv_cbs {
     void (*message)(struct mk_conv *c, struct mk_bytes m);
     /** Credit or queue room came back after mk_conv_send returned MK_EFULL. May be NULL. */
     void (*writable)(struct mk_conv *c);
-    /** The conversation is over; c is gone after this call. */
+    /** The conversation is over; c is gone after this call. May be NULL. */
     void (*closed)(struct mk_conv *c, unsigned close, const char *detail);
 };
 
@@ -209,6 +210,10 @@ struct mk_conv {
  * many conversations, or the link's queue is full. */
 int mk_conv_open(struct mk_link *l, struct mk_conv **ret, const char *proto, struct mk_bytes first,
                  const struct mk_conv_cbs *cbs, void *owner);
+/** The same, with the encoding of a value as the first message. */
+int mk_conv_open_datum(struct mk_link *l, struct mk_conv **ret, const char *proto,
+                       const struct mk_type *t, const void *first, const struct mk_conv_cbs *cbs,
+                       void *owner);
 
 /** A protocol served here. accept decides: 0 keeps c (cbs and owner must be set),
  * a close code > 0 refuses it (detail, optional, goes to the other side). `first` is
@@ -230,6 +235,8 @@ struct mk_service *mk_net_served(struct mk_net *net, const char *proto);
 int mk_conv_send(struct mk_conv *c, struct mk_bytes m);
 /** As above from pieces, so that a large body need not be joined first. */
 int mk_conv_sendv(struct mk_conv *c, const struct mk_bytes *parts, size_t n_parts);
+/** As above, with the encoding of a value. */
+int mk_conv_send_datum(struct mk_conv *c, const struct mk_type *t, const void *value);
 /** Bytes that mk_conv_send would take now. */
 size_t mk_conv_room(const struct mk_conv *c);
 /** Gives n received bytes back as credit. */

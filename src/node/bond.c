@@ -329,13 +329,9 @@ static const struct mk_str *bond_copy_texts(struct mk_arena *arena, const struct
 void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
                        struct mk_arena *arena)
 {
-    struct mk_str *addresses = mk_arena_take(arena, (r->n_addresses + 1) * sizeof *addresses);
-
     *ret = *r;
     ret->label = mk_arena_str(arena, r->label);
-    for (size_t i = 0; i < r->n_addresses; i++)
-        addresses[i] = mk_arena_str(arena, r->addresses[i]);
-    ret->addresses = addresses;
+    ret->addresses = bond_copy_texts(arena, r->addresses, r->n_addresses);
     ret->through = bond_copy_texts(arena, r->through, r->n_through);
     if (r->acl != NULL) {
         struct mk_acl_composition *acl = mk_arena_take(arena, sizeof *acl);
@@ -574,11 +570,8 @@ int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr
         bond_wait_for_records(b, deadline_ns);
     if (b->state == MK_BOND_READY)
         return 0;
-    if (b->state == MK_BOND_FAILED) {
-        if (reterr != NULL)
-            *reterr = b->why;
-        return b->error;
-    }
+    if (b->state == MK_BOND_FAILED)
+        return mk_fault(reterr, b->error, "%s", b->why.text);
     bond_explain(b, text, sizeof text);
     if (bond_is_elsewhere(b))
         return mk_fault(reterr, MK_EUNREACHABLE,

@@ -168,12 +168,6 @@ static void feed_follow_commit(struct mk_follow *fo, uint64_t index, struct mk_b
     f->cbs.item(f, index, payload);
 }
 
-static void feed_follow_snapshot(struct mk_follow *fo, uint64_t index)
-{
-    (void)fo;
-    (void)index; /* streams have none */
-}
-
 static void feed_follow_certified(struct mk_follow *fo, const struct mk_certificate *c)
 {
     struct mk_feed *f = mk_follow_owner(fo);
@@ -224,7 +218,6 @@ static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk
 }
 
 static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
-                                                .snapshot = feed_follow_snapshot,
                                                 .certified = feed_follow_certified,
                                                 .gap = feed_follow_gap,
                                                 .failed = feed_follow_failed};
@@ -417,11 +410,8 @@ int mk_feed_next_wait(struct mk_feed *f, struct mk_bytes *ret, uint64_t *ret_ind
     if (f->queued == 0 && f->ended == 0)
         mk_loop_run_until(f->bond->network->env, feed_has_item_or_ended, f, timeout_ms);
     n = mk_list_pop(&f->queue);
-    if (n == NULL && f->ended != 0) {
-        if (reterr != NULL)
-            *reterr = f->why;
-        return f->ended;
-    }
+    if (n == NULL && f->ended != 0)
+        return mk_fault(reterr, f->ended, "%s", f->why.text);
     if (n == NULL)
         return feed_no_item(f, timeout_ms, reterr);
     q = mk_container_of(n, struct queued, node);

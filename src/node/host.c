@@ -503,14 +503,9 @@ err_host:
 
 void mk_host_free(struct mk_host *h)
 {
-    struct mk_list *p;
-
-    while ((p = mk_list_pop(&h->queue)) != NULL) {
-        struct queued_exec *q = mk_container_of(p, struct queued_exec, node);
-
-        /* The driver is gone already, and its requests with it. */
+    /* The driver is gone already, and its requests with it. */
+    mk_list_each_of (struct queued_exec, q, &h->queue, node)
         mk_free(q);
-    }
     mk_free(h->citations);
     mk_arena_done(&h->arena);
     mk_free(h);

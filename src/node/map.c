@@ -108,13 +108,6 @@ static void map_follow_certified(struct mk_follow *f, const struct mk_certificat
     mk_bond_remember(m->bond, false);
 }
 
-static void map_follow_gap(struct mk_follow *f, uint64_t from, uint64_t to)
-{
-    (void)f;
-    (void)from;
-    (void)to; /* a map's gap is closed by the fresh snapshot that follows */
-}
-
 static void map_follow_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
 {
     map_end(mk_follow_owner(f), status, fault);
@@ -123,7 +116,6 @@ static void map_follow_failed(struct mk_follow *f, int status, const struct mk_f
 static const struct mk_follow_cbs follow_cbs = {.commit = map_follow_commit,
                                                 .snapshot = map_follow_snapshot,
                                                 .certified = map_follow_certified,
-                                                .gap = map_follow_gap,
                                                 .failed = map_follow_failed};
 
 static void map_part_rebind(struct mk_bond_part *p)
@@ -267,11 +259,8 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
 
     if (m->ended == 0)
         mk_loop_run_until(m->bond->network->env, map_fresh_or_ended, &w, timeout_ms);
-    if (m->ended != 0) {
-        if (reterr != NULL)
-            *reterr = m->why;
-        return m->ended;
-    }
+    if (m->ended != 0)
+        return mk_fault(reterr, m->ended, "%s", m->why.text);
     if (map_is_fresh(m, max_age_ms, reterr))
         return 0;
     if (mk_map_synced(m))

@@ -2,6 +2,7 @@
 #include "node/node.h"
 
 #include <mosaik/redeploy.h>
+#include <mosaik/text.h>
 
 void mk_host_judge(struct mk_host *h, struct mk_verdict *ret, const struct mk_bearer *bearer,
                    enum mk_scope scope)
@@ -105,16 +106,13 @@ int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, co
                                      .found = true,
                                      .type = h->type,
                                      .signs = h->signs};
-    struct mk_buf label = {0};
     int rv;
 
     if (h->inner != NULL)
         o.inner = mk_derive(&next->deployment, MK_STR("private"));
-    mk_buf_printf(&label, "%.*s%s", (int)h->label.n, h->label.p, suffix);
     mk_node_unlist(h);
-    h->label = mk_arena_str(&h->arena, (struct mk_str){(const char *)label.p, label.n});
+    h->label = mk_str_of(mk_arena_printf(&h->arena, "%s%s", h->label.p, suffix));
     mk_node_list(h);
-    mk_buf_done(&label);
     rv = member_add(h->of, &o, next->driver, reterr);
     mk_node_unlist(h); /* a search for the stable id finds the successor first */
     mk_node_list(h);

@@ -1,6 +1,6 @@
 /* metrics.c - a node's numbers in the text format of Prometheus (docs/metrics.md has each name).
  *
- * The values are gathered first, in a struct of plain numbers per component; tables then say which
+ * The values are gathered first, in one struct per component; tables then say which
  * number is which metric. So a metric's samples come together, as the format wants them, and a name
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
@@ -24,9 +24,20 @@ enum kind { COUNTER, GAUGE };
 struct metric {
     const char *name; /* without the prefix; counters end in _total */
     enum kind kind;
-    size_t offset; /* of a uint64_t */
+    size_t offset, size; /* of a bool or an unsigned number */
     const char *help;
 };
+
+#define FIELD(type, field) offsetof(type, field), sizeof(((type *)NULL)->field)
+
+static uint64_t metrics_value_of(const struct metric *m, const void *facts)
+{
+    const void *p = (const char *)facts + m->offset;
+
+    if (m->size == sizeof(bool))
+        return *(const bool *)p;
+    return m->size == sizeof(uint32_t) ? *(const uint32_t *)p : *(const uint64_t *)p;
+}
 
 /* --- writing --------------------------------------------------------------------------- */
 
@@ -73,10 +84,7 @@ static void metrics_put_sample(struct mk_buf *out, const char *name, const struc
 static void metrics_put_fact(struct mk_buf *out, const struct metric *m, const struct mk_subject *s,
                              const void *facts)
 {
-    uint64_t value;
-
-    memcpy(&value, (const char *)facts + m->offset, sizeof value);
-    metrics_put_sample(out, m->name, s, NULL, MK_STR(""), value);
+    metrics_put_sample(out, m->name, s, NULL, MK_STR(""), metrics_value_of(m, facts));
 }
 
 /** The first 16 digits: a name for people and panels, not an identity. */
@@ -86,115 +94,81 @@ static struct mk_str metrics_short_hex(const void *id, char out[17])
     return (struct mk_str){out, 16};
 }
 
-static void metrics_put_table(struct mk_buf *out, const struct metric *v, size_t n,
-                              const void *facts)
-{
-    for (size_t i = 0; i < n; i++) {
-        uint64_t value;
-
-        memcpy(&value, (const char *)facts + v[i].offset, sizeof value);
-        metrics_head_of(out, &v[i]);
-        metrics_put_plain(out, v[i].name, value);
-    }
-}
-
-#define N(v) (sizeof(v) / sizeof(v)[0])
-
 /* --- the node as a whole --------------------------------------------------------------- */
 
 struct node_facts {
-    uint64_t up_s, ready, components, http_requests;
-    uint64_t links, dials, handshakes, unfinished, handshakes_refused, links_refused;
-    uint64_t entries, deployments, lists, bytes, refused, expelled;
-    uint64_t conversations, neighbours, displaced, comparisons, lapsed, lan_heard, lan_ignored;
-    uint64_t store_healthy, frames, written, segments;
-    uint64_t verifications, quotes;
+    uint64_t up_s, ready, components, http_requests, store_healthy;
+    struct mk_net_stats net;
+    struct mk_discovery_stats discovery;
+    struct mk_store_stats store;
+    struct mk_witness_status witness;
 };
 
-#define FACT(field) offsetof(struct node_facts, field)
+#define FACT(field) FIELD(struct node_facts, field)
 static const struct metric node_metrics[] = {
     {"node_up_seconds", GAUGE, FACT(up_s), "Seconds since the node started."},
     {"node_ready", GAUGE, FACT(ready), "1 when /readyz answers 200."},
     {"node_components", GAUGE, FACT(components), "Components that run here."},
     {"http_requests_total", COUNTER, FACT(http_requests),
      "Requests to the operators' HTTP server."},
-    {"net_links", GAUGE, FACT(links), "Links that are up."},
-    {"net_dials_total", COUNTER, FACT(dials), "Connections tried."},
-    {"net_handshakes", GAUGE, FACT(handshakes), "Inbound handshakes under way."},
-    {"net_unfinished_bytes", GAUGE, FACT(unfinished), "Bytes of partly received messages."},
-    {"net_handshakes_refused_total", COUNTER, FACT(handshakes_refused),
+    {"net_links", GAUGE, FACT(net.links), "Links that are up."},
+    {"net_dials_total", COUNTER, FACT(net.dials), "Connections tried."},
+    {"net_handshakes", GAUGE, FACT(net.handshakes), "Inbound handshakes under way."},
+    {"net_unfinished_bytes", GAUGE, FACT(net.unfinished_bytes),
+     "Bytes of partly received messages."},
+    {"net_handshakes_refused_total", COUNTER, FACT(net.handshakes_refused),
      "Inbound connections that did not complete authentication."},
-    {"net_links_refused_total", COUNTER, FACT(links_refused),
+    {"net_links_refused_total", COUNTER, FACT(net.links_refused),
      "Inbound connections refused before or after authentication."},
-    {"discovery_entries", GAUGE, FACT(entries), "Peer entries held."},
-    {"discovery_deployments", GAUGE, FACT(deployments), "Deployments held."},
-    {"discovery_revocation_lists", GAUGE, FACT(lists), "Lists of revoked tickets held."},
-    {"discovery_held_bytes", GAUGE, FACT(bytes), "Bytes of all records held."},
-    {"discovery_records_refused_total", COUNTER, FACT(refused), "Records received and refused."},
-    {"discovery_expelled_total", COUNTER, FACT(expelled),
+    {"discovery_entries", GAUGE, FACT(discovery.entries), "Peer entries held."},
+    {"discovery_deployments", GAUGE, FACT(discovery.deployments), "Deployments held."},
+    {"discovery_revocation_lists", GAUGE, FACT(discovery.lists), "Lists of revoked tickets held."},
+    {"discovery_held_bytes", GAUGE, FACT(discovery.bytes), "Bytes of all records held."},
+    {"discovery_records_refused_total", COUNTER, FACT(discovery.refused),
+     "Records received and refused."},
+    {"discovery_expelled_total", COUNTER, FACT(discovery.expelled),
      "Conversations closed because the peer sent invalid data."},
-    {"discovery_conversations", GAUGE, FACT(conversations), "Peers that gossip with this one now."},
-    {"discovery_neighbours", GAUGE, FACT(neighbours), "Gossip peers that this node dialed."},
-    {"discovery_lan_heard_total", COUNTER, FACT(lan_heard),
+    {"discovery_conversations", GAUGE, FACT(discovery.conversations),
+     "Peers that gossip with this one now."},
+    {"discovery_neighbours", GAUGE, FACT(discovery.neighbours),
+     "Gossip peers that this node dialed."},
+    {"discovery_lan_heard_total", COUNTER, FACT(discovery.lan_heard),
      "Multicast DNS announcements of peers in this universe."},
-    {"discovery_lan_ignored_total", COUNTER, FACT(lan_ignored),
+    {"discovery_lan_ignored_total", COUNTER, FACT(discovery.lan_ignored),
      "Multicast datagrams ignored: malformed, over the rate limit, or from another universe."},
-    {"discovery_displaced_total", COUNTER, FACT(displaced), "Records evicted from a full table."},
-    {"discovery_comparisons_total", COUNTER, FACT(comparisons),
+    {"discovery_displaced_total", COUNTER, FACT(discovery.displaced),
+     "Records evicted from a full table."},
+    {"discovery_comparisons_total", COUNTER, FACT(discovery.comparisons),
      "Synchronization rounds completed."},
-    {"discovery_lapsed_total", COUNTER, FACT(lapsed),
+    {"discovery_lapsed_total", COUNTER, FACT(discovery.lapsed),
      "Requests for announced records that timed out."},
     {"store_healthy", GAUGE, FACT(store_healthy), "0 after a write to the log has failed."},
-    {"store_frames_total", COUNTER, FACT(frames), "Frames written to the log, each with one sync."},
-    {"store_written_bytes_total", COUNTER, FACT(written), "Bytes written to the log."},
-    {"store_segments", GAUGE, FACT(segments), "Files of the log."},
-    {"quote_verifications_total", COUNTER, FACT(verifications), "Quotes of peers verified."},
-    {"quotes_made_total", COUNTER, FACT(quotes), "Quotes made here."},
+    {"store_frames_total", COUNTER, FACT(store.frames),
+     "Frames written to the log, each with one sync."},
+    {"store_written_bytes_total", COUNTER, FACT(store.bytes), "Bytes written to the log."},
+    {"store_segments", GAUGE, FACT(store.segments), "Files of the log."},
+    {"quote_verifications_total", COUNTER, FACT(witness.verifications),
+     "Quotes of peers verified."},
+    {"quotes_made_total", COUNTER, FACT(witness.quotes), "Quotes made here."},
 };
 
 static void metrics_put_node(struct mk_node *n, struct mk_buf *out)
 {
-    struct mk_discovery_stats d;
-    struct mk_store_stats s;
-    struct mk_net_stats net;
-    struct mk_witness_status w = {0};
-    struct node_facts f;
+    struct node_facts f = {.up_s = (mk_now(n->env) - n->opened_ns) / MK_S,
+                           .ready = mk_node_ready(n, NULL),
+                           .components = n->labels.n,
+                           .http_requests = n->http_requests,
+                           .store_healthy = mk_store_status(n->store) == 0};
 
-    mk_net_stats(n->network->net, &net);
-    mk_discovery_stats(n->network->discovery, &d);
-    mk_store_stats(n->store, &s);
+    mk_net_stats(n->network->net, &f.net);
+    mk_discovery_stats(n->network->discovery, &f.discovery);
+    mk_store_stats(n->store, &f.store);
     if (n->network->witness != NULL)
-        mk_witness_status(n->network->witness, &w);
-    f = (struct node_facts){.up_s = (mk_now(n->env) - n->opened_ns) / MK_S,
-                            .ready = mk_node_ready(n, NULL),
-                            .components = n->n_hosts,
-                            .http_requests = n->http_requests,
-                            .links = net.links,
-                            .dials = net.dials,
-                            .handshakes = net.handshakes,
-                            .unfinished = net.unfinished_bytes,
-                            .handshakes_refused = net.handshakes_refused,
-                            .links_refused = net.links_refused,
-                            .entries = d.entries,
-                            .deployments = d.deployments,
-                            .lists = d.lists,
-                            .bytes = d.bytes,
-                            .refused = d.refused,
-                            .expelled = d.expelled,
-                            .conversations = d.conversations,
-                            .neighbours = d.neighbours,
-                            .displaced = d.displaced,
-                            .comparisons = d.comparisons,
-                            .lapsed = d.lapsed,
-                            .lan_heard = d.lan_heard,
-                            .lan_ignored = d.lan_ignored,
-                            .store_healthy = mk_store_status(n->store) == 0,
-                            .frames = s.frames,
-                            .written = s.bytes,
-                            .segments = s.segments,
-                            .verifications = w.verifications,
-                            .quotes = w.quotes};
-    metrics_put_table(out, node_metrics, N(node_metrics), &f);
+        mk_witness_status(n->network->witness, &f.witness);
+    for (size_t m = 0; m < MK_COUNT(node_metrics); m++) {
+        metrics_head_of(out, &node_metrics[m]);
+        metrics_put_plain(out, node_metrics[m].name, metrics_value_of(&node_metrics[m], &f));
+    }
 }
 
 static void metrics_put_both_ways(struct mk_buf *out, const char *name, const char *help,
@@ -253,11 +227,17 @@ static void metrics_put_syncs(struct mk_node *n, struct mk_buf *out)
 
 /* --- admission ------------------------------------------------------------------------- */
 
+struct issuer_facts {
+    uint64_t fresh, signed_s, revoked;
+};
+#undef FACT
+#define FACT(field) FIELD(struct issuer_facts, field)
+
 static const struct metric issuer_metrics[] = {
-    {"issuer_list_fresh", GAUGE, 0, "1 when revocations of the last 24 hours are known."},
-    {"issuer_list_timestamp_seconds", GAUGE, 1,
+    {"issuer_list_fresh", GAUGE, FACT(fresh), "1 when revocations of the last 24 hours are known."},
+    {"issuer_list_timestamp_seconds", GAUGE, FACT(signed_s),
      "When the newest list was signed; 0: there is none."},
-    {"issuer_revoked_tickets", GAUGE, 2, "Tickets on the newest revocation list."},
+    {"issuer_revoked_tickets", GAUGE, FACT(revoked), "Tickets on the newest revocation list."},
 };
 
 static void metrics_put_issuers(struct mk_node *n, struct mk_buf *out)
@@ -265,14 +245,15 @@ static void metrics_put_issuers(struct mk_node *n, struct mk_buf *out)
     struct mk_issuer_state st;
     char hex[17];
 
-    for (size_t m = 0; m < N(issuer_metrics); m++) {
+    for (size_t m = 0; m < MK_COUNT(issuer_metrics); m++) {
         metrics_head_of(out, &issuer_metrics[m]);
         for (size_t i = 0; mk_issuer_book_state(n->network->issuers, i, &st, mk_wall_ms(n->env));
              i++) {
-            const uint64_t facts[] = {st.fresh, st.list_version / 1000, st.revoked};
+            const struct issuer_facts f = {st.fresh, st.list_version / 1000, st.revoked};
 
             metrics_put_one(out, issuer_metrics[m].name, "issuer",
-                            metrics_short_hex(st.root.b, hex), facts[issuer_metrics[m].offset]);
+                            metrics_short_hex(st.root.b, hex),
+                            metrics_value_of(&issuer_metrics[m], &f));
         }
     }
 }
@@ -282,53 +263,54 @@ static void metrics_put_issuers(struct mk_node *n, struct mk_buf *out)
 struct component_facts {
     const struct mk_host *host;
     const struct mk_subject *subject;
-    uint64_t leading, has_leader, failed, term, commit, applied, last, snapshot, epoch, time_s;
-    uint64_t commits, certificates, certified_s, executed, answered;
-    uint64_t roster, on_roster, members, refused, clients, readers, expires_s, queued;
-    uint64_t damages, mended, forgot, retired;
-    uint64_t commits_sent, snapshots_sent, lookups, fell_behind;
+    struct mk_group_status st;
+    struct mk_serve_stats serve;
+    uint64_t leading, failed, retired, roster, on_roster, time_s, certified_s, expires_s, queued;
 };
 
 #undef FACT
-#define FACT(field) offsetof(struct component_facts, field)
+#define FACT(field) FIELD(struct component_facts, field)
 static const struct metric component_metrics[] = {
     {"component_leading", GAUGE, FACT(leading), "1 at the member that leads."},
-    {"component_has_leader", GAUGE, FACT(has_leader), "1 when a leader is known."},
+    {"component_has_leader", GAUGE, FACT(st.has_leader), "1 when a leader is known."},
     {"component_failed", GAUGE, FACT(failed), "1 when this member has stopped."},
     {"component_retired", GAUGE, FACT(retired), "1 once its retirement marker is applied."},
-    {"component_term", GAUGE, FACT(term), "Raft's term."},
-    {"component_commit_index", GAUGE, FACT(commit), "Entries known to be committed."},
-    {"component_applied_index", GAUGE, FACT(applied), "Entries applied."},
-    {"component_last_index", GAUGE, FACT(last), "Entries in the log."},
-    {"component_snapshot_index", GAUGE, FACT(snapshot), "Entry of the newest snapshot."},
-    {"component_damages_total", COUNTER, FACT(damages),
+    {"component_term", GAUGE, FACT(st.term), "Raft's term."},
+    {"component_commit_index", GAUGE, FACT(st.commit), "Entries known to be committed."},
+    {"component_applied_index", GAUGE, FACT(st.applied), "Entries applied."},
+    {"component_last_index", GAUGE, FACT(st.last), "Entries in the log."},
+    {"component_snapshot_index", GAUGE, FACT(st.snapshot), "Entry of the newest snapshot."},
+    {"component_damages_total", COUNTER, FACT(st.damages),
      "Stored records or snapshots that were found damaged."},
-    {"component_mended_total", COUNTER, FACT(mended),
+    {"component_mended_total", COUNTER, FACT(st.mended),
      "Times this member was refilled from the others after damage."},
-    {"component_forgot_total", COUNTER, FACT(forgot),
+    {"component_forgot_total", COUNTER, FACT(st.forgot),
      "Times a follower had lost entries that it acknowledged to this leader."},
-    {"component_epoch", GAUGE, FACT(epoch), "Epoch of the present roster."},
+    {"component_epoch", GAUGE, FACT(st.epoch), "Epoch of the present roster."},
     {"component_time_seconds", GAUGE, FACT(time_s),
      "Machine time as Unix time; 0 until it is set."},
-    {"component_commits_total", COUNTER, FACT(commits), "Commits of all surfaces."},
-    {"component_certificates_total", COUNTER, FACT(certificates), "Certificates assembled here."},
+    {"component_commits_total", COUNTER, FACT(st.commits), "Commits of all surfaces."},
+    {"component_certificates_total", COUNTER, FACT(st.certificates),
+     "Certificates assembled here."},
     {"component_certified_time_seconds", GAUGE, FACT(certified_s),
      "Machine time of the newest certificate."},
-    {"component_executed_total", COUNTER, FACT(executed), "Commands applied since the start."},
-    {"component_answered_total", COUNTER, FACT(answered), "Commands answered here."},
+    {"component_executed_total", COUNTER, FACT(st.executed), "Commands applied since the start."},
+    {"component_answered_total", COUNTER, FACT(st.answered), "Commands answered here."},
     {"component_members", GAUGE, FACT(roster), "Size of the present roster."},
     {"component_on_roster", GAUGE, FACT(on_roster), "1 when this node is on that roster."},
-    {"component_members_refused", GAUGE, FACT(refused), "Other members that the ACL refuses now."},
-    {"component_members_linked", GAUGE, FACT(members), "Other members that are linked."},
-    {"component_clients", GAUGE, FACT(clients), "Clients admitted."},
-    {"component_readers", GAUGE, FACT(readers), "Readers admitted."},
+    {"component_members_refused", GAUGE, FACT(st.refused),
+     "Other members that the ACL refuses now."},
+    {"component_members_linked", GAUGE, FACT(st.links), "Other members that are linked."},
+    {"component_clients", GAUGE, FACT(st.clients), "Clients admitted."},
+    {"component_readers", GAUGE, FACT(st.readers), "Readers admitted."},
     {"component_admission_end_seconds", GAUGE, FACT(expires_s),
      "Unix time at which the next admission expires; 0 if none does."},
     {"component_driver_queue", GAUGE, FACT(queued), "Commands queued by the driver."},
-    {"reader_commits_sent_total", COUNTER, FACT(commits_sent), "Commits sent to readers."},
-    {"reader_snapshots_sent_total", COUNTER, FACT(snapshots_sent), "Snapshots sent to readers."},
-    {"reader_lookups_total", COUNTER, FACT(lookups), "Keys looked up with a proof."},
-    {"reader_fell_behind_total", COUNTER, FACT(fell_behind),
+    {"reader_commits_sent_total", COUNTER, FACT(serve.commits_sent), "Commits sent to readers."},
+    {"reader_snapshots_sent_total", COUNTER, FACT(serve.snapshots_sent),
+     "Snapshots sent to readers."},
+    {"reader_lookups_total", COUNTER, FACT(serve.lookups_answered), "Keys looked up with a proof."},
+    {"reader_fell_behind_total", COUNTER, FACT(serve.fell_behind),
      "Readers that fell behind the retained history."},
 };
 
@@ -337,45 +319,18 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     const struct mk_host *h = subject->of;
     const struct mk_roster *roster = mk_group_roster(h->group);
     uint64_t expires_ms = mk_group_expires_ms(h->group);
-    struct mk_serve_stats serve;
-    struct mk_group_status st;
 
-    mk_group_status(h->group, &st);
-    mk_group_serve_stats(h->group, &serve);
-    *f = (struct component_facts){.host = h,
-                                  .subject = subject,
-                                  .leading = st.state == MK_GROUP_LEADING,
-                                  .has_leader = st.has_leader,
-                                  .failed = st.state == MK_GROUP_FAILED,
-                                  .roster = roster->peers.n,
-                                  .on_roster =
-                                      mk_roster_has(roster, mk_network_peer(h->of->network)),
-                                  .refused = st.refused,
-                                  .term = st.term,
-                                  .commit = st.commit,
-                                  .applied = st.applied,
-                                  .last = st.last,
-                                  .snapshot = st.snapshot,
-                                  .damages = st.damages,
-                                  .mended = st.mended,
-                                  .forgot = st.forgot,
-                                  .retired = mk_host_marker(h).n > 0,
-                                  .epoch = st.epoch,
-                                  .time_s = st.time_ms / 1000,
-                                  .commits = st.commits,
-                                  .certificates = st.certificates,
-                                  .certified_s = st.certified_ms / 1000,
-                                  .executed = st.executed,
-                                  .answered = st.answered,
-                                  .members = st.links,
-                                  .clients = st.clients,
-                                  .readers = st.readers,
-                                  .expires_s = expires_ms == UINT64_MAX ? 0 : expires_ms / 1000,
-                                  .queued = h->queued,
-                                  .commits_sent = serve.commits_sent,
-                                  .snapshots_sent = serve.snapshots_sent,
-                                  .lookups = serve.lookups_answered,
-                                  .fell_behind = serve.fell_behind};
+    *f = (struct component_facts){.host = h, .subject = subject, .queued = h->queued};
+    mk_group_status(h->group, &f->st);
+    mk_group_serve_stats(h->group, &f->serve);
+    f->leading = f->st.state == MK_GROUP_LEADING;
+    f->failed = f->st.state == MK_GROUP_FAILED;
+    f->retired = mk_host_marker(h).n > 0;
+    f->roster = roster->peers.n;
+    f->on_roster = mk_roster_has(roster, mk_network_peer(h->of->network));
+    f->time_s = f->st.time_ms / 1000;
+    f->certified_s = f->st.certified_ms / 1000;
+    f->expires_s = expires_ms == UINT64_MAX ? 0 : expires_ms / 1000;
 }
 
 static void metrics_put_refusals(struct mk_buf *out, const struct component_facts *v, size_t n)
@@ -408,8 +363,7 @@ static void metrics_put_lags(struct mk_buf *out, const struct component_facts *v
                              mk_group_member(v[k].host->group, i, &peer, &linked, &match, detail);
              i++)
             metrics_put_sample(out, "component_member_lag", v[k].subject, "member",
-                               metrics_short_hex(peer.b, hex),
-                               v[k].last > match ? v[k].last - match : 0);
+                               metrics_short_hex(peer.b, hex), mk_sub_sat(v[k].st.last, match));
     }
 }
 
@@ -461,9 +415,9 @@ static void metrics_add_host(struct mk_subjects *hosts, const struct mk_host *h)
 
 static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
 {
-    struct component_facts *v = mk_alloc((n->n_hosts + 1) * sizeof *v);
+    struct component_facts *v = mk_alloc((n->labels.n + 1) * sizeof *v);
     struct mk_subjects hosts = {0};
-    size_t n_facts = n->n_hosts;
+    size_t n_facts = n->labels.n;
 
     mk_list_each(p, &n->hosts) metrics_add_host(&hosts, mk_container_of(p, struct mk_host, node));
     mk_list_each(p, &n->driven)
@@ -476,7 +430,7 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
     mk_subjects_distinguish(&hosts, "deployment");
     for (size_t k = 0; k < n_facts; k++)
         metrics_gather(&v[k], &hosts.v[k]);
-    for (size_t m = 0; m < N(component_metrics); m++) {
+    for (size_t m = 0; m < MK_COUNT(component_metrics); m++) {
         metrics_head_of(out, &component_metrics[m]);
         for (size_t k = 0; k < n_facts; k++)
             metrics_put_fact(out, &component_metrics[m], v[k].subject, &v[k]);
@@ -492,47 +446,38 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
 
 /* --- producers' own streams, and what is consumed ---------------------------------------- */
 
-struct stream_facts {
-    struct mk_producer_stats st;
-    uint64_t subscribers;
-};
-
 #undef FACT
-#define FACT(field) offsetof(struct stream_facts, field)
+#define FACT(field) FIELD(struct mk_producer_stats, field)
 static const struct metric stream_metrics[] = {
-    {"stream_items_total", COUNTER, FACT(st.sent), "Items sent."},
-    {"stream_bytes_total", COUNTER, FACT(st.bytes), "Bytes of the items sent."},
-    {"stream_delivered_total", COUNTER, FACT(st.delivered), "Items handed to subscribers' links."},
-    {"stream_dropped_total", COUNTER, FACT(st.dropped), "Items skipped for slow subscribers."},
-    {"stream_closed_slow_total", COUNTER, FACT(st.closed_slow),
-     "Subscribers closed for being slow."},
-    {"stream_refused_total", COUNTER, FACT(st.refused), "Subscriptions refused."},
-    {"stream_expired_total", COUNTER, FACT(st.expired), "Subscribers whose admission ended."},
-    {"stream_missed_total", COUNTER, FACT(st.missed),
+    {"stream_items_total", COUNTER, FACT(sent), "Items sent."},
+    {"stream_bytes_total", COUNTER, FACT(bytes), "Bytes of the items sent."},
+    {"stream_delivered_total", COUNTER, FACT(delivered), "Items handed to subscribers' links."},
+    {"stream_dropped_total", COUNTER, FACT(dropped), "Items skipped for slow subscribers."},
+    {"stream_closed_slow_total", COUNTER, FACT(closed_slow), "Subscribers closed for being slow."},
+    {"stream_refused_total", COUNTER, FACT(refused), "Subscriptions refused."},
+    {"stream_expired_total", COUNTER, FACT(expired), "Subscribers whose admission ended."},
+    {"stream_missed_total", COUNTER, FACT(missed),
      "Items discarded before a subscriber reconnected."},
     {"stream_subscribers", GAUGE, FACT(subscribers), "Subscribers now."},
-    {"stream_lag_items", GAUGE, FACT(st.lag_items_max),
-     "Items by which the slowest subscriber lags."},
-    {"stream_retained_bytes", GAUGE, FACT(st.retained_bytes), "Bytes kept for subscribers."},
+    {"stream_lag_items", GAUGE, FACT(lag_items_max), "Items by which the slowest subscriber lags."},
+    {"stream_retained_bytes", GAUGE, FACT(retained_bytes), "Bytes kept for subscribers."},
 };
 
 static void metrics_put_streams(struct mk_node *n, struct mk_buf *out)
 {
     char hex[17];
 
-    for (size_t m = 0; m < N(stream_metrics); m++) {
+    for (size_t m = 0; m < MK_COUNT(stream_metrics); m++) {
         metrics_head_of(out, &stream_metrics[m]);
         mk_list_each(p, &n->network->streams.producers)
         {
             const struct mk_producer *producer = mk_container_of(p, struct mk_producer, node);
-            struct stream_facts f;
-            uint64_t value;
+            struct mk_producer_stats st;
 
-            mk_producer_stats(producer, &f.st);
-            f.subscribers = f.st.subscribers;
-            memcpy(&value, (const char *)&f + stream_metrics[m].offset, sizeof value);
+            mk_producer_stats(producer, &st);
             metrics_put_one(out, stream_metrics[m].name, "surface",
-                            metrics_short_hex(producer->options.surface.b, hex), value);
+                            metrics_short_hex(producer->options.surface.b, hex),
+                            metrics_value_of(&stream_metrics[m], &st));
         }
     }
 }
@@ -561,20 +506,14 @@ static void metrics_put_stream_refusals(struct mk_node *n, struct mk_buf *out)
     }
 }
 
-struct consumer_facts {
-    struct mk_consumer_stats st;
-    uint64_t subscribed;
-};
-
 #undef FACT
-#define FACT(field) offsetof(struct consumer_facts, field)
+#define FACT(field) FIELD(struct mk_consumer_stats, field)
 static const struct metric consumer_metrics[] = {
     {"consumer_subscribed", GAUGE, FACT(subscribed), "1 while it is subscribed."},
-    {"consumer_items_total", COUNTER, FACT(st.items), "Items delivered to the program."},
-    {"consumer_lost_total", COUNTER, FACT(st.lost), "Items lost permanently."},
-    {"consumer_refusals_total", COUNTER, FACT(st.refusals),
-     "Subscriptions refused by either side."},
-    {"consumer_lag_items", GAUGE, FACT(st.lag_items), "Items the producer has and we do not."},
+    {"consumer_items_total", COUNTER, FACT(items), "Items delivered to the program."},
+    {"consumer_lost_total", COUNTER, FACT(lost), "Items lost permanently."},
+    {"consumer_refusals_total", COUNTER, FACT(refusals), "Subscriptions refused by either side."},
+    {"consumer_lag_items", GAUGE, FACT(lag_items), "Items the producer has and we do not."},
 };
 
 static void metrics_put_consumers(struct mk_node *n, struct mk_buf *out)
@@ -590,13 +529,12 @@ static void metrics_put_consumers(struct mk_node *n, struct mk_buf *out)
         mk_subject_label_id(s, "producer", c->options.producer.b);
     }
     mk_subjects_distinguish(&all, NULL);
-    for (size_t m = 0; m < N(consumer_metrics); m++) {
+    for (size_t m = 0; m < MK_COUNT(consumer_metrics); m++) {
         metrics_head_of(out, &consumer_metrics[m]);
         for (size_t k = 0; k < all.n; k++) {
-            struct consumer_facts f;
+            struct mk_consumer_stats f;
 
-            mk_consumer_stats(all.v[k].of, &f.st);
-            f.subscribed = f.st.subscribed;
+            mk_consumer_stats(all.v[k].of, &f);
             metrics_put_fact(out, &consumer_metrics[m], &all.v[k], &f);
         }
     }
@@ -610,7 +548,7 @@ struct bond_facts {
 };
 
 #undef FACT
-#define FACT(field) offsetof(struct bond_facts, field)
+#define FACT(field) FIELD(struct bond_facts, field)
 static const struct metric bond_metrics[] = {
     {"bond_ready", GAUGE, FACT(ready), "1 while a member of the bound component is linked."},
     {"bond_members_linked", GAUGE, FACT(linked), "Linked members of the bound component."},
@@ -630,7 +568,7 @@ static void metrics_put_bonds(struct mk_node *n, struct mk_buf *out)
                          b->reference.label);
     }
     mk_subjects_distinguish(&all, "stable_id");
-    for (size_t m = 0; m < N(bond_metrics); m++) {
+    for (size_t m = 0; m < MK_COUNT(bond_metrics); m++) {
         metrics_head_of(out, &bond_metrics[m]);
         for (size_t k = 0; k < all.n; k++) {
             struct mk_bond_status st;

@@ -9,23 +9,25 @@
 #include <stdio.h>
 #include <string.h>
 
+static void network_advance_bonds(struct mk_network *n)
+{
+    mk_list_each_of (struct mk_bond, b, &n->bonds, node)
+        mk_bond_advance(b);
+}
+
 static void network_links_up(struct mk_net_watch *w, struct mk_link *l)
 {
-    struct mk_network *n = mk_container_of(w, struct mk_network, links);
-
     (void)l;
-    mk_list_each(p, &n->bonds) mk_bond_advance(mk_container_of(p, struct mk_bond, node));
+    network_advance_bonds(mk_container_of(w, struct mk_network, links));
 }
 
 static void network_links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
                                const char *detail)
 {
-    struct mk_network *n = mk_container_of(w, struct mk_network, links);
-
     (void)peer;
     (void)close;
     (void)detail;
-    mk_list_each(p, &n->bonds) mk_bond_advance(mk_container_of(p, struct mk_bond, node));
+    network_advance_bonds(mk_container_of(w, struct mk_network, links));
 }
 
 static void network_records_changed(struct mk_discovery_watch *w)
@@ -37,7 +39,7 @@ static void network_records_changed(struct mk_discovery_watch *w)
         n->tags_seen = mk_discovery_tags_seq(n->discovery);
         mk_streams_rejudge(&n->streams);
     }
-    mk_list_each(p, &n->bonds) mk_bond_advance(mk_container_of(p, struct mk_bond, node));
+    network_advance_bonds(n);
     mk_signal_raise(&n->signal, NULL);
 }
 
@@ -141,27 +143,22 @@ static int network_open_discovery(struct mk_network *n, const struct mk_network_
         return mk_fault(reterr, rv, "cannot open discovery: %s", mk_strerror(rv));
     /* Too many or too large for an entry is no fault: bonds show them all the same. */
     rv = mk_discovery_show(n->discovery, n->wallet.v, n->wallet.n);
-    if (rv != 0 && rv != MK_ELIMIT) {
+    if (rv != 0 && rv != MK_ELIMIT)
+        mk_fault(reterr, rv, "a ticket is malformed: %s", mk_strerror(rv));
+    else if ((rv = mk_network_tag(n, o->tags, o->n_tags)) != 0)
+        mk_fault(reterr, rv, "%zu tags are more than %u", o->n_tags, MK_NETWORK_TAGS_MAX);
+    else if (o->lan != NULL)
+        rv = mk_discovery_lan(n->discovery, o->lan, reterr);
+    if (rv != 0)
         mk_discovery_close(n->discovery);
-        return mk_fault(reterr, rv, "a ticket is malformed: %s", mk_strerror(rv));
-    }
-    rv = mk_network_tag(n, o->tags, o->n_tags);
-    if (rv != 0) {
-        mk_discovery_close(n->discovery);
-        return mk_fault(reterr, rv, "%zu tags are more than %u", o->n_tags, MK_NETWORK_TAGS_MAX);
-    }
-    rv = o->lan != NULL ? mk_discovery_lan(n->discovery, o->lan, reterr) : 0;
-    if (rv != 0) {
-        mk_discovery_close(n->discovery);
-        return rv;
-    }
-    return 0;
+    return rv;
 }
 
 int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_network_options *o,
                     struct mk_fault *reterr)
 {
     struct mk_network *n = mk_alloc(sizeof *n);
+    struct mk_fault why = {{0}};
     int rv;
 
     n->env = e;
@@ -178,16 +175,10 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
         mk_fault(reterr, rv, "cannot open the network: %s", mk_strerror(rv));
         goto err_key;
     }
-    if (o->listen != NULL) {
-        rv = mk_net_listen(n->net, o->listen, reterr);
-        if (rv != 0) {
-            struct mk_fault why = {{0}};
-
-            if (reterr != NULL)
-                why = *reterr;
-            mk_fault(reterr, rv, "listen: %.*s", MK_FAULT_MAX - 10, why.text);
-            goto err_net;
-        }
+    rv = o->listen != NULL ? mk_net_listen(n->net, o->listen, &why) : 0;
+    if (rv != 0) {
+        mk_fault(reterr, rv, "listen: %s", why.text);
+        goto err_net;
     }
     rv = network_open_discovery(n, o, reterr);
     if (rv != 0)

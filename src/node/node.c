@@ -22,14 +22,12 @@ void mk_node_list(struct mk_host *h)
 {
     mk_list_add_tail(&h->of->hosts, &h->node);
     mk_table_add(&h->of->labels, &h->by_label, node_label_hash(h->label));
-    h->of->n_hosts++;
 }
 
 void mk_node_unlist(struct mk_host *h)
 {
     mk_list_del(&h->node);
     mk_table_del(&h->of->labels, &h->by_label);
-    h->of->n_hosts--;
 }
 
 void mk_host_put_name(const struct mk_host *h, struct mk_buf *out)
@@ -126,6 +124,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
                                      .n_tags = o->n_tags,
                                      .witness = o->witness,
                                      .vouched = o->vouched};
+    struct mk_fault why = {{0}};
     int rv;
 
     if (!mk_env_node_begin(e))
@@ -160,13 +159,9 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     MK_ASSERT(rv == 0);
     n->records.changed = node_records_changed;
     mk_discovery_watch(n->network->discovery, &n->records);
-    rv = o->http != NULL ? mk_node_http_open(n, o->http, reterr) : 0;
+    rv = o->http != NULL ? mk_node_http_open(n, o->http, &why) : 0;
     if (rv != 0) {
-        struct mk_fault why = {{0}};
-
-        if (reterr != NULL)
-            why = *reterr;
-        mk_fault(reterr, rv, "http: %.*s", MK_FAULT_MAX - 8, why.text);
+        mk_fault(reterr, rv, "http: %s", why.text);
         goto err_network;
     }
     *ret = n;
@@ -274,7 +269,7 @@ static void node_warn_of_unused_state(struct mk_node *n)
 static void node_offer(struct mk_task *t)
 {
     struct mk_node *n = mk_container_of(t, struct mk_node, offer);
-    struct mk_id *deployments = mk_alloc((n->n_hosts + 1) * sizeof *deployments), *surfaces;
+    struct mk_id *deployments = mk_alloc((n->labels.n + 1) * sizeof *deployments), *surfaces;
     size_t n_surfaces = 0, n_deployments = 0;
 
     mk_list_each(p, &n->hosts) n_surfaces +=
@@ -323,7 +318,7 @@ int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct 
 {
     int rv;
 
-    if (n->n_hosts >= MK_COMPONENTS_MAX)
+    if (n->labels.n >= MK_COMPONENTS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "a node runs at most %u components", MK_COMPONENTS_MAX);
     rv = node_must_have(o, reterr);
     if (rv == 0)

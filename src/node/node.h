@@ -92,8 +92,7 @@ struct mk_node {
     struct mk_list hosts;
     struct mk_table labels; /* the hosts again: each line of the log asks if its label is unique */
     struct mk_list mirrors;
-    struct mk_list driven; /* hosts with a driver, of members and of replicas */
-    unsigned n_hosts;
+    struct mk_list driven;   /* hosts with a driver, of members and of replicas */
     bool offered;            /* the first components have been added */
     struct mk_service trace; /* protocol "trace" */
     struct mk_service operate;

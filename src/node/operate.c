@@ -16,15 +16,7 @@ static void operate_on_message(struct mk_conv *c, struct mk_bytes m)
     mk_conv_close(c, MK_CLOSE_MALFORMED, "operate takes no further messages");
 }
 
-static void operate_on_closed(struct mk_conv *c, unsigned close, const char *detail)
-{
-    (void)c;
-    (void)close;
-    (void)detail;
-}
-
-static const struct mk_conv_cbs conv_cbs = {.message = operate_on_message,
-                                            .closed = operate_on_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = operate_on_message};
 
 static int operate_transfer(struct mk_host *h, struct mk_conv *c, const struct mk_opt_peer *to,
                             struct mk_fault *fault)

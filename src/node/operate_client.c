@@ -6,97 +6,49 @@
 
 #define RETIRE_AGAIN_MS 100u
 
-struct question {
-    struct mk_wait wait;
-    struct mk_network *network;
-    struct mk_peer peer;
-    struct mk_conv *conv;
-};
-
-static void operate_answer_message(struct mk_conv *c, struct mk_bytes m)
+/** The status that a member's answer states. */
+static int operate_status_of(const struct mk_status_answer *a, struct mk_fault *reterr)
 {
-    struct question *q = c->owner;
     struct mk_arena arena = {0};
     struct mk_outcome o;
+    int rv = 0;
 
-    if (q->wait.done)
-        return;
-    q->wait.done = true;
-    if (mk_decode(&o, &mk_outcome_type, m, &arena, &q->wait.fault) != 0)
-        q->wait.status = MK_EMALFORMED;
+    if (a->status != 0)
+        return mk_fault(reterr, a->status, "%s", a->fault.text);
+    if (mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&a->json), &arena, reterr) != 0)
+        rv = MK_EMALFORMED;
     else if (o.status != 0)
-        q->wait.status = mk_fault(&q->wait.fault, -(int)o.status, "%.*s", (int)o.rule.n, o.rule.p);
+        rv = mk_fault(reterr, -(int)o.status, "%.*s", (int)o.rule.n, o.rule.p);
     mk_arena_done(&arena);
-}
-
-static void operate_answer_closed(struct mk_conv *c, unsigned close, const char *detail)
-{
-    struct question *q = c->owner;
-
-    q->conv = NULL;
-    if (q->wait.done)
-        return;
-    q->wait.done = true;
-    q->wait.status =
-        mk_fault(&q->wait.fault, MK_EUNREACHABLE, "%s", mk_close_explain(close, detail).text);
-}
-
-static const struct mk_conv_cbs answer_cbs = {.message = operate_answer_message,
-                                              .closed = operate_answer_closed};
-
-static bool operate_linked(void *arg)
-{
-    const struct question *q = arg;
-
-    return mk_net_link(q->network->net, &q->peer) != NULL;
-}
-
-static int operate_ask(struct question *q, struct mk_bytes first, uint32_t timeout_ms,
-                       struct mk_fault *reterr)
-{
-    struct mk_env *e = q->network->env;
-    char detail[MK_REASON_MAX];
-    unsigned close;
-    int rv;
-
-    if (!mk_loop_run_until(e, operate_linked, q, timeout_ms)) {
-        mk_discovery_diagnose(q->network->discovery, &q->peer, &close, detail);
-        return mk_fault(reterr, MK_EUNREACHABLE, "%s", mk_close_explain(close, detail).text);
-    }
-    rv = mk_conv_open(mk_net_link(q->network->net, &q->peer), &q->conv, "operate", first,
-                      &answer_cbs, q);
-    if (rv != 0)
-        return mk_fault(reterr, rv, "%s", mk_strerror(rv));
-    if (!mk_loop_run_until(e, mk_wait_done, &q->wait, timeout_ms))
-        rv = mk_fault(reterr, MK_ETIMEDOUT, "linked, but no answer within %u ms", timeout_ms);
-    else if (q->wait.status != 0 && reterr != NULL)
-        *reterr = q->wait.fault;
-    if (q->conv != NULL)
-        mk_conv_close(q->conv, MK_CLOSE_NONE, NULL);
-    return rv != 0 ? rv : q->wait.status;
+    return rv;
 }
 
 static int operate_request(struct mk_network *n, struct mk_str address, const struct mk_operate *o,
                            uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct question q = {.network = n};
+    struct mk_status_answer answer;
+    struct mk_link *link;
+    struct mk_peer peer;
     char host_port[MK_HOST_PORT_MAX];
     struct mk_buf first = {0};
-    int rv = mk_net_parse_address(&q.peer, host_port, address, reterr);
+    int rv = mk_net_parse_address(&peer, host_port, address, reterr);
 
     if (rv != 0)
         return rv;
     mk_encode(&first, &mk_operate_type, o);
-    mk_discovery_want(n->discovery, &q.peer, host_port);
-    rv = operate_ask(&q, mk_buf_bytes(&first), timeout_ms, reterr);
-    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Retire && operate_linked(&q) &&
-        mk_link_protocols(mk_net_link(n->net, &q.peer)).newest < MK_PROTOCOL_RETIRE)
+    mk_discovery_want(n->discovery, &peer, host_port);
+    mk_network_ask(n, "operate", mk_buf_bytes(&first), &peer, &answer, 1, timeout_ms);
+    rv = operate_status_of(&answer, reterr);
+    link = mk_net_link(n->net, &peer);
+    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Retire && link != NULL &&
+        mk_link_protocols(link).newest < MK_PROTOCOL_RETIRE)
         rv = mk_fault(
             reterr, MK_ENOTSUP,
             "retire: the node at %s runs a build that cannot retire; upgrade every member first",
             host_port);
-    mk_discovery_unwant(n->discovery, &q.peer);
+    mk_discovery_unwant(n->discovery, &peer);
     mk_buf_done(&first);
+    mk_buf_done(&answer.json);
     return rv;
 }
 

@@ -75,14 +75,11 @@ static int probe_greet(struct mk_bond *b, struct mk_link *link)
                                   .stable_id = b->component.stable_id,
                                   .tickets = mk_component_tickets(&b->component, shown),
                                   .epoch = mk_reader_epoch(b->memory)};
-    struct mk_buf first = {0};
     int rv;
 
     p->peer = *mk_link_peer(link);
     p->close = MK_CLOSE_NONE;
-    mk_encode(&first, &mk_exec_hello_type, &hello);
-    rv = mk_conv_open(link, &p->greeting, "exec", mk_buf_bytes(&first), &greeting, p);
-    mk_buf_done(&first);
+    rv = mk_conv_open_datum(link, &p->greeting, "exec", &mk_exec_hello_type, &hello, &greeting, p);
     if (rv == 0)
         rv = mk_conv_open(link, &p->behind, NOBODYS, MK_BYTES("?", 1), &behind, p);
     return rv;

@@ -30,15 +30,7 @@ static void renewal_on_message(struct mk_conv *c, struct mk_bytes m)
     mk_conv_close(c, MK_CLOSE_MALFORMED, "tickets takes no messages");
 }
 
-static void renewal_on_closed(struct mk_conv *c, unsigned close, const char *detail)
-{
-    (void)c;
-    (void)close;
-    (void)detail;
-}
-
-static const struct mk_conv_cbs conv_cbs = {.message = renewal_on_message,
-                                            .closed = renewal_on_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = renewal_on_message};
 
 #define EVERY_NS (1000 * MK_MS)
 

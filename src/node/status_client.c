@@ -129,23 +129,15 @@ void mk_network_ask(struct mk_network *n, const char *proto, struct mk_bytes fir
     status_ask(n, &all, timeout_ms);
 }
 
-static void status_ask_all(struct mk_network *n, const char *proto, struct mk_bytes first,
-                           struct mk_status_answer *answers, size_t n_answers, uint32_t timeout_ms)
+void mk_node_ask_all(struct mk_network *n, struct mk_status_answer *answers, size_t n_answers,
+                     uint32_t timeout_ms)
 {
-    struct questions all = {.proto = proto,
-                            .first = first,
-                            .v = mk_alloc((n_answers + 1) * sizeof *all.v),
-                            .n = n_answers};
+    struct questions all = {
+        .proto = "status", .v = mk_alloc((n_answers + 1) * sizeof *all.v), .n = n_answers};
 
     for (size_t i = 0; i < n_answers; i++)
         status_question_begin(&all.v[i], n, &answers[i]);
     status_ask(n, &all, timeout_ms);
-}
-
-void mk_node_ask_all(struct mk_network *n, struct mk_status_answer *answers, size_t n_answers,
-                     uint32_t timeout_ms)
-{
-    status_ask_all(n, "status", MK_BYTES(NULL, 0), answers, n_answers, timeout_ms);
 }
 
 int mk_node_ask_status(struct mk_network *n, struct mk_str address, uint32_t timeout_ms,

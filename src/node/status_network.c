@@ -74,14 +74,11 @@ static json_t *status_attested_of(const struct mk_witness *w)
     for (unsigned i = 0; mk_witness_peer(w, i, &peer, &e); i++) {
         json_t *o = json_object();
 
-        json_object_set_new(o, "peer", mk_json_hex(peer.b, sizeof peer.b));
+        json_object_set_new(o, "peer", mk_json_id(&peer));
         json_object_set_new(o, "quote", json_string(mk_evidence_name(e)));
         json_object_set_new(o, "reason", json_string(e->reason));
         if (e->state == MK_EVIDENCE_GOOD) {
-            char hex[2 * sizeof e->measured.mr_td.b + 1];
-
-            mk_hex(hex, e->measured.mr_td.b, sizeof e->measured.mr_td.b);
-            json_object_set_new(o, "mr_td", json_string(hex));
+            json_object_set_new(o, "mr_td", mk_json_id(&e->measured.mr_td));
             mk_json_u64(o, "expires_ms", e->expires_ms);
         }
         json_array_append_new(list, o);
@@ -126,7 +123,7 @@ static json_t *status_issuers_of(const struct mk_network *n)
     for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &st, mk_wall_ms(n->env)); i++) {
         json_t *o = json_object();
 
-        json_object_set_new(o, "root", mk_json_hex(st.root.b, 32));
+        json_object_set_new(o, "root", mk_json_id(&st.root));
         mk_json_u64(o, "epoch", st.epoch);
         mk_json_u64(o, "signers", st.signers);
         mk_json_u64(o, "list_ms", st.list_version);
@@ -145,7 +142,7 @@ static json_t *status_tags_of(const struct mk_network *n)
 
     if (mk_discovery_entry(n->discovery, &e, &n->key.peer) == 0) {
         for (size_t i = 0; i < e.tags.n; i++)
-            json_array_append_new(list, mk_json_hex(e.tags.v[i].b, sizeof e.tags.v[i].b));
+            json_array_append_new(list, mk_json_id(&e.tags.v[i]));
     }
     return list;
 }
@@ -162,9 +159,9 @@ static json_t *status_tickets_of(const struct mk_network *n)
         json_t *o = json_object();
 
         if (mk_decode(&t, &mk_ticket_type, n->wallet.v[i], &arena, NULL) == 0)
-            json_object_set_new(o, "class", mk_json_hex(t.class.b, 32));
+            json_object_set_new(o, "class", mk_json_id(&t.class));
         if (mk_ticket_claims(&claims, n->wallet.v[i])) {
-            json_object_set_new(o, "aud", mk_json_hex(claims.aud.b, 32));
+            json_object_set_new(o, "aud", mk_json_id(&claims.aud));
             json_object_set_new(o, "jti", mk_json_hex(claims.jti, sizeof claims.jti));
             mk_json_u64(o, "expires_ms", claims.exp * 1000);
         }
@@ -180,7 +177,7 @@ static json_t *status_subscriber_of(const struct mk_subscriber_stats *st)
 {
     json_t *o = json_object();
 
-    json_object_set_new(o, "peer", mk_json_hex(st->peer.b, sizeof st->peer.b));
+    json_object_set_new(o, "peer", mk_json_id(&st->peer));
     mk_json_u64(o, "since_ms", st->since_ms);
     mk_json_u64(o, "delivered", st->delivered);
     mk_json_u64(o, "dropped", st->dropped);
@@ -241,7 +238,7 @@ static json_t *status_refusals_of(const struct mk_producer *p)
 
         json_object_set_new(o, "clause", status_by_what(r.clause));
         mk_json_u64(o, "count", r.count);
-        json_object_set_new(o, "peer", mk_json_hex(r.peer.b, sizeof r.peer.b));
+        json_object_set_new(o, "peer", mk_json_id(&r.peer));
         json_object_set_new(o, "reason", json_string(r.reason));
         json_array_append_new(list, o);
     }
@@ -254,7 +251,7 @@ static json_t *status_producer_of(const struct mk_producer *p, unsigned *not_sho
     json_t *o = json_object();
 
     mk_producer_stats(p, &st);
-    json_object_set_new(o, "surface", mk_json_hex(p->options.surface.b, 32));
+    json_object_set_new(o, "surface", mk_json_id(&p->options.surface));
     json_object_set_new(o, "online", json_boolean(mk_producer_is_online(p)));
     mk_json_u64(o, "sent", st.sent);
     mk_json_u64(o, "bytes", st.bytes);
@@ -293,8 +290,8 @@ static json_t *status_consumer_of(const struct mk_consumer *c)
     json_t *o = json_object();
 
     mk_consumer_stats(c, &st);
-    json_object_set_new(o, "surface", mk_json_hex(c->options.surface.b, 32));
-    json_object_set_new(o, "producer", mk_json_hex(c->options.producer.b, 32));
+    json_object_set_new(o, "surface", mk_json_id(&c->options.surface));
+    json_object_set_new(o, "producer", mk_json_id(&c->options.producer));
     json_object_set_new(o, "subscribed", json_boolean(st.subscribed));
     json_object_set_new(o, "why", json_string(mk_consumer_why(c)));
     json_object_set_new(o, "paused", json_boolean(c->paused));
@@ -357,8 +354,8 @@ static json_t *status_bond_of(const struct mk_bond *b)
 
     mk_bond_status(b, &st);
     json_object_set_new(o, "component", json_stringn(b->reference.label.p, b->reference.label.n));
-    json_object_set_new(o, "stable_id", mk_json_hex(st.stable_id.b, 32));
-    json_object_set_new(o, "deployment", b->bound ? mk_json_hex(st.deployment.b, 32) : json_null());
+    json_object_set_new(o, "stable_id", mk_json_id(&st.stable_id));
+    json_object_set_new(o, "deployment", b->bound ? mk_json_id(&st.deployment) : json_null());
     json_object_set_new(o, "state", json_string(mk_bond_state_name(st.state)));
     json_object_set_new(o, "why", json_string(st.state == MK_BOND_READY ? "" : st.text));
     mk_json_u64(o, "version", st.version);
@@ -400,7 +397,7 @@ json_t *mk_network_json(struct mk_network *n)
     struct mk_net_stats st;
 
     mk_net_stats(n->net, &st);
-    json_object_set_new(o, "peer", mk_json_hex(n->key.peer.b, 32));
+    json_object_set_new(o, "peer", mk_json_id(&n->key.peer));
     mk_json_u64(o, "unix_ms", mk_wall_ms(n->env));
     json_object_set_new(o, "links", status_links_of(n));
     json_object_set_new(o, "bonds", status_bonds_of(n, &not_shown));
@@ -436,15 +433,7 @@ static void status_on_message(struct mk_conv *c, struct mk_bytes m)
     mk_conv_close(c, MK_CLOSE_MALFORMED, "status takes no messages");
 }
 
-static void status_on_closed(struct mk_conv *c, unsigned close, const char *detail)
-{
-    (void)c;
-    (void)close;
-    (void)detail;
-}
-
-static const struct mk_conv_cbs conv_cbs = {.message = status_on_message,
-                                            .closed = status_on_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = status_on_message};
 
 static unsigned status_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                               char detail[MK_REASON_MAX])

@@ -82,15 +82,13 @@ static void succession_scout_ask(struct scout *s)
                                            .closed = succession_scout_closed};
     const struct mk_roster *r = mk_bond_newest_roster(s->bond);
     struct mk_link *link = mk_net_link(s->bond->network->net, &s->peer);
-    struct mk_buf first = {0};
 
     if (s->until_ns == 0 || s->conv != NULL || link == NULL)
         return;
-    mk_encode(&first, &mk_roster_known_type,
-              &(struct mk_roster_known){r->deployment, r->epoch, mk_roster_id(r)});
-    if (mk_conv_open(link, &s->conv, "rosters", mk_buf_bytes(&first), &cbs, s) != 0)
+    if (mk_conv_open_datum(link, &s->conv, "rosters", &mk_roster_known_type,
+                           &(struct mk_roster_known){r->deployment, r->epoch, mk_roster_id(r)},
+                           &cbs, s) != 0)
         succession_scout_end(s);
-    mk_buf_done(&first);
 }
 
 /* --- choosing the next peer ----------------------------------------------------------------- */

@@ -45,14 +45,7 @@ static void trace_on_message(struct mk_conv *c, struct mk_bytes m)
     mk_conv_close(c, MK_CLOSE_MALFORMED, "trace takes no messages");
 }
 
-static void trace_on_closed(struct mk_conv *c, unsigned close, const char *detail)
-{
-    (void)c;
-    (void)close;
-    (void)detail;
-}
-
-static const struct mk_conv_cbs conv_cbs = {.message = trace_on_message, .closed = trace_on_closed};
+static const struct mk_conv_cbs conv_cbs = {.message = trace_on_message};
 
 static unsigned trace_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                              char detail[MK_REASON_MAX])

@@ -65,18 +65,12 @@ static json_t *trace_ask_round(struct mk_bond *b, const struct mk_peer *peers, s
         if (answers[i].status == 0 &&
             json_object_get(json_object_get(o, "steps"), "applied") == NULL)
             *ret_settled = false;
-        json_object_set_new(o, "peer", mk_json_hex(peers[i].b, sizeof peers[i].b));
+        json_object_set_new(o, "peer", mk_json_id(&peers[i]));
         json_array_append_new(list, o);
         mk_buf_done(&answers[i].json);
     }
     mk_free(answers);
     return list;
-}
-
-static bool trace_never(void *arg)
-{
-    (void)arg;
-    return false;
 }
 
 /* A majority has the write when its sender is answered; the rest a moment later. */
@@ -87,11 +81,12 @@ void mk_bond_trace_end(struct mk_bond *b, uint32_t timeout_ms, struct mk_buf *js
     struct mk_peer peers[MK_ROSTER_MAX];
     size_t n = trace_members_of(b, peers);
     bool settled;
+    struct mk_wait never = {0};
     json_t *list = trace_ask_round(b, peers, n, timeout_ms, &settled);
 
     while (!settled && mk_now(e) < until) {
         json_decref(list);
-        mk_loop_run_until(e, trace_never, NULL, AGAIN_MS);
+        mk_loop_run_until(e, mk_wait_done, &never, AGAIN_MS);
         list = trace_ask_round(b, peers, n, timeout_ms, &settled);
     }
     mk_json_write(json, list);

@@ -167,11 +167,6 @@ bool mk_leaf_latched(const struct mk_when *w)
     return mk_leaf_of(w)->latched;
 }
 
-void mk_leaf_let_go(struct mk_when *w)
-{
-    ((struct mk_when_leaf *)w)->latched = false;
-}
-
 /* --- combining ------------------------------------------------------------------------------- */
 
 struct combined {

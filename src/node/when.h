@@ -54,6 +54,5 @@ static inline bool mk_leaf_gone(const struct mk_when *w)
 bool mk_leaf_never(const struct mk_when *w);
 void mk_leaf_free(struct mk_when *w);
 bool mk_leaf_latched(const struct mk_when *w);
-void mk_leaf_let_go(struct mk_when *w);
 
 #endif

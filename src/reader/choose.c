@@ -7,6 +7,7 @@
 #include "reader/choose.h"
 
 #include "base/assert.h"
+#include "tickets/copy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -312,23 +313,14 @@ struct mk_wire_tickets mk_component_tickets(const struct mk_component *c,
 void mk_component_copy(struct mk_component *ret, const struct mk_component *c,
                        struct mk_arena *arena)
 {
-    struct mk_bytes *tickets = mk_arena_take(arena, (c->n_tickets + 1) * sizeof *tickets);
-
     *ret = *c;
-    for (size_t i = 0; i < c->n_tickets; i++)
-        tickets[i] =
-            MK_BYTES(mk_arena_copy(arena, c->tickets[i].p, c->tickets[i].n), c->tickets[i].n);
-    ret->tickets = tickets;
+    ret->tickets = mk_tickets_copy(c->tickets, c->n_tickets, arena);
     if (c->n_through > 0)
         ret->through = mk_arena_copy(arena, c->through, c->n_through * sizeof *c->through);
     if (c->acl != NULL) {
         struct mk_acl_composition *acl = mk_arena_take(arena, sizeof *acl);
-        struct mk_buf b = {0};
 
-        mk_encode(&b, &mk_acl_composition_type, c->acl);
-        MK_ASSERT(mk_decode(acl, &mk_acl_composition_type,
-                            MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n), arena, NULL) == 0);
-        mk_buf_done(&b);
+        mk_datum_copy(acl, &mk_acl_composition_type, c->acl, arena);
         ret->acl = acl;
     }
     ret->roster.peers.v =

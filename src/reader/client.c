@@ -367,13 +367,11 @@ static void client_open_conv(struct mk_client *c, struct mk_link *link)
                                   .stable_id = c->component.stable_id,
                                   .tickets = mk_component_tickets(&c->component, shown),
                                   .epoch = mk_reader_epoch(c->memory)};
-    struct mk_buf first = {0};
     int rv;
 
-    mk_encode(&first, &mk_exec_hello_type, &hello);
     c->peer = *mk_link_peer(link);
-    rv = mk_conv_open(link, &c->conv, "exec", mk_buf_bytes(&first), &client_conv_cbs, c);
-    mk_buf_done(&first);
+    rv = mk_conv_open_datum(link, &c->conv, "exec", &mk_exec_hello_type, &hello, &client_conv_cbs,
+                            c);
     c->heard_ns = mk_now(c->env);
     if (rv != 0)
         client_lose_member(c, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
@@ -450,11 +448,6 @@ static void client_refuse_calls(struct mk_client *c)
     }
 }
 
-static uint64_t client_earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* How long a member may be silent while calls wait: a stopped process should not cost its
  * clients more than an election. Longer where the link is slow. */
 static uint64_t client_patience_ns(const struct mk_client *c)
@@ -477,15 +470,15 @@ static void client_arm(struct mk_client *c)
     {
         struct call *k = mk_container_of(node, struct call, node);
 
-        at = client_earlier(at, k->deadline_ns);
+        at = mk_min(at, k->deadline_ns);
         if (!k->with_member && k->again_ns > now)
-            at = client_earlier(at, k->again_ns);
+            at = mk_min(at, k->again_ns);
     }
     if (c->conv == NULL && c->n_calls > 0)
-        at = client_earlier(at, mk_chooser_retry_ns(&c->chooser));
+        at = mk_min(at, mk_chooser_retry_ns(&c->chooser));
     else if (client_anyone_waits(c))
-        at = client_earlier(at, client_earlier(c->heard_ns + client_patience_ns(c),
-                                               c->answered_ns + client_stuck_ns(c)));
+        at = mk_min(
+            at, mk_min(c->heard_ns + client_patience_ns(c), c->answered_ns + client_stuck_ns(c)));
     mk_timer_stop(&c->timer);
     if (at != UINT64_MAX)
         mk_timer_start(c->env, &c->timer, at);
@@ -553,15 +546,6 @@ static void client_up_cb(struct mk_net_watch *w, struct mk_link *l)
     (void)l;
     client_wake(c);
     mk_lookups_link_up(c);
-}
-
-static void client_down_cb(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
-                           const char *detail)
-{
-    (void)w;
-    (void)peer;
-    (void)close;
-    (void)detail; /* the conversations get their own callbacks */
 }
 
 /* --- calls ----------------------------------------------------------------------------------- */
@@ -644,7 +628,7 @@ int mk_client_open(struct mk_env *e, struct mk_net *net, struct mk_client **ret,
     mk_list_init(&c->lookups);
     c->task.cb = client_task_cb;
     c->timer.cb = client_timer_cb;
-    c->watch = (struct mk_net_watch){.up = client_up_cb, .down = client_down_cb};
+    c->watch = (struct mk_net_watch){.up = client_up_cb};
     mk_net_watch(net, &c->watch);
     *ret = c;
     return 0;

@@ -453,17 +453,15 @@ static void follow_ask(struct mk_follow *f, struct mk_link *link)
                                      .epoch = mk_reader_epoch(f->memory),
                                      .from.tag = f->o.from,
                                      .tickets = mk_component_tickets(&f->component, shown)};
-    struct mk_buf first = {0};
     int rv;
 
     if (f->chain.have) {
         hello.from.tag = mk_from_After;
         hello.from.u.after = (struct mk_from_after){f->chain.index, f->chain.commit};
     }
-    mk_encode(&first, &mk_surface_hello_type, &hello);
     f->peer = *mk_link_peer(link);
-    rv = mk_conv_open(link, &f->conv, "surface", mk_buf_bytes(&first), &follow_conv_cbs, f);
-    mk_buf_done(&first);
+    rv = mk_conv_open_datum(link, &f->conv, "surface", &mk_surface_hello_type, &hello,
+                            &follow_conv_cbs, f);
     if (rv != 0) {
         f->conv = NULL;
         follow_lose_member(f, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
@@ -563,15 +561,6 @@ static void follow_up_cb(struct mk_net_watch *w, struct mk_link *l)
     follow_wake(mk_container_of(w, struct mk_follow, watch));
 }
 
-static void follow_down_cb(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
-                           const char *detail)
-{
-    (void)w;
-    (void)peer;
-    (void)close;
-    (void)detail; /* the conversation gets its own callback */
-}
-
 /* --- open and close -------------------------------------------------------------------------- */
 
 int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
@@ -602,7 +591,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     mk_chooser_through(&f->chooser, &f->through);
     f->task.cb = follow_task_cb;
     f->timer.cb = follow_timer_cb;
-    f->watch = (struct mk_net_watch){.up = follow_up_cb, .down = follow_down_cb};
+    f->watch = (struct mk_net_watch){.up = follow_up_cb};
     mk_net_watch(net, &f->watch);
     follow_wake(f);
     *ret = f;

@@ -257,13 +257,11 @@ static void lookups_open_conv(struct mk_lookups *l, struct mk_link *link)
                                      .epoch = mk_reader_epoch(c->memory),
                                      .from.tag = mk_from_Lookups,
                                      .tickets = mk_component_tickets(&c->component, shown)};
-    struct mk_buf first = {0};
     int rv;
 
-    mk_encode(&first, &mk_surface_hello_type, &hello);
     l->peer = *mk_link_peer(link);
-    rv = mk_conv_open(link, &l->conv, "surface", mk_buf_bytes(&first), &lookups_conv_cbs, l);
-    mk_buf_done(&first);
+    rv = mk_conv_open_datum(link, &l->conv, "surface", &mk_surface_hello_type, &hello,
+                            &lookups_conv_cbs, l);
     l->heard_ns = mk_now(c->env);
     if (rv != 0)
         lookup_lose_member(l, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);

@@ -168,18 +168,15 @@ static void consumer_subscribe(struct mk_consumer *c)
                                  .after = c->positioned ? c->last : 0,
                                  .newest = !c->positioned && c->options.from_newest,
                                  .tickets = {shown, n}};
-    struct mk_buf b = {0};
 
     if (l == NULL || c->conv != NULL)
         return; /* mk_consumer_link_up() comes */
-    mk_encode(&b, &mk_subscribe_type, &hello);
-    if (mk_conv_open(l, &c->conv, "stream", mk_buf_bytes(&b), &conv_cbs, c) != 0) {
+    if (mk_conv_open_datum(l, &c->conv, "stream", &mk_subscribe_type, &hello, &conv_cbs, c) != 0) {
         c->conv = NULL; /* the link is full, or ends */
         mk_timer_start(s->env, &c->again, mk_now(s->env) + MK_CONSUMER_AGAIN_MIN_MS * MK_MS);
     } else {
         mk_timer_start(s->env, &c->asked, mk_now(s->env) + BEGIN_MS * MK_MS);
     }
-    mk_buf_done(&b);
 }
 
 void mk_consumer_link_up(struct mk_list *node, struct mk_link *l)

@@ -12,19 +12,13 @@ void mk_judge_init(struct mk_judge *j, const struct mk_acl_composition *acl,
                    struct mk_issuers *issuers, struct mk_attestation *attestation)
 {
     static const struct mk_acl_composition open = {0};
-    struct mk_buf b = {0};
-    int rv;
 
     *j = (struct mk_judge){.gate = {.acl = &j->acl,
                                     .stable_id = *stable_id,
                                     .own_issuer = *own_issuer,
                                     .issuers = issuers,
                                     .attestation = attestation}};
-    mk_encode(&b, &mk_acl_composition_type, acl != NULL ? acl : &open);
-    rv = mk_decode(&j->acl, &mk_acl_composition_type,
-                   MK_BYTES(mk_arena_copy(&j->arena, b.p, b.n), b.n), &j->arena, NULL);
-    MK_ASSERT(rv == 0);
-    mk_buf_done(&b);
+    mk_datum_copy(&j->acl, &mk_acl_composition_type, acl != NULL ? acl : &open, &j->arena);
 }
 
 void mk_judge_done(struct mk_judge *j)

@@ -33,15 +33,6 @@ static void streams_links_up(struct mk_net_watch *w, struct mk_link *l)
     mk_list_each(n, &s->consumers) mk_consumer_link_up(n, l);
 }
 
-static void streams_links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
-                               const char *detail)
-{
-    (void)w; /* the conversations tell */
-    (void)peer;
-    (void)close;
-    (void)detail;
-}
-
 void mk_streams_rejudge(struct mk_streams *s)
 {
     mk_list_each(n, &s->producers) mk_producer_rejudge_node(n);
@@ -76,7 +67,7 @@ int mk_streams_open(struct mk_streams *s, struct mk_env *e, struct mk_net *net,
     rv = mk_net_serve(net, &s->service);
     if (rv != 0)
         return rv;
-    s->links = (struct mk_net_watch){.up = streams_links_up, .down = streams_links_down};
+    s->links = (struct mk_net_watch){.up = streams_links_up};
     mk_net_watch(net, &s->links);
     return 0;
 }

@@ -18,15 +18,6 @@ void mk_quorum_message(struct mk_buf *out, const char *tag, const struct mk_id *
     mk_buf_put(out, body.p, body.n);
 }
 
-static bool quorum_lists(const struct mk_roster *roster, const struct mk_peer *peer)
-{
-    for (size_t i = 0; i < roster->peers.n; i++) {
-        if (mk_peer_eq(&roster->peers.v[i], peer))
-            return true;
-    }
-    return false;
-}
-
 int mk_quorum_check(const struct mk_roster *roster, struct mk_bytes message,
                     const struct mk_peer_signature *sigs, size_t n, struct mk_fault *reterr)
 {
@@ -38,7 +29,7 @@ int mk_quorum_check(const struct mk_roster *roster, struct mk_bytes message,
     for (size_t i = 0; i < n; i++) {
         if (i > 0 && mk_peer_cmp(&sigs[i - 1].peer, &sigs[i].peer) >= 0)
             return mk_fault(reterr, MK_EREFUSED, "signers are not sorted and distinct");
-        if (!quorum_lists(roster, &sigs[i].peer))
+        if (!mk_peer_among(&sigs[i].peer, roster->peers.v, roster->peers.n))
             return mk_fault(reterr, MK_EREFUSED, "signer %.16s is not on the roster",
                             mk_peer_hex(&sigs[i].peer, hex));
     }

@@ -48,13 +48,7 @@ static int exchange_bond_data(struct mk_link *l, const struct mk_peer *prover,
 
 static bool exchange_send(struct mk_conv *c, const struct mk_quote_message *m)
 {
-    struct mk_buf b = {0};
-    int rv;
-
-    mk_encode(&b, &mk_quote_message_type, m);
-    rv = mk_conv_send(c, mk_buf_bytes(&b));
-    mk_buf_done(&b);
-    return rv == 0;
+    return mk_conv_send_datum(c, &mk_quote_message_type, m) == 0;
 }
 
 /* --- the verifier ------------------------------------------------------------------------- */
@@ -110,16 +104,13 @@ void mk_witness_exchange_ask(struct attested *a, struct mk_link *l)
 {
     struct mk_witness *w = a->w;
     struct mk_quote_ask ask = {.back = w->source != MK_SOURCE_NONE};
-    struct mk_buf first = {0};
     int rv;
 
     mk_entropy(w->env, ask.nonce.b, sizeof ask.nonce.b);
     mk_buf_done(&a->quote);
     rv = exchange_bond_data(l, &a->peer, mk_net_self(w->net), ask.nonce.b, a->data);
-    mk_encode(&first, &mk_quote_ask_type, &ask);
     if (rv == 0)
-        rv = mk_conv_open(l, &a->ask, "quote", mk_buf_bytes(&first), &ask_cbs, a);
-    mk_buf_done(&first);
+        rv = mk_conv_open_datum(l, &a->ask, "quote", &mk_quote_ask_type, &ask, &ask_cbs, a);
     a->asked = true;
     if (rv != 0) {
         a->ask = NULL;

@@ -109,11 +109,6 @@ static void witness_link_down(struct mk_net_watch *x, const struct mk_peer *peer
 
 /* --- the timer --------------------------------------------------------------------------- */
 
-static uint64_t witness_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* It was refused, and the dates that it rests on begin later: then it is judged again. */
 static bool witness_begins_later(const struct attested *a, uint64_t judged_ms)
 {
@@ -128,15 +123,15 @@ static uint64_t witness_due(const struct attested *a, uint64_t now, uint64_t wal
     if (a->evidence.state == MK_EVIDENCE_PENDING && a->asked && a->quote.n == 0)
         at = a->deadline_ns;
     if (a->evidence.undecided)
-        at = witness_min(at, a->theirs_ns);
+        at = mk_min(at, a->theirs_ns);
     if (a->evidence.state == MK_EVIDENCE_GOOD && mk_list_empty(&a->judging) &&
         a->w->judge.of != a && a->evidence.expires_ms < UINT64_MAX / MK_MS)
-        at = witness_min(
+        at = mk_min(
             at, now + (a->evidence.expires_ms > wall_ms ? a->evidence.expires_ms - wall_ms : 0) *
                           MK_MS);
     if (witness_begins_later(a, a->judged_ms) && mk_list_empty(&a->judging) && a->w->judge.of != a)
-        at = witness_min(
-            at, now + (a->evidence.from_ms > wall_ms ? a->evidence.from_ms - wall_ms : 0) * MK_MS);
+        at = mk_min(at, now + (a->evidence.from_ms > wall_ms ? a->evidence.from_ms - wall_ms : 0) *
+                                  MK_MS);
     return at;
 }
 
@@ -146,7 +141,7 @@ void mk_witness_arm(struct mk_witness *w)
     uint64_t at = w->verifies ? w->reload_at_ns : UINT64_MAX;
 
     mk_list_each(n, &w->peers) at =
-        witness_min(at, witness_due(mk_container_of(n, struct attested, node), now, wall));
+        mk_min(at, witness_due(mk_container_of(n, struct attested, node), now, wall));
     if (at == UINT64_MAX)
         mk_timer_stop(&w->timer);
     else
