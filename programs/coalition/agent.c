@@ -46,17 +46,12 @@ int load_tickets(const struct reach *r, const struct mk_bytes **ret, struct mk_a
 
     for (size_t i = 0; i < r->n_tickets; i++) {
         struct mk_fault fault = {{0}};
-        struct mk_buf b = {0};
         struct mk_ticket t;
-        int rv = read_named(r->tickets[i], &b, reterr);
 
-        if (rv == 0 && mk_decode(&t, &mk_ticket_type, mk_buf_bytes(&b), arena, &fault) != 0)
-            rv = mk_fault(reterr, MK_EINVALID, "%s: not a ticket: %s", r->tickets[i], fault.text);
-        if (rv == 0)
-            v[i] = MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n);
-        mk_buf_done(&b);
-        if (rv != 0)
-            return rv;
+        if (load_kept(arena, r->tickets[i], &v[i], reterr) != 0)
+            return MK_EINVALID;
+        if (mk_decode(&t, &mk_ticket_type, v[i], arena, &fault) != 0)
+            return mk_fault(reterr, MK_EINVALID, "%s: not a ticket: %s", r->tickets[i], fault.text);
     }
     *ret = v;
     return 0;
@@ -228,8 +223,8 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
         mk_buf_printf(&known, "%s%.*s", i > 0 ? ", " : "", (int)v[i].reference.label.n,
                       v[i].reference.label.p);
     }
-    rv = complain(STATUS_CHECK, "%s: no such component in this coalition; it has: %.*s", name,
-                  known.n > 0 ? (int)known.n : 4, known.n > 0 ? (const char *)known.p : "none");
+    rv = complain(STATUS_CHECK, "%s: no such component in this coalition; it has: %s", name,
+                  known.n > 0 ? mk_buf_text(&known) : "none");
     mk_buf_done(&known);
     return rv;
 }
@@ -360,6 +355,18 @@ size_t agent_members(struct agent *a, struct mk_status_answer **ret)
     return n;
 }
 
+static void agent_stop_cb(void *loop, int signo)
+{
+    (void)signo;
+    mk_loop_stop(loop);
+}
+
+void run_until_stopped(struct mk_env *loop)
+{
+    mk_loop_on_signal(loop, agent_stop_cb, loop);
+    mk_loop_run(loop);
+}
+
 uint64_t deadline_in(uint32_t ms)
 {
     return monotonic_ms() + ms;
@@ -388,9 +395,9 @@ int agent_surface(const struct component *c, const char *name, enum mk_surface_k
         if (c->surfaces[i].kind == kind)
             mk_buf_printf(&known, "%s%s", known.n > 0 ? ", " : "", c->surfaces[i].name);
     }
-    rv = complain(STATUS_CHECK, "%.*s: no %s named \"%s\"; it has: %.*s", (int)c->reference.label.n,
+    rv = complain(STATUS_CHECK, "%.*s: no %s named \"%s\"; it has: %s", (int)c->reference.label.n,
                   c->reference.label.p, mk_surface_kind_name(kind), name,
-                  known.n > 0 ? (int)known.n : 4, known.n > 0 ? (const char *)known.p : "none");
+                  known.n > 0 ? mk_buf_text(&known) : "none");
     mk_buf_done(&known);
     return rv;
 }

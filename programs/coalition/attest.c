@@ -16,11 +16,6 @@ static int attest_make_directory(const char *path, struct mk_fault *reterr)
     return mk_fault(reterr, MK_EIO, "%s: %s", path, strerror(errno));
 }
 
-static bool attest_file_exists(const char *path)
-{
-    return access(path, F_OK) == 0;
-}
-
 static const char *attest_path_in(struct mk_arena *arena, const char *dir, const char *name)
 {
     return mk_files_join(arena, dir, mk_str_of(name));
@@ -38,12 +33,10 @@ static int attest_load_measured(const char *dir, struct mk_measurements *ret,
     return rv;
 }
 
-static void attest_put_register(struct mk_buf *out, unsigned i, const uint8_t value[48])
+static void attest_put_register(struct mk_buf *out, unsigned i, const struct mk_b48 *value)
 {
-    char hex[97];
-
-    mk_hex(hex, value, 48);
-    mk_buf_printf(out, "%s\n      \"%u\": { \"expected\": \"%s\" }", i > 0 ? "," : "", i, hex);
+    mk_buf_printf(out, "%s\n      \"%u\": { \"expected\": \"%s\" }", i > 0 ? "," : "", i,
+                  MK_HEX(value));
 }
 
 static void attest_put_measured(struct mk_buf *out, const struct mk_measurements *m)
@@ -52,10 +45,10 @@ static void attest_put_measured(struct mk_buf *out, const struct mk_measurements
 
     mk_buf_put_str(out, "[\n  {\n    \"measurement_id\": \"tdx-emulator\",\n    "
                         "\"attestation_type\": \"dcap-tdx\",\n    \"measurements\": {");
-    attest_put_register(out, 0, m->mr_td.b);
+    attest_put_register(out, 0, &m->mr_td);
     for (unsigned i = 0; i < 4; i++) {
         if (rtmrs[i]->some)
-            attest_put_register(out, i + 1, rtmrs[i]->v.b);
+            attest_put_register(out, i + 1, &rtmrs[i]->v);
     }
     mk_buf_put_str(out, "\n    }\n  }\n]\n");
 }
@@ -115,7 +108,7 @@ static int attest_put_documents(const char *dir, struct mk_emulator *e,
 bool emulator_is_there(const char *dir)
 {
     struct mk_arena arena = {0};
-    bool there = attest_file_exists(attest_path_in(&arena, dir, "attest.toml"));
+    bool there = path_exists(attest_path_in(&arena, dir, "attest.toml"));
 
     mk_arena_done(&arena);
     return there;
@@ -132,13 +125,13 @@ int emulator_lay_out(const char *dir, const struct mk_measurements *measured, ui
 
     if (rv == 0)
         rv = attest_make_directory(attest_path_in(&arena, dir, "collateral"), reterr);
-    if (rv == 0 && !attest_file_exists(key_path))
+    if (rv == 0 && !path_exists(key_path))
         rv = make_key(&key, key_path, reterr);
     else if (rv == 0)
         rv = load_key(&key, key_path, reterr);
     if (measured != NULL)
         *ret_measured = *measured;
-    else if (rv == 0 && !attest_file_exists(attest_path_in(&arena, dir, "measured.json")))
+    else if (rv == 0 && !path_exists(attest_path_in(&arena, dir, "measured.json")))
         attest_default_measured(ret_measured);
     else if (rv == 0)
         rv = attest_load_measured(dir, ret_measured, reterr);

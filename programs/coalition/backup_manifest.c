@@ -6,15 +6,13 @@
 /** No part of it is empty, "." or "..". */
 static bool manifest_is_plain(const char *name)
 {
-    for (;;) {
-        struct mk_str part = {name, strcspn(name, "/")};
+    for (struct mk_str rest = mk_str_of(name); rest.p != NULL;) {
+        struct mk_str part = mk_str_cut(&rest, '/');
 
         if (part.n == 0 || mk_str_is(part, ".") || mk_str_is(part, ".."))
             return false;
-        if (name[part.n] == '\0')
-            return true;
-        name += part.n + 1;
     }
+    return true;
 }
 
 static int manifest_check(json_t *manifest, const char *path, struct mk_fault *reterr)

@@ -21,7 +21,8 @@ static int backup_record(struct coa_loader *l, const char *path, struct mk_buf *
 static void backup_note_file(struct backup_node *n, struct mk_str path)
 {
     if (path.p != NULL)
-        json_object_set_new_nocheck(n->named, path_beside(&n->arena, n->path, path), json_true());
+        json_object_set_new_nocheck(n->named, mk_files_beside(&n->arena, n->path, path),
+                                    json_true());
 }
 
 /** The first address of a peer counts. */
@@ -44,7 +45,8 @@ static int backup_note_config(struct backup_node *n, struct mk_str path, struct 
 
     if (path.p == NULL)
         return 0;
-    rv = coa_file_open(&f, path_beside(&n->arena, n->path, path), &recorder.base.loader, reterr);
+    rv =
+        coa_file_open(&f, mk_files_beside(&n->arena, n->path, path), &recorder.base.loader, reterr);
     for (size_t i = 0; rv == 0 && i < f.peers.n; i++)
         backup_note_address(n, f.peers.v[i].address);
     coa_coalition_file_done(&f);
@@ -110,17 +112,14 @@ static void backup_note_releases(struct backup_node *n)
 int backup_node_open(struct backup_node *ret, const char *path)
 {
     struct mk_fault fault = {{0}};
-    struct mk_bytes text;
     struct mk_key key;
 
     *ret = (struct backup_node){path, .components = json_object(), .addresses = json_object(),
                                 .named = json_object()};
-    if (load_kept(&ret->arena, path, &text, &fault) != 0 ||
-        coa_node_file_parse(&ret->file, path, text, &fault) != 0 ||
-        backup_note_all(ret, &fault) != 0)
+    if (load_node(&ret->file, path, &fault) != 0 || backup_note_all(ret, &fault) != 0)
         return complain_of(MK_EINVALID, &fault);
-    ret->dir = path_beside(&ret->arena, path, ret->file.dir);
-    ret->key = path_beside(&ret->arena, path, ret->file.key);
+    ret->dir = mk_files_beside(&ret->arena, path, ret->file.dir);
+    ret->key = mk_files_beside(&ret->arena, path, ret->file.key);
     if (load_key(&key, ret->key, &fault) != 0)
         return complain(STATUS_USAGE, "%s; the node's own key must be in place", fault.text);
     ret->peer = key.peer;

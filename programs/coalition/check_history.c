@@ -11,10 +11,8 @@
 #define FILES_MAX 4096u
 
 struct input {
-    const char **files;
-    unsigned n;
+    struct words words; /* FILE... */
     enum mk_linear_model model;
-    bool json;
     uint32_t timeout_ms; /* 0: for ever */
 };
 
@@ -42,12 +40,8 @@ static void history_parse(struct input *in, int argc, char **argv)
         .least = 1,
         .most = FILES_MAX,
     };
-    struct words w;
 
-    parse_command(&w, &syntax, argc, argv);
-    in->files = w.v;
-    in->n = w.n;
-    in->json = w.json;
+    parse_command(&in->words, &syntax, argc, argv);
     if (mk_linear_model_of(&in->model, mk_str_of(model)) != 0)
         wrong_usage("--model is cas-register, multi-register, mutex, kv or counter, not \"%s\"",
                     model);
@@ -69,7 +63,7 @@ static bool history_expired(void *arg)
 static void history_print(const struct input *in, const char *file,
                           const struct mk_linear_result *r, double seconds)
 {
-    if (in->json) {
+    if (in->words.json) {
         print_json(json_pack("{s:s, s:s, s:I, s:f, s:o, s:o}", "file", file, "verdict",
                              verdicts[r->verdict], "operations", (json_int_t)r->operations,
                              "seconds", seconds, "line",
@@ -92,16 +86,13 @@ static int history_judge(const struct input *in, const char *file)
     struct mk_fault fault = {{0}};
     struct mk_linear_result r;
     double from = history_now_s(), until = from + in->timeout_ms / 1e3;
-    int rv = read_named(file, &text, &fault), status;
+    int status;
 
-    if (rv == 0) {
-        rv = mk_linear_parse(h, (struct mk_str){(const char *)text.p, text.n}, &fault);
-        if (rv != 0)
-            status = complain(STATUS_USAGE, "%s: %s", file, fault.text);
-    } else {
+    if (read_named(file, &text, &fault) != 0) {
         status = complain(STATUS_USAGE, "%s", fault.text);
-    }
-    if (rv == 0) {
+    } else if (mk_linear_parse(h, mk_buf_str(&text), &fault) != 0) {
+        status = complain(STATUS_USAGE, "%s: %s", file, fault.text);
+    } else {
         mk_linear_check(h, &r,
                         &(struct mk_linear_limits){
                             .expired = in->timeout_ms > 0 ? history_expired : NULL, .arg = &until});
@@ -130,7 +121,7 @@ int check_history(int argc, char **argv)
     int status = STATUS_DONE;
 
     history_parse(&in, argc, argv);
-    for (unsigned i = 0; i < in.n; i++)
-        status = history_worse(status, history_judge(&in, in.files[i]));
+    for (unsigned i = 0; i < in.words.n; i++)
+        status = history_worse(status, history_judge(&in, in.words.v[i]));
     return status;
 }

@@ -15,12 +15,10 @@
 #include <unistd.h>
 
 #define TOKENS_MAX 256u
-#define ALGS_MAX 16u
 #define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 struct input {
-    const char **tokens;
-    unsigned n;
+    struct words words; /* TOKEN... */
     const char *key;
     const char *algs;
     const char *audience;
@@ -28,7 +26,6 @@ struct input {
     bool timed; /* --at was given */
     bool signature_only;
     bool any_audience;
-    bool json;
 };
 
 static void jwt_parse(struct input *in, int argc, char **argv)
@@ -57,12 +54,8 @@ static void jwt_parse(struct input *in, int argc, char **argv)
         .least = 1,
         .most = TOKENS_MAX,
     };
-    struct words w;
 
-    parse_command(&w, &syntax, argc, argv);
-    in->tokens = w.v;
-    in->n = w.n;
-    in->json = w.json;
+    parse_command(&in->words, &syntax, argc, argv);
     if (in->any_audience && in->audience != NULL)
         wrong_usage("give --aud or --any-aud, not both");
     if (in->signature_only && (in->audience != NULL || in->timed))
@@ -109,13 +102,9 @@ static int jwt_allow_all(struct mk_jwt_keys *keys, const char *algs)
 {
     struct mk_fault fault = {{0}};
 
-    for (const char *at = algs; at != NULL;) {
-        const char *comma = strchr(at, ',');
-        struct mk_str name = {at, comma != NULL ? (size_t)(comma - at) : strlen(at)};
-
-        if (mk_jwt_keys_allow(keys, name, &fault) != 0)
+    for (struct mk_str rest = mk_str_of(algs); rest.p != NULL;) {
+        if (mk_jwt_keys_allow(keys, mk_str_cut(&rest, ','), &fault) != 0)
             return complain(STATUS_USAGE, "--alg: %s", fault.text);
-        at = comma != NULL ? comma + 1 : NULL;
     }
     return STATUS_DONE;
 }
@@ -212,7 +201,7 @@ static int jwt_check_one(const struct mk_jwt_keys *keys, const struct input *in,
     print_item(json_pack("{s:s, s:o, s:o}", "verdict", rv == 0 ? "ok" : "refused", "reason",
                          why.text[0] != '\0' ? json_string(why.text) : json_null(), "claims",
                          claims != NULL ? claims : json_null()),
-               in->json);
+               in->words.json);
     mk_buf_done(&token);
     return rv == 0 ? STATUS_DONE : STATUS_CHECK;
 }
@@ -225,8 +214,8 @@ int check_jwt(int argc, char **argv)
 
     jwt_parse(&in, argc, argv);
     status = jwt_load_keys(keys, &in);
-    for (unsigned i = 0; i < in.n && status != STATUS_USAGE; i++) {
-        status = jwt_check_one(keys, &in, in.tokens[i]);
+    for (unsigned i = 0; i < in.words.n && status != STATUS_USAGE; i++) {
+        status = jwt_check_one(keys, &in, in.words.v[i]);
         worst = status > worst ? status : worst;
     }
     mk_jwt_keys_free(keys);

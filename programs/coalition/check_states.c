@@ -33,14 +33,12 @@ static void states_take(struct taken *ret, const struct mk_status_answer *a, con
     json_array_foreach(json_object_get(o, "components"), i, c)
     {
         const json_t *check = json_object_get(c, "check");
-        const char *of = json_string_value(json_object_get(c, "deployment"));
-        const char *under = json_string_value(json_object_get(check, "nonce"));
         const char *hash = json_string_value(json_object_get(check, "hash"));
 
-        if (of == NULL || under == NULL || hash == NULL || strcmp(of, deployment) != 0 ||
-            strcmp(under, nonce) != 0)
+        if (hash == NULL || strcmp(text_at(c, "deployment"), deployment) != 0 ||
+            strcmp(text_at(check, "nonce"), nonce) != 0)
             continue;
-        ret->index = (uint64_t)json_integer_value(json_object_get(check, "index"));
+        ret->index = (uint64_t)number_of(check, "index");
         snprintf(ret->hash, sizeof ret->hash, "%s", hash);
     }
     json_decref(o);

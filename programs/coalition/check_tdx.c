@@ -14,13 +14,11 @@
 #define FILES_MAX 64u
 
 struct input {
-    const char **quotes;
-    unsigned n_quotes;
+    struct words words; /* QUOTE... */
     const char *collateral[FILES_MAX];
     unsigned n_collateral;
     const char *root;
     uint64_t at;
-    bool json;
 };
 
 static void tdx_parse(struct input *in, int argc, char **argv)
@@ -44,12 +42,8 @@ static void tdx_parse(struct input *in, int argc, char **argv)
         .least = 1,
         .most = FILES_MAX,
     };
-    struct words w;
 
-    parse_command(&w, &syntax, argc, argv);
-    in->quotes = w.v;
-    in->n_quotes = w.n;
-    in->json = w.json;
+    parse_command(&in->words, &syntax, argc, argv);
 }
 
 /* --- root and collateral ----------------------------------------------------------------- */
@@ -58,22 +52,16 @@ static int tdx_load_root(struct mk_quote_root **ret, const char *path)
 {
     struct mk_buf pem = {0};
     struct mk_fault fault = {{0}};
-    int rv;
+    int status = STATUS_DONE;
 
-    if (path == NULL) {
+    if (path == NULL)
         *ret = mk_quote_root_intel();
-        return STATUS_DONE;
-    }
-    rv = read_file(path, &pem, &fault);
-    if (rv == 0) {
-        rv = mk_quote_root_new(ret, mk_buf_bytes(&pem), &fault);
-        if (rv != 0)
-            complain(STATUS_USAGE, "%s: %s", path, fault.text);
-    } else {
-        complain(STATUS_USAGE, "%s", fault.text);
-    }
+    else if (read_file(path, &pem, &fault) != 0)
+        status = complain(STATUS_USAGE, "%s", fault.text);
+    else if (mk_quote_root_new(ret, mk_buf_bytes(&pem), &fault) != 0)
+        status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
     mk_buf_done(&pem);
-    return rv == 0 ? STATUS_DONE : STATUS_USAGE;
+    return status;
 }
 
 struct docs {
@@ -256,7 +244,7 @@ static int tdx_judge(const struct input *in, const char *path, struct mk_quote_r
     else
         memcpy(v.reason, fault.text, sizeof v.reason);
     tdx_blame_collateral(&v, why);
-    print_item(tdx_item(parsed ? &q : NULL, &v), in->json);
+    print_item(tdx_item(parsed ? &q : NULL, &v), in->words.json);
     mk_buf_done(&bytes);
     return v.ok ? STATUS_DONE : STATUS_CHECK;
 }
@@ -275,8 +263,8 @@ int check_tdx(int argc, char **argv)
         c = mk_collateral_new(root);
         status = tdx_load_collateral(c, &in, &why);
     }
-    for (unsigned i = 0; status != STATUS_USAGE && i < in.n_quotes; i++) {
-        int one = tdx_judge(&in, in.quotes[i], root, c, &why);
+    for (unsigned i = 0; status != STATUS_USAGE && i < in.words.n; i++) {
+        int one = tdx_judge(&in, in.words.v[i], root, c, &why);
 
         status = one > status ? one : status;
     }

@@ -59,7 +59,7 @@ static const char *backup_inside(struct backup *b, const char *folder, const cha
     char outer[PATH_MAX], inner[PATH_MAX];
 
     if (realpath(folder, outer) == NULL ||
-        realpath(path_beside(&b->arena, file, MK_STR(".")), inner) == NULL)
+        realpath(mk_files_beside(&b->arena, file, MK_STR(".")), inner) == NULL)
         return NULL;
     return backup_below(backup_join(&b->arena, inner, basename(file)),
                         backup_join(&b->arena, outer, ""));
@@ -67,7 +67,7 @@ static const char *backup_inside(struct backup *b, const char *folder, const cha
 
 static int backup_name_releases(struct backup *b)
 {
-    const char *folder = path_beside(&b->arena, b->node.path, b->node.file.releases);
+    const char *folder = mk_files_beside(&b->arena, b->node.path, b->node.file.releases);
     json_t *names = json_array();
     int status = backup_list(names, folder, "");
 
@@ -86,7 +86,7 @@ static int backup_outside_file(struct backup *b, const char *path)
     char folder[PATH_MAX];
     const char *absolute;
 
-    if (realpath(path_beside(&b->arena, path, MK_STR(".")), folder) == NULL)
+    if (realpath(mk_files_beside(&b->arena, path, MK_STR(".")), folder) == NULL)
         return backup_failed(path);
     absolute = backup_join(&b->arena, folder, basename(path));
     return backup_copy(
@@ -95,7 +95,7 @@ static int backup_outside_file(struct backup *b, const char *path)
 
 static int backup_named_files(struct backup *b)
 {
-    const char *home = path_beside(&b->arena, b->node.path, MK_STR(".")), *path;
+    const char *home = mk_files_beside(&b->arena, b->node.path, MK_STR(".")), *path;
     json_t *unused;
     int status = b->node.file.releases.p != NULL ? backup_name_releases(b) : 0;
 
@@ -211,12 +211,11 @@ static int backup_hash_all(struct backup *b, json_t *manifest)
 static int backup_write_manifest(struct backup *b, const json_t *manifest)
 {
     char *text = json_dumps(manifest, JSON_INDENT(2));
-    struct mk_fault fault = {{0}};
-    int rv = write_file(backup_join(&b->arena, b->folder, BACKUP_MANIFEST),
-                        MK_BYTES(text, strlen(text)), 0600, &fault);
+    int status = save_file(backup_join(&b->arena, b->folder, BACKUP_MANIFEST),
+                           MK_BYTES(text, strlen(text)), 0600);
 
     free(text);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return status;
 }
 
 void backup_print(const char *folder, json_t *manifest, bool json)

@@ -11,15 +11,13 @@
 #include <string.h>
 
 #define FILES_MAX 32u
-#define READ_MS                                                                      \
-    3000u /* a linked member answers a reader at once; it may wait for a certificate \
-           */
+/* A linked member answers a reader at once, but it may wait for a certificate. */
+#define READ_MS 3000u
 
 struct input {
-    const char **files;
-    unsigned n_files;
+    struct words words; /* FILE... */
     struct reach reach;
-    bool write, json;
+    bool write;
 };
 
 static void bind_parse(struct input *in, int argc, char **argv)
@@ -40,12 +38,8 @@ static void bind_parse(struct input *in, int argc, char **argv)
         .least = 1,
         .most = FILES_MAX,
     };
-    struct words w;
 
-    parse_command(&w, &syntax, argc, argv);
-    in->files = w.v;
-    in->n_files = w.n;
-    in->json = w.json;
+    parse_command(&in->words, &syntax, argc, argv);
 }
 
 /* --- one surface ------------------------------------------------------------------------ */
@@ -224,13 +218,6 @@ static json_t *bind_component_json(struct agent *a, const struct component *c,
     return o;
 }
 
-static const char *bind_text_of(const json_t *o, const char *key)
-{
-    const char *s = json_string_value(json_object_get(o, key));
-
-    return s != NULL ? s : "-";
-}
-
 /** The bond to a retired component is ready; only its reads tell. */
 static const char *bind_state(const json_t *o)
 {
@@ -239,10 +226,10 @@ static const char *bind_state(const json_t *o)
 
     json_array_foreach(json_object_get(o, "surfaces"), i, s)
     {
-        if (strncmp(bind_text_of(s, "read"), "retired", strlen("retired")) == 0)
+        if (strncmp(shown_at(s, "read"), "retired", strlen("retired")) == 0)
             return "retired";
     }
-    return bind_text_of(o, "state");
+    return shown_at(o, "state");
 }
 
 static void bind_print_component(const json_t *o)
@@ -251,21 +238,18 @@ static void bind_print_component(const json_t *o)
     size_t i;
 
     printf("  %-14s %-10s version %lld, epoch %lld, %lld of %lld members linked%s%s\n",
-           bind_text_of(o, "component"), bind_state(o),
-           (long long)json_integer_value(json_object_get(o, "version")),
-           (long long)json_integer_value(json_object_get(o, "epoch")),
-           (long long)json_integer_value(json_object_get(o, "linked")),
-           (long long)json_integer_value(json_object_get(o, "members")),
-           bind_text_of(o, "text")[0] != '\0' ? "\n    " : "", bind_text_of(o, "text"));
+           shown_at(o, "component"), bind_state(o), number_of(o, "version"), number_of(o, "epoch"),
+           number_of(o, "linked"), number_of(o, "members"),
+           shown_at(o, "text")[0] != '\0' ? "\n    " : "", shown_at(o, "text"));
     json_array_foreach(json_object_get(o, "surfaces"), i, s)
     {
-        printf("    %-6s %-16s read: %s", bind_text_of(s, "kind"), bind_text_of(s, "name"),
-               bind_text_of(s, "read"));
+        printf("    %-6s %-16s read: %s", shown_at(s, "kind"), shown_at(s, "name"),
+               shown_at(s, "read"));
         if (json_is_string(json_object_get(s, "write")))
-            printf("; write: %s", bind_text_of(s, "write"));
+            printf("; write: %s", shown_at(s, "write"));
         if (json_is_object(json_object_get(s, "retention")))
-            printf("; kept from commit %lld on", (long long)json_integer_value(json_object_get(
-                                                     json_object_get(s, "retention"), "oldest")));
+            printf("; kept from commit %lld on",
+                   number_of(json_object_get(s, "retention"), "oldest"));
         putchar('\n');
     }
 }
@@ -300,8 +284,8 @@ static void bind_print_quotes(const struct agent *a, const json_t *quotes)
         puts("  !!! THE ROOT OF --attest IS NOT INTEL'S: QUOTES HERE PROVE NOTHING !!!");
     json_array_foreach(quotes, i, q)
     {
-        printf("  quote of %.16s: %s%s%s\n", bind_text_of(q, "peer"), bind_text_of(q, "quote"),
-               bind_text_of(q, "reason")[0] != '\0' ? ": " : "", bind_text_of(q, "reason"));
+        printf("  quote of %.16s: %s%s%s\n", shown_at(q, "peer"), shown_at(q, "quote"),
+               shown_at(q, "reason")[0] != '\0' ? ": " : "", shown_at(q, "reason"));
     }
 }
 
@@ -323,36 +307,29 @@ static int bind_file(struct agent *a, const char *path, const struct input *in, 
 
     json_object_set_new(o, "file", json_string(path));
     json_object_set_new(o, "coalition_id", json_id(&a->ids.coalition_id));
-    if (!in->json) {
-        char hex[MK_ID_HEX];
-
-        printf("%s  %s\n", path, mk_id_hex(&a->ids.coalition_id, hex));
-    }
+    if (!in->words.json)
+        printf("%s  %s\n", path, MK_HEX(&a->ids.coalition_id));
     for (size_t i = 0; i < n; i++) {
         int status = STATUS_CHECK;
         json_t *c;
 
         if (!v[i].reference.has_version0 && !v[i].reference.operator_.some) {
-            c = json_object();
-            json_object_set_new(c, "component", json_text(v[i].reference.label));
-            json_object_set_new(c, "stable_id", json_id(&v[i].reference.stable_id));
-            json_object_set_new(c, "state", json_string("failed"));
-            json_object_set_new(
-                c, "text",
-                json_string(
-                    "the file states neither its config nor its operator: it cannot be bound"));
-            json_object_set_new(c, "surfaces", json_array());
+            c = json_pack("{s:o, s:o, s:s, s:s, s:[]}", "component",
+                          json_text(v[i].reference.label), "stable_id",
+                          json_id(&v[i].reference.stable_id), "state", "failed", "text",
+                          "the file states neither its config nor its operator: it cannot be bound",
+                          "surfaces");
         } else {
             c = bind_component_json(a, &v[i], in, &status);
         }
         all = bind_worse_of(all, status);
-        if (!in->json)
+        if (!in->words.json)
             bind_print_component(c);
         json_array_append_new(components, c);
     }
     json_object_set_new(o, "components", components);
     quotes = bind_quotes_of(a);
-    if (!in->json)
+    if (!in->words.json)
         bind_print_quotes(a, quotes);
     json_object_set_new(o, "quotes", quotes);
     json_array_append_new(coalitions, o);
@@ -368,19 +345,18 @@ int cmd_bind(int argc, char **argv)
     int rv = 0;
 
     bind_parse(&in, argc, argv);
-    for (unsigned i = 0; rv == 0 && i < in.n_files; i++) {
+    for (unsigned i = 0; rv == 0 && i < in.words.n; i++) {
         struct agent a;
 
-        rv = agent_open(&a, in.files[i], &in.reach);
+        rv = agent_open(&a, in.words.v[i], &in.reach);
         if (rv == 0) {
-            all = bind_worse_of(all, bind_file(&a, in.files[i], &in, coalitions));
+            all = bind_worse_of(all, bind_file(&a, in.words.v[i], &in, coalitions));
             json_object_set_new(o, "peer", json_string(mk_peer_hex(mk_network_peer(a.net), hex)));
         }
         agent_close(&a);
     }
-    json_object_set(o, "coalitions", coalitions);
-    json_decref(coalitions);
-    if (rv == 0 && in.json)
+    json_object_set_new(o, "coalitions", coalitions);
+    if (rv == 0 && in.words.json)
         print_json(o);
     else
         json_decref(o);

@@ -134,41 +134,28 @@ static void collection_print_entry(json_t *taken, bool json, json_t *into)
 
 static json_t *collection_value_entry(const struct mk_surface_spec *spec, struct mk_bytes value)
 {
-    json_t *o = json_object();
-
-    json_object_set_new(o, "value", datum_json(spec->value, value));
-    return o;
+    return json_pack("{s:o}", "value", datum_json(spec->value, value));
 }
 
 static json_t *collection_vec_entry(const struct mk_surface_spec *spec, uint64_t index,
                                     struct mk_bytes value)
 {
-    json_t *o = json_object();
-
-    json_object_set_new(o, "index", json_integer((json_int_t)index));
-    json_object_set_new(o, "value", datum_json(spec->value, value));
-    return o;
+    return json_pack("{s:I, s:o}", "index", (json_int_t)index, "value",
+                     datum_json(spec->value, value));
 }
 
 static json_t *collection_queue_entry(const struct mk_surface_spec *spec, uint64_t priority,
                                       struct mk_bytes key, struct mk_bytes value)
 {
-    json_t *o = json_object();
-
-    json_object_set_new(o, "priority", json_integer((json_int_t)priority));
-    json_object_set_new(o, "key", datum_json(spec->key, key));
-    json_object_set_new(o, "value", datum_json(spec->value, value));
-    return o;
+    return json_pack("{s:I, s:o, s:o}", "priority", (json_int_t)priority, "key",
+                     datum_json(spec->key, key), "value", datum_json(spec->value, value));
 }
 
 static json_t *collection_map_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
                                     struct mk_bytes value)
 {
-    json_t *o = json_object();
-
-    json_object_set_new(o, "key", datum_json(spec->key, key));
-    json_object_set_new(o, "value", datum_json(spec->value, value));
-    return o;
+    return json_pack("{s:o, s:o}", "key", datum_json(spec->key, key), "value",
+                     datum_json(spec->value, value));
 }
 
 /** All of a view in its own order: a vec's by index, a queue's by priority. */
@@ -268,20 +255,17 @@ static int collection_list(struct mk_bond *bond, const struct mk_surface_spec *s
 {
     struct mk_fault fault = {{0}};
     struct mk_collection *c;
-    json_t *entries = in->words.json ? json_array() : NULL, *o;
+    json_t *entries = in->words.json ? json_array() : NULL;
     int rv;
 
     mk_collection_open(bond, &c, spec, NULL, NULL);
     rv = mk_collection_wait(c, in->reaches, left_until(in->deadline), &fault);
     if (rv == 0)
         collection_print_view(spec, mk_collection_view(c), in->words.json, entries);
-    if (rv == 0 && entries != NULL) {
-        o = json_object();
-        json_object_set(o, "entries", entries);
-        json_object_set_new(o, "version", json_integer((json_int_t)mk_collection_version(c)));
-        json_object_set_new(o, "time_ms", json_integer((json_int_t)mk_collection_time_ms(c)));
-        print_json(o);
-    }
+    if (rv == 0 && entries != NULL)
+        print_json(json_pack("{s:O, s:I, s:I}", "entries", entries, "version",
+                             (json_int_t)mk_collection_version(c), "time_ms",
+                             (json_int_t)mk_collection_time_ms(c)));
     json_decref(entries);
     mk_collection_close(c);
     return rv != 0 ? complain_of(rv, &fault) : 0;
@@ -296,43 +280,32 @@ struct watch {
     struct mk_fault fault;
 };
 
-/** The whole at each version that a certificate covers: of a small collection, by a person. */
-static void collection_show(struct watch *w, struct mk_collection *c)
+/** Prints all entries at each certified version, which suits a small collection. */
+static void collection_show(struct mk_collection *c)
 {
-    json_t *entries = json_array(), *o = json_object();
+    struct watch *w = mk_collection_owner(c);
     uint64_t version = mk_collection_version(c);
 
-    if (w->in->count > 0 && w->n >= w->in->count) {
-        json_decref(entries);
-        json_decref(o);
+    if (w->in->count > 0 && w->n >= w->in->count)
         return;
-    }
-    collection_print_view(w->spec, mk_collection_view(c), true, entries);
-    json_object_set_new(o, "version", json_integer((json_int_t)version));
     if (w->in->words.json) {
-        json_object_set_new(o, "entries", entries);
-        print_json(o);
-        flush_output();
+        json_t *entries = json_array();
+
+        collection_print_view(w->spec, mk_collection_view(c), true, entries);
+        print_json(json_pack("{s:I, s:o}", "version", (json_int_t)version, "entries", entries));
     } else {
-        json_decref(entries);
-        json_decref(o);
         printf("version %" PRIu64 ", %zu entries\n", version, mk_view_count(mk_collection_view(c)));
         collection_print_view(w->spec, mk_collection_view(c), false, NULL);
-        flush_output();
     }
+    flush_output();
     if (++w->n == w->in->count)
         mk_loop_stop(w->loop);
-}
-
-static void collection_synced(struct mk_collection *c)
-{
-    collection_show(mk_collection_owner(c), c);
 }
 
 static void collection_updated(struct mk_collection *c, uint64_t version)
 {
     (void)version;
-    collection_show(mk_collection_owner(c), c);
+    collection_show(c);
 }
 
 static void collection_ended(struct mk_collection *c, int status, const struct mk_fault *fault)
@@ -345,23 +318,16 @@ static void collection_ended(struct mk_collection *c, int status, const struct m
     mk_loop_stop(w->loop);
 }
 
-static void collection_stop_cb(void *arg, int signo)
-{
-    (void)signo;
-    mk_loop_stop(arg);
-}
-
 static int collection_watch(struct agent *a, struct mk_bond *bond,
                             const struct mk_surface_spec *spec, const struct input *in)
 {
     static const struct mk_collection_cbs cbs = {
-        .synced = collection_synced, .updated = collection_updated, .ended = collection_ended};
+        .synced = collection_show, .updated = collection_updated, .ended = collection_ended};
     struct watch w = {.in = in, .spec = spec, .loop = a->loop};
     struct mk_collection *c;
 
     mk_collection_open(bond, &c, spec, &cbs, &w);
-    mk_loop_on_signal(a->loop, collection_stop_cb, a->loop);
-    mk_loop_run(a->loop);
+    run_until_stopped(a->loop);
     if (w.status == 0)
         mk_collection_close(c);
     return w.status != 0 ? complain_of(w.status, &w.fault) : 0;
@@ -374,7 +340,7 @@ static int collection_write_one(struct agent *a, struct mk_bond *bond,
 {
     struct mk_fault fault = {{0}};
     struct mk_written written;
-    json_t *o, *course;
+    json_t *course;
     struct mk_op op;
     int rv = op_parse(&op, spec, in->words.v + WORD_REST, in->words.n - WORD_REST, &a->arena);
 
@@ -392,12 +358,8 @@ static int collection_write_one(struct agent *a, struct mk_bond *bond,
         json_decref(course);
         return 0;
     }
-    o = json_object();
-    json_object_set_new(o, "version", json_integer((json_int_t)written.version));
-    json_object_set_new(o, "changed", json_boolean(written.changed));
-    if (course != NULL)
-        json_object_set_new(o, "trace", course);
-    print_json(o);
+    print_json(json_pack("{s:I, s:b, s:o*}", "version", (json_int_t)written.version, "changed",
+                         written.changed, "trace", course));
     return 0;
 }
 

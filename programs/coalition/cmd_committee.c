@@ -254,16 +254,11 @@ static int committee_next_roster(const struct input *in, const struct component 
 
 static bool committee_is_done(const struct view *v, uint64_t epoch, const struct input *in)
 {
-    char hex[MK_ID_HEX];
+    const char *leader = text_at(v->component, "leader");
 
-    if (in->transfer) {
-        if (in->to == NULL)
-            return text_at(v->component, "leader")[0] != '\0';
-        mk_peer_hex(&in->leader, hex);
-        return strcmp(text_at(v->component, "leader"), hex) == 0;
-    }
-    return (uint64_t)number_of(v->component, "epoch") >= epoch &&
-           json_is_true(json_object_get(v->component, "settled"));
+    if (in->transfer)
+        return in->to != NULL ? strcmp(leader, MK_HEX(&in->leader)) == 0 : leader[0] != '\0';
+    return (uint64_t)number_of(v->component, "epoch") >= epoch && flag_at(v->component, "settled");
 }
 
 /* A turn of the loop ends with whatever comes; members are not asked all the time. */
@@ -458,7 +453,7 @@ static void committee_print_view(const struct input *in, const struct view *v)
     if (in->json) {
         json_t *o = json_pack("{s:s, s:I, s:b, s:O, s:O, s:s, s:O}", "component",
                               text_at(c, "component"), "epoch", (json_int_t)number_of(c, "epoch"),
-                              "settled", json_is_true(json_object_get(c, "settled")), "leader",
+                              "settled", flag_at(c, "settled"), "leader",
                               json_object_get(c, "leader"), "roster", json_object_get(c, "roster"),
                               "why", text_at(c, "why"), "members", json_object_get(c, "members"));
 
@@ -487,9 +482,8 @@ static void committee_print_view(const struct input *in, const struct view *v)
         bool leads = strcmp(text_at(m, "peer"), text_at(c, "leader")) == 0;
 
         printf("  %s  %-8s %s%s%s%s\n", text_at(m, "peer"), text_at(m, "place"),
-               json_is_true(json_object_get(m, "linked")) ? "linked" : "away",
-               leads ? ", leads" : "", text_at(m, "detail")[0] != '\0' ? ", " : "",
-               text_at(m, "detail"));
+               flag_at(m, "linked") ? "linked" : "away", leads ? ", leads" : "",
+               text_at(m, "detail")[0] != '\0' ? ", " : "", text_at(m, "detail"));
     }
     if (in->trace)
         committee_print_course(v->course);

@@ -5,7 +5,6 @@
  * file; readers take it only from the operator that the file names, so no other key signs
  * one here. Two records of one version with different bytes convict their operator: an OUT
  * that holds this component's record of the same or a later version is not overwritten. */
-#include "deployment.h"
 #include "signing.h"
 
 #include <mosaik/deployment.h>
@@ -222,12 +221,11 @@ static int deploy_sign(const struct signing *s, struct mk_deployment *d, struct 
 {
     char hex[MK_ID_HEX];
 
-    if (s->by.n_keys > 0) {
-        deployment_sign(d, &s->keys[0], out);
-        return STATUS_DONE;
-    }
-    d->signature = s->made[0].signature;
-    if (mk_deployment_verify(d) != 0)
+    if (s->by.n_keys > 0)
+        mk_deployment_sign(d, &s->keys[0]);
+    else
+        d->signature = s->made[0].signature;
+    if (s->by.n_keys == 0 && mk_deployment_verify(d) != 0)
         return complain(STATUS_CHECK,
                         "--signature is not that of the operator %s over this record; --message "
                         "prints what is to be signed",
@@ -240,10 +238,9 @@ static int deploy_run(struct input *in, const struct target *t, struct mk_arena 
 {
     uint64_t version = in->version != 0 ? in->version : 1;
     struct mk_deployment d = deploy_unsigned(t, version, arena);
-    struct mk_fault fault = {{0}};
     struct mk_buf record = {0};
     char hex[MK_ID_HEX];
-    int status = signing_load(&in->signing), rv;
+    int status = signing_load(&in->signing);
 
     if (status == 0)
         status = deploy_check_owner(in, t);
@@ -256,10 +253,8 @@ static int deploy_run(struct input *in, const struct target *t, struct mk_arena 
     status = deploy_sign(&in->signing, &d, &record);
     if (status == 0)
         status = deploy_check_earlier(in, t, version, mk_buf_bytes(&record));
-    if (status == 0) {
-        rv = write_file(in->out, mk_buf_bytes(&record), 0644, &fault);
-        status = rv == 0 ? STATUS_DONE : complain_of(rv, &fault);
-    }
+    if (status == 0)
+        status = save_file(in->out, mk_buf_bytes(&record), 0644);
     mk_buf_done(&record);
     if (status != STATUS_DONE)
         return status;

@@ -23,8 +23,7 @@ static void diff_print_text(const json_t *d)
     if (json_is_string(json_object_get(d, "stop")))
         printf("stop: %s\n", text_at(d, "stop"));
     printf("fingerprint: %s\nrepublish: %s\n",
-           json_is_true(json_object_get(d, "fingerprint_changes")) ? "changes" : "stands",
-           text_at(d, "republish"));
+           flag_at(d, "fingerprint_changes") ? "changes" : "stands", text_at(d, "republish"));
     json_array_foreach(json_object_get(d, "rotations"), i, o)
         printf("  %s: %s\n", text_at(o, "kind"), text_at(o, "component"));
     json_array_foreach(json_object_get(d, "moves"), i, o)

@@ -101,10 +101,9 @@ static int entry_refuse_write(const struct entry_call *c)
 
     for (const struct coa_command *k = c->service->commands; k != NULL && k->name != NULL; k++)
         mk_buf_printf(&own, "%s`coalition %s`", own.n > 0 ? ", " : "; its commands: ", k->name);
-    mk_buf_put_u8(&own, 0);
     status =
         complain(STATUS_USAGE, "the map %s belongs to the service %s, which takes no put or del%s",
-                 c->spec->name, c->service->type, (const char *)own.p);
+                 c->spec->name, c->service->type, mk_buf_text(&own));
     mk_buf_done(&own);
     return status;
 }
@@ -344,17 +343,14 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
 /** As one line of hex, which survives being pasted into a message. */
 static int entry_save_proof(struct entry_call *c, struct mk_bytes proof)
 {
-    char *line = mk_arena_take(&c->agent.arena, 2 * proof.n + 1);
-    struct mk_fault fault = {{0}};
-    int rv = 0;
+    char *line = mk_arena_hex(&c->agent.arena, proof.p, proof.n);
 
-    mk_hex(line, proof.p, proof.n);
+    if (strcmp(c->proof, "-") == 0) {
+        puts(line);
+        return 0;
+    }
     line[2 * proof.n] = '\n';
-    if (strcmp(c->proof, "-") == 0)
-        fwrite(line, 1, 2 * proof.n + 1, stdout);
-    else
-        rv = write_file(c->proof, MK_BYTES(line, 2 * proof.n + 1), 0644, &fault);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return save_file(c->proof, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }
 
 static int entry_show(struct entry_call *c, const struct mk_proof *p)

@@ -192,25 +192,6 @@ static void freeze_print_explained(const struct coa_coalition_file *f)
         coa_file_anchors_digest(f, &ids, &x);
 }
 
-static void freeze_print_buf(struct mk_buf *out)
-{
-    fwrite(out->p, 1, out->n, stdout);
-    mk_buf_done(out);
-}
-
-static void freeze_print_serialised(const struct coa_coalition_config *c)
-{
-    struct mk_buf serial = {0};
-    char *digits;
-
-    coa_coalition_encode(c, &serial);
-    digits = mk_alloc(2 * serial.n + 1);
-    mk_hex(digits, serial.p, serial.n);
-    puts(digits);
-    mk_free(digits);
-    mk_buf_done(&serial);
-}
-
 /* --- first rosters ----------------------------------------------------------------------- */
 
 static int freeze_check_deployment(const char *path, const struct coa_component *v, size_t n,
@@ -247,7 +228,7 @@ static int freeze_check_rosters(const char *path, const struct coa_coalition_fil
     struct mk_arena arena = {0};
     struct coa_component *v;
     size_t n = coa_file_components(f, ids, &v, &arena);
-    DIR *folder = opendir(path_beside(&arena, path, MK_STR(".")));
+    DIR *folder = opendir(mk_files_beside(&arena, path, MK_STR(".")));
     const struct dirent *e;
     int status = STATUS_DONE;
 
@@ -255,8 +236,8 @@ static int freeze_check_rosters(const char *path, const struct coa_coalition_fil
         const char *suffix = strrchr(e->d_name, '.');
 
         if (suffix != NULL && strcmp(suffix, ".deployment") == 0)
-            status = freeze_check_deployment(path_beside(&arena, path, mk_str_of(e->d_name)), v, n,
-                                             &arena);
+            status = freeze_check_deployment(mk_files_beside(&arena, path, mk_str_of(e->d_name)), v,
+                                             n, &arena);
     }
     if (folder != NULL)
         closedir(folder);
@@ -282,9 +263,10 @@ int cmd_freeze(int argc, char **argv)
         print_json(freeze_json(&f, &ids));
     } else if (in.c) {
         coa_print_header(&out, &f.config);
-        freeze_print_buf(&out);
+        fwrite(out.p, 1, out.n, stdout);
     } else if (in.hex) {
-        freeze_print_serialised(&f.config);
+        coa_coalition_encode(&f.config, &out);
+        print_hex(mk_buf_bytes(&out));
     } else if (in.explain) {
         freeze_print_explained(&f);
     } else {
@@ -293,5 +275,6 @@ int cmd_freeze(int argc, char **argv)
     if (!f.serialised)
         status = freeze_check_rosters(in.words.v[0], &f, &ids);
     coa_coalition_file_done(&f);
+    mk_buf_done(&out);
     return status;
 }

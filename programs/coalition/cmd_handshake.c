@@ -42,17 +42,12 @@ static void handshake_parse(struct input *in, int argc, char **argv)
 static int handshake_put_file(const char *dir, const char *name, const char *suffix,
                               struct mk_str content, json_t *files)
 {
-    struct mk_fault fault = {{0}};
     char path[PATH_BYTES];
-    int rv;
 
     if (snprintf(path, sizeof path, "%s/%s.%s", dir, name, suffix) >= (int)sizeof path)
         return complain(STATUS_USAGE, "%s: the path is too long; use a shorter one", dir);
-    rv = write_file(path, MK_BYTES(content.p, content.n), 0644, &fault);
-    if (rv != 0)
-        return complain_of(rv, &fault);
     json_array_append_new(files, json_string(path));
-    return 0;
+    return save_file(path, mk_str_bytes(content), 0644);
 }
 
 static int handshake_write_both(const struct input *in, const struct coa_handshake *h,

@@ -91,17 +91,14 @@ static int host_init(struct input *in, const struct mk_peer *peer)
 
 static int host_write_config(const struct input *in, struct mk_bytes text)
 {
-    struct mk_fault fault = {{0}};
     struct mk_buf old = {0};
     bool differs =
         read_file(in->config, &old, NULL) != MK_ENOTFOUND && !mk_bytes_eq(mk_buf_bytes(&old), text);
-    int rv;
 
     mk_buf_done(&old);
     if (differs && !in->force)
         return complain(STATUS_CHECK, "%s exists and differs; --force replaces it", in->config);
-    rv = write_file(in->config, text, 0644, &fault);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return save_file(in->config, text, 0644);
 }
 
 static int host_make_folder(const char *path)
@@ -120,13 +117,10 @@ static int host_mark_founding(struct input *in)
 {
     const char *state = mk_arena_printf(&in->arena, "%s/" HOST_STATE, in->plan.dir);
     const char *mark = host_found_mark(&in->arena, state);
-    struct mk_fault fault = {{0}};
-    int rv;
 
     if (host_make_folder(state) != 0)
         return STATUS_CHECK;
-    rv = write_file(mark, MK_BYTES("", 0), 0600, &fault);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return save_file(mark, MK_BYTES("", 0), 0600);
 }
 
 static void host_report(const struct input *in, json_t *names)
@@ -223,7 +217,7 @@ int cmd_host(int argc, char **argv)
         wrong_usage("--found goes with `configure`");
     in.plan.key = in.plan.key != NULL ? host_absolute(&in, in.plan.key) : "node.key";
     in.config = mk_arena_printf(&in.arena, "%s/node.toml", in.plan.dir);
-    in.key = path_beside(&in.arena, in.config, mk_str_of(in.plan.key));
+    in.key = mk_files_beside(&in.arena, in.config, mk_str_of(in.plan.key));
     status = host_become_owner(in.plan.dir);
     if (status == 0)
         status = host_load_peer(&in, /* create= */ init, &peer);

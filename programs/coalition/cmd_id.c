@@ -7,14 +7,6 @@
 #include <string.h>
 #include <strings.h>
 
-static void id_print_hex(const void *p, size_t n)
-{
-    char hex[2 * 32 + 1];
-
-    mk_hex(hex, p, n);
-    puts(hex);
-}
-
 int cmd_id(int argc, char **argv)
 {
     const struct syntax syntax = {
@@ -34,7 +26,7 @@ int cmd_id(int argc, char **argv)
 
         json_array_append_new(ids, json_id(&id));
         if (!in.json)
-            id_print_hex(id.b, sizeof id.b);
+            puts(MK_HEX(&id));
     }
     if (in.json)
         print_json(json_pack("{s:O}", "ids", ids));
@@ -64,7 +56,7 @@ int cmd_derive(int argc, char **argv)
         print_json(json_pack("{s:o, s:o}", "id", json_id(&id), "hashed",
                              hashed ? json_string(in.v[0]) : json_null()));
     else
-        id_print_hex(id.b, sizeof id.b);
+        puts(MK_HEX(&id));
     return STATUS_DONE;
 }
 
@@ -105,8 +97,8 @@ int cmd_stable_id(int argc, char **argv)
                              json_id(&member), "network", json_id(&network), "hashed",
                              hashed ? json_string(network_word) : json_null()));
     } else {
-        id_print_hex(id.b, sizeof id.b);
-        id_print_hex(member.b, sizeof member.b);
+        puts(MK_HEX(&id));
+        puts(MK_HEX(&member));
     }
     return STATUS_DONE;
 }

@@ -45,11 +45,8 @@ static void map_parse(struct input *in, int argc, char **argv)
 static json_t *map_entry_json(const struct mk_surface_spec *spec, struct mk_bytes key,
                               struct mk_bytes value)
 {
-    json_t *o = json_object();
-
-    json_object_set_new(o, "key", json_hex(key.p, key.n));
-    json_object_set_new(o, "value", value.p != NULL ? datum_json(spec->value, value) : json_null());
-    return o;
+    return json_pack("{s:o, s:o?}", "key", json_hex(key.p, key.n), "value",
+                     value.p != NULL ? datum_json(spec->value, value) : NULL);
 }
 
 static void map_print_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
@@ -99,12 +96,6 @@ static void map_ended(struct mk_map *m, int status, const struct mk_fault *fault
     mk_loop_stop(w->loop);
 }
 
-static void map_stop_cb(void *arg, int signo)
-{
-    (void)signo;
-    mk_loop_stop(arg);
-}
-
 static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
                      const struct input *in)
 {
@@ -113,8 +104,7 @@ static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surf
     struct mk_map *m;
 
     mk_map_open(bond, &m, spec, &cbs, &w);
-    mk_loop_on_signal(a->loop, map_stop_cb, a->loop);
-    mk_loop_run(a->loop);
+    run_until_stopped(a->loop);
     if (w.status == 0)
         mk_map_close(m);
     return w.status != 0 ? complain_of(w.status, &w.fault) : 0;
@@ -126,7 +116,7 @@ static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
     struct mk_fault fault = {{0}};
     struct mk_id cursor = {{0}};
     struct mk_bytes key, value;
-    json_t *entries = json_array(), *o;
+    json_t *entries = json_array();
     struct mk_map *m;
     int rv;
 
@@ -138,12 +128,9 @@ static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
         else
             map_print_entry(spec, key, value, false);
     }
-    if (rv == 0 && in->words.json) {
-        o = json_object();
-        json_object_set(o, "entries", entries);
-        json_object_set_new(o, "version", json_integer((json_int_t)mk_map_version(m)));
-        print_json(o);
-    }
+    if (rv == 0 && in->words.json)
+        print_json(
+            json_pack("{s:O, s:I}", "entries", entries, "version", (json_int_t)mk_map_version(m)));
     json_decref(entries);
     mk_map_close(m);
     return rv != 0 ? complain_of(rv, &fault) : 0;

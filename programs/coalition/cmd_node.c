@@ -22,21 +22,15 @@
 #define LOG_RETRY_MS 50u
 #define YIELD_MS 2000u /* to hand over leadership before it stops */
 
-struct input {
-    const char *config;
-    const char *http;
-    bool found, join, set_aside, renew_tickets, log_json;
-};
-
 struct running {
     struct coa_node_file file;
-    const char *config;
+    const char *config, *http; /* http: of --http, or NULL */
     struct mk_arena arena;
     struct mk_key key;
     struct mk_env *loop;
     struct mk_node *node;
     struct credentials_attest attest; /* empty without [attest] */
-    bool found, join, set_aside, renew_tickets;
+    bool found, join, set_aside, renew_tickets, log_json;
     struct mk_fault failed; /* why the node ended by itself */
     struct component_use use;
     struct releases *releases;
@@ -109,9 +103,9 @@ static int node_read_tickets(struct running *r, const struct mk_bytes **ret, str
         return mk_fault(fault, MK_EINVALID, "%s: `tickets` names more than %u files", r->config,
                         MK_WALLET_MAX);
     for (size_t i = 0; i < r->file.n_tickets && rv == 0; i++) {
-        if (stat(path_beside(&r->arena, r->config, r->file.tickets[i]), &r->tickets[i]) != 0)
+        if (stat(mk_files_beside(&r->arena, r->config, r->file.tickets[i]), &r->tickets[i]) != 0)
             memset(&r->tickets[i], 0, sizeof r->tickets[i]); /* reading it says why */
-        rv = load_kept(arena, path_beside(arena, r->config, r->file.tickets[i]), &v[i], fault);
+        rv = load_kept(arena, mk_files_beside(arena, r->config, r->file.tickets[i]), &v[i], fault);
     }
     *ret = v;
     return rv != 0 ? rv : mk_tickets_fit(v, r->file.n_tickets, fault);
@@ -123,7 +117,7 @@ static bool node_tickets_changed(struct running *r)
         const struct stat *was = &r->tickets[i];
         struct mk_arena path = {0};
         struct stat is;
-        bool found = stat(path_beside(&path, r->config, r->file.tickets[i]), &is) == 0;
+        bool found = stat(mk_files_beside(&path, r->config, r->file.tickets[i]), &is) == 0;
 
         mk_arena_done(&path);
         if (!found)
@@ -159,7 +153,7 @@ static void node_request_tickets(struct running *r)
     struct mk_fault fault = {{0}};
 
     for (size_t i = 0; i < r->file.n_tickets && !r->stop; i++) {
-        const char *path = path_beside(&arena, r->config, r->file.tickets[i]);
+        const char *path = mk_files_beside(&arena, r->config, r->file.tickets[i]);
 
         if (remote_renew(mk_node_network(r->node), path, &r->retry_s[i], &fault) != 0)
             node_warn(r, "tickets", "a ticket is due and was not renewed", fault.text);
@@ -291,9 +285,9 @@ static int node_open(struct running *r, struct mk_fault *fault)
     if (rv != 0)
         return rv;
     o.tickets = tickets;
-    rv = load_key(&r->key, path_beside(&r->arena, r->config, r->file.key), fault);
+    rv = load_key(&r->key, mk_files_beside(&r->arena, r->config, r->file.key), fault);
     if (rv == 0)
-        rv = mk_loop_open(&r->loop, path_beside(&r->arena, r->config, r->file.dir), fault);
+        rv = mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
     if (rv == 0 && r->file.attest != NULL) {
         rv = credentials_attest_read(&r->attest, r->loop, r->config, /* of_node= */ true, fault);
         o.witness = &r->attest.options;
@@ -303,7 +297,7 @@ static int node_open(struct running *r, struct mk_fault *fault)
     if (rv == MK_EINUSE) { /* the store knows no name of its directory */
         struct mk_fault why = *fault;
 
-        mk_fault(fault, rv, "%s: %s", path_beside(&r->arena, r->config, r->file.dir), why.text);
+        mk_fault(fault, rv, "%s: %s", mk_files_beside(&r->arena, r->config, r->file.dir), why.text);
     }
     return rv;
 }
@@ -342,7 +336,7 @@ static int node_reopen(struct running *r, struct mk_fault *fault)
     int rv;
 
     node_close_all(r);
-    rv = mk_loop_open(&r->loop, path_beside(&r->arena, r->config, r->file.dir), fault);
+    rv = mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
     if (rv == 0)
         rv = mk_node_set_aside(r->loop, why.text, fault);
     mk_loop_free(r->loop);
@@ -380,30 +374,30 @@ static int node_run(struct running *r)
         return complain(status_of(rv),
                         "%s\nif the other members are a healthy majority, start this one once with "
                         "--set-aside, which moves its log to %s/damaged; they will refill it",
-                        fault.text, path_beside(&r->arena, r->config, r->file.dir));
+                        fault.text, mk_files_beside(&r->arena, r->config, r->file.dir));
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 
-static void node_parse(struct input *in, int argc, char **argv)
+static void node_parse(struct running *r, int argc, char **argv)
 {
     const char *format = "text";
     const struct cli_option options[] = {
         {"found", 'f', NULL, "Found new committees; use it once, on every first member",
-         .given = &in->found},
+         .given = &r->found},
         {"join", 'j', NULL, "Run a member that is not in the first roster and will be added later",
-         .given = &in->join},
+         .given = &r->join},
         {"http", 'H', "[HOST:]PORT", "Serve metrics and pages here, overriding the file's `http`",
-         .text = &in->http},
+         .text = &r->http},
         {"log", 'l', "FORMAT", "Log as text (default) or as json, one object per line",
          .text = &format},
         {"set-aside", 'a', NULL,
          "If the log is damaged, move it away and refill it from the other members; safe only "
          "while a majority of each committee is healthy",
-         .given = &in->set_aside},
+         .given = &r->set_aside},
         {"renew-tickets", 0, NULL,
          "Replace each ticket file with a new ticket from its running issuer, after two thirds of "
          "its life",
-         .given = &in->renew_tickets},
+         .given = &r->renew_tickets},
         {0},
     };
     const struct syntax syntax = {
@@ -417,9 +411,9 @@ static void node_parse(struct input *in, int argc, char **argv)
     struct words w;
 
     parse_command(&w, &syntax, argc, argv);
-    in->config = file_in_folder(w.v[0], "node.toml");
-    in->log_json = strcmp(format, "json") == 0;
-    if (!in->log_json && strcmp(format, "text") != 0)
+    r->config = file_in_folder(w.v[0], "node.toml");
+    r->log_json = strcmp(format, "json") == 0;
+    if (!r->log_json && strcmp(format, "text") != 0)
         wrong_usage("--log is \"%s\"; it must be text or json", format);
 }
 
@@ -436,7 +430,8 @@ static void node_use_all_descriptors(void)
 
 static void node_read_found_mark(struct running *r)
 {
-    const char *path = host_found_mark(&r->arena, path_beside(&r->arena, r->config, r->file.dir));
+    const char *path =
+        host_found_mark(&r->arena, mk_files_beside(&r->arena, r->config, r->file.dir));
 
     if (access(path, F_OK) != 0)
         return;
@@ -446,28 +441,17 @@ static void node_read_found_mark(struct running *r)
 
 int cmd_node(int argc, char **argv)
 {
-    struct input in = {0};
     struct running r = {0};
-    struct mk_buf b = {0};
     struct mk_fault fault = {{0}};
     int rv;
 
-    node_parse(&in, argc, argv);
-    node_log_open(in.log_json);
+    node_parse(&r, argc, argv);
+    node_log_open(r.log_json);
     node_use_all_descriptors();
-    r.config = in.config;
-    r.found = in.found;
-    r.join = in.join;
-    r.renew_tickets = in.renew_tickets;
-    r.set_aside = in.set_aside;
-    rv = read_file(in.config, &b, &fault);
-    if (rv == 0)
-        rv = coa_node_file_parse(&r.file, in.config, mk_buf_bytes(&b), &fault);
-    mk_buf_done(&b);
-    if (rv != 0)
+    if (load_node(&r.file, r.config, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    if (in.http != NULL)
-        r.file.http = mk_str_of(in.http);
+    if (r.http != NULL)
+        r.file.http = mk_str_of(r.http);
     node_read_found_mark(&r);
     rv = node_run(&r);
     releases_free(r.releases);

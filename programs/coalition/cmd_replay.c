@@ -175,17 +175,13 @@ static int replay_each(struct replaying *all, const char *config, const struct c
 static int replay_member(struct replaying *all, const char *member, struct mk_fault *fault)
 {
     struct coa_node_file f;
-    struct mk_buf b = {0};
     char config[PATH_MAX];
     int rv;
 
     all->member = member;
     if (snprintf(config, sizeof config, "%s/" CONFIG, member) >= (int)sizeof config)
         return mk_fault(fault, MK_ELIMIT, "%s: the path is too long; use a shorter one", member);
-    rv = read_file(config, &b, fault);
-    if (rv == 0)
-        rv = coa_node_file_parse(&f, config, mk_buf_bytes(&b), fault);
-    mk_buf_done(&b);
+    rv = load_node(&f, config, fault);
     if (rv != 0)
         return rv;
     rv = replay_open_state(all, &f, fault);
@@ -262,8 +258,7 @@ static json_t *replay_result_json(struct replayed *x)
         json_array_append_new(surfaces, replay_surface_json(x, i));
     return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "member", x->member, "component", x->label,
                      "snapshot", (json_int_t)mk_replay_snapshot(x->r), "entries", (json_int_t)n,
-                     "last", (json_int_t)(n > 0 ? v[n - 1].index : mk_replay_snapshot(x->r)),
-                     "surfaces", surfaces);
+                     "last", (json_int_t)replayed_last(x), "surfaces", surfaces);
 }
 
 static void replay_print_result(struct replayed *x)
@@ -292,14 +287,11 @@ static void replay_count_beside(const struct replaying *all, struct unread *u)
 {
     for (unsigned i = 0; i < all->n && u->empty; i++) {
         const struct replayed *x = &all->v[i];
-        const struct mk_replay_step *v;
-        size_t n = mk_replay_steps(x->r, &v);
-        uint64_t last = n > 0 ? v[n - 1].index : mk_replay_snapshot(x->r);
 
         if (!mk_id_eq(&x->deployment, &u->deployment))
             continue;
-        snprintf(u->why, sizeof u->why, "0 entries are stored here, and %" PRIu64 " in %s", last,
-                 x->member);
+        snprintf(u->why, sizeof u->why, "0 entries are stored here, and %" PRIu64 " in %s",
+                 replayed_last(x), x->member);
         return;
     }
 }

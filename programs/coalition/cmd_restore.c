@@ -264,7 +264,7 @@ static void restore_print_log(const struct restore *r, const json_t *log)
 {
     const char *name = backup_name_of(log);
 
-    if (!json_is_true(json_object_get(log, "from_backup"))) {
+    if (!flag_at(log, "from_backup")) {
         printf("  %s: will be refilled by the other members\n", name);
         return;
     }
@@ -321,7 +321,7 @@ static void restore_advise_outside(struct restore *r)
 /* A backup lists only files, so it lacks this folder while that is empty. */
 static int restore_releases_folder(struct restore *r)
 {
-    const char *folder = path_beside(&r->arena, r->node.path, r->node.file.releases);
+    const char *folder = mk_files_beside(&r->arena, r->node.path, r->node.file.releases);
 
     return backup_make_parents(backup_join(&r->arena, folder, ""));
 }

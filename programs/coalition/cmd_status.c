@@ -221,10 +221,9 @@ static json_t *status_spanned_of(struct agent *a, uint32_t timeout_ms, json_t *n
 
 static void status_print_spanned(const json_t *s)
 {
-    printf("%s %-12s %lld of %lld members answered",
-           json_is_true(json_object_get(s, "module")) ? "module  " : "organism",
+    printf("%s %-12s %lld of %lld members answered", flag_at(s, "module") ? "module  " : "organism",
            text_at(s, "component"), number_of(s, "answered"), number_of(s, "members"));
-    if (json_is_true(json_object_get(s, "retired")))
+    if (flag_at(s, "retired"))
         printf(", retired");
     if (number_of(s, "answered") > 0)
         printf(", commit %lld, the last of them %lld entries behind", number_of(s, "commit"),
@@ -299,8 +298,7 @@ static int status_verdict(const struct input *in, const json_t *spanned)
     json_array_foreach(spanned, i, s)
     {
         answered += number_of(s, "answered");
-        if (failed == NULL && number_of(s, "members") > 0 &&
-            !json_is_true(json_object_get(s, "available")))
+        if (failed == NULL && number_of(s, "members") > 0 && !flag_at(s, "available"))
             failed = s;
     }
     if (failed == NULL || in->json)
@@ -314,7 +312,7 @@ static int status_verdict(const struct input *in, const json_t *spanned)
 int cmd_status(int argc, char **argv)
 {
     struct input in = {.timeout_ms = TIMEOUT_MS_DEFAULT};
-    json_t *nodes = json_array(), *spanned = NULL, *o, *node;
+    json_t *nodes = json_array(), *spanned = NULL, *node;
     const char *advice = "check that the node runs and is reachable";
     size_t i;
     int rv;
@@ -323,11 +321,7 @@ int cmd_status(int argc, char **argv)
     rv = in.file != NULL ? status_ask_of_file(&in, nodes, &spanned, &advice)
                          : status_ask_one(&in, nodes);
     if (rv == 0 && in.json) {
-        o = json_object();
-        json_object_set(o, "nodes", nodes);
-        if (spanned != NULL)
-            json_object_set(o, "spanned", spanned);
-        print_json(o);
+        print_json(json_pack("{s:O, s:O*}", "nodes", nodes, "spanned", spanned));
     } else if (rv == 0) {
         json_array_foreach(spanned, i, node) status_print_spanned(node);
         json_array_foreach(nodes, i, node) status_print_node(node, in.verbose);

@@ -228,23 +228,13 @@ static void tickets_print_claims(const struct mk_claims *c)
     printf("jti    %s\n", hex);
 }
 
-static void tickets_print_hex(struct mk_bytes b)
-{
-    char *digits = mk_alloc(2 * b.n + 1);
-
-    mk_hex(digits, b.p, b.n);
-    puts(digits);
-    mk_free(digits);
-}
-
 static int tickets_hand_out(const struct input *in, const struct mk_claims *c,
                             struct mk_bytes ticket)
 {
-    struct mk_fault fault = {{0}};
-    int rv = in->out != NULL ? write_file(in->out, ticket, 0600, &fault) : 0;
+    int status = in->out != NULL ? save_file(in->out, ticket, 0600) : 0;
 
-    if (rv != 0)
-        return complain_of(rv, &fault);
+    if (status != 0)
+        return status;
     if (in->json) {
         print_json(json_pack("{s:o, s:o}", "ticket", json_hex(ticket.p, ticket.n), "claims",
                              tickets_json_claims(c)));
@@ -252,38 +242,24 @@ static int tickets_hand_out(const struct input *in, const struct mk_claims *c,
         tickets_print_claims(c);
         /* Scripts may take the hex from `issue` even with -o. */
         if (in->out == NULL || (tickets_is(in, "issue") && !isatty(STDOUT_FILENO)))
-            tickets_print_hex(ticket);
+            print_hex(ticket);
     }
     return STATUS_DONE;
 }
 
-static void tickets_sign(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,
-                         struct mk_signature *ret)
-{
-    mk_ticket_sign(key, &i->ids.tickets_root, i->roster.epoch, claims, ret);
-}
-
 static int tickets_issue_by(const struct input *in, const struct issuer *i)
 {
-    struct mk_peer_signature shares[MK_ROSTER_MAX];
-    struct mk_buf claims = {0}, ticket = {0};
+    struct mk_buf ticket = {0};
     struct mk_fault fault = {{0}};
-    struct mk_claims c;
-    int status = tickets_take_claims(&c, in, i), rv = 0;
+    struct mk_claims c = {0};
+    int status = tickets_take_claims(&c, in, i);
 
-    if (status != 0)
-        return status;
-    mk_claims_format(&c, &claims);
-    status = issuer_sign(i, shares, in->keys, in->n_keys, tickets_sign, mk_buf_bytes(&claims));
-    if (status == 0) {
-        rv = mk_ticket_build(&ticket, &i->ids.tickets_root, i->roster.epoch, mk_buf_bytes(&claims),
-                             shares, in->n_keys, &fault);
-        if (rv == 0)
-            rv = tickets_judge(i, mk_buf_bytes(&ticket), &c, c.nbf, &fault);
-        status =
-            rv == 0 ? tickets_hand_out(in, &c, mk_buf_bytes(&ticket)) : complain_of(rv, &fault);
-    }
-    mk_buf_done(&claims);
+    if (status == 0)
+        status = issuer_ticket(i, &ticket, &c, in->keys, in->n_keys);
+    if (status == 0)
+        status = complain_of(tickets_judge(i, mk_buf_bytes(&ticket), &c, c.nbf, &fault), &fault);
+    if (status == 0)
+        status = tickets_hand_out(in, &c, mk_buf_bytes(&ticket));
     mk_buf_done(&ticket);
     return status;
 }

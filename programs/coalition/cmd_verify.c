@@ -71,11 +71,7 @@ static void verify_parse(struct input *in, int argc, char **argv)
 
 static void verify_differ(struct check *c, const char *path, json_t *published, json_t *computed)
 {
-    json_t *where = json_string(path);
-
-    if (where == NULL) /* a file's name need not be UTF-8; the difference is still reported */
-        where = json_string("member file");
-    json_array_append_new(c->differences, json_pack("{s:o, s:o, s:o}", "path", where, "published",
+    json_array_append_new(c->differences, json_pack("{s:s, s:o, s:o}", "path", path, "published",
                                                     published, "computed", computed));
 }
 
@@ -99,21 +95,10 @@ struct statement {
     json_t *keys;               /* owned */
 };
 
-static int verify_take_hex(struct mk_id *ret, const json_t *object, const char *key)
-{
-    const char *digits = json_string_value(json_object_get(object, key));
-
-    if (digits == NULL)
-        return MK_ENOTFOUND;
-    return mk_id_unhex(ret, mk_str_of(digits));
-}
-
 static int verify_read_handshake(struct statement *ret, const char *path, struct mk_bytes bytes)
 {
     json_error_t where;
     json_t *o = json_loadb((const char *)bytes.p, bytes.n, JSON_REJECT_DUPLICATES, &where);
-    const char *name = json_string_value(json_object_get(o, "name"));
-    const char *kind = json_string_value(json_object_get(o, "kind"));
     int status = 0;
 
     if (o == NULL) {
@@ -121,15 +106,16 @@ static int verify_read_handshake(struct statement *ret, const char *path, struct
                           "%s:%d:%d: not JSON: %s; a member's handshake is JSON or "
                           "an organism file",
                           path, where.line, where.column, where.text);
-    } else if (verify_take_hex(&ret->stable_id, o, "stable_id") != 0) {
+    } else if (mk_id_unhex(&ret->stable_id, mk_str_of(text_at(o, "stable_id"))) != 0) {
         status = complain(STATUS_USAGE,
                           "%s:1:1: no stable_id of 64 hex digits; a handshake states "
                           "its stable_id",
                           path);
     } else {
-        ret->content_hash.some = verify_take_hex(&ret->content_hash.v, o, "content_hash") == 0;
-        ret->lattice = kind != NULL && strcmp(kind, "lattice") == 0;
-        snprintf(ret->name, sizeof ret->name, "%s", name != NULL ? name : "");
+        ret->content_hash.some =
+            mk_id_unhex(&ret->content_hash.v, mk_str_of(text_at(o, "content_hash"))) == 0;
+        ret->lattice = strcmp(text_at(o, "kind"), "lattice") == 0;
+        snprintf(ret->name, sizeof ret->name, "%s", text_at(o, "name"));
     }
     ret->keys = o;
     return status;
@@ -156,17 +142,12 @@ static int verify_read_statement(struct statement *ret, const char *path)
 {
     struct mk_buf bytes = {0};
     struct mk_fault fault;
-    size_t i = 0;
     int status;
 
     *ret = (struct statement){0};
-    if (read_file(path, &bytes, &fault) != 0) {
-        mk_buf_done(&bytes);
-        return complain(STATUS_USAGE, "%s", fault.text);
-    }
-    while (i < bytes.n && strchr(" \t\r\n", bytes.p[i]) != NULL && bytes.p[i] != 0)
-        i++;
-    if (i < bytes.n && bytes.p[i] == '{')
+    if (read_file(path, &bytes, &fault) != 0)
+        status = complain(STATUS_USAGE, "%s", fault.text);
+    else if (mk_str_starts(mk_str_trim(mk_buf_str(&bytes)), "{"))
         status = verify_read_handshake(ret, path, mk_buf_bytes(&bytes));
     else
         status = verify_read_organism(ret, path, mk_buf_bytes(&bytes));

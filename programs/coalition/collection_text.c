@@ -11,22 +11,6 @@ static int text_refuse(const char *what, const char *text, const char *wanted)
     return complain(STATUS_USAGE, "%s: \"%.80s\" is no %s", what, text, wanted);
 }
 
-/** Hex of the encoding, which is checked. */
-static int text_parse_hex(struct mk_bytes *ret, const struct mk_type *t, const char *text,
-                          const char *what, struct mk_arena *arena)
-{
-    size_t n = strlen(text) / 2;
-    uint8_t *p = mk_arena_take(arena, n + 1);
-    struct mk_fault fault = {{0}};
-
-    if (mk_unhex(p, n, text, strlen(text)) != 0)
-        return text_refuse(what, text, "hex, two digits per byte");
-    *ret = MK_BYTES(p, n);
-    if (mk_decode(mk_arena_take(arena, t->size), t, *ret, arena, &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s", what, fault.text);
-    return 0;
-}
-
 static int text_parse_blob(struct mk_bytes *ret, const char *text, const char *what,
                            struct mk_arena *arena)
 {
@@ -37,6 +21,18 @@ static int text_parse_blob(struct mk_bytes *ret, const char *text, const char *w
         return text_refuse(what, text, "hex, two digits per byte");
     *ret = MK_BYTES(p, n);
     return 0;
+}
+
+/** Hex of the encoding, which is checked. */
+static int text_parse_hex(struct mk_bytes *ret, const struct mk_type *t, const char *text,
+                          const char *what, struct mk_arena *arena)
+{
+    struct mk_fault fault = {{0}};
+    int status = text_parse_blob(ret, text, what, arena);
+
+    if (status == 0 && mk_decode(mk_arena_take(arena, t->size), t, *ret, arena, &fault) != 0)
+        return complain(STATUS_USAGE, "%s: %s", what, fault.text);
+    return status;
 }
 
 static int text_parse_i64(int64_t *ret, const char *text, const char *what)
@@ -90,8 +86,7 @@ static int text_parse_json(struct mk_bytes *ret, const struct mk_type *t, const 
     rv = coa_read_json(value, t, what, (struct mk_str){(const char *)b.p, b.n}, arena, &fault);
     mk_buf_clear(&b);
     if (rv == 0) {
-        mk_encode(&b, t, value);
-        *ret = MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n);
+        *ret = mk_encode_in(arena, t, value);
     } else {
         mk_layout(&b, t);
         rv = complain(STATUS_USAGE, "%s; the type is %.*s", fault.text, (int)b.n, (char *)b.p);
@@ -111,7 +106,6 @@ int datum_parse(struct mk_bytes *ret, const struct mk_type *t, const char *text,
         struct mk_str s;
         struct mk_bytes p;
     } value;
-    struct mk_buf b = {0};
     int status = 0;
 
     if (t == &mk_u64_type)
@@ -134,9 +128,7 @@ int datum_parse(struct mk_bytes *ret, const struct mk_type *t, const char *text,
         return status;
     if (t == &mk_text_type && !mk_utf8_valid(text, strlen(text)))
         return text_refuse(what, text, "UTF-8");
-    mk_encode(&b, t, &value);
-    *ret = MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n);
-    mk_buf_done(&b);
+    *ret = mk_encode_in(arena, t, &value);
     return 0;
 }
 

@@ -55,7 +55,7 @@ static int components_load_beside(struct adding *a, struct mk_str path,
                                   struct coa_coalition_ids *ret_ids, struct mk_fault *fault)
 {
     struct coa_coalition_file *f = mk_arena_take(a->arena, sizeof *f);
-    int rv = load_coalition(f, path_beside(a->arena, a->config, path));
+    int rv = load_coalition(f, mk_files_beside(a->arena, a->config, path));
 
     if (rv != 0)
         return MK_EMALFORMED;
@@ -181,13 +181,13 @@ int load_settings(struct coa_start *io, const struct coa_service *service, const
                   const struct coa_node_component *c, struct mk_arena *arena,
                   struct mk_fault *fault)
 {
-    const char *file = c->settings.p != NULL ? path_beside(arena, config, c->settings) : config;
+    const char *file = c->settings.p != NULL ? mk_files_beside(arena, config, c->settings) : config;
     const struct coa_form *form = &service->settings;
     struct mk_fault rule = {{0}};
     struct mk_bytes text;
     void *value;
 
-    io->folder = path_beside(arena, file, MK_STR("."));
+    io->folder = mk_files_beside(arena, file, MK_STR("."));
     if (form->type == NULL && (c->settings.p != NULL || c->settings_table != NULL))
         return mk_fault(fault, MK_EINVALID, "%s: the service %s has no settings; remove `settings`",
                         file, service->type);
@@ -235,7 +235,7 @@ static int components_open_service(struct adding *a, const struct coa_service *s
 {
     int rv;
 
-    s->folder = path_beside(a->arena, a->config, MK_STR("."));
+    s->folder = mk_files_beside(a->arena, a->config, MK_STR("."));
     s->member = !a->c->replica;
     o->stable_id = s->stable_id;
     o->deployment = s->deployment;
@@ -328,7 +328,7 @@ static int components_add_organism(struct adding *a, struct mk_component_options
     struct mk_founding founding;
     struct mk_roster roster;
     struct coa_start s = {0};
-    int rv = load_organism(f, path_beside(a->arena, a->config, a->c->file));
+    int rv = load_organism(f, mk_files_beside(a->arena, a->config, a->c->file));
 
     if (rv != 0)
         return MK_EMALFORMED;
@@ -404,7 +404,8 @@ int each_component(const char *config, const struct coa_node_file *file, struct 
             .replica = a.c->replica, .read_leases = a.c->read_leases, .found = u.found};
 
         if (a.c->deployment.p != NULL)
-            rv = load_kept(arena, path_beside(arena, config, a.c->deployment), &o.record, fault);
+            rv =
+                load_kept(arena, mk_files_beside(arena, config, a.c->deployment), &o.record, fault);
         if (rv == 0 && mk_str_is(a.c->component, ticket_issuer_service.type))
             rv = components_add_issuer(&a, o.record, fault);
         else if (rv == 0)

@@ -23,11 +23,9 @@ static void emit_text(struct mk_buf *out, struct mk_str s)
 
 static void emit_hex(struct mk_buf *out, const void *p, size_t n)
 {
-    char *hex = mk_alloc(2 * n + 1);
-
-    mk_hex(hex, p, n);
-    mk_buf_printf(out, "\"%s\"", hex);
-    mk_free(hex);
+    mk_buf_put_u8(out, '"');
+    mk_buf_put_hex(out, p, n);
+    mk_buf_put_u8(out, '"');
 }
 
 static void emit_key_text(struct mk_buf *out, const char *key, struct mk_str s)
@@ -39,9 +37,7 @@ static void emit_key_text(struct mk_buf *out, const char *key, struct mk_str s)
 
 static void emit_key_id(struct mk_buf *out, const char *key, const struct mk_id *id)
 {
-    mk_buf_printf(out, "%s = ", key);
-    emit_hex(out, id->b, sizeof id->b);
-    mk_buf_put_str(out, "\n");
+    mk_buf_printf(out, "%s = \"%s\"\n", key, MK_HEX(id));
 }
 
 static void emit_list(struct mk_buf *out, const char *key, const struct mk_str *v, size_t n)
@@ -58,17 +54,14 @@ static void emit_list(struct mk_buf *out, const char *key, const struct mk_str *
 
 static void emit_register(struct mk_buf *out, const char *key, const struct mk_opt_b48 *r)
 {
-    if (!r->some)
-        return;
-    mk_buf_printf(out, ", %s = ", key);
-    emit_hex(out, r->v.b, sizeof r->v.b);
+    if (r->some)
+        mk_buf_printf(out, ", %s = \"%s\"", key, MK_HEX(&r->v));
 }
 
 /** "mr_td = ..., rtmr0 = ...", without braces. */
 static void emit_measurements(struct mk_buf *out, const struct mk_measurements *m)
 {
-    mk_buf_put_str(out, "mr_td = ");
-    emit_hex(out, m->mr_td.b, sizeof m->mr_td.b);
+    mk_buf_printf(out, "mr_td = \"%s\"", MK_HEX(&m->mr_td));
     emit_register(out, "mr_config_id", &m->mr_config_id);
     emit_register(out, "mr_owner", &m->mr_owner);
     emit_register(out, "mr_owner_config", &m->mr_owner_config);
@@ -81,8 +74,7 @@ static void emit_measurements(struct mk_buf *out, const struct mk_measurements *
 static void emit_one_id(struct mk_buf *out, const char *require, const char *key,
                         const struct mk_id *id)
 {
-    mk_buf_printf(out, "require = \"%s\", %s = ", require, key);
-    emit_hex(out, id->b, sizeof id->b);
+    mk_buf_printf(out, "require = \"%s\", %s = \"%s\"", require, key, MK_HEX(id));
 }
 
 static void emit_hex_list(struct mk_buf *out, const char *key, const void *first, size_t n)
@@ -273,15 +265,24 @@ static void emit_module(struct mk_buf *out, const struct emit_coalition *e,
     mk_arena_done(&arena);
 }
 
-static void emit_organism_ref(struct mk_buf *out, const struct coa_organism_ref *o,
-                              const struct emit_component *e)
+static void emit_lattice_ref(struct mk_buf *out, const char *table, const struct coa_lattice_ref *r)
 {
-    mk_buf_put_str(out, "\n[[organism]]\n");
-    emit_key_text(out, "role", o->role);
-    emit_key_id(out, "stable_id", &o->stable_id);
-    if (o->content_hash.some)
-        emit_key_id(out, "content_hash", &o->content_hash.v);
-    emit_anchors(out, e);
+    mk_buf_printf(out, "\n[[%s]]\n", table);
+    if (r->name.n > 0)
+        emit_key_text(out, "name", r->name);
+    emit_key_id(out, "stable_id", &r->stable_id);
+    if (r->content_hash.some)
+        emit_key_id(out, "content_hash", &r->content_hash.v);
+}
+
+static void emit_organism_ref(struct mk_buf *out, const char *table,
+                              const struct coa_organism_ref *r)
+{
+    mk_buf_printf(out, "\n[[%s]]\n", table);
+    emit_key_text(out, "role", r->role);
+    emit_key_id(out, "stable_id", &r->stable_id);
+    if (r->content_hash.some)
+        emit_key_id(out, "content_hash", &r->content_hash.v);
 }
 
 void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
@@ -297,17 +298,14 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
     emit_list(out, "peers", e->peers, e->n_peers);
     emit_publish(out, &e->source->publish);
     for (size_t i = 0; i < c->lattices.n; i++) {
-        mk_buf_put_str(out, "\n[[lattice]]\n");
-        emit_key_text(out, "name", c->lattices.v[i].name);
-        emit_key_id(out, "stable_id", &c->lattices.v[i].stable_id);
-        if (c->lattices.v[i].content_hash.some)
-            emit_key_id(out, "content_hash", &c->lattices.v[i].content_hash.v);
+        emit_lattice_ref(out, "lattice", &c->lattices.v[i]);
         emit_anchors(out, e->lattices != NULL ? &e->lattices[i] : NULL);
         if (e->source->lattices != NULL)
             emit_notes(out, &e->source->lattices[i]);
     }
     for (size_t i = 0; i < c->organisms.n; i++) {
-        emit_organism_ref(out, &c->organisms.v[i], e->organisms != NULL ? &e->organisms[i] : NULL);
+        emit_organism_ref(out, "organism", &c->organisms.v[i]);
+        emit_anchors(out, e->organisms != NULL ? &e->organisms[i] : NULL);
         if (e->source->organisms != NULL)
             emit_notes(out, &e->source->organisms[i]);
     }
@@ -323,21 +321,10 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
 
 static void emit_span(struct mk_buf *out, const struct coa_organism_config *o)
 {
-    for (size_t i = 0; i < o->lattices.n; i++) {
-        mk_buf_put_str(out, "\n[[span.lattice]]\n");
-        if (o->lattices.v[i].name.n > 0)
-            emit_key_text(out, "name", o->lattices.v[i].name);
-        emit_key_id(out, "stable_id", &o->lattices.v[i].stable_id);
-        if (o->lattices.v[i].content_hash.some)
-            emit_key_id(out, "content_hash", &o->lattices.v[i].content_hash.v);
-    }
-    for (size_t i = 0; i < o->organisms.n; i++) {
-        mk_buf_put_str(out, "\n[[span.organism]]\n");
-        emit_key_text(out, "role", o->organisms.v[i].role);
-        emit_key_id(out, "stable_id", &o->organisms.v[i].stable_id);
-        if (o->organisms.v[i].content_hash.some)
-            emit_key_id(out, "content_hash", &o->organisms.v[i].content_hash.v);
-    }
+    for (size_t i = 0; i < o->lattices.n; i++)
+        emit_lattice_ref(out, "span.lattice", &o->lattices.v[i]);
+    for (size_t i = 0; i < o->organisms.n; i++)
+        emit_organism_ref(out, "span.organism", &o->organisms.v[i]);
 }
 
 /** Its fields where a service knows them, else the bytes. */

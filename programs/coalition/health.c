@@ -5,13 +5,9 @@ json_t *health_node(const struct mk_status_answer *a)
 {
     json_t *o = a->status == 0 ? json_loadb((const char *)a->json.p, a->json.n, 0, NULL) : NULL;
 
-    if (o == NULL) {
-        o = json_object();
-        json_object_set_new(o, "peer",
-                            json_stringn(a->address.p, a->address.n < 64 ? a->address.n : 64));
-        json_object_set_new(o, "error",
-                            json_string(a->status != 0 ? a->fault.text : "the answer is not JSON"));
-    }
+    if (o == NULL)
+        o = json_pack("{s:s%, s:s}", "peer", a->address.p, (size_t)mk_min(a->address.n, 64),
+                      "error", a->status != 0 ? a->fault.text : "the answer is not JSON");
     json_object_set_new(o, "address", json_text(a->address));
     return o;
 }

@@ -53,7 +53,7 @@ static const char *file_beside(struct draft *d, const char *file, const char *st
                                const char *suffix)
 {
     const char *name = mk_arena_printf(&d->arena, "%s%s", stem, suffix);
-    const char *path = path_beside(&d->arena, file, mk_str_of(name));
+    const char *path = mk_files_beside(&d->arena, file, mk_str_of(name));
 
     return access(path, F_OK) == 0 ? path : NULL;
 }
@@ -112,7 +112,7 @@ static void file_add_organism(struct draft *d, const char *path, const struct co
 static void file_add_lattice(struct draft *d, const char *path, const struct coa_lattice_file *f)
 {
     for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
-        file_add_organism(d, path_beside(&d->arena, path, f->paths[i]), f->organisms[i]);
+        file_add_organism(d, mk_files_beside(&d->arena, path, f->paths[i]), f->organisms[i]);
 }
 
 static void file_add_coalition(struct draft *d, const char *path,
@@ -129,11 +129,11 @@ static void file_add_coalition(struct draft *d, const char *path,
         file_add(d, path, "ticket_issuer", /* is_module= */ true, &f->issuer);
     for (size_t i = 0; i < f->config.organisms.n; i++)
         if (f->organisms[i].organism != NULL)
-            file_add_organism(d, path_beside(&d->arena, path, f->organisms[i].config),
+            file_add_organism(d, mk_files_beside(&d->arena, path, f->organisms[i].config),
                               f->organisms[i].organism);
     for (size_t i = 0; i < f->config.lattices.n; i++)
         if (f->lattices[i].lattice != NULL)
-            file_add_lattice(d, path_beside(&d->arena, path, f->lattices[i].config),
+            file_add_lattice(d, mk_files_beside(&d->arena, path, f->lattices[i].config),
                              f->lattices[i].lattice);
 }
 

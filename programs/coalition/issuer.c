@@ -19,10 +19,8 @@ int issuer_open(struct issuer *i, const char *path)
     else if (!coa_first_roster(&i->f, &i->ids, COA_ANCHOR_ISSUER, &i->roster, &i->arena))
         status = complain(STATUS_USAGE,
                           "%s: ticket_issuer has no committee; its roster must be stated", path);
-    if (status != 0) {
-        mk_arena_done(&i->arena);
-        coa_coalition_file_done(&i->f);
-    }
+    if (status != 0)
+        issuer_done(i);
     return status;
 }
 
@@ -67,4 +65,27 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
     return complain(STATUS_CHECK,
                     "%u of %zu signers; a majority of the issuer's roster is %zu, so add --key",
                     n_keys, i->roster.peers.n, majority);
+}
+
+static void issuer_sign_claims(const struct mk_key *key, const struct issuer *i,
+                               struct mk_bytes claims, struct mk_signature *ret)
+{
+    mk_ticket_sign(key, &i->ids.tickets_root, i->roster.epoch, claims, ret);
+}
+
+int issuer_ticket(const struct issuer *i, struct mk_buf *out, const struct mk_claims *c,
+                  const char *const *keys, unsigned n_keys)
+{
+    struct mk_peer_signature shares[MK_ROSTER_MAX];
+    struct mk_fault fault = {{0}};
+    struct mk_buf claims = {0};
+    int status, rv = 0;
+
+    mk_claims_format(c, &claims);
+    status = issuer_sign(i, shares, keys, n_keys, issuer_sign_claims, mk_buf_bytes(&claims));
+    if (status == 0)
+        rv = mk_ticket_build(out, &i->ids.tickets_root, i->roster.epoch, mk_buf_bytes(&claims),
+                             shares, n_keys, &fault);
+    mk_buf_done(&claims);
+    return status != 0 ? status : complain_of(rv, &fault);
 }

@@ -26,5 +26,8 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
                 void (*sign)(const struct mk_key *key, const struct issuer *i, struct mk_bytes what,
                              struct mk_signature *ret),
                 struct mk_bytes what);
+/** Appends a ticket with these claims, signed as by issuer_sign(). A status. */
+int issuer_ticket(const struct issuer *i, struct mk_buf *out, const struct mk_claims *c,
+                  const char *const *keys, unsigned n_keys);
 
 #endif

@@ -117,3 +117,13 @@ long long number_of(const json_t *o, const char *key)
 {
     return (long long)json_integer_value(json_object_get(o, key));
 }
+
+bool flag_at(const json_t *o, const char *key)
+{
+    return json_is_true(json_object_get(o, key));
+}
+
+const char *shown_at(const json_t *o, const char *key)
+{
+    return json_is_string(json_object_get(o, key)) ? text_at(o, key) : "-";
+}

@@ -8,6 +8,7 @@
 #define PROGRAMS_JSON_VALUES_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /** NULL for NULL. */
 json_t *json_lossy_stringn(const char *p, size_t n);
@@ -16,9 +17,12 @@ json_t *json_lossy_string(const char *terminated);
  * with `*` it is left out. */
 json_t *json_lossy_pack(const char *format, ...);
 
-/** A field of an object: "" or 0 when it is absent, or when o is NULL. */
+/** A field of an object: "", 0 or false when it is absent, or when o is NULL. */
 const char *text_at(const json_t *o, const char *key);
 long long number_of(const json_t *o, const char *key);
+bool flag_at(const json_t *o, const char *key);
+/** text_at() for people: "-" when it is absent. */
+const char *shown_at(const json_t *o, const char *key);
 
 #define json_stringn(p, n) json_lossy_stringn(p, n)
 #define json_string(terminated) json_lossy_string(terminated)

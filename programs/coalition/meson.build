@@ -42,7 +42,6 @@ coalition_src = files(
   'cmd_up.c',
   'cmd_verify.c',
   'cmd_watch.c',
-  'deployment.c',
   'durable.c',
   'emit.c',
   'health.c',

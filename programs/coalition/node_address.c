@@ -2,6 +2,7 @@
 #include "node_address.h"
 
 #include <mosaik/node.h>
+#include <mosaik/text.h>
 
 #include <limits.h>
 #include <stdio.h>
@@ -14,10 +15,8 @@
 
 const char *node_config_at(struct mk_arena *arena, const char *word)
 {
-    size_t n = strlen(word) + sizeof "/" CONFIG;
-    char *path = mk_arena_take(arena, n);
+    const char *path = mk_arena_printf(arena, "%s/" CONFIG, word);
 
-    snprintf(path, n, "%s/" CONFIG, word);
     if (access(path, F_OK) == 0)
         return path;
     return access(word, F_OK) == 0 ? mk_arena_str(arena, mk_str_of(word)).p : NULL;
@@ -26,13 +25,9 @@ const char *node_config_at(struct mk_arena *arena, const char *word)
 int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *ret,
               struct mk_key *ret_key, struct mk_fault *fault)
 {
-    struct mk_buf b = {0};
-    int rv = read_file(config, &b, fault);
+    int rv = load_node(ret, config, fault);
 
-    if (rv == 0)
-        rv = coa_node_file_parse(ret, config, mk_buf_bytes(&b), fault);
-    mk_buf_done(&b);
-    return rv != 0 ? rv : load_key(ret_key, path_beside(arena, config, ret->key), fault);
+    return rv != 0 ? rv : load_key(ret_key, mk_files_beside(arena, config, ret->key), fault);
 }
 
 static int address_of_file(struct mk_arena *arena, const char *config, struct mk_str *ret,
@@ -40,15 +35,11 @@ static int address_of_file(struct mk_arena *arena, const char *config, struct mk
 {
     struct coa_node_file f = {0};
     struct mk_key key;
-    char hex[MK_ID_HEX], *text;
-    struct mk_str at;
     int rv = node_load(arena, config, &f, &key, fault);
 
     if (rv == 0) {
-        at = f.advertise.p != NULL ? f.advertise : f.listen;
-        text = mk_arena_take(arena, 64 + 1 + at.n + 1);
-        snprintf(text, 64 + 1 + at.n + 1, "%s@%.*s", mk_peer_hex(&key.peer, hex), (int)at.n, at.p);
-        *ret = mk_str_of(text);
+        *ret = mk_str_of(mk_arena_printf(arena, "%s@%s", MK_HEX(&key.peer),
+                                         f.advertise.p != NULL ? f.advertise.p : f.listen.p));
         mk_key_done(&key);
     }
     coa_node_file_done(&f);
@@ -95,7 +86,7 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
     }
     config = node_config_at(arena, word);
     if (config == NULL && a != NULL)
-        config = node_config_at(arena, path_beside(arena, file, mk_str_of(word)));
+        config = node_config_at(arena, mk_files_beside(arena, file, mk_str_of(word)));
     if (config != NULL) {
         rv = address_of_file(arena, config, ret, &fault);
         return rv != 0 ? complain_of(rv, &fault) : 0;

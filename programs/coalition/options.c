@@ -41,25 +41,12 @@ void wrong_usage(const char *fmt, ...)
 
 int parse_u64(uint64_t *ret, const char *text, uint64_t max)
 {
-    uint64_t v = 0;
-
-    if (*text == '\0')
-        return MK_EMALFORMED;
-    for (; *text != '\0'; text++) {
-        unsigned digit = (unsigned)(*text - '0');
-
-        if (digit > 9 || digit > max || v > (max - digit) / 10)
-            return MK_EMALFORMED;
-        v = v * 10 + digit;
-    }
-    *ret = v;
-    return 0;
+    return mk_str_u64(ret, mk_str_of(text), max);
 }
 
 int parse_timeout(uint32_t *ret_ms, const char *text)
 {
     size_t n = strlen(text);
-    char digits[16];
     uint64_t v, unit = 1000;
 
     if (n > 2 && strcmp(text + n - 2, "ms") == 0) {
@@ -68,11 +55,7 @@ int parse_timeout(uint32_t *ret_ms, const char *text)
     } else if (n > 1 && text[n - 1] == 's') {
         n--;
     }
-    if (n >= sizeof digits)
-        return MK_EMALFORMED;
-    memcpy(digits, text, n);
-    digits[n] = '\0';
-    if (parse_u64(&v, digits, 3600000 / unit) != 0 || v == 0)
+    if (mk_str_u64(&v, (struct mk_str){text, n}, 3600000 / unit) != 0 || v == 0)
         return MK_EMALFORMED;
     *ret_ms = (uint32_t)(v * unit);
     return 0;

@@ -42,6 +42,13 @@ void flush_output(void)
     _exit(STATUS_CHECK);
 }
 
+void print_hex(struct mk_bytes b)
+{
+    for (size_t i = 0; i < b.n; i++)
+        printf("%02x", b.p[i]);
+    putchar('\n');
+}
+
 /* --- complaining --------------------------------------------------------------------- */
 
 static void (*complaint_printer)(const char *event, const char *text);
@@ -117,6 +124,8 @@ enum status status_of(int err)
 
 int complain_of(int err, const struct mk_fault *f)
 {
+    if (err == 0)
+        return STATUS_DONE;
     return complain(status_of(err), "%s",
                     f != NULL && f->text[0] != '\0' ? f->text : mk_strerror(err));
 }
@@ -205,18 +214,16 @@ int read_named(const char *path, struct mk_buf *ret, struct mk_fault *reterr)
     return read_file(path, ret, reterr) != 0 ? MK_EINVALID : 0;
 }
 
-const char *path_beside(struct mk_arena *arena, const char *file, struct mk_str path)
+int save_file(const char *path, struct mk_bytes content, unsigned mode)
 {
-    const char *slash = strrchr(file, '/');
-    struct mk_buf b = {0};
-    const char *joined;
+    struct mk_fault fault = {{0}};
 
-    if (path.n > 0 && path.p[0] != '/' && slash != NULL)
-        mk_buf_put(&b, file, (size_t)(slash - file) + 1);
-    mk_buf_put(&b, path.p, path.n);
-    joined = mk_arena_str(arena, (struct mk_str){(const char *)b.p, b.n}).p;
-    mk_buf_done(&b);
-    return joined;
+    return complain_of(write_file(path, content, mode, &fault), &fault);
+}
+
+bool path_exists(const char *path)
+{
+    return access(path, F_OK) == 0;
 }
 
 const char *file_in_folder(const char *path, const char *name)
@@ -259,6 +266,15 @@ void print_warnings(const struct coa_warnings *w)
         complain(STATUS_DONE, "warning: %.*s", (int)w->v[i].n, w->v[i].p);
 }
 
+/** Reports the error of a parser, or else its warnings. A status. */
+static int program_loaded(int rv, const struct mk_fault *fault, const struct coa_warnings *w)
+{
+    if (rv != 0)
+        return complain(STATUS_USAGE, "%s", fault->text);
+    print_warnings(w);
+    return 0;
+}
+
 int load_coalition(struct coa_coalition_file *ret, const char *path)
 {
     struct mk_buf b = {0};
@@ -268,10 +284,7 @@ int load_coalition(struct coa_coalition_file *ret, const char *path)
     if (rv == 0)
         rv = coa_coalition_file_parse(ret, path, mk_buf_bytes(&b), disk_loader(), &fault);
     mk_buf_done(&b);
-    if (rv != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
-    return 0;
+    return program_loaded(rv, &fault, &ret->warnings);
 }
 
 static bool program_lacks_local_file(const char *directory)
@@ -297,10 +310,7 @@ int load_bindable(struct coa_coalition_file *ret, const char *path)
         return complain(STATUS_USAGE, "%s: this directory has no local.toml; name %s", path,
                         meant != path ? meant : "a file, or wait until `coalition up` is ready");
     }
-    if (coa_file_open(ret, path, disk_loader(), &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
-    return 0;
+    return program_loaded(coa_file_open(ret, path, disk_loader(), &fault), &fault, &ret->warnings);
 }
 
 int load_organism(struct coa_organism_file *ret, const char *path)
@@ -312,10 +322,7 @@ int load_organism(struct coa_organism_file *ret, const char *path)
     if (rv == 0)
         rv = coa_organism_file_read(ret, path, mk_buf_bytes(&b), disk_loader(), &fault);
     mk_buf_done(&b);
-    if (rv != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
-    return 0;
+    return program_loaded(rv, &fault, &ret->warnings);
 }
 
 int load_lattice(struct coa_lattice_file *ret, const char *path)
@@ -327,10 +334,18 @@ int load_lattice(struct coa_lattice_file *ret, const char *path)
     if (rv == 0)
         rv = coa_lattice_file_parse(ret, path, mk_buf_bytes(&b), disk_loader(), &fault);
     mk_buf_done(&b);
-    if (rv != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
-    print_warnings(&ret->warnings);
-    return 0;
+    return program_loaded(rv, &fault, &ret->warnings);
+}
+
+int load_node(struct coa_node_file *ret, const char *path, struct mk_fault *reterr)
+{
+    struct mk_buf b = {0};
+    int rv = read_file(path, &b, reterr);
+
+    if (rv == 0)
+        rv = coa_node_file_parse(ret, path, mk_buf_bytes(&b), reterr);
+    mk_buf_done(&b);
+    return rv;
 }
 
 int load_kind(enum coa_file_kind *ret, const char *path)
@@ -369,10 +384,8 @@ void print_json(json_t *taken)
 json_t *json_hex(const void *p, size_t n)
 {
     char *hex = mk_alloc(2 * n + 1);
-    json_t *s;
+    json_t *s = json_string(mk_hex(hex, p, n));
 
-    mk_hex(hex, p, n);
-    s = json_string(hex);
     mk_free(hex);
     return s;
 }

@@ -15,6 +15,7 @@
 #include <coalition/file.h>
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
+#include <mosaik/files.h>
 #include <mosaik/key.h>
 
 #include <stdbool.h>
@@ -77,7 +78,7 @@ void complain_through(void (*print)(const char *event, const char *text));
 struct mk_id id_of_word(const char *what, const char *word, bool *ret_hashed);
 /** The exit status that stands for an error of the library. */
 enum status status_of(int err);
-/** complain() with a fault's text, or the error's own. */
+/** complain() with a fault's text, or the error's own. If err is 0 it only returns STATUS_DONE. */
 int complain_of(int err, const struct mk_fault *f);
 
 /** The whole file, "-" for standard input; at most COA_SERIALISED_MAX bytes. MK_ENOTFOUND,
@@ -90,9 +91,9 @@ int read_named(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
 /** As read_named(), lent from arena. */
 int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
               struct mk_fault *reterr);
-/** A path that a file names, seen from where we are: it is relative to the file's folder. Lent from
- * arena. */
-const char *path_beside(struct mk_arena *arena, const char *file, struct mk_str path);
+/** write_file(); a status. */
+int save_file(const char *path, struct mk_bytes content, unsigned mode);
+bool path_exists(const char *path);
 /** A loader that reads from the disk. */
 struct coa_loader *disk_loader(void);
 void print_warnings(const struct coa_warnings *w);
@@ -101,6 +102,8 @@ int load_coalition(struct coa_coalition_file *ret, const char *path);
 int load_bindable(struct coa_coalition_file *ret, const char *path); /* coa_file_open() */
 int load_organism(struct coa_organism_file *ret, const char *path);
 int load_lattice(struct coa_lattice_file *ret, const char *path);
+/** Reads and parses; the errors are those of read_file() and coa_node_file_parse(). */
+int load_node(struct coa_node_file *ret, const char *path, struct mk_fault *reterr);
 /** What kind of file it is. A status; a file on standard input could not be read twice, so "-"
  * is refused. */
 int load_kind(enum coa_file_kind *ret, const char *path);
@@ -116,6 +119,8 @@ int write_key(const char *path, const struct mk_key *k, struct mk_fault *reterr)
 /** A type by its name, or by its layout (coa_type_of); NULL: neither. */
 const struct mk_type *type_named(const char *text);
 
+/** Prints a line of hex digits. */
+void print_hex(struct mk_bytes b);
 /** Prints an object on one line and releases it. */
 void print_json(json_t *taken);
 /** Flushes standard output. Commands that print indefinitely call it after each fact, and main() at

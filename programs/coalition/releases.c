@@ -53,7 +53,8 @@ static void releases_identify(struct releases *r, const struct coa_node_componen
 
     *h = (struct hosted){r->hosted, *entry};
     r->hosted = h;
-    if (coa_file_open(&f, path_beside(&r->arena, r->config, entry->file), disk_loader(), NULL) != 0)
+    if (coa_file_open(&f, mk_files_beside(&r->arena, r->config, entry->file), disk_loader(),
+                      NULL) != 0)
         return;
     coa_coalition_derive(&f.config, &ids, NULL);
     if (mk_str_is(entry->component, ticket_issuer_service.type)) {
@@ -117,19 +118,16 @@ static void releases_insert(struct releases *r, struct release *x)
 
 static void releases_read(struct releases *r, struct release *x, struct mk_arena *scratch)
 {
-    const char *path = path_beside(scratch, r->config, mk_str_of(x->folder));
+    const char *path = mk_files_beside(scratch, r->config, mk_str_of(x->folder));
     struct rotation_release manifest;
     struct mk_fault why = {{0}};
-    struct mk_buf encoded = {0};
     struct mk_id hash;
     int rv = rotation_release_read(r->loop, &manifest, path, scratch, &why);
 
     if (rv == MK_ENOTFOUND)
         return;
-    if (rv == 0)
-        mk_encode(&encoded, &rotation_release_type, &manifest);
-    hash = mk_hash(mk_buf_bytes(&encoded));
-    mk_buf_done(&encoded);
+    hash = mk_hash(rv == 0 ? mk_encode_in(scratch, &rotation_release_type, &manifest)
+                           : MK_BYTES(NULL, 0));
     if (mk_id_eq(&hash, &x->hash))
         return;
     if (rv == 0 && rotation_release_check(r->loop, &manifest, path, &why) == 0) {
@@ -150,7 +148,8 @@ void releases_scan(struct releases *r)
     int n = 0;
 
     if (r->file.releases.p != NULL)
-        n = scandir(path_beside(&scratch, r->config, r->file.releases), &names, NULL, alphasort);
+        n = scandir(mk_files_beside(&scratch, r->config, r->file.releases), &names, NULL,
+                    alphasort);
     for (int i = 0; i < n; i++) {
         if (names[i]->d_name[0] != '.' && names[i]->d_type != DT_REG) {
             struct release *x = releases_take(
@@ -174,7 +173,7 @@ void releases_scan(struct releases *r)
 
 static bool releases_names_us(const struct releases *r, const struct rotation_component *c)
 {
-    return r->peer == NULL || mk_roster_has(&(struct mk_roster){.peers = c->peers}, r->peer);
+    return r->peer == NULL || mk_peer_among(r->peer, c->peers.v, c->peers.n);
 }
 
 /* --- tickets ---------------------------------------------------------------------------------- */
@@ -221,7 +220,7 @@ static void releases_consider(struct releases *r, struct mk_buf *candidates, str
     struct mk_bytes ticket = {0};
     struct mk_claims claims;
 
-    load_kept(arena, path_beside(arena, r->config, path), &ticket, NULL);
+    load_kept(arena, mk_files_beside(arena, r->config, path), &ticket, NULL);
     if (mk_ticket_claims(&claims, ticket) && mk_peer_eq(&claims.sub, r->peer))
         c.need = releases_need(r, &claims.aud);
     else if (!stated)
@@ -315,7 +314,7 @@ static const char *releases_mark_path(struct releases *r, const struct mk_id *de
     char hex[MK_ID_HEX];
 
     return mk_arena_printf(&r->arena, "%s/.founded-%s",
-                           path_beside(&r->arena, r->config, r->file.releases),
+                           mk_files_beside(&r->arena, r->config, r->file.releases),
                            mk_id_hex(deployment, hex));
 }
 
@@ -376,7 +375,7 @@ static int releases_spread(struct releases *r, struct mk_network *net, struct mk
                            struct mk_fault *reterr)
 {
     struct mk_bytes record;
-    int rv = load_kept(&r->arena, path_beside(&r->arena, r->config, path), &record, reterr);
+    int rv = load_kept(&r->arena, mk_files_beside(&r->arena, r->config, path), &record, reterr);
 
     if (rv == 0)
         rv = mk_network_publish(net, record, reterr);

@@ -187,17 +187,10 @@ int audit_certified(json_t *findings, const struct replayed *v, size_t n, const 
 
 /* --- reporting -------------------------------------------------------------------------------- */
 
-static const char *audit_text(const json_t *finding, const char *key)
-{
-    const char *text = json_string_value(json_object_get(finding, key));
-
-    return text != NULL ? text : "";
-}
-
 const json_t *audit_first_false(const json_t *findings)
 {
     for (size_t i = 0; i < json_array_size(findings); i++)
-        if (strcmp(audit_text(json_array_get(findings, i), "verdict"), "false") == 0)
+        if (strcmp(text_at(json_array_get(findings, i), "verdict"), "false") == 0)
             return json_array_get(findings, i);
     return NULL;
 }
@@ -207,8 +200,8 @@ void audit_print(const json_t *findings)
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *f = json_array_get(findings, i);
 
-        printf("certified by %s, %s: %s\n", audit_text(f, "component"), audit_text(f, "surface"),
-               audit_text(f, "why"));
+        printf("certified by %s, %s: %s\n", text_at(f, "component"), text_at(f, "surface"),
+               text_at(f, "why"));
     }
 }
 
@@ -222,8 +215,8 @@ int audit_complain(const json_t *finding)
         mk_buf_printf(&names, "%s %.16s", i > 0 ? "," : "",
                       json_string_value(json_array_get(signers, i)));
     status = complain(STATUS_CHECK, "%s, %s: %s, but is certified by%.*s",
-                      audit_text(finding, "component"), audit_text(finding, "surface"),
-                      audit_text(finding, "why"), (int)names.n, (const char *)names.p);
+                      text_at(finding, "component"), text_at(finding, "surface"),
+                      text_at(finding, "why"), (int)names.n, (const char *)names.p);
     mk_buf_done(&names);
     return status;
 }

@@ -256,7 +256,7 @@ static int evidence_follow_live(struct followed *f, struct sought *v, size_t n, 
 
 /* --- all of it ------------------------------------------------------------------------------- */
 
-static uint64_t evidence_last_entry(const struct replayed *x)
+uint64_t replayed_last(const struct replayed *x)
 {
     const struct mk_replay_step *v;
     size_t n = mk_replay_steps(x->r, &v);
@@ -270,8 +270,8 @@ static bool evidence_is_repeated(const struct replayed *v, size_t n, size_t i)
     for (size_t k = 0; k < n; k++) {
         if (k == i || v[k].beside || !mk_id_eq(&v[k].deployment, &v[i].deployment))
             continue;
-        if (evidence_last_entry(&v[k]) > evidence_last_entry(&v[i]) ||
-            (evidence_last_entry(&v[k]) == evidence_last_entry(&v[i]) && k < i))
+        if (replayed_last(&v[k]) > replayed_last(&v[i]) ||
+            (replayed_last(&v[k]) == replayed_last(&v[i]) && k < i))
             return true;
     }
     return v[i].beside;

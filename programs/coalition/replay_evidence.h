@@ -17,6 +17,9 @@ struct replayed {
     struct mk_replay *r;
 };
 
+/** The index of its last entry. */
+uint64_t replayed_last(const struct replayed *x);
+
 /** What became of the pointers. Of each committee the longest log counts. */
 struct followed {
     size_t pointers, in_logs, live, not_followed, refused;

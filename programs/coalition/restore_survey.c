@@ -65,7 +65,7 @@ static enum finding survey_member(const json_t *node, const struct mk_roster *ou
         all_blank &= survey_is_blank(c);
         if (strcmp(text_at(c, "deployment"), deployment) != 0)
             continue;
-        if (json_is_true(json_object_get(c, "has_log")))
+        if (flag_at(c, "has_log"))
             return FOUND_LOG;
         if (survey_is_blank(c) && (uint64_t)number_of(c, "epoch") <= ours->epoch)
             return FOUND_BLANK;

@@ -115,7 +115,7 @@ static void revoke_count(struct members *m, const json_t *node, uint64_t version
         m->having += has >= version;
         if (has > m->newest) {
             m->newest = has;
-            m->fresh = json_is_true(json_object_get(issuer, "fresh"));
+            m->fresh = flag_at(issuer, "fresh");
         }
     }
 }
@@ -259,12 +259,11 @@ void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, uns
 
 int revoke_run(const struct revoke *r)
 {
-    struct mk_fault fault = {{0}};
     struct issuer i;
     struct list l = {0};
     struct members m = {0};
     uint64_t deadline = deadline_in(r->timeout_ms);
-    int status = issuer_open(&i, r->file), rv;
+    int status = issuer_open(&i, r->file);
 
     if (status != 0)
         return status;
@@ -279,10 +278,8 @@ int revoke_run(const struct revoke *r)
         status = revoke_gather(&l, r);
     if (status == 0)
         status = revoke_build(&l, r, &i);
-    if (status == 0 && r->out != NULL) {
-        rv = write_file(r->out, mk_buf_bytes(&l.bytes), 0644, &fault);
-        status = rv != 0 ? complain_of(rv, &fault) : 0;
-    }
+    if (status == 0 && r->out != NULL)
+        status = save_file(r->out, mk_buf_bytes(&l.bytes), 0644);
     if (status == 0 && !r->offline)
         status = revoke_spread(&m, &l, deadline);
     if (status == 0)

@@ -9,16 +9,9 @@
 
 #define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is reported */
 
-static const char *status_text_of(const json_t *o, const char *key)
-{
-    const char *s = json_string_value(json_object_get(o, key));
-
-    return s != NULL ? s : "-";
-}
-
 static const char *status_why_separator(const json_t *c)
 {
-    return status_text_of(c, "why")[0] != '\0' ? "; " : "";
+    return shown_at(c, "why")[0] != '\0' ? "; " : "";
 }
 
 static void status_print_refused(const json_t *refused)
@@ -27,7 +20,7 @@ static void status_print_refused(const json_t *refused)
     size_t i;
 
     json_array_foreach(refused, i, r)
-        printf("    refused (%lld): %s\n", number_of(r, "count"), status_text_of(r, "reason"));
+        printf("    refused (%lld): %s\n", number_of(r, "count"), shown_at(r, "reason"));
 }
 
 static void status_print_bonds(const json_t *c)
@@ -41,7 +34,7 @@ static void status_print_bonds(const json_t *c)
     json_array_foreach(json_object_get(c, "members"), i, m)
     {
         if (number_of(m, "lag") > 0)
-            printf("    member %.16s is %lld entries behind\n", status_text_of(m, "peer"),
+            printf("    member %.16s is %lld entries behind\n", shown_at(m, "peer"),
                    number_of(m, "lag"));
     }
 }
@@ -58,7 +51,7 @@ static void status_print_retention(const json_t *s)
     if (number_of(r, "ms") > 0)
         printf(", and %lld s", number_of(r, "ms") / 1000);
     printf(", within %lld KiB%s\n", number_of(r, "bytes") / 1024,
-           json_is_true(json_object_get(r, "cut")) ? " (which cut it short)" : "");
+           flag_at(r, "cut") ? " (which cut it short)" : "");
 }
 
 /** What the disk turned, and whether the others have given it again. */
@@ -66,13 +59,13 @@ static void status_print_damage(const json_t *c)
 {
     if (number_of(c, "damages") > 0)
         printf("    damaged (%lld), filled again from the others (%lld): %s\n",
-               number_of(c, "damages"), number_of(c, "mended"), status_text_of(c, "damage"));
+               number_of(c, "damages"), number_of(c, "mended"), shown_at(c, "damage"));
 }
 
 /** As in the log: the start of the deployment tells components of one name apart. Returns out. */
 static const char *status_name_among(const json_t *c, const json_t *all, char out[STATUS_NAME_MAX])
 {
-    const char *name = status_text_of(c, "component");
+    const char *name = shown_at(c, "component");
     unsigned n = 0;
 
     for (size_t i = 0; i < json_array_size(all); i++)
@@ -89,13 +82,13 @@ static void status_print_component(const json_t *c, const json_t *all)
     size_t i;
 
     printf("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
-           status_name_among(c, all, name), status_text_of(c, "state"), number_of(c, "term"),
+           status_name_among(c, all, name), shown_at(c, "state"), number_of(c, "term"),
            number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
-           status_why_separator(c), status_text_of(c, "why"));
+           status_why_separator(c), shown_at(c, "why"));
     json_array_foreach(json_object_get(c, "surfaces"), i, s)
     {
         printf("    %-6s %-14s %lld commits, certified to %lld by %lld members\n",
-               status_text_of(s, "kind"), status_text_of(s, "name"), number_of(s, "index"),
+               shown_at(s, "kind"), shown_at(s, "name"), number_of(s, "index"),
                number_of(s, "certified_index"), number_of(s, "signatures"));
         status_print_retention(s);
     }
@@ -108,29 +101,20 @@ static void status_print_component(const json_t *c, const json_t *all)
     status_print_bonds(c);
 }
 
-static const char *status_short_of(const json_t *o, const char *key, char out[17])
-{
-    snprintf(out, 17, "%.16s", status_text_of(o, key));
-    return out;
-}
-
 static void status_print_producer(const json_t *p)
 {
     const json_t *s;
-    char hex[17];
     size_t i;
 
-    printf("  produces %s: %lld items, %lld subscribers%s, %lld retained\n",
-           status_short_of(p, "surface", hex), number_of(p, "sent"), number_of(p, "subscribed"),
-           json_is_true(json_object_get(p, "online")) ? "" : " (offline)",
-           number_of(p, "retained_items"));
+    printf("  produces %.16s: %lld items, %lld subscribers%s, %lld retained\n",
+           shown_at(p, "surface"), number_of(p, "sent"), number_of(p, "subscribed"),
+           flag_at(p, "online") ? "" : " (offline)", number_of(p, "retained_items"));
     json_array_foreach(json_object_get(p, "subscribers"), i, s)
     {
         if (number_of(s, "lag_items") > 0)
-            printf("    subscriber %s is %lld items behind (%lld ms)%s\n",
-                   status_short_of(s, "peer", hex), number_of(s, "lag_items"),
-                   number_of(s, "lag_ms"),
-                   json_is_true(json_object_get(s, "stalled")) ? ", and does not read" : "");
+            printf("    subscriber %.16s is %lld items behind (%lld ms)%s\n", shown_at(s, "peer"),
+                   number_of(s, "lag_items"), number_of(s, "lag_ms"),
+                   flag_at(s, "stalled") ? ", and does not read" : "");
     }
     if (number_of(p, "dropped") + number_of(p, "closed_slow") > 0)
         printf("    slow subscribers: %lld items dropped, %lld closed\n", number_of(p, "dropped"),
@@ -140,24 +124,21 @@ static void status_print_producer(const json_t *p)
 
 static void status_print_consumer(const json_t *c)
 {
-    char surface[17], producer[17];
-
-    printf("  consumes %s of %s: ", status_short_of(c, "surface", surface),
-           status_short_of(c, "producer", producer));
-    if (json_is_true(json_object_get(c, "subscribed")))
+    printf("  consumes %.16s of %.16s: ", shown_at(c, "surface"), shown_at(c, "producer"));
+    if (flag_at(c, "subscribed"))
         printf("%lld items, %lld behind, %lld lost\n", number_of(c, "items"),
                number_of(c, "lag_items"), number_of(c, "lost"));
     else
-        printf("not subscribed: %s\n", status_text_of(c, "why"));
+        printf("not subscribed: %s\n", shown_at(c, "why"));
 }
 
 static void status_print_bond(const json_t *b)
 {
-    printf("  bound to %-12s %s, %lld of %lld members linked", status_text_of(b, "component"),
-           status_text_of(b, "state"), number_of(b, "linked"), number_of(b, "members"));
+    printf("  bound to %-12s %s, %lld of %lld members linked", shown_at(b, "component"),
+           shown_at(b, "state"), number_of(b, "linked"), number_of(b, "members"));
     if (json_is_integer(json_object_get(b, "lag_ms")))
         printf(", newest certificate read is %.1f s old", (double)number_of(b, "lag_ms") / 1000);
-    printf("%s%s\n", status_text_of(b, "why")[0] != '\0' ? "; " : "", status_text_of(b, "why"));
+    printf("%s%s\n", status_why_separator(b), shown_at(b, "why"));
 }
 
 static void status_print_replica(const json_t *r, const json_t *all)
@@ -171,8 +152,8 @@ static void status_print_replica(const json_t *r, const json_t *all)
         printf("nothing certified yet");
     printf(", %lld readers", number_of(r, "readers"));
     if (number_of(r, "refused") > 0)
-        printf(", %lld refused (%s)", number_of(r, "refused"), status_text_of(r, "reason"));
-    printf("%s%s\n", status_text_of(r, "why")[0] != '\0' ? "; " : "", status_text_of(r, "why"));
+        printf(", %lld refused (%s)", number_of(r, "refused"), shown_at(r, "reason"));
+    printf("%s%s\n", status_why_separator(r), shown_at(r, "why"));
     status_print_driver(json_object_get(r, "driver"));
 }
 
@@ -210,22 +191,22 @@ static void status_print_admission(const json_t *node)
 
     json_array_foreach(json_object_get(node, "issuers"), i, o)
     {
-        if (json_is_true(json_object_get(o, "fresh")))
-            printf("  issuer %.16s: tickets revoked: %lld\n", status_text_of(o, "root"),
+        if (flag_at(o, "fresh"))
+            printf("  issuer %.16s: tickets revoked: %lld\n", shown_at(o, "root"),
                    number_of(o, "revoked"));
         else
             printf("  issuer %.16s: no fresh revocation list, so each ticket counts until it "
                    "expires\n",
-                   status_text_of(o, "root"));
+                   shown_at(o, "root"));
     }
     json_array_foreach(json_object_get(node, "tickets"), i, o)
     {
         long long left = number_of(o, "expires_ms") - number_of(node, "unix_ms");
 
         if (number_of(o, "expires_ms") > 0 && left <= 0)
-            printf("  ticket %s has expired\n", status_text_of(o, "jti"));
+            printf("  ticket %s has expired\n", shown_at(o, "jti"));
         else if (number_of(o, "expires_ms") > 0 && left < NEAR_MS)
-            status_print_left(status_text_of(o, "jti"), left / 1000);
+            status_print_left(shown_at(o, "jti"), left / 1000);
     }
 }
 
@@ -237,17 +218,16 @@ static void status_print_attestation(const json_t *a)
 
     if (!json_is_object(a))
         return;
-    if (json_is_true(json_object_get(a, "emulated")))
+    if (flag_at(a, "emulated"))
         printf(
             "  !!! TDX IS EMULATED OR UNDER A ROOT THAT IS NOT INTEL'S: QUOTES HERE PROVE NOTHING "
             "!!!\n");
-    printf("  quotes           source %s, root %s%s%s\n", status_text_of(a, "source"),
-           status_text_of(a, "root"), status_text_of(a, "fault")[0] != '\0' ? "; " : "",
-           status_text_of(a, "fault"));
+    printf("  quotes           source %s, root %s%s%s\n", shown_at(a, "source"),
+           shown_at(a, "root"), shown_at(a, "fault")[0] != '\0' ? "; " : "", shown_at(a, "fault"));
     json_array_foreach(json_object_get(a, "peers"), i, p)
     {
-        printf("    %.16s %s%s%s\n", status_text_of(p, "peer"), status_text_of(p, "quote"),
-               status_text_of(p, "reason")[0] != '\0' ? ": " : "", status_text_of(p, "reason"));
+        printf("    %.16s %s%s%s\n", shown_at(p, "peer"), shown_at(p, "quote"),
+               shown_at(p, "reason")[0] != '\0' ? ": " : "", shown_at(p, "reason"));
     }
 }
 
@@ -260,7 +240,7 @@ static void status_print_roster(const json_t *c)
            text_at(c, "deployment"));
     json_array_foreach(json_object_get(c, "members"), i, m)
         printf("    member     %s  %s, %s\n", text_at(m, "peer"), text_at(m, "place"),
-               json_is_true(json_object_get(m, "linked")) ? "linked" : "away");
+               flag_at(m, "linked") ? "linked" : "away");
 }
 
 void status_print_node(const json_t *o, bool verbose)
@@ -268,16 +248,15 @@ void status_print_node(const json_t *o, bool verbose)
     const json_t *c;
     size_t i;
 
-    printf("node %.*s at %s%s%s\n", verbose ? 64 : 16, status_text_of(o, "peer"),
-           strchr(status_text_of(o, "address"), '@') != NULL
-               ? strchr(status_text_of(o, "address"), '@') + 1
-               : "an unknown address",
+    printf("node %.*s at %s%s%s\n", verbose ? 64 : 16, shown_at(o, "peer"),
+           strchr(shown_at(o, "address"), '@') != NULL ? strchr(shown_at(o, "address"), '@') + 1
+                                                       : "an unknown address",
            json_object_get(o, "error") != NULL ? ": " : "",
-           json_object_get(o, "error") != NULL ? status_text_of(o, "error") : "");
+           json_object_get(o, "error") != NULL ? shown_at(o, "error") : "");
     if (json_is_string(json_object_get(o, "build")))
-        printf("  build %s\n", status_text_of(o, "build"));
+        printf("  build %s\n", shown_at(o, "build"));
     if (json_is_string(json_object_get(o, "damaged")))
-        printf("  a log was put away: %s\n", status_text_of(o, "damaged"));
+        printf("  a log was put away: %s\n", shown_at(o, "damaged"));
     status_print_attestation(json_object_get(o, "attestation"));
     json_array_foreach(json_object_get(o, "components"), i, c)
     {

@@ -17,7 +17,7 @@ static int lattices_add(struct up *u, const struct coa_lattice_file *l, const ch
     int status = 0;
 
     for (unsigned i = 0; status == 0 && i < COA_LATTICE_ORGANISMS; i++)
-        status = up_add_organism(u, path_beside(&u->arena, path, l->paths[i]));
+        status = up_add_organism(u, mk_files_beside(&u->arena, path, l->paths[i]));
     return status;
 }
 
@@ -27,8 +27,9 @@ int up_collect_lattices(struct up *u)
 
     for (size_t i = 0; status == 0 && i < u->file.config.lattices.n; i++) {
         if (lattices_at(u, i) != NULL)
-            status = lattices_add(u, lattices_at(u, i),
-                                  path_beside(&u->arena, u->in.file, u->file.lattices[i].config));
+            status =
+                lattices_add(u, lattices_at(u, i),
+                             mk_files_beside(&u->arena, u->in.file, u->file.lattices[i].config));
     }
     return status;
 }

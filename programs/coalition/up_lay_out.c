@@ -9,17 +9,17 @@
  *   DIR/releases/            for the folders of `coalition rotate`
  *   DIR/tdx-emulator         with --tdx-emulator: where it is
  *   DIR/<component>.deployment   the signed Deployment that nodes spread */
-#include "deployment.h"
 #include "emit.h"
 #include "up.h"
 
+#include <mosaik/deployment.h>
+
 int up_put_file(const char *path, struct mk_buf *taken)
 {
-    struct mk_fault fault = {{0}};
-    int rv = write_file(path, mk_buf_bytes(taken), 0600, &fault);
+    int status = save_file(path, mk_buf_bytes(taken), 0600);
 
     mk_buf_done(taken);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return status;
 }
 
 static const char *layout_hex_of(struct up *u, const struct mk_key *key)
@@ -46,7 +46,8 @@ static int layout_write_deployment(struct up *u, const struct part *p)
 
     d.roster =
         (struct mk_roster){.deployment = d.deployment, .epoch = 1, .peers = {p->peers, p->n}};
-    deployment_sign(&d, &p->operator_, &b);
+    mk_deployment_sign(&d, &p->operator_);
+    mk_encode(&b, &mk_deployment_type, &d);
     return up_put_file(up_below(u, p->record), &b);
 }
 

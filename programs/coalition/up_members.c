@@ -32,29 +32,21 @@ void up_say(struct up *u, json_t *event, const char *fmt, ...)
 
 json_t *up_event(const char *name)
 {
-    json_t *o = json_object();
-
-    json_object_set_new(o, "event", json_string(name));
-    return o;
+    return json_pack("{s:s}", "event", name);
 }
 
 /** The `listen` of a node's file; false where that cannot be read. */
 static bool member_address(const struct up *u, const char *node, char *ret, size_t size)
 {
     struct coa_node_file file;
-    struct mk_buf b = {0};
     char path[PATH_MAX + 160];
-    bool found;
 
     snprintf(path, sizeof path, "%s/%s/node.toml", u->dir, node);
-    found = read_file(path, &b, NULL) == 0 &&
-            coa_node_file_parse(&file, path, mk_buf_bytes(&b), NULL) == 0;
-    if (found) {
-        snprintf(ret, size, "%.*s", (int)file.listen.n, file.listen.p);
-        coa_node_file_done(&file);
-    }
-    mk_buf_done(&b);
-    return found;
+    if (load_node(&file, path, NULL) != 0)
+        return false;
+    snprintf(ret, size, "%.*s", (int)file.listen.n, file.listen.p);
+    coa_node_file_done(&file);
+    return true;
 }
 
 static void member_report_start(void *arg, struct child *c)
@@ -89,10 +81,8 @@ static void member_report_start(void *arg, struct child *c)
 static const char *member_remedy(struct up *u, const struct child *c)
 {
     struct statvfs disk;
-    char name[96];
 
-    snprintf(name, sizeof name, "%s/node.toml", c->name);
-    if (access(up_below(u, name), F_OK) != 0)
+    if (access(up_node_file(u, c->name, "node.toml"), F_OK) != 0)
         return INCOMPLETE;
     if (statvfs(u->dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < SPACE_MIN)
         return "the disk is full: make room, or use another --dir";

@@ -121,10 +121,8 @@ static int operator_content_renew(struct part *p)
     if (coa_read(value, form, "content", mk_str_of(mk_arena_keep(&f->arena, &b).p), &f->arena,
                  &fault) != 0)
         return complain(STATUS_USAGE, "%s: with the operators of `up`: %s", p->path, fault.text);
-    mk_encode(&b, form->type, value);
     f->content = value;
-    f->config.content = MK_BYTES(mk_arena_copy(&f->arena, b.p, b.n), b.n);
-    mk_buf_done(&b);
+    f->config.content = mk_encode_in(&f->arena, form->type, value);
     coa_organism_file_ids(f, &p->ids);
     p->rewritten = !mk_id_eq(&before, &p->ids.content_hash);
     return 0;

@@ -91,8 +91,8 @@ static int parts_add_configured(struct up *u)
     for (size_t i = 0; rv == 0 && u->file.organisms != NULL && i < u->file.config.organisms.n;
          i++) {
         if (u->file.organisms[i].organism != NULL)
-            rv =
-                up_add_organism(u, path_beside(&u->arena, u->in.file, u->file.organisms[i].config));
+            rv = up_add_organism(
+                u, mk_files_beside(&u->arena, u->in.file, u->file.organisms[i].config));
     }
     return rv;
 }

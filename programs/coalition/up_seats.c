@@ -35,7 +35,7 @@ static int seats_stem(const char *name, const char *ending)
 
 static const char *seats_folder(struct up *u, const struct part *p)
 {
-    return path_beside(&u->arena, p->path, MK_STR("seats"));
+    return mk_files_beside(&u->arena, p->path, MK_STR("seats"));
 }
 
 int up_find_seat(struct up *u, const struct part *p, const struct mk_peer *peer, const char **ret)
@@ -75,7 +75,7 @@ int up_find_settings(struct up *u, const struct part *p, const char *seat, const
     const char *base = p->organism != NULL ? basename(p->path) : p->name;
     const char *name =
         mk_arena_printf(&u->arena, "%.*s.settings.toml", seats_stem(base, ".toml"), base);
-    const char *common = path_beside(&u->arena, p->path, mk_str_of(name));
+    const char *common = mk_files_beside(&u->arena, p->path, mk_str_of(name));
     const char *own =
         seat != NULL ? mk_arena_printf(&u->arena, "%.*s.%s", seats_stem(seat, ".key"), seat, name)
                      : common;

@@ -41,21 +41,13 @@ const char *up_operator_ticket(struct up *u, const struct part *p)
     return up_below(u, mk_arena_printf(&u->arena, "operator.%s", up_ticket_name(u, p)));
 }
 
-static void tickets_sign(const struct mk_key *key, const struct issuer *i, struct mk_bytes claims,
-                         struct mk_signature *ret)
-{
-    mk_ticket_sign(key, &i->ids.tickets_root, i->roster.epoch, claims, ret);
-}
-
 static int tickets_issue(struct up *u, const struct part *p, const struct mk_peer *sub,
                          const char *path)
 {
     const struct part *signers = &u->parts[0];
-    struct mk_peer_signature shares[MK_ROSTER_MAX];
     const char *keys[MK_ROSTER_MAX];
     struct mk_claims c = {u->ids.tickets_root, *sub, p->ids.stable_id, .read = true, .write = true};
-    struct mk_buf claims = {0}, ticket = {0};
-    struct mk_fault fault = {{0}};
+    struct mk_buf ticket = {0};
     int status;
 
     c.nbf = c.iat = (uint64_t)time(NULL);
@@ -65,12 +57,7 @@ static int tickets_issue(struct up *u, const struct part *p, const struct mk_pee
         return complain(STATUS_CHECK, "no randomness");
     for (unsigned k = 0; k < signers->n; k++)
         keys[k] = up_node_file(u, up_place_name(u, signers, NULL, k), "node.key");
-    mk_claims_format(&c, &claims);
-    status = issuer_sign(u->issuer, shares, keys, signers->n, tickets_sign, mk_buf_bytes(&claims));
-    if (status == 0 && mk_ticket_build(&ticket, &c.iss, u->issuer->roster.epoch,
-                                       mk_buf_bytes(&claims), shares, signers->n, &fault) != 0)
-        status = complain(STATUS_CHECK, "%s", fault.text);
-    mk_buf_done(&claims);
+    status = issuer_ticket(u->issuer, &ticket, &c, keys, signers->n);
     return status != 0 ? status : up_put_file(path, &ticket);
 }
 
@@ -80,12 +67,10 @@ static int tickets_issue_node(struct up *u, const char *node, const struct part 
     const char *path = up_node_file(u, node, "node.toml");
     struct coa_node_file file;
     struct mk_key key = {0};
-    struct mk_bytes text;
     int status;
 
     (void)unused;
-    if (load_kept(&u->arena, path, &text, NULL) != 0 ||
-        coa_node_file_parse(&file, path, text, NULL) != 0)
+    if (load_node(&file, path, NULL) != 0)
         return 0; /* the node reports it */
     status = up_take_key(&key, up_node_file(u, node, "node.key"));
     for (size_t i = 0; i < file.n_tickets; i++) {

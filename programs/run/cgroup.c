@@ -81,7 +81,7 @@ static int cgroup_limit(const struct compute_order *o, bool v2)
         {"pids/pids.max", CGROUP_PROCESSES},
     };
 
-    for (size_t i = 0; i < RUN_COUNT(limits); i++)
+    for (size_t i = 0; i < MK_COUNT(limits); i++)
         if (os_set(limits[i].path, os_format("%" PRIu64, limits[i].value)) != 0 &&
             !limits[i].optional)
             return MK_EIO;
@@ -105,7 +105,7 @@ int cgroup_create(const struct run *r)
 
     if (unified != NULL && cgroup_delegate(unified) != 0)
         return MK_EIO;
-    for (size_t i = 0; i < RUN_COUNT(cgroup_controllers); i++) {
+    for (size_t i = 0; i < MK_COUNT(cgroup_controllers); i++) {
         const char *own = unified != NULL ? unified : cgroup_own(cgroup_controllers[i]), *path;
 
         if (own == NULL)
@@ -122,7 +122,7 @@ int cgroup_join(pid_t pid)
 {
     struct stat link;
 
-    for (size_t i = 0; i < RUN_COUNT(cgroup_controllers); i++)
+    for (size_t i = 0; i < MK_COUNT(cgroup_controllers); i++)
         if (lstat(cgroup_controllers[i], &link) == 0 &&
             os_set(os_format("%s/cgroup.procs", cgroup_controllers[i]), os_format("%d", pid)) != 0)
             return MK_EIO;
@@ -151,7 +151,7 @@ void cgroup_remove(void)
 {
     char path[PATH_MAX];
 
-    for (size_t i = 0; i < RUN_COUNT(cgroup_controllers); i++) {
+    for (size_t i = 0; i < MK_COUNT(cgroup_controllers); i++) {
         unsigned tries = realpath(cgroup_controllers[i], path) != NULL ? CGROUP_TRIES : 0;
 
         /* Killed processes take a moment to leave, and v1 has no event for that. */

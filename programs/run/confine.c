@@ -91,7 +91,7 @@ static int confine_capabilities(void)
     struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
     uint64_t mask = 0;
 
-    for (size_t i = 0; i < RUN_COUNT(kept); i++)
+    for (size_t i = 0; i < MK_COUNT(kept); i++)
         mask |= 1ull << kept[i];
     for (unsigned long cap = 0; prctl(PR_CAPBSET_READ, cap) >= 0; cap++)
         if ((mask >> cap & 1) == 0 && prctl(PR_CAPBSET_DROP, cap) != 0)
@@ -102,7 +102,7 @@ static int confine_capabilities(void)
 
 int confine_lock(void)
 {
-    const struct sock_fprog program = {RUN_COUNT(confine_filter), confine_filter};
+    const struct sock_fprog program = {MK_COUNT(confine_filter), confine_filter};
 
     if (confine_capabilities() != 0 || prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 ||
         prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0)

@@ -18,16 +18,16 @@ static int enter_namespaces(void)
 {
     static const char *const names[] = {"cgroup", "ipc", "uts", "net", "pid", "mnt", "user"};
     pid_t init = (pid_t)os_number("pid", "", 0);
-    int fds[RUN_COUNT(names)];
+    int fds[MK_COUNT(names)];
 
-    for (size_t i = 0; i < RUN_COUNT(names); i++)
+    for (size_t i = 0; i < MK_COUNT(names); i++)
         fds[i] = open(os_format("/proc/%d/ns/%s", init, names[i]), O_RDONLY | O_CLOEXEC);
     /* Checked after opening: the supervisor removes `pid` before that number can be used again. */
     if (!mk_str_is(supervisor_status().state, "running") || access("pid", F_OK) != 0)
         return run_refuse("the workload is not running");
     if (cgroup_join(0) != 0)
         return MK_EIO;
-    for (size_t i = 0; i < RUN_COUNT(names); i++)
+    for (size_t i = 0; i < MK_COUNT(names); i++)
         if (setns(fds[i], 0) != 0)
             return os_fail("entering the sandbox");
     closefrom(STDERR_FILENO + 1);
@@ -85,7 +85,7 @@ static void enter_relay(int master, int signals)
 
         if (in.at < in.n)
             fds[2] = (struct pollfd){master, POLLOUT};
-        if (poll(fds, RUN_COUNT(fds), signal.ssi_signo == SIGCHLD ? 0 : -1) <= 0)
+        if (poll(fds, MK_COUNT(fds), signal.ssi_signo == SIGCHLD ? 0 : -1) <= 0)
             return;
         if (fds[0].revents != 0 && ((n = read(master, output, sizeof output)) <= 0 ||
                                     os_send(STDOUT_FILENO, output, (size_t)n) != 0))

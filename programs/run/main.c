@@ -76,7 +76,7 @@ static int main_check(void)
         {"ip", "-V"}, {"nft", "list tables"}, {"tar", "--version"}, {"curl", "-V"}};
     int rv = main_enter_dir();
 
-    for (size_t i = 0; rv == 0 && i < RUN_COUNT(programs); i++)
+    for (size_t i = 0; rv == 0 && i < MK_COUNT(programs); i++)
         rv = os_run(programs[i], "");
     if (rv == 0 && access(RUN_SSHD, X_OK) != 0)
         return run_refuse(RUN_SSHD " is missing; install openssh-server");
@@ -122,8 +122,8 @@ static void main_leave_unit(char **argv, int argc)
     if (geteuid() != 0 || getenv(MAIN_SCOPED) != NULL || access(RUN_SYSTEMD, F_OK) != 0)
         return;
     memcpy(scoped, prefix, sizeof prefix);
-    memcpy(scoped + RUN_COUNT(prefix), argv, (size_t)argc * sizeof *argv);
-    scoped[RUN_COUNT(prefix)] = realpath("/proc/self/exe", NULL);
+    memcpy(scoped + MK_COUNT(prefix), argv, (size_t)argc * sizeof *argv);
+    scoped[MK_COUNT(prefix)] = realpath("/proc/self/exe", NULL);
     setenv(MAIN_SCOPED, "1", 1);
     execvp(scoped[0], scoped);
 }
@@ -211,7 +211,7 @@ static int main_dispatch(int argc, char **argv)
         main_leave_unit(argv, argc);
         return main_start(argv[argc - 1]);
     }
-    for (size_t i = 0; i < RUN_COUNT(on_grant); i++) {
+    for (size_t i = 0; i < MK_COUNT(on_grant); i++) {
         if (strcmp(verb, on_grant[i]) == 0 && n == 1)
             return main_on_grant(verb, argv[argc - 1]);
         if (strcmp(verb, on_grant[i]) == 0 && n == 0) { /* a forced command: DIR/GRANT/run VERB */

@@ -17,7 +17,6 @@
 #define RUN_SSHD "/usr/sbin/sshd"
 #define RUN_SYSTEMD "/run/systemd/system" /* exists where systemd runs */
 #define RUN_NOT_FOUND 127                 /* the exit status when a program cannot be run */
-#define RUN_COUNT(array) (sizeof(array) / sizeof(array)[0])
 
 struct run {
     struct compute_order order;

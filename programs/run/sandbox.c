@@ -42,11 +42,11 @@ static int sandbox_devices(void)
         sandbox_mount("tmpfs", "dev/shm", NULL) != 0 ||
         sandbox_mount("devpts", "dev/pts", "newinstance,ptmxmode=0666,max=64") != 0)
         return MK_EIO;
-    for (size_t i = 0; i < RUN_COUNT(devices); i++)
+    for (size_t i = 0; i < MK_COUNT(devices); i++)
         if (mknod(devices[i] + 1, S_IFREG, 0) != 0 ||
             mount(devices[i], devices[i] + 1, NULL, MS_BIND, NULL) != 0)
             return os_fail(devices[i]);
-    for (size_t i = 0; i < RUN_COUNT(links); i++)
+    for (size_t i = 0; i < MK_COUNT(links); i++)
         if (symlink(links[i][0], links[i][1]) != 0)
             return os_fail(links[i][1]);
     return 0;

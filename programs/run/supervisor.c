@@ -97,7 +97,7 @@ static int supervisor_watch(struct supervisor *s)
     while ((uint64_t)time(NULL) < s->run->order.until) {
         struct pollfd fds[] = {{s->signals, POLLIN}, {s->channel, POLLIN}, {s->listener, POLLIN}};
 
-        poll(fds, RUN_COUNT(fds), SUPERVISOR_SAMPLE_MS);
+        poll(fds, MK_COUNT(fds), SUPERVISOR_SAMPLE_MS);
         if (fds[0].revents != 0)
             return run_refuse("it was stopped");
         if (cgroup_out_of_memory())
@@ -152,7 +152,7 @@ static void supervisor_linger(struct supervisor *s)
     if (s->starter >= 0)
         close(s->starter);
     while (fds[0].revents == 0 && time(NULL) < until)
-        if (poll(fds, RUN_COUNT(fds), SUPERVISOR_SAMPLE_MS) > 0 && fds[1].revents != 0)
+        if (poll(fds, MK_COUNT(fds), SUPERVISOR_SAMPLE_MS) > 0 && fds[1].revents != 0)
             door_accept(s->listener);
 }
 
