@@ -155,7 +155,7 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
     if (rv == 0)
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 void agent_close(struct agent *a)
@@ -200,10 +200,8 @@ size_t agent_components(struct agent *a, struct component **ret)
 
 static bool agent_is_named(const struct component *c, const char *name)
 {
-    char hex[MK_ID_HEX];
-
     return mk_str_is(c->reference.label, name) ||
-           strcmp(mk_id_hex(&c->reference.stable_id, hex), name) == 0 ||
+           strcmp(MK_HEX(&c->reference.stable_id), name) == 0 ||
            (c->organism != NULL && mk_str_is(c->organism->config.name, name));
 }
 
@@ -326,7 +324,7 @@ int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
                         a->shortcut);
     if (rv == MK_EUNREACHABLE && !a->of_up)
         return complain(status_of(rv), "%s; " ADVICE_UP, fault.text);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 static bool agent_is_known(const struct mk_status_answer *v, size_t n, struct mk_str address)

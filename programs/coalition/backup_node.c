@@ -56,13 +56,12 @@ static int backup_note_config(struct backup_node *n, struct mk_str path, struct 
 static int backup_note_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct backup_node *n = arg;
-    char hex[MK_ID_HEX];
 
     (void)fault;
     for (size_t i = 0; i < o->n_addresses; i++)
         backup_note_address(n, o->addresses[i]);
     if (!o->replica)
-        json_object_set_new(n->components, mk_id_hex(&o->deployment, hex),
+        json_object_set_new(n->components, MK_HEX(&o->deployment),
                             json_pack("{s:o, s:s}", "name", json_text(o->label), "type", o->type));
     o->machine->ops->free(o->machine);
     return 0;

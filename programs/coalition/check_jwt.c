@@ -185,7 +185,7 @@ static int jwt_check_one(const struct mk_jwt_keys *keys, const struct input *in,
     struct mk_fault why = {{0}};
     struct mk_buf token = {0};
     json_t *claims = NULL;
-    bool is_file = strcmp(arg, "-") == 0 || access(arg, F_OK) == 0;
+    bool is_file = strcmp(arg, "-") == 0 || path_exists(arg);
     int status = jwt_read_argument(&token, arg), rv;
 
     if (status != STATUS_DONE) {

@@ -341,7 +341,6 @@ int cmd_bind(int argc, char **argv)
     struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     json_t *o = json_object(), *coalitions = json_array();
     int all = STATUS_DONE;
-    char hex[MK_ID_HEX];
     int rv = 0;
 
     bind_parse(&in, argc, argv);
@@ -351,7 +350,7 @@ int cmd_bind(int argc, char **argv)
         rv = agent_open(&a, in.words.v[i], &in.reach);
         if (rv == 0) {
             all = bind_worse_of(all, bind_file(&a, in.words.v[i], &in, coalitions));
-            json_object_set_new(o, "peer", json_string(mk_peer_hex(mk_network_peer(a.net), hex)));
+            json_object_set_new(o, "peer", json_string(MK_HEX(mk_network_peer(a.net))));
         }
         agent_close(&a);
     }

@@ -33,7 +33,7 @@ static const struct command *collection_subcommand_named(const char *name)
                                                  {.name = "lease", .run = cmd_collection_lease},
                                                  {.name = "lock", .run = cmd_collection_lock}};
 
-    for (size_t i = 0; i < sizeof subcommands / sizeof subcommands[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(subcommands); i++)
         if (strcmp(subcommands[i].name, name) == 0)
             return &subcommands[i];
     return NULL;
@@ -203,7 +203,7 @@ static int collection_get_at(struct mk_bond *bond, const struct mk_surface_spec 
                      mk_view_count(mk_collection_view(c)));
     }
     mk_collection_close(c);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 static json_t *collection_proven_entry(const struct mk_surface_spec *spec, struct mk_bytes key,
@@ -268,7 +268,7 @@ static int collection_list(struct mk_bond *bond, const struct mk_surface_spec *s
                              (json_int_t)mk_collection_time_ms(c)));
     json_decref(entries);
     mk_collection_close(c);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 struct watch {
@@ -330,7 +330,7 @@ static int collection_watch(struct agent *a, struct mk_bond *bond,
     run_until_stopped(a->loop);
     if (w.status == 0)
         mk_collection_close(c);
-    return w.status != 0 ? complain_of(w.status, &w.fault) : 0;
+    return complain_of(w.status, &w.fault);
 }
 
 /* --- write ----------------------------------------------------------------------------------- */

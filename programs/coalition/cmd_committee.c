@@ -411,7 +411,7 @@ static int committee_open_asker(const struct input *in, struct agent *a, const s
                         "would take over its links; give the operator's key",
                         in->signing.files[0]);
     rv = mk_network_open(a->loop, ret, &(struct mk_network_options){.key = key}, &fault);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 /* --- telling ------------------------------------------------------------------------------- */
@@ -526,7 +526,7 @@ static int committee_recover(const struct input *in, struct agent *a, struct mk_
                                  LOOK_MS + left_until(deadline), &fault)) == MK_ENOMAJORITY &&
            left_until(deadline) > 1)
         committee_pause_before_asking(a);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 static int committee_act(const struct input *in, struct agent *a, const struct component *c,

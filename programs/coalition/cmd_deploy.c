@@ -202,7 +202,6 @@ static int deploy_check_earlier(const struct input *in, const struct target *t, 
 static int deploy_check_owner(const struct input *in, const struct target *t)
 {
     const struct mk_key *key = &in->signing.keys[0];
-    char stated[MK_ID_HEX], given[MK_ID_HEX];
 
     if (!t->owner.some)
         return complain(STATUS_USAGE,
@@ -213,14 +212,11 @@ static int deploy_check_owner(const struct input *in, const struct target *t)
         return 0;
     return complain(STATUS_CHECK,
                     "%s: the key of %s; %s names the operator %s; give that operator's key",
-                    in->signing.files[0], mk_peer_hex(&key->peer, given), in->file,
-                    mk_peer_hex(&t->owner.v, stated));
+                    in->signing.files[0], MK_HEX(&key->peer), in->file, MK_HEX(&t->owner.v));
 }
 
 static int deploy_sign(const struct signing *s, struct mk_deployment *d, struct mk_buf *out)
 {
-    char hex[MK_ID_HEX];
-
     if (s->by.n_keys > 0)
         mk_deployment_sign(d, &s->keys[0]);
     else
@@ -229,7 +225,7 @@ static int deploy_sign(const struct signing *s, struct mk_deployment *d, struct 
         return complain(STATUS_CHECK,
                         "--signature is not that of the operator %s over this record; --message "
                         "prints what is to be signed",
-                        mk_peer_hex(&d->operator, hex));
+                        MK_HEX(&d->operator));
     mk_encode(out, &mk_deployment_type, d);
     return STATUS_DONE;
 }
@@ -239,7 +235,6 @@ static int deploy_run(struct input *in, const struct target *t, struct mk_arena 
     uint64_t version = in->version != 0 ? in->version : 1;
     struct mk_deployment d = deploy_unsigned(t, version, arena);
     struct mk_buf record = {0};
-    char hex[MK_ID_HEX];
     int status = signing_load(&in->signing);
 
     if (status == 0)
@@ -262,9 +257,8 @@ static int deploy_run(struct input *in, const struct target *t, struct mk_arena 
         print_json(json_pack("{s:o, s:I, s:s}", "deployment", json_id(&t->deployment), "version",
                              (json_int_t)version, "file", in->out));
     else
-        printf("deployment %s version %llu of %s, %zu peers, in %s\n",
-               mk_id_hex(&t->deployment, hex), (unsigned long long)version, in->component,
-               t->roster.peers.n, in->out);
+        printf("deployment %s version %llu of %s, %zu peers, in %s\n", MK_HEX(&t->deployment),
+               (unsigned long long)version, in->component, t->roster.peers.n, in->out);
     return STATUS_DONE;
 }
 

@@ -91,7 +91,7 @@ int cmd_handshake(int argc, char **argv)
     handshake_parse(&in, argc, argv);
     path = in.words.v[0];
     snprintf(local, sizeof local, "%s/local.toml", path); /* of a directory of `up` */
-    if (access(local, F_OK) == 0)
+    if (path_exists(local))
         path = local;
     if (coa_handshake_make(&h, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);

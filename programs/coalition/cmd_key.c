@@ -18,7 +18,6 @@ int cmd_key(int argc, char **argv)
     struct words in = {0};
     struct mk_fault fault = {{0}};
     struct mk_key key;
-    char hex[MK_ID_HEX];
     int rv;
 
     parse_command(&in, &syntax, argc, argv);
@@ -29,7 +28,7 @@ int cmd_key(int argc, char **argv)
     if (in.json)
         print_json(json_pack("{s:o}", "peer", json_id(&key.peer)));
     else
-        puts(mk_peer_hex(&key.peer, hex));
+        puts(MK_HEX(&key.peer));
     mk_key_done(&key);
     return STATUS_DONE;
 }

@@ -163,5 +163,5 @@ int cmd_new(int argc, char **argv)
                "  build/programs/coalition/coalition up %s/example.toml\n",
                s.folder, all, s.folder);
     mk_arena_done(&s.arena);
-    return rv != 0 ? complain_of(rv, &fault) : STATUS_DONE;
+    return complain_of(rv, &fault);
 }

@@ -33,21 +33,20 @@ static void organism_print_text(const struct coa_organism_file *f,
 {
     struct mk_id extra;
     const char *name = organism_content_id(&extra, f);
-    char hex[MK_ID_HEX];
 
     printf("name            %s\n", f->config.name.p);
-    printf("stable_id       %s\n", mk_id_hex(&ids->stable_id, hex));
-    printf("organism_id     %s\n", mk_id_hex(&ids->organism_id, hex));
-    printf("content_hash    %s\n", mk_id_hex(&ids->content_hash, hex));
-    printf("committee       %s\n", mk_id_hex(&ids->committee, hex));
-    printf("private network %s\n", mk_id_hex(&ids->private_network, hex));
-    printf("mr_config_id    %s%032d\n", mk_id_hex(&ids->content_fp, hex), 0); /* 16 zero bytes */
+    printf("stable_id       %s\n", MK_HEX(&ids->stable_id));
+    printf("organism_id     %s\n", MK_HEX(&ids->organism_id));
+    printf("content_hash    %s\n", MK_HEX(&ids->content_hash));
+    printf("committee       %s\n", MK_HEX(&ids->committee));
+    printf("private network %s\n", MK_HEX(&ids->private_network));
+    printf("mr_config_id    %s%032d\n", MK_HEX(&ids->content_fp), 0); /* 16 zero bytes */
     if (name != NULL)
-        printf("%-15s %s\n", name, mk_id_hex(&extra, hex));
+        printf("%-15s %s\n", name, MK_HEX(&extra));
     for (size_t i = 0; i < f->surfaces.n; i++) {
         struct mk_id id = coa_surface_id_of(&f->surfaces.v[i], &ids->stable_id);
 
-        printf("surface         %s  %s %.*s\n", mk_id_hex(&id, hex), f->surfaces.v[i].kind.p,
+        printf("surface         %s  %s %.*s\n", MK_HEX(&id), f->surfaces.v[i].kind.p,
                (int)f->surfaces.v[i].name.n, f->surfaces.v[i].name.p);
     }
 }

@@ -88,5 +88,5 @@ int cmd_page(int argc, char **argv)
     }
     coa_node_file_done(&file);
     mk_arena_done(&arena);
-    return rv != 0 ? complain_of(rv, &fault) : STATUS_DONE;
+    return complain_of(rv, &fault);
 }

@@ -82,11 +82,10 @@ static int restore_read_manifest(struct restore *r)
 static int restore_verify_file(struct restore *r, const char *name)
 {
     const char *path = restore_source(r, name);
-    char hex[MK_ID_HEX];
     struct mk_id hash;
     int status = backup_hash(path, &hash, &r->bytes);
 
-    if (status == 0 && strcmp(mk_id_hex(&hash, hex), text_at(r->files, name)) != 0)
+    if (status == 0 && strcmp(MK_HEX(&hash), text_at(r->files, name)) != 0)
         return complain(STATUS_CHECK, "%s: it differs from the manifest; use another backup", path);
     return status;
 }
@@ -122,7 +121,7 @@ static int restore_file(struct restore *r, const char *from, const char *to)
     const char *temporary = mk_arena_printf(&r->arena, "%s.restore.tmp", to);
     int status;
 
-    if (access(to, F_OK) == 0) {
+    if (path_exists(to)) {
         r->kept++;
         return 0;
     }
@@ -176,7 +175,7 @@ static int restore_mark(struct restore *r)
             rv = mk_stored_mark_restored(loop, &deployment, &fault);
     }
     mk_loop_free(loop);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 static int restore_prune(const char *stage, const struct mk_id *wanted, size_t n)
@@ -188,7 +187,7 @@ static int restore_prune(const char *stage, const struct mk_id *wanted, size_t n
     if (rv == 0)
         rv = mk_stored_logs_keep(loop, wanted, n, &fault);
     mk_loop_free(loop);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 /* All logs share their files, so the unwanted ones are removed where no node can start on them. */
@@ -228,8 +227,8 @@ static int restore_check_place(struct restore *r)
     if (strcmp(mk_peer_hex(&r->node.peer, peer), text_at(r->manifest, "peer")) != 0)
         return complain(STATUS_CHECK, "%s is the key of %.16s, but the backup is of node %.16s",
                         r->node.key, peer, text_at(r->manifest, "peer"));
-    if (access(backup_join(&r->arena, r->node.dir, "log"), F_OK) == 0 ||
-        access(backup_join(&r->arena, r->node.dir, "snap"), F_OK) == 0)
+    if (path_exists(backup_join(&r->arena, r->node.dir, "log")) ||
+        path_exists(backup_join(&r->arena, r->node.dir, "snap")))
         return complain(STATUS_CHECK,
                         "%s has a log, which may be newer than the backup; to give it up, stop the "
                         "node and move `log` and `snap` out of that folder",
@@ -239,15 +238,12 @@ static int restore_check_place(struct restore *r)
 
 static int restore_choose(struct restore *r)
 {
-    char hex[MK_ID_HEX];
-
     r->lost = mk_arena_take(&r->arena, (r->logs.n + 1) * sizeof *r->lost);
     if (r->accept_loss)
         return restore_survey(&r->node, r->logs, r->reach.timeout_ms, r->lost);
     for (size_t i = 0; i < r->logs.n; i++) {
         const struct mk_roster *roster = &r->logs.v[i].roster;
-        const json_t *named =
-            json_object_get(r->node.components, mk_id_hex(&roster->deployment, hex));
+        const json_t *named = json_object_get(r->node.components, MK_HEX(&roster->deployment));
 
         if (named != NULL && roster->peers.n == 1)
             return complain(STATUS_CHECK,

@@ -62,7 +62,7 @@ static bool retire_read_instant(struct mk_retirement_instant *ret, const char *t
 
 static uint32_t retire_read_reason(const char *text)
 {
-    for (uint32_t i = 0; text != NULL && i < sizeof reasons / sizeof *reasons; i++)
+    for (uint32_t i = 0; text != NULL && i < MK_COUNT(reasons); i++)
         if (strcasecmp(text, reasons[i]) == 0 ||
             strcasecmp(text, mk_retirement_reason_type.fields[i].name) == 0)
             return i;
@@ -155,7 +155,7 @@ static int retire_name_replacement(struct mk_component_ref *ret, struct agent *a
         (struct mk_component_ref){.kind = MK_COMPONENT_ORGANISM, .role = retiring->reference.label};
     if (mk_id_unhex(&ret->stable_id, mk_str_of(to)) == 0)
         return STATUS_DONE;
-    if (colon == NULL && access(to, F_OK) == 0 && strstr(to, ".toml") != NULL)
+    if (colon == NULL && path_exists(to) && strstr(to, ".toml") != NULL)
         return complain(STATUS_USAGE, "--to: name the component too, as %s:COMPONENT", to);
     if (colon == NULL)
         return retire_name_component(ret, a, to, &a->arena);
@@ -220,7 +220,6 @@ static int retire_commit(const struct input *in, struct agent *a, const struct m
     const struct rotation_options o = {a->loop, a->net, .timeout_ms = in->reach.timeout_ms};
     const char *name = in->words.v[1], *reason = reasons[in->marker.reason.tag];
     struct mk_fault fault;
-    char hex[MK_ID_HEX];
     bool changed;
     int rv = rotation_commit_marker(&o, &changed, r, &in->marker, &in->signing.by, &fault);
 
@@ -231,7 +230,7 @@ static int retire_commit(const struct input *in, struct agent *a, const struct m
                              json_id(&r->deployment), "reason", reason, "changed", changed));
     else
         printf("%s: %sdeployment %s is retired (%s)\n", name, changed ? "" : "unchanged, ",
-               mk_id_hex(&r->deployment, hex), reason);
+               MK_HEX(&r->deployment), reason);
     if (a->file.config.atlas != NULL || a->file.config.chronicle != NULL)
         retire_record(in, r);
     return STATUS_DONE;

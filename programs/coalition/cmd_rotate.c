@@ -195,7 +195,7 @@ static int rotate_run(struct input *in, struct agent *a)
     rv = rotation_run(&in->o, &fault);
     if (status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; the same command goes on from here", fault.text);
-    return rv != 0 ? complain_of(rv, &fault) : STATUS_DONE;
+    return complain_of(rv, &fault);
 }
 
 int cmd_rotate(int argc, char **argv)

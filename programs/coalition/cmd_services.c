@@ -118,7 +118,7 @@ static int services_show(const struct coa_service *s, bool json)
         return STATUS_DONE;
     }
     printf("%s: %s\n", s->type, s->about);
-    for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(sections); i++)
         services_print_section(o, &sections[i]);
     if (s->content.shorten != NULL || s->content.complete != NULL)
         printf("\nA default shown as 0 may follow from other keys.");
@@ -136,7 +136,7 @@ static int services_example(const struct coa_service *s)
     if (rv == 0)
         fputs(e.text, stdout);
     coa_example_done(&e);
-    return rv != 0 ? complain_of(rv, &fault) : STATUS_DONE;
+    return complain_of(rv, &fault);
 }
 
 static int services_list(bool json)

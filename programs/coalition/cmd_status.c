@@ -285,7 +285,7 @@ static int status_ask_one(const struct input *in, json_t *nodes)
     mk_network_close(net);
     mk_loop_free(loop);
     mk_arena_done(&arena);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 /** Nodes answered: can clients use every committee that the file names? */

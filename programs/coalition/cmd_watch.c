@@ -131,9 +131,7 @@ static void watch_say(struct watch *w, const char *event, const char *component,
 
 static const char *watch_with_id(struct watch *w, const char *words, const struct mk_id *id)
 {
-    char hex[MK_ID_HEX];
-
-    return mk_arena_printf(&w->scratch, "%s %s.", words, mk_id_hex(id, hex));
+    return mk_arena_printf(&w->scratch, "%s %s.", words, MK_HEX(id));
 }
 
 /* --- what modules say ------------------------------------------------------------------------- */

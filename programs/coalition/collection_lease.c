@@ -109,8 +109,6 @@ static json_t *lease_json(const struct mk_lease_info *l)
 
 static void lease_print(const struct lease_call *c, const struct mk_lease_info *l)
 {
-    char hex[MK_ID_HEX];
-
     if (c->words.json)
         print_json(lease_json(l));
     else if (lease_is(c, "grant"))
@@ -118,7 +116,7 @@ static void lease_print(const struct lease_call *c, const struct mk_lease_info *
     else
         printf("lease %" PRIu64 ": %.1f of %.1f s left, %u %s, holder %s\n", l->id,
                l->remaining_ms / 1e3, l->ttl_ms / 1e3, l->entries,
-               l->entries == 1 ? "entry" : "entries", mk_peer_hex(&l->holder, hex));
+               l->entries == 1 ? "entry" : "entries", MK_HEX(&l->holder));
     flush_output();
 }
 

@@ -83,7 +83,7 @@ static int text_parse_json(struct mk_bytes *ret, const struct mk_type *t, const 
     int rv;
 
     mk_buf_printf(&b, bare ? "\"%s\"" : "%s", text);
-    rv = coa_read_json(value, t, what, (struct mk_str){(const char *)b.p, b.n}, arena, &fault);
+    rv = coa_read_json(value, t, what, mk_buf_str(&b), arena, &fault);
     mk_buf_clear(&b);
     if (rv == 0) {
         *ret = mk_encode_in(arena, t, value);
@@ -165,7 +165,7 @@ struct mk_str datum_word(const struct mk_type *t, struct mk_bytes b, struct mk_a
     /* An optional text keeps its quotes, or "null" could not be told from null. */
     if ((word.p == NULL || t->kind == MK_KIND_OPTION) && mk_decode(value, t, b, arena, NULL) == 0) {
         mk_print_json(&text, t, value);
-        word = (struct mk_str){(const char *)text.p, text.n};
+        word = mk_buf_str(&text);
     }
     word = mk_arena_str(arena, word);
     mk_buf_done(&text);

@@ -152,7 +152,7 @@ static bool txn_relation(const char *word, enum mk_txn_relation *ret)
     static const char *const names[] = {"=",  "!=", "<",  "<=", ">",  ">=", "eq",
                                         "ne", "lt", "le", "gt", "ge", "=="};
 
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (unsigned i = 0; i < MK_COUNT(names); i++) {
         if (strcmp(names[i], word) == 0) {
             *ret = i % (MK_TXN_GREATER_EQUAL + 1);
             return true;

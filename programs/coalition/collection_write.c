@@ -191,7 +191,7 @@ static bool write_is_shape(const struct verb *v, enum mk_surface_kind kind)
 
 static const struct verb *write_find_verb(const char *name, enum mk_surface_kind kind)
 {
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(verbs); i++) {
         if (strcmp(verbs[i].name, name) == 0 && write_is_shape(&verbs[i], kind))
             return &verbs[i];
     }

@@ -199,8 +199,7 @@ int load_settings(struct coa_start *io, const struct coa_service *service, const
     if (c->settings.p != NULL) {
         if (load_kept(arena, file, &text, fault) != 0)
             return MK_EINVALID;
-        return coa_read(value, form, file, (struct mk_str){(const char *)text.p, text.n}, arena,
-                        fault);
+        return coa_read(value, form, file, mk_bytes_str(text), arena, fault);
     }
     if (coa_read(value, form, "", MK_STR("{}"), arena, &rule) == 0)
         return 0;

@@ -55,7 +55,7 @@ static const char *file_beside(struct draft *d, const char *file, const char *st
     const char *name = mk_arena_printf(&d->arena, "%s%s", stem, suffix);
     const char *path = mk_files_beside(&d->arena, file, mk_str_of(name));
 
-    return access(path, F_OK) == 0 ? path : NULL;
+    return path_exists(path) ? path : NULL;
 }
 
 static const char *file_stem(struct draft *d, const char *path)
@@ -188,7 +188,6 @@ static int file_check_used(const struct draft *d, const char *flag, const char *
 static int file_check(const struct draft *d)
 {
     int status = file_check_used(d, "--join", d->plan->joins, d->plan->n_joins);
-    char hex[MK_ID_HEX];
 
     if (status != 0)
         return status;
@@ -198,7 +197,7 @@ static int file_check(const struct draft *d)
             "no committee of these files has this host's key, %s; if the committee is "
             "new, add the line that `coalition host init` prints to it; if it runs, add "
             "that line to `peers` and give --join COMPONENT",
-            mk_peer_hex(d->peer, hex));
+            MK_HEX(d->peer));
     if (d->elsewhere != NULL && d->plan->listen == NULL)
         return complain(STATUS_USAGE,
                         "the files put this host at %s and at %s, but a node has one port; correct "

@@ -37,7 +37,6 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
                 struct mk_bytes what)
 {
     size_t majority = i->roster.peers.n / 2 + 1;
-    char hex[MK_ID_HEX];
 
     for (unsigned k = 0; k < n_keys; k++) {
         struct mk_fault fault = {{0}};
@@ -53,7 +52,7 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
             return complain(
                 STATUS_CHECK,
                 "%s: %s is not on the issuer's roster; give the keys of its `committee`", keys[k],
-                mk_peer_hex(&shares[k].peer, hex));
+                MK_HEX(&shares[k].peer));
         for (unsigned j = 0; j < k; j++) {
             if (mk_peer_eq(&shares[j].peer, &shares[k].peer))
                 return complain(STATUS_USAGE, "%s and %s are the same key; each signer counts once",

@@ -57,7 +57,7 @@ static int remote_records(struct agent *a, struct mk_issued_list *ret, const str
 
 static void remote_print_record(struct agent *a, const struct mk_issued *r)
 {
-    char jti[MK_ID_HEX], sub[MK_ID_HEX], hex[MK_ID_HEX], until[MK_DATE_TEXT];
+    char jti[MK_ID_HEX], hex[MK_ID_HEX], until[MK_DATE_TEXT];
     const char *scope = !r->write ? "read" : r->read ? "read write" : "write";
     struct mk_str aud = mk_str_of(mk_id_hex(&r->aud, hex));
     struct mk_arena arena = {0};
@@ -67,8 +67,8 @@ static void remote_print_record(struct agent *a, const struct mk_issued *r)
         aud = c.reference.label;
     mk_date_text(r->exp, until);
     mk_hex(jti, r->jti.b, sizeof r->jti.b);
-    printf("%s  %s  %s  %-10s  %.*s%s\n", jti, mk_peer_hex(&r->sub, sub), until, scope, (int)aud.n,
-           aud.p, r->revoked ? "  revoked" : "");
+    printf("%s  %s  %s  %-10s  %.*s%s\n", jti, MK_HEX(&r->sub), until, scope, (int)aud.n, aud.p,
+           r->revoked ? "  revoked" : "");
     mk_arena_done(&arena);
 }
 
@@ -119,7 +119,7 @@ static int remote_revoke_these(struct agent *a, const struct revoke *r,
     if (rv == 0)
         revoke_report(r, list.version, list.jti.n, (unsigned)a->file.issuer.committee.n / 2 + 1);
     mk_buf_done(&bytes);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 int remote_revoke(const struct revoke *r, const struct reach *reach, const struct mk_peer *sub)

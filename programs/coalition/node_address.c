@@ -17,9 +17,9 @@ const char *node_config_at(struct mk_arena *arena, const char *word)
 {
     const char *path = mk_arena_printf(arena, "%s/" CONFIG, word);
 
-    if (access(path, F_OK) == 0)
+    if (path_exists(path))
         return path;
-    return access(word, F_OK) == 0 ? mk_arena_str(arena, mk_str_of(word)).p : NULL;
+    return path_exists(word) ? mk_arena_str(arena, mk_str_of(word)).p : NULL;
 }
 
 int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *ret,
@@ -89,7 +89,7 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
         config = node_config_at(arena, mk_files_beside(arena, file, mk_str_of(word)));
     if (config != NULL) {
         rv = address_of_file(arena, config, ret, &fault);
-        return rv != 0 ? complain_of(rv, &fault) : 0;
+        return complain_of(rv, &fault);
     }
     if (a != NULL && strlen(word) >= PEER_PREFIX_MIN && address_is_hex(word))
         n = address_count_matches(a, word, ret);

@@ -93,6 +93,7 @@ int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
               struct mk_fault *reterr);
 /** write_file(); a status. */
 int save_file(const char *path, struct mk_bytes content, unsigned mode);
+/** If it does not, errno says why. */
 bool path_exists(const char *path);
 /** A loader that reads from the disk. */
 struct coa_loader *disk_loader(void);

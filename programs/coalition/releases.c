@@ -311,11 +311,9 @@ static struct coa_node_component releases_inherit(const struct releases *r,
 /* The mark lies beside the permission that it cancels, so it outlives `dir` and is in backups. */
 static const char *releases_mark_path(struct releases *r, const struct mk_id *deployment)
 {
-    char hex[MK_ID_HEX];
-
     return mk_arena_printf(&r->arena, "%s/.founded-%s",
                            mk_files_beside(&r->arena, r->config, r->file.releases),
-                           mk_id_hex(deployment, hex));
+                           MK_HEX(deployment));
 }
 
 bool releases_may_found(const struct releases *r)
@@ -333,7 +331,7 @@ void releases_mark_founded(struct releases *r)
 
     for (struct hosted *h = r->hosted; h != NULL; h = h->next) {
         if (h->mark != NULL && write_file(h->mark, MK_BYTES("", 0), 0644, &why) != 0 &&
-            access(h->mark, F_OK) != 0)
+            !path_exists(h->mark))
             complain(STATUS_DONE,
                      "warning: %s; the permission to found stays until the release's next copy",
                      why.text);
@@ -361,7 +359,7 @@ static int releases_start_one(struct releases *r, const struct release *x,
         new.entry.coalition = releases_path(r, x, MK_STR(ROTATION_COALITION));
     if (x->manifest.stage.tag == rotation_stage_Founding)
         new.mark = releases_mark_path(r, &c->deployment);
-    if (new.mark != NULL && access(new.mark, F_OK) == 0)
+    if (new.mark != NULL && path_exists(new.mark))
         new.mark = NULL;
     use.found = new.mark != NULL;
     rv = each_component(r->config, &only, use, &r->arena, reterr);

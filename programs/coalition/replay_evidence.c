@@ -133,7 +133,7 @@ static const char *evidence_clock_of(const struct mk_surface_spec *spec)
 {
     static const char *const names[] = {"seq", "version", "round"};
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(names); i++)
         for (size_t k = 0; k < spec->value->n_fields && spec->value->kind == MK_KIND_STRUCT; k++)
             if (strcmp(spec->value->fields[k].name, names[i]) == 0)
                 return names[i];

@@ -19,7 +19,6 @@ enum finding { FOUND_BLANK, FOUND_UNKNOWN, FOUND_LOG };
 static void survey_ask(struct mk_network *net, const struct backup_node *n, uint32_t timeout_ms,
                        json_t *said)
 {
-    char self[MK_ID_HEX];
     struct mk_status_answer *v = mk_alloc((json_object_size(n->addresses) + 1) * sizeof *v);
     const char **peers = mk_alloc((json_object_size(n->addresses) + 1) * sizeof *peers), *peer;
     size_t asked = 0;
@@ -29,7 +28,7 @@ static void survey_ask(struct mk_network *net, const struct backup_node *n, uint
     {
         peers[asked] = peer;
         v[asked].address = mk_str_of(json_string_value(address));
-        asked += strcmp(peer, mk_peer_hex(&n->peer, self)) != 0;
+        asked += strcmp(peer, MK_HEX(&n->peer)) != 0;
     }
     mk_node_ask_all(net, v, asked, timeout_ms);
     for (size_t i = 0; i < asked; i++) {

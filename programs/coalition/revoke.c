@@ -220,7 +220,7 @@ static int revoke_build(struct list *l, const struct revoke *r, const struct iss
         if (rv == 0 && l->bytes.n > MK_REVOCATIONS_BYTES_MAX)
             rv = mk_fault(&fault, MK_ELIMIT, "the list is larger than %u bytes",
                           MK_REVOCATIONS_BYTES_MAX);
-        status = rv != 0 ? complain_of(rv, &fault) : 0;
+        status = complain_of(rv, &fault);
     }
     mk_buf_done(&body);
     return status;

@@ -53,7 +53,7 @@ int signing_load(struct signing *s)
     s->by.made = s->made;
     for (size_t i = 0; i < s->by.n_keys && rv == 0; i++)
         rv = load_key(&s->keys[i], s->files[i], &fault);
-    return rv != 0 ? complain_of(rv, &fault) : STATUS_DONE;
+    return complain_of(rv, &fault);
 }
 
 void signing_done(struct signing *s)

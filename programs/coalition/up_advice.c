@@ -22,7 +22,7 @@ static const char *advice_word(struct up *u, const char *word)
     }
     mk_buf_put_u8(&b, '\'');
     if (!plain)
-        word = mk_arena_str(&u->arena, (struct mk_str){(const char *)b.p, b.n}).p;
+        word = mk_arena_str(&u->arena, mk_buf_str(&b)).p;
     mk_buf_done(&b);
     return word;
 }

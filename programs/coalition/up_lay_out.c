@@ -110,7 +110,6 @@ static int layout_write_local(struct up *u)
 int up_lay_out(struct up *u)
 {
     struct mk_buf b = {0};
-    char hex[MK_ID_HEX];
     int rv = up_plan_nodes(u);
 
     if (rv == 0)
@@ -128,7 +127,7 @@ int up_lay_out(struct up *u)
     }
     if (rv == 0)
         rv = layout_write_local(u);
-    mk_buf_printf(&b, "%s\n", mk_id_hex(&u->ids.coalition_id, hex));
+    mk_buf_printf(&b, "%s\n", MK_HEX(&u->ids.coalition_id));
     if (rv == 0)
         rv = up_put_file(up_below(u, "coalition.id"), &b); /* last: the directory is whole */
     mk_buf_done(&b);

@@ -82,7 +82,7 @@ static const char *member_remedy(struct up *u, const struct child *c)
 {
     struct statvfs disk;
 
-    if (access(up_node_file(u, c->name, "node.toml"), F_OK) != 0)
+    if (!path_exists(up_node_file(u, c->name, "node.toml")))
         return INCOMPLETE;
     if (statvfs(u->dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < SPACE_MIN)
         return "the disk is full: make room, or use another --dir";
@@ -121,8 +121,8 @@ static int member_check_node(struct up *u, const char *node, const struct part *
     const char *files[] = {up_node_file(u, node, "node.key"), up_node_file(u, node, "node.toml")};
 
     (void)p;
-    for (unsigned i = 0; i < sizeof files / sizeof files[0]; i++) {
-        if (access(files[i], F_OK) != 0)
+    for (unsigned i = 0; i < MK_COUNT(files); i++) {
+        if (!path_exists(files[i]))
             return complain(STATUS_USAGE, "%s: %s; " INCOMPLETE, files[i], strerror(errno));
     }
     return 0;

@@ -72,7 +72,6 @@ static int nodes_place_add(struct up *u, struct part *p, const char *role, unsig
                            const char *seat)
 {
     struct place *x = mk_arena_take(&u->arena, sizeof *x), **end = &u->places;
-    char hex[MK_ID_HEX];
     int status;
 
     *x = (struct place){.home = x, .part = p, .name = up_place_name(u, p, role, i), .role = role};
@@ -90,8 +89,8 @@ static int nodes_place_add(struct up *u, struct part *p, const char *role, unsig
             u, role == NULL && seat != NULL ? p->notes->committee.v[i].address.p : NULL);
     if (role == NULL) {
         p->peers[i] = x->key.peer;
-        snprintf(p->addresses[i], sizeof p->addresses[i], "%s@127.0.0.1:%u",
-                 mk_peer_hex(&x->key.peer, hex), x->home->port);
+        snprintf(p->addresses[i], sizeof p->addresses[i], "%s@127.0.0.1:%u", MK_HEX(&x->key.peer),
+                 x->home->port);
         p->list[i] = mk_str_of(p->addresses[i]);
     }
     return status != 0 ? status : up_find_settings(u, p, seat, &x->settings);
@@ -207,12 +206,10 @@ static void node_put_tickets(struct up *u, struct mk_buf *b, const struct place 
 /** An organism's driver may bind any other part, also one that is enrolled later. */
 static void node_put_peers(struct up *u, struct mk_buf *b, const struct place *home, bool outside)
 {
-    char hex[MK_ID_HEX];
-
     mk_buf_put_str(b, "peers = [\n");
     for (const struct place *x = u->places; x != NULL; x = x->next) {
         if (x->home == x && x != home)
-            mk_buf_printf(b, "    \"%s@127.0.0.1:%u\",\n", mk_peer_hex(&x->key.peer, hex), x->port);
+            mk_buf_printf(b, "    \"%s@127.0.0.1:%u\",\n", MK_HEX(&x->key.peer), x->port);
     }
     for (size_t i = 0; outside && u->file.alone == NULL && i < u->file.peers.n; i++)
         mk_buf_printf(b, "    \"%s\",\n", u->file.peers.v[i].address.p);
@@ -301,7 +298,7 @@ int up_each_node(struct up *u, int (*visit)(struct up *u, const char *node, cons
             for (unsigned i = 0; status == 0; i++) {
                 const char *name = up_place_name(u, p, *role, i);
 
-                if (access(up_below(u, name), F_OK) != 0)
+                if (!path_exists(up_below(u, name)))
                     break;
                 status = visit(u, nodes_place_home(u, name), NULL);
             }

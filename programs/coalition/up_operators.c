@@ -85,7 +85,7 @@ static int operator_choose(struct up *u, struct part *p)
     p->operator_ = u->operator_;
     if (p->organism == NULL)
         return 0;
-    if (!u->fresh && access(operator_path(u, p), F_OK) == 0)
+    if (!u->fresh && path_exists(operator_path(u, p)))
         path = operator_path(u, p);
     if (u->fresh && p->notes->operator.some)
         status = up_find_seat(u, p, &p->notes->operator.v, &path);

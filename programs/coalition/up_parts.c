@@ -2,6 +2,8 @@
  * that --with names. */
 #include "up.h"
 
+#include <mosaik/text.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -126,8 +128,7 @@ static void parts_name_files(struct up *u)
         snprintf(p->record, sizeof p->record, "%s.deployment",
                  mk_arena_str(&u->arena, mk_str_of(p->name)).p);
         mk_buf_printf(&b, "%s%s.toml", p->name, strcmp(p->name, "local") == 0 ? "-organism" : "");
-        p->file_name = mk_arena_str(&u->arena, (struct mk_str){(const char *)b.p, b.n}).p;
-        mk_buf_done(&b);
+        p->file_name = mk_arena_keep(&u->arena, &b).p;
     }
 }
 

@@ -14,7 +14,7 @@ int up_take_key(struct mk_key *ret, const char *path)
     struct mk_fault fault = {{0}};
     int rv = path != NULL ? load_key(ret, path, &fault) : draw_key(ret, &fault);
 
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 int up_save_key(const struct mk_key *key, const char *path)
@@ -22,7 +22,7 @@ int up_save_key(const struct mk_key *key, const char *path)
     struct mk_fault fault = {{0}};
     int rv = write_key(path, key, &fault);
 
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 /** The length of a name without that ending; the whole where it has another. */
@@ -67,7 +67,7 @@ const char *up_role_seat(struct up *u, const struct part *p, const char *role, u
 {
     const char *path = mk_arena_printf(&u->arena, "%s/%s-%u.key", seats_folder(u, p), role, i + 1);
 
-    return access(path, F_OK) == 0 ? path : NULL;
+    return path_exists(path) ? path : NULL;
 }
 
 int up_find_settings(struct up *u, const struct part *p, const char *seat, const char **ret)

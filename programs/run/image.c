@@ -53,7 +53,6 @@ static int image_extract(const struct compute_order *o, int source)
         "tar", "-xf", "-", "--numeric-owner", "--anchored", "--exclude=dev/*", "--exclude=./dev/*",
         NULL};
     int errors = memfd_create("errors", MFD_CLOEXEC), pipes[2], rv;
-    char got[MK_ID_HEX], wanted[MK_ID_HEX];
     struct mk_id hash;
     pid_t pid;
 
@@ -64,8 +63,7 @@ static int image_extract(const struct compute_order *o, int source)
     rv = image_copy(&hash, source, pipes[1], o->size);
     close(pipes[1]);
     if (rv == 0 && !mk_id_eq(&hash, &o->image))
-        rv = run_refuse("image: %s, %s expected", mk_id_hex(&hash, got),
-                        mk_id_hex(&o->image, wanted));
+        rv = run_refuse("image: %s, %s expected", MK_HEX(&hash), MK_HEX(&o->image));
     if (rv == 0)
         return os_finish(pid, "image: tar", errors);
     os_wait(pid);
@@ -125,7 +123,6 @@ int image_add(const char *path, const char *store)
 {
     const char *draft = os_format("%s/.new-%d", store, getpid());
     int from = open(path, O_RDONLY | O_CLOEXEC), to;
-    char hex[MK_ID_HEX];
     struct mk_id hash;
     int rv;
 
@@ -137,7 +134,7 @@ int image_add(const char *path, const char *store)
     if (rv == 0 && (fsync(to) != 0 || rename(draft, image_place(mk_str_of(store), &hash)) != 0))
         rv = os_fail(store);
     if (rv == 0)
-        puts(mk_id_hex(&hash, hex));
+        puts(MK_HEX(&hash));
     unlink(draft);
     return rv;
 }

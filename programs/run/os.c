@@ -1,6 +1,8 @@
 /* os.c - small files and child processes (run.h). */
 #include "run.h"
 
+#include <mosaik/text.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -43,17 +45,14 @@ char *os_read(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct mk_buf all = {0};
-    char part[BUFSIZ], *text;
+    char part[BUFSIZ];
     ssize_t n;
 
     while (fd >= 0 && (n = read(fd, part, sizeof part)) > 0)
         mk_buf_put(&all, part, (size_t)n);
     if (fd >= 0)
         close(fd);
-    mk_buf_put_u8(&all, 0);
-    text = mk_arena_copy(&run_arena, all.p, all.n);
-    mk_buf_done(&all);
-    return text;
+    return (char *)mk_arena_keep(&run_arena, &all).p;
 }
 
 int os_send(int fd, const void *p, size_t n)

@@ -70,7 +70,7 @@ static int collateral_check_dates(const struct used *u, uint64_t now_s, struct m
         {{u->ca_list->this_update, u->ca_list->next_update}, "revocation list of the PCK's CA"},
         {u->info->head.span, "TCB info"},
         {u->qe->head.span, "QE identity"}};
-    size_t n = sizeof all / sizeof all[0], first = 0;
+    size_t n = MK_COUNT(all), first = 0;
 
     for (size_t i = 0; i < n; i++) {
         first = all[i].span.to < all[first].span.to ? i : first;

@@ -81,7 +81,7 @@ static const struct {
 
 bool mk_intel_quoting_enclave(enum mk_tee tee, const struct mk_sgx_report *qe)
 {
-    for (size_t i = 0; i < sizeof quoting / sizeof quoting[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(quoting); i++) {
         if (quoting[i].tee == tee && le16(qe->isv_prod_id) == quoting[i].prod_id &&
             memcmp(quoting[i].mr_signer, qe->mr_signer, sizeof qe->mr_signer) == 0)
             return (qe->attributes[0] & MK_SGX_DEBUG) == 0;

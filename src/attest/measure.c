@@ -46,7 +46,7 @@ const char *mk_measurements_differ(const struct mk_measurements *pins, const str
 
     if (memcmp(pins->mr_td.b, r->mr_td, sizeof r->mr_td) != 0)
         return "mr_td";
-    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(all); i++) {
         if (measure_pinned_differs(all[i].pin, all[i].got))
             return all[i].name;
     }

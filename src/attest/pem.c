@@ -101,7 +101,7 @@ static bool pem_block(struct text *t, enum pem_kind *ret, size_t *ret_n, struct 
 {
     size_t before = into->n;
 
-    for (size_t i = 0; i < sizeof frames / sizeof frames[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(frames); i++) {
         if (!pem_text_take(t, frames[i].begin))
             continue;
         *ret = frames[i].kind;

@@ -34,7 +34,7 @@ static int pieces_add(struct pieces *p, enum piece_kind kind, struct mk_bytes by
 
 static struct mk_bytes pieces_keep(struct pieces *p, struct mk_bytes b)
 {
-    return MK_BYTES(mk_arena_copy(&p->arena, b.p, b.n), b.n);
+    return mk_arena_bytes(&p->arena, b);
 }
 
 /* --- certificates and lists ------------------------------------------------------------------ */

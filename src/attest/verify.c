@@ -19,7 +19,7 @@ static const char *const status_names[] = {
     MK_TCB_STATUS_MAP(MK_TCB_STATUS_X)
 #undef MK_TCB_STATUS_X
 };
-#define N_STATUSES (sizeof status_names / sizeof status_names[0])
+#define N_STATUSES MK_COUNT(status_names)
 
 const char *mk_tcb_status_name(enum mk_tcb_status s)
 {

@@ -47,7 +47,6 @@ int coa_acl_check(const struct mk_acl_composition *acl, enum coa_own own, struct
 static int check_ids(const struct mk_id *ids, size_t n, struct mk_fault *reterr)
 {
     size_t earlier, later;
-    char hex[MK_ID_HEX];
 
     for (size_t i = 0; i < n; i++) {
         if (mk_id_is_zero(&ids[i]))
@@ -59,7 +58,7 @@ static int check_ids(const struct mk_id *ids, size_t n, struct mk_fault *reterr)
     return mk_fault(
         reterr, MK_EMALFORMED, "members %zu and %zu have %s: %s", earlier + 1, later + 1,
         mk_id_eq(&ids[earlier], &ids[later]) ? "the same stable id" : "equal member ids",
-        mk_id_hex(&ids[later], hex));
+        MK_HEX(&ids[later]));
 }
 
 static int check_members(const struct coa_lattice_refs *lattices,

@@ -142,7 +142,7 @@ struct mk_id coa_lattice_id(const struct coa_lattice_config *l)
     mk_buf_done(&text);
     coa_pre_begin(&p, NULL);
     coa_pre_part_id(&p, &built);
-    for (size_t i = 0; i < sizeof organisms / sizeof organisms[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(organisms); i++)
         coa_pre_part_id(&p, organisms[i]);
     return coa_pre_end(&p, "lattice_id", l->name);
 }

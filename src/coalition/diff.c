@@ -291,7 +291,7 @@ static void diff_move_module(struct diff *d, enum coa_module_kind kind)
     struct coa_surfaces surfaces = coa_module_surfaces(kind);
     char id[128];
 
-    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(ids); i++) {
         snprintf(id, sizeof id, "%s.%s", coa_module_name(kind), ids[i].name);
         diff_move(d, id, a->shipped ? ids[i].old : NULL, b->shipped ? ids[i].new : NULL);
     }

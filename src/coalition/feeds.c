@@ -77,9 +77,7 @@ static unsigned feeds_pairs(const struct coa_pairs *pairs, struct mk_surface_spe
 
         coa_pair_name(&name, pairs->v[i].base, pairs->v[i].quote, NULL);
         ret[i] = (struct mk_surface_spec){
-            .kind = MK_SURFACE_STREAM,
-            .name = mk_arena_str(a, (struct mk_str){(const char *)name.p, name.n}).p,
-            .value = tick};
+            .kind = MK_SURFACE_STREAM, .name = mk_arena_str(a, mk_buf_str(&name)).p, .value = tick};
         mk_buf_done(&name);
     }
     return (unsigned)pairs->n;

@@ -15,7 +15,7 @@ enum form_unit coa_form_unit_of(const char *field, size_t *ret_stem)
     } ends[] = {{"_ms", FORM_MS}, {"_s", FORM_S}, {"_bps", FORM_BPS}};
     size_t n = strlen(field);
 
-    for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(ends); i++) {
         size_t end = strlen(ends[i].end);
 
         if (n > end && strcmp(field + n - end, ends[i].end) == 0) {
@@ -71,10 +71,10 @@ bool coa_form_duration(struct mk_str text, mk_u128_d *ret_ms)
             return false;
         while (letters < text.n && text.p[letters] >= 'a' && text.p[letters] <= 'z')
             letters++;
-        for (i = 0; i < sizeof units / sizeof units[0]; i++)
+        for (i = 0; i < MK_COUNT(units); i++)
             if (mk_str_is((struct mk_str){text.p, letters}, units[i].unit))
                 break;
-        if (i == sizeof units / sizeof units[0] || n > UINT64_MAX)
+        if (i == MK_COUNT(units) || n > UINT64_MAX)
             return false;
         sum += n * units[i].ms;
         text = (struct mk_str){text.p + letters, text.n - letters};

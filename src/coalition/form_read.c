@@ -57,8 +57,7 @@ static const char *form_names(struct reader *r, const struct mk_type *t)
             mk_buf_done(&name);
         }
     }
-    text = mk_arena_str(r->arena, (struct mk_str){(const char *)all.p, all.n}).p;
-    mk_buf_done(&all);
+    text = mk_arena_keep(r->arena, &all).p;
     return text;
 }
 

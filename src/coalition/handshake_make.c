@@ -2,6 +2,7 @@
 #include "coalition/handshake.h"
 
 #include <coalition/service.h>
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +15,6 @@ static void handshake_file_name(char out[FILE_NAME_BYTES], const char *name)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
     struct mk_id hash = mk_hash(MK_BYTES(name, strlen(name)));
-    char hex[MK_ID_HEX];
 
     snprintf(out, MK_NAME_MAX + 1, "%s", name);
     for (char *c = out; *c != '\0'; c++) {
@@ -22,16 +22,7 @@ static void handshake_file_name(char out[FILE_NAME_BYTES], const char *name)
             *c = '-';
     }
     if (strcmp(out, name) != 0)
-        snprintf(out + strlen(out), FILE_NAME_BYTES - MK_NAME_MAX, "-%.16s", mk_id_hex(&hash, hex));
-}
-
-/* Moves the text to the handshake's arena. */
-static struct mk_str handshake_keep(struct coa_handshake *h, struct mk_buf *text)
-{
-    struct mk_str kept = mk_arena_str(&h->arena, (struct mk_str){(const char *)text->p, text->n});
-
-    mk_buf_done(text);
-    return kept;
+        snprintf(out + strlen(out), FILE_NAME_BYTES - MK_NAME_MAX, "-%.16s", MK_HEX(&hash));
 }
 
 /* The facts are taken. */
@@ -52,8 +43,8 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
         missing[i] =
             mk_arena_str(&ret->arena, mk_str_of(json_string_value(json_array_get(h->missing, i))));
     ret->name = mk_arena_str(&ret->arena, mk_str_of(name));
-    ret->page = handshake_keep(ret, &page);
-    ret->json = handshake_keep(ret, &json);
+    ret->page = mk_arena_keep(&ret->arena, &page);
+    ret->json = mk_arena_keep(&ret->arena, &json);
     ret->missing = missing;
     ret->n_missing = n;
     json_decref(h->facts);

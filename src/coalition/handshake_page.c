@@ -201,7 +201,7 @@ static const char *page_title_key(const json_t *card)
 {
     static const char *const keys[] = {"name", "role", "kind"};
 
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(keys); i++) {
         if (json_is_string(json_object_get(card, keys[i])))
             return keys[i];
     }
@@ -263,7 +263,7 @@ static const struct {
 
 static bool page_is_apart(const char *key)
 {
-    for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(sections); i++) {
         if (strcmp(sections[i].key, key) == 0)
             return true;
     }
@@ -367,7 +367,7 @@ static void page_put_head(struct mk_buf *out, const struct handshake *h, const c
 void coa_handshake_page(struct mk_buf *out, const struct handshake *h, const char *name)
 {
     page_put_head(out, h, name);
-    for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(sections); i++)
         page_put_section(out, h->facts, sections[i].key, sections[i].heading);
     page_put_roll_call(out, json_object_get(h->facts, "operators"));
     page_put_missing(out, h->missing);

@@ -133,7 +133,7 @@ bool coa_surface_kind_known(struct mk_str kind)
 {
     static const char *const kinds[] = {"stream", "map", "vec", "set", "cell", "once", "queue"};
 
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(kinds); i++) {
         if (mk_str_is(kind, kinds[i]))
             return true;
     }
@@ -185,8 +185,7 @@ int coa_oracle_stream_id(struct mk_id *ret, const struct mk_id *stable_id, struc
 
     rv = coa_pair_name(&name, a, b, reterr);
     if (rv == 0)
-        *ret = coa_surface_id(stable_id, MK_STR("stream"),
-                              (struct mk_str){(const char *)name.p, name.n}, &schema);
+        *ret = coa_surface_id(stable_id, MK_STR("stream"), mk_buf_str(&name), &schema);
     mk_buf_done(&name);
     return rv;
 }

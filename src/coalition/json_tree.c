@@ -154,7 +154,7 @@ static bool json_convert(struct json_walk *w, const json_t *v, struct coa_tree *
 int coa_json_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes,
                    struct mk_arena *arena, struct mk_fault *reterr)
 {
-    const char *text = mk_arena_str(arena, (struct mk_str){(const char *)bytes.p, bytes.n}).p;
+    const char *text = mk_arena_str(arena, mk_bytes_str(bytes)).p;
     struct json_walk w = {.p = text, .end = text + bytes.n, .at = {1, 1}, .arena = arena};
     struct toml_doc doc = {file, arena};
     size_t mark = bytes.n - mk_without_bom(bytes).n;

@@ -36,7 +36,7 @@ static unsigned names_script_bit(uint32_t c)
         {0x4e00, 0x9fff, 128}, {0xac00, 0xd7a3, 256},
     };
 
-    for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(scripts); i++) {
         if (c >= scripts[i].from && c <= scripts[i].to)
             return scripts[i].bit;
     }

@@ -206,9 +206,7 @@ size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_
 
 static bool open_is_named(const struct coa_component *c, const char *name)
 {
-    char hex[MK_ID_HEX];
-
-    return strcmp(mk_id_hex(&c->reference.stable_id, hex), name) == 0 ||
+    return strcmp(MK_HEX(&c->reference.stable_id), name) == 0 ||
            (c->organism != NULL && mk_str_is(c->organism->config.name, name));
 }
 

@@ -59,16 +59,14 @@ void coa_print_header(struct mk_buf *out, const struct coa_coalition_config *c)
 {
     struct mk_id id = coa_coalition_id(c);
     struct mk_buf name = {0};
-    char hex[MK_ID_HEX];
 
     print_identifier(&name, c->instance_name);
-    mk_buf_put_u8(&name, 0);
     mk_buf_printf(out,
                   "/* Printed by `coalition freeze --c`. Fingerprint (coalition_id):\n * %s */\n"
                   "#ifndef COALITION_%s_H\n#define COALITION_%s_H\n\n"
                   "#include <coalition/config.h>\n\n"
                   "static const struct coa_coalition_config %s = {\n",
-                  mk_id_hex(&id, hex), (char *)name.p, (char *)name.p, (char *)name.p);
+                  MK_HEX(&id), mk_buf_text(&name), mk_buf_text(&name), mk_buf_text(&name));
     mk_buf_put_str(out, "    .schema_version = COA_SCHEMA_VERSION,\n"
                         "    .seed = COA_ROOT_SEED_INIT,\n    .instance_name = ");
     print_value(out, &mk_name_type, &c->instance_name, 1);
@@ -98,12 +96,11 @@ void coa_print_organism_header(struct mk_buf *out, const struct coa_organism_con
     struct mk_buf name = {0};
 
     print_identifier(&name, c->name);
-    mk_buf_put_u8(&name, 0);
     mk_buf_printf(out,
                   "#ifndef ORGANISM_%s_H\n#define ORGANISM_%s_H\n\n"
                   "#include <coalition/config.h>\n\n"
                   "static const struct coa_organism_config %s = {\n    .name = ",
-                  (char *)name.p, (char *)name.p, (char *)name.p);
+                  mk_buf_text(&name), mk_buf_text(&name), mk_buf_text(&name));
     print_value(out, &mk_name_type, &c->name, 1);
     if (c->network != NULL) {
         mk_buf_put_str(out, ",\n    .network = &(const struct mk_id)");

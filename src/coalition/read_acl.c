@@ -159,7 +159,7 @@ static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struc
     rv = coa_read_expect(r, require, TOML_TEXT);
     if (rv != 0)
         return rv;
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(kinds); i++) {
         if (mk_str_is(require->text, kinds[i].name)) {
             *ret = &kinds[i];
             return 0;

@@ -474,9 +474,7 @@ const struct field coa_measurements_fields[] = {
     REGISTER(rtmr2),
     REGISTER(rtmr3),
 };
-_Static_assert(sizeof coa_measurements_fields / sizeof coa_measurements_fields[0] ==
-                   MEASUREMENTS_FIELDS,
-               "all registers");
+_Static_assert(MK_COUNT(coa_measurements_fields) == MEASUREMENTS_FIELDS, "all registers");
 
 int coa_read_measurements(struct reader *r, const struct coa_tree *n, const struct field *f,
                           void *ret)

@@ -36,15 +36,13 @@ static int referenced_check(struct reader *r, struct toml_place at, struct mk_st
                             const struct coa_organism_ids *ids, const struct mk_id *stable_id,
                             const struct mk_opt_id *pin)
 {
-    char hex[MK_ID_HEX];
-
     if (!mk_id_eq(&ids->stable_id, stable_id))
         return coa_reader_fail(r, at, "%s has a different stable id than this entry; it is %s",
-                               path.p, mk_id_hex(&ids->stable_id, hex));
+                               path.p, MK_HEX(&ids->stable_id));
     if (pin->some && !mk_id_eq(&ids->content_hash, &pin->v))
         return coa_reader_fail(r, at,
                                "%s has a different content hash than this entry pins; it is %s",
-                               path.p, mk_id_hex(&ids->content_hash, hex));
+                               path.p, MK_HEX(&ids->content_hash));
     return 0;
 }
 

@@ -39,16 +39,11 @@ static struct mk_str tree_part(const char **path)
 
 static struct coa_tree *tree_step(const struct coa_tree *t, struct mk_str part)
 {
-    size_t i = 0;
+    uint64_t i;
 
     if (t->kind != TOML_ARRAY)
         return coa_tree_key(t, part);
-    for (size_t k = 0; k < part.n; k++) {
-        if (part.p[k] < '0' || part.p[k] > '9' || i > t->n)
-            return NULL;
-        i = i * 10 + (size_t)(part.p[k] - '0');
-    }
-    return part.n > 0 && i < t->n ? &t->children[i] : NULL;
+    return mk_str_u64(&i, part, UINT64_MAX) == 0 && i < t->n ? &t->children[i] : NULL;
 }
 
 struct coa_tree *coa_tree_at(struct coa_tree *t, const char *path)

@@ -15,12 +15,8 @@
 
 static void json_put_hex(struct mk_buf *out, const void *p, size_t n)
 {
-    char *at;
-
     mk_buf_put_u8(out, '"');
-    mk_buf_reserve(out, 2 * n + 1);
-    at = (char *)mk_buf_grow(out, 2 * n);
-    mk_hex(at, p, n); /* its terminator falls into the reserve */
+    mk_buf_put_hex(out, p, n);
     mk_buf_put_u8(out, '"');
 }
 

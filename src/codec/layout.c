@@ -17,7 +17,7 @@ static const char *layout_plain_name(enum mk_kind kind)
         [MK_KIND_ID] = "id",     [MK_KIND_PEER] = "peer",
     };
 
-    MK_ASSERT((size_t)kind < sizeof names / sizeof names[0]);
+    MK_ASSERT((size_t)kind < MK_COUNT(names));
     return names[kind];
 }
 

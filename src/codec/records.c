@@ -107,7 +107,7 @@ const char *mk_attestation_level_name(uint8_t level)
     static const char *const names[] = {"Software", "TdxLocal", "TdxRemote",
                                         "TdxRaTlsBidirectional", "TdxPlusReproducibleBuild"};
 
-    return level < sizeof names / sizeof names[0] ? names[level] : NULL;
+    return level < MK_COUNT(names) ? names[level] : NULL;
 }
 
 /* The raw 32 bytes of EdDSA, or the SEC1 compressed point of a curve. */
@@ -120,7 +120,7 @@ static const char *records_jwt_rule(const struct mk_clause_jwt *jwt)
 
     if (jwt->issuer.n == 0)
         return "the issuer must not be empty";
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(keys); i++) {
         if (!mk_str_is(jwt->algorithm, keys[i].algorithm))
             continue;
         if (jwt->key.n != keys[i].n)

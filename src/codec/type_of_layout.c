@@ -208,7 +208,7 @@ static struct built layout_plain(struct scan *s, struct mk_str word)
                  PLAIN("id", mk_id, 32),    PLAIN("peer", mk_peer, 32)};
 #undef PLAIN
 
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(types); i++) {
         if (mk_str_is(word, types[i].name))
             return types[i].built;
     }

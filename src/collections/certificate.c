@@ -75,8 +75,6 @@ static int certificate_check_signatures(const struct mk_peer_signatures *s,
                                         const struct mk_roster *r, struct mk_bytes m,
                                         const char *what, struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX];
-
     if (s->n < mk_roster_majority(r))
         return mk_fault(reterr, MK_ESIGNATURE, "%s: %zu signatures, %zu of %zu members are needed",
                         what, s->n, mk_roster_majority(r), r->peers.n);
@@ -87,10 +85,10 @@ static int certificate_check_signatures(const struct mk_peer_signatures *s,
             return mk_fault(reterr, MK_ESIGNATURE, "%s: signers are not sorted and distinct", what);
         if (!mk_roster_has(r, p))
             return mk_fault(reterr, MK_ESIGNATURE, "%s: %s is not of the roster of epoch %llu",
-                            what, mk_peer_hex(p, hex), (unsigned long long)r->epoch);
+                            what, MK_HEX(p), (unsigned long long)r->epoch);
         if (mk_verify(p, m, &s->v[i].signature) != 0)
             return mk_fault(reterr, MK_ESIGNATURE, "%s: the signature of %s is bad", what,
-                            mk_peer_hex(p, hex));
+                            MK_HEX(p));
     }
     return 0;
 }

@@ -53,7 +53,7 @@ static int retention_parse_part(struct mk_retention *ret, const char *p, size_t 
         return mk_fault(reterr, MK_EMALFORMED, "a part does not begin with a number above 0");
     while (i < n && p[i] == ' ')
         i++;
-    for (size_t k = 0; k < sizeof units / sizeof units[0]; k++) {
+    for (size_t k = 0; k < MK_COUNT(units); k++) {
         if (strlen(units[k].name) != n - i || memcmp(units[k].name, p + i, n - i) != 0)
             continue;
         field = (uint64_t *)(void *)((char *)ret + units[k].field);

@@ -24,7 +24,7 @@ int mk_stage_refuse(struct mk_stage *st, const char *rule)
 
 struct mk_bytes mk_stage_keep(struct mk_stage *st, struct mk_bytes b)
 {
-    return MK_BYTES(mk_arena_copy(&st->arena, b.p, b.n), b.n);
+    return mk_arena_bytes(&st->arena, b);
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */

@@ -48,7 +48,7 @@ static const struct mk_type *surface_copy_type(const struct mk_type *t, struct m
     if (t == NULL || t->token != NULL)
         return t;
     mk_layout(&layout, t);
-    mk_type_of_layout(NULL, &copy, (struct mk_str){(const char *)layout.p, layout.n}, a, NULL);
+    mk_type_of_layout(NULL, &copy, mk_buf_str(&layout), a, NULL);
     mk_buf_done(&layout);
     return copy;
 }
@@ -82,7 +82,7 @@ struct mk_id mk_surface_id(const struct mk_surface_spec *s, const struct mk_id *
                                MK_BYTES(kind.p, kind.n), MK_BYTES(name.p, name.n),
                                MK_ID_BYTES(&schema)};
 
-    return mk_hash_many(parts, sizeof parts / sizeof parts[0]);
+    return mk_hash_many(parts, MK_COUNT(parts));
 }
 
 struct mk_id mk_commit_hash(const struct mk_id *previous, uint64_t index,

@@ -55,14 +55,12 @@ bool mk_peer_among(const struct mk_peer *peer, const struct mk_peer *v, size_t n
 
 char *mk_id_hex(const struct mk_id *a, char out[MK_ID_HEX])
 {
-    mk_hex(out, a->b, sizeof a->b);
-    return out;
+    return mk_hex(out, a->b, sizeof a->b);
 }
 
 char *mk_peer_hex(const struct mk_peer *a, char out[MK_ID_HEX])
 {
-    mk_hex(out, a->b, sizeof a->b);
-    return out;
+    return mk_hex(out, a->b, sizeof a->b);
 }
 
 int mk_id_unhex(struct mk_id *ret, struct mk_str digits)

@@ -31,10 +31,7 @@
 
 struct mk_contact *mk_contacts_find(struct mk_discovery *d, const struct mk_peer *peer)
 {
-    mk_list_each(n, &d->contacts)
-    {
-        struct mk_contact *c = mk_container_of(n, struct mk_contact, node);
-
+    mk_list_each_of (struct mk_contact, c, &d->contacts, node) {
         if (mk_peer_eq(&c->peer, peer))
             return c;
     }
@@ -272,12 +269,8 @@ static unsigned contact_taken(const struct mk_discovery *d, uint32_t group)
 {
     unsigned n = 0;
 
-    mk_list_each(i, &d->contacts)
-    {
-        const struct mk_contact *c = mk_container_of(i, struct mk_contact, node);
-
+    mk_list_each_of (const struct mk_contact, c, &d->contacts, node)
         n += c->is_neighbour && c->group == group;
-    }
     return n;
 }
 
@@ -328,12 +321,8 @@ size_t mk_contacts_neighbours(const struct mk_discovery *d)
 {
     size_t n = 0;
 
-    mk_list_each(i, &d->contacts)
-    {
-        const struct mk_contact *c = mk_container_of(i, struct mk_contact, node);
-
+    mk_list_each_of (const struct mk_contact, c, &d->contacts, node)
         n += c->linked_ns != 0;
-    }
     return n;
 }
 
@@ -345,12 +334,8 @@ static uint64_t contact_neighbours(struct mk_discovery *d)
     size_t n = 0, enough = d->observe_only ? 1 : MK_DISCOVERY_DEGREE;
     uint64_t now = mk_now(d->env);
 
-    mk_list_each(i, &d->contacts)
-    {
-        const struct mk_contact *c = mk_container_of(i, struct mk_contact, node);
-
+    mk_list_each_of (const struct mk_contact, c, &d->contacts, node)
         n += c->is_neighbour || mk_gossip_find(d, &c->peer) != NULL;
-    }
     if (n >= enough)
         return UINT64_MAX;
     if (now >= d->pick_ns)
@@ -363,9 +348,8 @@ uint64_t mk_contacts_advance(struct mk_discovery *d)
     bool alone = mk_net_next_link(d->net, NULL) == NULL;
     uint64_t next = UINT64_MAX, at;
 
-    mk_list_each(n, &d->contacts)
-    {
-        at = contact_advance(d, mk_container_of(n, struct mk_contact, node), alone);
+    mk_list_each_of (struct mk_contact, c, &d->contacts, node) {
+        at = contact_advance(d, c, alone);
         next = at < next ? at : next;
     }
     at = contact_neighbours(d);
@@ -374,7 +358,8 @@ uint64_t mk_contacts_advance(struct mk_discovery *d)
 
 void mk_contacts_close(struct mk_discovery *d)
 {
-    mk_list_each(n, &d->contacts) contact_free(d, mk_container_of(n, struct mk_contact, node));
+    mk_list_each_of (struct mk_contact, c, &d->contacts, node)
+        contact_free(d, c);
 }
 
 /* --- the interface --------------------------------------------------------------------- */

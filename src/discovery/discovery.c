@@ -190,20 +190,12 @@ void mk_discovery_close(struct mk_discovery *d)
 
 static bool discovery_shows(const struct mk_peer_entry *e, const struct mk_id *tag)
 {
-    for (size_t i = 0; i < e->tags.n; i++) {
-        if (mk_id_eq(&e->tags.v[i], tag))
-            return true;
-    }
-    return false;
+    return mk_id_among(tag, e->tags.v, e->tags.n);
 }
 
 static bool discovery_has_id(const struct mk_entry_ids *ids, const struct mk_id *id)
 {
-    for (size_t i = 0; i < ids->n; i++) {
-        if (mk_id_eq(&ids->v[i], id))
-            return true;
-    }
-    return false;
+    return mk_id_among(id, ids->v, ids->n);
 }
 
 /* Those whose entry names id, as a deployment or as a surface. */

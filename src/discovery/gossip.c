@@ -28,10 +28,7 @@ static const struct mk_conv_cbs gossip_cbs;
 
 struct mk_gossip *mk_gossip_find(struct mk_discovery *d, const struct mk_peer *peer)
 {
-    mk_list_each(n, &d->gossips)
-    {
-        struct mk_gossip *g = mk_container_of(n, struct mk_gossip, node);
-
+    mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
         if (mk_peer_eq(&g->source.peer, peer))
             return g;
     }
@@ -40,10 +37,7 @@ struct mk_gossip *mk_gossip_find(struct mk_discovery *d, const struct mk_peer *p
 
 struct mk_gossip *mk_gossip_by_id(struct mk_discovery *d, uint32_t id)
 {
-    mk_list_each(n, &d->gossips)
-    {
-        struct mk_gossip *g = mk_container_of(n, struct mk_gossip, node);
-
+    mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
         if (g->id == id)
             return g;
     }
@@ -169,12 +163,8 @@ static size_t gossip_guests(struct mk_discovery *d, uint32_t group, bool any)
 {
     size_t n = 0;
 
-    mk_list_each(i, &d->gossips)
-    {
-        const struct mk_gossip *g = mk_container_of(i, struct mk_gossip, node);
-
+    mk_list_each_of (const struct mk_gossip, g, &d->gossips, node)
         n += (any || g->source.group == group) && gossip_is_guest(d, g);
-    }
     return n;
 }
 
@@ -187,9 +177,7 @@ static void gossip_make_place(struct mk_discovery *d)
 
     if (n < MK_DISCOVERY_CONVS_MAX)
         return;
-    mk_list_each(i, &d->gossips)
-    {
-        struct mk_gossip *g = mk_container_of(i, struct mk_gossip, node);
+    mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
         size_t of_group;
 
         if (!gossip_is_guest(d, g) || seen++ < n / 2 || (goes != NULL && g->source.group == looked))
@@ -441,11 +429,9 @@ static uint64_t gossip_compare(struct mk_discovery *d)
         return d->compare_ns;
     mk_entropy(d->env, &chance, sizeof chance);
     d->compare_ns = now + (MK_DISCOVERY_COMPARE_MS / 2 + chance % MK_DISCOVERY_COMPARE_MS) * MK_MS;
-    mk_list_each(a, &d->gossips) n += mk_compare_over(mk_container_of(a, struct mk_gossip, node));
-    mk_list_each(b, &d->gossips)
-    {
-        struct mk_gossip *g = mk_container_of(b, struct mk_gossip, node);
-
+    mk_list_each_of (struct mk_gossip, gossip, &d->gossips, node)
+        n += mk_compare_over(gossip);
+    mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
         if (g->doomed == 0 && mk_compare_over(g) && i++ == (chance >> 20) % n)
             mk_compare_begin(g, g->compare.round + 1);
     }
@@ -459,10 +445,7 @@ uint64_t mk_gossip_advance(struct mk_discovery *d)
     next = at < next ? at : next;
     at = gossip_compare(d);
     next = at < next ? at : next;
-    mk_list_each(n, &d->gossips)
-    {
-        struct mk_gossip *g = mk_container_of(n, struct mk_gossip, node);
-
+    mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
         if (g->doomed != 0) {
             gossip_end(g);
             continue;
@@ -476,10 +459,7 @@ uint64_t mk_gossip_advance(struct mk_discovery *d)
 
 void mk_gossip_close(struct mk_discovery *d)
 {
-    mk_list_each(n, &d->gossips)
-    {
-        struct mk_gossip *g = mk_container_of(n, struct mk_gossip, node);
-
+    mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
         mk_spread_advance(g);
         mk_conv_close(g->conv, MK_CLOSE_SHUTDOWN, "");
         gossip_free(g);

@@ -243,7 +243,6 @@ static struct mk_dns_name wire_owner(enum wire_record which, const struct mk_pee
 static void wire_put_data(struct mk_buf *out, enum wire_record which, const struct mk_lan_peer *p)
 {
     struct mk_dns_name target = {.n = 0};
-    char hex[MK_ID_HEX];
 
     switch (which) {
     case WIRE_PTR:
@@ -256,8 +255,8 @@ static void wire_put_data(struct mk_buf *out, enum wire_record which, const stru
         target = wire_host_name(&p->peer);
         break;
     case WIRE_TXT:
-        wire_put_string(out, "peer=", mk_peer_hex(&p->peer, hex));
-        wire_put_string(out, "universe=", mk_id_hex(&p->universe, hex));
+        wire_put_string(out, "peer=", MK_HEX(&p->peer));
+        wire_put_string(out, "universe=", MK_HEX(&p->universe));
         break;
     case WIRE_A:
         mk_buf_put(out, p->address, sizeof p->address);

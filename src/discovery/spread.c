@@ -46,10 +46,7 @@ static struct mk_wish *spread_wish_find(struct mk_discovery *d, uint64_t hash)
 {
     if (d->chains == NULL)
         return NULL;
-    mk_list_each(n, spread_wish_chain(d, hash))
-    {
-        struct mk_wish *w = mk_container_of(n, struct mk_wish, chain);
-
+    mk_list_each_of (struct mk_wish, w, spread_wish_chain(d, hash), chain) {
         if (w->hash == hash)
             return w;
     }
@@ -173,10 +170,7 @@ uint64_t mk_spread_expire(struct mk_discovery *d)
 {
     uint64_t now = mk_now(d->env);
 
-    mk_list_each(n, &d->wishes)
-    {
-        struct mk_wish *w = mk_container_of(n, struct mk_wish, node);
-
+    mk_list_each_of (struct mk_wish, w, &d->wishes, node) {
         if (w->until_ns > now)
             return w->until_ns;
         if (mk_catalog_by_hash(&d->table, w->hash) != NULL)
@@ -189,7 +183,8 @@ uint64_t mk_spread_expire(struct mk_discovery *d)
 
 void mk_spread_close(struct mk_discovery *d)
 {
-    mk_list_each(n, &d->wishes) spread_wish_free(d, mk_container_of(n, struct mk_wish, node));
+    mk_list_each_of (struct mk_wish, w, &d->wishes, node)
+        spread_wish_free(d, w);
     mk_free(d->chains);
     mk_free(d->declined);
     d->chains = NULL;

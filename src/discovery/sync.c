@@ -53,9 +53,7 @@ void mk_sync_advance(struct mk_discovery *d)
     struct mk_list ready, *n;
 
     mk_list_init(&ready);
-    mk_list_each(i, &d->syncs)
-    {
-        struct mk_discovery_sync *s = mk_container_of(i, struct mk_discovery_sync, node);
+    mk_list_each_of (struct mk_discovery_sync, s, &d->syncs, node) {
         struct mk_gossip *g = mk_gossip_find(d, &s->peer);
 
         if (g == NULL)
@@ -64,8 +62,8 @@ void mk_sync_advance(struct mk_discovery *d)
             sync_begin(s, g);
         if (s->conv != g->id || g->rounds < s->rounds)
             continue;
-        mk_list_del(i);
-        mk_list_add_tail(&ready, i);
+        mk_list_del(&s->node);
+        mk_list_add_tail(&ready, &s->node);
     }
     while ((n = mk_list_pop(&ready)) != NULL)
         sync_end(mk_container_of(n, struct mk_discovery_sync, node), 0, &none);
@@ -78,12 +76,11 @@ void mk_sync_lost(struct mk_discovery *d, uint32_t conv, unsigned close, const c
 
     mk_fault(&fault, MK_EREFUSED, "%s", detail[0] != 0 ? detail : mk_close_text(close));
     mk_list_init(&lost);
-    mk_list_each(i, &d->syncs)
-    {
-        if (mk_container_of(i, struct mk_discovery_sync, node)->conv != conv)
+    mk_list_each_of (struct mk_discovery_sync, s, &d->syncs, node) {
+        if (s->conv != conv)
             continue;
-        mk_list_del(i);
-        mk_list_add_tail(&lost, i);
+        mk_list_del(&s->node);
+        mk_list_add_tail(&lost, &s->node);
     }
     while ((n = mk_list_pop(&lost)) != NULL)
         sync_end(mk_container_of(n, struct mk_discovery_sync, node), MK_EREFUSED, &fault);

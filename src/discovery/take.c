@@ -34,10 +34,7 @@ static int take_cmp_key(const void *a, const void *b)
 
 bool mk_discovery_needs(const struct mk_discovery *d, const struct mk_record_head *head)
 {
-    mk_list_each(n, &d->contacts)
-    {
-        const struct mk_contact *c = mk_container_of(n, struct mk_contact, node);
-
+    mk_list_each_of (const struct mk_contact, c, &d->contacts, node) {
         if (head->kind == MK_RECORD_PEER && c->wants > 0 && mk_peer_eq(&c->peer, &head->signer))
             return true;
     }

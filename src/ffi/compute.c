@@ -9,7 +9,7 @@ int mkf_compute_layout(struct mkf_agent *a, const char *name, struct mkf_bytes *
                                                   &compute_report_type};
 
     mk_buf_clear(&a->lent);
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(types); i++)
         if (mk_str_is(mk_str_of(name), types[i]->name))
             mk_layout(&a->lent, types[i]);
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));

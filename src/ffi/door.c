@@ -48,10 +48,7 @@ static void door_forget(struct call *c)
 
 void mkf_door_cancel(struct mkf_door *d, uint64_t id)
 {
-    mk_list_each(at, &d->calls)
-    {
-        struct call *c = mk_container_of(at, struct call, node);
-
+    mk_list_each_of (struct call, c, &d->calls, node) {
         if (id == 0 || c->id == id)
             door_forget(c);
     }

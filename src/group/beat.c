@@ -26,10 +26,7 @@ static void beat_arm(struct mk_hub *h, uint64_t at)
 
 struct mk_process *mk_beats_find(struct mk_hub *h, const struct mk_peer *peer)
 {
-    mk_list_each(at, &h->processes)
-    {
-        struct mk_process *p = mk_container_of(at, struct mk_process, node);
-
+    mk_list_each_of (struct mk_process, p, &h->processes, node) {
         if (mk_peer_eq(&p->peer, peer))
             return p;
     }
@@ -59,21 +56,15 @@ static void beat_process_open(struct mk_process *p)
 /* The groups that rest with it wake; those that do not are left alone. */
 static void beat_wake_all(struct mk_process *p)
 {
-    mk_list_each(at, &p->hub->groups)
-    {
-        struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
-
+    mk_list_each_of (struct mk_group, g, &p->hub->groups, hub.node)
         mk_quiet_lost(g, p);
-    }
     MK_ASSERT(p->resting == 0);
 }
 
 /* All who have somebody waiting for certificates say so to a process that did not know. */
 static void beat_tell_interests(struct mk_process *p)
 {
-    mk_list_each(at, &p->hub->groups)
-    {
-        struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
+    mk_list_each_of (struct mk_group, g, &p->hub->groups, hub.node) {
         struct mk_beat_message m = {.tag = mk_beat_message_Interest,
                                     .u.interest = {g->deployment, true}};
 
@@ -130,9 +121,7 @@ static void beat_on_closed(struct mk_conv *c, unsigned close, const char *detail
         return;
     p->conv = NULL;
     p->ready = false;
-    mk_list_each(at, &h->groups)
-    {
-        struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
+    mk_list_each_of (struct mk_group, g, &h->groups, hub.node) {
         struct mk_member *m = mk_member_of_peer(g, &p->peer);
 
         if (m != NULL)
@@ -148,9 +137,8 @@ static const struct mk_conv_cbs conv_cbs = {.message = beat_on_message, .closed 
 
 static bool beat_shares_a_group(struct mk_hub *h, const struct mk_peer *peer)
 {
-    mk_list_each(at, &h->groups)
-    {
-        if (mk_member_of_peer(mk_container_of(at, struct mk_group, hub.node), peer) != NULL)
+    mk_list_each_of (struct mk_group, g, &h->groups, hub.node) {
+        if (mk_member_of_peer(g, peer) != NULL)
             return true;
     }
     return false;
@@ -243,10 +231,7 @@ static void beat_tick_cb(struct mk_timer *t)
     uint64_t now = mk_now(h->env), next = UINT64_MAX;
     bool was_away = now >= h->tick_ns + SILENT_NS / 2;
 
-    mk_list_each(at, &h->processes)
-    {
-        struct mk_process *p = mk_container_of(at, struct mk_process, node);
-
+    mk_list_each_of (struct mk_process, p, &h->processes, node) {
         if (was_away && p->resting > 0)
             p->heard_ns = now;
         beat_process_tick(p, now);

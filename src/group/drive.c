@@ -170,14 +170,14 @@ static bool drive_speaks_raft(const struct mk_group *g, const struct mk_member *
 static void drive_drop_who_forgot(struct mk_group *g, struct mk_member *m)
 {
     struct mk_consensus_short s;
-    char hex[MK_ID_HEX], detail[MK_REASON_MAX];
+    char detail[MK_REASON_MAX];
 
     if (!mk_consensus_short(g->drive.raft, &s) || s.id != m->raft_id)
         return;
     snprintf(detail, sizeof detail,
              "node %.16s acknowledged entry %llu, and its log ends at entry %llu now: an old copy "
              "of it was put back, or its disk lost what it had synced",
-             mk_peer_hex(&m->peer, hex), (unsigned long long)s.had, (unsigned long long)s.has);
+             MK_HEX(&m->peer), (unsigned long long)s.had, (unsigned long long)s.has);
     g->drive.n_forgot++;
     mk_member_estranged(m, MK_CLOSE_FORGOT, detail);
     mk_member_drop(m, MK_CLOSE_FORGOT, detail);
@@ -291,10 +291,7 @@ static void drive_held_durable(struct mk_store_wait *w, int status)
         mk_group_fail(g, status, "the disk failed");
         return;
     }
-    mk_list_each(at, &g->drive.held)
-    {
-        struct held *h = mk_container_of(at, struct held, node);
-
+    mk_list_each_of (struct held, h, &g->drive.held, node) {
         if (h->lsn > mk_store_durable(g->store)) {
             g->drive.held_waiting = true;
             mk_store_wait(g->store, &g->drive.held_wait, h->lsn);

@@ -130,10 +130,7 @@ static void exec_drop(struct mk_exec_conv *x, unsigned close, const char *detail
 
 void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer)
 {
-    mk_list_each(n, &g->exec.clients)
-    {
-        struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
-
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
         if (x->conv == NULL || (peer != NULL && !mk_peer_eq(mk_link_peer(x->conv->link), peer)))
             continue;
         x->expires_ms = 0;
@@ -144,10 +141,7 @@ void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer)
 void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
                     const struct mk_wire_tickets *tickets)
 {
-    mk_list_each(n, &g->exec.clients)
-    {
-        struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
-
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
         if (x->conv != NULL && mk_peer_eq(mk_link_peer(x->conv->link), peer))
             exec_keep_tickets(x, tickets);
     }
@@ -168,10 +162,7 @@ void mk_exec_turn(struct mk_group *g)
     if (now < g->exec.expires_ms)
         return;
     g->exec.expires_ms = UINT64_MAX;
-    mk_list_each(n, &g->exec.clients)
-    {
-        struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
-
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
         if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, detail) != 0)
             exec_drop(x, MK_CLOSE_EXPIRED, detail);
         else if (x->expires_ms < g->exec.expires_ms)
@@ -199,10 +190,7 @@ void mk_exec_init(struct mk_group *g)
 
 void mk_exec_close(struct mk_group *g)
 {
-    mk_list_each(n, &g->exec.clients)
-    {
-        struct mk_exec_conv *x = mk_container_of(n, struct mk_exec_conv, node);
-
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
         exec_drop(x, MK_CLOSE_SHUTDOWN, "the member is shutting down");
         exec_free(x);
     }
@@ -478,10 +466,7 @@ static void exec_try_prove(struct mk_group *g, struct mk_waiter *w)
 
 void mk_exec_certified(struct mk_group *g, unsigned surface)
 {
-    mk_list_each(at, &g->exec.proving)
-    {
-        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
-
+    mk_list_each_of (struct mk_waiter, w, &g->exec.proving, node) {
         if ((w->surfaces >> surface & 1) != 0)
             exec_try_prove(g, w);
     }

@@ -36,10 +36,7 @@ struct mk_group *mk_hub_find(struct mk_hub *h, const struct mk_id *deployment)
 
 static struct mk_hub_reader *hub_find_reader(struct mk_hub *h, const struct mk_id *deployment)
 {
-    mk_list_each(at, &h->readers)
-    {
-        struct mk_hub_reader *r = mk_container_of(at, struct mk_hub_reader, node);
-
+    mk_list_each_of (struct mk_hub_reader, r, &h->readers, node) {
         if (mk_id_eq(&r->deployment, deployment))
             return r;
     }
@@ -48,12 +45,9 @@ static struct mk_hub_reader *hub_find_reader(struct mk_hub *h, const struct mk_i
 
 static struct mk_group *hub_find_door(struct mk_hub *h, const struct mk_id *deployment)
 {
-    mk_list_each(at, &h->doors)
-    {
-        struct mk_group *g = mk_container_of(at, struct mk_hub_door, node)->g;
-
-        if (mk_id_eq(&g->deployment, deployment))
-            return g;
+    mk_list_each_of (struct mk_hub_door, d, &h->doors, node) {
+        if (mk_id_eq(&d->g->deployment, deployment))
+            return d->g;
     }
     return NULL;
 }
@@ -68,29 +62,21 @@ static struct mk_group *hub_find_served(struct mk_hub *h, const struct mk_id *de
 
 static unsigned hub_not_here(const struct mk_group *g, char detail[MK_REASON_MAX])
 {
-    char hex[MK_ID_HEX];
-
     snprintf(detail, MK_REASON_MAX, "the members of deployment %.16s use a private network",
-             mk_id_hex(&g->deployment, hex));
+             MK_HEX(&g->deployment));
     return MK_CLOSE_OTHER_NETWORK;
 }
 
 /** What is run here of that component; NULL: nothing. */
 static const struct mk_id *hub_runs_of(const struct mk_hub *h, const struct mk_id *stable_id)
 {
-    mk_list_each(at, &h->groups)
-    {
-        const struct mk_group *g = mk_container_of(at, struct mk_group, hub.node);
-
+    mk_list_each_of (const struct mk_group, g, &h->groups, hub.node) {
         if (mk_id_eq(&g->stable_id, stable_id))
             return &g->deployment;
     }
-    mk_list_each(at, &h->doors)
-    {
-        const struct mk_group *g = mk_container_of(at, struct mk_hub_door, node)->g;
-
-        if (mk_id_eq(&g->stable_id, stable_id))
-            return &g->deployment;
+    mk_list_each_of (struct mk_hub_door, d, &h->doors, node) {
+        if (mk_id_eq(&d->g->stable_id, stable_id))
+            return &d->g->deployment;
     }
     return NULL;
 }
@@ -100,14 +86,12 @@ static unsigned hub_no_such(const struct mk_hub *h, const struct mk_id *asked,
                             const struct mk_id *stable_id, char detail[MK_REASON_MAX])
 {
     const struct mk_id *actual = stable_id != NULL ? hub_runs_of(h, stable_id) : NULL;
-    char hex[MK_ID_HEX], other[MK_ID_HEX];
 
-    mk_id_hex(asked, hex);
     if (actual != NULL)
-        snprintf(detail, MK_REASON_MAX, "deployment %.16s is not run here, but %.16s is", hex,
-                 mk_id_hex(actual, other));
+        snprintf(detail, MK_REASON_MAX, "deployment %.16s is not run here, but %.16s is",
+                 MK_HEX(asked), MK_HEX(actual));
     else
-        snprintf(detail, MK_REASON_MAX, "deployment %.16s is not run here%s", hex,
+        snprintf(detail, MK_REASON_MAX, "deployment %.16s is not run here%s", MK_HEX(asked),
                  stable_id != NULL ? ", nor another one of this component" : "");
     return MK_CLOSE_OTHER_DEPLOYMENT;
 }

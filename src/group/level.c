@@ -127,14 +127,13 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
     struct mk_logged e = {.tag = mk_logged_Check, .u.check = {nonce}};
     struct mk_member *leader = mk_member_leader(g);
     const struct mk_member *late;
-    char hex[MK_ID_HEX];
 
     if (mk_state_level(g->st) < MK_PROTOCOL_CHECK) {
         late = level_behind(g, MK_PROTOCOL_CHECK);
         return mk_fault(reterr, MK_ENOTSUP,
                         "the group works at protocol %u, checks came with %u%s%.16s%s",
                         mk_state_level(g->st), MK_PROTOCOL_CHECK, late != NULL ? "; node " : "",
-                        late != NULL ? mk_peer_hex(&late->peer, hex) : "",
+                        late != NULL ? MK_HEX(&late->peer) : "",
                         late == NULL ? ""
                         : late->up   ? " does not know that yet"
                                      : " is away");

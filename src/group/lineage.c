@@ -106,10 +106,8 @@ static bool lineage_was_of(const struct mk_group *g, const struct mk_peer *peer)
 /* Kept for the status: by whom, and what. */
 static void lineage_note(struct mk_group *g, const struct mk_peer *peer, const char *what)
 {
-    char hex[MK_ID_HEX];
-
     snprintf(g->lineage.disowned, sizeof g->lineage.disowned, "rosters shown by %.16s: %.160s",
-             mk_peer_hex(peer, hex), what);
+             MK_HEX(peer), what);
     mk_group_changed(g);
 }
 
@@ -177,10 +175,10 @@ static bool lineage_send_known(struct mk_showing *s)
 static bool lineage_forked(struct mk_showing *s, uint64_t epoch, const struct mk_id *ours,
                            const struct mk_id *theirs)
 {
-    char a[MK_ID_HEX], b[MK_ID_HEX], text[MK_REASON_MAX];
+    char text[MK_REASON_MAX];
 
     snprintf(text, sizeof text, "two rosters of epoch %llu: %.16s and %.16s",
-             (unsigned long long)epoch, mk_id_hex(ours, a), mk_id_hex(theirs, b));
+             (unsigned long long)epoch, MK_HEX(ours), MK_HEX(theirs));
     return lineage_finish(s, MK_CLOSE_CONFLICT, text);
 }
 
@@ -301,10 +299,7 @@ static struct mk_showing *lineage_showing_new(struct mk_group *g, bool ours)
 
 static bool lineage_is_shown(const struct mk_group *g, const struct mk_peer *peer, bool ours)
 {
-    mk_list_each(at, &g->lineage.showings)
-    {
-        const struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
-
+    mk_list_each_of (const struct mk_showing, s, &g->lineage.showings, node) {
         if (s->ours == ours && mk_peer_eq(mk_link_peer(s->conv->link), peer))
             return true;
     }
@@ -330,10 +325,7 @@ static bool lineage_make_room(struct mk_group *g)
 {
     struct mk_showing *oldest = NULL;
 
-    mk_list_each(at, &g->lineage.showings)
-    {
-        struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
-
+    mk_list_each_of (struct mk_showing, s, &g->lineage.showings, node) {
         if (!s->ours && (oldest == NULL || s->until_ns < oldest->until_ns))
             oldest = s;
     }
@@ -416,10 +408,7 @@ void mk_lineage_offer(struct mk_member *m)
 
 void mk_lineage_turn(struct mk_group *g)
 {
-    mk_list_each(at, &g->lineage.showings)
-    {
-        struct mk_showing *s = mk_container_of(at, struct mk_showing, node);
-
+    mk_list_each_of (struct mk_showing, s, &g->lineage.showings, node) {
         if (mk_now(g->env) >= s->until_ns)
             lineage_finish(s, MK_CLOSE_IDLE, "no roster came for too long");
     }
@@ -429,12 +418,8 @@ uint64_t mk_lineage_deadline(const struct mk_group *g)
 {
     uint64_t at = UINT64_MAX;
 
-    mk_list_each(node, &g->lineage.showings)
-    {
-        const struct mk_showing *s = mk_container_of(node, struct mk_showing, node);
-
+    mk_list_each_of (const struct mk_showing, s, &g->lineage.showings, node)
         at = s->until_ns < at ? s->until_ns : at;
-    }
     return at;
 }
 

@@ -122,7 +122,7 @@ static bool mend_is_confirmed(const struct mk_outcome *o)
     static const int unconfirmed[] = {MK_ENOTLEADER, MK_EFULL, MK_ETIMEDOUT, MK_ECANCELED,
                                       MK_ENOMAJORITY};
 
-    for (size_t i = 0; i < sizeof unconfirmed / sizeof unconfirmed[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(unconfirmed); i++)
         if (o->status == (uint32_t)-unconfirmed[i])
             return false;
     return true;

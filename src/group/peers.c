@@ -58,14 +58,14 @@ static unsigned peers_check_hello(struct mk_member *m, const struct mk_member_he
 {
     struct mk_group *g = m->g;
     const struct mk_machine_ops *own = mk_state_machine(g->st)->ops;
-    char ours[MK_MACHINE_TEXT], theirs[MK_MACHINE_TEXT], us[MK_ID_HEX], them[MK_ID_HEX];
+    char ours[MK_MACHINE_TEXT], theirs[MK_MACHINE_TEXT];
     unsigned close;
 
     if (!mk_id_eq(&h->machine, &g->machine_id)) {
         snprintf(detail, MK_REASON_MAX, "node %.16s runs machine %s, node %.16s %s",
-                 mk_peer_hex(mk_net_self(g->net), us),
+                 MK_HEX(mk_net_self(g->net)),
                  mk_machine_text(ours, mk_str_of(own->name), own->version, &g->machine_id),
-                 mk_peer_hex(&m->peer, them),
+                 MK_HEX(&m->peer),
                  mk_machine_text(theirs, h->machine_name, h->machine_version, &h->machine));
         close = MK_CLOSE_OTHER_VERSION;
     } else {

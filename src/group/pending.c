@@ -202,10 +202,7 @@ static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_
         .command = MK_BYTES(p->entry->p + p->command_at, p->entry->n - p->command_at),
     };
     p->where = mk_member_send(leader, &msg) ? MK_PENDING_FORWARDED : MK_PENDING_WAITS;
-    mk_list_each(at, &p->waiters)
-    {
-        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
-
+    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT)
             mk_exec_hint(w->client, &leader->peer);
     }
@@ -213,9 +210,8 @@ static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_
 
 static bool pending_wanted_here(const struct mk_pending *p)
 {
-    mk_list_each(at, &p->waiters)
-    {
-        if (mk_container_of(at, struct mk_waiter, node)->kind != MK_WAITER_MEMBER)
+    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
+        if (w->kind != MK_WAITER_MEMBER)
             return true;
     }
     return false;
@@ -238,10 +234,8 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
 
 static void pending_reroute(struct mk_group *g)
 {
-    mk_list_each(at, &g->pending.all)
-    {
-        pending_route(g, mk_container_of(at, struct mk_pending, order));
-    }
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order)
+        pending_route(g, p);
 }
 
 /* --- adding ---------------------------------------------------------------------------------- */
@@ -328,10 +322,7 @@ void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
 
     if (m != mk_member_leader(g) && outcome->status != (uint32_t)-MK_ENOTLEADER)
         return;
-    mk_list_each(at, &g->pending.all)
-    {
-        struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
-
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (p->where != MK_PENDING_FORWARDED || p->forward_id != id)
             continue;
         if (outcome->status == (uint32_t)-MK_ENOTLEADER) {
@@ -406,10 +397,7 @@ static void pending_put_back(struct mk_group *g, struct mk_blob **blobs, unsigne
 {
     for (unsigned i = 0; i < n; i++)
         mk_blob_unref(blobs[i]);
-    mk_list_each(at, &g->pending.all)
-    {
-        struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
-
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (p->where == MK_PENDING_QUEUED ||
             (p->where == MK_PENDING_PROPOSED && p->entry->refs == 1))
             pending_enqueue(g, p);
@@ -456,10 +444,7 @@ void mk_pending_turn(struct mk_group *g)
 static void pending_say_why(struct mk_group *g, struct mk_pending *p, const char *why)
 {
     p->said_ns = mk_now(g->env);
-    mk_list_each(at, &p->waiters)
-    {
-        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
-
+    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT)
             mk_exec_said(w, why);
     }
@@ -475,19 +460,13 @@ void mk_pending_old(struct mk_group *g)
     if (now < mk_pending_deadline(g))
         return;
     mk_group_why(g, why);
-    mk_list_each(at, &g->pending.all)
-    {
-        struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
-
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS)
             pending_give_up(g, p, MK_ETIMEDOUT, why);
         else if (p->where == MK_PENDING_WAITS)
             pending_route(g, p);
     }
-    mk_list_each(at, &g->pending.all)
-    {
-        struct mk_pending *p = mk_container_of(at, struct mk_pending, order);
-
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (said++ == SAY_MAX || now < p->said_ns + SAY_NS)
             break;
         pending_say_why(g, p, why);

@@ -198,10 +198,7 @@ void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
 {
     bool any = false;
 
-    mk_list_each(at, &g->query.all)
-    {
-        struct query *q = mk_container_of(at, struct query, node);
-
+    mk_list_each_of (struct query, q, &g->query.all, node) {
         if (q->where != CONFIRMING || q->ticket > ticket)
             continue;
         q->where = APPLYING;
@@ -214,10 +211,7 @@ void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
 
 void mk_query_applied(struct mk_group *g)
 {
-    mk_list_each(at, &g->query.all)
-    {
-        struct query *q = mk_container_of(at, struct query, node);
-
+    mk_list_each_of (struct query, q, &g->query.all, node) {
         if (q->where == APPLYING && q->index <= mk_state_index(g->st))
             query_run(g, q);
     }
@@ -227,10 +221,7 @@ void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome
 {
     struct mk_buf b = {0};
 
-    mk_list_each(at, &g->query.all)
-    {
-        struct query *q = mk_container_of(at, struct query, node);
-
+    mk_list_each_of (struct query, q, &g->query.all, node) {
         if (q->where != FORWARDED || q->forward_id != id)
             continue;
         if (outcome->status == (uint32_t)-MK_ENOTLEADER) {
@@ -246,10 +237,8 @@ void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome
 
 void mk_query_role_changed(struct mk_group *g)
 {
-    mk_list_each(at, &g->query.all)
-    {
-        query_route(g, mk_container_of(at, struct query, node));
-    }
+    mk_list_each_of (struct query, q, &g->query.all, node)
+        query_route(g, q);
 }
 
 static void query_say_why(struct query *q, const char *why)
@@ -271,19 +260,13 @@ void mk_query_turn(struct mk_group *g)
         return;
     g->query.due_ns = now + QUERY_RETRY_NS;
     mk_group_why(g, why);
-    mk_list_each(at, &g->query.all)
-    {
-        struct query *q = mk_container_of(at, struct query, node);
-
+    mk_list_each_of (struct query, q, &g->query.all, node) {
         if (now >= q->since_ns + QUERY_LIFE_NS)
             query_fail(g, q, MK_ETIMEDOUT, why);
         else if (q->where == WAITS)
             query_route(g, q);
     }
-    mk_list_each(at, &g->query.all)
-    {
-        struct query *q = mk_container_of(at, struct query, node);
-
+    mk_list_each_of (struct query, q, &g->query.all, node) {
         if (said++ == QUERY_SAY_MAX || now < q->since_ns + QUERY_RETRY_NS)
             break;
         if (q->x != NULL)
@@ -298,10 +281,7 @@ uint64_t mk_query_deadline(const struct mk_group *g)
 
 void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const struct mk_member *m)
 {
-    mk_list_each(at, &g->query.all)
-    {
-        struct query *q = mk_container_of(at, struct query, node);
-
+    mk_list_each_of (struct query, q, &g->query.all, node) {
         if (q->x == x && q->m == m)
             query_free(g, q);
     }
@@ -314,8 +294,6 @@ void mk_query_init(struct mk_group *g)
 
 void mk_query_close(struct mk_group *g)
 {
-    mk_list_each(at, &g->query.all)
-    {
-        query_free(g, mk_container_of(at, struct query, node));
-    }
+    mk_list_each_of (struct query, q, &g->query.all, node)
+        query_free(g, q);
 }

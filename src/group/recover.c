@@ -59,7 +59,6 @@ static bool recover_needed(struct mk_group *g)
 int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
 {
     const struct mk_peer *absent = recover_absent(g);
-    char hex[MK_ID_HEX];
     uint64_t term;
     int rv;
 
@@ -69,7 +68,7 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
         return mk_fault(reterr, MK_ENOMAJORITY,
                         "recovery: %.16s has no link to the survivor, and may still have its log; "
                         "start every member with its own key",
-                        mk_peer_hex(absent, hex));
+                        MK_HEX(absent));
     if (!recover_needed(g))
         return mk_fault(reterr, MK_EREFUSED,
                         "a majority has its logs: the committee needs no recovery");

@@ -90,13 +90,13 @@ void mk_rollback_writing(struct mk_group *g)
 static void rollback_stop(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, rollback.wait);
-    char hex[MK_ID_HEX], why[sizeof g->life.failure];
+    char why[sizeof g->life.failure];
 
     (void)status;
     snprintf(why, sizeof why,
              "leader %.16s contradicts entry %llu of this log: members went back to older data; "
              "keep this directory, see the runbook",
-             mk_peer_hex(&g->rollback.leader, hex), (unsigned long long)g->rollback.entry);
+             MK_HEX(&g->rollback.leader), (unsigned long long)g->rollback.entry);
     mk_group_fail(g, MK_ECONFLICT, why);
 }
 

@@ -66,10 +66,7 @@ uint64_t mk_serve_expires_ms(const struct mk_serve *s)
 {
     uint64_t first = UINT64_MAX;
 
-    mk_list_each(at, &s->readers)
-    {
-        const struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
-
+    mk_list_each_of (const struct mk_serve_reader, r, &s->readers, node) {
         if (r->expires_ms < first)
             first = r->expires_ms;
     }
@@ -92,9 +89,7 @@ static void serve_arm_expiry(struct mk_serve *s)
 /* Readers whose admission ends by until_ms. */
 static void serve_judge_again(struct mk_serve *s, uint64_t until_ms)
 {
-    mk_list_each(at, &s->readers)
-    {
-        struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
+    mk_list_each_of (struct mk_serve_reader, r, &s->readers, node) {
         struct mk_verdict verdict;
 
         if (r->expires_ms > until_ms)
@@ -118,10 +113,7 @@ static void serve_expiry_cb(struct mk_timer *t)
 
 void mk_serve_rejudge(struct mk_serve *s, const struct mk_peer *peer)
 {
-    mk_list_each(at, &s->readers)
-    {
-        struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
-
+    mk_list_each_of (struct mk_serve_reader, r, &s->readers, node) {
         if (peer == NULL || mk_peer_eq(&r->bearer.peer, peer))
             r->expires_ms = 0;
     }
@@ -143,10 +135,7 @@ void mk_serve_retake(struct mk_serve *s, const struct mk_peer *peer,
 {
     struct mk_peer who = *peer;
 
-    mk_list_each(at, &s->readers)
-    {
-        struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
-
+    mk_list_each_of (struct mk_serve_reader, r, &s->readers, node) {
         if (mk_peer_eq(&r->bearer.peer, &who))
             serve_keep_bearer(r, &who, tickets);
     }
@@ -159,7 +148,6 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
 {
     struct mk_surfaces *surfaces = s->host->surfaces(s->host);
     struct mk_surface *found;
-    char hex[MK_ID_HEX];
     bool map;
 
     if (surfaces == NULL) {
@@ -169,7 +157,7 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
     found = mk_surfaces_find(surfaces, &hello->surface);
     if (found == NULL) {
         snprintf(detail, MK_REASON_MAX, "surface %.16s is not one of this component",
-                 mk_id_hex(&hello->surface, hex));
+                 MK_HEX(&hello->surface));
         return MK_CLOSE_NOT_FOUND;
     }
     map = mk_surface_keyed(found->spec->kind);
@@ -346,16 +334,13 @@ void mk_serve_replaced(struct mk_serve *s)
 {
     for (unsigned i = 0; i < MK_SURFACES_MAX && s->v != NULL; i++)
         serve_surface_done(&s->v[i]);
-    mk_list_each(at, &s->readers)
-        mk_serve_reader_restart(mk_container_of(at, struct mk_serve_reader, node));
+    mk_list_each_of (struct mk_serve_reader, r, &s->readers, node)
+        mk_serve_reader_restart(r);
 }
 
 void mk_serve_dismiss(struct mk_serve *s, const char *detail)
 {
-    mk_list_each(at, &s->readers)
-    {
-        struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
-
+    mk_list_each_of (struct mk_serve_reader, r, &s->readers, node) {
         mk_conv_close(r->conv, MK_CLOSE_NOT_READY, detail);
         mk_serve_reader_free(r);
     }
@@ -381,10 +366,7 @@ void mk_serve_close(struct mk_serve *s)
 {
     if (s == NULL)
         return;
-    mk_list_each(at, &s->readers)
-    {
-        struct mk_serve_reader *r = mk_container_of(at, struct mk_serve_reader, node);
-
+    mk_list_each_of (struct mk_serve_reader, r, &s->readers, node) {
         mk_conv_close(r->conv, MK_CLOSE_SHUTDOWN, "this member is shutting down");
         mk_serve_reader_free(r);
     }

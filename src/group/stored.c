@@ -22,7 +22,7 @@ static bool stored_fact(const struct mk_store_group *g, void *ret, const char *k
     struct mk_bytes pc;
 
     return mk_store_get(g, &pc, key) == 0 &&
-           mk_decode(ret, type, MK_BYTES(mk_arena_copy(a, pc.p, pc.n), pc.n), a, NULL) == 0;
+           mk_decode(ret, type, mk_arena_bytes(a, pc), a, NULL) == 0;
 }
 
 /** Appends a struct mk_stored_log, unless the group is blank. */

@@ -37,12 +37,8 @@ static void turn_tell(struct mk_group *g)
     if (!g->turn.changed)
         return;
     g->turn.changed = false;
-    mk_list_each(at, &g->turn.watches)
-    {
-        struct mk_group_watch *w = mk_container_of(at, struct mk_group_watch, node);
-
+    mk_list_each_of (struct mk_group_watch, w, &g->turn.watches, node)
         w->changed(w);
-    }
 }
 
 static uint64_t turn_founded_deadline(const struct mk_group *g)

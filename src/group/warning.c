@@ -43,7 +43,6 @@ static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_R
 {
     const struct mk_peers *peers = &g->reseat.roster.peers;
     uint64_t ms = mk_state_time_ms(g->st);
-    char hex[MK_ID_HEX];
 
     if (ms > wall + MK_FUTURE_MS) {
         snprintf(out, MK_REASON_MAX,
@@ -60,7 +59,7 @@ static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_R
         snprintf(out, MK_REASON_MAX,
                  "member %.16s has proposed a time %" PRIu64 " s ahead of this host's clock: "
                  "if its clock is still wrong, set it and restart that node",
-                 mk_peer_hex(&peers->v[i], hex), (ms - wall) / MS_PER_S);
+                 MK_HEX(&peers->v[i]), (ms - wall) / MS_PER_S);
         return true;
     }
     return false;

@@ -19,14 +19,14 @@
 const char *mk_machine_text(char out[MK_MACHINE_TEXT], struct mk_str name, uint64_t version,
                             const struct mk_id *signature)
 {
-    char shown[NAME_SHOWN + 1], hex[MK_ID_HEX];
+    char shown[NAME_SHOWN + 1];
     size_t n = name.n < NAME_SHOWN ? name.n : NAME_SHOWN;
 
     for (size_t i = 0; i < n; i++)
         shown[i] = name.p[i] > ' ' && name.p[i] <= '~' ? name.p[i] : '?';
     shown[n] = 0;
     snprintf(out, MK_MACHINE_TEXT, "%s version %" PRIu64 " (%.16s)", shown, version,
-             mk_id_hex(signature, hex));
+             MK_HEX(signature));
     return out;
 }
 

@@ -175,7 +175,7 @@ static const char *message_reason(unsigned status)
         {503, "Service Unavailable"},
     };
 
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
+    for (size_t i = 0; i < MK_COUNT(reasons); i++) {
         if (reasons[i].status == status)
             return reasons[i].text;
     }

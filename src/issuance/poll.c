@@ -103,13 +103,11 @@ static bool poll_is_linked(const struct mk_ballot *b)
 /** Says why one of the signers is missing. */
 static int poll_expire(struct mk_poll *p, struct mk_ballot *b)
 {
-    char hex[MK_ID_HEX];
-
     if (b->fault.text[0] == '\0')
         mk_network_why_not(p->network, &b->peer, b->fault.text);
     return mk_fault(&p->result.fault, p->begun ? MK_ENOMAJORITY : MK_EUNREACHABLE,
                     "no majority of the issuer's %zu signers %s in time; %.16s: %s", p->n,
-                    p->begun ? "agreed" : "was reached", mk_peer_hex(&b->peer, hex),
+                    p->begun ? "agreed" : "was reached", MK_HEX(&b->peer),
                     b->fault.text[0] != '\0' ? b->fault.text : "no answer");
 }
 
@@ -117,7 +115,6 @@ static bool poll_decide(struct mk_poll *p)
 {
     struct mk_ballot *refusal = NULL, *silent = NULL;
     size_t answered = 0, refused = 0;
-    char hex[MK_ID_HEX];
 
     for (struct mk_ballot *b = p->ballots; b < p->ballots + p->n; b++) {
         answered += b->state == MK_BALLOT_ANSWERED;
@@ -131,7 +128,7 @@ static bool poll_decide(struct mk_poll *p)
         return true;
     if (refusal != NULL && p->n - refused <= p->n / 2)
         p->result.status = mk_fault(&p->result.fault, refusal->status, "signer %.16s refuses: %s",
-                                    mk_peer_hex(&refusal->peer, hex), refusal->fault.text);
+                                    MK_HEX(&refusal->peer), refusal->fault.text);
     else if (silent != NULL && mk_now(p->network->env) >= p->deadline_ns)
         p->result.status = poll_expire(p, refusal != NULL ? refusal : silent);
     return p->result.status != 0;

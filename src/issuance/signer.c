@@ -73,12 +73,11 @@ static void signer_answer(struct call *c, int status)
 static void signer_recorded_cb(struct mk_note *note, int status)
 {
     struct call *c = mk_container_of(note, struct call, note);
-    char jti[MK_ID_HEX], sub[MK_ID_HEX], aud[MK_ID_HEX], until[32];
+    char until[MK_DATE_TEXT];
 
-    mk_hex(jti, c->ticket.jti.b, sizeof c->ticket.jti.b);
     if (status == 0) {
-        mk_signer_log(c->signer, false, "signed ticket %s of %s for %s until %s", jti,
-                      mk_peer_hex(&c->ticket.sub, sub), mk_id_hex(&c->ticket.aud, aud),
+        mk_signer_log(c->signer, false, "signed ticket %s of %s for %s until %s",
+                      MK_HEX(&c->ticket.jti), MK_HEX(&c->ticket.sub), MK_HEX(&c->ticket.aud),
                       mk_date_text(c->ticket.exp, until));
     } else {
         mk_fault(&c->fault, status, "it cannot record the ticket: %s", mk_strerror(status));
@@ -240,10 +239,8 @@ void mk_signer_forget_own(struct mk_service *s, const struct mk_ballot *b)
 {
     if (s == NULL)
         return;
-    mk_list_each(p, &mk_container_of(s, struct mk_issuer_signer, service)->calls)
-    {
-        struct call *c = mk_container_of(p, struct call, node);
-
+    mk_list_each_of (struct call, c, &mk_container_of(s, struct mk_issuer_signer, service)->calls,
+                     node) {
         if (c->ballot == b)
             c->ballot = NULL;
     }
@@ -254,11 +251,11 @@ void mk_signer_forget_own(struct mk_service *s, const struct mk_ballot *b)
 static int signer_check(struct mk_network *n, const struct mk_roster *roster,
                         const struct mk_issuer_options *o, struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX], protocol[MK_NET_PROTO_MAX];
+    char protocol[MK_NET_PROTO_MAX];
 
     if (!mk_roster_has(roster, &n->key.peer))
         return mk_fault(reterr, MK_EINVALID, "ticket_issuer: its committee lacks this node, %s",
-                        mk_peer_hex(&n->key.peer, hex));
+                        MK_HEX(&n->key.peer));
     if (o->policy.max_life_s == 0 || o->policy.max_life_s > LIFE_MAX_S)
         return mk_fault(reterr, MK_EINVALID, "ticket_issuer: max_life must be 1s to %ud",
                         MK_TICKET_DAYS_MAX);
@@ -302,12 +299,8 @@ void mk_issuer_signer_close(struct mk_issuer_signer *s)
 {
     mk_signer_renewal_stop(s);
     mk_ledger_done(&s->ledger);
-    mk_list_each(p, &s->calls)
-    {
-        struct call *c = mk_container_of(p, struct call, node);
-
+    mk_list_each_of (struct call, c, &s->calls, node)
         signer_answer(c, mk_fault(&c->fault, MK_EFULL, "it is stopping"));
-    }
     mk_net_unserve(&s->service);
     mk_arena_done(&s->arena);
     mk_free(s);

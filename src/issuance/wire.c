@@ -18,9 +18,7 @@ MK_ENUM_DEFINE(mk_issuer_request, "IssuerRequest", MK_ISSUER_REQUEST_TABLE)
 
 const char *mk_issuer_protocol(const struct mk_id *root, char out[MK_NET_PROTO_MAX])
 {
-    char hex[MK_ID_HEX];
-
-    snprintf(out, MK_NET_PROTO_MAX, "issuer.%.24s", mk_id_hex(root, hex));
+    snprintf(out, MK_NET_PROTO_MAX, "issuer.%.24s", MK_HEX(root));
     return out;
 }
 
@@ -29,21 +27,20 @@ const struct mk_roster *mk_issuer_roster(struct mk_network *n, const struct mk_i
 {
     struct mk_issuers *view = mk_issuer_book_issuers(n->issuers);
     struct mk_issuer_state state;
-    char hex[MK_ID_HEX];
 
     for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &state, 0); i++) {
         if (mk_id_eq(&state.root, root))
             return view->roster(view, root, state.epoch);
     }
     mk_fault(reterr, MK_ENOTFOUND, "issuer unknown: no file states the committee of %s",
-             mk_id_hex(root, hex));
+             MK_HEX(root));
     return NULL;
 }
 
 struct mk_b16 mk_issuer_jti(const struct mk_peer *sub, const struct mk_b16 *nonce)
 {
     const struct mk_bytes parts[] = {{sub->b, sizeof sub->b}, {nonce->b, sizeof nonce->b}};
-    struct mk_id hash = mk_tagged("ticket-id", parts, sizeof parts / sizeof *parts);
+    struct mk_id hash = mk_tagged("ticket-id", parts, MK_COUNT(parts));
     struct mk_b16 jti;
 
     memcpy(jti.b, hash.b, sizeof jti.b);

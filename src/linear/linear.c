@@ -17,7 +17,7 @@ static const char *const names[] = {
 
 int mk_linear_model_of(enum mk_linear_model *ret, struct mk_str name)
 {
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (unsigned i = 0; i < MK_COUNT(names); i++) {
         if (mk_str_is(name, names[i])) {
             *ret = (enum mk_linear_model)i;
             return 0;

@@ -43,10 +43,7 @@ static void conv_slots_grow(struct mk_link *l)
     mk_free(l->slots);
     l->n_slots = l->n_slots == 0 ? 8 : l->n_slots * 2;
     l->slots = mk_alloc(l->n_slots * sizeof(struct conv *));
-    mk_list_each(n, &l->convs)
-    {
-        struct conv *c = mk_container_of(n, struct conv, node);
-
+    mk_list_each_of (struct conv, c, &l->convs, node) {
         if (c->id != 0) {
             c->slot_next = *conv_slot(l, c->id);
             *conv_slot(l, c->id) = c;
@@ -319,7 +316,8 @@ void mk_conv_wake_waiting(struct mk_link *l)
     if (!l->queue_blocked || l->queued > NET_QUEUE_MAX / 2)
         return;
     l->queue_blocked = false;
-    mk_list_each(n, &l->waiting) conv_check_ready(mk_container_of(n, struct conv, wait));
+    mk_list_each_of (struct conv, c, &l->waiting, wait)
+        conv_check_ready(c);
 }
 
 void mk_conv_run_ready(struct mk_link *l)

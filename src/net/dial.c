@@ -32,11 +32,6 @@ struct net_dialer {
     uint64_t began_ns; /* the last attempt */
 };
 
-static struct net_dialer *dial_find_dialer(struct mk_list *n)
-{
-    return mk_container_of(n, struct net_dialer, node);
-}
-
 static void dial_schedule(struct net_dialer *d)
 {
     unsigned ms, jitter;
@@ -120,9 +115,10 @@ static bool dial_is_busy(const struct net_dialer *d)
 
 static bool dial_peer_is_busy(struct mk_net *net, const struct mk_peer *peer)
 {
-    mk_list_each(n,
-                 &net->dialers) if (dial_is_busy(dial_find_dialer(n)) &&
-                                    mk_peer_eq(&dial_find_dialer(n)->pub->peer, peer)) return true;
+    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
+        if (dial_is_busy(d) && mk_peer_eq(&d->pub->peer, peer))
+            return true;
+    }
     return false;
 }
 
@@ -137,10 +133,7 @@ uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
 {
     uint64_t at = UINT64_MAX;
 
-    mk_list_each(n, &net->dialers)
-    {
-        struct net_dialer *d = dial_find_dialer(n);
-
+    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
         if (d->due_ns <= now && dial_has_link(d))
             d->due_ns = UINT64_MAX;
         else if (d->due_ns <= now && dial_peer_is_busy(net, &d->pub->peer))
@@ -166,10 +159,7 @@ void mk_dial_doubt(struct mk_link *l, bool doubted)
     if (l->doubted == doubted)
         return;
     l->doubted = doubted;
-    mk_list_each(n, &l->net->dialers)
-    {
-        struct net_dialer *d = dial_find_dialer(n);
-
+    mk_list_each_of (struct net_dialer, d, &l->net->dialers, node) {
         if (!mk_peer_eq(&d->pub->peer, &l->peer))
             continue;
         if (!doubted) {
@@ -189,10 +179,7 @@ void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
     if (l->dialer != NULL)
         l->dialer->link = NULL;
     l->dialer = NULL;
-    mk_list_each(n, &net->dialers)
-    {
-        struct net_dialer *d = dial_find_dialer(n);
-
+    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
         if (!mk_peer_eq(&d->pub->peer, &l->peer))
             continue;
         dial_rest(d);
@@ -222,21 +209,25 @@ void mk_dial_link_down(struct mk_net *net, struct mk_link *l)
         dial_failed(d, l->close, l->detail);
         return;
     }
-    mk_list_each(n, &net->dialers) if (mk_peer_eq(&dial_find_dialer(n)->pub->peer, &l->peer))
-        dial_again(dial_find_dialer(n), l);
+    mk_list_each_of (struct net_dialer, other, &net->dialers, node) {
+        if (mk_peer_eq(&other->pub->peer, &l->peer))
+            dial_again(other, l);
+    }
 }
 
 bool mk_dial_wanted(struct mk_net *net, const struct mk_peer *peer)
 {
-    mk_list_each(n,
-                 &net->dialers) if (mk_peer_eq(&dial_find_dialer(n)->pub->peer, peer)) return true;
+    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
+        if (mk_peer_eq(&d->pub->peer, peer))
+            return true;
+    }
     return false;
 }
 
 void mk_dial_stop_all(struct mk_net *net)
 {
     while (!mk_list_empty(&net->dialers))
-        mk_net_undial(dial_find_dialer(net->dialers.next)->pub);
+        mk_net_undial(mk_container_of(net->dialers.next, struct net_dialer, node)->pub);
 }
 
 /* --- the public face ----------------------------------------------------------------- */
@@ -286,10 +277,7 @@ bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer)
 {
     if (mk_net_table_find(net, peer) != NULL)
         return false;
-    mk_list_each(n, &net->dialers)
-    {
-        const struct net_dialer *d = dial_find_dialer(n);
-
+    mk_list_each_of (const struct net_dialer, d, &net->dialers, node) {
         if (mk_peer_eq(&d->pub->peer, peer) && d->n_addresses > 0 &&
             d->pub->last_close == MK_CLOSE_NONE)
             return true;

@@ -19,10 +19,7 @@ struct instances {
 
 static struct instances *instances_find(const struct mk_link *l)
 {
-    mk_list_each(at, &l->net->instances)
-    {
-        struct instances *x = mk_container_of(at, struct instances, node);
-
+    mk_list_each_of (struct instances, x, &l->net->instances, node) {
         if (mk_peer_eq(&x->peer, &l->peer))
             return x;
     }
@@ -55,14 +52,13 @@ void mk_instances_refuse_copy(struct mk_link *l)
 {
     const struct mk_link *old = mk_net_table_find(l->net, &l->peer);
     const struct instances *x = old == NULL ? NULL : instances_find(l);
-    char hex[MK_ID_HEX];
 
     if (x == NULL || !instances_match(l, x->copy) || instances_match(old, x->copy))
         return;
     mk_link_fail(l, MK_CLOSE_KEY_IN_USE, /* tell= */ true,
                  "two processes use the key of member %.16s, from %s and from %s; the second is "
                  "refused: stop one, or give it a key of its own",
-                 mk_peer_hex(&l->peer, hex), old->remote, l->remote);
+                 MK_HEX(&l->peer), old->remote, l->remote);
 }
 
 void mk_instances_free(struct mk_net *net)

@@ -78,10 +78,7 @@ static void link_linger(struct mk_link *l)
     l->deadline_ns = mk_now(net->env) + NET_LINGER_MS * MK_MS;
     mk_net_wake_at(net, l->deadline_ns);
     net->n_ending++;
-    mk_list_each(n, &net->ending)
-    {
-        struct mk_link *old = mk_container_of(n, struct mk_link, node);
-
+    mk_list_each_of (struct mk_link, old, &net->ending, node) {
         if (net->n_ending <= NET_ENDING_MAX)
             break;
         if (old->state == LINK_LINGERING)
@@ -132,10 +129,7 @@ void mk_link_free(struct mk_link *l)
 
 void mk_link_tell_older(struct mk_link *l)
 {
-    mk_list_each(n, &l->net->ending)
-    {
-        struct mk_link *old = mk_container_of(n, struct mk_link, node);
-
+    mk_list_each_of (struct mk_link, old, &l->net->ending, node) {
         if (old->was_up && mk_peer_eq(&old->peer, &l->peer)) {
             mk_later_cancel(&old->task);
             mk_link_finish(old);

@@ -42,12 +42,10 @@ static void link_move(struct mk_link *l, struct mk_net *to)
  * dialing side first says which one it wants. */
 void mk_link_greet(struct mk_link *l)
 {
-    char hex[MK_ID_HEX];
-
     l->peer = l->chan->peer;
     if (l->dialed && !mk_peer_eq(&l->peer, &l->expected)) {
         mk_link_fail(l, MK_CLOSE_WRONG_PEER, /* tell= */ true, "%s answered at %s",
-                     mk_peer_hex(&l->peer, hex), l->remote);
+                     MK_HEX(&l->peer), l->remote);
         return;
     }
     if (mk_peer_eq(&l->peer, &l->net->key->peer)) {
@@ -63,7 +61,6 @@ static void link_refuse_protocols(struct mk_link *l)
 {
     const struct mk_peer *us = &l->net->key->peer, *a = us, *b = &l->peer;
     struct mk_protocols of_a = l->net->protocols, of_b = l->protocols;
-    char hex_a[MK_ID_HEX], hex_b[MK_ID_HEX];
 
     if (mk_peer_cmp(a, b) > 0) {
         a = b;
@@ -72,14 +69,13 @@ static void link_refuse_protocols(struct mk_link *l)
         of_b = l->net->protocols;
     }
     mk_link_fail(l, MK_CLOSE_OTHER_VERSION, /* tell= */ true,
-                 "node %.16s speaks protocols %u to %u, node %.16s %u to %u", mk_peer_hex(a, hex_a),
-                 of_a.oldest, of_a.newest, mk_peer_hex(b, hex_b), of_b.oldest, of_b.newest);
+                 "node %.16s speaks protocols %u to %u, node %.16s %u to %u", MK_HEX(a),
+                 of_a.oldest, of_a.newest, MK_HEX(b), of_b.oldest, of_b.newest);
 }
 
 void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)
 {
     struct mk_net *net = l->net, *named = l->dialed ? net : mk_net_named(net, &f->network);
-    char theirs[MK_ID_HEX], ours[MK_ID_HEX];
 
     if (l->known) {
         mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "a second hello");
@@ -104,7 +100,7 @@ void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)
         link_refuse_protocols(l);
     else if (!mk_id_eq(&f->network, &net->network))
         mk_link_fail(l, MK_CLOSE_OTHER_NETWORK, /* tell= */ true, "network %.16s met network %.16s",
-                     mk_id_hex(&f->network, theirs), mk_id_hex(&net->network, ours));
+                     MK_HEX(&f->network), MK_HEX(&net->network));
     else if (!l->dialed && net->n_inbound >= MK_NET_LINKS_MAX && !mk_dial_wanted(net, &l->peer))
         mk_link_fail(l, MK_CLOSE_BUSY, /* tell= */ true, "%u links are open", net->n_inbound);
     else if (!l->dialed && !mk_dial_wanted(net, &l->peer) &&
@@ -136,10 +132,7 @@ static void link_note_stranger(struct mk_link *l)
     net->n_strangers += l->stranger ? 1 : 0;
     if (net->n_strangers <= NET_STRANGERS_MAX)
         return;
-    mk_list_each(n, &net->links)
-    {
-        struct mk_link *old = mk_container_of(n, struct mk_link, node);
-
+    mk_list_each_of (struct mk_link, old, &net->links, node) {
         if (old->stranger) {
             mk_link_fail(old, MK_CLOSE_BUSY, /* tell= */ true,
                          "too many peers without a conversation");

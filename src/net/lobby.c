@@ -72,10 +72,7 @@ static struct guest *lobby_over_share(struct mk_net *net, const char *host)
 
     if (net->n_lobby < NET_LOBBY_SOURCE_MAX)
         return NULL;
-    mk_list_each(pos, &net->lobby)
-    {
-        struct guest *g = lobby_guest_of(pos);
-
+    mk_list_each_of (struct guest, g, &net->lobby, node) {
         if (strcmp(g->host, host) != 0)
             continue;
         oldest = oldest == NULL ? g : oldest;
@@ -109,23 +106,21 @@ uint64_t mk_net_lobby_tick(struct mk_net *net, uint64_t now)
 {
     char text[MK_REASON_MAX];
 
-    mk_list_each(n, &net->lobby)
-    {
-        uint64_t due = lobby_guest_of(n)->since_ns + net->handshake_ms * MK_MS;
+    mk_list_each_of (struct guest, g, &net->lobby, node) {
+        uint64_t due = g->since_ns + net->handshake_ms * MK_MS;
 
         if (now < due)
             return due;
         snprintf(text, sizeof text, "no hello within %u ms", net->handshake_ms);
-        lobby_guest_refuse(lobby_guest_of(n), MK_CLOSE_BAD_HANDSHAKE, text);
+        lobby_guest_refuse(g, MK_CLOSE_BAD_HANDSHAKE, text);
     }
     return UINT64_MAX;
 }
 
 void mk_net_lobby_end(struct mk_net *net)
 {
-    mk_list_each(n, &net->lobby)
-    {
-        mk_sock_close(lobby_guest_of(n)->sock);
-        lobby_guest_free(lobby_guest_of(n));
+    mk_list_each_of (struct guest, g, &net->lobby, node) {
+        mk_sock_close(g->sock);
+        lobby_guest_free(g);
     }
 }

@@ -21,13 +21,12 @@ static const char *const close_texts[] = {
 
 const char *mk_close_name(unsigned code)
 {
-    return code < sizeof close_names / sizeof close_names[0] ? close_names[code] : "UNKNOWN";
+    return code < MK_COUNT(close_names) ? close_names[code] : "UNKNOWN";
 }
 
 const char *mk_close_text(unsigned code)
 {
-    return code < sizeof close_texts / sizeof close_texts[0] ? close_texts[code]
-                                                             : "closed for a reason unknown here";
+    return code < MK_COUNT(close_texts) ? close_texts[code] : "closed for a reason unknown here";
 }
 
 struct mk_fault mk_close_explain(unsigned code, const char *detail)
@@ -56,9 +55,8 @@ static uint64_t net_tick_list(struct mk_list *list, uint64_t now)
 {
     uint64_t at = UINT64_MAX;
 
-    mk_list_each(n, list)
-    {
-        uint64_t next = mk_link_tick(mk_container_of(n, struct mk_link, node), now);
+    mk_list_each_of (struct mk_link, l, list, node) {
+        uint64_t next = mk_link_tick(l, now);
 
         if (next < at)
             at = next;
@@ -160,10 +158,7 @@ void mk_net_notify_down(struct mk_link *l)
 
 struct mk_service *mk_net_service(struct mk_net *net, struct mk_str proto)
 {
-    mk_list_each(n, &net->services)
-    {
-        struct mk_service *s = mk_container_of(n, struct mk_service, node);
-
+    mk_list_each_of (struct mk_service, s, &net->services, node) {
         if (mk_str_is(proto, s->proto))
             return s;
     }
@@ -209,9 +204,7 @@ static void net_evict_handshake(struct mk_net *net, const char *remote)
     uint64_t now = mk_now(net->env);
     unsigned mine = 0;
 
-    mk_list_each(n, &net->greeting)
-    {
-        struct mk_link *l = mk_container_of(n, struct mk_link, node);
+    mk_list_each_of (struct mk_link, l, &net->greeting, node) {
         bool same = mk_net_source_is_same(l->remote, remote);
 
         if (l->dialed || l->known)
@@ -233,10 +226,7 @@ static void net_evict_handshake(struct mk_net *net, const char *remote)
  * hello has, which comes in one piece. */
 static bool net_probation(struct mk_net *net)
 {
-    mk_list_each(n, &net->greeting)
-    {
-        struct mk_link *l = mk_container_of(n, struct mk_link, node);
-
+    mk_list_each_of (struct mk_link, l, &net->greeting, node) {
         if (net->n_probation < NET_PROBATION_MAX)
             break;
         bool begun = net->tls != NULL && l->early < NET_HELLO_MIN;
@@ -375,10 +365,7 @@ struct mk_net *mk_net_named(struct mk_net *net, const struct mk_id *network)
 {
     if (mk_id_eq(&net->network, network))
         return net;
-    mk_list_each(n, &net->besides)
-    {
-        struct mk_net *x = mk_container_of(n, struct mk_net, beside);
-
+    mk_list_each_of (struct mk_net, x, &net->besides, beside) {
         if (mk_id_eq(&x->network, network))
             return x;
     }

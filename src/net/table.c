@@ -71,10 +71,7 @@ void mk_net_table_settle(struct mk_net *net, const struct mk_peer *peer, bool li
 {
     if (net->closing || mk_peer_cmp(&net->key->peer, peer) > 0)
         return; /* not ours to judge */
-    mk_list_each(n, &net->greeting)
-    {
-        struct mk_link *l = mk_container_of(n, struct mk_link, node);
-
+    mk_list_each_of (struct mk_link, l, &net->greeting, node) {
         if (l->state != LINK_WAITING || !mk_peer_eq(&l->peer, peer))
             continue;
         if (lives) {

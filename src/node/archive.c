@@ -174,17 +174,12 @@ static void archive_rebind(struct mk_bond_part *part)
                                              .commit = archive_commit,
                                              .failed = archive_failed};
     struct mk_archive *a = mk_container_of(part, struct mk_archive, part);
-    struct mk_bond *b = a->bond;
     bool keyed = mk_surface_keyed(a->spec->kind);
-    struct mk_follow_options o = {.surface = mk_surface_id(a->spec, &b->reference.stable_id),
-                                  .kind = a->spec->kind,
-                                  .schema = a->schema,
-                                  .from = keyed ? mk_from_Snapshot : mk_from_Oldest};
+    struct mk_follow_options o = {.from = keyed ? mk_from_Snapshot : mk_from_Oldest};
     int rv;
 
     archive_clear(a);
-    rv = mk_follow_open(b->network->env, b->network->net, &a->follow, &b->component, b->memory, &o,
-                        &cbs, a, &b->report);
+    rv = mk_bond_follow(a->bond, &a->follow, a->spec, o, &cbs, a);
     if (rv != 0)
         archive_fail(a, rv, NULL);
 }

@@ -23,10 +23,8 @@
 
 void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close, const char *text)
 {
-    char hex[MK_ID_HEX];
-
     memmove(b->said[1], b->said[0], sizeof b->said[0] * (MK_BOND_SAID_MAX - 1));
-    snprintf(b->said[0], sizeof b->said[0], "%.16s: %.*s", mk_peer_hex(peer, hex),
+    snprintf(b->said[0], sizeof b->said[0], "%.16s: %.*s", MK_HEX(peer),
              (int)(sizeof b->said[0] - 16 - sizeof ": "),
              close != MK_CLOSE_NONE ? mk_close_explain(close, text).text : text);
 }
@@ -65,12 +63,8 @@ static void bond_fail(struct mk_bond *b, int error)
 {
     b->error = error;
     bond_set_state(b, MK_BOND_FAILED);
-    mk_list_each(p, &b->parts)
-    {
-        struct mk_bond_part *part = mk_container_of(p, struct mk_bond_part, node);
-
+    mk_list_each_of (struct mk_bond_part, part, &b->parts, node)
         part->end(part, error, &b->why);
-    }
 }
 
 /* --- links ---------------------------------------------------------------------------------- */
@@ -226,12 +220,20 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d)
     if (b->version > 0)
         mk_bond_remember_version(n->env, &b->reference.stable_id, b->version);
     bond_set_state(b, MK_BOND_CONNECTING);
-    mk_list_each(p, &b->parts)
-    {
-        struct mk_bond_part *part = mk_container_of(p, struct mk_bond_part, node);
-
+    mk_list_each_of (struct mk_bond_part, part, &b->parts, node)
         part->rebind(part);
-    }
+}
+
+int mk_bond_follow(struct mk_bond *b, struct mk_follow **io, const struct mk_surface_spec *spec,
+                   struct mk_follow_options from, const struct mk_follow_cbs *cbs, void *owner)
+{
+    from.surface = mk_surface_id(spec, &b->reference.stable_id);
+    from.kind = spec->kind;
+    from.schema = mk_surface_schema(spec);
+    mk_follow_close(*io);
+    *io = NULL;
+    return mk_follow_open(b->network->env, b->network->net, io, &b->component, b->memory, &from,
+                          cbs, owner, &b->report);
 }
 
 /** The same deployment under a newer record: what is open stays open. */
@@ -261,15 +263,12 @@ static int bond_newest_record(struct mk_bond *b, struct mk_deployment *ret)
 
 static bool bond_pin_holds(struct mk_bond *b, const struct mk_id *content, uint64_t version)
 {
-    char pinned[MK_ID_HEX], actual[MK_ID_HEX];
-
     if (!b->reference.content_hash.some || mk_id_eq(&b->reference.content_hash.v, content))
         return true;
     mk_fault(&b->why, MK_EREFUSED,
              "%.*s: the content hash is pinned to %s, version %llu deploys %s",
-             (int)b->reference.label.n, b->reference.label.p,
-             mk_id_hex(&b->reference.content_hash.v, pinned), (unsigned long long)version,
-             mk_id_hex(content, actual));
+             (int)b->reference.label.n, b->reference.label.p, MK_HEX(&b->reference.content_hash.v),
+             (unsigned long long)version, MK_HEX(content));
     return false;
 }
 
@@ -383,10 +382,7 @@ static void bond_end_parts(struct mk_bond *b)
     struct mk_fault f;
 
     mk_fault(&f, MK_ECANCELED, "the bond was closed");
-    mk_list_each(p, &b->parts)
-    {
-        struct mk_bond_part *part = mk_container_of(p, struct mk_bond_part, node);
-
+    mk_list_each_of (struct mk_bond_part, part, &b->parts, node) {
         mk_list_del(&part->node);
         part->end(part, MK_ECANCELED, &f);
     }
@@ -429,7 +425,7 @@ static bool bond_only_others_run(const struct mk_bond *b)
 /** What a person should know while it is not ready: each member and how its last dial ended. */
 static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
 {
-    char detail[MK_REASON_MAX], hex[MK_ID_HEX];
+    char detail[MK_REASON_MAX];
     size_t used;
     unsigned close;
 
@@ -453,7 +449,7 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
         used = (size_t)snprintf(out, cap,
                                 "other peers answer, but do not run this deployment (%.16s): its "
                                 "members are down, or the file differs from theirs",
-                                mk_id_hex(&b->component.deployment, hex));
+                                MK_HEX(&b->component.deployment));
     for (size_t i = 0; i < b->n_members && used < cap - 1; i++) {
         const struct mk_peer *p = &b->members[i];
 
@@ -461,7 +457,7 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
             continue;
         mk_discovery_diagnose(b->network->discovery, p, &close, detail);
         used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s", used > 0 ? "; " : "",
-                                 mk_peer_hex(p, hex), mk_close_explain(close, detail).text);
+                                 MK_HEX(p), mk_close_explain(close, detail).text);
     }
 }
 

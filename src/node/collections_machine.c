@@ -134,12 +134,11 @@ static int collections_report(struct command *c, const struct mk_lease_record *l
 static int collections_keep_alive(struct command *c, struct mk_lease_record *l)
 {
     struct mk_lease_moment now = collections_moment(c->a);
-    char hex[MK_ID_HEX];
 
     if (!mk_peer_eq(&l->holder, c->a->sender))
         return mk_fault(c->fault, MK_EREFUSED,
                         "lease %" PRIu64 " is kept alive only with the key of its holder, %s",
-                        l->id, mk_peer_hex(&l->holder, hex));
+                        l->id, MK_HEX(&l->holder));
     mk_leases_renew(&c->all->leases, l, &now);
     return collections_report(c, l, 1);
 }

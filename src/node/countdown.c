@@ -30,9 +30,7 @@ struct mk_countdown {
 
 static const char *countdown_path(const struct mk_countdown *c, char out[PATH_BYTES])
 {
-    char hex[MK_ID_HEX];
-
-    snprintf(out, PATH_BYTES, "retired-%s", mk_id_hex(&c->host->deployment, hex));
+    snprintf(out, PATH_BYTES, "retired-%s", MK_HEX(&c->host->deployment));
     return out;
 }
 

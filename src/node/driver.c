@@ -272,10 +272,7 @@ void mk_driver_stop(struct mk_host *h)
         return;
     h->driver->ops->stop(h->driver);
     h->driver = NULL;
-    mk_list_each(p, &h->quotes)
-    {
-        struct driver_quote *q = mk_container_of(p, struct driver_quote, node);
-
+    mk_list_each_of (struct driver_quote, q, &h->quotes, node) {
         mk_witness_cancel(h->of->network->witness, &q->order);
         driver_quote_free(q);
     }

@@ -16,7 +16,7 @@ static const struct {
                {25000, "0.025"}, {50000, "0.05"},  {100000, "0.1"},  {250000, "0.25"},
                {500000, "0.5"},  {1000000, "1"},   {2500000, "2.5"}, {5000000, "5"},
                {10000000, "10"}, {0, "+Inf"}};
-#define BUCKETS (sizeof buckets / sizeof buckets[0])
+#define BUCKETS MK_COUNT(buckets)
 _Static_assert(BUCKETS * sizeof(uint64_t) == sizeof((struct mk_took *)0)->n, "one bound a bucket");
 
 struct metric_family {

@@ -43,7 +43,7 @@ const char *mk_path_media_type(struct mk_str path)
     const char *query = memchr(path.p, '?', path.n);
     size_t end = query != NULL ? (size_t)(query - path.p) : path.n;
 
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+    for (size_t i = 0; i < MK_COUNT(types); i++) {
         size_t n = strlen(types[i][0]);
 
         if (end >= n && memcmp(path.p + end - n, types[i][0], n) == 0)
@@ -55,9 +55,7 @@ const char *mk_path_media_type(struct mk_str path)
 static const char *page_among(struct mk_node *n, bool retired, struct mk_str target,
                               struct mk_buf *ret)
 {
-    mk_list_each(p, &n->driven)
-    {
-        struct mk_host *h = mk_container_of(p, struct mk_host, driven);
+    mk_list_each_of (struct mk_host, h, &n->driven, driven) {
         struct mk_str path = target;
 
         if (h->driver->ops->page == NULL || (mk_host_marker(h).n > 0) != retired ||

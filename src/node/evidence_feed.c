@@ -245,23 +245,16 @@ static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
 static void feed_part_rebind(struct mk_bond_part *p)
 {
     struct mk_evidence_feed *g = mk_container_of(p, struct mk_evidence_feed, part);
-    struct mk_bond *b = g->bond;
     const struct mk_surface_spec *spec = g->surface->spec;
     bool keyed = mk_surface_keyed(spec->kind), first = g->follow == NULL && g->after > 0;
-    struct mk_follow_options o = {.surface = mk_surface_id(spec, &b->reference.stable_id),
-                                  .kind = spec->kind,
-                                  .schema = mk_surface_schema(spec),
-                                  .from = keyed   ? mk_from_Snapshot
+    struct mk_follow_options o = {.from = keyed   ? mk_from_Snapshot
                                           : first ? mk_from_After
                                                   : mk_from_Oldest,
                                   .after = {g->after, g->after_commit}};
     int rv;
 
     feed_forget(g);
-    mk_follow_close(g->follow);
-    g->follow = NULL;
-    rv = mk_follow_open(b->network->env, b->network->net, &g->follow, &b->component, b->memory, &o,
-                        &follow_cbs, g, &b->report);
+    rv = mk_bond_follow(g->bond, &g->follow, spec, o, &follow_cbs, g);
     if (rv != 0)
         feed_end(g, rv, NULL);
 }

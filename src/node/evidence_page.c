@@ -85,18 +85,12 @@ static void page_rebind(struct mk_bond_part *part)
 {
     static const struct mk_follow_cbs cbs = {.commit = page_commit, .failed = page_failed};
     struct page *p = mk_container_of(part, struct page, part);
-    struct mk_bond *b = p->bond;
-    struct mk_follow_options o = {.surface =
-                                      mk_surface_id(p->surface->spec, &b->reference.stable_id),
-                                  .kind = MK_SURFACE_STREAM,
-                                  .schema = mk_surface_schema(p->surface->spec),
-                                  .from = mk_from_After,
+    struct mk_follow_options o = {.from = mk_from_After,
                                   .after.index = p->first - 1}; /* whatever its hash is */
     int rv = MK_ESTALE; /* another deployment: its indices are not those that were asked for */
 
     if (p->follow == NULL && !p->wait.done)
-        rv = mk_follow_open(b->network->env, b->network->net, &p->follow, &b->component, b->memory,
-                            &o, &cbs, p, &b->report);
+        rv = mk_bond_follow(p->bond, &p->follow, p->surface->spec, o, &cbs, p);
     if (rv != 0)
         page_end(p, rv);
 }
@@ -132,8 +126,8 @@ int mk_evidence_page_wait(struct mk_bond *b, const struct mk_evidence_surface *s
     mk_list_del(&p.part.node);
     rv = p.wait.status;
     if (rv == 0)
-        rv = mk_decode(ret, &mk_large_exhibit_type,
-                       MK_BYTES(mk_arena_copy(a, p.encoded.p, p.encoded.n), p.encoded.n), a, NULL);
+        rv = mk_decode(ret, &mk_large_exhibit_type, mk_arena_bytes(a, mk_buf_bytes(&p.encoded)), a,
+                       NULL);
     mk_buf_done(&p.payload);
     mk_buf_done(&p.links);
     mk_buf_done(&p.encoded);

@@ -239,23 +239,16 @@ static enum mk_from_tag feed_from_tag(const struct mk_feed *f)
 static void feed_part_rebind(struct mk_bond_part *p)
 {
     struct mk_feed *f = mk_container_of(p, struct mk_feed, part);
-    struct mk_bond *b = f->bond;
-    struct mk_follow_options o = {.surface = feed_surface_of(f),
-                                  .kind = MK_SURFACE_STREAM,
-                                  .schema = mk_surface_schema(f->spec),
-                                  .from = feed_from_tag(f),
+    struct mk_follow_options o = {.from = feed_from_tag(f),
                                   .after = {f->options.after.index, f->options.after.commit}};
     int rv;
 
     if (f->ended != 0)
         return;
     feed_stop_inquiries(f);
-    mk_follow_close(f->follow);
-    f->follow = NULL;
-    f->unsure = f->options.from == MK_FEED_AFTER && f->came == 0 && b->component.rebinds &&
+    f->unsure = f->options.from == MK_FEED_AFTER && f->came == 0 && f->bond->component.rebinds &&
                 !feed_resumes_here(f);
-    rv = mk_follow_open(b->network->env, b->network->net, &f->follow, &b->component, b->memory, &o,
-                        &follow_cbs, f, &b->report);
+    rv = mk_bond_follow(f->bond, &f->follow, f->spec, o, &follow_cbs, f);
     if (rv != 0)
         feed_end(f, rv, NULL);
     else
@@ -302,8 +295,6 @@ int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surfac
 
 void mk_feed_close(struct mk_feed *f)
 {
-    struct mk_list *n;
-
     if (f == NULL)
         return;
     mk_signal_close(&f->signal);
@@ -311,8 +302,8 @@ void mk_feed_close(struct mk_feed *f)
     mk_follow_close(f->follow);
     if (f->bond != NULL)
         mk_list_del(&f->part.node);
-    while ((n = mk_list_pop(&f->queue)) != NULL)
-        mk_free(mk_container_of(n, struct queued, node));
+    mk_list_each_of (struct queued, q, &f->queue, node)
+        mk_free(q);
     mk_free(f);
 }
 
@@ -339,9 +330,7 @@ unsigned mk_feed_held_up(const struct mk_feed *f)
 void mk_feed_each_waiting(const struct mk_feed *f, uint64_t after,
                           bool (*cb)(const struct mk_feed_waiting *i, void *arg), void *arg)
 {
-    mk_list_each(n, &f->queue)
-    {
-        const struct queued *q = mk_container_of(n, struct queued, node);
+    mk_list_each_of (const struct queued, q, &f->queue, node) {
         struct mk_feed_waiting i = {q->number, q->at_ns, MK_BYTES(q->p, q->n)};
 
         if (q->number > after && !cb(&i, arg))

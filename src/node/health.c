@@ -54,7 +54,7 @@ static bool health_knows_more(const struct health_member *a, const struct health
 
     if (health_leads(a) != health_leads(b))
         return health_leads(a);
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(keys); i++)
         if (health_number(a->component, keys[i]) != health_number(b->component, keys[i]))
             return health_number(a->component, keys[i]) > health_number(b->component, keys[i]);
     return false;
@@ -98,16 +98,15 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
 static bool health_edited(const json_t *component, const struct mk_reference *r)
 {
     const json_t *first = json_object_get(component, "first_roster");
-    char hex[MK_ID_HEX];
     json_t *file;
     bool equal;
 
     if (first == NULL || !r->has_version0 ||
-        strcmp(health_text(component, "deployment"), mk_id_hex(&r->deployment, hex)) != 0)
+        strcmp(health_text(component, "deployment"), MK_HEX(&r->deployment)) != 0)
         return false;
     file = json_array();
     for (size_t i = 0; i < r->roster.peers.n; i++)
-        json_array_append_new(file, json_string(mk_peer_hex(&r->roster.peers.v[i], hex)));
+        json_array_append_new(file, json_string(MK_HEX(&r->roster.peers.v[i])));
     equal = json_equal(first, file);
     json_decref(file);
     return !equal;
@@ -197,11 +196,9 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
 
 bool mk_health_caught_up(struct mk_health *h, uint64_t entry)
 {
-    char hex[MK_ID_HEX];
-
     for (const struct mk_health_member *m = h->members; m < h->members + h->n; m++) {
         if (m->applied < entry) {
-            health_say(h, "%.16s is %" PRIu64 " entries behind", mk_peer_hex(&m->peer, hex),
+            health_say(h, "%.16s is %" PRIu64 " entries behind", MK_HEX(&m->peer),
                        entry - m->applied);
             return false;
         }
@@ -216,8 +213,6 @@ static const char *health_bool(bool b)
 
 void mk_health_json(struct mk_buf *out, const struct mk_health *h)
 {
-    char hex[MK_ID_HEX];
-
     mk_buf_printf(out, "{\"healthy\":%s,\"available\":%s,\"retired\":%s,",
                   health_bool(h->why[0] == '\0'), health_bool(h->majority && !h->edited),
                   health_bool(h->retired));
@@ -225,7 +220,7 @@ void mk_health_json(struct mk_buf *out, const struct mk_health *h)
                   h->commit);
     for (const struct mk_health_member *m = h->members; m < h->members + h->n; m++)
         mk_buf_printf(out, "%s{\"peer\":\"%s\",\"votes\":%s,\"leads\":%s,\"applied\":%" PRIu64 "}",
-                      m > h->members ? "," : "", mk_peer_hex(&m->peer, hex), health_bool(m->votes),
+                      m > h->members ? "," : "", MK_HEX(&m->peer), health_bool(m->votes),
                       health_bool(m->leads), m->applied);
     mk_buf_put_str(out, "],\"problems\":");
     mk_print_json_str(out, mk_str_of(h->why));

@@ -254,12 +254,10 @@ static void host_log_estranged(struct mk_host *h)
 static void host_log_links(struct mk_host *h)
 {
     struct mk_group_link link;
-    char hex[MK_ID_HEX];
 
     while (mk_group_link_news(h->group, &link))
         mk_node_log(h->of, h, "member", /* warning= */ !link.up, "member %.16s is %s%s",
-                    mk_peer_hex(&link.peer, hex),
-                    link.up ? "linked" : "away: ", link.up ? "" : link.why);
+                    MK_HEX(&link.peer), link.up ? "linked" : "away: ", link.up ? "" : link.why);
 }
 
 static void host_log_warning(struct mk_host *h)
@@ -302,13 +300,12 @@ static void host_dial_inner(struct mk_host *h, size_t i, const char *hint)
 static bool host_admits_inner(void *arg, const struct mk_peer *peer, char why[MK_REASON_MAX])
 {
     const struct mk_host *h = arg;
-    char hex[MK_ID_HEX];
 
     if (h->group == NULL || mk_group_expects(h->group, peer))
         return true;
     snprintf(why, MK_REASON_MAX,
              "the network is private to the committee of %.*s, and %.16s is not a member",
-             (int)h->label.n, h->label.p, mk_peer_hex(peer, hex));
+             (int)h->label.n, h->label.p, MK_HEX(peer));
     return false;
 }
 
@@ -342,9 +339,8 @@ static void host_want(struct mk_host *h, const struct mk_peer *peer, const char 
 {
     if (mk_peer_eq(peer, mk_host_peer(h)) || h->n_wanted == MK_HOST_WANTED_MAX)
         return;
-    for (size_t i = 0; i < h->n_wanted; i++)
-        if (mk_peer_eq(&h->wanted[i], peer))
-            return;
+    if (mk_peer_among(peer, h->wanted, h->n_wanted))
+        return;
     h->wanted[h->n_wanted++] = *peer;
     mk_discovery_want(h->of->network->discovery, peer, hint);
     host_dial_inner(h, h->n_wanted - 1, hint);

@@ -40,10 +40,7 @@ static void http_page_not_found(struct mk_node *n, struct page *p)
 {
     p->status = 404;
     mk_buf_put_str(&p->body, "there are / (the page), /metrics, /livez, /readyz, /status\n");
-    mk_list_each(at, &n->driven)
-    {
-        const struct mk_host *h = mk_container_of(at, struct mk_host, driven);
-
+    mk_list_each_of (const struct mk_host, h, &n->driven, driven) {
         if (h->type != NULL && h->driver->ops->page != NULL)
             mk_buf_printf(&p->body, "%.*s has pages at /%s, but none for this path and query\n",
                           (int)h->label.n, h->label.p, h->type);
@@ -78,7 +75,7 @@ static void http_page_send(struct mk_http_asked *a, const struct page *p)
     };
     const struct mk_http_message answer = {.status = p->status,
                                            .fields = fields,
-                                           .n_fields = sizeof fields / sizeof *fields,
+                                           .n_fields = MK_COUNT(fields),
                                            .body = mk_buf_bytes(&p->body)};
 
     mk_http_answer(a, &answer, /* more= */ false);
@@ -142,9 +139,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
 
     if (dead != 0)
         mk_buf_printf(out, "store: %s\n", mk_strerror(dead));
-    mk_list_each(p, &n->hosts)
-    {
-        const struct mk_host *h = mk_container_of(p, struct mk_host, node);
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
         struct mk_group_status st;
         bool runs;
 

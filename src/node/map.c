@@ -121,20 +121,13 @@ static const struct mk_follow_cbs follow_cbs = {.commit = map_follow_commit,
 static void map_part_rebind(struct mk_bond_part *p)
 {
     struct mk_map *m = mk_container_of(p, struct mk_map, part);
-    struct mk_bond *b = m->bond;
-    struct mk_follow_options o = {.surface = mk_surface_id(m->spec, &b->reference.stable_id),
-                                  .kind = m->spec->kind,
-                                  .schema = mk_surface_schema(m->spec),
-                                  .from = mk_from_Snapshot};
+    struct mk_follow_options o = {.from = mk_from_Snapshot};
     int rv;
 
     if (m->ended != 0)
         return;
-    mk_follow_close(m->follow);
-    m->follow = NULL;
     m->synced = false;
-    rv = mk_follow_open(b->network->env, b->network->net, &m->follow, &b->component, b->memory, &o,
-                        &follow_cbs, m, &b->report);
+    rv = mk_bond_follow(m->bond, &m->follow, m->spec, o, &follow_cbs, m);
     if (rv != 0)
         map_end(m, rv, NULL);
 }
@@ -296,7 +289,7 @@ static void map_get_cb(struct mk_get *g, int status, struct mk_bytes value,
     if (fault != NULL)
         w->wait.fault = *fault;
     if (status == 0)
-        *w->ret = MK_BYTES(mk_arena_copy(w->arena, value.p, value.n), value.n);
+        *w->ret = mk_arena_bytes(w->arena, value);
 }
 
 int mk_map_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *spec, struct mk_bytes key,

@@ -18,9 +18,7 @@
 
 static void memory_path_of(char out[96], const char *dir, const struct mk_id *id)
 {
-    char hex[MK_ID_HEX];
-
-    snprintf(out, 96, "%s/%s", dir, mk_id_hex(id, hex));
+    snprintf(out, 96, "%s/%s", dir, MK_HEX(id));
 }
 
 struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *deployment)

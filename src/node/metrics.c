@@ -419,11 +419,9 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
     struct mk_subjects hosts = {0};
     size_t n_facts = n->labels.n;
 
-    mk_list_each(p, &n->hosts) metrics_add_host(&hosts, mk_container_of(p, struct mk_host, node));
-    mk_list_each(p, &n->driven)
-    {
-        const struct mk_host *h = mk_container_of(p, struct mk_host, driven);
-
+    mk_list_each_of (struct mk_host, host, &n->hosts, node)
+        metrics_add_host(&hosts, host);
+    mk_list_each_of (const struct mk_host, h, &n->driven, driven) {
         if (h->mirror != NULL) /* it has its driver's metrics alone */
             metrics_add_host(&hosts, h);
     }
@@ -469,9 +467,7 @@ static void metrics_put_streams(struct mk_node *n, struct mk_buf *out)
 
     for (size_t m = 0; m < MK_COUNT(stream_metrics); m++) {
         metrics_head_of(out, &stream_metrics[m]);
-        mk_list_each(p, &n->network->streams.producers)
-        {
-            const struct mk_producer *producer = mk_container_of(p, struct mk_producer, node);
+        mk_list_each_of (const struct mk_producer, producer, &n->network->streams.producers, node) {
             struct mk_producer_stats st;
 
             mk_producer_stats(producer, &st);
@@ -489,9 +485,7 @@ static void metrics_put_stream_refusals(struct mk_node *n, struct mk_buf *out)
 
     mk_series_head(out, "stream_refused_by_total", "counter",
                    "Subscriptions refused or ended, by cause.");
-    mk_list_each(p, &n->network->streams.producers)
-    {
-        const struct mk_producer *producer = mk_container_of(p, struct mk_producer, node);
+    mk_list_each_of (const struct mk_producer, producer, &n->network->streams.producers, node) {
         struct mk_subject s = {0};
 
         mk_subject_label_id(&s, "surface", producer->options.surface.b);
@@ -520,9 +514,7 @@ static void metrics_put_consumers(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_subjects all = {0};
 
-    mk_list_each(p, &n->network->streams.consumers)
-    {
-        const struct mk_consumer *c = mk_container_of(p, struct mk_consumer, node);
+    mk_list_each_of (const struct mk_consumer, c, &n->network->streams.consumers, node) {
         struct mk_subject *s = mk_subjects_add(&all, c, NULL);
 
         mk_subject_label_id(s, "surface", c->options.surface.b);
@@ -560,13 +552,9 @@ static void metrics_put_bonds(struct mk_node *n, struct mk_buf *out)
 {
     struct mk_subjects all = {0};
 
-    mk_list_each(p, &n->network->bonds)
-    {
-        const struct mk_bond *b = mk_container_of(p, struct mk_bond, node);
-
+    mk_list_each_of (const struct mk_bond, b, &n->network->bonds, node)
         mk_subject_label(mk_subjects_add(&all, b, &b->reference.stable_id), "component",
                          b->reference.label);
-    }
     mk_subjects_distinguish(&all, "stable_id");
     for (size_t m = 0; m < MK_COUNT(bond_metrics); m++) {
         metrics_head_of(out, &bond_metrics[m]);

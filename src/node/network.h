@@ -113,6 +113,10 @@ void mk_network_offer(struct mk_network *n, const struct mk_id *surfaces, size_t
 
 /** The newest roster that a bound bond knows; lent while it stays on its deployment. */
 const struct mk_roster *mk_bond_newest_roster(const struct mk_bond *b);
+/** Closes *io, which may be NULL, and follows the surface on the present deployment instead.
+ * from says only where to begin. */
+int mk_bond_follow(struct mk_bond *b, struct mk_follow **io, const struct mk_surface_spec *spec,
+                   struct mk_follow_options from, const struct mk_follow_cbs *cbs, void *owner);
 /** The search for later rosters (succession.c); it lives as long as the bond's memory. */
 void mk_succession_open(struct mk_bond *b);
 void mk_succession_close(struct mk_bond *b);

@@ -33,14 +33,13 @@ void mk_node_unlist(struct mk_host *h)
 void mk_host_put_name(const struct mk_host *h, struct mk_buf *out)
 {
     struct mk_table_node *p = mk_table_first(&h->of->labels, node_label_hash(h->label));
-    char hex[MK_ID_HEX];
 
     mk_buf_put(out, h->label.p, h->label.n);
     for (; p != NULL; p = mk_table_next(p)) {
         const struct mk_host *other = mk_container_of(p, struct mk_host, by_label);
 
         if (other != h && mk_str_eq(other->label, h->label)) {
-            mk_buf_printf(out, "@%.16s", mk_id_hex(&h->deployment, hex));
+            mk_buf_printf(out, "@%.16s", MK_HEX(&h->deployment));
             return;
         }
     }
@@ -62,7 +61,7 @@ void mk_node_log(struct mk_node *n, const struct mk_host *h, const char *event, 
     line.text = text;
     if (h != NULL)
         mk_host_put_name(h, &name);
-    line.component = (struct mk_str){(const char *)name.p, name.n};
+    line.component = mk_buf_str(&name);
     n->log(n->log_arg, &line);
     mk_buf_done(&name);
 }
@@ -74,9 +73,8 @@ void mk_node_component_failed(struct mk_node *n, const char *why)
 
     if (failed == NULL)
         return;
-    mk_list_each(p, &n->hosts)
-    {
-        if (!mk_container_of(p, struct mk_host, node)->failed && mk_store_status(n->store) == 0)
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
+        if (!h->failed && mk_store_status(n->store) == 0)
             return;
     }
     n->failed = NULL;
@@ -89,17 +87,16 @@ static void node_records_changed(struct mk_discovery_watch *w)
     struct mk_node *n = mk_container_of(w, struct mk_node, records);
     uint64_t changes = mk_issuer_book_changes(n->network->issuers);
 
-    mk_list_each(p, &n->hosts) mk_host_redial(mk_container_of(p, struct mk_host, node));
+    mk_list_each_of (struct mk_host, host, &n->hosts, node)
+        mk_host_redial(host);
     if (changes == n->lists_seen)
         return;
     n->lists_seen = changes;
     mk_node_log(n, NULL, "revocations", false,
                 "a revocation list arrived; all admissions are checked again");
-    mk_list_each(p, &n->hosts) mk_group_rejudge(mk_container_of(p, struct mk_host, node)->group);
-    mk_list_each(p, &n->mirrors)
-    {
-        struct mk_mirror *m = mk_container_of(p, struct mk_mirror, node);
-
+    mk_list_each_of (struct mk_host, h, &n->hosts, node)
+        mk_group_rejudge(h->group);
+    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
         if (m->replica != NULL)
             mk_replica_rejudge(m->replica);
     }
@@ -220,10 +217,7 @@ uint16_t mk_node_port(const struct mk_node *n)
 
 struct mk_host *mk_node_host_of(struct mk_node *n, const struct mk_id *deployment)
 {
-    mk_list_each(p, &n->hosts)
-    {
-        struct mk_host *h = mk_container_of(p, struct mk_host, node);
-
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
         if (mk_id_eq(&h->deployment, deployment))
             return h;
     }
@@ -246,15 +240,11 @@ static const struct mk_id *node_unused_state(struct mk_node *n)
 static void node_warn_of_unused_state(struct mk_node *n)
 {
     const struct mk_id *unused = node_unused_state(n);
-    char stored[MK_ID_HEX], named[MK_ID_HEX];
     struct mk_group_status s;
 
     if (unused == NULL)
         return;
-    mk_list_each(p, &n->hosts)
-    {
-        const struct mk_host *h = mk_container_of(p, struct mk_host, node);
-
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
         mk_group_glance(h->group, &s);
         if (s.state == MK_GROUP_BLANK)
             mk_node_log(n, h, "mismatch", /* warning= */ true,
@@ -262,7 +252,7 @@ static void node_warn_of_unused_state(struct mk_node *n)
                         "but not run, and none of this one (%.16s). If the file was edited, "
                         "restore it and restart; `coalition diff OLD NEW` shows what changed. To "
                         "run both, list both files in `components`",
-                        mk_id_hex(unused, stored), mk_id_hex(&h->deployment, named));
+                        MK_HEX(unused), MK_HEX(&h->deployment));
     }
 }
 
@@ -272,14 +262,12 @@ static void node_offer(struct mk_task *t)
     struct mk_id *deployments = mk_alloc((n->labels.n + 1) * sizeof *deployments), *surfaces;
     size_t n_surfaces = 0, n_deployments = 0;
 
-    mk_list_each(p, &n->hosts) n_surfaces +=
-        mk_container_of(p, struct mk_host, node)->machine->ops->n_surfaces;
+    mk_list_each_of (struct mk_host, host, &n->hosts, node)
+        n_surfaces += host->machine->ops->n_surfaces;
     surfaces = mk_alloc((n_surfaces + 1) * sizeof *surfaces);
     n_surfaces = 0;
 
-    mk_list_each(p, &n->hosts)
-    {
-        const struct mk_host *h = mk_container_of(p, struct mk_host, node);
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
         const struct mk_machine_ops *ops = h->machine->ops;
 
         deployments[n_deployments++] = h->deployment;
@@ -359,9 +347,8 @@ static bool node_yielded(void *arg)
 
     if (mk_store_durable(n->store) < y->lsn && mk_store_status(n->store) == 0)
         return false;
-    mk_list_each(p, &n->hosts)
-    {
-        if (y->hands_over && mk_host_leads(mk_container_of(p, struct mk_host, node)))
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
+        if (y->hands_over && mk_host_leads(h))
             return false;
     }
     return true;
@@ -371,9 +358,7 @@ void mk_node_yield(struct mk_node *n, uint32_t timeout_ms)
 {
     struct node_yield y = {.node = n};
 
-    mk_list_each(p, &n->hosts)
-    {
-        struct mk_host *h = mk_container_of(p, struct mk_host, node);
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
         uint64_t lsn = mk_group_store_commit(h->group);
 
         y.lsn = lsn > y.lsn ? lsn : y.lsn;

@@ -153,9 +153,8 @@ static int note_find(struct mk_notes *s, struct note_file **ret, const char *nam
 
     if (n == 0 || n > MK_NOTE_NAME_MAX || name[n] != '\0' || name[0] == '.')
         return MK_EINVALID;
-    mk_list_each(p, &s->files)
-    {
-        *ret = mk_container_of(p, struct note_file, node);
+    mk_list_each_of (struct note_file, f, &s->files, node) {
+        *ret = f;
         if (strcmp(strrchr((*ret)->path, '/') + 1, name) == 0)
             return 0;
     }
@@ -206,7 +205,7 @@ static int note_create(struct note_file *f)
         mk_file_close(file);
     else if (rv == MK_EEXISTS)
         rv = 0;
-    for (size_t i = 0; i < sizeof folders / sizeof *folders && rv == 0; i++)
+    for (size_t i = 0; i < MK_COUNT(folders) && rv == 0; i++)
         rv = mk_dir_sync(e, folders[i]);
     f->exists = rv == 0;
     return rv;
@@ -315,11 +314,10 @@ static void note_call_back(struct mk_timer *t)
 struct mk_notes *mk_notes_open(struct mk_env *e, const struct mk_id *deployment)
 {
     struct mk_notes *s = mk_alloc(sizeof *s);
-    char hex[MK_ID_HEX];
 
     s->env = e;
     s->timer.cb = note_call_back;
-    snprintf(s->folder, sizeof s->folder, FOLDER "/%s", mk_id_hex(deployment, hex));
+    snprintf(s->folder, sizeof s->folder, FOLDER "/%s", MK_HEX(deployment));
     mk_list_init(&s->files);
     mk_list_init(&s->ended);
     return s;
@@ -327,10 +325,7 @@ struct mk_notes *mk_notes_open(struct mk_env *e, const struct mk_id *deployment)
 
 void mk_notes_close(struct mk_notes *s)
 {
-    mk_list_each(p, &s->files)
-    {
-        struct note_file *f = mk_container_of(p, struct note_file, node);
-
+    mk_list_each_of (struct note_file, f, &s->files, node) {
         f->of = NULL;
         if (f->file == NULL || mk_env_is_dead(s->env))
             note_free(f);

@@ -72,7 +72,6 @@ static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_si
                                   struct mk_peer_signature v[MK_ROSTER_MAX],
                                   struct mk_bytes message, struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX];
     size_t n = 0;
 
     if (by->n_keys + by->n_made > MK_ROSTER_MAX)
@@ -81,7 +80,7 @@ static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_si
         if (mk_verify(&by->made[i].peer, message, &by->made[i].signature) != 0)
             return mk_fault(reterr, MK_ESIGNATURE,
                             "the signature of %.16s is for another message, or by another key",
-                            mk_peer_hex(&by->made[i].peer, hex));
+                            MK_HEX(&by->made[i].peer));
         n = operate_signers_insert(v, n, &by->made[i]);
     }
     for (size_t i = 0; i < by->n_keys; i++) {

@@ -23,10 +23,8 @@ static void page_send(struct mk_http_asked *a, unsigned status, const char *type
         {MK_STR("Content-Security-Policy"), MK_STR(POLICY)},
         {MK_STR("WWW-Authenticate"), MK_STR("Bearer realm=\"coalition\"")},
     };
-    const struct mk_http_message answer = {.status = status,
-                                           .fields = fields,
-                                           .n_fields = sizeof fields / sizeof *fields,
-                                           .body = body};
+    const struct mk_http_message answer = {
+        .status = status, .fields = fields, .n_fields = MK_COUNT(fields), .body = body};
 
     mk_http_answer(a, &answer, /* more= */ false);
 }

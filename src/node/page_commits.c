@@ -177,17 +177,11 @@ json_t *mk_page_commits(struct mk_node *n, struct mk_str id)
 
     if (mk_unhex(wanted, sizeof wanted, id.p, id.n) != 0)
         return NULL;
-    mk_list_each(p, &n->hosts)
-    {
-        const struct mk_host *h = mk_container_of(p, struct mk_host, node);
-
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
         if (memcmp(h->deployment.b, wanted, sizeof wanted) == 0)
             return commits_of_component(h, mk_group_surfaces(h->group));
     }
-    mk_list_each(p, &n->mirrors)
-    {
-        const struct mk_mirror *m = mk_container_of(p, struct mk_mirror, node);
-
+    mk_list_each_of (const struct mk_mirror, m, &n->mirrors, node) {
         if (m->replica != NULL &&
             memcmp(m->bond->component.deployment.b, wanted, sizeof wanted) == 0)
             return commits_of_component(NULL, mk_replica_surfaces(m->replica));

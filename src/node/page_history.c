@@ -121,23 +121,20 @@ static void history_sample(struct mk_timer *t)
 
     h->sampled_ms = up_ns / MK_MS;
     history_sample_node(h);
-    mk_list_each(p, &n->hosts)
-    {
+    mk_list_each_of (struct mk_host, host, &n->hosts, node) {
         if (components++ >= MK_PAGE_COMPONENTS)
             break;
-        history_sample_member(h, mk_container_of(p, struct mk_host, node));
+        history_sample_member(h, host);
     }
-    mk_list_each(p, &n->mirrors)
-    {
+    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
         if (components++ >= MK_PAGE_COMPONENTS)
             break;
-        history_sample_replica(h, mk_container_of(p, struct mk_mirror, node));
+        history_sample_replica(h, m);
     }
-    mk_list_each(p, &n->network->bonds)
-    {
+    mk_list_each_of (struct mk_bond, b, &n->network->bonds, node) {
         if (bonds++ >= MK_PAGE_BONDS)
             break;
-        history_sample_bond(h, mk_container_of(p, struct mk_bond, node));
+        history_sample_bond(h, b);
     }
     mk_timer_start(n->env, t, n->opened_ns + (up_ns / STEP_NS + 1) * STEP_NS);
 }

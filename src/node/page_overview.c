@@ -146,9 +146,7 @@ static json_t *overview_components(struct mk_node *n, unsigned *not_shown)
 {
     json_t *list = json_array();
 
-    mk_list_each(p, &n->hosts)
-    {
-        const struct mk_host *h = mk_container_of(p, struct mk_host, node);
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
         struct mk_group_status st;
         size_t room = MK_PAGE_COMPONENTS;
 
@@ -160,11 +158,9 @@ static json_t *overview_components(struct mk_node *n, unsigned *not_shown)
         else
             ++*not_shown;
     }
-    mk_list_each(p, &n->mirrors)
-    {
+    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
         if (json_array_size(list) < MK_PAGE_COMPONENTS)
-            json_array_append_new(list,
-                                  overview_replica(mk_container_of(p, struct mk_mirror, node)));
+            json_array_append_new(list, overview_replica(m));
         else
             ++*not_shown;
     }
@@ -188,10 +184,9 @@ static json_t *overview_bonds(const struct mk_network *net, unsigned *not_shown)
 {
     json_t *list = json_array();
 
-    mk_list_each(p, &net->bonds)
-    {
+    mk_list_each_of (struct mk_bond, b, &net->bonds, node) {
         if (json_array_size(list) < MK_PAGE_BONDS)
-            json_array_append_new(list, overview_bond(mk_container_of(p, struct mk_bond, node)));
+            json_array_append_new(list, overview_bond(b));
         else
             ++*not_shown;
     }

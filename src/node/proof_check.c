@@ -110,11 +110,10 @@ static int proof_subject(const struct mk_proof *p, const struct mk_reference *an
                          const struct mk_proof_rules *rules, struct mk_fault *reterr)
 {
     struct mk_id wanted = p->certificate.head.surface;
-    char hex[MK_ID_HEX];
 
     if (!mk_id_eq(&p->stable_id, &anchor->stable_id))
         return mk_fault(reterr, MK_EREFUSED, "it is for another component, %s",
-                        mk_id_hex(&p->stable_id, hex));
+                        MK_HEX(&p->stable_id));
     if (rules->surface != NULL)
         wanted = mk_surface_id(rules->surface, &p->stable_id);
     if (!mk_id_eq(&wanted, &p->certificate.head.surface))
@@ -133,7 +132,6 @@ static int proof_first_roster(const struct mk_roster **ret, const struct mk_proo
     bool by_operator =
         p->record.some && anchor->operator_.some && mk_peer_eq(&anchor->operator_.v, &d->operator);
     const struct mk_id *content = by_operator ? &d->content_hash : &anchor->deployed_content;
-    char hex[MK_ID_HEX];
 
     *ret = by_operator ? &d->roster : &anchor->roster;
     if (!by_operator && !anchor->has_version0)
@@ -147,7 +145,7 @@ static int proof_first_roster(const struct mk_roster **ret, const struct mk_proo
         return mk_fault(reterr, MK_EREFUSED, "it is for another content than the pinned one");
     if (!mk_id_eq(&(*ret)->deployment, &p->certificate.head.deployment))
         return mk_fault(reterr, MK_EREFUSED, "it is for another deployment, %s",
-                        mk_id_hex(&p->certificate.head.deployment, hex));
+                        MK_HEX(&p->certificate.head.deployment));
     return 0;
 }
 

@@ -75,7 +75,7 @@ static int prove_put(struct proving *w, struct mk_opt_blob stored, const struct 
         mk_buf_put_u8(&layout, '>');
     }
     mk_layout(&layout, w->spec->value);
-    p.layout = (struct mk_str){(const char *)layout.p, layout.n};
+    p.layout = mk_buf_str(&layout);
     rv = mk_validate(&mk_proof_type, &p, &w->wait.fault);
     if (rv == 0)
         mk_proof_encode(w->out, &p);

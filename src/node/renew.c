@@ -102,10 +102,7 @@ static void renewal_timer_cb(struct mk_timer *t)
 
 static struct renewal *renewal_of(struct mk_network *n, const struct mk_peer *peer)
 {
-    mk_list_each(p, &n->renewed)
-    {
-        struct renewal *r = mk_container_of(p, struct renewal, node);
-
+    mk_list_each_of (struct renewal, r, &n->renewed, node) {
         if (mk_peer_eq(&r->peer, peer))
             return r;
     }
@@ -172,13 +169,12 @@ static int renewal_check_bearer(const struct mk_network *n, const struct mk_byte
     const struct mk_peer *self = mk_network_peer(n);
 
     for (size_t i = 0; i < n_tickets; i++) {
-        char named[MK_ID_HEX], own[MK_ID_HEX];
         struct mk_claims claims;
 
         if (mk_ticket_claims(&claims, tickets[i]) && !mk_peer_eq(&claims.sub, self))
             return mk_fault(reterr, MK_EREFUSED,
                             "ticket %zu is another peer's: its sub is %.16s, this is %.16s", i,
-                            mk_peer_hex(&claims.sub, named), mk_peer_hex(self, own));
+                            MK_HEX(&claims.sub), MK_HEX(self));
     }
     return 0;
 }

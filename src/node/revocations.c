@@ -13,9 +13,7 @@
 
 static void revocations_path_of(char out[96], const struct mk_id *root)
 {
-    char hex[MK_ID_HEX];
-
-    snprintf(out, 96, "revocations/%s", mk_id_hex(root, hex));
+    snprintf(out, 96, "revocations/%s", MK_HEX(root));
 }
 
 int mk_network_stored_list(struct mk_network *n, struct mk_buf *out, const struct mk_id *root)

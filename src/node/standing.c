@@ -71,11 +71,10 @@ static int standing_card(struct mk_standing *base, const struct mk_id *stable_id
     struct mk_standings *s = mk_container_of(base, struct mk_standings, standing);
     struct organism *o = standing_find(s, stable_id);
     struct cards *c;
-    char hex[MK_ID_HEX];
 
     if (o == NULL)
         return mk_fault(reterr, MK_EREFUSED, "the organism %.16s is not followed by this node",
-                        mk_id_hex(stable_id, hex));
+                        MK_HEX(stable_id));
     c = &o->cards[kind];
     standing_follow(c, o->bond, kind, mk_now(o->bond->network->env));
     if (!mk_map_synced(c->map) && c->retired)

@@ -275,11 +275,11 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     json_object_set_new(o, "damaged",
                         n->aside.n > 0 ? json_stringn((const char *)n->aside.p, n->aside.n)
                                        : json_null());
-    mk_list_each(p, &n->hosts) json_array_append_new(
-        components, status_component_of(mk_container_of(p, struct mk_host, node)));
+    mk_list_each_of (struct mk_host, h, &n->hosts, node)
+        json_array_append_new(components, status_component_of(h));
     json_object_set_new(o, "components", components);
-    mk_list_each(p, &n->mirrors) json_array_append_new(
-        replicas, status_replica_of(mk_container_of(p, struct mk_mirror, node)));
+    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node)
+        json_array_append_new(replicas, status_replica_of(m));
     json_object_set_new(o, "replicas", replicas);
     mk_json_write(json, o);
 }
@@ -294,12 +294,9 @@ static void status_retake(void *arg, const struct mk_peer *peer,
 {
     struct mk_node *n = arg;
 
-    mk_list_each(p, &n->hosts)
-        mk_group_retake(mk_container_of(p, struct mk_host, node)->group, peer, tickets);
-    mk_list_each(p, &n->mirrors)
-    {
-        struct mk_mirror *m = mk_container_of(p, struct mk_mirror, node);
-
+    mk_list_each_of (struct mk_host, h, &n->hosts, node)
+        mk_group_retake(h->group, peer, tickets);
+    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
         if (m->replica != NULL)
             mk_replica_retake(m->replica, peer, tickets);
     }

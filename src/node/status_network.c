@@ -203,8 +203,8 @@ static json_t *status_subscribers_of(const struct mk_producer *p, unsigned *not_
     json_t *list = json_array();
     unsigned n = 0;
 
-    mk_list_each(pos, &p->subscribers)
-        mk_subscriber_describe(mk_container_of(pos, struct mk_subscriber, node), &v[n++]);
+    mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node)
+        mk_subscriber_describe(s, &v[n++]);
     qsort(v, n, sizeof *v, status_further_behind);
     for (unsigned i = 0; i < n && i < SUBSCRIBERS_SHOWN; i++)
         json_array_append_new(list, status_subscriber_of(&v[i]));
@@ -273,11 +273,9 @@ static json_t *status_producers_of(const struct mk_network *n, unsigned *not_sho
 {
     json_t *list = json_array();
 
-    mk_list_each(p, &n->streams.producers)
-    {
+    mk_list_each_of (struct mk_producer, producer, &n->streams.producers, node) {
         if (json_array_size(list) < PRODUCERS_SHOWN)
-            json_array_append_new(
-                list, status_producer_of(mk_container_of(p, struct mk_producer, node), not_shown));
+            json_array_append_new(list, status_producer_of(producer, not_shown));
         else
             ++*not_shown;
     }
@@ -308,11 +306,9 @@ static json_t *status_consumers_of(const struct mk_network *n, unsigned *not_sho
 {
     json_t *list = json_array();
 
-    mk_list_each(p, &n->streams.consumers)
-    {
+    mk_list_each_of (struct mk_consumer, c, &n->streams.consumers, node) {
         if (json_array_size(list) < CONSUMERS_SHOWN)
-            json_array_append_new(list,
-                                  status_consumer_of(mk_container_of(p, struct mk_consumer, node)));
+            json_array_append_new(list, status_consumer_of(c));
         else
             ++*not_shown;
     }
@@ -380,10 +376,9 @@ static json_t *status_bonds_of(const struct mk_network *n, unsigned *not_shown)
 {
     json_t *list = json_array();
 
-    mk_list_each(p, &n->bonds)
-    {
+    mk_list_each_of (struct mk_bond, b, &n->bonds, node) {
         if (json_array_size(list) < BONDS_SHOWN)
-            json_array_append_new(list, status_bond_of(mk_container_of(p, struct mk_bond, node)));
+            json_array_append_new(list, status_bond_of(b));
         else
             ++*not_shown;
     }

@@ -154,15 +154,14 @@ static void survey_address(struct mk_survey *s, struct survey_node *node)
     const struct mk_link *link = mk_net_link(s->network->net, peer);
     struct mk_str at = mk_str_of(node->host_port);
     struct mk_peer_entry entry;
-    char hex[MK_ID_HEX], text[sizeof node->address];
+    char text[sizeof node->address];
 
     if (at.n == 0 && link != NULL)
         at = mk_str_of(mk_link_remote(link));
     if (at.n == 0 && mk_discovery_entry(s->network->discovery, &entry, peer) == 0 &&
         entry.addresses.n > 0)
         at = entry.addresses.v[0];
-    snprintf(text, sizeof text, "%s%s%.*s", mk_peer_hex(peer, hex), at.n > 0 ? "@" : "", (int)at.n,
-             at.p);
+    snprintf(text, sizeof text, "%s%s%.*s", MK_HEX(peer), at.n > 0 ? "@" : "", (int)at.n, at.p);
     memcpy(node->address, text, sizeof text);
     node->answer.address = mk_str_of(node->address);
 }

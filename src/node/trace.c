@@ -13,10 +13,7 @@
 
 static struct mk_host *trace_host_named(struct mk_node *n, const struct mk_bytes stable_id)
 {
-    mk_list_each(p, &n->hosts)
-    {
-        struct mk_host *h = mk_container_of(p, struct mk_host, node);
-
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
         if (mk_bytes_eq(stable_id, MK_ID_BYTES(&h->stable_id)))
             return h;
     }

@@ -13,7 +13,7 @@ static const struct {
 } ranges[] = {{"5m", MK_TREND_STEP_MS},
               {"1h", 3600000 / MK_TREND_POINTS},
               {"24h", 24 * 3600000 / MK_TREND_POINTS}};
-#define RANGES (sizeof ranges / sizeof *ranges)
+#define RANGES MK_COUNT(ranges)
 
 struct point {
     uint32_t interval; /* time / step */

@@ -235,10 +235,8 @@ static size_t when_count_offered(const struct leaf *l)
 static void when_explain_peers(const struct mk_when *w, struct mk_buf *out, const char *do_what,
                                size_t (*count)(const struct leaf *l))
 {
-    char hex[MK_ID_HEX];
-
     mk_buf_printf(out, "%llu peers are known that %s %.16s", (unsigned long long)when_leaf_of(w)->n,
-                  do_what, mk_id_hex(&when_leaf_of(w)->id, hex));
+                  do_what, MK_HEX(&when_leaf_of(w)->id));
     if (mk_leaf_gone(w))
         mk_buf_put_str(out, " (the network was closed)");
     else

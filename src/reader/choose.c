@@ -270,7 +270,6 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
     const struct mk_peers *peers = chooser_newest_peers(c);
     size_t refused = chooser_count(c, peers, chooser_is_refusal);
     struct mk_buf text = {0};
-    char hex[MK_ID_HEX];
     int err = chooser_is_shut_out(c, peers)                              ? MK_EREFUSED
               : chooser_count(c, peers, chooser_has_no_such) == peers->n ? MK_ENOTFOUND
                                                                          : MK_EUNREACHABLE;
@@ -285,8 +284,7 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
             why = "no link";
         else if (why[0] == '\0')
             why = "no answer yet";
-        mk_buf_printf(&text, "%s%.16s: %s", i > 0 ? "; " : "", mk_peer_hex(&choice->peer, hex),
-                      why);
+        mk_buf_printf(&text, "%s%.16s: %s", i > 0 ? "; " : "", MK_HEX(&choice->peer), why);
     }
     err = mk_fault(ret, err, "%.*s", (int)text.n, (const char *)text.p);
     mk_buf_done(&text);

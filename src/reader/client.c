@@ -173,10 +173,7 @@ static void client_call_expire(struct call *k)
 
 static struct call *client_call_find(struct mk_client *c, uint64_t id)
 {
-    mk_list_each(at, &c->calls)
-    {
-        struct call *k = mk_container_of(at, struct call, node);
-
+    mk_list_each_of (struct call, k, &c->calls, node) {
         if (k->id == id)
             return k;
     }
@@ -187,10 +184,7 @@ static void client_leave_member(struct mk_client *c)
 {
     c->conv = NULL;
     c->blocked = false;
-    mk_list_each(at, &c->calls)
-    {
-        struct call *k = mk_container_of(at, struct call, node);
-
+    mk_list_each_of (struct call, k, &c->calls, node) {
         k->with_member = false;
         k->again_ns = 0;
     }
@@ -382,10 +376,7 @@ static void client_send(struct mk_client *c)
     uint64_t now = mk_now(c->env);
     bool waiting = false;
 
-    mk_list_each(at, &c->calls)
-    {
-        struct call *k = mk_container_of(at, struct call, node);
-
+    mk_list_each_of (struct call, k, &c->calls, node) {
         if (!k->with_member && k->again_ns <= now && !c->blocked) {
             if (mk_conv_send(c->conv, mk_buf_bytes(&k->request)) != 0) {
                 c->blocked = true;
@@ -401,9 +392,8 @@ static void client_send(struct mk_client *c)
 
 static bool client_anyone_waits(const struct mk_client *c)
 {
-    mk_list_each(at, &c->calls)
-    {
-        if (mk_container_of(at, struct call, node)->with_member)
+    mk_list_each_of (struct call, call, &c->calls, node) {
+        if (call->with_member)
             return true;
     }
     return false;
@@ -413,10 +403,9 @@ static struct call *client_late_call(struct mk_client *c)
 {
     uint64_t now = mk_now(c->env);
 
-    mk_list_each(at, &c->calls)
-    {
-        if (mk_container_of(at, struct call, node)->deadline_ns <= now)
-            return mk_container_of(at, struct call, node);
+    mk_list_each_of (struct call, call, &c->calls, node) {
+        if (call->deadline_ns <= now)
+            return call;
     }
     return NULL;
 }
@@ -466,10 +455,7 @@ static void client_arm(struct mk_client *c)
 {
     uint64_t at = UINT64_MAX, now = mk_now(c->env);
 
-    mk_list_each(node, &c->calls)
-    {
-        struct call *k = mk_container_of(node, struct call, node);
-
+    mk_list_each_of (struct call, k, &c->calls, node) {
         at = mk_min(at, k->deadline_ns);
         if (!k->with_member && k->again_ns > now)
             at = mk_min(at, k->again_ns);

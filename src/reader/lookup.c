@@ -81,10 +81,9 @@ static void lookup_lose_member(struct mk_lookups *l, unsigned close, const char 
 {
     l->conv = NULL;
     l->blocked = false;
-    mk_list_each(at, &l->gets)
-    {
-        mk_container_of(at, struct get, node)->with_member = false;
-        mk_container_of(at, struct get, node)->again_ns = 0;
+    mk_list_each_of (struct get, g, &l->gets, node) {
+        g->with_member = false;
+        g->again_ns = 0;
     }
     mk_chooser_failed(&l->chooser, &l->peer, close, detail, lied);
     lookups_wake(l);
@@ -120,10 +119,7 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
 /** The get that an answer is for; NULL: it timed out meanwhile. */
 static struct get *lookups_find(struct mk_lookups *l, uint64_t id)
 {
-    mk_list_each(at, &l->gets)
-    {
-        struct get *g = mk_container_of(at, struct get, node);
-
+    mk_list_each_of (struct get, g, &l->gets, node) {
         if (g->id == id && g->with_member)
             return g;
     }
@@ -274,9 +270,7 @@ static bool lookups_send(struct mk_lookups *l)
     struct mk_buf b = {0};
     bool waiting = false;
 
-    mk_list_each(at, &l->gets)
-    {
-        struct get *g = mk_container_of(at, struct get, node);
+    mk_list_each_of (struct get, g, &l->gets, node) {
         struct mk_lookup m = {.id = g->id, .key = mk_buf_bytes(&g->key)};
 
         if (!g->with_member && g->again_ns <= now && !l->blocked) {
@@ -297,10 +291,9 @@ static struct get *lookup_late_get(struct mk_lookups *l)
 {
     uint64_t now = mk_now(l->client->env);
 
-    mk_list_each(at, &l->gets)
-    {
-        if (mk_container_of(at, struct get, node)->deadline_ns <= now)
-            return mk_container_of(at, struct get, node);
+    mk_list_each_of (struct get, g, &l->gets, node) {
+        if (g->deadline_ns <= now)
+            return g;
     }
     return NULL;
 }
@@ -343,10 +336,7 @@ static void lookups_arm(struct mk_lookups *l, bool waiting)
 {
     uint64_t now = mk_now(l->client->env), at = UINT64_MAX, retry;
 
-    mk_list_each(node, &l->gets)
-    {
-        struct get *g = mk_container_of(node, struct get, node);
-
+    mk_list_each_of (struct get, g, &l->gets, node) {
         if (g->deadline_ns < at)
             at = g->deadline_ns;
         if (!g->with_member && g->again_ns > now && g->again_ns < at)
@@ -413,7 +403,8 @@ static void lookups_timer_cb(struct mk_timer *t)
 
 void mk_lookups_link_up(struct mk_client *c)
 {
-    mk_list_each(at, &c->lookups) lookups_wake(mk_container_of(at, struct mk_lookups, node));
+    mk_list_each_of (struct mk_lookups, l, &c->lookups, node)
+        lookups_wake(l);
 }
 
 void mk_lookups_close(struct mk_client *c)
@@ -434,9 +425,8 @@ static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *su
 {
     struct mk_lookups *l;
 
-    mk_list_each(at, &c->lookups)
-    {
-        l = mk_container_of(at, struct mk_lookups, node);
+    mk_list_each_of (struct mk_lookups, lookups, &c->lookups, node) {
+        l = lookups;
         if (mk_id_eq(&l->surface, surface))
             return l;
     }

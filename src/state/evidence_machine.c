@@ -61,11 +61,9 @@ static bool evidenced_pointer_eq(const struct mk_evidence_pointer *a,
 static int evidenced_unresolved(struct mk_apply *a, size_t i, const struct mk_evidence_pointer *p,
                                 const char *why)
 {
-    char commit[MK_ID_HEX];
-
     mk_apply_cite(a, p, /* resolved= */ false, why);
     return mk_refuse(a, "evidence %zu (commit %.16s, clock %llu) is not resolved: %.70s", i,
-                     mk_id_hex(&p->commit, commit), (unsigned long long)p->clock, why);
+                     MK_HEX(&p->commit), (unsigned long long)p->clock, why);
 }
 
 static int evidenced_resolve_one(struct evidenced *x, struct mk_apply *a, size_t i,

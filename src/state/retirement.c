@@ -31,12 +31,11 @@ int mk_retired_fault(struct mk_fault *reterr, struct mk_bytes marker)
 {
     struct mk_retirement_marker m;
     const struct mk_component_ref *next = &m.replacement.v;
-    char hex[MK_ID_HEX];
 
     if (!retirement_marker_decode(&m, marker) || !m.replacement.some)
         return mk_fault(reterr, MK_ERETIRED, "retired");
     return mk_fault(reterr, MK_ERETIRED, "retired, replacement %.*s %s", (int)next->role.n,
-                    next->role.p, mk_id_hex(&next->stable_id, hex));
+                    next->role.p, MK_HEX(&next->stable_id));
 }
 
 bool mk_marker_continues(struct mk_bytes marker, const struct mk_id *stable_id)

@@ -197,10 +197,7 @@ void mk_sessions_expire(struct mk_sessions *s, uint64_t now_ms)
 void mk_sessions_snapshot(const struct mk_sessions *s, struct mk_buf *out)
 {
     mk_buf_put_u64le(out, s->table.n);
-    mk_list_each(at, &s->order)
-    {
-        const struct mk_session *x = mk_container_of(at, struct mk_session, order);
-
+    mk_list_each_of (const struct mk_session, x, &s->order, order) {
         mk_buf_put(out, x->peer.b, sizeof x->peer.b);
         mk_buf_put_u64le(out, x->id);
         mk_buf_put_u64le(out, x->number);

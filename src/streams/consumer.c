@@ -131,26 +131,17 @@ void mk_consumer_judge_again(struct mk_consumer *c)
     mk_timer_start(c->streams->env, &c->expiry, mk_now(c->streams->env));
 }
 
-void mk_consumer_rejudge_node(struct mk_list *node)
+void mk_consumer_retake(struct mk_consumer *c, const struct mk_peer *peer,
+                        const struct mk_stream_tickets *tickets)
 {
-    mk_consumer_judge_again(mk_container_of(node, struct mk_consumer, node));
-}
-
-void mk_consumer_retake_node(struct mk_list *node, const struct mk_peer *peer,
-                             const struct mk_stream_tickets *tickets)
-{
-    struct mk_consumer *c = mk_container_of(node, struct mk_consumer, node);
-
     if (!mk_peer_eq(&c->options.producer, peer) || (!c->subscribed && !c->ending))
         return;
     mk_shown_retake(&c->shown, tickets);
     mk_consumer_judge_again(c);
 }
 
-void mk_consumer_renewed_node(struct mk_list *node)
+void mk_consumer_renewed(struct mk_consumer *c)
 {
-    struct mk_consumer *c = mk_container_of(node, struct mk_consumer, node);
-
     if (c->again.armed && consumer_is_refusal(c->close))
         mk_timer_start(c->streams->env, &c->again, mk_now(c->streams->env));
 }
@@ -179,10 +170,8 @@ static void consumer_subscribe(struct mk_consumer *c)
     }
 }
 
-void mk_consumer_link_up(struct mk_list *node, struct mk_link *l)
+void mk_consumer_link_up(struct mk_consumer *c, struct mk_link *l)
 {
-    struct mk_consumer *c = mk_container_of(node, struct mk_consumer, node);
-
     if (mk_peer_eq(mk_link_peer(l), &c->options.producer) && !c->again.armed && !c->ending)
         consumer_subscribe(c);
 }
@@ -252,11 +241,6 @@ void mk_consumer_close(struct mk_consumer *c)
     mk_discovery_unwant(c->streams->discovery, &c->options.producer);
     mk_list_del(&c->node);
     mk_consumer_leave(c);
-}
-
-void mk_consumer_close_node(struct mk_list *node)
-{
-    mk_consumer_close(mk_container_of(node, struct mk_consumer, node));
 }
 
 struct mk_env *mk_consumer_env(const struct mk_consumer *c)

@@ -46,10 +46,7 @@ struct mk_gather {
 
 static struct gathered *gather_find(const struct mk_list *list, const struct mk_peer *peer)
 {
-    mk_list_each(n, list)
-    {
-        struct gathered *p = mk_container_of(n, struct gathered, node);
-
+    mk_list_each_of (struct gathered, p, list, node) {
         if (mk_peer_eq(&p->peer, peer))
             return p;
     }
@@ -124,12 +121,11 @@ static void gather_look_cb(struct mk_timer *t)
     struct mk_gather *g = mk_container_of(t, struct mk_gather, look);
 
     g->looked_ns = mk_now(g->streams->env);
-    mk_list_each(n, &g->active) mk_container_of(n, struct gathered, node)->offered = false;
+    mk_list_each_of (struct gathered, n, &g->active, node)
+        n->offered = false;
     mk_discovery_find_surface(g->streams->discovery, &g->options.consumer.surface,
                               gather_offered_cb, g);
-    mk_list_each(n, &g->active)
-    {
-        struct gathered *p = mk_container_of(n, struct gathered, node);
+    mk_list_each_of (struct gathered, p, &g->active, node) {
         struct mk_consumer_stats s;
 
         mk_consumer_stats(p->c, &s);
@@ -137,8 +133,10 @@ static void gather_look_cb(struct mk_timer *t)
             gather_park(g, p);
     }
     /* One that is subscribed and not offered any more is looked at again. */
-    mk_list_each(n, &g->active) if (!mk_container_of(n, struct gathered, node)->offered)
-        mk_timer_start(g->streams->env, &g->look, g->looked_ns + MK_S);
+    mk_list_each_of (struct gathered, gathered, &g->active, node) {
+        if (!gathered->offered)
+            mk_timer_start(g->streams->env, &g->look, g->looked_ns + MK_S);
+    }
 }
 
 static void gather_changed(struct mk_discovery_watch *w)
@@ -223,11 +221,10 @@ unsigned mk_gather_subscribed(const struct mk_gather *g)
 {
     unsigned n = 0;
 
-    mk_list_each(pos, &g->active)
-    {
+    mk_list_each_of (struct gathered, gathered, &g->active, node) {
         struct mk_consumer_stats s;
 
-        mk_consumer_stats(mk_container_of(pos, struct gathered, node)->c, &s);
+        mk_consumer_stats(gathered->c, &s);
         n += s.subscribed ? 1 : 0;
     }
     return n;

@@ -38,10 +38,7 @@ static void producer_pump(struct mk_producer *p, size_t share)
     bool more = false;
 
     p->floor = UINT64_MAX;
-    mk_list_each(n, &p->subscribers)
-    {
-        struct mk_subscriber *s = mk_container_of(n, struct mk_subscriber, node);
-
+    mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node) {
         if (!mk_subscriber_pump(s, share))
             continue; /* stalled, caught up or gone */
         more = true;
@@ -200,27 +197,14 @@ void mk_producer_close(struct mk_producer *p)
         mk_free(p);
 }
 
-void mk_producer_close_node(struct mk_list *node)
-{
-    mk_producer_close(mk_container_of(node, struct mk_producer, node));
-}
-
 void mk_producer_judge_again(struct mk_producer *p)
 {
     mk_producer_judge(p, /* anew= */ true);
 }
 
-void mk_producer_rejudge_node(struct mk_list *node)
-{
-    mk_producer_judge_again(mk_container_of(node, struct mk_producer, node));
-}
-
 struct mk_producer *mk_streams_find(struct mk_streams *s, const struct mk_id *surface)
 {
-    mk_list_each(pos, &s->producers)
-    {
-        struct mk_producer *p = mk_container_of(pos, struct mk_producer, node);
-
+    mk_list_each_of (struct mk_producer, p, &s->producers, node) {
         if (mk_id_eq(&p->options.surface, surface))
             return p;
     }
@@ -231,18 +215,15 @@ struct mk_producer *mk_streams_find(struct mk_streams *s, const struct mk_id *su
 
 void mk_streams_surfaces(const struct mk_streams *s, struct mk_id *out)
 {
-    mk_list_each(pos, &s->producers) *out++ =
-        mk_container_of(pos, struct mk_producer, node)->options.surface;
+    mk_list_each_of (struct mk_producer, p, &s->producers, node)
+        *out++ = p->options.surface;
 }
 
 uint64_t mk_producer_lag(const struct mk_producer *p)
 {
     uint64_t lag = 0;
 
-    mk_list_each(n, &p->subscribers)
-    {
-        const struct mk_subscriber *s = mk_container_of(n, struct mk_subscriber, node);
-
+    mk_list_each_of (const struct mk_subscriber, s, &p->subscribers, node) {
         if (p->ring.next - s->cursor > lag)
             lag = p->ring.next - s->cursor;
     }
@@ -280,11 +261,10 @@ void mk_subscriber_describe(const struct mk_subscriber *s, struct mk_subscriber_
 bool mk_producer_subscriber(const struct mk_producer *p, unsigned i,
                             struct mk_subscriber_stats *ret)
 {
-    mk_list_each(n, &p->subscribers)
-    {
+    mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node) {
         if (i-- > 0)
             continue;
-        mk_subscriber_describe(mk_container_of(n, struct mk_subscriber, node), ret);
+        mk_subscriber_describe(s, ret);
         return true;
     }
     return false;

@@ -1,6 +1,8 @@
 /* streams.c - the protocol "stream": a subscription arrives, the producer of its surface
  * judges it; a link comes up, the consumers that wait for its peer subscribe. */
 #include "streams/streams.h"
+#include "streams/consumer.h"
+#include "streams/producer.h"
 
 #include <stdio.h>
 
@@ -30,27 +32,33 @@ static void streams_links_up(struct mk_net_watch *w, struct mk_link *l)
 {
     struct mk_streams *s = mk_container_of(w, struct mk_streams, links);
 
-    mk_list_each(n, &s->consumers) mk_consumer_link_up(n, l);
+    mk_list_each_of (struct mk_consumer, c, &s->consumers, node)
+        mk_consumer_link_up(c, l);
 }
 
 void mk_streams_rejudge(struct mk_streams *s)
 {
-    mk_list_each(n, &s->producers) mk_producer_rejudge_node(n);
-    mk_list_each(n, &s->consumers) mk_consumer_rejudge_node(n);
+    mk_list_each_of (struct mk_producer, p, &s->producers, node)
+        mk_producer_judge_again(p);
+    mk_list_each_of (struct mk_consumer, c, &s->consumers, node)
+        mk_consumer_judge_again(c);
 }
 
 void mk_streams_retake(struct mk_streams *s, const struct mk_peer *peer,
                        const struct mk_stream_tickets *tickets)
 {
-    mk_list_each(n, &s->producers) mk_producer_retake_node(n, peer, tickets);
-    mk_list_each(n, &s->consumers) mk_consumer_retake_node(n, peer, tickets);
+    mk_list_each_of (struct mk_producer, p, &s->producers, node)
+        mk_producer_retake(p, peer, tickets);
+    mk_list_each_of (struct mk_consumer, c, &s->consumers, node)
+        mk_consumer_retake(c, peer, tickets);
 }
 
 void mk_streams_renewed(struct mk_streams *s, const struct mk_bytes *tickets, size_t n_tickets)
 {
     s->tickets = tickets;
     s->n_tickets = n_tickets;
-    mk_list_each(n, &s->consumers) mk_consumer_renewed_node(n);
+    mk_list_each_of (struct mk_consumer, c, &s->consumers, node)
+        mk_consumer_renewed(c);
 }
 
 int mk_streams_open(struct mk_streams *s, struct mk_env *e, struct mk_net *net,
@@ -77,9 +85,9 @@ void mk_streams_done(struct mk_streams *s)
     while (!mk_list_empty(&s->gathers))
         mk_gather_close_node(s->gathers.next);
     while (!mk_list_empty(&s->consumers))
-        mk_consumer_close_node(s->consumers.next);
+        mk_consumer_close(mk_container_of(s->consumers.next, struct mk_consumer, node));
     while (!mk_list_empty(&s->producers))
-        mk_producer_close_node(s->producers.next);
+        mk_producer_close(mk_container_of(s->producers.next, struct mk_producer, node));
     mk_net_unwatch(&s->links);
     mk_net_unserve(&s->service);
 }

@@ -58,16 +58,11 @@ struct mk_producer *mk_streams_find(struct mk_streams *s, const struct mk_id *su
 /** Admits a subscriber, or returns the close code. */
 unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
                                const struct mk_subscribe *hello, char detail[MK_REASON_MAX]);
-void mk_producer_close_node(struct mk_list *node);
-void mk_producer_rejudge_node(struct mk_list *node);
-/** Looks at it at once; what it is told comes in a later turn. */
-void mk_consumer_rejudge_node(struct mk_list *node);
-void mk_consumer_close_node(struct mk_list *node);
-void mk_producer_retake_node(struct mk_list *node, const struct mk_peer *peer,
-                             const struct mk_stream_tickets *tickets);
-void mk_consumer_retake_node(struct mk_list *node, const struct mk_peer *peer,
-                             const struct mk_stream_tickets *tickets);
-void mk_consumer_renewed_node(struct mk_list *node);
-void mk_consumer_link_up(struct mk_list *node, struct mk_link *l);
+void mk_producer_retake(struct mk_producer *p, const struct mk_peer *peer,
+                        const struct mk_stream_tickets *tickets);
+void mk_consumer_retake(struct mk_consumer *c, const struct mk_peer *peer,
+                        const struct mk_stream_tickets *tickets);
+void mk_consumer_renewed(struct mk_consumer *c);
+void mk_consumer_link_up(struct mk_consumer *c, struct mk_link *l);
 
 #endif

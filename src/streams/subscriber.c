@@ -189,8 +189,8 @@ static unsigned subscriber_of_peer(const struct mk_producer *p, const struct mk_
 {
     unsigned n = 0;
 
-    mk_list_each(pos, &p->subscribers) n +=
-        mk_peer_eq(&mk_container_of(pos, struct mk_subscriber, node)->stats.peer, peer);
+    mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node)
+        n += mk_peer_eq(&s->stats.peer, peer);
     return n;
 }
 
@@ -269,18 +269,14 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
     return 0;
 }
 
-void mk_producer_retake_node(struct mk_list *node, const struct mk_peer *peer,
-                             const struct mk_stream_tickets *tickets)
+void mk_producer_retake(struct mk_producer *p, const struct mk_peer *peer,
+                        const struct mk_stream_tickets *tickets)
 {
-    struct mk_producer *p = mk_container_of(node, struct mk_producer, node);
     bool any = false;
 
     if (!mk_judge_reads(&p->judge, MK_SCOPE_READ))
         return; /* nobody is judged by tickets here */
-    mk_list_each(n, &p->subscribers)
-    {
-        struct mk_subscriber *s = mk_container_of(n, struct mk_subscriber, node);
-
+    mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node) {
         if (!mk_peer_eq(&s->stats.peer, peer))
             continue;
         mk_shown_retake(&s->shown, tickets);
@@ -310,10 +306,7 @@ void mk_producer_judge(struct mk_producer *p, bool anew)
     struct mk_env *e = p->streams->env;
     uint64_t wall = mk_wall_ms(e), first = UINT64_MAX;
 
-    mk_list_each(n, &p->subscribers)
-    {
-        struct mk_subscriber *s = mk_container_of(n, struct mk_subscriber, node);
-
+    mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node) {
         if (subscriber_still_admitted(s, wall, anew) && s->shown.expires_ms < first)
             first = s->shown.expires_ms;
     }

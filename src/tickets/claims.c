@@ -12,7 +12,7 @@
 #include <string.h>
 
 static const char *const claim_keys[] = {"aud", "exp", "iat", "iss", "jti", "nbf", "scope", "sub"};
-#define CLAIM_KEYS (sizeof claim_keys / sizeof claim_keys[0])
+#define CLAIM_KEYS MK_COUNT(claim_keys)
 
 static const char *claims_scope(const struct mk_claims *c)
 {
@@ -24,15 +24,15 @@ static const char *claims_scope(const struct mk_claims *c)
 
 void mk_claims_format(const struct mk_claims *c, struct mk_buf *out)
 {
-    char aud[MK_ID_HEX], iss[MK_ID_HEX], sub[MK_ID_HEX], jti[33];
+    char jti[33];
 
     mk_hex(jti, c->jti, sizeof c->jti);
     mk_buf_printf(out,
                   "{\"aud\":\"%s\",\"exp\":%" PRIu64 ",\"iat\":%" PRIu64
                   ",\"iss\":\"%s\",\"jti\":\"%s\",\"nbf\":%" PRIu64
                   ",\"scope\":\"%s\",\"sub\":\"%s\"}",
-                  mk_id_hex(&c->aud, aud), c->exp, c->iat, mk_id_hex(&c->iss, iss), jti, c->nbf,
-                  claims_scope(c), mk_peer_hex(&c->sub, sub));
+                  MK_HEX(&c->aud), c->exp, c->iat, MK_HEX(&c->iss), jti, c->nbf, claims_scope(c),
+                  MK_HEX(&c->sub));
 }
 
 /* Names the first key that is not one of ours. */

@@ -227,7 +227,7 @@ static const char *gate_differ(const struct mk_measurements *pin, const struct m
         gate_differ48(&pin->rtmr3, &v->rtmr3, "rtmr3"),
     };
 
-    for (size_t i = 0; i < sizeof differs / sizeof differs[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(differs); i++) {
         if (differs[i] != NULL)
             return differs[i];
     }
@@ -239,23 +239,21 @@ static int gate_tdx(struct gate_case *c, const struct mk_measurements *pin, uint
 {
     const struct mk_evidence *e = gate_level(c, MK_LEVEL_TDX_REMOTE, reterr);
     const char *differs = e != NULL ? gate_differ(pin, &e->measured) : NULL;
-    char hex[2 * sizeof e->measured.mr_td.b + 1];
 
     if (e == NULL)
         return MK_EREFUSED;
     *end = e->expires_ms;
     if (differs == NULL)
         return 0;
-    mk_hex(hex, e->measured.mr_td.b, sizeof e->measured.mr_td.b);
     return mk_fault(reterr, MK_EREFUSED,
-                    "the quote's %s is not the required one (its mr_td is %.16s...)", differs, hex);
+                    "the quote's %s is not the required one (its mr_td is %.16s...)", differs,
+                    MK_HEX(&e->measured.mr_td));
 }
 
 static int gate_tdx_set(struct gate_case *c, const struct mk_measurements_set *set, uint64_t *end,
                         struct mk_fault *reterr)
 {
     const struct mk_evidence *e = gate_level(c, MK_LEVEL_TDX_REMOTE, reterr);
-    char hex[2 * sizeof e->measured.mr_td.b + 1];
 
     if (e == NULL)
         return MK_EREFUSED;
@@ -264,10 +262,9 @@ static int gate_tdx_set(struct gate_case *c, const struct mk_measurements_set *s
         if (gate_differ(&set->v[i], &e->measured) == NULL)
             return 0;
     }
-    mk_hex(hex, e->measured.mr_td.b, sizeof e->measured.mr_td.b);
     return mk_fault(reterr, MK_EREFUSED,
                     "the quote matches none of the %zu measurements (its mr_td is %.16s...)",
-                    set->n, hex);
+                    set->n, MK_HEX(&e->measured.mr_td));
 }
 
 static int gate_floor(struct gate_case *c, unsigned level, uint64_t *end, struct mk_fault *reterr)
@@ -286,10 +283,8 @@ static int gate_floor(struct gate_case *c, unsigned level, uint64_t *end, struct
 static int gate_peer_list(const struct gate_case *c, const struct mk_peer_list *peers,
                           struct mk_fault *reterr)
 {
-    for (size_t i = 0; i < peers->n; i++) {
-        if (mk_peer_eq(&peers->v[i], &c->bearer->peer))
-            return 0;
-    }
+    if (mk_peer_among(&c->bearer->peer, peers->v, peers->n))
+        return 0;
     return mk_fault(reterr, MK_EREFUSED, "the peer is not listed");
 }
 

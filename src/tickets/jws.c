@@ -24,7 +24,7 @@ static const char *const alg_names[] = {
 
 int mk_jws_alg_parse(enum mk_jws_alg *ret, struct mk_str name)
 {
-    for (size_t i = 0; i < sizeof alg_names / sizeof alg_names[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(alg_names); i++) {
         if (mk_str_is(name, alg_names[i])) {
             *ret = (enum mk_jws_alg)i;
             return 0;
@@ -103,7 +103,7 @@ static int jws_header_rules(struct mk_jws *ret, const json_t *header, struct mk_
     if (name.n >= sizeof ret->alg || strlen(name.p) != name.n)
         return mk_fault(reterr, MK_EREFUSED, "token: alg is unknown");
     memcpy(ret->alg, name.p, name.n + 1);
-    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(refused); i++) {
         if (json_object_get(header, refused[i]) != NULL)
             return mk_fault(reterr, MK_EREFUSED, "token: header %s is not supported", refused[i]);
     }

@@ -21,8 +21,6 @@ void mk_quorum_message(struct mk_buf *out, const char *tag, const struct mk_id *
 int mk_quorum_check(const struct mk_roster *roster, struct mk_bytes message,
                     const struct mk_peer_signature *sigs, size_t n, struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX];
-
     if (n <= roster->peers.n / 2)
         return mk_fault(reterr, MK_EREFUSED, "%zu signatures are no majority of a roster of %zu", n,
                         roster->peers.n);
@@ -31,12 +29,12 @@ int mk_quorum_check(const struct mk_roster *roster, struct mk_bytes message,
             return mk_fault(reterr, MK_EREFUSED, "signers are not sorted and distinct");
         if (!mk_peer_among(&sigs[i].peer, roster->peers.v, roster->peers.n))
             return mk_fault(reterr, MK_EREFUSED, "signer %.16s is not on the roster",
-                            mk_peer_hex(&sigs[i].peer, hex));
+                            MK_HEX(&sigs[i].peer));
     }
     for (size_t i = 0; i < n; i++) {
         if (mk_verify(&sigs[i].peer, message, &sigs[i].signature) != 0)
             return mk_fault(reterr, MK_EREFUSED, "the signature of %.16s does not verify",
-                            mk_peer_hex(&sigs[i].peer, hex));
+                            MK_HEX(&sigs[i].peer));
     }
     return 0;
 }

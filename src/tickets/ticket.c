@@ -55,12 +55,11 @@ static int ticket_signatures(const struct mk_signed_ticket *t, struct mk_issuers
     const struct mk_roster *roster =
         issuers != NULL ? issuers->roster(issuers, root, t->epoch) : NULL;
     struct mk_buf message = {0};
-    char hex[MK_ID_HEX];
     int rv;
 
     if (roster == NULL)
         return mk_fault(reterr, MK_EREFUSED, "issuer unknown: no roster of %s for epoch %llu",
-                        mk_id_hex(root, hex), (unsigned long long)t->epoch);
+                        MK_HEX(root), (unsigned long long)t->epoch);
     MK_ASSERT(roster->epoch == t->epoch);
     mk_quorum_message(&message, MK_TICKET_TAG, root, t->epoch, t->claims);
     rv = mk_quorum_check(roster, mk_buf_bytes(&message), t->signatures.v, t->signatures.n, reterr);
@@ -87,16 +86,13 @@ static int ticket_claims(const struct mk_claims *c, const struct mk_id *root,
                          const struct mk_id *aud, const struct mk_peer *sub, enum mk_scope scope,
                          struct mk_fault *reterr)
 {
-    char hex[MK_ID_HEX];
-
     if (!mk_id_eq(&c->iss, root))
         return mk_fault(reterr, MK_EREFUSED, "iss is %s, not the issuer that signed",
-                        mk_id_hex(&c->iss, hex));
+                        MK_HEX(&c->iss));
     if (!mk_id_eq(&c->aud, aud))
-        return mk_fault(reterr, MK_EREFUSED, "aud is %s, another component",
-                        mk_id_hex(&c->aud, hex));
+        return mk_fault(reterr, MK_EREFUSED, "aud is %s, another component", MK_HEX(&c->aud));
     if (!mk_peer_eq(&c->sub, sub))
-        return mk_fault(reterr, MK_EREFUSED, "sub is %s, another peer", mk_peer_hex(&c->sub, hex));
+        return mk_fault(reterr, MK_EREFUSED, "sub is %s, another peer", MK_HEX(&c->sub));
     if (!ticket_scope(c, scope))
         return mk_fault(reterr, MK_EREFUSED, "its scope does not include %s",
                         scope == MK_SCOPE_READ ? "read" : "write");
@@ -124,7 +120,6 @@ int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_iss
     struct mk_arena arena = {0};
     struct mk_claims claims;
     struct mk_ticket t;
-    char hex[MK_ID_HEX];
     int rv;
 
     if (ticket.n > MK_TICKET_MAX)
@@ -134,7 +129,7 @@ int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_iss
         rv = mk_fault(reterr, MK_EREFUSED,
                       "it is from issuer %s; tickets of an earlier issuer end when the issuer is "
                       "rotated: ask for a new one",
-                      mk_id_hex(&t.class, hex));
+                      MK_HEX(&t.class));
     if (rv == 0)
         rv = ticket_body(&claims, t.data, &arena, issuers, root, reterr);
     if (rv == 0)

@@ -147,10 +147,7 @@ static void child_wait(uv_process_t *p)
 
 void mk_uv_children_reap(struct mk_uv_env *e)
 {
-    mk_list_each(n, &e->children)
-    {
-        struct child *c = mk_container_of(n, struct child, node);
-
+    mk_list_each_of (struct child, c, &e->children, node) {
         child_kill(c);
         child_wait(&c->shell);
         child_wait(&c->guard);

@@ -65,9 +65,8 @@ static struct query *lookup_query(struct mk_uv_env *e, const char *host)
     struct query *q;
     pthread_t thread;
 
-    mk_list_each(n, &e->queries)
-    {
-        q = mk_container_of(n, struct query, node);
+    mk_list_each_of (struct query, query, &e->queries, node) {
+        q = query;
         if (strcmp(q->host, host) == 0)
             return q;
         if (++under_way == LOOKUP_QUERIES_MAX)

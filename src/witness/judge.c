@@ -166,10 +166,7 @@ static void judge_enqueue(struct attested *a)
 /* Collateral or policy moved: all that was judged before is judged again. */
 static void judge_all(struct mk_witness *w)
 {
-    mk_list_each(n, &w->peers)
-    {
-        struct attested *a = mk_container_of(n, struct attested, node);
-
+    mk_list_each_of (struct attested, a, &w->peers, node) {
         if (a->quote.n > 0)
             judge_enqueue(a);
     }
@@ -375,9 +372,7 @@ static void judge_drop_known(struct mk_witness *w)
     struct mk_buf ids = {0};
     struct mk_id all;
 
-    mk_list_each(n, &w->docs)
-    {
-        const struct judged_doc *d = mk_container_of(n, struct judged_doc, node);
+    mk_list_each_of (const struct judged_doc, d, &w->docs, node) {
         struct mk_id id = mk_hash(MK_BYTES(d->bytes, d->n));
 
         mk_buf_put(&ids, id.b, sizeof id.b);

@@ -49,7 +49,6 @@ static void make_next(struct mk_witness *w)
 {
     struct making *m = &w->making;
     struct mk_list *n;
-    char hex[MK_ID_HEX];
 
     if (m->busy || (n = mk_list_pop(&w->to_make)) == NULL)
         return;
@@ -60,7 +59,7 @@ static void make_next(struct mk_witness *w)
     m->work = (struct mk_work){.run = make_run, .done = make_done};
     m->fault.text[0] = '\0';
     memcpy(m->data, m->of->data, sizeof m->data);
-    snprintf(m->entry, sizeof m->entry, "mosaik-%.16s", mk_peer_hex(mk_net_self(w->net), hex));
+    snprintf(m->entry, sizeof m->entry, "mosaik-%.16s", MK_HEX(mk_net_self(w->net)));
     mk_work_start(w->env, &m->work);
 }
 

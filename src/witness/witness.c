@@ -59,12 +59,8 @@ static void witness_attested_free(struct attested *a)
 
 void mk_witness_tell(struct attested *a)
 {
-    mk_list_each(n, &a->w->watches)
-    {
-        struct mk_witness_watch *x = mk_container_of(n, struct mk_witness_watch, node);
-
+    mk_list_each_of (struct mk_witness_watch, x, &a->w->watches, node)
         x->changed(x, &a->peer);
-    }
 }
 
 void mk_witness_bad(struct attested *a, const char *fmt, ...)
@@ -140,8 +136,8 @@ void mk_witness_arm(struct mk_witness *w)
     uint64_t now = mk_now(w->env), wall = mk_wall_ms(w->env);
     uint64_t at = w->verifies ? w->reload_at_ns : UINT64_MAX;
 
-    mk_list_each(n, &w->peers) at =
-        mk_min(at, witness_due(mk_container_of(n, struct attested, node), now, wall));
+    mk_list_each_of (struct attested, a, &w->peers, node)
+        at = mk_min(at, witness_due(a, now, wall));
     if (at == UINT64_MAX)
         mk_timer_stop(&w->timer);
     else
@@ -178,7 +174,8 @@ static void witness_timer_cb(struct mk_timer *t)
         mk_witness_judge_load(w);
         mk_witness_judge_fetch(w);
     }
-    mk_list_each(n, &w->peers) witness_tick(mk_container_of(n, struct attested, node), now, wall);
+    mk_list_each_of (struct attested, a, &w->peers, node)
+        witness_tick(a, now, wall);
     mk_witness_arm(w);
 }
 
@@ -214,10 +211,7 @@ void mk_witness_status(const struct mk_witness *w, struct mk_witness_status *ret
 bool mk_witness_peer(const struct mk_witness *w, unsigned i, struct mk_peer *ret_peer,
                      const struct mk_evidence **ret)
 {
-    mk_list_each(n, &w->peers)
-    {
-        struct attested *a = mk_container_of(n, struct attested, node);
-
+    mk_list_each_of (struct attested, a, &w->peers, node) {
         if (!a->asked)
             continue;
         if (i-- > 0)
@@ -265,7 +259,7 @@ static struct mk_witness *witness_new(struct mk_env *e, struct mk_net *net,
     struct mk_list *heads[] = {&w->watches, &w->peers,      &w->to_make,    &w->to_judge,
                                &w->docs,    &w->judge.docs, &w->links.node, &w->service.node};
 
-    for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(heads); i++)
         mk_list_init(heads[i]);
     w->env = e;
     w->net = net;
