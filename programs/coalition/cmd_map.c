@@ -81,6 +81,8 @@ static void map_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes v
     struct watch *w = mk_map_owner(m);
 
     (void)version;
+    if (w->in->count > 0 && w->n == w->in->count)
+        return; /* the loop stops only at the end of its turn */
     map_print_entry(w->spec, key, value, w->in->words.json);
     if (++w->n == w->in->count)
         mk_loop_stop(w->loop);

@@ -44,7 +44,8 @@ class Command(unittest.TestCase):
         with open(organism, 'w', encoding='utf-8') as f:
             f.write(f'schema_version = 1\nkind = "organism"\nname = "example.shelf"\n'
                     f'operator = "{peer}"\ncommittee = [{contacts}]\n[content]\nhex = "01"\n'
-                    '[[surface]]\nkind = "stream"\nname = "events"\nlayout = "i64"\n')
+                    '[[surface]]\nkind = "stream"\nname = "events"\nlayout = "i64"\n'
+                    '[[surface]]\nkind = "map"\nname = "words"\nlayout = "str>str"\n')
         ids = json.loads(coalition('organism', organism, '--json'))
         with open(cls.file, 'w', encoding='utf-8') as f:
             f.write(f'schema_version = 1\ninstance_name = "example"\n'
@@ -177,6 +178,20 @@ class Command(unittest.TestCase):
         watch.send_signal(signal.SIGINT)
         self.assertEqual(watch.wait(PATIENCE), 0)
         watch.stdout.close()
+
+    def test_watch_count(self):
+        """map watch --count stops even in the middle of a commit"""
+        def ended():
+            self.write('map', 'words', 'put', 'x', '1', 'y', '2')
+            self.write('map', 'words', 'remove', 'x', 'y')
+            return watch.poll() is not None
+
+        watch = subprocess.Popen([PROGRAM, 'map', 'watch', self.file, 'shelf', 'words', '--count', '1'],
+                                 stdout=subprocess.PIPE, text=True, env=ENVIRONMENT)
+        self.addCleanup(watch.kill)
+        until(ended, 'the first change')
+        self.assertEqual(len(watch.communicate()[0].splitlines()), 1)
+        self.assertEqual(watch.returncode, 0)
 
     def test_trace(self):
         """--trace of any write: by each member, the steps in their order"""
