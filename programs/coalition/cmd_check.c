@@ -15,7 +15,7 @@ static const struct command checks[] = {
     {"proof", "the proof of a look-up, against a trusted file", check_proof},
     {"history", "a history of operations, for linearizability", check_history},
 };
-#define N_CHECKS (sizeof checks / sizeof checks[0])
+#define N_CHECKS MK_COUNT(checks)
 
 static void check_print_help(void)
 {

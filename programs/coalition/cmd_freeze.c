@@ -122,9 +122,7 @@ static json_t *freeze_json(const struct coa_coalition_file *f, const struct coa_
 
 static void freeze_print_id(const char *what, struct mk_str of, const struct mk_id *id)
 {
-    char hex[MK_ID_HEX];
-
-    printf("%-16s %s%s%.*s\n", what, mk_id_hex(id, hex), of.n > 0 ? "  " : "", (int)of.n, of.p);
+    printf("%-16s %s%s%.*s\n", what, MK_HEX(id), of.n > 0 ? "  " : "", (int)of.n, of.p);
 }
 
 static void freeze_print_module(enum coa_module_kind kind, const struct coa_module_ids *m)
@@ -174,11 +172,10 @@ static void freeze_print_derived(struct coa_explain *x, const char *what, struct
                                  const struct mk_id *id)
 {
     char *digits = mk_alloc(2 * preimage.n + 1);
-    char hex[MK_ID_HEX];
 
     (void)x;
     mk_hex(digits, preimage.p, preimage.n);
-    printf("%s\n  H(%s)\n  = %s\n", what, digits, mk_id_hex(id, hex));
+    printf("%s\n  H(%s)\n  = %s\n", what, digits, MK_HEX(id));
     mk_free(digits);
 }
 

@@ -83,16 +83,12 @@ int cmd_handshake(int argc, char **argv)
     struct input in = {0};
     struct coa_handshake h;
     struct mk_fault fault = {{0}};
-    char local[PATH_BYTES];
     const char *path;
     json_t *files, *missing;
     int status;
 
     handshake_parse(&in, argc, argv);
-    path = in.words.v[0];
-    snprintf(local, sizeof local, "%s/local.toml", path); /* of a directory of `up` */
-    if (path_exists(local))
-        path = local;
+    path = file_in_folder(in.words.v[0], "local.toml"); /* of a directory of `up` */
     if (coa_handshake_make(&h, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&h.warnings);

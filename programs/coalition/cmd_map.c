@@ -109,7 +109,7 @@ static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surf
     run_until_stopped(a->loop);
     if (w.status == 0)
         mk_map_close(m);
-    return w.status != 0 ? complain_of(w.status, &w.fault) : 0;
+    return complain_of(w.status, &w.fault);
 }
 
 static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
@@ -135,7 +135,7 @@ static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
             json_pack("{s:O, s:I}", "entries", entries, "version", (json_int_t)mk_map_version(m)));
     json_decref(entries);
     mk_map_close(m);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 static int map_get(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,

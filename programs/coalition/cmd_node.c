@@ -433,7 +433,7 @@ static void node_read_found_mark(struct running *r)
     const char *path =
         host_found_mark(&r->arena, mk_files_beside(&r->arena, r->config, r->file.dir));
 
-    if (access(path, F_OK) != 0)
+    if (!path_exists(path))
         return;
     r->found_mark = path;
     r->found = true;

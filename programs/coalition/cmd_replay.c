@@ -149,7 +149,7 @@ static int replay_open_state(struct replaying *all, const struct coa_node_file *
 
     if (n < 0 || (size_t)n >= sizeof path)
         return mk_fault(fault, MK_ELIMIT, "%s: the path of its state is too long", all->member);
-    if (access(path, F_OK) != 0) /* opening would make it */
+    if (!path_exists(path)) /* opening would make it */
         return mk_fault(fault, MK_ENOTFOUND, "%s: it does not exist", path);
     return mk_loop_open(&all->loop, path, fault);
 }
@@ -202,8 +202,7 @@ static bool replay_has_config(const char *dir)
 {
     char path[PATH_MAX];
 
-    return snprintf(path, sizeof path, "%s/" CONFIG, dir) < (int)sizeof path &&
-           access(path, F_OK) == 0;
+    return snprintf(path, sizeof path, "%s/" CONFIG, dir) < (int)sizeof path && path_exists(path);
 }
 
 static int replay_all(struct replaying *all, const char *dir, struct mk_fault *fault)
@@ -274,11 +273,10 @@ static void replay_print_result(struct replayed *x)
         printf("from the beginning\n");
     for (unsigned i = 0; i < mk_replay_surfaces(x->r); i++) {
         struct mk_replay_surface s;
-        char commit[MK_ID_HEX], state[MK_ID_HEX];
 
         mk_replay_surface(x->r, &s, i);
         printf("  %-6s %-14s %" PRIu64 " commits, commit %s, state %s\n", s.kind, s.name, s.index,
-               mk_id_hex(&s.commit, commit), mk_id_hex(&s.state, state));
+               MK_HEX(&s.commit), MK_HEX(&s.state));
     }
 }
 

@@ -239,19 +239,15 @@ static void stream_close_direct(struct direct *d)
 static void stream_consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
 {
     struct direct *d = mk_consumer_owner(c);
-    json_t *o;
 
     if (d->in->count > 0 && d->n >= d->in->count)
         return;
     d->n++;
-    if (d->in->words.json) {
-        o = json_object();
-        json_object_set_new(o, "seq", json_integer((json_int_t)seq));
-        json_object_set_new(o, "item", json_hex(item.p, item.n));
-        print_json(o);
-    } else {
+    if (d->in->words.json)
+        print_json(
+            json_pack("{s:I, s:o}", "seq", (json_int_t)seq, "item", json_hex(item.p, item.n)));
+    else
         printf("%" PRIu64 " %.*s\n", seq, (int)item.n, (const char *)item.p);
-    }
     flush_output();
 }
 
@@ -276,12 +272,6 @@ static void stream_consumer_state(struct mk_consumer *c, bool subscribed, unsign
     snprintf(d->why, sizeof d->why, "%s", subscribed ? "" : detail);
     if (!subscribed)
         fprintf(stderr, "not subscribed: %s; trying again\n", detail);
-}
-
-static void stream_stop_cb(void *arg, int signo)
-{
-    (void)signo;
-    mk_loop_stop(arg);
 }
 
 static void stream_tail_stop(void *arg, int signo)
@@ -376,7 +366,6 @@ static int stream_publish(const struct input *in)
                            .input = {.line = stream_publish_line, .end = stream_publish_end}};
     struct mk_producer_options o = {.slow = MK_SLOW_DROP};
     struct mk_fault fault = {{0}};
-    char hex[MK_ID_HEX];
     int rv = stream_open_direct(&p.d, in->listen != NULL ? in->listen : "127.0.0.1:0", &fault);
 
     o.surface = p.d.surface;
@@ -386,19 +375,15 @@ static int stream_publish(const struct input *in)
         rv =
             mk_input_open(p.d.loop, &p.input, &(struct mk_input_spec){.kind = MK_INPUT_FD}, &fault);
     if (rv == 0) {
-        struct mk_arena arena = {0};
-
-        printf("%s@%s\n", mk_peer_hex(mk_network_peer(p.d.net), hex),
-               mk_network_address(p.d.net, &arena).p);
-        mk_arena_done(&arena);
+        printf("%s@%s\n", MK_HEX(mk_network_peer(p.d.net)),
+               mk_network_address(p.d.net, &p.d.arena).p);
         flush_output();
-        mk_loop_on_signal(p.d.loop, stream_stop_cb, p.d.loop);
-        mk_loop_run(p.d.loop);
+        run_until_stopped(p.d.loop);
         mk_input_close(&p.input);
         mk_producer_close(p.producer);
     }
     stream_close_direct(&p.d);
-    return rv != 0 ? complain_of(rv, &fault) : 0;
+    return complain_of(rv, &fault);
 }
 
 int cmd_stream(int argc, char **argv)

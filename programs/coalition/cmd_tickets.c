@@ -370,12 +370,10 @@ static int tickets_judged(const struct input *in, const struct shown *s, struct 
 
 static void tickets_show_text(const struct shown *s, const struct mk_fault *why)
 {
-    char hex[MK_ID_HEX];
-
     tickets_print_claims(&s->claims);
     printf("epoch  %llu\n", (unsigned long long)s->signed_.epoch);
     for (size_t i = 0; i < s->signed_.signatures.n; i++)
-        printf("signed %s\n", mk_peer_hex(&s->signed_.signatures.v[i].peer, hex));
+        printf("signed %s\n", MK_HEX(&s->signed_.signatures.v[i].peer));
     if (why == NULL)
         puts("the signatures were not verified: --issuer was not given");
     else

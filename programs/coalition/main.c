@@ -54,7 +54,7 @@ static void main_print_help(void)
     setvbuf(stdout, whole, _IOFBF, sizeof whole);
     printf("Usage: coalition COMMAND [ARGUMENT...]\n"
            "Coordination of agents without a central authority.\n\nCommands:\n");
-    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(commands); i++)
         printf("  %-12s %s\n", commands[i].name, commands[i].summary);
     printf("\nCommands of services:\n");
     service_commands_list("", 22);
@@ -85,7 +85,7 @@ static void main_aliases(int argc, char **argv)
         memmove(argv + 1, argv + 2, (size_t)(argc - 2) * sizeof *argv);
         argv[argc - 1] = help;
     }
-    for (size_t i = 0; argc > 2 && i < sizeof listers / sizeof listers[0]; i++)
+    for (size_t i = 0; argc > 2 && i < MK_COUNT(listers); i++)
         if (strcmp(argv[1], listers[i]) == 0 && strcmp(argv[2], "ls") == 0)
             argv[2] = list;
 }
@@ -94,7 +94,7 @@ static int main_unknown(const char *word)
 {
     static const char *const verbs[] = {"txn", "lease", "lock"};
 
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(verbs); i++)
         if (strcmp(word, verbs[i]) == 0)
             return complain(STATUS_USAGE,
                             "coalition: no command \"%s\"; did you mean `coalition collection %s`?",
@@ -126,7 +126,7 @@ int main(int argc, char **argv)
         flush_output();
         return STATUS_DONE;
     }
-    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(commands); i++) {
         /* A service may add a verb to one of ours, such as `check`. */
         if (matched < 2 && strcmp(argv[1], commands[i].name) == 0)
             return main_run(&commands[i], argc - 1, argv + 1);

@@ -241,7 +241,7 @@ int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
     int rv = read_named(path, &b, reterr);
 
     if (rv == 0)
-        *ret = MK_BYTES(mk_arena_copy(arena, b.p, b.n), b.n);
+        *ret = mk_arena_bytes(arena, mk_buf_bytes(&b));
     mk_buf_done(&b);
     return rv;
 }

@@ -84,7 +84,7 @@ static int dir_take_over(struct up *u)
             rv = dir_take_members(u, p, &local.modules[p->kind].committee);
             continue;
         }
-        if (access(up_below(u, p->file_name), F_OK) != 0) {
+        if (!path_exists(up_below(u, p->file_name))) {
             rv = complain(STATUS_USAGE, "%s: it was created without %s; use another --dir", u->dir,
                           p->name);
             continue;
@@ -160,7 +160,7 @@ int up_open_directory(struct up *u)
 {
     struct mk_buf b = {0};
     struct mk_id id;
-    char hex[MK_ID_HEX], other[MK_ID_HEX];
+    char other[MK_ID_HEX];
     int rv = up_make_dir(u->dir);
 
     if (rv == 0)
@@ -173,7 +173,7 @@ int up_open_directory(struct up *u)
         rv = complain(
             STATUS_USAGE, "%s: it belongs to coalition %.64s, not to %s; use another --dir", u->dir,
             b.n >= 64 ? (snprintf(other, sizeof other, "%.64s", (const char *)b.p), other) : "?",
-            mk_id_hex(&u->ids.coalition_id, hex));
+            MK_HEX(&u->ids.coalition_id));
     mk_buf_done(&b);
     if (rv == 0)
         rv = up_choose_operators(u);

@@ -18,19 +18,6 @@ struct input {
     struct coa_publish publish;
 };
 
-static int lattice_read_kind(struct reader *r, const struct coa_tree *n, const struct field *f,
-                             void *ret)
-{
-    int rv = coa_read_expect(r, n, TOML_TEXT);
-
-    (void)f;
-    (void)ret;
-    if (rv == 0 && !mk_str_is(n->text, "lattice"))
-        return coa_reader_fail(r, n->at, "kind is \"%s\"; a lattice file has kind = \"lattice\"",
-                               n->text.p);
-    return rv;
-}
-
 static int lattice_read_path(struct reader *r, const struct coa_tree *n, const struct field *f,
                              void *ret)
 {
@@ -47,7 +34,7 @@ static int lattice_read_path(struct reader *r, const struct coa_tree *n, const s
 
 static const struct field top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, true},
-    {"kind", lattice_read_kind, 0, true},
+    {"kind", coa_read_kind, 0, true, COA_FILE_LATTICE},
     {"name", coa_read_name, offsetof(struct input, name), true},
     {"chain_id", coa_read_u64, offsetof(struct input, chain_id), true, 0, INT64_MAX},
     ORGANISM(0, "zipnet"),

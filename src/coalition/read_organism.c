@@ -59,19 +59,6 @@ struct input {
 
 /* --- values ---------------------------------------------------------------------- */
 
-static int organism_read_kind(struct reader *r, const struct coa_tree *n, const struct field *f,
-                              void *ret)
-{
-    int rv = coa_read_expect(r, n, TOML_TEXT);
-
-    (void)f;
-    (void)ret;
-    if (rv == 0 && !mk_str_is(n->text, "organism"))
-        return coa_reader_fail(r, n->at, "kind is \"%s\"; an organism file has kind = \"organism\"",
-                               n->text.p);
-    return rv;
-}
-
 static int organism_read_span_id(struct reader *r, const struct coa_tree *n, const struct field *f,
                                  void *ret)
 {
@@ -81,51 +68,31 @@ static int organism_read_span_id(struct reader *r, const struct coa_tree *n, con
     return coa_read_id(r, n, f, &s->stable_id);
 }
 
-static int organism_read_span_lattices(struct reader *r, const struct coa_tree *n,
-                                       const struct field *f, void *ret)
-{
-    static const struct field fields[] = {
-        {"name", coa_read_name, offsetof(struct span_input, name), false, 0, 0},
-        {"role", coa_read_name, offsetof(struct span_input, role), false, 0, 0},
-        {"stable_id", organism_read_span_id, 0, true, 0, 0},
-        {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false, 0, 0},
-    };
-    struct spans *s = ret;
-    void *v = NULL;
-    int rv;
+static const struct field lattice_fields[] = {
+    {"name", coa_read_name, offsetof(struct span_input, name), false},
+    {"role", coa_read_name, offsetof(struct span_input, role), false},
+    {"stable_id", organism_read_span_id, 0, true},
+    {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false},
+};
+static const struct rows lattice_rows = {"[[span.lattice]]", sizeof(struct span_input),
+                                         FIELDS(lattice_fields)};
 
-    (void)f;
-    rv = coa_read_tables(r, n, "[[span.lattice]]", COA_MEMBERS_MAX, FIELDS(fields), sizeof *s->v,
-                         &v, &s->n);
-    s->v = v;
-    return rv;
-}
-
-static int organism_read_span_organisms(struct reader *r, const struct coa_tree *n,
-                                        const struct field *f, void *ret)
-{
-    static const struct field fields[] = {
-        {"role", coa_read_name, offsetof(struct span_input, role), true, 0, 0},
-        {"stable_id", organism_read_span_id, 0, true, 0, 0},
-        {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false, 0, 0},
-    };
-    struct spans *s = ret;
-    void *v = NULL;
-    int rv;
-
-    (void)f;
-    rv = coa_read_tables(r, n, "[[span.organism]]", COA_MEMBERS_MAX, FIELDS(fields), sizeof *s->v,
-                         &v, &s->n);
-    s->v = v;
-    return rv;
-}
+static const struct field organism_fields[] = {
+    {"role", coa_read_name, offsetof(struct span_input, role), true},
+    {"stable_id", organism_read_span_id, 0, true},
+    {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false},
+};
+static const struct rows organism_rows = {"[[span.organism]]", sizeof(struct span_input),
+                                          FIELDS(organism_fields)};
 
 static int organism_read_span(struct reader *r, const struct coa_tree *n, const struct field *f,
                               void *ret)
 {
     static const struct field fields[] = {
-        {"lattice", organism_read_span_lattices, offsetof(struct span, lattices), false, 0, 0},
-        {"organism", organism_read_span_organisms, offsetof(struct span, organisms), false, 0, 0},
+        {"lattice", coa_read_rows, offsetof(struct span, lattices), .max = COA_MEMBERS_MAX,
+         .rows = &lattice_rows},
+        {"organism", coa_read_rows, offsetof(struct span, organisms), .max = COA_MEMBERS_MAX,
+         .rows = &organism_rows},
     };
 
     (void)f;
@@ -178,7 +145,6 @@ static int organism_check_spanned(struct reader *r, const struct mk_buf *spanned
                                   const struct coa_organism_refs *span)
 {
     const struct reader_spanned *v = (const struct reader_spanned *)(const void *)spanned->p;
-    char hex[MK_ID_HEX];
 
     for (size_t i = 0; i < spanned->n / sizeof *v; i++) {
         size_t k = 0;
@@ -187,7 +153,7 @@ static int organism_check_spanned(struct reader *r, const struct mk_buf *spanned
             k++;
         if (k == span->n)
             return coa_reader_fail(r, v[i].at, "the source %s is not in [[span.organism]]",
-                                   mk_id_hex(&v[i].stable_id, hex));
+                                   MK_HEX(&v[i].stable_id));
     }
     return 0;
 }
@@ -243,7 +209,7 @@ static int organism_take_content(struct reader *r, const struct content_input *i
         rv = coa_reader_fail(r, in->table->at, "[content] has %zu bytes; at most %u are allowed",
                              bytes.n, COA_CONTENT_MAX);
     f->content = value;
-    f->config.content = MK_BYTES(mk_arena_copy(r->arena, bytes.p, bytes.n), bytes.n);
+    f->config.content = mk_arena_bytes(r->arena, mk_buf_bytes(&bytes));
     r->spanned = NULL;
     mk_buf_done(&bytes);
     mk_buf_done(&spanned);
@@ -256,8 +222,8 @@ static int organism_read_surfaces(struct reader *r, const struct coa_tree *n, co
                                   void *ret)
 {
     static const struct field fields[] = {
-        {"kind", coa_read_name, offsetof(struct surface_input, surface.kind), true, 0, 0},
-        {"name", coa_read_name, offsetof(struct surface_input, surface.name), true, 0, 0},
+        {"kind", coa_read_name, offsetof(struct surface_input, surface.kind), true},
+        {"name", coa_read_name, offsetof(struct surface_input, surface.name), true},
         {"layout", coa_read_text, offsetof(struct surface_input, surface.layout), false, 1, 65536},
         {"capacity", coa_read_u64, offsetof(struct surface_input, capacity), false, 1, INT64_MAX},
     };
@@ -329,9 +295,9 @@ static size_t organism_put_surfaces(struct reader *r, const struct coa_organism_
             mk_buf_put_u8(&layout, '>');
         }
         mk_layout(&layout, specs[i].value);
-        ret[i] = (struct coa_surface){
-            mk_str_of(mk_surface_kind_name(specs[i].kind)), mk_str_of(specs[i].name),
-            mk_arena_str(r->arena, (struct mk_str){(const char *)layout.p, layout.n})};
+        ret[i] = (struct coa_surface){mk_str_of(mk_surface_kind_name(specs[i].kind)),
+                                      mk_str_of(specs[i].name),
+                                      mk_arena_str(r->arena, mk_buf_str(&layout))};
         mk_buf_done(&layout);
     }
     return n;
@@ -379,17 +345,17 @@ static int organism_take_collections(struct reader *r, const struct content_inpu
 /* --- the file -------------------------------------------------------------------------- */
 
 static const struct field top_fields[] = {
-    {"schema_version", coa_read_schema_version, 0, false, 0, 0},
-    {"kind", organism_read_kind, 0, false, 0, 0},
-    {"name", coa_read_name, offsetof(struct input, name), true, 0, 0},
-    {"network", coa_read_network, offsetof(struct input, network), false, 0, 0},
-    {"acl", coa_read_acl, offsetof(struct input, acl), false, 0, 0},
-    {"content", organism_read_content, offsetof(struct input, content), false, 0, 0},
-    {"span", organism_read_span, offsetof(struct input, span), false, 0, 0},
-    {"surface", organism_read_surfaces, offsetof(struct input, surfaces), false, 0, 0},
-    {"publish", coa_read_publish, offsetof(struct input, publish), false, 0, 0},
+    {"schema_version", coa_read_schema_version, 0, false},
+    {"kind", coa_read_kind, 0, false, COA_FILE_ORGANISM},
+    {"name", coa_read_name, offsetof(struct input, name), true},
+    {"network", coa_read_network, offsetof(struct input, network), false},
+    {"acl", coa_read_acl, offsetof(struct input, acl), false},
+    {"content", organism_read_content, offsetof(struct input, content), false},
+    {"span", organism_read_span, offsetof(struct input, span), false},
+    {"surface", organism_read_surfaces, offsetof(struct input, surfaces), false},
+    {"publish", coa_read_publish, offsetof(struct input, publish), false},
     NOTES_FIELDS(struct input),
-    {"life", coa_read_ignore, 0, false, 0, 0}, /* read by the process that runs an agent */
+    {"life", coa_read_ignore, 0, false}, /* read by the process that runs an agent */
 };
 
 /* These two keys have one possible value, so the complaint can give the whole line. */
@@ -397,7 +363,7 @@ static int organism_check_heading(struct reader *r, const struct coa_tree *root)
 {
     static const char *const lines[][2] = {{"schema_version", "1"}, {"kind", "\"organism\""}};
 
-    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(lines); i++) {
         if (coa_tree_key(root, mk_str_of(lines[i][0])) == NULL)
             return coa_reader_fail(r, root->at,
                                    "the organism file has no %s; it must be stated, above the "

@@ -210,6 +210,19 @@ int coa_read_schema_version(struct reader *r, const struct coa_tree *n, const st
     return 0;
 }
 
+int coa_read_kind(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
+{
+    const bool organism = f->min == COA_FILE_ORGANISM;
+    const char *kind = organism ? "organism" : "lattice";
+    int rv = coa_read_expect(r, n, TOML_TEXT);
+
+    (void)ret;
+    if (rv == 0 && !mk_str_is(n->text, kind))
+        return coa_reader_fail(r, n->at, "kind is \"%s\"; %s %s file has kind = \"%s\"", n->text.p,
+                               organism ? "an" : "a", kind, kind);
+    return rv;
+}
+
 int coa_read_name(struct reader *r, const struct coa_tree *n, const struct field *f, void *ret)
 {
     struct mk_fault rule;

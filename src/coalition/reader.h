@@ -75,6 +75,7 @@ typedef int field_read(struct reader *r, const struct coa_tree *n, const struct 
                        void *ret);
 field_read coa_read_ignore;         /* nothing; checked elsewhere */
 field_read coa_read_schema_version; /* nothing; must be 1 */
+field_read coa_read_kind;           /* nothing; must name f->min: an organism or a lattice */
 field_read coa_read_bool;           /* bool */
 field_read coa_read_name;           /* struct mk_str */
 field_read coa_read_text;           /* struct mk_str, f->max bytes */

@@ -73,7 +73,7 @@ static bool scan_skip_quoted(struct scan *s)
     } kinds[] = {
         {"\"\"\"", true, true}, {"'''", false, true}, {"\"", true, false}, {"'", false, false}};
 
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(kinds); i++) {
         if (!scan_sees(s, kinds[i].quotes))
             continue;
         scan_skip_n(s, strlen(kinds[i].quotes));

@@ -39,7 +39,7 @@ static const struct algorithm algorithms[] = {
     {"PS384", KIND_RSA, 0, MK_SHA384, true},
     {"PS512", KIND_RSA, 0, MK_SHA512, true},
 };
-#define N_ALGORITHMS (unsigned)(sizeof algorithms / sizeof algorithms[0])
+#define N_ALGORITHMS (unsigned)(MK_COUNT(algorithms))
 
 struct key {
     enum kind kind;
