@@ -79,7 +79,7 @@ static int life_check(const void *value, struct mk_fault *reterr)
                   {"linger", l->linger, 0, most},
                   {"grant", l->grant, SOCIETY_SECOND_MS, SOCIETY_SECOND_MS * COMPUTE_DURATION_MAX}};
 
-    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(ranges); i++) {
         if (ranges[i].value < ranges[i].least || ranges[i].value > ranges[i].most)
             return mk_fault(reterr, MK_EMALFORMED, "%s: %s must be %llu to %llu", ranges[i].key,
                             ranges[i].key, (unsigned long long)ranges[i].least,

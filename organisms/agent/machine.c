@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define SPEAK_TAG "agent.speak.v1"
+
 /* A member's last vote in a stream; all zero where there is none. */
 struct vote {
     struct mk_peer peer;
@@ -21,29 +23,16 @@ struct machine {
 };
 #define MACHINE_OF(m) mk_container_of(m, struct machine, base)
 
-static struct mk_bytes machine_signed_part(struct mk_buf *out, const struct agent_speak *s,
-                                           const struct mk_id *deployment)
-{
-    mk_buf_put_str(out, "agent.speak.v1");
-    mk_encode(out, &mk_id_type, deployment);
-    mk_encode(out, &agent_speak_type, s);
-    return MK_BYTES(out->p, out->n - sizeof s->signature);
-}
-
 void agent_speak_sign(struct agent_speak *s, const struct mk_id *deployment,
                       const struct mk_key *key)
 {
-    struct mk_buf message = {0};
-
     s->peer = key->peer;
-    mk_sign(key, machine_signed_part(&message, s, deployment), &s->signature);
-    mk_buf_done(&message);
+    mk_sign_value(&agent_speak_type, s, SPEAK_TAG, deployment, key);
 }
 
 static int machine_find_signer(struct mk_apply *a, size_t *ret_place, const struct agent_speak *s)
 {
     const struct mk_peers *peers = &mk_apply_roster(a)->peers;
-    struct mk_buf message = {0};
     size_t place = 0;
     int rv;
 
@@ -51,9 +40,7 @@ static int machine_find_signer(struct mk_apply *a, size_t *ret_place, const stru
         place++;
     if (place == peers->n)
         return mk_refuse(a, "peer: only the agent's roster speaks for it");
-    rv = mk_verify(&s->peer, machine_signed_part(&message, s, mk_apply_deployment(a)),
-                   &s->signature);
-    mk_buf_done(&message);
+    rv = mk_verify_value(&agent_speak_type, s, SPEAK_TAG, mk_apply_deployment(a), &s->peer);
     *ret_place = place;
     return rv == 0 ? 0 : mk_refuse(a, "signature: it is not that peer's");
 }
@@ -70,18 +57,18 @@ static bool machine_cites_judge(const struct machine *m, const struct voice_fore
 }
 
 static int machine_check_word(const struct machine *m, struct mk_apply *a,
-                              const struct agent_speak *s, struct mk_arena *arena)
+                              const struct agent_speak *s)
 {
     const struct mk_surface_spec *spec = &m->surfaces[s->surface];
     enum voice_stream stream = voice_stream_of(mk_str_of(spec->name));
     uint64_t next = mk_surface_index(mk_apply_surfaces(a), s->surface) + 1;
     struct mk_reader seq = {s->payload.p, s->payload.n}; /* the first field in every stream */
-    void *word = mk_arena_take(arena, spec->value->size);
+    void *word = mk_arena_take(mk_apply_arena(a), spec->value->size);
     struct mk_fault fault;
 
     if (s->payload.n > MK_EVIDENCE_PAYLOAD_MAX)
         return mk_refuse(a, "payload: at most %u bytes can be cited", MK_EVIDENCE_PAYLOAD_MAX);
-    if (voice_decode(word, stream, s->payload, arena, &fault) != 0)
+    if (voice_decode(word, stream, s->payload, mk_apply_arena(a), &fault) != 0)
         return mk_refuse(a, "%.150s", fault.text);
     if (mk_read_varint(&seq) != next) {
         mk_refuse(a, "seq: the next one is %" PRIu64, next);
@@ -111,22 +98,19 @@ static void machine_vote(struct machine *m, struct mk_apply *a, const struct age
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     struct machine *m = MACHINE_OF(base);
-    struct mk_arena arena = {0};
-    struct agent_speak s;
-    struct mk_fault fault;
+    const struct agent_speak *s = mk_apply_command(a, &agent_speak_type, command);
     size_t place = 0;
     int rv;
 
-    if (mk_decode(&s, &agent_speak_type, command, NULL, &fault) != 0)
-        return mk_refuse(a, "command: %.120s", fault.text);
-    if (s.surface >= m->ops.n_surfaces)
+    if (s == NULL)
+        return MK_EREFUSED;
+    if (s->surface >= m->ops.n_surfaces)
         return mk_refuse(a, "surface: the agent speaks on %u", m->ops.n_surfaces);
-    rv = machine_find_signer(a, &place, &s);
+    rv = machine_find_signer(a, &place, s);
     if (rv == 0)
-        rv = machine_check_word(m, a, &s, &arena);
+        rv = machine_check_word(m, a, s);
     if (rv == 0)
-        machine_vote(m, a, &s, place);
-    mk_arena_done(&arena);
+        machine_vote(m, a, s, place);
     return rv;
 }
 

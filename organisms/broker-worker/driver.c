@@ -91,19 +91,16 @@ static void driver_publish(struct worker *w)
         w->slot,
         {(const void *)w->says.p, w->says.n / sizeof(struct voice_said)},
         {(const void *)w->declines.p, w->declines.n / sizeof(struct voice_declined)}};
-    struct mk_buf command = {0};
     int rv;
 
     if (w->is_publishing || !driver_has_unpublished(w))
         return;
-    mk_encode(&command, &voice_answer_type, &answer);
     w->is_publishing = true;
     w->flush_due = false;
-    rv = mk_host_execute(w->host, &w->publishing, mk_buf_bytes(&command));
+    rv = mk_host_execute_value(w->host, &w->publishing, &voice_answer_type, &answer);
     if (rv != 0)
         driver_published(&w->publishing, rv, NULL, NULL);
     mk_timer_stop(&w->flush);
-    mk_buf_done(&command);
     mk_buf_clear(&w->says);
     mk_buf_clear(&w->declines);
     mk_arena_done(&w->sealed);
@@ -345,10 +342,8 @@ static void driver_stop(struct mk_driver *d)
     mk_timer_stop(&w->rebind);
     mk_timer_stop(&w->flush);
     mk_later_cancel(&w->task);
-    mk_list_each(at, &w->jobs)
-    {
-        driver_drop(mk_container_of(at, struct queued_job, node));
-    }
+    mk_list_each_of (struct queued_job, job, &w->jobs, node)
+        driver_drop(job);
     mk_buf_done(&w->says);
     mk_buf_done(&w->declines);
     mk_arena_done(&w->sealed);

@@ -9,22 +9,18 @@ static const struct mk_surface_spec surfaces[] = {
 
 static int service_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
-    struct mk_arena arena = {0};
     struct voice_answer answer;
     struct mk_fault fault;
-    int rv = 0;
 
     (void)m;
     if (!mk_peer_eq(mk_apply_sender(a), mk_apply_roster(a)->peers.v))
-        rv = mk_refuse(a, "sender: only the worker itself answers");
-    else if (command.n > MK_EVIDENCE_PAYLOAD_MAX)
-        rv = mk_refuse(a, "command: at most %u bytes can be cited", MK_EVIDENCE_PAYLOAD_MAX);
-    else if (voice_decode(&answer, VOICE_ANSWERS, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.140s", fault.text);
-    else
-        society_publish(a, 0, &answer);
-    mk_arena_done(&arena);
-    return rv;
+        return mk_refuse(a, "sender: only the worker itself answers");
+    if (command.n > MK_EVIDENCE_PAYLOAD_MAX)
+        return mk_refuse(a, "command: at most %u bytes can be cited", MK_EVIDENCE_PAYLOAD_MAX);
+    if (voice_decode(&answer, VOICE_ANSWERS, command, mk_apply_arena(a), &fault) != 0)
+        return mk_refuse(a, "command: %.140s", fault.text);
+    society_publish(a, 0, &answer);
+    return 0;
 }
 
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
@@ -58,7 +54,6 @@ int broker_worker_check_model(const struct coa_start *s, const struct mk_id *mod
     const struct broker_worker_content *c = s->content;
     const struct mk_id id = broker_model_id(c->model, c->files);
     struct broker_file *found = mk_arena_take(arena, paths->n * sizeof *found);
-    char hex[MK_ID_HEX];
 
     for (size_t i = 0; i < paths->n; i++) {
         const char *path = mk_files_join(arena, s->folder, paths->v[i]);
@@ -81,7 +76,7 @@ int broker_worker_check_model(const struct coa_start *s, const struct mk_id *mod
     if (!mk_id_eq(&id, model))
         return mk_fault(reterr, MK_EINVALID,
                         "this worker's model is %s, and the broker's content names another",
-                        mk_id_hex(&id, hex));
+                        MK_HEX(&id));
     return 0;
 }
 

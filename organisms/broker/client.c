@@ -180,7 +180,7 @@ const char *broker_ask_failure(const struct broker_ask *a)
         {"answer", "answer: it is too long or not UTF-8; the coupon is kept"},
     };
 
-    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(reasons); i++)
         if (broker_ask_declined(a, reasons[i][0]))
             return reasons[i][1];
     return a->result.outcome.tag == broker_outcome_Split
@@ -254,10 +254,7 @@ static void client_show(struct source *s, const void *item)
 {
     const size_t number = (size_t)(s - s->client->sources);
 
-    mk_list_each(at, &s->client->asks)
-    {
-        struct broker_ask *a = mk_container_of(at, struct broker_ask, node);
-
+    mk_list_each_of (struct broker_ask, a, &s->client->asks, node) {
         if (number == SOURCE_POOL)
             client_see_pool(a, item);
         else if (number == SOURCE_RESULTS)
@@ -272,10 +269,10 @@ static void client_item(struct mk_feed *f, uint64_t index, struct mk_bytes bytes
 {
     struct source *s = mk_feed_owner(f);
     struct mk_arena arena = {0};
-    void *item = mk_arena_take(&arena, s->spec->value->size);
+    const void *item = mk_decode_in(&arena, s->spec->value, bytes);
 
     (void)index;
-    if (mk_decode(item, s->spec->value, bytes, &arena, NULL) == 0)
+    if (item != NULL)
         client_show(s, item);
     mk_arena_done(&arena);
 }

@@ -103,8 +103,7 @@ static int ask_report(struct broker_tool *b, const struct broker_ask *ask)
 
 static int ask_run(struct broker_tool *b, void *asking)
 {
-    const bool named =
-        coa_tool_word(b->tool, "--key", 0) != NULL || coa_tool_word(b->tool, "--attest", 0) != NULL;
+    const bool named = coa_tool_has(b->tool, "--key") || coa_tool_has(b->tool, "--attest");
     struct asking *a = asking;
     uint64_t random;
     int rv = broker_text_check(a->text, b->parts.content->prompt_bytes, &b->fault);
@@ -132,8 +131,7 @@ static int ask_run(struct broker_tool *b, void *asking)
 
 int broker_command_ask(struct coa_tool *t)
 {
-    const char *word = coa_tool_word(t, "TEXT", 0);
-    struct asking a = {mk_str_of(word != NULL ? word : "-")};
+    struct asking a = {mk_str_of(coa_tool_word_or(t, "TEXT", "-"))};
     struct mk_bytes input = {0};
     int status = coa_tool_value(t, "--cover", 0, &mk_u16_type, &a.cover);
 
@@ -143,7 +141,7 @@ int broker_command_ask(struct coa_tool *t)
         input = mk_without_bom(input);
         while (input.n > 0 && (input.p[input.n - 1] == '\n' || input.p[input.n - 1] == '\r'))
             input.n--;
-        a.text = (struct mk_str){(const char *)input.p, input.n};
+        a.text = mk_bytes_str(input);
     }
     if (status == 0 && a.text.n == 0)
         status = coa_tool_misuse(t, "the text is empty");

@@ -5,6 +5,7 @@
  * written. */
 #include "broker/commands.h"
 #include "credentials/credentials.h"
+#include "disk.h"
 #include "lattice/plan.h"
 #include "lattice/seal.h"
 #include "threshold/threshold.h"
@@ -30,7 +31,6 @@ static const char *const roles[PARTS] = {"worker-0", "worker-1", "worker-2", "ma
 
 struct making {
     struct coa_tool *tool;
-    struct mk_env *loop;
     const char *dir;
     struct lattice_plan plan;
     uint64_t window_ms;
@@ -45,7 +45,6 @@ struct making {
     /* The files. */
     struct mk_buf parts[PARTS], listing;
     struct mk_fault fault;
-    int error; /* after the first, nothing more is written */
 };
 
 /* A scalar serves as an X25519 secret too. Returns the public key. */
@@ -63,14 +62,6 @@ static struct mk_b32 new_draw_seat(struct mk_env *loop, struct lattice_seat *ret
         mk_x25519(key.b, ret->secret, NULL);
     mk_wipe(&secret, sizeof secret);
     return key;
-}
-
-static const char *new_hex(struct making *m, const uint8_t bytes[32])
-{
-    char *hex = mk_arena_take(&m->tool->arena, MK_ID_HEX);
-
-    mk_hex(hex, bytes, 32);
-    return hex;
 }
 
 /* --- the model -------------------------------------------------------------------------------- */
@@ -120,7 +111,7 @@ static int new_choose_model(struct making *m)
     m->worker = (struct broker_worker_content){.model = mk_str_of(name != NULL ? name : BROKER_TOY),
                                                .files.v = m->files};
     m->settings.model = mk_str_of(own ? model : BROKER_TOY);
-    if (own != (name != NULL) || (!own && coa_tool_word(m->tool, "--file", 0) != NULL))
+    if (own != (name != NULL) || (!own && coa_tool_has(m->tool, "--file")))
         return mk_fault(
             &m->fault, MK_EINVALID,
             "--model exec:COMMAND needs --name, and no other model takes --name or --file");
@@ -162,10 +153,9 @@ static struct mk_buf *new_begin_part(struct making *m, unsigned part, const char
 
     mk_buf_printf(out, "schema_version = %u\nkind = \"organism\"\nname = ", COA_SCHEMA_VERSION);
     mk_print_json_str(out, new_name(m, roles[part]));
-    mk_buf_printf(out, "\noperator = \"%s\"\ncommittee = [\n",
-                  new_hex(m, m->plan.operator_.peer.b));
+    mk_buf_printf(out, "\noperator = \"%s\"\ncommittee = [\n", MK_HEX(&m->plan.operator_.peer));
     for (unsigned i = 0; i < (worker ? 1 : LATTICE_PLAN_MEMBERS); i++)
-        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", new_hex(m, peers[i].b), port + i);
+        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", MK_HEX(&peers[i]), port + i);
     mk_buf_printf(out, "]\n\n[content]\ntype = \"%s\"\n", type);
     return out;
 }
@@ -177,26 +167,26 @@ static void new_put_member(struct making *m, const char *role, enum span_role as
     mk_buf_printf(&m->parts[PART_BROKER],
                   "\n[[content.members]]\nrole = \"%s\"\nstable_id = \"%s\"\noperator = \"%s\"\n"
                   "[[span.organism]]\nrole = \"%s\"\nstable_id = \"%s\"\n",
-                  span_role_name(as), new_hex(m, id.b), new_hex(m, m->plan.operator_.peer.b), role,
-                  new_hex(m, id.b));
+                  span_role_name(as), MK_HEX(&id), MK_HEX(&m->plan.operator_.peer), role,
+                  MK_HEX(&id));
 }
 
 static void new_put_broker(struct making *m)
 {
     const struct mk_id model = broker_model_id(m->worker.model, m->worker.files);
-    struct mk_b32 key = new_draw_seat(m->loop, &m->mint, true);
+    struct mk_b32 key = new_draw_seat(m->tool->loop, &m->mint, true);
     struct mk_buf *out = new_begin_part(m, PART_BROKER, "broker");
 
     mk_buf_printf(out,
                   "model = \"%s\"\nmint = \"%s\"\nwindow = %" PRIu64
                   "\nprompt_bytes = %zu\nanswer_bytes = %zu\nworkers = [\n",
-                  new_hex(m, model.b), new_hex(m, key.b), m->window_ms,
+                  MK_HEX(&model), MK_HEX(&key), m->window_ms,
                   broker_prompt_room(m->plan.zipnet.payload, WORKERS),
                   broker_answer_room(m->plan.zipnet.places));
     for (unsigned i = 0; i < WORKERS; i++) {
-        key = new_draw_seat(m->loop, &m->seats[i], false);
-        mk_buf_printf(out, "    { peer = \"%s\", dh = \"%s\" },\n", new_hex(m, m->keys[i].peer.b),
-                      new_hex(m, key.b));
+        key = new_draw_seat(m->tool->loop, &m->seats[i], false);
+        mk_buf_printf(out, "    { peer = \"%s\", dh = \"%s\" },\n", MK_HEX(&m->keys[i].peer),
+                      MK_HEX(&key));
     }
     mk_buf_put_str(out, "]\n");
     new_put_member(m, "unseal", SPAN_JUDGE);
@@ -208,11 +198,9 @@ static void new_put_broker(struct making *m)
 /* Parses a part's file, and pins it in the coalition's. */
 static int new_list_part(struct making *m, unsigned part)
 {
-    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
     struct coa_organism_file file;
     struct coa_organism_ids ids;
-    int rv = coa_organism_file_read(&file, roles[part], mk_buf_bytes(&m->parts[part]),
-                                    &services.loader, &m->fault);
+    int rv = coa_disk_parse(&file, roles[part], mk_buf_bytes(&m->parts[part]), &m->fault);
 
     if (rv != 0)
         return rv;
@@ -222,8 +210,7 @@ static int new_list_part(struct making *m, unsigned part)
     mk_buf_printf(&m->listing,
                   "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = "
                   "\"%s\"\nconfig = \"%s.toml\"\n",
-                  roles[part], new_hex(m, ids.stable_id.b), new_hex(m, ids.content_hash.b),
-                  roles[part]);
+                  roles[part], MK_HEX(&ids.stable_id), MK_HEX(&ids.content_hash), roles[part]);
     coa_organism_file_done(&file);
     return 0;
 }
@@ -233,7 +220,7 @@ static int new_compose(struct making *m)
     int rv;
 
     for (unsigned i = 0; i < WORKERS; i++)
-        credentials_key_draw(m->loop, &m->keys[i]);
+        credentials_key_draw(m->tool->loop, &m->keys[i]);
     mk_buf_put_str(new_begin_part(m, PART_MARKET, "market"),
                    "clearing = \"uniform\"\nsealed = false\n");
     new_put_broker(m);
@@ -259,56 +246,43 @@ static int new_compose(struct making *m)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-/* Writes DIR/STEM.ENDING, or a secret below seats/, and wipes the text. */
-static void new_save(struct making *m, struct mk_buf *text, bool secret, const char *stem,
-                     const char *ending)
+static void new_save_worker(struct making *m, struct coa_disk_writer *w, unsigned i)
 {
-    const char *path =
-        mk_arena_printf(&m->plan.arena, "%s/%s%s%s", m->dir, secret ? "seats/" : "", stem, ending);
+    struct mk_arena *a = &m->plan.arena;
 
-    if (m->error == 0)
-        m->error = mk_files_write(m->loop, path, secret ? MK_FILES_SECRET : 0, mk_buf_bytes(text),
-                                  &m->fault);
-    threshold_buf_wipe(text);
-}
-
-static void new_save_worker(struct making *m, unsigned i)
-{
-    struct mk_buf text = {0};
-
-    mk_buf_reserve(&text, MK_NAME_MAX);
-    mk_key_format(&m->keys[i], &text);
-    new_save(m, &text, true, roles[i], ".key");
-    lattice_seat_format(&text, &m->seats[i], "worker");
-    new_save(m, &text, true, roles[i], ".seat");
-    m->settings.seat = mk_str_of(mk_arena_printf(&m->plan.arena, "seats/%s.seat", roles[i]));
+    m->settings.seat = mk_str_of(mk_arena_printf(a, "seats/%s.seat", roles[i]));
     m->settings.mint = MK_STR("seats/mint.seat");
     m->settings.files = (struct broker_worker_paths){m->paths, m->worker.files.n};
     m->settings.timeout = m->window_ms / 2;
-    coa_print_toml(&text, &(struct coa_form){&broker_worker_settings_type}, &m->settings);
-    new_save(m, &text, false, roles[i], ".settings.toml");
+    coa_print_toml(&w->text, &(struct coa_form){&broker_worker_settings_type}, &m->settings);
+    coa_disk_save(w, 0, mk_arena_printf(a, "%s.settings.toml", roles[i]));
+    lattice_seat_format(&w->text, &m->seats[i], "worker");
+    coa_disk_save(w, MK_FILES_SECRET, m->settings.seat.p);
+    coa_disk_save_key(w, &m->keys[i], mk_arena_printf(a, "seats/%s.key", roles[i]));
 }
 
 static int new_write(struct making *m, const char *file)
 {
-    struct mk_buf text = {0};
+    struct coa_disk_writer w = {m->tool->loop, m->dir, &m->fault};
 
-    m->error = lattice_plan_write(&m->plan, m->loop, m->dir, &m->fault);
-    for (unsigned i = 0; i < PARTS; i++)
-        new_save(m, &m->parts[i], false, roles[i], ".toml");
-    for (unsigned i = 0; i < WORKERS; i++)
-        new_save_worker(m, i);
-    lattice_seat_format(&text, &m->mint, "mint");
-    new_save(m, &text, true, "mint", ".seat");
-    if (m->adapter) {
-        mk_buf_put_str(&text, broker_embedded[0][1]);
-        new_save(m, &text, false, ADAPTER, "");
+    w.error = lattice_plan_write(&m->plan, w.loop, m->dir, &m->fault);
+    for (unsigned i = 0; i < PARTS; i++) {
+        mk_buf_put(&w.text, m->parts[i].p, m->parts[i].n);
+        coa_disk_save(&w, 0, mk_arena_printf(&m->plan.arena, "%s.toml", roles[i]));
     }
-    if (m->error == 0)
-        m->error = mk_files_read(m->loop, &text, file, 0, COA_FILE_MAX, &m->fault);
-    mk_buf_put(&text, m->listing.p, m->listing.n);
-    new_save(m, &text, false, "coalition", ".toml");
-    return m->error;
+    for (unsigned i = 0; i < WORKERS; i++)
+        new_save_worker(m, &w, i);
+    lattice_seat_format(&w.text, &m->mint, "mint");
+    coa_disk_save(&w, MK_FILES_SECRET, m->settings.mint.p);
+    if (m->adapter) {
+        mk_buf_put_str(&w.text, broker_embedded[0][1]);
+        coa_disk_save(&w, 0, ADAPTER);
+    }
+    if (w.error == 0)
+        w.error = mk_files_read(w.loop, &w.text, file, 0, COA_FILE_MAX, &m->fault);
+    mk_buf_put(&w.text, m->listing.p, m->listing.n);
+    coa_disk_save(&w, 0, "coalition.toml");
+    return w.error;
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
@@ -354,7 +328,7 @@ static int new_read_options(struct making *m)
 
     if (status != 0 || slot_ms > UINT32_MAX)
         return status != 0 ? status : coa_tool_misuse(t, "--slot is too long");
-    lattice_plan_init(p, m->loop, coa_tool_word(t, "NAME", 0), LATTICE_UNSEAL + 1,
+    lattice_plan_init(p, m->tool->loop, coa_tool_word(t, "NAME", 0), LATTICE_UNSEAL + 1,
                       lattice_preset_L2, (uint32_t)slot_ms);
     /* No block is built behind them, so zipnet and unseal may take nearly the whole slot. */
     p->zipnet.fold_ms = p->zipnet.clock.slot_ms / 20 * 11;
@@ -376,10 +350,8 @@ int broker_command_new(struct coa_tool *t)
 {
     const struct broker_content *defaults = broker_service.content.defaults;
     struct making m = {t, .dir = coa_tool_word(t, "-o", 0), .window_ms = defaults->frame.window};
-    int status = coa_tool_loop(t, &m.loop);
+    int status = new_read_options(&m);
 
-    if (status == 0)
-        status = new_read_options(&m);
     if (status == 0)
         status = coa_tool_fail(t, new_make(&m), &m.fault);
     for (unsigned i = 0; i < PARTS; i++)
@@ -396,20 +368,16 @@ int broker_command_seat(struct coa_tool *t)
     const bool mint = strcmp(kind, "mint") == 0;
     struct mk_buf text = {0};
     struct lattice_seat seat;
-    struct mk_env *loop = NULL;
-    char hex[MK_ID_HEX];
     struct mk_b32 key;
-    int status = mint || strcmp(kind, "worker") == 0 ? coa_tool_loop(t, &loop)
-                                                     : coa_tool_misuse(t, "KIND is worker or mint");
+    int status;
 
-    if (status != 0)
-        return status;
-    key = new_draw_seat(loop, &seat, mint);
-    mk_hex(hex, key.b, sizeof key.b);
+    if (!mint && strcmp(kind, "worker") != 0)
+        return coa_tool_misuse(t, "KIND is worker or mint");
+    key = new_draw_seat(t->loop, &seat, mint);
     lattice_seat_format(&text, &seat, kind);
     status = coa_tool_write(t, coa_tool_word(t, "-o", 0), true, mk_buf_bytes(&text));
     if (status == 0)
-        coa_tool_print(t, t->json ? "{\"public\":\"%s\"}" : "%s", hex);
+        coa_tool_print(t, t->json ? "{\"public\":\"%s\"}" : "%s", MK_HEX(&key));
     threshold_buf_wipe(&text);
     mk_wipe(&seat, sizeof seat);
     return status;

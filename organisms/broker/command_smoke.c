@@ -72,8 +72,8 @@ static void smoke_model_next(struct smoke *s)
     struct question *q = &s->questions[s->modelled];
 
     snprintf(q->text, sizeof q->text, "%s %s %u yellow books.",
-             subjects[s->modelled % (sizeof subjects / sizeof *subjects)],
-             verbs[s->modelled % (sizeof verbs / sizeof *verbs)], s->modelled + 2);
+             subjects[s->modelled % MK_COUNT(subjects)], verbs[s->modelled % MK_COUNT(verbs)],
+             s->modelled + 2);
     s->error =
         broker_text_check(mk_str_of(q->text), s->b->parts.content->prompt_bytes, &s->b->fault);
     broker_model_ask(&s->model, mk_str_of(q->text));
@@ -163,7 +163,7 @@ static int smoke_buy(struct smoke *s)
 
     credentials_key_draw(b->loop, &key);
     rv = broker_parts_connect(&b->parts, &buying, b->loop, &key, &b->fault);
-    if (rv == 0 && coa_tool_word(b->tool, "--key", 0) == NULL)
+    if (rv == 0 && !coa_tool_has(b->tool, "--key"))
         rv = broker_parts_connect(&b->parts, &own, b->loop, s->operator_, &b->fault);
     if (rv == 0)
         rv = broker_shop_open(&seller, b, own != NULL ? own : b->tool->network, s->operator_);
@@ -222,8 +222,7 @@ static void smoke_answered(struct broker_ask *a)
     s->figures.sealed_again += a->attempts - 1;
     if (s->finished++ == 0 || a->result.slot < s->first_slot)
         s->first_slot = a->result.slot;
-    if (a->result.slot > s->last_slot)
-        s->last_slot = a->result.slot;
+    s->last_slot = mk_max(s->last_slot, a->result.slot);
     broker_tool_extend(s->b, PATIENCE_S);
     u->question += s->n_users;
     if (u->question < s->n)
@@ -330,9 +329,9 @@ static int smoke_judge(struct smoke *s)
         {"p50_ms", f->p50_ms, slot_ms + slot_ms / 4, true},
         {"p99_ms", f->p99_ms, 2 * slot_ms + slot_ms / 4, true},
     };
-    const bool timed = coa_tool_word(s->b->tool, "--no-timing", 0) == NULL;
+    const bool timed = !coa_tool_has(s->b->tool, "--no-timing");
 
-    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(limits); i++)
         if (limits[i].value > limits[i].most && (timed || !limits[i].timing))
             return mk_fault(&s->b->fault, MK_EREFUSED,
                             "failed: %s is %" PRIu64 ", and the limit is %" PRIu64
@@ -375,7 +374,7 @@ static int smoke_run(struct broker_tool *b, void *smoke)
 
 static int smoke_read_operator(struct coa_tool *t, struct smoke *s)
 {
-    if (coa_tool_word(t, "--key", 0) != NULL)
+    if (coa_tool_has(t, "--key"))
         return coa_tool_key(t, 0, &s->operator_);
     return t->ops->key(t, mk_files_join(&t->arena, s->folder, MK_STR("seats/operator-1.key")),
                        &s->operator_);
@@ -383,14 +382,10 @@ static int smoke_read_operator(struct coa_tool *t, struct smoke *s)
 
 int broker_command_smoke(struct coa_tool *t)
 {
-    const char *file = coa_tool_word(t, "FILE", 0), *slash = strrchr(file, '/');
-    struct smoke s = {.folder = ".", .n = 1000, .n_users = 25};
+    struct smoke s = {.n = 1000, .n_users = 25};
     int status = coa_tool_value(t, "--requests", 0, &mk_u32_type, &s.n);
 
-    if (slash != NULL)
-        s.folder =
-            mk_arena_str(&t->arena, (struct mk_str){file, (size_t)(slash - file) + (slash == file)})
-                .p;
+    s.folder = mk_files_beside(&t->arena, coa_tool_word(t, "FILE", 0), MK_STR("."));
     if (status == 0)
         status = coa_tool_value(t, "--clients", 0, &mk_u32_type, &s.n_users);
     if (status == 0 &&
@@ -399,7 +394,7 @@ int broker_command_smoke(struct coa_tool *t)
                                  ZIPNET_PLACES_MAX);
     if (s.n_users > s.n)
         s.n_users = s.n;
-    if (status == 0 && coa_tool_word(t, "--wallet", 0) == NULL)
+    if (status == 0 && !coa_tool_has(t, "--wallet"))
         status = smoke_read_operator(t, &s);
     return status != 0 ? status : broker_tool_run(t, PATIENCE_S, smoke_run, &s);
 }

@@ -8,15 +8,9 @@
 #define REACH_MS 10000u
 #define MICRO 1000000u
 
-static void command_interrupt(void *tool, int signo)
-{
-    (void)signo;
-    ((struct broker_tool *)tool)->interrupted = true;
-}
-
 void broker_tool_extend(struct broker_tool *b, unsigned patience_s)
 {
-    bool given = coa_tool_word(b->tool, "--timeout", 0) != NULL;
+    bool given = coa_tool_has(b->tool, "--timeout");
 
     if (!given || b->deadline_ns == 0)
         b->deadline_ns =
@@ -26,12 +20,11 @@ void broker_tool_extend(struct broker_tool *b, unsigned patience_s)
 int broker_tool_run(struct coa_tool *t, unsigned patience_s,
                     int (*run)(struct broker_tool *b, void *arg), void *arg)
 {
-    struct broker_tool *b = mk_arena_take(&t->arena, sizeof *b); /* the signal hook keeps it */
+    struct broker_tool *b = mk_arena_take(&t->arena, sizeof *b);
     int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
 
     b->tool = t;
-    if (status == 0)
-        status = coa_tool_loop(t, &b->loop);
+    b->loop = t->loop;
     if (status == 0)
         status = coa_tool_fail(
             t, broker_parts_find(&b->parts, t->coalition, NULL, &t->arena, &b->fault), &b->fault);
@@ -40,13 +33,13 @@ int broker_tool_run(struct coa_tool *t, unsigned patience_s,
     b->wallet =
         (struct broker_wallet){b->loop, coa_tool_word(t, "--wallet", 0), &b->parts.content->mint};
     broker_tool_extend(b, patience_s);
-    mk_loop_on_signal(b->loop, command_interrupt, b);
+    coa_tool_catch_interrupt(t);
     return coa_tool_fail(t, run(b, arg), &b->fault);
 }
 
 int broker_tool_wait(struct broker_tool *b, const char *why)
 {
-    if (b->interrupted)
+    if (b->tool->interrupted)
         return mk_fault(&b->fault, MK_ECANCELED, "interrupted (%s)", why);
     if (mk_now(b->loop) >= b->deadline_ns)
         return mk_fault(&b->fault, MK_ETIMEDOUT,
@@ -61,7 +54,7 @@ int broker_tool_wait(struct broker_tool *b, const char *why)
 int broker_tool_bond(struct broker_tool *b, struct mk_bond **ret, struct mk_network *n,
                      const struct coa_component *c)
 {
-    const bool given = coa_tool_word(b->tool, "--timeout", 0) != NULL;
+    const bool given = coa_tool_has(b->tool, "--timeout");
     const uint64_t reach_ns = given ? b->deadline_ns : mk_now(b->loop) + REACH_MS * MK_MS;
     struct mk_bond_status s = {MK_BOND_CONNECTING};
     int rv = mk_bond_open(n, ret, &c->reference, &b->fault);
@@ -69,7 +62,7 @@ int broker_tool_bond(struct broker_tool *b, struct mk_bond **ret, struct mk_netw
     while (rv == 0 && s.state != MK_BOND_READY) {
         mk_loop_turn(b->loop, TURN_MS);
         mk_bond_status(*ret, &s);
-        if (s.state == MK_BOND_FAILED || b->interrupted || mk_now(b->loop) >= reach_ns)
+        if (s.state == MK_BOND_FAILED || b->tool->interrupted || mk_now(b->loop) >= reach_ns)
             rv = mk_fault(&b->fault, MK_EUNREACHABLE, "%.*s is not reachable: %s",
                           (int)c->reference.label.n, c->reference.label.p, s.text);
     }

@@ -13,7 +13,6 @@ struct broker_tool {
     struct broker_parts parts;
     struct broker_wallet wallet; /* of --wallet */
     uint64_t deadline_ns;
-    bool interrupted;
     struct mk_fault fault, noted;
 };
 

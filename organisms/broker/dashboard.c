@@ -5,8 +5,8 @@
  * RUNBOOK.md. */
 #include "broker/driver.h"
 #include "broker/model.h"
+#include "web/json.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -80,8 +80,7 @@ static void dashboard_timing(struct dashboard *b)
     static const char *const last_buckets[] = {"up to 1 s", "up to 2.5 s", "up to 5 s",
                                                "up to 10 s", "longer"};
     const struct broker_driver *d = b->driver;
-    const size_t buckets = sizeof d->took.n / sizeof d->took.n[0],
-                 first = buckets - sizeof last_buckets / sizeof last_buckets[0];
+    const size_t buckets = MK_COUNT(d->took.n), first = buckets - MK_COUNT(last_buckets);
     const uint64_t slot = lattice_slot_at(&d->clock, b->now_ms, 0),
                    opened = d->machine->progress.opened_slot;
     uint64_t count = 0;
@@ -95,7 +94,7 @@ static void dashboard_timing(struct dashboard *b)
         }
     }
     dashboard_section(b, "Slots");
-    dashboard_check(b, "since the last pool", slot > opened ? slot - opened : 0,
+    dashboard_check(b, "since the last pool", mk_sub_sat(slot, opened),
                     slot >= opened + FAILED_SLOTS,
                     "Slots fail: `coalition lattice slot FILE` names what is missing.");
 }
@@ -118,10 +117,8 @@ static void dashboard_committees(struct dashboard *b)
 /* Its role in the coalition, or else its id. */
 static const char *dashboard_label(const struct broker_driver *d, const char *member)
 {
-    char hex[MK_ID_HEX];
-
     for (size_t i = 0; i < d->n_peers; i++)
-        if (strncmp(mk_id_hex(&d->peers[i].source.stable_id, hex), member, strlen(member)) == 0)
+        if (strncmp(MK_HEX(&d->peers[i].source.stable_id), member, strlen(member)) == 0)
             return d->peers[i].label;
     return member;
 }
@@ -140,12 +137,11 @@ static void dashboard_lags(struct dashboard *b)
     dashboard_section(b, "Lag in ms");
     json_array_foreach(json_object_get(status, "members"), i, member)
     {
-        json_int_t ms = json_integer_value(json_object_get(member, "lag_ms"));
+        uint64_t ms = web_get_number(member, "lag_ms");
 
-        dashboard_check(
-            b, dashboard_label(b->driver, json_string_value(json_object_get(member, "member"))),
-            (uint64_t)ms, ms > LAG_MS,
-            "The broker lags: check its majority, its disks and its load.");
+        dashboard_check(b, dashboard_label(b->driver, web_get_text(member, "member")), ms,
+                        ms > LAG_MS,
+                        "The broker lags: check its majority, its disks and its load.");
     }
     json_decref(status);
     mk_buf_done(&text);
@@ -234,10 +230,8 @@ static void dashboard_put_page(struct mk_buf *out, const struct dashboard *b, co
 
 static void dashboard_put_json(struct mk_buf *out, const struct dashboard *b, const char *model)
 {
-    size_t size = json_dumpb(b->sections, NULL, 0, JSON_COMPACT);
-
     mk_buf_printf(out, "{\"model\":\"%s\",\"problems\":%u,\"sections\":", model, b->problems);
-    json_dumpb(b->sections, (char *)mk_buf_grow(out, size), size, JSON_COMPACT);
+    web_dump(out, b->sections, 0);
     mk_buf_put_str(out, "}\n");
 }
 
@@ -245,12 +239,11 @@ bool broker_dashboard(struct mk_driver *driver, struct mk_str path, struct mk_bu
 {
     const struct broker_driver *d = mk_container_of(driver, struct broker_driver, driver);
     const struct mk_id *id = &d->machine->content.model;
-    const char *query = memchr(path.p, '?', path.n), *model;
+    const char *model;
     struct dashboard b = {d, mk_host_time_ms(d->host)};
     char hex[MK_ID_HEX];
 
-    if (query != NULL)
-        path.n = (size_t)(query - path.p);
+    path = mk_str_cut(&path, '?');
     if (path.n > 0 && !mk_str_is(path, ".json"))
         return false;
     model = broker_model_is_toy(id) ? BROKER_TOY_NOTICE : mk_id_hex(id, hex);

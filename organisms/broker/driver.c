@@ -29,7 +29,7 @@ static void driver_metrics(const struct mk_driver *driver, struct mk_metrics *ou
                   {METRIC_ANSWERS, "late", t->late},     {METRIC_ANSWERS, "declined", t->declined},
                   {METRIC_COUPONS, "sold", t->sold},     {METRIC_COUPONS, "used", t->used}};
 
-    for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(counts); i++)
         mk_metric_put(out, &broker_metrics[counts[i].metric], &counts[i].label, counts[i].value);
     for (uint8_t i = 0; i < d->machine->content.workers.n; i++) {
         char number[sizeof "255"];
@@ -103,8 +103,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
 
         if (rv != 0)
             return rv;
-        for (size_t i = 0; i < p->roster.n; i++)
-            p->seated = p->seated || mk_peer_eq(&p->roster.v[i], mk_host_peer(h));
+        p->seated = mk_peer_among(mk_host_peer(h), p->roster.v, p->roster.n);
     }
     if (d->compute != NULL) {
         mk_collection_open(d->compute->bond, &d->requests, &compute_surfaces[COMPUTE_REQUESTS],

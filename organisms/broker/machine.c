@@ -31,16 +31,14 @@ static int machine_observe(struct mk_machine *machine, struct span *s, struct mk
                            const struct span_datum *d, struct mk_buf *ret_key)
 {
     struct broker_machine *m = SOCIETY_OF(machine, broker_machine);
-    struct mk_arena arena = {0};
 
     (void)ret_key;
     if (d->role == SPAN_JUDGE)
-        broker_observe_pool(m, s, a, d, &arena);
+        broker_observe_pool(m, s, a, d, mk_apply_arena(a));
     else if (d->role == SPAN_VOICE)
-        broker_observe_answer(m, s, a, d, &arena);
+        broker_observe_answer(m, s, a, d, mk_apply_arena(a));
     else
-        broker_observe_market(m, a, d, &arena);
-    mk_arena_done(&arena);
+        broker_observe_market(m, a, d, mk_apply_arena(a));
     return MK_ENOTFOUND;
 }
 

@@ -1,6 +1,7 @@
 /* model.c - see model.h. One timer both bounds the wait for an answer and delivers it. */
 #include "broker/model.h"
 #include "broker/prompt.h"
+#include "sources/child.h"
 #include "threshold/threshold.h"
 
 #include <stdlib.h>
@@ -23,7 +24,7 @@ static int model_by_name(const void *x, const void *y)
 
 struct mk_id broker_model_id(struct mk_str name, struct broker_files files)
 {
-    struct mk_bytes parts[1 + BROKER_MODEL_FILES_MAX] = {MK_BYTES(name.p, name.n)};
+    struct mk_bytes parts[1 + BROKER_MODEL_FILES_MAX] = {mk_str_bytes(name)};
     struct broker_file sorted[BROKER_MODEL_FILES_MAX];
 
     for (size_t i = 0; i < files.n; i++)
@@ -63,7 +64,7 @@ static void model_spawn(struct broker_model *m)
     if (m->running || m->command.n == 0)
         return;
     m->running =
-        mk_process_open(m->loop, &m->process, (const char *)m->command.p, '\0', 0, NULL) == 0;
+        mk_process_open(m->loop, &m->process, mk_buf_text(&m->command), '\0', 0, NULL) == 0;
     m->ready_ns = mk_now(m->loop) + m->warmup_ms * MK_MS;
 }
 
@@ -125,18 +126,12 @@ int broker_model_init(struct broker_model *m, struct mk_str setting, const char 
     m->timer.cb = model_deliver;
     if (mk_str_is(setting, BROKER_TOY))
         return 0;
-    if (setting.n <= strlen(EXEC) || memcmp(setting.p, EXEC, strlen(EXEC)) != 0)
+    if (!mk_str_skip(&setting, EXEC) || setting.n == 0)
         return mk_fault(reterr, MK_EMALFORMED, "model: expected " EXEC "COMMAND or " BROKER_TOY);
     /* Its standard error would be the node's log, and models like to echo their input there. */
-    mk_buf_put_str(&m->command, "exec 2>/dev/null; CDPATH= cd -- '");
-    for (const char *c = folder != NULL && *folder != '\0' ? folder : "."; *c != '\0'; c++) {
-        if (*c == '\'')
-            mk_buf_put_str(&m->command, "'\\'");
-        mk_buf_put(&m->command, c, 1);
-    }
-    mk_buf_put_str(&m->command, "' || exit; ");
-    mk_buf_put(&m->command, setting.p + strlen(EXEC), setting.n - strlen(EXEC));
-    mk_buf_put_u8(&m->command, '\0');
+    mk_buf_put_str(&m->command, "exec 2>/dev/null; CDPATH= cd -- ");
+    sources_put_shell_word(&m->command, folder != NULL && *folder != '\0' ? folder : ".");
+    mk_buf_printf(&m->command, " || exit; %.*s", (int)setting.n, setting.p);
     return 0;
 }
 
@@ -159,8 +154,7 @@ void broker_model_ask(struct broker_model *m, struct mk_str text)
     } else {
         m->waiting = true;
         m->status = MK_ETIMEDOUT;
-        mk_timer_start(m->loop, &m->timer,
-                       (now > m->ready_ns ? now : m->ready_ns) + m->timeout_ms * MK_MS);
+        mk_timer_start(m->loop, &m->timer, mk_max(now, m->ready_ns) + m->timeout_ms * MK_MS);
     }
 }
 

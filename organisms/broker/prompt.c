@@ -170,7 +170,7 @@ static void prompt_digest_key(const struct broker_channel *c, struct mk_key *ret
                               struct mk_str text)
 {
     struct mk_id seed =
-        mk_tagged("broker-digest", THRESHOLD_PARTS(MK_ID_BYTES(&c->k), MK_BYTES(text.p, text.n)));
+        mk_tagged("broker-digest", THRESHOLD_PARTS(MK_ID_BYTES(&c->k), mk_str_bytes(text)));
 
     mk_key_from_seed(ret, seed.b);
     mk_wipe(&seed, sizeof seed);
@@ -195,8 +195,7 @@ void broker_answer_seal(const struct broker_channel *c, struct voice_said *io, s
     io->digest = key.peer;
     mk_sign(&key, MK_BYTES(&claim, sizeof claim), &io->signature);
     prompt_seal_text(&sealed, prompt_channel_key(c, "broker-answer", io->digest.b), text, room);
-    io->sealed = MK_BYTES(mk_arena_copy(arena, sealed.p, sealed.n), sealed.n);
-    mk_buf_done(&sealed);
+    io->sealed = mk_arena_keep_bytes(arena, &sealed);
     mk_key_done(&key);
 }
 

@@ -255,17 +255,15 @@ void broker_close_slot(struct mk_machine *machine, struct span *s, struct mk_app
     struct broker_machine *m = SOCIETY_OF(machine, broker_machine);
     struct society_range open =
         requests_of_slot(m, mk_read_u64le(&(struct mk_reader){c->key.p, c->key.n}));
-    struct mk_arena arena = {0};
 
     (void)s;
     for (size_t i = open.first; i < open.end; i++) {
         struct broker_request *q = society_table_at(&m->requests, i);
-        struct broker_result r = requests_result(m, q, &arena);
+        struct broker_result r = requests_result(m, q, mk_apply_arena(a));
 
         requests_conclude(m, a, q, &r);
         requests_book(m, q, &r);
     }
     society_table_remove_range(&m->requests, open);
     broker_publish_books(m, a);
-    mk_arena_done(&arena);
 }

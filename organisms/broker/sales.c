@@ -140,17 +140,12 @@ int broker_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,
                  struct mk_bytes command)
 {
     struct broker_machine *m = SOCIETY_OF(machine, broker_machine);
-    struct mk_arena arena = {0};
     struct broker_command c;
     struct mk_fault fault;
-    int rv;
 
-    if (mk_decode(&c, &broker_command_type, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.140s", fault.text);
-    else if (c.tag == broker_command_Issue)
-        rv = sales_issue(m, s, a, &c.u.issue);
-    else
-        rv = sales_mint(m, a, &c.u.mint);
-    mk_arena_done(&arena);
-    return rv;
+    if (mk_decode(&c, &broker_command_type, command, mk_apply_arena(a), &fault) != 0)
+        return mk_refuse(a, "command: %.140s", fault.text);
+    if (c.tag == broker_command_Issue)
+        return sales_issue(m, s, a, &c.u.issue);
+    return sales_mint(m, a, &c.u.mint);
 }

@@ -4,6 +4,7 @@
 #include "typed.h"
 
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -183,7 +184,7 @@ static bool shop_suits(const struct broker_tool *b, const struct deal *d,
     if (e->event.tag != market_step_Posted ||
         !broker_sells(p, &broker->operator_.v, &broker->deployment))
         return false;
-    if (coa_tool_word(b->tool, "--lot", 0) != NULL)
+    if (coa_tool_has(b->tool, "--lot"))
         return mk_id_eq(&e->lot, &d->lot);
     return p->closes > mk_wall_ms(b->loop) && p->reserve <= d->entry.amount;
 }
@@ -277,20 +278,17 @@ static int shop_fill_wallet(struct broker_shop *s, const struct mk_id *lot,
 {
     struct broker_tool *b = s->b;
     struct broker_coupon coupons[BROKER_BATCH_MAX];
-    char name[MK_NAME_MAX], lot_hex[MK_ID_HEX], peer[MK_ID_HEX];
+    const char *path = mk_arena_printf(&b->tool->arena, "%s/%s-%.16s.purchase", b->wallet.folder,
+                                       MK_HEX(lot), MK_HEX(&award->peer));
     struct mk_id secret;
-    const char *path;
     int rv;
 
-    snprintf(name, sizeof name, "%s-%.16s.purchase", mk_id_hex(lot, lot_hex),
-             mk_peer_hex(&award->peer, peer));
-    path = mk_files_join(&b->tool->arena, b->wallet.folder, mk_str_of(name));
     if (award->pays > 0)
         coa_tool_note(b->tool,
                       "won %u for %" PRIu64
                       " micro-dollars; pay the operator, who then runs `coalition market settle "
                       "FILE market --lot %s --with %s --key KEY`",
-                      award->quantity, award->pays, lot_hex, peer);
+                      award->quantity, award->pays, MK_HEX(lot), MK_HEX(&award->peer));
     rv = shop_keep_secret(b, &secret, path);
     if (rv == 0)
         rv = broker_shop_collect(s, coupons, award->quantity, lot, &secret);
@@ -308,15 +306,14 @@ static int shop_buy(struct broker_tool *b, void *deal)
     struct market_award award = {.pays = 0};
     struct deal *d = deal;
     struct broker_shop s;
-    char hex[MK_ID_HEX];
     int rv = broker_shop_open(&s, b, b->tool->network, d->key);
 
     if (rv == 0)
         rv = shop_choose(&s, d);
-    if (rv == 0 && coa_tool_word(b->tool, "--price", 0) != NULL) {
+    if (rv == 0 && coa_tool_has(b->tool, "--price")) {
         coa_tool_note(b->tool,
                       "bidding; to go on after an interruption, replace --price with --lot %s",
-                      mk_id_hex(&d->lot, hex));
+                      MK_HEX(&d->lot));
         rv = broker_shop_bid(&s, &d->lot, 1, d->entry);
     }
     if (rv == 0)
@@ -369,8 +366,7 @@ int broker_command_buy(struct coa_tool *t)
     struct deal d = {.entry.item = 1};
     int status = shop_read_deal(t, &d);
 
-    if (status == 0 && coa_tool_word(t, "--price", 0) == NULL &&
-        coa_tool_word(t, "--lot", 0) == NULL)
+    if (status == 0 && !coa_tool_has(t, "--price") && !coa_tool_has(t, "--lot"))
         status = coa_tool_misuse(t, "give --price to bid, or --lot to go on after a bid");
     if (status == 0)
         status = coa_tool_value(t, "--lot", 0, &mk_id_type, &d.lot);

@@ -14,25 +14,17 @@
 #define NAME_FORMAT "%.16s-%.16s.coupon"
 #define NAME_SIZE 48u
 
-static void wallet_name(const struct broker_wallet *w, char ret[NAME_SIZE], const char *label)
-{
-    char mint[MK_ID_HEX];
-
-    mk_hex(mint, w->mint->b, sizeof w->mint->b);
-    snprintf(ret, NAME_SIZE, NAME_FORMAT, mint, label);
-}
-
 /* The name is random, because one that followed from the coupon would show whose prompt has it. */
 int broker_wallet_put(const struct broker_wallet *w, const struct broker_coupon *coupon,
                       struct mk_fault *reterr)
 {
-    char name[NAME_SIZE], hex[MK_ID_HEX];
+    char name[NAME_SIZE];
     struct mk_arena arena = {0};
     struct mk_id label;
     int rv;
 
     mk_entropy(w->loop, &label, sizeof label);
-    wallet_name(w, name, mk_id_hex(&label, hex));
+    snprintf(name, sizeof name, NAME_FORMAT, MK_HEX(w->mint), MK_HEX(&label));
     rv = mk_files_write(w->loop, mk_files_join(&arena, w->folder, mk_str_of(name)), MK_FILES_SECRET,
                         MK_BYTES(coupon, sizeof *coupon), reterr);
     mk_arena_done(&arena);
@@ -70,7 +62,7 @@ int broker_wallet_take(const struct broker_wallet *w, struct broker_coupon *ret,
 
     if (folder == NULL && errno != ENOENT)
         return mk_fault(reterr, MK_EIO, "%s: %s", w->folder, strerror(errno));
-    wallet_name(w, pattern, "*");
+    snprintf(pattern, sizeof pattern, NAME_FORMAT, MK_HEX(w->mint), "*");
     while (folder != NULL && rv == MK_ENOTFOUND && (entry = readdir(folder)) != NULL)
         if (fnmatch(pattern, entry->d_name, 0) == 0)
             rv = wallet_claim(w, ret, entry->d_name, reterr);

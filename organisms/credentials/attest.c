@@ -4,6 +4,7 @@
  * needs no other sign. A file that is no collateral is an error that the status shows; what was
  * good before stays. */
 #include "credentials/credentials.h"
+#include "disk.h"
 
 #include <mosaik/files.h>
 
@@ -25,12 +26,7 @@ struct reading {
 static int attest_read_file(struct mk_env *loop, struct mk_bytes *ret, const char *path,
                             struct mk_arena *arena, struct mk_fault *reterr)
 {
-    struct mk_buf file = {0};
-    int rv = mk_files_read(loop, &file, path, 0, DOCUMENT_MAX, reterr);
-
-    *ret = MK_BYTES(mk_arena_copy(arena, file.p, file.n), file.n);
-    mk_buf_done(&file);
-    return rv == 0 ? 0 : MK_EINVALID;
+    return coa_disk_read(loop, ret, path, DOCUMENT_MAX, arena, reterr) == 0 ? 0 : MK_EINVALID;
 }
 
 /* --- measurements and policy ------------------------------------------------------------------ */
@@ -56,7 +52,7 @@ static int attest_read_published(const struct credentials_attest *a, struct read
 
     io->published = mk_arena_take(arena, (most + 1) * sizeof *io->published);
     for (size_t i = 0; rv == 0 && i < io->keys.n_published; i++) {
-        const char *path = mk_files_join(arena, a->folder, io->keys.published[i]);
+        const char *path = mk_files_beside(arena, a->file, io->keys.published[i]);
         struct mk_published *v = NULL;
         size_t n = 0;
 
@@ -210,7 +206,7 @@ static int attest_open_emulator(struct credentials_attest *a, const char *dir,
 /* NULL for a key that was left out. */
 static const char *attest_path(struct credentials_attest *a, struct mk_str stated)
 {
-    return stated.p != NULL ? mk_files_join(&a->arena, a->folder, stated) : NULL;
+    return stated.p != NULL ? mk_files_beside(&a->arena, a->file, stated) : NULL;
 }
 
 static int attest_configure(struct credentials_attest *a, const struct reading *r,
@@ -244,14 +240,11 @@ static int attest_configure(struct credentials_attest *a, const struct reading *
 int credentials_attest_read(struct credentials_attest *a, struct mk_env *loop, const char *file,
                             bool of_node, struct mk_fault *reterr)
 {
-    const char *slash = strrchr(file, '/');
     struct reading r = {0};
     int rv;
 
     *a = (struct credentials_attest){.loop = loop, .of_node = of_node};
     a->file = mk_arena_str(&a->arena, mk_str_of(file)).p;
-    if (slash != NULL)
-        a->folder = mk_arena_str(&a->arena, (struct mk_str){file, (size_t)(slash - file)}).p;
     rv = attest_read_keys(a, &r, &a->arena, reterr);
     if (rv == 0)
         rv = attest_configure(a, &r, reterr);

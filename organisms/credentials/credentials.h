@@ -21,7 +21,6 @@ struct credentials_attest {
     struct mk_witness_options options;
     struct mk_env *loop;
     const char *file;       /* read again with the collateral, since its policy may change */
-    const char *folder;     /* of that file */
     const char *collateral; /* a directory, or NULL */
     bool of_node;           /* the file is a node file; else it has the keys of [attest] alone */
     struct mk_arena arena;

@@ -87,7 +87,7 @@ static void acts_rotate(struct door *d)
     struct door_home *h = &d->home;
 
     if (h->acts_file.lines > SPARE_LINES + LINES_PER_ACT * json_object_size(h->acts))
-        door_journal_rotate(&h->acts_file, d->loop, h->acts);
+        door_journal_rotate(&h->acts_file, h->acts);
 }
 
 static json_t *acts_digest(const json_t *arguments)
@@ -103,10 +103,7 @@ static json_t *acts_digest(const json_t *arguments)
 
 static bool acts_is_running(struct door *d, const json_t *record, bool duty)
 {
-    mk_list_each(at, &d->calls)
-    {
-        const struct door_call *c = mk_container_of(at, struct door_call, node);
-
+    mk_list_each_of (const struct door_call, c, &d->calls, node) {
         if (c->record == record && c->is_duty == duty)
             return true;
     }
@@ -143,8 +140,8 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
         return true;
     door_fail(c, "mandate", "mandate: %s", ret->refused);
     if (ret->retry_ms > 0)
-        json_object_set_new(json_object_get(c->result, "error"), "retry_s",
-                            json_integer((json_int_t)(ret->retry_ms + 999) / 1000));
+        web_set_number(json_object_get(c->result, "error"), "retry_s",
+                       (ret->retry_ms + 999) / 1000);
     return false;
 }
 
@@ -235,10 +232,10 @@ struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint
 {
     struct mk_str once = web_get_str(with_once, "once");
     struct mk_bytes parts[] = {{d->key.secret, sizeof d->key.secret},
-                               MK_BYTES(once.p, once.n),
+                               mk_str_bytes(once),
                                MK_BYTES(&number, sizeof number)};
 
-    return mk_tagged("door-act", parts, sizeof parts / sizeof parts[0]);
+    return mk_tagged("door-act", parts, MK_COUNT(parts));
 }
 
 /* A refusal of a resumed act proves nothing: it may be refused because it was committed before. */
@@ -319,11 +316,12 @@ int door_acts_open(struct door *d, struct mk_fault *reterr)
 
     h->acts = json_object();
     h->purse = door_purse_new();
-    rv = door_journal_open(&h->acts_file, acts, acts_keep, d, reterr);
+    rv = door_journal_open(&h->acts_file, d->loop, acts, acts_keep, d, reterr);
     json_object_foreach(h->acts, key, record)
     {
         acts_start_duty(d, record);
     }
-    return rv == 0 ? door_journal_open(&h->purse_file, purse, acts_replay_purse, h->purse, reterr)
-                   : rv;
+    if (rv != 0)
+        return rv;
+    return door_journal_open(&h->purse_file, d->loop, purse, acts_replay_purse, h->purse, reterr);
 }

@@ -135,12 +135,12 @@ static json_t *answer_pages(json_t *result)
     json_t *pages = json_array();
 
     json_array_append(pages, json_object_get(result, "structuredContent"));
-    for (size_t k = 0; k < sizeof lists / sizeof lists[0]; k++) {
+    for (size_t k = 0; k < MK_COUNT(lists); k++) {
         json_t *list = json_object_get(result, lists[k]);
 
         for (size_t i = 0; i < json_array_size(list); i++) {
             struct mk_str text = web_get_str(json_array_get(list, i), "text");
-            json_t *page = door_parse(MK_BYTES(text.p, text.n));
+            json_t *page = door_parse(mk_str_bytes(text));
 
             json_array_append_new(pages, page != NULL ? page : json_null());
         }
@@ -152,10 +152,9 @@ static json_t *answer_verdict(const struct answer *a, const json_t *page)
 {
     const struct mk_peer_signatures *by = &mk_answer_certificate(&a->proof)->signatures;
     json_t *signers = json_array();
-    char hex[MK_ID_HEX];
 
     for (size_t i = 0; i < by->n; i++)
-        json_array_append_new(signers, json_string(mk_peer_hex(&by->v[i].peer, hex)));
+        json_array_append_new(signers, json_string(MK_HEX(&by->v[i].peer)));
     return json_pack("{s:i,s:o,s:i}", "certified",
                      (int)json_array_size(json_object_get(page, "items")), "signers", signers,
                      "members", (int)a->members);

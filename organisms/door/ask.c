@@ -57,10 +57,7 @@ static void ask_forget(struct question *q)
 /* Also forgets the questions whose `once` has expired. */
 static struct question *ask_find(const struct door_call *c)
 {
-    mk_list_each(at, &c->door->broker->questions)
-    {
-        struct question *q = mk_container_of(at, struct question, node);
-
+    mk_list_each_of (struct question, q, &c->door->broker->questions, node) {
         if (q->record == c->record)
             return q;
         if (web_get_number(q->record, "at") + DOOR_DAY_MS <= mk_wall_ms(c->door->loop))
@@ -198,17 +195,12 @@ void door_broker_close(struct door *d)
     if (d->broker == NULL || d->broker->client == NULL)
         return;
     /* Leaving runs the loop, and no caller may be answered any more. */
-    mk_list_each(at, &d->calls)
-    {
-        struct door_call *c = mk_container_of(at, struct door_call, node);
-
+    mk_list_each_of (struct door_call, c, &d->calls, node) {
         if (c->request != NULL)
             door_cancel(c->request);
     }
-    mk_list_each(at, &d->broker->questions)
-    {
-        ask_forget(mk_container_of(at, struct question, node));
-    }
+    mk_list_each_of (struct question, question, &d->broker->questions, node)
+        ask_forget(question);
     broker_client_leave_wait(d->broker->client);
     broker_client_close(d->broker->client);
 }

@@ -105,8 +105,8 @@ static bool bid_note_units(struct door_call *c, json_t *note, const struct marke
     if (units == 0 || price == 0)
         return door_fail(c, "argument", "units: this market takes `units` and `microusd`");
     c->microusd = units * price;
-    json_object_set_new(note, "units", json_integer((json_int_t)units));
-    json_object_set_new(note, "amount", json_integer((json_int_t)amount));
+    web_set_number(note, "units", units);
+    web_set_number(note, "amount", amount);
     return true;
 }
 
@@ -123,8 +123,7 @@ static bool bid_note_items(struct door_call *c, json_t *note, const struct marke
     for (size_t i = 0; i < entries.n; i++) {
         if (entries.v[i].item >= units)
             return door_fail(c, "argument", "items: this lot has the numbers 0 to %u", units - 1);
-        if (entries.v[i].amount > dearest)
-            dearest = entries.v[i].amount;
+        dearest = mk_max(dearest, entries.v[i].amount);
     }
     /* A bidder wins one item at most, but a fund counts all of its gifts. */
     c->microusd = terms->clearing == market_clearing_Fund ? market_stake(&entries) : dearest;
@@ -184,7 +183,7 @@ static bool bid_was_cleared(struct door_call *c, const struct door_surface *roun
             mk_id_eq(&e.lot, &lot))
             return true;
     }
-    json_object_set_new(c->record, "from", json_integer((json_int_t)held->last));
+    web_set_number(c->record, "from", held->last);
     return false;
 }
 

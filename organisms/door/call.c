@@ -14,7 +14,7 @@ static const struct door_tool *const tools[] = {
 
 const struct door_tool *door_tool_named(const char *name)
 {
-    for (size_t i = 0; i < sizeof tools / sizeof tools[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(tools); i++) {
         if (strcmp(tools[i]->name, name) == 0)
             return tools[i];
     }
@@ -86,7 +86,7 @@ bool door_every(struct door_call *c, uint64_t ms)
 {
     if (door_before(c, c->every_ms))
         return false;
-    c->every_ms = c->elapsed_ms + (ms > EVERY_MIN_MS ? ms : EVERY_MIN_MS);
+    c->every_ms = c->elapsed_ms + mk_max(ms, EVERY_MIN_MS);
     return true;
 }
 
@@ -124,11 +124,7 @@ void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_b
 void door_send(struct door_call *c, struct door_component *to, const struct mk_type *type,
                const void *command)
 {
-    struct mk_buf bytes = {0};
-
-    mk_encode(&bytes, type, command);
-    door_send_bytes(c, to, mk_buf_bytes(&bytes));
-    mk_buf_done(&bytes);
+    door_send_bytes(c, to, mk_encode_in(&c->arena, type, command));
 }
 
 bool door_was_sent(struct door_call *c, const struct door_component *to)
@@ -170,8 +166,7 @@ static void call_count(const struct door_call *c)
 
     snprintf(labels, sizeof labels, "tool=\"%s\",code=\"%s\"", c->tool != NULL ? c->tool->name : "",
              error != NULL ? web_get_text(error, "code") : "ok");
-    json_object_set_new(d->counts, labels,
-                        json_integer((json_int_t)web_get_number(d->counts, labels) + 1));
+    web_set_number(d->counts, labels, web_get_number(d->counts, labels) + 1);
     d->answered++;
     d->busy_ms += c->elapsed_ms;
 }
@@ -237,10 +232,8 @@ void door_wake(void *arg)
 {
     struct door *d = arg;
 
-    mk_list_each(at, &d->calls)
-    {
-        mk_later(d->loop, &mk_container_of(at, struct door_call, node)->task);
-    }
+    mk_list_each_of (struct door_call, call, &d->calls, node)
+        mk_later(d->loop, &call->task);
 }
 
 struct door_call *door_call_new(struct door *d, const struct door_tool *tool)

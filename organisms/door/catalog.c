@@ -1,7 +1,7 @@
 /* catalog.c - see catalog.h. */
 #include "door/catalog.h"
 #include "agent/life.h"
-#include "door/journal.h"
+#include "door/folder.h"
 
 #include <mosaik/files.h>
 
@@ -13,31 +13,32 @@ struct door_extra {
     struct coa_coalition_file file;
 };
 
-static int catalog_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
-                        struct mk_fault *reterr)
+struct door_component *door_component_named(const struct door_catalog *c, struct mk_str name)
 {
-    struct door_catalog *c = mk_container_of(l, struct door_catalog, files.loader);
+    struct door_component *k = c->components;
 
-    return mk_files_read(c->loop, ret, path, 0, COA_FILE_MAX, reterr) == 0 ? 0 : MK_EINVALID;
+    while (k != NULL && !mk_str_is(name, k->name))
+        k = k->next;
+    return k;
 }
 
-static bool catalog_has_name(const struct door_catalog *c, const char *name)
+struct door_component *door_component_of(const struct door_catalog *c,
+                                         const struct mk_id *stable_id)
 {
-    for (const struct door_component *k = c->components; k != NULL; k = k->next) {
-        if (strcmp(k->name, name) == 0)
-            return true;
-    }
-    return false;
+    struct door_component *k = c->components;
+
+    while (k != NULL && !mk_id_eq(&k->reference.stable_id, stable_id))
+        k = k->next;
+    return k;
 }
 
 static const char *catalog_free_name(struct door_catalog *c, struct mk_str role)
 {
-    char name[MK_NAME_MAX + sizeof "/4294967295"];
+    const char *name = mk_arena_str(&c->arena, role).p;
 
-    snprintf(name, sizeof name, "%.*s", (int)role.n, role.p);
-    for (unsigned n = 2; catalog_has_name(c, name); n++)
-        snprintf(name, sizeof name, "%.*s/%u", (int)role.n, role.p, n);
-    return mk_arena_str(&c->arena, mk_str_of(name)).p;
+    for (unsigned n = 2; door_component_named(c, mk_str_of(name)) != NULL; n++)
+        name = mk_arena_printf(&c->arena, "%.*s/%u", (int)role.n, role.p, n);
+    return name;
 }
 
 static void catalog_put_surface(struct door_catalog *c, struct door_component *of,
@@ -84,11 +85,10 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
     size_t n;
     int rv;
 
-    c->files = (struct coa_service_loader)COA_SERVICE_LOADER(catalog_load, coa_services);
-    c->loop = loop;
-    rv = coa_file_open(&c->file, path, &c->files.loader, reterr);
+    c->files = coa_disk_loader(loop);
+    rv = coa_file_open(&c->file, path, &c->files.base.loader, reterr);
     if (rv == 0)
-        rv = coa_file_locate(&c->file, path, &c->files.loader, reterr);
+        rv = coa_file_locate(&c->file, path, &c->files.base.loader, reterr);
     if (rv != 0)
         return rv;
     coa_coalition_derive(&c->file.config, &c->ids, NULL);
@@ -110,8 +110,8 @@ int door_catalog_add(struct door_catalog *c, struct door_component **ret, const 
     struct door_extra *extra = mk_arena_take(&c->arena, sizeof *extra);
     struct door_component *added;
     struct coa_component only;
-    int rv = coa_file_open(&extra->file, door_path_exists(inside) ? inside : path, &c->files.loader,
-                           reterr);
+    int rv = coa_file_open(&extra->file, door_path_exists(inside) ? inside : path,
+                           &c->files.base.loader, reterr);
 
     if (rv != 0)
         return rv;
@@ -133,12 +133,10 @@ struct door_component *door_catalog_add_shadow(struct door_catalog *c,
     struct coa_organism_file *file = mk_arena_copy(&c->arena, agent->organism, sizeof *file);
     struct coa_component shadow = {
         .reference = agent->reference, .organism = file, .surfaces = file->surfaces};
-    char name[MK_NAME_MAX + 1];
-    size_t room = MK_NAME_MAX - strlen(AGENT_SHADOW_SUFFIX), n = file->config.name.n;
+    size_t n = mk_min(file->config.name.n, MK_NAME_MAX - strlen(AGENT_SHADOW_SUFFIX));
 
-    snprintf(name, sizeof name, "%.*s" AGENT_SHADOW_SUFFIX, (int)(n < room ? n : room),
-             file->config.name.p);
-    shadow.reference.label = file->config.name = mk_arena_str(&c->arena, mk_str_of(name));
+    shadow.reference.label = file->config.name = mk_str_of(
+        mk_arena_printf(&c->arena, "%.*s" AGENT_SHADOW_SUFFIX, (int)n, file->config.name.p));
     shadow.reference.stable_id = coa_organism_stable_id(&file->config);
     shadow.reference.has_version0 = shadow.reference.content_hash.some = false;
     return catalog_put(c, &shadow);

@@ -4,6 +4,7 @@
 #define DOOR_CATALOG_H
 
 #include "door/text.h"
+#include "disk.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
@@ -33,8 +34,7 @@ struct door_surface {
 
 /** All zero before door_catalog_open(). */
 struct door_catalog {
-    struct coa_service_loader files;
-    struct mk_env *loop;
+    struct coa_disk_loader files;
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;
     struct mk_id fingerprint; /* the coalition's id, or that of an organism which stands alone */
@@ -57,6 +57,9 @@ struct door_component *door_catalog_add_shadow(struct door_catalog *c,
 void door_catalog_done(struct door_catalog *c);
 
 /** NULL where there is none. */
+struct door_component *door_component_named(const struct door_catalog *c, struct mk_str name);
+struct door_component *door_component_of(const struct door_catalog *c,
+                                         const struct mk_id *stable_id);
 struct door_surface *door_surface_named(const struct door_catalog *c, struct mk_str name);
 struct door_surface *door_surface_of(const struct door_catalog *c, const struct mk_id *id);
 /** The surface of a component that is declared as spec is. of NULL: of the first that has one. */

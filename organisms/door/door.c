@@ -9,28 +9,23 @@
 static int door_expect(const struct door *d, const struct door_options *o, struct mk_fault *reterr)
 {
     struct mk_id expected;
-    char hex[MK_ID_HEX];
 
     if (mk_id_unhex(&expected, mk_str_of(o->expect)) != 0)
         return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
     if (!mk_id_eq(&expected, &d->catalog.fingerprint))
         return mk_fault(reterr, MK_EIDENTITY, "%s has the fingerprint %s, not the expected one",
-                        o->file, mk_id_hex(&d->catalog.fingerprint, hex));
+                        o->file, MK_HEX(&d->catalog.fingerprint));
     return 0;
 }
 
 static int door_read_ticket(struct door *d, struct mk_bytes *ret, const char *path,
                             struct mk_fault *reterr)
 {
-    struct mk_buf file = {0};
     struct mk_ticket ticket;
-    int rv = mk_files_read(d->loop, &file, path, 0, MK_TICKET_MAX, reterr);
+    int rv = coa_disk_read(d->loop, ret, path, MK_TICKET_MAX, &d->catalog.arena, reterr);
 
-    if (rv == 0 && mk_decode(&ticket, &mk_ticket_type, mk_buf_bytes(&file), NULL, NULL) != 0)
+    if (rv == 0 && mk_decode(&ticket, &mk_ticket_type, *ret, NULL, NULL) != 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s: not a ticket of `coalition tickets issue`", path);
-    if (rv == 0)
-        *ret = MK_BYTES(mk_arena_copy(&d->catalog.arena, file.p, file.n), file.n);
-    mk_buf_done(&file);
     return rv == 0 ? 0 : MK_EINVALID;
 }
 
@@ -59,12 +54,10 @@ static int door_read_tickets(struct door *d, struct mk_network_options *io,
 static int door_add_replica(struct door *d, const char *text, struct mk_fault *reterr)
 {
     struct mk_str role = {text, strcspn(text, "=")}, *all;
-    struct door_component *k = d->catalog.components;
+    struct door_component *k = door_component_named(&d->catalog, role);
     struct coa_contact contact;
     struct mk_reference *r;
 
-    while (k != NULL && !mk_str_is(role, k->name))
-        k = k->next;
     if (k == NULL || text[role.n] == '\0' ||
         coa_contact_parse(&contact, mk_str_of(text + role.n + 1), NULL) != 0)
         return mk_fault(reterr, MK_EINVALID,
@@ -172,10 +165,8 @@ void door_close(struct door *d)
         mk_node_close(d->home.node);
     else
         mk_network_close(d->net);
-    mk_list_each(at, &d->calls)
-    {
-        door_call_free(mk_container_of(at, struct door_call, node));
-    }
+    mk_list_each_of (struct door_call, call, &d->calls, node)
+        door_call_free(call);
     if (d->loop != NULL)
         mk_loop_turn(d->loop, 0); /* sends the farewells */
     mk_loop_free(d->loop);

@@ -87,45 +87,35 @@ static void home_put_deployment(struct mk_buf *out, const struct coa_organism_fi
 int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
                    struct mk_fault *reterr)
 {
-    /* agent.toml comes last, since it marks a whole HOME. */
-    enum { PEER, OPERATOR, MANDATE, DEPLOYMENT, AGENT, FILES };
-    static const char *const names[FILES] = {"peer.key", "operator.key", "mandate.toml",
-                                             "agent.deployment", "agent.toml"};
-    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
+    struct coa_disk_writer w = {loop, plan->path, reterr};
     struct coa_organism_file parsed = {0};
-    struct mk_buf texts[FILES] = {{0}};
-    struct mk_key keys[OPERATOR + 1];
+    struct mk_buf constitution = {0};
+    struct mk_key peer, operator_;
     struct mk_arena arena = {0};
-    int rv;
 
-    for (unsigned i = PEER; i <= OPERATOR; i++) {
-        credentials_key_draw(loop, &keys[i]);
-        mk_key_format(&keys[i], &texts[i]);
+    credentials_key_draw(loop, &peer);
+    credentials_key_draw(loop, &operator_);
+    home_put_constitution(&constitution, plan, &peer.peer, &operator_.peer);
+    w.error = coa_disk_parse(&parsed, "agent.toml", mk_buf_bytes(&constitution), reterr);
+    if (w.error == 0) {
+        home_put_deployment(&w.text, &parsed, peer.peer, &operator_);
+        w.error = door_folder_make(plan->path, reterr);
     }
-    mk_buf_put_str(&texts[MANDATE], first_mandate);
-    home_put_constitution(&texts[AGENT], plan, &keys[PEER].peer, &keys[OPERATOR].peer);
-    rv = coa_organism_file_read(&parsed, names[AGENT], mk_buf_bytes(&texts[AGENT]),
-                                &services.loader, reterr);
-    if (rv == 0) {
-        home_put_deployment(&texts[DEPLOYMENT], &parsed, keys[PEER].peer, &keys[OPERATOR]);
-        rv = door_folder_make(plan->path, reterr);
-    }
-    if (rv == 0)
-        rv = door_folder_make(mk_files_join(&arena, plan->path, MK_STR("tickets")), reterr);
-    for (unsigned i = 0; i < FILES; i++) {
-        if (rv == 0)
-            rv = mk_files_write(loop, mk_files_join(&arena, plan->path, mk_str_of(names[i])),
-                                i <= OPERATOR ? MK_FILES_SECRET : 0, mk_buf_bytes(&texts[i]),
-                                reterr);
-        mk_wipe(texts[i].p, texts[i].cap);
-        mk_buf_done(&texts[i]);
-    }
-    *ret_peer = keys[PEER].peer;
-    mk_key_done(&keys[PEER]);
-    mk_key_done(&keys[OPERATOR]);
+    if (w.error == 0)
+        w.error = door_folder_make(mk_files_join(&arena, plan->path, MK_STR("tickets")), reterr);
+    coa_disk_save(&w, 0, "agent.deployment");
+    coa_disk_save_key(&w, &peer, "peer.key");
+    coa_disk_save_key(&w, &operator_, "operator.key");
+    mk_buf_put_str(&w.text, first_mandate);
+    coa_disk_save(&w, 0, "mandate.toml");
+    w.text = constitution;
+    coa_disk_save(&w, 0, "agent.toml"); /* it comes last, since it marks a whole HOME */
+    *ret_peer = peer.peer;
+    mk_key_done(&peer);
+    mk_key_done(&operator_);
     coa_organism_file_done(&parsed);
     mk_arena_done(&arena);
-    return rv;
+    return w.error;
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -133,6 +123,11 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
 const char *door_home_file(struct door *d, const char *name)
 {
     return mk_files_join(&d->catalog.arena, d->home.path, mk_str_of(name));
+}
+
+int door_read_file(struct door *d, struct mk_bytes *ret, const char *path, struct mk_fault *reterr)
+{
+    return coa_disk_read(d->loop, ret, path, COA_FILE_MAX, &d->catalog.arena, reterr);
 }
 
 int door_operator_key(struct door *d, struct mk_key *ret, struct mk_fault *reterr)
@@ -150,22 +145,17 @@ static int home_read_life(struct door *d, struct mk_fault *reterr)
 {
     const char *path = door_home_file(d, "agent.toml");
     struct door_home *h = &d->home;
-    struct mk_buf text = {0};
-    int rv = mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr);
+    struct mk_bytes text;
+    int rv = door_read_file(d, &text, path, reterr);
 
     if (rv == 0)
-        rv = agent_life_read(&h->life, path, mk_buf_bytes(&text), &d->catalog.arena, reterr);
-    mk_buf_done(&text);
+        rv = agent_life_read(&h->life, path, text, &d->catalog.arena, reterr);
     if (rv != 0 || h->life.workload.n == 0)
         return rv;
     path = mk_files_join(&d->catalog.arena, h->path, h->life.workload);
     h->workload = mk_arena_take(&d->catalog.arena, sizeof *h->workload);
-    rv = mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr);
-    if (rv == 0)
-        rv = compute_workload_read(h->workload, path, mk_buf_bytes(&text), &d->catalog.arena,
-                                   reterr);
-    mk_buf_done(&text);
-    return rv;
+    rv = door_read_file(d, &text, path, reterr);
+    return rv != 0 ? rv : compute_workload_read(h->workload, path, text, &d->catalog.arena, reterr);
 }
 
 int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)

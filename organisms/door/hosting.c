@@ -28,22 +28,19 @@ static int hosting_derive(struct coa_organism_ids *ret, const struct door_compon
 {
     struct agent_content content = *(const struct agent_content *)k->organism->content;
     struct coa_organism_config config = k->organism->config;
-    struct mk_buf text = {0}, encoded = {0};
+    struct mk_buf text = {0};
     struct mk_arena arena = {0};
     int rv = 0;
 
     if (params != NULL) {
         web_dump(&text, params, 0);
         rv = coa_read_json(&content.params, &agent_params_type, "params",
-                           (struct mk_str){(const char *)text.p, text.n}, &arena, reterr);
+                           mk_arena_keep(&arena, &text), &arena, reterr);
     }
     if (rv == 0) {
-        mk_encode(&encoded, &agent_content_type, &content);
-        config.content = mk_buf_bytes(&encoded);
+        config.content = mk_encode_in(&arena, &agent_content_type, &content);
         coa_organism_derive(&config, ret, NULL);
     }
-    mk_buf_done(&text);
-    mk_buf_done(&encoded);
     mk_arena_done(&arena);
     return rv;
 }
@@ -191,12 +188,11 @@ int door_hosting_read(struct door *d, struct mk_fault *reterr)
 {
     const char *path = door_home_file(d, HISTORY);
     struct coa_organism_ids ids;
-    struct mk_buf file = {0};
-    int rv =
-        door_path_exists(path) ? mk_files_read(d->loop, &file, path, 0, HISTORY_MAX, reterr) : 0;
+    struct mk_bytes file = {0};
+    int rv = coa_disk_read(d->loop, &file, path, HISTORY_MAX, &d->catalog.arena, reterr);
 
-    d->home.history = file.n > 0 ? door_parse(mk_buf_bytes(&file)) : json_array();
-    mk_buf_done(&file);
+    rv = rv == MK_ENOTFOUND ? 0 : rv;
+    d->home.history = file.n > 0 ? door_parse(file) : json_array();
     if (!json_is_array(d->home.history))
         return mk_fault(reterr, MK_ECORRUPT, "%s is damaged; restore it from a backup", path);
     coa_organism_file_ids(d->home.component->organism, &ids);

@@ -79,10 +79,7 @@ static void http_send(struct door_client *client, json_t *message, unsigned stat
 /* a NULL: all of them. */
 static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
 {
-    mk_list_each(at, &mk_container_of(http, struct server, http)->visits)
-    {
-        struct visit *v = mk_container_of(at, struct visit, node);
-
+    mk_list_each_of (struct visit, v, &mk_container_of(http, struct server, http)->visits, node) {
         if (a == NULL || v->asked == a)
             http_end_visit(v);
     }
@@ -126,12 +123,9 @@ static bool http_is_ours(const struct server *s, const struct mk_http_message *m
 
 static bool http_has_scope(const json_t *claims, const char *scope)
 {
-    for (const char *at = web_get_text(claims, "scope"); *at != '\0'; at += strspn(at, " ")) {
-        struct mk_str word = {at, strcspn(at, " ")};
-
-        if (mk_str_is(word, scope))
+    for (struct mk_str rest = web_get_str(claims, "scope"); rest.n > 0;) {
+        if (mk_str_is(mk_str_cut(&rest, ' '), scope))
             return true;
-        at += word.n;
     }
     return false;
 }
@@ -172,8 +166,8 @@ static unsigned http_admit(const struct server *s, struct door_client *io,
     if (!http_skip(&token, "Bearer "))
         return 401;
     if (s->keys != NULL)
-        return http_admit_jwt(s, io, MK_BYTES(token.p, token.n));
-    hash = mk_hash(MK_BYTES(token.p, token.n));
+        return http_admit_jwt(s, io, mk_str_bytes(token));
+    hash = mk_hash(mk_str_bytes(token));
     mk_id_hex(&hash, io->caller);
     return mk_secret_eq(hash.b, s->token.b, sizeof hash.b) ? 0 : 401;
 }
@@ -327,8 +321,7 @@ static int http_read_token(struct server *s, struct coa_tool *t, const char *pat
         status = coa_tool_read(t, path, true, &file);
     if (status != 0)
         return status;
-    line = (struct mk_str){(const char *)file.p, file.n};
-    http_skip(&line, "\xef\xbb\xbf");
+    line = mk_bytes_str(mk_without_bom(file));
     while (n < line.n && line.p[n] > ' ' && line.p[n] <= '~')
         n++;
     if (n < TOKEN_DIGITS_MIN)

@@ -10,6 +10,7 @@
 #include "agent/life.h"
 #include "credentials/credentials.h"
 #include "door/door.h"
+#include "door/folder.h"
 #include "door/journal.h"
 #include "door/mandate.h"
 #include "door/schema.h"
@@ -208,6 +209,8 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
 int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr);
 /** A path in HOME; lent until the door closes. */
 const char *door_home_file(struct door *d, const char *name);
+/** Reads a small file, which is lent for as long. Fails as mk_files_read(). */
+int door_read_file(struct door *d, struct mk_bytes *ret, const char *path, struct mk_fault *reterr);
 /** Reads operator.key, which is in memory only while it signs. MK_EINVALID: it is another's. */
 int door_operator_key(struct door *d, struct mk_key *ret, struct mk_fault *reterr);
 

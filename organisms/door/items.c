@@ -210,32 +210,29 @@ void door_put_cites(json_t *item, json_t *cites, const struct door_pointers *of)
 
     json_object_set_new(item, "cites", cites);
     if (unresolved > 0)
-        json_object_set_new(item, "unresolved", json_integer((json_int_t)unresolved));
+        web_set_number(item, "unresolved", unresolved);
 }
 
 bool door_key_parse(struct mk_bytes *ret, const struct door_surface *s, struct mk_str text,
                     struct mk_arena *a)
 {
     const struct mk_type *t = s->spec.key;
-    size_t prefix = strncmp(text.p, HEX_KEY, strlen(HEX_KEY)) == 0 ? strlen(HEX_KEY) : 0;
-    struct mk_buf encoded = {0};
-    bool good = t != NULL;
+    void *value;
 
-    if (prefix > 0 || items_is_hex(t)) {
-        size_t digits = text.n - prefix;
-
-        good = digits == 0 || mk_unhex(mk_buf_grow(&encoded, digits / 2), digits / 2,
-                                       text.p + prefix, digits) == 0;
-    } else if (good && (t->kind == MK_KIND_STR || t->kind == MK_KIND_BYTES)) {
-        mk_encode(&encoded, &mk_text_type, &text);
-    } else if (good) {
-        void *value = mk_arena_take(a, t->size);
-
-        good = coa_read_json(value, t, "key", text, a, NULL) == 0;
-        if (good)
-            mk_encode(&encoded, t, value);
+    if (mk_str_skip(&text, HEX_KEY) || items_is_hex(t)) {
+        value = mk_arena_take(a, text.n / 2 + 1);
+        *ret = MK_BYTES(value, text.n / 2);
+        return mk_unhex(value, ret->n, text.p, text.n) == 0;
     }
-    *ret = MK_BYTES(mk_arena_copy(a, encoded.p, encoded.n), encoded.n);
-    mk_buf_done(&encoded);
-    return good;
+    if (t == NULL)
+        return false;
+    if (t->kind == MK_KIND_STR || t->kind == MK_KIND_BYTES) {
+        *ret = mk_encode_in(a, &mk_text_type, &text);
+        return true;
+    }
+    value = mk_arena_take(a, t->size);
+    if (coa_read_json(value, t, "key", text, a, NULL) != 0)
+        return false;
+    *ret = mk_encode_in(a, t, value);
+    return true;
 }

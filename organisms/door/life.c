@@ -24,10 +24,9 @@ static void life_self(struct door_call *c)
 {
     const struct door_home *h = &c->door->home;
     json_t *names = json_object();
-    char hex[MK_ID_HEX];
 
     for (const struct door_component *k = c->door->catalog.components; k != NULL; k = k->next)
-        json_object_set_new(names, mk_id_hex(&k->reference.stable_id, hex), json_string(k->name));
+        json_object_set_new(names, MK_HEX(&k->reference.stable_id), json_string(k->name));
     c->result = life_describe(h->component);
     json_object_update_new(
         c->result, json_pack("{s:o,s:i,s:o,s:o,s:o}", "origin",
@@ -87,14 +86,13 @@ static struct mk_retirement_marker life_marker(const struct door *d, const json_
     struct mk_component_ref next = {MK_COMPONENT_ORGANISM, MK_STR("successor"),
                                     web_get_id(successor, "stable_id"),
                                     .deployment = life_optional_id(successor, "deployment")};
+    const struct door_component *k = door_component_of(&d->catalog, &next.stable_id);
 
     if (!json_is_object(successor))
         return coa_retired(coa_at_sequence(0));
-    for (const struct door_component *k = d->catalog.components; k != NULL; k = k->next) {
-        if (mk_id_eq(&k->reference.stable_id, &next.stable_id)) {
-            next.role = k->reference.label;
-            next.operator= k->reference.operator_;
-        }
+    if (k != NULL) {
+        next.role = k->reference.label;
+        next.operator= k->reference.operator_;
     }
     return coa_rotation(coa_at_sequence(0), next);
 }
@@ -194,18 +192,15 @@ static void life_heartbeat(struct door_call *c)
                                               web_get_number(c->arguments, "start"),
                                               web_get_number(c->arguments, "end")}};
     struct door_found latest = {0};
-    struct mk_buf payload = {0};
 
     if (s == NULL || door_was_sent(c, s->component) ||
         (json_is_string(ref) && !door_find(c, &latest, "latest", ref)))
         return;
     beat.latest = latest.pointer;
-    mk_encode(&payload, &chronicle_agent_heartbeat_type, &beat);
-    draft.payload = mk_buf_bytes(&payload);
+    draft.payload = mk_encode_in(&c->arena, &chronicle_agent_heartbeat_type, &beat);
     chronicle_draft_sign(&draft, &s->component->reference.deployment, &c->door->key);
     door_send(c, s->component, &chronicle_command_type,
               &(struct chronicle_command){chronicle_command_Append, .u.append = draft});
-    mk_buf_done(&payload);
 }
 
 const struct door_tool door_life_tools[] = {

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define COUNT_DIGITS_MAX 9u
+#define COUNT_MAX 999999999u
 
 #define MAY_TABLE(F, S)        \
     F(S, mk_text, say)         \
@@ -36,24 +36,16 @@ struct rate {
     uint64_t count, span_ms; /* both 0: the text is no rate */
 };
 
-static struct rate mandate_rate(const char *text)
+static struct rate mandate_rate(struct mk_str text)
 {
-    static const char confirm[] = "confirm ";
-    static const struct {
-        const char *unit;
-        uint64_t ms;
-    } spans[] = {{"/m", 60000}, {"/h", 3600000}, {"/d", DOOR_DAY_MS}};
-    struct rate rate = {.confirm = strncmp(text, confirm, strlen(confirm)) == 0};
-    const char *number = rate.confirm ? text + strlen(confirm) : text;
-    size_t digits = strspn(number, "0123456789");
+    struct rate rate = {.confirm = mk_str_skip(&text, "confirm ")};
 
-    for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
-        if (digits > 0 && digits <= COUNT_DIGITS_MAX && strcmp(number + digits, spans[i].unit) == 0)
-            rate.span_ms = spans[i].ms;
-    }
-    for (size_t i = 0; i < digits && rate.span_ms != 0; i++)
-        rate.count = 10 * rate.count + (uint64_t)(number[i] - '0');
-    return rate;
+    if (mk_str_u64(&rate.count, mk_str_cut(&text, '/'), COUNT_MAX) == 0)
+        rate.span_ms = mk_str_is(text, "m")   ? 60000
+                       : mk_str_is(text, "h") ? 3600000
+                       : mk_str_is(text, "d") ? DOOR_DAY_MS
+                                              : 0;
+    return rate.span_ms != 0 ? rate : (struct rate){0};
 }
 
 /* The tools that the file names, with their rates. */
@@ -91,7 +83,7 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
 
     json_object_foreach(may, tool, rate)
     {
-        if (mandate_rate(json_string_value(rate)).span_ms == 0)
+        if (mandate_rate(web_str(rate)).span_ms == 0)
             rv = mk_fault(reterr, MK_EMALFORMED,
                           "may.%s: a rate is like \"5/m\", \"60/h\" or \"confirm 10/d\"", tool);
     }
@@ -108,8 +100,7 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
     struct door_mandate m;
     json_t *mandate = NULL;
 
-    if (coa_read(&m, &form, file, (struct mk_str){(const char *)text.p, text.n}, &arena, reterr) ==
-        0)
+    if (coa_read(&m, &form, file, mk_bytes_str(text), &arena, reterr) == 0)
         mandate = json_pack("{s:I,s:o,s:I,s:I,s:I}", "until", (json_int_t)m.until, "may",
                             mandate_may(&m), "per_act", (json_int_t)m.spend.per_act, "per_day",
                             (json_int_t)m.spend.per_day, "confirm_over",
@@ -120,7 +111,7 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
 
 static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
 {
-    return mandate_rate(web_get_text(json_object_get(mandate, "may"), tool));
+    return mandate_rate(web_get_str(json_object_get(mandate, "may"), tool));
 }
 
 bool door_mandate_offers(const json_t *mandate, const char *tool)
@@ -134,7 +125,7 @@ uint64_t door_mandate_left(const json_t *mandate, struct door_deeds past, uint64
 
     for (size_t i = 0; i < past.n; i++) {
         if (past.v[i].at_ms + DOOR_DAY_MS > now_ms)
-            left -= past.v[i].microusd < left ? past.v[i].microusd : left;
+            left = mk_sub_sat(left, past.v[i].microusd);
     }
     return left;
 }

@@ -113,7 +113,7 @@ static void mcp_dispatch(struct door_exchange *x)
         {"subscriptions/listen", door_mcp_listen, x->modern},
     };
 
-    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(methods); i++) {
         if (methods[i].exists && web_is(x->message, "method", methods[i].name)) {
             methods[i].run(x);
             return;
@@ -132,8 +132,7 @@ static bool mcp_header_is(const struct mk_http_message *http, const char *name, 
     mk_buf_put_str(&wrapped, "=?base64?");
     mk_base64_put(&wrapped, MK_BYTES(wanted.p, wanted.n));
     mk_buf_put_str(&wrapped, "?=");
-    same = mk_str_eq(header, wanted) ||
-           mk_bytes_eq(MK_BYTES(header.p, header.n), mk_buf_bytes(&wrapped));
+    same = mk_str_eq(header, wanted) || mk_bytes_eq(mk_str_bytes(header), mk_buf_bytes(&wrapped));
     mk_buf_done(&wrapped);
     return same;
 }
@@ -184,10 +183,7 @@ static void mcp_notice(struct door_client *client, json_t *message)
 {
     json_t *cancelled = json_object_get(json_object_get(message, "params"), "requestId");
 
-    mk_list_each(at, &client->exchanges)
-    {
-        struct door_exchange *x = mk_container_of(at, struct door_exchange, node);
-
+    mk_list_each_of (struct door_exchange, x, &client->exchanges, node) {
         if (web_is(message, "method", "notifications/cancelled") && json_equal(x->id, cancelled))
             door_rpc_drop(x);
         else if (x->question != 0 && x->question == web_get_number(message, "id"))

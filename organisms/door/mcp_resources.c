@@ -156,10 +156,7 @@ void door_mcp_listen(struct door_exchange *x)
 /* A legacy client's subscriptions all live in the exchange that asked for the first one. */
 static json_t *resources_legacy(struct door_client *client)
 {
-    mk_list_each(at, &client->exchanges)
-    {
-        struct door_exchange *x = mk_container_of(at, struct door_exchange, node);
-
+    mk_list_each_of (struct door_exchange, x, &client->exchanges, node) {
         if (!x->modern && x->watched != NULL)
             return x->watched;
     }

@@ -110,7 +110,7 @@ static void tools_ask_legacy(struct door_exchange *x, const char *question)
     json_t *request = tools_elicitation(question);
 
     x->question = ++x->client->questions;
-    json_object_set_new(request, "id", json_integer((json_int_t)x->question));
+    web_set_number(request, "id", x->question);
     door_rpc_send(x->client, request);
     x->timer.cb = tools_unanswered;
     mk_timer_start(loop, &x->timer, mk_now(loop) + CONSENT_MS * MK_MS);
@@ -157,10 +157,9 @@ static void tools_waiting(struct door_request *r)
 /* The tool's name without its prefix; "" where that is missing. */
 static const char *tools_name(const struct door_exchange *x)
 {
-    const char *name = web_get_text(x->params, "name");
-    size_t n = strlen(DOOR_TOOL_PREFIX);
+    struct mk_str name = web_get_str(x->params, "name");
 
-    return strncmp(name, DOOR_TOOL_PREFIX, n) == 0 ? name + n : "";
+    return mk_str_skip(&name, DOOR_TOOL_PREFIX) ? name.p : "";
 }
 
 static void tools_start(struct door_exchange *x, bool confirmed)

@@ -61,8 +61,7 @@ int door_purse_check(const json_t *purse, const json_t *step, struct mk_fault *r
 
 static void purse_add(json_t *object, const char *key, uint64_t amount)
 {
-    json_object_set_new(object, key,
-                        json_integer((json_int_t)(web_get_number(object, key) + amount)));
+    web_set_number(object, key, web_get_number(object, key) + amount);
 }
 
 void door_purse_apply(json_t *purse, json_t *step)

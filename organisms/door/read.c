@@ -62,8 +62,8 @@ static json_t *read_describe(struct door *d, const struct door_surface *s, json_
     }
     return json_pack("{s:s,s:s,s:s%,s:o,s:s*,s:s*}", "surface", s->name, "kind",
                      mk_surface_kind_name(s->spec.kind), "holds", holds.p,
-                     holds.n < MK_NAME_MAX ? holds.n : MK_NAME_MAX, "can", can, "why_not", why_not,
-                     "note", read_note(holds));
+                     (size_t)mk_min(holds.n, MK_NAME_MAX), "can", can, "why_not", why_not, "note",
+                     read_note(holds));
 }
 
 static void read_overview(struct door_call *c)
@@ -104,7 +104,6 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
                           struct mk_answer_proof *p, json_t *items)
 {
     size_t n = json_array_size(items);
-    struct mk_buf encoded = {0};
 
     if (c->raw) {
         c->result =
@@ -121,9 +120,7 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
         p->u.items.payloads.n = n - 1;
     else if (p->u.entries.entries.n > n)
         p->u.entries.entries.n = n;
-    mk_encode(&encoded, &mk_answer_proof_type, p);
-    c->proof = door_base64url(mk_buf_bytes(&encoded));
-    mk_buf_done(&encoded);
+    c->proof = door_base64url(mk_encode_in(&c->arena, &mk_answer_proof_type, p));
     return n;
 }
 
@@ -178,7 +175,6 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
 static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct door_surface *s)
 {
     json_t *key = json_object_get(c->arguments, "key");
-    char hex[MK_ID_HEX];
     struct door_found f;
 
     if (door_key_parse(ret, s, web_str(key), &c->arena))
@@ -186,7 +182,7 @@ static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct doo
     if (door_ref_parse(&f.ref, web_str(key)) && !mk_str_is(f.ref.surface, s->name)) {
         if (!door_find(c, &f, "key", key))
             return false;
-        if (door_key_parse(ret, s, mk_str_of(mk_id_hex(&f.pointer.commit, hex)), &c->arena))
+        if (door_key_parse(ret, s, mk_str_of(MK_HEX(&f.pointer.commit)), &c->arena))
             return true;
     }
     return door_fail(c, "argument", "key: give it as an item of %s shows it", s->name);
@@ -217,7 +213,6 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
     size_t limit = web_get_number(c->arguments, "limit"), n = 0, shown;
     struct mk_bytes keys[LIMIT_MAX + 1], value;
     struct mk_answer_proof proof;
-    char hex[MK_ID_HEX];
 
     state = state != NULL ? state : door_present(s);
     while (n <= limit && mk_archive_each(state, &cursor, &keys[n], &value))
@@ -232,7 +227,7 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
         cursor = mk_hash(keys[shown - 1]);
         json_object_set_new(
             c->result, "next",
-            json_sprintf("%s@%s", web_get_text(c->result, "next"), mk_id_hex(&cursor, hex)));
+            json_sprintf("%s@%s", web_get_text(c->result, "next"), MK_HEX(&cursor)));
         json_object_set_new(c->result, "more", json_true());
     }
 }
@@ -266,8 +261,7 @@ static void read_step(struct door_call *c)
     json_t *text = json_object_get(c->arguments, "after");
     struct door_ref after;
 
-    if (c->limit_ms < read_wait_ms(c))
-        c->limit_ms = read_wait_ms(c);
+    c->limit_ms = mk_max(c->limit_ms, read_wait_ms(c));
     if (s == NULL)
         door_fail(c, "not_found", "surface: the coalition has none of that name");
     else if (text != NULL &&
@@ -355,8 +349,7 @@ static void read_verify(struct door_call *c)
     items =
         door_items_certified(f.surface, &proof, c->raw,
                              mk_archive_members(f.surface->archive, mk_answer_certificate(&proof)));
-    json_object_set_new(json_array_get(items, 0), "age_ms",
-                        json_integer(now_ms > at_ms ? (json_int_t)(now_ms - at_ms) : 0));
+    web_set_number(json_array_get(items, 0), "age_ms", mk_sub_sat(now_ms, at_ms));
     door_put_cites(json_array_get(items, 0), cites, &pointers);
     read_answer(c, f.surface, &proof, items);
 }

@@ -20,11 +20,8 @@ static struct compute_submit rent_request(struct door_call *c, const struct mk_i
 {
     const struct compute_ask *ask = c->door->home.workload;
     struct compute_submit s = {.evidence.acl_fp = ask->acl_fp};
-    struct mk_buf content = {0};
 
-    mk_encode(&content, &compute_workload_type, &ask->workload);
-    s.evidence.content = MK_BYTES(mk_arena_copy(&c->arena, content.p, content.n), content.n);
-    mk_buf_done(&content);
+    s.evidence.content = mk_encode_in(&c->arena, &compute_workload_type, &ask->workload);
     s.request = (struct compute_request){
         .nonce = web_get_number(c->arguments, "nonce"),
         .workload = ask->stable_id,
@@ -42,7 +39,6 @@ static void rent_put_price(json_t *prices, const struct door *d, const struct co
     const struct compute_capabilities *has = &card->capabilities;
     struct mk_member_id provider = compute_party_id(&card->operator);
     mk_u128_d least = INT64_MAX;
-    char hex[MK_ID_HEX];
 
     if (card->declared_rates.n == 0 || !compute_suits(has, w) ||
         has->max_cpu_millicores < w->min_cpu_millicores || has->max_ram_mib < w->min_ram_mib)
@@ -52,8 +48,7 @@ static void rent_put_price(json_t *prices, const struct door *d, const struct co
 
         least = cost < least ? cost : least;
     }
-    mk_hex(hex, provider.b, sizeof provider.b);
-    json_object_set_new(prices, hex, json_integer((json_int_t)least));
+    web_set_number(prices, MK_HEX(&provider), (uint64_t)least);
 }
 
 void door_quote(struct door_call *c)

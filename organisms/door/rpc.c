@@ -27,10 +27,8 @@ void door_rpc_drop(struct door_exchange *x)
 
 void door_rpc_drop_all(struct door_client *client)
 {
-    mk_list_each(at, &client->exchanges)
-    {
-        door_rpc_drop(mk_container_of(at, struct door_exchange, node));
-    }
+    mk_list_each_of (struct door_exchange, exchange, &client->exchanges, node)
+        door_rpc_drop(exchange);
 }
 
 /* The exchange goes first, because a response may be the end of its client. */

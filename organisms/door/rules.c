@@ -1,4 +1,4 @@
-/* rules.c - see rules.h. */
+/* rules.c - see rules.h. docs/life.md gives the reasons for these rules. */
 #include "door/rules.h"
 
 #include "agent/life.h"
@@ -14,29 +14,33 @@ static json_int_t rules_integer_at(const json_t *list, size_t i)
     return json_integer_value(json_array_get(list, i));
 }
 
-static bool rules_has(const json_t *object, const char *key)
-{
-    return json_is_integer(json_object_get(object, key));
-}
-
 /* --- a window --------------------------------------------------------------------------------- */
+
+/* How the agent stands at the end of a window. */
+struct standing {
+    json_int_t mean; /* of its last scores; NO_MEAN: it never had one */
+    bool low;        /* its grace is over, and the mean is below the floor */
+    bool broke;      /* its purse does not cover one more window */
+    bool alone;      /* its partner has fallen silent */
+};
 
 /* Counts the windows in a row in which something holds. */
 static uint64_t rules_streak(json_t *state, const char *key, bool holds)
 {
     uint64_t n = holds ? web_get_number(state, key) + 1 : 0;
 
-    json_object_set_new(state, key, json_integer((json_int_t)n));
+    web_set_number(state, key, n);
     return n;
 }
 
-/* Once there was a card, a missing one counts as 0. */
-static json_int_t rules_mean_card(json_t *state, const json_t *seen, uint64_t over)
+/* Keeps the last `over` scores as the state's `cards`, and returns their mean. Once the agent has
+ * had a score, a window without one counts as 0. */
+static json_int_t rules_note_score(json_t *state, const json_t *seen, uint64_t over)
 {
     json_t *cards = json_object_get(state, "cards");
     json_int_t sum = 0;
 
-    if (!json_is_array(cards) && !rules_has(seen, "score"))
+    if (!json_is_array(cards) && !web_has(seen, "score"))
         return NO_MEAN;
     if (!json_is_array(cards))
         json_object_set_new(state, "cards", cards = json_array());
@@ -48,57 +52,68 @@ static json_int_t rules_mean_card(json_t *state, const json_t *seen, uint64_t ov
     return sum / (json_int_t)json_array_size(cards);
 }
 
+/* `partner` is the age of the partner's last word. An agent misses only a partner it has met. */
 static bool rules_is_alone(json_t *state, const json_t *seen, uint64_t fresh)
 {
-    if (!rules_has(seen, "partner"))
+    if (!web_has(seen, "partner"))
         return json_is_true(json_object_get(state, "met"));
     json_object_set_new(state, "met", json_true());
     return web_get_number(seen, "partner") > fresh;
 }
 
+/* Adds what was seen in this window to the state. */
+static struct standing rules_assess(json_t *state, const json_t *life, const json_t *seen)
+{
+    bool judged = rules_streak(state, "age", true) > web_get_number(life, "grace");
+    struct standing s = {rules_note_score(state, seen, web_get_number(life, "over"))};
+
+    s.low = judged && s.mean < (json_int_t)web_get_number(life, "floor");
+    s.broke =
+        web_has(seen, "purse") && web_get_number(seen, "purse") < web_get_number(seen, "burn");
+    s.alone = rules_is_alone(state, seen, web_get_number(life, "fresh"));
+    rules_streak(state, "low", s.low);
+    rules_streak(state, "broke", s.broke);
+    rules_streak(state, "alone", s.alone);
+    if (web_has(seen, "report"))
+        rules_streak(state, "unread", web_is(seen, "report", "Abandoned"));
+    return s;
+}
+
+/* The first streak that has lasted too long, or NULL. */
 static const char *rules_reason_to_retire(const json_t *life, const json_t *state)
 {
-    static const char *const limits[][2] = {
-        {"unread", "unread"}, {"broke", "patience"}, {"alone", "patience"}, {"low", "patience"}};
+    uint64_t patience = web_get_number(life, "patience");
 
-    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
-        if (web_get_number(state, limits[i][0]) >= web_get_number(life, limits[i][1]))
-            return limits[i][0];
-    }
-    return NULL;
+    if (web_get_number(state, "unread") >= web_get_number(life, "unread"))
+        return "unread";
+    if (web_get_number(state, "broke") >= patience)
+        return "broke";
+    if (web_get_number(state, "alone") >= patience)
+        return "alone";
+    return web_get_number(state, "low") >= patience ? "low" : NULL;
 }
 
 static json_t *rules_window(json_t *arguments)
 {
     json_t *life = json_object_get(arguments, "life"), *seen = json_object_get(arguments, "seen");
     json_t *state = json_deep_copy(json_object_get(arguments, "state")), *may = json_array();
-    json_int_t mean = rules_mean_card(state, seen, web_get_number(life, "over"));
-    bool judged = rules_streak(state, "age", true) > web_get_number(life, "grace");
-    bool low = judged && mean < (json_int_t)web_get_number(life, "floor");
-    bool broke =
-        rules_has(seen, "purse") && web_get_number(seen, "purse") < web_get_number(seen, "burn");
-    bool alone = rules_is_alone(state, seen, web_get_number(life, "fresh"));
-    const char *retire;
+    struct standing s = rules_assess(state, life, seen);
+    const char *retire = rules_reason_to_retire(life, state);
 
-    rules_streak(state, "low", low);
-    rules_streak(state, "broke", broke);
-    rules_streak(state, "alone", alone);
-    if (json_is_string(json_object_get(seen, "report")))
-        rules_streak(state, "unread", web_is(seen, "report", "Abandoned"));
-    retire = rules_reason_to_retire(life, state);
-    if (retire == NULL && !alone)
+    if (retire == NULL && !s.alone)
         json_array_append_new(may, json_string("speak"));
-    if (retire == NULL && !broke && mean >= (json_int_t)web_get_number(life, "author"))
+    if (retire == NULL && !s.broke && s.mean >= (json_int_t)web_get_number(life, "author"))
         json_array_append_new(may, json_string("experiment"));
-    if (retire == NULL && !broke && !low)
+    if (retire == NULL && !s.broke && !s.low)
         json_array_append_new(may, json_string("top up"));
     return json_pack("{s:o,s:s?,s:o?,s:o}", "may", may, "retire", retire, "mean",
-                     mean != NO_MEAN ? json_integer(mean) : NULL, "state", state);
+                     s.mean != NO_MEAN ? json_integer(s.mean) : NULL, "state", state);
 }
 
 /* --- the successor ---------------------------------------------------------------------------- */
 
-/* id is a member id, or the stable id that begins with one. */
+/* Neither the agent itself nor one that is gone succeeds it. id is a member id, or the stable id
+ * that begins with one. */
 static bool rules_may_succeed(const json_t *arguments, const char *id)
 {
     json_t *gone = json_object_get(arguments, "gone");
@@ -110,6 +125,7 @@ static bool rules_may_succeed(const json_t *arguments, const char *id)
     return strncmp(id, web_get_text(arguments, "me"), MEMBER_DIGITS) != 0;
 }
 
+/* The best-ranked member that has a key and may succeed; the lower id wins a tie. Or NULL. */
 static json_t *rules_leader(const json_t *arguments)
 {
     json_t *ranks = json_object_get(arguments, "ranks"), *best = NULL;
@@ -129,6 +145,7 @@ static json_t *rules_leader(const json_t *arguments)
     return json_object_get(best, "member");
 }
 
+/* The first of the agent's choices that names somebody. */
 static json_t *rules_successor(json_t *arguments)
 {
     json_t *choices = json_object_get(arguments, "successor");
@@ -195,17 +212,11 @@ static json_t *rules_verdict(json_t *arguments)
 
 json_t *door_rule(const char *name, json_t *arguments)
 {
-    static const struct {
-        const char *name;
-        json_t *(*apply)(json_t *arguments);
-    } rules[] = {{"window", rules_window},
-                 {"successor", rules_successor},
-                 {"scores", rules_scores},
-                 {"verdict", rules_verdict}};
-
-    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
-        if (strcmp(rules[i].name, name) == 0)
-            return rules[i].apply(arguments);
-    }
-    return NULL;
+    if (strcmp(name, "window") == 0)
+        return rules_window(arguments);
+    if (strcmp(name, "successor") == 0)
+        return rules_successor(arguments);
+    if (strcmp(name, "scores") == 0)
+        return rules_scores(arguments);
+    return strcmp(name, "verdict") == 0 ? rules_verdict(arguments) : NULL;
 }

@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#define NONCE_BYTES 16u
 #define CARD_BYTES_MAX (256u << 10)
 
 #define MADE_TABLE(F, S)   \
@@ -19,12 +18,9 @@ MK_STRUCT_DEFINE(door_made, "Made", MADE_TABLE)
 /* All values of an option, ending with NULL. */
 static const char **service_words(struct coa_tool *t, const char *name)
 {
-    unsigned n = 0;
-    const char **words;
+    unsigned n = coa_tool_count(t, name);
+    const char **words = mk_arena_take(&t->arena, (n + 1) * sizeof *words);
 
-    while (coa_tool_word(t, name, n) != NULL)
-        n++;
-    words = mk_arena_take(&t->arena, (n + 1) * sizeof *words);
     while (n-- > 0)
         words[n] = coa_tool_word(t, name, n);
     return words;
@@ -77,12 +73,12 @@ static int service_mcp(struct coa_tool *t)
 {
     static const char *const of_http[] = {"--token", "--issuer", "--auth-server", "--url", NULL};
     struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0)};
-    bool http = coa_tool_word(t, "--listen", 0) != NULL;
+    bool http = coa_tool_has(t, "--listen");
     int status = 0;
     struct door *d = NULL;
 
     for (const char *const *option = of_http; status == 0 && !http && *option != NULL; option++) {
-        if (coa_tool_word(t, *option, 0) != NULL)
+        if (coa_tool_has(t, *option))
             status = coa_tool_misuse(t, "%s goes with --listen", *option);
     }
     if (status == 0)
@@ -98,14 +94,13 @@ static int service_mcp(struct coa_tool *t)
 static int service_new(struct coa_tool *t)
 {
     struct door_home_plan plan = {coa_tool_word(t, "-o", 0), coa_tool_word(t, "NAME", 0),
-                                  coa_tool_word(t, "--mission", 0), coa_tool_word(t, "--listen", 0),
-                                  service_words(t, "--speaks")};
+                                  coa_tool_word_or(t, "--mission", "Take part in coalitions."),
+                                  coa_tool_word(t, "--listen", 0), service_words(t, "--speaks")};
     const char **judges = service_words(t, "--judge");
     const char *speaks[] = {"acts", judges[0] != NULL ? "forecasts" : NULL, NULL};
     struct door_made made = {mk_str_of(plan.name)};
     struct mk_fault fault;
-    struct mk_env *loop;
-    int status = coa_tool_loop(t, &loop);
+    int status;
 
     for (const char **judge = judges; *judge != NULL; judge++) {
         struct mk_id id;
@@ -116,9 +111,7 @@ static int service_new(struct coa_tool *t)
     }
     plan.judges = judges;
     plan.speaks = plan.speaks[0] != NULL ? plan.speaks : speaks;
-    plan.mission = plan.mission != NULL ? plan.mission : "Take part in coalitions.";
-    if (status == 0)
-        status = coa_tool_fail(t, door_home_make(loop, &made.peer, &plan, &fault), &fault);
+    status = coa_tool_fail(t, door_home_make(t->loop, &made.peer, &plan, &fault), &fault);
     made.stable_id = coa_organism_stable_id(&(struct coa_organism_config){made.name});
     if (status == 0)
         coa_tool_say(t, &door_made_type, &made);
@@ -211,24 +204,18 @@ static void service_fetched(struct mk_http_call *call, int status,
 
 static int service_challenge(struct coa_tool *t, struct door_card_subject *ret, const char *url)
 {
-    struct fetch f = {.call.done = service_fetched};
-    int status = coa_tool_loop(t, &f.loop);
-    char nonce[2 * NONCE_BYTES + 1];
-    uint8_t drawn[NONCE_BYTES];
-    json_t *target;
+    struct fetch f = {.call.done = service_fetched, .loop = t->loop};
+    struct mk_b16 nonce;
+    const char *target;
 
-    if (status != 0)
-        return status;
-    mk_entropy(f.loop, drawn, sizeof drawn);
-    mk_hex(nonce, drawn, sizeof drawn);
-    target = json_sprintf("%s" DOOR_CARD_PATH "?nonce=%s", url, nonce);
-    f.status = mk_http_send(f.loop, &f.call, json_string_value(target), NULL, NULL, CARD_BYTES_MAX,
+    mk_entropy(f.loop, &nonce, sizeof nonce);
+    target = mk_arena_printf(&t->arena, "%s" DOOR_CARD_PATH "?nonce=%s", url, MK_HEX(&nonce));
+    f.status = mk_http_send(f.loop, &f.call, target, NULL, NULL, CARD_BYTES_MAX,
                             coa_tool_left_ms(t), &f.fault);
     if (f.status == 0)
         mk_loop_run(f.loop);
     if (f.status == 0)
-        f.status = door_card_check(ret, f.card, url, nonce, &f.fault);
-    json_decref(target);
+        f.status = door_card_check(ret, f.card, url, MK_HEX(&nonce), &f.fault);
     json_decref(f.card);
     return coa_tool_fail(t, f.status, &f.fault);
 }
@@ -275,9 +262,7 @@ static int service_check_member(struct coa_tool *t, const char *file,
 
     if (status != 0)
         return status;
-    for (k = d->catalog.components;
-         k != NULL && !mk_id_eq(&k->reference.stable_id, &who->stable_id);)
-        k = k->next;
+    k = door_component_of(&d->catalog, &who->stable_id);
     if (!mk_id_eq(&who->coalition, &d->catalog.fingerprint))
         status = coa_tool_error(t, MK_EREFUSED, "the card is of another coalition than %s", file);
     else if (k == NULL)

@@ -55,10 +55,7 @@ static bool speak_was_said(struct door_call *c, const struct door_surface *s)
 /* A member has one vote in a stream, so its words take turns. */
 static bool speak_has_turn(const struct door_call *c)
 {
-    mk_list_each(at, &c->door->calls)
-    {
-        const struct door_call *other = mk_container_of(at, struct door_call, node);
-
+    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
         if (other != c && other->tool == c->tool && other->result == NULL &&
             web_get_number(other->scratch, "seq") != 0)
             return false;
@@ -71,7 +68,7 @@ static void speak_extend_deadline(struct door_call *c, uint64_t next)
 {
     if (web_get_number(c->scratch, "seq") != 0 || web_get_number(c->scratch, "next") == next)
         return;
-    json_object_set_new(c->scratch, "next", json_integer((json_int_t)next));
+    web_set_number(c->scratch, "next", next);
     c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
 }
 
@@ -99,25 +96,22 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
     const struct mk_archive_status *held = mk_archive_status(s->archive);
     const struct agent_content *content = s->component->organism->content;
     uint64_t lead = mk_archive_members(s->archive, held->newest) > 1 ? ROSTER_LEAD : 0;
-    uint64_t from = held->last > lead ? held->last - lead : 0;
+    uint64_t from = mk_sub_sat(held->last, lead);
     struct agent_speak speak = {0};
-    struct mk_buf payload = {0};
     struct mk_id digest;
     json_t *note;
 
     while (voice_stream_of(content->speaks.v[speak.surface]) != stream)
         speak.surface++;
-    mk_encode(&payload, voice_surfaces[stream].value, word);
-    speak.payload = mk_buf_bytes(&payload);
+    speak.payload = mk_encode_in(&c->arena, voice_surfaces[stream].value, word);
     digest = speak_digest(speak.payload);
     note = json_pack("{s:o,s:I}", "word", web_json_hex(MK_ID_BYTES(&digest)), "from",
                      (json_int_t)from);
     if (door_act_begin(c, note, about) && !speak_was_said(c, s)) {
-        json_object_set_new(c->scratch, "seq", json_integer((json_int_t)held->last + 1));
+        web_set_number(c->scratch, "seq", held->last + 1);
         agent_speak_sign(&speak, &held->newest->head.deployment, &c->door->key);
         door_send(c, s->component, &agent_speak_type, &speak);
     }
-    mk_buf_done(&payload);
 }
 
 /* --- say -------------------------------------------------------------------------------------- */
@@ -125,11 +119,9 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
 static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret)
 {
     struct mk_str to = web_get_str(c->arguments, "to");
-    const struct door_component *k = c->door->catalog.components;
+    const struct door_component *k = door_component_named(&c->door->catalog, to);
 
     ret->some = to.n > 0;
-    while (k != NULL && !mk_str_is(to, k->name))
-        k = k->next;
     if (k != NULL)
         ret->v = mk_member_id_of(&k->reference.stable_id);
     else if (ret->some && mk_unhex(ret->v.b, sizeof ret->v.b, to.p, to.n) != 0)
@@ -160,23 +152,17 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
 /* A program may state the thread, and give the text in hex. */
 static bool speak_take_extras(struct door_call *c, struct voice_act *io)
 {
-    struct mk_bytes digits = io->body;
-    uint8_t *body;
-
     if (door_extra(c, "thread") != NULL)
         io->thread = web_get_id(json_object_get(c->arguments, "extra"), "thread");
-    if (door_extra(c, "hex") == NULL)
-        return true;
-    body = mk_arena_take(&c->arena, digits.n / 2 + 1);
-    io->body = MK_BYTES(body, digits.n / 2);
-    return mk_unhex(body, io->body.n, (const char *)digits.p, digits.n) == 0 ||
+    return door_extra(c, "hex") == NULL ||
+           web_unhex(&io->body, mk_bytes_str(io->body), &c->arena) == 0 ||
            door_fail(c, "argument", "text: hex digits");
 }
 
 static void speak_say(struct door_call *c)
 {
     struct mk_str text = web_get_str(c->arguments, "text");
-    struct voice_act act = {.seq = speak_next(c), .body = MK_BYTES(text.p, text.n)};
+    struct voice_act act = {.seq = speak_next(c), .body = mk_str_bytes(text)};
 
     if (act.seq == 0 || !speak_addressee(c, &act.to) || !door_cites(c, &act.cites, NULL))
         return;

@@ -43,10 +43,7 @@ static void stdio_end(struct mk_input *in, int status)
     (void)status;
     s->ended = true;
     s->client.can_elicit = false;
-    mk_list_each(at, &s->client.exchanges)
-    {
-        struct door_exchange *x = mk_container_of(at, struct door_exchange, node);
-
+    mk_list_each_of (struct door_exchange, x, &s->client.exchanges, node) {
         if (x->request.call == NULL || web_get_number(x->request.call->arguments, "wait_s") > 0)
             door_rpc_drop(x);
     }

@@ -114,7 +114,7 @@ static bool tasks_body(struct door_call *c, struct mk_bytes *ret, const char *na
 {
     struct mk_str text = web_get_str(c->arguments, name);
 
-    *ret = MK_BYTES(text.p, text.n);
+    *ret = mk_str_bytes(text);
     return text.n <= BOARD_BODY_MAX ||
            door_fail(c, "argument", "%s: at most %u bytes of UTF-8", name, BOARD_BODY_MAX);
 }
@@ -205,12 +205,11 @@ static bool tasks_choose(const struct view *v, struct mk_id *ret)
     struct mk_bytes key, value;
     struct board_trace posted;
     struct board_task task;
-    char hex[MK_ID_HEX];
 
     while (mk_archive_each(v->tasks, &cursor, &key, &value)) {
         if (mk_decode(&task, &board_task_type, value, NULL, NULL) != 0 ||
             !board_claimable(&task, now_ms) || mk_decode(&id, &mk_id_type, key, NULL, NULL) != 0 ||
-            json_object_get(c->scratch, mk_id_hex(&id, hex)) != NULL)
+            json_object_get(c->scratch, MK_HEX(&id)) != NULL)
             continue;
         order = board_order(&id, &task, &c->door->key.peer, now_ms, v->terms->half_life);
         if (memcmp(&order, &best, sizeof order) < 0 &&
@@ -222,7 +221,7 @@ static bool tasks_choose(const struct view *v, struct mk_id *ret)
     }
     if (best.weakness == UINT8_MAX)
         return door_need_current(c, v->traces) && door_fail(c, "not_found", "task: none is open");
-    json_object_set_new(c->scratch, mk_id_hex(ret, hex), json_true());
+    json_object_set_new(c->scratch, MK_HEX(ret), json_true());
     return true;
 }
 
@@ -234,7 +233,7 @@ static bool tasks_claim_lost(struct door_call *c)
 
     if (mk_decode(&answer, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0)
         return answer.task.state.tag == board_state_Parked;
-    for (size_t i = 0; c->status == MK_EREFUSED && i < sizeof states / sizeof states[0]; i++) {
+    for (size_t i = 0; c->status == MK_EREFUSED && i < MK_COUNT(states); i++) {
         if (strncmp(c->fault.text, states[i], strlen(states[i])) == 0)
             return true;
     }

@@ -54,14 +54,11 @@ static void text_escape_name(struct mk_buf *out, struct mk_str name)
 const char *door_surface_name(struct mk_str component, struct mk_str surface, struct mk_arena *a)
 {
     struct mk_buf out = {0};
-    struct mk_str name;
 
     text_escape_name(&out, component);
     mk_buf_put_u8(&out, ':');
     text_escape_name(&out, surface);
-    name = mk_arena_str(a, (struct mk_str){(const char *)out.p, out.n});
-    mk_buf_done(&out);
-    return name.p;
+    return mk_arena_keep(a, &out).p;
 }
 
 json_t *door_ref(const char *surface, uint64_t index, const struct mk_id *commit)
@@ -72,35 +69,16 @@ json_t *door_ref(const char *surface, uint64_t index, const struct mk_id *commit
     return json_sprintf("%s#%" PRIu64 "~%s", surface, index, check);
 }
 
-/* Leaves in *io what stands before the separator and returns what follows; p is NULL without one.
- */
-static struct mk_str text_split(struct mk_str *io, char separator)
-{
-    const char *at = io->n > 0 ? memchr(io->p, separator, io->n) : NULL;
-    size_t whole = io->n;
-
-    if (at == NULL)
-        return (struct mk_str){0};
-    io->n = (size_t)(at - io->p);
-    return (struct mk_str){at + 1, whole - io->n - 1};
-}
-
 bool door_ref_parse(struct door_ref *ret, struct mk_str text)
 {
-    struct mk_str index = text_split(&text, '#');
-    struct mk_str check = text_split(&index, '~');
-    struct mk_str cursor = text_split(&check, '@');
+    struct mk_str surface = mk_str_cut(&text, '#');
+    struct mk_str index = mk_str_cut(&text, '~');
+    struct mk_str check = mk_str_cut(&text, '@');
 
-    *ret = (struct door_ref){.surface = text};
-    if (index.n == 0 || index.n > INDEX_DIGITS_MAX)
-        return false;
-    for (size_t i = 0; i < index.n; i++) {
-        if (index.p[i] < '0' || index.p[i] > '9')
-            return false;
-        ret->index = 10 * ret->index + (uint64_t)(index.p[i] - '0');
-    }
-    return mk_unhex(ret->check, sizeof ret->check, check.p, check.n) == 0 &&
-           (cursor.p == NULL || mk_id_unhex(&ret->cursor, cursor) == 0);
+    *ret = (struct door_ref){.surface = surface};
+    return index.n <= INDEX_DIGITS_MAX && mk_str_u64(&ret->index, index, UINT64_MAX) == 0 &&
+           mk_unhex(ret->check, sizeof ret->check, check.p, check.n) == 0 &&
+           (text.p == NULL || mk_id_unhex(&ret->cursor, text) == 0);
 }
 
 bool door_ref_names(const struct door_ref *r, const struct mk_id *commit)
@@ -137,7 +115,7 @@ static bool text_is_invisible(uint32_t c)
         {0xe0000, 0x10ffff} /* tags, private use */
     };
 
-    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0] && c >= ranges[i][0]; i++) {
+    for (size_t i = 0; i < MK_COUNT(ranges) && c >= ranges[i][0]; i++) {
         if (c <= ranges[i][1])
             return true;
     }
@@ -219,7 +197,7 @@ json_t *door_shown(json_t *value, size_t most, const char *ref)
 static json_t *text_fit(json_t *item, bool first)
 {
     static const size_t cuts[] = {2000, 500, 100};
-    size_t tries = first ? sizeof cuts / sizeof cuts[0] : 1;
+    size_t tries = first ? MK_COUNT(cuts) : 1;
     json_t *fitted = json_copy(item), *words = json_object_get(item, "untrusted");
     const char *ref = web_get_text(item, "ref");
 

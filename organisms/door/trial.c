@@ -108,10 +108,10 @@ static int trial_index(struct audit *a, json_t *io, const struct door_surface *s
         struct voice_question q;
 
         if (!answers && trial_decode(a, &f, s, i))
-            json_object_set_new(io, mk_id_hex(&f.question, hex), json_integer((json_int_t)i));
+            web_set_number(io, mk_id_hex(&f.question, hex), i);
         else if (answers && trial_decode(a, &q, s, i) && q.event.tag != voice_event_Ask &&
                  json_object_get(io, mk_id_hex(&q.question, hex)) == NULL)
-            json_object_set_new(io, hex, json_integer((json_int_t)i));
+            web_set_number(io, hex, i);
         if (mk_id_eq(&commit, &cited->commit))
             return 0;
     }
@@ -184,15 +184,13 @@ static int trial_compare(struct audit *a, const struct agent_trial *said, struct
         mk_print_json(&reported, f->type, (const char *)said + f->offset);
         mk_print_json(&computed, f->type, (const char *)&found + f->offset);
         if (!mk_bytes_eq(mk_buf_bytes(&reported), mk_buf_bytes(&computed)))
-            mk_buf_printf(&text, "%s%s is %.*s, not %.*s", text.n > 0 ? "; " : "", f->name,
-                          (int)computed.n, (const char *)computed.p, (int)reported.n,
-                          (const char *)reported.p);
+            mk_buf_printf(&text, "%s%s is %s, not %s", text.n > 0 ? "; " : "", f->name,
+                          mk_buf_text(&computed), mk_buf_text(&reported));
         mk_buf_done(&reported);
         mk_buf_done(&computed);
     }
     if (text.n > 0)
-        rv = mk_fault(&a->fault, MK_EREFUSED, "the report is wrong: %.*s", (int)text.n,
-                      (const char *)text.p);
+        rv = mk_fault(&a->fault, MK_EREFUSED, "the report is wrong: %s", mk_buf_text(&text));
     mk_buf_done(&text);
     return rv;
 }
@@ -222,12 +220,12 @@ int door_check_trial(struct door *d, struct coa_tool *t)
     struct agent_trial trial;
     struct door_surface *s;
     struct door_ref ref;
-    int status = coa_tool_value(t, "--least", 0, &mk_u16_type, &bar.least);
+    const struct coa_tool_option options[] = {{"--least", &mk_u16_type, &bar.least},
+                                              {"--margin", &mk_u16_type, &bar.margin},
+                                              {"--strength", &mk_u32_type, &bar.strength},
+                                              {0}};
+    int status = coa_tool_values(t, options);
 
-    if (status == 0)
-        status = coa_tool_value(t, "--margin", 0, &mk_u16_type, &bar.margin);
-    if (status == 0)
-        status = coa_tool_value(t, "--strength", 0, &mk_u32_type, &bar.strength);
     if (status != 0)
         return status;
     if (!door_ref_parse(&ref, mk_str_of(coa_tool_word(t, "REF", 0))))

@@ -1,8 +1,8 @@
 /* committees.c - how a rotation reaches committees: it asks their members, binds them, and commits
  * and reads their markers. */
 #include "rotation/internal.h"
+#include "web/json.h"
 
-#include <jansson.h>
 #include <mosaik/evidence.h>
 
 #define COMMITTEES_ASK_MS 2000u /* for members to answer */
@@ -30,7 +30,7 @@ int rotation_introduce(struct rotation *r)
     const struct rotation_side *const sides[] = {&r->before, &r->after, &r->coalition};
     int rv = 0;
 
-    for (size_t i = 0; rv == 0 && i < sizeof sides / sizeof *sides; i++) {
+    for (size_t i = 0; rv == 0 && i < MK_COUNT(sides); i++) {
         const struct rotation_side *s = sides[i];
 
         committees_hint(r, &s->file.peers);
@@ -49,14 +49,14 @@ static void committees_hear(struct rotation_view *v, const struct mk_status_answ
     const json_t *c = json_array_get(json_object_get(node, "components"), index);
 
     v->marked |= json_is_object(json_object_get(c, "retired"));
-    v->readers += (uint64_t)json_integer_value(json_object_get(c, "readers"));
-    v->clients += (uint64_t)json_integer_value(json_object_get(c, "clients"));
+    v->readers += web_get_number(c, "readers");
+    v->clients += web_get_number(c, "clients");
     json_decref(node);
 }
 
 static void committees_look(struct rotation_view *v, struct mk_survey *survey, uint32_t left_ms)
 {
-    mk_survey_ask(survey, left_ms / 2 < COMMITTEES_ASK_MS ? left_ms / 2 : COMMITTEES_ASK_MS);
+    mk_survey_ask(survey, (uint32_t)mk_min(left_ms / 2, COMMITTEES_ASK_MS));
     mk_survey_health(survey, &v->health, 0, v->of, /* any_deployment= */ false);
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_status_answer *a = mk_survey_member(survey, 0, i);
@@ -72,9 +72,7 @@ static void committees_look(struct rotation_view *v, struct mk_survey *survey, u
 
 static uint32_t committees_left_ms(const struct rotation *r, uint64_t deadline_ns)
 {
-    uint64_t now = mk_now(r->o->loop);
-
-    return now < deadline_ns ? (uint32_t)((deadline_ns - now) / MK_MS) + 1 : 1;
+    return (uint32_t)(mk_sub_sat(deadline_ns, mk_now(r->o->loop)) / MK_MS) + 1;
 }
 
 int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_judge *judge,

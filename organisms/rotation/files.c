@@ -21,13 +21,7 @@ const char *rotation_duration(struct mk_arena *a, uint64_t ms)
 int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path, struct mk_arena *a,
                   struct mk_fault *reterr)
 {
-    struct mk_buf content = {0};
-    int rv = mk_files_read(e, &content, path, 0, COA_FILE_MAX, reterr);
-    struct mk_str kept = mk_arena_keep(a, &content);
-
-    if (rv == 0)
-        *ret = MK_BYTES(kept.p, kept.n);
-    return rv;
+    return coa_disk_read(e, ret, path, COA_FILE_MAX, a, reterr);
 }
 
 int rotation_read_json(struct mk_env *e, void *ret, const struct mk_type *type, const char *path,
@@ -36,9 +30,7 @@ int rotation_read_json(struct mk_env *e, void *ret, const struct mk_type *type, 
     struct mk_bytes text;
     int rv = rotation_read(e, &text, path, a, reterr);
 
-    if (rv != 0)
-        return rv;
-    return coa_read_json(ret, type, path, (struct mk_str){(const char *)text.p, text.n}, a, reterr);
+    return rv != 0 ? rv : coa_read_json(ret, type, path, mk_bytes_str(text), a, reterr);
 }
 
 const char *rotation_path(struct rotation *r, const char *name)
@@ -68,14 +60,6 @@ int rotation_write_json(struct rotation *r, const char *name, const struct mk_ty
 
 /* --- the operator's files --------------------------------------------------------------------- */
 
-static int files_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
-                      struct mk_fault *reterr)
-{
-    struct rotation *r = mk_container_of(l, struct rotation, loader.loader);
-
-    return mk_files_read(r->o->loop, ret, path, 0, COA_FILE_MAX, reterr);
-}
-
 static struct mk_reference files_issuer(const struct rotation_side *side, struct mk_arena *a)
 {
     const struct coa_notes *notes = &side->file.issuer;
@@ -100,9 +84,9 @@ int rotation_load(struct rotation *r, struct rotation_side *side)
 {
     if (side->path == NULL)
         return 0;
-    r->loader = (struct coa_service_loader)COA_SERVICE_LOADER(files_load, coa_services);
+    r->files = coa_disk_loader(r->o->loop);
     coa_coalition_file_done(&side->file);
-    if (coa_file_open(&side->file, side->path, &r->loader.loader, r->fault) != 0)
+    if (coa_file_open(&side->file, side->path, &r->files.base.loader, r->fault) != 0)
         return MK_EINVALID;
     if (side->file.serialised || side->file.lattice != NULL)
         return mk_fault(r->fault, MK_EINVALID, "%s: give a coalition file or an organism file",
@@ -117,18 +101,15 @@ static int files_set_continuation(struct rotation *r, struct mk_buf *text,
                                   const struct coa_continuation *c)
 {
     struct mk_arena *a = &r->arena;
-    char module[MK_ID_HEX], root[MK_ID_HEX], digest[MK_ID_HEX];
     const char *const keys[] = {"module", "size", "root", "digest"};
-    const char *values[sizeof keys / sizeof *keys];
+    const char *const values[] = {mk_arena_printf(a, "\"%s\"", MK_HEX(&c->module)),
+                                  mk_arena_printf(a, "%" PRIu64, c->size),
+                                  mk_arena_printf(a, "\"%s\"", MK_HEX(&c->root)),
+                                  mk_arena_printf(a, "\"%s\"", MK_HEX(&c->digest))};
     int rv = 0;
 
-    mk_hex(root, c->root.b, sizeof c->root.b);
-    values[0] = mk_arena_printf(a, "\"%s\"", mk_id_hex(&c->module, module));
-    values[1] = mk_arena_printf(a, "%" PRIu64, c->size);
-    values[2] = mk_arena_printf(a, "\"%s\"", root);
-    values[3] = mk_arena_printf(a, "\"%s\"", mk_id_hex(&c->digest, digest));
     coa_text_set(text, "chronicle.continues", "{ digest = \"\" }", NULL); /* unless it is there */
-    for (size_t i = 0; rv == 0 && i < sizeof keys / sizeof *keys; i++)
+    for (size_t i = 0; rv == 0 && i < MK_COUNT(keys); i++)
         rv = coa_text_set(text, mk_arena_printf(a, "chronicle.continues.%s", keys[i]), values[i],
                           r->fault);
     return rv;

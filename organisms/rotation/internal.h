@@ -6,6 +6,7 @@
 #define ROTATION_INTERNAL_H
 
 #include "rotation/release.h"
+#include "disk.h"
 #include "rotation/rotation.h"
 
 #include <coalition/changes.h>
@@ -49,7 +50,7 @@ struct rotation {
     const struct rotation_options *o;
     struct mk_fault *fault;
     struct mk_arena arena;
-    struct coa_service_loader loader;
+    struct coa_disk_loader files;
 
     struct rotation_side before, after, coalition; /* path NULL: there is none */
     /* The coalition whose modules hear of it, before and after. Either may be empty. */

@@ -13,9 +13,7 @@ struct package {
 
 static const char *package_name(struct rotation *r, const struct mk_id *id, const char *ending)
 {
-    char hex[MK_ID_HEX];
-
-    return mk_arena_printf(&r->arena, "%.16s.%s", mk_id_hex(id, hex), ending);
+    return mk_arena_printf(&r->arena, "%.16s.%s", MK_HEX(id), ending);
 }
 
 /* --- Deployments ------------------------------------------------------------------------------ */
@@ -42,7 +40,6 @@ int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct 
     struct mk_deployment d = {of->stable_id, of->deployment, of->deployed_content,
                               .roster = of->roster, .addresses = {of->addresses, of->n_addresses}};
     struct mk_bond_status known;
-    struct mk_buf record = {0};
     int rv = rotation_read(r->o->loop, ret, rotation_path(r, name), &r->arena, r->fault);
 
     if (rv != MK_ENOTFOUND)
@@ -53,9 +50,7 @@ int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct 
         return rv;
     d.version = known.version + 1;
     mk_deployment_sign(&d, rotation_key(r, &of->operator_));
-    mk_encode(&record, &mk_deployment_type, &d);
-    *ret = MK_BYTES(mk_arena_copy(&r->arena, record.p, record.n), record.n);
-    mk_buf_done(&record);
+    *ret = mk_encode_in(&r->arena, &mk_deployment_type, &d);
     return rotation_write(r, name, *ret);
 }
 
@@ -95,10 +90,7 @@ static int package_finish(struct package *p, struct copy c, const char *name)
 /** Begins to copy a file that another one names. */
 static struct copy package_begin_named(struct package *p, const struct copy *by, struct mk_str path)
 {
-    const char *slash = strrchr(by->path, '/');
-    int folder = slash != NULL && path.p[0] != '/' ? (int)(slash + 1 - by->path) : 0;
-
-    return package_begin(p, mk_arena_printf(&p->r->arena, "%.*s%s", folder, by->path, path.p));
+    return package_begin(p, mk_files_beside(&p->r->arena, by->path, path));
 }
 
 /** Finishes it, and points the other's key at the copy. */
@@ -221,7 +213,7 @@ int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage)
 int rotation_write_handshake(struct rotation *r)
 {
     struct coa_handshake h = {0};
-    int rv = coa_handshake_make(&h, r->after.path, &r->loader.loader, r->fault);
+    int rv = coa_handshake_make(&h, r->after.path, &r->files.base.loader, r->fault);
 
     if (rv == 0)
         rv = rotation_write(r, mk_arena_printf(&r->arena, "handshake/%s.json", h.name.p),

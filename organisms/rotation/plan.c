@@ -2,9 +2,9 @@
  * refuses whatever is sure to fail halfway. */
 #include "chronicle/audit.h"
 #include "rotation/internal.h"
+#include "web/json.h"
 
 #include <coalition/report.h>
-#include <jansson.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
@@ -75,7 +75,6 @@ static struct rotation_move plan_move(const struct rotation *r, const struct coa
 
 static int plan_retire(struct rotation *r, const char *name)
 {
-    char hex[MK_ID_HEX];
     unsigned found = 0;
 
     for (struct rotation_move *m = r->moves; m < r->moves_end; m++) {
@@ -83,7 +82,7 @@ static int plan_retire(struct rotation *r, const char *name)
 
         if (p == NULL || coa_change_stays(&m->change))
             continue;
-        if (mk_str_is(p->ref.role, name) || strcmp(mk_id_hex(&p->ref.stable_id, hex), name) == 0) {
+        if (mk_str_is(p->ref.role, name) || strcmp(MK_HEX(&p->ref.stable_id), name) == 0) {
             m->ends = true;
             found++;
         }
@@ -137,8 +136,6 @@ static bool plan_needs_ticket(const struct rotation_side *side, const struct coa
 /** During the window a member shows the tickets of both generations. */
 static int plan_check_wallets(struct rotation *r, const struct mk_peers *peers)
 {
-    char hex[MK_ID_HEX];
-
     for (size_t i = 0; i < peers->n; i++) {
         unsigned n = 0;
 
@@ -152,7 +149,7 @@ static int plan_check_wallets(struct rotation *r, const struct mk_peers *peers)
                 r->fault, MK_ELIMIT,
                 "member %.16s would need %u tickets for the old and the new deployments, and a "
                 "node holds at most %u; give some of the new committees other nodes",
-                mk_peer_hex(&peers->v[i], hex), n, MK_WALLET_MAX);
+                MK_HEX(&peers->v[i]), n, MK_WALLET_MAX);
     }
     return 0;
 }
@@ -196,9 +193,8 @@ static int plan_summarise(struct rotation *r)
             mk_buf_put_str(&text, ", and more");
             break;
         }
-        mk_buf_printf(&text, "%s%s (%s)", i > 0 ? ", " : "",
-                      json_string_value(json_object_get(change, "kind")),
-                      json_string_value(json_object_get(change, "component")));
+        mk_buf_printf(&text, "%s%s (%s)", i > 0 ? ", " : "", web_get_text(change, "kind"),
+                      web_get_text(change, "component"));
     }
     r->summary = mk_arena_keep(&r->arena, &text).p;
     stop = json_string_value(json_object_get(diff, "stop"));

@@ -71,8 +71,6 @@ int rotation_release_check(struct mk_env *e, const struct rotation_release *r, c
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id)
 {
-    char peer[MK_ID_HEX], id[MK_ID_HEX];
-
-    return mk_arena_printf(a, "%s/tickets/%s/%.16s.ticket", folder, mk_peer_hex(bearer, peer),
-                           mk_id_hex(stable_id, id));
+    return mk_arena_printf(a, "%s/tickets/%s/%.16s.ticket", folder, MK_HEX(bearer),
+                           MK_HEX(stable_id));
 }

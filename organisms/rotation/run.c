@@ -48,7 +48,7 @@ static int run_open(struct rotation *r, const struct rotation_options *o)
     if (rv != 0)
         return rv;
     for (size_t i = 0; i < r->n_tickets; i++)
-        r->tickets[i] = MK_BYTES(mk_arena_copy(&r->arena, shown[i].p, shown[i].n), shown[i].n);
+        r->tickets[i] = mk_arena_bytes(&r->arena, shown[i]);
     rv = rotation_load(r, &r->before);
     if (rv == 0)
         rv = rotation_load(r, &r->after);

@@ -126,7 +126,6 @@ static int steps_announce(struct rotation *r)
 static int steps_prepare(struct rotation *r)
 {
     struct mk_bytes record;
-    char hex[MK_ID_HEX];
     int rv = rotation_complete_file(r, NULL);
 
     if (rv == 0 && rotation_starts_signers(r) &&
@@ -141,7 +140,7 @@ static int steps_prepare(struct rotation *r)
             rv = rotation_sign_record(r, &record, &m->change.after->component.reference);
     }
     if (rv == 0 && r->republishes)
-        rotation_note(r, "the new fingerprint is %s", mk_id_hex(&r->after.ids.coalition_id, hex));
+        rotation_note(r, "the new fingerprint is %s", MK_HEX(&r->after.ids.coalition_id));
     return rv;
 }
 

@@ -36,7 +36,6 @@ static int story_append(struct rotation *r, const struct rotation_side *home,
     const struct mk_key *key = rotation_key(r, &home->file.operator);
     struct chronicle_draft d = {
         {kind}, home->ids.coalition_id, .author_nonce = story_nonce(r, kind, subject)};
-    struct mk_buf payload = {0};
     uint64_t seq;
     int rv;
 
@@ -45,11 +44,9 @@ static int story_append(struct rotation *r, const struct rotation_side *home,
     rv = rotation_bind_module(r, home, COA_CHRONICLE);
     if (rv != 0)
         return rv;
-    mk_encode(&payload, chronicle_payload_type_of(&d.kind), value);
-    d.payload = mk_buf_bytes(&payload);
+    d.payload = mk_encode_in(&r->arena, chronicle_payload_type_of(&d.kind), value);
     chronicle_draft_sign(&d, &r->bound, key != NULL ? key : &r->o->keys.v[0]);
     rv = chronicle_append_wait(r->bond, &seq, &d, r->o->timeout_ms, r->fault);
-    mk_buf_done(&payload);
     if (rv == MK_EREFUSED && strstr(r->fault->text, STORY_REPEATED) != NULL)
         return 0;
     return rotation_blame(r, rv, "chronicle");
@@ -59,26 +56,21 @@ static int story_append(struct rotation *r, const struct rotation_side *home,
 
 static void story_put_images(struct mk_buf *text, const char *title, struct mk_measurements_set set)
 {
-    char hex[2 * sizeof(struct mk_b48) + 1];
-
     mk_buf_put_str(text, title);
-    for (size_t i = 0; i < set.n && i < STORY_IMAGES_MAX; i++) {
-        mk_hex(hex, set.v[i].mr_td.b, sizeof set.v[i].mr_td.b);
-        mk_buf_printf(text, " %s", hex);
-    }
+    for (size_t i = 0; i < set.n && i < STORY_IMAGES_MAX; i++)
+        mk_buf_printf(text, " %s", MK_HEX(&set.v[i].mr_td));
 }
 
 /** What the users of one part must do ahead of the cutover. */
 static int story_warn_users(struct rotation *r, const struct coa_change *c)
 {
-    char old[MK_ID_HEX], new[MK_ID_HEX];
     struct chronicle_advisory a;
     struct mk_buf text = {0};
 
     if (coa_change_moves_root(c))
-        mk_buf_printf(
-            &text, "Its ticket root changes from %s to %s. Get new tickets before the cutover. ",
-            mk_id_hex(&c->before->ticket_root.v, old), mk_id_hex(&c->after->ticket_root.v, new));
+        mk_buf_printf(&text,
+                      "Its ticket root changes from %s to %s. Get new tickets before the cutover. ",
+                      MK_HEX(&c->before->ticket_root.v), MK_HEX(&c->after->ticket_root.v));
     if (coa_change_staging(c) != COA_IMAGES_SAME) {
         story_put_images(&text, "Its measurements change from mr_td", c->before->images);
         story_put_images(&text, " to", c->after->images);
@@ -240,14 +232,13 @@ static int story_member(struct rotation *r, enum chronicle_kind_tag kind, const 
 }
 
 /** A module's config without what every republication changes: the catalogue and `continues`. */
-static struct mk_id story_own_config(struct rotation *r, const struct coa_part *module)
+static struct mk_bytes story_own_config(struct rotation *r, const struct coa_part *module)
 {
     enum coa_module_kind kind = module->component.kind;
     const struct coa_module_config *body = coa_module_body(&module->file->config, kind);
     const struct mk_type *type = coa_module_content_type(kind);
     void *content = mk_arena_take(&r->arena, type->size);
     struct mk_buf all = {0};
-    struct mk_id id;
 
     mk_decode(content, type, body->content, &r->arena, NULL);
     if (kind == COA_ATLAS)
@@ -257,25 +248,20 @@ static struct mk_id story_own_config(struct rotation *r, const struct coa_part *
     mk_encode(&all, type, content);
     mk_encode(&all, &mk_acl_composition_type, &body->acl);
     mk_buf_put(&all, body->instance.p, body->instance.n);
-    id = mk_hash(mk_buf_bytes(&all));
-    mk_buf_done(&all);
-    return id;
+    return mk_arena_keep_bytes(&r->arena, &all);
 }
 
 static int story_module(struct rotation *r, const struct coa_change *c)
 {
     struct chronicle_module_changed e = {c->after->component.kind,
                                          .new = c->after->ref.deployment.v};
-    struct mk_id old, new;
 
     if (c->before == NULL)
         return story_append(r, &r->after, chronicle_kind_ModuleShipped, &e.new, &e);
-    old = story_own_config(r, c->before);
-    new = story_own_config(r, c->after);
+    if (mk_bytes_eq(story_own_config(r, c->before), story_own_config(r, c->after)))
+        return 0;
     e.old = c->before->ref.deployment;
-    return mk_id_eq(&old, &new)
-               ? 0
-               : story_append(r, &r->after, chronicle_kind_ModuleUpgraded, &e.new, &e);
+    return story_append(r, &r->after, chronicle_kind_ModuleUpgraded, &e.new, &e);
 }
 
 static int story_change(struct rotation *r, const struct coa_change *c)

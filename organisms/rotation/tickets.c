@@ -87,7 +87,6 @@ static int tickets_get(struct rotation *r, struct mk_bytes *ret, const struct ro
 {
     const char *path = NULL;
     struct mk_buf ticket = {0};
-    struct mk_str kept;
     int rv;
 
     c.iss = issuer->ids.tickets_root;
@@ -99,8 +98,7 @@ static int tickets_get(struct rotation *r, struct mk_bytes *ret, const struct ro
         return 0;
     rv = rotation_signs_offline(r, issuer) ? tickets_sign(r, &ticket, &issuer->issuer.roster, c)
                                            : tickets_request(r, &ticket, &c);
-    kept = mk_arena_keep(&r->arena, &ticket);
-    *ret = MK_BYTES(kept.p, kept.n);
+    *ret = mk_arena_keep_bytes(&r->arena, &ticket);
     return rv != 0 || path == NULL ? rv : mk_files_write(r->o->loop, path, 0, *ret, r->fault);
 }
 

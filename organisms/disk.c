@@ -1,0 +1,57 @@
+/* disk.c - see disk.h. */
+#include "disk.h"
+
+#include "threshold/threshold.h"
+
+#define KEY_FILE_MAX 256u
+
+int coa_disk_read(struct mk_env *e, struct mk_bytes *ret, const char *path, size_t max,
+                  struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct mk_buf file = {0};
+    int rv = mk_files_read(e, &file, path, 0, max, reterr);
+
+    if (rv == 0)
+        *ret = mk_arena_bytes(a, mk_buf_bytes(&file));
+    mk_buf_done(&file);
+    return rv;
+}
+
+static int disk_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                     struct mk_fault *reterr)
+{
+    struct mk_env *e = mk_container_of(l, struct coa_disk_loader, base.loader)->loop;
+
+    return mk_files_read(e, ret, path, 0, COA_FILE_MAX, reterr) == 0 ? 0 : MK_EINVALID;
+}
+
+struct coa_disk_loader coa_disk_loader(struct mk_env *e)
+{
+    return (struct coa_disk_loader){COA_SERVICE_LOADER(disk_load, coa_services), e};
+}
+
+int coa_disk_parse(struct coa_organism_file *ret, const char *path, struct mk_bytes text,
+                   struct mk_fault *reterr)
+{
+    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
+
+    return coa_organism_file_read(ret, path, text, &services.loader, reterr);
+}
+
+void coa_disk_save(struct coa_disk_writer *w, unsigned flags, const char *name)
+{
+    struct mk_arena arena = {0};
+
+    if (w->error == 0)
+        w->error = mk_files_write(w->loop, mk_files_join(&arena, w->folder, mk_str_of(name)), flags,
+                                  mk_buf_bytes(&w->text), w->fault);
+    threshold_buf_wipe(&w->text);
+    mk_arena_done(&arena);
+}
+
+void coa_disk_save_key(struct coa_disk_writer *w, const struct mk_key *key, const char *name)
+{
+    mk_buf_reserve(&w->text, KEY_FILE_MAX); /* growing would leave a copy behind */
+    mk_key_format(key, &w->text);
+    coa_disk_save(w, MK_FILES_SECRET, name);
+}

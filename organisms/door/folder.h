@@ -1,0 +1,13 @@
+/* folder.h - what the door needs of the file system besides mosaik/files.h. */
+#ifndef DOOR_FOLDER_H
+#define DOOR_FOLDER_H
+
+#include "door/text.h"
+
+bool door_path_exists(const char *path);
+/** Makes a folder for its owner alone; an empty one may be there. MK_EEXISTS, MK_EINVALID. */
+int door_folder_make(const char *path, struct mk_fault *reterr);
+/** The paths in a folder that are not hidden, as a list; given. Empty without the folder. */
+json_t *door_folder_list(const char *path);
+
+#endif
