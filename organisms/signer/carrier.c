@@ -14,8 +14,8 @@
 #define CARRIER_TIMEOUT_MS 5000u
 
 struct signer_carrier {
-    struct signer_driver *driver; /* NULL: it has stopped, and the call under way frees this */
-    enum threshold_kind kind;     /* THRESHOLD_CARRY to a successor, else THRESHOLD_RESHARE */
+    struct signer_driver *driver;
+    enum threshold_kind kind; /* THRESHOLD_CARRY to a successor, else THRESHOLD_RESHARE */
     struct coa_organism_file file;
     struct signer_key key;
     struct mk_peers founders; /* of a successor */
@@ -29,38 +29,27 @@ struct signer_carrier {
 void signer_carrier_stop(struct signer_driver *d)
 {
     struct signer_carrier *c = d->carrier;
-    struct mk_bond *bond = c != NULL ? c->bond : NULL;
 
     if (c == NULL)
         return;
     d->carrier = NULL;
-    c->driver = NULL;
+    if (c->busy)
+        mk_exec_abandon(&c->exec);
     if (c->keys != NULL)
         mk_map_close(c->keys);
+    mk_bond_close(c->bond);
     coa_organism_file_done(&c->file);
-    if (!c->busy)
-        mk_free(c);
-    mk_bond_close(bond);
-}
-
-static struct signer_carrier *carrier_end_call(struct mk_exec *x)
-{
-    struct signer_carrier *c = mk_container_of(x, struct signer_carrier, exec);
-
-    c->busy = false;
-    if (c->driver != NULL)
-        return c;
     mk_free(c);
-    return NULL;
 }
 
 static void carrier_said(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                          const struct mk_fault *fault)
 {
-    struct signer_carrier *c = carrier_end_call(x);
+    struct signer_carrier *c = mk_container_of(x, struct signer_carrier, exec);
 
     (void)outcome;
-    if (c != NULL && status != 0 && fault != NULL)
+    c->busy = false;
+    if (status != 0 && fault != NULL)
         signer_warn(c->driver, "handing over the share: %s", fault->text);
 }
 
@@ -72,7 +61,7 @@ static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremo
     struct mk_id seed = mk_tagged(
         "signer-carry", THRESHOLD_PARTS(MK_ID_BYTES(&d->share), MK_ID_BYTES(&ceremony->context)));
     struct signer_word w = {signer_word_Deal, .u.deal.attempt = a->number};
-    struct mk_buf command = {0};
+    struct signer_command command = {signer_command_Word};
     int rv = 0;
 
     if (a->complainer == 0)
@@ -85,13 +74,10 @@ static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremo
     mk_wipe(&seed, sizeof seed);
     if (rv != 0)
         return;
-    mk_encode(&command, &signer_command_type,
-              &(struct signer_command){signer_command_Word,
-                                       .u.word = signer_sign_word(d, &c->key.deployment, w)});
+    command.u.word = signer_sign_word(d, &c->key.deployment, w);
     c->exec.cb = carrier_said;
-    c->busy = mk_execute(c->bond, &c->exec, mk_buf_bytes(&command), MK_STEP_COMMITTED,
-                         CARRIER_TIMEOUT_MS) == 0;
-    mk_buf_done(&command);
+    c->busy = mk_execute_value(c->bond, &c->exec, &signer_command_type, &command, MK_STEP_COMMITTED,
+                               CARRIER_TIMEOUT_MS) == 0;
 }
 
 /* The newest roster, if this member was on an earlier one and is not on that. Else it is empty. */
@@ -164,14 +150,14 @@ static void carrier_act(struct signer_carrier *c, const struct signer_view *v,
 static void carrier_viewed(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                            const struct mk_fault *fault)
 {
-    struct signer_carrier *c = carrier_end_call(x);
+    struct signer_carrier *c = mk_container_of(x, struct signer_carrier, exec);
     struct mk_arena arena = {0};
     struct signer_view view;
 
-    if (c != NULL && status == MK_EREFUSED)
+    c->busy = false;
+    if (status == MK_EREFUSED)
         signer_warn(c->driver, "handing over the share: %s", fault->text);
-    if (c != NULL && status == 0 &&
-        mk_decode(&view, &signer_view_type, outcome->answer, &arena, NULL) == 0)
+    if (status == 0 && mk_decode(&view, &signer_view_type, outcome->answer, &arena, NULL) == 0)
         carrier_act(c, &view, &arena);
     mk_arena_done(&arena);
 }

@@ -28,10 +28,10 @@ enum client_stage {
     CLIENT_FETCH
 };
 
-/* A bond's calls cannot be canceled, so this outlives the caller's struct where it must. */
+/* The private part of a call that is under way. */
 struct pending {
     struct mk_list node;
-    struct signer_call *call; /* NULL: it has ended */
+    struct signer_call *call;
     enum client_stage stage, asked;
     struct mk_exec exec;
     bool busy;
@@ -50,14 +50,15 @@ void signer_call_cancel(struct signer_call *call)
 
     if (p == NULL)
         return;
-    call->impl = p->call = NULL;
+    call->impl = NULL;
+    if (p->busy)
+        mk_exec_abandon(&p->exec);
     mk_list_del(&p->node);
     mk_timer_stop(&p->retry);
     mk_timer_stop(&p->deadline);
     mk_buf_done(&p->command);
     mk_wipe(&p->secret, sizeof p->secret);
-    if (!p->busy)
-        mk_free(p);
+    mk_free(p);
 }
 
 static void client_end(struct pending *p, int status, struct mk_str why)
@@ -132,9 +133,7 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
     const char *why = status != 0 && fault != NULL ? fault->text : mk_strerror(status);
 
     p->busy = false;
-    if (p->call == NULL) {
-        mk_free(p);
-    } else if (p->asked != p->stage) { /* the outcome overtook this answer */
+    if (p->asked != p->stage) { /* the outcome overtook this answer */
         client_proceed(p);
     } else if (status == MK_ERETIRED || (status == MK_EREFUSED && p->stage != CLIENT_FETCH)) {
         client_end(p, strstr(why, "full: ") != NULL ? MK_EFULL : status, mk_str_of(why));
@@ -175,10 +174,8 @@ static void client_outcome(struct mk_feed *feed, uint64_t index, struct mk_bytes
     int rv = mk_decode(&o, &signer_outcome_type, item, &arena, NULL);
 
     (void)index;
-    for (struct mk_list *at = c->pending.next; rv == 0 && at != &c->pending; at = at->next) {
-        struct pending *p = mk_container_of(at, struct pending, node);
-
-        if (mk_id_eq(&p->call->request, &o.request)) {
+    mk_list_each_of (struct pending, p, &c->pending, node) {
+        if (rv == 0 && mk_id_eq(&p->call->request, &o.request)) {
             client_take_result(p, &o);
             break;
         }
@@ -373,8 +370,8 @@ void signer_client_close(struct signer_client *c)
 {
     if (c == NULL)
         return;
-    mk_list_each(at, &c->pending)
-        signer_call_cancel(mk_container_of(at, struct pending, node)->call);
+    mk_list_each_of (struct pending, pending, &c->pending, node)
+        signer_call_cancel(pending->call);
     if (c->outcomes != NULL)
         mk_feed_close(c->outcomes);
     mk_bond_close(c->bond);

@@ -120,10 +120,11 @@ static void http_await(struct exchange *x, const struct served *signer, struct m
 
 static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
 {
-    mk_list_each(at, &mk_container_of(http, struct server, http)->waiting)
-    {
-        if (mk_container_of(at, struct waiting, node)->asked == a)
-            http_forget(mk_container_of(at, struct waiting, node));
+    struct server *s = mk_container_of(http, struct server, http);
+
+    mk_list_each_of (struct waiting, w, &s->waiting, node) {
+        if (w->asked == a)
+            http_forget(w);
     }
 }
 
@@ -230,7 +231,7 @@ static void http_round(struct exchange *x, const struct served *beacon)
         return;
     }
     signer_beacon_body(mk_buf_grow(&body, sizeof round), round);
-    http_await(x, beacon, body, ready_ms > now ? ready_ms - now : 0);
+    http_await(x, beacon, body, mk_sub_sat(ready_ms, now));
 }
 
 static void http_drand(struct exchange *x)
@@ -287,11 +288,9 @@ static int http_add(struct coa_tool *t, struct server *server, const char *path)
                               path);
     if (status == 0)
         status = coa_tool_fail(
-            t, signer_client_open(&client, s->loop, t->network, &s->file, &fault), &fault);
+            t, signer_client_open(&client, t->loop, t->network, &s->file, &fault), &fault);
     if (status != 0)
         return status;
-    server->loop = s->loop;
-    server->signers = mk_realloc(server->signers, (server->n + 1) * sizeof *server->signers);
     server->signers[server->n++] = (struct served){client, &s->key, http_chain_hash(&s->key)};
     return 0;
 }
@@ -306,6 +305,7 @@ static int http_configure(struct coa_tool *t, struct server *s)
         (web_unhex(&version, mk_str_of(fork), &t->arena) != 0 ||
          mk_decode(&s->genesis_fork, &signer_b4_type, version, NULL, NULL) != 0))
         return coa_tool_misuse(t, "--genesis-fork takes 8 hex digits");
+    s->signers = mk_arena_take(&t->arena, coa_tool_count(t, "ORGANISM") * sizeof *s->signers);
     for (unsigned i = 0; status == 0 && (path = coa_tool_word(t, "ORGANISM", i)) != NULL; i++)
         status = http_add(t, s, path);
     return status;
@@ -314,16 +314,15 @@ static int http_configure(struct coa_tool *t, struct server *s)
 int signer_cmd_http(struct coa_tool *t)
 {
     struct server s = {.http = {http_asked, http_gone, HTTP_BODY_MAX, HTTP_CALLS_MAX},
+                       .loop = t->loop,
                        .deadline_ms = HTTP_DEADLINE_MS};
-    const char *address = coa_tool_word(t, "--listen", 0);
+    const char *address = coa_tool_word_or(t, "--listen", HTTP_LISTEN);
     struct mk_fault fault;
     int status = http_configure(t, &s);
 
     mk_list_init(&s.waiting);
     if (status == 0)
-        status = coa_tool_fail(
-            t, mk_http_listen(s.loop, &s.http, address != NULL ? address : HTTP_LISTEN, &fault),
-            &fault);
+        status = coa_tool_fail(t, mk_http_listen(s.loop, &s.http, address, &fault), &fault);
     if (status == 0) {
         web_stop_on_signal(s.loop);
         coa_tool_print(t, t->json ? "{\"port\":%u}" : "listening on port %u; Ctrl-C stops it",
@@ -331,9 +330,9 @@ int signer_cmd_http(struct coa_tool *t)
         mk_loop_run(s.loop);
     }
     mk_http_close(&s.http);
-    mk_list_each(at, &s.waiting) http_forget(mk_container_of(at, struct waiting, node));
+    mk_list_each_of (struct waiting, waiting, &s.waiting, node)
+        http_forget(waiting);
     for (size_t i = 0; i < s.n; i++)
         signer_client_close(s.signers[i].client);
-    mk_free(s.signers);
     return status;
 }

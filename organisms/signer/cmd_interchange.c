@@ -30,7 +30,7 @@ static int interchange_order(struct signer_session *s, struct signer_order order
 
         if (status != 0 || census.held == 0)
             return status;
-        signer_session_pause(s, INTERCHANGE_AGAIN_MS);
+        coa_tool_pause(s->tool, INTERCHANGE_AGAIN_MS);
         census = signer_session_census(s);
         if (census.held == 0)
             return 0;

@@ -3,6 +3,7 @@
 #include "signer/commands.h"
 
 #include <inttypes.h>
+#include <coalition/changes.h>
 #include <mosaik/files.h>
 #include <mosaik/world.h>
 #include <stdio.h>
@@ -28,12 +29,37 @@ static int keys_report(const struct signer_session *s, int status)
     return status;
 }
 
+/* Writes the session's file to `path` with this key and generation. The user's comments stay. */
+static int keys_write_as(const struct signer_session *s, const char *path, struct mk_bytes key,
+                         uint32_t generation)
+{
+    struct mk_arena *a = &s->tool->arena;
+    struct coa_organism_file file = {0};
+    struct mk_buf text = {0};
+    struct signer_key checked;
+    struct mk_fault fault;
+    int rv = mk_files_read(s->tool->loop, &text, s->path, 0, COA_FILE_MAX, &fault);
+
+    if (rv == 0)
+        rv = coa_text_set(&text, "content.key", mk_arena_printf(a, "\"%s\"", web_hex(key, a)),
+                          &fault);
+    if (rv == 0 && generation != s->key.content.generation)
+        rv = coa_text_set(&text, "content.generation", mk_arena_printf(a, "%" PRIu32, generation),
+                          &fault);
+    if (rv == 0)
+        rv = signer_file_read(&file, &checked, path, mk_buf_bytes(&text), &fault);
+    coa_organism_file_done(&file);
+    if (rv == 0)
+        return coa_tool_write(s->tool, path, false, mk_arena_keep_bytes(a, &text));
+    mk_buf_done(&text);
+    return coa_tool_error(s->tool, MK_EINVALID,
+                          "%s: %s; write its content as a plain [content] table", s->path,
+                          fault.text);
+}
+
 static int keys_write(const struct signer_session *s)
 {
-    char value[2 * MK_POINT_LEN_MAX + sizeof "\"\""];
-
-    snprintf(value, sizeof value, "\"%s\"", web_hex(s->key.content.key, &s->tool->arena));
-    return signer_session_edit(s, s->path, (const char *const[][2]){{"key", value}}, 1);
+    return keys_write_as(s, s->path, s->key.content.key, s->key.content.generation);
 }
 
 /* A command that writes needs the very file that the members run. */
@@ -49,7 +75,7 @@ static int keys_open_file(struct coa_tool *t, struct signer_session **ret)
 
 static struct mk_peers keys_committee(const struct signer_session *s)
 {
-    return signer_reference(&s->key, &s->file.notes.committee, NULL, &s->tool->arena).roster.peers;
+    return signer_session_reference(s).roster.peers;
 }
 
 /* --- create and rotate ------------------------------------------------------------------------ */
@@ -102,42 +128,36 @@ int signer_cmd_create(struct coa_tool *t)
 /* NAME.toml and NAME.1.toml are followed by NAME.2.toml. */
 static const char *keys_next_path(const struct signer_session *s)
 {
-    size_t stem = strlen(s->path), room = stem + sizeof ".4294967295.toml";
-    char *path = mk_arena_take(&s->tool->arena, room), numbered[sizeof ".4294967295"];
-    const char *const endings[] = {".toml", numbered};
+    struct mk_arena *a = &s->tool->arena;
+    uint32_t generation = s->key.content.generation;
+    const char *const endings[] = {".toml", mk_arena_printf(a, ".%" PRIu32, generation)};
+    size_t stem = strlen(s->path);
 
-    snprintf(numbered, sizeof numbered, ".%" PRIu32, s->key.content.generation);
     for (size_t i = 0; i < 2; i++)
         if (stem > strlen(endings[i]) &&
             strncmp(s->path + stem - strlen(endings[i]), endings[i], strlen(endings[i])) == 0)
             stem -= strlen(endings[i]);
-    snprintf(path, room, "%.*s.%" PRIu32 ".toml", (int)stem, s->path,
-             s->key.content.generation + 1);
-    return path;
+    return mk_arena_printf(a, "%.*s.%" PRIu32 ".toml", (int)stem, s->path, generation + 1);
 }
 
 static int keys_open_next(const struct signer_session *s, struct signer_session **ret)
 {
     const char *path = keys_next_path(s);
-    char generation[sizeof "4294967295"];
-    struct mk_buf existing = {0};
+    uint32_t generation = s->key.content.generation + 1;
     int status = 0;
 
-    snprintf(generation, sizeof generation, "%" PRIu32, s->key.content.generation + 1);
-    if (mk_files_read(s->loop, &existing, path, 0, COA_FILE_MAX, NULL) == MK_ENOTFOUND) {
-        status = signer_session_edit(
-            s, path, (const char *const[][2]){{"generation", generation}, {"key", NULL}}, 2);
+    if (!mk_files_exists(s->tool->loop, path, 0)) {
+        status = keys_write_as(s, path, MK_BYTES(NULL, 0), generation);
         if (status == 0)
             coa_tool_note(
                 s->tool, "wrote %s; add it to each member's node file, and start them with --found",
                 path);
     }
-    mk_buf_done(&existing);
     if (status == 0)
         status = signer_session_open(s->tool, ret, path);
     if (status == 0 && (!mk_id_eq(&(*ret)->key.stable_id, &s->key.stable_id) ||
-                        (*ret)->key.content.generation != s->key.content.generation + 1))
-        return coa_tool_error(s->tool, MK_EINVALID, "%s is not generation %s of %s", path,
+                        (*ret)->key.content.generation != generation))
+        return coa_tool_error(s->tool, MK_EINVALID, "%s is not generation %" PRIu32 " of %s", path,
                               generation, s->key.name);
     return status;
 }
@@ -145,15 +165,14 @@ static int keys_open_next(const struct signer_session *s, struct signer_session 
 static void keys_overlap(struct signer_session *old, const struct signer_session *next,
                          uint64_t overlap_ms)
 {
-    uint64_t now = mk_wall_ms(old->loop),
-             since = next->view.created_ms < now ? next->view.created_ms : now;
+    uint64_t now = mk_wall_ms(old->tool->loop), since = mk_min(next->view.created_ms, now);
 
     if (now - since < overlap_ms)
         coa_tool_note(old->tool, "both generations sign for %" PRIu64 " s more; hand out %s now",
                       (overlap_ms - (now - since)) / 1000, next->path);
-    while (mk_wall_ms(old->loop) - since < overlap_ms)
-        signer_session_pause(old, 1000);
-    old->extended_ns = mk_now(old->loop) + KEYS_RETIRE_NS;
+    while (mk_wall_ms(old->tool->loop) - since < overlap_ms)
+        coa_tool_pause(old->tool, 1000);
+    old->extended_ns = mk_now(old->tool->loop) + KEYS_RETIRE_NS;
 }
 
 int signer_cmd_rotate(struct coa_tool *t)
@@ -205,16 +224,13 @@ static bool keys_have_time(const struct signer_session *s)
 /* A refusal does not count if an earlier run's ceremony has ended meanwhile. */
 static int keys_adopt(struct signer_session *s, const struct signer_adopt *source)
 {
-    struct mk_buf command = {0};
+    const struct signer_command c = {signer_command_Adopt, .u.adopt = *source};
+    struct mk_arena *a = &s->tool->arena;
     struct mk_outcome outcome;
     struct mk_fault fault;
-    int rv;
+    int rv = mk_execute_wait(s->bond, &outcome, mk_encode_in(a, &signer_command_type, &c),
+                             MK_STEP_COMMITTED, coa_tool_left_ms(s->tool), a, &fault);
 
-    mk_encode(&command, &signer_command_type,
-              &(struct signer_command){signer_command_Adopt, .u.adopt = *source});
-    rv = mk_execute_wait(s->bond, &outcome, mk_buf_bytes(&command), MK_STEP_COMMITTED,
-                         coa_tool_left_ms(s->tool), &s->tool->arena, &fault);
-    mk_buf_done(&command);
     if (rv == MK_EREFUSED && signer_session_await(s, NULL, "the new committee") == 0 &&
         signer_has_shares(s))
         return 0;
@@ -283,7 +299,7 @@ static int keys_deal(struct signer_session *s, const struct mk_scalar *secret)
     if (status != 0 || s->view.attempt.dealt != 0 ||
         !signer_view_ceremony(&c, &s->view, &s->key, keys_committee(s)))
         return status;
-    mk_entropy(s->loop, seed, sizeof seed);
+    mk_entropy(s->tool->loop, seed, sizeof seed);
     rv =
         threshold_deal_make(&c, &order.u.import, THRESHOLD_IMPORTER, seed, secret, &s->tool->arena);
     mk_wipe(seed, sizeof seed);

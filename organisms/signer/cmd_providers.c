@@ -84,26 +84,6 @@ int signer_cmd_elect(struct coa_tool *t)
     return status != 0 ? status : providers_print(s, &elected.seats);
 }
 
-static const char *providers_beside(struct coa_tool *t, const char *file, struct mk_str path)
-{
-    const char *slash = strrchr(file, '/');
-
-    return mk_files_join(
-        &t->arena,
-        slash != NULL ? mk_arena_str(&t->arena, (struct mk_str){file, (size_t)(slash - file)}).p
-                      : NULL,
-        path);
-}
-
-static int providers_read_key(struct coa_tool *t, struct mk_key *ret, const char *path)
-{
-    struct mk_fault fault;
-    struct mk_bytes text;
-    int status = coa_tool_read(t, path, true, &text);
-
-    return status != 0 ? status : coa_tool_fail(t, mk_key_parse(ret, text, &fault), &fault);
-}
-
 /* The first `card` in a component's settings. Returns the file that states it, or NULL. */
 static const char *providers_find_terms(struct coa_tool *t, struct signer_terms *ret,
                                         const struct coa_node_file *node, const char *node_path)
@@ -111,7 +91,7 @@ static const char *providers_find_terms(struct coa_tool *t, struct signer_terms 
     for (const struct coa_node_component *c = node->components;
          c < node->components + node->n_components; c++) {
         const char *path =
-            c->settings.p != NULL ? providers_beside(t, node_path, c->settings) : node_path;
+            c->settings.p != NULL ? mk_files_beside(&t->arena, node_path, c->settings) : node_path;
         struct signer_settings settings;
         struct mk_bytes text;
         int rv = MK_ENOTFOUND;
@@ -137,7 +117,7 @@ static int providers_publish_card(struct signer_session *s, const struct coa_nod
     struct coa_tool *t = s->tool;
     struct signer_terms terms;
     const char *stated_in = providers_find_terms(t, &terms, node, node_path);
-    struct mk_key key = {0};
+    const struct mk_key *key;
     int status;
 
     if (stated_in == NULL)
@@ -145,18 +125,18 @@ static int providers_publish_card(struct signer_session *s, const struct coa_nod
                               "%s: no component has settings with card = { operator_key, fee_wei, "
                               "capacity, level, address }",
                               node_path);
-    status = providers_read_key(t, &key, providers_beside(t, node_path, node->key));
-    c.u.card = signer_card_of(&s->key, &terms, &key.peer, s->view.time_ms);
-    if (status == 0)
-        status = providers_read_key(t, &key, providers_beside(t, stated_in, terms.operator_key));
+    status = t->ops->key(t, mk_files_beside(&t->arena, node_path, node->key), &key);
+    if (status != 0)
+        return status;
+    c.u.card = signer_card_of(&s->key, &terms, &key->peer, s->view.time_ms);
+    status = t->ops->key(t, mk_files_beside(&t->arena, stated_in, terms.operator_key), &key);
     if (status == 0) {
-        c.u.card.operator= key.peer;
-        mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, &key);
+        c.u.card.operator= key->peer;
+        mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, key);
         status = coa_tool_execute(t, s->bond, &signer_command_type, &c, NULL);
     }
     if (status == 0)
         coa_tool_say(t, &signer_card_type, &c.u.card);
-    mk_key_done(&key);
     return status;
 }
 

@@ -165,8 +165,7 @@ int signer_cmd_share_show(struct coa_tool *t)
     return status;
 }
 
-static int secrets_lock_anew(struct coa_tool *t, struct mk_env *loop,
-                             const struct threshold_share_file *file)
+static int secrets_lock_anew(struct coa_tool *t, const struct threshold_share_file *file)
 {
     struct threshold_lock lock = {0};
     struct mk_buf line = {0};
@@ -174,16 +173,16 @@ static int secrets_lock_anew(struct coa_tool *t, struct mk_env *loop,
     uint8_t fresh[32];
     int status;
 
-    if (coa_tool_word(t, "--new-password-file", 0) != NULL)
+    if (coa_tool_has(t, "--new-password-file"))
         lock = (struct threshold_lock){THRESHOLD_ARGON2_KIB, THRESHOLD_ARGON2_PASSES};
-    mk_entropy(loop, lock.salt, sizeof lock.salt);
-    mk_entropy(loop, fresh, sizeof fresh);
+    mk_entropy(t->loop, lock.salt, sizeof lock.salt);
+    mk_entropy(t->loop, fresh, sizeof fresh);
     status = secrets_derive(t, &lock, "--new-password-file", "--new-key-file");
     if (status == 0) {
         threshold_shares_seal(&lock, &line, file, fresh);
         status = coa_tool_fail(t,
-                               mk_files_write(loop, coa_tool_word(t, "SHARE", 0), MK_FILES_SECRET,
-                                              mk_buf_bytes(&line), &fault),
+                               mk_files_write(t->loop, coa_tool_word(t, "SHARE", 0),
+                                              MK_FILES_SECRET, mk_buf_bytes(&line), &fault),
                                &fault);
     }
     mk_wipe(&lock, sizeof lock);
@@ -194,13 +193,10 @@ static int secrets_lock_anew(struct coa_tool *t, struct mk_env *loop,
 int signer_cmd_share_passwd(struct coa_tool *t)
 {
     struct threshold_shares shares;
-    struct mk_env *loop;
-    int status = coa_tool_loop(t, &loop);
+    int status = secrets_open_share(t, &shares);
 
     if (status == 0)
-        status = secrets_open_share(t, &shares);
-    if (status == 0)
-        status = secrets_lock_anew(t, loop, &shares.file);
+        status = secrets_lock_anew(t, &shares.file);
     mk_wipe(&shares, sizeof shares);
     return status;
 }

@@ -29,8 +29,8 @@ int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io
     uint64_t seconds;
 
     if (deadline != NULL) {
-        if (mk_str_u64(&seconds, mk_str_of(deadline), UINT64_MAX) != 0 || seconds == 0 ||
-            seconds > SIGNER_DEADLINE_MS_MAX / 1000)
+        if (mk_str_u64(&seconds, mk_str_of(deadline), SIGNER_DEADLINE_MS_MAX / 1000) != 0 ||
+            seconds == 0)
             return coa_tool_misuse(t, "--deadline takes 1 to 600 seconds");
         *io_deadline_ms = (uint32_t)seconds * 1000;
     }
@@ -104,7 +104,7 @@ static int command_request(struct coa_tool *t)
         status = signer_session_open(t, &s, coa_tool_word(t, "ORGANISM", n));
         if (status == 0)
             status = coa_tool_fail(
-                t, signer_client_open(&calls[n].client, s->loop, t->network, &s->file, &fault),
+                t, signer_client_open(&calls[n].client, t->loop, t->network, &s->file, &fault),
                 &fault);
     }
     if (status == 0)
@@ -147,14 +147,13 @@ static int command_say_item(struct coa_tool *t, const struct mk_type *type, stru
     if (rv != 0 || (floor != NULL && !signer_admissible(value, *floor)))
         return rv;
     mk_print_json(&line, type, value);
-    coa_tool_print(t, "%.*s", (int)line.n, (const char *)line.p);
-    mk_buf_done(&line);
+    coa_tool_print_buf(t, &line);
     return 0;
 }
 
 static int command_stream(struct coa_tool *t, unsigned surface, const uint8_t *floor)
 {
-    bool follows = coa_tool_word(t, "--follow", 0) != NULL;
+    bool follows = coa_tool_has(t, "--follow");
     struct signer_session *s;
     struct mk_fault fault;
     struct mk_feed *feed;
@@ -191,9 +190,9 @@ static int command_outcomes(struct coa_tool *t)
     uint8_t floor = 0;
     int status = coa_tool_value(t, "--floor", 0, &signer_level_type, &floor);
 
-    return status != 0 ? status
-                       : command_stream(t, SIGNER_OUTCOMES,
-                                        coa_tool_word(t, "--floor", 0) != NULL ? &floor : NULL);
+    return status != 0
+               ? status
+               : command_stream(t, SIGNER_OUTCOMES, coa_tool_has(t, "--floor") ? &floor : NULL);
 }
 
 /* --- the table -------------------------------------------------------------------------------- */

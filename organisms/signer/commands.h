@@ -6,19 +6,18 @@
 #include "signer/wire.h"
 #include "web/reader.h"
 
-/* --- session.c -------------------------------------------------------------------------------- */
-
 /** A command's connection to one deployment. It lives in the tool's arena. */
 struct signer_session {
     struct coa_tool *tool;
     const char *path;
     struct coa_organism_file file;
     struct signer_key key;
-    struct mk_env *loop;
     struct mk_bond *bond;
     struct signer_view view; /* as it was last asked for */
     uint64_t extended_ns;    /* waits may last until then, beyond --timeout */
 };
+
+/* --- open.c ----------------------------------------------------------------------------------- */
 
 /** Reads an organism file, without a network. */
 int signer_session_read(struct coa_tool *t, struct signer_session **ret, const char *path);
@@ -26,11 +25,19 @@ int signer_session_need_committee(const struct signer_session *s);
 /** Reads it and opens the network. The path may also be a directory of `up`, or a
  * coalition file with one signer. */
 int signer_session_open(struct coa_tool *t, struct signer_session **ret, const char *path);
-/** Opens ORGANISM and asks for its view. */
-int signer_session_begin(struct coa_tool *t, struct signer_session **ret);
 /** The same file with another key, which must be valid or empty. */
 struct signer_session *signer_session_with(const struct signer_session *s, struct mk_bytes key);
-void signer_session_pause(struct signer_session *s, uint32_t ms);
+
+/* --- session.c -------------------------------------------------------------------------------- */
+
+/** Opens ORGANISM and asks for its view. */
+int signer_session_begin(struct coa_tool *t, struct signer_session **ret);
+struct mk_reference signer_session_reference(const struct signer_session *s);
+/** The time that is left in all, and for one question. */
+uint32_t signer_session_left_ms(const struct signer_session *s);
+uint32_t signer_session_ask_ms(const struct signer_session *s);
+/** Pauses before another try; false where the time is up. */
+bool signer_session_again(struct signer_session *s);
 /** Asks for the view until `holds` (NULL: any) accepts it. `what` is awaited, for messages. */
 int signer_session_await(struct signer_session *s, bool (*holds)(const struct signer_session *s),
                          const char *what);
@@ -41,9 +48,8 @@ int signer_session_need_operator(const struct signer_session *s);
 /** Signs and sends an order that follows the view. ret may be NULL. */
 int signer_session_order(struct signer_session *s, struct signer_order order,
                          struct mk_outcome *ret);
-/** Writes the file to `path` with a key of [content] set to a TOML value, or removed for NULL. */
-int signer_session_edit(const struct signer_session *s, const char *path,
-                        const char *const edits[][2], size_t n);
+
+/* --- census.c --------------------------------------------------------------------------------- */
 
 /** What the members say of a deployment in their status. */
 struct signer_census {

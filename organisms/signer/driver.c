@@ -8,10 +8,8 @@
 #include <string.h>
 
 #define DRIVER_IDLE_MS 1000u
-#define DRIVER_BACKOFF_MS 20u /* after a refused word, which mostly lost a race; then longer */
-#define DRIVER_CLOCK_GAP_MS                                               \
-    5000 /* a jump of the wall clock that suggests a resumed memory image \
-          */
+#define DRIVER_BACKOFF_MS 20u    /* after a refused word, which mostly lost a race; then longer */
+#define DRIVER_CLOCK_GAP_MS 5000 /* such a jump of the clock suggests a resumed memory image */
 #define DRIVER_NUMBERS_PER_MS 1000u
 #define DRIVER_COMMAND_BYTES (MK_COMMAND_MAX - 2 * SIGNER_DATA_MAX)
 
@@ -77,10 +75,9 @@ struct signer_signed_word signer_sign_word(struct signer_driver *d, const struct
     struct signer_signed_word w = {*mk_host_peer(d->host), .word = word};
     struct mk_buf text = {0};
 
-    if (d->number < d->now_ms * DRIVER_NUMBERS_PER_MS)
-        d->number = d->now_ms * DRIVER_NUMBERS_PER_MS;
-    if (own != NULL && d->number < own->number)
-        d->number = own->number;
+    d->number = mk_max(d->number, d->now_ms * DRIVER_NUMBERS_PER_MS);
+    if (own != NULL)
+        d->number = mk_max(d->number, own->number);
     w.number = ++d->number;
     signer_numbered(&text, w.number, &signer_word_type, &word);
     mk_network_sign(mk_host_network(d->host), SIGNER_TAG_WORD, deployment, mk_buf_bytes(&text),
@@ -129,8 +126,7 @@ static void driver_sent(struct mk_exec *x, int status, const struct mk_outcome *
         d->backoff_ms = 0;
     else if (d->backoff_ms < DRIVER_IDLE_MS / 2)
         d->backoff_ms = 2 * d->backoff_ms + DRIVER_BACKOFF_MS;
-    if (d->quiet_until_ms < mk_host_time_ms(d->host) + d->backoff_ms)
-        d->quiet_until_ms = mk_host_time_ms(d->host) + d->backoff_ms;
+    d->quiet_until_ms = mk_max(d->quiet_until_ms, mk_host_time_ms(d->host) + d->backoff_ms);
     signer_wake(d);
 }
 
@@ -350,7 +346,7 @@ static void driver_keep_settings(struct signer_driver *d, const struct signer_se
                               &s->card.v.operator_key};
 
     mk_datum_copy(s, &signer_settings_type, given, &d->arena);
-    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(paths); i++)
         *paths[i] =
             paths[i]->n > 0 ? mk_str_of(mk_files_join(&d->arena, folder, *paths[i])) : MK_STR("");
     s->password_command.v = mk_arena_str(&d->arena, s->password_command.v);

@@ -201,10 +201,8 @@ static void jobs_open_round(struct signer_machine *m, uint64_t round, uint64_t f
 {
     uint64_t life_ms = JOBS_ROUND_PERIODS * 1000ull * m->key.content.rounds.v.period_s;
     uint8_t body[sizeof round];
-    struct signer_request r = {
-        .body = signer_beacon_body(body, round),
-        .deadline_ms =
-            from_ms + (life_ms < SIGNER_DEADLINE_MS_MAX ? life_ms : SIGNER_DEADLINE_MS_MAX)};
+    struct signer_request r = {.body = signer_beacon_body(body, round),
+                               .deadline_ms = from_ms + mk_min(life_ms, SIGNER_DEADLINE_MS_MAX)};
     struct mk_id id = signer_request_id(&r, &m->key.deployment);
 
     if (r.deadline_ms > m->state.time_ms && !jobs_is_known(m, &id))

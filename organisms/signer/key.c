@@ -118,12 +118,8 @@ bool signer_may_carry(const struct signer_key *from, const struct signer_key *to
 static void key_derive_ids(struct signer_key *k)
 {
     const struct signer_content *c = &k->content;
-    struct mk_buf encoded = {0};
-    struct mk_id content_fp;
+    const struct mk_id content_fp = mk_hash_value("", NULL, &signer_content_type, c);
 
-    mk_encode(&encoded, &signer_content_type, c);
-    content_fp = mk_hash(mk_buf_bytes(&encoded));
-    mk_buf_done(&encoded);
     k->content_hash =
         mk_hash_many(THRESHOLD_PARTS(MK_ID_BYTES(&content_fp), MK_ID_BYTES(&k->acl_fp)));
     k->digest = mk_tagged("signer-key", THRESHOLD_PARTS(c->key, MK_ID_BYTES(&k->content_hash)));

@@ -83,7 +83,7 @@ static int keystore_derive(const struct signer_keystore *k, uint8_t ret[32],
 {
     struct mk_buf normal = {0};
     int rv = keystore_normalize(&normal, password);
-    struct mk_str text = {(const char *)normal.p, normal.n};
+    struct mk_str text = mk_buf_str(&normal);
 
     if (rv == 0)
         rv = k->rounds > 0 ? mk_pbkdf2_sha256(ret, text, k->salt, k->rounds)

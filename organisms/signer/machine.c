@@ -15,11 +15,7 @@ const struct signer_record *signer_record_of(const struct signer_machine *m, enu
 
 void signer_publish_event(struct signer_machine *m, struct signer_event event)
 {
-    struct mk_buf item = {0};
-
-    mk_encode(&item, &signer_event_type, &event);
-    mk_stream_append(m->apply, SIGNER_EVENTS, mk_buf_bytes(&item));
-    mk_buf_done(&item);
+    mk_apply_append(m->apply, SIGNER_EVENTS, &event);
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
@@ -107,15 +103,13 @@ static const char *machine_dispatch(struct signer_machine *m, const struct signe
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     struct signer_machine *m = SIGNER_MACHINE_OF(base);
-    struct mk_arena arena = {0};
     struct signer_command c;
     struct mk_fault fault;
     const char *rule = fault.text;
 
     m->apply = a;
-    if (mk_decode(&c, &signer_command_type, command, &arena, &fault) == 0)
+    if (mk_decode(&c, &signer_command_type, command, mk_apply_arena(a), &fault) == 0)
         rule = machine_dispatch(m, &c);
-    mk_arena_done(&arena);
     if (rule != NULL) {
         mk_refuse(a, "%.150s", rule);
         return rule == signer_rule_too_early ? MK_ESTALE : MK_EREFUSED;
@@ -155,14 +149,14 @@ static uint64_t machine_waits_for(const struct mk_machine *base)
         struct randomness_chain chain = signer_beacon_chain(&m->key);
         uint64_t due = m->state.round > 0 ? randomness_drand_time_ms(&chain, m->state.round) : 0;
 
-        next = due < next ? due : next;
+        next = mk_min(next, due);
     }
     for (size_t i = 0; i < m->jobs.n; i++) {
         const struct signer_job *job = society_table_at(&m->jobs, i);
 
-        next = job->request.deadline_ms < next ? job->request.deadline_ms : next;
+        next = mk_min(next, job->request.deadline_ms);
     }
-    return next > m->state.time_ms ? next : m->state.time_ms + 1;
+    return mk_max(next, m->state.time_ms + 1);
 }
 
 /* --- queries ---------------------------------------------------------------------------------- */

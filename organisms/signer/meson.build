@@ -1,8 +1,8 @@
 organisms_src += files(
-  'batches.c', 'binding.c', 'carrier.c', 'ceremony.c', 'client.c', 'cmd_http.c', 'cmd_interchange.c',
+  'batches.c', 'binding.c', 'carrier.c', 'census.c', 'ceremony.c', 'client.c', 'cmd_http.c', 'cmd_interchange.c',
   'cmd_keys.c', 'cmd_providers.c', 'cmd_secrets.c', 'commands.c', 'dealer.c', 'driver.c', 'eth2.c',
   'eth2_request.c', 'exchange.c', 'hold.c', 'interchange.c', 'jobs.c', 'key.c', 'keystore.c', 'machine.c', 'market.c',
-  'offer.c', 'records.c', 'relay.c', 'report.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',
+  'offer.c', 'open.c', 'records.c', 'relay.c', 'report.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',
   'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
 organisms_headers += ['signer/client.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}

@@ -42,18 +42,15 @@ static void offer_publish(struct mk_quoting *q, int status, struct mk_bytes quot
 {
     struct signer_driver *d = mk_container_of(q, struct signer_driver, offer.quoting);
     struct signer_command c = {signer_command_Card, .u.card = d->offer.card};
-    struct mk_buf command = {0};
 
     (void)fault; /* a card is valid without a quote */
     c.u.card.quote = (struct signer_opt_quote){status == 0, quote};
     c.u.card.operator= d->offer.operator_.peer;
     mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &d->key->deployment,
                   &d->offer.operator_);
-    mk_encode(&command, &signer_command_type, &c);
-    status = mk_host_execute(d->host, &d->offer.exec, mk_buf_bytes(&command));
+    status = mk_host_execute_value(d->host, &d->offer.exec, &signer_command_type, &c);
     if (status != 0)
         offer_sent(&d->offer.exec, status, NULL, NULL);
-    mk_buf_done(&command);
 }
 
 void signer_offer_step(struct signer_driver *d)

@@ -181,6 +181,8 @@ static bool records_complaint_valid(const struct signer_attempt *a, const struct
 {
     struct signer_word complaint = {signer_word_Complain, .u.complain = {a->number, a->accused}};
 
+    if (a->complainer == 0)
+        return true;
     return a->complainer <= holders.n &&
            signer_word_valid(&(struct signer_signed_word){holders.v[a->complainer - 1],
                                                           a->complaint_number, complaint,
@@ -208,6 +210,5 @@ bool signer_view_ceremony(struct threshold_ceremony *ret, const struct signer_vi
             return false;
         ret->kex[i + 1] = seat->kex;
     }
-    return v->attempt.complainer == 0 ||
-           records_complaint_valid(&v->attempt, &k->deployment, holders);
+    return records_complaint_valid(&v->attempt, &k->deployment, holders);
 }

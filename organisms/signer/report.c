@@ -47,15 +47,14 @@ static void report_legacy(const struct signer_driver *d, struct mk_buf *json)
         society_table_find(&d->m->records, &(uint8_t){SIGNER_CURRENT});
     struct signer_guard guard = d->guard;
     struct mk_arena arena = {0};
-    struct mk_buf legacy = {0};
+    struct mk_bytes legacy;
 
     if (kept == NULL || d->key->content.key.n == 0 || mk_host_marker(d->host).n == 0)
         return;
     signer_guard_raise(&guard, &d->m->state.guard.highest);
-    mk_encode(&legacy, &signer_legacy_type,
-              &(struct signer_legacy){{kept->deployment, kept->record}, guard.highest});
-    mk_buf_printf(json, ",\"legacy\":\"%s\"", web_hex(mk_buf_bytes(&legacy), &arena));
-    mk_buf_done(&legacy);
+    legacy = mk_encode_in(&arena, &signer_legacy_type,
+                          &(struct signer_legacy){{kept->deployment, kept->record}, guard.highest});
+    mk_buf_printf(json, ",\"legacy\":\"%s\"", web_hex(legacy, &arena));
     mk_arena_done(&arena);
 }
 

@@ -68,10 +68,7 @@ static bool stock_take_nonce(struct signer_driver *d, struct signer_once *ret,
 
 static struct signer_presigning *stock_find(struct signer_driver *d, const struct mk_id *context)
 {
-    mk_list_each(at, &d->presignings)
-    {
-        struct signer_presigning *p = mk_container_of(at, struct signer_presigning, node);
-
+    mk_list_each_of (struct signer_presigning, p, &d->presignings, node) {
         if (mk_id_eq(&p->context, context))
             return p;
     }
@@ -158,13 +155,10 @@ static bool stock_take_presignature(struct signer_driver *d, struct signer_once 
 /* Forgets all batches but those of the table, which may be NULL. */
 static void stock_forget(struct signer_driver *d, const struct society_table *kept)
 {
-    mk_list_each(at, &d->presignings)
-    {
-        struct signer_presigning *p = mk_container_of(at, struct signer_presigning, node);
-
+    mk_list_each_of (struct signer_presigning, p, &d->presignings, node) {
         if (kept != NULL && society_table_find(kept, &p->context) != NULL)
             continue;
-        mk_list_del(at);
+        mk_list_del(&p->node);
         mk_wipe(p, sizeof *p);
         mk_free(p);
     }

@@ -44,7 +44,8 @@ static void task_free(struct task *t)
 
 void signer_tasks_clear(struct signer_driver *d)
 {
-    mk_list_each(at, &d->tasks) task_free(TASK_OF(at));
+    mk_list_each_of (struct task, t, &d->tasks, node)
+        task_free(t);
 }
 
 static const struct signer_signing *task_signing(struct signer_driver *d, struct task *t,
@@ -228,9 +229,7 @@ static void task_advance(struct signer_driver *d, struct task *t, const struct s
 
 static void tasks_drop_outdated(struct signer_driver *d, uint64_t epoch)
 {
-    mk_list_each(at, &d->tasks)
-    {
-        struct task *t = TASK_OF(at);
+    mk_list_each_of (struct task, t, &d->tasks, node) {
         const struct signer_job *job = society_table_find(&d->m->jobs, &t->request);
 
         if (job == NULL)
@@ -305,8 +304,7 @@ static bool task_combine(struct signer_driver *d, struct task *t, const struct s
 static void task_speak(struct signer_driver *d, struct task *t, const struct signer_job *job,
                        unsigned holder)
 {
-    unsigned doublings =
-        job->bindings - 1 < TASKS_DOUBLINGS_MAX ? job->bindings - 1 : TASKS_DOUBLINGS_MAX;
+    uint64_t doublings = mk_min(job->bindings - 1, TASKS_DOUBLINGS_MAX);
 
     if (job->disputed.n > 0) {
         if (t->state == TASK_GIVEN && !threshold_has(job->proved, holder))

@@ -20,13 +20,12 @@ static void vault_fail(struct signer_driver *d, const char *why)
 void signer_vault_start(struct signer_driver *d)
 {
     struct signer_vault *v = &d->vault;
-    char hex[MK_ID_HEX];
 
     v->loop = mk_host_loop(d->host);
     v->flags = MK_FILES_SECRET | (d->settings.share.some ? 0 : MK_FILES_OWN);
     v->path = d->settings.share.some
                   ? d->settings.share.v.p
-                  : mk_files_join(&d->arena, "shares", mk_str_of(mk_id_hex(&d->m->twin, hex)));
+                  : mk_files_join(&d->arena, "shares", mk_str_of(MK_HEX(&d->m->twin)));
 }
 
 void signer_vault_close(struct signer_driver *d)
@@ -93,7 +92,7 @@ static void vault_begin_unlock(struct signer_vault *v)
 static void vault_password_line(struct mk_process *p, struct mk_str line, int status)
 {
     struct signer_vault *v = mk_container_of(p, struct signer_vault, password);
-    struct mk_bytes password = signer_password_of(MK_BYTES(line.p, line.n));
+    struct mk_bytes password = signer_password_of(mk_str_bytes(line));
 
     if (status == 0 && v->secret.n == 0)
         mk_buf_put(&v->secret, password.p, password.n);

@@ -30,7 +30,7 @@ static int box_key(const struct threshold_box *b, struct mk_id *ret,
     int rv = mk_x25519(shared, secret, theirs);
 
     if (rv == 0)
-        *ret = mk_tagged(b->tag, parts, sizeof parts / sizeof parts[0] - (b->to == 0));
+        *ret = mk_tagged(b->tag, parts, MK_COUNT(parts) - (b->to == 0));
     mk_wipe(shared, sizeof shared);
     return rv;
 }

@@ -19,17 +19,6 @@ struct share_line {
     size_t n_sealed;
 };
 
-/* Takes the text up to the separator off *io. */
-static struct mk_str share_field(struct mk_str *io, char separator)
-{
-    const char *end = memchr(io->p, separator, io->n);
-    struct mk_str field = {io->p, end != NULL ? (size_t)(end - io->p) : io->n};
-    size_t taken = field.n + (end != NULL);
-
-    *io = (struct mk_str){io->p + taken, io->n - taken};
-    return field;
-}
-
 static bool share_parse_kdf(struct threshold_lock *ret, struct mk_str kdf)
 {
     uint64_t kib, passes;
@@ -37,8 +26,8 @@ static bool share_parse_kdf(struct threshold_lock *ret, struct mk_str kdf)
     *ret = (struct threshold_lock){0};
     if (mk_str_is(kdf, "file"))
         return true;
-    if (!mk_str_is(share_field(&kdf, ','), "argon2id") ||
-        mk_str_u64(&kib, share_field(&kdf, ','), UINT64_MAX) != 0 ||
+    if (!mk_str_is(mk_str_cut(&kdf, ','), "argon2id") ||
+        mk_str_u64(&kib, mk_str_cut(&kdf, ','), UINT64_MAX) != 0 ||
         mk_str_u64(&passes, kdf, UINT64_MAX) != 0)
         return false;
     ret->kib = (uint32_t)kib;
@@ -48,9 +37,9 @@ static bool share_parse_kdf(struct threshold_lock *ret, struct mk_str kdf)
 
 static int share_parse(struct share_line *ret, struct mk_bytes text, struct mk_fault *reterr)
 {
-    struct mk_str rest = web_trim(text), magic = share_field(&rest, ' ');
-    struct mk_str kdf = share_field(&rest, ' '), salt = share_field(&rest, ' ');
-    struct mk_str fresh = share_field(&rest, ' ');
+    struct mk_str rest = web_trim(text), magic = mk_str_cut(&rest, ' ');
+    struct mk_str kdf = mk_str_cut(&rest, ' '), salt = mk_str_cut(&rest, ' ');
+    struct mk_str fresh = mk_str_cut(&rest, ' ');
 
     ret->n_sealed = rest.n / 2;
     if (!share_parse_kdf(&ret->lock, kdf) || !mk_str_is(magic, SHARE_MAGIC) ||
@@ -83,8 +72,7 @@ int threshold_lock_derive(struct threshold_lock *io, struct mk_bytes secret,
         io->master =
             mk_tagged("signer-master", THRESHOLD_PARTS({io->salt, sizeof io->salt}, secret));
     else
-        rv = mk_argon2id(io->master.b, (struct mk_str){(const char *)secret.p, secret.n}, io->salt,
-                         io->kib, io->passes);
+        rv = mk_argon2id(io->master.b, mk_bytes_str(secret), io->salt, io->kib, io->passes);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "Argon2id with %u KiB: %s", io->kib, mk_strerror(rv));
 }
 
