@@ -66,21 +66,20 @@ static struct best_bid_opt_level service_best(struct feed_levels side, const str
 }
 
 /* NULL, or why the commit was passed over. */
-static const char *service_observe(struct service_machine *m, const struct mk_resolved *r)
+static const char *service_observe(struct service_machine *m, struct mk_apply *a,
+                                   const struct mk_resolved *r)
 {
     struct best_bid_top *top = &m->tops[service_find(&m->content, &r->stable_id)];
     struct feed_market market = service_market(&m->content);
     const char *rule = "evidence: not a snapshot";
-    struct mk_arena arena = {0};
     struct feed_depth d = {0};
 
-    if (!r->marker && mk_decode(&d, &feed_depth_type, r->payload, &arena, NULL) == 0)
+    if (!r->marker && mk_decode(&d, &feed_depth_type, r->payload, mk_apply_arena(a), NULL) == 0)
         rule = d.timestamp_ms > top->timestamp_ms ? feed_depth_rule(&d, &market)
                                                   : "time: not after the feed's last";
     if (rule == NULL)
         *top =
             (struct best_bid_top){d.timestamp_ms, service_best(d.bids, r), service_best(d.asks, r)};
-    mk_arena_done(&arena);
     return rule;
 }
 
@@ -88,23 +87,20 @@ static int service_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
 {
     struct service_machine *m = MACHINE_OF(base);
     const char *rule = "evidence: none";
-    struct mk_buf item = {0};
     struct best_bid best;
     size_t n, taken = 0;
     const struct mk_resolved *r = mk_apply_evidence(a, &n);
 
     (void)command; /* it only lists the evidence */
     for (size_t i = 0; i < n; i++) {
-        rule = service_observe(m, &r[i]);
+        rule = service_observe(m, a, &r[i]);
         taken += rule == NULL;
     }
     if (taken == 0)
         return mk_refuse(a, "%s", rule);
     best = best_bid_merge(&m->content, m->tops);
     best.seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
-    mk_encode(&item, &best_bid_type, &best);
-    mk_stream_append(a, 0, mk_buf_bytes(&item));
-    mk_buf_done(&item);
+    mk_apply_append(a, 0, &best);
     return 0;
 }
 

@@ -50,8 +50,6 @@ static void archive_ask(struct archive_node *n, const char *method, json_t *para
 
 static void archive_end_poll(struct chains_archive *a, bool keep_proposer, uint64_t pause_ns)
 {
-    struct mk_env *env = a->source->reader->env;
-
     for (size_t i = 0; i < a->config->nodes.n; i++) {
         evm_rpc_cancel(&a->nodes[i].rpc);
         mk_buf_done(&a->nodes[i].answer);
@@ -59,14 +57,14 @@ static void archive_end_poll(struct chains_archive *a, bool keep_proposer, uint6
     }
     if (!keep_proposer)
         a->proposer = (a->proposer + 1) % (unsigned)a->config->nodes.n;
-    mk_timer_start(env, &a->timer, mk_now(env) + pause_ns);
+    sources_wake_in(a->source->reader, &a->timer, pause_ns);
 }
 
 static uint64_t archive_interval_ns(const struct chains_archive *a)
 {
     uint64_t ms = a->source->max_age_ms / POLLS_PER_MAX_AGE;
 
-    return (ms < POLL_MIN_MS ? POLL_MIN_MS : ms > POLL_MAX_MS ? POLL_MAX_MS : ms) * MK_MS;
+    return mk_min(mk_max(ms, POLL_MIN_MS), POLL_MAX_MS) * MK_MS;
 }
 
 static bool archive_block_of(struct archive_block *ret, const json_t *j)
@@ -89,7 +87,7 @@ static void archive_node_done(struct archive_node *n, const char *problem)
         sources_refuse(a->source, CHAINS_WINDOW_TOO_OLD);
     } else {
         sources_count_refusal(a->source->reader, "nodes: below quorum");
-        chains_explain(a->source, a->why.text);
+        sources_explain(a->source, a->why.text);
     }
     archive_end_poll(a, false, archive_interval_ns(a));
 }

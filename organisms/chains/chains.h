@@ -24,8 +24,6 @@ void chains_rpc_start(struct sources_reader *r, struct evm_rpc *rpc,
 /** sources_quote() of a block. The evidence is its hash and the data behind the price. */
 bool chains_quote(struct sources_source *s, const struct sources_ratio *price,
                   const struct evm_word *block, uint64_t time_s, struct mk_bytes data);
-/** Says why there is no new quote. A fresh one stays until it is too old. */
-void chains_explain(struct sources_source *s, const char *why);
 
 struct coa_tool;
 int chains_command_check(struct coa_tool *t);

@@ -11,8 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FILE_NAME_MAX 256u
-
 #define CHECK_HEADS_TABLE(F, S)   \
     F(S, mk_text, verdict)        \
     F(S, mk_u32, updates)         \
@@ -99,12 +97,11 @@ static int check_differs(struct check *c, const char *header, const char *key)
 
 static int check_ssz(struct check *c, enum chains_message kind, const char *stem)
 {
-    char name[FILE_NAME_MAX];
     int status;
 
-    if (stem == NULL || (size_t)snprintf(name, sizeof name, "%s.ssz", stem) >= sizeof name)
+    if (stem == NULL)
         return check_lacks(c, "update");
-    status = check_read(c, name);
+    status = check_read(c, mk_arena_printf(&c->tool->arena, "%s.ssz", stem));
     return status != 0 ? status : check_process(c, kind, NULL);
 }
 

@@ -60,29 +60,28 @@ static void contract_code(struct mk_buf *out, const struct contract *c)
     struct evm_abi signers[MK_ROSTER_MAX] = {0};
     const struct evm_abi args[] = {evm_abi_word(r->surface.b), evm_abi_word(r->deployment.b),
                                    evm_abi_uint(c->report.price.scale),
-                                   evm_abi_bytes(MK_BYTES(pair.p, pair.n)),
+                                   evm_abi_bytes(mk_str_bytes(pair)),
                                    evm_abi_array(signers, c->report.n)};
 
     for (size_t i = 0; i < c->report.n; i++)
         signers[i] = evm_abi_address(&c->report.vouchers[i].signer);
     evm_unhex(out, MK_STR(TICK_AGGREGATOR_BYTECODE));
-    evm_abi_encode(out, args, sizeof args / sizeof args[0]);
+    evm_abi_encode(out, args, MK_COUNT(args));
 }
 
 static void contract_say(const struct contract *c, const struct evm_receipt *receipt)
 {
     struct coa_tool *t = c->reports.tool;
-    char address[EVM_ADDRESS_TEXT], peer[2 * sizeof(struct mk_peer) + 1];
+    char address[EVM_ADDRESS_TEXT];
     struct mk_buf signers = {0};
 
     for (size_t i = 0; i < c->report.n; i++) {
         const struct chains_voucher *v = &c->report.vouchers[i];
 
-        mk_hex(peer, &v->peer, sizeof v->peer);
         if (t->json && i > 0)
             mk_buf_put_u8(&signers, ',');
-        mk_buf_printf(&signers, t->json ? "\"%s\":\"%s\"" : "\nmember %s signs as %s", peer,
-                      evm_address_text(&v->signer, address));
+        mk_buf_printf(&signers, t->json ? "\"%s\":\"%s\"" : "\nmember %s signs as %s",
+                      MK_HEX(&v->peer), evm_address_text(&v->signer, address));
     }
     coa_tool_print(t,
                    t->json ? "{\"contract\":\"%s\",\"chain_id\":%" PRIu64

@@ -39,11 +39,6 @@ static void follower_catch_up(struct chains_follower *f)
     f->step = behind ? FOLLOWER_UPDATES : FOLLOWER_FINALITY;
 }
 
-static void follower_pause(struct chains_follower *f, uint64_t ns)
-{
-    mk_timer_start(f->reader->env, &f->timer, mk_now(f->reader->env) + ns);
-}
-
 static void follower_next_node(struct chains_follower *f)
 {
     f->node = (f->node + 1) % (unsigned)f->config->beacon.n;
@@ -59,10 +54,10 @@ static void follower_fail(struct chains_follower *f, const struct mk_fault *faul
     if (f->step != FOLLOWER_BOOTSTRAP)
         follower_catch_up(f);
     if (++f->failures % nodes != 0) {
-        follower_pause(f, 0);
+        sources_wake_in(f->reader, &f->timer, 0);
         return;
     }
-    follower_pause(f, sources_backoff_ns(f->reader, f->failures / nodes));
+    sources_wake_in(f->reader, &f->timer, sources_backoff_ns(f->reader, f->failures / nodes));
     f->polled(f, why.text);
 }
 
@@ -79,7 +74,7 @@ static void follower_end_poll(struct chains_follower *f)
         follower_next_node(f);
     if (slot >= f->finality_due)
         follower_catch_up(f);
-    follower_pause(f, s->network.seconds_per_slot * MK_S / POLLS_PER_SLOT);
+    sources_wake_in(f->reader, &f->timer, s->network.seconds_per_slot * MK_S / POLLS_PER_SLOT);
     f->polled(f, NULL);
 }
 
@@ -184,22 +179,19 @@ static void follower_answered(struct mk_http_call *c, int status,
     else if (last)
         follower_end_poll(f);
     else
-        follower_pause(f, 0);
+        sources_wake_in(f->reader, &f->timer, 0);
 }
 
-/* The present step's URL, terminated. A query of the base, such as an API key, is kept. */
+/* The present step's URL. A query of the base, such as an API key, is kept. */
 static void follower_url(struct mk_buf *out, const struct chains_follower *f, struct mk_str base)
 {
-    const char *query = memchr(base.p, '?', base.n);
-    size_t path = query != NULL ? (size_t)(query - base.p) : base.n;
-    char checkpoint[2 * sizeof f->config->checkpoint.b + 1];
+    struct mk_str query = base, path = mk_str_cut(&query, '?');
 
-    mk_buf_put(out, base.p, path > 0 && base.p[path - 1] == '/' ? path - 1 : path);
+    mk_buf_put(out, path.p, path.n > 0 && path.p[path.n - 1] == '/' ? path.n - 1 : path.n);
     mk_buf_put_str(out, "/eth/v1/beacon/light_client/");
     switch (f->step) {
     case FOLLOWER_BOOTSTRAP:
-        mk_hex(checkpoint, f->config->checkpoint.b, sizeof f->config->checkpoint.b);
-        mk_buf_printf(out, "bootstrap/0x%s", checkpoint);
+        mk_buf_printf(out, "bootstrap/0x%s", MK_HEX(&f->config->checkpoint));
         break;
     case FOLLOWER_UPDATES:
         mk_buf_printf(out, "updates?start_period=%" PRIu64 "&count=%u", follower_wanted_period(f),
@@ -212,26 +204,22 @@ static void follower_url(struct mk_buf *out, const struct chains_follower *f, st
         mk_buf_put_str(out, "optimistic_update");
         break;
     }
-    if (query != NULL) {
-        mk_buf_put_u8(out, f->step == FOLLOWER_UPDATES ? '&' : '?');
-        mk_buf_put(out, query + 1, base.n - path - 1);
-    }
-    mk_buf_put_u8(out, 0);
+    if (query.p != NULL)
+        mk_buf_printf(out, "%c%.*s", f->step == FOLLOWER_UPDATES ? '&' : '?', (int)query.n,
+                      query.p);
 }
 
 static void follower_ask(struct mk_timer *t)
 {
     struct chains_follower *f = mk_container_of(t, struct chains_follower, timer);
     const struct sources_endpoint *node = &f->config->beacon.v[f->node];
-    const struct mk_http_trust trust = sources_trust(f->reader, node);
     const struct mk_http_field accept = {MK_STR("Accept"), MK_STR("application/json")};
     const struct mk_http_message get = {.fields = &accept, .n_fields = 1};
     struct mk_buf url = {0};
     struct mk_fault fault;
 
     follower_url(&url, f, node->url);
-    if (mk_http_send(f->reader->env, &f->call, (const char *)url.p, &get, &trust,
-                     SOURCES_ANSWER_MAX, SOURCES_TIMEOUT_MS, &fault) != 0)
+    if (sources_send(f->reader, &f->call, node, mk_buf_text(&url), &get, &fault) != 0)
         follower_fail(f, &fault);
     mk_buf_done(&url);
 }
@@ -240,7 +228,7 @@ void chains_follower_start(struct chains_follower *f)
 {
     f->call.done = follower_answered;
     f->timer.cb = follower_ask;
-    follower_pause(f, 0);
+    sources_wake_in(f->reader, &f->timer, 0);
 }
 
 void chains_follower_stop(struct chains_follower *f)

@@ -35,12 +35,6 @@ bool chains_quote(struct sources_source *s, const struct sources_ratio *price,
     return taken;
 }
 
-void chains_explain(struct sources_source *s, const char *why)
-{
-    if (s->state != SOURCES_FRESH)
-        sources_set_state(s, s->state, why);
-}
-
 static int kind_start(void **ret, struct sources_source *const *v, size_t n,
                       struct mk_fault *reterr)
 {

@@ -97,7 +97,7 @@ static void light_answered(struct evm_rpc *r, int status, json_t *result,
     if (++p->failures < p->config->execution.n)
         light_ask(p);
     else if (status == 0 || status == MK_EREFUSED)
-        chains_explain(p->source, why.text);
+        sources_explain(p->source, why.text);
     else
         sources_set_state(p->source, SOURCES_CONNECTING, why.text);
 }
@@ -111,8 +111,8 @@ static void light_read(struct light_pool *p, const struct chains_follower *f)
         sources_time_rule(block->time_s * 1000, sources_now_ms(s->reader), s->max_age_ms);
 
     if (rule != NULL) {
-        chains_explain(s, f->undersigned ? "fewer than two thirds of the sync committee signed"
-                                         : rule);
+        sources_explain(s, f->undersigned ? "fewer than two thirds of the sync committee signed"
+                                          : rule);
         return;
     }
     if (!evm_word_eq(&block->hash, &p->block.hash)) {
@@ -140,15 +140,12 @@ static void light_polled(struct chains_follower *f, const char *failure)
 
 static bool light_same_chain(const struct sources_light *a, const struct sources_light *b)
 {
-    struct mk_buf of_a = {0}, of_b = {0};
-    bool same;
+    const struct mk_id of_a =
+        mk_hash_value("", &a->checkpoint, &sources_endpoints_type, &a->beacon);
+    const struct mk_id of_b =
+        mk_hash_value("", &b->checkpoint, &sources_endpoints_type, &b->beacon);
 
-    mk_encode(&of_a, &sources_endpoints_type, &a->beacon);
-    mk_encode(&of_b, &sources_endpoints_type, &b->beacon);
-    same = mk_bytes_eq(mk_buf_bytes(&of_a), mk_buf_bytes(&of_b));
-    mk_buf_done(&of_a);
-    mk_buf_done(&of_b);
-    return same && mk_id_eq(&a->checkpoint, &b->checkpoint);
+    return mk_id_eq(&of_a, &of_b);
 }
 
 static void light_add(struct chains_light **list, struct sources_source *s,
@@ -187,8 +184,8 @@ struct chains_light *chains_light_start(struct sources_source *const *v, size_t 
         if (network->chain_id == 0 || network->chain_id == amm->chain_id)
             light_add(&list, v[i], network);
         else
-            chains_explain(v[i], "chain_id is of another chain than the light client follows; "
-                                 "describe that chain with --chain FILE");
+            sources_explain(v[i], "chain_id is of another chain than the light client follows; "
+                                  "describe that chain with --chain FILE");
     }
     return list;
 }

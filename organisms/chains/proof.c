@@ -27,9 +27,8 @@ static unsigned proof_nibble(const uint8_t *p, size_t i)
 
 static bool proof_hashes_to(struct mk_bytes node, struct mk_bytes hash)
 {
-    struct evm_word got;
+    struct evm_word got = evm_keccak(node);
 
-    mk_keccak256(got.b, node);
     return mk_bytes_eq(MK_ID_BYTES(&got), hash);
 }
 
@@ -74,10 +73,9 @@ static bool proof_descend(struct proof_walk *w, struct mk_bytes node)
 const char *chains_trie_get(struct mk_bytes *ret, const struct evm_word *root, struct mk_bytes key,
                             const struct mk_bytes *nodes, size_t n)
 {
-    struct proof_walk w = {.child.payload = MK_ID_BYTES(root)};
+    struct proof_walk w = {evm_keccak(key), .child.payload = MK_ID_BYTES(root)};
     size_t used = 0;
 
-    mk_keccak256(w.path.b, key);
     /* Clients differ in whether they list the empty root, and nodes that their parent embeds. */
     if (proof_hashes_to(EMPTY_NODE, w.child.payload)) {
         w.child.payload.n = 0;
@@ -116,9 +114,7 @@ static const char *proof_get(struct mk_reader *ret, const struct evm_word *root,
 
         if (evm_json_get_data(&node, json_array_get(list, i)) != 0 || node.n == 0)
             rule = malformed;
-        else
-            nodes[i] = MK_BYTES(mk_arena_copy(a, node.p, node.n), node.n);
-        mk_buf_done(&node);
+        nodes[i] = mk_arena_keep_bytes(a, &node);
     }
     if (rule == NULL)
         rule = chains_trie_get(&value, root, key, nodes, n);

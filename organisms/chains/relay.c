@@ -22,7 +22,7 @@ struct relay {
     struct chains_report newest; /* with just enough vouchers; seq 0: none yet */
     uint64_t relayed;            /* the contract has this round, or a later one */
     unsigned raises;             /* of the fee, to replace a transaction that may be pending */
-    bool stopped, sending;
+    bool sending;
     struct evm_send send;
     int send_status;
     struct mk_fault fault;
@@ -62,7 +62,7 @@ static int relay_inspect(struct relay *r)
     if (rv == 0 && evm_abi_get_dynamic(&list, mk_buf_bytes(&got), 0, sizeof(struct evm_word)) != 0)
         rv = mk_fault(&r->fault, MK_EPROTOCOL, "it names no signers");
     if (rv == 0)
-        r->signers = MK_BYTES(mk_arena_copy(&r->reports.tool->arena, list.p, list.n), list.n);
+        r->signers = mk_arena_bytes(&r->reports.tool->arena, list);
     mk_buf_done(&got);
     return rv == 0 ? 0
                    : coa_tool_error(r->reports.tool, rv, "reading the contract: %s", r->fault.text);
@@ -98,19 +98,11 @@ static void relay_reported(struct chains_reports *reports, const struct chains_r
             "too few members are signers of the contract: a new roster needs a new contract");
 }
 
-static void relay_stop(void *arg, int signo)
-{
-    struct relay *r = arg;
-
-    (void)signo;
-    r->stopped = true;
-}
-
 static bool relay_is_over(void *arg)
 {
     const struct relay *r = arg;
 
-    return r->stopped || r->reports.ended != 0;
+    return r->reports.tool->interrupted || r->reports.ended != 0;
 }
 
 static bool relay_has_news(void *arg)
@@ -140,22 +132,21 @@ static void relay_calldata(struct mk_buf *out, const struct chains_report *repor
 
     for (size_t i = 0; i < report->n; i++)
         memcpy(signatures[i], report->vouchers[i].signature, sizeof signatures[i]);
-    evm_abi_call(out, "submit(uint64,uint64,int256,bytes)", args, sizeof args / sizeof args[0]);
+    evm_abi_call(out, "submit(uint64,uint64,int256,bytes)", args, MK_COUNT(args));
 }
 
 static void relay_say(const struct relay *r, const struct chains_report *report)
 {
     const struct evm_receipt *receipt = &r->send.receipt;
     struct coa_tool *t = r->reports.tool;
-    char price[64], hash[2 * sizeof receipt->hash + 1];
+    char price[64];
 
     price_decimal_format(&report->price, price);
-    mk_hex(hash, &receipt->hash, sizeof receipt->hash);
     coa_tool_print(t,
                    t->json ? "{\"seq\":%" PRIu64 ",\"price\":\"%s\",\"block\":%" PRIu64
                              ",\"transaction\":\"0x%s\"}"
                            : "seq %" PRIu64 ", price %s, block %" PRIu64 ", transaction 0x%s",
-                   report->seq, price, receipt->block, hash);
+                   report->seq, price, receipt->block, MK_HEX(&receipt->hash));
 }
 
 static int relay_submit(struct relay *r)
@@ -171,7 +162,7 @@ static int relay_submit(struct relay *r)
     r->send_status = MK_ECANCELED;
     evm_send_start(r->reports.loop, &r->send, &o);
     mk_buf_done(&data);
-    while (r->sending && !r->stopped)
+    while (r->sending && !r->reports.tool->interrupted)
         mk_loop_turn(r->reports.loop, CHAINS_SEND_TIMEOUT_MS);
     evm_send_cancel(&r->send);
     if (r->send_status == 0) {
@@ -179,6 +170,8 @@ static int relay_submit(struct relay *r)
         r->raises = 0;
         relay_say(r, &report);
     } else if ((r->send_status != MK_EREFUSED || r->raises > 0) && r->raises < FEE_RAISES_MAX) {
+        /* Unless the node refused the first try, a transaction may be pending, and only one with a
+         * higher fee replaces it. */
         r->raises++;
     }
     return r->send_status;
@@ -192,7 +185,7 @@ static int relay_attempt(struct relay *r)
     if (rv == 0 && evm_abi_get_u64(&r->relayed, mk_buf_bytes(&round), 0) != 0)
         rv = mk_fault(&r->fault, MK_EPROTOCOL, "latestRound(): the result is no round");
     mk_buf_done(&round);
-    if (rv != 0 || r->stopped)
+    if (rv != 0 || r->reports.tool->interrupted)
         return rv;
     if (r->newest.seq > r->relayed)
         return relay_submit(r);
@@ -221,13 +214,13 @@ static int relay_until_stopped(struct relay *r)
     struct mk_env *loop = r->reports.loop;
     uint32_t pause_ms = RETRY_FIRST_MS;
 
-    mk_loop_on_signal(loop, relay_stop, r);
+    coa_tool_catch_interrupt(r->reports.tool);
     while (!relay_is_over(r)) {
         if (!relay_has_news(r)) {
             mk_loop_turn(loop, RETRY_MAX_MS);
         } else if (relay_attempt(r) == 0) {
             pause_ms = RETRY_FIRST_MS;
-        } else if (!r->stopped) {
+        } else if (!r->reports.tool->interrupted) {
             coa_tool_note(r->reports.tool, "%s; trying again in %u s", r->fault.text,
                           pause_ms / 1000);
             mk_loop_run_until(loop, relay_is_over, r, pause_ms);
@@ -253,7 +246,7 @@ int chains_command_relay(struct coa_tool *t)
     if (status == 0)
         status = chains_reports_follow(&r->reports);
     if (status == 0)
-        status = coa_tool_word(t, "--once", 0) != NULL ? relay_once(r) : relay_until_stopped(r);
+        status = coa_tool_has(t, "--once") ? relay_once(r) : relay_until_stopped(r);
     chains_reports_close(&r->reports);
     return status;
 }

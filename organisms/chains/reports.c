@@ -52,7 +52,7 @@ static void reports_synced(struct mk_map *m)
     struct chains_reports *r = mk_map_owner(m);
     struct mk_bytes value;
 
-    if (mk_map_read(m, mk_buf_bytes(&r->key), &value) == 0)
+    if (mk_map_read(m, r->key, &value) == 0)
         reports_take(r, value);
 }
 
@@ -62,7 +62,7 @@ static void reports_changed(struct mk_map *m, struct mk_bytes key, struct mk_byt
     struct chains_reports *r = mk_map_owner(m);
 
     (void)version;
-    if (value.p != NULL && mk_bytes_eq(key, mk_buf_bytes(&r->key)))
+    if (value.p != NULL && mk_bytes_eq(key, r->key))
         reports_take(r, value);
 }
 
@@ -93,8 +93,7 @@ int chains_reports_open(struct chains_reports *r, struct coa_tool *t)
     r->tool = t;
     r->pair = pair.p;
     r->url = coa_tool_word(t, "--rpc", 0);
-    if (status == 0)
-        status = coa_tool_loop(t, &r->loop);
+    r->loop = t->loop;
     if (status == 0)
         status = coa_tool_bond(t, file, NULL, &r->bond);
     if (status != 0)
@@ -109,7 +108,7 @@ int chains_reports_open(struct chains_reports *r, struct coa_tool *t)
     mk_bond_status(r->bond, &bond);
     r->deployment = bond.deployment;
     r->surface = mk_surface_id(&stream, &bond.stable_id);
-    mk_encode(&r->key, price_oracle_reports_spec.key, &pair);
+    r->key = mk_encode_in(&t->arena, price_oracle_reports_spec.key, &pair);
     return 0;
 }
 
@@ -125,6 +124,5 @@ void chains_reports_close(struct chains_reports *r)
 {
     if (r->map != NULL)
         mk_map_close(r->map);
-    mk_buf_done(&r->key);
     mk_wipe(&r->account, sizeof r->account);
 }

@@ -37,7 +37,7 @@ struct chains_reports {
     /* private */
     struct mk_bond *bond;
     struct mk_map *map;
-    struct mk_buf key;
+    struct mk_bytes key;
 };
 
 /** Reads ORGANISM, PAIR, --rpc and --account, and binds the oracle. Returns an exit status. */

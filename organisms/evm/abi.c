@@ -121,10 +121,7 @@ void evm_abi_encode(struct mk_buf *out, const struct evm_abi *args, size_t n)
 
 void evm_abi_call(struct mk_buf *out, const char *signature, const struct evm_abi *args, size_t n)
 {
-    struct evm_word hash;
-
-    mk_keccak256(hash.b, MK_BYTES(signature, strlen(signature)));
-    mk_buf_put(out, hash.b, ABI_SELECTOR);
+    mk_buf_put(out, evm_keccak(MK_BYTES(signature, strlen(signature))).b, ABI_SELECTOR);
     evm_abi_encode(out, args, n);
 }
 
@@ -163,10 +160,7 @@ int evm_abi_get_dynamic(struct mk_bytes *ret, struct mk_bytes data, size_t i, si
 
 static struct evm_abi abi_text_hash(const char *text)
 {
-    struct evm_word hash;
-
-    mk_keccak256(hash.b, MK_BYTES(text, strlen(text)));
-    return evm_abi_word(hash.b);
+    return (struct evm_abi){.word = evm_keccak(MK_BYTES(text, strlen(text)))};
 }
 
 struct evm_word evm_typed_hash(const char *type, const struct evm_abi *fields, size_t n)
@@ -200,6 +194,5 @@ struct evm_word evm_typed_digest(const char *name, const char *version, uint64_t
         message.domain =
             evm_typed_hash("EIP712Domain(string name,string version,uint256 chainId)", domain, 3);
     }
-    mk_keccak256(hash.b, MK_BYTES(&message, sizeof message));
-    return hash;
+    return evm_keccak(MK_BYTES(&message, sizeof message));
 }

@@ -54,13 +54,10 @@ static int account_new(struct coa_tool *t)
 {
     struct evm_account a;
     char line[2 * sizeof a.key + 1];
-    struct mk_env *loop;
-    int status = coa_tool_loop(t, &loop);
+    int status;
 
-    if (status != 0)
-        return status;
     do
-        mk_entropy(loop, a.key, sizeof a.key);
+        mk_entropy(t->loop, a.key, sizeof a.key);
     while (mk_evm_address(a.address.b, a.key) != 0);
     mk_hex(line, a.key, sizeof a.key);
     line[sizeof line - 1] = '\n';

@@ -32,7 +32,7 @@ static const struct {
     {"parentBeaconBlockRoot"},
     {"requestsHash"},
 };
-#define HEADER_FIELDS (sizeof header_fields / sizeof header_fields[0])
+#define HEADER_FIELDS MK_COUNT(header_fields)
 
 int evm_block_read(struct evm_block *ret, const json_t *j, struct mk_fault *reterr)
 {
@@ -50,9 +50,8 @@ int evm_block_read(struct evm_block *ret, const json_t *j, struct mk_fault *rete
 
 static bool block_is_hash_of(const json_t *hash, struct mk_bytes bytes)
 {
-    struct evm_word stated, real;
+    struct evm_word stated, real = evm_keccak(bytes);
 
-    mk_keccak256(real.b, bytes);
     return evm_json_get_exact(&stated, sizeof stated, hash) == 0 && evm_word_eq(&stated, &real);
 }
 
@@ -94,7 +93,7 @@ json_t *evm_header_decode(struct mk_bytes header)
 {
     struct mk_reader all = {header.p, header.n}, fields = evm_rlp_list(&all);
     json_t *j = json_object();
-    struct evm_word hash;
+    struct evm_word hash = evm_keccak(header);
 
     for (size_t i = 0; i < HEADER_FIELDS && fields.n > 0; i++)
         json_object_set_new(j, header_fields[i].name,
@@ -105,7 +104,6 @@ json_t *evm_header_decode(struct mk_bytes header)
         json_decref(j);
         return NULL;
     }
-    mk_keccak256(hash.b, header);
     json_object_set_new(j, "hash", evm_json_data(MK_ID_BYTES(&hash)));
     return j;
 }
@@ -188,10 +186,10 @@ json_t *evm_json_signed_tx(struct mk_bytes raw)
     signature = ahead = evm_rlp_list(&all);
     for (size_t i = 0; ahead.n > 0; i++) {
         evm_rlp_next(&ahead);
-        if (i >= sizeof names / sizeof names[0])
+        if (i >= MK_COUNT(names))
             evm_rlp_next(&signature);
     }
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < MK_COUNT(names); i++)
         json_object_set_new(j, names[i], block_quantity(evm_rlp_word(&signature)));
     return j;
 }

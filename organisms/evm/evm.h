@@ -43,6 +43,9 @@ bool evm_word_eq(const struct evm_word *a, const struct evm_word *b);
 const char *evm_wei_text(evm_wei amount, char out[EVM_AMOUNT_TEXT]);
 const char *evm_ether_text(evm_wei amount, char out[EVM_AMOUNT_TEXT]);
 
+/** Keccak-256, the hash of everything in Ethereum. */
+struct evm_word evm_keccak(struct mk_bytes bytes);
+
 /* --- RLP -------------------------------------------------------------------------------------- */
 
 /** Append a string, and a number as the shortest big-endian string. */

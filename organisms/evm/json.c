@@ -7,13 +7,11 @@
 
 json_t *evm_json_data(struct mk_bytes data)
 {
-    char *digits = mk_alloc(2 * data.n + 1);
-    json_t *j;
+    struct mk_buf text = {0};
 
-    mk_hex(digits, data.p, data.n);
-    j = json_sprintf("0x%s", digits);
-    mk_free(digits);
-    return j;
+    mk_buf_put_str(&text, "0x");
+    mk_buf_put_hex(&text, data.p, data.n);
+    return web_json_string(&text);
 }
 
 json_t *evm_json_address(const struct evm_address *a)

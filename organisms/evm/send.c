@@ -15,7 +15,7 @@ typedef int send_step(struct evm_send *s, json_t *result, struct mk_fault *reter
 
 static int send_ask(struct evm_send *s, const char *method, json_t *params, send_step *next)
 {
-    uint64_t now = mk_now(s->env), left_ns = s->deadline_ns > now ? s->deadline_ns - now : 0;
+    uint64_t left_ns = mk_sub_sat(s->deadline_ns, mk_now(s->env));
 
     s->step = next;
     evm_rpc_start(s->env, &s->rpc, s->options.url, method, params, (uint32_t)(left_ns / MK_MS + 1));
@@ -30,14 +30,12 @@ static int send_malformed(const struct evm_send *s, struct mk_fault *reterr)
 static int send_got_receipt(struct evm_send *s, json_t *result, struct mk_fault *reterr)
 {
     struct evm_receipt *r = &s->receipt;
-    char hash[MK_ID_HEX];
     uint64_t succeeded;
 
-    mk_hex(hash, r->hash.b, sizeof r->hash.b);
     if (json_is_null(result)) {
         if (mk_now(s->env) + s->pause_ns >= s->deadline_ns)
             return mk_fault(reterr, MK_ETIMEDOUT, "transaction 0x%s was sent but is not mined yet",
-                            hash);
+                            MK_HEX(&r->hash));
         mk_timer_start(s->env, &s->poll, mk_now(s->env) + s->pause_ns);
         if (2 * s->pause_ns <= SEND_PAUSE_MAX_NS)
             s->pause_ns *= 2;
@@ -48,7 +46,7 @@ static int send_got_receipt(struct evm_send *s, json_t *result, struct mk_fault 
         evm_json_get_u64(&r->gas_used, json_object_get(result, "gasUsed")) != 0)
         return send_malformed(s, reterr);
     if (succeeded == 0)
-        return mk_fault(reterr, MK_EREFUSED, "transaction 0x%s reverted", hash);
+        return mk_fault(reterr, MK_EREFUSED, "transaction 0x%s reverted", MK_HEX(&r->hash));
     if (s->tx.creates && evm_json_get_exact(r->contract.b, sizeof r->contract.b,
                                             json_object_get(result, "contractAddress")) != 0)
         return send_malformed(s, reterr);

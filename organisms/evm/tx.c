@@ -63,10 +63,7 @@ static void tx_encode(struct mk_buf *out, const struct evm_tx *tx, const struct 
 
 struct evm_word evm_tx_hash(struct mk_bytes raw)
 {
-    struct evm_word hash;
-
-    mk_keccak256(hash.b, raw);
-    return hash;
+    return evm_keccak(raw);
 }
 
 static struct evm_word tx_digest(const struct evm_tx *tx)
@@ -93,12 +90,9 @@ struct mk_bytes evm_tx_signed(const struct evm_tx *tx, const struct evm_account 
                               struct mk_arena *a)
 {
     struct mk_buf b = {0};
-    struct mk_bytes raw;
 
     evm_tx_sign(&b, tx, by);
-    raw = MK_BYTES(mk_arena_copy(a, b.p, b.n), b.n);
-    mk_buf_done(&b);
-    return raw;
+    return mk_arena_keep_bytes(a, &b);
 }
 
 static struct mk_bytes tx_read_access_list(struct mk_reader *r)

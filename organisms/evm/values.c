@@ -70,6 +70,14 @@ int evm_address_parse(struct evm_address *ret, struct mk_str text, struct mk_fau
     return 0;
 }
 
+struct evm_word evm_keccak(struct mk_bytes bytes)
+{
+    struct evm_word hash;
+
+    mk_keccak256(hash.b, bytes);
+    return hash;
+}
+
 struct evm_word evm_word_of(mk_u128_d number)
 {
     struct evm_word w = {{0}};

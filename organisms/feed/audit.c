@@ -15,7 +15,6 @@ MK_STRUCT_DEFINE(feed_audited, "FeedAudit", FEED_AUDITED_TABLE)
 
 struct audit {
     struct coa_tool *tool;
-    struct mk_env *env;
     struct mk_bond *bond;
     uint64_t from;
     struct feed_audited count;
@@ -24,11 +23,10 @@ struct audit {
 static void audit_record(struct audit *a, const struct feed_record *r)
 {
     bool found = false, altered = false;
-    char hex[MK_ID_HEX];
     const char *folder;
 
     for (unsigned i = 0; (folder = coa_tool_word(a->tool, "--archive", i)) != NULL; i++) {
-        int rv = feed_archive_verify(a->env, folder, &r->evidence);
+        int rv = feed_archive_verify(a->tool->loop, folder, &r->evidence);
 
         found |= rv != MK_ENOTFOUND;
         altered |= rv == MK_ECORRUPT;
@@ -37,8 +35,8 @@ static void audit_record(struct audit *a, const struct feed_record *r)
     a->count.missing += !found;
     a->count.altered += altered;
     if (!found || altered)
-        coa_tool_note(a->tool, "record %" PRIu64 ": body %s is %s", r->seq,
-                      mk_id_hex(&r->evidence, hex), altered ? "altered" : "missing");
+        coa_tool_note(a->tool, "record %" PRIu64 ": body %s is %s", r->seq, MK_HEX(&r->evidence),
+                      altered ? "altered" : "missing");
     if (++a->count.records % PROGRESS_EVERY == 0)
         coa_tool_note(a->tool, "%" PRIu64 " records checked", a->count.records);
 }
@@ -80,7 +78,6 @@ int feed_audit(struct coa_tool *t)
     int status;
 
     if ((status = coa_tool_value(t, "--from", 0, &mk_u64_type, &a.from)) != 0 ||
-        (status = coa_tool_loop(t, &a.env)) != 0 ||
         (status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &a.bond)) != 0)
         return status;
     c = t->organism != NULL && t->organism->service == &feed_service ? t->organism->content : NULL;

@@ -24,16 +24,6 @@ static bool machine_repeats_last(const struct mk_surfaces *s, const struct feed_
            mk_id_eq(&last.evidence, &r->evidence);
 }
 
-static int machine_append(const struct feed_machine *m, struct mk_apply *a, const void *value)
-{
-    struct mk_buf item = {0};
-
-    mk_encode(&item, m->stream.value, value);
-    mk_stream_append(a, 0, mk_buf_bytes(&item));
-    mk_buf_done(&item);
-    return 0;
-}
-
 static int machine_record(const struct feed_machine *m, struct mk_apply *a, struct feed_record *r)
 {
     struct mk_id hash = r->body.some ? mk_hash(r->body.v) : r->evidence;
@@ -47,7 +37,8 @@ static int machine_record(const struct feed_machine *m, struct mk_apply *a, stru
         return MK_ESTALE;
     }
     r->seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
-    return machine_append(m, a, r);
+    mk_apply_append(a, 0, r);
+    return 0;
 }
 
 static int machine_depth(const struct feed_machine *m, struct mk_apply *a, struct feed_depth *d)
@@ -59,28 +50,23 @@ static int machine_depth(const struct feed_machine *m, struct mk_apply *a, struc
     if (!mk_str_is(d->venue, sources_venue_name(m->content.from.u.cex.venue.tag)))
         return mk_refuse(a, "venue: not this feed's");
     d->seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
-    return machine_append(m, a, d);
+    mk_apply_append(a, 0, d);
+    return 0;
 }
 
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     const struct feed_machine *m = MACHINE_OF(base);
     const struct mk_peer *sender = mk_apply_sender(a);
-    struct mk_arena arena = {0};
-    struct feed_command c;
-    int rv;
+    struct feed_command *c;
 
     if (sender == NULL || !mk_roster_has(mk_apply_roster(a), sender))
-        rv = mk_refuse(a, "sender: not a member of the committee");
-    else if (mk_decode(&c, &feed_command_type, command, &arena, NULL) != 0 ||
-             c.tag != m->content.datum.tag)
-        rv = mk_refuse(a, "command: not a %s", m->stream.value->name);
-    else if (c.tag == feed_command_Record)
-        rv = machine_record(m, a, &c.u.record);
-    else
-        rv = machine_depth(m, a, &c.u.depth);
-    mk_arena_done(&arena);
-    return rv;
+        return mk_refuse(a, "sender: not a member of the committee");
+    c = mk_decode_in(mk_apply_arena(a), &feed_command_type, command);
+    if (c == NULL || c->tag != m->content.datum.tag)
+        return mk_refuse(a, "command: not a %s", m->stream.value->name);
+    return c->tag == feed_command_Record ? machine_record(m, a, &c->u.record)
+                                         : machine_depth(m, a, &c->u.depth);
 }
 
 /* Every query is answered with the stream's length, as a u64. */

@@ -40,16 +40,10 @@ static void reader_print(struct reader *r, const struct feed_command *c)
     if (r->program.once && r->printed)
         return;
     mk_print_json(&line, &feed_command_type, c);
-    coa_tool_print(r->program.tool, "%.*s", (int)line.n, (const char *)line.p);
-    mk_buf_done(&line);
+    coa_tool_print_buf(r->program.tool, &line);
     r->printed = true;
     if (r->program.once)
         mk_loop_stop(r->program.reader.env);
-}
-
-static void reader_wake_in(struct reader *r, struct mk_timer *t, uint64_t ms)
-{
-    mk_timer_start(r->program.reader.env, t, mk_now(r->program.reader.env) + ms * MK_MS);
 }
 
 /* --- records --- */
@@ -77,7 +71,7 @@ static void reader_record(struct sources_fetch *f, const struct mk_http_message 
     r->last_evidence = record.evidence;
     record.body = (struct feed_opt_body){r->content.datum.u.record.keep_body, m->body};
     record.upstream_signature =
-        (struct feed_opt_signature){signature.n > 0, MK_BYTES(signature.p, signature.n)};
+        (struct feed_opt_signature){signature.n > 0, mk_str_bytes(signature)};
     if (record.body.some && m->body.n > FEED_BODY_MAX) {
         record.body.some = false;
         shared->warn(shared, "a body has more than 60000 bytes, so its record holds only the hash");
@@ -99,7 +93,7 @@ static void reader_poll_file(struct mk_timer *t)
     else
         sources_set_state(&r->source, SOURCES_CONNECTING, fault.text);
     mk_buf_done(&body);
-    reader_wake_in(r, t, r->content.interval_ms);
+    sources_wake_in(&r->program.reader, t, r->content.interval_ms * MK_MS);
 }
 
 static int reader_start_records(struct reader *r, struct mk_fault *reterr)
@@ -117,7 +111,7 @@ static int reader_start_records(struct reader *r, struct mk_fault *reterr)
         return sources_fetch_start(&r->fetch, reterr);
     r->path = mk_arena_str(arena, r->content.from.u.file.path).p;
     r->interval.cb = reader_poll_file;
-    reader_wake_in(r, &r->interval, 0);
+    sources_wake_in(&r->program.reader, &r->interval, 0);
     return 0;
 }
 
@@ -173,25 +167,21 @@ static void reader_fetch_snapshot(struct reader *r)
 {
     struct sources_endpoint rest = r->link.cex->endpoint;
     struct sources_url stream = sources_url_split(rest.url);
-    size_t prefix = strlen(BINANCE_STREAM_HOST);
-    struct mk_http_trust trust;
     struct mk_buf url = {0};
     struct mk_fault fault;
 
     mk_buf_put_str(&url, stream.tls ? "https://" : "http://");
-    if (stream.host.n > prefix && memcmp(stream.host.p, BINANCE_STREAM_HOST, prefix) == 0)
-        mk_buf_printf(&url, "api.%.*s", (int)(stream.host.n - prefix), stream.host.p + prefix);
+    if (mk_str_skip(&stream.host, BINANCE_STREAM_HOST))
+        mk_buf_printf(&url, "api.%.*s", (int)stream.host.n, stream.host.p);
     else
         mk_buf_printf(&url, "%.*s:%.*s", (int)stream.host.n, stream.host.p, (int)stream.port.n,
                       stream.port.p);
-    mk_buf_printf(&url, "/api/v3/depth?symbol=%.*s&limit=5000%c", (int)r->link.cex->symbol.n,
-                  r->link.cex->symbol.p, 0);
-    rest.url = mk_str_of((const char *)url.p);
-    trust = sources_trust(&r->program.reader, &rest);
+    mk_buf_printf(&url, "/api/v3/depth?symbol=%.*s&limit=5000", (int)r->link.cex->symbol.n,
+                  r->link.cex->symbol.p);
+    rest.url = mk_str_of(mk_buf_text(&url));
     r->snapshot.done = reader_snapshot_came;
     r->fetching = true;
-    if (mk_http_send(r->program.reader.env, &r->snapshot, rest.url.p, NULL, &trust,
-                     SOURCES_ANSWER_MAX, SOURCES_TIMEOUT_MS, &fault) != 0)
+    if (sources_send(&r->program.reader, &r->snapshot, &rest, rest.url.p, NULL, &fault) != 0)
         sources_link_fail(&r->link, 0, fault.text);
     mk_buf_done(&url);
 }
@@ -221,7 +211,8 @@ static void reader_publish_book(struct mk_timer *t)
     struct mk_arena arena = {0};
     const char *rule;
 
-    reader_wake_in(r, t, r->printed ? r->content.interval_ms : FEED_INTERVAL_MIN_MS);
+    sources_wake_in(&r->program.reader, t,
+                    (r->printed ? r->content.interval_ms : FEED_INTERVAL_MIN_MS) * MK_MS);
     if (!r->book.ready || r->link.paused ||
         (r->source.state == SOURCES_FRESH && mk_id_eq(&r->book.evidence, &r->last_evidence)))
         return;
@@ -251,7 +242,7 @@ static void reader_start_book(struct reader *r)
     sources_link_start(&r->link, json_pack("[s%]", cex->symbol.p, cex->symbol.n),
                        r->book.market->levels);
     r->interval.cb = reader_publish_book;
-    reader_wake_in(r, &r->interval, 0);
+    sources_wake_in(&r->program.reader, &r->interval, 0);
 }
 
 /* --- the command --- */
@@ -276,7 +267,7 @@ int feed_read(struct coa_tool *t)
     else
         status = coa_tool_fail(t, reader_start_records(&r, &fault), &fault);
     if (r.program.once)
-        reader_wake_in(&r, &r.give_up, 2 * SOURCES_TIMEOUT_MS);
+        sources_wake_in(&r.program.reader, &r.give_up, 2 * SOURCES_TIMEOUT_MS * MK_MS);
     if (status == 0)
         sources_program_run(&r.program);
     mk_timer_stop(&r.give_up);

@@ -39,32 +39,30 @@ struct oracle_driver {
 };
 
 /** Is what waits newer than what the component knows already? */
-static bool is_news(const struct oracle_driver *d, const struct followed *f)
+static bool driver_is_news(const struct oracle_driver *d, const struct followed *f)
 {
     const struct mk_surfaces *s = mk_host_surfaces(d->host);
     struct mk_arena arena = {0};
     struct oracle_observed known;
-    struct mk_buf key = {0};
-    struct mk_bytes v;
+    struct mk_bytes key, v;
     bool news = true;
 
     if (f->newest.n == 0 || s == NULL)
         return false;
     if (!d->filters)
         return true;
-    mk_encode(&key, &oracle_source_type, &f->key);
-    if (mk_map_get(s, (unsigned)d->content.pairs.n, mk_buf_bytes(&key), &v) == 0 &&
+    key = mk_encode_in(&arena, &oracle_source_type, &f->key);
+    if (mk_map_get(s, (unsigned)d->content.pairs.n, key, &v) == 0 &&
         mk_decode(&known, &oracle_observed_type, v, &arena, NULL) == 0)
         news = f->clock > known.evidence.clock;
-    mk_buf_done(&key);
     mk_arena_done(&arena);
     return news;
 }
 
-static void commit(struct oracle_driver *d);
+static void driver_commit(struct oracle_driver *d);
 
-static void exec_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
-                    const struct mk_fault *fault)
+static void driver_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                            const struct mk_fault *fault)
 {
     struct oracle_driver *d = mk_container_of(x, struct oracle_driver, exec);
 
@@ -83,15 +81,15 @@ static void exec_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
             d->v[i].sent = false;
             mk_buf_clear(&d->v[i].newest); /* no newer one came while it was on its way */
         }
-    commit(d);
+    driver_commit(d);
 }
 
-static void commit(struct oracle_driver *d)
+static void driver_commit(struct oracle_driver *d)
 {
     struct mk_exhibit exhibits[MK_EVIDENCE_MAX];
     struct mk_evidence_pointer pointers[MK_EVIDENCE_MAX];
     struct oracle_command c = {.tag = oracle_command_Observe};
-    struct mk_buf command = {0}, out = {0};
+    struct mk_buf out = {0};
     struct mk_arena arena = {0};
     size_t n = 0, bytes = 0;
 
@@ -100,7 +98,7 @@ static void commit(struct oracle_driver *d)
     for (size_t i = 0; i < d->n && n < MK_EVIDENCE_MAX; i++) {
         struct followed *f = &d->v[i];
 
-        if (!is_news(d, f) || bytes + f->newest.n > COMMAND_BYTES ||
+        if (!driver_is_news(d, f) || bytes + f->newest.n > COMMAND_BYTES ||
             mk_decode(&exhibits[n], &mk_exhibit_type, mk_buf_bytes(&f->newest), &arena, NULL) != 0)
             continue;
         bytes += f->newest.n;
@@ -110,12 +108,10 @@ static void commit(struct oracle_driver *d)
     }
     if (n > 0) {
         c.u.observe.pointers = (struct oracle_pointers){pointers, n};
-        mk_encode(&command, &oracle_command_type, &c);
-        mk_evidenced_put(&out, mk_buf_bytes(&command), exhibits, n);
-        d->exec.cb = exec_cb;
+        mk_evidenced_put(&out, mk_encode_in(&arena, &oracle_command_type, &c), exhibits, n);
+        d->exec.cb = driver_answered;
         d->committing = mk_host_execute(d->host, &d->exec, mk_buf_bytes(&out)) == 0;
     }
-    mk_buf_done(&command);
     mk_buf_done(&out);
     mk_arena_done(&arena);
 }
@@ -130,7 +126,7 @@ static void feed_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit
     mk_encode(&f->newest, &mk_exhibit_type, e);
     f->clock = e->pointer.clock;
     f->sent = false;
-    commit(f->d);
+    driver_commit(f->d);
 }
 
 static void feed_gap(struct mk_evidence_feed *feed, uint64_t first, uint64_t last)
@@ -151,7 +147,7 @@ static void feed_ended(struct mk_evidence_feed *feed, int status, const struct m
 
 static const struct mk_evidence_feed_cbs feed_cbs = {feed_evidence, feed_gap, feed_ended};
 
-static int follow_source(struct oracle_driver *d, size_t at, struct mk_fault *reterr)
+static int driver_follow(struct oracle_driver *d, size_t at, struct mk_fault *reterr)
 {
     const struct coa_oracle_source *s = &d->content.sources.v[at];
     const char *const *names = oracle_names(&d->content.pairs, &d->arena);
@@ -181,20 +177,19 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     d->host = h;
     d->v = mk_alloc(d->content.sources.n * d->content.pairs.n * sizeof *d->v);
     for (size_t i = 0; i < d->content.sources.n && rv == 0; i++)
-        rv = follow_source(d, i, reterr);
+        rv = driver_follow(d, i, reterr);
     return rv;
 }
 
 static void driver_changed(struct mk_driver *driver)
 {
-    commit(mk_container_of(driver, struct oracle_driver, driver));
+    driver_commit(mk_container_of(driver, struct oracle_driver, driver));
 }
 
 static void driver_status(const struct mk_driver *driver, struct mk_buf *json)
 {
     const struct oracle_driver *d = mk_container_of(driver, struct oracle_driver, driver);
     struct mk_bond_status s;
-    char hex[MK_ID_HEX];
 
     mk_buf_printf(json, "\"observed\":%llu,\"refused\":%llu,\"gaps\":%llu,\"sources\":[",
                   (unsigned long long)d->observed, (unsigned long long)d->refused,
@@ -202,7 +197,7 @@ static void driver_status(const struct mk_driver *driver, struct mk_buf *json)
     for (size_t i = 0; i < d->content.sources.n; i++) {
         mk_bond_status(d->bonds[i], &s);
         mk_buf_printf(json, "%s{\"stable_id\":\"%s\",\"linked\":%u}", i > 0 ? "," : "",
-                      mk_id_hex(&s.stable_id, hex), s.linked);
+                      MK_HEX(&s.stable_id), s.linked);
     }
     mk_buf_put_str(json, "]");
 }
@@ -247,22 +242,18 @@ static const struct mk_driver_ops driver_ops = {.start = driver_start,
 
 int oracle_driver_new(struct mk_driver **ret, struct mk_bytes content, struct mk_fault *reterr)
 {
-    struct oracle_driver *d = mk_alloc(sizeof *d);
-    struct mk_bytes own = {mk_arena_copy(&d->arena, content.p, content.n), content.n};
-    int rv;
+    struct coa_oracle_content c;
+    struct mk_arena arena = {0};
+    int rv = mk_decode(&c, &coa_oracle_content_type, content, &arena, reterr);
 
-    d->driver.ops = &driver_ops;
-    d->value = &price_tick_type;
-    d->filters = true;
-    rv = mk_decode(&d->content, &coa_oracle_content_type, own, &d->arena, reterr);
     if (rv == 0)
-        rv = coa_oracle_check(&d->content, reterr);
-    if (rv != 0) {
-        driver_stop(&d->driver);
-        return rv;
+        rv = coa_oracle_check(&c, reterr);
+    if (rv == 0) {
+        *ret = oracle_follower_new(c.pairs, c.sources, &price_tick_type);
+        mk_container_of(*ret, struct oracle_driver, driver)->filters = true;
     }
-    *ret = &d->driver;
-    return 0;
+    mk_arena_done(&arena);
+    return rv;
 }
 
 struct mk_driver *oracle_follower_new(struct coa_pairs pairs, struct coa_oracle_sources sources,

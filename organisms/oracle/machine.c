@@ -5,6 +5,7 @@
  * source said last? Then it is its source's latest, and the pair is due for a tick of its own. */
 #include "oracle/oracle.h"
 
+#include <mosaik/values.h>
 #include <string.h>
 
 MK_STRUCT_DEFINE(oracle_source, "Source", ORACLE_SOURCE_TABLE)
@@ -27,36 +28,26 @@ struct oracle {
     struct mk_evidence_surface *cited; /* the sources' surfaces: one a pair */
 };
 
-static unsigned latest_of(const struct oracle *o)
+/** The number of the surface `latest`, which follows the pairs' streams. */
+static unsigned oracle_map(const struct oracle *o)
 {
     return (unsigned)o->content.pairs.n;
 }
 
 /* --- observing ------------------------------------------------------------------------------- */
 
-/** What a source said last of a pair; false: nothing yet. */
-static bool latest(const struct oracle *o, const struct mk_apply *a,
-                   const struct mk_member_id *member, size_t pair, struct oracle_observed *ret)
+/** What a source said last of a pair, or NULL. */
+static const struct oracle_observed *oracle_latest(const struct oracle *o, struct mk_apply *a,
+                                                   struct mk_member_id member, size_t pair)
 {
-    struct oracle_source key = {*member, (uint16_t)pair};
-    struct mk_arena arena = {0};
-    struct mk_buf k = {0};
-    struct mk_bytes v;
-    bool there;
-
-    mk_encode(&k, &oracle_source_type, &key);
-    there = mk_map_get(mk_apply_surfaces(a), latest_of(o), mk_buf_bytes(&k), &v) == 0 &&
-            mk_decode(ret, &oracle_observed_type, v, &arena, NULL) == 0;
-    mk_buf_done(&k);
-    mk_arena_done(&arena);
-    return there;
+    return mk_apply_get(a, oracle_map(o), &(struct oracle_source){member, (uint16_t)pair});
 }
 
 /** The tick that a pointer resolved to, and its pair. */
-static int read_tick(const struct oracle *o, struct mk_apply *a, const struct mk_resolved *r,
-                     struct price_tick *ret, size_t *ret_pair, struct mk_arena *arena)
+static int oracle_read_tick(const struct oracle *o, struct mk_apply *a, const struct mk_resolved *r,
+                            struct price_tick *ret, size_t *ret_pair)
 {
-    if (r->marker || mk_decode(ret, &price_tick_type, r->payload, arena, NULL) != 0)
+    if (r->marker || mk_decode(ret, &price_tick_type, r->payload, NULL, NULL) != 0)
         return mk_refuse(a, "evidence: not a tick");
     for (size_t i = 0; i < o->content.pairs.n; i++) {
         const struct coa_pair *p = &o->content.pairs.v[i];
@@ -73,43 +64,28 @@ static int read_tick(const struct oracle *o, struct mk_apply *a, const struct mk
 }
 
 struct observation {
-    size_t pair;
     struct oracle_source key;
     struct oracle_observed value;
 };
 
-static int check_one(const struct oracle *o, struct mk_apply *a, const struct mk_resolved *r,
-                     struct observation *ret)
+static int oracle_observe(const struct oracle *o, struct mk_apply *a, const struct mk_resolved *r,
+                          struct observation *ret)
 {
-    struct mk_arena arena = {0};
-    struct oracle_observed before;
+    const struct oracle_observed *before;
     struct price_tick t;
-    int rv = read_tick(o, a, r, &t, &ret->pair, &arena);
+    size_t pair = 0;
 
-    if (rv == 0 && latest(o, a, &r->pointer.member, ret->pair, &before) &&
-        r->pointer.clock <= before.evidence.clock) {
+    if (oracle_read_tick(o, a, r, &t, &pair) != 0)
+        return MK_EREFUSED;
+    before = oracle_latest(o, a, r->pointer.member, pair);
+    if (before != NULL && r->pointer.clock <= before->evidence.clock) {
         mk_refuse(a, "clock: %llu is not above the source's last, %llu",
-                  (unsigned long long)r->pointer.clock, (unsigned long long)before.evidence.clock);
-        rv = MK_ESTALE;
+                  (unsigned long long)r->pointer.clock, (unsigned long long)before->evidence.clock);
+        return MK_ESTALE;
     }
-    if (rv == 0) {
-        ret->key = (struct oracle_source){r->pointer.member, (uint16_t)ret->pair};
-        ret->value = (struct oracle_observed){r->pointer, t.price.mantissa, t.timestamp_ms};
-    }
-    mk_arena_done(&arena);
-    return rv;
-}
-
-static void keep(const struct oracle *o, struct mk_apply *a, const struct observation *x)
-{
-    struct mk_buf key = {0}, value = {0};
-    bool changed;
-
-    mk_encode(&key, &oracle_source_type, &x->key);
-    mk_encode(&value, &oracle_observed_type, &x->value);
-    mk_map_insert(a, latest_of(o), mk_buf_bytes(&key), mk_buf_bytes(&value), &changed);
-    mk_buf_done(&key);
-    mk_buf_done(&value);
+    *ret = (struct observation){{r->pointer.member, (uint16_t)pair},
+                                {r->pointer, t.price.mantissa, t.timestamp_ms}};
+    return 0;
 }
 
 /* --- publishing ------------------------------------------------------------------------------ */
@@ -118,43 +94,40 @@ static void keep(const struct oracle *o, struct mk_apply *a, const struct observ
 struct said {
     mk_i128_d prices[COA_ORACLE_SOURCES_MAX];
     uint64_t times[COA_ORACLE_SOURCES_MAX];
-    struct mk_buf sources; /* their stable ids */
+    struct mk_id sources[COA_ORACLE_SOURCES_MAX]; /* in the content's order */
     size_t n;
 };
 
-static void gather(const struct oracle *o, const struct mk_apply *a, size_t pair, uint64_t at_ms,
-                   struct said *s)
+static void oracle_gather(const struct oracle *o, struct mk_apply *a, size_t pair, uint64_t at_ms,
+                          struct said *s)
 {
     for (size_t i = 0; i < o->content.sources.n; i++) {
         const struct coa_oracle_source *source = &o->content.sources.v[i];
-        struct mk_member_id member = mk_member_id_of(&source->stable_id);
-        struct oracle_observed v;
+        const struct oracle_observed *v =
+            oracle_latest(o, a, mk_member_id_of(&source->stable_id), pair);
         size_t at, t;
 
-        if (!latest(o, a, &member, pair, &v) ||
-            (v.timestamp_ms > at_ms ? v.timestamp_ms - at_ms : at_ms - v.timestamp_ms) >
-                o->max_age_ms)
+        if (v == NULL ||
+            mk_max(v->timestamp_ms, at_ms) - mk_min(v->timestamp_ms, at_ms) > o->max_age_ms)
             continue;
-        for (at = s->n; at > 0 && s->prices[at - 1] > v.mantissa; at--)
+        for (at = s->n; at > 0 && s->prices[at - 1] > v->mantissa; at--)
             s->prices[at] = s->prices[at - 1];
-        s->prices[at] = v.mantissa;
-        for (t = s->n; t > 0 && s->times[t - 1] > v.timestamp_ms; t--)
+        s->prices[at] = v->mantissa;
+        for (t = s->n; t > 0 && s->times[t - 1] > v->timestamp_ms; t--)
             s->times[t] = s->times[t - 1];
-        s->times[t] = v.timestamp_ms;
-        s->n++;
-        mk_buf_put(&s->sources, source->stable_id.b, sizeof source->stable_id.b);
+        s->times[t] = v->timestamp_ms;
+        s->sources[s->n++] = source->stable_id;
     }
 }
 
 /** False: no quorum of sources spoke within max_age_ms of that time. */
-static bool publish(const struct oracle *o, struct mk_apply *a, size_t pair, uint64_t at_ms)
+static bool oracle_publish(const struct oracle *o, struct mk_apply *a, size_t pair, uint64_t at_ms)
 {
     const struct coa_pair *p = &o->content.pairs.v[pair];
     struct said s = {.n = 0};
-    struct mk_buf item = {0};
     struct mk_id digest;
 
-    gather(o, a, pair, at_ms, &s);
+    oracle_gather(o, a, pair, at_ms, &s);
     if (s.n >= o->content.quorum) {
         size_t median = (s.n - 1) / 2;
         struct price_tick t = {.timestamp_ms = s.times[median],
@@ -165,13 +138,10 @@ static bool publish(const struct oracle *o, struct mk_apply *a, size_t pair, uin
                                .stale = s.n < 2,
                                .seq = mk_surface_index(mk_apply_surfaces(a), (unsigned)pair) + 1};
 
-        digest = mk_hash(mk_buf_bytes(&s.sources));
+        digest = mk_hash(MK_BYTES(s.sources, s.n * sizeof *s.sources));
         memcpy(t.source_set_digest.b, digest.b, sizeof digest.b);
-        mk_encode(&item, &price_tick_type, &t);
-        mk_stream_append(a, (unsigned)pair, mk_buf_bytes(&item));
+        mk_apply_append(a, (unsigned)pair, &t);
     }
-    mk_buf_done(&s.sources);
-    mk_buf_done(&item);
     return s.n >= o->content.quorum;
 }
 
@@ -180,32 +150,27 @@ static int oracle_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byte
     const struct oracle *o = mk_container_of(m, struct oracle, machine);
     struct observation v[MK_EVIDENCE_MAX];
     bool due[COA_PAIRS_MAX] = {false};
-    const struct mk_resolved *r;
-    struct mk_arena arena = {0};
-    struct oracle_command c;
-    struct mk_fault fault;
     size_t n;
-    int rv = mk_decode(&c, &oracle_command_type, command, &arena, &fault);
+    const struct mk_resolved *r = mk_apply_evidence(a, &n);
 
-    mk_arena_done(&arena);
-    if (rv != 0)
-        return mk_refuse(a, "command: %.120s", fault.text);
-    r = mk_apply_evidence(a, &n);
+    if (mk_apply_command(a, &oracle_command_type, command) == NULL)
+        return MK_EREFUSED;
     for (size_t i = 0; i < n; i++) {
-        rv = check_one(o, a, &r[i], &v[i]);
+        int rv = oracle_observe(o, a, &r[i], &v[i]);
+
         for (size_t k = 0; rv == 0 && k < i; k++)
-            if (v[k].pair == v[i].pair &&
+            if (v[k].key.pair == v[i].key.pair &&
                 memcmp(v[k].key.member.b, v[i].key.member.b, sizeof v[i].key.member.b) == 0)
                 rv = mk_refuse(a, "evidence: a source's pair stands twice");
         if (rv != 0)
             return rv;
-        due[v[i].pair] = true;
+        due[v[i].key.pair] = true;
     }
     for (size_t i = 0; i < n; i++)
-        keep(o, a, &v[i]);
+        mk_apply_set(a, oracle_map(o), &v[i].key, &v[i].value);
     for (size_t i = 0; i < o->content.pairs.n; i++)
         if (due[i])
-            publish(o, a, i, 0);
+            oracle_publish(o, a, i, 0);
     return 0;
 }
 
@@ -214,18 +179,18 @@ static int oracle_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byte
 static bool oracle_fleet_observe(const struct oracle *o, struct mk_apply *a,
                                  const struct mk_resolved *r, struct observation *ret)
 {
-    struct oracle_observed before;
     struct price_tick t;
     size_t pair = (size_t)(r->spec - o->ops.surfaces);
+    const struct oracle_observed *before = oracle_latest(o, a, r->pointer.member, pair);
 
     if (r->marker || mk_decode(&t, &price_tick_type, r->payload, NULL, NULL) != 0 ||
         t.price.scale != o->content.pairs.v[pair].scale || t.price.mantissa <= 0)
         return false;
-    if (latest(o, a, &r->pointer.member, pair, &before) && t.timestamp_ms <= before.timestamp_ms)
+    if (before != NULL && t.timestamp_ms <= before->timestamp_ms)
         return false;
-    *ret = (struct observation){
-        pair, {r->pointer.member, (uint16_t)pair}, {r->pointer, t.price.mantissa, t.timestamp_ms}};
-    keep(o, a, ret);
+    *ret = (struct observation){{r->pointer.member, (uint16_t)pair},
+                                {r->pointer, t.price.mantissa, t.timestamp_ms}};
+    mk_apply_set(a, oracle_map(o), &ret->key, &ret->value);
     return true;
 }
 
@@ -243,16 +208,16 @@ static int oracle_fleet_apply(struct mk_machine *m, struct mk_apply *a, struct m
     if (kept == 0)
         return mk_refuse(a, "evidence: no newer tick of this fleet's scale");
     for (size_t i = 0; i < kept; i++)
-        if (!published[v[i].pair])
-            published[v[i].pair] = publish(o, a, v[i].pair, v[i].value.timestamp_ms);
+        if (!published[v[i].key.pair])
+            published[v[i].key.pair] = oracle_publish(o, a, v[i].key.pair, v[i].value.timestamp_ms);
     return 0;
 }
 
 static int oracle_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
                         struct mk_buf *answer, struct mk_fault *reterr)
 {
-    return price_feed_query_last(m, latest_of(mk_container_of(m, struct oracle, machine)), s, query,
-                                 answer, reterr);
+    return price_feed_query_last(m, oracle_map(mk_container_of(m, struct oracle, machine)), s,
+                                 query, answer, reterr);
 }
 
 static void oracle_free(struct mk_machine *m)
@@ -286,11 +251,10 @@ int oracle_anchor(struct mk_evidence_anchor *ret, struct coa_oracle_sources sour
     return MK_ENOTFOUND;
 }
 
-static int hook_anchor(const struct mk_machine *inner, const struct mk_apply *a,
-                       const struct mk_id *stable_id, struct mk_evidence_anchor *ret)
+static int oracle_find_anchor(const struct mk_machine *inner, const struct mk_apply *a,
+                              const struct mk_id *stable_id, struct mk_evidence_anchor *ret)
 {
-    const struct oracle *o =
-        mk_container_of((struct mk_machine *)(uintptr_t)inner, struct oracle, machine);
+    const struct oracle *o = mk_container_of(inner, struct oracle, machine);
 
     (void)a;
     return oracle_anchor(ret, o->content.sources, stable_id, o->cited, o->content.pairs.n);
@@ -326,9 +290,9 @@ static int oracle_open(struct mk_machine **ret, struct mk_bytes content,
                        const struct mk_machine_ops *ops, uint64_t max_age_ms,
                        struct mk_fault *reterr)
 {
-    static const struct mk_evidence_hooks hooks = {hook_anchor, oracle_cites};
+    static const struct mk_evidence_hooks hooks = {oracle_find_anchor, oracle_cites};
     struct oracle *o = mk_alloc(sizeof *o);
-    struct mk_bytes own = {mk_arena_copy(&o->arena, content.p, content.n), content.n};
+    struct mk_bytes own = mk_arena_bytes(&o->arena, content);
     struct mk_surface_spec *surfaces;
     int rv = mk_decode(&o->content, &coa_oracle_content_type, own, &o->arena, reterr);
 

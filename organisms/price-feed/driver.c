@@ -8,6 +8,7 @@
 #include "price-feed/price_feed.h"
 
 #include <mosaik/driver.h>
+#include <mosaik/values.h>
 #include <string.h>
 
 #define RERUN_PAUSE_MAX_S 32u
@@ -41,7 +42,7 @@ struct price_driver {
     bool noting;
 };
 
-static void commit_batch(struct price_driver *d);
+static void driver_commit(struct price_driver *d);
 
 static void position_save(struct price_driver *d)
 {
@@ -71,8 +72,8 @@ static void position_load(struct price_driver *d)
     mk_buf_done(&b);
 }
 
-static void exec_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
-                    const struct mk_fault *fault)
+static void driver_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                            const struct mk_fault *fault)
 {
     struct price_driver *d = mk_container_of(x, struct price_driver, exec);
 
@@ -89,22 +90,17 @@ static void exec_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
     position_save(d);
     if (d->open && !d->ended)
         mk_input_pause(&d->input, false);
-    commit_batch(d);
+    driver_commit(d);
 }
 
-static void commit_batch(struct price_driver *d)
+static void driver_commit(struct price_driver *d)
 {
     struct price_command c = {.tag = price_command_Quotes, .u.quotes = {d->batch, d->n_batch}};
-    struct mk_buf b = {0};
-    int rv;
 
     if (d->committing || d->n_batch == 0)
         return;
-    mk_encode(&b, &price_command_type, &c);
-    d->exec.cb = exec_cb;
-    rv = mk_host_execute(d->host, &d->exec, mk_buf_bytes(&b));
-    mk_buf_done(&b);
-    if (rv != 0)
+    d->exec.cb = driver_answered;
+    if (mk_host_execute_value(d->host, &d->exec, &price_command_type, &c) != 0)
         return; /* one command at a time is far below the host's queue: cannot be full */
     d->committing = true;
     d->sent = d->batched;
@@ -148,7 +144,7 @@ static void input_line(struct mk_input *in, struct mk_str line, int status)
     d->batched = mk_input_tell(in);
     if (++d->n_batch == PRICE_FEED_BATCH_MAX)
         mk_input_pause(&d->input, true);
-    commit_batch(d);
+    driver_commit(d);
 }
 
 static int input_open(struct price_driver *d, struct mk_fault *reterr)
@@ -274,14 +270,12 @@ int price_feed_source_parse(struct mk_input_spec *io, const char *source, struct
 int price_feed_driver_new(struct mk_driver **ret, struct mk_bytes content, const char *source,
                           struct mk_fault *reterr)
 {
-    struct price_driver *d;
-    struct mk_bytes own;
+    struct price_driver *d = mk_alloc(sizeof *d);
+    struct mk_bytes own = mk_arena_bytes(&d->arena, content);
     int rv;
 
-    d = mk_alloc(sizeof *d);
     d->driver.ops = &driver_ops;
     d->source = mk_arena_str(&d->arena, mk_str_of(source)).p;
-    own = MK_BYTES(mk_arena_copy(&d->arena, content.p, content.n), content.n);
     rv = price_feed_source_parse(&d->spec, d->source, reterr);
     if (rv == 0)
         rv = mk_decode(&d->content, &coa_price_feed_content_type, own, &d->arena, reterr);

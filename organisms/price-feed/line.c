@@ -14,7 +14,7 @@
 #define PRICE_DIGITS_MAX 30 /* fits 128 bits with the largest scale */
 
 /** The shortest decimal that reads back as v. */
-static void shortest(double v, char out[40]) /* tidy: ok, a JSON real comes as one */
+static void line_shortest(double v, char out[40]) /* tidy: ok, a JSON real comes as one */
 {
     for (int digits = 1; digits <= 17; digits++) {
         snprintf(out, 40, "%.*g", digits, v);
@@ -24,7 +24,7 @@ static void shortest(double v, char out[40]) /* tidy: ok, a JSON real comes as o
 }
 
 /** "12.34" or "1.2e-7" with scale s into mantissa. */
-static int parse_decimal(mk_i128_d *ret, const char *s, unsigned scale, struct mk_fault *reterr)
+static int line_decimal(mk_i128_d *ret, const char *s, unsigned scale, struct mk_fault *reterr)
 {
     mk_i128_d m = 0;
     int digits = 0, decimals = 0, exponent = 0;
@@ -75,16 +75,13 @@ static int parse_decimal(mk_i128_d *ret, const char *s, unsigned scale, struct m
     return 0;
 }
 
-static int find_pair(uint16_t *ret, const struct coa_price_feed_content *c, const char *pair,
+static int line_pair(uint16_t *ret, const struct coa_price_feed_content *c, const char *pair,
                      struct mk_fault *reterr)
 {
-    const char *slash = strchr(pair, '/');
-    struct mk_str a, b;
+    struct mk_str b = mk_str_of(pair), a = mk_str_cut(&b, '/');
 
-    if (slash == NULL || strchr(slash + 1, '/') != NULL)
+    if (b.p == NULL || strchr(b.p, '/') != NULL)
         return mk_fault(reterr, MK_EMALFORMED, "pair: expected \"base/quote\"");
-    a = (struct mk_str){pair, (size_t)(slash - pair)};
-    b = mk_str_of(slash + 1);
     for (size_t i = 0; i < c->pairs.n; i++) {
         const struct coa_pair *p = &c->pairs.v[i];
 
@@ -100,20 +97,20 @@ static int find_pair(uint16_t *ret, const struct coa_price_feed_content *c, cons
     return mk_fault(reterr, MK_EMALFORMED, "pair: %.60s is none of this feed's", pair);
 }
 
-static int read_price(mk_i128_d *ret, const json_t *price, unsigned scale, struct mk_fault *reterr)
+static int line_price(mk_i128_d *ret, const json_t *price, unsigned scale, struct mk_fault *reterr)
 {
     char text[40];
 
     if (json_is_string(price))
-        return parse_decimal(ret, json_string_value(price), scale, reterr);
+        return line_decimal(ret, json_string_value(price), scale, reterr);
     if (json_is_integer(price)) {
         snprintf(text, sizeof text, "%lld", (long long)json_integer_value(price));
-        return parse_decimal(ret, text, scale, reterr);
+        return line_decimal(ret, text, scale, reterr);
     }
     if (!json_is_real(price))
         return mk_fault(reterr, MK_EMALFORMED, "price: expected a number or a decimal string");
-    shortest(json_real_value(price), text);
-    return parse_decimal(ret, text, scale, reterr);
+    line_shortest(json_real_value(price), text);
+    return line_decimal(ret, text, scale, reterr);
 }
 
 int price_feed_parse(struct price_quote *ret, const struct coa_price_feed_content *content,
@@ -134,10 +131,10 @@ int price_feed_parse(struct price_quote *ret, const struct coa_price_feed_conten
     else if (!json_is_integer(time_ms) || json_integer_value(time_ms) <= 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "time_ms: expected unix milliseconds");
     else
-        rv = find_pair(&q.pair, content, json_string_value(pair), reterr);
+        rv = line_pair(&q.pair, content, json_string_value(pair), reterr);
     if (rv == 0) {
         q.time_ms = (uint64_t)json_integer_value(time_ms);
-        rv = read_price(&q.mantissa, price, content->pairs.v[q.pair].scale, reterr);
+        rv = line_price(&q.mantissa, price, content->pairs.v[q.pair].scale, reterr);
     }
     json_decref(o);
     if (rv == 0)

@@ -5,6 +5,7 @@
 #include "price-feed/price_feed.h"
 
 #include <mosaik/roster.h>
+#include <mosaik/values.h>
 
 #include <string.h>
 
@@ -16,7 +17,7 @@ struct price_feed {
     struct mk_b32 source_set; /* H(stable_id): this feed is its only source */
 };
 
-static void publish(struct price_feed *f, struct mk_apply *a, const struct price_quote *q)
+static void feed_publish(struct price_feed *f, struct mk_apply *a, const struct price_quote *q)
 {
     const struct coa_pair *pair = &f->content.pairs.v[q->pair];
     struct price_tick t = {.timestamp_ms = q->time_ms,
@@ -27,14 +28,11 @@ static void publish(struct price_feed *f, struct mk_apply *a, const struct price
                            .source_count = 1,
                            .stale = true, /* a single source: services.md, "Feeds" */
                            .seq = mk_surface_index(mk_apply_surfaces(a), q->pair) + 1};
-    struct mk_buf item = {0};
 
-    mk_encode(&item, &price_tick_type, &t);
-    mk_stream_append(a, q->pair, mk_buf_bytes(&item));
-    mk_buf_done(&item);
+    mk_apply_append(a, q->pair, &t);
 }
 
-static int check_quotes(struct price_feed *f, struct mk_apply *a, const struct price_quotes *q)
+static int feed_check_quotes(struct price_feed *f, struct mk_apply *a, const struct price_quotes *q)
 {
     const struct mk_peer *sender = mk_apply_sender(a);
 
@@ -53,38 +51,18 @@ static int check_quotes(struct price_feed *f, struct mk_apply *a, const struct p
 static int feed_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     struct price_feed *f = mk_container_of(m, struct price_feed, machine);
-    struct mk_arena arena = {0};
-    struct price_command c;
-    struct mk_fault fault;
-    int rv;
+    const struct price_command *c = mk_apply_command(a, &price_command_type, command);
+    int rv = c != NULL ? feed_check_quotes(f, a, &c->u.quotes) : MK_EREFUSED;
 
-    if (mk_decode(&c, &price_command_type, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.120s", fault.text);
-    else
-        rv = check_quotes(f, a, &c.u.quotes);
-    for (size_t i = 0; rv == 0 && i < c.u.quotes.n; i++)
-        publish(f, a, &c.u.quotes.v[i]);
-    mk_arena_done(&arena);
+    for (size_t i = 0; rv == 0 && i < c->u.quotes.n; i++)
+        feed_publish(f, a, &c->u.quotes.v[i]);
     return rv;
 }
 
 static int feed_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
                       struct mk_buf *answer, struct mk_fault *reterr)
 {
-    const struct price_feed *f = mk_container_of(m, struct price_feed, machine);
-    struct mk_bytes item;
-
-    for (unsigned i = 0; i < f->ops.n_surfaces; i++) {
-        const char *name = f->ops.surfaces[i].name;
-
-        if (query.n != strlen(name) || memcmp(query.p, name, query.n) != 0)
-            continue;
-        if (mk_stream_get(s, i, mk_surface_index(s, i), &item) != 0)
-            return mk_fault(reterr, MK_ENOTFOUND, "no tick of %s yet", name);
-        mk_buf_put(answer, item.p, item.n);
-        return 0;
-    }
-    return mk_fault(reterr, MK_ENOTFOUND, "query: the name of a pair of this feed");
+    return price_feed_query_last(m, m->ops->n_surfaces, s, query, answer, reterr);
 }
 
 static void feed_free(struct mk_machine *m)
@@ -105,7 +83,7 @@ int price_feed_machine_new(struct mk_machine **ret, struct mk_bytes content,
                            const struct mk_id *stable_id, struct mk_fault *reterr)
 {
     struct price_feed *f = mk_alloc(sizeof *f);
-    struct mk_bytes own = {mk_arena_copy(&f->arena, content.p, content.n), content.n};
+    struct mk_bytes own = mk_arena_bytes(&f->arena, content);
     struct mk_surface_spec *surfaces;
     struct mk_id digest = mk_hash(MK_ID_BYTES(stable_id));
     int rv = mk_decode(&f->content, &coa_price_feed_content_type, own, &f->arena, reterr);

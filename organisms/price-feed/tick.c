@@ -1,6 +1,7 @@
 /* tick.c - the shapes of a price feed, and a decimal's text. */
 #include "price-feed/price_feed.h"
 
+#include <mosaik/text.h>
 #include <string.h>
 
 MK_STRUCT_DEFINE(price_pair, "Pair", PRICE_PAIR_TABLE)
@@ -42,14 +43,9 @@ unsigned price_feed_surfaces(const struct coa_pairs *pairs, struct mk_surface_sp
 {
     for (size_t i = 0; i < pairs->n; i++) {
         const struct coa_pair *p = &pairs->v[i];
-        struct mk_buf name = {0};
 
-        mk_buf_put(&name, p->base.p, p->base.n);
-        mk_buf_put_u8(&name, '/');
-        mk_buf_put(&name, p->quote.p, p->quote.n);
-        ret[i] = price_feed_surface(
-            mk_arena_str(arena, (struct mk_str){(const char *)name.p, name.n}).p);
-        mk_buf_done(&name);
+        ret[i] = price_feed_surface(mk_arena_printf(arena, "%.*s/%.*s", (int)p->base.n, p->base.p,
+                                                    (int)p->quote.n, p->quote.p));
     }
     return (unsigned)pairs->n;
 }
@@ -62,14 +58,14 @@ int price_feed_query_last(const struct mk_machine *m, unsigned n_pairs, const st
     for (unsigned i = 0; i < n_pairs; i++) {
         const char *name = m->ops->surfaces[i].name;
 
-        if (query.n != strlen(name) || memcmp(query.p, name, query.n) != 0)
+        if (!mk_str_is(mk_bytes_str(query), name))
             continue;
         if (mk_stream_get(s, i, mk_surface_index(s, i), &item) != 0)
             return mk_fault(reterr, MK_ENOTFOUND, "no tick of %s yet", name);
         mk_buf_put(answer, item.p, item.n);
         return 0;
     }
-    return mk_fault(reterr, MK_ENOTFOUND, "query: the name of a pair of this oracle");
+    return mk_fault(reterr, MK_ENOTFOUND, "query: the name of a pair of this %s", m->ops->name);
 }
 
 int price_feed_next_wait(struct mk_feed *f, struct price_tick *ret, uint32_t timeout_ms,

@@ -236,30 +236,22 @@ struct sources_source price_oracle_source_of(const struct price_oracle_entry *e,
                                    e->source->inverse};
 }
 
-static struct mk_id content_hash_and_free(struct mk_buf *b)
-{
-    struct mk_id id = mk_hash(mk_buf_bytes(b));
-
-    mk_buf_done(b);
-    return id;
-}
-
 struct mk_id price_oracle_source_id(const struct price_oracle_source *s)
 {
-    struct mk_buf b = {0};
-
-    mk_encode(&b, &price_oracle_source_type, s);
-    return content_hash_and_free(&b);
+    return mk_hash_value("", NULL, &price_oracle_source_type, s);
 }
 
 struct mk_id price_oracle_catalog_digest(const struct price_oracle_content *c)
 {
     struct mk_buf b = {0};
+    struct mk_id digest;
 
     mk_put_varint(&b, c->pairs.n);
     for (const struct price_oracle_pair *p = c->pairs.v; p < c->pairs.v + c->pairs.n; p++) {
         mk_encode(&b, &price_pair_type, &(struct price_pair){p->base, p->quote});
         mk_encode(&b, &price_oracle_sources_type, &p->sources);
     }
-    return content_hash_and_free(&b);
+    digest = mk_hash(mk_buf_bytes(&b));
+    mk_buf_done(&b);
+    return digest;
 }

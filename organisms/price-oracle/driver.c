@@ -35,14 +35,10 @@ static void driver_answered(struct mk_exec *x, int status, const struct mk_outco
 static void driver_send(struct price_oracle_member *m, struct price_oracle_slot *slot,
                         const struct price_oracle_command *c)
 {
-    struct mk_buf bytes = {0};
-
-    mk_encode(&bytes, &price_oracle_command_type, c);
     slot->member = m;
     slot->exec.cb = driver_answered;
     slot->observes = c->tag == price_oracle_command_Observe;
-    slot->busy = mk_host_execute(m->host, &slot->exec, mk_buf_bytes(&bytes)) == 0;
-    mk_buf_done(&bytes);
+    slot->busy = mk_host_execute_value(m->host, &slot->exec, &price_oracle_command_type, c) == 0;
 }
 
 /* --- rounds --- */
@@ -94,7 +90,6 @@ static bool driver_line(struct sources_child *c, const json_t *line, struct mk_s
 {
     struct price_oracle_member *m = MEMBER_OF(c, child);
     struct price_oracle_quote by_source[PRICE_ORACLE_SOURCES_MAX];
-    struct mk_str evidence = web_get_str(line, "evidence");
     struct price_oracle_observation o = {0};
 
     (void)text;
@@ -103,7 +98,7 @@ static bool driver_line(struct sources_child *c, const json_t *line, struct mk_s
         return true;
     }
     if (!web_get_u64(&o.round, line, "round") ||
-        mk_unhex(o.evidence.b, sizeof o.evidence.b, evidence.p, evidence.n) != 0 ||
+        mk_id_unhex(&o.evidence, web_get_str(line, "evidence")) != 0 ||
         !driver_read_quotes(by_source, c->n_sources, json_object_get(line, "quotes")))
         return false;
     driver_observe(m, o, by_source);
@@ -197,7 +192,6 @@ static void driver_quoted(struct mk_quoting *q, int status, struct mk_bytes byte
     struct price_oracle_member *m = MEMBER_OF(q, quoting);
     struct mk_env *e = mk_host_loop(m->host);
     struct mk_quote quote;
-    char hex[MK_ID_HEX];
 
     if (status != 0 || mk_quote_parse(&quote, bytes, NULL) != 0) {
         mk_host_log(m->host, "waiting for this guest's own quote: %s",
@@ -207,7 +201,7 @@ static void driver_quoted(struct mk_quoting *q, int status, struct mk_bytes byte
         mk_host_log(
             m->host,
             "no source is read: launch this guest with an mr_config_id of %s and 16 zero bytes",
-            mk_id_hex(&m->content_fp, hex));
+            MK_HEX(&m->content_fp));
     } else {
         sources_child_start(&m->child, m->host);
     }

@@ -87,12 +87,9 @@ static int explain_fetch(struct explanation *x, uint64_t seq, struct mk_fault *r
 static const char *explain_source_name(const struct explanation *x, size_t i)
 {
     struct mk_buf name = {0};
-    const char *text;
 
     sources_from_describe(&name, &x->pair->sources.v[i].from);
-    text = mk_arena_str(&x->tool->arena, (struct mk_str){(const char *)name.p, name.n}).p;
-    mk_buf_done(&name);
-    return text;
+    return mk_arena_keep(&x->tool->arena, &name).p;
 }
 
 static void explain_print_text(const struct explanation *x)
@@ -113,25 +110,21 @@ static void explain_print_text(const struct explanation *x)
 static void explain_print_json(const struct explanation *x)
 {
     json_t *sources = json_array();
-    struct mk_buf certificate = {0};
 
     for (size_t i = 0; i < x->pair->sources.n; i++) {
         struct mk_id id = price_oracle_source_id(&x->pair->sources.v[i]);
-        char hex[MK_ID_HEX];
 
         json_array_append_new(
             sources, json_pack("{si ss ss si sb}", "source", (int)(x->first_source + i), "id",
-                               mk_id_hex(&id, hex), "name", explain_source_name(x, i), "weight",
+                               MK_HEX(&id), "name", explain_source_name(x, i), "weight",
                                (int)x->pair->weights.v[i], "counted", x->counted >> i & 1));
     }
-    mk_print_json(&certificate, &mk_certificate_type, &x->certificate);
     web_print(x->tool,
               json_pack("{ss ss ss sI sI sI sb so so}", "pair", x->stream.name, "price", x->price,
                         "confidence", x->confidence, "seq", (json_int_t)x->tick.seq, "timestamp_ms",
                         (json_int_t)x->tick.timestamp_ms, "age_ms", (json_int_t)x->age_ms, "stale",
                         x->tick.stale, "sources", sources, "certificate",
-                        json_loadb((const char *)certificate.p, certificate.n, 0, NULL)));
-    mk_buf_done(&certificate);
+                        web_json_of(&mk_certificate_type, &x->certificate)));
 }
 
 /* A bond cancels its reads when it learns of a newer Deployment and moves there. */
@@ -149,12 +142,10 @@ int price_oracle_explain(struct coa_tool *t)
 {
     struct explanation x = {.tool = t};
     struct mk_fault fault = {""};
-    struct mk_env *loop = NULL;
     uint64_t seq = 0;
     int status;
 
     if ((status = coa_tool_value(t, "--seq", 0, &mk_u64_type, &seq)) != 0 ||
-        (status = coa_tool_loop(t, &loop)) != 0 ||
         (status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &x.bond)) != 0 ||
         (status = explain_find_pair(&x, coa_tool_word(t, "PAIR", 0))) != 0 ||
         (status = coa_tool_fail(t, explain_fetch_settled(&x, seq, &fault), &fault)) != 0)
@@ -165,7 +156,7 @@ int price_oracle_explain(struct coa_tool *t)
         return coa_tool_error(t, MK_ENOTFOUND,
                               "the tick does not fit this file's sources; if the oracle was "
                               "rotated, use its new file");
-    x.age_ms = (int64_t)(mk_wall_ms(loop) - x.tick.timestamp_ms);
+    x.age_ms = (int64_t)(mk_wall_ms(t->loop) - x.tick.timestamp_ms);
     price_decimal_format(&x.tick.price, x.price);
     price_decimal_format(&x.tick.confidence, x.confidence);
     if (t->json)

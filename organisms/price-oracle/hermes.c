@@ -32,7 +32,6 @@ struct hermes_request {
 
 struct hermes {
     struct coa_tool *tool;
-    struct mk_env *env;
     struct mk_bond *bond;
     struct mk_http_server http;
     struct mk_timer keep_alive;
@@ -61,7 +60,7 @@ static json_t *hermes_dated_price(mk_i128_d price, mk_i128_d confidence, const s
 {
     json_t *o = price_oracle_hermes_price(price, confidence, t->price.scale);
 
-    json_object_set_new(o, "publish_time", json_integer((json_int_t)(t->timestamp_ms / 1000)));
+    web_set_number(o, "publish_time", t->timestamp_ms / 1000);
     return o;
 }
 
@@ -150,7 +149,6 @@ static bool hermes_wants(const struct hermes_request *r, const struct hermes_pai
 
 static void hermes_read_id(struct hermes *h, struct hermes_request *r, struct mk_str text)
 {
-    char hex[MK_ID_HEX];
     struct mk_id id;
     size_t i = 0;
 
@@ -158,8 +156,7 @@ static void hermes_read_id(struct hermes *h, struct hermes_request *r, struct mk
         r->error = "A price id has 64 hex digits.\n";
         return;
     }
-    mk_id_hex(&id, hex);
-    while (i < h->n_pairs && strcmp(h->pairs[i].id, hex) != 0)
+    while (i < h->n_pairs && strcmp(h->pairs[i].id, MK_HEX(&id)) != 0)
         i++;
     if (i == h->n_pairs)
         r->has_unknown = true;
@@ -239,8 +236,8 @@ static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
         web_answer_text(a, 400, r.error);
     else if (mk_str_is(path, "/v2/price_feeds"))
         hermes_answer_feeds(h, &r);
-    else if (strncmp(path.p, UPDATES_PATH, strlen(UPDATES_PATH)) == 0)
-        hermes_route_update(h, &r, mk_str_of(path.p + strlen(UPDATES_PATH)));
+    else if (mk_str_skip(&path, UPDATES_PATH))
+        hermes_route_update(h, &r, path);
     else
         web_answer_text(a, 404, "Try /v2/price_feeds.\n");
     mk_arena_done(&arena);
@@ -262,7 +259,7 @@ static void hermes_keep_alive(struct mk_timer *t)
 
     for (size_t i = 0; i < h->n_streams; i++)
         mk_http_part(h->streams[i].asked, MK_BYTES(":\n\n", 3));
-    mk_timer_start(h->env, t, mk_now(h->env) + KEEP_ALIVE_NS);
+    mk_timer_start(h->tool->loop, t, mk_now(h->tool->loop) + KEEP_ALIVE_NS);
 }
 
 /* --- following the oracle --- */
@@ -305,7 +302,7 @@ static void hermes_ended(struct mk_evidence_feed *feed, int status, const struct
     if (h->status == 0)
         h->status = coa_tool_error(h->tool, status, "%s ended: %s", pair->spec.name,
                                    fault != NULL ? fault->text : mk_strerror(status));
-    mk_loop_stop(h->env);
+    mk_loop_stop(h->tool->loop);
 }
 
 static void hermes_follow(struct hermes *h, const struct coa_organism_file *file)
@@ -336,7 +333,7 @@ static int hermes_run(struct hermes *h, const char *address)
 
     h->http = (struct mk_http_server){
         .asked = hermes_asked, .gone = hermes_gone, .calls_max = STREAMS_MAX + MK_HTTP_CALLS_MAX};
-    rv = mk_http_listen(h->env, &h->http, address, &fault);
+    rv = mk_http_listen(h->tool->loop, &h->http, address, &fault);
     if (rv != 0)
         return coa_tool_fail(h->tool, rv, &fault);
     coa_tool_print(h->tool,
@@ -344,8 +341,8 @@ static int hermes_run(struct hermes *h, const char *address)
                    (int)(strrchr(address, ':') - address), address, mk_http_port(&h->http));
     h->keep_alive.cb = hermes_keep_alive;
     hermes_keep_alive(&h->keep_alive);
-    web_stop_on_signal(h->env);
-    mk_loop_run(h->env);
+    web_stop_on_signal(h->tool->loop);
+    mk_loop_run(h->tool->loop);
     mk_timer_stop(&h->keep_alive);
     mk_http_close(&h->http);
     return h->status;
@@ -356,7 +353,7 @@ int price_oracle_serve(struct coa_tool *t)
     struct hermes *h = mk_arena_take(&t->arena, sizeof *h);
     int status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &h->bond);
 
-    if (status != 0 || (status = coa_tool_loop(t, &h->env)) != 0)
+    if (status != 0)
         return status;
     h->tool = t;
     if (t->organism != NULL)

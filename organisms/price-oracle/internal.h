@@ -105,7 +105,7 @@ bool price_oracle_has_vouched(const struct price_oracle_report *r, const struct 
 void price_oracle_report_tick(const struct price_oracle_machine *m, struct mk_apply *a,
                               unsigned pair, const struct price_tick *t);
 int price_oracle_apply_vouch(const struct price_oracle_machine *m, struct mk_apply *a,
-                             const struct price_oracle_vouch *v, struct mk_arena *arena);
+                             const struct price_oracle_vouch *v);
 
 /* --- driver.c, and the commands --- */
 

@@ -59,7 +59,6 @@ static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, 
     const struct price_oracle_pair *pair = &m->content.pairs.v[surface];
     mk_i128_d values[PRICE_ORACLE_PAIR_SOURCES_MAX] = {0};
     struct price_oracle_result result;
-    struct mk_buf item = {0};
     struct price_tick tick;
 
     for (size_t i = 0; i < pair->sources.n; i++)
@@ -72,9 +71,7 @@ static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, 
     tick.timestamp_ms = m->progress.closed * m->content.cadence_ms;
     tick.seq = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
     m->progress.stale += tick.stale;
-    mk_encode(&item, &price_tick_type, &tick);
-    mk_stream_append(a, surface, mk_buf_bytes(&item));
-    mk_buf_done(&item);
+    mk_apply_append(a, surface, &tick);
     price_oracle_report_tick(m, a, surface, &tick);
 }
 
@@ -107,18 +104,6 @@ void price_oracle_put_unsigned(struct mk_buf *out, const struct price_oracle_obs
 {
     mk_encode(out, &price_oracle_observation_type, o);
     out->n -= sizeof o->signature;
-}
-
-static bool machine_is_signed(const struct mk_apply *a, const struct price_oracle_observation *o)
-{
-    struct mk_buf record = {0};
-    int rv;
-
-    price_oracle_put_unsigned(&record, o);
-    rv = mk_verify_record(mk_apply_sender(a), PRICE_ORACLE_OBSERVATION_TAG, mk_apply_deployment(a),
-                          mk_buf_bytes(&record), &o->signature);
-    mk_buf_done(&record);
-    return rv == 0;
 }
 
 static const char *machine_observation_rule(const struct price_oracle_machine *m,
@@ -183,7 +168,8 @@ static int machine_observe(struct price_oracle_machine *m, struct mk_apply *a,
     bool seated = at < m->n_seats && mk_peer_eq(&m->seats[at].peer, mk_apply_sender(a));
     uint64_t last = seated ? m->seats[at].observation.round : 0;
 
-    if (!machine_is_signed(a, o))
+    if (mk_verify_value(&price_oracle_observation_type, o, PRICE_ORACLE_OBSERVATION_TAG,
+                        mk_apply_deployment(a), mk_apply_sender(a)) != 0)
         return mk_refuse(a, "signature: not the sender's for this deployment");
     if (o->round <= m->progress.closed)
         return machine_stale(a, "round: closed already");
@@ -200,25 +186,22 @@ static int machine_observe(struct price_oracle_machine *m, struct mk_apply *a,
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     struct price_oracle_machine *m = MACHINE_OF(base);
-    struct price_oracle_command c;
-    struct mk_arena arena = {0};
-    struct mk_fault fault;
-    int rv = 0;
+    const struct price_oracle_command *c;
 
     if (mk_apply_sender(a) == NULL || !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: not a member of the committee");
-    if (mk_decode(&c, &price_oracle_command_type, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "command: %.120s", fault.text);
-    else if (c.tag == price_oracle_command_Observe)
-        rv = machine_observe(m, a, &c.u.observe.observation);
-    else if (c.tag == price_oracle_command_Vouch)
-        rv = price_oracle_apply_vouch(m, a, &c.u.vouch, &arena);
-    else if (c.u.close.round <= m->progress.closed)
-        rv = machine_stale(a, "round: closed already");
-    else if (!machine_close(m, a, c.u.close.round, mk_roster_majority(mk_apply_roster(a))))
-        rv = mk_refuse(a, "round: no majority has observed it");
-    mk_arena_done(&arena);
-    return rv;
+    c = mk_apply_command(a, &price_oracle_command_type, command);
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (c->tag == price_oracle_command_Observe)
+        return machine_observe(m, a, &c->u.observe.observation);
+    if (c->tag == price_oracle_command_Vouch)
+        return price_oracle_apply_vouch(m, a, &c->u.vouch);
+    if (c->u.close.round <= m->progress.closed)
+        return machine_stale(a, "round: closed already");
+    if (!machine_close(m, a, c->u.close.round, mk_roster_majority(mk_apply_roster(a))))
+        return mk_refuse(a, "round: no majority has observed it");
+    return 0;
 }
 
 /* --- the rest of a machine --- */

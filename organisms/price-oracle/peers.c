@@ -22,10 +22,8 @@ static void peers_tick(struct mk_feed *f, uint64_t index, struct mk_bytes item)
 
 static void peers_lost(struct price_oracle_peer *p, const char *why)
 {
-    struct mk_env *e = p->source.reader->env;
-
     sources_set_state(&p->source, SOURCES_CONNECTING, why);
-    mk_timer_start(e, &p->reopen, mk_now(e) + REOPEN_NS);
+    sources_wake_in(p->source.reader, &p->reopen, REOPEN_NS);
 }
 
 static void peers_ended(struct mk_feed *f, int status, const struct mk_fault *fault)

@@ -31,7 +31,6 @@ static void reader_print_round(struct reader *r, uint64_t now_ms)
 {
     json_t *quotes = json_array();
     struct mk_hasher evidence;
-    char hex[MK_ID_HEX];
     struct mk_id hash;
 
     mk_hasher_init(&evidence);
@@ -49,7 +48,7 @@ static void reader_print_round(struct reader *r, uint64_t now_ms)
     hash = mk_hasher_end(&evidence);
     web_print(r->program.tool,
               json_pack("{sI sI ss so}", "round", (json_int_t)r->round, "time_ms",
-                        (json_int_t)now_ms, "evidence", mk_id_hex(&hash, hex), "quotes", quotes));
+                        (json_int_t)now_ms, "evidence", MK_HEX(&hash), "quotes", quotes));
 }
 
 static void reader_print_close(struct mk_timer *t)
@@ -57,11 +56,6 @@ static void reader_print_close(struct mk_timer *t)
     struct reader *r = mk_container_of(t, struct reader, close);
 
     web_print(r->program.tool, json_pack("{sI}", "close", (json_int_t)r->round));
-}
-
-static void reader_wake_in(struct reader *r, struct mk_timer *t, uint64_t ms)
-{
-    mk_timer_start(r->program.reader.env, t, mk_now(r->program.reader.env) + ms * MK_MS);
 }
 
 static void reader_keep_rounds(struct mk_timer *t)
@@ -75,10 +69,10 @@ static void reader_keep_rounds(struct mk_timer *t)
     if (now_ms / cadence > r->round) {
         r->round = now_ms / cadence;
         reader_print_round(r, now_ms);
-        reader_wake_in(r, &r->close,
-                       cadence / 4 > CLOSE_DELAY_MIN_MS ? cadence / 4 : CLOSE_DELAY_MIN_MS);
+        sources_wake_in(&r->program.reader, &r->close,
+                        mk_max(cadence / 4, CLOSE_DELAY_MIN_MS) * MK_MS);
     }
-    reader_wake_in(r, t, left_ms < WAKE_MAX_MS ? left_ms : WAKE_MAX_MS);
+    sources_wake_in(&r->program.reader, t, mk_min(left_ms, WAKE_MAX_MS) * MK_MS);
 }
 
 static size_t reader_missing(const struct reader *r)
@@ -101,7 +95,7 @@ static void reader_await_sources(struct mk_timer *t)
         silent |=
             kinds[s->from->tag] != NULL && !sources_check_age(s, now_ms) && s->why.text[0] == '\0';
     if (silent && now_ms - r->began_ms < 2 * SOURCES_TIMEOUT_MS) {
-        reader_wake_in(r, t, CLOSE_DELAY_MIN_MS);
+        sources_wake_in(&r->program.reader, t, CLOSE_DELAY_MIN_MS * MK_MS);
         return;
     }
     r->round = now_ms / r->content.cadence_ms;
@@ -130,7 +124,7 @@ static int reader_run(struct reader *r)
     r->round = r->began_ms / r->content.cadence_ms;
     r->wake.cb = r->program.once ? reader_await_sources : reader_keep_rounds;
     r->close.cb = reader_print_close;
-    reader_wake_in(r, &r->wake, 0);
+    sources_wake_in(&r->program.reader, &r->wake, 0);
     sources_program_run(&r->program);
     mk_timer_stop(&r->wake);
     mk_timer_stop(&r->close);

@@ -48,52 +48,38 @@ bool price_oracle_report_due(const struct price_oracle_evm *rule, const struct p
            t->timestamp_ms - last->timestamp_ms >= rule->heartbeat_ms;
 }
 
-static struct mk_bytes report_key(struct mk_buf *out, const struct price_oracle_machine *m,
-                                  unsigned pair)
-{
-    struct mk_str name = mk_str_of(m->ops.surfaces[pair].name);
-
-    mk_encode(out, &mk_text_type, &name);
-    return mk_buf_bytes(out);
-}
-
 bool price_oracle_report_get(struct price_oracle_report *ret, const struct price_oracle_machine *m,
                              const struct mk_surfaces *s, unsigned pair, struct mk_arena *arena)
 {
     unsigned n_pairs = (unsigned)m->content.pairs.n;
-    struct mk_buf key = {0};
     struct mk_bytes value;
-    bool found = m->content.evm.some && pair < n_pairs &&
-                 mk_map_get(s, n_pairs, report_key(&key, m, pair), &value) == 0;
+    struct mk_str name;
 
-    mk_buf_done(&key);
-    return found && mk_decode(ret, &price_oracle_report_type, value, arena, NULL) == 0;
+    if (!m->content.evm.some || pair >= n_pairs)
+        return false;
+    name = mk_str_of(m->ops.surfaces[pair].name);
+    return mk_map_get(s, n_pairs, mk_encode_in(arena, &mk_text_type, &name), &value) == 0 &&
+           mk_decode(ret, &price_oracle_report_type, value, arena, NULL) == 0;
 }
 
 static void report_put(const struct price_oracle_machine *m, struct mk_apply *a, unsigned pair,
                        const struct price_oracle_report *r)
 {
-    struct mk_buf key = {0}, value = {0};
-    bool changed;
+    struct mk_str name = mk_str_of(m->ops.surfaces[pair].name);
 
-    mk_encode(&value, &price_oracle_report_type, r);
-    mk_map_insert(a, (unsigned)m->content.pairs.n, report_key(&key, m, pair), mk_buf_bytes(&value),
-                  &changed);
-    mk_buf_done(&key);
-    mk_buf_done(&value);
+    mk_apply_set(a, (unsigned)m->content.pairs.n, &name, r);
 }
 
 void price_oracle_report_tick(const struct price_oracle_machine *m, struct mk_apply *a,
                               unsigned pair, const struct price_tick *t)
 {
-    struct mk_arena arena = {0};
     struct price_oracle_report last;
-    bool has_last = price_oracle_report_get(&last, m, mk_apply_surfaces(a), pair, &arena);
+    bool has_last =
+        price_oracle_report_get(&last, m, mk_apply_surfaces(a), pair, mk_apply_arena(a));
 
     if (m->content.evm.some &&
         price_oracle_report_due(&m->content.evm.v, t, has_last ? &last.tick : NULL))
         report_put(m, a, pair, &(struct price_oracle_report){.tick = *t});
-    mk_arena_done(&arena);
 }
 
 bool price_oracle_has_vouched(const struct price_oracle_report *r, const struct mk_peer *peer)
@@ -119,13 +105,13 @@ static bool report_recovers(const struct price_oracle_machine *m, struct mk_appl
 }
 
 int price_oracle_apply_vouch(const struct price_oracle_machine *m, struct mk_apply *a,
-                             const struct price_oracle_vouch *v, struct mk_arena *arena)
+                             const struct price_oracle_vouch *v)
 {
     struct price_oracle_voucher vouchers[MK_ROSTER_MAX];
     struct price_oracle_report r;
     size_t n = 0;
 
-    if (!price_oracle_report_get(&r, m, mk_apply_surfaces(a), v->pair, arena))
+    if (!price_oracle_report_get(&r, m, mk_apply_surfaces(a), v->pair, mk_apply_arena(a)))
         return mk_refuse(a, "pair: it has no report");
     if (v->seq != r.tick.seq || price_oracle_has_vouched(&r, mk_apply_sender(a))) {
         mk_refuse(a, "seq: no such report waits for the sender's voucher");

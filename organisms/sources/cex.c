@@ -17,7 +17,7 @@ struct cex {
 
 static int cex_symbol_order(struct mk_str a, struct mk_str b)
 {
-    return mk_bytes_cmp(MK_BYTES(a.p, a.n), MK_BYTES(b.p, b.n));
+    return mk_bytes_cmp(mk_str_bytes(a), mk_str_bytes(b));
 }
 
 /* The first market whose symbol is not below this one. */

@@ -48,7 +48,7 @@ static bool child_state(struct sources_child *c, const json_t *o)
 static void child_line(struct sources_child *c, struct mk_str text, int status)
 {
     json_t *o = NULL;
-    bool good = status == 0 && sources_json_parse(&o, MK_BYTES(text.p, text.n)) == NULL;
+    bool good = status == 0 && sources_json_parse(&o, mk_str_bytes(text)) == NULL;
 
     if (json_object_get(o, "counts") != NULL) {
         json_decref(c->counts);
@@ -120,7 +120,7 @@ static void child_open(struct mk_timer *t)
         c->process = (struct mk_process){.text = child_process_line, .end = child_process_end};
         rv = mk_process_open(e, &c->process, c->spec.command, '\n', SOURCES_LINE_MAX, &fault);
         if (rv == 0)
-            mk_process_write(&c->process, (struct mk_str){(const char *)c->job.p, c->job.n});
+            mk_process_write(&c->process, mk_buf_str(&c->job));
     }
     if (rv != 0)
         child_ended(c, fault.text);
@@ -150,9 +150,7 @@ static void child_prepare_job(struct sources_child *c, const struct coa_start *s
     mk_buf_put_str(&command, " && exec ");
     sources_put_shell_word(&command, s->program != NULL ? s->program : "coalition");
     mk_buf_printf(&command, " %s -", verb);
-    c->spec.command =
-        mk_arena_str(&c->arena, (struct mk_str){(const char *)command.p, command.n}).p;
-    mk_buf_done(&command);
+    c->spec.command = mk_arena_keep(&c->arena, &command).p;
 }
 
 int sources_child_init(struct sources_child *c, const struct coa_start *s, const char *verb,

@@ -7,9 +7,7 @@
 
 static void fetch_retry(struct sources_fetch *f, uint64_t in_ns, const char *why)
 {
-    struct mk_env *e = f->source->reader->env;
-
-    mk_timer_start(e, &f->timer, mk_now(e) + in_ns);
+    sources_wake_in(f->source->reader, &f->timer, in_ns);
     if (why != NULL)
         sources_set_state(f->source, SOURCES_CONNECTING, why);
 }
@@ -41,21 +39,20 @@ static void fetch_poll(struct mk_timer *t)
 {
     struct sources_fetch *f = mk_container_of(t, struct sources_fetch, timer);
     struct sources_reader *r = f->source->reader;
-    struct mk_http_trust trust = sources_trust(r, &f->source->from->u.http.endpoint);
+    const struct sources_endpoint *endpoint = &f->source->from->u.http.endpoint;
     struct mk_fault fault;
 
     r->connects++;
     f->began_ns = mk_now(r->env);
     f->call.done = fetch_answered;
-    if (mk_http_send(r->env, &f->call, f->where, &f->request, &trust, SOURCES_ANSWER_MAX,
-                     SOURCES_TIMEOUT_MS, &fault) != 0)
+    if (sources_send(r, &f->call, endpoint, f->where, &f->request, &fault) != 0)
         fetch_retry(f, SOURCES_DENIED_NS, fault.text);
 }
 
 static void fetch_line(struct mk_input *in, struct mk_str line, int status)
 {
     struct sources_fetch *f = mk_container_of(in, struct sources_fetch, input);
-    struct mk_http_message m = {.body = MK_BYTES(line.p, line.n)};
+    struct mk_http_message m = {.body = mk_str_bytes(line)};
 
     if (status != 0)
         sources_refuse(f->source, "line: longer than 64 KiB");

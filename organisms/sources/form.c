@@ -187,19 +187,17 @@ const char *sources_from_rule(const struct sources_from *from)
 
 void sources_from_describe(struct mk_buf *out, const struct sources_from *from)
 {
-    char hex[MK_ID_HEX];
-
     switch ((enum sources_from_tag)from->tag) {
     case sources_from_Cex:
         mk_buf_printf(out, "%s %.*s", sources_venue_name(from->u.cex.venue.tag),
                       (int)from->u.cex.symbol.n, from->u.cex.symbol.p);
         break;
     case sources_from_Amm:
-        mk_hex(hex, from->u.amm.pool.b, sizeof from->u.amm.pool.b);
-        mk_buf_printf(out, "pool 0x%s on chain %" PRIu64, hex, from->u.amm.chain_id);
+        mk_buf_printf(out, "pool 0x%s on chain %" PRIu64, MK_HEX(&from->u.amm.pool),
+                      from->u.amm.chain_id);
         break;
     case sources_from_Peer:
-        mk_buf_printf(out, "oracle %s", mk_id_hex(&from->u.peer.stable_id, hex));
+        mk_buf_printf(out, "oracle %s", MK_HEX(&from->u.peer.stable_id));
         break;
     case sources_from_Http:
         mk_buf_put_str(out, "url at ");

@@ -8,7 +8,7 @@
 
 static void link_dial_in(struct sources_link *l, uint64_t ns)
 {
-    mk_timer_start(l->reader->env, &l->dial, mk_now(l->reader->env) + ns);
+    sources_wake_in(l->reader, &l->dial, ns);
 }
 
 static void link_back_off(struct sources_link *l, unsigned code)
@@ -56,7 +56,7 @@ static void link_opened(struct sources_websocket *w)
     if (l->subscription.n > 0)
         sources_websocket_send(w, mk_buf_bytes(&l->subscription));
     link_dial_in(l, LIFETIME_NS);
-    mk_timer_start(w->env, &l->deadline, mk_now(w->env) + FIRST_DATA_NS);
+    sources_wake_in(l->reader, &l->deadline, FIRST_DATA_NS);
     l->opened(l);
 }
 
@@ -101,7 +101,7 @@ static void link_message(struct sources_websocket *w, struct mk_bytes text)
         mk_timer_stop(&l->deadline);
     } else if (m.kind == SOURCES_ONLINE && l->paused) {
         l->paused = false;
-        mk_timer_start(w->env, &l->deadline, mk_now(w->env) + FIRST_DATA_NS);
+        sources_wake_in(l->reader, &l->deadline, FIRST_DATA_NS);
     }
     json_decref(m.root);
 }
@@ -124,7 +124,7 @@ static void link_dial_due(struct mk_timer *t)
     l->dialing = true;
     l->dialed_ns = mk_now(l->reader->env);
     l->reader->connects++;
-    if (sources_websocket_open(l->reader->env, spare, (const char *)l->url.p, &trust, &fault) != 0)
+    if (sources_websocket_open(l->reader->env, spare, mk_buf_text(&l->url), &trust, &fault) != 0)
         link_ended(spare, 0, fault.text);
 }
 
@@ -132,7 +132,6 @@ void sources_link_start(struct sources_link *l, json_t *symbols, unsigned levels
 {
     mk_buf_put(&l->url, l->cex->endpoint.url.p, l->cex->endpoint.url.n);
     sources_venue_subscribe(&l->url, &l->subscription, l->cex->venue.tag, symbols, levels);
-    mk_buf_put_u8(&l->url, 0);
     l->shared = json_array_size(symbols) > 1;
     json_decref(symbols);
     l->sockets[0] = l->sockets[1] =

@@ -1,5 +1,6 @@
 /* program.c - what the commands `oracle read` and `feed read` share. */
 #include "sources/child.h"
+#include "disk.h"
 #include "web/http.h"
 
 #include <mosaik/loop.h>
@@ -33,8 +34,7 @@ static void program_print_counts(struct mk_timer *t)
     json_t *refused = json_object();
 
     for (size_t i = 0; i < SOURCES_RULES_MAX && r->refused[i].rule != NULL; i++)
-        json_object_set_new(refused, r->refused[i].rule,
-                            json_integer((json_int_t)r->refused[i].count));
+        web_set_number(refused, r->refused[i].rule, r->refused[i].count);
     web_print(p->tool,
               json_pack("{s{sI sI sI so sI}}", "counts", "quotes", (json_int_t)r->quotes, "ignored",
                         (json_int_t)r->ignored, "connects", (json_int_t)r->connects, "refused",
@@ -89,15 +89,13 @@ static int program_read_job(struct sources_program *p, void *ret_content,
 static int program_read_content(struct coa_tool *t, void *ret, const char *path,
                                 const struct coa_service *service)
 {
-    struct coa_service_loader loader = COA_SERVICE_LOADER(NULL, coa_services);
     struct coa_organism_file file;
     struct mk_fault fault;
     struct mk_bytes text;
     int status = coa_tool_read(t, path, false, &text);
 
     if (status == 0)
-        status = coa_tool_fail(t, coa_organism_file_read(&file, path, text, &loader.loader, &fault),
-                               &fault);
+        status = coa_tool_fail(t, coa_disk_parse(&file, path, text, &fault), &fault);
     if (status != 0)
         return status;
     if (file.service == service && file.content != NULL)
@@ -120,8 +118,7 @@ static int program_read_settings(struct sources_program *p, const char *path,
 
     if (status != 0)
         return status;
-    rv = coa_read(&p->reader.settings, form, path, (struct mk_str){(const char *)text.p, text.n},
-                  &p->tool->arena, &fault);
+    rv = coa_read(&p->reader.settings, form, path, mk_bytes_str(text), &p->tool->arena, &fault);
     return coa_tool_fail(p->tool, rv, &fault);
 }
 
@@ -132,15 +129,14 @@ int sources_program_open(struct sources_program *p, void *ret_content, struct co
     const char *settings = coa_tool_word(t, "--settings", 0);
     int status;
 
-    *p = (struct sources_program){.reader = {.changed = program_changed, .warn = program_warn},
-                                  .tool = t,
-                                  .once = coa_tool_word(t, "--once", 0) != NULL,
-                                  .driven = strcmp(path, "-") == 0,
-                                  .counts.cb = program_print_counts};
-    status = coa_tool_loop(t, &p->reader.env);
-    if (status == 0)
-        status = p->driven ? program_read_job(p, ret_content, &service->content)
-                           : program_read_content(t, ret_content, path, service);
+    *p = (struct sources_program){
+        .reader = {t->loop, .changed = program_changed, .warn = program_warn},
+        .tool = t,
+        .once = coa_tool_has(t, "--once"),
+        .driven = strcmp(path, "-") == 0,
+        .counts.cb = program_print_counts};
+    status = p->driven ? program_read_job(p, ret_content, &service->content)
+                       : program_read_content(t, ret_content, path, service);
     if (status == 0 && settings != NULL)
         status = program_read_settings(p, settings, &service->settings);
     if (chain == NULL && p->reader.settings.chain.some)
@@ -152,7 +148,7 @@ int sources_program_open(struct sources_program *p, void *ret_content, struct co
 
 void sources_program_run(struct sources_program *p)
 {
-    if (p->driven || coa_tool_word(p->tool, "--counts", 0) != NULL)
+    if (p->driven || coa_tool_has(p->tool, "--counts"))
         program_print_counts(&p->counts);
     web_stop_on_signal(p->reader.env);
     mk_loop_run(p->reader.env);

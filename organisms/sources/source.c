@@ -12,10 +12,7 @@ uint64_t sources_now_ms(struct sources_reader *r)
     uint64_t least = r->clock_ns + elapsed - elapsed / SLEW_DIVISOR;
     uint64_t most = r->clock_ns + elapsed + elapsed / SLEW_DIVISOR;
 
-    if (r->clock_ns == 0 || (wall >= least && wall <= most))
-        r->clock_ns = wall;
-    else
-        r->clock_ns = wall < least ? least : most;
+    r->clock_ns = r->clock_ns == 0 ? wall : mk_min(mk_max(wall, least), most);
     r->clock_read_ns += elapsed;
     return r->clock_ns / MK_MS;
 }
@@ -28,10 +25,15 @@ struct mk_http_trust sources_trust(const struct sources_reader *r, const struct 
 
     mk_buf_printf(&name, "%.*s:%.*s", (int)url.host.n, url.host.p, (int)url.port.n, url.port.p);
     for (size_t i = 0; i < r->settings.resolve.n; i++)
-        if (mk_str_eq(r->settings.resolve.v[i].name, (struct mk_str){(char *)name.p, name.n}))
+        if (mk_str_eq(r->settings.resolve.v[i].name, mk_buf_str(&name)))
             trust.address = r->settings.resolve.v[i].value.p;
     mk_buf_done(&name);
     return trust;
+}
+
+void sources_wake_in(struct sources_reader *r, struct mk_timer *t, uint64_t ns)
+{
+    mk_timer_start(r->env, t, mk_now(r->env) + ns);
 }
 
 /* Takes the text before the first of these characters. */
@@ -44,29 +46,27 @@ static struct mk_str source_take(struct mk_str *rest, const char *until)
     return taken;
 }
 
-static bool source_skip(struct mk_str *rest, const char *prefix)
-{
-    size_t n = strlen(prefix);
-
-    if (rest->n < n || memcmp(rest->p, prefix, n) != 0)
-        return false;
-    *rest = (struct mk_str){rest->p + n, rest->n - n};
-    return true;
-}
-
 struct sources_url sources_url_split(struct mk_str text)
 {
     struct sources_url url = {.scheme = source_take(&text, ":"), .host = MK_STR_INIT("")};
 
     url.tls = mk_str_is(url.scheme, "https") || mk_str_is(url.scheme, "wss");
     url.port = url.tls ? MK_STR("443") : MK_STR("80");
-    if (!source_skip(&text, "://"))
+    if (!mk_str_skip(&text, "://"))
         return url;
     url.host = source_take(&text, text.n > 0 && text.p[0] == '[' ? "]" : ":/?#");
-    url.host.n += source_skip(&text, "]");
-    if (source_skip(&text, ":"))
+    url.host.n += mk_str_skip(&text, "]");
+    if (mk_str_skip(&text, ":"))
         url.port = source_take(&text, "/?#");
     return url;
+}
+
+int sources_send(struct sources_reader *r, struct mk_http_call *c, const struct sources_endpoint *e,
+                 const char *url, const struct mk_http_message *m, struct mk_fault *reterr)
+{
+    const struct mk_http_trust trust = sources_trust(r, e);
+
+    return mk_http_send(r->env, c, url, m, &trust, SOURCES_ANSWER_MAX, SOURCES_TIMEOUT_MS, reterr);
 }
 
 uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures)
@@ -74,7 +74,7 @@ uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures)
     uint64_t pause = MK_S, jitter;
 
     for (; failures > 1 && pause < BACKOFF_MAX_NS; failures--)
-        pause = 2 * pause < BACKOFF_MAX_NS ? 2 * pause : BACKOFF_MAX_NS;
+        pause = mk_min(2 * pause, BACKOFF_MAX_NS);
     mk_entropy(r->env, &jitter, sizeof jitter);
     return pause / 2 + jitter % pause;
 }
@@ -127,11 +127,16 @@ void sources_count_refusal(struct sources_reader *r, const char *rule)
     at->count++;
 }
 
+void sources_explain(struct sources_source *s, const char *why)
+{
+    if (s->state != SOURCES_FRESH)
+        sources_set_state(s, s->state, why);
+}
+
 void sources_refuse(struct sources_source *s, const char *rule)
 {
     sources_count_refusal(s->reader, rule);
-    if (s->state != SOURCES_FRESH)
-        sources_set_state(s, s->state, rule);
+    sources_explain(s, rule);
 }
 
 bool sources_quote(struct sources_source *s, const struct sources_ratio *price, uint64_t time_ms,

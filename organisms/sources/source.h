@@ -77,6 +77,11 @@ uint64_t sources_now_ms(struct sources_reader *r);
 /** The pins of an endpoint and its address under `resolve`; lent from e and the settings. */
 struct mk_http_trust sources_trust(const struct sources_reader *r,
                                    const struct sources_endpoint *e);
+/** mk_http_send() with that trust, and with the limits above. */
+int sources_send(struct sources_reader *r, struct mk_http_call *c, const struct sources_endpoint *e,
+                 const char *url, const struct mk_http_message *m, struct mk_fault *reterr);
+/** Starts a timer that is due so long from now. */
+void sources_wake_in(struct sources_reader *r, struct mk_timer *t, uint64_t ns);
 /** The pause after so many failures in a row (from 1): 1 s, doubling to 60 s, give or take half. */
 uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures);
 /** Does an HTTP status tell the client to stay away for SOURCES_DENIED_NS? */
@@ -94,6 +99,8 @@ bool sources_quote(struct sources_source *s, const struct sources_ratio *price, 
 void sources_count_refusal(struct sources_reader *r, const char *rule);
 /** The same for one source. Its last quote stays until it is too old. */
 void sources_refuse(struct sources_source *s, const char *rule);
+/** Says why there is no new quote, without counting it. */
+void sources_explain(struct sources_source *s, const char *why);
 /** Makes a fresh source stale if its quote is too old. Returns whether it is still fresh. */
 bool sources_check_age(struct sources_source *s, uint64_t now_ms);
 /** SOURCES_CONNECTING when the link is lost, SOURCES_STALE when the venue pauses. why is copied. */

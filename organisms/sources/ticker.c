@@ -106,7 +106,7 @@ json_t *sources_capture_judge(struct sources_capture *c, struct mk_bytes line)
         return NULL;
     }
     raw = web_get_str(frame, "raw");
-    sources_message_parse(&m, c->venue, MK_BYTES(raw.p, raw.n));
+    sources_message_parse(&m, c->venue, mk_str_bytes(raw));
     v = ticker_judge_captured(c, &m, now_ms);
     if (v.kind == SOURCES_QUOTE &&
         (v.why = sources_mantissa(&mantissa, &v.price, c->scale, false)) != NULL)

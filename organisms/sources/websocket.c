@@ -181,7 +181,7 @@ static void websocket_handshake(struct sources_websocket *w, const struct mk_htt
     if (head->status != 101) {
         mk_fault(&why, 0, "the server answered HTTP %u", head->status);
         websocket_end(w, head->status, why.text);
-    } else if (!mk_bytes_eq(MK_BYTES(accept.p, accept.n), mk_buf_bytes(&w->accept))) {
+    } else if (!mk_bytes_eq(mk_str_bytes(accept), mk_buf_bytes(&w->accept))) {
         websocket_end(w, 0, "the handshake has a wrong accept value");
     } else if (upgrade.n != MK_STR("websocket").n ||
                strncasecmp(upgrade.p, "websocket", upgrade.n) != 0 ||
@@ -269,7 +269,7 @@ int sources_websocket_open(struct mk_env *e, struct sources_websocket *w, const 
     struct mk_http_field fields[] = {{MK_STR("Sec-WebSocket-Key")},
                                      {MK_STR("Sec-WebSocket-Version"), MK_STR("13")},
                                      {MK_STR("Upgrade"), MK_STR("websocket")}};
-    struct mk_http_message request = {.fields = fields, .n_fields = sizeof fields / sizeof *fields};
+    struct mk_http_message request = {.fields = fields, .n_fields = MK_COUNT(fields)};
     struct mk_buf key = {0};
     int rv;
 

@@ -24,7 +24,7 @@ static bool archive_parse_limit(struct feed_archive *archive, struct mk_str text
     struct mk_str unit = web_trim(MK_BYTES(text.p + digits.n, text.n - digits.n));
     uint64_t n, *limit = unit.n == 1 ? &archive->max_age_ms : &archive->max_bytes;
 
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+    for (size_t i = 0; i < MK_COUNT(units); i++)
         if (mk_str_is(unit, units[i].name))
             return mk_str_u64(&n, digits, UINT64_MAX) == 0 && n > 0 &&
                    !__builtin_mul_overflow(n, units[i].factor, limit);
@@ -34,15 +34,12 @@ static bool archive_parse_limit(struct feed_archive *archive, struct mk_str text
 int feed_archive_parse(struct feed_archive *ret, struct mk_str setting, struct mk_arena *a,
                        struct mk_fault *reterr)
 {
-    const char *p = mk_arena_str(a, setting).p;
-    struct mk_str folder = web_trim(MK_BYTES(p, strcspn(p, ",")));
+    struct mk_str rest = mk_arena_str(a, setting), folder = mk_str_trim(mk_str_cut(&rest, ','));
     struct feed_archive archive = {mk_arena_str(a, folder).p, UINT64_MAX, UINT64_MAX};
     bool good = folder.n > 0;
 
-    while (good && (p = strchr(p, ',')) != NULL) {
-        p++;
-        good = archive_parse_limit(&archive, web_trim(MK_BYTES(p, strcspn(p, ","))));
-    }
+    while (good && rest.p != NULL)
+        good = archive_parse_limit(&archive, mk_str_trim(mk_str_cut(&rest, ',')));
     if (!good)
         return mk_fault(reterr, MK_EMALFORMED,
                         "archive: state a folder and its limits, like \"bodies, 7d, 10GiB\"");
@@ -86,11 +83,10 @@ static uint64_t archive_list(struct mk_buf *files, DIR *dir)
 /* It frees a tenth of the space, so that a full archive is not listed for every body. */
 static void archive_prune(struct feed_archive *archive, uint64_t now_ms)
 {
-    uint64_t oldest_ms = now_ms > archive->max_age_ms ? now_ms - archive->max_age_ms : 0;
+    uint64_t oldest_ms = mk_sub_sat(now_ms, archive->max_age_ms);
     DIR *dir = opendir(archive->folder);
     struct mk_buf files = {0};
     struct archive_file *v;
-    char name[MK_ID_HEX];
     size_t n;
 
     if (dir == NULL)
@@ -104,7 +100,7 @@ static void archive_prune(struct feed_archive *archive, uint64_t now_ms)
     for (size_t i = 0;
          i + 1 < n && (v[i].written_ms < oldest_ms || archive->bytes > archive->max_bytes / 10 * 9);
          i++)
-        if (unlinkat(dirfd(dir), mk_id_hex(&v[i].hash, name), 0) == 0)
+        if (unlinkat(dirfd(dir), MK_HEX(&v[i].hash), 0) == 0)
             archive->bytes -= v[i].bytes;
     closedir(dir);
     mk_buf_done(&files);
@@ -112,9 +108,7 @@ static void archive_prune(struct feed_archive *archive, uint64_t now_ms)
 
 static const char *archive_path(struct mk_arena *a, const char *folder, struct mk_id hash)
 {
-    char name[MK_ID_HEX];
-
-    return mk_files_join(a, folder, mk_str_of(mk_id_hex(&hash, name)));
+    return mk_files_join(a, folder, mk_str_of(MK_HEX(&hash)));
 }
 
 int feed_archive_put(struct feed_archive *archive, struct mk_env *e, struct mk_bytes body,
