@@ -131,6 +131,7 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
     struct door_deed deed = {c->tool->name, mk_wall_ms(c->door->loop), c->microusd};
     struct mk_fault fault;
     json_t *mandate = door_mandate(c->door, &fault);
+    uint64_t retry_s;
 
     if (mandate == NULL)
         return door_fail(c, "mandate", "%s", fault.text);
@@ -138,10 +139,13 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
     json_decref(mandate);
     if (ret->refused == NULL)
         return true;
-    door_fail(c, "mandate", "mandate: %s", ret->refused);
-    if (ret->retry_ms > 0)
-        web_set_number(json_object_get(c->result, "error"), "retry_s",
-                       (ret->retry_ms + 999) / 1000);
+    if (ret->retry_ms == 0)
+        return door_fail(c, "mandate", "mandate: %s in mandate.toml forbids this %s", ret->refused,
+                         deed.tool);
+    retry_s = (ret->retry_ms + 999) / 1000;
+    door_fail(c, "mandate", "mandate: rate in mandate.toml allows the next %s in %" PRIu64 " s",
+              deed.tool, retry_s);
+    web_set_number(json_object_get(c->result, "error"), "retry_s", retry_s);
     return false;
 }
 

@@ -223,7 +223,7 @@ def consent(bed):
         for _ in range(10):
             assert answer(ALLOW)['result']['structuredContent'] == {'ref': bid['lot']}
             bid['once'] += 'b'
-        assert 'per_day' in door.fails('mandate', 'bid', **bid)['what']
+        assert 'per_day in mandate.toml forbids this bid' in door.fails('mandate', 'bid', **bid)['what']
 
 
 def opens(bed):
