@@ -12,10 +12,10 @@ struct explanation {
     struct mk_bond *bond;
     struct mk_surface_spec stream;
     const struct price_oracle_pair *pair;
-    size_t first_source;
+    size_t pair_number, first_source;
     struct price_tick tick;
     struct mk_certificate certificate;
-    unsigned counted;
+    uint32_t counted, quoted; /* a bit for each source; quoted is 0 where it is not known */
     int64_t age_ms;
     char price[64], confidence[64];
 };
@@ -31,6 +31,7 @@ static int explain_find_pair(struct explanation *x, const char *name)
     x->stream = price_feed_surface(name);
     for (size_t i = 0; i < c->pairs.n; i++) {
         x->pair = &c->pairs.v[i];
+        x->pair_number = i;
         if (mk_str_is(file->surfaces.v[i].name, name))
             return 0;
         x->first_source += x->pair->sources.n;
@@ -84,6 +85,26 @@ static int explain_fetch(struct explanation *x, uint64_t seq, struct mk_fault *r
     return mk_decode(&x->tick, &price_tick_type, exhibit.payload, NULL, reterr);
 }
 
+/* A tick names only the sources that counted, so the rest is one member's word. */
+static void explain_ask_quoted(struct explanation *x)
+{
+    struct coa_tool *t = x->tool;
+    const char *query =
+        mk_arena_printf(&t->arena, PRICE_ORACLE_QUOTED "%zu %" PRIu64, x->pair_number, x->tick.seq);
+    struct mk_outcome outcome;
+
+    if (mk_query_wait(x->bond, &outcome, MK_BYTES(query, strlen(query)), MK_READ_LINEAR,
+                      coa_tool_left_ms(t), &t->arena, NULL) == 0)
+        mk_decode(&x->quoted, &mk_u32_type, outcome.answer, NULL, NULL);
+}
+
+static const char *explain_verdict(const struct explanation *x, size_t i)
+{
+    if (x->counted >> i & 1)
+        return "counted";
+    return x->quoted == 0 ? "left out" : x->quoted >> i & 1 ? "outlier" : "no quote";
+}
+
 static const char *explain_source_name(const struct explanation *x, size_t i)
 {
     struct mk_buf name = {0};
@@ -100,8 +121,7 @@ static void explain_print_text(const struct explanation *x)
                    x->price, x->confidence, x->tick.seq, x->age_ms, x->tick.stale ? ", stale" : "");
     for (size_t i = 0; i < x->pair->sources.n; i++)
         coa_tool_print(x->tool, "  source %zu  %-8s  weight %" PRIu32 "  %s", x->first_source + i,
-                       x->counted >> i & 1 ? "counted" : "left out", x->pair->weights.v[i],
-                       explain_source_name(x, i));
+                       explain_verdict(x, i), x->pair->weights.v[i], explain_source_name(x, i));
     coa_tool_print(x->tool,
                    "certified at index %" PRIu64 " by %zu of the members of epoch %" PRIu64,
                    c->head.index, c->signatures.n, c->head.epoch);
@@ -114,10 +134,11 @@ static void explain_print_json(const struct explanation *x)
     for (size_t i = 0; i < x->pair->sources.n; i++) {
         struct mk_id id = price_oracle_source_id(&x->pair->sources.v[i]);
 
-        json_array_append_new(
-            sources, json_pack("{si ss ss si sb}", "source", (int)(x->first_source + i), "id",
-                               MK_HEX(&id), "name", explain_source_name(x, i), "weight",
-                               (int)x->pair->weights.v[i], "counted", x->counted >> i & 1));
+        json_array_append_new(sources,
+                              json_pack("{si ss ss si sb ss}", "source", (int)(x->first_source + i),
+                                        "id", MK_HEX(&id), "name", explain_source_name(x, i),
+                                        "weight", (int)x->pair->weights.v[i], "counted",
+                                        x->counted >> i & 1, "verdict", explain_verdict(x, i)));
     }
     web_print(x->tool,
               json_pack("{ss ss ss sI sI sI sb so so}", "pair", x->stream.name, "price", x->price,
@@ -156,6 +177,8 @@ int price_oracle_explain(struct coa_tool *t)
         return coa_tool_error(t, MK_ENOTFOUND,
                               "the tick does not fit this file's sources; if the oracle was "
                               "rotated, use its new file");
+    if (x.tick.source_count < x.pair->sources.n)
+        explain_ask_quoted(&x);
     x.age_ms = (int64_t)(mk_wall_ms(t->loop) - x.tick.timestamp_ms);
     price_decimal_format(&x.tick.price, x.price);
     price_decimal_format(&x.tick.confidence, x.confidence);

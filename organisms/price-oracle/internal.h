@@ -41,6 +41,7 @@ struct price_oracle_result {
     mk_i128_d price, confidence;
     unsigned sources; /* a bit for each that counted */
     bool stale;
+    unsigned quoted; /* those and the outliers */
 };
 /** The median of what n members saw of one source; 0 if they are too few. It sorts `seen`. */
 mk_i128_d price_oracle_agree(mk_i128_d *seen, size_t n, unsigned seen_by, size_t roster_size);
@@ -74,6 +75,15 @@ MK_STRUCT_DECLARE(price_oracle_progress, PRICE_ORACLE_PROGRESS_TABLE)
     F(S, price_oracle_seats, seats)
 MK_STRUCT_DECLARE(price_oracle_state, PRICE_ORACLE_STATE_TABLE)
 
+/** The query "quoted PAIR SEQ", with the pair's number, answers a u32 with a bit for each source
+ * that had a quote for that tick. MK_ENOTFOUND: this process does not remember the tick. */
+#define PRICE_ORACLE_QUOTED "quoted "
+#define PRICE_ORACLE_REMEMBERED 1024u /* ticks of each pair */
+struct price_oracle_quoted {
+    uint64_t seq;
+    uint32_t sources;
+};
+
 struct price_oracle_machine {
     struct mk_machine machine;
     struct mk_machine_ops ops;
@@ -86,6 +96,7 @@ struct price_oracle_machine {
     struct price_oracle_seat seats[MK_ROSTER_MAX]; /* each member's last observation */
     struct mk_buf quotes[MK_ROSTER_MAX];           /* the memory of their quotes */
     size_t n_seats;
+    struct price_oracle_quoted (*quoted)[PRICE_ORACLE_REMEMBERED]; /* no part of the state */
 };
 int price_oracle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                              struct mk_fault *reterr);

@@ -71,6 +71,8 @@ static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, 
     tick.timestamp_ms = m->progress.closed * m->content.cadence_ms;
     tick.seq = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
     m->progress.stale += tick.stale;
+    m->quoted[surface][tick.seq % PRICE_ORACLE_REMEMBERED] =
+        (struct price_oracle_quoted){tick.seq, result.quoted};
     mk_apply_append(a, surface, &tick);
     price_oracle_report_tick(m, a, surface, &tick);
 }
@@ -206,11 +208,21 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
 
 /* --- the rest of a machine --- */
 
-static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
-                         struct mk_buf *answer, struct mk_fault *reterr)
+static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
 {
-    return price_feed_query_last(m, (unsigned)MACHINE_OF(m)->content.pairs.n, s, query, answer,
-                                 reterr);
+    const struct price_oracle_machine *m = MACHINE_OF(base);
+    struct mk_str words = mk_bytes_str(query);
+    uint64_t pair, seq;
+
+    if (!mk_str_skip(&words, PRICE_ORACLE_QUOTED) ||
+        mk_str_u64(&pair, mk_str_cut(&words, ' '), m->content.pairs.n - 1) != 0 ||
+        mk_str_u64(&seq, words, UINT64_MAX) != 0)
+        return price_feed_query_last(base, (unsigned)m->content.pairs.n, s, query, answer, reterr);
+    if (m->quoted[pair][seq % PRICE_ORACLE_REMEMBERED].seq != seq)
+        return mk_fault(reterr, MK_ENOTFOUND, "this member does not remember that tick's quotes");
+    mk_encode(answer, &mk_u32_type, &m->quoted[pair][seq % PRICE_ORACLE_REMEMBERED].sources);
+    return 0;
 }
 
 static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
@@ -265,6 +277,7 @@ int price_oracle_machine_new(struct mk_machine **ret, const struct coa_start *s,
     (void)reterr;
     mk_datum_copy(&m->content, &price_oracle_content_type, s->content, &m->arena);
     m->stable_id = s->stable_id;
+    m->quoted = mk_arena_take(&m->arena, m->content.pairs.n * sizeof *m->quoted);
     m->catalog = price_oracle_catalog_of(&m->content, &m->arena);
     m->source_ids = mk_arena_take(&m->arena, m->catalog.n * sizeof *m->source_ids);
     for (size_t i = 0; i < m->catalog.n; i++)

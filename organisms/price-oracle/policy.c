@@ -108,6 +108,7 @@ bool price_oracle_aggregate(struct price_oracle_result *ret, const struct price_
     if (policy_count(kept) < pair->min_sources)
         return false;
     *ret = (struct price_oracle_result){.price = policy_price(pair, values, kept), .sources = kept};
+    ret->quoted = available;
     ret->stale = split || policy_count(kept) < 2 || policy_count(available) < pair->fresh_sources;
     POLICY_EACH(i, kept)
     {

@@ -10,7 +10,7 @@ from decimal import Decimal
 
 import mosaik
 from exchange_replay import Exchange
-from frame import PATIENCE, facts, free_port, main, refused, run
+from frame import PATIENCE, facts, free_port, main, refused, run, until
 from mosaik.oracle import Tick
 from oracle_bed import PAIR, Following, constant, hermes_client, oracle_file, pair, tick_where
 from service_bed import Running
@@ -33,6 +33,8 @@ def committee(folder):
             del x.prices['kraken']
             last = tick_where(file, [0, 3])
             assert last['price'] == '2000.00' and last['stale']
+            until(lambda: [s['verdict'] for s in tick_where(file, [0, 3])['sources']]
+                  == ['counted', 'outlier', 'no quote', 'counted'], 'the liar told from the dead venue')
             assert tick_where(file, [0, 1, 2, 3], '--seq', first['seq'])['seq'] == first['seq']
             refused(2, 'no pair', 'oracle', 'explain', file, 'A/B')
             with Following('oracle', 'serve', file, '--listen', '127.0.0.1:0', '--json') as server:
