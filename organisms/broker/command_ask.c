@@ -3,7 +3,6 @@
 #include "broker/commands.h"
 
 #include <mosaik/text.h>
-#include <string.h>
 
 #define PATIENCE_S 120u
 

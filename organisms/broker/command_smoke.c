@@ -10,7 +10,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define PATIENCE_S 120u /* without any progress */
 #define REQUESTS_MAX 16384u

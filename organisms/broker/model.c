@@ -5,7 +5,6 @@
 #include "threshold/threshold.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define EXEC "exec:"
 

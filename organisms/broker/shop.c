@@ -7,7 +7,6 @@
 #include <mosaik/text.h>
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #define COMMAND_MS 10000u

@@ -8,7 +8,6 @@
 
 #include <coalition/tool.h>
 #include <mosaik/files.h>
-#include <stdio.h>
 #include <string.h>
 
 #define CHECK_HEADS_TABLE(F, S)   \

@@ -10,7 +10,6 @@
 
 #include <dirent.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define FILES_MAX 256u
 #define DOCUMENT_MAX (16u << 20)

@@ -12,7 +12,6 @@
 #include <mosaik/files.h>
 
 #include <inttypes.h>
-#include <string.h>
 
 #define MICRO 1000000u
 #define LINES_PER_ACT 4u   /* that an act usually stays below */

@@ -6,8 +6,6 @@
 
 #include <mosaik/base64.h>
 
-#include <string.h>
-
 #define AGE_MAX_MS (1ll << 53)
 
 struct answer {

@@ -7,8 +7,6 @@
 #include <mosaik/base64.h>
 #include <mosaik/version.h>
 
-#include <string.h>
-
 #define MODERN "2026-07-28"
 #define HOUR_MS 3600000
 

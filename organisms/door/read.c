@@ -1,8 +1,6 @@
 /* read.c - the tools that only read: overview, read, verify. They answer from the archives. */
 #include "door/internal.h"
 
-#include <string.h>
-
 #define LIMIT_MAX 50u        /* as in tools.json */
 #define OVERVIEW_SPARE 2000u /* bytes for the longest item and `next` */
 

@@ -7,7 +7,6 @@
 
 #include <mosaik/files.h>
 #include <mosaik/loop.h>
-#include <string.h>
 
 #define READER_OF(p, field) mk_container_of(p, struct reader, field)
 #define COINBASE_MESSAGE_MAX (8u << 20) /* its snapshot is the whole book */

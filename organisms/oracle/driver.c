@@ -5,8 +5,6 @@
  * meanwhile is not sent again: the map of latest says so. */
 #include "oracle/oracle.h"
 
-#include <string.h>
-
 #define COMMAND_BYTES (192u << 10) /* of evidence in one command; the rest waits for the next */
 
 struct oracle_driver;

@@ -2,7 +2,6 @@
 #include "price-feed/price_feed.h"
 
 #include <mosaik/text.h>
-#include <string.h>
 
 MK_STRUCT_DEFINE(price_pair, "Pair", PRICE_PAIR_TABLE)
 MK_STRUCT_DEFINE(price_decimal, "Decimal", PRICE_DECIMAL_TABLE)

@@ -3,8 +3,6 @@
 
 #include <mosaik/text.h>
 
-#include <stdio.h>
-
 const char *rotation_duration(struct mk_arena *a, uint64_t ms)
 {
     static const struct files_unit {

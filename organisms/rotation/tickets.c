@@ -4,7 +4,6 @@
 
 #include <mosaik/issuance.h>
 #include <mosaik/roster.h>
-#include <mosaik/text.h>
 
 #define TICKETS_LIFE_S (MK_TICKET_DAYS_MAX * ROTATION_DAY_MS / 1000)
 #define TICKETS_SESSION_S 3600u /* of a ticket that only the rotation itself shows */

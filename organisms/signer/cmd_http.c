@@ -3,7 +3,6 @@
 #include "signer/commands.h"
 #include "web/http.h"
 
-#include <inttypes.h>
 #include <mosaik/http.h>
 #include <mosaik/world.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include <coalition/changes.h>
 #include <mosaik/files.h>
 #include <mosaik/world.h>
-#include <stdio.h>
 #include <string.h>
 
 #define KEYS_OVERLAP_MS 3600000u

@@ -5,7 +5,6 @@
 
 #include <mosaik/files.h>
 #include <mosaik/map.h>
-#include <string.h>
 
 #define PROVIDERS_FACTS_TABLE(F, S)                                       \
     F(S, mk_peer, peer)                                                   \
