@@ -17,6 +17,15 @@ int coa_disk_read(struct mk_env *e, struct mk_bytes *ret, const char *path, size
     return rv;
 }
 
+int coa_disk_read_form(struct mk_env *e, void *ret, const struct coa_form *form, const char *path,
+                       struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct mk_bytes text;
+    int rv = coa_disk_read(e, &text, path, COA_FILE_MAX, a, reterr);
+
+    return rv != 0 ? rv : coa_read(ret, form, path, mk_bytes_str(text), a, reterr);
+}
+
 static int disk_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
                      struct mk_fault *reterr)
 {

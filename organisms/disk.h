@@ -20,6 +20,10 @@ struct coa_disk_loader coa_disk_loader(struct mk_env *e);
 int coa_disk_parse(struct coa_organism_file *ret, const char *path, struct mk_bytes text,
                    struct mk_fault *reterr);
 
+/** A file of settings, as coa_read() reads it; lent from a. */
+int coa_disk_read_form(struct mk_env *e, void *ret, const struct coa_form *form, const char *path,
+                       struct mk_arena *a, struct mk_fault *reterr);
+
 /** Fills a new folder, as the `new` commands do. After the first error nothing more is written. */
 struct coa_disk_writer {
     struct mk_env *loop;

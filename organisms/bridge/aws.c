@@ -1,8 +1,9 @@
 /* aws.c - Amazon EC2: the Query API with Signature Version 4. ClientToken makes RunInstances
  * idempotent, and finds a machine whose id was never heard. */
 #include "bridge/backend.h"
-#include "bridge/os.h"
 #include "bridge/xml.h"
+
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -96,14 +97,16 @@ static void aws_call(struct bridge_task *t, const char *action, const struct bri
     struct bridge_pair all[AWS_PAIRS_MAX] = {{"Action", action}, {"Version", "2016-11-15"}};
     const char *url = bridge_format(t, "%s/", t->site->endpoint), *host = strstr(url, "//") + 2;
     const size_t host_length = strcspn(host, "/");
-    char date[BRIDGE_DATE_TEXT];
+    const char *iso = mk_date_text(bridge_task_now_ms(t) / 1000, (char[MK_DATE_TEXT]){0});
+    /* The same without its dashes and colons. */
+    const char *date =
+        bridge_format(t, "%.4s%.2s%.5s%.2s%s", iso, iso + 5, iso + 8, iso + 14, iso + 17);
 
     memcpy(all + 2, pairs, n * sizeof *pairs);
-    bridge_date_format(date, bridge_task_now_ms(t));
     t->call = (struct bridge_call){"POST", url, .body = bridge_form(t, all, n + 2)};
     bridge_field(t, "content-type", "application/x-www-form-urlencoded; charset=utf-8");
     bridge_field(t, "host", bridge_string(t, (struct mk_str){host, host_length}));
-    bridge_field(t, "x-amz-date", bridge_string(t, mk_str_of(date)));
+    bridge_field(t, "x-amz-date", date);
     if (t->site->token.n > 0)
         bridge_field(t, "x-amz-security-token", bridge_kept(&t->site->token));
     aws_sign(t, host + host_length, date);

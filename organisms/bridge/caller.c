@@ -3,8 +3,6 @@
 #include "bridge/fleet.h"
 #include "society/numbers.h"
 
-#include <string.h>
-
 #define CALLER_OF(p, member) mk_container_of(p, struct bridge_caller, member)
 #define CALLER_CLOSED_MS SOCIETY_HOUR_MS
 

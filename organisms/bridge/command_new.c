@@ -4,7 +4,6 @@
  * composed first, and lists the bridge without a pin. A lattice's plan supplies keys and zipnet. */
 #include "bridge/commands.h"
 #include "lattice/plan.h"
-#include "threshold/threshold.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -50,7 +49,8 @@ static int new_open_fleet(struct making *m)
             : mk_files_write(m->loop, path, 0, MK_BYTES(template, strlen(template)), &m->fault);
 
     if (rv == 0)
-        rv = bridge_settings_read(&settings, m->loop, path, &m->tool->arena, &m->fault);
+        rv = coa_disk_read_form(m->loop, &settings, &bridge_service.settings, path, &m->tool->arena,
+                                &m->fault);
     if (rv == 0 && settings.secret.some) {
         path = mk_files_join(&m->tool->arena, m->dir, settings.secret.v);
         mk_entropy(m->loop, &secret, sizeof secret);
@@ -151,46 +151,30 @@ static int new_compose_coalition(struct making *m)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static int new_save_key(struct making *m, const struct mk_key *key, const char *name)
+static void new_save_organism(struct making *m, struct coa_disk_writer *w)
 {
-    struct mk_buf text = {0};
-    int rv;
-
-    mk_buf_reserve(&text, MK_NAME_MAX);
-    mk_key_format(key, &text);
-    rv =
-        mk_files_write(m->loop, new_path(m, name), MK_FILES_SECRET, mk_buf_bytes(&text), &m->fault);
-    threshold_buf_wipe(&text);
-    return rv;
-}
-
-static int new_save_organism(struct making *m)
-{
-    struct mk_buf text = {0};
     struct mk_id seed;
     struct mk_key key;
-    int rv;
 
     mk_entropy(m->loop, &seed, sizeof seed);
     mk_key_from_seed(&key, seed.b);
-    mk_buf_printf(&text, "schema_version = %u\nkind = \"organism\"\nname = ", COA_SCHEMA_VERSION);
-    mk_print_json_str(&text, m->name);
+    coa_disk_save_key(w, &key, "seats/bridge.key");
+    mk_buf_printf(&w->text,
+                  "schema_version = %u\nkind = \"organism\"\nname = ", COA_SCHEMA_VERSION);
+    mk_print_json_str(&w->text, m->name);
     mk_buf_printf(
-        &text,
+        &w->text,
         "\noperator = \"%s\"\ncommittee = [\"%s@127.0.0.1:%u\"]\n\n[content]\ntype = \"bridge\"\n",
         MK_HEX(&m->plan.operator_.peer), MK_HEX(&key.peer), m->plan.port + LATTICE_PLAN_MEMBERS);
-    coa_print_toml(&text, &bridge_service.content, &m->content);
-    rv = new_save_key(m, &key, "seats/bridge.key");
-    if (rv == 0)
-        rv = mk_files_write(m->loop, new_path(m, "bridge.toml"), 0, mk_buf_bytes(&text), &m->fault);
+    coa_print_toml(&w->text, &bridge_service.content, &m->content);
+    coa_disk_save(w, 0, "bridge.toml");
     mk_wipe(&seed, sizeof seed);
     mk_key_done(&key);
-    mk_buf_done(&text);
-    return rv;
 }
 
 static int new_make(struct making *m)
 {
+    struct coa_disk_writer w = {m->loop, m->dir, &m->fault};
     int rv = lattice_plan_check_dir(m->loop, m->dir, &m->fault);
 
     if (rv == 0 && mk_files_exists(m->loop, new_path(m, "bridge.toml"), 0))
@@ -203,13 +187,15 @@ static int new_make(struct making *m)
         rv = new_compose_coalition(m);
     if (rv != 0)
         return rv;
-    rv = m->content.shuffle.some ? lattice_plan_write(&m->plan, m->loop, m->dir, &m->fault)
-                                 : new_save_key(m, &m->plan.operator_, "seats/operator-1.key");
+    if (m->content.shuffle.some)
+        w.error = lattice_plan_write(&m->plan, m->loop, m->dir, &m->fault);
+    else
+        coa_disk_save_key(&w, &m->plan.operator_, "seats/operator-1.key");
     mk_files_remove(m->loop, new_path(m, "coalition.toml"), 0); /* the plan's own */
-    if (rv == 0)
-        rv = new_save_organism(m);
-    return rv != 0 ? rv
-                   : mk_files_write(m->loop, m->file, 0, mk_buf_bytes(&m->coalition), &m->fault);
+    new_save_organism(m, &w);
+    return w.error != 0
+               ? w.error
+               : mk_files_write(m->loop, m->file, 0, mk_buf_bytes(&m->coalition), &m->fault);
 }
 
 #define NEW_MADE_TABLE(F, S) \

@@ -30,15 +30,12 @@ static const char *commands_beside(struct bridge_node *n, struct mk_str path)
 static int commands_read_organism(struct bridge_node *n, struct coa_organism_file *ret,
                                   const char *path)
 {
-    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
     struct mk_bytes bytes;
     int status = coa_tool_read(n->tool, path, false, &bytes);
 
     return status != 0
                ? status
-               : coa_tool_fail(
-                     n->tool, coa_organism_file_read(ret, path, bytes, &services.loader, &n->fault),
-                     &n->fault);
+               : coa_tool_fail(n->tool, coa_disk_parse(ret, path, bytes, &n->fault), &n->fault);
 }
 
 static int commands_open_fleet(struct bridge_node *n, const struct coa_node_component *c)
@@ -53,8 +50,8 @@ static int commands_open_fleet(struct bridge_node *n, const struct coa_node_comp
                            &n->fault);
     } else if (c->settings.p != NULL) {
         folder = mk_files_beside(&t->arena, commands_beside(n, c->settings), MK_STR("."));
-        rv = bridge_settings_read(&settings, n->module.loop, commands_beside(n, c->settings),
-                                  &t->arena, &n->fault);
+        rv = coa_disk_read_form(n->module.loop, &settings, &bridge_service.settings,
+                                commands_beside(n, c->settings), &t->arena, &n->fault);
     }
     if (rv == 0)
         rv = bridge_fleet_open(&n->fleet, n->module.loop, &settings, folder, &n->fault);

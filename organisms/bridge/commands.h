@@ -3,6 +3,7 @@
 #define ORGANISMS_BRIDGE_COMMANDS_H
 
 #include "bridge/fleet.h"
+#include "disk.h"
 
 extern const struct coa_command bridge_commands[];
 int bridge_command_new(struct coa_tool *t);

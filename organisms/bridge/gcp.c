@@ -1,7 +1,6 @@
 /* gcp.c - Google Compute Engine. A machine is named after its grant, so it can exist only once in a
  * zone; its `id` here is that zone. */
 #include "bridge/backend.h"
-#include "sources/json.h"
 
 #include <mosaik/text.h>
 #include <mosaik/base64.h>

@@ -3,12 +3,13 @@
  * The committee has a purchase in its log before the request leaves. So neither a crash nor another
  * leader passes a cap or pays twice: whoever leads next repeats the very same request. A leader
  * begins by writing back what it has read, which the machine refuses if that was not the latest. */
-#include "bridge/os.h"
 #include "bridge/shop.h"
 
 #include <mosaik/member.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
+#include <string.h>
 
 bool bridge_purse_affords(const struct bridge_shop *s, uint64_t *ret_cost,
                           const struct bridge_place *p, uint64_t ms)
@@ -37,7 +38,10 @@ void bridge_purse_spend(struct bridge_shop *s, struct bridge_purchase *io)
 
 static bool purse_same_month(uint32_t day, uint32_t other)
 {
-    return bridge_date_month(day * SOCIETY_DAY_MS) == bridge_date_month(other * SOCIETY_DAY_MS);
+    char one[MK_DATE_TEXT], two[MK_DATE_TEXT];
+
+    return strncmp(mk_date_text(day * SOCIETY_DAY_MS / 1000, one),
+                   mk_date_text(other * SOCIETY_DAY_MS / 1000, two), strlen("2026-01")) == 0;
 }
 
 void bridge_purse_refund(struct bridge_shop *s, struct bridge_purchase *io)

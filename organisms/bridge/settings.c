@@ -2,8 +2,6 @@
 #include "bridge/backend.h"
 #include "society/numbers.h"
 
-#include <mosaik/files.h>
-
 #include <stdio.h>
 #include <string.h>
 
@@ -192,17 +190,4 @@ int bridge_settings_check(const void *settings, struct mk_fault *reterr)
             return SETTINGS_REFUSE("backend.%zu: %.300s", i, rule.text);
     return settings_check_numbers(s, reterr) != 0 ? MK_EMALFORMED
                                                   : compute_order_form.check(&order, reterr);
-}
-
-int bridge_settings_read(struct bridge_settings *ret, struct mk_env *e, const char *path,
-                         struct mk_arena *a, struct mk_fault *reterr)
-{
-    struct mk_buf file = {0};
-    int rv = mk_files_read(e, &file, path, 0, COA_FILE_MAX, reterr);
-
-    if (rv == 0)
-        rv = coa_read(ret, &bridge_service.settings, path,
-                      mk_arena_str(a, (struct mk_str){(const char *)file.p, file.n}), a, reterr);
-    mk_buf_done(&file);
-    return rv;
 }

@@ -91,9 +91,6 @@ MK_STRUCT_DECLARE(bridge_settings, BRIDGE_SETTINGS_TABLE)
 extern const struct bridge_settings bridge_settings_defaults;
 int bridge_settings_shorten(struct coa_tree *table, struct mk_fault *reterr);
 int bridge_settings_check(const void *settings, struct mk_fault *reterr);
-/** From a file; lent from a. Fails as mk_files_read() and coa_read(). */
-int bridge_settings_read(struct bridge_settings *ret, struct mk_env *e, const char *path,
-                         struct mk_arena *a, struct mk_fault *reterr);
 /** The value of a key of `place`; empty if it has none. */
 struct mk_str bridge_account_place(const struct bridge_account *a, const char *key);
 /** Its `region`, or else its zone without the last part. */

@@ -34,17 +34,7 @@ static void archive_write(struct mk_work *w)
         mk_files_write(a->loop, a->path, MK_FILES_OWN, mk_buf_bytes(&a->content), &a->fault);
 }
 
-static void archive_written(struct mk_work *w)
-{
-    struct searcher_archive *a = mk_container_of(w, struct searcher_archive, work);
-
-    a->writing = false;
-    if (a->status != 0)
-        searcher_trouble(a->bot, "views: %s", a->fault.text);
-    searcher_archive_step(a);
-}
-
-void searcher_archive_step(struct searcher_archive *a)
+static void archive_flush(struct searcher_archive *a)
 {
     const uint64_t ring = KEPT_MS / a->bot->base.clock.slot_ms + 1;
 
@@ -59,6 +49,16 @@ void searcher_archive_step(struct searcher_archive *a)
     mk_work_start(a->loop, &a->work);
 }
 
+static void archive_written(struct mk_work *w)
+{
+    struct searcher_archive *a = mk_container_of(w, struct searcher_archive, work);
+
+    a->writing = false;
+    if (a->status != 0)
+        searcher_trouble(a->bot, "views: %s", a->fault.text);
+    archive_flush(a);
+}
+
 void searcher_archive_add(struct searcher_archive *a)
 {
     const struct searcher_round *r = &a->bot->round;
@@ -69,6 +69,7 @@ void searcher_archive_add(struct searcher_archive *a)
     mk_buf_put(&a->lines, r->line.p, r->line.n);
     mk_buf_put_u8(&a->lines, '\n');
     a->dirty = true;
+    archive_flush(a);
 }
 
 void searcher_archive_open(struct searcher_bot *b)

@@ -48,7 +48,7 @@ static void bidder_taken(struct searcher_bidder *d, const struct flight *f)
 
 static void bidder_refused(struct searcher_bidder *d, uint64_t slot, const char *why)
 {
-    const bool twin = searcher_after(why, "version:") != NULL;
+    const bool twin = mk_str_starts(mk_str_of(why), "version:");
 
     if (slot == d->bot->round.slot)
         d->bot->round.end = SEARCHER_REFUSED;

@@ -250,7 +250,6 @@ bool searcher_standing_fit(struct searcher_bot *b, struct searcher_quote *io, mk
 /* --- the other parts, a file each. _open sets the part's pointer, also if it fails ----------- */
 
 void searcher_archive_open(struct searcher_bot *b);
-void searcher_archive_step(struct searcher_archive *a);
 void searcher_archive_close(struct searcher_archive *a);
 /** Keeps the round's line for a week. */
 void searcher_archive_add(struct searcher_archive *a);

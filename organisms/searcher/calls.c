@@ -241,26 +241,24 @@ bool searcher_bid_keeps(mk_i128_d *ret, const struct searcher_answer *bid, evm_w
     return true;
 }
 
-static bool calls_is_pool(const struct searcher_view *v, struct evm_address address)
+/** Is the i-th argument this address? */
+static bool calls_passes(struct mk_bytes args, size_t i, const uint8_t address[20])
 {
-    for (size_t i = 0; i < v->n_pools; i++) {
-        if (memcmp(v->pools[i].address, address.b, sizeof address.b) == 0)
-            return true;
-    }
-    return false;
+    struct evm_word word;
+
+    return evm_abi_get(&word, args, i) == 0 &&
+           memcmp(calls_address_in(&word).b, address, sizeof(struct evm_address)) == 0;
 }
 
 bool searcher_call_diverts(const struct searcher_call *call, const struct searcher_view *v)
 {
     const struct mk_bytes args = calls_arguments(call->data, RUN);
-    struct evm_word buy, sell, settlement;
-    struct evm_address payee;
+    bool buys = false, sells = false;
 
-    if (evm_abi_get(&buy, args, RUN_BUY) != 0 || evm_abi_get(&sell, args, RUN_SELL) != 0 ||
-        evm_abi_get(&settlement, args, RUN_SETTLEMENT) != 0)
-        return args.n > 0;
-    payee = calls_address_in(&settlement);
-    return !calls_is_pool(v, calls_address_in(&buy)) ||
-           !calls_is_pool(v, calls_address_in(&sell)) ||
-           !evm_address_eq(&payee, &v->terms.settlement);
+    for (size_t i = 0; i < v->n_pools; i++) {
+        buys |= calls_passes(args, RUN_BUY, v->pools[i].address);
+        sells |= calls_passes(args, RUN_SELL, v->pools[i].address);
+    }
+    return args.n > 0 &&
+           !(buys && sells && calls_passes(args, RUN_SETTLEMENT, v->terms.settlement.b));
 }

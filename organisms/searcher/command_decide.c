@@ -5,13 +5,12 @@
 #include "searcher/lines.h"
 #include "searcher/os.h"
 #include "searcher/swaps.h"
-#include "sources/child.h"
 
 #include <mosaik/files.h>
+#include <mosaik/process.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
-#include <string.h>
 
 #define ANSWER_PATIENCE_MS (600u * 1000)
 #define FILE_MAX (64u << 20)
@@ -53,14 +52,14 @@ static bool decide_is_over(void *asker)
 
 static int decide_open(struct asker *a, struct coa_tool *t)
 {
-    const char *policy = coa_tool_word(t, "--policy", 0);
+    struct mk_str policy = mk_str_of(coa_tool_word_or(t, "--policy", SEARCHER_REFERENCE));
 
     *a = (struct asker){t, t->loop, .process = {decide_answered, decide_ended}};
-    if (policy == NULL || strcmp(policy, SEARCHER_REFERENCE) == 0)
+    if (mk_str_is(policy, SEARCHER_REFERENCE))
         return 0;
-    a->command = searcher_after(policy, SEARCHER_EXEC);
-    if (a->command == NULL)
+    if (!mk_str_skip(&policy, SEARCHER_EXEC))
         return coa_tool_misuse(t, "--policy: expected two-pools or exec:COMMAND");
+    a->command = policy.p;
     return coa_tool_fail(
         t, mk_process_open(a->loop, &a->process, a->command, '\n', SEARCHER_LINE_MAX, &a->fault),
         &a->fault);

@@ -5,10 +5,8 @@
  * forecaster answers with the recent frequencies. */
 #include "offer/bid.h"
 #include "searcher/commands.h"
-#include "sources/child.h"
 #include "web/http.h"
 
-#include <mosaik/files.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -264,17 +262,18 @@ static int judge_open(struct speaker *s, struct coa_coalition_file *own,
                       const struct searcher_folder *f)
 {
     struct mk_arena *a = &s->tool->arena;
-    const char *record = mk_arena_printf(a, "%s/%s.deployment", f->dir, s->stem);
-    int rv = searcher_file_open(f->loop, own, mk_arena_printf(a, "%s/%s.toml", f->dir, s->stem),
-                                &s->fault);
+    const char *record = mk_arena_printf(a, "%s/%s.deployment", f->out.folder, s->stem);
+    int rv = searcher_file_open(
+        f->out.loop, own, mk_arena_printf(a, "%s/%s.toml", f->out.folder, s->stem), &s->fault);
 
     if (rv == 0 && (own->alone == NULL || own->alone->service != &agent_service ||
                     own->alone->content == NULL || own->alone->notes.committee.n != 1))
-        rv = mk_fault(&s->fault, MK_EINVALID, "%s was not made by this command", f->dir);
+        rv = mk_fault(&s->fault, MK_EINVALID, "%s was not made by this command", f->out.folder);
     if (rv == 0)
-        rv = searcher_record_read(f->loop, &s->record, record, a, &s->fault);
+        rv = searcher_record_read(f->out.loop, &s->record, record, a, &s->fault);
     if (rv == 0)
-        rv = searcher_key_read(f->loop, &s->key, searcher_folder_path(f, "node.key"), &s->fault);
+        rv =
+            searcher_key_read(f->out.loop, &s->key, searcher_folder_path(f, "node.key"), &s->fault);
     if (rv == 0)
         rv = mk_loop_open(&s->loop, searcher_folder_path(f, "data"), &s->fault);
     if (rv == 0)
@@ -333,7 +332,7 @@ static int judge_run(struct speaker *s, struct agent_content content)
         searcher_folder_organism(&f, s->stem, name, &agent_service, &content, &operator_);
         mk_key_done(&operator_);
     }
-    return f.error != 0 ? coa_tool_fail(s->tool, f.error, &f.fault) : judge_serve(s, &f);
+    return f.out.error != 0 ? coa_tool_fail(s->tool, f.out.error, &f.fault) : judge_serve(s, &f);
 }
 
 int searcher_command_judge(struct coa_tool *t)

@@ -28,16 +28,17 @@ static void new_save_coalition(struct draft *d, const struct mk_key *operator_)
     const struct mk_id stable_id = coa_stable_id(mk_str_of(d->name), &MK_UNIVERSE);
     struct searcher_folder *f = &d->folder;
 
-    mk_buf_printf(&f->text, "schema_version = %u\n", COA_SCHEMA_VERSION);
+    mk_buf_printf(&f->out.text, "schema_version = %u\n", COA_SCHEMA_VERSION);
     searcher_folder_put(f, "instance_name", d->name);
-    mk_buf_put_str(&f->text, "\n[[lattice]]\n");
+    mk_buf_put_str(&f->out.text, "\n[[lattice]]\n");
     searcher_folder_put(f, "name", mk_arena_str(&f->tool->arena, d->lattice_name).p);
     searcher_folder_put(f, "stable_id", MK_HEX(&d->content.lattice));
     searcher_folder_put(f, "config", searcher_os_absolute(&f->tool->arena, d->lattice_path));
-    mk_buf_put_str(&f->text, "\n[[organism]]\nrole = \"searcher\"\nconfig = \"searcher.toml\"\n");
+    mk_buf_put_str(&f->out.text,
+                   "\n[[organism]]\nrole = \"searcher\"\nconfig = \"searcher.toml\"\n");
     searcher_folder_put(f, "stable_id", MK_HEX(&stable_id));
     searcher_folder_put(f, "operator", MK_HEX(&operator_->peer));
-    searcher_folder_save(f, "coalition.toml", 0);
+    coa_disk_save(&f->out, 0, "coalition.toml");
 }
 
 static int new_save(struct draft *d, const struct mk_key *operator_, const char *advice)
@@ -51,25 +52,25 @@ static int new_save(struct draft *d, const struct mk_key *operator_, const char 
     searcher_folder_key(f, &renter, "renter.key");
     mk_key_done(&renter);
     new_save_coalition(d, operator_);
-    coa_print_toml(&f->text, &searcher_service.settings, &d->settings);
-    searcher_folder_save(f, "searcher.settings.toml", MK_FILES_SECRET); /* URLs hold tokens */
+    coa_print_toml(&f->out.text, &searcher_service.settings, &d->settings);
+    coa_disk_save(&f->out, MK_FILES_SECRET, "searcher.settings.toml"); /* URLs hold tokens */
     searcher_folder_put(f, "listen", f->listen);
-    mk_buf_put_str(&f->text, "key = \"node.key\"\n"
-                             "dir = \"data\"\n"
-                             "coalition = \"coalition.toml\"\n\n"
-                             "[[components]]\n"
-                             "file = \"searcher.toml\"\n"
-                             "deployment = \"" SEARCHER_RECORD_FILE "\"\n"
-                             "settings = \"searcher.settings.toml\"\n");
-    searcher_folder_save(f, "node.toml", 0);
-    if (f->error != 0)
-        return coa_tool_fail(t, f->error, &f->fault);
+    mk_buf_put_str(&f->out.text, "key = \"node.key\"\n"
+                                 "dir = \"data\"\n"
+                                 "coalition = \"coalition.toml\"\n\n"
+                                 "[[components]]\n"
+                                 "file = \"searcher.toml\"\n"
+                                 "deployment = \"" SEARCHER_RECORD_FILE "\"\n"
+                                 "settings = \"searcher.settings.toml\"\n");
+    coa_disk_save(&f->out, 0, "node.toml");
+    if (f->out.error != 0)
+        return coa_tool_fail(t, f->out.error, &f->fault);
     if (t->json)
         web_print(t, json_pack("{ssss%}", "node", node, "contract", d->settings.contract.p,
                                d->settings.contract.n));
     else
-        coa_tool_print(t, "Wrote %s. %s Run it with\n\n  coalition searcher run %s", f->dir, advice,
-                       node);
+        coa_tool_print(t, "Wrote %s. %s Run it with\n\n  coalition searcher run %s", f->out.folder,
+                       advice, node);
     return 0;
 }
 
@@ -136,16 +137,16 @@ static int new_complete(struct draft *d)
     d->content.model.weights = mk_id_of_text(d->settings.policy);
     if (status == 0)
         status = searcher_tool_share(t, &d->settings.share_bps);
-    if (f->error == 0)
-        f->error = mk_validate(&searcher_settings_type, &d->settings, &f->fault);
-    if (f->error == 0)
-        f->error = searcher_service.settings.check(&d->settings, &f->fault);
-    for (size_t i = 0; f->error == 0 && i < MK_COUNT(written); i++) {
+    if (f->out.error == 0)
+        f->out.error = mk_validate(&searcher_settings_type, &d->settings, &f->fault);
+    if (f->out.error == 0)
+        f->out.error = searcher_service.settings.check(&d->settings, &f->fault);
+    for (size_t i = 0; f->out.error == 0 && i < MK_COUNT(written); i++) {
         if (searcher_folder_has(f, written[i]))
-            f->error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
-                                searcher_folder_path(f, written[i]));
+            f->out.error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
+                                    searcher_folder_path(f, written[i]));
     }
-    return status != 0 ? status : coa_tool_fail(t, f->error, &f->fault);
+    return status != 0 ? status : coa_tool_fail(t, f->out.error, &f->fault);
 }
 
 /* --- new -------------------------------------------------------------------------------------- */
@@ -210,7 +211,7 @@ static int new_ask_decimals(struct draft *d, uint8_t *ret, struct mk_str token)
     mk_u128_d decimals = UINT16_MAX;
     json_t *result = NULL;
 
-    evm_rpc_wait(d->folder.loop, &result, d->settings.rpc_url.p, "eth_call",
+    evm_rpc_wait(t->loop, &result, d->settings.rpc_url.p, "eth_call",
                  evm_json_call(&address, "decimals()", NULL, 0), coa_tool_left_ms(t), NULL);
     searcher_get_number(&decimals, result, 0);
     json_decref(result);

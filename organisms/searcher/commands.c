@@ -3,7 +3,6 @@
 #include "lattice/commands.h"
 #include "searcher/calls.h"
 #include "searcher/os.h"
-#include "sources/child.h"
 #include "web/json.h"
 
 #include <mosaik/files.h>

@@ -37,14 +37,10 @@ int searcher_tool_send(struct coa_tool *t, struct evm_receipt *ret, struct evm_s
 
 /* --- folder.c: the files of a committee of one ------------------------------------------------ */
 
-/** After the first error nothing more is written. */
 struct searcher_folder {
     struct coa_tool *tool;
-    struct mk_env *loop;
-    const char *dir;
+    struct coa_disk_writer out;
     const char *listen; /* "host:port" */
-    struct mk_buf text; /* of the next file */
-    int error;
     struct mk_fault fault;
 };
 /** Takes the address from --listen, or draws one on loopback. */
@@ -53,7 +49,6 @@ const char *searcher_folder_path(const struct searcher_folder *f, const char *na
 bool searcher_folder_has(const struct searcher_folder *f, const char *name);
 /** Appends the line `key = "value"`. */
 void searcher_folder_put(struct searcher_folder *f, const char *key, const char *value);
-void searcher_folder_save(struct searcher_folder *f, const char *name, unsigned flags);
 /** Draws a key, and saves it. */
 void searcher_folder_key(struct searcher_folder *f, struct mk_key *ret, const char *name);
 /** Saves node.key, STEM.toml and STEM.deployment. */

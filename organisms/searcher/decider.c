@@ -245,33 +245,33 @@ void searcher_deciders_step(struct searcher_bot *b)
     }
 }
 
-static void decider_run_in_folder(struct searcher_bot *b, const char *command)
+static void decider_run_in_folder(struct searcher_bot *b, struct mk_str command)
 {
     struct mk_buf script = {0};
 
     mk_buf_put_str(&script, "cd ");
     sources_put_shell_word(&script, b->folder);
-    mk_buf_printf(&script, " || exit\n%s%c", command, 0);
-    searcher_decider_run(b, &b->local, (const char *)script.p);
+    mk_buf_printf(&script, " || exit\n%.*s", (int)command.n, command.p);
+    searcher_decider_run(b, &b->local, mk_buf_text(&script));
     mk_buf_done(&script);
 }
 
 int searcher_deciders_open(struct searcher_bot *b, struct mk_fault *reterr)
 {
-    const char *policy = mk_arena_str(&b->base.arena, b->settings.policy).p;
-    const char *command = searcher_after(policy, SEARCHER_EXEC),
-               *number = searcher_after(policy, SEARCHER_FD);
+    const struct mk_str policy = b->settings.policy;
+    struct mk_str rest = policy;
     uint64_t fd;
 
     b->policy_fd = -1;
     b->local = (struct searcher_decider){b, .running = true};
-    if (command != NULL)
-        decider_run_in_folder(b, command);
-    if (command != NULL || mk_str_is(b->settings.policy, SEARCHER_REFERENCE))
+    if (mk_str_skip(&rest, SEARCHER_EXEC))
+        decider_run_in_folder(b, rest);
+    if (b->local.command != NULL || mk_str_is(policy, SEARCHER_REFERENCE))
         return 0;
-    if (number == NULL || mk_str_u64(&fd, mk_str_of(number), UINT64_MAX) != 0 || fd > INT_MAX)
+    if (!mk_str_skip(&rest, SEARCHER_FD) || mk_str_u64(&fd, rest, INT_MAX) != 0)
         return mk_fault(reterr, MK_EINVALID,
-                        "policy is \"%s\"; it must be two-pools, exec:COMMAND or fd:N", policy);
+                        "policy is \"%.*s\"; it must be two-pools, exec:COMMAND or fd:N",
+                        (int)policy.n, policy.p);
     b->policy_fd = (int)fd;
     b->policy_input = (struct mk_input){decider_socket_line, decider_socket_end};
     return mk_input_open(

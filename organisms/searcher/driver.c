@@ -125,7 +125,6 @@ static void driver_step(struct lattice_driver *base)
         searcher_bidder_step(b->bidder);
         searcher_reporter_step(b->reporter);
     }
-    searcher_archive_step(b->archive);
 }
 
 static int driver_start_searcher(struct searcher_bot *b, struct mk_fault *reterr)
@@ -147,7 +146,6 @@ static int driver_start_maker(struct searcher_bot *b, struct mk_fault *reterr)
             reterr, MK_EINVALID,
             "a market maker needs the settings `token` and `wrapped`, and has no gateway");
     searcher_maker_open(b);
-    searcher_fills_open(b);
     return 0;
 }
 
@@ -191,8 +189,6 @@ void searcher_stand_down(struct searcher_bot *b)
         searcher_gateway_close(b->gateway);
     if (b->maker != NULL)
         searcher_maker_close(b->maker);
-    if (b->fills != NULL)
-        searcher_fills_close(b->fills);
     if (b->rental != NULL)
         searcher_rental_close(b->rental);
     if (b->price != NULL)

@@ -1,11 +1,9 @@
 /* folder.c - writes the files of a committee of one (commands.h). */
 #include "searcher/commands.h"
-#include "threshold/threshold.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
-#define KEY_FILE_MAX 256u
 /* Below the ports that the kernel gives to those who connect. */
 #define FIRST_PORT 10000u
 #define PORTS 10000u
@@ -15,53 +13,44 @@ void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, const
     struct coa_contact contact;
     uint32_t drawn;
 
-    *ret = (struct searcher_folder){t, t->loop, dir, coa_tool_word(t, "--listen", 0)};
+    *ret =
+        (struct searcher_folder){t, {t->loop, dir, &ret->fault}, coa_tool_word(t, "--listen", 0)};
     mk_entropy(t->loop, &drawn, sizeof drawn);
     if (ret->listen == NULL)
         ret->listen = mk_arena_printf(&t->arena, "127.0.0.1:%u", FIRST_PORT + drawn % PORTS);
     if (coa_contact_parse(
             &contact, mk_str_of(mk_arena_printf(&t->arena, "%064d@%s", 1, ret->listen)), NULL) != 0)
-        ret->error = mk_fault(&ret->fault, MK_EINVALID, "--listen: expected HOST:PORT");
+        ret->out.error = mk_fault(&ret->fault, MK_EINVALID, "--listen: expected HOST:PORT");
 }
 
 const char *searcher_folder_path(const struct searcher_folder *f, const char *name)
 {
-    return mk_files_join(&f->tool->arena, f->dir, mk_str_of(name));
+    return mk_files_join(&f->tool->arena, f->out.folder, mk_str_of(name));
 }
 
 bool searcher_folder_has(const struct searcher_folder *f, const char *name)
 {
-    return mk_files_exists(f->loop, searcher_folder_path(f, name), 0);
+    return mk_files_exists(f->out.loop, searcher_folder_path(f, name), 0);
 }
 
 void searcher_folder_put(struct searcher_folder *f, const char *key, const char *value)
 {
-    mk_buf_printf(&f->text, "%s = ", key);
-    mk_print_json_str(&f->text, mk_str_of(value));
-    mk_buf_put_u8(&f->text, '\n');
-}
-
-void searcher_folder_save(struct searcher_folder *f, const char *name, unsigned flags)
-{
-    if (f->error == 0)
-        f->error = mk_files_write(f->loop, searcher_folder_path(f, name), flags,
-                                  mk_buf_bytes(&f->text), &f->fault);
-    threshold_buf_wipe(&f->text);
+    mk_buf_printf(&f->out.text, "%s = ", key);
+    mk_print_json_str(&f->out.text, mk_str_of(value));
+    mk_buf_put_u8(&f->out.text, '\n');
 }
 
 void searcher_folder_key(struct searcher_folder *f, struct mk_key *ret, const char *name)
 {
     struct mk_id seed;
 
-    if (f->error == 0 && searcher_folder_has(f, name))
-        f->error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
-                            searcher_folder_path(f, name));
-    mk_entropy(f->loop, &seed, sizeof seed);
+    if (f->out.error == 0 && searcher_folder_has(f, name))
+        f->out.error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
+                                searcher_folder_path(f, name));
+    mk_entropy(f->out.loop, &seed, sizeof seed);
     mk_key_from_seed(ret, seed.b);
     mk_wipe(&seed, sizeof seed);
-    mk_buf_reserve(&f->text, KEY_FILE_MAX);
-    mk_key_format(ret, &f->text);
-    searcher_folder_save(f, name, MK_FILES_SECRET);
+    coa_disk_save_key(&f->out, ret, name);
 }
 
 static void folder_sign(struct searcher_folder *f, const char *stem, const struct mk_key *operator_)
@@ -69,14 +58,14 @@ static void folder_sign(struct searcher_folder *f, const char *stem, const struc
     struct mk_arena *a = &f->tool->arena;
     struct coa_coalition_file file;
 
-    f->error = searcher_file_open(f->loop, &file, mk_arena_printf(a, "%s/%s.toml", f->dir, stem),
-                                  &f->fault);
-    if (f->error == 0) {
+    f->out.error = searcher_file_open(
+        f->out.loop, &file, mk_arena_printf(a, "%s/%s.toml", f->out.folder, stem), &f->fault);
+    if (f->out.error == 0) {
         struct mk_deployment record = searcher_record_of(file.alone, a);
 
-        f->error =
-            searcher_record_write(f->loop, &record, operator_,
-                                  mk_arena_printf(a, "%s/%s.deployment", f->dir, stem), &f->fault);
+        f->out.error = searcher_record_write(
+            f->out.loop, &record, operator_,
+            mk_arena_printf(a, "%s/%s.deployment", f->out.folder, stem), &f->fault);
     }
     coa_coalition_file_done(&file);
 }
@@ -88,15 +77,15 @@ void searcher_folder_organism(struct searcher_folder *f, const char *stem, const
     struct mk_key node;
 
     searcher_folder_key(f, &node, "node.key");
-    mk_buf_printf(&f->text, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
+    mk_buf_printf(&f->out.text, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
     searcher_folder_put(f, "name", name);
     searcher_folder_put(f, "operator", MK_HEX(&operator_->peer));
-    mk_buf_printf(&f->text, "committee = [\"%s@%s\"]\n\n[content]\n", MK_HEX(&node.peer),
+    mk_buf_printf(&f->out.text, "committee = [\"%s@%s\"]\n\n[content]\n", MK_HEX(&node.peer),
                   f->listen);
     mk_key_done(&node);
     searcher_folder_put(f, "type", service->type);
-    coa_print_toml(&f->text, &service->content, content);
-    searcher_folder_save(f, mk_arena_printf(&f->tool->arena, "%s.toml", stem), 0);
-    if (f->error == 0)
+    coa_print_toml(&f->out.text, &service->content, content);
+    coa_disk_save(&f->out, 0, mk_arena_printf(&f->tool->arena, "%s.toml", stem));
+    if (f->out.error == 0)
         folder_sign(f, stem, operator_);
 }

@@ -9,11 +9,6 @@
 
 #include <string.h>
 
-struct home_loader {
-    struct coa_service_loader base;
-    struct mk_env *loop;
-};
-
 struct evm_address searcher_setting_address(struct mk_str text)
 {
     struct evm_address a = {{0}};
@@ -23,35 +18,12 @@ struct evm_address searcher_setting_address(struct mk_str text)
     return a;
 }
 
-const char *searcher_after(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
-}
-
 /* --- single files ----------------------------------------------------------------------------- */
-
-static int home_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
-                     struct mk_fault *reterr)
-{
-    return mk_files_read(mk_container_of(l, struct home_loader, base.loader)->loop, ret, path, 0,
-                         COA_FILE_MAX, reterr);
-}
-
-static int home_keep(struct mk_env *e, struct mk_bytes *ret, const char *path, struct mk_arena *a,
-                     struct mk_fault *reterr)
-{
-    struct mk_buf file = {0};
-    const int rv = mk_files_read(e, &file, path, 0, COA_FILE_MAX, reterr);
-
-    *ret = MK_BYTES(mk_arena_str(a, mk_buf_str(&file)).p, file.n);
-    mk_buf_done(&file);
-    return rv;
-}
 
 int searcher_file_open(struct mk_env *e, struct coa_coalition_file *ret, const char *path,
                        struct mk_fault *reterr)
 {
-    struct home_loader l = {COA_SERVICE_LOADER(home_load, coa_services), e};
+    struct coa_disk_loader l = coa_disk_loader(e);
 
     return coa_file_open(ret, path, &l.base.loader, reterr);
 }
@@ -145,13 +117,12 @@ static const char *home_folder_of(struct mk_arena *a, const char *path)
 
 static int home_read_organism(struct mk_env *e, struct searcher_home *h, struct mk_fault *reterr)
 {
-    struct coa_service_loader l = COA_SERVICE_LOADER(NULL, coa_services);
     const char *path = mk_files_join(&h->arena, h->folder, h->node.components[0].file);
     struct mk_bytes text;
-    int rv = home_keep(e, &text, path, &h->arena, reterr);
+    int rv = coa_disk_read(e, &text, path, COA_FILE_MAX, &h->arena, reterr);
 
     if (rv == 0)
-        rv = coa_organism_file_read(&h->organism, path, text, &l.loader, reterr);
+        rv = coa_disk_parse(&h->organism, path, text, reterr);
     if (rv != 0)
         return rv;
     h->content = h->organism.content;
@@ -171,13 +142,9 @@ static int home_read_settings(struct mk_env *e, struct searcher_home *h, struct 
         rv = coa_read_tree(&h->settings, form, c->settings_table, &h->arena, reterr);
     } else if (c->settings.p != NULL) {
         const char *path = mk_files_join(&h->arena, h->folder, c->settings);
-        struct mk_bytes text;
 
         h->folder = home_folder_of(&h->arena, path);
-        rv = home_keep(e, &text, path, &h->arena, reterr);
-        if (rv == 0)
-            rv = coa_read(&h->settings, form, path, (struct mk_str){(const char *)text.p, text.n},
-                          &h->arena, reterr);
+        rv = coa_disk_read_form(e, &h->settings, form, path, &h->arena, reterr);
     }
     if (rv == 0 && h->settings.rpc_url.n == 0)
         return mk_fault(reterr, MK_EINVALID, "%s: the searcher needs the setting rpc_url", h->path);
@@ -192,9 +159,9 @@ int searcher_home_read(struct mk_env *e, struct searcher_home *ret, const char *
 
     *ret = (struct searcher_home){0};
     ret->path = mk_files_join(&ret->arena, path, MK_STR("node.toml"));
-    if (home_keep(e, &text, ret->path, &ret->arena, NULL) != 0) {
+    if (coa_disk_read(e, &text, ret->path, COA_FILE_MAX, &ret->arena, NULL) != 0) {
         ret->path = mk_arena_str(&ret->arena, mk_str_of(path)).p;
-        rv = home_keep(e, &text, path, &ret->arena, reterr);
+        rv = coa_disk_read(e, &text, path, COA_FILE_MAX, &ret->arena, reterr);
     }
     ret->folder = home_folder_of(&ret->arena, ret->path);
     if (rv == 0)
@@ -244,7 +211,7 @@ int searcher_record_read(struct mk_env *e, struct mk_deployment *ret, const char
                          struct mk_arena *a, struct mk_fault *reterr)
 {
     struct mk_bytes bytes;
-    const int rv = home_keep(e, &bytes, path, a, reterr);
+    const int rv = coa_disk_read(e, &bytes, path, COA_FILE_MAX, a, reterr);
 
     if (rv == 0 && (mk_decode(ret, &mk_deployment_type, bytes, a, NULL) != 0 ||
                     mk_deployment_verify(ret) != 0))

@@ -2,6 +2,7 @@
 #ifndef ORGANISMS_SEARCHER_HOME_H
 #define ORGANISMS_SEARCHER_HOME_H
 
+#include "disk.h"
 #include "lattice/plan.h"
 #include "searcher/policy.h"
 
@@ -60,8 +61,6 @@ MK_STRUCT_DECLARE(searcher_settings, SEARCHER_SETTINGS_TABLE)
 
 /** An address of settings that were checked; zero for an empty text. */
 struct evm_address searcher_setting_address(struct mk_str text);
-/** What follows the prefix; NULL if the text does not begin with it. */
-const char *searcher_after(const char *text, const char *prefix);
 
 /** End it with _done(), also after a failure. */
 struct searcher_home {

@@ -151,9 +151,8 @@ static void lines_read_datum(struct web_reader *j, void *io, const struct mk_typ
     if (j->failed || !web_has(j->root, key))
         return;
     evm_json_put(&text, json_incref(json_object_get(j->root, key)));
-    j->failed = coa_read_json(io, type, key, mk_arena_str(j->arena, mk_buf_str(&text)), j->arena,
-                              &j->fault) != 0;
-    mk_buf_done(&text);
+    j->failed =
+        coa_read_json(io, type, key, mk_arena_keep(j->arena, &text), j->arena, &j->fault) != 0;
 }
 
 static void lines_read_pools(struct web_reader *j, struct searcher_view *v)

@@ -158,10 +158,12 @@ void searcher_maker_open(struct searcher_bot *b)
 {
     b->maker = mk_arena_take(&b->base.arena, sizeof *b->maker);
     *b->maker = (struct searcher_maker){b, .cancel.done = maker_cancelled};
+    searcher_fills_open(b);
 }
 
 void searcher_maker_close(struct searcher_maker *k)
 {
     evm_send_cancel(&k->cancel);
+    searcher_fills_close(k->bot->fills);
     mk_free(k->bot->standing.v);
 }

@@ -8,7 +8,6 @@
 #include "searcher/bot.h"
 #include "sources/child.h"
 
-#include <mosaik/files.h>
 #include <mosaik/map.h>
 #include <mosaik/text.h>
 
@@ -189,16 +188,13 @@ void searcher_rental_step(struct searcher_rental *r)
 static const char *rental_command(struct mk_arena *a, const char *const *words)
 {
     struct mk_buf text = {0};
-    const char *kept;
 
     mk_buf_put_str(&text, "exec");
     for (; *words != NULL; words++) {
         mk_buf_put_u8(&text, ' ');
         sources_put_shell_word(&text, *words);
     }
-    kept = mk_arena_str(a, mk_buf_str(&text)).p;
-    mk_buf_done(&text);
-    return kept;
+    return mk_arena_keep(a, &text).p;
 }
 
 static const char *rental_remote_command(struct searcher_bot *b)
@@ -218,8 +214,8 @@ int searcher_rental_open(struct searcher_bot *b, struct mk_fault *reterr)
     const char *key = searcher_path(b, b->settings.renter_key);
     struct mk_arena *a = &b->base.arena;
     struct searcher_rental *r = b->rental = mk_arena_take(a, sizeof *r);
-    struct mk_buf file = {0};
-    int rv = mk_files_read(b->base.loop, &file, workload, 0, COA_FILE_MAX, reterr);
+    struct mk_bytes file;
+    int rv = coa_disk_read(b->base.loop, &file, workload, COA_FILE_MAX, a, reterr);
 
     r->bot = b;
     r->client = (struct compute_client){b->base.loop, .key = &r->key};
@@ -231,8 +227,7 @@ int searcher_rental_open(struct searcher_bot *b, struct mk_fault *reterr)
     for (unsigned i = 0; i < SEARCHER_MACHINES_MAX; i++)
         r->leases[i] = (struct lease){r, &b->remote[i]};
     if (rv == 0)
-        rv = compute_workload_read(&r->ask, workload, mk_buf_bytes(&file), a, reterr);
-    mk_buf_done(&file);
+        rv = compute_workload_read(&r->ask, workload, file, a, reterr);
     if (rv == 0 && b->policy_fd >= 0 && b->settings.remote.n == 0)
         rv = mk_fault(
             reterr, MK_EINVALID,

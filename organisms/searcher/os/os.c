@@ -91,14 +91,12 @@ static void os_gather(struct mk_buf *paths, struct mk_arena *a, const char *path
 
 const char *const *searcher_os_json_files(struct mk_arena *a, const char *path)
 {
-    const char *const *list, *end = NULL;
+    const char *end = NULL;
     struct mk_buf paths = {0};
 
     os_gather(&paths, a, path, 0);
     mk_buf_put(&paths, &end, sizeof end);
-    list = mk_arena_copy(a, paths.p, paths.n);
-    mk_buf_done(&paths);
-    return list;
+    return (const void *)mk_arena_keep_bytes(a, &paths).p;
 }
 
 /* --- a policy in the caller's process --------------------------------------------------------- */
