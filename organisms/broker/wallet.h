@@ -5,6 +5,10 @@
 
 #include "broker/coupon.h"
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** All is borrowed. */
 struct broker_wallet {
     struct mk_env *loop;
@@ -17,5 +21,9 @@ int broker_wallet_put(const struct broker_wallet *w, const struct broker_coupon 
 /** Removes one. MK_ENOTFOUND: there is none; MK_EMALFORMED, MK_EINVALID, MK_EIO name a file. */
 int broker_wallet_take(const struct broker_wallet *w, struct broker_coupon *ret,
                        struct mk_fault *reterr);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_BROKER_WALLET_H */
