@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
                                 'wire'))
 import history_bed  # noqa: E402
 from history_bed import History  # noqa: E402
-from tap import note, until  # noqa: E402
+from tap import PATIENCE, note, until  # noqa: E402
 from wire_bed import Committee, Wire, ended, play_scene  # noqa: E402
 
 MEMBERS, CLIENTS, BASE = 3, 3, 7700  # members are nodes 0 to 2, the clients are node 3
@@ -104,22 +104,20 @@ def follower_apart(scene):
     """a follower is deaf, then dumb, then both: it unseats nobody, not when it is back either"""
     # A machine that stalls for longer than an election's timeout unseats leaders too; a follower that
     # is apart would do so each time.
-    for _ in range(4):
-        scene.well()
+    def stays(ways):
         leader = scene.committee.leader()
         follower = scene.committee.others(leader)[0]
         before = scene.committee.ask(leader)
-        for rule in ((f'set {leader} {follower} cut=1',), (f'set {follower} {leader} cut=1',),
-                     (f'set * {follower} cut=1', f'set {follower} * cut=1')):
-            for command in rule:
-                scene.wire.tell(command)
-            scene.history.more(150)
-            scene.well()
+        for way in ways:
+            scene.wire.tell(f'set {way.format(leader=leader, follower=follower)} cut=1')
+        scene.history.more(150)
+        scene.well()
         after = scene.committee.ask(leader)
-        if (before['state'], after['state'], after['term']) == ('leading', 'leading', before['term']):
-            return
-        note(f'unseated: {before} {after}')
-    raise AssertionError((before, after))
+        note(f'{ways}: term {before["term"]}, then {after["term"]}')
+        return (before['state'], after['state'], after['term']) == ('leading', 'leading', before['term'])
+
+    for ways in ['{leader} {follower}'], ['{follower} {leader}'], ['* {follower}', '{follower} *']:
+        until(lambda: stays(ways), 'a cut that the leader outlasts', 3 * PATIENCE)
 
 
 def leader_alone(scene):

@@ -5,7 +5,7 @@ import signal
 
 from frame import write
 from live_bed import Up, ask, checked, nodes, unharmed
-from tap import on_term
+from tap import on_term, until
 
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
@@ -50,6 +50,10 @@ class Running(Up):
     def organism(self, name):
         """The organism's file as it runs here."""
         return os.path.join(self.dir, name + '.toml')
+
+    def wait_for_clocks(self):
+        """A new committee's time is 0 until a majority has stated its own, which `up` does not wait for."""
+        until(lambda: all(c['time_ms'] for n in nodes(self) for c in n['components']), 'every committee to have a time')
 
     def drivers(self, name):
         """What the driver of each member says in `status`."""

@@ -88,6 +88,7 @@ class Broker(Running):
     def buy(self, count):
         """Wins a lot at 3 cents a coupon, is killed while it waits, and collects once it has paid."""
         as_buyer = '--wallet', self.wallet, '--key', self.folder / 'buyer.key'
+        self.wait_for_clocks()
         for seconds in 1, 4, 16, 64:  # a slow machine misses a short lot
             status, out, _ = run('broker', 'sell', self.file, '--price', '0.03', '--for', f'{seconds}s', '--key', self.operator)
             buying = self.begin('buy', '--count', count, '--price', '0.05', *as_buyer)

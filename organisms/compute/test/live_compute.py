@@ -82,6 +82,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
         file = write(folder, 'market.toml', checked('services', 'compute', '--example') + GATED)
         with Running(folder, file) as up, mosaik.Agent() as seller, mosaik.Agent() as buyer:
+            up.wait_for_clocks()
             failed = play([commands, survives, admits], up, bind(seller, up), bind(buyer, up))
         replayed = run('replay', up.dir, '--snapshots')
         assert replayed[0] == 0, replayed

@@ -12,7 +12,7 @@ import tempfile
 import threading
 
 from live_bed import PROGRAM, ROOT, ask, run
-from tap import PATIENCE, play
+from tap import PATIENCE, play, until
 
 import mosaik
 
@@ -49,6 +49,16 @@ kind = "stream"
 name = "raw data"
 layout = "bytes"
 '''
+
+
+def posted_lot(up, market, duration, *options):
+    """A short lot may be over before it reaches a busy market; the next one is posted then."""
+    def post():
+        status, out, err = run('market', 'post', up.file, market, '--for', duration, *options, '--key', up.key,
+                               '-t', str(PATIENCE), '--json')
+        assert status == 0 or 'closes:' in err, err
+        return status == 0 and json.loads(out)['lot']
+    return until(post, 'a lot')
 
 
 class Bed:
@@ -89,7 +99,7 @@ class Bed:
                 mosaik.append(bond, bond.surface(stream), value, timeout=PATIENCE)
 
     def post_lot(self, duration):
-        return ask('market', 'post', self.file, 'market', '--for', duration, '--key', self.up.key, '-t', str(PATIENCE))['lot']
+        return posted_lot(self.up, 'market', duration)
 
     def members(self, name):
         return [m for m in self.up.members if m.startswith(name)]

@@ -6,7 +6,7 @@
 import asyncio
 import pathlib
 
-from door_bed import Door
+from door_bed import Door, posted_lot
 from frame import main, write
 from live_bed import GATED, ask, run
 from service_bed import Running, coalition_of, organism
@@ -47,7 +47,7 @@ def attested(folder):
 
 
 def post(up, door, market, duration):
-    lot = ask('market', 'post', up.file, market, '--units', '3', '--for', duration, '--key', up.key, '-t', str(PATIENCE))['lot']
+    lot = posted_lot(up, market, duration, '--units', '3')
     return lot, until(lambda: [i['ref'] for i in door.tool('read', surface=f'{market}:rounds')['items']
                                if i['untrusted']['lot'] == lot][0], 'the lot')
 
@@ -56,6 +56,7 @@ def numbered(folder):
     """bids name items or projects, and count against the mandate by what they can cost"""
     home = make_home(folder, 'may.bid = "99/h"\nspend = { per_act = 100, per_day = 10000, confirm_over = 100 }')
     with coalition_of(folder, [organism(folder, name, 'market', f'clearing = "{name}"') for name in CLEARINGS]) as up:
+        up.wait_for_clocks()
         with Door(up.file, '--home', home) as door:
             assert sum('bid' in item['can'] for item in door.tool('overview')['items']) == len(CLEARINGS)
             lots = {market: post(up, door, market, '1h')[1] for market in ('match', 'fund')}

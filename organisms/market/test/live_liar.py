@@ -63,6 +63,7 @@ def caught(up):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     with Running(folder, write(folder, 'm.toml', checked('services', 'market', '--example') + 'sealed = false\n')) as market:
+        market.wait_for_clocks()
         market.buyer = folder + '/buyer.key'
         checked('key', 'new', market.buyer)
         sys.exit(1 if play([fair, caught], market) else 0)

@@ -5,6 +5,9 @@ const checks = {
   // drand-client verifies each round that it fetches under the pinned key.
   async drand(url, chainHash, publicKey) {
     const { HttpCachingChain, HttpChainClient, fetchBeacon } = require('drand-client');
+    // On a busy machine a pairing takes longer than the server keeps an idle connection.
+    const pooled = fetch;
+    globalThis.fetch = (to, init) => pooled(to, { ...init, headers: { ...init?.headers, connection: 'close' } });
     const options = { disableBeaconVerification: false, noCache: true, chainVerificationParams: { chainHash, publicKey } };
     const client = new HttpChainClient(new HttpCachingChain(`${url}/${chainHash}`, options), options);
     assert.equal((await fetchBeacon(client, 7)).round, 7);
