@@ -1,7 +1,7 @@
 # The services, and the folders that several of them share, on the public headers alone. Every
 # folder with a meson.build is built; it adds to these variables (docs/services.md).
-organisms_src = files('all.c', 'disk.c', 'example.c', 'typed.c')
-organisms_headers = []  # to install: 'NAME/NAME.h'
+organisms_src = files('all.c', 'disk.c', 'example.c', 'table.c', 'typed.c')
+organisms_headers = ['table.h']  # to install: 'NAME/NAME.h'
 organisms_tests = {}    # {test: files of a cmocka program}
 organisms_live = {}     # {test: a Python file that speaks TAP}
 organisms_heavy = {}    # the same, run by CI but not by `make test`

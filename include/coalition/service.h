@@ -131,17 +131,6 @@ struct coa_service {
 /** The fields `specs` and `n_specs`, of an array. */
 #define COA_SURFACES(array) .specs = (array), .n_specs = MK_COUNT(array)
 
-/** Defines a static function for coa_service.surfaces that lists the array `specs`. */
-#define COA_FIXED_SURFACES(function, specs)                                                        \
-    static unsigned function(const void *content, struct mk_surface_spec *ret, struct mk_arena *a) \
-    {                                                                                              \
-        (void)content;                                                                             \
-        (void)a;                                                                                   \
-        for (size_t i = 0; i < MK_COUNT(specs); i++)                                               \
-            ret[i] = specs[i];                                                                     \
-        return MK_COUNT(specs);                                                                    \
-    }
-
 /** All services of this build (organisms/all.c). */
 extern const struct coa_service *const coa_services[];
 
@@ -195,6 +184,10 @@ int coa_surface_spec(struct mk_surface_spec *ret, const struct coa_surface *s, s
 
 /** u64: a time in ms; in a file also "10m". */
 typedef uint64_t coa_ms_d;
+#define COA_SECOND_MS 1000ull
+#define COA_MINUTE_MS (60 * COA_SECOND_MS)
+#define COA_HOUR_MS (60 * COA_MINUTE_MS)
+#define COA_DAY_MS (24 * COA_HOUR_MS)
 /** u64: millionths of a dollar; in a file also "0.09", dollars. */
 typedef uint64_t coa_microusd_d;
 /** id: the file holds a sentence, and this is its id. */

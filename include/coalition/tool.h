@@ -120,8 +120,6 @@ int coa_tool_key(struct coa_tool *t, unsigned i, const struct mk_key **ret);
 void coa_tool_catch_interrupt(struct coa_tool *t);
 /** Runs the loop for so long. False: the command was interrupted. */
 bool coa_tool_pause(struct coa_tool *t, uint32_t ms);
-/** Gives t->loop. */
-int coa_tool_loop(struct coa_tool *t, struct mk_env **ret);
 /** Binds a component of a coalition file, by role, name or stable id, and waits until the bond is
  * ready. component NULL: the organism of an organism file. */
 int coa_tool_bond(struct coa_tool *t, const char *file, const char *component,

@@ -17,17 +17,17 @@ MK_STRUCT_DEFINE(agent_life, "AgentLife", AGENT_LIFE_TABLE)
 MK_ENUM_DEFINE(agent_verdict, "TrialVerdict", AGENT_VERDICT_TABLE)
 MK_STRUCT_DEFINE(agent_trial, "Trial", AGENT_TRIAL_TABLE)
 
-const struct agent_life agent_life_defaults = {.window = SOCIETY_DAY_MS,
+const struct agent_life agent_life_defaults = {.window = COA_DAY_MS,
                                                .floor_bps = 5200,
                                                .over = 30,
                                                .grace = 365,
                                                .patience = 60,
                                                .share_bps = 2000,
-                                               .fresh = 10 * SOCIETY_MINUTE_MS,
+                                               .fresh = 10 * COA_MINUTE_MS,
                                                .unread = 2,
-                                               .beat = SOCIETY_DAY_MS,
-                                               .linger = 10 * SOCIETY_SECOND_MS,
-                                               .grant = 30 * SOCIETY_DAY_MS,
+                                               .beat = COA_DAY_MS,
+                                               .linger = 10 * COA_SECOND_MS,
+                                               .grant = 30 * COA_DAY_MS,
                                                .author_bps = 5000,
                                                .staged = 90,
                                                .bar = {.least = 60, .margin = 50, .strength = 270}};
@@ -77,7 +77,7 @@ static int life_check(const void *value, struct mk_fault *reterr)
                   {"fresh", l->fresh, 0, most},
                   {"beat", l->beat, 0, most},
                   {"linger", l->linger, 0, most},
-                  {"grant", l->grant, SOCIETY_SECOND_MS, SOCIETY_SECOND_MS * COMPUTE_DURATION_MAX}};
+                  {"grant", l->grant, COA_SECOND_MS, COA_SECOND_MS * COMPUTE_DURATION_MAX}};
 
     for (size_t i = 0; i < MK_COUNT(ranges); i++) {
         if (ranges[i].value < ranges[i].least || ranges[i].value > ranges[i].most)

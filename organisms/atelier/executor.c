@@ -187,7 +187,7 @@ static int executor_accounts_came(struct atelier_executor *x, json_t *results,
                                   struct mk_fault *reterr)
 {
     for (size_t i = 0, at = 0; i < x->accounts.n; i++) {
-        struct atelier_account *a = society_table_at(&x->accounts, i);
+        struct atelier_account *a = coa_table_at(&x->accounts, i);
 
         if (a->known)
             continue;
@@ -209,17 +209,17 @@ static void executor_ask_accounts(struct atelier_executor *x)
     json_t *batch = json_array();
 
     if (!evm_word_eq(&x->accounts_at, &r->built.parent))
-        society_table_clear(&x->accounts);
+        coa_table_clear(&x->accounts);
     x->accounts_at = r->built.parent;
     if (x->content->payer)
-        society_table_ensure(&x->accounts, &(struct atelier_account){x->payer.address});
+        coa_table_ensure(&x->accounts, &(struct atelier_account){x->payer.address});
     for (size_t i = 0; i < atelier_list_len(&r->list); i++) {
         if (lattice_bit(r->built.kept, i))
-            society_table_ensure(&x->accounts,
-                                 &(struct atelier_account){atelier_list_at(&r->list, i)->sender});
+            coa_table_ensure(&x->accounts,
+                             &(struct atelier_account){atelier_list_at(&r->list, i)->sender});
     }
     for (size_t i = 0; i < x->accounts.n; i++) {
-        const struct atelier_account *a = society_table_at(&x->accounts, i);
+        const struct atelier_account *a = coa_table_at(&x->accounts, i);
 
         if (!a->known) {
             json_t *params =
@@ -325,5 +325,5 @@ void atelier_executor_start(struct atelier_executor *x, const struct atelier_lis
 void atelier_executor_stop(struct atelier_executor *x)
 {
     executor_cancel(x);
-    society_table_clear(&x->accounts);
+    coa_table_clear(&x->accounts);
 }

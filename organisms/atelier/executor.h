@@ -81,7 +81,7 @@ struct atelier_executor {
     struct evm_rpc rpc;
     struct mk_http_call duty;
     atelier_step *step;
-    struct society_table accounts; /* as of the block `accounts_at` */
+    struct coa_table accounts; /* as of the block `accounts_at` */
     struct evm_word accounts_at;
 };
 

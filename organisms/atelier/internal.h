@@ -55,8 +55,8 @@ void atelier_split(struct atelier_candidate *io, const struct atelier_content *c
 struct atelier {
     struct lattice_machine base;
     struct atelier_content content;
-    struct society_table list; /* one row, while a slot is under way */
-    struct society_table votes;
+    struct coa_table list; /* one row, while a slot is under way */
+    struct coa_table votes;
     uint64_t invalid, disagreed; /* for metrics */
 };
 /** Of the present slot; empty before its first input. */

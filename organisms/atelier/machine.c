@@ -11,7 +11,7 @@
 
 struct atelier_list atelier_list_of(const struct atelier *m)
 {
-    const struct atelier_list *l = society_table_find(&m->list, &m->base.slot);
+    const struct atelier_list *l = coa_table_find(&m->list, &m->base.slot);
 
     return l != NULL ? *l : (struct atelier_list){m->base.slot};
 }
@@ -19,8 +19,8 @@ struct atelier_list atelier_list_of(const struct atelier *m)
 static void machine_finish(struct atelier *m, struct mk_apply *a, const struct atelier_candidate *c)
 {
     lattice_finish(&m->base, a, c);
-    society_table_clear(&m->list);
-    society_table_clear(&m->votes);
+    coa_table_clear(&m->list);
+    coa_table_clear(&m->votes);
 }
 
 static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
@@ -61,7 +61,7 @@ static bool machine_bundle_repeats(const struct atelier_list *l)
 
 static void machine_fix(struct lattice_machine *base, struct mk_apply *a, unsigned stage)
 {
-    struct atelier_list *l = society_table_find(&ATELIER_OF(base)->list, &base->slot);
+    struct atelier_list *l = coa_table_find(&ATELIER_OF(base)->list, &base->slot);
 
     (void)stage;
     if (l != NULL && machine_bundle_repeats(l))
@@ -101,7 +101,7 @@ static int machine_take(struct atelier *m, struct mk_apply *a,
         l.winner = outcome.winner.v;
         l.bundle = machine_bundle(m, a, &l.winner);
     }
-    society_table_put(&m->list, &l);
+    coa_table_put(&m->list, &l);
     if (l.pool.some && l.outcome.some)
         machine_fix(&m->base, a, 0);
     return 0;

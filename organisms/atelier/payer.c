@@ -31,7 +31,7 @@ static int payer_sign_tail(struct atelier_executor *x, const struct evm_address 
                            struct mk_fault *reterr)
 {
     struct atelier_run *r = &x->run;
-    const struct atelier_account *account = society_table_find(&x->accounts, &x->payer.address);
+    const struct atelier_account *account = coa_table_find(&x->accounts, &x->payer.address);
     const evm_wei earned =
         atelier_list_candidate(&r->list, x->content, r->built.kept, &r->arena).earned;
     const evm_wei due = earned + r->base_fee * ATELIER_TAIL * ATELIER_TRANSFER_GAS;

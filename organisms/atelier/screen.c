@@ -29,7 +29,7 @@ static void screen_authorize(struct atelier_executor *x, const struct evm_tx *tx
         struct evm_address signer;
 
         if (evm_authorization_signer(&signer, &a, tx->chain_id) == 0)
-            account = society_table_find(&x->accounts, &signer);
+            account = coa_table_find(&x->accounts, &signer);
         if (account != NULL && account->next == a.nonce)
             account->next++;
     }
@@ -38,7 +38,7 @@ static void screen_authorize(struct atelier_executor *x, const struct evm_tx *tx
 static enum atelier_why_number screen_charge(struct atelier_executor *x, size_t i)
 {
     struct atelier_account *from =
-        society_table_find(&x->accounts, &atelier_list_at(&x->run.list, i)->sender);
+        coa_table_find(&x->accounts, &atelier_list_at(&x->run.list, i)->sender);
     const struct evm_tx *tx = &x->run.txs[i];
     /* A bundle may pass on what it has just won, so its values are left to the simulation. */
     const evm_wei value = i < x->run.list.orders.n ? tx->value : 0;
@@ -72,7 +72,7 @@ void atelier_screen(struct atelier_executor *x)
     uint64_t used = 0;
 
     for (size_t i = 0; i < x->accounts.n; i++) {
-        struct atelier_account *a = society_table_at(&x->accounts, i);
+        struct atelier_account *a = coa_table_at(&x->accounts, i);
 
         a->next = a->nonce;
         a->left = a->balance;

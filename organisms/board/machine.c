@@ -15,10 +15,10 @@ MK_STRUCT_DEFINE(board_progress, "BoardProgress", BOARD_PROGRESS_TABLE)
 /* --- time ------------------------------------------------------------------------------------- */
 
 static void machine_redate_tasks(struct board_machine *b, struct mk_apply *a,
-                                 const struct society_table *t, uint64_t before)
+                                 const struct coa_table *t, uint64_t before)
 {
     for (size_t i = 0; i < t->n; i++) {
-        struct board_entry *e = society_table_at(t, i);
+        struct board_entry *e = coa_table_at(t, i);
         struct board_held *held = &e->task.state.u.held;
         bool running = e->task.state.tag == board_state_Held && held->until_ms > before;
         bool recent = before - e->task.at_ms < BOARD_STEP_MS;
@@ -39,7 +39,7 @@ static void machine_redate(struct board_machine *b, struct mk_apply *a, uint64_t
     machine_redate_tasks(b, a, &b->parked, before);
     machine_redate_tasks(b, a, &b->done, before);
     for (size_t i = 0; i < b->marks.n; i++) {
-        struct board_touch *mark = society_table_at(&b->marks, i);
+        struct board_touch *mark = coa_table_at(&b->marks, i);
 
         if (before - mark->at_ms < BOARD_STEP_MS)
             mark->at_ms = b->progress.now_ms;
@@ -57,16 +57,15 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
         machine_redate(b, a, before);
     board_sweep(b, a);
     /* Time catches up one member at a time, so a short step or a jump may precede another jump. */
-    if (jumped || board_running(b, (struct society_range){0, b->holds.n}) > 0)
+    if (jumped || board_running(b, (struct coa_range){0, b->holds.n}) > 0)
         b->progress.wake_ms = b->progress.now_ms + BOARD_STEP_MS;
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *m)
 {
     const struct board_machine *b = board_machine_of(m);
-    const struct board_entry *ended[] = {society_table_oldest(&b->done),
-                                         society_table_oldest(&b->parked)};
-    const struct board_touch *mark = society_table_oldest(&b->marks);
+    const struct board_entry *ended[] = {coa_table_oldest(&b->done), coa_table_oldest(&b->parked)};
+    const struct board_touch *mark = coa_table_oldest(&b->marks);
     uint64_t due = mark != NULL ? mk_add_sat(mark->at_ms, b->terms.half_life) : UINT64_MAX;
 
     for (size_t i = 0; i < MK_COUNT(ended); i++)
@@ -85,7 +84,7 @@ static void machine_next(const struct board_machine *b, const struct mk_peer *ag
     size_t n = 0;
 
     for (size_t i = 0; i < b->unfinished.n; i++) {
-        const struct board_entry *e = society_table_at(&b->unfinished, i);
+        const struct board_entry *e = coa_table_at(&b->unfinished, i);
         struct board_order order;
         size_t at = n;
 
@@ -156,8 +155,8 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
     society_machine_table(&b->base, &b->unfinished, &board_entry_type, sizeof(struct mk_id));
     society_machine_table(&b->base, &b->parked, &board_entry_type, sizeof(struct mk_id));
     society_machine_table(&b->base, &b->done, &board_entry_type, sizeof(struct mk_id));
-    society_machine_table(&b->base, &b->holds, &board_touch_type, SOCIETY_KEY(board_touch, task));
-    society_machine_table(&b->base, &b->marks, &board_touch_type, SOCIETY_KEY(board_touch, task));
+    society_machine_table(&b->base, &b->holds, &board_touch_type, COA_KEY_SIZE(board_touch, task));
+    society_machine_table(&b->base, &b->marks, &board_touch_type, COA_KEY_SIZE(board_touch, task));
     *ret = &b->base.machine;
     return 0;
 }

@@ -6,19 +6,19 @@
 
 struct board_entry *board_find(const struct board_machine *b, const struct mk_id *id)
 {
-    struct board_entry *e = society_table_find(&b->unfinished, id);
+    struct board_entry *e = coa_table_find(&b->unfinished, id);
 
     if (e == NULL)
-        e = society_table_find(&b->done, id);
-    return e != NULL ? e : society_table_find(&b->parked, id);
+        e = coa_table_find(&b->done, id);
+    return e != NULL ? e : coa_table_find(&b->parked, id);
 }
 
-size_t board_running(const struct board_machine *b, struct society_range holds)
+size_t board_running(const struct board_machine *b, struct coa_range holds)
 {
     size_t n = 0;
 
     for (size_t i = holds.first; i < holds.end; i++) {
-        const struct board_touch *hold = society_table_at(&b->holds, i);
+        const struct board_touch *hold = coa_table_at(&b->holds, i);
         const struct board_entry *e = board_find(b, &hold->task);
 
         n += e != NULL && !board_claimable(&e->task, b->progress.now_ms);
@@ -26,15 +26,15 @@ size_t board_running(const struct board_machine *b, struct society_range holds)
     return n;
 }
 
-static void rules_forget(struct board_machine *b, struct mk_apply *a, struct society_table *t,
+static void rules_forget(struct board_machine *b, struct mk_apply *a, struct coa_table *t,
                          size_t limit)
 {
     const struct board_entry *e;
 
-    while ((e = society_table_oldest(t)) != NULL &&
+    while ((e = coa_table_oldest(t)) != NULL &&
            (t->n > limit || mk_add_sat(e->task.at_ms, b->terms.keep) <= b->progress.now_ms)) {
         mk_apply_set(a, BOARD_TASKS, &e->id, NULL);
-        society_table_remove(t, e);
+        coa_table_remove(t, e);
     }
 }
 
@@ -44,9 +44,9 @@ void board_sweep(struct board_machine *b, struct mk_apply *a)
 
     rules_forget(b, a, &b->parked, b->terms.open); /* they keep their bodies */
     rules_forget(b, a, &b->done, SOCIETY_KEYS_MAX - b->unfinished.n - b->parked.n);
-    while ((mark = society_table_oldest(&b->marks)) != NULL &&
+    while ((mark = coa_table_oldest(&b->marks)) != NULL &&
            mk_add_sat(mark->at_ms, b->terms.half_life) <= b->progress.now_ms)
-        society_table_remove(&b->marks, mark);
+        coa_table_remove(&b->marks, mark);
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
@@ -72,15 +72,14 @@ static void rules_stamp(const struct board_machine *b, struct board_task *task)
     task->at_ms = b->progress.now_ms;
 }
 
-static void rules_move(struct society_table *from, struct society_table *to,
-                       const struct board_entry *e)
+static void rules_move(struct coa_table *from, struct coa_table *to, const struct board_entry *e)
 {
-    society_table_remove(from, society_table_put(to, e));
+    coa_table_remove(from, coa_table_put(to, e));
 }
 
 static void rules_let_go(struct board_machine *b, struct board_entry *e)
 {
-    society_table_remove(&b->holds, &(struct board_touch){e->task.state.u.held.by, e->id});
+    coa_table_remove(&b->holds, &(struct board_touch){e->task.state.u.held.by, e->id});
     e->task.state.tag = board_state_Open;
 }
 
@@ -117,8 +116,7 @@ static int rules_check_holder(struct mk_apply *a, const struct board_task *task,
 
 static int rules_check_claims(const struct board_machine *b, struct mk_apply *a)
 {
-    struct society_range own =
-        society_table_range(&b->holds, mk_apply_sender(a), sizeof(struct mk_peer));
+    struct coa_range own = coa_table_range(&b->holds, mk_apply_sender(a), sizeof(struct mk_peer));
 
     if (own.end - own.first < b->terms.claims || board_running(b, own) < b->terms.claims)
         return 0;
@@ -146,7 +144,7 @@ static int rules_post(struct board_machine *b, struct mk_apply *a, const struct 
                 (struct board_trace){
                     .event.tag = board_event_Posted, .body = post->body, .cites = post->cites});
     e.posted = e.task.seq;
-    society_table_put(&b->unfinished, &e);
+    coa_table_put(&b->unfinished, &e);
     return 0;
 }
 
@@ -154,7 +152,7 @@ static int rules_mark(struct board_machine *b, struct mk_apply *a, struct board_
                       const struct board_mark *mark)
 {
     const struct board_touch touch = {*mk_apply_sender(a), e->id, b->progress.now_ms};
-    const struct board_touch *last = society_table_find(&b->marks, &touch);
+    const struct board_touch *last = coa_table_find(&b->marks, &touch);
 
     if (e->task.state.tag == board_state_Done || e->task.state.tag == board_state_Parked)
         return rules_refuse_state(a, &e->task);
@@ -165,7 +163,7 @@ static int rules_mark(struct board_machine *b, struct mk_apply *a, struct board_
                          (unsigned long long)mk_add_sat(last->at_ms, b->terms.half_life));
     if (b->marks.n >= SOCIETY_KEYS_MAX)
         return mk_refuse(a, "full: the board takes %u marks in a half_life", SOCIETY_KEYS_MAX);
-    society_table_put(&b->marks, &touch);
+    coa_table_put(&b->marks, &touch);
     rules_stamp(b, &e->task);
     e->task.strength = mk_add_sat(e->task.strength, mark->amount);
     rules_trace(a, e, &touch.peer,
@@ -200,7 +198,7 @@ static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board
     }
     task->state = (struct board_state){board_state_Held, .u.held = held};
     task->fence++;
-    society_table_put(&b->holds, &(struct board_touch){held.by, e->id});
+    coa_table_put(&b->holds, &(struct board_touch){held.by, e->id});
     rules_event(a, e, board_event_Claimed);
     return 0;
 }

@@ -16,7 +16,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
 
     if (b->half_life == 0)
         return mk_fault(reterr, MK_EMALFORMED, "half_life: half_life must be above 0");
-    if (b->lease < SOCIETY_SECOND_MS)
+    if (b->lease < COA_SECOND_MS)
         return mk_fault(reterr, MK_EMALFORMED, "lease: lease must be at least \"1s\"");
     if (b->attempts == 0)
         return mk_fault(reterr, MK_EMALFORMED, "attempts: attempts must be at least 1");
@@ -54,13 +54,13 @@ static int service_driver(struct mk_driver **ret, const struct coa_start *s,
     return 0;
 }
 
-static const struct board defaults = {.half_life = 10 * SOCIETY_MINUTE_MS,
-                                      .lease = 30 * SOCIETY_SECOND_MS,
+static const struct board defaults = {.half_life = 10 * COA_MINUTE_MS,
+                                      .lease = 30 * COA_SECOND_MS,
                                       .attempts = 3,
                                       .claims = 4,
                                       .open = 1000,
                                       .mark = 1000,
-                                      .keep = 7 * SOCIETY_DAY_MS};
+                                      .keep = 7 * COA_DAY_MS};
 
 const struct coa_service board_service = {
     .type = "board",

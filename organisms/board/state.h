@@ -27,8 +27,8 @@ struct board_machine {
     struct society_machine base;
     struct board terms;
     struct board_progress progress;
-    struct society_table unfinished, parked, done; /* of board_entry; done ones have no body */
-    struct society_table holds, marks;             /* of board_touch */
+    struct coa_table unfinished, parked, done; /* of board_entry; done ones have no body */
+    struct coa_table holds, marks;             /* of board_touch */
 };
 
 static inline struct board_machine *board_machine_of(const struct mk_machine *m)
@@ -39,7 +39,7 @@ static inline struct board_machine *board_machine_of(const struct mk_machine *m)
 /* rules.c */
 struct board_entry *board_find(const struct board_machine *b, const struct mk_id *id);
 /** How many of these holds have a lease that has not ended. */
-size_t board_running(const struct board_machine *b, struct society_range holds);
+size_t board_running(const struct board_machine *b, struct coa_range holds);
 /** Removes the done and parked tasks and the marks that are too old or too many. */
 void board_sweep(struct board_machine *b, struct mk_apply *a);
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command);

@@ -1,10 +1,9 @@
 /* caller.c - all I/O of the backends: sends a task's requests by HTTP or SSH, with their time-outs
  * and pauses, until the task is over (fleet.h). */
 #include "bridge/fleet.h"
-#include "society/numbers.h"
 
 #define CALLER_OF(p, member) mk_container_of(p, struct bridge_caller, member)
-#define CALLER_CLOSED_MS SOCIETY_HOUR_MS
+#define CALLER_CLOSED_MS COA_HOUR_MS
 
 static void caller_wake(struct bridge_caller *c, uint64_t in_ms)
 {

@@ -13,7 +13,7 @@
 #define INBOX_LOGINS_MAX 4096u
 #define INBOX_BATCH 256u /* letters read, or receipts dropped, in one turn */
 #define INBOX_RETAINED 65536u
-#define INBOX_SILENCE_MS SOCIETY_MINUTE_MS
+#define INBOX_SILENCE_MS COA_MINUTE_MS
 #define INBOX_RETRY_MS 1000u
 #define INBOX_URL_MARKS "-._~:/?#[]@!$&'()*+,;=%"
 
@@ -289,11 +289,11 @@ static void inbox_drop_old(struct bridge_shop *s)
            mk_map_next(mk_host_surfaces(s->host), BRIDGE_RECEIPTS, &cursor, &key, &value)) {
         memcpy(&old[n], key.p, sizeof old[n]);
         if (!compute_map_read(s->maps[COMPUTE_GRANTS], &grant, &compute_grant_type, &old[n]) ||
-            grant.valid_to + SOCIETY_HOUR_MS <= s->module_ms)
+            grant.valid_to + COA_HOUR_MS <= s->module_ms)
             n += bridge_job_of(s, &old[n]) == NULL;
     }
     if (n < INBOX_BATCH)
-        s->inbox.drop_ms = bridge_ms(s) + SOCIETY_MINUTE_MS;
+        s->inbox.drop_ms = bridge_ms(s) + COA_MINUTE_MS;
     if (n > 0)
         inbox_send(s, &(struct bridge_command){bridge_command_Drop, .u.drop = {{old, n}}},
                    &MK_ZERO_ID);

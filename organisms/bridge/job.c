@@ -14,7 +14,7 @@
 #define JOB_METER_MS 10000u
 #define JOB_PROBE_MS 250u
 #define JOB_PROBE_PARTS 8u /* the pause between probes grows by an eighth of the silence */
-#define JOB_TERMINATE_MS (2 * SOCIETY_MINUTE_MS)
+#define JOB_TERMINATE_MS (2 * COA_MINUTE_MS)
 
 const char *const bridge_phase_names[BRIDGE_JOB_PHASES] = {
     "waiting", "paying", "provisioning", "booting", "running", "ending", "done"};

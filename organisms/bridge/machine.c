@@ -9,7 +9,7 @@ struct machine {
     struct society_machine base;
     struct bridge_content content;
     bool closed;
-    struct society_table spent; /* has only the last */
+    struct coa_table spent; /* has only the last */
 };
 #define MACHINE_OF(m) mk_container_of(m, struct machine, base.machine)
 
@@ -57,7 +57,7 @@ static int machine_close(struct machine *m, struct mk_apply *a, const struct bri
 
 struct bridge_spent bridge_machine_spent(const struct mk_machine *m)
 {
-    const struct bridge_spent *last = society_table_oldest(&MACHINE_OF(m)->spent);
+    const struct bridge_spent *last = coa_table_oldest(&MACHINE_OF(m)->spent);
 
     return last != NULL ? *last : (struct bridge_spent){0};
 }
@@ -66,8 +66,8 @@ static int machine_spend(struct machine *m, struct mk_apply *a, const struct bri
 {
     if (spent->seq != bridge_machine_spent(&m->base.machine).seq + 1)
         return mk_refuse(a, "seq: another leader has spent meanwhile");
-    society_table_clear(&m->spent);
-    society_table_put(&m->spent, spent);
+    coa_table_clear(&m->spent);
+    coa_table_put(&m->spent, spent);
     return 0;
 }
 

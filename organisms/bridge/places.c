@@ -44,7 +44,7 @@ static const char *places_obstacle(const struct bridge_place *p, uint64_t ms)
 
 const char *bridge_place_obstacle(const struct bridge_place *p)
 {
-    return places_obstacle(p, SOCIETY_HOUR_MS);
+    return places_obstacle(p, COA_HOUR_MS);
 }
 
 static bool places_fit(const struct bridge_place *p, const struct bridge_job *j)

@@ -16,7 +16,7 @@ bool bridge_purse_affords(const struct bridge_shop *s, uint64_t *ret_cost,
 {
     const struct bridge_cap *cap = &s->fleet.settings.cap.v;
     const struct bridge_spent *spent = &s->purse.spent;
-    const uint64_t seconds = compute_units(ms, SOCIETY_SECOND_MS);
+    const uint64_t seconds = compute_units(ms, COA_SECOND_MS);
 
     *ret_cost = 0;
     return p->type == NULL ||
@@ -40,8 +40,8 @@ static bool purse_same_month(uint32_t day, uint32_t other)
 {
     char one[MK_DATE_TEXT], two[MK_DATE_TEXT];
 
-    return strncmp(mk_date_text(day * SOCIETY_DAY_MS / 1000, one),
-                   mk_date_text(other * SOCIETY_DAY_MS / 1000, two), strlen("2026-01")) == 0;
+    return strncmp(mk_date_text(day * COA_DAY_MS / 1000, one),
+                   mk_date_text(other * COA_DAY_MS / 1000, two), strlen("2026-01")) == 0;
 }
 
 void bridge_purse_refund(struct bridge_shop *s, struct bridge_purchase *io)
@@ -139,13 +139,13 @@ static void purse_begin_day(struct bridge_shop *s, uint32_t day)
     spent->day = day;
     /* A crash just after a final log leaves a purchase that no job will claim. */
     for (size_t i = spent->purchases.n; i-- > 0;)
-        if (spent->purchases.v[i].valid_to / SOCIETY_DAY_MS + 1 < day)
+        if (spent->purchases.v[i].valid_to / COA_DAY_MS + 1 < day)
             bridge_purse_forget(s, &spent->purchases.v[i].grant);
 }
 
 void bridge_purse_turn(struct bridge_shop *s)
 {
-    const uint32_t day = (uint32_t)(s->module_ms / SOCIETY_DAY_MS);
+    const uint32_t day = (uint32_t)(s->module_ms / COA_DAY_MS);
     struct bridge_purse *p = &s->purse;
     const bool retired = p->current && mk_host_marker(s->host).n > 0;
 

@@ -1,6 +1,5 @@
 /* settings.c - the rules for settings that their types cannot state (settings.h). */
 #include "bridge/backend.h"
-#include "society/numbers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +7,7 @@
 #define SETTINGS_LIST_MAX 64u
 #define SETTINGS_HOSTS_MAX 256u
 #define SETTINGS_SSH_PORT 22
-#define SETTINGS_PERIOD_MS (10 * SOCIETY_MINUTE_MS)
+#define SETTINGS_PERIOD_MS (10 * COA_MINUTE_MS)
 #define SETTINGS_URL_MARKS "-._~:/?&=%+@,[]" /* nothing that ends a shell's quotes */
 #define SETTINGS_REFUSE(...) mk_fault(reterr, MK_EMALFORMED, __VA_ARGS__)
 
@@ -39,7 +38,7 @@ const struct bridge_settings bridge_settings_defaults = {
     .patience_ms = SETTINGS_PERIOD_MS,
     .rest_ms = SETTINGS_PERIOD_MS,
     .log_every_ms = SETTINGS_PERIOD_MS,
-    .card_every_ms = SOCIETY_MINUTE_MS,
+    .card_every_ms = COA_MINUTE_MS,
     .price_every_ms = SETTINGS_PERIOD_MS,
     .sweep_every_ms = SETTINGS_PERIOD_MS,
 };
@@ -157,7 +156,7 @@ static int settings_check_numbers(const struct bridge_settings *s, struct mk_fau
                                 s->sweep_every_ms};
 
     for (size_t i = 0; i < MK_COUNT(periods); i++)
-        if (periods[i] < SOCIETY_SECOND_MS)
+        if (periods[i] < COA_SECOND_MS)
             return SETTINGS_REFUSE("every time is at least \"1s\"");
     if (s->rates.step_bps > COMPUTE_BPS || s->rates.ceiling > COMPUTE_MICROUSD_MAX)
         return SETTINGS_REFUSE("rates: the step is at most 1, the ceiling 2^40 micro-dollars");

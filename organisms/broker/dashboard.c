@@ -12,7 +12,7 @@
 
 #define LAG_MS 5000
 #define FAILED_SLOTS 3u
-#define RECENT_MS (5 * SOCIETY_MINUTE_MS)
+#define RECENT_MS (5 * COA_MINUTE_MS)
 #define RANKS_WINDOWS 3u
 #define TOLERATED_PERCENT 5u /* of a worker's answers that may dissent or be missing */
 
@@ -190,7 +190,7 @@ static void dashboard_gather(struct dashboard *b)
         uint64_t age_ms = b->now_ms - d->ranked_ms;
 
         dashboard_section(b, "Reputation");
-        dashboard_check(b, "seconds without new ranks", age_ms / SOCIETY_SECOND_MS,
+        dashboard_check(b, "seconds without new ranks", age_ms / COA_SECOND_MS,
                         age_ms > RANKS_WINDOWS * d->ranks_window_ms,
                         "Ranks are old: check the reputation with `coalition status FILE`.");
     }

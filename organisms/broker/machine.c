@@ -12,7 +12,7 @@ MK_STRUCT_DEFINE(broker_progress, "BrokerProgress", BROKER_PROGRESS_TABLE)
 struct broker_account broker_account_of(const struct broker_machine *m, size_t worker)
 {
     const struct broker_account empty = {(uint8_t)worker};
-    const struct broker_account *found = society_table_find(&m->accounts, &empty);
+    const struct broker_account *found = coa_table_find(&m->accounts, &empty);
 
     return found != NULL ? *found : empty;
 }
@@ -58,12 +58,12 @@ int broker_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
     m->base = (struct society_machine){{&ops}, &broker_progress_type, &m->progress};
     mk_datum_copy(&m->content, &broker_content_type, s->content, &m->base.arena);
     society_machine_table(&m->base, &m->requests, &broker_request_type,
-                          SOCIETY_KEY(broker_request, prompt));
-    society_machine_table(&m->base, &m->holds, &broker_hold_type, SOCIETY_KEY(broker_hold, seed));
+                          COA_KEY_SIZE(broker_request, prompt));
+    society_machine_table(&m->base, &m->holds, &broker_hold_type, COA_KEY_SIZE(broker_hold, seed));
     society_machine_table(&m->base, &m->accounts, &broker_account_type,
-                          SOCIETY_KEY(broker_account, worker));
+                          COA_KEY_SIZE(broker_account, worker));
     society_machine_table(&m->base, &m->lots, &mk_id_type, sizeof(struct mk_id));
     society_machine_table(&m->base, &m->purchases, &broker_purchase_type,
-                          SOCIETY_KEY(broker_purchase, buyer));
+                          COA_KEY_SIZE(broker_purchase, buyer));
     return society_observe(ret, &m->base, &rules, &m->content.frame, reterr);
 }

@@ -10,9 +10,9 @@
 
 #define RULE_MAX 32u /* bytes of a worker's reason to decline */
 
-static struct society_range requests_of_slot(const struct broker_machine *m, uint64_t slot)
+static struct coa_range requests_of_slot(const struct broker_machine *m, uint64_t slot)
 {
-    return society_table_range(&m->requests, &slot, sizeof slot);
+    return coa_table_range(&m->requests, &slot, sizeof slot);
 }
 
 static bool requests_end_at(struct span *s, uint64_t slot, uint64_t due)
@@ -75,7 +75,7 @@ static void requests_conclude(struct broker_machine *m, struct mk_apply *a,
     if (q->published)
         return;
     q->published = true;
-    society_table_remove(&m->holds, &q->seed);
+    coa_table_remove(&m->holds, &q->seed);
     if (requests_spends(r))
         mk_apply_set(a, BROKER_SPENT, &q->seed, &q->id);
     requests_publish(m, a, r);
@@ -112,11 +112,11 @@ static bool requests_admit(struct broker_machine *m, struct mk_apply *a, struct 
                    &spender) == 0)
         return !mk_bytes_eq(spender, MK_ID_BYTES(&q->id)) &&
                requests_decline(m, a, q, BROKER_RULE_SPENT);
-    hold = society_table_find(&m->holds, &q->seed);
+    hold = coa_table_find(&m->holds, &q->seed);
     if (hold != NULL)
         return !mk_id_eq(&hold->request, &q->id) && requests_decline(m, a, q, "held");
-    society_table_put(&m->holds, &(struct broker_hold){q->seed, q->id});
-    society_table_put(&m->requests, q);
+    coa_table_put(&m->holds, &(struct broker_hold){q->seed, q->id});
+    coa_table_put(&m->requests, q);
     return true;
 }
 
@@ -126,7 +126,7 @@ void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_app
     struct broker_job job = {
         0, mk_add_sat(span_now(s), m->content.frame.window), {broker_work_Infer}};
     struct broker_order *admitted;
-    struct society_range open;
+    struct coa_range open;
     struct unseal_pool pool;
     size_t n = 0;
 
@@ -155,7 +155,7 @@ void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_app
 static const struct broker_request *requests_find(const struct broker_machine *m, uint64_t slot,
                                                   uint16_t prompt)
 {
-    return society_table_find(&m->requests, &(struct broker_request){slot, prompt});
+    return coa_table_find(&m->requests, &(struct broker_request){slot, prompt});
 }
 
 static void requests_vote(struct broker_machine *m, struct mk_apply *a, struct broker_request q,
@@ -168,15 +168,15 @@ static void requests_vote(struct broker_machine *m, struct mk_apply *a, struct b
     r = requests_result(m, &q, arena);
     if (r.outcome.tag != broker_outcome_Late)
         requests_conclude(m, a, &q, &r);
-    society_table_put(&m->requests, &q);
+    coa_table_put(&m->requests, &q);
 }
 
 static bool requests_all_heard(const struct broker_machine *m, uint64_t slot)
 {
-    struct society_range open = requests_of_slot(m, slot);
+    struct coa_range open = requests_of_slot(m, slot);
 
     for (size_t i = open.first; i < open.end; i++) {
-        const struct broker_request *q = society_table_at(&m->requests, i);
+        const struct broker_request *q = coa_table_at(&m->requests, i);
 
         if (q->votes.n < m->content.workers.n)
             return false;
@@ -236,7 +236,7 @@ static void requests_book(struct broker_machine *m, const struct broker_request 
 
     for (uint8_t worker = 0; worker < m->content.workers.n; worker++) {
         struct broker_account *account =
-            society_table_ensure(&m->accounts, &(struct broker_account){worker});
+            coa_table_ensure(&m->accounts, &(struct broker_account){worker});
 
         if (memchr(r->agree.v, worker, r->agree.n) != NULL) {
             account->agreed++;
@@ -253,17 +253,17 @@ void broker_close_slot(struct mk_machine *machine, struct span *s, struct mk_app
                        struct span_case *c)
 {
     struct broker_machine *m = SOCIETY_OF(machine, broker_machine);
-    struct society_range open =
+    struct coa_range open =
         requests_of_slot(m, mk_read_u64le(&(struct mk_reader){c->key.p, c->key.n}));
 
     (void)s;
     for (size_t i = open.first; i < open.end; i++) {
-        struct broker_request *q = society_table_at(&m->requests, i);
+        struct broker_request *q = coa_table_at(&m->requests, i);
         struct broker_result r = requests_result(m, q, mk_apply_arena(a));
 
         requests_conclude(m, a, q, &r);
         requests_book(m, q, &r);
     }
-    society_table_remove_range(&m->requests, open);
+    coa_table_remove_range(&m->requests, open);
     broker_publish_books(m, a);
 }

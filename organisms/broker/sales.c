@@ -7,7 +7,7 @@
 static struct broker_purchase *sales_find(const struct broker_machine *m, const struct mk_id *lot,
                                           const struct mk_peer *buyer)
 {
-    return society_table_find(&m->purchases, &(struct broker_purchase){*lot, *buyer});
+    return coa_table_find(&m->purchases, &(struct broker_purchase){*lot, *buyer});
 }
 
 bool broker_sells(const struct market_posted *lot, const struct mk_peer *operator_,
@@ -28,17 +28,16 @@ static bool sales_is_ours(const struct mk_apply *a, const struct market_posted *
 static void sales_cleared(struct broker_machine *m, const struct mk_id *lot,
                           struct market_awards awards)
 {
-    if (society_table_find(&m->lots, lot) == NULL)
+    if (coa_table_find(&m->lots, lot) == NULL)
         return;
-    society_table_remove(&m->lots, lot);
+    coa_table_remove(&m->lots, lot);
     for (size_t i = 0; i < awards.n; i++) {
         const struct market_award *won = &awards.v[i];
 
-        society_table_ensure(
-            &m->purchases,
-            &(struct broker_purchase){*lot, won->peer, won->quantity, won->pays, won->pays == 0});
+        coa_table_ensure(&m->purchases, &(struct broker_purchase){*lot, won->peer, won->quantity,
+                                                                  won->pays, won->pays == 0});
     }
-    society_table_trim(&m->purchases, SOCIETY_KEYS_MAX);
+    coa_table_trim(&m->purchases, SOCIETY_KEYS_MAX);
 }
 
 void broker_observe_market(struct broker_machine *m, struct mk_apply *a, const struct span_datum *d,
@@ -52,8 +51,8 @@ void broker_observe_market(struct broker_machine *m, struct mk_apply *a, const s
     switch ((enum market_step_tag)e.event.tag) {
     case market_step_Posted:
         if (sales_is_ours(a, &e.event.u.posted))
-            society_table_put(&m->lots, &e.lot);
-        society_table_trim(&m->lots, SPAN_CASES_MAX);
+            coa_table_put(&m->lots, &e.lot);
+        coa_table_trim(&m->lots, SPAN_CASES_MAX);
         break;
     case market_step_Cleared:
         sales_cleared(m, &e.lot, e.event.u.cleared.awards);
@@ -64,8 +63,7 @@ void broker_observe_market(struct broker_machine *m, struct mk_apply *a, const s
             p->paid = true;
         break;
     case market_step_Failed:
-        society_table_remove(&m->purchases,
-                             &(struct broker_purchase){e.lot, e.event.u.failed.payer});
+        coa_table_remove(&m->purchases, &(struct broker_purchase){e.lot, e.event.u.failed.payer});
         break;
     }
 }
@@ -105,7 +103,7 @@ static int sales_issue(struct broker_machine *m, const struct span *s, struct mk
     p.issue = (struct mk_opt_id){true, id};
     p.blinded = issue->blinded;
     p.due_ms = mk_add_sat(span_now(s), m->content.frame.window);
-    society_table_put(&m->purchases, &p);
+    coa_table_put(&m->purchases, &p);
     society_publish(a, BROKER_JOBS,
                     &(struct broker_job){0, p.due_ms, {broker_work_Issue, .u.issue = *issue}});
     return 0;
@@ -129,7 +127,7 @@ static int sales_mint(struct broker_machine *m, struct mk_apply *a, struct broke
     p = *found;
     p.minted = mint->seq;
     p.blinded.n = 0;
-    society_table_put(&m->purchases, &p);
+    coa_table_put(&m->purchases, &p);
     totals->sold += p.quantity;
     totals->prepaid_microusd = mk_add_sat(totals->prepaid_microusd, p.microusd);
     broker_publish_books(m, a);

@@ -33,7 +33,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
                         "a broker's members are fixed: an unseal as judge, a market, and a voice "
                         "for each worker");
     if (c->frame.clock.tag != coa_clock_Millis || c->frame.window < WINDOW_MIN_MS ||
-        c->frame.window > SOCIETY_HOUR_MS)
+        c->frame.window > COA_HOUR_MS)
         return mk_fault(reterr, MK_EMALFORMED,
                         "frame.window: the window is 4 s to 1 h of the clock `millis`");
     if (!broker_points_valid((struct broker_points){&c->mint, 1}))
@@ -54,9 +54,9 @@ const struct coa_service broker_service = {
     .type = "broker",
     .about =
         "Has workers answer sealed texts, without learning who asked, and compares their answers.",
-    .content = SOCIETY_FORM(broker_content, service_check,
-                            .frame = SOCIETY_FRAME(10 * SOCIETY_SECOND_MS, 0), .prompt_bytes = 638,
-                            .answer_bytes = 965),
+    .content =
+        SOCIETY_FORM(broker_content, service_check, .frame = SOCIETY_FRAME(10 * COA_SECOND_MS, 0),
+                     .prompt_bytes = 638, .answer_bytes = 965),
     .check_span = span_check_span,
     .warning = service_warning,
     COA_SURFACES(broker_surfaces),

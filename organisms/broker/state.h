@@ -54,9 +54,9 @@ struct broker_machine {
     struct society_machine base;
     struct broker_content content;
     struct broker_progress progress;
-    struct society_table requests, holds, accounts;
-    struct society_table lots; /* ids of coupon lots that are not cleared yet */
-    struct society_table purchases;
+    struct coa_table requests, holds, accounts;
+    struct coa_table lots; /* ids of coupon lots that are not cleared yet */
+    struct coa_table purchases;
 };
 
 /* machine.c */

@@ -271,8 +271,8 @@ static void machine_report_provider(const struct compute *c, struct compute_repo
     io->registered = p != NULL && p->registration != 0;
     io->refreshed_at = p != NULL ? p->refreshed_at : 0;
     io->jobs.v = jobs;
-    for (const struct compute_job *job = society_table_oldest(&c->entries);
-         job != NULL && io->jobs.n < COMPUTE_REPORT_JOBS_MAX; job = society_table_newer(job)) {
+    for (const struct compute_job *job = coa_table_oldest(&c->entries);
+         job != NULL && io->jobs.n < COMPUTE_REPORT_JOBS_MAX; job = coa_table_newer(job)) {
         if ((job->phase == compute_phase_Granted || job->phase == compute_phase_Ended) &&
             mk_peer_eq(&job->provider_key, key))
             jobs[io->jobs.n++] = *job;

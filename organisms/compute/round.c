@@ -75,8 +75,8 @@ static void round_run(struct compute *c, struct mk_apply *a)
     for (size_t i = 0; i < c->accounts.n; i++)
         if (round_seller(c, &sellers[n_sellers], a, compute_account_at(c, i)))
             n_sellers++;
-    for (const struct compute_entry *e = society_table_oldest(&c->entries); e != NULL;
-         e = society_table_newer(e)) {
+    for (const struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
+         e = coa_table_newer(e)) {
         if (e->job.phase == compute_phase_Open)
             buyers[n_buyers++] = (struct compute_buyer){&e->job.id, &e->workload, e->duration_sec};
     }

@@ -20,7 +20,7 @@ MK_STRUCT_DEFINE(compute_state, "ComputeState", COMPUTE_STATE_TABLE)
 
 struct compute_entry *compute_entry_of(const struct compute *c, const struct mk_id *id)
 {
-    return society_table_find(&c->entries, id);
+    return coa_table_find(&c->entries, id);
 }
 
 static uint64_t state_expiry(const struct compute_job *job)
@@ -39,12 +39,12 @@ void compute_reschedule(struct compute *c)
 {
     c->next_expiry = UINT64_MAX;
     for (size_t i = 0; i < c->entries.n; i++)
-        state_schedule(c, society_table_at(&c->entries, i));
+        state_schedule(c, coa_table_at(&c->entries, i));
 }
 
 static struct compute_entry *state_append(struct compute *c, const struct compute_entry *from)
 {
-    struct compute_entry *e = society_table_put(&c->entries, from);
+    struct compute_entry *e = coa_table_put(&c->entries, from);
 
     c->n_open += e->job.phase == compute_phase_Open;
     state_schedule(c, &e->job);
@@ -54,13 +54,13 @@ static struct compute_entry *state_append(struct compute *c, const struct comput
 /* A request whose deadline has passed cannot be replayed, so it is safe to forget. */
 static bool state_forget_entry(struct compute *c, struct mk_apply *a)
 {
-    for (const struct compute_entry *e = society_table_oldest(&c->entries); e != NULL;
-         e = society_table_newer(e)) {
+    for (const struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
+         e = coa_table_newer(e)) {
         if (e->job.deadline >= c->progress.now || e->job.phase == compute_phase_Granted)
             continue;
         mk_apply_set(a, COMPUTE_REQUESTS, &e->job.id, NULL);
         mk_apply_set(a, COMPUTE_GRANTS, &e->job.id, NULL);
-        society_table_remove(&c->entries, e);
+        coa_table_remove(&c->entries, e);
         return true;
     }
     return false;
@@ -99,7 +99,7 @@ void compute_advance(struct compute *c, uint64_t now)
     if (now < c->next_expiry)
         return;
     for (size_t i = 0; i < c->entries.n; i++) {
-        struct compute_job *job = society_table_at(&c->entries, i);
+        struct compute_job *job = coa_table_at(&c->entries, i);
 
         if (state_expiry(job) <= now)
             compute_job_move(c, job,
@@ -118,12 +118,12 @@ bool compute_round_due(const struct compute *c)
 
 struct compute_account *compute_account_of(const struct compute *c, const struct mk_peer *key)
 {
-    return society_table_find(&c->accounts, key);
+    return coa_table_find(&c->accounts, key);
 }
 
 struct compute_account *compute_account_at(const struct compute *c, size_t i)
 {
-    return society_table_at(&c->accounts, i);
+    return coa_table_at(&c->accounts, i);
 }
 
 bool compute_fresh(const struct compute *c, const struct compute_account *p)
@@ -149,7 +149,7 @@ static bool state_forget_account(struct compute *c, struct mk_apply *a)
             continue;
         id = compute_provider_id(&p->key);
         mk_apply_set(a, COMPUTE_PROVIDERS, &id, NULL);
-        society_table_remove(&c->accounts, p);
+        coa_table_remove(&c->accounts, p);
         return true;
     }
     return false;
@@ -160,7 +160,7 @@ struct compute_account *compute_account_add(struct compute *c, struct mk_apply *
 {
     if (c->accounts.n == COMPUTE_PROVIDERS_MAX && !state_forget_account(c, a))
         return NULL;
-    return society_table_put(&c->accounts, &(struct compute_account){.key = *key});
+    return coa_table_put(&c->accounts, &(struct compute_account){.key = *key});
 }
 
 /* --- snapshots -------------------------------------------------------------------------------- */
@@ -170,8 +170,8 @@ struct compute compute_empty(const struct mk_machine_ops *ops,
 {
     return (struct compute){{ops},
                             *content,
-                            .entries = {&compute_entry_type, SOCIETY_KEY(compute_entry, job.id)},
-                            .accounts = {&compute_account_type, SOCIETY_KEY(compute_account, key)},
+                            .entries = {&compute_entry_type, COA_KEY_SIZE(compute_entry, job.id)},
+                            .accounts = {&compute_account_type, COA_KEY_SIZE(compute_account, key)},
                             .next_expiry = UINT64_MAX};
 }
 
@@ -183,7 +183,7 @@ void compute_snapshot(const struct mk_machine *m, struct mk_buf *out)
 
     mk_encode(out, &compute_progress_type, &c->progress);
     mk_put_varint(out, c->entries.n);
-    for (const void *e = society_table_oldest(&c->entries); e != NULL; e = society_table_newer(e))
+    for (const void *e = coa_table_oldest(&c->entries); e != NULL; e = coa_table_newer(e))
         mk_encode(out, &compute_entry_type, e);
     mk_put_varint(out, c->accounts.n);
     for (size_t i = 0; i < c->accounts.n; i++)
@@ -195,8 +195,8 @@ void compute_snapshot(const struct mk_machine *m, struct mk_buf *out)
 
 static void state_release(struct compute *c)
 {
-    society_table_clear(&c->entries);
-    society_table_clear(&c->accounts);
+    coa_table_clear(&c->entries);
+    coa_table_clear(&c->accounts);
     mk_evidence_book_done(&c->book);
 }
 
@@ -204,7 +204,7 @@ static int state_load(struct compute *c, const struct compute_state *s, struct m
 {
     c->progress = s->progress;
     for (size_t i = 0; i < s->accounts.n; i++)
-        society_table_put(&c->accounts, &s->accounts.v[i]);
+        coa_table_put(&c->accounts, &s->accounts.v[i]);
     for (size_t i = 0; i < s->entries.n; i++) {
         if (compute_entry_of(c, &s->entries.v[i].job.id) != NULL)
             return mk_fault(reterr, MK_EMALFORMED, "compute: the snapshot has a request twice");

@@ -8,7 +8,7 @@
 #define ORGANISMS_COMPUTE_STATE_H
 
 #include "compute/compute.h"
-#include "society/table.h"
+#include "table.h"
 
 #include <coalition/service.h>
 #include <mosaik/driver.h>
@@ -48,9 +48,8 @@ struct compute {
     struct mk_machine machine;
     struct coa_compute_content content;
     struct compute_progress progress;
-    struct society_table
-        entries; /* of compute_entry, which begins with its job and that with its id */
-    struct society_table accounts; /* of compute_account */
+    struct coa_table entries; /* of compute_entry, which begins with its job and that with its id */
+    struct coa_table accounts; /* of compute_account */
     size_t n_open;
     uint64_t next_expiry;         /* the earliest time at which an entry changes its phase */
     struct mk_evidence_book book; /* of the Almanac */

@@ -9,7 +9,7 @@ static int service_machine(struct mk_machine **ret, const struct coa_start *s,
     return correlate_machine_new(ret, s->content, reterr);
 }
 
-static const struct correlate defaults = {.frame = SOCIETY_FRAME(SOCIETY_SECOND_MS, 2)};
+static const struct correlate defaults = {.frame = SOCIETY_FRAME(COA_SECOND_MS, 2)};
 
 const struct coa_service correlate_service = {
     .type = "correlate",

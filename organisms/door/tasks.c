@@ -244,7 +244,7 @@ static void tasks_taken(const struct view *v, const struct board_trace *claimed)
 {
     struct door_call *c = v->call;
     uint64_t due =
-        mk_wall_ms(c->door->loop) + SOCIETY_MINUTE_MS * web_get_number(c->arguments, "minutes");
+        mk_wall_ms(c->door->loop) + COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
     struct board_trace posted;
     json_t *ref, *body, *shown;
 

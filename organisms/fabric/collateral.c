@@ -22,7 +22,7 @@ void fabric_collateral_rebuild(struct fabric_machine *f)
     mk_collateral_free(f->collateral);
     f->collateral = mk_collateral_new(f->root);
     for (size_t i = 0; i < f->batches.n; i++) {
-        const struct fabric_batch *b = society_table_at(&f->batches, i);
+        const struct fabric_batch *b = coa_table_at(&f->batches, i);
 
         mk_collateral_add(f->collateral, b->docs.v, b->docs.n, NULL); /* the newest of each wins */
     }
@@ -65,8 +65,8 @@ int fabric_collateral_apply(struct fabric_machine *f, struct mk_apply *a,
         return mk_refuse(a, "docs: %.150s", why.text);
     if (batch.expires_s <= f->now_ms / 1000)
         return mk_refuse(a, "docs: this collateral has expired; fetch the present one");
-    society_table_put(&f->batches, &batch);
-    society_table_trim(&f->batches, FABRIC_BATCHES_MAX);
+    coa_table_put(&f->batches, &batch);
+    coa_table_trim(&f->batches, FABRIC_BATCHES_MAX);
     fabric_collateral_rebuild(f);
     return 0;
 }

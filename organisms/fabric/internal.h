@@ -22,7 +22,7 @@ struct fabric_machine {
     struct fabric content;
     struct mk_quote_root *root;
     uint64_t now_ms;
-    struct society_table challenges, batches;
+    struct coa_table challenges, batches;
     struct society_map scores;
     struct mk_collateral *collateral; /* follows from the batches */
     uint64_t claims[FABRIC_REASONS];  /* for metrics alone */

@@ -51,8 +51,8 @@ static int machine_challenge(struct fabric_machine *f, struct mk_apply *a)
     mk_hasher_put_u64le(&h, c.at_ms);
     mk_hasher_put(&h, &c.peer, sizeof c.peer);
     c.nonce = mk_hasher_end(&h);
-    society_table_put(&f->challenges, &c);
-    society_table_trim(&f->challenges, SOCIETY_KEYS_MAX);
+    coa_table_put(&f->challenges, &c);
+    coa_table_trim(&f->challenges, SOCIETY_KEYS_MAX);
     mk_apply_answer(a, &mk_id_type, &c.nonce);
     return 0;
 }
@@ -110,7 +110,7 @@ static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const st
     if (v.expires_s <= card.valid_until_ms / 1000)
         card.valid_until_ms = v.expires_s * 1000;
     mk_measurements_of(&q->td, &card.measurements.v);
-    society_table_remove(&f->challenges, &card.peer);
+    coa_table_remove(&f->challenges, &card.peer);
     fabric_publish(&f->scores, a, &card);
     mk_apply_answer(a, &mk_score_type, &(struct mk_score){card.score_bps, card.valid_until_ms});
     f->claims[FABRIC_OK]++;
@@ -119,7 +119,7 @@ static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const st
 
 static int machine_claim(struct fabric_machine *f, struct mk_apply *a, struct mk_bytes quote)
 {
-    const struct fabric_challenge *c = society_table_find(&f->challenges, mk_apply_sender(a));
+    const struct fabric_challenge *c = coa_table_find(&f->challenges, mk_apply_sender(a));
     struct fabric_data wanted;
     struct mk_fault why;
     struct mk_quote q;
@@ -158,9 +158,9 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     const struct fabric_challenge *c;
 
     f->now_ms = mk_apply_time_ms(a);
-    while ((c = society_table_oldest(&f->challenges)) != NULL &&
+    while ((c = coa_table_oldest(&f->challenges)) != NULL &&
            f->now_ms - c->at_ms > f->content.challenge_ms)
-        society_table_remove(&f->challenges, c);
+        coa_table_remove(&f->challenges, c);
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *m)

@@ -15,7 +15,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
     struct mk_quote_root *root = NULL;
     int rv;
 
-    if (c->challenge_ms < 5 * SOCIETY_SECOND_MS || c->challenge_ms > SOCIETY_HOUR_MS)
+    if (c->challenge_ms < 5 * COA_SECOND_MS || c->challenge_ms > COA_HOUR_MS)
         return mk_fault(reterr, MK_EMALFORMED, "challenge_ms: challenge must be \"5s\" to \"1h\"");
     if (c->valid_ms < c->challenge_ms)
         return mk_fault(reterr, MK_EMALFORMED,
@@ -57,8 +57,7 @@ static int service_driver(struct mk_driver **ret, const struct coa_start *s,
     return 0;
 }
 
-static const struct fabric defaults = {.challenge_ms = SOCIETY_MINUTE_MS,
-                                       .valid_ms = SOCIETY_DAY_MS};
+static const struct fabric defaults = {.challenge_ms = COA_MINUTE_MS, .valid_ms = COA_DAY_MS};
 
 const struct coa_service fabric_service = {
     .type = "fabric",

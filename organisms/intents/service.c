@@ -30,7 +30,7 @@ static const struct mk_metric metrics[] = {
 struct router {
     struct society_machine base;
     struct intents content;
-    struct society_table heads, open, offers, done;
+    struct coa_table heads, open, offers, done;
     uint64_t restart_ms; /* the window begins again when machine time reaches this; 0: never */
 };
 
@@ -70,7 +70,7 @@ static const char *router_admit(struct router *r, struct span *s, const struct m
     bool routable = false;
 
     io->id = intents_id(mk_apply_deployment(a), &io->intent);
-    if (society_table_find(&r->open, io) != NULL || society_table_find(&r->done, io) != NULL)
+    if (coa_table_find(&r->open, io) != NULL || coa_table_find(&r->done, io) != NULL)
         return NULL;
     for (size_t i = 0; i < io->intent.targets.n; i++)
         routable |= router_may_send(r, &io->intent, &io->intent.targets.v[i]);
@@ -83,20 +83,20 @@ static const char *router_admit(struct router *r, struct span *s, const struct m
         return "full: too many intents are open; try again later";
     if (r->open.n == 0)
         router_open_window(r, s);
-    society_table_put(&r->open, io);
+    coa_table_put(&r->open, io);
     return NULL;
 }
 
-static struct society_range router_offers(const struct router *r, const struct mk_id *intent)
+static struct coa_range router_offers(const struct router *r, const struct mk_id *intent)
 {
-    return society_table_range(&r->offers, intent, sizeof *intent);
+    return coa_table_range(&r->offers, intent, sizeof *intent);
 }
 
 static int router_quote(struct router *r, struct mk_apply *a, const struct intents_quote *q)
 {
     const struct intents_offer offer = {q->intent, *mk_apply_sender(a), q->target, q->amount};
-    const struct intents_open *open = society_table_find(&r->open, &q->intent);
-    const struct society_range known = router_offers(r, &q->intent);
+    const struct intents_open *open = coa_table_find(&r->open, &q->intent);
+    const struct coa_range known = router_offers(r, &q->intent);
     const struct intents_offer *lowest = &offer;
 
     if (open == NULL)
@@ -106,17 +106,17 @@ static int router_quote(struct router *r, struct mk_apply *a, const struct inten
     if (open->intent.min_received.n > 0 && q->amount < open->intent.min_received.v[0].amount)
         return mk_refuse(a, "amount: offer at least the first of min_received");
     if (known.end - known.first >= INTENTS_QUOTES_MAX &&
-        society_table_find(&r->offers, &offer) == NULL) {
+        coa_table_find(&r->offers, &offer) == NULL) {
         for (size_t i = known.first; i < known.end; i++) {
-            const struct intents_offer *other = society_table_at(&r->offers, i);
+            const struct intents_offer *other = coa_table_at(&r->offers, i);
 
             lowest = other->amount < lowest->amount ? other : lowest;
         }
         if (lowest == &offer)
             return mk_refuse(a, "amount: %u quotes offer as much or more", INTENTS_QUOTES_MAX);
-        society_table_remove(&r->offers, lowest);
+        coa_table_remove(&r->offers, lowest);
     }
-    society_table_put(&r->offers, &offer);
+    coa_table_put(&r->offers, &offer);
     return 0;
 }
 
@@ -131,7 +131,7 @@ static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
         return mk_refuse(a, "%s", rule);
     /* Machine time may have stood still, and catching up would leave no time for quotes. */
     if (idle && r->open.n > 0)
-        r->restart_ms = mk_apply_time_ms(a) + SOCIETY_SECOND_MS;
+        r->restart_ms = mk_apply_time_ms(a) + COA_SECOND_MS;
     mk_apply_answer(a, &mk_id_type, &open.id);
     return 0;
 }
@@ -153,7 +153,7 @@ static void router_reach_slot(struct router *r, struct mk_apply *a, struct mk_me
                               uint64_t slot)
 {
     const struct intents_head *head =
-        society_table_ensure(&r->heads, &(struct intents_head){lattice, slot});
+        coa_table_ensure(&r->heads, &(struct intents_head){lattice, slot});
     uint64_t keep = r->content.keep, newest = mk_add_sat(head->slot, r->content.lead);
     struct society_at old = {lattice, head->slot > keep ? head->slot - keep : 0};
 
@@ -161,7 +161,7 @@ static void router_reach_slot(struct router *r, struct mk_apply *a, struct mk_me
         return;
     for (; old.slot <= newest && slot - old.slot > keep; old.slot++)
         mk_apply_set(a, INTENTS_ROUTED, &old, NULL);
-    society_table_put(&r->heads, &(struct intents_head){lattice, slot, .total = head->total});
+    coa_table_put(&r->heads, &(struct intents_head){lattice, slot, .total = head->total});
 }
 
 static int router_take_pool(struct mk_machine *m, struct span *s, struct mk_apply *a,
@@ -189,8 +189,8 @@ static int router_take_pool(struct mk_machine *m, struct span *s, struct mk_appl
 
 static void router_close(struct router *r, struct mk_id id)
 {
-    society_table_remove_range(&r->offers, router_offers(r, &id));
-    society_table_remove(&r->open, &id);
+    coa_table_remove_range(&r->offers, router_offers(r, &id));
+    coa_table_remove(&r->open, &id);
 }
 
 /* The next slot of each lattice that has not stalled. */
@@ -201,7 +201,7 @@ static size_t router_slots(const struct router *r, const struct span *s, struct 
 
     for (size_t at = 0; span_next_voice(s, &at, &voice);) {
         const struct intents_head *head =
-            society_table_find(&r->heads, society_lattice_of(&r->content, &voice.member));
+            coa_table_find(&r->heads, society_lattice_of(&r->content, &voice.member));
 
         if (voice.waited_for && head != NULL && head->routed.n < r->content.room)
             ret[n++] =
@@ -217,8 +217,8 @@ static size_t router_orders(struct router *r, uint64_t now_ms, struct intents_or
     size_t n = 0;
 
     while (n < r->open.n) {
-        const struct intents_open *open = society_table_at(&r->open, n);
-        struct society_range offers = router_offers(r, &open->id);
+        const struct intents_open *open = coa_table_at(&r->open, n);
+        struct coa_range offers = router_offers(r, &open->id);
 
         if (open->intent.open_deadline < now_ms) {
             router_close(r, open->id);
@@ -226,7 +226,7 @@ static size_t router_orders(struct router *r, uint64_t now_ms, struct intents_or
         }
         ret[n] = (struct intents_order){open->id, open->intent.targets};
         for (size_t i = 0; offers.first + i < offers.end && i < INTENTS_QUOTES_MAX; i++)
-            ret[n].offers[i] = society_table_at(&r->offers, offers.first + i);
+            ret[n].offers[i] = coa_table_at(&r->offers, offers.first + i);
         n++;
     }
     return n;
@@ -235,7 +235,7 @@ static size_t router_orders(struct router *r, uint64_t now_ms, struct intents_or
 static void router_fill(struct router *r, struct mk_apply *a, const struct intents_slot *slot,
                         const struct intents_order *orders, size_t n)
 {
-    const struct intents_head *head = society_table_find(&r->heads, &slot->at.member);
+    const struct intents_head *head = coa_table_find(&r->heads, &slot->at.member);
     struct intents_entry entries[INTENTS_ROOM_MAX];
     struct intents_entries all = {entries, head->routed.n};
 
@@ -246,7 +246,7 @@ static void router_fill(struct router *r, struct mk_apply *a, const struct inten
 
         if (o->slot != slot)
             continue;
-        open = society_table_find(&r->open, &o->id);
+        open = coa_table_find(&r->open, &o->id);
         entries[all.n++] = o->offer != NULL ? (struct intents_entry){open->intent,
                                                                      open->seen,
                                                                      {true, o->offer->solver},
@@ -257,8 +257,8 @@ static void router_fill(struct router *r, struct mk_apply *a, const struct inten
         return;
     mk_apply_set(a, INTENTS_ROUTED, &slot->at,
                  &(struct intents_routed){society_next_seq(a, INTENTS_ROUTED), all});
-    society_table_put(&r->heads, &(struct intents_head){head->lattice, head->slot, all,
-                                                        head->total + all.n - head->routed.n});
+    coa_table_put(&r->heads, &(struct intents_head){head->lattice, head->slot, all,
+                                                    head->total + all.n - head->routed.n});
 }
 
 static void router_end_window(struct mk_machine *m, struct span *s, struct mk_apply *a,
@@ -276,11 +276,11 @@ static void router_end_window(struct mk_machine *m, struct span *s, struct mk_ap
     for (size_t i = 0; i < n; i++) {
         if (orders[i].slot == NULL)
             continue;
-        society_table_put(&r->done, &(struct intents_done){orders[i].id, orders[i].slot->at});
+        coa_table_put(&r->done, &(struct intents_done){orders[i].id, orders[i].slot->at});
         router_close(r, orders[i].id);
     }
     mk_free(orders);
-    society_table_trim(&r->done, SOCIETY_KEYS_MAX);
+    coa_table_trim(&r->done, SOCIETY_KEYS_MAX);
     if (r->open.n > 0)
         router_open_window(r, s);
 }
@@ -290,10 +290,10 @@ static void router_end_window(struct mk_machine *m, struct span *s, struct mk_ap
 static void router_list(const struct router *r, const struct mk_id *after, struct mk_buf *answer)
 {
     struct intents_open page[INTENTS_PAGE_MAX];
-    size_t at = society_table_range(&r->open, after, sizeof *after).end, n = 0;
+    size_t at = coa_table_range(&r->open, after, sizeof *after).end, n = 0;
 
     for (; at < r->open.n && n < INTENTS_PAGE_MAX; at++)
-        page[n++] = *(const struct intents_open *)society_table_at(&r->open, at);
+        page[n++] = *(const struct intents_open *)coa_table_at(&r->open, at);
     mk_encode(answer, &intents_page_type, &(struct intents_page){page, n});
 }
 
@@ -309,9 +309,9 @@ static int router_query(struct mk_machine *m, const struct mk_surfaces *s, struc
         return MK_EMALFORMED;
     if (q.tag == intents_query_Open)
         router_list(r, &q.u.open.id, answer);
-    else if ((done = society_table_find(&r->done, &q.u.where.id)) != NULL)
+    else if ((done = coa_table_find(&r->done, &q.u.where.id)) != NULL)
         mk_encode(answer, &society_at_type, &done->at);
-    else if (society_table_find(&r->open, &q.u.where.id) == NULL)
+    else if (coa_table_find(&r->open, &q.u.where.id) == NULL)
         return mk_fault(reterr, MK_EREFUSED, "intent: it is unknown, or its open_deadline passed");
     return 0;
 }
@@ -319,11 +319,11 @@ static int router_query(struct mk_machine *m, const struct mk_surfaces *s, struc
 static void router_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
                            struct mk_metrics *out)
 {
-    const struct society_table *heads = &SOCIETY_OF(m, router)->heads;
+    const struct coa_table *heads = &SOCIETY_OF(m, router)->heads;
 
     (void)s;
     for (size_t i = 0; i < heads->n; i++) {
-        const struct intents_head *head = society_table_at(heads, i);
+        const struct intents_head *head = coa_table_at(heads, i);
 
         mk_metric_put(out, &metrics[0], &(const char *){MK_HEX(&head->lattice)}, head->total);
     }
@@ -362,16 +362,16 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
     r->base = (struct society_machine){{&ops}, &mk_u64_type, &r->restart_ms};
     mk_datum_copy(&r->content, &intents_type, start->content, &r->base.arena);
     society_machine_table(&r->base, &r->heads, &intents_head_type,
-                          SOCIETY_KEY(intents_head, lattice));
-    society_machine_table(&r->base, &r->open, &intents_open_type, SOCIETY_KEY(intents_open, id));
+                          COA_KEY_SIZE(intents_head, lattice));
+    society_machine_table(&r->base, &r->open, &intents_open_type, COA_KEY_SIZE(intents_open, id));
     society_machine_table(&r->base, &r->offers, &intents_offer_type,
-                          SOCIETY_KEY(intents_offer, target));
-    society_machine_table(&r->base, &r->done, &intents_done_type, SOCIETY_KEY(intents_done, id));
+                          COA_KEY_SIZE(intents_offer, target));
+    society_machine_table(&r->base, &r->done, &intents_done_type, COA_KEY_SIZE(intents_done, id));
     return society_observe(ret, &r->base, &rules, &r->content.frame, reterr);
 }
 
-static const struct intents defaults = {SOCIETY_FRAME(2 * SOCIETY_SECOND_MS, 0), .lead = 1,
-                                        .room = 64, .keep = 1000};
+static const struct intents defaults = {SOCIETY_FRAME(2 * COA_SECOND_MS, 0), .lead = 1, .room = 64,
+                                        .keep = 1000};
 
 const struct coa_service intents_service = {
     .type = "intents",

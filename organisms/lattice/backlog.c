@@ -14,26 +14,26 @@
 MK_STRUCT_DECLARE(lattice_ballot, BALLOT_TABLE)
 MK_STRUCT_DEFINE(lattice_ballot, "LatticeBallot", BALLOT_TABLE)
 
-void lattice_votes_init(struct lattice_machine *m, struct society_table *votes)
+void lattice_votes_init(struct lattice_machine *m, struct coa_table *votes)
 {
     society_machine_table(&m->state, votes, &lattice_ballot_type,
-                          SOCIETY_KEY(lattice_ballot, peer));
+                          COA_KEY_SIZE(lattice_ballot, peer));
 }
 
-size_t lattice_vote(struct society_table *votes, struct mk_apply *a, const struct mk_type *t,
+size_t lattice_vote(struct coa_table *votes, struct mk_apply *a, const struct mk_type *t,
                     const void *record)
 {
     struct lattice_ballot ballot = {*(const uint64_t *)record, *lattice_record_peer(t, record)};
-    struct society_range range;
+    struct coa_range range;
     const struct mk_bytes b = mk_encode_in(mk_apply_arena(a), t, record);
     size_t alike = 0;
 
     ballot.digest =
         mk_hash(MK_BYTES(b.p, b.n - sizeof(struct mk_peer) - sizeof(struct mk_signature)));
-    society_table_put(votes, &ballot);
-    range = society_table_range(votes, &ballot.slot, sizeof ballot.slot);
+    coa_table_put(votes, &ballot);
+    range = coa_table_range(votes, &ballot.slot, sizeof ballot.slot);
     for (size_t i = range.first; i < range.end; i++) {
-        const struct lattice_ballot *other = society_table_at(votes, i);
+        const struct lattice_ballot *other = coa_table_at(votes, i);
 
         alike += mk_id_eq(&other->digest, &ballot.digest) &&
                  mk_roster_has(mk_apply_roster(a), &other->peer);
@@ -41,15 +41,14 @@ size_t lattice_vote(struct society_table *votes, struct mk_apply *a, const struc
     return alike;
 }
 
-bool lattice_has_voted(const struct society_table *votes, uint64_t slot,
-                       const struct mk_peer *member)
+bool lattice_has_voted(const struct coa_table *votes, uint64_t slot, const struct mk_peer *member)
 {
-    return society_table_find(votes, &(struct lattice_ballot){slot, *member}) != NULL;
+    return coa_table_find(votes, &(struct lattice_ballot){slot, *member}) != NULL;
 }
 
-size_t lattice_votes_count(const struct society_table *votes, uint64_t slot)
+size_t lattice_votes_count(const struct coa_table *votes, uint64_t slot)
 {
-    const struct society_range range = society_table_range(votes, &slot, sizeof slot);
+    const struct coa_range range = coa_table_range(votes, &slot, sizeof slot);
 
     return range.end - range.first;
 }
@@ -63,18 +62,18 @@ void lattice_backlog_init(struct lattice_machine *m, struct lattice_backlog *b,
 }
 
 /* Tables order their keys bytewise, which is not the order of numbers. */
-static uint64_t backlog_earliest(const struct society_table *t)
+static uint64_t backlog_earliest(const struct coa_table *t)
 {
     uint64_t earliest = UINT64_MAX;
 
     for (size_t i = 0; i < t->n; i++)
-        earliest = mk_min(earliest, *(const uint64_t *)society_table_at(t, i));
+        earliest = mk_min(earliest, *(const uint64_t *)coa_table_at(t, i));
     return earliest;
 }
 
 bool lattice_backlog_is_new(const struct lattice_backlog *b, uint64_t slot)
 {
-    return society_table_find(&b->taken, &slot) == NULL &&
+    return coa_table_find(&b->taken, &slot) == NULL &&
            (b->taken.n < TAKEN_MAX || slot > backlog_earliest(&b->taken));
 }
 
@@ -82,16 +81,16 @@ int lattice_backlog_take(struct lattice_backlog *b, struct mk_apply *a, const vo
 {
     const uint64_t *slot = row;
 
-    if (society_table_find(&b->open, slot) != NULL)
+    if (coa_table_find(&b->open, slot) != NULL)
         return mk_refuse(a, "candidate: it is taken already");
     if (!lattice_backlog_is_new(b, *slot))
         return lattice_refuse_over(a, *slot);
-    society_table_put(&b->open, row);
-    society_table_put(&b->taken, slot);
+    coa_table_put(&b->open, row);
+    coa_table_put(&b->taken, slot);
     if (b->open.n > LATTICE_BACKLOG_MAX)
         lattice_backlog_close(b, backlog_earliest(&b->open));
     if (b->taken.n > TAKEN_MAX)
-        society_table_remove(&b->taken, &(uint64_t){backlog_earliest(&b->taken)});
+        coa_table_remove(&b->taken, &(uint64_t){backlog_earliest(&b->taken)});
     return 0;
 }
 
@@ -105,6 +104,6 @@ int lattice_backlog_refuse(const struct lattice_backlog *b, struct mk_apply *a, 
 
 void lattice_backlog_close(struct lattice_backlog *b, uint64_t slot)
 {
-    society_table_remove(&b->open, &slot);
-    society_table_remove_range(&b->votes, society_table_range(&b->votes, &slot, sizeof slot));
+    coa_table_remove(&b->open, &slot);
+    coa_table_remove_range(&b->votes, coa_table_range(&b->votes, &slot, sizeof slot));
 }

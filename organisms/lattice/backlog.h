@@ -7,20 +7,19 @@
 #define LATTICE_BACKLOG_MAX 256u /* unfinished slots; one more displaces the earliest */
 
 /** Makes *votes a table of the machine, with each member's latest vote on each slot. */
-void lattice_votes_init(struct lattice_machine *m, struct society_table *votes);
+void lattice_votes_init(struct lattice_machine *m, struct coa_table *votes);
 /** Counts a checked, signed record that begins with its slot. Returns how many members of the
  * present roster now say the same. */
-size_t lattice_vote(struct society_table *votes, struct mk_apply *a, const struct mk_type *t,
+size_t lattice_vote(struct coa_table *votes, struct mk_apply *a, const struct mk_type *t,
                     const void *record);
-bool lattice_has_voted(const struct society_table *votes, uint64_t slot,
-                       const struct mk_peer *member);
+bool lattice_has_voted(const struct coa_table *votes, uint64_t slot, const struct mk_peer *member);
 /** How many members have voted on the slot. */
-size_t lattice_votes_count(const struct society_table *votes, uint64_t slot);
+size_t lattice_votes_count(const struct coa_table *votes, uint64_t slot);
 
 struct lattice_backlog {
-    struct society_table open; /* the organism's rows, whose key is their slot */
-    struct society_table votes;
-    struct society_table taken; /* the latest slots that were ever open */
+    struct coa_table open; /* the organism's rows, whose key is their slot */
+    struct coa_table votes;
+    struct coa_table taken; /* the latest slots that were ever open */
 };
 void lattice_backlog_init(struct lattice_machine *m, struct lattice_backlog *b,
                           const struct mk_type *row);

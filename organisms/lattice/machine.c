@@ -130,7 +130,7 @@ bool lattice_needs_turn(const struct lattice_machine *m, const struct mk_peer *m
                         uint64_t slot, unsigned stage)
 {
     return !lattice_is_over(m, slot) && (slot > m->slot || stage >= m->stages) &&
-           !machine_reaches(society_table_find(&m->turns, member), slot, stage);
+           !machine_reaches(coa_table_find(&m->turns, member), slot, stage);
 }
 
 /** The latest stage that a majority has reached, or NULL. It forgets who has left the roster. */
@@ -140,17 +140,17 @@ static const struct lattice_turned *machine_agreed(struct lattice_machine *m,
     const struct lattice_turned *best = NULL;
 
     for (size_t i = m->turns.n; i-- > 0;) {
-        const struct lattice_turned *t = society_table_at(&m->turns, i);
+        const struct lattice_turned *t = coa_table_at(&m->turns, i);
 
         if (!mk_roster_has(roster, &t->peer))
-            society_table_remove(&m->turns, t);
+            coa_table_remove(&m->turns, t);
     }
     for (size_t i = 0; i < m->turns.n; i++) {
-        const struct lattice_turned *t = society_table_at(&m->turns, i);
+        const struct lattice_turned *t = coa_table_at(&m->turns, i);
         size_t votes = 0;
 
         for (size_t k = 0; k < m->turns.n; k++)
-            votes += machine_reaches(society_table_at(&m->turns, k), t->slot, t->stage);
+            votes += machine_reaches(coa_table_at(&m->turns, k), t->slot, t->stage);
         if (votes >= mk_roster_majority(roster) && !machine_reaches(best, t->slot, t->stage))
             best = t;
     }
@@ -169,7 +169,7 @@ static int machine_turn(struct lattice_machine *m, struct mk_apply *a, const str
     rv = lattice_check_member(m, a, &lattice_turn_type, t);
     if (rv != 0 || !lattice_needs_turn(m, &t->peer, t->slot, t->stage))
         return rv;
-    society_table_put(&m->turns, &(struct lattice_turned){t->peer, t->slot, t->stage});
+    coa_table_put(&m->turns, &(struct lattice_turned){t->peer, t->slot, t->stage});
     agreed = machine_agreed(m, mk_apply_roster(a));
     if (agreed == NULL || lattice_is_over(m, agreed->slot))
         return 0;

@@ -58,7 +58,7 @@ struct lattice_machine {
     uint64_t ended[LATTICE_CAUSES]; /* slots, for metrics; not part of the state */
     /* private */
     struct mk_machine_ops ops;
-    struct society_table turns;
+    struct coa_table turns;
     struct lattice_source sources[LATTICE_SOURCES_MAX];
     const struct mk_evidence_surface *cited[LATTICE_SOURCES_MAX];
     unsigned n_sources;

@@ -28,20 +28,20 @@ void lattice_opening_init(struct lattice_opening *o, struct lattice_machine *m,
 
 void lattice_opening_clear(struct lattice_opening *o)
 {
-    society_table_clear(&o->sealed);
-    society_table_clear(&o->shares);
+    coa_table_clear(&o->sealed);
+    coa_table_clear(&o->shares);
 }
 
 void lattice_opening_add(struct lattice_opening *o, const struct lattice_label *l,
                          struct mk_bytes ciphertext)
 {
-    society_table_put(&o->sealed,
-                      &(struct lattice_listed){(uint8_t)o->sealed.n, l->kind, l->who, ciphertext});
+    coa_table_put(&o->sealed,
+                  &(struct lattice_listed){(uint8_t)o->sealed.n, l->kind, l->who, ciphertext});
 }
 
 static const struct lattice_listed *opening_listed(const struct lattice_opening *o, size_t i)
 {
-    return society_table_at(&o->sealed, i);
+    return coa_table_at(&o->sealed, i);
 }
 
 struct lattice_label lattice_opening_label(const struct lattice_opening *o, size_t i)
@@ -77,12 +77,12 @@ int lattice_opening_take(struct lattice_opening *o, struct mk_apply *a,
         return mk_refuse(a, "shares: of other ciphertexts");
     if (s->seat == 0 || s->seat > o->key.shares.n)
         return mk_refuse(a, "shares: there is no seat %u", s->seat);
-    if (society_table_find(&o->shares, &s->seat) != NULL)
+    if (coa_table_find(&o->shares, &s->seat) != NULL)
         return mk_refuse(a, "shares: this seat has spoken");
     label = lattice_opening_label(o, 0);
     if (!lattice_shares_verify(s, &o->key, &label, heads))
         return mk_refuse(a, "shares: the proof is wrong");
-    society_table_put(&o->shares, &(struct lattice_seat_shares){s->seat, s->points});
+    coa_table_put(&o->shares, &(struct lattice_seat_shares){s->seat, s->points});
     return 0;
 }
 
@@ -100,7 +100,7 @@ struct mk_bytes lattice_opening_read(const struct lattice_opening *o, struct mk_
     struct mk_b32 secret;
 
     for (size_t k = 0; k < o->key.threshold; k++) {
-        const struct lattice_seat_shares *s = society_table_at(&o->shares, k);
+        const struct lattice_seat_shares *s = coa_table_at(&o->shares, k);
 
         shares[k] = (struct lattice_shares){.seat = s->seat, .points = s->points};
     }
@@ -156,7 +156,7 @@ void lattice_opener_step(struct lattice_driver *d)
     struct mk_scalar nonce;
     uint64_t list; /* tells one list of a slot from the next */
 
-    if (seat == 0 || o->sealed.n == 0 || society_table_find(&o->shares, &seat) != NULL)
+    if (seat == 0 || o->sealed.n == 0 || coa_table_find(&o->shares, &seat) != NULL)
         return;
     label = lattice_opening_label(o, 0);
     /* Even a refused share stands in the log, so a member that replays a slot which ended Late

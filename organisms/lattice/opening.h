@@ -13,7 +13,7 @@
 struct lattice_opening {
     struct lattice_machine *machine;
     struct lattice_key key;
-    struct society_table sealed, shares;
+    struct coa_table sealed, shares;
 };
 /** key is copied. */
 void lattice_opening_init(struct lattice_opening *o, struct lattice_machine *m,

@@ -124,7 +124,7 @@ static int ledger_open(struct mk_machine **ret, const struct coa_start *start,
     return society_observe(ret, &l->base, &rules, &l->content.frame, reterr);
 }
 
-static const struct society_lattices defaults = {SOCIETY_FRAME(5 * SOCIETY_SECOND_MS, 0)};
+static const struct society_lattices defaults = {SOCIETY_FRAME(5 * COA_SECOND_MS, 0)};
 
 const struct coa_service ledger_service = {
     .type = "ledger",

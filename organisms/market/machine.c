@@ -13,7 +13,7 @@ MK_STRUCT_DEFINE(market_benched, "MarketBenched", MARKET_BENCHED_TABLE)
 MK_STRUCT_DEFINE(market_progress, "MarketProgress", MARKET_PROGRESS_TABLE)
 
 /* An idle market's time stands still. It moves this often, so that `closes` can be judged. */
-#define IDLE_STEP_MS SOCIETY_DAY_MS
+#define IDLE_STEP_MS COA_DAY_MS
 /* A card is dated by machine time. While a payment is open, time moves this often per card. */
 #define STEPS_PER_CARD 100u
 
@@ -36,9 +36,9 @@ static void machine_enter(struct span *s, struct market_lot *lot, enum market_ph
 static void machine_bench(struct market_machine *m, const struct span *s,
                           const struct mk_peer *peer)
 {
-    society_table_put(&m->bench,
-                      &(struct market_benched){*peer, mk_add_sat(span_now(s), m->content.bench)});
-    society_table_trim(&m->bench, SOCIETY_KEYS_MAX);
+    coa_table_put(&m->bench,
+                  &(struct market_benched){*peer, mk_add_sat(span_now(s), m->content.bench)});
+    coa_table_trim(&m->bench, SOCIETY_KEYS_MAX);
 }
 
 /* --- clearing --------------------------------------------------------------------------------- */
@@ -57,15 +57,14 @@ static void machine_owe(struct market_machine *m, const struct market_record *r,
         poster_pays = award->pays >= stake;
         amount = poster_pays ? award->pays - stake : stake - award->pays;
     }
-    society_table_put(&m->debts,
-                      &(struct market_debt){r->lot, poster_pays ? *poster : award->peer,
-                                            poster_pays ? award->peer : *poster, amount});
+    coa_table_put(&m->debts, &(struct market_debt){r->lot, poster_pays ? *poster : award->peer,
+                                                   poster_pays ? award->peer : *poster, amount});
 }
 
 static void machine_clear(struct market_machine *m, struct span *s, struct mk_apply *a,
                           struct market_lot *lot)
 {
-    struct society_range tenders = market_rows(&m->tenders, &lot->id);
+    struct coa_range tenders = market_rows(&m->tenders, &lot->id);
     struct market_bid bids[MARKET_BIDS_MAX];
     struct mk_peer unopened[MARKET_BIDS_MAX];
     uint64_t merits[MARKET_BIDS_MAX];
@@ -77,7 +76,7 @@ static void machine_clear(struct market_machine *m, struct span *s, struct mk_ap
     struct market_cleared *c = &r.cleared;
 
     for (size_t i = tenders.first; i < tenders.end && i - tenders.first < MARKET_BIDS_MAX; i++) {
-        const struct market_tender *t = society_table_at(&m->tenders, i);
+        const struct market_tender *t = coa_table_at(&m->tenders, i);
 
         if (t->opened) {
             bids[c->bids.n++] = (struct market_bid){t->peer, t->entries};
@@ -94,16 +93,16 @@ static void machine_clear(struct market_machine *m, struct span *s, struct mk_ap
     for (size_t i = 0; i < c->awards.n; i++)
         machine_owe(m, &r, i);
     machine_enter(s, lot, MARKET_SETTLING, c->awards.n > 0 ? m->content.settling : 0);
-    society_table_remove_range(&m->tenders, tenders);
+    coa_table_remove_range(&m->tenders, tenders);
 }
 
 static void machine_end(struct market_machine *m, const struct span *s, struct mk_apply *a,
                         const struct market_lot *lot)
 {
-    struct society_range debts = market_rows(&m->debts, &lot->id);
+    struct coa_range debts = market_rows(&m->debts, &lot->id);
 
     for (size_t i = debts.first; i < debts.end; i++) {
-        const struct market_debt *d = society_table_at(&m->debts, i);
+        const struct market_debt *d = coa_table_at(&m->debts, i);
         struct market_event failed = {
             0, lot->id, {market_step_Failed, .u.failed = {d->payer, d->payee, d->claimed}}};
 
@@ -113,18 +112,17 @@ static void machine_end(struct market_machine *m, const struct span *s, struct m
         if (!d->claimed)
             machine_bench(m, s, &d->payer);
     }
-    society_table_remove_range(&m->debts, debts);
-    society_table_put(&m->over, &lot->id);
-    society_table_trim(&m->over, SOCIETY_KEYS_MAX);
-    society_table_remove(&m->lots, lot);
+    coa_table_remove_range(&m->debts, debts);
+    coa_table_put(&m->over, &lot->id);
+    coa_table_trim(&m->over, SOCIETY_KEYS_MAX);
+    coa_table_remove(&m->lots, lot);
 }
 
 static void machine_seal(struct mk_machine *machine, struct span *s, struct mk_apply *a,
                          struct span_case *c)
 {
     struct market_machine *m = market_machine_of(machine);
-    struct market_lot *lot =
-        c->key.n == sizeof lot->id ? society_table_find(&m->lots, c->key.p) : NULL;
+    struct market_lot *lot = c->key.n == sizeof lot->id ? coa_table_find(&m->lots, c->key.p) : NULL;
 
     if (lot == NULL)
         return;
@@ -159,12 +157,12 @@ static int32_t machine_fresh(const struct reputation_entries *entries, const str
 static void machine_score(struct market_machine *m, struct span *s, struct market_lot *lot,
                           const struct reputation_ranks *ranks)
 {
-    struct society_range tenders = market_rows(&m->tenders, &lot->id);
+    struct coa_range tenders = market_rows(&m->tenders, &lot->id);
 
     if (lot->scored || span_now(s) < lot->posted.closes)
         return;
     for (size_t i = tenders.first; i < tenders.end; i++) {
-        struct market_tender *t = society_table_at(&m->tenders, i);
+        struct market_tender *t = coa_table_at(&m->tenders, i);
 
         t->fresh_bps = machine_fresh(&ranks->entries, &t->peer);
     }
@@ -181,7 +179,7 @@ static int machine_key(struct mk_machine *machine, struct span *s, struct mk_app
     (void)a;
     (void)ret_key;
     for (size_t i = 0; d->value != NULL && i < m->lots.n; i++)
-        machine_score(m, s, society_table_at(&m->lots, i), d->value);
+        machine_score(m, s, coa_table_at(&m->lots, i), d->value);
     return MK_ENOTFOUND;
 }
 
@@ -193,14 +191,14 @@ static void machine_advanced(struct mk_machine *machine, struct span *s, struct 
     const struct market_benched *b;
 
     m->progress.time_ms = mk_apply_time_ms(a);
-    while ((b = society_table_oldest(&m->bench)) != NULL && b->until <= span_now(s))
-        society_table_remove(&m->bench, b);
+    while ((b = coa_table_oldest(&m->bench)) != NULL && b->until <= span_now(s))
+        coa_table_remove(&m->bench, b);
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *machine)
 {
     const struct market_machine *m = market_machine_of(machine);
-    const struct market_benched *b = society_table_oldest(&m->bench);
+    const struct market_benched *b = coa_table_oldest(&m->bench);
     uint64_t step = m->content.valid_ms / STEPS_PER_CARD + 1;
     uint64_t due = mk_add_sat(m->progress.time_ms,
                               m->debts.n > 0 && step < IDLE_STEP_MS ? step : IDLE_STEP_MS);
@@ -236,7 +234,7 @@ static void machine_metrics(const struct mk_machine *machine, const struct mk_su
         size_t n = 0;
 
         for (size_t i = 0; i < m->lots.n; i++)
-            n += ((const struct market_lot *)society_table_at(&m->lots, i))->phase == phase;
+            n += ((const struct market_lot *)coa_table_at(&m->lots, i))->phase == phase;
         mk_metric_put(out, &market_metrics[METRIC_LOTS], &phases[phase], n);
     }
     mk_metric_put(out, &market_metrics[METRIC_SETTLED], NULL, m->progress.settled);
@@ -262,8 +260,8 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
     m->cadence_ms = c->frame.clock.tag == coa_clock_Tick ? c->frame.clock.u.tick.cadence_ms : 0;
     society_machine_table(&m->base, &m->lots, &market_lot_type, sizeof(struct mk_id));
     society_machine_table(&m->base, &m->tenders, &market_tender_type,
-                          SOCIETY_KEY(market_tender, peer));
-    society_machine_table(&m->base, &m->debts, &market_debt_type, SOCIETY_KEY(market_debt, payee));
+                          COA_KEY_SIZE(market_tender, peer));
+    society_machine_table(&m->base, &m->debts, &market_debt_type, COA_KEY_SIZE(market_debt, payee));
     society_machine_table(&m->base, &m->bench, &market_benched_type, sizeof(struct mk_peer));
     society_machine_table(&m->base, &m->over, &mk_id_type, sizeof(struct mk_id));
     society_machine_map(&m->base, &m->cards, MARKET_SETTLEMENTS);

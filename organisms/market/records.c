@@ -21,17 +21,17 @@ struct listing {
     struct coa_tool *tool;
     struct market_terms terms;
     struct mk_opt_id only;
-    struct society_table posted; /* of market_lot: those that are not cleared yet */
+    struct coa_table posted; /* of market_lot: those that are not cleared yet */
     uint64_t read, printed;
 };
 
 static void records_take(struct listing *x, const struct market_event *e)
 {
-    const struct market_lot *lot = society_table_find(&x->posted, &e->lot);
+    const struct market_lot *lot = coa_table_find(&x->posted, &e->lot);
     struct mk_buf json = {0};
 
     if (e->event.tag == market_step_Posted && (!x->only.some || mk_id_eq(&x->only.v, &e->lot)))
-        society_table_put(&x->posted, &(struct market_lot){e->lot, e->event.u.posted});
+        coa_table_put(&x->posted, &(struct market_lot){e->lot, e->event.u.posted});
     if (e->event.tag != market_step_Cleared || lot == NULL)
         return;
     mk_print_json(&json, &market_record_type,
@@ -39,7 +39,7 @@ static void records_take(struct listing *x, const struct market_event *e)
                                           e->event.u.cleared});
     coa_tool_print_buf(x->tool, &json);
     x->printed++;
-    society_table_remove(&x->posted, lot);
+    coa_table_remove(&x->posted, lot);
 }
 
 static int records_follow(struct listing *x, struct mk_feed *feed, struct mk_fault *reterr)
@@ -93,7 +93,7 @@ int market_command_records(struct coa_tool *t)
         return coa_tool_error(t, rv, "rounds: %s", mk_strerror(rv));
     rv = records_follow(&x, feed, &fault);
     mk_feed_close(feed);
-    society_table_clear(&x.posted);
+    coa_table_clear(&x.posted);
     return coa_tool_fail(t, rv, &fault);
 }
 

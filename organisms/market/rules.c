@@ -4,12 +4,12 @@
 
 #include <mosaik/standing.h>
 
-#define AHEAD_MAX_MS (30 * SOCIETY_DAY_MS) /* of `closes` */
+#define AHEAD_MAX_MS (30 * COA_DAY_MS) /* of `closes` */
 
 static int rules_check_bench(const struct market_machine *m, const struct span *s,
                              struct mk_apply *a)
 {
-    const struct market_benched *b = society_table_find(&m->bench, mk_apply_sender(a));
+    const struct market_benched *b = coa_table_find(&m->bench, mk_apply_sender(a));
 
     if (b == NULL || b->until <= span_now(s))
         return 0;
@@ -31,7 +31,7 @@ static int rules_post(struct market_machine *m, struct span *s, struct mk_apply 
     uint64_t now = span_now(s),
              ahead_max = m->cadence_ms > 0 ? AHEAD_MAX_MS / m->cadence_ms : AHEAD_MAX_MS;
 
-    if (society_table_find(&m->over, id) != NULL)
+    if (coa_table_find(&m->over, id) != NULL)
         return 0; /* a retry */
     if (rule != NULL)
         return mk_refuse(a, "%s", rule);
@@ -42,7 +42,7 @@ static int rules_post(struct market_machine *m, struct span *s, struct mk_apply 
         return MK_EREFUSED;
     if (!span_open(s, MK_ID_BYTES(id), lot.until))
         return mk_refuse(a, "full: %u lots are under way; try again later", SPAN_CASES_MAX);
-    society_table_put(&m->lots, &lot);
+    coa_table_put(&m->lots, &lot);
     society_publish(a, MARKET_ROUNDS,
                     &(struct market_event){0, *id, {market_step_Posted, .u.posted = lot.posted}});
     return 0;
@@ -54,7 +54,7 @@ static int rules_post(struct market_machine *m, struct span *s, struct mk_apply 
 static int rules_tender(struct market_machine *m, const struct span *s, struct mk_apply *a,
                         const struct market_lot *lot, struct market_tender tender)
 {
-    struct society_range others = market_rows(&m->tenders, &lot->id);
+    struct coa_range others = market_rows(&m->tenders, &lot->id);
 
     tender.lot = lot->id;
     tender.peer = *mk_apply_sender(a);
@@ -67,9 +67,9 @@ static int rules_tender(struct market_machine *m, const struct span *s, struct m
     if (rules_check_bench(m, s, a) != 0)
         return MK_EREFUSED;
     if (others.end - others.first >= MARKET_BIDS_MAX &&
-        society_table_find(&m->tenders, &tender) == NULL)
+        coa_table_find(&m->tenders, &tender) == NULL)
         return mk_refuse(a, "full: this lot has %u bids", MARKET_BIDS_MAX);
-    society_table_put(&m->tenders, &tender);
+    coa_table_put(&m->tenders, &tender);
     return 0;
 }
 
@@ -79,7 +79,7 @@ static int rules_open(struct market_machine *m, const struct span *s, struct mk_
 {
     struct market_tender tender = {lot->id, *mk_apply_sender(a),
                                    market_digest(bid, mk_apply_sender(a)), true, bid->entries};
-    const struct market_tender *envelope = society_table_find(&m->tenders, &tender);
+    const struct market_tender *envelope = coa_table_find(&m->tenders, &tender);
 
     if (span_now(s) < lot->posted.closes)
         return mk_refuse(a, "early: bids are sealed; send an envelope now, and open it at %llu",
@@ -91,7 +91,7 @@ static int rules_open(struct market_machine *m, const struct span *s, struct mk_
     if (!mk_id_eq(&envelope->digest, &tender.digest))
         return mk_refuse(a, "envelope: these entries and this salt are not what it holds");
     tender.fresh_bps = envelope->fresh_bps;
-    society_table_put(&m->tenders, &tender);
+    coa_table_put(&m->tenders, &tender);
     return 0;
 }
 
@@ -124,7 +124,7 @@ static void rules_paid(struct market_machine *m, struct mk_apply *a, const struc
     if (payees->n == 0 || mk_peer_among(&debt->payee, payees->v, payees->n))
         society_map_set(&m->cards, a, &debt->payer, &card);
     m->progress.settled++;
-    society_table_remove(&m->debts, debt);
+    coa_table_remove(&m->debts, debt);
 }
 
 static int rules_settle(struct market_machine *m, struct span *s, struct mk_apply *a,
@@ -132,10 +132,10 @@ static int rules_settle(struct market_machine *m, struct span *s, struct mk_appl
 {
     const struct mk_peer *sender = mk_apply_sender(a);
     struct market_debt *owed =
-        society_table_find(&m->debts, &(struct market_debt){c->lot, c->with, *sender});
+        coa_table_find(&m->debts, &(struct market_debt){c->lot, c->with, *sender});
     struct market_debt *owing =
-        society_table_find(&m->debts, &(struct market_debt){c->lot, *sender, c->with});
-    struct society_range left;
+        coa_table_find(&m->debts, &(struct market_debt){c->lot, *sender, c->with});
+    struct coa_range left;
 
     if (owed != NULL)
         rules_paid(m, a, owed, &c->evidence);
@@ -152,11 +152,11 @@ static int rules_settle(struct market_machine *m, struct span *s, struct mk_appl
 static int rules_dispatch(struct market_machine *m, struct span *s, struct mk_apply *a,
                           const struct mk_id *id, const struct market_command *c)
 {
-    const struct market_lot *lot = society_table_find(&m->lots, id);
+    const struct market_lot *lot = coa_table_find(&m->lots, id);
 
     if (lot == NULL && c->tag == market_command_Post)
         return rules_post(m, s, a, id, &c->u.post);
-    if (lot == NULL && society_table_find(&m->over, id) != NULL)
+    if (lot == NULL && coa_table_find(&m->over, id) != NULL)
         return mk_refuse(a, "late: this lot is over");
     if (lot == NULL)
         return mk_refuse(a, "lot: this market has none of that id");

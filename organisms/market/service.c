@@ -19,10 +19,10 @@ static int service_check(const void *content, struct mk_fault *reterr)
 const struct coa_service market_service = {
     .type = "market",
     .about = "Clears the lots that peers post, and certifies who has paid.",
-    .content = SOCIETY_FORM(
-        market, service_check, .frame = {.per_operator = 1}, .clearing = market_clearing_Uniform,
-        .sealed = true, .opening = 10 * SOCIETY_SECOND_MS, .settling = SOCIETY_HOUR_MS,
-        .valid_ms = 30 * SOCIETY_DAY_MS, .bench = SOCIETY_DAY_MS, .bound = 1000000),
+    .content = SOCIETY_FORM(market, service_check, .frame = {.per_operator = 1},
+                            .clearing = market_clearing_Uniform, .sealed = true,
+                            .opening = 10 * COA_SECOND_MS, .settling = COA_HOUR_MS,
+                            .valid_ms = 30 * COA_DAY_MS, .bench = COA_DAY_MS, .bound = 1000000),
     .check_span = span_check_span,
     COA_SURFACES(market_surfaces),
     .machine = market_machine_open,

@@ -59,8 +59,8 @@ struct market_machine {
     struct market content;
     uint32_t cadence_ms; /* 0: the clock is machine time */
     struct market_progress progress;
-    struct society_table lots, tenders, debts, bench;
-    struct society_table over; /* the ids of past lots */
+    struct coa_table lots, tenders, debts, bench;
+    struct coa_table over; /* the ids of past lots */
     struct society_map cards;
 };
 
@@ -70,10 +70,9 @@ static inline struct market_machine *market_machine_of(const struct mk_machine *
 }
 
 /** The tenders or the debts of a lot. */
-static inline struct society_range market_rows(const struct society_table *t,
-                                               const struct mk_id *lot)
+static inline struct coa_range market_rows(const struct coa_table *t, const struct mk_id *lot)
 {
-    return society_table_range(t, lot, sizeof *lot);
+    return coa_table_range(t, lot, sizeof *lot);
 }
 
 int market_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,

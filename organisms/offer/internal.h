@@ -8,8 +8,8 @@
 struct offer {
     struct lattice_machine base;
     struct offer_content content;
-    struct society_table bids; /* of the present slot, by searcher */
-    uint8_t spoiled;           /* its winning bundles that did not open */
+    struct coa_table bids; /* of the present slot, by searcher */
+    uint8_t spoiled;       /* its winning bundles that did not open */
     struct lattice_opening opening;
     uint64_t taken; /* bids in total, for metrics */
 };

@@ -23,12 +23,12 @@ MK_STRUCT_DEFINE(offer_standing, "OfferStanding", STANDING_TABLE)
 
 static struct offer_standing *machine_at(const struct offer *m, size_t i)
 {
-    return society_table_at(&m->bids, i);
+    return coa_table_at(&m->bids, i);
 }
 
 static struct offer_standing *machine_find(const struct offer *m, const struct mk_peer *searcher)
 {
-    return society_table_find(&m->bids, searcher);
+    return coa_table_find(&m->bids, searcher);
 }
 
 static size_t machine_count(const struct offer *m)
@@ -86,9 +86,9 @@ static int machine_bid(struct offer *m, struct mk_apply *a, const struct offer_b
     if (b->sealed.some && (machine_check_sealed(m, a, b, LATTICE_PRICE) != 0 ||
                            machine_check_sealed(m, a, b, LATTICE_BUNDLE) != 0))
         return MK_EREFUSED;
-    society_table_put(&m->bids,
-                      &(struct offer_standing){b->peer, b->version,
-                                               offer_bid_id(&m->base.deployment, b), b->sealed});
+    coa_table_put(&m->bids,
+                  &(struct offer_standing){b->peer, b->version,
+                                           offer_bid_id(&m->base.deployment, b), b->sealed});
     m->taken += b->sealed.some;
     return 0;
 }
@@ -125,7 +125,7 @@ static void machine_finish(struct offer *m, struct mk_apply *a, enum lattice_cau
     if (winner != NULL)
         outcome.winner = (struct offer_opt_winner){true, *winner};
     lattice_finish(&m->base, a, &outcome);
-    society_table_clear(&m->bids);
+    coa_table_clear(&m->bids);
     lattice_opening_clear(&m->opening);
     m->spoiled = 0;
 }

@@ -12,7 +12,7 @@ static void driver_offer(struct relay_driver *d, const struct lattice_item *item
     const struct relay_command take = {relay_command_Take, .u.take = {item->exhibit.pointer}};
     const struct lattice_item *block = lattice_input_find(d->blocks, item->slot);
     const struct lattice_backlog *slots = &d->machine->slots;
-    const bool open = society_table_find(&slots->open, &item->slot) != NULL;
+    const bool open = coa_table_find(&slots->open, &item->slot) != NULL;
     struct relay_slot *s = &d->recent[item->slot % RELAY_RECENT];
 
     if (block == NULL || (!open && !lattice_backlog_is_new(slots, item->slot)))

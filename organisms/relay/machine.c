@@ -67,7 +67,7 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
     if (c->tag == relay_command_Take)
         return machine_take(m, a, &c->u.take);
     slot = c->tag == relay_command_Ack ? c->u.ack.slot : c->u.delivered.slot;
-    o = society_table_find(&m->slots.open, &slot);
+    o = coa_table_find(&m->slots.open, &slot);
     if (o == NULL)
         return lattice_backlog_refuse(&m->slots, a, slot, "has no candidate");
     return c->tag == relay_command_Ack ? machine_ack(m, a, o, &c->u.ack)
@@ -83,7 +83,7 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
 
     if (accepted != NULL)
         mk_buf_printf(text, "taken, payee %s", evm_address_text(&accepted->payee, payee));
-    else if (society_table_find(&slots->open, &slot) != NULL)
+    else if (coa_table_find(&slots->open, &slot) != NULL)
         mk_buf_put_str(text, "waits for the proposer to take the block");
     else
         mk_buf_put_str(text, lattice_backlog_is_new(slots, slot) ? "waits for a candidate"

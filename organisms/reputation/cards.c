@@ -20,17 +20,17 @@ bool reputation_add_signer(struct reputation_machine *r, const struct mk_member_
 {
     const struct reputation_signer signer = {*member, *key};
 
-    if (society_table_find(&r->signers, &signer) != NULL)
+    if (coa_table_find(&r->signers, &signer) != NULL)
         return false;
-    society_table_put(&r->signers, &signer);
-    society_table_trim_range(&r->signers, society_table_range(&r->signers, member, sizeof *member),
-                             MEMBER_KEYS_MAX);
-    society_table_trim(&r->signers, SOCIETY_KEYS_MAX);
+    coa_table_put(&r->signers, &signer);
+    coa_table_trim_range(&r->signers, coa_table_range(&r->signers, member, sizeof *member),
+                         MEMBER_KEYS_MAX);
+    coa_table_trim(&r->signers, SOCIETY_KEYS_MAX);
     return true;
 }
 
 /* Fills `claims` with every key that has a card or may get one. */
-static void cards_gather(struct society_table *claims, const struct reputation_machine *r,
+static void cards_gather(struct coa_table *claims, const struct reputation_machine *r,
                          const struct span *s, const struct mk_surfaces *surfaces)
 {
     struct reputation_claim holder = {.score_bps = SOCIETY_BPS};
@@ -39,25 +39,24 @@ static void cards_gather(struct society_table *claims, const struct reputation_m
 
     while (mk_map_next(surfaces, REPUTATION_SCORES, &cursor, &key, &value))
         if (mk_decode(&holder.key, &mk_peer_type, key, NULL, NULL) == 0)
-            society_table_put(claims, &holder);
+            coa_table_put(claims, &holder);
     for (size_t i = 0; i < r->signers.n; i++) {
-        const struct reputation_signer *signer = society_table_at(&r->signers, i);
-        const struct reputation_subject *subject =
-            society_table_find(&r->subjects, &signer->member);
+        const struct reputation_signer *signer = coa_table_at(&r->signers, i);
+        const struct reputation_subject *subject = coa_table_find(&r->subjects, &signer->member);
         struct reputation_claim *claim;
 
         if (subject == NULL)
             continue;
-        claim = society_table_ensure(claims, &(struct reputation_claim){signer->key, SOCIETY_BPS});
+        claim = coa_table_ensure(claims, &(struct reputation_claim){signer->key, SOCIETY_BPS});
         if (subject->entry.score_bps < claim->score_bps)
             claim->score_bps = subject->entry.score_bps;
         if (subject->entry.samples >= r->content.least && reputation_present(r, s, &signer->member))
             claim->earned = true;
     }
     for (size_t i = 0; i < r->staff.n; i++) {
-        const struct mk_peer *peer = society_table_at(&r->staff, i);
+        const struct mk_peer *peer = coa_table_at(&r->staff, i);
 
-        society_table_put(claims, &(struct reputation_claim){*peer, SOCIETY_BPS, true});
+        coa_table_put(claims, &(struct reputation_claim){*peer, SOCIETY_BPS, true});
     }
 }
 
@@ -84,14 +83,14 @@ static uint64_t cards_update(const struct reputation_machine *r, struct mk_apply
 
 void reputation_issue_cards(struct reputation_machine *r, const struct span *s, struct mk_apply *a)
 {
-    struct society_table claims = {&reputation_claim_type, sizeof(struct mk_peer)};
+    struct coa_table claims = {&reputation_claim_type, sizeof(struct mk_peer)};
 
     cards_gather(&claims, r, s, mk_apply_surfaces(a));
     r->progress.renew_ms = UINT64_MAX;
     for (size_t i = 0; i < claims.n; i++)
         r->progress.renew_ms =
-            mk_min(r->progress.renew_ms, cards_update(r, a, society_table_at(&claims, i)));
-    society_table_clear(&claims);
+            mk_min(r->progress.renew_ms, cards_update(r, a, coa_table_at(&claims, i)));
+    coa_table_clear(&claims);
 }
 
 int reputation_set_staff(struct reputation_machine *r, const struct span *s, struct mk_apply *a,
@@ -99,9 +98,9 @@ int reputation_set_staff(struct reputation_machine *r, const struct span *s, str
 {
     if (!span_sent_by_operator(a))
         return mk_refuse(a, "sender: only this organism's operator names its staff; use its key");
-    society_table_clear(&r->staff);
+    coa_table_clear(&r->staff);
     for (size_t i = 0; i < peers->n; i++)
-        society_table_put(&r->staff, &peers->v[i]);
+        coa_table_put(&r->staff, &peers->v[i]);
     reputation_issue_cards(r, s, a);
     return 0;
 }

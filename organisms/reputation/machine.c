@@ -145,7 +145,7 @@ static void machine_advanced(struct mk_machine *m, struct span *s, struct mk_app
         return;
     r->progress.closes_ms = UINT64_MAX;
     for (size_t i = 0; i < r->questions.open.n; i++)
-        machine_await(r, a, society_table_at(&r->questions.open, i));
+        machine_await(r, a, coa_table_at(&r->questions.open, i));
 }
 
 static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
@@ -174,7 +174,7 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
     (void)s;
     for (size_t i = 0; i < r->subjects.n; i++)
         ranked +=
-            ((const struct reputation_subject *)society_table_at(&r->subjects, i))->entry.rank > 0;
+            ((const struct reputation_subject *)coa_table_at(&r->subjects, i))->entry.rank > 0;
     mk_metric_put(out, &reputation_metrics[METRIC_RANKED], NULL, ranked);
     mk_metric_put(out, &reputation_metrics[METRIC_ANSWERS], NULL, r->progress.answers);
 }
@@ -245,7 +245,7 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
     society_machine_table(&r->base, &r->subjects, &reputation_subject_type,
                           sizeof(struct mk_member_id));
     society_machine_table(&r->base, &r->signers, &reputation_signer_type,
-                          SOCIETY_KEY(reputation_signer, key));
+                          COA_KEY_SIZE(reputation_signer, key));
     society_machine_table(&r->base, &r->staff, &mk_peer_type, sizeof(struct mk_peer));
     society_machine_heard(&r->base, &r->heard);
     machine_init_rule(r);

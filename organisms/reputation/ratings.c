@@ -42,26 +42,26 @@ void reputation_ratings_init(struct reputation_machine *r)
     r->rules.cited[SPAN_MARKET][0] =
         (struct mk_evidence_surface){&market_surfaces[MARKET_ROUNDS], "seq"};
     society_machine_table(&r->base, &r->deals, &reputation_deal_type,
-                          SOCIETY_KEY(reputation_deal, rated));
+                          COA_KEY_SIZE(reputation_deal, rated));
     society_machine_table(&r->base, &r->waiting, &reputation_rating_type,
-                          SOCIETY_KEY(reputation_rating, lot));
+                          COA_KEY_SIZE(reputation_rating, lot));
     society_machine_table(&r->base, &r->edges, &reputation_regard_type,
-                          SOCIETY_KEY(reputation_regard, rated));
+                          COA_KEY_SIZE(reputation_regard, rated));
 }
 
 static bool ratings_stands_for(const struct reputation_machine *r, const struct mk_peer *key,
                                const struct span_member *m)
 {
     return mk_peer_eq(key, &m->operator) ||
-           society_table_find(&r->signers, &(struct reputation_signer){
-                                               mk_member_id_of(&m->stable_id), *key}) != NULL;
+           coa_table_find(&r->signers, &(struct reputation_signer){mk_member_id_of(&m->stable_id),
+                                                                   *key}) != NULL;
 }
 
 static struct reputation_deal *ratings_find_deal(const struct reputation_machine *r,
                                                  const struct span *s,
                                                  const struct reputation_rating *x)
 {
-    struct society_range deals = society_table_range(&r->deals, &x->lot, sizeof x->lot);
+    struct coa_range deals = coa_table_range(&r->deals, &x->lot, sizeof x->lot);
     const struct span_member *rater = span_member_find(s, &x->rater);
     const struct span_member *rated = span_member_find(s, &x->rated);
 
@@ -69,7 +69,7 @@ static struct reputation_deal *ratings_find_deal(const struct reputation_machine
         mk_peer_eq(&rater->operator, & rated->operator))
         return NULL;
     for (size_t i = deals.first; i < deals.end; i++) {
-        struct reputation_deal *deal = society_table_at(&r->deals, i);
+        struct reputation_deal *deal = coa_table_at(&r->deals, i);
 
         if (ratings_stands_for(r, &deal->rater, rater) &&
             ratings_stands_for(r, &deal->rated, rated))
@@ -90,7 +90,7 @@ static bool ratings_count(struct reputation_machine *r, struct span *s,
     reputation_sample(r, s, &x->rated, x->value_bps, society_bits(deal->amount), &x->pointer);
     if (r->content.rule == reputation_rule_Trust) {
         struct reputation_regard *regard =
-            society_table_ensure(&r->edges, &(struct reputation_regard){x->rater, x->rated});
+            coa_table_ensure(&r->edges, &(struct reputation_regard){x->rater, x->rated});
 
         regard->round_weight += (uint64_t)society_bits(deal->amount) * x->value_bps;
     }
@@ -101,10 +101,10 @@ static bool ratings_count(struct reputation_machine *r, struct span *s,
 static void ratings_retry(struct reputation_machine *r, struct span *s, const struct mk_id *lot)
 {
     for (size_t i = r->waiting.n; i-- > 0;) {
-        const struct reputation_rating *x = society_table_at(&r->waiting, i);
+        const struct reputation_rating *x = coa_table_at(&r->waiting, i);
 
         if ((lot == NULL || mk_id_eq(&x->lot, lot)) && ratings_count(r, s, x))
-            society_table_remove(&r->waiting, x);
+            coa_table_remove(&r->waiting, x);
     }
 }
 
@@ -116,11 +116,11 @@ static void ratings_hear_market(struct reputation_machine *r, struct span *s,
     /* A payment of nothing would add to `samples` for free. */
     if (e->event.tag != market_step_Settled || paid->amount == 0)
         return;
-    society_table_ensure(&r->deals,
-                         &(struct reputation_deal){e->lot, paid->payer, paid->payee, paid->amount});
-    society_table_ensure(&r->deals,
-                         &(struct reputation_deal){e->lot, paid->payee, paid->payer, paid->amount});
-    society_table_trim(&r->deals, SOCIETY_KEYS_MAX);
+    coa_table_ensure(&r->deals,
+                     &(struct reputation_deal){e->lot, paid->payer, paid->payee, paid->amount});
+    coa_table_ensure(&r->deals,
+                     &(struct reputation_deal){e->lot, paid->payee, paid->payer, paid->amount});
+    coa_table_trim(&r->deals, SOCIETY_KEYS_MAX);
     ratings_retry(r, s, &e->lot);
 }
 
@@ -138,10 +138,9 @@ void reputation_ratings_hear(struct reputation_machine *r, struct span *s,
         const struct reputation_rating x = {p->member, said->rated, said->lot, said->value_bps, *p};
 
         if (!ratings_count(r, s, &x))
-            society_table_ensure(&r->waiting, &x);
-        society_table_trim_range(&r->waiting,
-                                 society_table_range(&r->waiting, &x.rater, sizeof x.rater),
-                                 SOCIETY_WAITING_MAX);
+            coa_table_ensure(&r->waiting, &x);
+        coa_table_trim_range(&r->waiting, coa_table_range(&r->waiting, &x.rater, sizeof x.rater),
+                             SOCIETY_WAITING_MAX);
     }
 }
 
@@ -149,7 +148,7 @@ void reputation_ratings_hear(struct reputation_machine *r, struct span *s,
 static bool ratings_place(const struct reputation_machine *r, size_t *ret, const struct span *s,
                           struct mk_member_id member)
 {
-    struct society_range found = society_table_range(&r->subjects, &member, sizeof member);
+    struct coa_range found = coa_table_range(&r->subjects, &member, sizeof member);
 
     *ret = found.first;
     return found.first < found.end && reputation_present(r, s, &member);
@@ -167,7 +166,7 @@ void reputation_ratings_trust(struct reputation_machine *r, uint16_t *ret_scores
         if (ratings_place(r, &to, s, mk_member_id_of(&r->content.seeds.v[i])))
             g.seeds[to] = 1;
     for (size_t i = 0; i < r->edges.n; i++) {
-        struct reputation_regard *x = society_table_at(&r->edges, i);
+        struct reputation_regard *x = coa_table_at(&r->edges, i);
 
         x->weight = (uint64_t)society_fade(x->weight, 1, r->content.half_life) + x->round_weight;
         x->round_weight = 0;

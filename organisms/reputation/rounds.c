@@ -7,10 +7,9 @@ struct reputation_subject *reputation_subject(struct reputation_machine *r,
     const struct reputation_subject fresh = {{*member, .score_bps = r->content.prior_bps},
                                              .elo = REPUTATION_ELO_START};
 
-    if (society_table_find(&r->subjects, member) == NULL)
-        society_table_trim(&r->subjects,
-                           REPUTATION_SUBJECTS_MAX - 1); /* only providers get so many */
-    return society_table_ensure(&r->subjects, &fresh);
+    if (coa_table_find(&r->subjects, member) == NULL)
+        coa_table_trim(&r->subjects, REPUTATION_SUBJECTS_MAX - 1); /* only providers get so many */
+    return coa_table_ensure(&r->subjects, &fresh);
 }
 
 bool reputation_present(const struct reputation_machine *r, const struct span *s,
@@ -26,8 +25,7 @@ void reputation_sample(struct reputation_machine *r, struct span *s,
                        const struct mk_evidence_pointer *evidence)
 {
     /* Putting it again makes it the last to be forgotten. */
-    struct reputation_subject *subject =
-        society_table_put(&r->subjects, reputation_subject(r, member));
+    struct reputation_subject *subject = coa_table_put(&r->subjects, reputation_subject(r, member));
 
     reputation_mean_add(&subject->mean, sample, weight);
     subject->round_samples++;
@@ -42,12 +40,11 @@ static void rounds_score(const struct reputation_machine *r, struct reputation_s
 {
     const struct reputation *c = &r->content;
     struct reputation_entry *e = &subject->entry;
-    struct society_range keys = society_table_range(&r->signers, &e->member, sizeof e->member);
+    struct coa_range keys = coa_table_range(&r->signers, &e->member, sizeof e->member);
 
     e->key.some = keys.end - keys.first == 1;
     if (e->key.some)
-        e->key.v =
-            ((const struct reputation_signer *)society_table_at(&r->signers, keys.first))->key;
+        e->key.v = ((const struct reputation_signer *)coa_table_at(&r->signers, keys.first))->key;
     if (__builtin_add_overflow(e->samples, subject->round_samples, &e->samples))
         e->samples = UINT32_MAX;
     subject->round_samples = 0;
@@ -68,9 +65,9 @@ static void rounds_publish(struct reputation_machine *r, const struct span *s, s
     struct reputation_ranks ranks = {0, mk_apply_time_ms(a), {staff, r->staff.n}, {entries}};
 
     for (size_t i = 0; i < r->staff.n; i++)
-        staff[i] = *(const struct mk_peer *)society_table_at(&r->staff, i);
+        staff[i] = *(const struct mk_peer *)coa_table_at(&r->staff, i);
     for (size_t i = 0; i < r->subjects.n; i++) {
-        struct reputation_subject *subject = society_table_at(&r->subjects, i);
+        struct reputation_subject *subject = coa_table_at(&r->subjects, i);
 
         subject->entry.rank = reputation_rank(scores, r->subjects.n, i);
         if (reputation_present(r, s, &subject->entry.member))
@@ -96,7 +93,7 @@ void reputation_end_round(struct reputation_machine *r, const struct span *s, st
     if (r->content.rule == reputation_rule_Trust)
         reputation_ratings_trust(r, trust, s);
     for (size_t i = 0; i < r->subjects.n; i++) {
-        struct reputation_subject *subject = society_table_at(&r->subjects, i);
+        struct reputation_subject *subject = coa_table_at(&r->subjects, i);
         const struct reputation_entry *e = &subject->entry;
 
         rounds_score(r, subject, trust[i]);

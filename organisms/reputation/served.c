@@ -31,7 +31,7 @@ static void served_grant(struct reputation_machine *r, struct span *s,
                          const struct compute_grant *g, const struct mk_evidence_pointer *pointer)
 {
     struct reputation_grant *row =
-        society_table_ensure(&r->grants, &(struct reputation_grant){g->request_id});
+        coa_table_ensure(&r->grants, &(struct reputation_grant){g->request_id});
 
     *row = (struct reputation_grant){row->id,     g->provider, g->valid_from,
                                      g->valid_to, row->used,   *pointer};
@@ -46,7 +46,7 @@ static void served_log(struct reputation_machine *r, const struct compute_log *l
     if (log->end <= log->start ||
         (u->cpu_core_seconds == 0 && u->ram_mib_seconds == 0 && u->net_bytes == 0))
         return;
-    row = society_table_ensure(&r->grants, &(struct reputation_grant){log->grant_id});
+    row = coa_table_ensure(&r->grants, &(struct reputation_grant){log->grant_id});
     row->used = mk_add_sat(row->used, log->end - log->start);
 }
 
@@ -69,18 +69,18 @@ void reputation_served_hear(struct reputation_machine *r, struct span *s,
         served_log(r, value);
     else if (type == &compute_card_type)
         served_card(r, value);
-    society_table_trim(&r->grants, SOCIETY_KEYS_MAX);
+    coa_table_trim(&r->grants, SOCIETY_KEYS_MAX);
 }
 
 void reputation_served_end(struct reputation_machine *r, struct span *s, struct mk_bytes grant)
 {
     const struct reputation_grant *g =
-        grant.n == sizeof g->id ? society_table_find(&r->grants, grant.p) : NULL;
+        grant.n == sizeof g->id ? coa_table_find(&r->grants, grant.p) : NULL;
 
     if (g == NULL)
         return;
     if (g->from < g->to)
         reputation_sample(r, s, &g->provider, reputation_served(g->from, g->to, g->used), 1,
                           &g->pointer);
-    society_table_remove(&r->grants, g);
+    coa_table_remove(&r->grants, g);
 }

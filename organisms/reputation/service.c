@@ -20,7 +20,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EMALFORMED, "half_life: half_life must be at least 1 round");
     if (c->prior_bps > SOCIETY_BPS || c->seed_bps > SOCIETY_BPS)
         return mk_fault(reterr, MK_EMALFORMED, "prior_bps and seed_bps are at most 10000");
-    if (c->valid_ms < SOCIETY_SECOND_MS)
+    if (c->valid_ms < COA_SECOND_MS)
         return mk_fault(reterr, MK_EMALFORMED, "valid_ms: a card must last at least a second");
     if ((c->rule == reputation_rule_Trust) != (c->seeds.n > 0))
         return mk_fault(reterr, MK_EMALFORMED,
@@ -31,9 +31,9 @@ static int service_check(const void *content, struct mk_fault *reterr)
 const struct coa_service reputation_service = {
     .type = "reputation",
     .about = "Scores and ranks its members by what came true, and issues cards for gates.",
-    .content = SOCIETY_FORM(reputation, service_check, .frame = SOCIETY_FRAME(SOCIETY_MINUTE_MS, 0),
+    .content = SOCIETY_FORM(reputation, service_check, .frame = SOCIETY_FRAME(COA_MINUTE_MS, 0),
                             .half_life = 30, .prior_bps = SOCIETY_NEUTRAL_BPS, .prior_weight = 5,
-                            .least = 10, .valid_ms = 10 * SOCIETY_MINUTE_MS, .seed_bps = 2000),
+                            .least = 10, .valid_ms = 10 * COA_MINUTE_MS, .seed_bps = 2000),
     .check_span = span_check_span,
     COA_SURFACES(reputation_surfaces),
     .machine = reputation_machine_open,

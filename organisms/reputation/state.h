@@ -38,10 +38,10 @@ struct reputation_machine {
     struct reputation content;
     struct span_rules rules;
     struct reputation_progress progress;
-    struct society_table subjects, signers, staff, heard;
-    struct society_questions questions;         /* brier, log */
-    struct society_table deals, waiting, edges; /* share, trust */
-    struct society_table grants;                /* served */
+    struct coa_table subjects, signers, staff, heard;
+    struct society_questions questions;     /* brier, log */
+    struct coa_table deals, waiting, edges; /* share, trust */
+    struct coa_table grants;                /* served */
 };
 
 /* rounds.c */

@@ -18,7 +18,7 @@ MK_STRUCT_DEFINE(roll_card, "RollCard", CARD_TABLE)
 struct roll_machine {
     struct society_machine base;
     unsigned quorum;
-    struct society_table cards;
+    struct coa_table cards;
     struct society_map scores;
 };
 
@@ -49,7 +49,7 @@ static struct span_attested roll_call(const struct roll_machine *r, const struct
 
     for (size_t at = 0; span_next_voice(s, &at, &voice);) {
         const struct roll_card *card =
-            society_table_find(&r->cards, &(struct roll_card){voice.member, *peer});
+            coa_table_find(&r->cards, &(struct roll_card){voice.member, *peer});
 
         if (voice.forked || card == NULL || card->score.valid_until_ms <= now_ms)
             continue;
@@ -75,12 +75,12 @@ static int roll_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
     (void)ret_key;
     if (said == NULL || said->score_bps > SOCIETY_BPS)
         return MK_ENOTFOUND;
-    society_table_put(&r->cards, &(struct roll_card){*fabric,
-                                                     said->peer,
-                                                     {said->score_bps, said->valid_until_ms},
-                                                     d->commit->pointer});
-    society_table_trim_range(&r->cards, society_table_range(&r->cards, fabric, sizeof *fabric),
-                             ROLL_CARDS_MAX);
+    coa_table_put(&r->cards, &(struct roll_card){*fabric,
+                                                 said->peer,
+                                                 {said->score_bps, said->valid_until_ms},
+                                                 d->commit->pointer});
+    coa_table_trim_range(&r->cards, coa_table_range(&r->cards, fabric, sizeof *fabric),
+                         ROLL_CARDS_MAX);
     agreed = roll_call(r, s, &said->peer, mk_apply_time_ms(a));
     before = mk_apply_get(a, FABRIC_SCORES, &said->peer);
     if (before == NULL)
@@ -100,7 +100,7 @@ static int roll_open(struct mk_machine **ret, const struct coa_start *start,
     struct roll_machine *r = mk_alloc(sizeof *r);
 
     *r = (struct roll_machine){{{&ops}}, content->frame.quorum};
-    society_machine_table(&r->base, &r->cards, &roll_card_type, SOCIETY_KEY(roll_card, peer));
+    society_machine_table(&r->base, &r->cards, &roll_card_type, COA_KEY_SIZE(roll_card, peer));
     society_machine_map(&r->base, &r->scores, FABRIC_SCORES);
     return society_observe(ret, &r->base, &rules, &content->frame, reterr);
 }
@@ -109,7 +109,7 @@ const struct coa_service roll_service = {
     .type = "roll",
     .about = "Calls a peer attested when a quorum of fabrics does.",
     .content =
-        SOCIETY_FORM(roll, society_check_quorum, .frame = SOCIETY_FRAME(10 * SOCIETY_SECOND_MS, 2)),
+        SOCIETY_FORM(roll, society_check_quorum, .frame = SOCIETY_FRAME(10 * COA_SECOND_MS, 2)),
     COA_SURFACES(fabric_surfaces),
     .machine = roll_open,
     .metrics = (const struct mk_metric[]){SPAN_METRICS, {0}},

@@ -67,7 +67,7 @@ bool searcher_loss_reached(const struct searcher_machine *m, uint64_t slot)
     evm_wei won = 0, lost = 0;
 
     for (size_t i = 0; i < m->gains.n; i++) {
-        const struct searcher_slot_gain *g = society_table_at(&m->gains, i);
+        const struct searcher_slot_gain *g = coa_table_at(&m->gains, i);
 
         if (mk_sub_sat(slot, g->slot) > m->content.loss_slots)
             continue;
@@ -83,14 +83,14 @@ static void machine_forget(struct searcher_machine *m, uint64_t present)
 {
     const struct searcher_slot_gain *g;
 
-    while ((g = society_table_oldest(&m->gains)) != NULL &&
+    while ((g = coa_table_oldest(&m->gains)) != NULL &&
            mk_sub_sat(present, g->slot) > m->content.loss_slots)
-        society_table_remove(&m->gains, g);
+        coa_table_remove(&m->gains, g);
     for (size_t i = m->stakes.n; i-- > 0;) {
-        const struct searcher_stake *s = society_table_at(&m->stakes, i);
+        const struct searcher_stake *s = coa_table_at(&m->stakes, i);
 
         if (s->final && mk_sub_sat(present, s->slot) > SEARCHER_REORG_SLOTS)
-            society_table_remove(&m->stakes, s);
+            coa_table_remove(&m->stakes, s);
     }
 }
 
@@ -148,10 +148,10 @@ static int machine_intend(struct searcher_machine *m, struct mk_apply *a,
     if (!withdraws && searcher_loss_reached(m, i->slot))
         return mk_refuse(a, "loss: limit reached");
     if (withdraws)
-        society_table_remove(&m->stakes, &i->slot);
+        coa_table_remove(&m->stakes, &i->slot);
     else
-        society_table_put(&m->stakes, &(struct searcher_stake){i->slot, i->bid});
-    society_table_trim(&m->stakes, SEARCHER_STAKES_MAX);
+        coa_table_put(&m->stakes, &(struct searcher_stake){i->slot, i->bid});
+    coa_table_trim(&m->stakes, SEARCHER_STAKES_MAX);
     m->last.intent = *i;
     mk_apply_append(a, SEARCHER_INTENTS, i);
     return 0;
@@ -203,7 +203,7 @@ static int machine_spend(struct searcher_machine *m, struct mk_apply *a,
 static int machine_open_report(struct searcher_machine *m, struct mk_apply *a,
                                struct searcher_report *r)
 {
-    const struct searcher_stake *stake = society_table_find(&m->stakes, &r->slot);
+    const struct searcher_stake *stake = coa_table_find(&m->stakes, &r->slot);
     const bool shadow = r->result.tag == searcher_result_Shadow;
     struct offer_outcome outcome = {0};
 
@@ -252,7 +252,7 @@ static void machine_book(struct searcher_machine *m, struct mk_apply *a,
                          const struct searcher_report *r, const struct searcher_report *old)
 {
     const struct searcher_budget before = machine_income(m, old), now = machine_income(m, r);
-    struct searcher_stake *stake = society_table_find(&m->stakes, &r->slot);
+    struct searcher_stake *stake = coa_table_find(&m->stakes, &r->slot);
     const struct society_at at = machine_at(m, r->slot);
 
     society_map_set(&m->outcomes, a, &at, r);
@@ -264,10 +264,10 @@ static void machine_book(struct searcher_machine *m, struct mk_apply *a,
         stake->landed = true;
         stake->final = r->final;
     } else {
-        society_table_remove(&m->stakes, &r->slot);
+        coa_table_remove(&m->stakes, &r->slot);
     }
     if (r->result.tag != searcher_result_Shadow && r->gain != old->gain)
-        society_table_put(&m->gains, &(struct searcher_slot_gain){r->slot, r->gain});
+        coa_table_put(&m->gains, &(struct searcher_slot_gain){r->slot, r->gain});
     machine_rebook(&m->last.budget.operating, before.operating, now.operating);
     machine_rebook(&m->last.budget.experiment, before.experiment, now.experiment);
     machine_publish_budget(m, a);

@@ -22,7 +22,7 @@ struct searcher_machine {
     struct lattice_machine base;
     struct searcher_content content;
     struct searcher_summary last;
-    struct society_table stakes, gains; /* by slot */
+    struct coa_table stakes, gains; /* by slot */
     struct society_map outcomes, fills;
 };
 

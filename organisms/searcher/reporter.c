@@ -29,8 +29,8 @@ struct searcher_reporter {
     /* All refunds that tally retains, followed once a bid waits for an old one. */
     struct mk_bond *tally;
     struct mk_feed *history;
-    struct society_table refunded; /* the slots that were found there */
-                                   /* The one look at the chain that is under way. */
+    struct coa_table refunded; /* the slots that were found there */
+                               /* The one look at the chain that is under way. */
     struct finding *looking;
     bool measuring; /* the gain is wanted too */
     struct evm_word tx;
@@ -228,12 +228,12 @@ static void reporter_old_refund(struct mk_feed *feed, uint64_t index, struct mk_
 {
     struct searcher_reporter *p = mk_feed_owner(feed);
     const uint64_t slot = mk_read_varint(&(struct mk_reader){item.p, item.n});
-    const struct searcher_stake *s = society_table_find(&p->bot->machine->stakes, &slot);
+    const struct searcher_stake *s = coa_table_find(&p->bot->machine->stakes, &slot);
 
     (void)index;
     if (s != NULL && !s->final)
-        society_table_put(&p->refunded, &slot);
-    society_table_trim(&p->refunded, SEARCHER_STAKES_MAX);
+        coa_table_put(&p->refunded, &slot);
+    coa_table_trim(&p->refunded, SEARCHER_STAKES_MAX);
 }
 
 static void reporter_history_ended(struct mk_feed *feed, int status, const struct mk_fault *fault)
@@ -257,8 +257,7 @@ static const struct lattice_item *reporter_refund(struct searcher_reporter *p, u
         return own;
     if (p->history == NULL)
         mk_feed_open(p->tally, &p->history, tally_evidence.spec, NULL, &cbs, p);
-    return society_table_find(&p->refunded, &slot) != NULL ? lattice_input_newest(p->refunds)
-                                                           : NULL;
+    return coa_table_find(&p->refunded, &slot) != NULL ? lattice_input_newest(p->refunds) : NULL;
 }
 
 static void reporter_landed_stake(struct searcher_reporter *p, const struct searcher_stake *s)
@@ -298,12 +297,12 @@ static void reporter_shadow(struct searcher_reporter *p, struct searcher_shadow 
 
 void searcher_reporter_step(struct searcher_reporter *p)
 {
-    const struct society_table *stakes = &p->bot->machine->stakes;
+    const struct coa_table *stakes = &p->bot->machine->stakes;
 
     if (p->bot->shadow.slot != 0)
         reporter_shadow(p, &p->bot->shadow);
     for (size_t i = 0; i < stakes->n && p->bot->reporting == 0; i++) {
-        const struct searcher_stake *s = society_table_at(stakes, i);
+        const struct searcher_stake *s = coa_table_at(stakes, i);
 
         if (s->landed)
             reporter_landed_stake(p, s);
@@ -322,7 +321,7 @@ int searcher_reporter_open(struct searcher_bot *b, struct mk_fault *reterr)
     p->candidates = lattice_follow(&b->base, &b->tally.atelier, &atelier_evidence, COMMITS_KEPT);
     p->refunds =
         lattice_follow(&b->base, &b->machine->content.tally, &tally_evidence, COMMITS_KEPT);
-    p->refunded = (struct society_table){&mk_u64_type, sizeof(uint64_t)};
+    p->refunded = (struct coa_table){&mk_u64_type, sizeof(uint64_t)};
     return lattice_source_bond(mk_host_network(b->base.host), &p->tally, &b->machine->content.tally,
                                "tally", reterr);
 }
@@ -332,5 +331,5 @@ void searcher_reporter_close(struct searcher_reporter *p)
     evm_rpc_cancel(&p->rpc);
     mk_feed_close(p->history);
     mk_bond_close(p->tally);
-    society_table_clear(&p->refunded);
+    coa_table_clear(&p->refunded);
 }

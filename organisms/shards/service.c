@@ -30,7 +30,7 @@ static const struct mk_metric metrics[] = {
 struct shards_machine {
     struct society_machine base;
     unsigned quorum;
-    struct society_table heard, claims;
+    struct coa_table heard, claims;
     struct society_map available;
 };
 
@@ -46,7 +46,7 @@ static bool shards_list(struct shards_machine *x, const struct span *s, struct m
 
     for (size_t at = 0; span_next_voice(s, &at, &voice);) {
         const struct shards_claim *c =
-            society_table_find(&x->claims, &(struct shards_claim){voice.member, *blob});
+            coa_table_find(&x->claims, &(struct shards_claim){voice.member, *blob});
 
         if (voice.forked || c == NULL || c->bytes != bytes)
             continue;
@@ -85,12 +85,12 @@ static int shards_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
     if (said != NULL) {
         const struct shards_claim claim = {*voice, said->blob, said->bytes, said->until_ms,
                                            d->commit->pointer};
-        const struct shards_claim *earlier = society_table_find(&x->claims, &claim);
+        const struct shards_claim *earlier = coa_table_find(&x->claims, &claim);
         uint64_t bytes_before = earlier != NULL ? earlier->bytes : said->bytes;
 
-        society_table_put(&x->claims, &claim);
-        society_table_trim_range(&x->claims, society_table_range(&x->claims, voice, sizeof *voice),
-                                 SHARDS_CLAIMS_MAX);
+        coa_table_put(&x->claims, &claim);
+        coa_table_trim_range(&x->claims, coa_table_range(&x->claims, voice, sizeof *voice),
+                             SHARDS_CLAIMS_MAX);
         if (bytes_before != said->bytes)
             shards_recount(x, s, a, &said->blob, bytes_before);
         shards_list(x, s, a, &said->blob, said->bytes);
@@ -119,7 +119,7 @@ static int shards_open(struct mk_machine **ret, const struct coa_start *start,
     *x = (struct shards_machine){{{&ops}}, content->frame.quorum};
     society_machine_heard(&x->base, &x->heard);
     society_machine_table(&x->base, &x->claims, &shards_claim_type,
-                          SOCIETY_KEY(shards_claim, blob));
+                          COA_KEY_SIZE(shards_claim, blob));
     society_machine_map(&x->base, &x->available, SHARDS_AVAILABLE);
     return society_observe(ret, &x->base, &rules, &content->frame, reterr);
 }
@@ -127,8 +127,7 @@ static int shards_open(struct mk_machine **ret, const struct coa_start *start,
 const struct coa_service shards_service = {
     .type = "shards",
     .about = "Lists the blobs that a quorum of availability layers holds.",
-    .content =
-        SOCIETY_FORM(shards, society_check_quorum, .frame = SOCIETY_FRAME(SOCIETY_MINUTE_MS, 2)),
+    .content = SOCIETY_FORM(shards, society_check_quorum, .frame = SOCIETY_FRAME(COA_MINUTE_MS, 2)),
     COA_SURFACES(shards_surfaces),
     .machine = shards_open,
     .metrics = metrics,

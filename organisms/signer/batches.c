@@ -12,8 +12,8 @@ static const char batches_untimely[] = "batch: it does not wait for this word";
 static struct mk_bytes batches_said(const struct signer_machine *m, const struct signer_batch *b,
                                     unsigned step, unsigned holder)
 {
-    const struct signer_said *row = society_table_find(
-        &m->said, &(struct signer_said){b->context, (uint8_t)step, (uint8_t)holder});
+    const struct signer_said *row =
+        coa_table_find(&m->said, &(struct signer_said){b->context, (uint8_t)step, (uint8_t)holder});
 
     return row != NULL ? row->data : MK_BYTES(NULL, 0);
 }
@@ -25,8 +25,8 @@ void signer_batch_view(const struct signer_machine *m, struct threshold_batch *r
     *ret =
         (struct threshold_batch){b->context, b->signers, THRESHOLD_BATCH_MAX, .nonces = b->nonces};
     THRESHOLD_EACH (i, b->signers) {
-        const struct signer_speaker *s = society_table_find(
-            &m->speakers, &signer_record_of(m, SIGNER_CURRENT)->holders.v[i - 1]);
+        const struct signer_speaker *s =
+            coa_table_find(&m->speakers, &signer_record_of(m, SIGNER_CURRENT)->holders.v[i - 1]);
 
         if (s != NULL)
             ret->kex[i] = s->boot.kex;
@@ -37,16 +37,15 @@ void signer_batch_view(const struct signer_machine *m, struct threshold_batch *r
 
 static void batches_remove(struct signer_machine *m, const struct signer_batch *b)
 {
-    society_table_remove_range(&m->said,
-                               society_table_range(&m->said, &b->context, sizeof b->context));
-    society_table_remove(&m->batches, b);
+    coa_table_remove_range(&m->said, coa_table_range(&m->said, &b->context, sizeof b->context));
+    coa_table_remove(&m->batches, b);
     m->unsettled = true;
 }
 
 void signer_batches_drop(struct signer_machine *m, uint16_t holders)
 {
     for (size_t i = m->batches.n; i-- > 0;) {
-        const struct signer_batch *b = society_table_at(&m->batches, i);
+        const struct signer_batch *b = coa_table_at(&m->batches, i);
 
         if ((b->signers & holders) != 0)
             batches_remove(m, b);
@@ -61,7 +60,7 @@ static struct signer_batch *batches_find(const struct signer_machine *m, uint16_
     struct signer_batch *found = NULL;
 
     for (size_t i = 0; i < m->batches.n; i++) {
-        struct signer_batch *b = society_table_at(&m->batches, i);
+        struct signer_batch *b = coa_table_at(&m->batches, i);
 
         if ((b->signers & ~among) == 0 && (b->step == SIGNER_BATCH_READY) == ready &&
             (found == NULL || b->number < found->number))
@@ -80,12 +79,12 @@ static void batches_open(struct signer_machine *m, uint16_t among)
         (b.signers = signer_pick(m, among)) == 0)
         return;
     if (m->batches.n >= BATCHES_MAX)
-        batches_remove(m, society_table_oldest(&m->batches));
+        batches_remove(m, coa_table_oldest(&m->batches));
     b.number = ++m->state.batches;
     signer_batch_view(m, &view, &b);
     b.context = threshold_batch_context(&view, &m->key.deployment,
                                         signer_record_of(m, SIGNER_CURRENT)->epoch, b.number);
-    society_table_put(&m->batches, &b);
+    coa_table_put(&m->batches, &b);
 }
 
 unsigned signer_batches_stock(const struct signer_machine *m)
@@ -93,7 +92,7 @@ unsigned signer_batches_stock(const struct signer_machine *m)
     unsigned items = 0;
 
     for (size_t i = 0; i < m->batches.n; i++) {
-        const struct signer_batch *b = society_table_at(&m->batches, i);
+        const struct signer_batch *b = coa_table_at(&m->batches, i);
 
         if (b->step == SIGNER_BATCH_READY)
             items += THRESHOLD_BATCH_MAX - b->used;
@@ -135,7 +134,7 @@ static struct signer_batch *batches_waiting(const struct signer_machine *m, uint
                                             unsigned step, unsigned holder)
 {
     for (size_t i = 0; i < m->batches.n; i++) {
-        struct signer_batch *b = society_table_at(&m->batches, i);
+        struct signer_batch *b = coa_table_at(&m->batches, i);
 
         if (b->number == number && b->step == step &&
             threshold_has(b->signers & ~b->spoken, holder))
@@ -148,7 +147,7 @@ static struct signer_batch *batches_waiting(const struct signer_machine *m, uint
 static bool batches_note(struct signer_machine *m, struct signer_batch *b, unsigned holder,
                          struct mk_bytes data)
 {
-    society_table_put(&m->said, &(struct signer_said){b->context, b->step, (uint8_t)holder, data});
+    coa_table_put(&m->said, &(struct signer_said){b->context, b->step, (uint8_t)holder, data});
     b->spoken |= THRESHOLD_ONE(holder);
     return b->spoken == b->signers;
 }
@@ -174,7 +173,7 @@ static void batches_end_step(struct signer_machine *m, struct signer_batch *b)
         b->spoken = 0;
         b->step++;
         m->unsettled |= b->step == SIGNER_BATCH_READY;
-        society_table_put(&m->batches, b);
+        coa_table_put(&m->batches, b);
     }
     mk_buf_done(&nonces);
 }
@@ -228,7 +227,7 @@ const char *signer_batches_reveal(struct signer_machine *m, unsigned holder,
 void signer_batches_advance(struct signer_machine *m)
 {
     for (size_t i = m->batches.n; i-- > 0;) {
-        const struct signer_batch *b = society_table_at(&m->batches, i);
+        const struct signer_batch *b = coa_table_at(&m->batches, i);
 
         if (b->step != SIGNER_BATCH_SPOILT || m->state.time_ms < b->reveal_by_ms)
             continue;

@@ -16,8 +16,8 @@ const char *signer_offer_nonces(struct signer_machine *m, struct signer_speaker 
         s->offered - s->used + n > SIGNER_NONCES_STOCK_MAX)
         return "nonces: at most 128 whole pairs a word, and 1,024 in stock";
     for (size_t i = 0; i < n; i++)
-        society_table_put(&m->pairs, &(struct signer_pair){
-                                         s->peer, s->offered++, {w->pairs.p + i * length, length}});
+        coa_table_put(&m->pairs, &(struct signer_pair){
+                                     s->peer, s->offered++, {w->pairs.p + i * length, length}});
     m->unsettled = true;
     return NULL;
 }
@@ -25,7 +25,7 @@ const char *signer_offer_nonces(struct signer_machine *m, struct signer_speaker 
 struct signer_job *signer_job_bound_as(const struct signer_machine *m, const struct mk_id *binding)
 {
     for (size_t i = 0; i < m->jobs.n; i++) {
-        struct signer_job *job = society_table_at(&m->jobs, i);
+        struct signer_job *job = coa_table_at(&m->jobs, i);
 
         if (job->bound != 0 && mk_id_eq(&job->binding, binding))
             return job;
@@ -35,7 +35,7 @@ struct signer_job *signer_job_bound_as(const struct signer_machine *m, const str
 
 const char *signer_name_absent(struct signer_machine *m, const struct signer_absent *w)
 {
-    const struct signer_batch *batch = society_table_find(&m->batches, &w->request);
+    const struct signer_batch *batch = coa_table_find(&m->batches, &w->request);
     const struct signer_job *job = signer_job_bound_as(m, &w->request);
     struct signer_holders h = signer_holders_of(m, signer_roster(m));
     uint16_t awaited = 0;
@@ -76,10 +76,10 @@ static uint16_t binding_take_pairs(struct signer_machine *m, struct mk_buf *out,
     picked = signer_pick(m, stocked);
     THRESHOLD_EACH (i, picked) {
         struct signer_pair key = {h->speakers[i]->peer, h->speakers[i]->used++};
-        const struct signer_pair *next = society_table_find(&m->pairs, &key);
+        const struct signer_pair *next = coa_table_find(&m->pairs, &key);
 
         mk_buf_put(out, next->pair.p, next->pair.n);
-        society_table_remove(&m->pairs, &key);
+        coa_table_remove(&m->pairs, &key);
     }
     return picked;
 }
@@ -104,7 +104,7 @@ static void binding_renew(struct signer_machine *m, struct signer_job *job, uint
             mk_tagged("signer-binding", THRESHOLD_PARTS(MK_ID_BYTES(&job->id),
                                                         THRESHOLD_U16(job->bound), job->material));
         job->bindings++;
-        society_table_put(&m->jobs, job);
+        coa_table_put(&m->jobs, job);
     }
     mk_buf_done(&material);
 }
@@ -150,7 +150,7 @@ void signer_bind(struct signer_machine *m, struct signer_job *job, const struct 
 void signer_release(struct signer_machine *m, uint16_t holders)
 {
     for (size_t i = 0; i < m->jobs.n; i++) {
-        struct signer_job *job = society_table_at(&m->jobs, i);
+        struct signer_job *job = coa_table_at(&m->jobs, i);
 
         if ((job->bound & holders) != 0)
             signer_unbind(job);

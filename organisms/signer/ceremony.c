@@ -12,12 +12,12 @@ static const char ceremony_untimely[] = "attempt: the ceremony does not wait for
 
 static struct signer_seat *ceremony_seat(const struct signer_machine *m, unsigned holder)
 {
-    return society_table_at(&m->seats, holder - 1);
+    return coa_table_at(&m->seats, holder - 1);
 }
 
 static unsigned ceremony_holder(const struct signer_machine *m, const struct mk_peer *peer)
 {
-    struct society_range at = society_table_range(&m->seats, peer, sizeof *peer);
+    struct coa_range at = coa_table_range(&m->seats, peer, sizeof *peer);
 
     return at.first < at.end ? (unsigned)at.end : 0;
 }
@@ -56,7 +56,7 @@ unsigned signer_dealer_number(const struct signer_machine *m, const struct mk_pe
 void signer_ceremony_deals(const struct signer_machine *m, struct threshold_deal *ret)
 {
     for (uint8_t i = 0; i < THRESHOLD_SLOTS; i++) {
-        const struct signer_dealt *row = society_table_find(&m->deals, &i);
+        const struct signer_dealt *row = coa_table_find(&m->deals, &i);
 
         ret[i] = row != NULL ? row->deal : (struct threshold_deal){0};
     }
@@ -130,9 +130,9 @@ static void ceremony_end_without(struct signer_machine *m, struct mk_peers expec
     m->state.attempt.running = false;
     if (m->state.attempt.kind == THRESHOLD_IMPORT)
         m->state.ordered = false;
-    society_table_clear(&m->seats);
-    society_table_clear(&m->deals);
-    society_table_remove(&m->records, &(uint8_t){SIGNER_DRAFT});
+    coa_table_clear(&m->seats);
+    coa_table_clear(&m->deals);
+    coa_table_remove(&m->records, &(uint8_t){SIGNER_DRAFT});
 }
 
 void signer_ceremony_end(struct signer_machine *m)
@@ -179,7 +179,7 @@ static void ceremony_begin(struct signer_machine *m, uint32_t attempt, enum thre
     m->state.attempt = (struct signer_attempt){attempt, kind, .running = true};
     ceremony_begin_step(m);
     for (size_t i = 0; i < roster.n; i++)
-        society_table_put(&m->seats, &(struct signer_seat){roster.v[i]});
+        coa_table_put(&m->seats, &(struct signer_seat){roster.v[i]});
     signer_publish_event(
         m, (struct signer_event){signer_event_Begun, .u.begun = {attempt, kind, roster}});
 }
@@ -229,8 +229,8 @@ static bool ceremony_draft(struct signer_machine *m, const struct threshold_cere
     draft.commitments = mk_buf_bytes(&commitments);
     draft.transcript = threshold_transcript(c, deals, m->state.attempt.dealt);
     decodes = threshold_points(c->suite, points, c->k, draft.commitments) == 0;
-    society_table_put(&m->records,
-                      &(struct signer_kept_record){SIGNER_DRAFT, m->key.deployment, draft});
+    coa_table_put(&m->records,
+                  &(struct signer_kept_record){SIGNER_DRAFT, m->key.deployment, draft});
     ceremony_begin_step(m);
     mk_buf_done(&commitments);
     return decodes;
@@ -248,7 +248,7 @@ static const char *ceremony_take_deal(struct signer_machine *m, unsigned dealer,
     rule = threshold_deal_check(&c, deal, dealer, constant);
     if (rule != NULL)
         return rule;
-    society_table_put(&m->deals, &(struct signer_dealt){(uint8_t)dealer, *deal});
+    coa_table_put(&m->deals, &(struct signer_dealt){(uint8_t)dealer, *deal});
     m->state.attempt.dealt |= THRESHOLD_ONE(dealer);
     return m->deals.n < needed || ceremony_draft(m, &c) ? NULL : "encoding";
 }
@@ -295,12 +295,12 @@ static void ceremony_install(struct signer_machine *m, const struct signer_recor
     m->state.refreshed_ms = m->state.time_ms;
     m->state.ordered = false;
     mk_apply_set(m->apply, SIGNER_KEYS, &r->epoch, r);
-    society_table_put(&m->records, &(struct signer_kept_record){SIGNER_CURRENT, *signed_under, *r});
-    society_table_remove(&m->records, &(uint8_t){SIGNER_SOURCE});
+    coa_table_put(&m->records, &(struct signer_kept_record){SIGNER_CURRENT, *signed_under, *r});
+    coa_table_remove(&m->records, &(uint8_t){SIGNER_SOURCE});
     signer_ceremony_end(m);
     signer_release(m, UINT16_MAX);
     for (size_t i = 0; i < m->jobs.n; i++)
-        ((struct signer_job *)society_table_at(&m->jobs, i))->declined = 0;
+        ((struct signer_job *)coa_table_at(&m->jobs, i))->declined = 0;
 }
 
 static void ceremony_complete(struct signer_machine *m)
@@ -373,7 +373,7 @@ const char *signer_ceremony_open(struct signer_machine *m, const struct mk_peer 
                                  const struct signer_open *w)
 {
     const struct signer_attempt *a = &m->state.attempt;
-    const struct signer_dealt *dealt = society_table_find(&m->deals, &a->accused);
+    const struct signer_dealt *dealt = coa_table_find(&m->deals, &a->accused);
     struct threshold_ceremony c;
 
     if (ceremony_step(m, w->attempt) != CEREMONY_OPEN || w->holder != a->complainer ||
@@ -420,7 +420,6 @@ const char *signer_ceremony_adopt(struct signer_machine *m, const struct signer_
     if (!ceremony_may_name_source(m))
         return "key: only the operator or a member says from where the key is carried";
     signer_ceremony_end(m);
-    society_table_put(&m->records,
-                      &(struct signer_kept_record){SIGNER_SOURCE, adopt->deployment, *r});
+    coa_table_put(&m->records, &(struct signer_kept_record){SIGNER_SOURCE, adopt->deployment, *r});
     return NULL;
 }

@@ -64,7 +64,7 @@ struct mk_signature signer_host_sign(struct signer_driver *d, const char *tag,
 
 static const struct signer_speaker *driver_speaker(const struct signer_driver *d)
 {
-    return society_table_find(&d->m->speakers, mk_host_peer(d->host));
+    return coa_table_find(&d->m->speakers, mk_host_peer(d->host));
 }
 
 /* Numbers follow the clock, so they ascend across restarts without being stored. */

@@ -114,7 +114,7 @@ struct signer_exchange {
     struct mk_producer *producer;
     struct mk_consumer *consumers[MK_ROSTER_MAX]; /* in the roster's order */
     struct mk_b16 processes[MK_ROSTER_MAX];
-    struct society_table received;
+    struct coa_table received;
 };
 
 struct signer_offer {

@@ -23,11 +23,10 @@ static bool exchange_admits(struct mk_stream_rule *rule, const struct mk_bearer 
 static void exchange_keep(struct signer_driver *d, const struct mk_peer *from,
                           const struct signer_partial *p)
 {
-    struct society_table *received = &d->exchange.received;
+    struct coa_table *received = &d->exchange.received;
 
-    society_table_put(received, &(struct signer_received){*from, *p});
-    society_table_trim_range(received, society_table_range(received, from, sizeof *from),
-                             EXCHANGE_KEPT);
+    coa_table_put(received, &(struct signer_received){*from, *p});
+    coa_table_trim_range(received, coa_table_range(received, from, sizeof *from), EXCHANGE_KEPT);
 }
 
 static void exchange_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
@@ -52,7 +51,7 @@ static struct signer_received *exchange_find(struct signer_driver *d, const stru
                                              unsigned holder)
 {
     const struct signer_record *r = signer_record_of(d->m, SIGNER_CURRENT);
-    struct signer_received *row = society_table_find(
+    struct signer_received *row = coa_table_find(
         &d->exchange.received, &(struct signer_received){r->holders.v[holder - 1], {job->binding}});
 
     return row != NULL && row->partial.epoch == r->epoch && row->partial.number == holder ? row
@@ -86,7 +85,7 @@ bool signer_exchange_collect(struct signer_driver *d, struct signer_partial *ret
                                  &d->key->deployment)) {
             ret[n++] = row->partial;
         } else {
-            society_table_remove(&d->exchange.received, row);
+            coa_table_remove(&d->exchange.received, row);
             d->forged++;
         }
         if (n == needed)
@@ -116,7 +115,7 @@ void signer_exchange_step(struct signer_driver *d)
             exchange_unsubscribe(x, i);
     }
     for (size_t i = 0; i < roster->peers.n; i++) {
-        const struct signer_speaker *s = society_table_find(&d->m->speakers, &roster->peers.v[i]);
+        const struct signer_speaker *s = coa_table_find(&d->m->speakers, &roster->peers.v[i]);
 
         if (s == NULL || mk_peer_eq(&s->peer, mk_host_peer(d->host)) ||
             (x->consumers[i] != NULL &&
@@ -143,8 +142,8 @@ int signer_exchange_start(struct signer_driver *d, struct mk_fault *reterr)
 
     x->surface = options.surface;
     x->rule.admits = exchange_admits;
-    x->received = (struct society_table){&signer_received_type,
-                                         offsetof(struct signer_received, partial.number)};
+    x->received =
+        (struct coa_table){&signer_received_type, offsetof(struct signer_received, partial.number)};
     rv = mk_producer_open(mk_host_network(d->host), &x->producer, &options);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "the stream of partials: %s", mk_strerror(rv));
 }
@@ -155,5 +154,5 @@ void signer_exchange_stop(struct signer_driver *d)
         exchange_unsubscribe(&d->exchange, i);
     if (d->exchange.producer != NULL)
         mk_producer_close(d->exchange.producer);
-    society_table_clear(&d->exchange.received);
+    coa_table_clear(&d->exchange.received);
 }

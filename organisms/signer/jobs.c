@@ -24,7 +24,7 @@ struct signer_job **signer_jobs_in_order(const struct signer_machine *m)
     struct signer_job **jobs = mk_alloc((m->jobs.n + 1) * sizeof *jobs);
 
     for (size_t i = 0; i < m->jobs.n; i++)
-        jobs[i] = society_table_at(&m->jobs, i);
+        jobs[i] = coa_table_at(&m->jobs, i);
     qsort(jobs, m->jobs.n, sizeof *jobs, jobs_by_seq);
     return jobs;
 }
@@ -54,9 +54,9 @@ static void jobs_finish(struct signer_machine *m, struct signer_job *job,
         .request = job->id, .result = result, .at_ms = m->state.time_ms};
 
     society_publish(m->apply, SIGNER_OUTCOMES, &outcome);
-    society_table_put(&m->finished, &(struct signer_finished){job->id, m->state.time_ms,
-                                                              job->request.reply, signature});
-    society_table_remove(&m->jobs, job);
+    coa_table_put(&m->finished, &(struct signer_finished){job->id, m->state.time_ms,
+                                                          job->request.reply, signature});
+    coa_table_remove(&m->jobs, job);
 }
 
 void signer_job_fail(struct signer_machine *m, struct signer_job *job, struct mk_str rule,
@@ -86,9 +86,9 @@ static bool jobs_accept(struct signer_machine *m, struct signer_job *job, uint16
             success.level = holders.levels[i];
     }
     if (m->key.type == SIGNER_BEACON) {
-        society_table_put(&m->rounds, &(struct signer_signed_round){
-                                          signer_beacon_round(job->request.body), signature});
-        society_table_trim(&m->rounds, JOBS_ROUNDS_MAX);
+        coa_table_put(&m->rounds, &(struct signer_signed_round){
+                                      signer_beacon_round(job->request.body), signature});
+        coa_table_trim(&m->rounds, JOBS_ROUNDS_MAX);
     }
     m->state.successes++;
     jobs_finish(m, job, (struct signer_result){signer_result_Signed, .u.success = success},
@@ -105,7 +105,7 @@ static bool jobs_can_sign(const struct signer_machine *m)
 
 static bool jobs_is_known(const struct signer_machine *m, const struct mk_id *id)
 {
-    return society_table_find(&m->jobs, id) != NULL || society_table_find(&m->finished, id) != NULL;
+    return coa_table_find(&m->jobs, id) != NULL || coa_table_find(&m->finished, id) != NULL;
 }
 
 static size_t jobs_size(const struct signer_request *r)
@@ -122,7 +122,7 @@ static const char *jobs_check_room(const struct signer_machine *m, const struct 
     size_t bytes = jobs_size(r), own = 0;
 
     for (size_t i = 0; i < m->jobs.n; i++) {
-        const struct signer_job *job = society_table_at(&m->jobs, i);
+        const struct signer_job *job = coa_table_at(&m->jobs, i);
 
         bytes += jobs_size(&job->request);
         own += mk_peer_eq(&job->request.requester, &r->requester);
@@ -172,7 +172,7 @@ static void jobs_open(struct signer_machine *m, const struct mk_id *id,
 {
     struct signer_holders holders = signer_holders_of(m, signer_roster(m));
 
-    signer_bind(m, society_table_put(&m->jobs, &(struct signer_job){*id, ++m->state.requests, *r}),
+    signer_bind(m, coa_table_put(&m->jobs, &(struct signer_job){*id, ++m->state.requests, *r}),
                 &holders);
 }
 
@@ -191,7 +191,7 @@ const char *signer_jobs_request(struct signer_machine *m, const struct signer_re
             return rule;
         jobs_open(m, &id, r);
     }
-    mk_apply_answer(m->apply, &mk_bool_type, &(bool){society_table_find(&m->jobs, &id) != NULL});
+    mk_apply_answer(m->apply, &mk_bool_type, &(bool){coa_table_find(&m->jobs, &id) != NULL});
     return NULL;
 }
 
@@ -228,11 +228,11 @@ const char *signer_jobs_reopen(struct signer_machine *m, uint64_t round)
     const char *rule = jobs_check_room(m, &(struct signer_request){0});
 
     if (!jobs_can_sign(m) || round == 0 || round >= m->state.round ||
-        society_table_find(&m->rounds, &round) != NULL)
+        coa_table_find(&m->rounds, &round) != NULL)
         return "round: it was not missed";
     for (size_t i = 0; i < m->jobs.n; i++)
-        if (signer_beacon_round(
-                ((struct signer_job *)society_table_at(&m->jobs, i))->request.body) == round)
+        if (signer_beacon_round(((struct signer_job *)coa_table_at(&m->jobs, i))->request.body) ==
+            round)
             return NULL;
     if (rule == NULL)
         jobs_open_round(m, round, m->state.time_ms);
@@ -275,7 +275,7 @@ static void jobs_investigate(struct signer_machine *m, struct signer_job *job, u
         m->key.content.scheme == signer_scheme_FrostEcdsaSecp256k1) {
         job->disputed = partials;
         job->prove_by_ms = m->state.time_ms + SIGNER_PROOF_MS;
-        society_table_put(&m->jobs, job);
+        coa_table_put(&m->jobs, job);
     }
     mk_buf_done(&signature);
     signer_signing_free(s);
@@ -283,7 +283,7 @@ static void jobs_investigate(struct signer_machine *m, struct signer_job *job, u
 
 const char *signer_jobs_combined(struct signer_machine *m, const struct signer_combined *w)
 {
-    struct signer_job *job = society_table_find(&m->jobs, &w->request);
+    struct signer_job *job = coa_table_find(&m->jobs, &w->request);
     uint16_t signers;
 
     if (job == NULL)
@@ -333,7 +333,7 @@ const char *signer_jobs_decline(struct signer_machine *m, unsigned holder,
     if (s->garbled == 0) {
         job->declined |= THRESHOLD_ONE(holder);
         job->rule = job->rule.n > 0 ? job->rule : w->rule;
-        society_table_put(&m->jobs, job);
+        coa_table_put(&m->jobs, job);
         m->unsettled = true;
     }
     signer_signing_free(s);
@@ -348,7 +348,7 @@ void signer_jobs_advance(struct signer_machine *m)
     uint64_t now = m->state.time_ms;
 
     for (size_t i = m->jobs.n; i-- > 0;) {
-        struct signer_job *job = society_table_at(&m->jobs, i);
+        struct signer_job *job = coa_table_at(&m->jobs, i);
         struct signer_result late = {signer_result_TimedOut,
                                      .u.timeout = {(uint16_t)job->disputed.n}};
 
@@ -361,10 +361,10 @@ void signer_jobs_advance(struct signer_machine *m)
             jobs_finish(m, job, late, MK_BYTES(NULL, 0));
         }
     }
-    while ((oldest = society_table_oldest(&m->finished)) != NULL &&
+    while ((oldest = coa_table_oldest(&m->finished)) != NULL &&
            now >= oldest->at_ms +
                       (m->finished.n > JOBS_FINISHED_MAX ? SIGNER_DEADLINE_MS_MAX : JOBS_KEEP_MS))
-        society_table_remove(&m->finished, oldest);
+        coa_table_remove(&m->finished, oldest);
     if (m->key.type == SIGNER_BEACON && jobs_can_sign(m))
         jobs_open_rounds(m);
 }

@@ -8,7 +8,7 @@
 
 const struct signer_record *signer_record_of(const struct signer_machine *m, enum signer_role role)
 {
-    const struct signer_kept_record *kept = society_table_find(&m->records, &(uint8_t){role});
+    const struct signer_kept_record *kept = coa_table_find(&m->records, &(uint8_t){role});
 
     return kept != NULL ? &kept->record : NULL;
 }
@@ -152,7 +152,7 @@ static uint64_t machine_waits_for(const struct mk_machine *base)
         next = mk_min(next, due);
     }
     for (size_t i = 0; i < m->jobs.n; i++) {
-        const struct signer_job *job = society_table_at(&m->jobs, i);
+        const struct signer_job *job = coa_table_at(&m->jobs, i);
 
         next = mk_min(next, job->request.deadline_ms);
     }
@@ -173,7 +173,7 @@ struct signer_view signer_view_of(const struct signer_machine *m, struct mk_aren
                             .seats = {seats, m->seats.n}};
 
     for (size_t i = 0; i < m->seats.n; i++)
-        seats[i] = *(struct signer_seat *)society_table_at(&m->seats, i);
+        seats[i] = *(struct signer_seat *)coa_table_at(&m->seats, i);
     if (current != NULL)
         v.record = (struct signer_opt_record){true, *current};
     return v;
@@ -193,13 +193,13 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
         return MK_EMALFORMED;
     switch ((enum signer_query_tag)q.tag) {
     case signer_query_Deliver:
-        finished = society_table_find(&m->finished, &q.u.deliver.request);
+        finished = coa_table_find(&m->finished, &q.u.deliver.request);
         if (finished == NULL || finished->signature.n == 0)
             return mk_fault(reterr, MK_EREFUSED, "request: it was not signed within the last hour");
         signer_envelope_seal(answer, &finished->id, &finished->reply, finished->signature);
         break;
     case signer_query_Round:
-        round = society_table_find(&m->rounds, &q.u.round.round);
+        round = coa_table_find(&m->rounds, &q.u.round.round);
         if (round != NULL)
             mk_buf_put(answer, round->signature.p, round->signature.n);
         break;

@@ -140,8 +140,8 @@ struct signer_machine {
     struct signer_key key;
     struct mk_id twin; /* its deployment */
     struct signer_state state;
-    struct society_table speakers, pairs, records, seats, deals, jobs, finished, rounds, batches,
-        said, listings, vouchers, tallies;
+    struct coa_table speakers, pairs, records, seats, deals, jobs, finished, rounds, batches, said,
+        listings, vouchers, tallies;
     uint64_t guard_refusals; /* for a metric; no part of the state */
     uint64_t last_import;    /* the number of the last Guard order that this process applied */
     /* While a command is applied. */

@@ -20,7 +20,7 @@ uint8_t signer_attested(const struct signer_machine *m, uint64_t *ret_until_ms,
 
     for (size_t i = 0; i < roster.n; i++) {
         key.judge = roster.v[i];
-        valid[n] = society_table_find(&m->vouchers, &key);
+        valid[n] = coa_table_find(&m->vouchers, &key);
         n += valid[n] != NULL && valid[n]->until_ms > m->state.time_ms;
     }
     for (uint8_t level = signer_level_TdxPlusReproducibleBuild + 1; level-- > 0;) {
@@ -56,7 +56,7 @@ static void market_publish(struct signer_machine *m, const struct signer_listing
 const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *judge,
                                 const struct signer_judge *w)
 {
-    struct signer_listing *listing = society_table_find(&m->listings, &w->provider);
+    struct signer_listing *listing = coa_table_find(&m->listings, &w->provider);
     struct mk_id own = signer_provider_id(judge);
     struct mk_peers roster = signer_roster(m);
     bool known = listing != NULL;
@@ -68,8 +68,8 @@ const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *
     }
     if (!known || mk_id_eq(&own, &w->provider) || w->level > signer_level_TdxPlusReproducibleBuild)
         return "provider: a member vouches for another member or a card, at a level from 0 to 4";
-    society_table_put(&m->vouchers,
-                      &(struct signer_voucher){w->provider, *judge, w->level, w->until_ms});
+    coa_table_put(&m->vouchers,
+                  &(struct signer_voucher){w->provider, *judge, w->level, w->until_ms});
     if (listing != NULL && market_assess(m, &listing->provider))
         market_publish(m, listing);
     m->unsettled = true;
@@ -88,7 +88,7 @@ static bool market_is_fresh(const struct signer_machine *m, const struct signer_
 const char *signer_market_card(struct signer_machine *m, const struct signer_card *card)
 {
     struct signer_listing listing = {signer_provider_id(&card->peer), {*card}};
-    const struct signer_listing *stored = society_table_find(&m->listings, &listing.id);
+    const struct signer_listing *stored = coa_table_find(&m->listings, &listing.id);
     const struct mk_peer *sender = mk_apply_sender(m->apply);
     bool takes_over =
         stored != NULL && !mk_peer_eq(&stored->provider.card.operator, & card->operator);
@@ -105,30 +105,30 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
     if (stored == NULL && m->listings.n >= MARKET_LISTINGS_MAX)
         return "full: at most 1,024 providers are listed";
     market_assess(m, &listing.provider);
-    market_publish(m, society_table_put(&m->listings, &listing));
+    market_publish(m, coa_table_put(&m->listings, &listing));
     return NULL;
 }
 
 void signer_market_advance(struct signer_machine *m)
 {
     for (size_t i = m->listings.n; i-- > 0;) {
-        struct signer_listing *l = society_table_at(&m->listings, i);
+        struct signer_listing *l = coa_table_at(&m->listings, i);
 
         if (!market_is_fresh(m, &l->provider.card)) {
             mk_apply_set(m->apply, SIGNER_PROVIDERS, &l->id, NULL);
             if (threshold_number(signer_roster(m), &l->provider.card.peer) == 0)
-                society_table_remove_range(&m->vouchers,
-                                           society_table_range(&m->vouchers, &l->id, sizeof l->id));
-            society_table_remove(&m->listings, l);
+                coa_table_remove_range(&m->vouchers,
+                                       coa_table_range(&m->vouchers, &l->id, sizeof l->id));
+            coa_table_remove(&m->listings, l);
         } else if (market_assess(m, &l->provider)) {
             market_publish(m, l);
         }
     }
     for (size_t i = m->vouchers.n; i-- > 0;) {
-        const struct signer_voucher *v = society_table_at(&m->vouchers, i);
+        const struct signer_voucher *v = coa_table_at(&m->vouchers, i);
 
         if (v->until_ms <= m->state.time_ms)
-            society_table_remove(&m->vouchers, v);
+            coa_table_remove(&m->vouchers, v);
     }
 }
 
@@ -205,7 +205,7 @@ void signer_market_elect(struct signer_machine *m, uint64_t round)
     size_t n = 0;
 
     for (size_t i = 0; i < m->listings.n; i++) {
-        eligible[n] = *(struct signer_listing *)society_table_at(&m->listings, i);
+        eligible[n] = *(struct signer_listing *)coa_table_at(&m->listings, i);
         n += market_is_eligible(m, &eligible[n].provider);
     }
     elected.seats.n = signer_elect(&m->key, seats, eligible, n, round);

@@ -116,11 +116,11 @@ static void offer_vouch_for(struct signer_driver *d, const struct mk_peer *peer)
 
     if (mk_peer_eq(peer, mk_host_peer(d->host)) || !offer_assess(d, &now, peer))
         return;
-    given = society_table_find(&d->m->vouchers,
-                               &(struct signer_voucher){now.provider, *mk_host_peer(d->host)});
+    given = coa_table_find(&d->m->vouchers,
+                           &(struct signer_voucher){now.provider, *mk_host_peer(d->host)});
     if (given == NULL)
         due = now.level > signer_level_Software ||
-              society_table_find(&d->m->listings, &now.provider) != NULL;
+              coa_table_find(&d->m->listings, &now.provider) != NULL;
     else
         due = given->level != now.level ||
               (now.until_ms > given->until_ms && given->until_ms < d->now_ms + OFFER_VOUCH_MS / 2);
@@ -138,7 +138,7 @@ void signer_offer_vouch(struct signer_driver *d)
     for (size_t i = 0; i < roster.n; i++)
         offer_vouch_for(d, &roster.v[i]);
     for (size_t i = 0; i < d->m->listings.n; i++) {
-        const struct signer_listing *l = society_table_at(&d->m->listings, i);
+        const struct signer_listing *l = coa_table_at(&d->m->listings, i);
 
         if (threshold_number(roster, &l->provider.card.peer) == 0)
             offer_vouch_for(d, &l->provider.card.peer);

@@ -26,7 +26,7 @@ static void relay_wanted(struct randomness_supplier *s, uint64_t late_ms)
     struct signer_relay *r = mk_container_of(s, struct signer_relay, supplier);
     uint64_t round = randomness_chain_round(&s->sources, s->at.round);
     const struct signer_machine *m = r->driver->m;
-    const struct signer_signed_round *made = society_table_find(&m->rounds, &round);
+    const struct signer_signed_round *made = coa_table_find(&m->rounds, &round);
 
     if (!relay_is_ours(r, randomness_source_of(&s->sources, s->at.round)) ||
         (!r->driver->leads && late_ms < s->sources.period_ms / RELAY_GRACE_DIVISOR))

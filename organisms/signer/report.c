@@ -44,7 +44,7 @@ static uint64_t report_epoch(const struct signer_driver *d)
 static void report_legacy(const struct signer_driver *d, struct mk_buf *json)
 {
     const struct signer_kept_record *kept =
-        society_table_find(&d->m->records, &(uint8_t){SIGNER_CURRENT});
+        coa_table_find(&d->m->records, &(uint8_t){SIGNER_CURRENT});
     struct signer_guard guard = d->guard;
     struct mk_arena arena = {0};
     struct mk_bytes legacy;
@@ -82,7 +82,7 @@ static void report_put(struct mk_metrics *out, unsigned metric, const char *labe
 void signer_report_metrics(const struct mk_driver *base, struct mk_metrics *out)
 {
     const struct signer_driver *d = SIGNER_DRIVER_OF(base);
-    const struct signer_speaker *own = society_table_find(&d->m->speakers, mk_host_peer(d->host));
+    const struct signer_speaker *own = coa_table_find(&d->m->speakers, mk_host_peer(d->host));
     struct signer_holders h = signer_holders_of(d->m, mk_host_roster(d->host)->peers);
     const struct signer_state *s = &d->m->state;
     struct mk_arena arena = {0};
@@ -106,7 +106,7 @@ void signer_report_metrics(const struct mk_driver *base, struct mk_metrics *out)
     report_put(out, REFUSALS, NULL, d->guard_refusals + d->m->guard_refusals);
     report_put(out, AGE, NULL, s->created_ms > 0 ? (s->time_ms - s->created_ms) / 1000 : 0);
     for (size_t i = 0; i < d->m->tallies.n; i++) {
-        const struct signer_tally *t = society_table_at(&d->m->tallies, i);
+        const struct signer_tally *t = coa_table_at(&d->m->tallies, i);
 
         report_put(out, FAULTS, mk_arena_str(&arena, t->rule).p, t->faults);
     }

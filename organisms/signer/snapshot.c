@@ -10,7 +10,7 @@ static bool snapshot_within(uint16_t set, size_t n)
 static bool snapshot_records_fit(const struct signer_machine *m)
 {
     for (size_t i = 0; i < m->records.n; i++) {
-        const struct signer_kept_record *kept = society_table_at(&m->records, i);
+        const struct signer_kept_record *kept = coa_table_at(&m->records, i);
 
         if (kept->role != SIGNER_DRAFT &&
             !signer_record_valid(&m->key, &kept->record, &kept->deployment))
@@ -88,7 +88,7 @@ static bool snapshot_nonces_fit(const struct signer_machine *m, const struct sig
 {
     for (uint64_t number = s->used; number < s->offered; number++) {
         const struct signer_pair *p =
-            society_table_find(&m->pairs, &(struct signer_pair){s->peer, number});
+            coa_table_find(&m->pairs, &(struct signer_pair){s->peer, number});
 
         if (p == NULL || p->pair.n != 2 * mk_point_len(m->key.suite))
             return false;
@@ -105,11 +105,11 @@ int signer_restore(struct mk_machine *base, struct mk_bytes snapshot, struct mk_
                 m->state.turn < THRESHOLD_SLOTS;
 
     for (size_t i = 0; fits && i < m->jobs.n; i++)
-        fits = r != NULL && snapshot_job_fits(m, society_table_at(&m->jobs, i), r->holders.n);
+        fits = r != NULL && snapshot_job_fits(m, coa_table_at(&m->jobs, i), r->holders.n);
     for (size_t i = 0; fits && i < m->batches.n; i++)
-        fits = r != NULL && snapshot_batch_fits(m, society_table_at(&m->batches, i), r->holders.n);
+        fits = r != NULL && snapshot_batch_fits(m, coa_table_at(&m->batches, i), r->holders.n);
     for (size_t i = 0; fits && i < m->speakers.n; i++)
-        fits = snapshot_nonces_fit(m, society_table_at(&m->speakers, i));
+        fits = snapshot_nonces_fit(m, coa_table_at(&m->speakers, i));
     return fits || rv != 0 ? rv
                            : mk_fault(reterr, MK_EMALFORMED,
                                       "snapshot: the signer's rows contradict each other");

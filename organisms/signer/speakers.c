@@ -18,7 +18,7 @@ unsigned signer_holder_number(const struct signer_machine *m, const struct mk_pe
 
 bool signer_is_faulty(const struct signer_machine *m, const struct mk_peer *peer)
 {
-    const struct signer_speaker *s = society_table_find(&m->speakers, peer);
+    const struct signer_speaker *s = coa_table_find(&m->speakers, peer);
 
     return s != NULL && s->faulty;
 }
@@ -30,7 +30,7 @@ struct signer_holders signer_holders_of(const struct signer_machine *m, struct m
 
     for (unsigned i = 1; r != NULL && i <= r->holders.n; i++) {
         const struct mk_peer *peer = &r->holders.v[i - 1];
-        struct signer_speaker *s = society_table_find(&m->speakers, peer);
+        struct signer_speaker *s = coa_table_find(&m->speakers, peer);
         uint64_t until_ms;
 
         h.speakers[i] = s;
@@ -56,7 +56,7 @@ bool signer_needs_leavers(const struct signer_record *r, struct mk_peers roster)
 
 void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rule)
 {
-    struct signer_speaker *s = society_table_ensure(&m->speakers, &(struct signer_speaker){peer});
+    struct signer_speaker *s = coa_table_ensure(&m->speakers, &(struct signer_speaker){peer});
     struct signer_fault fault = {peer, mk_str_of(rule)};
     struct signer_tally *tally;
     struct mk_buf word = {0};
@@ -69,8 +69,8 @@ void signer_blame(struct signer_machine *m, struct mk_peer peer, const char *rul
         mk_buf_done(&word);
     }
     s->faulty = m->unsettled = true;
-    tally = society_table_ensure(&m->tallies,
-                                 &(struct signer_tally){mk_id_of_text(fault.rule), fault.rule});
+    tally = coa_table_ensure(&m->tallies,
+                             &(struct signer_tally){mk_id_of_text(fault.rule), fault.rule});
     tally->faults++;
     signer_publish_event(m, (struct signer_event){signer_event_Fault, .u.fault = fault});
     signer_ceremony_end(m);
@@ -84,7 +84,7 @@ void signer_blame_holders(struct signer_machine *m, uint16_t holders, const char
 
 static void speaker_void_offers(struct signer_machine *m, struct signer_speaker *s)
 {
-    society_table_remove_range(&m->pairs, society_table_range(&m->pairs, &s->peer, sizeof s->peer));
+    coa_table_remove_range(&m->pairs, coa_table_range(&m->pairs, &s->peer, sizeof s->peer));
     s->offered = s->used = 0;
     signer_release(m, THRESHOLD_ONE(signer_holder_number(m, &s->peer)));
 }
@@ -97,12 +97,12 @@ void signer_follow_roster(struct signer_machine *m)
     m->unsettled = true;
     signer_ceremony_end(m);
     for (size_t i = m->speakers.n; i-- > 0;) {
-        struct signer_speaker *s = society_table_at(&m->speakers, i);
+        struct signer_speaker *s = coa_table_at(&m->speakers, i);
 
         if (threshold_number(signer_roster(m), &s->peer) != 0)
             continue;
         speaker_void_offers(m, s);
-        society_table_remove(&m->speakers, s);
+        coa_table_remove(&m->speakers, s);
     }
 }
 
@@ -181,7 +181,7 @@ static bool speaker_is_entitled(const struct signer_machine *m, const struct sig
 const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w,
                               bool spend)
 {
-    const struct signer_speaker *known = society_table_find(&m->speakers, &w->peer);
+    const struct signer_speaker *known = coa_table_find(&m->speakers, &w->peer);
     struct signer_speaker *s;
     const char *rule;
 
@@ -191,7 +191,7 @@ const char *signer_apply_word(struct signer_machine *m, const struct signer_sign
         return "number: a peer's words ascend";
     if (!signer_word_valid(w, &m->key.deployment))
         return "signature: the peer did not say this word here";
-    s = society_table_ensure(&m->speakers, &(struct signer_speaker){w->peer});
+    s = coa_table_ensure(&m->speakers, &(struct signer_speaker){w->peer});
     m->word = &w->word;
     rule = s->faulty ? "peer: it is at fault" : speaker_dispatch(m, s, w);
     m->word = NULL;
@@ -200,7 +200,7 @@ const char *signer_apply_word(struct signer_machine *m, const struct signer_sign
         s->absent = false;
         s->number = w->number;
     } else if (known == NULL) {
-        society_table_remove(&m->speakers, s);
+        coa_table_remove(&m->speakers, s);
     }
     return rule;
 }

@@ -29,7 +29,7 @@ static void stock_make_nonce(struct signer_driver *d, struct mk_buf *pairs,
 
 static void stock_offer_nonces(struct signer_driver *d)
 {
-    const struct signer_speaker *own = society_table_find(&d->m->speakers, mk_host_peer(d->host));
+    const struct signer_speaker *own = coa_table_find(&d->m->speakers, mk_host_peer(d->host));
     uint64_t stock = own->offered - own->used,
              wanted = STOCK_NONCES_MIN + STOCK_NONCES_GROWTH * own->used;
     struct mk_buf pairs = {0};
@@ -153,10 +153,10 @@ static bool stock_take_presignature(struct signer_driver *d, struct signer_once 
 }
 
 /* Forgets all batches but those of the table, which may be NULL. */
-static void stock_forget(struct signer_driver *d, const struct society_table *kept)
+static void stock_forget(struct signer_driver *d, const struct coa_table *kept)
 {
     mk_list_each_of (struct signer_presigning, p, &d->presignings, node) {
-        if (kept != NULL && society_table_find(kept, &p->context) != NULL)
+        if (kept != NULL && coa_table_find(kept, &p->context) != NULL)
             continue;
         mk_list_del(&p->node);
         mk_wipe(p, sizeof *p);
@@ -182,7 +182,7 @@ void signer_stock_speak(struct signer_driver *d)
         stock_offer_nonces(d);
     stock_forget(d, &d->m->batches);
     for (size_t i = 0; i < d->m->batches.n; i++)
-        stock_speak_on(d, society_table_at(&d->m->batches, i), holder);
+        stock_speak_on(d, coa_table_at(&d->m->batches, i), holder);
 }
 
 void signer_stock_clear(struct signer_driver *d)

@@ -230,7 +230,7 @@ static void task_advance(struct signer_driver *d, struct task *t, const struct s
 static void tasks_drop_outdated(struct signer_driver *d, uint64_t epoch)
 {
     mk_list_each_of (struct task, t, &d->tasks, node) {
-        const struct signer_job *job = society_table_find(&d->m->jobs, &t->request);
+        const struct signer_job *job = coa_table_find(&d->m->jobs, &t->request);
 
         if (job == NULL)
             mk_took(&d->took, mk_now(mk_host_loop(d->host)) - t->since_ns);
@@ -324,5 +324,5 @@ void signer_tasks_speak(struct signer_driver *d)
     unsigned holder = signer_holder_number(d->m, mk_host_peer(d->host));
 
     for (struct mk_list *at = d->tasks.next; at != &d->tasks && signer_has_room(d); at = at->next)
-        task_speak(d, TASK_OF(at), society_table_find(&d->m->jobs, &TASK_OF(at)->request), holder);
+        task_speak(d, TASK_OF(at), coa_table_find(&d->m->jobs, &TASK_OF(at)->request), holder);
 }

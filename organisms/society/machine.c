@@ -6,10 +6,10 @@ static struct society_machine *machine_of(const struct mk_machine *m)
     return mk_container_of((struct mk_machine *)(uintptr_t)m, struct society_machine, machine);
 }
 
-void society_machine_table(struct society_machine *m, struct society_table *t,
+void society_machine_table(struct society_machine *m, struct coa_table *t,
                            const struct mk_type *type, size_t key_size)
 {
-    *t = (struct society_table){type, key_size};
+    *t = (struct coa_table){type, key_size};
     m->tables[m->n_tables++] = t;
 }
 
@@ -18,7 +18,7 @@ void society_machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
     const struct society_machine *s = machine_of(m);
 
     for (unsigned i = 0; i < s->n_tables; i++)
-        society_table_save(s->tables[i], out);
+        coa_table_save(s->tables[i], out);
     if (s->scalars_type != NULL)
         mk_encode(out, s->scalars_type, s->scalars);
 }
@@ -29,7 +29,7 @@ int society_machine_restore(struct mk_machine *m, struct mk_bytes snapshot, stru
     struct mk_reader in = {snapshot.p, snapshot.n};
 
     for (unsigned i = 0; i < s->n_tables; i++)
-        society_table_load(s->tables[i], &in);
+        coa_table_load(s->tables[i], &in);
     if (in.failed || (s->scalars_type == NULL && in.n > 0))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of %s is damaged",
                         m->ops->name);
@@ -43,7 +43,7 @@ void society_machine_free(struct mk_machine *m)
     struct society_machine *s = machine_of(m);
 
     for (unsigned i = 0; i < s->n_tables; i++)
-        society_table_clear(s->tables[i]);
+        coa_table_clear(s->tables[i]);
     mk_arena_done(&s->arena);
     mk_free(s);
 }

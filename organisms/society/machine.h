@@ -2,7 +2,7 @@
 #ifndef ORGANISMS_SOCIETY_MACHINE_H
 #define ORGANISMS_SOCIETY_MACHINE_H
 
-#include "society/table.h"
+#include "table.h"
 #include "voice/voice.h"
 
 #include <mosaik/values.h>
@@ -20,11 +20,11 @@ struct society_machine {
     const struct mk_type *scalars_type; /* NULL: it has tables alone */
     void *scalars;
     struct mk_arena arena; /* goes with the machine; for copies of its content */
-    struct society_table *tables[SOCIETY_TABLES_MAX];
+    struct coa_table *tables[SOCIETY_TABLES_MAX];
     unsigned n_tables;
 };
 /** Makes *t, which lives inside the machine, an empty table that is part of its state. */
-void society_machine_table(struct society_machine *m, struct society_table *t,
+void society_machine_table(struct society_machine *m, struct coa_table *t,
                            const struct mk_type *type, size_t key_size);
 /** For its struct mk_machine_ops. */
 void society_machine_snapshot(const struct mk_machine *m, struct mk_buf *out);

@@ -21,13 +21,13 @@ void society_map_set(struct society_map *map, struct mk_apply *a, const void *ke
 
     mk_apply_set(a, map->surface, key, value);
     if (value != NULL)
-        society_table_put(&map->keys, &row);
+        coa_table_put(&map->keys, &row);
     else
-        society_table_remove(&map->keys, &row);
+        coa_table_remove(&map->keys, &row);
     if (map->keys.n > SOCIETY_KEYS_MAX) {
-        const struct society_map_key *oldest = society_table_oldest(&map->keys);
+        const struct society_map_key *oldest = coa_table_oldest(&map->keys);
 
         mk_map_remove(a, map->surface, oldest->encoded, NULL);
-        society_table_remove(&map->keys, oldest);
+        coa_table_remove(&map->keys, oldest);
     }
 }

@@ -8,7 +8,7 @@
 struct society_map {
     const struct mk_type *key;
     unsigned surface;
-    struct society_table keys; /* by age */
+    struct coa_table keys; /* by age */
 };
 /** Makes *map the way to a surface of m, and part of its state. */
 void society_machine_map(struct society_machine *m, struct society_map *map, unsigned surface);

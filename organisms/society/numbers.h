@@ -15,11 +15,6 @@ extern "C" {
 #define SOCIETY_NEUTRAL_BPS 5000 /* the score of one who knows nothing */
 #define SOCIETY_ONE (1ull << 32) /* of society_keep() */
 
-#define SOCIETY_SECOND_MS 1000ull
-#define SOCIETY_MINUTE_MS (60 * SOCIETY_SECOND_MS)
-#define SOCIETY_HOUR_MS (60 * SOCIETY_MINUTE_MS)
-#define SOCIETY_DAY_MS (24 * SOCIETY_HOUR_MS)
-
 /** The length of x in bits; 0 for 0. */
 unsigned society_bits(uint64_t x);
 /** The greatest r with r * r <= x. */

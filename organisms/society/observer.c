@@ -8,17 +8,17 @@
 MK_STRUCT_DECLARE(society_heard, HEARD_TABLE)
 MK_STRUCT_DEFINE(society_heard, "SocietyHeard", HEARD_TABLE)
 
-void society_machine_heard(struct society_machine *m, struct society_table *heard)
+void society_machine_heard(struct society_machine *m, struct coa_table *heard)
 {
-    society_machine_table(m, heard, &society_heard_type, SOCIETY_KEY(society_heard, deployment));
+    society_machine_table(m, heard, &society_heard_type, COA_KEY_SIZE(society_heard, deployment));
 }
 
-const void *society_hear(struct society_table *heard, enum voice_stream stream,
+const void *society_hear(struct coa_table *heard, enum voice_stream stream,
                          const struct span_datum *d)
 {
     const struct mk_resolved *commit = d->commit;
     struct society_heard now = {commit->pointer.member, commit->deployment, commit->pointer.clock};
-    struct society_heard *last = society_table_find(heard, &now);
+    struct society_heard *last = coa_table_find(heard, &now);
 
     if ((last != NULL && now.seq <= last->seq) || d->value == NULL ||
         voice_check(stream, d->value, NULL) != 0)
@@ -26,7 +26,7 @@ const void *society_hear(struct society_table *heard, enum voice_stream stream,
     if (last != NULL)
         last->seq = now.seq;
     else
-        society_table_put(heard, &now);
+        coa_table_put(heard, &now);
     return d->value;
 }
 

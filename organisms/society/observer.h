@@ -38,10 +38,10 @@ int society_observe(struct mk_machine **ret, struct society_machine *m,
                     const struct span_rules *rules, const struct span_frame *frame,
                     struct mk_fault *reterr);
 /** Makes *heard the table in which society_hear() keeps each member's last `seq`. */
-void society_machine_heard(struct society_machine *m, struct society_table *heard);
+void society_machine_heard(struct society_machine *m, struct coa_table *heard);
 /** The observed item of a member's only stream. NULL: it is to be passed over, because it breaks a
  * rule of voice_check() or its `seq` does not ascend. */
-const void *society_hear(struct society_table *heard, enum voice_stream stream,
+const void *society_hear(struct coa_table *heard, enum voice_stream stream,
                          const struct span_datum *d);
 
 /** A query function. It answers a surface's name with the number of its commits, so that a reader

@@ -4,7 +4,7 @@
  * and so on. So a page that stays open fetches each item once. */
 #include "society/page.h"
 
-#include "society/table.h"
+#include "table.h"
 #include "voice/voice.h"
 
 #include <coalition/bind.h>
@@ -48,7 +48,7 @@ struct society_page {
     struct mk_timer idle;
     struct page_stream streams[STREAMS_MAX];
     unsigned n_streams;
-    struct society_table citations;
+    struct coa_table citations;
     struct mk_arena arena;
 };
 
@@ -130,11 +130,11 @@ void society_page_observed(struct society_page *p, const struct mk_surface_spec 
             cites = voice_cites_of(spec->value, item);
     }
     for (size_t i = 0; i < cites.n; i++) {
-        struct society_citation *c = society_table_ensure(
+        struct society_citation *c = coa_table_ensure(
             &p->citations, &(struct society_citation){e->pointer.member, cites.v[i].member});
 
         c->count++;
-        society_table_trim(&p->citations, CITATIONS_MAX);
+        coa_table_trim(&p->citations, CITATIONS_MAX);
     }
     mk_arena_done(&arena);
 }
@@ -211,7 +211,7 @@ static void page_put_data(struct society_page *p, struct mk_str query, struct mk
     mk_buf_put_str(out, "],\"citations\":[");
     for (size_t i = 0; i < p->citations.n; i++) {
         mk_buf_put_str(out, i > 0 ? "," : "");
-        mk_print_json(out, &society_citation_type, society_table_at(&p->citations, i));
+        mk_print_json(out, &society_citation_type, coa_table_at(&p->citations, i));
     }
     mk_buf_put_str(out, "]}\n");
 }
@@ -295,8 +295,7 @@ struct society_page *society_page_new(const struct coa_start *s)
     struct society_page *p = mk_alloc(sizeof *p);
 
     p->idle.cb = page_idle;
-    p->citations =
-        (struct society_table){&society_citation_type, SOCIETY_KEY(society_citation, to)};
+    p->citations = (struct coa_table){&society_citation_type, COA_KEY_SIZE(society_citation, to)};
     if (s->coalition != NULL)
         page_add_coalition(p, s, &own);
     page_add(p, &own, ops->surfaces, ops->n_surfaces, /* own= */ true);
@@ -317,7 +316,7 @@ void society_page_free(struct society_page *p)
         return;
     mk_timer_stop(&p->idle);
     page_idle(&p->idle);
-    society_table_clear(&p->citations);
+    coa_table_clear(&p->citations);
     mk_arena_done(&p->arena);
     mk_free(p);
 }

@@ -20,9 +20,9 @@ void society_questions_init(struct society_machine *m, struct society_questions 
 {
     society_machine_table(m, &q->open, &society_question_type, sizeof(struct mk_id));
     society_machine_table(m, &q->statements, &society_statement_type,
-                          SOCIETY_KEY(society_statement, pointer.member));
+                          COA_KEY_SIZE(society_statement, pointer.member));
     society_machine_table(m, &q->waiting, &society_waiting_type,
-                          SOCIETY_KEY(society_waiting, question));
+                          COA_KEY_SIZE(society_waiting, question));
     society_machine_table(m, &q->over, &mk_id_type, sizeof(struct mk_id));
     society_machine_heard(m, &q->heard);
 }
@@ -31,9 +31,8 @@ const struct society_statement *society_questions_said(const struct society_ques
                                                        const struct mk_id *question,
                                                        const struct span_member *member)
 {
-    return society_table_find(
-        &q->statements,
-        &(struct society_statement){*question, {mk_member_id_of(&member->stable_id)}});
+    return coa_table_find(&q->statements, &(struct society_statement){
+                                              *question, {mk_member_id_of(&member->stable_id)}});
 }
 
 bool society_question_asked(const struct society_question *question, size_t number)
@@ -43,11 +42,11 @@ bool society_question_asked(const struct society_question *question, size_t numb
 
 void society_questions_end(struct society_questions *q, const struct mk_id *question)
 {
-    society_table_put(&q->over, question);
-    society_table_trim(&q->over, SOCIETY_KEYS_MAX);
-    society_table_remove_range(&q->statements,
-                               society_table_range(&q->statements, question, sizeof *question));
-    society_table_remove(&q->open, question);
+    coa_table_put(&q->over, question);
+    coa_table_trim(&q->over, SOCIETY_KEYS_MAX);
+    coa_table_remove_range(&q->statements,
+                           coa_table_range(&q->statements, question, sizeof *question));
+    coa_table_remove(&q->open, question);
 }
 
 bool society_questions_decided(const struct society_questions *q, uint8_t *ret,
@@ -88,9 +87,9 @@ static int questions_record(struct society_questions *q, const struct society_qu
     if (said->p.n > 0 && said->observed_ms >= question->closes_ms)
         return MK_ESTALE;
     if (said->p.n == question->outcomes)
-        society_table_put(&q->statements, said);
+        coa_table_put(&q->statements, said);
     else if (said->p.n == 0 && questions_answer_fits(question, said))
-        society_table_ensure(&q->statements, said);
+        coa_table_ensure(&q->statements, said);
     else
         return MK_ENOTFOUND;
     return 0;
@@ -101,15 +100,14 @@ static int questions_state(struct society_questions *q, const struct society_que
 {
     const struct society_waiting w = {said->pointer.member, said->question, *said};
 
-    *ret = society_table_find(&q->open, &said->question);
+    *ret = coa_table_find(&q->open, &said->question);
     if (*ret != NULL)
         return questions_record(q, *ret, said);
-    if (society_table_find(&q->over, &said->question) != NULL)
+    if (coa_table_find(&q->over, &said->question) != NULL)
         return MK_ESTALE;
-    society_table_put(&q->waiting, &w);
-    society_table_trim_range(&q->waiting,
-                             society_table_range(&q->waiting, &w.member, sizeof w.member),
-                             SOCIETY_WAITING_MAX);
+    coa_table_put(&q->waiting, &w);
+    coa_table_trim_range(&q->waiting, coa_table_range(&q->waiting, &w.member, sizeof w.member),
+                         SOCIETY_WAITING_MAX);
     return MK_ENOTFOUND;
 }
 
@@ -118,10 +116,10 @@ static int questions_ask(struct society_questions *q, const struct society_quest
 {
     struct society_question question = {*id, ask->outcomes, ask->closes_ms};
 
-    if (society_table_find(&q->open, id) != NULL || society_table_find(&q->over, id) != NULL)
+    if (coa_table_find(&q->open, id) != NULL || coa_table_find(&q->over, id) != NULL)
         return MK_ENOTFOUND;
     if (q->open.n >= SOCIETY_QUESTIONS_MAX) {
-        const struct society_question *oldest = society_table_oldest(&q->open);
+        const struct society_question *oldest = coa_table_oldest(&q->open);
 
         span_drop(s, MK_ID_BYTES(&oldest->id)); /* a swarm's case would keep its place */
         society_questions_end(q, &oldest->id);
@@ -134,14 +132,14 @@ static int questions_ask(struct society_questions *q, const struct society_quest
             continue;
         if (m->role == SPAN_VOICE)
             question.voices.b[i / 8] |= (uint8_t)(1u << i % 8);
-        w = society_table_find(&q->waiting,
-                               &(struct society_waiting){mk_member_id_of(&m->stable_id), *id});
+        w = coa_table_find(&q->waiting,
+                           &(struct society_waiting){mk_member_id_of(&m->stable_id), *id});
         if (w != NULL) {
             questions_record(q, &question, &w->statement);
-            society_table_remove(&q->waiting, w);
+            coa_table_remove(&q->waiting, w);
         }
     }
-    *ret = society_table_put(&q->open, &question);
+    *ret = coa_table_put(&q->open, &question);
     return 0;
 }
 

@@ -30,9 +30,9 @@ MK_STRUCT_DECLARE(society_question, SOCIETY_QUESTION_TABLE)
 MK_STRUCT_DECLARE(society_statement, SOCIETY_STATEMENT_TABLE)
 
 struct society_questions {
-    struct society_table open;       /* of society_question */
-    struct society_table statements; /* of society_statement */
-    struct society_table waiting, over, heard;
+    struct coa_table open;       /* of society_question */
+    struct coa_table statements; /* of society_statement */
+    struct coa_table waiting, over, heard;
 };
 void society_questions_init(struct society_machine *m, struct society_questions *q);
 

@@ -12,19 +12,19 @@ void span_cards_learn(struct span *s, const struct span_attested *x)
                                    x->score_bps >= s->frame.attested_bps ? x->valid_until_ms : 0};
 
     for (size_t i = s->cards.n; i-- > 0;) {
-        const struct span_card *old = society_table_at(&s->cards, i);
+        const struct span_card *old = coa_table_at(&s->cards, i);
 
         if (old->until_ms <= s->progress.time_ms)
-            society_table_remove(&s->cards, old);
+            coa_table_remove(&s->cards, old);
     }
-    if (s->cards.n < SPAN_CARDS_MAX || society_table_find(&s->cards, &card) != NULL)
-        society_table_put(&s->cards, &card);
+    if (s->cards.n < SPAN_CARDS_MAX || coa_table_find(&s->cards, &card) != NULL)
+        coa_table_put(&s->cards, &card);
 }
 
 bool span_cards_cover(const struct span *s, const struct span_datum *d)
 {
     for (size_t i = 0; i < d->n_signers; i++) {
-        const struct span_card *card = society_table_find(&s->cards, &d->signers[i]);
+        const struct span_card *card = coa_table_find(&s->cards, &d->signers[i]);
 
         if (card == NULL || card->until_ms <= s->progress.time_ms)
             return false;

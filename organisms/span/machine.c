@@ -128,7 +128,7 @@ static void machine_free(struct mk_machine *m)
         s->inner->ops->free(s->inner);
     span_cases_clear(s);
     span_seats_clear(s);
-    society_table_clear(&s->cards);
+    coa_table_clear(&s->cards);
     mk_free(s);
 }
 
@@ -164,7 +164,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
     int rv;
 
     s->rules = *rules;
-    s->cards = (struct society_table){&span_card_type, sizeof(struct mk_peer)};
+    s->cards = (struct coa_table){&span_card_type, sizeof(struct mk_peer)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);

@@ -96,7 +96,7 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
                                             c->opened, c->due, c->spoke};
     }
     for (size_t i = 0; i < s->cards.n; i++)
-        cards[i] = *(const struct span_card *)society_table_at(&s->cards, i);
+        cards[i] = *(const struct span_card *)coa_table_at(&s->cards, i);
     if (s->inner->ops->snapshot != NULL)
         s->inner->ops->snapshot(s->inner, &inner);
     saved.inner = mk_buf_bytes(&inner);
@@ -153,10 +153,10 @@ static int snapshot_restore_all(struct span *s, const struct span_saved *saved,
 
     span_seats_clear(s);
     span_cases_clear(s);
-    society_table_clear(&s->cards);
+    coa_table_clear(&s->cards);
     s->progress = saved->progress;
     for (size_t i = 0; i < saved->cards.n; i++)
-        society_table_put(&s->cards, &saved->cards.v[i]);
+        coa_table_put(&s->cards, &saved->cards.v[i]);
     for (size_t i = 0; i < saved->seats.n && whole; i++)
         whole = snapshot_restore_seat(s, &saved->seats.v[i]);
     for (size_t i = 0; i < saved->cases.n && whole; i++)

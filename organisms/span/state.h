@@ -8,7 +8,7 @@
 #ifndef ORGANISMS_SPAN_STATE_H
 #define ORGANISMS_SPAN_STATE_H
 
-#include "society/table.h"
+#include "table.h"
 #include "span/span.h"
 
 #define SPAN_CARDS_MAX 65536u
@@ -85,7 +85,7 @@ struct span {
     size_t n_seats;
     struct span_open_case *by_key[SPAN_CASES_MAX], *by_due[SPAN_CASES_MAX];
     size_t n_cases;
-    struct society_table cards; /* of span_card */
+    struct coa_table cards; /* of span_card */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)

@@ -29,7 +29,7 @@ struct swarm_machine {
     struct society_machine base;
     unsigned rule, quorum;
     struct society_questions questions;
-    struct society_table weights;
+    struct coa_table weights;
     struct mk_opt_evidence_pointer ranks;
 };
 
@@ -46,10 +46,9 @@ static void machine_hear_ranks(struct swarm_machine *w, const struct span_datum 
     for (size_t i = 0; i < e->n; i++)
         weights[i] = e->v[i].rank > 0 ? e->v[i].score_bps : 0;
     swarm_weigh(weights, e->n);
-    society_table_clear(&w->weights);
+    coa_table_clear(&w->weights);
     for (size_t i = 0; i < e->n; i++)
-        society_table_put(&w->weights,
-                          &(struct swarm_weight){e->v[i].member, (uint16_t)weights[i]});
+        coa_table_put(&w->weights, &(struct swarm_weight){e->v[i].member, (uint16_t)weights[i]});
     w->ranks = (struct mk_opt_evidence_pointer){true, d->commit->pointer};
 }
 
@@ -75,7 +74,7 @@ static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
 static void machine_publish(const struct swarm_machine *w, const struct span *s, struct mk_apply *a,
                             const struct society_question *q)
 {
-    struct society_range all = society_table_range(&w->questions.statements, &q->id, sizeof q->id);
+    struct coa_range all = coa_table_range(&w->questions.statements, &q->id, sizeof q->id);
     struct swarm_forecast out = {.question = q->id, .ranks = w->ranks};
     struct voice_probabilities forecasts[SPAN_DEPLOYMENTS_MAX];
     struct mk_evidence_pointer of[SPAN_DEPLOYMENTS_MAX];
@@ -84,8 +83,8 @@ static void machine_publish(const struct swarm_machine *w, const struct span *s,
     size_t n = 0;
 
     for (size_t i = all.first; i < all.end; i++) {
-        const struct society_statement *said = society_table_at(&w->questions.statements, i);
-        const struct swarm_weight *weight = society_table_find(&w->weights, &said->pointer.member);
+        const struct society_statement *said = coa_table_at(&w->questions.statements, i);
+        const struct swarm_weight *weight = coa_table_find(&w->weights, &said->pointer.member);
 
         if (said->p.n != q->outcomes || span_member_find(s, &said->pointer.member) == NULL)
             continue;
@@ -106,7 +105,7 @@ static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *
 {
     struct swarm_machine *w = machine_of(m);
     const struct society_question *q =
-        c->key.n == sizeof q->id ? society_table_find(&w->questions.open, c->key.p) : NULL;
+        c->key.n == sizeof q->id ? coa_table_find(&w->questions.open, c->key.p) : NULL;
 
     if (q == NULL)
         return;
@@ -117,11 +116,11 @@ static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *
 static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
                             struct mk_metrics *out)
 {
-    const struct society_table *weights = &machine_of(m)->weights;
+    const struct coa_table *weights = &machine_of(m)->weights;
 
     (void)s;
     for (size_t i = 0; i < weights->n; i++) {
-        const struct swarm_weight *row = society_table_at(weights, i);
+        const struct swarm_weight *row = coa_table_at(weights, i);
 
         mk_metric_put(out, &swarm_metrics[0], (const char *[]){MK_HEX(&row->member)}, row->weight);
     }

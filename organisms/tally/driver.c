@@ -22,7 +22,7 @@ struct tally_driver {
     const struct tally *machine;
     struct lattice_input *candidates, *blocks, *accepted;
     struct lattice_proposal take, seen, attest;
-    struct society_table schedules;
+    struct coa_table schedules;
     struct tally_watcher watcher;
     bool watching;
     struct evm_address proposer; /* the payee of the slot that is watched */
@@ -33,7 +33,7 @@ struct tally_driver {
 
 static struct tally_schedule *driver_schedule(struct tally_driver *d, uint64_t slot)
 {
-    return society_table_ensure(
+    return coa_table_ensure(
         &d->schedules,
         &(struct tally_schedule){slot, .watch_ms = lattice_time_ms(&d->base.clock, slot, 0)});
 }
@@ -113,7 +113,7 @@ static void driver_watch(struct tally_driver *d)
     uint64_t next_ms = UINT64_MAX;
 
     while ((item = lattice_input_next(d->accepted, item)) != NULL) {
-        const struct tally_open *o = society_table_find(&d->machine->slots.open, &item->slot);
+        const struct tally_open *o = coa_table_find(&d->machine->slots.open, &item->slot);
 
         if (o != NULL && !driver_agrees(d, o) && driver_schedule(d, o->slot)->watch_ms < next_ms &&
             lattice_input_find(d->candidates, o->slot) != NULL &&
@@ -148,7 +148,7 @@ static void driver_step(struct lattice_driver *base)
     const struct lattice_backlog *slots = &d->machine->slots;
     const struct lattice_item *accepted = NULL;
 
-    society_table_trim(&d->schedules, 2 * LATTICE_BACKLOG_MAX);
+    coa_table_trim(&d->schedules, 2 * LATTICE_BACKLOG_MAX);
     while ((accepted = lattice_input_next(d->accepted, accepted)) != NULL) {
         if (lattice_backlog_is_new(slots, accepted->slot))
             driver_take(d, accepted);
@@ -156,7 +156,7 @@ static void driver_step(struct lattice_driver *base)
     if (d->watcher.url != NULL && !d->watching)
         driver_watch(d);
     for (size_t i = 0; d->signer != 0 && i < slots->open.n; i++)
-        driver_attest(d, society_table_at(&slots->open, i));
+        driver_attest(d, coa_table_at(&slots->open, i));
 }
 
 static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
@@ -180,7 +180,7 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
 static void driver_stop(struct lattice_driver *base)
 {
     tally_watcher_stop(&DRIVER_OF(base)->watcher);
-    society_table_clear(&DRIVER_OF(base)->schedules);
+    coa_table_clear(&DRIVER_OF(base)->schedules);
 }
 
 const struct mk_metric tally_metrics[] = {
@@ -211,7 +211,7 @@ int tally_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
     d->candidates = lattice_follow(&d->base, &c->atelier, &atelier_evidence, LATTICE_BACKLOG_MAX);
     d->blocks = lattice_follow(&d->base, &c->atelier, &atelier_block_evidence, LATTICE_BACKLOG_MAX);
     d->accepted = lattice_follow(&d->base, &c->relay, &relay_evidence, LATTICE_BACKLOG_MAX);
-    d->schedules = (struct society_table){&tally_schedule_type, sizeof(uint64_t)};
+    d->schedules = (struct coa_table){&tally_schedule_type, sizeof(uint64_t)};
     d->builder = settings->builder.v;
     d->watcher = (struct tally_watcher){driver_watched, .content = &d->machine->content};
     if (settings->rpc_url.n > 0)

@@ -29,8 +29,8 @@ struct tally {
     struct lattice_machine base;
     struct tally_content content;
     struct lattice_backlog slots;
-    struct society_table divided; /* hashes of the latest blocks with a refund */
-    evm_wei earned;               /* for metrics */
+    struct coa_table divided; /* hashes of the latest blocks with a refund */
+    evm_wei earned;           /* for metrics */
 };
 /** The signer's bit in tally_open.signers; 0 for anybody else. */
 uint64_t tally_signer_bit(const struct tally_content *c, const struct evm_address *who);

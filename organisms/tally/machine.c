@@ -53,7 +53,7 @@ static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *
     if (tally_seen_check(s, &o->candidate, &fault) != 0)
         return mk_refuse(a, "%.150s", fault.text);
     /* After a missed slot, the next candidate can have the same parent and transactions. */
-    if (society_table_find(&m->divided, &s->block) != NULL)
+    if (coa_table_find(&m->divided, &s->block) != NULL)
         return mk_refuse(a, "block: another slot has divided it");
     if (lattice_vote(&m->slots.votes, a, &tally_seen_type, s) <
         mk_roster_majority(mk_apply_roster(a)))
@@ -61,8 +61,8 @@ static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *
     refund.payments = tally_divide(s, &o->candidate, &o->proposer, mk_apply_arena(a));
     mk_apply_append(a, TALLY_REFUNDS, &refund);
     o->digest = (struct lattice_opt_hash){true, tally_refund_digest(&m->content, &refund)};
-    society_table_put(&m->divided, &s->block);
-    society_table_trim(&m->divided, LATTICE_BACKLOG_MAX);
+    coa_table_put(&m->divided, &s->block);
+    coa_table_trim(&m->divided, LATTICE_BACKLOG_MAX);
     m->earned += s->earned;
     return 0;
 }
@@ -88,7 +88,7 @@ static int machine_attest(struct tally *m, struct mk_apply *a, struct tally_open
     o.signers |= bit;
     o.signatures = (struct tally_signatures){v, o.signatures.n + 1};
     if (o.signatures.n < m->content.threshold) {
-        society_table_put(&m->slots.open, &o);
+        coa_table_put(&m->slots.open, &o);
     } else {
         lattice_finish(&m->base, a, &(struct tally_attestation){o.slot, o.digest.v, o.signatures});
         lattice_backlog_close(&m->slots, o.slot);
@@ -106,7 +106,7 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
     if (c->tag == tally_command_Take)
         return machine_take(m, a, &c->u.take);
     slot = c->tag == tally_command_Seen ? c->u.seen.slot : c->u.attest.slot;
-    o = society_table_find(&m->slots.open, &slot);
+    o = coa_table_find(&m->slots.open, &slot);
     if (o == NULL)
         return lattice_backlog_refuse(&m->slots, a, slot, "was not accepted");
     return c->tag == tally_command_Seen ? machine_seen(m, a, o, &c->u.seen)
@@ -117,7 +117,7 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
                              const void *item)
 {
     const struct tally *m = TALLY_OF(base);
-    const struct tally_open *o = society_table_find(&m->slots.open, &slot);
+    const struct tally_open *o = coa_table_find(&m->slots.open, &slot);
 
     if (item != NULL)
         mk_buf_printf(text, "the refund has its %u signatures", m->content.threshold);

@@ -30,7 +30,7 @@ static const struct mk_metric metrics[] = {
 struct vote_machine {
     struct society_machine base;
     unsigned needs, quorum;
-    struct society_table heard, ballots; /* of open cases, by input and member */
+    struct coa_table heard, ballots; /* of open cases, by input and member */
     struct society_map labels;
     uint64_t undecided;
 };
@@ -73,8 +73,8 @@ static void vote_fold(struct mk_machine *m, struct span_case *c, const struct sp
     const struct voice_opinion *opinion = d->value;
 
     (void)c;
-    society_table_put(&SOCIETY_OF(m, vote_machine)->ballots,
-                      &(struct vote_ballot){opinion->input, d->commit->pointer, opinion->label});
+    coa_table_put(&SOCIETY_OF(m, vote_machine)->ballots,
+                  &(struct vote_ballot){opinion->input, d->commit->pointer, opinion->label});
 }
 
 /* A case's verdict as it stands, and the arrays behind it. */
@@ -94,7 +94,7 @@ static void vote_count(const struct vote_machine *v, struct vote_count *ret, con
     mk_decode(&ret->input, &mk_id_type, c->key, NULL, NULL);
     for (size_t at = 0; span_next_voice(s, &at, &voice); verdict.voices++) {
         const struct vote_ballot *ballot =
-            society_table_find(&v->ballots, &(struct vote_ballot){ret->input, {voice.member}});
+            coa_table_find(&v->ballots, &(struct vote_ballot){ret->input, {voice.member}});
 
         if (voice.forked || ballot == NULL)
             continue;
@@ -132,8 +132,7 @@ static void vote_seal(struct mk_machine *m, struct span *s, struct mk_apply *a, 
             society_publish(
                 a, VOTE_DISSENTS,
                 &(struct vote_dissent){0, n.input, n.votes[i].member, n.labels[i], n.votes[i]});
-    society_table_remove_range(&v->ballots,
-                               society_table_range(&v->ballots, &n.input, sizeof n.input));
+    coa_table_remove_range(&v->ballots, coa_table_range(&v->ballots, &n.input, sizeof n.input));
 }
 
 static void vote_metrics(const struct mk_machine *m, const struct mk_surfaces *s,
@@ -164,7 +163,7 @@ static int vote_open(struct mk_machine **ret, const struct coa_start *start,
         {{&ops}, &mk_u64_type, &v->undecided}, content.needs, content.frame.quorum};
     society_machine_heard(&v->base, &v->heard);
     society_machine_table(&v->base, &v->ballots, &vote_ballot_type,
-                          SOCIETY_KEY(vote_ballot, evidence.member));
+                          COA_KEY_SIZE(vote_ballot, evidence.member));
     society_machine_map(&v->base, &v->labels, VOTE_LABELS);
     if (content.frame.quorum < content.needs) /* a case must not end before a label can win */
         content.frame.quorum = content.needs;
@@ -183,7 +182,7 @@ static int vote_check(const void *content, struct mk_fault *reterr)
 const struct coa_service vote_service = {
     .type = "vote",
     .about = "Labels each input as a majority of its voices does, and names those that dissent.",
-    .content = SOCIETY_FORM(vote, vote_check, .frame = SOCIETY_FRAME(10 * SOCIETY_SECOND_MS, 0)),
+    .content = SOCIETY_FORM(vote, vote_check, .frame = SOCIETY_FRAME(10 * COA_SECOND_MS, 0)),
     COA_SURFACES(vote_surfaces),
     .machine = vote_open,
     .metrics = metrics,

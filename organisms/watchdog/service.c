@@ -38,7 +38,7 @@ struct watchdog_machine {
     uint64_t window;
     uint32_t least_cites, least_readers;
     struct span_rules rules;
-    struct society_table heard, activity, readers;
+    struct coa_table heard, activity, readers;
     uint64_t verdicts[watchdog_verdict_Forked + 1]; /* for metrics alone */
 };
 
@@ -63,7 +63,7 @@ static void watchdog_count(struct watchdog_machine *w, const struct span *s,
                            const struct span_datum *d, struct voice_cites cites)
 {
     struct watchdog_activity *own =
-        society_table_ensure(&w->activity, &(struct watchdog_activity){d->commit->pointer.member});
+        coa_table_ensure(&w->activity, &(struct watchdog_activity){d->commit->pointer.member});
 
     own->commits++;
     own->latest = (struct mk_opt_evidence_pointer){true, d->commit->pointer};
@@ -73,8 +73,8 @@ static void watchdog_count(struct watchdog_machine *w, const struct span *s,
 
         if (cited == NULL || mk_peer_eq(d->operator_, &cited->operator))
             continue;
-        reader = society_table_ensure(&w->readers,
-                                      &(struct watchdog_reader){cites.v[i].member, *d->operator_});
+        reader = coa_table_ensure(&w->readers,
+                                  &(struct watchdog_reader){cites.v[i].member, *d->operator_});
         reader->cites++;
     }
 }
@@ -94,12 +94,12 @@ static int watchdog_key(struct mk_machine *m, struct span *s, struct mk_apply *a
 static void watchdog_fill(struct watchdog_machine *w, struct watchdog_report *io)
 {
     const struct watchdog_activity *own =
-        society_table_ensure(&w->activity, &(struct watchdog_activity){io->member});
-    struct society_range readers = society_table_range(&w->readers, &io->member, sizeof io->member);
+        coa_table_ensure(&w->activity, &(struct watchdog_activity){io->member});
+    struct coa_range readers = coa_table_range(&w->readers, &io->member, sizeof io->member);
     uint64_t cites = 0;
 
     for (size_t i = readers.first; i < readers.end; i++)
-        cites += ((const struct watchdog_reader *)society_table_at(&w->readers, i))->cites;
+        cites += ((const struct watchdog_reader *)coa_table_at(&w->readers, i))->cites;
     io->commits = own->commits;
     io->latest = own->latest;
     io->cites = cites < UINT32_MAX ? (uint32_t)cites : UINT32_MAX;
@@ -122,8 +122,8 @@ static void watchdog_seal(struct mk_machine *m, struct span *s, struct mk_apply 
         society_publish(a, WATCHDOG_REPORTS, &r);
     }
     for (size_t i = 0; i < w->activity.n; i++)
-        ((struct watchdog_activity *)society_table_at(&w->activity, i))->commits = 0;
-    society_table_clear(&w->readers);
+        ((struct watchdog_activity *)coa_table_at(&w->activity, i))->commits = 0;
+    coa_table_clear(&w->readers);
     watchdog_begin(m, s);
 }
 
@@ -168,16 +168,16 @@ static int watchdog_open(struct mk_machine **ret, const struct coa_start *start,
                                    .metrics = watchdog_metrics};
     society_machine_heard(&w->base, &w->heard);
     society_machine_table(&w->base, &w->activity, &watchdog_activity_type,
-                          SOCIETY_KEY(watchdog_activity, member));
+                          COA_KEY_SIZE(watchdog_activity, member));
     society_machine_table(&w->base, &w->readers, &watchdog_reader_type,
-                          SOCIETY_KEY(watchdog_reader, by));
+                          COA_KEY_SIZE(watchdog_reader, by));
     return society_observe(ret, &w->base, &w->rules, &c->frame, reterr);
 }
 
 const struct coa_service watchdog_service = {
     .type = "watchdog",
     .about = "Reports each window which voices are cited by others, and which have gone silent.",
-    .content = SOCIETY_FORM(watchdog, watchdog_check, .frame = SOCIETY_FRAME(SOCIETY_HOUR_MS, 0),
+    .content = SOCIETY_FORM(watchdog, watchdog_check, .frame = SOCIETY_FRAME(COA_HOUR_MS, 0),
                             .watch = {"acts", 4}, .cites = 3, .readers = 2),
     COA_SURFACES(watchdog_surfaces),
     .machine = watchdog_open,

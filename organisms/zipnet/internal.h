@@ -16,9 +16,9 @@ MK_STRUCT_DECLARE(zipnet_set, ZIPNET_SET_TABLE)
 struct zipnet {
     struct lattice_machine base;
     struct zipnet_content content;
-    struct society_table joins; /* each peer's last Join, so that none is replayed */
-    struct society_table set;   /* at most one zipnet_set */
-    uint64_t present, lost;     /* for metrics: of the last round, and in total */
+    struct coa_table joins; /* each peer's last Join, so that none is replayed */
+    struct coa_table set;   /* at most one zipnet_set */
+    uint64_t present, lost; /* for metrics: of the last round, and in total */
 };
 
 /** The cell `round`, lent from a; slot 0 if there is none. s may be NULL. */

@@ -92,7 +92,7 @@ static int machine_check_key(struct zipnet *m, struct mk_apply *a, const struct 
 
 static int machine_join(struct zipnet *m, struct mk_apply *a, const struct zipnet_join *j)
 {
-    const struct zipnet_last_join *last = society_table_find(&m->joins, &j->peer);
+    const struct zipnet_last_join *last = coa_table_find(&m->joins, &j->peer);
     int rv;
 
     if (j->slot > m->base.slot || machine_expired(m, j->slot))
@@ -106,8 +106,8 @@ static int machine_join(struct zipnet *m, struct mk_apply *a, const struct zipne
         rv = machine_check_key(m, a, j);
     if (rv != 0)
         return rv;
-    society_table_put(&m->joins, &(struct zipnet_last_join){j->peer, j->slot});
-    society_table_trim(&m->joins, JOINS_MAX);
+    coa_table_put(&m->joins, &(struct zipnet_last_join){j->peer, j->slot});
+    coa_table_trim(&m->joins, JOINS_MAX);
     mk_apply_set(a, ZIPNET_CLIENTS, &j->peer, &(struct zipnet_joined){j->dh, j->slot});
     return 0;
 }
@@ -131,7 +131,7 @@ static void machine_finish(struct zipnet *m, struct mk_apply *a, enum lattice_ca
 {
     const struct zipnet_round round = zipnet_round_of(mk_apply_surfaces(a), mk_apply_arena(a));
     const struct zipnet_frame frame = zipnet_frame_of(&m->content, &m->base.deployment, &round);
-    const struct zipnet_set *set = society_table_oldest(&m->set);
+    const struct zipnet_set *set = coa_table_oldest(&m->set);
     struct zipnet_broadcast b = {m->base.slot, {cause}, frame.round};
 
     if (set != NULL)
@@ -141,7 +141,7 @@ static void machine_finish(struct zipnet *m, struct mk_apply *a, enum lattice_ca
     m->present = lattice_bit_count(b.present);
     m->lost += b.lost;
     lattice_finish(&m->base, a, &b);
-    society_table_clear(&m->set);
+    coa_table_clear(&m->set);
 }
 
 static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
@@ -209,14 +209,14 @@ static int machine_aggregate(struct zipnet *m, struct mk_apply *a, const struct 
         lattice_check_signed(&m->base, a, &zipnet_aggregate_type, g) != 0)
         return MK_EREFUSED;
     set.aggregate = lattice_record_id("zipnet", &m->base.deployment, &zipnet_aggregate_type, g);
-    society_table_put(&m->set, &set);
+    coa_table_put(&m->set, &set);
     return 0;
 }
 
 static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zipnet_partial *p)
 {
     const unsigned server = zipnet_server_number(&m->content, &p->peer);
-    const struct zipnet_set *set = society_table_oldest(&m->set);
+    const struct zipnet_set *set = coa_table_oldest(&m->set);
     struct zipnet_set next;
     uint8_t *sum;
     int rv = lattice_check_slot(&m->base, a, p->slot);
@@ -242,7 +242,7 @@ static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zi
     if (next.answered == THRESHOLD_ALL(m->content.servers.n))
         machine_finish(m, a, lattice_cause_Done, sum);
     else
-        society_table_put(&m->set, &next);
+        coa_table_put(&m->set, &next);
     return 0;
 }
 
@@ -269,7 +269,7 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
                              const void *item)
 {
     const struct zipnet *m = ZIPNET_OF(base);
-    const struct zipnet_set *set = society_table_oldest(&m->set);
+    const struct zipnet_set *set = coa_table_oldest(&m->set);
     const struct zipnet_broadcast *b = item;
 
     (void)slot;

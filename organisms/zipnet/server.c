@@ -99,7 +99,7 @@ static void server_answer(struct server *s, const struct zipnet_round *round,
 static void server_step(struct lattice_driver *d)
 {
     struct server *s = SERVER_OF(d);
-    const struct zipnet_set *set = society_table_oldest(&s->machine->set);
+    const struct zipnet_set *set = coa_table_oldest(&s->machine->set);
     struct mk_arena arena = {0};
     struct zipnet_round round;
     struct mk_fault fault;

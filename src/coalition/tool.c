@@ -116,12 +116,6 @@ bool coa_tool_pause(struct coa_tool *t, uint32_t ms)
     return !mk_loop_run_until(t->loop, tool_is_interrupted, t, ms);
 }
 
-int coa_tool_loop(struct coa_tool *t, struct mk_env **ret)
-{
-    *ret = t->loop;
-    return 0;
-}
-
 int coa_tool_bond(struct coa_tool *t, const char *file, const char *component, struct mk_bond **ret)
 {
     return t->ops->bond(t, file, component, ret);

@@ -144,7 +144,7 @@ CASE(a_forged_receipt_is_refused)
 
 CASE(a_provider_that_is_never_ready_is_given_up)
 {
-    claim_fails((struct mk_http_server){put_off}, 10 * SOCIETY_MINUTE_MS,
+    claim_fails((struct mk_http_server){put_off}, 10 * COA_MINUTE_MS,
                 (struct failure){MK_ETIMEDOUT, "did not come up"});
 }
 
@@ -170,7 +170,7 @@ CASE(a_grant_runs_to_its_end_whatever_our_clock_says)
     struct compute_log log;
     struct mk_bytes item;
 
-    world_clock_jump(bed.w, bed.bridge->first, 20 * SOCIETY_MINUTE_MS);
+    world_clock_jump(bed.w, bed.bridge->first, 20 * COA_MINUTE_MS);
     BED_UNTIL(CLOSED(&l) && bed.hosts[0].n == 0);
     assert_int_equal(bed_job(&l)->logged_to, bed_job(&l)->valid_to);
     assert_in_range(bed_job(&l)->used.cpu_core_seconds, 49, 51);
@@ -178,7 +178,7 @@ CASE(a_grant_runs_to_its_end_whatever_our_clock_says)
     assert_int_equal(mk_decode(&log, &compute_log_type, item, NULL, NULL), 0);
     assert_true(!log.final && log.evidence.some && log.evidence.v.clock == RECEIPTS);
     world_kill(bed.w, bed.bridge->first); /* an idle hour is cheap to simulate */
-    world_run(bed.w, 59 * SOCIETY_MINUTE_MS);
+    world_run(bed.w, 59 * COA_MINUTE_MS);
     sim_committee_recover(bed.bridge);
     world_run(bed.w, 20000);
     assert_int_equal(bed_receipt(&l).number, 1);
@@ -440,7 +440,7 @@ CASE(retries_are_spread_and_bounded)
     while (refuse(&t, 400, "InvalidInstanceID.NotFound", 0) == BRIDGE_WAIT)
         assert_true(t.wait_ms > 0);
     assert_in_range(t.wall_ms, 60000, 65000);
-    for (t.wall_ms = 0; t.wall_ms < 5 * SOCIETY_MINUTE_MS; calls++) {
+    for (t.wall_ms = 0; t.wall_ms < 5 * COA_MINUTE_MS; calls++) {
         assert_int_equal(refuse(&t, 503, "RequestLimitExceeded", 2654435761u * calls),
                          BRIDGE_AGAIN);
         assert_in_range(t.wait_ms, 1, calls < 6 ? 1000u << calls : 60000);

@@ -284,8 +284,8 @@ void test_a_dishonest_majority_cannot_swap_the_image(void **state)
     renter = scene_rent(&tally, 0);
     world_run(w, 1000);
     for (unsigned i = 0; i < c->members; i++)
-        ((struct compute_entry *)society_table_oldest(&scene_state(i)->entries))
-            ->content_hash.b[0] ^= 1;
+        ((struct compute_entry *)coa_table_oldest(&scene_state(i)->entries))->content_hash.b[0] ^=
+            1;
     SEND(bed_card(1, 1, 1, scene_now()));
     world_run(w, 5000);
     assert_int_equal(tally.refused, 1);

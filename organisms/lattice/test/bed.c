@@ -49,7 +49,7 @@ static void bed_check_pad(struct lattice_bed *b, const struct mk_peer *peer, uin
         mk_hash_many(THRESHOLD_PARTS(MK_ID_BYTES(peer), MK_BYTES(&slot, sizeof slot))),
         mk_hash(sum)};
 
-    assert_memory_equal(society_table_ensure(&b->pads, &now), &now, sizeof now);
+    assert_memory_equal(coa_table_ensure(&b->pads, &now), &now, sizeof now);
 }
 
 static int bed_apply(struct lattice_machine *m, struct mk_apply *a, const void *command)
@@ -234,7 +234,7 @@ struct lattice_bed *lattice_bed_new(uint64_t seed, unsigned n, uint32_t slot_ms)
 
     b->w = world_new(seed);
     b->loop = world_node(b->w, BED_USER);
-    b->pads = (struct society_table){&bed_pad_type, sizeof(struct mk_id)};
+    b->pads = (struct coa_table){&bed_pad_type, sizeof(struct mk_id)};
     mk_buf_put_u8(&b->log, 0);
     lattice_plan_init(&b->plan, b->loop, "sim", n, lattice_preset_L2, slot_ms);
     b->plan.zipnet.places = 8;
@@ -283,7 +283,7 @@ void lattice_bed_free(struct lattice_bed *b)
     unseal_letter_done(&b->letter);
     mk_network_close(b->network);
     world_free(b->w);
-    society_table_clear(&b->pads);
+    coa_table_clear(&b->pads);
     lattice_plan_done(&b->plan);
     mk_buf_done(&b->log);
     mk_arena_done(&b->arena);

@@ -51,7 +51,7 @@ struct lattice_bed {
     /* private */
     struct mk_str hints[BED_USER];
     struct mk_deployment records[COA_LATTICE_ORGANISMS];
-    struct society_table pads;
+    struct coa_table pads;
     bool paused[BED_USER];
     int64_t jumped_ms[BED_USER];
 };

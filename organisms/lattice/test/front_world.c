@@ -59,7 +59,7 @@ static void a_forged_snapshot_gets_no_shares(void **state)
 /* Member 0 replays its log, but finds another set there than the one that it answered. */
 static void forge_set(struct lattice_bed *b, unsigned member, struct lattice_machine *m)
 {
-    struct zipnet_set *set = society_table_oldest(&mk_container_of(m, struct zipnet, base)->set);
+    struct zipnet_set *set = coa_table_oldest(&mk_container_of(m, struct zipnet, base)->set);
 
     if (member == 0 && set != NULL && m->slot == b->order_slot && (set->answered & 2) != 0) {
         set->answered = 0;

@@ -118,7 +118,7 @@ static void forge_payee(struct lattice_bed *b, unsigned member, struct lattice_m
     (void)b;
     (void)member;
     if (m->rules->command == &tally_command_type)
-        o = society_table_oldest(&mk_container_of(m, struct tally, base)->slots.open);
+        o = coa_table_oldest(&mk_container_of(m, struct tally, base)->slots.open);
     if (o != NULL)
         o->proposer = (struct evm_address){{0xbd}};
 }

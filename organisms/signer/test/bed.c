@@ -23,7 +23,7 @@ static struct {
     const struct bed_image *image; /* for the node that boots next */
     struct mk_machine_ops honest, cheating;
     uint64_t given[THRESHOLD_SLOTS];
-    struct society_table seen; /* each partial by the hash of its secret's public value */
+    struct coa_table seen; /* each partial by the hash of its secret's public value */
     int status;
 } own;
 
@@ -112,7 +112,7 @@ static void bed_intercept(struct mk_machine *m)
 
 static void bed_watch_job(const struct signer_driver *d, const struct signer_job *job)
 {
-    const struct signer_received *given = society_table_find(
+    const struct signer_received *given = coa_table_find(
         &d->exchange.received, &(struct signer_received){*mk_host_peer(d->host), {job->binding}});
     size_t length = 2 * mk_point_len(d->key->suite);
     struct signer_finished use = {0}, *first;
@@ -130,7 +130,7 @@ static void bed_watch_job(const struct signer_driver *d, const struct signer_job
             MK_BYTES(((const struct threshold_presignature *)shown.p)->nonce.r, THRESHOLD_SEC1_LEN);
     use.id = mk_hash_many(THRESHOLD_PARTS(shown, MK_ID_BYTES(&given->from)));
     use.signature = given->partial.share;
-    first = society_table_ensure(&own.seen, &use);
+    first = coa_table_ensure(&own.seen, &use);
     bed.reused += !mk_bytes_eq(first->signature, use.signature);
     bed.partials = (unsigned)own.seen.n;
 }
@@ -146,7 +146,7 @@ static void bed_watch(void *arg)
         bed_intercept(&bed_machine(node)->base.machine);
         for (size_t i = 0; d->key->bls == NULL && d->given != own.given[node] && i < d->m->jobs.n;
              i++)
-            bed_watch_job(d, society_table_at(&d->m->jobs, i));
+            bed_watch_job(d, coa_table_at(&d->m->jobs, i));
         own.given[node] = d->given;
     }
 }
@@ -267,7 +267,7 @@ void bed_open(uint64_t seed, const char *content, unsigned n)
 
     bed_close();
     bed = (struct bed){.w = world_new(seed), .n = n};
-    own.seen = (struct society_table){&signer_finished_type, sizeof(struct mk_id)};
+    own.seen = (struct coa_table){&signer_finished_type, sizeof(struct mk_id)};
     mk_key_from_seed(&bed.operator_, (const uint8_t[32]){'o'});
     for (uint8_t i = 0; i <= n; i++)
         mk_key_from_seed(&bed.keys[i], (const uint8_t[32]){'m', i});
@@ -331,7 +331,7 @@ void bed_close(void)
         mk_network_close(own.network);
     world_free(bed.w);
     coa_organism_file_done(&own.file);
-    society_table_clear(&own.seen);
+    coa_table_clear(&own.seen);
     mk_buf_done(&own.text);
     mk_arena_done(&bed.arena);
     memset(&own, 0, sizeof own);

@@ -12,7 +12,7 @@ static struct signer_job remembered[THRESHOLD_SLOTS];
 static void bind_old_nonces(struct signer_machine *m, unsigned node)
 {
     for (size_t i = 0; i < m->jobs.n; i++) {
-        struct signer_job *job = society_table_at(&m->jobs, i), old;
+        struct signer_job *job = coa_table_at(&m->jobs, i), old;
         struct mk_arena arena = {0};
 
         if (job->bound != 0 && job->bindings == 1 &&

@@ -144,7 +144,7 @@ static void test_partials_of_an_earlier_binding_frame_nobody(void **state)
 
     (void)state;
     world_clock_jump(bed.w, 1, 6000); /* as a resumed memory image: it boots anew */
-    BED_AWAIT(((struct signer_job *)society_table_at(&bed_machine(1)->jobs, 0))->bindings == 2);
+    BED_AWAIT(((struct signer_job *)coa_table_at(&bed_machine(1)->jobs, 0))->bindings == 2);
     w.u.combined.signature.n = 0;
     BED_REFUSED(bed_say(CHEATER, w), "partials:");
 }
@@ -195,7 +195,7 @@ static uint16_t deceived;
 static void swap_request(struct signer_machine *m, unsigned node)
 {
     if (m->jobs.n > 0 && threshold_has(deceived, node))
-        ((struct signer_job *)society_table_at(&m->jobs, 0))->request = substitute;
+        ((struct signer_job *)coa_table_at(&m->jobs, 0))->request = substitute;
 }
 
 static void test_two_messages_for_one_presignature_give_no_signature(void **state)

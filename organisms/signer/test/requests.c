@@ -328,7 +328,7 @@ static void test_a_round_is_signed_at_its_time_and_not_before(void **state)
     BED_REFUSED(bed_sign(signer_beacon_body(body, round)), "round:");
     BED_REFUSED(bed_say(1, (struct signer_word){signer_word_Reopen, .u.reopen = {round}}),
                 "round:");
-    BED_AWAIT(society_table_find(&bed_machine(1)->rounds, &round) != NULL);
+    BED_AWAIT(coa_table_find(&bed_machine(1)->rounds, &round) != NULL);
     assert_in_range(mk_wall_ms(world_node(bed.w, 1)), due_ms, due_ms + 20);
     assert_int_equal(bed_sign(signer_beacon_body(body, round)), 0);
 }

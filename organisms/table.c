@@ -1,18 +1,18 @@
 /* table.c - a sorted array of pointers to rows, and a list of them by age (table.h). */
-#include "society/table.h"
+#include "table.h"
 
 #include <string.h>
 
 /* One allocation: this header, the decoded value, and the encoding that the value points into. */
-struct society_row {
-    struct society_row *older, *newer;
+struct coa_row {
+    struct coa_row *older, *newer;
     uint64_t serial;       /* ascends with the list */
     struct mk_arena arena; /* of the value's sequences */
     max_align_t value[];
 };
 
 /* The first place whose key is not below the prefix; with `past`, the first above it. */
-static size_t table_seek(const struct society_table *t, const void *prefix, size_t size, bool past)
+static size_t table_seek(const struct coa_table *t, const void *prefix, size_t size, bool past)
 {
     size_t low = 0, high = t->n;
 
@@ -28,7 +28,7 @@ static size_t table_seek(const struct society_table *t, const void *prefix, size
     return low;
 }
 
-void *society_table_find(const struct society_table *t, const void *key)
+void *coa_table_find(const struct coa_table *t, const void *key)
 {
     size_t at = table_seek(t, key, t->key_size, /* past= */ false);
 
@@ -36,42 +36,41 @@ void *society_table_find(const struct society_table *t, const void *key)
                                                                             : NULL;
 }
 
-struct society_range society_table_range(const struct society_table *t, const void *prefix,
-                                         size_t size)
+struct coa_range coa_table_range(const struct coa_table *t, const void *prefix, size_t size)
 {
-    return (struct society_range){table_seek(t, prefix, size, /* past= */ false),
-                                  table_seek(t, prefix, size, /* past= */ true)};
+    return (struct coa_range){table_seek(t, prefix, size, /* past= */ false),
+                              table_seek(t, prefix, size, /* past= */ true)};
 }
 
-void *society_table_at(const struct society_table *t, size_t i)
+void *coa_table_at(const struct coa_table *t, size_t i)
 {
     return t->by_key[i]->value;
 }
 
-void *society_table_oldest(const struct society_table *t)
+void *coa_table_oldest(const struct coa_table *t)
 {
     return t->oldest != NULL ? t->oldest->value : NULL;
 }
 
-void *society_table_newer(const void *row)
+void *coa_table_newer(const void *row)
 {
-    struct society_row *newer = mk_container_of(row, struct society_row, value)->newer;
+    struct coa_row *newer = mk_container_of(row, struct coa_row, value)->newer;
 
     return newer != NULL ? newer->value : NULL;
 }
 
-static void table_free_row(struct society_row *row)
+static void table_free_row(struct coa_row *row)
 {
     mk_arena_done(&row->arena);
     mk_free(row);
 }
 
-void society_table_remove_range(struct society_table *t, struct society_range range)
+void coa_table_remove_range(struct coa_table *t, struct coa_range range)
 {
     if (range.first == range.end)
         return;
     for (size_t i = range.first; i < range.end; i++) {
-        struct society_row *row = t->by_key[i];
+        struct coa_row *row = t->by_key[i];
 
         *(row->older != NULL ? &row->older->newer : &t->oldest) = row->newer;
         *(row->newer != NULL ? &row->newer->older : &t->newest) = row->older;
@@ -81,17 +80,17 @@ void society_table_remove_range(struct society_table *t, struct society_range ra
     t->n -= range.end - range.first;
 }
 
-void society_table_remove(struct society_table *t, const void *key)
+void coa_table_remove(struct coa_table *t, const void *key)
 {
-    society_table_remove_range(t, society_table_range(t, key, t->key_size));
+    coa_table_remove_range(t, coa_table_range(t, key, t->key_size));
 }
 
-static void table_link(struct society_table *t, struct society_row *row)
+static void table_link(struct coa_table *t, struct coa_row *row)
 {
-    struct society_range same = society_table_range(t, row->value, t->key_size);
+    struct coa_range same = coa_table_range(t, row->value, t->key_size);
     size_t at = same.first;
 
-    society_table_remove_range(t, same);
+    coa_table_remove_range(t, same);
     if (t->n == t->room) {
         t->room = 2 * t->room + 1;
         t->by_key = mk_realloc(t->by_key, t->room * sizeof *t->by_key);
@@ -105,9 +104,9 @@ static void table_link(struct society_table *t, struct society_row *row)
     t->newest = row;
 }
 
-static void *table_put_encoded(struct society_table *t, struct mk_bytes encoded)
+static void *table_put_encoded(struct coa_table *t, struct mk_bytes encoded)
 {
-    struct society_row *row = mk_alloc(sizeof *row + t->type->size + encoded.n);
+    struct coa_row *row = mk_alloc(sizeof *row + t->type->size + encoded.n);
     uint8_t *copy = (uint8_t *)row->value + t->type->size;
 
     if (encoded.n > 0)
@@ -120,7 +119,7 @@ static void *table_put_encoded(struct society_table *t, struct mk_bytes encoded)
     return row->value;
 }
 
-void *society_table_put(struct society_table *t, const void *row)
+void *coa_table_put(struct coa_table *t, const void *row)
 {
     struct mk_buf encoded = {0};
     void *copy;
@@ -131,20 +130,20 @@ void *society_table_put(struct society_table *t, const void *row)
     return copy;
 }
 
-void *society_table_ensure(struct society_table *t, const void *row)
+void *coa_table_ensure(struct coa_table *t, const void *row)
 {
-    void *found = society_table_find(t, row);
+    void *found = coa_table_find(t, row);
 
-    return found != NULL ? found : society_table_put(t, row);
+    return found != NULL ? found : coa_table_put(t, row);
 }
 
-void society_table_trim(struct society_table *t, size_t limit)
+void coa_table_trim(struct coa_table *t, size_t limit)
 {
     while (t->n > limit)
-        society_table_remove(t, t->oldest->value);
+        coa_table_remove(t, t->oldest->value);
 }
 
-void society_table_trim_range(struct society_table *t, struct society_range range, size_t limit)
+void coa_table_trim_range(struct coa_table *t, struct coa_range range, size_t limit)
 {
     for (; range.end - range.first > limit; range.end--) {
         size_t oldest = range.first;
@@ -152,31 +151,31 @@ void society_table_trim_range(struct society_table *t, struct society_range rang
         for (size_t i = range.first; i < range.end; i++)
             if (t->by_key[i]->serial < t->by_key[oldest]->serial)
                 oldest = i;
-        society_table_remove_range(t, (struct society_range){oldest, oldest + 1});
+        coa_table_remove_range(t, (struct coa_range){oldest, oldest + 1});
     }
 }
 
-void society_table_clear(struct society_table *t)
+void coa_table_clear(struct coa_table *t)
 {
-    society_table_remove_range(t, (struct society_range){0, t->n});
+    coa_table_remove_range(t, (struct coa_range){0, t->n});
     mk_free(t->by_key);
-    *t = (struct society_table){t->type, t->key_size};
+    *t = (struct coa_table){t->type, t->key_size};
 }
 
-void society_table_save(const struct society_table *t, struct mk_buf *out)
+void coa_table_save(const struct coa_table *t, struct mk_buf *out)
 {
     mk_put_varint(out, t->n);
-    for (const struct society_row *row = t->oldest; row != NULL; row = row->newer) {
+    for (const struct coa_row *row = t->oldest; row != NULL; row = row->newer) {
         mk_put_varint(out, mk_encoded_len(t->type, row->value));
         mk_encode(out, t->type, row->value);
     }
 }
 
-void society_table_load(struct society_table *t, struct mk_reader *in)
+void coa_table_load(struct coa_table *t, struct mk_reader *in)
 {
     uint64_t n = mk_read_varint(in);
 
-    society_table_clear(t);
+    coa_table_clear(t);
     for (uint64_t i = 0; i < n && !in->failed; i++)
         if (table_put_encoded(t, mk_read_bytes(in, mk_read_varint(in))) == NULL || t->n != i + 1)
             in->failed = true;
