@@ -1,23 +1,11 @@
 /* plan_files.c - a plan as the files that `coalition up` and `coalition node` run (plan.h). */
 #include "lattice/plan.h"
-#include "threshold/threshold.h"
+#include "disk.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
-
-#define KEY_FILE_MAX 256u
-
-/* After the first error nothing more is written. */
-struct writer {
-    struct lattice_plan *plan;
-    struct mk_env *loop;
-    const char *dir;
-    struct mk_fault *fault;
-    struct mk_buf text; /* of the next file */
-    int error;
-};
 
 static void files_put_head(const struct lattice_plan *p, struct mk_buf *out, const char *keys,
                            struct mk_str name)
@@ -43,71 +31,60 @@ void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum l
     coa_print_toml(out, &(struct coa_form){lattice_content_types[o]}, p->contents[o]);
 }
 
-static void files_save(struct writer *w, unsigned flags, const char *name)
+static void files_save_keys(struct coa_disk_writer *w, struct lattice_plan *p, const char *role,
+                            const struct mk_key *keys, unsigned n)
 {
-    if (w->error == 0)
-        w->error = mk_files_write(w->loop, mk_files_join(&w->plan->arena, w->dir, mk_str_of(name)),
-                                  flags, mk_buf_bytes(&w->text), w->fault);
-    threshold_buf_wipe(&w->text);
+    for (unsigned i = 0; i < n; i++)
+        coa_disk_save_key(w, &keys[i], mk_arena_printf(&p->arena, "seats/%s-%u.key", role, i + 1));
 }
 
-static void files_save_keys(struct writer *w, const char *role, const struct mk_key *keys,
-                            unsigned n)
-{
-    for (unsigned i = 0; i < n; i++) {
-        mk_buf_reserve(&w->text, KEY_FILE_MAX);
-        mk_key_format(&keys[i], &w->text);
-        files_save(w, MK_FILES_SECRET,
-                   mk_arena_printf(&w->plan->arena, "seats/%s-%u.key", role, i + 1));
-    }
-}
-
-static void files_save_organism(struct writer *w, enum lattice_organism o)
+static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *p,
+                                enum lattice_organism o)
 {
     const char *name = COA_LATTICE_ORGANISM_NAMES[o];
-    struct lattice_plan *p = w->plan;
 
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++) {
         const char *stem = mk_arena_printf(&p->arena, "member-%u.%s", i + 1, name);
 
         if (p->seats[o][i].number != 0) {
             lattice_seat_format(&w->text, &p->seats[o][i], name);
-            files_save(w, MK_FILES_SECRET, mk_arena_printf(&p->arena, "seats/%s.seat", stem));
+            coa_disk_save(w, MK_FILES_SECRET, mk_arena_printf(&p->arena, "seats/%s.seat", stem));
             mk_buf_printf(&w->text, "seat = \"%s.seat\"\n", stem);
         }
         if (p->settings[o] != NULL)
             mk_buf_put_str(&w->text, p->settings[o]);
         /* The URL of a chain's node often has a token in it. */
-        files_save(w, MK_FILES_SECRET, mk_arena_printf(&p->arena, "seats/%s.settings.toml", stem));
+        coa_disk_save(w, MK_FILES_SECRET,
+                      mk_arena_printf(&p->arena, "seats/%s.settings.toml", stem));
     }
     lattice_plan_print(p, &w->text, o);
-    files_save(w, 0, mk_arena_printf(&p->arena, "%s.toml", name));
+    coa_disk_save(w, 0, mk_arena_printf(&p->arena, "%s.toml", name));
 }
 
-static void files_save_lattice(struct writer *w)
+static void files_save_lattice(struct coa_disk_writer *w, struct lattice_plan *p)
 {
-    files_put_head(w->plan, &w->text, "kind = \"lattice\"\nname", mk_str_of(w->plan->name));
-    mk_buf_printf(&w->text, "chain_id = %" PRIu64 "\n\n", w->plan->atelier.chain_id);
+    files_put_head(p, &w->text, "kind = \"lattice\"\nname", mk_str_of(p->name));
+    mk_buf_printf(&w->text, "chain_id = %" PRIu64 "\n\n", p->atelier.chain_id);
     for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++)
         mk_buf_printf(&w->text, "%s = \"%s.toml\"\n", COA_LATTICE_ORGANISM_NAMES[o],
                       COA_LATTICE_ORGANISM_NAMES[o]);
-    files_save(w, 0, "lattice.toml");
+    coa_disk_save(w, 0, "lattice.toml");
 }
 
-static void files_save_coalition(struct writer *w)
+static void files_save_coalition(struct coa_disk_writer *w, struct lattice_plan *p)
 {
     char content_hash[MK_ID_HEX];
 
-    files_put_head(w->plan, &w->text, "instance_name", mk_str_of(w->plan->name));
-    files_put_members(w->plan, &w->text, "peers");
-    for (unsigned o = 0; o < w->plan->n; o++)
+    files_put_head(p, &w->text, "instance_name", mk_str_of(p->name));
+    files_put_members(p, &w->text, "peers");
+    for (unsigned o = 0; o < p->n; o++)
         mk_buf_printf(
             &w->text,
             "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = \"%s\"\nconfig = "
             "\"%s.toml\"\n",
-            COA_LATTICE_ORGANISM_NAMES[o], MK_HEX(&w->plan->ids[o].stable_id),
-            mk_id_hex(&w->plan->ids[o].content_hash, content_hash), COA_LATTICE_ORGANISM_NAMES[o]);
-    files_save(w, 0, "coalition.toml");
+            COA_LATTICE_ORGANISM_NAMES[o], MK_HEX(&p->ids[o].stable_id),
+            mk_id_hex(&p->ids[o].content_hash, content_hash), COA_LATTICE_ORGANISM_NAMES[o]);
+    coa_disk_save(w, 0, "coalition.toml");
 }
 
 int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *reterr)
@@ -135,17 +112,17 @@ int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *r
 int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
                        struct mk_fault *reterr)
 {
-    struct writer w = {p, e, dir, reterr, .error = lattice_plan_check_dir(e, dir, reterr)};
+    struct coa_disk_writer w = {e, dir, reterr, .error = lattice_plan_check_dir(e, dir, reterr)};
 
-    files_save_keys(&w, "operator", &p->operator_, 1);
-    files_save_keys(&w, "member", p->members, LATTICE_PLAN_MEMBERS);
-    files_save_keys(&w, "aggregator", &p->aggregator, 1);
-    files_save_keys(&w, "cover", p->covers, LATTICE_PLAN_COVERS);
+    files_save_keys(&w, p, "operator", &p->operator_, 1);
+    files_save_keys(&w, p, "member", p->members, LATTICE_PLAN_MEMBERS);
+    files_save_keys(&w, p, "aggregator", &p->aggregator, 1);
+    files_save_keys(&w, p, "cover", p->covers, LATTICE_PLAN_COVERS);
     for (unsigned o = 0; o < p->n; o++)
-        files_save_organism(&w, o);
+        files_save_organism(&w, p, o);
     if (p->n == COA_LATTICE_ORGANISMS)
-        files_save_lattice(&w);
+        files_save_lattice(&w, p);
     else
-        files_save_coalition(&w);
+        files_save_coalition(&w, p);
     return w.error;
 }
