@@ -39,12 +39,17 @@ class Auditor(contextlib.ExitStack):
             raise Unanswered(result['structuredContent']['error'])
         return result
 
-    def items(self, surface, **arguments):
-        return self.call('read', surface=surface, **{'limit': 50, **arguments})['structuredContent']['items']
+    def items(self, surface, limit=10):
+        """The newest ones, which may take several pages."""
+        items, page = [], {'more': True, 'next': None}
+        while page['more']:
+            page = self.call('read', surface=surface, limit=limit, after=page['next'])['structuredContent']
+            items += page['items']
+        return items
 
     def item(self, surface, wanted=lambda value: True):
         """Waits for such an item of a stream, and proves the newest."""
-        found = until(lambda: [i for i in self.items(surface, limit=10) if wanted(i['untrusted'])], f'an item of {surface}')[-1]
+        found = until(lambda: [i for i in self.items(surface) if wanted(i['untrusted'])], f'an item of {surface}')[-1]
         return self.check(self.call('verify', ref=found['ref']))
 
     def entry(self, surface, key=None, wanted=lambda value: True):

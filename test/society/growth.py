@@ -17,9 +17,10 @@ LEAST_SAMPLES = 10
 HEAP_SLACK, DESCRIPTOR_SLACK, STORE_SLACK = MIB, 4, 8 * MIB  # the last is two segments of a log
 ENTRY_BYTES, COMMIT_BYTES, COPY_BYTES = 256, 512, 1024  # in memory: of a log, of a history, of a reader's copy
 STORE_MAX = 512 * MIB  # a snapshot is due at 256 MiB of entries, and 64 MiB stay below it
+SEARCHER_SLOTS, SLOT_BYTES = 256, 24 << 10  # it keeps the lattice's last commits, with their sealed bundles
 JOURNALS_A_DAY = 64 * MIB
 # The components whose busy streams a reader keeps copies of.
-FORECASTER = 'harbour.oracle', 'harbour.judge', 'almanac'
+FORECASTER = 'harbour.oracle', 'harbour.judge', 'harbour.reputation', 'harbour.watchdog', 'desk.market', 'almanac'
 COPIES = {'bear': FORECASTER, 'owl': FORECASTER, 'door': (*FORECASTER, 'randomness', 'dev.atelier', 'dev.offer')}
 
 
@@ -51,9 +52,11 @@ class Run:
 
     def kept(self, sample):
         """The memory that it needs by design. A log is in memory until its snapshot, and never larger than on disk."""
-        copies = sum(self.commits[sample['at_s']][component] for component in COPIES.get(sample['name'], ()))
+        commits = self.commits[sample['at_s']]
+        slots = min(commits['dev.unseal'], SEARCHER_SLOTS) if sample['name'] == 'searcher' else 0
+        copies = sum(commits[component] for component in COPIES.get(sample['name'], ()))
         return (min(sample.get('written', 0), sample['store']) + ENTRY_BYTES * sample.get('entries', 0) +
-                COMMIT_BYTES * sample.get('retained', 0) + COPY_BYTES * copies)
+                COMMIT_BYTES * sample.get('retained', 0) + COPY_BYTES * copies + SLOT_BYTES * slots)
 
     def allowance(self, name):
         """The highest need counts, because malloc seldom gives memory back."""
