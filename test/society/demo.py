@@ -50,15 +50,20 @@ def play(story, page, stay):
     try:
         narrator.play(story.steps)
         print(f'\nAll done: {len(narrator.proofs)} proofs were checked offline.', flush=True)
-        if stay:
-            invite(story, page)
-            while True:
-                signal.pause()
-        print('`make demo-society STAY=1` keeps it running.')
         status = 0
     except (AssertionError, Missing) as error:
-        print(f'\nStep {narrator.step["number"]} failed: {error}\nOn a busy machine, try longer slots: SLOT=15.', file=sys.stderr)
+        print(f'\n{error}\n', file=sys.stderr, flush=True)
+        narrator.say(f'Step {narrator.step["number"]} failed; the terminal has the details. Slots are missed on a busy machine, and '
+                     f'its load is {os.getloadavg()[0]:.0f}. Try again when it is quieter, or with SLOT=30.')
         status = 1
+    if stay:
+        if status == 0:
+            invite(story, page)
+        else:
+            print(f'The page and {story.s.home} stay until Ctrl-C.', flush=True)
+        while True:
+            signal.pause()
+    print('`make demo-society STAY=1` keeps it running.')
     time.sleep(LAST_LOOK_S)
     return status
 
@@ -80,7 +85,8 @@ def main():
         try:
             story.narrator.plan(story.steps)
             page.serve(story.narrator, society)
-            print(f'Watch it at {page.url}', flush=True)
+            print(f'Watch it at {page.url}\nThe processes, keys and signatures are real. The chain is a local one with play money, '
+                  'and the forecasters are scripted.\n"Proven" means that those named have signed it, as checked offline.', flush=True)
             return play(story, page, options.stay)
         except KeyboardInterrupt:
             with contextlib.suppress(AssertionError, OSError):  # the terminal has interrupted the other processes too

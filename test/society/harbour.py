@@ -34,7 +34,8 @@ class Harbour:
 
     def found(self):
         """A coalition is founded"""
-        self.say('Starting a chain with two pools, a lattice that builds its blocks, three hosts and four agents.')
+        self.say('Starting a test chain with two pools, a lattice of three builders for its blocks, three hosts, three forecasters '
+                 'and a searcher.')
         s = self.s.open()
         s.start_agents()
         self.treasury = Treasury(s)
@@ -50,7 +51,7 @@ class Harbour:
         s = self.s
         s.chain.rpc('anvil_setBalance', self.treasury.address, hex(100_000 * ETHER))
         key = self.auditor.entry('treasury:keys', wanted=lambda k: k['value']['commitments']['hex'].startswith(self.treasury.key))
-        self.proven(f'The key of its account {self.treasury.address[:12]} was generated in {len(key.value["value"]["holders"])} shares.', key)
+        self.proven(f'The key of the treasury, {self.treasury.address[:12]}, was made in {len(key.value["value"]["holders"])} shares.', key)
         _, _, refusal = run('signer', 'request', self.treasury.file, '--text', 'pay me', '--key', s.steward, '-t', str(PATIENCE))
         assert 'shows no ticket' in refusal, f'the treasury did not ask for a ticket: {refusal}'
         self.say('The steward, who runs the sale, asks for a signature without a ticket and is refused.')
@@ -67,6 +68,7 @@ class Harbour:
         tick = self.auditor.item('almanac:ticks')
         self.proven(f'The shared clock is at tick {tick.value["seq"]}.', tick)
         chosen = coalition('randomness', 'status', self.s.file)['round'] + 2
+        self.say(f'The beacon counts rounds of its own and is at {chosen - 2}, so the steward names one that is yet to come.')
         self.record(f'The treasury will sell {LEAST_SALE} ETH plus a draw below {SALE_RANGE} from round {chosen}.',
                     '--tick', tick.value['seq'])
         beacon = self.auditor.item('randomness:beacon', lambda b: b['round'] == chosen)
@@ -80,9 +82,9 @@ class Harbour:
         swarm = self.ask_all(f'Will ETH be below {self.before:.2f} USDC after the sale?')
         for role in self.forecasters:
             said = self.auditor.item(f'{role}:forecasts', lambda f: f['question'] == self.question)
-            self.proven(f'{role} gives a fall {said.value["p"][FALLS] / 100:.0f} %.', said)
+            self.proven(f'{role} puts the chance of a fall at {said.value["p"][FALLS] / 100:.0f} %.', said)
             self.narrator.agent(role, forecast=said.value['p'][FALLS] / 100)
-        self.proven(f'The swarm makes {swarm.value["p"][FALLS] / 100:.0f} % of their forecasts.', swarm)
+        self.proven(f'The swarm combines their forecasts into {swarm.value["p"][FALLS] / 100:.0f} %.', swarm)
 
     def sign(self):
         """The treasury signs the sale"""
