@@ -14,7 +14,7 @@ from pathlib import Path
 
 from live_bed import ROOT
 from monitor_bed import fetch, play_on_scene
-from tap import Unanswered, free_port, skip_all, until
+from tap import PATIENCE, Unanswered, free_port, skip_all, until
 from wire_bed import dies_with_us
 
 RULES = Path(ROOT, 'system/alerts.yml').read_text()
@@ -54,6 +54,20 @@ def firing(query):
     return {s['metric']['alertname'] for s in query('ALERTS')} - {'SlowDisk', 'ElectionsOften'}
 
 
+def fire_alone(query, *names):
+    """These fire, and no other one lasts. Without their `for`, a stall raises some for a moment."""
+    others = []  # at each look that had these alerts and a scrape of every running node
+
+    def alone():
+        now = firing(query)
+        if now >= set(names) and len(query('ALERTS{alertname="NodeDown"}')) == names.count('NodeDown'):
+            others.append(now - set(names))
+        if not others or set.intersection(*others):
+            raise Unanswered(now)
+        return True
+    until(alone, f'the alerts {names} alone', 3 * PATIENCE)
+
+
 def shows(query, title, value):
     until(lambda: [s['value'][1] for s in query(PANELS[title]['expr'])] == [str(value)], f'{title} to be {value}')
 
@@ -63,7 +77,7 @@ def names(scene, query):
     scene.be_refused()
     for name in set(re.findall(r'coalition_\w+', RULES)):
         until(lambda: query(name), name)
-    until(lambda: not firing(query), 'no alert')
+    fire_alone(query)
 
 
 def dashboard(scene, query):
@@ -81,7 +95,7 @@ def dashboard(scene, query):
 def outage(scene, query):
     """alerts fire for a stopped member, a dark feed and a lost majority, and end with them"""
     scene['c'].stop()
-    until(lambda: firing(query) == {'NodeDown', 'MemberAway'}, 'the alerts of one stopped member')
+    fire_alone(query, 'NodeDown', 'MemberAway')
     shows(query, 'Members to spare', 0)
     scene['west'].stop()
     scene['b'].stop()
@@ -90,13 +104,13 @@ def outage(scene, query):
     shows(query, 'Nodes down', 3)
     for name in ('b', 'c', 'west'):
         scene[name].start()
-    until(lambda: not firing(query), 'the alerts to end')
+    fire_alone(query)
 
 
 def ticket(scene, query):
     """a ticket that ends tomorrow raises its alert"""
     scene.issue_ticket('a', days=1)
-    until(lambda: firing(query) == {'TicketEnds'}, 'TicketEnds')
+    fire_alone(query, 'TicketEnds')
 
 
 CASES = [names, dashboard, outage, ticket]
