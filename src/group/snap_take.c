@@ -18,7 +18,6 @@
  * (mk_store_on_behind()).
  *
  * A disk that has no room for a snapshot stops this member: its log would grow for ever. */
-#include "base/assert.h"
 #include "group/group_int.h"
 #include "state/image.h"
 
@@ -47,8 +46,8 @@ struct mk_snapping {
     /* work's own while it works */
     struct mk_buf slice; /* from a chunk's beginning on */
     bool more;
-    struct mk_id hashes[SLICE / MK_SNAP_CHUNK + 2];
-    unsigned n_hashes;
+    struct mk_buf
+        hashes; /* of its chunks. Sessions and the machine's state may far exceed SLICE. */
     struct mk_store_wait wait;
     bool waiting;
 };
@@ -59,6 +58,7 @@ static void take_end(struct mk_snapping *s)
         s->g->snap_take.running = NULL;
     mk_image_free(s->image);
     mk_buf_done(&s->slice);
+    mk_buf_done(&s->hashes);
     mk_free(s);
 }
 
@@ -135,12 +135,12 @@ static void take_slice_run(struct mk_work *w)
     size_t at = 0;
 
     s->more = mk_image_read(s->image, &s->slice, SLICE);
-    s->n_hashes = 0;
+    mk_buf_clear(&s->hashes);
     while (s->slice.n - at >= MK_SNAP_CHUNK || (!s->more && at < s->slice.n)) {
-        size_t n = s->slice.n - at < MK_SNAP_CHUNK ? s->slice.n - at : MK_SNAP_CHUNK;
+        size_t n = mk_min(s->slice.n - at, MK_SNAP_CHUNK);
+        struct mk_id hash = mk_hash(MK_BYTES(s->slice.p + at, n));
 
-        MK_ASSERT(s->n_hashes < sizeof s->hashes / sizeof s->hashes[0]);
-        s->hashes[s->n_hashes++] = mk_hash(MK_BYTES(s->slice.p + at, n));
+        mk_buf_put(&s->hashes, &hash, sizeof hash);
         at += n;
     }
 }
@@ -156,13 +156,14 @@ static void take_slice_next(struct mk_snapping *s)
 static void take_slice_done(struct mk_work *w)
 {
     struct mk_snapping *s = mk_container_of(w, struct mk_snapping, work);
+    const struct mk_id *hashes = (const struct mk_id *)s->hashes.p;
     size_t at = 0;
 
     s->working = false;
-    for (unsigned i = 0; i < s->n_hashes; i++) {
-        size_t n = s->slice.n - at < MK_SNAP_CHUNK ? s->slice.n - at : MK_SNAP_CHUNK;
+    for (size_t i = 0; i < s->hashes.n / sizeof *hashes; i++) {
+        size_t n = mk_min(s->slice.n - at, MK_SNAP_CHUNK);
 
-        mk_snap_put(s->writer, MK_BYTES(s->slice.p + at, n), &s->hashes[i]);
+        mk_snap_put(s->writer, MK_BYTES(s->slice.p + at, n), &hashes[i]);
         at += n;
     }
     mk_buf_drop_front(&s->slice, at);

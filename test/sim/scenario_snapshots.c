@@ -301,6 +301,24 @@ static void test_slow_or_large_entries_make_one_due_sooner(void **state)
     end(c);
 }
 
+/* Sessions and a machine's own state are one piece of the image, however many slices it fills. */
+static void test_megabytes_of_sessions(void **state)
+{
+    struct cluster *c = ready(8);
+    struct fetch x = {c, cluster_follower(c), 0};
+
+    (void)state;
+    world_kill(c->w, x.i);
+    for (unsigned i = 0; i < 48; i++)
+        assert_int_equal(
+            cluster_command_as(c, (unsigned)cluster_leader(c), 9000 + i, 1, "talk", 5000, NULL), 0);
+    write_some(c, 100);
+    world_restart(c->w, x.i);
+    assert_true(world_run_until(c->w, has_installed, &x, 30000));
+    assert_true(stats(c, x.i).fetched_bytes > 48 * MK_ANSWER_MAX);
+    end(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +327,7 @@ int main(void)
         cmocka_unit_test(test_a_restart_resumes),
         cmocka_unit_test(test_what_a_failed_sync_left_is_written_again),
         cmocka_unit_test(test_slow_or_large_entries_make_one_due_sooner),
+        cmocka_unit_test(test_megabytes_of_sessions),
         cmocka_unit_test(test_the_giver_goes),
         cmocka_unit_test(test_a_writer_while_one_is_given),
     };

@@ -4,6 +4,8 @@
 #include "toy.h"
 #include "planted.h"
 
+#include <mosaik/values.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -128,6 +130,10 @@ static int toy_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes c
     }
     if (strcmp(w.v[0], "bulk") == 0 && w.n == 2)
         return toy_bulk(a, w.v[1]);
+    if (strcmp(w.v[0], "talk") == 0) { /* the largest answer, which its session keeps */
+        mk_answer(a, MK_BYTES(mk_arena_take(mk_apply_arena(a), MK_ANSWER_MAX), MK_ANSWER_MAX));
+        return 0;
+    }
     if (strcmp(w.v[0], "fill") == 0)
         return 0;
     return mk_refuse(a, "no such command: %s", w.v[0]);
