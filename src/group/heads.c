@@ -333,6 +333,15 @@ static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk
     return n;
 }
 
+/* Another slice of the log that it started with is about to be applied. */
+static bool heads_is_replaying(struct mk_group *g)
+{
+    uint64_t next = mk_state_index(g->st) + 1;
+
+    return next <= mk_min(g->heads.caught_up, g->drive.commit) &&
+           mk_consensus_entry(g->drive.raft, next) != NULL;
+}
+
 static void heads_sign_due(struct mk_timer *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, heads.sign_timer);
@@ -340,6 +349,10 @@ static void heads_sign_due(struct mk_timer *t)
 
     if (g->life.state == MK_GROUP_FAILED)
         return;
+    if (heads_is_replaying(g)) { /* a certificate of this state would show new readers the past */
+        mk_timer_start(g->env, t, mk_now(g->env));
+        return;
+    }
     mk_heads_settle(g);
     if (g->life.state == MK_GROUP_FAILED)
         return; /* a majority signed another one */

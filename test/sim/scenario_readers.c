@@ -1,6 +1,7 @@
 /* Readers and clients that are in no committee, against the real group: what they are
  * shown is what the members have and have certified, whatever happens to members. */
 #include "collections/surface.h"
+#include "group/group_int.h"
 #include "readers.h"
 
 #include <setjmp.h>
@@ -358,10 +359,52 @@ static void test_single_keys(void **state)
     cluster_free(c);
 }
 
+/* The index of the map that some member can prove; 0: none can. */
+static uint64_t certified_index(struct cluster *c)
+{
+    const struct mk_certificate *certificate;
+
+    for (unsigned i = 0; i < c->n; i++) {
+        struct mk_group *g = cluster_group(c, i);
+
+        if (g != NULL && mk_group_certificate(g, &mk_state_surfaces(g->st)->v[CLUSTER_MAP].id,
+                                              &certificate) == 0)
+            return certificate->head.index;
+    }
+    return 0;
+}
+
+static bool is_certified(void *c)
+{
+    return certified_index(c) > 0;
+}
+
+/* A long log is replayed in slices. A new reader must not be served the state between two. */
+static void test_a_restart_certifies_no_earlier_state(void **state)
+{
+    struct cluster *c = ready((struct cluster_options){.seed = 140});
+
+    (void)state;
+    assert_int_equal(cluster_set(c, "k", "old", 5000), 0);
+    for (unsigned i = 0; i < 2500; i++)
+        assert_int_equal(
+            cluster_command_as(c, (unsigned)cluster_leader(c), 9000, i + 1, "fill", 5000, NULL), 0);
+    assert_int_equal(cluster_set(c, "k", "new", 5000), 0);
+    world_run(c->w, 1000);
+    for (unsigned i = 0; i < c->n; i++)
+        world_kill(c->w, i);
+    for (unsigned i = 0; i < c->n; i++)
+        world_restart(c->w, i);
+    assert_true(world_run_until(c->w, is_certified, c, 10000));
+    assert_int_equal(certified_index(c), 2);
+    cluster_free(c);
+}
+
 /* scenario_readers [SHIFT]: other seeds. */
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_restart_certifies_no_earlier_state),
         cmocka_unit_test(test_a_reader_keeps_up),
         cmocka_unit_test(test_an_empty_map_can_be_read),
         cmocka_unit_test(test_a_reader_outlives_members),
