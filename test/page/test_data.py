@@ -60,7 +60,7 @@ def scrapers(scene, a):
     """without a token, the node serves every series and key that a released node did"""
     assert RELEASES
     for release in RELEASES:
-        until(lambda: check_served(release, [node.url for node in scene.values()]), release.name)
+        until(lambda: check_served(release, [node.url for node in scene.values()], a.address), release.name)
 
 
 def retired(scene, a):

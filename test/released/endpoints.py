@@ -1,6 +1,7 @@
 """What a scraper can rely on at a node's HTTP endpoints. COMMIT.endpoints.json has it for each release."""
 import json
 import re
+import socket
 import urllib.request
 from pathlib import Path
 
@@ -39,8 +40,10 @@ def offered(urls):
     return facts
 
 
-def check_served(release, urls):
-    """For until(): true when these nodes serve all that the release did."""
+def check_served(release, urls, address):
+    """For until(): true when these nodes serve all that the release did. One of them listens for peers at `address`."""
+    with socket.create_connection(tuple(address.split(':')), PATIENCE) as stranger:
+        stranger.sendall(b'no TLS\n')  # the series of refused connections begins with the first one
     if lacking := set(json.loads(release.read_text())) - offered(urls):
         raise Unanswered(sorted(lacking))
     return True

@@ -13,6 +13,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 from pathlib import Path
 
 import live_bed
@@ -96,15 +97,16 @@ def upgrade(release, new, folder):
     try:
         up.wait(lambda: up.ready, '`up` to be ready')
         urls = list(serve_http(up, old))
+        address = tomllib.loads(Path(up.dir, min(up.members), 'node.toml').read_text())['listen']
         agree(up)
         if not release.read_text():
             release.write_text(json.dumps(sorted(offered(urls)), indent=0) + '\n')
-        until(lambda: check_served(release, urls), f'the release to serve what {release.name} says')
+        until(lambda: check_served(release, urls, address), f'the release to serve what {release.name} says')
         load = Load(up, [ask('atlas', 'list', up.file)['cards'][0]['stable_id']])
         roll(up, load, old, new)
         load.check()
         assert not load.refusals, load.refusals
-        until(lambda: check_served(release, urls), 'the endpoints to be as before')
+        until(lambda: check_served(release, urls, address), 'the endpoints to be as before')
     finally:
         up.stop()
     unharmed(up)
