@@ -46,8 +46,8 @@ struct mk_snapping {
     /* work's own while it works */
     struct mk_buf slice; /* from a chunk's beginning on */
     bool more;
-    struct mk_buf
-        hashes; /* of its chunks. Sessions and the machine's state may far exceed SLICE. */
+    /* Of the slice's chunks. Sessions and the machine's state may make it far exceed SLICE. */
+    struct mk_buf hashes;
     struct mk_store_wait wait;
     bool waiting;
 };

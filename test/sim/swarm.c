@@ -431,14 +431,9 @@ static int misused(const char *word)
     return 2;
 }
 
-/* All of the text, in decimal. */
 static bool read_number(const char *text, uint64_t *ret)
 {
-    const char *at = text;
-
-    for (*ret = 0; *at >= '0' && *at <= '9' && at - text < 19; at++)
-        *ret = *ret * 10 + (uint64_t)(*at - '0');
-    return at > text && *at == 0;
+    return mk_str_u64(ret, mk_str_of(text), UINT64_MAX) == 0;
 }
 
 int main(int argc, char **argv)
