@@ -47,6 +47,10 @@ struct coa_notes {
     const struct coa_lattice_file *lattice;   /* likewise for a [[lattice]] */
 };
 
+/** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the
+ * fallback is the member's own file, if notes name one that was loaded. It borrows from both. */
+struct coa_notes coa_notes_resolve(const struct coa_notes *notes, const struct coa_notes *fallback);
+
 struct coa_publish {
     struct mk_str change_channel, contact, notes;
 };

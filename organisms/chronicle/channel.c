@@ -2,16 +2,6 @@
 #include "chronicle/audit.h"
 #include "chronicle/notice.h"
 
-/** The operator that stands beside a reference, or else in the member's own file. */
-static struct mk_opt_peer channel_operator(const struct coa_notes *notes)
-{
-    if (!notes->operator.some && notes->organism != NULL)
-        return notes->organism->notes.operator;
-    if (!notes->operator.some && notes->lattice != NULL)
-        return notes->lattice->notes.operator;
-    return notes->operator;
-}
-
 /** notes may be NULL. */
 static struct chronicle_subject channel_subject(struct mk_component_ref ref,
                                                 const struct coa_notes *notes, struct mk_arena *a)
@@ -21,7 +11,7 @@ static struct chronicle_subject channel_subject(struct mk_component_ref ref,
     s.ref.role = mk_arena_str(a, ref.role);
     if (notes == NULL)
         return s;
-    s.ref.operator= channel_operator(notes);
+    s.ref.operator= coa_notes_resolve(notes, NULL).operator;
     s.ticket_root = notes->ticket_root;
     if (notes->organism != NULL)
         s.name = mk_arena_str(a, notes->organism->config.name);

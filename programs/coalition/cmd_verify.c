@@ -131,7 +131,7 @@ static int verify_read_organism(struct statement *ret, const char *path, struct 
         return complain(STATUS_USAGE, "%s", fault.text);
     coa_organism_file_ids(&f, &ids);
     ret->stable_id = ids.stable_id;
-    ret->keys = verify_keys_of(&f.notes, NULL);
+    ret->keys = verify_keys_of(f.notes);
     ret->content_hash = (struct mk_opt_id){true, ids.content_hash};
     snprintf(ret->name, sizeof ret->name, "%s", f.config.name.p);
     coa_organism_file_done(&f);

@@ -5,17 +5,17 @@
 
 #include <strings.h>
 
-json_t *verify_keys_of(const struct coa_notes *notes, const struct coa_notes *fallback)
+json_t *verify_keys_of(struct coa_notes notes)
 {
-    json_t *keys = fallback != NULL ? verify_keys_of(fallback, NULL) : json_object();
+    json_t *keys = json_object();
 
-    if (notes->operator.some)
-        json_object_set_new(keys, "operator", json_id(&notes->operator.v));
-    if (notes->committee.n > 0)
+    if (notes.operator.some)
+        json_object_set_new(keys, "operator", json_id(&notes.operator.v));
+    if (notes.committee.n > 0)
         json_object_set_new(keys, "committee", json_array());
-    for (size_t i = 0; i < notes->committee.n; i++)
+    for (size_t i = 0; i < notes.committee.n; i++)
         json_array_append_new(json_object_get(keys, "committee"),
-                              json_id(&notes->committee.v[i].peer));
+                              json_id(&notes.committee.v[i].peer));
     return keys;
 }
 
@@ -60,15 +60,13 @@ void verify_keys(json_t *differences, const char *path, const struct coa_notes *
                  const json_t *stated)
 {
     const struct coa_lattice_file *lattice = notes->lattice;
-    const struct coa_notes *own = lattice != NULL           ? &lattice->notes
-                                  : notes->organism != NULL ? &notes->organism->notes
-                                                            : NULL;
     struct mk_arena a = {0};
 
-    keys_compare(differences, path, verify_keys_of(notes, own), stated);
+    keys_compare(differences, path, verify_keys_of(coa_notes_resolve(notes, NULL)), stated);
     for (size_t i = 0; lattice != NULL && i < COA_LATTICE_ORGANISMS; i++)
-        keys_compare(differences, mk_arena_printf(&a, "%s.%s", path, COA_LATTICE_ORGANISM_NAMES[i]),
-                     verify_keys_of(&lattice->organisms[i]->notes, own),
-                     json_array_get(json_object_get(stated, "organisms"), i));
+        keys_compare(
+            differences, mk_arena_printf(&a, "%s.%s", path, COA_LATTICE_ORGANISM_NAMES[i]),
+            verify_keys_of(coa_notes_resolve(&lattice->organisms[i]->notes, &lattice->notes)),
+            json_array_get(json_object_get(stated, "organisms"), i));
     mk_arena_done(&a);
 }

@@ -4,6 +4,37 @@
 #include "coalition/referenced.h"
 #include <mosaik/issuers.h>
 
+static void notes_fill(struct mk_str *text, struct mk_str fallback)
+{
+    if (text->p == NULL)
+        *text = fallback;
+}
+
+struct coa_notes coa_notes_resolve(const struct coa_notes *notes, const struct coa_notes *fallback)
+{
+    struct coa_notes n = *notes;
+
+    if (fallback == NULL)
+        fallback = n.organism != NULL  ? &n.organism->notes
+                   : n.lattice != NULL ? &n.lattice->notes
+                                       : notes;
+    if (!n.operator.some)
+        n.operator= fallback->operator;
+    if (n.committee.n == 0)
+        n.committee = fallback->committee;
+    if (!n.ticket_root.some)
+        n.ticket_root = fallback->ticket_root;
+    if (!n.measurements.some)
+        n.measurements = fallback->measurements;
+    notes_fill(&n.handshake, fallback->handshake);
+    notes_fill(&n.description, fallback->description);
+    notes_fill(&n.state_machine, fallback->state_machine);
+    notes_fill(&n.operator_name, fallback->operator_name);
+    notes_fill(&n.failure_policy, fallback->failure_policy);
+    notes_fill(&n.retention, fallback->retention);
+    return n;
+}
+
 static void bind_put_addresses(struct mk_reference *ret, const struct coa_contacts *c,
                                struct mk_arena *arena)
 {
@@ -41,18 +72,15 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
 {
     const struct coa_organism_ref *o = &f->config.organisms.v[i];
     static const struct coa_notes none;
-    const struct coa_notes *notes = f->organisms != NULL ? &f->organisms[i] : &none;
-    const struct coa_organism_file *own = notes->organism;
-    const struct coa_contacts *committee = &notes->committee;
+    const struct coa_notes notes =
+        coa_notes_resolve(f->organisms != NULL ? &f->organisms[i] : &none, NULL);
+    const struct coa_organism_file *own = notes.organism;
+    const struct coa_contacts *committee = &notes.committee;
     struct mk_reference r = {
         .label = o->role, .stable_id = o->stable_id, .content_hash = o->content_hash};
     struct coa_organism_ids ids;
 
-    if (committee->n == 0 && own != NULL)
-        committee = &own->notes.committee;
-    r.operator_ = notes->operator;
-    if (!r.operator_.some && own != NULL)
-        r.operator_ = own->notes.operator;
+    r.operator_ = notes.operator;
     if (own != NULL && committee->n > 0) {
         coa_organism_file_ids(own, &ids);
         r.has_version0 = true;

@@ -49,10 +49,9 @@ static bool diff_same_peers(const struct coa_contacts *a, const struct coa_conta
 }
 
 /* Stating a committee for the first time, or no longer, edits none. */
-static bool diff_roster_edited(const struct coa_notes *a, const struct coa_notes *b)
+static bool diff_roster_edited(struct coa_contacts a, struct coa_contacts b)
 {
-    return a->committee.n > 0 && b->committee.n > 0 &&
-           !diff_same_peers(&a->committee, &b->committee);
+    return a.n > 0 && b.n > 0 && !diff_same_peers(&a, &b);
 }
 
 static bool diff_same_operator(const struct mk_opt_peer *a, const struct mk_opt_peer *b)
@@ -152,12 +151,6 @@ static void diff_move_member(struct diff *d, const struct coa_change *c)
     diff_move_surfaces(d, c, c->before);
 }
 
-/* The coalition file's committee of an organism comes before that of the organism's own file. */
-static const struct coa_notes *diff_roster_notes(const struct coa_notes *n)
-{
-    return n->committee.n > 0 ? n : &n->organism->notes;
-}
-
 /* Beside a member: not folded, and not in the anchors either. */
 static void diff_member_notes(struct diff *d, const struct coa_change *c)
 {
@@ -169,7 +162,8 @@ static void diff_member_notes(struct diff *d, const struct coa_change *c)
     if (!diff_same_operator(&a->operator, & b->operator))
         diff_part_rotation(d, "member-operator-changed", c);
     if (a->organism != NULL && b->organism != NULL && !coa_change_moves_content(c))
-        edited = diff_roster_edited(diff_roster_notes(a), diff_roster_notes(b));
+        edited = diff_roster_edited(coa_notes_resolve(a, NULL).committee,
+                                    coa_notes_resolve(b, NULL).committee);
     if (edited || !diff_same_peers(&a->committee, &b->committee))
         diff_part_rotation(d, "member-committee-changed", c);
     if (edited)
@@ -271,7 +265,7 @@ static void diff_anchors(struct diff *d, const char *what, const struct coa_note
     if (!diff_same_peers(&a->committee, &b->committee)) {
         diff_rotation(d, "first-roster-changed", what, (struct mk_str){0});
         d->anchors = true;
-        if (diff_roster_edited(a, b) &&
+        if (diff_roster_edited(a->committee, b->committee) &&
             mk_id_eq(&d->old->ids.coalition_id, &d->new->ids.coalition_id))
             d->stop = a == &d->old->f->issuer ? DIFF_STOP_SIGNERS : DIFF_STOP_ROSTER;
     }

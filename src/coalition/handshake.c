@@ -30,11 +30,10 @@ enum {
 struct part {
     struct handshake *h;
     json_t *o;
-    char where[WHERE_MAX];                /* its table in the file; "" for the file itself */
-    char role[MK_NAME_MAX + 32];          /* in the roll call; "" when it takes no part */
-    const struct coa_notes *notes;        /* never NULL */
-    const struct coa_notes *other;        /* what its own file says; never NULL */
-    const struct mk_peer *owner;          /* when neither states an operator; may be NULL */
+    char where[WHERE_MAX];       /* its table in the file; "" for the file itself */
+    char role[MK_NAME_MAX + 32]; /* in the roll call; "" when it takes no part */
+    struct coa_notes notes;
+    const struct mk_peer *owner;          /* when the notes state no operator; may be NULL */
     const struct mk_acl_composition *acl; /* NULL: not known here */
     unsigned needs;
 };
@@ -63,10 +62,8 @@ static json_t *handshake_text(struct mk_str s)
     return s.p != NULL ? json_stringn(s.p, s.n) : json_null();
 }
 
-static json_t *handshake_either(struct mk_str a, struct mk_str b)
+static json_t *handshake_stated(struct mk_str s)
 {
-    struct mk_str s = a.p != NULL ? a : b;
-
     return s.p != NULL ? json_stringn(s.p, s.n) : NULL;
 }
 
@@ -154,8 +151,7 @@ static void handshake_add_measurements(json_t *list, const struct mk_acl_clause 
 /* A gate whose measurements stand in no clause needs them stated beside it. */
 static void handshake_describe_tdx(struct part *p)
 {
-    const struct mk_opt_measurements *m =
-        p->notes->measurements.some ? &p->notes->measurements : &p->other->measurements;
+    const struct mk_opt_measurements *m = &p->notes.measurements;
     json_t *list = json_array();
     bool gated = m->some;
 
@@ -176,10 +172,8 @@ static void handshake_describe_tdx(struct part *p)
 
 static void handshake_describe_operator(struct part *p)
 {
-    const struct mk_peer *owner =
-        p->notes->operator.some ? &p->notes->operator.v : p->other->operator.some
-        ? &p->other->operator.v : p->owner;
-    json_t *name = handshake_either(p->notes->operator_name, p->other->operator_name);
+    const struct mk_peer *owner = p->notes.operator.some ? &p->notes.operator.v : p->owner;
+    json_t *name = handshake_stated(p->notes.operator_name);
 
     handshake_state(p, "operator", owner != NULL ? coa_json_id(owner) : NULL,
                     p->needs & NEED_OPERATOR);
@@ -190,15 +184,14 @@ static void handshake_describe_operator(struct part *p)
 
 static void handshake_describe(struct part *p)
 {
-    const struct coa_notes *n = p->notes, *m = p->other;
-    const struct coa_contacts *committee = n->committee.n > 0 ? &n->committee : &m->committee;
-    const struct mk_opt_id *root = n->ticket_root.some ? &n->ticket_root : &m->ticket_root;
+    const struct coa_notes *n = &p->notes;
+    const struct coa_contacts *committee = &n->committee;
+    const struct mk_opt_id *root = &n->ticket_root;
 
-    handshake_state(p, "description", handshake_either(n->description, m->description),
+    handshake_state(p, "description", handshake_stated(n->description),
                     p->needs & NEED_DESCRIPTION);
     handshake_describe_operator(p);
-    handshake_state(p, "handshake", handshake_either(n->handshake, m->handshake),
-                    p->needs & NEED_HANDSHAKE);
+    handshake_state(p, "handshake", handshake_stated(n->handshake), p->needs & NEED_HANDSHAKE);
     handshake_state(p, "ticket_root", root->some ? coa_json_id(&root->v) : NULL,
                     p->needs & NEED_TICKET_ROOT);
     if (p->acl != NULL)
@@ -207,23 +200,22 @@ static void handshake_describe(struct part *p)
     handshake_describe_tdx(p);
     handshake_state(p, "committee", committee->n > 0 ? handshake_contacts(committee) : NULL,
                     p->needs & NEED_COMMITTEE);
-    handshake_state(p, "state_machine", handshake_either(n->state_machine, m->state_machine),
+    handshake_state(p, "state_machine", handshake_stated(n->state_machine),
                     p->needs & NEED_STATE_MACHINE);
-    handshake_state(p, "failure_policy", handshake_either(n->failure_policy, m->failure_policy),
+    handshake_state(p, "failure_policy", handshake_stated(n->failure_policy),
                     p->needs & NEED_FAILURE_POLICY);
-    handshake_state(p, "retention", handshake_either(n->retention, m->retention),
+    handshake_state(p, "retention", handshake_stated(n->retention),
                     (p->needs & NEED_RETENTION) && json_object_get(p->o, "retention") == NULL);
 }
 
 static void handshake_publish(struct handshake *h, const struct coa_publish *p)
 {
     struct part whole = {.h = h, .o = h->facts, .where = "publish"};
-    struct mk_str none = {0};
 
-    handshake_state(&whole, "change_channel", handshake_either(p->change_channel, none), true);
+    handshake_state(&whole, "change_channel", handshake_stated(p->change_channel), true);
     json_object_set_new(h->facts, "retirement", json_string(RETIREMENT));
-    handshake_state(&whole, "contact", handshake_either(p->contact, none), false);
-    handshake_state(&whole, "notes", handshake_either(p->notes, none), false);
+    handshake_state(&whole, "contact", handshake_stated(p->contact), false);
+    handshake_state(&whole, "notes", handshake_stated(p->notes), false);
 }
 
 /* --- organisms and lattices ------------------------------------------------------------------ */
@@ -311,19 +303,15 @@ static unsigned handshake_organism_needs(const struct coa_organism_file *f)
 
 void coa_handshake_organism(struct handshake *ret, const struct coa_organism_file *f)
 {
-    struct part p = {.h = ret,
-                     .notes = &f->notes,
-                     .other = &no_notes,
-                     .acl = &f->config.acl,
-                     .needs = handshake_organism_needs(f)};
+    struct part p = {
+        .h = ret, .notes = f->notes, .acl = &f->config.acl, .needs = handshake_organism_needs(f)};
     struct mk_buf header = {0};
 
     handshake_begin(ret, "organism", f->config.name);
     p.o = ret->facts;
     handshake_organism_ids(p.o, f);
     handshake_set_id(p.o, "network", &f->network);
-    handshake_state(&p, "content_type", handshake_either(f->content_type, (struct mk_str){0}),
-                    false);
+    handshake_state(&p, "content_type", handshake_stated(f->content_type), false);
     json_object_set_new(p.o, "content", coa_json_hex(f->config.content.p, f->config.content.n));
     handshake_describe(&p);
     handshake_publish(ret, &f->publish);
@@ -338,8 +326,7 @@ static void handshake_lattice_organism(struct handshake *h, const struct coa_lat
     const struct coa_organism_file *organism = f->organisms[i];
     struct part p = {.h = h,
                      .o = json_object(),
-                     .notes = &organism->notes,
-                     .other = &f->notes,
+                     .notes = coa_notes_resolve(&organism->notes, &f->notes),
                      .acl = &organism->config.acl,
                      .needs = NEED_OPERATOR | NEED_COMMITTEE};
 
@@ -356,8 +343,7 @@ void coa_handshake_lattice(struct handshake *ret, const struct coa_lattice_file 
 {
     struct part p = {.h = ret,
                      .role = "lattice",
-                     .notes = &f->notes,
-                     .other = &no_notes,
+                     .notes = f->notes,
                      .needs = NEED_OPERATOR | NEED_TICKET_ROOT | NEED_DESCRIPTION |
                               NEED_FAILURE_POLICY | NEED_RETENTION};
     struct mk_id stable_id = coa_lattice_stable_id(&f->config), id = coa_lattice_id(&f->config);
@@ -390,8 +376,7 @@ static void handshake_coalition_lattice(struct handshake *h, const struct coa_co
     struct mk_member_id member = mk_member_id_of(&l->stable_id);
     struct part p = {.h = h,
                      .o = json_object(),
-                     .notes = notes,
-                     .other = own != NULL ? &own->notes : &no_notes,
+                     .notes = coa_notes_resolve(notes, NULL),
                      .needs = NEED_OPERATOR | NEED_HANDSHAKE | NEED_TICKET_ROOT};
 
     snprintf(p.where, sizeof p.where, "lattice[%zu]", i);
@@ -417,8 +402,7 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
     struct mk_id fp = coa_organism_ref_fp(r);
     struct part p = {.h = h,
                      .o = json_object(),
-                     .notes = notes,
-                     .other = own != NULL ? &own->notes : &no_notes,
+                     .notes = coa_notes_resolve(notes, NULL),
                      .acl = own != NULL ? &own->config.acl : NULL,
                      .needs = NEED_OPERATOR | NEED_HANDSHAKE | NEED_FAILURE_POLICY};
 
@@ -464,8 +448,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     const char *name = coa_module_name(kind);
     struct part p = {.h = h,
                      .o = json_pack("{s:s, s:b}", "kind", name, "shipped", body != NULL),
-                     .notes = &f->modules[kind],
-                     .other = &no_notes,
+                     .notes = f->modules[kind],
                      .owner = f->operator.some ? &f->operator.v : NULL,
                      .needs = NEED_OPERATOR | NEED_COMMITTEE | NEED_DESCRIPTION |
                               NEED_STATE_MACHINE | NEED_FAILURE_POLICY };
@@ -490,8 +473,7 @@ static void handshake_coalition_issuer(struct handshake *h, const struct coa_coa
                      .o = json_pack("{s:b}", "shipped", t != NULL),
                      .where = "ticket_issuer",
                      .role = "ticket issuer",
-                     .notes = &f->issuer,
-                     .other = &no_notes,
+                     .notes = f->issuer,
                      .owner = f->operator.some ? &f->operator.v : NULL,
                      .needs = NEED_OPERATOR | NEED_COMMITTEE };
 
