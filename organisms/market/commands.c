@@ -6,16 +6,17 @@
 #include <mosaik/world.h>
 #include <string.h>
 
-#define RETRY_MS 500u /* between tries to open an envelope */
+#define RETRY_MS 500u
 #define TOO_EARLY "early:"
 
 #define RESULT_TABLE(F, S) F(S, mk_id, lot)
 MK_STRUCT_DECLARE(market_result, RESULT_TABLE)
 MK_STRUCT_DEFINE(market_result, "MarketResult", RESULT_TABLE)
 
-/* With --wait it tries again for as long as the market says that it is too early. */
+/* A lot, or a bid with --wait, is sent again for as long as the market says that it is early. */
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct market_command *c)
 {
+    const bool waits = c->tag == market_command_Post || coa_tool_has(t, "--wait");
     struct mk_buf command = {0};
     struct market_result result;
     struct mk_outcome outcome;
@@ -26,8 +27,8 @@ static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct m
     for (;;) {
         rv = mk_execute_wait(bond, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED,
                              coa_tool_left_ms(t), &t->arena, &fault);
-        if (rv != MK_EREFUSED || strstr(fault.text, TOO_EARLY) == NULL ||
-            !coa_tool_has(t, "--wait") || coa_tool_left_ms(t) < 2 * RETRY_MS)
+        if (rv != MK_EREFUSED || strstr(fault.text, TOO_EARLY) == NULL || !waits ||
+            coa_tool_left_ms(t) < 2 * RETRY_MS)
             break;
         coa_tool_pause(t, RETRY_MS);
     }

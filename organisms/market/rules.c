@@ -35,6 +35,8 @@ static int rules_post(struct market_machine *m, struct span *s, struct mk_apply 
         return 0; /* a retry */
     if (rule != NULL)
         return mk_refuse(a, "%s", rule);
+    if (now == 0 && p->closes > ahead_max)
+        return mk_refuse(a, "early: this market has no time yet; post the lot again");
     if (p->closes <= now || p->closes - now > ahead_max)
         return mk_refuse(a, "closes: it must lie within 30 days after now, which is %llu",
                          (unsigned long long)now);

@@ -48,6 +48,14 @@ class Market:
     def _send(self, command: str, fields: dict[str, Any]) -> str:
         return span.execute(self.bond, _COMMAND.encode({command: fields}), self.timeout).answer.hex()
 
+    def _send_if_due(self, command: str, fields: dict[str, Any]) -> Optional[str]:
+        try:
+            return self._send(command, fields)
+        except Refused as e:
+            if refused_for(e, 'early'):
+                return None
+            raise
+
     @functools.cached_property
     def _terms(self) -> dict[str, Any]:
         return dict(ask(self.bond, b'', _TERMS, self.timeout))
@@ -64,8 +72,9 @@ class Market:
             closes = now + milliseconds(seconds or 0)
         elif closes <= now and nonce is None and not self._terms['cadence_ms']:  # an idle market's clock lags
             raise fail(REFUSED, f'closes: it must lie after now, which is {now}')
-        return self._send('Post', {'nonce': secrets.randbits(64) if nonce is None else nonce, 'reverse': reverse,
-                                   'units': units, 'reserve': reserve, 'closes': closes, 'about': id_of(about)})
+        lot = {'nonce': secrets.randbits(64) if nonce is None else nonce, 'reverse': reverse,
+               'units': units, 'reserve': reserve, 'closes': closes, 'about': id_of(about)}
+        return poll(self.bond, lambda: self._send_if_due('Post', lot), self.timeout, 'the market has no time')
 
     @checked
     def bid(self, lot: str, entries: Sequence[Any]) -> Bid:
@@ -113,12 +122,8 @@ class Bid:
             return True
         if not self.market._terms['cadence_ms'] and time.time() * 1000 < self.market.posted(self.lot)['closes']:
             return None
-        try:
-            self.market._send('Bid', self.offer)
-        except Refused as e:
-            if refused_for(e, 'early'):
-                return None
-            raise
+        if self.market._send_if_due('Bid', self.offer) is None:
+            return None
         self.offer = None
         return True
 

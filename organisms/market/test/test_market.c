@@ -7,6 +7,7 @@
 #include <mosaik/standing.h>
 #include <stdio.h>
 
+#define ALMANAC "0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a"
 #define BIDDING_MS 5000u
 #define OPENING_MS 10000u
 #define HOUR_MS 3600000u
@@ -157,6 +158,15 @@ static void test_only_a_listed_payee_gives_a_card(void **state) /* 27 */
     assert_true(last(market_step_Settled)->u.settled.amount == 70 && has_card(&ann));
 }
 
+static void test_a_lot_before_the_first_time_is_early(void **state)
+{
+    (void)state;
+    bed_start(b, &market_service,
+              "opening = 10\nsettling = 100\nbench = 100\nclock = { almanac = '" ALMANAC
+              "', cadence_ms = 1000 }");
+    bed_refused(b, send(&seller, Post, post, 0, false, 1, 0, 1000 * 3600), "early:");
+}
+
 static void test_limits_of_lots_and_bids(void **state)
 {
     (void)state;
@@ -235,6 +245,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_unpaid_benches_and_contested_does_not, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_only_a_listed_payee_gives_a_card, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_lot_before_the_first_time_is_early, setup, teardown),
         cmocka_unit_test_setup_teardown(test_limits_of_lots_and_bids, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_pool_pays_by_the_first_ranks_after_it_closed, setup,
                                         teardown),
