@@ -6,10 +6,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define JOURNAL_MAX (1u << 30)
 
 static int journal_fail(struct door_journal *j, struct mk_fault *reterr)
 {
@@ -24,32 +24,19 @@ static int journal_reopen(struct door_journal *j, struct mk_fault *reterr)
     return j->fd >= 0 ? 0 : journal_fail(j, reterr);
 }
 
-/* A crash can leave a last line without its end. Nothing rests on that line, so it is removed. */
-static int journal_cut_torn_line(struct door_journal *j, struct mk_buf *text,
-                                 struct mk_fault *reterr)
+static int journal_replay(struct door_journal *j, void (*each)(void *arg, json_t *line), void *arg,
+                          struct mk_fault *reterr)
 {
-    const size_t size = text->n;
+    FILE *file = fopen(j->path, "re"); /* tidy: ok, a user's file */
+    char *text = NULL;
+    size_t room = 0;
+    ssize_t n = 0;
+    int rv = 0;
 
-    while (text->n > 0 && text->p[text->n - 1] != '\n')
-        text->n--;
-    return text->n == size || ftruncate(j->fd, (off_t)text->n) == 0 ? 0 : journal_fail(j, reterr);
-}
-
-int door_journal_open(struct door_journal *j, struct mk_env *loop, const char *path,
-                      void (*each)(void *arg, json_t *line), void *arg, struct mk_fault *reterr)
-{
-    struct mk_buf text = {0};
-    int rv = mk_files_read(loop, &text, path, 0, JOURNAL_MAX, reterr);
-
-    *j = (struct door_journal){loop, path, .fd = -1};
-    if (rv == MK_ENOTFOUND || (rv == 0 && text.n == 0))
-        rv = mk_files_write(loop, path, MK_FILES_SECRET, MK_BYTES("", 0), reterr);
-    if (rv == 0)
-        rv = journal_reopen(j, reterr);
-    if (rv == 0)
-        rv = journal_cut_torn_line(j, &text, reterr);
-    for (struct mk_str rest = mk_buf_str(&text); rv == 0 && rest.n > 0;) {
-        struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
+    if (file == NULL)
+        return journal_fail(j, reterr);
+    while (rv == 0 && (n = getline(&text, &room, file)) > 0 && text[n - 1] == '\n') {
+        struct mk_str line = mk_str_trim((struct mk_str){text, (size_t)n - 1});
         json_t *value = door_parse(mk_str_bytes(line));
 
         j->lines++;
@@ -57,11 +44,32 @@ int door_journal_open(struct door_journal *j, struct mk_env *loop, const char *p
             each(arg, value);
         else if (line.n > 0)
             rv = mk_fault(reterr, MK_ECORRUPT, "%s:%zu: this line is damaged; restore or delete it",
-                          path, j->lines);
+                          j->path, j->lines);
         json_decref(value);
     }
-    mk_buf_done(&text);
+    /* A crash can leave a last line without its end. Nothing rests on it, so it is removed. */
+    if (rv == 0 && (!feof(file) || (n > 0 && ftruncate(j->fd, ftello(file) - n) != 0)))
+        rv = journal_fail(j, reterr);
+    free(text); /* tidy: ok, getline() allocated it */
+    fclose(file);
     return rv;
+}
+
+int door_journal_open(struct door_journal *j, struct mk_env *loop, const char *path,
+                      void (*each)(void *arg, json_t *line), void *arg, struct mk_fault *reterr)
+{
+    struct mk_buf nothing = {0};
+    int rv = mk_files_read(loop, &nothing, path, 0, 0, reterr);
+
+    *j = (struct door_journal){loop, path, .fd = -1};
+    mk_buf_done(&nothing);
+    if (rv == MK_ENOTFOUND || rv == 0)
+        rv = mk_files_write(loop, path, MK_FILES_SECRET, MK_BYTES("", 0), reterr);
+    else if (rv == MK_ELIMIT) /* it is a regular file, and not empty */
+        rv = 0;
+    if (rv == 0)
+        rv = journal_reopen(j, reterr);
+    return rv == 0 ? journal_replay(j, each, arg, reterr) : rv;
 }
 
 int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fault *reterr)
