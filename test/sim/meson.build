@@ -5,11 +5,11 @@ seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependenci
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c']}
-heavy_scenarios = ['clocks', 'disks', 'leases', 'many', 'slow', 'snapshots']
+heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
-foreach name : ['admission', 'byzantine', 'clocks', 'collections', 'conditions', 'disks', 'drivers',
+foreach name : ['admission', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'drivers',
                 'group', 'leases', 'liars', 'lineage', 'many', 'members', 'notes', 'private', 'quote_cheats', 'quote_readers', 'quotes',
                 'readers', 'replicas', 'recovery', 'replay', 'retirement', 'revocation', 'shapes', 'slow',
                 'snapshots', 'transactions', 'versions']

@@ -227,13 +227,9 @@ static uint64_t run_twice(uint64_t seed)
 static uint64_t from_env(const char *name, uint64_t otherwise)
 {
     const char *text = getenv(name); /* tidy: ok: how many seeds, before any world exists */
-    uint64_t v = 0;
+    uint64_t v;
 
-    if (text == NULL || *text == 0)
-        return otherwise;
-    for (; *text >= '0' && *text <= '9'; text++)
-        v = v * 10 + (uint64_t)(*text - '0');
-    return v;
+    return text != NULL && mk_str_u64(&v, mk_str_of(text), UINT64_MAX) == 0 ? v : otherwise;
 }
 
 static int all(void)
