@@ -171,8 +171,7 @@ static int serve(const char *path, const char *how)
     mk_buf_clear(&b);
     must(read_all(beside(&arena, path, file.key), &b), "key");
     must(mk_key_parse(&key, mk_buf_bytes(&b), &fault), "key");
-    mk_wipe(b.p, b.cap);
-    mk_buf_done(&b);
+    mk_buf_wipe(&b);
     shelf_load(&s, beside(&arena, path, file.components[0].file));
 
     must(mk_loop_open(&self.loop, beside(&arena, path, file.dir), &fault), "directory");

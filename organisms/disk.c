@@ -1,7 +1,7 @@
 /* disk.c - see disk.h. */
 #include "disk.h"
 
-#include "threshold/threshold.h"
+#include <mosaik/key.h>
 
 #define KEY_FILE_MAX 256u
 
@@ -54,7 +54,7 @@ void coa_disk_save(struct coa_disk_writer *w, unsigned flags, const char *name)
     if (w->error == 0)
         w->error = mk_files_write(w->loop, mk_files_join(&arena, w->folder, mk_str_of(name)), flags,
                                   mk_buf_bytes(&w->text), w->fault);
-    threshold_buf_wipe(&w->text);
+    mk_buf_wipe(&w->text);
     mk_arena_done(&arena);
 }
 

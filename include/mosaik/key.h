@@ -32,6 +32,8 @@ void mk_key_format(const struct mk_key *k, struct mk_buf *out); /* wipe out afte
 
 /** Zeroes memory in a way that the compiler cannot optimise away. */
 void mk_wipe(void *p, size_t n);
+/** mk_buf_done() for a secret. Reserve its room first: growing leaves copies behind. */
+void mk_buf_wipe(struct mk_buf *secret);
 /** Constant time. */
 bool mk_secret_eq(const void *a, const void *b, size_t n);
 

@@ -46,6 +46,8 @@ void mk_loop_turn(struct mk_env *e, uint32_t wait_ms_max);
 bool mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t timeout_ms);
 /** Calls cb from the loop at each SIGINT and SIGTERM. At most one such hook per loop. */
 void mk_loop_on_signal(struct mk_env *e, void (*cb)(void *arg, int signo), void *arg);
+/** Sets the hook that makes SIGINT and SIGTERM end mk_loop_run(). */
+void mk_loop_stop_on_signal(struct mk_env *e);
 /** Frees the loop. Close everything on it first: a node or network that is still open is a
  * programming error, and ends the process with a message that names it. NULL is fine. */
 void mk_loop_free(struct mk_env *e);

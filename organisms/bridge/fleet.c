@@ -26,7 +26,7 @@ static int fleet_read_secret(struct bridge_fleet *f, const char *path, struct mk
                       file.n);
     if (rv == 0)
         memcpy(&f->secret, file.p, sizeof f->secret);
-    threshold_buf_wipe(&file);
+    mk_buf_wipe(&file);
     return rv;
 }
 
@@ -111,7 +111,7 @@ int bridge_fleet_open(struct bridge_fleet *f, struct mk_env *loop, const struct 
                            reterr);
         if (rv == 0)
             rv = fleet_take_login(&f->sites[i], &file, reterr);
-        threshold_buf_wipe(&file);
+        mk_buf_wipe(&file);
     }
     return rv == 0 ? 0 : MK_EINVALID;
 }
@@ -161,7 +161,7 @@ int bridge_module_reference(struct mk_reference *ret, const struct bridge_conten
 static void fleet_forget_logins(struct bridge_fleet *f)
 {
     for (size_t i = 0; f->logins != NULL && i < f->n_sites; i++)
-        threshold_buf_wipe(&f->logins[i]);
+        mk_buf_wipe(&f->logins[i]);
     mk_free(f->logins);
     f->logins = NULL;
 }

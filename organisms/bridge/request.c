@@ -19,7 +19,7 @@ bool bridge_listed(const char *const *list, struct mk_str text)
 
 void bridge_keep(struct mk_buf *b, struct mk_str text)
 {
-    threshold_buf_wipe(b);
+    mk_buf_wipe(b);
     mk_buf_reserve(b, text.n + 1);
     mk_buf_put(b, text.p, text.n);
     b->p[b->n] = '\0';
@@ -32,9 +32,9 @@ const char *bridge_kept(const struct mk_buf *b)
 
 void bridge_site_done(struct bridge_site *s)
 {
-    threshold_buf_wipe(&s->identity);
-    threshold_buf_wipe(&s->password);
-    threshold_buf_wipe(&s->token);
+    mk_buf_wipe(&s->identity);
+    mk_buf_wipe(&s->password);
+    mk_buf_wipe(&s->token);
 }
 
 void bridge_scratch_clear(struct bridge_task *t)
@@ -42,7 +42,7 @@ void bridge_scratch_clear(struct bridge_task *t)
     struct mk_buf *texts = (void *)t->scratch.p;
 
     for (size_t i = 0; i < t->scratch.n / sizeof *texts; i++)
-        threshold_buf_wipe(&texts[i]);
+        mk_buf_wipe(&texts[i]);
     mk_buf_done(&t->scratch);
 }
 

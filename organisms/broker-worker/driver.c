@@ -186,7 +186,7 @@ static void driver_infer(struct worker *w, struct queued_job *q)
         driver_conclude(w, rule, MK_STR(""));
     else
         broker_model_ask(&w->model, broker_text_of(&text));
-    threshold_buf_wipe(&text);
+    mk_buf_wipe(&text);
 }
 
 /* --- coupons ---------------------------------------------------------------------------------- */

@@ -203,9 +203,9 @@ void broker_ask_done(struct broker_ask *a)
     mk_timer_stop(&a->timer);
     mk_later_cancel(&a->task);
     unseal_letter_done(&a->letter);
-    threshold_buf_wipe(&a->tx);
+    mk_buf_wipe(&a->tx);
     for (size_t i = 0; i < BROKER_WORKERS_MAX; i++)
-        threshold_buf_wipe(&a->replies[i].text);
+        mk_buf_wipe(&a->replies[i].text);
     mk_arena_done(&a->arena);
     mk_wipe(a, sizeof *a);
 }
@@ -245,7 +245,7 @@ static void client_see_answer(struct broker_ask *a, size_t worker,
 
         if (broker_answer_open(&a->channels[worker], &text, &answer->says.v[i]) != 0)
             continue;
-        threshold_buf_wipe(&a->replies[worker].text);
+        mk_buf_wipe(&a->replies[worker].text);
         a->replies[worker] = (struct broker_reply){true, answer->says.v[i].digest, text};
     }
 }

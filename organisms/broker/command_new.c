@@ -378,7 +378,7 @@ int broker_command_seat(struct coa_tool *t)
     status = coa_tool_write(t, coa_tool_word(t, "-o", 0), true, mk_buf_bytes(&text));
     if (status == 0)
         coa_tool_print(t, t->json ? "{\"public\":\"%s\"}" : "%s", MK_HEX(&key));
-    threshold_buf_wipe(&text);
+    mk_buf_wipe(&text);
     mk_wipe(&seat, sizeof seat);
     return status;
 }

@@ -48,7 +48,7 @@ static void coupon_expand(uint8_t ret[SHA512_LEN], struct mk_bytes message, cons
         mk_buf_clear(&in);
         mk_buf_put(&in, ret, SHA512_LEN);
     }
-    threshold_buf_wipe(&in);
+    mk_buf_wipe(&in);
 }
 
 /* Ends a transcript with its label, and frees it. */
@@ -95,7 +95,7 @@ static struct mk_b16 coupon_word(const struct mk_b16 *seed, struct mk_b32 elemen
     mk_buf_put_str(&in, "Finalize");
     mk_sha512(output, mk_buf_bytes(&in));
     memcpy(word.b, output, sizeof word.b);
-    threshold_buf_wipe(&in);
+    mk_buf_wipe(&in);
     return word;
 }
 

@@ -92,7 +92,7 @@ static void model_deliver(struct mk_timer *t)
         model_spawn(m);
     }
     m->answered(m, m->status, broker_text_of(&answer));
-    threshold_buf_wipe(&answer);
+    mk_buf_wipe(&answer);
 }
 
 /* A model that speaks unasked is out of step, and would give one client another's answer. */
@@ -162,5 +162,5 @@ void broker_model_done(struct broker_model *m)
     model_kill(m);
     mk_timer_stop(&m->timer);
     mk_buf_done(&m->command);
-    threshold_buf_wipe(&m->answer);
+    mk_buf_wipe(&m->answer);
 }

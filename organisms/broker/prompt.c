@@ -62,7 +62,7 @@ static void prompt_seal_text(struct mk_buf *out, struct mk_id key, struct mk_str
     mk_buf_put(&padded, text.p, text.n);
     memset(mk_buf_grow(&padded, room - text.n), 0, room - text.n);
     mk_seal(out, key.b, MK_BYTES(NULL, 0), mk_buf_bytes(&padded));
-    threshold_buf_wipe(&padded);
+    mk_buf_wipe(&padded);
     mk_wipe(&key, sizeof key);
 }
 
@@ -73,7 +73,7 @@ static int prompt_open_text(struct mk_buf *ret, struct mk_id key, struct mk_byte
 
     mk_wipe(&key, sizeof key);
     if (!opened || LENGTH_LEN + length > ret->n) {
-        threshold_buf_wipe(ret);
+        mk_buf_wipe(ret);
         return MK_ESIGNATURE;
     }
     mk_buf_drop_front(ret, LENGTH_LEN);
@@ -160,7 +160,7 @@ int broker_prompt_open(const struct broker_prompt *p, struct mk_buf *ret_text,
         rv = prompt_open_text(ret_text, prompt_body_key(&ret_channel->k), p->body);
     }
     mk_wipe(&key, sizeof key);
-    threshold_buf_wipe(&k);
+    mk_buf_wipe(&k);
     return rv;
 }
 
@@ -219,7 +219,7 @@ int broker_answer_open(const struct broker_channel *c, struct mk_buf *ret_text,
     prompt_digest_key(c, &key, broker_text_of(ret_text));
     if (!mk_peer_eq(&key.peer, &said->digest) ||
         broker_text_check(broker_text_of(ret_text), SIZE_MAX, NULL) != 0) {
-        threshold_buf_wipe(ret_text);
+        mk_buf_wipe(ret_text);
         rv = MK_ESIGNATURE;
     }
     mk_key_done(&key);

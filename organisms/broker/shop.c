@@ -268,7 +268,7 @@ static int shop_keep_secret(struct broker_tool *b, struct mk_id *ret, const char
         mk_entropy(b->loop, ret, sizeof *ret);
         rv = mk_files_write(b->loop, path, MK_FILES_SECRET, MK_ID_BYTES(ret), &b->fault);
     }
-    threshold_buf_wipe(&file);
+    mk_buf_wipe(&file);
     return rv;
 }
 

@@ -47,7 +47,7 @@ static int wallet_claim(const struct broker_wallet *w, struct broker_coupon *ret
                       strerror(errno));
     if (rv == 0)
         memcpy(ret, file.p, sizeof *ret);
-    threshold_buf_wipe(&file);
+    mk_buf_wipe(&file);
     mk_arena_done(&arena);
     return rv;
 }

@@ -94,7 +94,7 @@ static void courier_write(struct compute_courier *c)
     mk_entropy(c->client.loop, &seed, sizeof seed);
     mk_entropy(c->client.loop, &e->reply_secret, sizeof e->reply_secret);
     mk_key_from_seed(&login, seed.b);
-    threshold_buf_wipe(&e->key);
+    mk_buf_wipe(&e->key);
     compute_ssh_private_file(&e->key, &login);
     memcpy(&e->letter.ssh, &login.peer, sizeof e->letter.ssh);
     mk_x25519(e->letter.reply.b, e->reply_secret.b, NULL);
@@ -337,7 +337,7 @@ static void courier_forget(struct compute_courier *c)
     struct courier_errand *e = &c->errand;
 
     courier_halt(c);
-    threshold_buf_wipe(&e->key);
+    mk_buf_wipe(&e->key);
     mk_buf_done(&e->host_key);
     mk_buf_done(&e->certificate);
     mk_arena_done(&e->arena);

@@ -40,7 +40,7 @@ static void remote_send_file(struct mk_process *p, const char *prefix, struct mk
     }
     mk_buf_put_str(&line, "\\n");
     mk_process_write(p, mk_buf_str(&line));
-    threshold_buf_wipe(&line);
+    mk_buf_wipe(&line);
 }
 
 int compute_ssh_open(struct mk_env *e, struct mk_process *p, const struct compute_remote *r,

@@ -169,7 +169,7 @@ int compute_tool_provide(struct coa_tool *t)
         status = coa_tool_fail(t, compute_provider_open(&s.client, &provider, &o, &fault), &fault);
     if (status != 0)
         return status;
-    web_stop_on_signal(t->loop);
+    mk_loop_stop_on_signal(t->loop);
     mk_loop_run(s.client.loop);
     compute_provider_close(provider);
     if (s.status != 0 || !s.registered)

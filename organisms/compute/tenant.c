@@ -109,8 +109,7 @@ static void tenant_order(struct compute_tenant *t, struct compute_order *o)
     if (t->busy && mk_process_write(&t->runner, mk_buf_str(&json)) == 0)
         t->state = TENANT_STARTING;
     mk_wipe(&o->host, sizeof o->host);
-    mk_wipe(json.p, json.n);
-    mk_buf_done(&json);
+    mk_buf_wipe(&json);
 }
 
 static int tenant_start(struct compute_tenant *t, const struct compute_letter *l,

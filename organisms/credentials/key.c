@@ -15,9 +15,7 @@ int credentials_key_read(struct mk_env *loop, struct mk_key *ret, const char *pa
 
     if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&text), &why) != 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
-    if (text.p != NULL)
-        mk_wipe(text.p, text.cap);
-    mk_buf_done(&text);
+    mk_buf_wipe(&text);
     return rv == 0 ? 0 : MK_EINVALID;
 }
 

@@ -85,7 +85,7 @@ static int service_mcp(struct coa_tool *t)
         status = service_open(t, &d, o);
     if (status != 0)
         return status;
-    web_stop_on_signal(d->loop);
+    mk_loop_stop_on_signal(d->loop);
     status = http ? door_serve_http(d, t) : door_serve_stdio(d, t);
     door_close(d);
     return status;

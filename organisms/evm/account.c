@@ -16,9 +16,7 @@ int evm_account_load(struct mk_env *e, struct evm_account *ret, const char *path
 
     if (rv == 0 && evm_account_parse(ret, mk_buf_bytes(&file), &why) != 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
-    if (file.p != NULL)
-        mk_wipe(file.p, file.cap);
-    mk_buf_done(&file);
+    mk_buf_wipe(&file);
     return rv == 0 ? 0 : MK_EINVALID;
 }
 

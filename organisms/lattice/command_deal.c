@@ -91,7 +91,7 @@ static int deal_save_seat(struct coa_tool *t, struct lattice_seat *seat)
 
     lattice_seat_format(&text, seat, coa_tool_word(t, "ORGANISM", 0));
     status = coa_tool_write(t, coa_tool_word(t, "-o", 0), true, mk_buf_bytes(&text));
-    threshold_buf_wipe(&text);
+    mk_buf_wipe(&text);
     mk_wipe(seat, sizeof *seat);
     return status;
 }

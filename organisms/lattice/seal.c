@@ -186,7 +186,7 @@ static int seal_cipher(struct mk_buf *out, bool sealing, const struct lattice_la
         mk_seal(out, key, data, in);
     else
         rv = mk_unseal(out, key, data, in);
-    threshold_buf_wipe(&preimage);
+    mk_buf_wipe(&preimage);
     mk_wipe(key, sizeof key);
     return rv;
 }

@@ -61,6 +61,6 @@ int lattice_seat_read(struct mk_env *e, struct lattice_seat *ret, const char *pa
 
     if (rv == 0 && lattice_seat_parse(ret, mk_buf_bytes(&file), organism, &why) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "%s: %s", path, why.text);
-    threshold_buf_wipe(&file);
+    mk_buf_wipe(&file);
     return rv;
 }

@@ -56,7 +56,7 @@ static struct mk_bytes bid_seal(const struct offer_bidder *by, uint8_t kind, uin
     if (lattice_seal(by->loop, &sealed, &by->content->key.public, &label, mk_buf_bytes(plain)) == 0)
         kept = MK_BYTES(mk_arena_copy(a, sealed.p, sealed.n), sealed.n);
     mk_buf_done(&sealed);
-    threshold_buf_wipe(plain);
+    mk_buf_wipe(plain);
     return kept;
 }
 

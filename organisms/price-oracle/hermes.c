@@ -341,7 +341,7 @@ static int hermes_run(struct hermes *h, const char *address)
                    (int)(strrchr(address, ':') - address), address, mk_http_port(&h->http));
     h->keep_alive.cb = hermes_keep_alive;
     hermes_keep_alive(&h->keep_alive);
-    web_stop_on_signal(h->tool->loop);
+    mk_loop_stop_on_signal(h->tool->loop);
     mk_loop_run(h->tool->loop);
     mk_timer_stop(&h->keep_alive);
     mk_http_close(&h->http);

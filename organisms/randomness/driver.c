@@ -226,7 +226,7 @@ static int driver_load_key(struct driver *d, struct mk_host *h, size_t i, struct
 
     if (rv == 0)
         rv = mk_key_parse(&provider, mk_buf_bytes(&file), reterr);
-    threshold_buf_wipe(&file);
+    mk_buf_wipe(&file);
     if (rv == 0 && !driver_take_key(d, i, &provider))
         rv = mk_fault(reterr, MK_EINVALID, "%s: source %zu was made of another key", path, i);
     return rv;

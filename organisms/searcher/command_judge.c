@@ -298,7 +298,7 @@ static int judge_serve(struct speaker *s, const struct searcher_folder *f)
     if (s->error == 0) {
         s->cbs.ended = judge_feed_ended;
         mk_evidence_feed_open(bond, &feed, &s->source, 0, NULL, &s->cbs, s);
-        web_stop_on_signal(s->loop);
+        mk_loop_stop_on_signal(s->loop);
         mk_loop_run(s->loop);
     }
     mk_evidence_feed_close(feed);

@@ -36,7 +36,7 @@ int searcher_key_read(struct mk_env *e, struct mk_key *ret, const char *path,
 
     if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&file), NULL) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "%s is no key; `coalition key new` makes one", path);
-    threshold_buf_wipe(&file);
+    mk_buf_wipe(&file);
     return rv;
 }
 

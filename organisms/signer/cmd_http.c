@@ -323,7 +323,7 @@ int signer_cmd_http(struct coa_tool *t)
     if (status == 0)
         status = coa_tool_fail(t, mk_http_listen(s.loop, &s.http, address, &fault), &fault);
     if (status == 0) {
-        web_stop_on_signal(s.loop);
+        mk_loop_stop_on_signal(s.loop);
         coa_tool_print(t, t->json ? "{\"port\":%u}" : "listening on port %u; Ctrl-C stops it",
                        mk_http_port(&s.http));
         mk_loop_run(s.loop);

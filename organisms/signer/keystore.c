@@ -88,7 +88,7 @@ static int keystore_derive(const struct signer_keystore *k, uint8_t ret[32],
     if (rv == 0)
         rv = k->rounds > 0 ? mk_pbkdf2_sha256(ret, text, k->salt, k->rounds)
                            : mk_scrypt(ret, text, k->salt, k->n, k->r, k->p);
-    threshold_buf_wipe(&normal);
+    mk_buf_wipe(&normal);
     return rv;
 }
 

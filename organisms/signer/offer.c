@@ -85,7 +85,7 @@ int signer_offer_start(struct signer_driver *d, struct mk_fault *reterr)
                        MK_FILES_SECRET, SIGNER_SECRET_FILE_MAX, reterr);
     if (rv == 0)
         rv = mk_key_parse(&d->offer.operator_, mk_buf_bytes(&file), reterr);
-    threshold_buf_wipe(&file);
+    mk_buf_wipe(&file);
     return rv;
 }
 

@@ -35,7 +35,7 @@ void signer_vault_close(struct signer_driver *d)
     mk_work_cancel(&v->work);
     mk_process_close(&v->password);
     mk_buf_done(&v->text);
-    threshold_buf_wipe(&v->secret);
+    mk_buf_wipe(&v->secret);
     mk_wipe(&v->lock, sizeof v->lock);
     mk_wipe(&v->shares, sizeof v->shares);
     v->state = SIGNER_VAULT_CLOSED;
@@ -65,7 +65,7 @@ static void vault_unlocked(struct mk_work *w)
     struct threshold_share_file *f = &v->shares.file;
     bool own = mk_id_eq(&f->deployment, &d->key->deployment);
 
-    threshold_buf_wipe(&v->secret);
+    mk_buf_wipe(&v->secret);
     signer_wake(d);
     if (v->status != 0 || (v->text.n > 0 && !own && !mk_id_eq(&f->deployment, &d->m->twin))) {
         vault_give_up(d, v->status != 0 ? v->fault.text

@@ -150,7 +150,7 @@ void sources_program_run(struct sources_program *p)
 {
     if (p->driven || coa_tool_has(p->tool, "--counts"))
         program_print_counts(&p->counts);
-    web_stop_on_signal(p->reader.env);
+    mk_loop_stop_on_signal(p->reader.env);
     mk_loop_run(p->reader.env);
     mk_timer_stop(&p->counts);
 }

@@ -161,7 +161,7 @@ static bool deal_open(const struct threshold_ceremony *c, struct mk_scalar *ret,
 
     if (rv == 0)
         rv = mk_scalar_decode(c->suite, ret, plain.p);
-    threshold_buf_wipe(&plain);
+    mk_buf_wipe(&plain);
     if (rv != 0 || threshold_points(c->suite, commitments, c->k, d->commitments) != 0)
         return false;
     threshold_evaluate_points(c->suite, &expected, commitments, c->k, holder);

@@ -25,7 +25,7 @@ static size_t frost_digest(const struct threshold_frost *f, uint8_t ret[64], con
     mk_buf_put_str(&text, label);
     mk_buf_put(&text, x.p, x.n);
     (f->suite == &mk_ed25519 ? mk_sha512 : mk_sha256)(ret, mk_buf_bytes(&text));
-    threshold_buf_wipe(&text);
+    mk_buf_wipe(&text);
     return f->suite == &mk_ed25519 ? 64 : 32;
 }
 
@@ -60,7 +60,7 @@ static void frost_expand(const struct threshold_frost *f, uint8_t ret[64], const
     mk_buf_put(&text, first, sizeof first);
     frost_expand_block(f, ret + sizeof first, &text, 2, label);
     mk_wipe(first, sizeof first);
-    threshold_buf_wipe(&text);
+    mk_buf_wipe(&text);
 }
 
 static void frost_scalar(const struct threshold_frost *f, struct mk_scalar *ret, const char *label,

@@ -143,10 +143,3 @@ int threshold_points(const struct mk_suite *s, struct mk_point *ret, size_t n, s
         threshold_read_point(s, &r, &ret[i]);
     return r.failed ? MK_EMALFORMED : 0;
 }
-
-void threshold_buf_wipe(struct mk_buf *secret)
-{
-    if (secret->p != NULL)
-        mk_wipe(secret->p, secret->cap);
-    mk_buf_done(secret);
-}

@@ -136,7 +136,7 @@ void threshold_presign_step1(const struct threshold_batch *b, struct mk_buf *out
 
         threshold_box_seal(&box, out, ephemeral.b, mk_buf_bytes(&plain[j]));
         mk_wipe(&ephemeral, sizeof ephemeral);
-        threshold_buf_wipe(&plain[j]);
+        mk_buf_wipe(&plain[j]);
     }
 }
 
@@ -157,7 +157,7 @@ static bool presign_add(const struct threshold_batch *b, struct threshold_presec
         mk_scalar_do(SECP, sum, sum, '+', &value);
     }
     mk_wipe(&value, sizeof value);
-    threshold_buf_wipe(plain);
+    mk_buf_wipe(plain);
     return !r.failed;
 }
 

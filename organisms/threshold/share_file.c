@@ -108,7 +108,7 @@ void threshold_shares_seal(const struct threshold_lock *lock, struct mk_buf *out
     mk_seal(&sealed, key.b, MK_BYTES(out->p + start, out->n - start), mk_buf_bytes(&plain));
     share_put_hex(out, sealed.p, sealed.n, '\n');
     mk_wipe(&key, sizeof key);
-    threshold_buf_wipe(&plain);
+    mk_buf_wipe(&plain);
     mk_buf_done(&sealed);
 }
 
@@ -151,7 +151,7 @@ int threshold_shares_open(const struct threshold_lock *lock, struct threshold_sh
         rv = mk_fault(reterr, MK_ESIGNATURE, "it is locked with another %s, or damaged",
                       lock->kib == 0 ? "key" : "password");
     mk_wipe(&key, sizeof key);
-    threshold_buf_wipe(&plain);
+    mk_buf_wipe(&plain);
     mk_buf_done(&head);
     return rv;
 }

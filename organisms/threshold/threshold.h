@@ -73,8 +73,6 @@ void threshold_read_point(const struct mk_suite *s, struct mk_reader *r, struct 
 /** These decode exactly one scalar, or n points. MK_EMALFORMED. */
 int threshold_scalar(const struct mk_suite *s, struct mk_scalar *ret, struct mk_bytes in);
 int threshold_points(const struct mk_suite *s, struct mk_point *ret, size_t n, struct mk_bytes in);
-/** Wipes and frees a buffer. Reserve its room first: growing leaves copies behind. */
-void threshold_buf_wipe(struct mk_buf *secret);
 
 /* --- polynomials ------------------------------------------------------------------------------ */
 

@@ -13,7 +13,7 @@ static void wallet_compose(struct zipnet_letter *letter, uint64_t slot, uint8_t 
 
     if (lattice_seal(l->loop, &sealed, &l->key, &label, mk_buf_bytes(&l->padded)) == 0)
         memcpy(message, sealed.p, sealed.n);
-    threshold_buf_wipe(&sealed);
+    mk_buf_wipe(&sealed);
 }
 
 int unseal_letter_init(struct unseal_letter *ret, struct mk_env *loop,
@@ -37,5 +37,5 @@ int unseal_letter_init(struct unseal_letter *ret, struct mk_env *loop,
 
 void unseal_letter_done(struct unseal_letter *l)
 {
-    threshold_buf_wipe(&l->padded);
+    mk_buf_wipe(&l->padded);
 }

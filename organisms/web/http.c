@@ -32,14 +32,3 @@ void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
     web_answer(a, status, "application/json", mk_buf_text(&body), extra);
     mk_buf_done(&body);
 }
-
-static void http_stop(void *loop, int signo)
-{
-    (void)signo;
-    mk_loop_stop(loop);
-}
-
-void web_stop_on_signal(struct mk_env *loop)
-{
-    mk_loop_on_signal(loop, http_stop, loop);
-}

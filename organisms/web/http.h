@@ -17,7 +17,4 @@ void web_answer_text(struct mk_http_asked *a, unsigned status, const char *text)
 void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
                      const struct mk_http_field *extra);
 
-/** Makes SIGINT and SIGTERM end mk_loop_run(), so that a server can close properly. */
-void web_stop_on_signal(struct mk_env *loop);
-
 #endif

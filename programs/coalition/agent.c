@@ -353,18 +353,6 @@ size_t agent_members(struct agent *a, struct mk_status_answer **ret)
     return n;
 }
 
-static void agent_stop_cb(void *loop, int signo)
-{
-    (void)signo;
-    mk_loop_stop(loop);
-}
-
-void run_until_stopped(struct mk_env *loop)
-{
-    mk_loop_on_signal(loop, agent_stop_cb, loop);
-    mk_loop_run(loop);
-}
-
 uint64_t deadline_in(uint32_t ms)
 {
     return monotonic_ms() + ms;

@@ -66,8 +66,6 @@ const char *agent_silence_advice(struct agent *a);
 /** A surface of a component by name. */
 int agent_surface(const struct component *c, const char *name, enum mk_surface_kind kind,
                   const struct mk_surface_spec **ret);
-/** Runs the loop until mk_loop_stop(), SIGINT or SIGTERM. */
-void run_until_stopped(struct mk_env *loop);
 
 /** The moment that many ms from now, and what is left until it: at least 1 ms. For commands that
  * wait several times and promise one --timeout. */

@@ -130,8 +130,7 @@ static int jwt_load_keys(struct mk_jwt_keys *keys, const struct input *in)
         else if (rv != 0)
             fprintf(stderr, "coalition check jwt: --key: %s\n", fault.text);
     }
-    mk_wipe(json.p, json.n);
-    mk_buf_done(&json);
+    mk_buf_wipe(&json);
     return status == STATUS_DONE ? jwt_allow_all(keys, in->algs) : status;
 }
 

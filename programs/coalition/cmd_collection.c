@@ -327,7 +327,8 @@ static int collection_watch(struct agent *a, struct mk_bond *bond,
     struct mk_collection *c;
 
     mk_collection_open(bond, &c, spec, &cbs, &w);
-    run_until_stopped(a->loop);
+    mk_loop_stop_on_signal(a->loop);
+    mk_loop_run(a->loop);
     if (w.status == 0)
         mk_collection_close(c);
     return complain_of(w.status, &w.fault);

@@ -106,7 +106,8 @@ static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surf
     struct mk_map *m;
 
     mk_map_open(bond, &m, spec, &cbs, &w);
-    run_until_stopped(a->loop);
+    mk_loop_stop_on_signal(a->loop);
+    mk_loop_run(a->loop);
     if (w.status == 0)
         mk_map_close(m);
     return complain_of(w.status, &w.fault);

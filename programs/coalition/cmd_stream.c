@@ -378,7 +378,8 @@ static int stream_publish(const struct input *in)
         printf("%s@%s\n", MK_HEX(mk_network_peer(p.d.net)),
                mk_network_address(p.d.net, &p.d.arena).p);
         flush_output();
-        run_until_stopped(p.d.loop);
+        mk_loop_stop_on_signal(p.d.loop);
+        mk_loop_run(p.d.loop);
         mk_input_close(&p.input);
         mk_producer_close(p.producer);
     }

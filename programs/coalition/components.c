@@ -10,10 +10,9 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <mosaik/standing.h>
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -19,8 +19,7 @@ int write_key(const char *path, const struct mk_key *k, struct mk_fault *reterr)
 
     mk_key_format(k, &text);
     rv = write_secret(path, mk_buf_bytes(&text), reterr);
-    mk_wipe(text.p, text.cap);
-    mk_buf_done(&text);
+    mk_buf_wipe(&text);
     return rv;
 }
 
@@ -65,8 +64,7 @@ int load_key(struct mk_key *ret, const char *path, struct mk_fault *reterr)
 
     if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&b), &fault) != 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, fault.text);
-    mk_wipe(b.p, b.cap);
-    mk_buf_done(&b);
+    mk_buf_wipe(&b);
     if (rv == 0)
         rv = keyfile_check_mode(path, reterr);
     if (rv != 0)

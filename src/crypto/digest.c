@@ -80,8 +80,7 @@ void mk_hkdf_sha256(uint8_t *ret, size_t n, struct mk_bytes secret, struct mk_by
         mk_buf_clear(&block);
         mk_buf_put(&block, t, sizeof t);
     }
-    mk_wipe(block.p, block.n);
-    mk_buf_done(&block);
+    mk_buf_wipe(&block);
     mk_wipe(prk, sizeof prk);
     mk_wipe(t, sizeof t);
 }

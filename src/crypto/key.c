@@ -174,6 +174,13 @@ void mk_wipe(void *p, size_t n)
     sodium_memzero(p, n);
 }
 
+void mk_buf_wipe(struct mk_buf *secret)
+{
+    if (secret->p != NULL)
+        mk_wipe(secret->p, secret->cap);
+    mk_buf_done(secret);
+}
+
 bool mk_secret_eq(const void *a, const void *b, size_t n)
 {
     return sodium_memcmp(a, b, n) == 0;

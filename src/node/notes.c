@@ -49,17 +49,9 @@ struct note_file {
     struct mk_write_sync write;
 };
 
-/** Values may be secrets. */
-static void note_wipe(struct mk_buf *b)
-{
-    if (b->n > 0)
-        mk_wipe(b->p, b->n);
-    mk_buf_done(b);
-}
-
 static void note_move(struct mk_buf *to, struct mk_buf *from)
 {
-    note_wipe(to);
+    mk_buf_wipe(to);
     *to = *from;
     *from = (struct mk_buf){0};
 }
@@ -76,9 +68,9 @@ static void note_free(struct note_file *f)
         mk_file_close(f->file);
     note_drop_requests(&f->waiting);
     note_drop_requests(&f->aboard);
-    note_wipe(&f->durable);
-    note_wipe(&f->next);
-    note_wipe(&f->flying);
+    mk_buf_wipe(&f->durable);
+    mk_buf_wipe(&f->next);
+    mk_buf_wipe(&f->flying);
     mk_free(f);
 }
 
@@ -97,7 +89,7 @@ static void note_consider(struct note_file *f, unsigned place, struct mk_bytes b
     hash = mk_hash(MK_BYTES(bytes.p + HASH_BYTES, HEAD_BYTES - HASH_BYTES + n));
     if (!mk_bytes_eq(stated, MK_ID_BYTES(&hash)))
         return;
-    note_wipe(&f->durable);
+    mk_buf_wipe(&f->durable);
     mk_buf_put(&f->durable, bytes.p, HEAD_BYTES + n);
     f->serial = serial;
     f->spare = 1 - place;
@@ -116,7 +108,7 @@ static int note_read(struct note_file *f, struct mk_file *file)
         if (rv == 0)
             note_consider(f, place, MK_BYTES(bytes.p, n));
     }
-    note_wipe(&bytes);
+    mk_buf_wipe(&bytes);
     /* A record is written once the file's name is durable; the second place once the first is. */
     f->exists = f->durable.n > 0;
     f->damaged = f->durable.n == 0 && n > 0;
@@ -180,7 +172,7 @@ static void note_encode(struct mk_buf *out, uint64_t serial, struct mk_bytes val
 {
     struct mk_id hash;
 
-    note_wipe(out);
+    mk_buf_wipe(out);
     mk_buf_grow(out, HASH_BYTES);
     mk_buf_put_u64le(out, serial);
     mk_buf_put_u64le(out, value.n);
@@ -225,7 +217,7 @@ static void note_settle(struct note_file *f, int status)
         note_move(&f->durable, &f->flying);
         f->spare = 1 - f->spare;
     }
-    note_wipe(&f->flying);
+    mk_buf_wipe(&f->flying);
     for (struct mk_list *p; (p = mk_list_pop(&f->aboard)) != NULL;)
         note_answer(f->of, mk_container_of(p, struct note_request, node), status);
 }

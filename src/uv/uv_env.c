@@ -381,6 +381,17 @@ void mk_loop_on_signal(struct mk_env *base, void (*cb)(void *arg, int signo), vo
     }
 }
 
+static void env_stop_cb(void *base, int signo)
+{
+    (void)signo;
+    mk_loop_stop(base);
+}
+
+void mk_loop_stop_on_signal(struct mk_env *base)
+{
+    mk_loop_on_signal(base, env_stop_cb, base);
+}
+
 /* --- opening and closing --------------------------------------------------------- */
 
 static int env_no_vouch(const struct mk_sock *s, struct mk_peer *ret)

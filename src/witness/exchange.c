@@ -27,8 +27,7 @@ void mk_quote_bond_data(const struct mk_peer *prover, const struct mk_peer *veri
     mk_buf_put(&b, nonce, 32);
     mk_buf_put(&b, channel, 32);
     h = mk_hash(mk_buf_bytes(&b));
-    mk_wipe(b.p, b.n);
-    mk_buf_done(&b);
+    mk_buf_wipe(&b);
     memcpy(ret, h.b, 32);
     memset(ret + 32, 0, 32);
 }
