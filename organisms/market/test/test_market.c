@@ -163,7 +163,9 @@ static void test_a_lot_before_the_first_time_is_early(void **state)
     (void)state;
     bed_start(b, &market_service,
               "opening = 10\nsettling = 100\nbench = 100\nclock = { almanac = '" ALMANAC
-              "', cadence_ms = 1000 }");
+              "', cadence_ms = 1000 }\n"
+              "members = [{ role = 'clock', stable_id = '" ALMANAC "', operator = '" ALMANAC
+              "' }]");
     bed_refused(b, send(&seller, Post, post, 0, false, 1, 0, 1000 * 3600), "early:");
 }
 
