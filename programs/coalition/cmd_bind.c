@@ -45,7 +45,8 @@ static void bind_parse(struct input *in, int argc, char **argv)
 /* --- one surface ------------------------------------------------------------------------ */
 
 struct tried {
-    bool done;
+    struct mk_feed *feed;
+    bool empty, done;
     char text[420];
 };
 
@@ -66,9 +67,13 @@ static void bind_stream_ended(struct mk_feed *f, int status, const struct mk_fau
     t->done = true;
 }
 
+/* A stream without commits sends nothing, so being served is the whole answer. */
 static bool bind_tried_done(void *arg)
 {
-    return ((struct tried *)arg)->done;
+    const struct tried *t = arg;
+    struct mk_feed_cursor served;
+
+    return t->done || (t->empty && mk_feed_cursor(t->feed, &served));
 }
 
 /** "admitted", or which rule refused. */
@@ -78,7 +83,6 @@ static void bind_try_read(struct agent *a, struct mk_bond *bond, const struct mk
     static const struct mk_feed_cbs cbs = {.item = bind_stream_item, .ended = bind_stream_ended};
     struct mk_fault fault = {{0}};
     struct mk_str said;
-    struct mk_feed *f;
     struct mk_map *m;
 
     if (mk_surface_keyed(spec->kind)) {
@@ -87,12 +91,13 @@ static void bind_try_read(struct agent *a, struct mk_bond *bond, const struct mk
             snprintf(t->text, sizeof t->text, "%s", fault.text);
         mk_map_close(m);
     } else {
-        mk_feed_open(bond, &f, spec, &(struct mk_feed_options){.from = MK_FEED_OLDEST}, &cbs, t);
+        mk_feed_open(bond, &t->feed, spec, &(struct mk_feed_options){.from = MK_FEED_OLDEST}, &cbs,
+                     t);
         /* No item within the time is no refusal: the stream may be silent. */
-        mk_loop_run_until(a->loop, bind_tried_done, t, READ_MS);
-        if (!t->done && mk_bond_said(bond, 0, &said))
+        if (!mk_loop_run_until(a->loop, bind_tried_done, t, READ_MS) &&
+            mk_bond_said(bond, 0, &said))
             snprintf(t->text, sizeof t->text, "%.*s", (int)said.n, said.p);
-        mk_feed_close(f);
+        mk_feed_close(t->feed);
     }
     if (t->text[0] == '\0')
         snprintf(t->text, sizeof t->text, "admitted");
@@ -122,13 +127,17 @@ static void bind_try_write(struct mk_bond *bond, struct tried *t)
 static const char *const state_names[] = {"resolving", "connecting", "ready", "failed"};
 
 /** What the member that reaches back furthest promises and still has; null when none says. */
-static json_t *bind_retention_json(struct mk_bond *bond, const struct mk_surface_spec *spec)
+static json_t *bind_retention_json(struct mk_bond *bond, const struct mk_surface_spec *spec,
+                                   bool *ret_empty)
 {
     struct mk_retained v[MK_ROSTER_MAX];
     size_t n = 0;
 
     if (mk_retention_wait(bond, spec, READ_MS, v, &n, NULL) != 0)
         return json_null();
+    *ret_empty = true;
+    for (size_t i = 0; i < n; i++)
+        *ret_empty &= v[i].index == 0;
     return json_pack("{s:I, s:I, s:I, s:I, s:i}", "oldest", (json_int_t)v[0].oldest, "commits",
                      (json_int_t)v[0].promised.commits, "ms", (json_int_t)v[0].promised.ms, "bytes",
                      (json_int_t)v[0].promised.bytes, "members", (int)n);
@@ -144,11 +153,11 @@ static json_t *bind_surfaces_json(struct agent *a, struct mk_bond *bond, const s
         struct tried t = {0}, w = {0};
         json_t *s = json_object();
 
-        bind_try_read(a, bond, &c->surfaces[i], &t);
         json_object_set_new(s, "name", json_string(c->surfaces[i].name));
         json_object_set_new(s, "kind", json_string(mk_surface_kind_name(c->surfaces[i].kind)));
         json_object_set_new(s, "surface", json_id(&id));
-        json_object_set_new(s, "retention", bind_retention_json(bond, &c->surfaces[i]));
+        json_object_set_new(s, "retention", bind_retention_json(bond, &c->surfaces[i], &t.empty));
+        bind_try_read(a, bond, &c->surfaces[i], &t);
         json_object_set_new(s, "read", json_string(t.text));
         if (in->write)
             bind_try_write(bond, &w);
