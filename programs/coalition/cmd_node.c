@@ -233,12 +233,19 @@ static void node_warn_of_mismatches(struct running *r, const struct mk_component
 
 static int node_add_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
+    /* A driver that never started cannot be stopped. The process ends after such a refusal, and
+     * this reference tells leak checkers that the driver is not lost. */
+    static struct mk_driver *volatile unstarted __attribute__((used));
     struct running *r = arg;
+    int rv;
 
     node_warn_of_mismatches(r, o);
     o->found |= r->found;
     o->join = r->join;
-    return mk_node_add(r->node, o, fault);
+    rv = mk_node_add(r->node, o, fault);
+    if (rv != 0)
+        unstarted = o->driver;
+    return rv;
 }
 
 static void node_log_signer(void *arg, bool warning, const char *text)
