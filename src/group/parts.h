@@ -222,6 +222,7 @@ struct mk_snap_take_part {
     uint64_t bytes;              /* its size */
     uint64_t log_bytes;          /* of the entries that were applied since */
     uint64_t apply_ns;           /* that they took */
+    uint64_t log_began_ns;       /* when the first of them was applied */
     bool again;                  /* the last one is not to be trusted */
     bool behind;                 /* our entries hold the log's oldest slot */
     bool vacates;                /* the next one keeps no entry below it */

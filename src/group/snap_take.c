@@ -12,6 +12,7 @@
  * times what writing the log does. While one is being given to a member the next waits (four
  * times as long at most): what it is given must lead to entries that are still there.
  * Entries that are large or slow to apply make one due sooner, which bounds memory and restarts.
+ * The log is also in memory, so a slow writer, for which snapshots cost little, gets a lower bound.
  *
  * Some entries below it are kept for followers that are a little behind; few, where they hold
  * the oldest part of the log that all groups of this process share, and none in a group at rest
@@ -31,7 +32,8 @@
 #define REPLAY_NS (10 * MK_S)   /* of applying, which a restart would repeat */
 #define REPLAY_NS_PER_BYTE 100u /* of the state: a large one takes long to load as well */
 #define LOG_BYTES (256u << 20)
-#define TRAILING_BYTES (64u << 20)
+#define SLOW_LOG_BYTES (16u << 20) /* in place of LOG_BYTES, once the log is SLOW_LOG_NS old */
+#define SLOW_LOG_NS (600 * MK_S)
 #define BEHIND_TRAILING 256u /* entries that one keeps which writes, and holds the log */
 #define PHASES 4u /* members take their first at different times: one busy disk at a time */
 
@@ -184,12 +186,18 @@ static void take_drained(void *arg)
 
 /* --- when --------------------------------------------------------------------------------- */
 
+static bool take_log_is_slow(const struct mk_group *g)
+{
+    return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS;
+}
+
 static bool take_is_due(const struct mk_group *g, uint64_t index)
 {
     uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1, since = index - g->snap_take.index;
     uint64_t state_bytes = g->snap_take.bytes, log_bytes = g->snap_take.log_bytes;
     uint64_t entries = factor * g->options.snapshot_entries;
-    bool costly = log_bytes >= factor * (LOG_BYTES + state_bytes) ||
+    uint64_t log_max = take_log_is_slow(g) ? SLOW_LOG_BYTES : LOG_BYTES;
+    bool costly = log_bytes >= factor * (log_max + state_bytes) ||
                   g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * state_bytes);
 
     if (g->snap_take.again || g->snap_take.behind || costly)
@@ -203,6 +211,8 @@ static bool take_is_due(const struct mk_group *g, uint64_t index)
 
 void mk_snap_applied(struct mk_group *g, size_t bytes)
 {
+    if (g->snap_take.log_bytes == 0)
+        g->snap_take.log_began_ns = mk_now(g->env);
     g->snap_take.log_bytes += bytes;
 }
 
@@ -250,9 +260,9 @@ bool mk_snap_behind(void *group, bool pressed)
 static unsigned take_trailing(const struct mk_group *g)
 {
     uint64_t since = mk_state_index(g->st) - g->snap_take.index;
-    uint64_t most = g->snap_take.behind
-                        ? BEHIND_TRAILING
-                        : TRAILING_BYTES / (g->snap_take.log_bytes / (since + 1) + 1);
+    uint64_t bytes = take_log_is_slow(g) ? SLOW_LOG_BYTES / 4 : LOG_BYTES / 4;
+    uint64_t most =
+        g->snap_take.behind ? BEHIND_TRAILING : bytes / (g->snap_take.log_bytes / (since + 1) + 1);
 
     if (g->snap_take.vacates || (g->snap_take.behind && g->quiet.resting))
         return 0;

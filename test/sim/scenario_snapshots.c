@@ -319,6 +319,31 @@ static void test_megabytes_of_sessions(void **state)
     end(c);
 }
 
+/* The same 20 MiB of entries are too few for a snapshot in a minute, and enough in eleven. */
+static void test_a_slow_writer_keeps_a_short_log(void **state)
+{
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = 607});
+    static char fill[128 << 10] = "fill ";
+
+    (void)state;
+    memset(fill + 5, 'x', sizeof fill - 6);
+    assert_true(cluster_until_ready(c, 20000));
+    for (unsigned i = 0; i < 160; i++)
+        assert_int_equal(cluster_command(c, (unsigned)cluster_leader(c), fill, 5000), 0);
+    world_run(c->w, 60 * 1000);
+    assert_int_equal(stats(c, 0).taken + stats(c, 1).taken + stats(c, 2).taken, 0);
+    world_run(c->w, 10 * 60 * 1000);
+    write_some(c, 1);
+    world_run(c->w, 2000);
+    for (unsigned i = 0; i < 3; i++) {
+        const struct mk_consensus *raft = cluster_group(c, i)->drive.raft;
+
+        assert_int_equal(stats(c, i).taken, 1);
+        assert_in_range(mk_consensus_last(raft) - mk_consensus_first(raft), 16, 80);
+    }
+    end(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +352,7 @@ int main(void)
         cmocka_unit_test(test_a_restart_resumes),
         cmocka_unit_test(test_what_a_failed_sync_left_is_written_again),
         cmocka_unit_test(test_slow_or_large_entries_make_one_due_sooner),
+        cmocka_unit_test(test_a_slow_writer_keeps_a_short_log),
         cmocka_unit_test(test_megabytes_of_sessions),
         cmocka_unit_test(test_the_giver_goes),
         cmocka_unit_test(test_a_writer_while_one_is_given),
