@@ -421,9 +421,10 @@ class Bond(Part):
     @checked
     def wait(self, timeout: float = 10) -> Bond:
         """Until a member is linked. Unreachable or Refused say why not."""
+        end = time.monotonic() + milliseconds(timeout) / 1000
         wait_in_slices(timeout, lambda ms: check(library.bond_wait, self.handle, ms))
         # A slice may be too short to hear of a newer Deployment.
-        check(library.bond_wait, self.handle, min(milliseconds(timeout), _RECORDS_MS))
+        check(library.bond_wait, self.handle, min(milliseconds(end - time.monotonic()), _RECORDS_MS))
         return self
 
     @checked
