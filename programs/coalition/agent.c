@@ -313,7 +313,7 @@ int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
         rv = mk_bond_wait(*ret, timeout_ms, &fault);
     if (only_member && status_of(rv) == STATUS_TIMEOUT)
         return agent_refuse_own_key(&ret_component->reference);
-    if (rv == MK_EUNREACHABLE && strstr(fault.text, "is not run here") != NULL)
+    if (rv == MK_EUNREACHABLE && strstr(fault.text, MK_PHRASE_NOT_RUN) != NULL)
         return complain(STATUS_TIMEOUT,
                         "%s; this file may have been replaced, so get the present one from %s",
                         fault.text,

@@ -111,7 +111,7 @@ static void bind_try_write(struct mk_bond *bond, struct tried *t)
     struct mk_fault fault = {{0}};
     int rv = mk_execute_wait(bond, &outcome, MK_BYTES(NULL, 0), MK_STEP_COMMITTED, READ_MS, &arena,
                              &fault);
-    bool machine = rv == MK_EREFUSED && strstr(fault.text, "clause ") == NULL;
+    bool machine = rv == MK_EREFUSED && strstr(fault.text, MK_PHRASE_CLAUSE) == NULL;
 
     /* Whatever the machine thinks of an empty command: it came past the door. */
     if (rv == 0 || rv == MK_ESTALE || machine)

@@ -308,13 +308,12 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
     }
 }
 
-/* A refusal that may pass by itself is asked again. A newcomer that is not linked yet and a
- * replacement under way have no codes of their own on the wire, so their texts identify them. */
+/* A refusal that may pass by itself is asked again. */
 static bool committee_is_passing(const struct input *in, int rv, const struct mk_fault *why)
 {
     if (rv == MK_EREFUSED && (in->wait || in->timeout_given))
-        return strstr(why->text, "has no link to the leader") != NULL ||
-               strstr(why->text, "is being replaced") != NULL;
+        return strstr(why->text, MK_PHRASE_UNLINKED) != NULL ||
+               strstr(why->text, MK_PHRASE_REPLACING) != NULL;
     return rv == MK_ENOTLEADER;
 }
 

@@ -63,7 +63,7 @@ static const char *program_advice(const char *complaint)
 {
     if (strstr(complaint, ": not a ticket") != NULL)
         return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
-    return strstr(complaint, "the peer shows no ticket") != NULL
+    return strstr(complaint, MK_PHRASE_NO_TICKET) != NULL
                ? "; give a command --ticket FILE with its holder's --key, and a node `tickets` "
                  "(see `coalition tickets --help`)"
                : "";

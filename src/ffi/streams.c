@@ -279,7 +279,7 @@ static void stream_on_state(struct mk_consumer *consumer, bool subscribed, unsig
     (void)close;
     if (subscribed && c->cursor.run == 0)
         mk_consumer_cursor(consumer, &c->cursor);
-    c->refused = !subscribed && strstr(detail, "clause ") != NULL;
+    c->refused = !subscribed && strstr(detail, MK_PHRASE_CLAUSE) != NULL;
     snprintf(c->why, sizeof c->why, "%s", detail);
 }
 

@@ -68,12 +68,12 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
         return 0;
     }
     if (!mk_group_settled(g))
-        return mk_fault(reterr, MK_EREFUSED, "roster: a member is being replaced; ask again");
+        return mk_fault(reterr, MK_EREFUSED, "roster: a member " MK_PHRASE_REPLACING "; ask again");
     absent = operate_missing(g, &p->roster);
     if (absent != NULL) {
         mk_hex(hex, absent, 8);
         return mk_fault(reterr, MK_EREFUSED,
-                        "roster: %s is new and has no link to the leader; start it first", hex);
+                        "roster: %s is new and " MK_PHRASE_UNLINKED "; start it first", hex);
     }
     absent = operate_outdated(g, &p->roster);
     if (absent != NULL) {

@@ -182,8 +182,8 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
         ret->lost += json_is_false(json_object_get(m->component, "has_log")) &&
                      strcmp(health_text(m->component, "state"), "blank") != 0;
         ret->voting += health_votes(m);
-        connected +=
-            health_votes(m) && strstr(health_text(m->component, "why"), "no majority") == NULL;
+        connected += health_votes(m) &&
+                     strstr(health_text(m->component, "why"), MK_PHRASE_NO_MAJORITY) == NULL;
     }
     ret->majority = connected > ret->n / 2;
     if (ret->best >= 0)

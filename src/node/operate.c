@@ -73,7 +73,7 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
     struct mk_host *h = mk_node_host_of(n, operate_deployment_of(o));
 
     if (h == NULL)
-        return mk_fault(fault, MK_ENOTFOUND, "that deployment is not run here");
+        return mk_fault(fault, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
     switch ((enum mk_operate_tag)o->tag) {
     case mk_operate_Propose:
         if (mk_group_proposal_valid(h->group, &o->u.propose.proposal))

@@ -114,7 +114,7 @@ static void client_session_give(struct mk_client *c, struct session *s, bool kno
  * machine's own rule that reads like that costs a session, no more. */
 static bool client_is_clause(const struct mk_fault *fault)
 {
-    return fault != NULL && strncmp(fault->text, "clause ", 7) == 0;
+    return fault != NULL && strncmp(fault->text, MK_PHRASE_CLAUSE, strlen(MK_PHRASE_CLAUSE)) == 0;
 }
 
 static void client_call_end(struct call *k, int status, const struct mk_outcome *outcome,

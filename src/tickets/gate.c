@@ -48,7 +48,7 @@ static int gate_count(const struct gate_case *c, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EREFUSED, "the peer shows %zu tickets, at most %u are read",
                         c->bearer->n_tickets, MK_TICKETS_MAX);
     if (c->bearer->n_tickets == 0)
-        return mk_fault(reterr, MK_EREFUSED, "the peer shows no ticket");
+        return mk_fault(reterr, MK_EREFUSED, MK_PHRASE_NO_TICKET);
     return 0;
 }
 
@@ -392,7 +392,7 @@ void mk_gate_judge(const struct mk_gate *g, struct mk_verdict *ret, const struct
             ret->clause = (unsigned)i;
             ret->expires_ms = 0;
             ret->again_ms = c.again_ms;
-            snprintf(ret->reason, sizeof ret->reason, "clause %zu %s: %.200s", i,
+            snprintf(ret->reason, sizeof ret->reason, MK_PHRASE_CLAUSE "%zu %s: %.200s", i,
                      gate_clause_name(clause), fault.text);
             return;
         }
