@@ -51,7 +51,7 @@ def lacking(folder):
 
 
 def debian(folder):
-    """the Debian package serves a map, with its own libraft"""
+    """the Debian package serves a map, with its own libraft, and has what its examples need"""
     package, program = made('/coalition_'), folder + '/usr/bin/coalition'
     needs = output(folder, 'dpkg-deb', '-f', package, 'Depends')
     assert 'libuv' in needs and 'libraft' not in needs, needs
@@ -68,6 +68,9 @@ def debian(folder):
         finally:
             up.terminate()
             up.communicate()
+    output(folder, sys.executable, 'usr/share/coalition/examples/societies/task_board.py',
+           PYTHONPATH=folder + '/usr/lib/python3/dist-packages', COALITION=program)
+    assert os.path.isfile(folder + '/usr/share/doc/coalition/organisms/board/README.md')
 
 
 def wheel(folder):
