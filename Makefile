@@ -140,7 +140,7 @@ check:
 
 format:
 	@tools/setup format
-	@tools/check-format --write
+	@tools/check-format --write || [ $$? -eq 77 ]
 
 clean:
 	rm -rf build build-asan build-tsan build-fuzz build-release dist
