@@ -50,17 +50,18 @@ static int dir_take_members(struct up *u, struct part *p, const struct coa_conta
 }
 
 /** Members run the directory's copy of a file, so an edit of the original would be ignored. */
-static int dir_check_unchanged(struct up *u, const struct part *p,
-                               const struct coa_organism_file *kept)
+static int dir_check_unchanged(struct up *u, struct part *p, const struct coa_organism_file *kept)
 {
     bool same = agent_same_surfaces(p->organism, kept);
     struct coa_organism_ids ids;
 
+    coa_organism_file_ids(kept, &ids);
+    if (p->service->succeeds_itself)
+        p->ids = ids; /* the copy names its present deployment, and the original its first */
     if ((p->organism->service->n_specs > 0 || p->organism->service->surfaces != NULL) &&
         u->file.alone == NULL)
         return 0; /* a coalition's directory is started as it is */
-    coa_organism_file_ids(kept, &ids);
-    if (same && (p->service->succeeds_itself || mk_id_eq(&ids.organism_id, &p->ids.organism_id)))
+    if (same && mk_id_eq(&ids.organism_id, &p->ids.organism_id))
         return 0;
     return complain(
         STATUS_USAGE,

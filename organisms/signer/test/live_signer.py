@@ -8,6 +8,7 @@ import mosaik
 from frame import PATIENCE, PROGRAM, ROOT, Missing, facts, main, refused, run, write
 from mosaik.signer import Signer, sign_any
 from node_bed import subfolder
+from service_bed import Running
 from signer_bed import HERE, WAIT, created, listed, sign, signer_file, stock
 
 ED25519_DER = bytes.fromhex('302a300506032b6570032100')
@@ -63,6 +64,14 @@ def ed25519(folder):
         assert_ssh_accepts(folder, signer)
 
 
+def again(folder):
+    """`up` starts a signer again from its first file, which has no key"""
+    with created(folder, HERE.parent / 'example.toml') as first:
+        pass
+    with Running(folder, HERE.parent / 'example.toml') as up:
+        assert sign(up.dir, b'hello')['key'] == first.public
+
+
 def secp256k1(folder):
     """a fleet signs: ethers recovers a transaction's sender, and noble accepts BIP-340"""
     ecdsa = signer_file(folder, 'ecdsa', 'frost-ecdsa-secp256k1', 3, 3, type_tag='keccak-bytes.v1')
@@ -81,4 +90,4 @@ def demo(folder):
     tool(ROOT + '/tools/demo-signer', PROGRAM)
 
 
-main(rules, ed25519, secp256k1, demo)
+main(rules, ed25519, again, secp256k1, demo)
