@@ -15,6 +15,7 @@
 # As root they install what they need; otherwise through sudo, or they print
 # the one command to run and end with 2. SETUP=no installs nothing.
 # test, install and package also fetch blst through npm (docs/dependencies.md); BLST=no does not.
+# demo-oracle always does, because it runs a light client.
 
 BUILD ?= build
 PREFIX ?= /usr/local
@@ -72,6 +73,7 @@ demo-society:
 
 demo-oracle:
 	@tools/setup test npm
+	@tools/blst fetch
 	@for set in evm chains hermes; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) organisms/price-oracle/test/demo.py $(BUILD)/programs/coalition/coalition
