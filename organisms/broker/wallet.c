@@ -40,8 +40,10 @@ static int wallet_claim(const struct broker_wallet *w, struct broker_coupon *ret
     int rv = mk_files_read(w->loop, &file, path, MK_FILES_SECRET, sizeof *ret, reterr);
 
     if (rv == MK_ELIMIT || (rv == 0 && file.n != sizeof *ret))
-        rv = mk_fault(reterr, MK_EMALFORMED, "%s: a coupon has %zu bytes; remove this file", path,
-                      sizeof *ret);
+        rv = mk_fault(
+            reterr, MK_EMALFORMED,
+            "%s: a coupon has exactly %zu bytes; copy it again as a binary file, or move it away",
+            path, sizeof *ret);
     if (rv == 0 && unlink(path) != 0)
         rv = mk_fault(reterr, errno == ENOENT ? MK_ENOTFOUND : MK_EIO, "%s: %s", path,
                       strerror(errno));

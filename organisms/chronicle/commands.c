@@ -51,9 +51,16 @@ static int command_trust(struct coa_tool *t, struct chronicle_trust *ret, const 
 
     if (status == 0 && deployment != NULL)
         status = coa_tool_read(t, deployment, false, &record);
-    if (status == 0 && chronicle_trust_open(ret, t->coalition, record, &t->arena, &fault) != 0)
-        return coa_tool_error(t, MK_EINVALID, "%s: %s", coa_tool_word(t, word, 0), fault.text);
-    return status;
+    if (status != 0)
+        return status;
+    if (deployment != NULL && record.n == 0)
+        return coa_tool_error(t, MK_EINVALID, "%s is empty; it must be a Deployment", deployment);
+    status = chronicle_trust_open(ret, t->coalition, record, &t->arena, &fault);
+    if (status == 0)
+        return 0;
+    return coa_tool_error(
+        t, MK_EINVALID, "%s: %s",
+        status == MK_EINVALID && record.n > 0 ? deployment : coa_tool_word(t, word, 0), fault.text);
 }
 
 int chronicle_tool_open(struct coa_tool *t, struct command_log *ret)
@@ -334,16 +341,18 @@ static int command_check(struct coa_tool *t)
     struct chronicle_trust trust;
     struct mk_bytes proof;
     struct mk_fault fault;
-    int status = command_trust(t, &trust, "FILE", coa_tool_word(t, "--deployment", 0));
+    const char *path = coa_tool_word(t, "PROOF", 0);
+    int rv, status = command_trust(t, &trust, "FILE", coa_tool_word(t, "--deployment", 0));
 
     if (status == 0)
-        status = coa_tool_read(t, coa_tool_word(t, "PROOF", 0), false, &proof);
-    if (status == 0)
-        status = coa_tool_fail(t, chronicle_proof_check(&trust, &proven, proof, &t->arena, &fault),
-                               &fault);
-    if (status == 0)
-        command_print_entry(t, &proven.entry);
-    return status;
+        status = coa_tool_read(t, path, false, &proof);
+    if (status != 0)
+        return status;
+    rv = chronicle_proof_check(&trust, &proven, proof, &t->arena, &fault);
+    if (rv != 0)
+        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    command_print_entry(t, &proven.entry);
+    return 0;
 }
 
 static void command_print_report(struct coa_tool *t, const struct chronicle_report *r)

@@ -15,10 +15,11 @@ static int command_read_record(struct coa_tool *t, const char *path, struct mk_d
     int status = coa_tool_read(t, path, /* secret= */ false, &bytes);
 
     if (status != 0 || mk_decode(ret, &mk_deployment_type, bytes, &t->arena, NULL) != 0)
-        return coa_tool_error(t, MK_EMALFORMED,
-                              "%s is not a Deployment file; name the one from `coalition deploy`, "
-                              "or NAME.deployment in the directory of `up`",
-                              path);
+        return coa_tool_error(
+            t, MK_EMALFORMED,
+            "%s is not a Deployment file, or a damaged copy of one; name the one from `coalition "
+            "deploy`, or NAME.deployment in the directory of `up`",
+            path);
     return 0;
 }
 

@@ -145,6 +145,8 @@ def rotates(up):
     write('.', 'later', checked('chronicle', 'prove', up.file, str(seq), *WAIT))
     bare = write('.', 'bare.toml', re.sub(r'committee *= *\[.*?\]', '', Path(up.file).read_text(), flags=re.S))
     refused(2, '--deployment', 'chronicle', 'check', bare, 'later')
+    refused(2, 'is empty', 'chronicle', 'check', bare, 'later', '--deployment', '/dev/null')
+    refused(2, 'later: the deployment is not', 'chronicle', 'check', bare, 'later', '--deployment', 'later')
     assert facts('chronicle', 'check', bare, 'later', '--deployment', up.dir + '/chronicle.deployment')['seq'] == seq
 
 
