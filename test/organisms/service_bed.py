@@ -5,7 +5,7 @@ import signal
 
 from frame import write
 from live_bed import Up, ask, checked, nodes, unharmed
-from tap import on_term, until
+from tap import PATIENCE, on_term, until
 
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
@@ -36,7 +36,7 @@ class Running(Up):
 
     def __enter__(self):
         try:
-            self.wait(lambda: self.ready, '`up` to be ready')
+            self.wait(lambda: self.ready, '`up` to be ready', 4 * PATIENCE)  # its own limit grows with its parts
         except BaseException:
             self.stop()
             raise

@@ -7,7 +7,7 @@ from urllib.request import urlopen
 from market import NODE
 from cloud.server import Cloud
 from live_bed import checked
-from tap import until
+from tap import note, until
 
 REGIONS = {'aws': 'eu-central-1', 'gcp': 'europe-west4', 'azure': 'westeurope'}
 CREATE = {'aws': 'aws.RunInstances', 'gcp': 'gcp.insert', 'azure': 'azure.put_vm'}
@@ -52,8 +52,11 @@ def leaves_nothing(m):
     assert not any(host.run(f'{m.runner} list') for host in m.hosts)
     bought = [i for api in m.apis.values() for i in api.instances if i.script]
     seconds = sum(int(re.search(r'"until":(\d+)', i.script)[1]) - i.created for i in bought)
-    # A price is noted a little before its machine is made. One machine more or less would be 1,200 s.
-    assert 0 <= m.state()['spent_microusd'] / MICROUSD_A_SECOND - seconds < 900, (m.state()['spent_microusd'], seconds)
+    # A price is noted after the request and before the machine is made, in whole seconds. One machine more is 1,200 s.
+    slack = sum(i.created - rental.asked + 2 for rental in m.rented for i in made(m, rental))
+    excess = m.state()['spent_microusd'] / MICROUSD_A_SECOND - seconds
+    note(f'{len(bought)} machines: {excess:.0f} s more were spent than ran, of {slack:.0f} s that may be')
+    assert 0 <= excess <= slack
 
 
 def keeps_secrets(m):
@@ -65,6 +68,6 @@ def keeps_secrets(m):
     seeds = [re.search(r'"host":"(\w+)"', i.script)[1] for api in m.apis.values() for i in api.instances if i.script]
     seeds = [(m.home / 'bridge.secret').read_bytes().hex(), *seeds[:3]]
     texts = [*m.cloud.secrets, *seeds, m.hosts[0].key.read_text().splitlines()[4]]
-    assert bytes.fromhex(m.grants[0]) in shown
+    assert bytes.fromhex(m.rented[0].grant) in shown
     assert not any(secret in shown for secret in [*map(str.encode, texts), *map(bytes.fromhex, seeds)])
     assert re.search(r'core file size +0 +0', Path(f'/proc/{m.up.pid(NODE)}/limits').read_text())
