@@ -2,6 +2,7 @@
 import contextlib
 import os
 import signal
+import sys
 
 from frame import write
 from live_bed import Up, ask, checked, nodes, unharmed
@@ -9,8 +10,10 @@ from tap import PATIENCE, on_term, until
 
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
-if os.environ.pop('LD_PRELOAD', None):
-    os.environ.pop('ASAN_OPTIONS', None)
+# Another interpreter gets them back from PYTHON_ENV, or from the words of PYTHON where a node starts it.
+PYTHON_ENV, PYTHON = dict(os.environ), [sys.executable]
+if 'LD_PRELOAD' in os.environ:
+    PYTHON[:0] = 'env', *(f'{name}={os.environ.pop(name, "")}' for name in ('LD_PRELOAD', 'ASAN_OPTIONS'))
 
 
 def example(folder, service):

@@ -8,10 +8,8 @@ import tempfile
 
 from live_bed import ROOT
 
-import mosaik  # noqa: F401 (it loads the library before service_bed takes the sanitizer's runtime away)
 from mosaik._memory import events_of
 
-PYTHON_ENV = dict(os.environ)
 PROPHET = pathlib.Path(ROOT, 'examples/agents/prophet')
 LONG = os.environ.get('TEST_LONG') == '1'
 sys.path.insert(0, str(PROPHET))

@@ -14,9 +14,9 @@ import sys
 import time
 import unittest
 
-from life_bed import PROPHET, PYTHON_ENV, acts, events, scratch
+from life_bed import PROPHET, acts, events, scratch
 from live_bed import ROOT, ask, run
-from service_bed import Running, organism
+from service_bed import PYTHON_ENV, Running, organism
 from tap import PATIENCE, play
 
 import mosaik

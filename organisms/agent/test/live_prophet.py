@@ -12,11 +12,11 @@ import subprocess
 import sys
 import threading
 
-from life_bed import LONG, PROPHET, PYTHON_ENV, acts, events, scratch
+from life_bed import LONG, PROPHET, acts, events, scratch
 from live_bed import ROOT, ask, run
 from prophet import Rain
 from seattle import YEAR, Card, Seattle, series
-from service_bed import Running
+from service_bed import PYTHON_ENV, Running
 from tap import PATIENCE, Missing, note, play, until
 
 import mosaik

@@ -12,12 +12,10 @@ import tempfile
 import threading
 
 from live_bed import PROGRAM, ROOT, ask, run
+from service_bed import PYTHON_ENV, Running
 from tap import PATIENCE, play, until
 
 import mosaik
-
-PYTHON_ENV = dict(os.environ)  # with the sanitizer's runtime, which importing service_bed takes away
-from service_bed import Running  # noqa: E402
 
 EXAMPLES = pathlib.Path(ROOT, 'examples', 'agents')
 LONG = os.environ.get('TEST_LONG') == '1'

@@ -8,12 +8,12 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 from live_bed import PROGRAM, ROOT, run
 from market_bed import HERE, LEVEL, SlotLost, main, pay_at, retried, set_keys
 from relay_node import RelayNode
+from service_bed import PYTHON
 from tap import Missing, free_port, until
 
 
@@ -62,7 +62,7 @@ def loss_limit(m):
 
 def embedded(m):
     """the examples run a bot from Python and from C, and are told of its reports; the bot ends with them"""
-    for command in [sys.executable, f'{ROOT}/examples/searcher/adaptive.py'], [Path(PROGRAM).parents[2] / 'examples/adaptive']:
+    for command in [*PYTHON, f'{ROOT}/examples/searcher/adaptive.py'], [Path(PROGRAM).parents[2] / 'examples/adaptive']:
         m.stock()
         bot = m.alpha.sibling(wrapped='')
         slot = bot.launch(*command, bot.node).lands()

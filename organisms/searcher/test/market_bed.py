@@ -16,7 +16,7 @@ from live_bed import PROGRAM, ROOT, ask, checked
 from node_bed import toml
 from oracle_bed import oracle_file, pair
 from pools_bed import bytecode
-from service_bed import Running
+from service_bed import PYTHON, Running
 from tap import Missing, free_port, play, skip_all, until
 
 sys.path.append(os.path.join(ROOT, 'organisms/lattice/test'))
@@ -245,7 +245,7 @@ class Bot(Process):
     def unruly(self, mode):
         (self.dir / 'mode.new').write_text(mode)
         (self.dir / 'mode.new').replace(self.dir / 'mode')
-        return self.set(policy=f'exec:{sys.executable} {HERE}/unruly.py')
+        return self.set(policy=f'exec:{" ".join(PYTHON)} {HERE}/unruly.py')
 
     def amend(self, **content):
         """Changes the constitution before the first start."""
