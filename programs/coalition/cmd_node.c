@@ -235,7 +235,7 @@ static int node_add_component(void *arg, struct mk_component_options *o, struct 
 {
     /* A driver that never started cannot be stopped. The process ends after such a refusal, and
      * this reference tells leak checkers that the driver is not lost. */
-    static struct mk_driver *volatile unstarted __attribute__((used));
+    static struct mk_driver *volatile unstarted __attribute__((used, unused));
     struct running *r = arg;
     int rv;
 
