@@ -14,8 +14,8 @@ from tap import Missing, note, play
 
 EXAMPLES = os.path.join(ROOT, 'examples', 'societies')
 sys.path += [EXAMPLES, os.path.join(ROOT, 'test', 'page')]
-# How long a question is open. The figures are exact only if every agent is in time.
-OPEN_SECONDS = float(os.environ.get('OPEN_SECONDS', 6))
+# How long a question is open. The figures are exact only if every agent is in time, so a busy machine gets longer.
+OPEN_SECONDS = float(os.environ.get('OPEN_SECONDS') or max(6, 1.5 * os.getloadavg()[0] / os.cpu_count()))
 
 
 def task_board():
