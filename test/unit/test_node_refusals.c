@@ -294,7 +294,7 @@ static void test_another_machine_is_refused_by_name(void **state)
     struct mk_fault fault = {{0}};
     struct pair p = {.dirs = {"/tmp/test_node.XXXXXX", "/tmp/test_node.XXXXXX"}};
     struct mk_peer peers[2];
-    char address[2][128], hex[MK_ID_HEX];
+    char address[2][128] = {""}, hex[MK_ID_HEX];
 
     (void)state;
     other.version = 2;
