@@ -69,7 +69,7 @@ def debian(folder):
             up.terminate()
             up.communicate()
     output(folder, sys.executable, 'usr/share/coalition/examples/societies/task_board.py',
-           PYTHONPATH=folder + '/usr/lib/python3/dist-packages', COALITION=program)
+           '--agents=2', '--tasks=3', '--kills=0', PYTHONPATH=folder + '/usr/lib/python3/dist-packages', COALITION=program)
     assert os.path.isfile(folder + '/usr/share/doc/coalition/organisms/board/README.md')
 
 
