@@ -16,7 +16,7 @@ DAY_S = 86_400
 LEAST_SAMPLES = 10
 HEAP_SLACK, DESCRIPTOR_SLACK, STORE_SLACK = MIB, 4, 8 * MIB  # the last is two segments of a log
 ENTRY_BYTES, COMMIT_BYTES, COPY_BYTES = 256, 512, 1024  # in memory: of a log, of a history, of a reader's copy
-STORE_MAX = 512 * MIB  # a snapshot is due at 256 MiB of entries, and 64 MiB stay below it
+STORE_MAX = 512 * MIB  # a snapshot is due at 256 MiB of entries at the latest, and 64 MiB stay below it
 SEARCHER_SLOTS, SLOT_BYTES = 256, 24 << 10  # it keeps the lattice's last commits, with their sealed bundles
 JOURNALS_A_DAY = 64 * MIB
 # The components whose busy streams a reader keeps copies of.
