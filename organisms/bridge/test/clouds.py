@@ -53,7 +53,7 @@ def leaves_nothing(m):
     bought = [i for api in m.apis.values() for i in api.instances if i.script]
     seconds = sum(int(re.search(r'"until":(\d+)', i.script)[1]) - i.created for i in bought)
     # A price is noted after the request and before the machine is made, in whole seconds. One machine more is 1,200 s.
-    slack = sum(i.created - rental.asked + 2 for rental in m.rented for i in made(m, rental))
+    slack = sum(i.created - m.asked[i.tags['coalition-grant']] + 2 for i in bought)
     excess = m.state()['spent_microusd'] / MICROUSD_A_SECOND - seconds
     note(f'{len(bought)} machines: {excess:.0f} s more were spent than ran, of {slack:.0f} s that may be')
     assert 0 <= excess <= slack
@@ -68,6 +68,6 @@ def keeps_secrets(m):
     seeds = [re.search(r'"host":"(\w+)"', i.script)[1] for api in m.apis.values() for i in api.instances if i.script]
     seeds = [(m.home / 'bridge.secret').read_bytes().hex(), *seeds[:3]]
     texts = [*m.cloud.secrets, *seeds, m.hosts[0].key.read_text().splitlines()[4]]
-    assert bytes.fromhex(m.rented[0].grant) in shown
+    assert bytes.fromhex(m.grants[0]) in shown
     assert not any(secret in shown for secret in [*map(str.encode, texts), *map(bytes.fromhex, seeds)])
     assert re.search(r'core file size +0 +0', Path(f'/proc/{m.up.pid(NODE)}/limits').read_text())

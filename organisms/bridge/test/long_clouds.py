@@ -84,7 +84,7 @@ def crowd(m):
     m.idle()
     m.restart(log_every='10m')
     m.cloud.latency, m.cloud.throttle_every, before = 0.2, 10, len(m.apis['aws'].instances)
-    workload = m.workload(m.busybox, region=REGIONS['aws'])
+    workload, began = m.workload(m.busybox, region=REGIONS['aws']), time.time()
     shells = [m.start('compute', 'shell', m.up.file, '--workload', workload, '--for', '20m', '--wait', '5m',
                       '--timeout', str(PATIENCE), '-c', 'echo in; kill 1') for _ in range(CROWD)]
     for shell in shells:
@@ -92,6 +92,7 @@ def crowd(m):
         assert 'in' in said.splitlines(), said
     grants = [i.tags['coalition-grant'] for i in m.apis['aws'].instances[before:]]
     assert len(grants) == len(set(grants)) == CROWD
+    m.asked.update(dict.fromkeys(grants, began))
 
 
 main(opens, times, killed, odd_answers, stuck, capped, crowd, leaves_nothing, keeps_secrets)
