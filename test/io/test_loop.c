@@ -350,6 +350,8 @@ static void the_log_outlives_a_lack_of_descriptors(void **state)
     struct writer w = {0};
     struct rlimit before;
 
+    if (getenv("MK_VALGRIND") != NULL) /* which has a limit of its own */
+        skip();
     assert_int_equal(
         mk_store_open(f->a, &w.store, &(struct mk_store_options){.segment_bytes = 16384}, NULL), 0);
     getrlimit(RLIMIT_NOFILE, &before);
