@@ -14,6 +14,7 @@
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/sessions.h"
+#include "collections/request.h"
 
 #include "base/assert.h"
 
@@ -110,11 +111,14 @@ static void client_session_give(struct mk_client *c, struct session *s, bool kno
 
 /* --- ending a call ------------------------------------------------------------------------- */
 
-/** Refused at the door: the number never reached the group, and the session would lack it. A
- * machine's own rule that reads like that costs a session, no more. */
-static bool client_is_clause(const struct mk_fault *fault)
+/** Refusals after which the group may lack the session. A clause refuses before the number reaches
+ * the group. A committee below protocol 3 refuses transactions, and may drop its sessions when
+ * machine time catches up. A machine's own rule that reads like these costs a session, no more. */
+static bool client_spoils_session(const struct mk_fault *fault)
 {
-    return fault != NULL && strncmp(fault->text, MK_PHRASE_CLAUSE, strlen(MK_PHRASE_CLAUSE)) == 0;
+    return fault != NULL &&
+           (strncmp(fault->text, MK_PHRASE_CLAUSE, strlen(MK_PHRASE_CLAUSE)) == 0 ||
+            strncmp(fault->text, MK_REQUEST_UNKNOWN, strlen(MK_REQUEST_UNKNOWN)) == 0);
 }
 
 static void client_call_end(struct call *k, int status, const struct mk_outcome *outcome,
@@ -122,7 +126,7 @@ static void client_call_end(struct call *k, int status, const struct mk_outcome 
 {
     struct mk_client *c = k->client;
     struct mk_call *user = k->user;
-    bool known = status == 0 || (status == MK_EREFUSED && !client_is_clause(fault)) ||
+    bool known = status == 0 || (status == MK_EREFUSED && !client_spoils_session(fault)) ||
                  status == MK_ESTALE || status == MK_ERETIRED;
 
     mk_list_del(&k->node);
