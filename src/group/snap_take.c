@@ -186,9 +186,9 @@ static void take_drained(void *arg)
 
 /* --- when --------------------------------------------------------------------------------- */
 
-static bool take_log_is_slow(const struct mk_group *g)
+static uint64_t take_log_max(const struct mk_group *g)
 {
-    return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS;
+    return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS ? SLOW_LOG_BYTES : LOG_BYTES;
 }
 
 static bool take_is_due(const struct mk_group *g, uint64_t index)
@@ -196,8 +196,7 @@ static bool take_is_due(const struct mk_group *g, uint64_t index)
     uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1, since = index - g->snap_take.index;
     uint64_t state_bytes = g->snap_take.bytes, log_bytes = g->snap_take.log_bytes;
     uint64_t entries = factor * g->options.snapshot_entries;
-    uint64_t log_max = take_log_is_slow(g) ? SLOW_LOG_BYTES : LOG_BYTES;
-    bool costly = log_bytes >= factor * (log_max + state_bytes) ||
+    bool costly = log_bytes >= factor * (take_log_max(g) + state_bytes) ||
                   g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * state_bytes);
 
     if (g->snap_take.again || g->snap_take.behind || costly)
@@ -260,7 +259,7 @@ bool mk_snap_behind(void *group, bool pressed)
 static unsigned take_trailing(const struct mk_group *g)
 {
     uint64_t since = mk_state_index(g->st) - g->snap_take.index;
-    uint64_t bytes = take_log_is_slow(g) ? SLOW_LOG_BYTES / 4 : LOG_BYTES / 4;
+    uint64_t bytes = take_log_max(g) / 4;
     uint64_t most =
         g->snap_take.behind ? BEHIND_TRAILING : bytes / (g->snap_take.log_bytes / (since + 1) + 1);
 

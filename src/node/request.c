@@ -13,8 +13,7 @@
 
 int mk_request_status(int status, struct mk_fault *fault)
 {
-    if (status != MK_EREFUSED ||
-        strncmp(fault->text, MK_REQUEST_UNKNOWN, sizeof MK_REQUEST_UNKNOWN - 1) != 0)
+    if (status != MK_EREFUSED || !mk_str_starts(mk_str_of(fault->text), MK_REQUEST_UNKNOWN))
         return status;
     return mk_fault(fault, MK_ENOTSUP,
                     "this committee takes transactions and leases once all its members are up and "

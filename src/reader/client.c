@@ -116,9 +116,8 @@ static void client_session_give(struct mk_client *c, struct session *s, bool kno
  * machine time catches up. A machine's own rule that reads like these costs a session, no more. */
 static bool client_spoils_session(const struct mk_fault *fault)
 {
-    return fault != NULL &&
-           (strncmp(fault->text, MK_PHRASE_CLAUSE, strlen(MK_PHRASE_CLAUSE)) == 0 ||
-            strncmp(fault->text, MK_REQUEST_UNKNOWN, strlen(MK_REQUEST_UNKNOWN)) == 0);
+    return fault != NULL && (mk_str_starts(mk_str_of(fault->text), MK_PHRASE_CLAUSE) ||
+                             mk_str_starts(mk_str_of(fault->text), MK_REQUEST_UNKNOWN));
 }
 
 static void client_call_end(struct call *k, int status, const struct mk_outcome *outcome,
