@@ -60,6 +60,9 @@ struct coa_form {
     int (*check)(const void *value, struct mk_fault *reterr);
     /** Fills in defaults that follow from other values; runs before check. */
     void (*complete)(void *value, struct coa_tree *table);
+    /** Of an organism's content: how many fields at the end of the type were added by revisions.
+     * Such a key enters the ids only where it differs from its default, which must never change. */
+    unsigned n_added;
 };
 
 /** What a service is opened with; lent for the call. A machine gets no settings, since it must
@@ -207,6 +210,9 @@ int coa_read_tree(void *ret, const struct coa_form *f, struct coa_tree *table, s
  * may be left out of a struct. As coa_read(); `what` stands for the file in messages. */
 int coa_read_json(void *ret, const struct mk_type *t, const char *what, struct mk_str text,
                   struct mk_arena *a, struct mk_fault *reterr);
+/** Appends the bytes of a content, from which its ids come: pc of the first release's fields, then
+ * the place and pc of each added field that differs from its default. */
+void coa_form_encode(struct mk_buf *out, const struct coa_form *f, const void *value);
 /** Appends the value as TOML, one key per line. The output reads back to the same bytes. */
 void coa_print_toml(struct mk_buf *out, const struct coa_form *f, const void *value);
 /** Appends a C initialiser: `static const <C type> NAME = {...};`. name NULL: the braces alone. */

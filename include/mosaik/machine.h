@@ -23,6 +23,7 @@ extern "C" {
 #define MK_KEY_MAX 1024u            /* bytes of pc(key) */
 #define MK_VALUE_MAX (128u << 10)   /* bytes of pc(value), or of a stream's item */
 #define MK_SURFACES_MAX 64u         /* of one component */
+#define MK_MACHINE_LAYERS_MAX 4u    /* a machine and those that it wraps */
 #define MK_RULE_MAX 160u            /* bytes of a refusal's text */
 
 enum mk_surface_kind {
@@ -52,6 +53,9 @@ struct mk_surface_spec {
     /* queue: the most entries it holds; beyond that, the lowest priority is dropped. 0: no bound. A
      * rule of the machine, so it is folded into its signature. */
     uint64_t capacity;
+    /* The revision that added it; 0: it was there from the start. Later surfaces stand last, in the
+     * order of their revisions. Until then it reads as empty, and must not be written. */
+    uint16_t since;
 };
 
 /** Copies specs into a, including their names and any types that were built from a layout. */
@@ -121,6 +125,7 @@ int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
 /* --- the machine ------------------------------------------------------------------ */
 
 struct mk_machine;
+struct mk_caps; /* cap.h */
 
 struct mk_machine_ops {
     const char *name; /* "atlas" */
@@ -150,16 +155,35 @@ struct mk_machine_ops {
     uint64_t (*waits_for)(const struct mk_machine *m);
     /** Frees the machine. */
     void (*free)(struct mk_machine *m);
+
+    /** The newest revision of the rules that this build knows; 0: those of the first release. The
+     * machine applies the rules of mk_machine.revision, so it keeps all earlier ones exactly,
+     * refusals' texts and snapshots included. docs/revisions.md is the manual. */
+    uint16_t revision;
+    /** m->revision has just risen by one: converts the state, and may commit. May be NULL. */
+    void (*revised)(struct mk_machine *m, struct mk_apply *a);
+    /** Adds each of its caps with mk_caps_put(). It changes nothing, and is called for every
+     * scrape, so it must be quick. May be NULL. */
+    void (*caps)(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
 };
 
 /** Base of a machine's own struct. */
 struct mk_machine {
     const struct mk_machine_ops *ops;
+    /** The revision in force. The group sets it: from the log, and before restore(). It starts at
+     * 0, also in a new committee, and rises once every member knows the next one. */
+    uint16_t revision;
+    /** The machine that this one wraps, which has revisions and caps of its own; else NULL. */
+    struct mk_machine *inner;
 };
 
-/** H over name, version and the surfaces' kinds, names and digests. Members of one component must
- * all run machines of one signature, and go on running them: the log records which one wrote it,
- * and a different one cannot open it. Keep the version as long as every command means the same. */
+/** The machine at the end of m's `inner`: the service's own, whose revisions `since` counts. */
+const struct mk_machine *mk_machine_innermost(const struct mk_machine *m);
+
+/** H over name, version and the kinds, names and digests of the surfaces of revision 0. Members of
+ * one component must all run machines of one signature, and go on running them: the log records
+ * which one wrote it, and a different one cannot open it. So a released machine keeps its version,
+ * and gains rules by a revision. */
 struct mk_id mk_machine_signature(const struct mk_machine_ops *ops);
 
 #ifdef __cplusplus

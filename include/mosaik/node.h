@@ -43,6 +43,8 @@ struct mk_driver_ops {
     void (*stop)(struct mk_driver *d);
     mk_driver_metrics *metrics; /* may be NULL */
     mk_driver_page *page;       /* may be NULL */
+    /** Adds the caps of this node alone, such as a day's budget (cap.h). May be NULL. */
+    void (*caps)(const struct mk_driver *d, struct mk_caps *io);
 };
 struct mk_driver {
     const struct mk_driver_ops *ops;

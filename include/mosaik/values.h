@@ -34,6 +34,10 @@ struct mk_id mk_hash_value(const char *tag, const struct mk_id *scope, const str
 struct mk_arena *mk_apply_arena(struct mk_apply *a);
 /** Decodes the command into that arena. NULL: it is malformed, and has been refused. */
 const void *mk_apply_command(struct mk_apply *a, const struct mk_type *t, struct mk_bytes command);
+/** The same as if the enum t ended with the variant `last`. A machine calls it while later variants
+ * are not in force, so that it refuses them in the very words of a build that lacks them. */
+const void *mk_apply_command_until(struct mk_apply *a, const struct mk_type *t, uint32_t last,
+                                   struct mk_bytes command);
 /** A copy of a map's value in that arena, so it outlasts mutations. NULL: there is no such key. */
 void *mk_apply_get(struct mk_apply *a, unsigned surface, const void *key);
 /** As mk_map_insert(), or as mk_map_remove() if value is NULL. */

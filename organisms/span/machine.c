@@ -183,7 +183,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .advanced = machine_advanced,
                                      .waits_for = machine_waits_for,
                                      .free = machine_free};
-    s->machine.ops = &s->ops;
+    s->machine = (struct mk_machine){.ops = &s->ops, .inner = machine};
     *ret = &s->machine;
     return 0;
 }

@@ -18,13 +18,17 @@ static void restless_renew(struct restless *r)
     struct mk_buf snapshot = {0};
     int rv = r->service->machine(&fresh, r->start, &fault);
 
+    for (struct mk_machine *from = old, *to = fresh; rv == 0 && from != NULL; from = from->inner) {
+        to->revision = from->revision;
+        to = to->inner;
+    }
     if (rv == 0 && old->ops->snapshot != NULL) {
         old->ops->snapshot(old, &snapshot);
         rv = fresh->ops->restore(fresh, mk_buf_bytes(&snapshot), &fault);
     }
     mk_buf_done(&snapshot);
     if (rv == 0) {
-        r->now = fresh;
+        r->now = r->base.inner = fresh;
     } else {
         mk_fault(&r->failure, rv, "%s: %s", mk_strerror(rv), fault.text);
         old = fresh;
@@ -93,7 +97,9 @@ int restless_new(struct mk_machine **ret, const struct coa_service *service,
     if (rv != 0)
         return rv;
     r = mk_alloc(sizeof *r);
-    *r = (struct restless){{&r->ops}, *first->ops, service, s, first, first};
+    *r = (struct restless){{&r->ops, .inner = first}, *first->ops, service, s, first, first};
+    r->ops.revision = 0; /* revisions and caps are those of the machine inside */
+    r->ops.caps = NULL;
     r->ops.apply = restless_apply;
     r->ops.query = NULL; /* a replay asks nothing */
     r->ops.advanced = r->ops.advanced != NULL ? restless_advanced : NULL;

@@ -18,7 +18,8 @@
  *      machine time stood still age from when it goes on, and the peer with most sessions loses
  *      them
  *   3  the machine of collections takes transactions and leases, and keeps a version for each key;
- *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps */
+ *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps
+ *   4  Revise: a machine gains rules and surfaces (state/revision.h) */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -26,12 +27,13 @@
 #include <stdint.h>
 
 #define MK_PROTOCOL_OLDEST 1u
-#define MK_PROTOCOL_NEWEST 3u
+#define MK_PROTOCOL_NEWEST 4u
 #define MK_PROTOCOL_CHECK 2u
 #define MK_PROTOCOL_SESSIONS 2u
 #define MK_PROTOCOL_TRANSACTIONS 3u
 #define MK_PROTOCOL_RETIRE 3u
 #define MK_PROTOCOL_CATCHING_UP 3u
+#define MK_PROTOCOL_REVISIONS 4u
 
 struct mk_protocols {
     uint16_t oldest, newest;

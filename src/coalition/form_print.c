@@ -204,10 +204,43 @@ void coa_form_print_value(struct mk_buf *out, const struct mk_type *t, const voi
     toml_value(out, t, value, NULL);
 }
 
+/** Was field i added by a revision, and has its default? Then it is neither printed nor encoded, so
+ * earlier builds read the file and find the same ids. */
+static bool form_omits(const struct coa_form *f, size_t i, const void *value)
+{
+    const struct mk_field *field = &f->type->fields[i];
+    struct mk_arena a = {0};
+    const uint8_t *defaults;
+    bool same;
+
+    if (i + f->n_added < f->type->n_fields)
+        return false;
+    defaults = f->defaults != NULL ? f->defaults : mk_arena_take(&a, f->type->size);
+    same = mk_bytes_eq(mk_encode_in(&a, field->type, (const uint8_t *)value + field->offset),
+                       mk_encode_in(&a, field->type, defaults + field->offset));
+    mk_arena_done(&a);
+    return same;
+}
+
+void coa_form_encode(struct mk_buf *out, const struct coa_form *f, const void *value)
+{
+    struct mk_type first = *f->type;
+
+    first.n_fields -= f->n_added;
+    mk_encode(out, &first, value);
+    for (size_t i = first.n_fields; i < f->type->n_fields; i++) {
+        if (form_omits(f, i, value))
+            continue;
+        mk_put_varint(out, i);
+        mk_encode(out, f->type->fields[i].type, (const uint8_t *)value + f->type->fields[i].offset);
+    }
+}
+
 void coa_print_toml(struct mk_buf *out, const struct coa_form *f, const void *value)
 {
     for (size_t i = 0; i < f->type->n_fields; i++) {
-        if (toml_field(out, "", &f->type->fields[i], value, f->defaults))
+        if (!form_omits(f, i, value) &&
+            toml_field(out, "", &f->type->fields[i], value, f->defaults))
             mk_buf_put_u8(out, '\n');
     }
 }

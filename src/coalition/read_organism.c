@@ -204,7 +204,7 @@ static int organism_take_content(struct reader *r, const struct content_input *i
     if (rv == 0 && f->service->warning != NULL && f->service->warning(value) != NULL)
         coa_reader_warn(r, in->table->at, "%s", f->service->warning(value));
     if (rv == 0)
-        mk_encode(&bytes, f->service->content.type, value);
+        coa_form_encode(&bytes, &f->service->content, value);
     if (bytes.n > COA_CONTENT_MAX)
         rv = coa_reader_fail(r, in->table->at, "[content] has %zu bytes; at most %u are allowed",
                              bytes.n, COA_CONTENT_MAX);

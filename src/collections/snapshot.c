@@ -53,10 +53,10 @@ struct mk_surfaces_frozen *mk_surfaces_freeze(struct mk_surfaces *s)
 {
     struct mk_surfaces_frozen *f = mk_alloc(sizeof *f);
 
-    f->n = s->n;
+    f->n = mk_surfaces_live(s);
     f->versioned = s->versioned;
-    f->v = mk_alloc(s->n * sizeof *f->v);
-    for (unsigned i = 0; i < s->n; i++) {
+    f->v = mk_alloc(f->n * sizeof *f->v);
+    for (unsigned i = 0; i < f->n; i++) {
         struct mk_surface *v = &s->v[i];
         struct frozen *z = &f->v[i];
 
@@ -215,10 +215,12 @@ static const char *snapshot_fill_count(struct mk_surfaces_filler *f, struct mk_r
 {
     uint64_t n = mk_read_varint(r);
 
-    if (!r->failed && n != f->s->n)
+    if (r->failed)
+        return NULL;
+    if (n > f->s->n || (n < f->s->n && f->s->v[n].spec->since == 0))
         return "another number of surfaces";
-    if (!r->failed)
-        f->stage = n > 0 ? FILL_NUMBERS : FILL_DONE;
+    f->s->dormant = f->s->n - (unsigned)n;
+    f->stage = n > 0 ? FILL_NUMBERS : FILL_DONE;
     return NULL;
 }
 
@@ -285,7 +287,7 @@ static const char *snapshot_surface_ends(struct mk_surfaces_filler *f, struct mk
         return "the retained commits do not end at the commit hash";
     s->retired = f->retired;
     s->history->filling = false;
-    f->stage = ++f->i < f->s->n ? FILL_NUMBERS : FILL_DONE;
+    f->stage = ++f->i < mk_surfaces_live(f->s) ? FILL_NUMBERS : FILL_DONE;
     return NULL;
 }
 
@@ -354,7 +356,7 @@ static const char *snapshot_fill_item(struct mk_surfaces_filler *f, struct mk_re
 static int snapshot_broken(const struct mk_surfaces_filler *f, const char *rule,
                            struct mk_fault *reterr)
 {
-    if (f->i < f->s->n && f->stage != FILL_COUNT)
+    if (f->i < mk_surfaces_live(f->s) && f->stage != FILL_COUNT)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot, surface %s: %s", f->s->v[f->i].spec->name,
                         rule);
     return mk_fault(reterr, MK_EMALFORMED, "snapshot: %s", rule);

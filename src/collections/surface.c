@@ -356,7 +356,7 @@ struct mk_id mk_surfaces_hash(struct mk_surfaces *s)
     struct mk_hasher h;
 
     mk_hasher_init(&h);
-    for (unsigned i = 0; i < s->n; i++) {
+    for (unsigned i = 0; i < mk_surfaces_live(s); i++) {
         struct mk_id root = mk_trie_root(&s->v[i].map);
 
         mk_hasher_put_u64le(&h, s->v[i].index);

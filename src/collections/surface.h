@@ -40,7 +40,15 @@ struct mk_surfaces {
     unsigned n;
     struct mk_surface *v;
     bool versioned; /* the versions of keys are replicated state, and in snapshots */
+    /* How many of the last ones belong to a revision that is not in force. They are empty, and are
+     * in no snapshot and no hash, since members of an earlier build do not have them. */
+    unsigned dormant;
 };
+
+static inline unsigned mk_surfaces_live(const struct mk_surfaces *s)
+{
+    return s->n - s->dormant;
+}
 
 /** Members need not agree on when a key changed before versions were replicated: one may have it
  * from the log, another from a snapshot without versions. All count it as changed at the
@@ -110,7 +118,8 @@ bool mk_surfaces_frozen_read(struct mk_surfaces_frozen *f, struct mk_buf *out, s
 /** Before s is freed. NULL is fine. */
 void mk_surfaces_thaw(struct mk_surfaces_frozen *f);
 
-/** s (initialised, empty) from the same bytes as they come, in pieces of any size. */
+/** s (initialised, empty) from the same bytes as they come, in pieces of any size. Surfaces of
+ * later revisions that the bytes lack become dormant. */
 struct mk_surfaces_filler;
 struct mk_surfaces_filler *mk_surfaces_fill(struct mk_surfaces *s);
 /** 0; MK_EMALFORMED: s is what it is then, to be freed. */

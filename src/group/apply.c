@@ -38,8 +38,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         return;
     }
     mk_state_apply(g->st, index, MK_BYTES(e->blob->p, e->blob->n), &a);
-    if (a.beyond != 0) {
-        mk_level_beyond(g, a.beyond);
+    if (a.beyond != NULL) {
+        mk_group_fail(g, MK_ENOTSUP, a.beyond);
         return;
     }
     if (a.check)

@@ -58,6 +58,7 @@ struct mk_member {
     bool lied;          /* it signed another history: to be dropped */
     bool founded;       /* it says */
     uint16_t newest;    /* protocol that it knows, as its link says */
+    uint16_t revisions[MK_MACHINE_LAYERS_MAX]; /* that it knows, of the outermost machine first */
     unsigned estranged; /* the close code, when it was refused, or refused us, for its version or
                          * for a log that it has lost; else 0 */
     bool given;         /* it was given the Founding on this conversation */
@@ -358,8 +359,17 @@ uint64_t mk_level_deadline(const struct mk_group *g);
 unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t newest,
                         char detail[MK_REASON_MAX]);
 /** The log goes on at a protocol that is not known here. */
-void mk_level_beyond(struct mk_group *g, uint16_t level);
+/** Is it of the roster, or still of the configuration? Then it is given the log. */
+bool mk_level_takes_part(const struct mk_group *g, const struct mk_member *m);
+void mk_level_propose(struct mk_group *g, const struct mk_logged *e);
 void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce);
+
+/* revise.c */
+void mk_revise_greet(struct mk_group *g, struct mk_member *m);
+void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk_revises *known);
+/** Do all members know a revision that is not in force? */
+bool mk_revise_due(const struct mk_group *g);
+void mk_revise_propose(struct mk_group *g);
 
 /* --- the rest -------------------------------------------------------------------------------- */
 

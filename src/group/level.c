@@ -18,7 +18,7 @@
 
 #define AGAIN_NS MK_S
 
-static void level_propose(struct mk_group *g, const struct mk_logged *e)
+void mk_level_propose(struct mk_group *g, const struct mk_logged *e)
 {
     struct mk_buf b = {0};
 
@@ -28,8 +28,7 @@ static void level_propose(struct mk_group *g, const struct mk_logged *e)
     mk_buf_done(&b);
 }
 
-/* Of the roster, or still of the configuration: it is given the log. */
-static bool level_takes_part(const struct mk_group *g, const struct mk_member *m)
+bool mk_level_takes_part(const struct mk_group *g, const struct mk_member *m)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
 
@@ -45,38 +44,45 @@ static const struct mk_member *level_behind(const struct mk_group *g, uint16_t n
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
-        if (i != g->members.self && level_takes_part(g, m) && (!m->up || m->newest < next))
+        if (i != g->members.self && mk_level_takes_part(g, m) && (!m->up || m->newest < next))
             return m;
     }
     return NULL;
 }
 
-void mk_level_turn(struct mk_group *g)
+/* As leader: do all members know a later protocol, or later rules of the machine? */
+static bool level_due(const struct mk_group *g)
 {
     uint16_t level = mk_state_level(g->st);
-    struct mk_logged e = {.tag = mk_logged_Level, .u.level = {(uint16_t)(level + 1)}};
+
+    if (!mk_group_leads(g))
+        return false;
+    return (level < mk_net_protocols(g->net).newest && level_behind(g, level + 1) == NULL) ||
+           (level >= MK_PROTOCOL_REVISIONS && mk_revise_due(g));
+}
+
+void mk_level_turn(struct mk_group *g)
+{
+    struct mk_logged e = {.tag = mk_logged_Level, .u.level = {mk_state_level(g->st)}};
     uint64_t now = mk_now(g->env);
 
-    if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) ||
-        now < g->level.propose_ns || !mk_consensus_ready(g->drive.raft) ||
-        mk_state_founding(g->st) == NULL || level_behind(g, level + 1))
+    if (!level_due(g) || now < g->level.propose_ns || !mk_consensus_ready(g->drive.raft) ||
+        mk_state_founding(g->st) == NULL)
         return;
     g->level.propose_ns = now + AGAIN_NS;
     /* All steps in one batch, so that a new committee takes the newest commands at once. */
-    do
-        level_propose(g, &e);
-    while (++e.u.level.protocol <= mk_net_protocols(g->net).newest &&
-           level_behind(g, e.u.level.protocol) == NULL);
+    while (e.u.level.protocol < mk_net_protocols(g->net).newest &&
+           level_behind(g, e.u.level.protocol + 1) == NULL) {
+        e.u.level.protocol++;
+        mk_level_propose(g, &e);
+    }
+    if (e.u.level.protocol >= MK_PROTOCOL_REVISIONS && mk_revise_due(g))
+        mk_revise_propose(g);
 }
 
 uint64_t mk_level_deadline(const struct mk_group *g)
 {
-    uint16_t level = mk_state_level(g->st);
-
-    if (level >= mk_net_protocols(g->net).newest || !mk_group_leads(g) ||
-        g->level.propose_ns == 0 || level_behind(g, level + 1))
-        return UINT64_MAX;
-    return g->level.propose_ns;
+    return g->level.propose_ns != 0 && level_due(g) ? g->level.propose_ns : UINT64_MAX;
 }
 
 unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t newest,
@@ -101,16 +107,6 @@ unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t new
         return MK_CLOSE_OTHER_VERSION;
     }
     return 0;
-}
-
-void mk_level_beyond(struct mk_group *g, uint16_t level)
-{
-    char text[120];
-
-    snprintf(text, sizeof text,
-             "the group works at protocol %u; this build knows protocols up to %u", level,
-             mk_net_protocols(g->net).newest);
-    mk_group_fail(g, MK_ENOTSUP, text);
 }
 
 /* --- checks -------------------------------------------------------------------------------- */
@@ -139,7 +135,7 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
                                      : " is away");
     }
     if (mk_group_leads(g))
-        level_propose(g, &e);
+        mk_level_propose(g, &e);
     else if (leader == NULL || leader->newest < MK_PROTOCOL_CHECK || !mk_member_send(leader, &msg))
         return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");
     return 0;

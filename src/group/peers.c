@@ -115,6 +115,7 @@ static void peers_member_up(struct mk_member *m)
     if (g->hub.joined != NULL)
         mk_beats_meet(g->hub.joined, &m->peer);
     mk_drive_link(g, m, true);
+    mk_revise_greet(g, m);
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);
@@ -275,6 +276,9 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
     case mk_member_message_Retire:
         if (mk_group_leads(g))
             mk_group_retire(g, &msg->u.retire, NULL); /* the requester watches the result */
+        break;
+    case mk_member_message_Revisions:
+        mk_revise_received(g, m, &msg->u.revisions);
         break;
     case mk_member_message_Transfer:
         if (mk_group_leads(g))

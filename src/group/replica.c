@@ -198,13 +198,20 @@ static void replica_again_cb(struct mk_timer *t)
     mk_follow_again(mk_container_of(t, struct part, again)->follow);
 }
 
+/* A surface of a later revision that was never served: the committee may not have it yet. */
+static bool replica_awaits_revision(const struct part *p)
+{
+    return p->of->surfaces.v[p->i].spec->since > 0 && mk_follow_certificate(p->follow) == NULL;
+}
+
 static void replica_on_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
 {
     struct part *p = mk_follow_owner(f);
 
-    snprintf(p->of->why, sizeof p->of->why, "%s", fault->text); /* what we have grows old */
+    if (!replica_awaits_revision(p)) /* what we have grows old */
+        snprintf(p->of->why, sizeof p->of->why, "%s", fault->text);
     p->again.cb = replica_again_cb;
-    if (status == MK_EREFUSED || status == MK_EUNREACHABLE)
+    if (status == MK_EREFUSED || status == MK_EUNREACHABLE || replica_awaits_revision(p))
         mk_timer_start(p->of->env, &p->again, mk_now(p->of->env) + AGAIN_MS * MK_MS);
 }
 
@@ -328,6 +335,8 @@ uint64_t mk_replica_age_ms(const struct mk_replica *r)
     for (unsigned i = 0; i < r->surfaces.n; i++) {
         const struct mk_certificate *c = mk_follow_certificate(r->parts[i].follow);
 
+        if (replica_awaits_revision(&r->parts[i]))
+            continue;
         if (c == NULL)
             return UINT64_MAX;
         if (c->head.time_ms < now && now - c->head.time_ms > oldest)

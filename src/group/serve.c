@@ -160,6 +160,12 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
                  MK_HEX(&hello->surface));
         return MK_CLOSE_NOT_FOUND;
     }
+    if (found >= surfaces->v + mk_surfaces_live(surfaces)) {
+        snprintf(detail, MK_REASON_MAX,
+                 "%s comes with revision %u, once every member of the committee is upgraded",
+                 found->spec->name, found->spec->since);
+        return MK_CLOSE_NOT_READY;
+    }
     map = mk_surface_keyed(found->spec->kind);
     if (map ? hello->from.tag == mk_from_Oldest || hello->from.tag == mk_from_Newest
             : hello->from.tag == mk_from_Snapshot || hello->from.tag == mk_from_Lookups) {

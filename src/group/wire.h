@@ -96,7 +96,8 @@ MK_STRUCT_DECLARE(mk_forwarded, MK_FORWARDED_TABLE)
     F(S, Transfer, 13, mk_opt_peer, transfer)           \
     F(S, Changed, 14, mk_roster_change, changed)        \
     F(S, Check, 15, mk_check, check)                    \
-    F(S, Retire, 16, mk_retire, retire)
+    F(S, Retire, 16, mk_retire, retire)                 \
+    F(S, Revisions, 17, mk_revises, revisions) /* the newest that the sender knows */
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

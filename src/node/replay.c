@@ -122,6 +122,8 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
                         mk_state_index(r->state) + 1);
     if (e->type == MK_ENTRY_COMMAND) {
         mk_state_apply(r->state, e->index, e->bytes, &a);
+        if (a.beyond != NULL)
+            return mk_fault(r->reterr, MK_ENOTSUP, "entry %" PRIu64 ": %s", e->index, a.beyond);
         replay_note_made(r);
         replay_note_cites(r, e->index, &a);
     } else {
@@ -206,7 +208,7 @@ size_t mk_replay_steps(const struct mk_replay *r, const struct mk_replay_step **
 
 unsigned mk_replay_surfaces(const struct mk_replay *r)
 {
-    return mk_state_surfaces(r->state)->n;
+    return mk_surfaces_live(mk_state_surfaces(r->state));
 }
 
 void mk_replay_surface(struct mk_replay *r, struct mk_replay_surface *ret, unsigned i)

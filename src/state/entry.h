@@ -47,6 +47,12 @@ MK_STRUCT_DECLARE(mk_check, MK_CHECK_TABLE)
     F(S, mk_retirement_marker, marker) \
     F(S, mk_peer_signatures, signatures)
 MK_STRUCT_DECLARE(mk_retire, MK_RETIRE_TABLE)
+/* From protocol 4 on: the machine of this name applies this revision from here on. */
+#define MK_REVISE_TABLE(F, S) \
+    F(S, mk_text, machine)    \
+    F(S, mk_u16, revision)
+MK_STRUCT_DECLARE(mk_revise, MK_REVISE_TABLE)
+MK_SEQ_DECLARE(mk_revises, mk_revise)
 
 #define MK_LOGGED_TABLE(F, S)                   \
     F(S, Genesis, 0, mk_founding, genesis)      \
@@ -57,7 +63,8 @@ MK_STRUCT_DECLARE(mk_retire, MK_RETIRE_TABLE)
     F(S, Changed, 5, mk_roster_change, changed) \
     F(S, Level, 6, mk_level, level)             \
     F(S, Check, 7, mk_check, check)             \
-    F(S, Retire, 8, mk_retire, retire)
+    F(S, Retire, 8, mk_retire, retire)          \
+    F(S, Revise, 9, mk_revise, revise)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

@@ -226,7 +226,7 @@ struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
         .advanced = inner->ops->advanced != NULL ? evidenced_advanced : NULL,
         .waits_for = inner->ops->waits_for != NULL ? evidenced_waits_for : NULL,
         .free = evidenced_free};
-    x->machine.ops = &x->ops;
+    x->machine = (struct mk_machine){.ops = &x->ops, .inner = inner};
     return &x->machine;
 }
 

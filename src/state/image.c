@@ -4,6 +4,8 @@
  * is small, as one part (the numbers, the sessions, the machine's own), then the surfaces, which
  * may be gigabytes and are read and filled as they come. */
 #include "state/image.h"
+#include "base/protocol.h"
+#include "state/revision.h"
 #include "state/state_int.h"
 
 #include <string.h>
@@ -35,12 +37,13 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
 {
     if (s->level > 1)
         mk_buf_put_u64le(out, s->level);
+    mk_revisions_snapshot(s, out);
     mk_buf_put_u64le(out, s->index);
     mk_buf_put_u64le(out, s->time_ms);
     mk_rosters_snapshot(s, out);
     image_put_part(out, s->founded ? mk_buf_bytes(&s->founding_pc) : MK_BYTES(NULL, 0));
-    mk_buf_put_u64le(out, s->surfaces.n);
-    for (unsigned i = 0; i < s->surfaces.n; i++) {
+    mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
+    for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_buf_put_u64le(out, s->surfaces.v[i].head_index);
         mk_buf_put_u64le(out, s->surfaces.v[i].head_time_ms);
     }
@@ -122,6 +125,7 @@ struct mk_id mk_state_hash(struct mk_state *s)
 /* --- filling -------------------------------------------------------------------------------- */
 
 struct mk_filling {
+    const struct mk_state *beside;
     struct mk_buf first; /* magic, length, part, as far as they came */
     bool have_first;
     struct mk_surfaces surfaces;
@@ -133,6 +137,7 @@ struct mk_filling *mk_state_fill(const struct mk_state *s)
     const struct mk_machine_ops *ops = s->machine->ops;
     struct mk_filling *f = mk_alloc(sizeof *f);
 
+    f->beside = s;
     mk_surfaces_init(&f->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
     mk_surfaces_retain(&f->surfaces, &s->retain, &s->time_ms);
     f->filler = mk_surfaces_fill(&f->surfaces);
@@ -193,6 +198,18 @@ static int image_first_size(const struct mk_buf *b, uint64_t *ret)
     return 0;
 }
 
+/* A snapshot of a later revision may have surfaces that are not known here. It is refused as soon
+ * as its first part is whole, so that the reason is the revision and not those surfaces. */
+static int image_check_revisions(const struct mk_filling *f, struct mk_fault *reterr)
+{
+    struct mk_reader in = {f->first.p + IMAGE_MAGIC_N + 8, f->first.n - IMAGE_MAGIC_N - 8, false};
+    uint64_t level = image_is_leveled(f->first.p) ? mk_read_u64le(&in) : 1;
+
+    if (level < MK_PROTOCOL_REVISIONS || level > f->beside->newest)
+        return 0;
+    return mk_revisions_check(f->beside, in, reterr);
+}
+
 /* Takes what belongs to the first part off the front of *piece. */
 static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct mk_fault *reterr)
 {
@@ -220,7 +237,7 @@ static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct 
         f->have_first = whole > 0 && f->first.n == whole;
         f->surfaces.versioned = f->have_first && image_is_versioned(f->first.p);
     }
-    return 0;
+    return f->have_first ? image_check_revisions(f, reterr) : 0;
 }
 
 int mk_filling_put(struct mk_filling *f, struct mk_bytes piece, struct mk_fault *reterr)
@@ -238,6 +255,7 @@ static struct mk_bytes image_get_part(struct mk_reader *in)
 }
 
 struct heads {
+    unsigned n;
     uint64_t index[MK_SURFACES_MAX], time_ms[MK_SURFACES_MAX];
 };
 
@@ -269,9 +287,10 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, struct he
     founding = image_get_part(in);
     if (in->failed || (founding.n > 0 && mk_state_found(s, founding) != 0))
         return MK_EMALFORMED;
-    if (mk_read_u64le(in) != s->surfaces.n)
+    heads->n = mk_revision_surfaces(s->machine);
+    if (mk_read_u64le(in) != heads->n)
         return MK_EMALFORMED;
-    for (unsigned i = 0; i < s->surfaces.n; i++) {
+    for (unsigned i = 0; i < heads->n; i++) {
         heads->index[i] = mk_read_u64le(in);
         heads->time_ms[i] = mk_read_u64le(in);
     }
@@ -288,6 +307,8 @@ static int image_take_first(struct mk_state *s, struct mk_bytes first, bool leve
 
     s->founded = false;
     rv = image_get_level(s, &in, leveled, reterr);
+    if (rv == 0)
+        rv = mk_revisions_restore(s, &in, reterr);
     if (rv != 0)
         return rv;
     if (image_get_scalars(s, &in, heads) != 0)
@@ -309,7 +330,7 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_fault 
     size_t head = IMAGE_MAGIC_N + 8;
     struct mk_surfaces_filler *filler = f->filler;
     struct mk_surfaces old = s->surfaces;
-    struct heads heads;
+    struct heads heads = {0};
     int rv;
 
     f->filler = NULL;
@@ -319,11 +340,13 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_fault 
     if (rv == 0)
         rv = image_take_first(s, MK_BYTES(f->first.p + head, f->first.n - head),
                               image_is_leveled(f->first.p), &heads, reterr);
+    if (rv == 0 && heads.n != mk_surfaces_live(&f->surfaces))
+        rv = mk_fault(reterr, MK_EMALFORMED, "snapshot: its surfaces are of another revision");
     if (rv != 0)
         return rv;
     s->surfaces = f->surfaces;
     f->surfaces = old;
-    for (unsigned i = 0; i < s->surfaces.n; i++) {
+    for (unsigned i = 0; i < heads.n; i++) {
         s->surfaces.v[i].head_index = heads.index[i];
         s->surfaces.v[i].head_time_ms = heads.time_ms[i];
     }

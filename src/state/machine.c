@@ -93,7 +93,7 @@ void mk_answer(struct mk_apply *a, struct mk_bytes answer)
 
 static struct mk_surface *machine_surface_at(struct mk_apply *a, unsigned surface)
 {
-    MK_ASSERT(surface < a->s->surfaces.n);
+    MK_ASSERT(surface < mk_surfaces_live(&a->s->surfaces));
     MK_ASSERT(!a->refused);
     return &a->s->surfaces.v[surface];
 }
@@ -214,7 +214,7 @@ struct mk_id mk_machine_signature(const struct mk_machine_ops *ops)
     mk_hasher_put_u64le(&h, strlen(ops->name));
     mk_hasher_put_str(&h, ops->name);
     mk_hasher_put_u64le(&h, ops->version);
-    for (unsigned i = 0; i < ops->n_surfaces; i++) {
+    for (unsigned i = 0; i < ops->n_surfaces && ops->surfaces[i].since == 0; i++) {
         struct mk_id schema = mk_surface_schema(&ops->surfaces[i]);
 
         mk_hasher_put_u64le(&h, (uint64_t)ops->surfaces[i].kind);

@@ -98,7 +98,7 @@ void mk_apply_retire(struct mk_state *s, const struct mk_retire *r, struct mk_ap
     s->retirement.index = s->index;
     s->retirement.effective_at = r->marker.effective_at;
     mk_encode(&s->retirement.marker, &mk_retirement_marker_type, &r->marker);
-    for (unsigned i = 0; i < s->surfaces.n; i++) {
+    for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_surface_commit(&s->surfaces.v[i], &digest, mk_state_marker(s));
         ret->changed |= 1ull << i;
     }

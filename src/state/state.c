@@ -14,6 +14,7 @@
 #include "base/planted.h"
 #include "base/protocol.h"
 #include "collections/certificate.h"
+#include "state/revision.h"
 #include "state/state_int.h"
 
 #include <string.h>
@@ -36,6 +37,7 @@ struct mk_state *mk_state_new(const struct mk_state_options *o)
     mk_sessions_init(&s->sessions, o->seed);
     s->retain = o->retain;
     mk_surfaces_init(&s->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
+    s->surfaces.dormant = ops->n_surfaces - mk_revision_surfaces(s->machine);
     mk_surfaces_retain(&s->surfaces, &s->retain, &s->time_ms);
     return s;
 }
@@ -163,7 +165,7 @@ static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
     if (mk_state_over(s)) {
         /* Time has stopped, and the last heads are signed again: a restart loses their
          * certificates. */
-        for (unsigned i = 0; i < s->surfaces.n; i++)
+        for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++)
             s->surfaces.v[i].head_index = UINT64_MAX;
         return;
     }
@@ -252,7 +254,7 @@ static uint64_t state_due_heads(struct mk_state *s)
 {
     uint64_t due = 0;
 
-    for (unsigned i = 0; i < s->surfaces.n; i++) {
+    for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         struct mk_surface *x = &s->surfaces.v[i];
 
         if (x->index == x->head_index &&
@@ -272,8 +274,12 @@ static void state_apply_level(struct mk_state *s, uint16_t protocol, struct mk_a
     if (ret->refused)
         return;
     s->level = protocol;
-    if (protocol > s->newest)
-        ret->beyond = protocol;
+    if (protocol <= s->newest)
+        return;
+    mk_fault(&s->beyond, MK_ENOTSUP,
+             "the group works at protocol %u; this build knows protocols up to %u", protocol,
+             s->newest);
+    ret->beyond = s->beyond.text;
 }
 
 static void state_apply_check(const struct mk_state *s, uint64_t nonce, struct mk_applied *ret)
@@ -311,6 +317,9 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
         break;
     case mk_logged_Retire:
         mk_apply_retire(s, &e->u.retire, ret);
+        break;
+    case mk_logged_Revise:
+        mk_apply_revise(s, &e->u.revise, ret);
         break;
     case mk_logged_Check:
         state_apply_check(s, e->u.check.nonce, ret);

@@ -9,6 +9,7 @@
  *                     Level     the protocol that the group works at from here on
  *                     Check     all members take the hash of their state here
  *                     Retire    the marker on every surface (retirement.h)
+ *                     Revise    the machine's next rules (revision.h)
  *
  * An entry that is malformed or refused changes nothing but, for a command, its
  * session. */
@@ -58,10 +59,10 @@ struct mk_applied {
     bool certified_change;   /* the present epoch's change has its signatures */
     const struct mk_cited *cited; /* Execute: the pointers that it rests on */
     unsigned n_cited;
-    uint16_t beyond; /* not 0: the group goes on at this protocol, which is not known here:
-                      * the state must be used no more */
-    bool check;      /* the hash of the state is wanted */
-    uint64_t nonce;  /* ... under this number */
+    const char *beyond; /* not NULL: the group goes on at a protocol or revision that is not known
+                         * here, as this text says; the state must be used no more */
+    bool check;         /* the hash of the state is wanted */
+    uint64_t nonce;     /* ... under this number */
 };
 
 /** Applies the entry at index (above the last one): a frame byte and pc(Logged). */

@@ -29,6 +29,16 @@ const void *mk_apply_command(struct mk_apply *a, const struct mk_type *t, struct
     return NULL;
 }
 
+const void *mk_apply_command_until(struct mk_apply *a, const struct mk_type *t, uint32_t last,
+                                   struct mk_bytes command)
+{
+    struct mk_type earlier = *t;
+
+    while (earlier.n_fields > 0 && earlier.fields[earlier.n_fields - 1].tag > last)
+        earlier.n_fields--;
+    return mk_apply_command(a, &earlier, command);
+}
+
 static const struct mk_surface_spec *values_spec(const struct mk_apply *a, unsigned surface)
 {
     MK_ASSERT(surface < a->s->surfaces.n);

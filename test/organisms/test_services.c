@@ -120,7 +120,7 @@ static void content_reads_back(const struct coa_service *s, const struct coa_sta
     struct mk_arena a = {0};
     void *value = mk_arena_take(&a, s->content.type->size);
 
-    assert_int_equal(mk_decode(value, s->content.type, start->encoded, &a, NULL), 0);
+    mk_datum_copy(value, s->content.type, start->content, &a);
     mk_buf_put_u8(&text, '\n');
     if (json)
         mk_print_json(&text, s->content.type, value);
@@ -129,7 +129,7 @@ static void content_reads_back(const struct coa_service *s, const struct coa_sta
     if (coa_read(value, &s->content, s->type, (struct mk_str){(char *)text.p, text.n}, &a,
                  &fault) != 0)
         fail_msg("%s in %.*s", fault.text, (int)text.n, (char *)text.p);
-    mk_encode(&bytes, s->content.type, value);
+    coa_form_encode(&bytes, &s->content, value);
     if (!mk_bytes_eq(mk_buf_bytes(&bytes), start->encoded))
         fail_msg("%s: other bytes come from %.*s", s->type, (int)text.n, (char *)text.p);
     mk_buf_done(&text);

@@ -1,6 +1,7 @@
 /* twins.c - see twins.h. */
 #include "twins.h"
 
+#include "base/protocol.h"
 #include "state/state.h"
 
 #include <inttypes.h>
@@ -83,6 +84,20 @@ static int twins_key_order(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
+void twins_revise(struct twins *t)
+{
+    struct mk_logged e = {mk_logged_Level, .u.level = {mk_state_level(t->plain)}};
+
+    while (e.u.level.protocol++ < MK_PROTOCOL_NEWEST)
+        twins_apply(t, &e);
+    for (const struct mk_machine *m = mk_state_machine(t->plain); m != NULL; m = m->inner) {
+        while (m->revision < m->ops->revision)
+            twins_apply(t, &(struct mk_logged){
+                               mk_logged_Revise,
+                               .u.revise = {mk_str_of(m->ops->name), (uint16_t)(m->revision + 1)}});
+    }
+}
+
 static void twins_found(struct twins *t)
 {
     static const uint64_t raft_ids[TWINS_MEMBERS] = {1, 2, 3};
@@ -117,7 +132,7 @@ static const struct twins *twins_blank(void)
     return t;
 }
 
-struct twins *twins_open(const struct coa_service *service, const char *text)
+struct twins *twins_open_unrevised(const struct coa_service *service, const char *text)
 {
     struct twins *t = mk_memdup(twins_blank(), sizeof *t);
     struct mk_fault fault = {{0}};
@@ -128,6 +143,14 @@ struct twins *twins_open(const struct coa_service *service, const char *text)
     t->roster = (struct mk_roster){
         .deployment = t->example.start.deployment, .epoch = 1, .peers = {t->peers, TWINS_MEMBERS}};
     twins_found(t);
+    return t;
+}
+
+struct twins *twins_open(const struct coa_service *service, const char *text)
+{
+    struct twins *t = twins_open_unrevised(service, text);
+
+    twins_revise(t);
     return t;
 }
 

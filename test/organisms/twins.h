@@ -26,6 +26,10 @@ struct twins {
 
 /** Founds the service's example, or the file `text`. Ends the process where that does not open. */
 struct twins *twins_open(const struct coa_service *service, const char *text);
+/** The same at revision 0, as while a member of the first release is left. */
+struct twins *twins_open_unrevised(const struct coa_service *service, const char *text);
+/** Raises the protocol and the machine's revision to this build's newest. */
+void twins_revise(struct twins *t);
 /** True where the replicas never differed; else it prints where. */
 bool twins_close(struct twins *t);
 

@@ -1,0 +1,90 @@
+/* cap.c - verdicts on caps, and the rule by which writers share one (mosaik/cap.h).
+ *
+ * The share is a dynamic threshold, as switches use for a shared buffer: it shrinks with what is
+ * free. A fixed share would either waste the cap on a service with one writer or let a few fill it.
+ * The rule and its refusals are replicated state, so changing them takes a revision of each machine
+ * that calls mk_cap_admit(). */
+#include <mosaik/cap.h>
+
+#include "base/assert.h"
+
+#include <inttypes.h>
+
+#define SHARE_OF_FREE 4u
+#define RESERVE_PART 16u
+
+void mk_caps_put(struct mk_caps *io, struct mk_cap cap)
+{
+    MK_ASSERT(io->n < MK_CAPS_MAX);
+    io->v[io->n++] = cap;
+}
+
+void mk_machine_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    if (m->inner != NULL)
+        mk_machine_caps(m->inner, s, io);
+    if (m->ops->caps != NULL)
+        m->ops->caps(m, s, io);
+}
+
+enum mk_cap_verdict mk_cap_verdict(const struct mk_cap *cap)
+{
+    if (cap->rolls)
+        return MK_CAP_OK;
+    if (cap->used >= cap->allowed)
+        return MK_CAP_FULL;
+    return (mk_u128_d)cap->used * 100 >= (mk_u128_d)cap->allowed * MK_CAP_ALERT_PERCENT
+               ? MK_CAP_NEARLY_FULL
+               : MK_CAP_OK;
+}
+
+const char *mk_cap_verdict_name(enum mk_cap_verdict v)
+{
+    switch (v) {
+    case MK_CAP_NEARLY_FULL:
+        return "nearly full";
+    case MK_CAP_FULL:
+        return "full";
+    case MK_CAP_OK:
+        break;
+    }
+    return "ok";
+}
+
+bool mk_apply_is_operator(const struct mk_apply *a, const struct mk_peer *key)
+{
+    const struct mk_founding *f = mk_apply_founding(a);
+
+    return key != NULL && f != NULL && f->default_operator.some &&
+           mk_peer_eq(&f->default_operator.v, key);
+}
+
+static bool cap_fits(uint64_t used, uint64_t more, uint64_t limit)
+{
+    return used <= limit && more <= limit - used;
+}
+
+bool mk_cap_has_share(const struct mk_cap *cap, uint64_t own, uint64_t more)
+{
+    return cap_fits(cap->used, more, cap->allowed) &&
+           own / SHARE_OF_FREE < cap->allowed - cap->used;
+}
+
+uint64_t mk_cap_reserve(const struct mk_cap *cap)
+{
+    return cap->allowed / RESERVE_PART > RESERVE_PART ? cap->allowed / RESERVE_PART : RESERVE_PART;
+}
+
+int mk_cap_admit(struct mk_apply *a, const struct mk_cap *cap, const struct mk_peer *writer,
+                 uint64_t own, uint64_t more)
+{
+    if (mk_apply_is_operator(a, writer)
+            ? cap_fits(cap->used, more, mk_add_sat(cap->allowed, mk_cap_reserve(cap)))
+            : mk_cap_has_share(cap, own, more))
+        return 0;
+    if (cap_fits(cap->used, more, cap->allowed))
+        return mk_refuse(a, "full: this key has its share, %" PRIu64 " of %" PRIu64 " %s; %s", own,
+                         cap->allowed, cap->name, cap->remedy);
+    return mk_refuse(a, "full: %" PRIu64 " of %" PRIu64 " %s are in use; %s", cap->used,
+                     cap->allowed, cap->name, cap->remedy);
+}

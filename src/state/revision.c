@@ -1,0 +1,119 @@
+/* revision.c - see revision.h. */
+#include "state/revision.h"
+
+#include "base/protocol.h"
+#include "state/state_int.h"
+
+/* The innermost machine of that name among m and those that it wraps; NULL: there is none. */
+static struct mk_machine *revision_machine(struct mk_machine *m, struct mk_str name)
+{
+    struct mk_machine *found = NULL;
+
+    for (; m != NULL; m = m->inner)
+        if (mk_str_is(name, m->ops->name))
+            found = m;
+    return found;
+}
+
+const struct mk_machine *mk_machine_innermost(const struct mk_machine *m)
+{
+    while (m->inner != NULL)
+        m = m->inner;
+    return m;
+}
+
+static int revision_unknown(struct mk_fault *reterr, const struct mk_machine *m,
+                            const struct mk_revise *r)
+{
+    return mk_fault(reterr, MK_ENOTSUP,
+                    "the group works by revision %u of %.*s; this build knows revisions up to %u: "
+                    "upgrade it",
+                    r->revision, (int)r->machine.n, r->machine.p, m != NULL ? m->ops->revision : 0);
+}
+
+unsigned mk_revision_surfaces(const struct mk_machine *m)
+{
+    uint16_t revision = mk_machine_innermost(m)->revision;
+    unsigned n = m->ops->n_surfaces;
+
+    while (n > 0 && m->ops->surfaces[n - 1].since > revision)
+        n--;
+    return n;
+}
+
+void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret)
+{
+    struct mk_machine *m = revision_machine(s->machine, r->machine);
+
+    ret->refused = s->level < MK_PROTOCOL_REVISIONS || mk_state_retired(s) ||
+                   r->revision != (m != NULL ? m->revision : 0) + 1;
+    if (ret->refused)
+        return;
+    if (m == NULL || r->revision > m->ops->revision) {
+        revision_unknown(&s->beyond, m, r);
+        ret->beyond = s->beyond.text;
+        return;
+    }
+    m->revision = r->revision;
+    s->surfaces.dormant = s->surfaces.n - mk_revision_surfaces(s->machine);
+    if (m->ops->revised == NULL)
+        return;
+    mk_apply_begin(&s->apply, s, s->index, NULL);
+    m->ops->revised(m, &s->apply);
+    mk_arena_done(&s->apply.arena);
+    ret->changed = s->apply.changed;
+}
+
+void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)
+{
+    struct mk_revise v[MK_MACHINE_LAYERS_MAX];
+    struct mk_revises all = {v, 0};
+
+    if (s->level < MK_PROTOCOL_REVISIONS)
+        return;
+    /* Revision 0 is left out, so a wrapper without rules of its own changes no hash. */
+    for (const struct mk_machine *m = s->machine; m != NULL; m = m->inner) {
+        if (m->revision == 0)
+            continue;
+        MK_ASSERT(all.n < MK_MACHINE_LAYERS_MAX);
+        v[all.n++] = (struct mk_revise){mk_str_of(m->ops->name), m->revision};
+    }
+    mk_put_varint(out, mk_encoded_len(&mk_revises_type, &all));
+    mk_encode(out, &mk_revises_type, &all);
+}
+
+/* Reads the revisions, and puts them in force if `take` is set. */
+static int revision_read(struct mk_machine *top, struct mk_reader *in, bool take,
+                         struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    struct mk_revises all = {0};
+    int rv = mk_decode(&all, &mk_revises_type, mk_read_bytes(in, mk_read_varint(in)), &arena, NULL);
+
+    if (rv != 0)
+        rv = mk_fault(reterr, MK_EMALFORMED, "snapshot: bad revisions");
+    for (size_t i = 0; rv == 0 && i < all.n; i++) {
+        struct mk_machine *m = revision_machine(top, all.v[i].machine);
+
+        if (m == NULL || all.v[i].revision > m->ops->revision)
+            rv = revision_unknown(reterr, m, &all.v[i]);
+        else if (take)
+            m->revision = all.v[i].revision;
+    }
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int mk_revisions_check(const struct mk_state *s, struct mk_reader in, struct mk_fault *reterr)
+{
+    return revision_read(s->machine, &in, /* take= */ false, reterr);
+}
+
+int mk_revisions_restore(struct mk_state *s, struct mk_reader *in, struct mk_fault *reterr)
+{
+    for (struct mk_machine *m = s->machine; m != NULL; m = m->inner)
+        m->revision = 0;
+    if (s->level < MK_PROTOCOL_REVISIONS)
+        return 0;
+    return revision_read(s->machine, in, /* take= */ true, reterr);
+}

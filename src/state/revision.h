@@ -1,0 +1,20 @@
+/* revision.h - which rules of a machine are in force (mosaik/machine.h, docs/revisions.md).
+ *
+ * A machine that wraps another has revisions of its own, so each is named by its machine. They rise
+ * by one with each Revise entry, and travel in the snapshots of protocol 4 and later. */
+#ifndef STATE_REVISION_H
+#define STATE_REVISION_H
+
+#include "state/state.h"
+
+void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret);
+/** How many of the machine's surfaces exist at its present revision. */
+unsigned mk_revision_surfaces(const struct mk_machine *m);
+
+/** The revisions as bytes, and back into the machine. MK_EMALFORMED; MK_ENOTSUP. */
+void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out);
+int mk_revisions_restore(struct mk_state *s, struct mk_reader *in, struct mk_fault *reterr);
+/** The same errors, without changing the machine. */
+int mk_revisions_check(const struct mk_state *s, struct mk_reader in, struct mk_fault *reterr);
+
+#endif
