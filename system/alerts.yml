@@ -82,6 +82,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leader changes often. Check the links and disks of the members.
+      - alert: CapNearlyFull
+        expr: coalition_cap_used{at_limit="refuses"} / coalition_cap_allowed >= 0.8 < 1 unless ignoring (cap, at_limit) coalition_component_retired == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A cap is 80 % full, and its largest writer may be refused. `coalition status FILE` says what makes room.
+      - alert: CapFull
+        expr: coalition_cap_used{at_limit="refuses"} / coalition_cap_allowed >= 1 unless ignoring (cap, at_limit) coalition_component_retired == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A cap is full, and writers are refused. `coalition status FILE` says what makes room.
       - alert: SpannedMemberUnreachable
         expr: coalition_bond_ready == 0
         for: 5m

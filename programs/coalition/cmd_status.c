@@ -29,7 +29,8 @@ static void status_parse(struct input *in, int argc, char **argv)
     const struct syntax syntax = {
         .usage = "[FILE]",
         .about = "Print the status of every present member of FILE's committees, or of one node: "
-                 "roles, terms, indices, certificates, bonds, refusals and lag.\vExits with 1 if a "
+                 "roles, terms, indices, certificates, caps, bonds, refusals and lag.\vExits with "
+                 "1 if a "
                  "committee has no majority, and with 3 if no node answers.",
         .options = options,
         .json = JSON_ONE,
@@ -62,6 +63,7 @@ struct seen {
     long long answered, commit, behind, certified_ms, uncertified_ms;
     const char *leader, *why;
     const char *other; /* another deployment of it, that members run */
+    json_t *caps;      /* as the member that is furthest has them; lent */
 };
 
 /** How far any of them shows a certificate of that surface. */
@@ -95,6 +97,8 @@ static void status_look_at(struct seen *s, const json_t *nodes, const json_t *c)
     const json_t *surface;
     size_t i;
 
+    if (commit >= s->commit)
+        s->caps = json_object_get(c, "caps");
     s->behind = s->answered == 0 || commit < s->behind ? commit : s->behind;
     s->commit = commit > s->commit ? commit : s->commit;
     s->answered++;
@@ -178,6 +182,8 @@ static json_t *status_spanned_one(const struct component *c, const struct health
     json_object_set_new(o, "why", status_reason_of(h, &s));
     if (h->verdict.retired)
         json_object_set_new(o, "retired", json_true());
+    else if (s.caps != NULL)
+        json_object_set(o, "caps", s.caps);
     return o;
 }
 
@@ -233,6 +239,7 @@ static void status_print_spanned(const json_t *s)
     else if (number_of(s, "answered") > 0)
         printf(", nothing waits for a certificate");
     printf("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
+    status_print_tight_caps(s);
 }
 
 static bool status_none_answered(const json_t *nodes)

@@ -62,6 +62,57 @@ static void status_print_damage(const json_t *c)
                number_of(c, "damages"), number_of(c, "mended"), shown_at(c, "damage"));
 }
 
+static void status_print_cap(const json_t *cap)
+{
+    printf("%s %lld of %lld", shown_at(cap, "name"), number_of(cap, "used"),
+           number_of(cap, "allowed"));
+    if (flag_at(cap, "rolls"))
+        printf(", then the oldest go");
+    else if (strcmp(text_at(cap, "verdict"), "ok") != 0)
+        printf(", %s: %s", shown_at(cap, "verdict"), shown_at(cap, "remedy"));
+    printf("\n");
+}
+
+static void status_print_caps(const json_t *c)
+{
+    const json_t *cap;
+    size_t i;
+
+    json_array_foreach(json_object_get(c, "caps"), i, cap)
+    {
+        printf("    cap    ");
+        status_print_cap(cap);
+    }
+}
+
+void status_print_tight_caps(const json_t *spanned)
+{
+    const json_t *cap;
+    size_t i;
+
+    json_array_foreach(json_object_get(spanned, "caps"), i, cap)
+    {
+        if (strcmp(text_at(cap, "verdict"), "ok") == 0)
+            continue;
+        printf("  warning: ");
+        status_print_cap(cap);
+    }
+}
+
+static void status_print_revisions(const json_t *c)
+{
+    const json_t *r;
+    size_t i;
+
+    json_array_foreach(json_object_get(c, "revisions"), i, r)
+    {
+        if (number_of(r, "in_force") < number_of(r, "known"))
+            printf("    %s works by revision %lld; %lld begins once every member is upgraded and "
+                   "linked\n",
+                   shown_at(r, "machine"), number_of(r, "in_force"), number_of(r, "known"));
+    }
+}
+
 /** As in the log: the start of the deployment tells components of one name apart. Returns out. */
 static const char *status_name_among(const json_t *c, const json_t *all, char out[STATUS_NAME_MAX])
 {
@@ -92,6 +143,8 @@ static void status_print_component(const json_t *c, const json_t *all)
                number_of(s, "certified_index"), number_of(s, "signatures"));
         status_print_retention(s);
     }
+    status_print_caps(c);
+    status_print_revisions(c);
     status_print_driver(json_object_get(c, "driver"));
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
@@ -154,6 +207,7 @@ static void status_print_replica(const json_t *r, const json_t *all)
     if (number_of(r, "refused") > 0)
         printf(", %lld refused (%s)", number_of(r, "refused"), shown_at(r, "reason"));
     printf("%s%s\n", status_why_separator(r), shown_at(r, "why"));
+    status_print_caps(r);
     status_print_driver(json_object_get(r, "driver"));
 }
 

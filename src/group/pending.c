@@ -380,6 +380,10 @@ static unsigned pending_gather(struct mk_group *g, struct mk_blob **blobs)
         blobs[n++] = x->blob;
         mk_free(x);
     }
+    /* Commands wait until the Founding is applied. By then the newest protocol and revisions are
+     * queued ahead of them, so a new committee never refuses a command that its members know. */
+    if (mk_state_founding(g->st) == NULL)
+        return n;
     while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->pending.queue)) != NULL) {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, queue);
 

@@ -81,6 +81,8 @@ static void turn_rearm(struct mk_group *g)
 
 static void turn_run_founded(struct mk_group *g)
 {
+    bool commands_wait = mk_state_founding(g->st) == NULL; /* see pending_gather() */
+
     mk_snap_stalled(g);
     mk_snap_give_old(g);
     mk_time_turn(g);
@@ -96,6 +98,8 @@ static void turn_run_founded(struct mk_group *g)
     mk_course_turn(g);
     mk_reseat_turn(g);
     mk_level_turn(g);
+    if (commands_wait && mk_state_founding(g->st) != NULL)
+        mk_group_wake(g);
     mk_epoch_turn(g);
     mk_heads_turn(g);
     mk_quiet_turn(g);

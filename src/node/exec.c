@@ -6,23 +6,39 @@
 #include <mosaik/node.h>
 #include <mosaik/values.h>
 
+#include <string.h>
+
 struct exec_call {
     struct mk_call call;
     struct mk_exec *x; /* NULL: its caller stopped waiting */
     struct mk_bond *bond;
 };
 
+/* Released machines refuse what a later revision added as malformed, and their words cannot change.
+ * So the advice is added here. */
+static const struct mk_fault *exec_advise(struct mk_fault *room, const struct mk_fault *fault)
+{
+    if (fault == NULL || strstr(fault->text, "unknown variant") == NULL)
+        return fault;
+    mk_fault(room, MK_EREFUSED,
+             "%.200s; if this is a newer command, it works once every member of the committee is "
+             "upgraded and linked",
+             fault->text);
+    return room;
+}
+
 static void exec_call_cb(struct mk_call *call, int status, const struct mk_outcome *outcome,
                          const struct mk_fault *fault)
 {
     struct exec_call *c = mk_container_of(call, struct exec_call, call);
     struct mk_exec *x = c->x;
+    struct mk_fault advised;
 
     if (status == 0)
         mk_bond_remember(c->bond, false);
     mk_free(c);
     if (x != NULL)
-        x->cb(x, status, outcome, fault);
+        x->cb(x, status, outcome, status != 0 ? exec_advise(&advised, fault) : fault);
 }
 
 static struct exec_call *exec_call_new(struct mk_bond *b, struct mk_exec *x)

@@ -4,6 +4,7 @@
  * Alive means that the loop turns: any answer proves that. Ready means that the node can do its
  * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
  * is not ready should get no traffic; one that is not alive should be started again. */
+#include "node/caps.h"
 #include "node/page.h"
 
 #include <mosaik/member.h>
@@ -19,12 +20,18 @@ struct page {
     struct mk_buf body;
 };
 
+/* A full cap leaves the status as it is. All members are equally full, so a probe that took them
+ * out of service would also stop the reads and the withdrawals that make room. */
 static void http_page_ready(struct mk_node *n, struct page *p)
 {
     if (mk_node_ready(n, &p->body))
         mk_buf_put_str(&p->body, "ready\n");
     else
         p->status = 503;
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
+        if (mk_host_marker(h).n == 0)
+            mk_caps_warn(h, &p->body);
+    }
 }
 
 static bool http_page_of_driver(struct mk_node *n, struct mk_str target, struct page *p)

@@ -5,6 +5,7 @@
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
 #include "group/serve.h"
+#include "node/caps.h"
 #include "node/node.h"
 #include "node/series.h"
 #include "streams/consumer.h"
@@ -437,6 +438,7 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
     metrics_put_lags(out, v, n_facts);
     metrics_put_surfaces(out, v, n_facts);
     metrics_put_uncertified(out, v, n_facts);
+    mk_caps_metrics(&hosts, out);
     mk_drivers_metrics(&hosts, out);
     mk_subjects_done(&hosts);
     mk_free(v);

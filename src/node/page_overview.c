@@ -1,5 +1,6 @@
 /* page_overview.c - the present state of a node for the operators' page (page.h). */
 #include "codec/scalar.h"
+#include "node/caps.h"
 #include "node/page.h"
 
 #include <mosaik/issuance.h>
@@ -115,6 +116,7 @@ static json_t *overview_member(const struct mk_host *h, const struct mk_group_st
         mk_json_u64(o, "admission_ends_ms", admission_ms);
     json_object_set_new(o, "retired", json_boolean(mk_group_marker(h->group, &over).n > 0));
     json_object_set_new(o, "refusals", overview_refusals(h));
+    json_object_set_new(o, "caps", mk_caps_json(h));
     json_object_set_new(o, "spanned", mk_page_spanned(h));
     return o;
 }
@@ -131,6 +133,7 @@ static json_t *overview_replica(const struct mk_mirror *m)
     mk_json_u64(o, "members", st.members);
     mk_json_u64(o, "linked", st.linked);
     mk_json_u64(o, "epoch", st.epoch);
+    json_object_set_new(o, "caps", mk_caps_json(m->host));
     if (m->replica == NULL)
         return o;
     mk_json_u64(o, "readers", mk_replica_readers(m->replica));

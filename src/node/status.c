@@ -2,6 +2,7 @@
  * (status_network.c), and each component as it runs here. */
 #include "collections/certificate.h"
 #include "collections/surface.h"
+#include "node/caps.h"
 #include "node/node.h"
 #include "node/status.h"
 #include "state/retirement.h"
@@ -64,7 +65,7 @@ static json_t *status_surfaces_of(const struct mk_host *h)
     const struct mk_certificate *c;
     json_t *list = json_array();
 
-    for (unsigned i = 0; i < ops->n_surfaces; i++) {
+    for (unsigned i = 0; i < mk_surfaces_live(surfaces); i++) {
         struct mk_id id = mk_surface_id(&ops->surfaces[i], &h->stable_id);
         json_t *s = json_object();
 
@@ -178,6 +179,19 @@ static json_t *status_course_of(const struct mk_host *h)
     return list;
 }
 
+/** Of the machine and of each that it wraps: the revision in force, and the newest known here. */
+static json_t *status_revisions_of(const struct mk_host *h)
+{
+    json_t *list = json_array();
+
+    for (const struct mk_machine *m = h->machine; m != NULL; m = m->inner)
+        if (m->ops->revision > 0)
+            json_array_append_new(list,
+                                  json_pack("{s:s, s:i, s:i}", "machine", m->ops->name, "in_force",
+                                            m->revision, "known", m->ops->revision));
+    return list;
+}
+
 static json_t *status_component_of(const struct mk_host *h)
 {
     char warning[MK_REASON_MAX];
@@ -207,6 +221,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "damage", json_string(st.damage));
     mk_json_u64(o, "time_ms", st.time_ms);
     mk_json_u64(o, "protocol", mk_group_level(h->group));
+    json_object_set_new(o, "revisions", status_revisions_of(h));
+    json_object_set_new(o, "caps", mk_caps_json(h));
     json_object_set_new(o, "check", status_check_of(h));
     json_object_set_new(o, "retired", status_retirement(h));
     mk_json_u64(o, "leased", st.leased);
@@ -260,6 +276,7 @@ static json_t *status_replica_of(const struct mk_mirror *m)
                                 mk_surface_kind_name(ops->surfaces[i].kind), "index",
                                 (json_int_t)mk_surface_index(mk_replica_surfaces(m->replica), i)));
     json_object_set_new(o, "surfaces", surfaces);
+    json_object_set_new(o, "caps", mk_caps_json(m->host));
     json_object_set_new(o, "driver", mk_driver_json(m->host));
     return o;
 }

@@ -222,6 +222,7 @@ static void test_a_forgetful_snapshot_is_found(void **state)
 {
     struct coa_service s = *coa_service_of(coa_services, MK_STR("price-feed"));
     struct twins *t;
+    char where[32];
 
     (void)state;
     s.machine = probe_service.machine;
@@ -229,7 +230,8 @@ static void test_a_forgetful_snapshot_is_found(void **state)
     twins_execute(t, &t->stranger, MK_BYTES("a", 1));
     assert_string_equal(t->parted.text, "");
     twins_execute(t, &t->stranger, MK_BYTES("a", 1));
-    assert_non_null(strstr(t->parted.text, "entry 3"));
+    snprintf(where, sizeof where, "entry %llu", (unsigned long long)t->index);
+    assert_non_null(strstr(t->parted.text, where));
     assert_false(twins_close(t));
 }
 

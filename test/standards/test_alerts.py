@@ -29,9 +29,12 @@ def promtool(*args):
 
 
 def selector(metric):
-    """A keyword of story() as a series. sync_le_X is a bucket of the syncs' histogram."""
+    """A keyword of story() as a series. sync_le_X is a bucket of the syncs' histogram; cap_X_Y has at_limit=Y."""
     if metric.startswith('sync_le_'):
         return f'coalition_store_sync_seconds_bucket{{instance="a",le="{metric.removeprefix("sync_le_")}"}}'
+    if metric.startswith('cap_'):
+        name, _, at_limit = metric.rpartition('_')
+        return f'coalition_{name}{{instance="a",cap="c",at_limit="{at_limit}"}}'
     return 'up{instance="a",job="coalition"}' if metric == 'up' else f'coalition_{metric}{{instance="a"}}'
 
 
@@ -100,6 +103,11 @@ def stories(folder):
         story('an election at each scrape', 'ElectionsOften', component_term=f'7+1x{STEPS}'),
         story('a list is not renewed', 'RevocationsStale', steps=250, issuer_list_timestamp_seconds=1),
         story('an issuer that never revoked', steps=250),
+        story('a cap with room', cap_used_refuses=79, cap_allowed_refuses=100),
+        story('a cap at 80 %', 'CapNearlyFull', cap_used_refuses=80, cap_allowed_refuses=100),
+        story("a full cap, with the operator's reserve", 'CapFull', cap_used_refuses=105, cap_allowed_refuses=100),
+        story('a cap that drops its oldest', cap_used_rolls=100, cap_allowed_rolls=100),
+        story('a full cap of a retired component', component_retired=1, cap_used_refuses=9, cap_allowed_refuses=9),
         story('a spanned member restarts', bond_ready='1+0x15 0+0x4'),
         story('a spanned member goes dark', 'SpannedMemberUnreachable', bond_ready=0),
         story('observing stalls', 'SpannedMemberLate', span_lag_seconds=f'0+{STEP}x{STEPS}'),

@@ -1,5 +1,5 @@
 // What needs the operator's attention, and what to do about it. The limits are those of alerts.yml.
-import {DAY_MS, duration, nameOf, plural} from './format.js';
+import {DAY_MS, duration, nameOf, number, plural} from './format.js';
 
 const UNCERTIFIED_MS = 10000;
 const BEHIND_ENTRIES = 10000;
@@ -27,6 +27,12 @@ function availability(c) {
   return c.linked < c.members && warning(`misses ${plural(c.members - c.linked, 'member')}`, 'Stop no further member.');
 }
 
+export function capProblems(cap) {
+  const problem = cap.verdict === 'full' ? critical : warning;
+  const text = `is ${cap.verdict}: ${number(cap.used)} of ${number(cap.allowed)} ${cap.name}`;
+  return cap.verdict === 'ok' ? [] : [problem(text, `To make room: ${cap.remedy}.`)];
+}
+
 export function componentProblems(c) {
   if (c.retired) return [];
   return [
@@ -36,6 +42,7 @@ export function componentProblems(c) {
     c.behind > BEHIND_ENTRIES && warning('has a member far behind', 'Check that member’s disk and link.'),
     c.damages > 0 && warning('found damaged data', 'Replace this disk.'),
     c.warning && warning('sees a wrong clock or a copied key', '“coalition status” names it.'),
+    ...(c.caps ?? []).flatMap(capProblems),
   ].filter(Boolean);
 }
 

@@ -1,7 +1,9 @@
 // The sections of the page. Each is a function from the node's data to elements.
 import {badge, h, hint, table} from './dom.js';
 import {NONE, bytes, duration, nameOf, number, plural, short, utcDate} from './format.js';
-import {componentProblems, hasLeft, levelOf, nodeProblems, spannedMembers, spannedProblems, ticketProblems} from './health.js';
+import {
+  capProblems, componentProblems, hasLeft, levelOf, nodeProblems, spannedMembers, spannedProblems, ticketProblems,
+} from './health.js';
 
 const RATE_POINTS = 5; // ten seconds
 
@@ -53,6 +55,17 @@ export function components({node, recent}) {
   ];
 }
 
+export function caps({node}) {
+  const rows = node.components.flatMap((c) => (c.caps ?? []).map((cap) => ({...cap, id: c.id})));
+  return table('Caps', rows, {
+    'Component': (cap) => nameOf(node, cap.id),
+    'Cap': (cap) => h('code', {}, cap.name),
+    'State': (cap) => badge(levelOf(capProblems(cap)), cap.verdict),
+    'Used': (cap) => `${number(cap.used)} of ${number(cap.allowed)}`,
+    'At the limit': (cap) => cap.rolls ? 'the oldest go' : 'writers are refused',
+  }, 'No component here has a cap.');
+}
+
 function spannedState(m) {
   if (hasLeft(m)) return badge('neutral', m.state);
   const state = m.bond && m.bond.state !== 'ready' ? m.bond.state : m.state ?? 'ready';
@@ -100,7 +113,7 @@ export function refusals({node}) {
     'Rule': (r) => h('code', {}, r.rule),
     'Clause': (r) => number(r.clause),
     'Refusals': (r) => number(r.count),
-  }, 'Nobody was refused since the node started.');
+  }, 'Nobody was refused admission since the node started.');
 }
 
 function certificate({surface, index}) {

@@ -1,0 +1,83 @@
+/* caps.c - see caps.h. */
+#include "node/caps.h"
+
+#include "node/node.h"
+
+#include <mosaik/cap.h>
+
+#include <inttypes.h>
+
+/* A replica does not run the machine, so it has only its driver's caps. */
+static void caps_of(struct mk_caps *ret, const struct mk_host *h)
+{
+    ret->n = 0;
+    if (h->mirror == NULL)
+        mk_machine_caps(h->machine, mk_group_surfaces(h->group), ret);
+    if (h->driver != NULL && h->driver->ops->caps != NULL)
+        h->driver->ops->caps(h->driver, ret);
+}
+
+static json_int_t caps_integer(uint64_t n)
+{
+    return (json_int_t)mk_min(n, INT64_MAX);
+}
+
+json_t *mk_caps_json(const struct mk_host *h)
+{
+    json_t *list = json_array();
+    struct mk_caps caps = {0};
+
+    if (h != NULL)
+        caps_of(&caps, h);
+    for (const struct mk_cap *c = caps.v; c < caps.v + caps.n; c++)
+        json_array_append_new(list, json_pack("{s:s, s:I, s:I, s:b, s:s, s:s?}", "name", c->name,
+                                              "used", caps_integer(c->used), "allowed",
+                                              caps_integer(c->allowed), "rolls", c->rolls,
+                                              "verdict", mk_cap_verdict_name(mk_cap_verdict(c)),
+                                              "remedy", c->remedy));
+    return list;
+}
+
+void mk_caps_warn(const struct mk_host *h, struct mk_buf *out)
+{
+    struct mk_caps caps;
+
+    caps_of(&caps, h);
+    for (const struct mk_cap *c = caps.v; c < caps.v + caps.n; c++) {
+        if (mk_cap_verdict(c) == MK_CAP_OK)
+            continue;
+        mk_host_put_name(h, out);
+        mk_buf_printf(out, ": %s is %s, %" PRIu64 " of %" PRIu64 "\n", c->name,
+                      mk_cap_verdict_name(mk_cap_verdict(c)), c->used, c->allowed);
+    }
+}
+
+static void caps_put_sample(struct mk_buf *out, const char *name, const struct mk_subject *host,
+                            const struct mk_cap *cap, uint64_t value)
+{
+    mk_buf_printf(out, MK_SERIES_PREFIX "%s{", name);
+    mk_buf_put(out, host->labels.p, host->labels.n);
+    mk_buf_put_u8(out, ',');
+    mk_series_label(out, MK_STR("cap"), mk_str_of(cap->name));
+    mk_buf_printf(out, ",at_limit=\"%s\"} %" PRIu64 "\n", cap->rolls ? "rolls" : "refuses", value);
+}
+
+void mk_caps_metrics(const struct mk_subjects *hosts, struct mk_buf *out)
+{
+    struct mk_buf allowed = {0};
+    struct mk_caps caps;
+
+    mk_series_head(out, "cap_used", "gauge", "How much of a cap is in use.");
+    mk_series_head(&allowed, "cap_allowed", "gauge", "How much a cap allows.");
+    for (size_t i = 0; i < hosts->n; i++) {
+        const struct mk_subject *host = &hosts->v[i];
+
+        caps_of(&caps, host->of);
+        for (const struct mk_cap *c = caps.v; c < caps.v + caps.n; c++) {
+            caps_put_sample(out, "cap_used", host, c, c->used);
+            caps_put_sample(&allowed, "cap_allowed", host, c, c->allowed);
+        }
+    }
+    mk_buf_put(out, allowed.p, allowed.n);
+    mk_buf_done(&allowed);
+}
