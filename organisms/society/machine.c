@@ -1,6 +1,8 @@
 /* machine.c - see machine.h. */
 #include "society/machine.h"
 
+#include <string.h>
+
 static struct society_machine *machine_of(const struct mk_machine *m)
 {
     return mk_container_of((struct mk_machine *)(uintptr_t)m, struct society_machine, machine);
@@ -13,12 +15,35 @@ void society_machine_table(struct society_machine *m, struct coa_table *t,
     m->tables[m->n_tables++] = t;
 }
 
+void society_machine_since(struct society_machine *m, uint16_t revision, const struct mk_type *type,
+                           void *scalars)
+{
+    m->later.revision = revision;
+    m->later.first_table = m->n_tables;
+    m->later.scalars_type = type;
+    m->later.scalars = scalars;
+}
+
+static unsigned machine_tables_in_force(const struct society_machine *s)
+{
+    return s->machine.revision < s->later.revision ? s->later.first_table : s->n_tables;
+}
+
+static bool machine_has_later_scalars(const struct society_machine *s)
+{
+    return s->later.scalars_type != NULL && s->machine.revision >= s->later.revision;
+}
+
 void society_machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     const struct society_machine *s = machine_of(m);
 
-    for (unsigned i = 0; i < s->n_tables; i++)
+    for (unsigned i = 0; i < machine_tables_in_force(s); i++)
         coa_table_save(s->tables[i], out);
+    if (machine_has_later_scalars(s)) {
+        mk_put_varint(out, mk_encoded_len(s->later.scalars_type, s->later.scalars));
+        mk_encode(out, s->later.scalars_type, s->later.scalars);
+    }
     if (s->scalars_type != NULL)
         mk_encode(out, s->scalars_type, s->scalars);
 }
@@ -28,8 +53,17 @@ int society_machine_restore(struct mk_machine *m, struct mk_bytes snapshot, stru
     struct society_machine *s = machine_of(m);
     struct mk_reader in = {snapshot.p, snapshot.n};
 
-    for (unsigned i = 0; i < s->n_tables; i++)
-        coa_table_load(s->tables[i], &in);
+    for (unsigned i = 0; i < s->n_tables; i++) {
+        coa_table_clear(s->tables[i]);
+        if (i < machine_tables_in_force(s))
+            coa_table_load(s->tables[i], &in);
+    }
+    if (s->later.scalars_type != NULL)
+        memset(s->later.scalars, 0, s->later.scalars_type->size);
+    if (machine_has_later_scalars(s) &&
+        mk_decode(s->later.scalars, s->later.scalars_type, mk_read_bytes(&in, mk_read_varint(&in)),
+                  NULL, NULL) != 0)
+        in.failed = true;
     if (in.failed || (s->scalars_type == NULL && in.n > 0))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of %s is damaged",
                         m->ops->name);

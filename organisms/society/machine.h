@@ -22,10 +22,20 @@ struct society_machine {
     struct mk_arena arena; /* goes with the machine; for copies of its content */
     struct coa_table *tables[SOCIETY_TABLES_MAX];
     unsigned n_tables;
+    struct {
+        uint16_t revision; /* 0: it has no such part */
+        unsigned first_table;
+        const struct mk_type *scalars_type;
+        void *scalars;
+    } later; /* society_machine_since() */
 };
 /** Makes *t, which lives inside the machine, an empty table that is part of its state. */
 void society_machine_table(struct society_machine *m, struct coa_table *t,
                            const struct mk_type *type, size_t key_size);
+/** The tables that are made after this call, and a second fixed-size datum (type may be NULL), came
+ * with that revision. They are in no snapshot before it. */
+void society_machine_since(struct society_machine *m, uint16_t revision, const struct mk_type *type,
+                           void *scalars);
 /** For its struct mk_machine_ops. */
 void society_machine_snapshot(const struct mk_machine *m, struct mk_buf *out);
 int society_machine_restore(struct mk_machine *m, struct mk_bytes snapshot,
