@@ -2,6 +2,7 @@
  */
 #include "broker/commands.h"
 
+#include <mosaik/display.h>
 #include <mosaik/text.h>
 
 #define PATIENCE_S 120u
@@ -68,17 +69,7 @@ static int ask_once(struct broker_tool *b, struct asking *a, uint64_t quiet_roun
 /* Others wrote the text, so its control characters must not reach a terminal. */
 static void ask_print(struct coa_tool *t, struct mk_str text)
 {
-    const uint8_t *p = (const uint8_t *)text.p;
-    struct mk_buf shown = {0};
-
-    for (size_t i = 0; i < text.n; i++) {
-        bool c0 = p[i] < ' ' && p[i] != '\n' && p[i] != '\t', c1 = p[i] == 0xc2 && p[i + 1] < 0xa0;
-
-        i += c1;
-        mk_buf_printf(&shown, c0 || c1 ? "\\u{%x}" : "%c", p[i]);
-    }
-    coa_tool_print(t, "%.*s", (int)shown.n, broker_text_of(&shown).p);
-    mk_buf_done(&shown);
+    coa_tool_print(t, "%s", mk_display_text(&t->arena, text).p);
 }
 
 static int ask_report(struct broker_tool *b, const struct broker_ask *ask)

@@ -3,6 +3,7 @@
 
 #include <mosaik/text.h>
 #include <mosaik/base64.h>
+#include <mosaik/display.h>
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -88,57 +89,13 @@ bool door_ref_names(const struct door_ref *r, const struct mk_id *commit)
 
 /* --- showing ---------------------------------------------------------------------------------- */
 
-static bool text_is_invisible(uint32_t c)
-{
-    static const uint32_t ranges[][2] = {
-        {0x0, 0x8},         /* controls, but tab and line feed */
-        {0xb, 0x1f},        /* controls */
-        {0x7f, 0x9f},       /* controls */
-        {0xad, 0xad},       /* soft hyphen */
-        {0x34f, 0x34f},     /* grapheme joiner */
-        {0x61c, 0x61c},     /* Arabic letter mark */
-        {0x115f, 0x1160},   /* Hangul fillers */
-        {0x17b4, 0x17b5},   /* Khmer inherent vowels */
-        {0x180b, 0x180f},   /* Mongolian selectors */
-        {0x200b, 0x200f},   /* zero width, direction marks */
-        {0x2028, 0x202e},   /* separators, direction overrides */
-        {0x2060, 0x206f},   /* invisible operators, isolates */
-        {0x3164, 0x3164},   /* Hangul filler */
-        {0xd800, 0xf8ff},   /* surrogates, private use */
-        {0xfe00, 0xfe0f},   /* variation selectors */
-        {0xfeff, 0xfeff},   /* byte order mark */
-        {0xffa0, 0xffa0},   /* Hangul filler */
-        {0xfff0, 0xfffb},   /* annotations */
-        {0xfffe, 0xffff},   /* no characters */
-        {0x1bca0, 0x1bca3}, /* shorthand formats */
-        {0x1d173, 0x1d17a}, /* musical formats */
-        {0xe0000, 0x10ffff} /* tags, private use */
-    };
-
-    for (size_t i = 0; i < MK_COUNT(ranges) && c >= ranges[i][0]; i++) {
-        if (c <= ranges[i][1])
-            return true;
-    }
-    return false;
-}
-
-/* Emoji and several scripts need one of these after a visible character. */
-static bool text_is_joiner(uint32_t c)
-{
-    return c == 0x200c || c == 0x200d || c == 0xfe0f;
-}
-
 /* Takes the first character off valid UTF-8. */
-static uint32_t text_take(struct mk_str *io)
+static void text_skip(struct mk_str *io)
 {
-    const uint8_t *p = (const uint8_t *)io->p;
-    size_t n = p[0] < 0x80 ? 1 : p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
-    uint32_t c = n == 1 ? p[0] : p[0] & (0x7fu >> n);
+    const uint8_t first = (uint8_t)io->p[0];
+    const size_t n = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
 
-    for (size_t i = 1; i < n; i++)
-        c = c << 6 | (p[i] & 0x3f);
     *io = (struct mk_str){io->p + n, io->n - n};
-    return c;
 }
 
 size_t door_characters(struct mk_str s)
@@ -146,28 +103,20 @@ size_t door_characters(struct mk_str s)
     size_t n = 0;
 
     for (; s.n > 0; n++)
-        text_take(&s);
+        text_skip(&s);
     return n;
 }
 
 static json_t *text_show_string(struct mk_str s, size_t most, const char *ref)
 {
     struct mk_buf out = {0};
-    bool after_visible = false;
+    struct mk_str rest = s;
 
-    for (; s.n > 0 && most > 0; most--) {
-        const char *at = s.p;
-        uint32_t c = text_take(&s);
-        bool visible = !text_is_invisible(c);
-
-        if (visible || (after_visible && text_is_joiner(c)))
-            mk_buf_put(&out, at, (size_t)(s.p - at));
-        else
-            mk_buf_printf(&out, "\\u{%" PRIx32 "}", c);
-        after_visible = visible;
-    }
-    if (s.n > 0)
-        mk_buf_printf(&out, " \u2026 (%zu more: %s)", door_characters(s), ref);
+    for (; rest.n > 0 && most > 0; most--)
+        text_skip(&rest);
+    mk_display_put(&out, (struct mk_str){s.p, s.n - rest.n}, MK_DISPLAY_BRACES);
+    if (rest.n > 0)
+        mk_buf_printf(&out, " \u2026 (%zu more: %s)", door_characters(rest), ref);
     return web_json_string(&out);
 }
 

@@ -8,6 +8,7 @@
 #include "voice/voice.h"
 
 #include <coalition/bind.h>
+#include <mosaik/display.h>
 #include <mosaik/driver.h>
 #include <mosaik/feed.h>
 #include <mosaik/ticket.h>
@@ -216,6 +217,15 @@ static void page_put_data(struct society_page *p, struct mk_str query, struct mk
     mk_buf_put_str(out, "]}\n");
 }
 
+/* The page decodes bodies itself, so it is told which characters to escape. */
+static void page_put_script(struct mk_buf *out)
+{
+    mk_buf_put_str(out, "'use strict';\nconst UNSAFE = ");
+    mk_display_put_regexp(out);
+    mk_buf_put_str(out, ";\n");
+    mk_buf_put_str(out, society_page_files[1][1]);
+}
+
 bool society_page_get(struct society_page *p, struct mk_str path, struct mk_buf *ret)
 {
     const struct mk_str name = mk_str_cut(&path, '?');
@@ -225,7 +235,7 @@ bool society_page_get(struct society_page *p, struct mk_str path, struct mk_buf 
     if (name.n == 0)
         mk_buf_put_str(ret, society_page_files[0][1]);
     else if (mk_str_is(name, ".js"))
-        mk_buf_put_str(ret, society_page_files[1][1]);
+        page_put_script(ret);
     else if (mk_str_is(name, ".json"))
         page_put_data(p, path, ret);
     else

@@ -1,5 +1,5 @@
 // Draws /society from the items that page.c gathers. What peers wrote only ever becomes text nodes.
-'use strict';
+// page.c puts 'use strict' and UNSAFE, a pattern of the characters that must not be shown, first.
 
 const REFRESH_MS = 2000, TIMEOUT_MS = 20000;
 const ITEMS_KEPT = 4096, ROUNDS_DRAWN = 120, ROWS_SHOWN = 12, MEMBERS_DRAWN = 40;
@@ -9,11 +9,13 @@ const SVG_TAGS = new Set(['svg', 'g', 'path', 'circle', 'text', 'marker']);
 
 let streams = [], citations = [], chosen = null;  // chosen: the member that is highlighted
 
+const shown = text => text.replace(UNSAFE, c => `\\u{${c.codePointAt(0).toString(16)}}`);
+
 function el(tag, attributes, ...children) {
   const node = SVG_TAGS.has(tag) ? document.createElementNS('http://www.w3.org/2000/svg', tag)
                                  : document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, value);
-  node.append(...children.flat());
+  node.append(...children.flat().map(child => typeof child === 'string' ? shown(child) : child));
   return node;
 }
 
@@ -114,7 +116,12 @@ function lots(events) {
 
 function bodyText(hex) {
   const bytes = Uint8Array.from(hex.slice(0, 2 * BODY_BYTES).match(/../g) ?? [], pair => parseInt(pair, 16));
-  return new TextDecoder().decode(bytes, {stream: true}) + (hex.length > 2 * BODY_BYTES ? '…' : '');
+  const cut = hex.length > 2 * BODY_BYTES;
+  try {
+    return new TextDecoder('utf-8', {fatal: true}).decode(bytes, {stream: cut}) + (cut ? '…' : '');
+  } catch {
+    return `${hex.length / 2} bytes, not UTF-8`;
+  }
 }
 
 function tasks(traces) {

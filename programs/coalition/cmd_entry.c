@@ -4,6 +4,7 @@
  * a key. Values are printed the way `put` takes them, which lets a script use them as they are. */
 #include "agent.h"
 #include "collection.h"
+#include "terminal.h"
 
 #include <coalition/service.h>
 #include <mosaik/proof.h>
@@ -168,6 +169,7 @@ static json_t *entry_json(const struct entry_call *c, const struct entry *e)
 
 static void entry_print(struct mk_str word, char end)
 {
+    terminal_allow_raw();
     fwrite(word.p, 1, word.n, stdout);
     putchar(end);
 }

@@ -3,6 +3,7 @@
  * producer's own. */
 #include "agent.h"
 #include "collection.h"
+#include "terminal.h"
 
 #include <mosaik/address.h>
 #include <coalition/service.h>
@@ -243,11 +244,13 @@ static void stream_consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_
     if (d->in->count > 0 && d->n >= d->in->count)
         return;
     d->n++;
-    if (d->in->words.json)
+    if (d->in->words.json) {
         print_json(
             json_pack("{s:I, s:o}", "seq", (json_int_t)seq, "item", json_hex(item.p, item.n)));
-    else
+    } else {
+        terminal_allow_raw();
         printf("%" PRIu64 " %.*s\n", seq, (int)item.n, (const char *)item.p);
+    }
     flush_output();
 }
 

@@ -2,6 +2,7 @@
 #include "init.h"
 #include "program.h"
 #include "service_commands.h"
+#include "terminal.h"
 
 #include <mosaik/node.h>
 #include <mosaik/version.h>
@@ -108,6 +109,7 @@ int main(int argc, char **argv)
     char build[MK_BUILD_ID_TEXT];
     unsigned matched;
 
+    terminal_filter();
     if (argc < 2)
         return complain(STATUS_USAGE,
                         "coalition: a command is missing; `coalition --help` lists them");

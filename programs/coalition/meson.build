@@ -65,6 +65,7 @@ coalition_src = files(
   'status_print.c',
   'signing.c',
   'supervise.c',
+  'terminal.c',
   'trace.c',
   'up_advice.c',
   'up_dir.c',

@@ -6,6 +6,7 @@
  * scrolls sideways; in print the text is small and in two columns, for one sheet. */
 #include "coalition/handshake.h"
 
+#include <mosaik/display.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -55,8 +56,11 @@ static const char style[] =
 
 static void page_put_escaped(struct mk_buf *out, const char *s, size_t n)
 {
-    for (size_t i = 0; i < n; i++) {
-        switch (s[i]) {
+    struct mk_buf shown = {0};
+
+    mk_display_put(&shown, (struct mk_str){s, n}, MK_DISPLAY_BRACES);
+    for (size_t i = 0; i < shown.n; i++) {
+        switch (shown.p[i]) {
         case '&':
             mk_buf_put_str(out, "&amp;");
             break;
@@ -70,9 +74,10 @@ static void page_put_escaped(struct mk_buf *out, const char *s, size_t n)
             mk_buf_put_str(out, "&quot;");
             break;
         default:
-            mk_buf_put_u8(out, (uint8_t)s[i]);
+            mk_buf_put_u8(out, shown.p[i]);
         }
     }
+    mk_buf_done(&shown);
 }
 
 static void page_put_string(struct mk_buf *out, const json_t *s)

@@ -1,6 +1,7 @@
 /* tool.c - what a service's command calls (coalition/tool.h), on top of its runner's operations. */
 #include "coalition/form.h"
 
+#include <mosaik/display.h>
 #include <mosaik/feed.h>
 
 #include <stdio.h>
@@ -186,7 +187,7 @@ int coa_tool_tail(struct coa_tool *t, struct mk_bond *bond, const struct coa_too
 
 /* --- output ----------------------------------------------------------------------------------- */
 
-/** As JSON, which escapes what a terminal would obey; hex loses its quotes. */
+/** As JSON; hex loses its quotes. */
 static void tool_put_field(struct mk_buf *line, const struct mk_field *f, const uint8_t *value)
 {
     enum mk_kind kind = f->type->kind;
@@ -201,7 +202,7 @@ static void tool_put_field(struct mk_buf *line, const struct mk_field *f, const 
 
 void coa_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value)
 {
-    struct mk_buf line = {0};
+    struct mk_buf line = {0}, shown = {0};
 
     if (t->json || type->kind != MK_KIND_STRUCT) {
         mk_print_json(&line, type, value);
@@ -209,7 +210,9 @@ void coa_tool_say(struct coa_tool *t, const struct mk_type *type, const void *va
         for (size_t i = 0; i < type->n_fields; i++)
             tool_put_field(&line, &type->fields[i], value);
     }
-    coa_tool_print_buf(t, &line);
+    mk_display_put(&shown, mk_buf_str(&line), MK_DISPLAY_JSON);
+    mk_buf_done(&line);
+    coa_tool_print_buf(t, &shown);
 }
 
 void coa_tool_print_buf(struct coa_tool *t, struct mk_buf *text)

@@ -1,6 +1,7 @@
 /* Slices, buffers, arenas, hex, UTF-8, faults. */
 #include "unit.h"
 
+#include <mosaik/display.h>
 #include <mosaik/files.h>
 #include <mosaik/world.h>
 
@@ -204,6 +205,31 @@ static void test_list_is_emptied_while_visited(void **state)
     assert_null(mk_list_after(&head, &head, 0));
 }
 
+static void assert_displayed(const char *text, const char *braces, const char *json)
+{
+    struct mk_arena arena = {0};
+    struct mk_buf out = {0};
+
+    assert_string_equal(mk_display_text(&arena, mk_str_of(text)).p, braces);
+    mk_display_put(&out, mk_str_of(text), MK_DISPLAY_JSON);
+    assert_string_equal(mk_buf_text(&out), json);
+    mk_buf_done(&out);
+    mk_arena_done(&arena);
+}
+
+static void test_display(void **state)
+{
+    (void)state;
+    assert_displayed("", "", "");
+    assert_displayed("\t\u20ac\n", "\t\u20ac\n", "\t\u20ac\n");
+    assert_displayed("\r\x1b\xc2\x9b.", "\\u{d}\\u{1b}\\u{9b}.", "\\u000d\\u001b\\u009b.");
+    assert_displayed("\U000e0041", "\\u{e0041}", "\\udb40\\udc41");
+    assert_displayed("r\xe9s", "r\\u{fffd}s", "r\\ufffds");
+    assert_displayed("\u200dx\u200d\u200d", "\\u{200d}x\u200d\\u{200d}", "\\u200dx\u200d\\u200d");
+    assert_true(mk_display_is_unsafe(0x202e) && mk_display_is_unsafe(0x2066));
+    assert_false(mk_display_is_unsafe(0x202f) || mk_display_is_unsafe(0x5d0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +238,7 @@ int main(void)
         cmocka_unit_test(test_arena),    cmocka_unit_test(test_fault),
         cmocka_unit_test(test_scanning), cmocka_unit_test(test_numbers),
         cmocka_unit_test(test_texts),    cmocka_unit_test(test_list_is_emptied_while_visited),
+        cmocka_unit_test(test_display),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,97 @@
+/* terminal.c - see terminal.h. */
+#include "terminal.h"
+
+#include <mosaik/display.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PIECE_MAX 8192u
+#define SEQUENCE_MAX 4u /* bytes of one character */
+#define GROWTH_MAX 6u   /* one byte becomes \u0000 */
+
+struct filter {
+    int fd;
+    bool raw;
+    uint8_t in[SEQUENCE_MAX + PIECE_MAX]; /* begins with what the last write left of a character */
+    size_t n;
+    struct mk_buf out; /* never grows, since "out of memory" is printed through it too */
+};
+
+static struct filter output = {STDOUT_FILENO}, errors = {STDERR_FILENO};
+
+static bool terminal_put(int fd, const uint8_t *p, size_t n)
+{
+    for (size_t done = 0; done < n;) {
+        const ssize_t written = write(fd, p + done, n - done);
+
+        if (written < 0 && errno != EINTR)
+            return false;
+        done += written > 0 ? (size_t)written : 0;
+    }
+    return true;
+}
+
+/** How many of the last bytes begin a character whose rest has not come. */
+static size_t terminal_unfinished(const uint8_t *p, size_t n)
+{
+    for (size_t have = 1; have < SEQUENCE_MAX && have <= n && p[n - have] >= 0x80; have++) {
+        const uint8_t first = p[n - have];
+
+        if (first >= 0xc0)
+            return have < (first < 0xe0 ? 2u : first < 0xf0 ? 3u : 4u) ? have : 0;
+    }
+    return 0;
+}
+
+static bool terminal_put_piece(struct filter *f, const char *p, size_t n)
+{
+    size_t whole;
+
+    memcpy(f->in + f->n, p, n);
+    f->n += n;
+    whole = f->n - terminal_unfinished(f->in, f->n);
+    f->out.n = 0;
+    mk_display_put(&f->out, (struct mk_str){(const char *)f->in, whole}, MK_DISPLAY_JSON);
+    f->n -= whole;
+    memmove(f->in, f->in + whole, f->n);
+    return terminal_put(f->fd, f->out.p, f->out.n);
+}
+
+/* stdio takes 0 for a failure, with errno. */
+static ssize_t terminal_write(void *cookie, const char *p, size_t n)
+{
+    struct filter *f = cookie;
+
+    if (f->raw)
+        return terminal_put(f->fd, (const uint8_t *)p, n) ? (ssize_t)n : 0;
+    for (size_t done = 0; done < n; done += PIECE_MAX) {
+        if (!terminal_put_piece(f, p + done, mk_min(n - done, PIECE_MAX)))
+            return 0;
+    }
+    return (ssize_t)n;
+}
+
+static FILE *terminal_open(struct filter *f, int buffering)
+{
+    FILE *file = fopencookie(f, "w", (cookie_io_functions_t){.write = terminal_write});
+
+    if (file == NULL)
+        _exit(1); /* out of memory before the first allocation */
+    mk_buf_reserve(&f->out, GROWTH_MAX * (sizeof f->in + PIECE_MAX));
+    setvbuf(file, NULL, buffering, 0);
+    return file;
+}
+
+void terminal_filter(void)
+{
+    stdout = terminal_open(&output, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF);
+    stderr = terminal_open(&errors, _IONBF);
+}
+
+void terminal_allow_raw(void)
+{
+    output.raw = !isatty(STDOUT_FILENO);
+}
