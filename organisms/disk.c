@@ -47,12 +47,26 @@ int coa_disk_parse(struct coa_organism_file *ret, const char *path, struct mk_by
     return coa_organism_file_read(ret, path, text, &services.loader, reterr);
 }
 
-void coa_disk_save(struct coa_disk_writer *w, unsigned flags, const char *name)
+void coa_disk_expect_new(struct coa_disk_writer *w, const char *name)
 {
     struct mk_arena arena = {0};
+    const char *path = mk_files_join(&arena, w->folder, mk_str_of(name));
 
-    if (w->error == 0)
-        w->error = mk_files_write(w->loop, mk_files_join(&arena, w->folder, mk_str_of(name)), flags,
+    if (w->error == 0 && mk_files_exists(w->loop, path, 0))
+        w->error = mk_fault(w->fault, MK_EEXISTS, "%s exists; choose another directory", path);
+    mk_arena_done(&arena);
+}
+
+void coa_disk_save(struct coa_disk_writer *w, unsigned flags, const char *name)
+{
+    const bool secret = (flags & MK_FILES_SECRET) != 0;
+    struct mk_arena arena = {0};
+
+    if (secret)
+        coa_disk_expect_new(w, name);
+    if (w->error == 0 && !w->dry_run)
+        w->error = mk_files_write(w->loop, mk_files_join(&arena, w->folder, mk_str_of(name)),
+                                  flags | (secret ? MK_FILES_NEW : MK_FILES_SPARE_SECRETS),
                                   mk_buf_bytes(&w->text), w->fault);
     mk_buf_wipe(&w->text);
     mk_arena_done(&arena);

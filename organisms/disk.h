@@ -31,8 +31,12 @@ struct coa_disk_writer {
     struct mk_fault *fault;
     int error;
     struct mk_buf text; /* of the next file */
+    bool dry_run;       /* nothing is written: a first pass finds the secrets that are in the way */
 };
-/** Writes the text under that name, and wipes and frees it. flags are those of mk_files_write(). */
+/** Fails with MK_EEXISTS if anything has that name. */
+void coa_disk_expect_new(struct coa_disk_writer *w, const char *name);
+/** Writes the text under that name, and wipes and frees it. flags are those of mk_files_write().
+ * A secret replaces nothing, and nothing replaces a secret. */
 void coa_disk_save(struct coa_disk_writer *w, unsigned flags, const char *name);
 /** The same of a key file. */
 void coa_disk_save_key(struct coa_disk_writer *w, const struct mk_key *key, const char *name);

@@ -18,6 +18,12 @@ struct mk_env;
 #define MK_FILES_OWN 1u
 /** The file is written with mode 0600, and is not read if others may read it. */
 #define MK_FILES_SECRET 2u
+/** Writing fails with MK_EEXISTS if anything has that name. For a secret that was just drawn. */
+#define MK_FILES_NEW 4u
+/** Writing fails with MK_EINVALID if the file there holds a secret. For a path that a user typed.
+ * Secrets are keys, seats and shares, and these in a private file: 32 bytes, a line of 32 or more
+ * hex digits, a PEM private key, a keystore. */
+#define MK_FILES_SPARE_SECRETS 8u
 
 /** May a file with this mode and owner hold a secret? Only its owner may have access, except that
  * root's file may have mode 0440: that is how Kubernetes and systemd hand a secret to a service. */
@@ -40,6 +46,12 @@ int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsign
  * other than a regular file is there; MK_ENOSPACE, MK_EIO. */
 int mk_files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
                    struct mk_fault *reterr);
+/** The same without a loop, with the mode of a new file, and in a folder that exists (else
+ * MK_ENOTFOUND). */
+int mk_files_store(const char *path, unsigned flags, unsigned mode, struct mk_bytes content,
+                   struct mk_fault *reterr);
+/** Makes the name of a new file or folder durable, by syncing its folder. False: see errno. */
+bool mk_files_sync_name(const char *path);
 /** Removes a file or an empty folder if it can. A crash may bring it back. */
 void mk_files_remove(struct mk_env *e, const char *path, unsigned flags);
 

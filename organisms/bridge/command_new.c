@@ -55,7 +55,8 @@ static int new_open_fleet(struct making *m)
         path = mk_files_join(&m->tool->arena, m->dir, settings.secret.v);
         mk_entropy(m->loop, &secret, sizeof secret);
         if (!mk_files_exists(m->loop, path, 0))
-            rv = mk_files_write(m->loop, path, MK_FILES_SECRET, MK_ID_BYTES(&secret), &m->fault);
+            rv = mk_files_write(m->loop, path, MK_FILES_SECRET | MK_FILES_NEW, MK_ID_BYTES(&secret),
+                                &m->fault);
         mk_wipe(&secret, sizeof secret);
     }
     return rv != 0 ? rv : bridge_fleet_open(&m->fleet, m->loop, &settings, m->dir, &m->fault);
@@ -175,10 +176,14 @@ static void new_save_organism(struct making *m, struct coa_disk_writer *w)
 static int new_make(struct making *m)
 {
     struct coa_disk_writer w = {m->loop, m->dir, &m->fault};
-    int rv = lattice_plan_check_dir(m->loop, m->dir, &m->fault);
+    int rv;
 
-    if (rv == 0 && mk_files_exists(m->loop, new_path(m, "bridge.toml"), 0))
-        rv = mk_fault(&m->fault, MK_EEXISTS, "%s has a bridge; choose another directory", m->dir);
+    w.error = lattice_plan_check_dir(m->loop, m->dir, &m->fault);
+    if (w.error == 0 && mk_files_exists(m->loop, new_path(m, "bridge.toml"), 0))
+        w.error =
+            mk_fault(&m->fault, MK_EEXISTS, "%s has a bridge; choose another directory", m->dir);
+    coa_disk_expect_new(&w, "seats/bridge.key");
+    rv = w.error;
     if (rv == 0)
         rv = lattice_plan_link(&m->plan, &m->fault);
     if (rv == 0)

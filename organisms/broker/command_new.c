@@ -261,19 +261,27 @@ static void new_save_worker(struct making *m, struct coa_disk_writer *w, unsigne
     coa_disk_save_key(w, &m->keys[i], mk_arena_printf(a, "seats/%s.key", roles[i]));
 }
 
+static void new_save_secrets(struct making *m, struct coa_disk_writer *w)
+{
+    for (unsigned i = 0; i < WORKERS; i++)
+        new_save_worker(m, w, i);
+    lattice_seat_format(&w->text, &m->mint, "mint");
+    coa_disk_save(w, MK_FILES_SECRET, m->settings.mint.p);
+}
+
 static int new_write(struct making *m, const char *file)
 {
-    struct coa_disk_writer w = {m->tool->loop, m->dir, &m->fault};
+    struct coa_disk_writer w = {m->tool->loop, m->dir, &m->fault, .dry_run = true};
 
-    w.error = lattice_plan_write(&m->plan, w.loop, m->dir, &m->fault);
+    new_save_secrets(m, &w);
+    w.dry_run = false;
+    if (w.error == 0)
+        w.error = lattice_plan_write(&m->plan, w.loop, m->dir, &m->fault);
     for (unsigned i = 0; i < PARTS; i++) {
         mk_buf_put(&w.text, m->parts[i].p, m->parts[i].n);
         coa_disk_save(&w, 0, mk_arena_printf(&m->plan.arena, "%s.toml", roles[i]));
     }
-    for (unsigned i = 0; i < WORKERS; i++)
-        new_save_worker(m, &w, i);
-    lattice_seat_format(&w.text, &m->mint, "mint");
-    coa_disk_save(&w, MK_FILES_SECRET, m->settings.mint.p);
+    new_save_secrets(m, &w);
     if (m->adapter) {
         mk_buf_put_str(&w.text, broker_embedded[0][1]);
         coa_disk_save(&w, 0, ADAPTER);

@@ -266,7 +266,8 @@ static int shop_keep_secret(struct broker_tool *b, struct mk_id *ret, const char
         rv = mk_decode(ret, &mk_id_type, mk_buf_bytes(&file), NULL, &b->fault);
     } else if (rv == MK_ENOTFOUND) {
         mk_entropy(b->loop, ret, sizeof *ret);
-        rv = mk_files_write(b->loop, path, MK_FILES_SECRET, MK_ID_BYTES(ret), &b->fault);
+        rv = mk_files_write(b->loop, path, MK_FILES_SECRET | MK_FILES_NEW, MK_ID_BYTES(ret),
+                            &b->fault);
     }
     mk_buf_wipe(&file);
     return rv;

@@ -109,20 +109,28 @@ int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *r
     return rv;
 }
 
+static void files_save_all(struct coa_disk_writer *w, struct lattice_plan *p)
+{
+    files_save_keys(w, p, "operator", &p->operator_, 1);
+    files_save_keys(w, p, "member", p->members, LATTICE_PLAN_MEMBERS);
+    files_save_keys(w, p, "aggregator", &p->aggregator, 1);
+    files_save_keys(w, p, "cover", p->covers, LATTICE_PLAN_COVERS);
+    for (unsigned o = 0; o < p->n; o++)
+        files_save_organism(w, p, o);
+    if (p->n == COA_LATTICE_ORGANISMS)
+        files_save_lattice(w, p);
+    else
+        files_save_coalition(w, p);
+}
+
 int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
                        struct mk_fault *reterr)
 {
-    struct coa_disk_writer w = {e, dir, reterr, .error = lattice_plan_check_dir(e, dir, reterr)};
+    struct coa_disk_writer w = {e, dir, reterr, .error = lattice_plan_check_dir(e, dir, reterr),
+                                .dry_run = true};
 
-    files_save_keys(&w, p, "operator", &p->operator_, 1);
-    files_save_keys(&w, p, "member", p->members, LATTICE_PLAN_MEMBERS);
-    files_save_keys(&w, p, "aggregator", &p->aggregator, 1);
-    files_save_keys(&w, p, "cover", p->covers, LATTICE_PLAN_COVERS);
-    for (unsigned o = 0; o < p->n; o++)
-        files_save_organism(&w, p, o);
-    if (p->n == COA_LATTICE_ORGANISMS)
-        files_save_lattice(&w, p);
-    else
-        files_save_coalition(&w, p);
+    files_save_all(&w, p);
+    w.dry_run = false;
+    files_save_all(&w, p);
     return w.error;
 }

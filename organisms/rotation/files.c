@@ -150,7 +150,7 @@ static int files_replace(struct rotation *r, struct mk_bytes text)
 
     coa_coalition_file_done(&trial);
     if (rv == 0)
-        rv = mk_files_write(r->o->loop, r->after.path, 0, text, r->fault);
+        rv = mk_files_write(r->o->loop, r->after.path, MK_FILES_SPARE_SECRETS, text, r->fault);
     if (rv == 0)
         rv = rotation_load(r, &r->after);
     if (rv == 0)

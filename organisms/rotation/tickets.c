@@ -98,7 +98,9 @@ static int tickets_get(struct rotation *r, struct mk_bytes *ret, const struct ro
     rv = rotation_signs_offline(r, issuer) ? tickets_sign(r, &ticket, &issuer->issuer.roster, c)
                                            : tickets_request(r, &ticket, &c);
     *ret = mk_arena_keep_bytes(&r->arena, &ticket);
-    return rv != 0 || path == NULL ? rv : mk_files_write(r->o->loop, path, 0, *ret, r->fault);
+    return rv != 0 || path == NULL
+               ? rv
+               : mk_files_write(r->o->loop, path, MK_FILES_SPARE_SECRETS, *ret, r->fault);
 }
 
 static struct mk_claims tickets_full(const struct rotation *r, const struct mk_peer *bearer,

@@ -44,9 +44,6 @@ void searcher_folder_key(struct searcher_folder *f, struct mk_key *ret, const ch
 {
     struct mk_id seed;
 
-    if (f->out.error == 0 && searcher_folder_has(f, name))
-        f->out.error = mk_fault(&f->fault, MK_EEXISTS, "%s exists; choose another directory",
-                                searcher_folder_path(f, name));
     mk_entropy(f->out.loop, &seed, sizeof seed);
     mk_key_from_seed(ret, seed.b);
     mk_wipe(&seed, sizeof seed);

@@ -5,7 +5,8 @@
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
-/** Writes a file anew, whole or not at all; never over a key. MK_EINVALID: the path; MK_EIO. */
+/** Writes a file anew, whole or not at all; never over a secret. MK_EINVALID: the path;
+ * MK_ENOSPACE, MK_EIO. */
 int write_file(const char *path, struct mk_bytes content, unsigned mode, struct mk_fault *reterr);
 /** The same for a new file of mode 0600. MK_EEXISTS: something has that name, and stays. */
 int write_secret(const char *path, struct mk_bytes content, struct mk_fault *reterr);

@@ -1,14 +1,24 @@
-/* uv_files.c - whole files by the paths that users write (mosaik/files.h). Any thread may call. */
+/* uv_files.c - whole files by the paths that users write (mosaik/files.h). Any thread may call.
+ *
+ * A file is written and synced under a temporary name, gets its own name, and then its folder is
+ * synced: a name is part of the folder, and syncing the file does not save it. */
 #include "uv/uv_env.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
+#include <mosaik/key.h>
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define HEAD_MAX 4096u    /* bytes by which a secret is recognised */
+#define SECRET_BYTES 32u  /* of one that is stored as it is */
+#define SECRET_DIGITS 32u /* at least, of one in hex */
 
 static int files_base(struct mk_env *e, unsigned flags)
 {
@@ -60,28 +70,34 @@ static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, un
     return rv;
 }
 
-/** Makes the name of a file or folder durable. */
+/* A folder that may not be read, or whose file system has no such sync, cannot be helped. */
 static bool files_sync_name(int base, const char *path)
 {
-    const char *slash = strrchr(path, '/');
-    char folder[PATH_MAX];
+    char copy[PATH_MAX];
     bool synced;
     int fd;
 
-    snprintf(folder, sizeof folder, "%.*s.", slash != NULL ? (int)(slash - path) + 1 : 0, path);
-    fd = openat(base, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    snprintf(copy, sizeof copy, "%s", path);
+    fd = openat(base, dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
-        return false;
-    synced = fsync(fd) == 0;
+        return errno == EACCES;
+    synced = fsync(fd) == 0 || errno == EINVAL;
     close(fd);
     return synced;
 }
 
-static bool files_make_folders(int base, char *path)
+bool mk_files_sync_name(const char *path)
 {
+    return files_sync_name(AT_FDCWD, path);
+}
+
+static bool files_make_folders(int base, const char *whole)
+{
+    char path[PATH_MAX];
     bool made = true;
 
-    for (char *slash = path; made && (slash = strchr(slash + 1, '/')) != NULL;) {
+    snprintf(path, sizeof path, "%s", whole);
+    for (char *slash = path; made && *slash != '\0' && (slash = strchr(slash + 1, '/')) != NULL;) {
         *slash = '\0';
         made = mkdirat(base, path, 0755) == 0 ? files_sync_name(base, path) : errno == EEXIST;
         *slash = '/';
@@ -101,32 +117,120 @@ static bool files_put(int fd, struct mk_bytes content)
     return fdatasync(fd) == 0;
 }
 
-static int files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
-                       struct mk_fault *reterr)
+/** head is terminated. */
+static bool files_looks_secret(const char *head, const struct stat *st)
 {
-    int fd, rv = 0, base = files_base(e, flags);
-    char temporary[PATH_MAX];
+    static const char *const tags[] = {"mosaik-ed25519-key-", "mosaik-share-", "lattice-seat-"};
+    struct mk_str line = mk_str_trim(mk_bytes_str(mk_without_bom(MK_BYTES(head, strlen(head)))));
+
+    for (size_t i = 0; i < MK_COUNT(tags); i++) {
+        if (mk_str_starts(line, tags[i]))
+            return true;
+    }
+    if (!mk_files_is_private(st->st_mode, st->st_uid))
+        return false;
+    mk_str_skip(&line, "0x");
+    return st->st_size == SECRET_BYTES ||
+           (line.n >= SECRET_DIGITS && line.n <= 4 * SECRET_BYTES &&
+            strspn(line.p, "0123456789abcdefABCDEF") == line.n) ||
+           strstr(head, "PRIVATE KEY-----") != NULL ||
+           (strstr(head, "\"kdf\"") != NULL && strstr(head, "\"cipher\"") != NULL);
+}
+
+/* Another user's private file cannot be examined, so it counts as a secret. */
+static bool files_holds_secret(int base, const char *path, const struct stat *st)
+{
+    const int fd = openat(base, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    char head[HEAD_MAX + 1] = "";
+    bool secret;
+
+    if (fd < 0)
+        return errno == EACCES;
+    secret = read(fd, head, HEAD_MAX) > 0 && files_looks_secret(head, st);
+    mk_wipe(head, sizeof head);
+    close(fd);
+    return secret;
+}
+
+static int files_refuse_taken(const char *path, struct mk_fault *reterr)
+{
+    return mk_fault(reterr, MK_EEXISTS,
+                    "%s: it already exists; a key is never overwritten, so name a new file", path);
+}
+
+/** A device or a link is not replaced, since renaming would put it away. */
+static int files_check_replaceable(int base, const char *path, unsigned flags,
+                                   struct mk_fault *reterr)
+{
     struct stat st;
 
-    if (fstatat(base, path, &st, AT_SYMLINK_NOFOLLOW) == 0 && !S_ISREG(st.st_mode))
-        return mk_fault(reterr, MK_EINVALID, "%s: not a regular file", path);
+    if (fstatat(base, path, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return 0;
+    if ((flags & MK_FILES_NEW) != 0)
+        return files_refuse_taken(path, reterr);
+    if (!S_ISREG(st.st_mode))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: it exists and is not a regular file; name another", path);
+    if ((flags & MK_FILES_SPARE_SECRETS) != 0 && files_holds_secret(base, path, &st))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: it holds a key or another secret, which is never overwritten; name "
+                        "another file",
+                        path);
+    return 0;
+}
+
+/* NFS has no RENAME_NOREPLACE, and FAT has no links. */
+static bool files_rename(int base, const char *from, const char *to, unsigned flags)
+{
+    if ((flags & MK_FILES_NEW) == 0)
+        return renameat(base, from, base, to) == 0;
+    if (renameat2(base, from, base, to, RENAME_NOREPLACE) == 0)
+        return true;
+    return errno != EEXIST && linkat(base, from, base, to, 0) == 0 && unlinkat(base, from, 0) == 0;
+}
+
+static int files_store(int base, const char *path, unsigned flags, unsigned mode,
+                       struct mk_bytes content, struct mk_fault *reterr)
+{
+    int fd, rv = files_check_replaceable(base, path, flags, reterr);
+    char temporary[PATH_MAX];
+
+    if (rv != 0)
+        return rv;
     /* Several processes may write one path. */
     if (snprintf(temporary, sizeof temporary, "%s.%d.new", path, gettid()) >= PATH_MAX)
-        return mk_fault(reterr, MK_EINVALID, "%.200s: the path is too long", path);
-    if (!files_make_folders(base, temporary))
-        return files_fail(path, reterr);
+        return mk_fault(reterr, MK_EINVALID, "%.200s: the path is too long; use a shorter one",
+                        path);
     unlinkat(base, temporary, 0);
-    fd = openat(base, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                (flags & MK_FILES_SECRET) != 0 ? 0600 : 0644);
+    fd = openat(base, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0)
         return files_fail(path, reterr);
-    if (!files_put(fd, content) || renameat(base, temporary, base, path) != 0 ||
+    if (!files_put(fd, content) || !files_rename(base, temporary, path, flags) ||
         !files_sync_name(base, path)) {
-        rv = files_fail(path, reterr);
+        rv = errno == EEXIST ? files_refuse_taken(path, reterr) : files_fail(path, reterr);
         unlinkat(base, temporary, 0);
     }
     close(fd);
     return rv;
+}
+
+int mk_files_store(const char *path, unsigned flags, unsigned mode, struct mk_bytes content,
+                   struct mk_fault *reterr)
+{
+    const int rv = files_store(AT_FDCWD, path, flags, mode, content, reterr);
+
+    return rv == MK_EIO && errno == ENOTDIR ? MK_ENOTFOUND : rv;
+}
+
+static int files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
+                       struct mk_fault *reterr)
+{
+    const int base = files_base(e, flags);
+
+    if (!files_make_folders(base, path))
+        return files_fail(path, reterr);
+    return files_store(base, path, flags, (flags & MK_FILES_SECRET) != 0 ? 0600 : 0644, content,
+                       reterr);
 }
 
 static void files_remove(struct mk_env *e, const char *path, unsigned flags)

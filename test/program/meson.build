@@ -2,6 +2,7 @@
 # programs.
 program_tests = {
   'attest': [coalition_exe],
+  'care': [coalition_exe],
   'check': [coalition_exe],
   'handshake': [coalition_exe],
   'mistakes': [coalition_exe],

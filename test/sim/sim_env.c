@@ -6,6 +6,8 @@
  * late, as timers do. */
 #include "world_int.h"
 
+#include <mosaik/files.h>
+
 #include <string.h>
 
 #define TIMER_LATE_MAX (100 * 1000ull) /* ns */
@@ -245,7 +247,8 @@ static int sim_files_write(struct mk_env *e, const char *path, unsigned flags,
 {
     int rv = sim_files_make_folders(e, sim_files_local(path));
 
-    (void)flags;
+    if ((flags & MK_FILES_NEW) != 0 && mk_files_exists(e, path, 0))
+        rv = MK_EEXISTS;
     if (rv == 0)
         rv = mk_file_store(e, sim_files_local(path), content);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", path, mk_strerror(rv));

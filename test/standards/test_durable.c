@@ -23,6 +23,11 @@ int fsync(int fd)
     return folder && folder_error != 0 ? -1 : 0;
 }
 
+int fdatasync(int fd)
+{
+    return fsync(fd);
+}
+
 static void assert_synced(const char *order)
 {
     mk_buf_put_u8(&synced, 0);
@@ -42,7 +47,6 @@ static void test_content_then_name(void **state)
     assert_synced("file before;folder after;");
     assert_true(unlink("x") == 0 && symlink("nowhere", "x") == 0);
     assert_int_equal(write_secret("x", text, NULL), MK_EEXISTS);
-    assert_synced("file before;");
     assert_true(unlink("x") == 0 && mkdir_durably("x/", 0700) == 0 && rmdir("x") == 0);
     assert_synced("folder after;");
     folder_error = EIO;
