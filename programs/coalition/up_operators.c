@@ -115,14 +115,16 @@ static int operator_content_renew(struct part *p)
     void *value = mk_arena_take(&f->arena, form->type->size);
     struct mk_id before = p->ids.content_hash;
     struct mk_fault fault = {{0}};
-    struct mk_buf b = {0};
+    struct mk_buf b = {0}, encoded = {0};
 
     coa_print_toml(&b, form, f->content);
     if (coa_read(value, form, "content", mk_str_of(mk_arena_keep(&f->arena, &b).p), &f->arena,
                  &fault) != 0)
         return complain(STATUS_USAGE, "%s: with the operators of `up`: %s", p->path, fault.text);
     f->content = value;
-    f->config.content = mk_encode_in(&f->arena, form->type, value);
+    coa_form_encode(&encoded, form, value);
+    f->config.content = mk_arena_bytes(&f->arena, mk_buf_bytes(&encoded));
+    mk_buf_done(&encoded);
     coa_organism_file_ids(f, &p->ids);
     p->rewritten = !mk_id_eq(&before, &p->ids.content_hash);
     return 0;
@@ -188,13 +190,12 @@ int up_choose_operators(struct up *u)
         struct coa_organism_file *f = p->organism;
         void *copy; /* the value that was read may share lists with the service's defaults */
 
-        if (f == NULL)
+        if (f == NULL || f->content == NULL)
             continue;
         copy = mk_arena_take(&f->arena, type->size);
-        if (f->content != NULL && mk_decode(copy, type, f->config.content, &f->arena, NULL) == 0) {
-            f->content = copy;
-            operator_mentions_find(u, p, type, copy, &mentions);
-        }
+        mk_datum_copy(copy, type, f->content, &f->arena);
+        f->content = copy;
+        operator_mentions_find(u, p, type, copy, &mentions);
     }
     for (struct part *p = u->parts; status == 0 && p < end; p++)
         status = operator_choose(u, p);
