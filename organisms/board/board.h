@@ -1,9 +1,10 @@
 /* board.h - tasks and traces that agents look at before they act (spec/society.md).
  *
  *   Post --> Open --Claim--> Held --Done--> Done
- *             ^ '--Release----' |
- *             |                 '--its lease ended `attempts` times--> Parked
- *             '-------------------the author's Release------------------'
+ *            |^ '-Release, Fail-' |
+ *            ||                   '--`attempts` failures or lapsed leases--> Parked
+ *            |'--------------------the author's Release---------------------'  ^
+ *            '--nobody claimed it for `expire`; or Cancel, which is final------'
  *
  * Each claim raises the task's fence, and only the holder of the present fence may finish it.
  * README.md in this folder is the manual. */
@@ -20,17 +21,26 @@ extern "C" {
 
 #define BOARD_BODY_MAX (16u << 10) /* bytes of a task, or of its result */
 #define BOARD_OPEN_MAX 16384u
-#define BOARD_NEXT_MAX 16u /* tasks that one query suggests */
+#define BOARD_NEXT_MAX 16u     /* tasks that one query suggests */
+#define BOARD_REASON_MAX 1024u /* bytes of why a task failed or was cancelled */
+#define BOARD_BATCH_MAX 256u   /* tasks that one CancelAll ends */
 
 #define BOARD_TABLE(F, S)                                      \
     F(S, coa_ms, half_life) /* of a task's strength */         \
     F(S, coa_ms, lease)                                        \
-    F(S, mk_u8, attempts) /* lapsed leases that park a task */ \
+    F(S, mk_u8, attempts) /* failures that park a task */      \
     F(S, mk_u16, claims)  /* tasks that one peer may hold */   \
-    F(S, mk_u32, open)    /* tasks that may be open or held */ \
+    F(S, mk_u32, open)    /* unfinished tasks of one author */ \
     F(S, mk_u32, mark)    /* the largest mark */               \
     F(S, coa_ms, keep)    /* of done and parked tasks */
 MK_STRUCT_DECLARE(board, BOARD_TABLE)
+
+/** The content of its file. It begins as a struct board; revision 1 added the rest. */
+#define BOARD_CONTENT_TABLE(F, S)                                \
+    BOARD_TABLE(F, S)                                            \
+    F(S, coa_ms, expire)      /* of a task that nobody claims */ \
+    F(S, mk_u16, results_mib) /* of results that are kept */
+MK_STRUCT_DECLARE(board_content, BOARD_CONTENT_TABLE)
 
 /* --- surfaces --------------------------------------------------------------------------------- */
 
@@ -52,26 +62,26 @@ MK_STRUCT_DECLARE(board_finished, BOARD_FINISHED_TABLE)
 MK_ENUM_DECLARE(board_state, BOARD_STATE_TABLE)
 
 /** A value of the map `tasks`. */
-#define BOARD_TASK_TABLE(F, S)                \
-    F(S, mk_u64, seq) /* of its last trace */ \
-    F(S, mk_peer, author)                     \
-    F(S, board_state, state)                  \
-    F(S, mk_u32, fence)                       \
-    F(S, mk_u8, lapsed)                       \
-    F(S, mk_u64, strength) /* as of at_ms */  \
+#define BOARD_TASK_TABLE(F, S)                                  \
+    F(S, mk_u64, seq) /* of its last trace */                   \
+    F(S, mk_peer, author)                                       \
+    F(S, board_state, state)                                    \
+    F(S, mk_u32, fence)                                         \
+    F(S, mk_u8, lapsed)    /* attempts that failed or lapsed */ \
+    F(S, mk_u64, strength) /* as of at_ms */                    \
     F(S, mk_u64, at_ms)    /* when it was last posted, marked, done or parked */
 MK_STRUCT_DECLARE(board_task, BOARD_TASK_TABLE)
 
 #define BOARD_MARKED_TABLE(F, S) F(S, mk_u32, amount)
 MK_STRUCT_DECLARE(board_marked, BOARD_MARKED_TABLE)
-#define BOARD_EVENT_TABLE(F, S)                                \
-    F(S, Posted, 0, mk_unit, posted) /* body: the task */      \
-    F(S, Marked, 1, board_marked, marked)                      \
-    F(S, Claimed, 2, mk_unit, claimed)                         \
-    F(S, Lapsed, 3, mk_unit, lapsed) /* author: who held it */ \
-    F(S, Released, 4, mk_unit, released)                       \
-    F(S, Done, 5, mk_unit, done) /* body: the result */        \
-    F(S, Parked, 6, mk_unit, parked)
+#define BOARD_EVENT_TABLE(F, S)                                                       \
+    F(S, Posted, 0, mk_unit, posted) /* body: the task */                             \
+    F(S, Marked, 1, board_marked, marked)                                             \
+    F(S, Claimed, 2, mk_unit, claimed) /* body: the task, if Posted is far back */    \
+    F(S, Lapsed, 3, mk_unit, lapsed)   /* author: who held it; body: why it failed */ \
+    F(S, Released, 4, mk_unit, released)                                              \
+    F(S, Done, 5, mk_unit, done)     /* body: the result */                           \
+    F(S, Parked, 6, mk_unit, parked) /* body: why it was cancelled */
 MK_ENUM_DECLARE(board_event, BOARD_EVENT_TABLE)
 
 /** An item of the stream `traces`. */
@@ -85,14 +95,34 @@ MK_ENUM_DECLARE(board_event, BOARD_EVENT_TABLE)
     F(S, voice_cites, cites) /* the author's word; the board does not resolve them */
 MK_STRUCT_DECLARE(board_trace, BOARD_TRACE_TABLE)
 
-enum { BOARD_TASKS, BOARD_TRACES, BOARD_SURFACES };
+MK_TEXT_DECLARE(board_reason) /* up to BOARD_REASON_MAX */
+#define BOARD_CAUSE_TABLE(F, S)             \
+    F(S, GivenBack, 0, mk_unit, given_back) \
+    F(S, Failed, 1, mk_unit, failed)        \
+    F(S, Lapsed, 2, mk_unit, lapsed)        \
+    F(S, Expired, 3, mk_unit, expired)      \
+    F(S, Cancelled, 4, mk_unit, cancelled)
+MK_ENUM_DECLARE(board_cause, BOARD_CAUSE_TABLE)
+
+/** A value of the map `outcomes`: what last kept a task from being done. Released readers know only
+ * the states above, so to them a task that expired or was cancelled is Parked. */
+#define BOARD_OUTCOME_TABLE(F, S)                         \
+    F(S, mk_u64, seq) /* of the trace */                  \
+    F(S, board_cause, cause)                              \
+    F(S, mk_peer, by) /* of Expired: the task's author */ \
+    F(S, board_reason, reason)
+MK_STRUCT_DECLARE(board_outcome, BOARD_OUTCOME_TABLE)
+MK_OPTION_DECLARE(board_opt_outcome, board_outcome)
+
+enum { BOARD_TASKS, BOARD_TRACES, BOARD_OUTCOMES, BOARD_SURFACES };
 extern const struct mk_surface_spec board_surfaces[BOARD_SURFACES];
 
-/* --- commands: each answers pc(BoardEntry) ---------------------------------------------------- */
+/* --- commands: all but CancelAll answer pc(BoardEntry) ------------------------------------------
+ */
 
-#define BOARD_POST_TABLE(F, S)                                             \
-    F(S, mk_u64, nonce) /* one that the author has used changes nothing */ \
-    F(S, board_body, body)                                                 \
+#define BOARD_POST_TABLE(F, S)                                    \
+    F(S, mk_u64, nonce) /* the same post again changes nothing */ \
+    F(S, board_body, body)                                        \
     F(S, voice_cites, cites)
 MK_STRUCT_DECLARE(board_post, BOARD_POST_TABLE)
 #define BOARD_MARK_TABLE(F, S) \
@@ -112,14 +142,32 @@ MK_STRUCT_DECLARE(board_fenced, BOARD_FENCED_TABLE)
     F(S, board_body, result)   \
     F(S, voice_cites, cites)
 MK_STRUCT_DECLARE(board_done, BOARD_DONE_TABLE)
+#define BOARD_FAIL_TABLE(F, S) \
+    F(S, mk_id, task)          \
+    F(S, mk_u32, fence)        \
+    F(S, board_reason, reason)
+MK_STRUCT_DECLARE(board_fail, BOARD_FAIL_TABLE)
+/** By the task's author or the operator. */
+#define BOARD_CANCEL_TABLE(F, S) \
+    F(S, mk_id, task)            \
+    F(S, board_reason, reason)
+MK_STRUCT_DECLARE(board_cancel, BOARD_CANCEL_TABLE)
+/** Cancels up to BOARD_BATCH_MAX of an author's unfinished tasks, and answers how many: pc(u32). */
+#define BOARD_CANCEL_ALL_TABLE(F, S) \
+    F(S, mk_peer, author)            \
+    F(S, board_reason, reason)
+MK_STRUCT_DECLARE(board_cancel_all, BOARD_CANCEL_ALL_TABLE)
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
-#define BOARD_COMMAND_TABLE(F, S)           \
-    F(S, Post, 0, board_post, post)         \
-    F(S, Mark, 1, board_mark, mark)         \
-    F(S, Claim, 2, board_claim, claim)      \
-    F(S, Renew, 3, board_fenced, renew)     \
-    F(S, Release, 4, board_fenced, release) \
-    F(S, Done, 5, board_done, done)
+#define BOARD_COMMAND_TABLE(F, S)                                                \
+    F(S, Post, 0, board_post, post)                                              \
+    F(S, Mark, 1, board_mark, mark)                                              \
+    F(S, Claim, 2, board_claim, claim)                                           \
+    F(S, Renew, 3, board_fenced, renew)                                          \
+    F(S, Release, 4, board_fenced, release)                                      \
+    F(S, Done, 5, board_done, done)                                              \
+    F(S, Fail, 6, board_fail, fail) /* this and the next came with revision 1 */ \
+    F(S, Cancel, 7, board_cancel, cancel)                                        \
+    F(S, CancelAll, 8, board_cancel_all, cancel_all)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim answers with the body. */
@@ -127,17 +175,18 @@ MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
     F(S, mk_id, id)                                         \
     F(S, board_task, task)                                  \
     F(S, mk_u64, posted)   /* the seq of its first trace */ \
-    F(S, board_body, body) /* of a task that is done: its result, while that trace is retained */
+    F(S, board_body, body) /* of a task that is done: its result, unless that is kept no more */
 MK_STRUCT_DECLARE(board_entry, BOARD_ENTRY_TABLE)
 
 /* --- queries ---------------------------------------------------------------------------------- */
 
 #define BOARD_NEXT_TABLE(F, S) F(S, mk_peer, peer)
 MK_STRUCT_DECLARE(board_next, BOARD_NEXT_TABLE)
-#define BOARD_QUERY_TABLE(F, S)                                                            \
-    F(S, Next, 0, board_next, next)  /* mk_ids: what that peer should claim, best first */ \
-    F(S, Show, 1, board_claim, show) /* BoardEntry */                                      \
-    F(S, Terms, 2, mk_unit, terms)   /* Board */
+#define BOARD_QUERY_TABLE(F, S)                                                                  \
+    F(S, Next, 0, board_next, next)        /* mk_ids: what that peer should claim, best first */ \
+    F(S, Show, 1, board_claim, show)       /* BoardEntry */                                      \
+    F(S, Terms, 2, mk_unit, terms)         /* Board */                                           \
+    F(S, Outcome, 3, board_claim, outcome) /* an option of BoardOutcome */
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */
@@ -152,6 +201,9 @@ struct board_order board_order(const struct mk_id *id, const struct board_task *
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life);
 /** Is it open, or held under a lease that has ended? */
 bool board_claimable(const struct board_task *task, uint64_t now_ms);
+
+/** Is the task done, and the entry's body not its result? Then that is kept no more. */
+bool board_result_is_gone(const struct board_entry *e);
 
 extern const struct coa_service board_service;
 

@@ -15,16 +15,27 @@ MK_OPTION_DECLARE(board_opt_text, mk_text)
 MK_OPTION_DEFINE(board_opt_text, mk_text)
 MK_STRUCT_DECLARE(board_result, RESULT_TABLE)
 MK_STRUCT_DEFINE(board_result, "BoardResult", RESULT_TABLE)
+#define EXPLAINED_TABLE(F, S) \
+    RESULT_TABLE(F, S)        \
+    F(S, board_outcome, outcome)
+MK_STRUCT_DECLARE(board_explained, EXPLAINED_TABLE)
+MK_STRUCT_DEFINE(board_explained, "BoardExplained", EXPLAINED_TABLE)
+#define CANCELLED_TABLE(F, S) F(S, mk_u32, cancelled)
+MK_STRUCT_DECLARE(board_cancelled, CANCELLED_TABLE)
+MK_STRUCT_DEFINE(board_cancelled, "BoardCancelled", CANCELLED_TABLE)
 
-static int command_deliver(struct coa_tool *t, const struct board_entry *e)
+/* outcome may be NULL. */
+static int command_deliver(struct coa_tool *t, const struct board_entry *e,
+                           const struct board_outcome *outcome)
 {
     const char *path = coa_tool_word(t, "-o", 0);
     const struct board_opt_text body = {e->body.n > 0 && mk_utf8_valid(e->body.p, e->body.n),
                                         {(const char *)e->body.p, e->body.n}};
-    const struct board_result result = {e->id, e->task.state, e->task.fence, e->task.strength,
-                                        body};
+    struct board_explained result = {e->id, e->task.state, e->task.fence, e->task.strength, body};
 
-    coa_tool_say(t, &board_result_type, &result);
+    if (outcome != NULL)
+        result.outcome = *outcome;
+    coa_tool_say(t, outcome != NULL ? &board_explained_type : &board_result_type, &result);
     return path != NULL ? coa_tool_write(t, path, /* secret= */ false, e->body) : 0;
 }
 
@@ -53,7 +64,7 @@ static int command_send(struct coa_tool *t, enum board_command_tag tag)
         status = society_bind(t, "board", &bond);
     if (status == 0)
         status = coa_tool_fail(t, command_execute(t, bond, c, &e, &fault), &fault);
-    return status != 0 ? status : command_deliver(t, &e);
+    return status != 0 ? status : command_deliver(t, &e, NULL);
 }
 
 static int command_post(struct coa_tool *t)
@@ -81,6 +92,37 @@ static int command_done(struct coa_tool *t)
     return command_send(t, board_command_Done);
 }
 
+static int command_fail(struct coa_tool *t)
+{
+    return command_send(t, board_command_Fail);
+}
+
+static int command_cancel_all(struct coa_tool *t)
+{
+    struct board_command c = {board_command_CancelAll};
+    struct board_cancelled all = {0};
+    struct mk_bond *bond = NULL;
+    uint32_t n = BOARD_BATCH_MAX;
+    const struct typed_call call = {&board_command_type, &c, &mk_u32_type, &n};
+    struct mk_fault fault;
+    int status = society_read_options(t, &board_cancel_all_type, &c.u, NULL);
+
+    if (status == 0)
+        status = society_bind(t, "board", &bond);
+    for (; status == 0 && n == BOARD_BATCH_MAX; all.cancelled += n)
+        status =
+            coa_tool_fail(t, coa_typed_execute(bond, call, coa_tool_left_ms(t), &fault), &fault);
+    if (status == 0)
+        coa_tool_say(t, &board_cancelled_type, &all);
+    return status;
+}
+
+static int command_cancel(struct coa_tool *t)
+{
+    return coa_tool_has(t, "--author") ? command_cancel_all(t)
+                                       : command_send(t, board_command_Cancel);
+}
+
 static int command_claim(struct coa_tool *t)
 {
     struct mk_id named = {{0}};
@@ -106,12 +148,15 @@ static int command_claim(struct coa_tool *t)
         rv = command_execute(t, bond,
                              &(struct board_command){board_command_Claim, .u.claim = {tasks.v[i]}},
                              &e, &fault);
-    return rv != 0 ? coa_tool_fail(t, rv, &fault) : command_deliver(t, &e);
+    return rv != 0 ? coa_tool_fail(t, rv, &fault) : command_deliver(t, &e, NULL);
 }
 
 static int command_show(struct coa_tool *t)
 {
     struct board_query q = {board_query_Show};
+    struct board_opt_outcome outcome = {0};
+    const struct typed_call why = {&board_query_type, &q, &board_opt_outcome_type, &outcome,
+                                   &t->arena};
     struct mk_bond *bond = NULL;
     struct board_entry e;
     int status = coa_tool_value(t, "--task", 0, &mk_id_type, &q.u.show.task);
@@ -120,14 +165,27 @@ static int command_show(struct coa_tool *t)
         status = society_bind(t, "board", &bond);
     if (status == 0)
         status = coa_tool_query(t, bond, &board_query_type, &q, &board_entry_type, &e);
-    return status != 0 ? status : command_deliver(t, &e);
+    if (status != 0)
+        return status;
+    if (board_result_is_gone(&e))
+        return coa_tool_error(t, MK_ENOTFOUND,
+                              "the task is done, but newer results have displaced its result; a "
+                              "board keeps as many as its `results_mib` allows");
+    /* A member of the first release does not know this query, and has no outcomes to tell. */
+    q.tag = board_query_Outcome;
+    if (e.task.state.tag != board_state_Done &&
+        coa_typed_query(bond, why, coa_tool_left_ms(t), NULL) != 0)
+        outcome.some = false;
+    return command_deliver(t, &e, outcome.some ? &outcome.v : NULL);
 }
 
 static const char *const options[] = {
     "--body: The task, up to 16 KiB",
     "--result: The result, up to 16 KiB",
     "--file: Read it from this file; - is standard input",
-    "--nonce: Posting again with the same key and nonce changes nothing (default: random)",
+    "--nonce: The same post again, with this key and nonce, changes nothing (default: random)",
+    "--reason: Why, up to 1 KiB",
+    "--author: Cancel all unfinished tasks of this peer",
     "--cites: A JSON list of evidence pointers",
     "--task: The task's id",
     "--amount: What the mark adds to the task's strength",
@@ -153,8 +211,14 @@ const struct coa_command board_commands[] = {
     {"board done",
      "COALITION [ROLE] --task ID --fence N [--result TEXT | --file FILE] [--cites JSON] --key FILE",
      "Finish a held task.", RESULT_KEYS, command_done, options},
-    {"board show", "COALITION [ROLE] --task ID [-o FILE]",
-     "Print a task's state and its body, or its result once it is done.", RESULT_KEYS, command_show,
+    {"board fail", "COALITION [ROLE] --task ID --fence N [--reason TEXT] --key FILE",
+     "Give up a held task.\nThat counts as one of its attempts.", RESULT_KEYS, command_fail,
      options},
+    {"board cancel", "COALITION [ROLE] (--task ID | --author PEER) [--reason TEXT] --key FILE",
+     "End tasks for good.\nIt takes their author's key or the operator's.",
+     RESULT_KEYS "; with --author: cancelled", command_cancel, options},
+    {"board show", "COALITION [ROLE] --task ID [-o FILE]",
+     "Print a task's state and its body, or its result once it is done.", RESULT_KEYS ", outcome",
+     command_show, options},
     {0},
 };

@@ -3,6 +3,8 @@
 
 #include "society/reporter.h"
 
+#define RESULTS_MIB_MAX 1024u /* a whole map of results of the largest size */
+
 enum { METRIC_TASKS, METRIC_LAPSED };
 static const struct mk_metric metrics[] = {
     {"board_tasks", "state", "Tasks on the board.", false},
@@ -12,7 +14,7 @@ static const struct mk_metric metrics[] = {
 
 static int service_check(const void *content, struct mk_fault *reterr)
 {
-    const struct board *b = content;
+    const struct board_content *b = content;
 
     if (b->half_life == 0)
         return mk_fault(reterr, MK_EMALFORMED, "half_life: half_life must be above 0");
@@ -24,14 +26,20 @@ static int service_check(const void *content, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EMALFORMED, "claims: claims must be at least 1");
     if (b->open == 0 || b->open > BOARD_OPEN_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "open: open must be 1 to %u", BOARD_OPEN_MAX);
+    if (b->expire < COA_SECOND_MS)
+        return mk_fault(reterr, MK_EMALFORMED, "expire: expire must be at least \"1s\"");
+    if (b->results_mib == 0 || b->results_mib > RESULTS_MIB_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "results_mib: results_mib must be 1 to %u",
+                        RESULTS_MIB_MAX);
     return 0;
 }
 
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 {
-    static const char *const states[] = {"open", "held", "done", "parked"};
+    static const char *const states[] = {"open", "held", "done", "parked", "cancelled"};
     const struct board_machine *b = board_machine_of(society_reported(d));
-    const size_t counts[] = {b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n};
+    const size_t counts[] = {b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n,
+                             b->cancelled.n};
 
     for (size_t i = 0; i < MK_COUNT(counts); i++)
         mk_metric_put(out, &metrics[METRIC_TASKS], &states[i], counts[i]);
@@ -42,8 +50,8 @@ static void service_status(const struct mk_driver *d, struct mk_buf *json)
 {
     const struct board_machine *b = board_machine_of(society_reported(d));
 
-    mk_buf_printf(json, "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu",
-                  b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n);
+    mk_buf_printf(json, "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu,\"cancelled\":%zu",
+                  b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n, b->cancelled.n);
 }
 
 static int service_driver(struct mk_driver **ret, const struct coa_start *s,
@@ -54,18 +62,23 @@ static int service_driver(struct mk_driver **ret, const struct coa_start *s,
     return 0;
 }
 
-static const struct board defaults = {.half_life = 10 * COA_MINUTE_MS,
-                                      .lease = 30 * COA_SECOND_MS,
-                                      .attempts = 3,
-                                      .claims = 4,
-                                      .open = 1000,
-                                      .mark = 1000,
-                                      .keep = 7 * COA_DAY_MS};
+static const struct board_content defaults = {.half_life = 10 * COA_MINUTE_MS,
+                                              .lease = 30 * COA_SECOND_MS,
+                                              .attempts = 3,
+                                              .claims = 4,
+                                              .open = 1000,
+                                              .mark = 1000,
+                                              .keep = 7 * COA_DAY_MS,
+                                              .expire = 30 * COA_DAY_MS,
+                                              .results_mib = 128};
 
 const struct coa_service board_service = {
     .type = "board",
     .about = "Holds tasks that agents post, claim under a lease and finish.",
-    .content = {.type = &board_type, .defaults = &defaults, .check = service_check},
+    .content = {.type = &board_content_type,
+                .defaults = &defaults,
+                .check = service_check,
+                .n_added = 2},
     COA_SURFACES(board_surfaces),
     .machine = board_machine_open,
     .driver = service_driver,

@@ -1,21 +1,49 @@
 /* state.h - the board's replicated state, shared by its files.
  *
- *   rules.c    the six commands
- *   machine.c  time, queries, opening */
+ *   rules.c      the commands
+ *   endings.c    how an attempt or a task ends without a result
+ *   retention.c  the caps, and what is forgotten when
+ *   machine.c    time, queries, snapshots
+ *
+ * What is marked "revision 1" stays empty until that is in force (docs/revisions.md). */
 #ifndef ORGANISMS_BOARD_STATE_H
 #define ORGANISMS_BOARD_STATE_H
 
 #include "board/board.h"
 #include "society/observer.h"
 
-#define BOARD_STEP_MS 1000u /* by which running machine time moves */
+#include <mosaik/cap.h>
 
-/** That a peer holds a task, or when it marked one. */
+#define BOARD_STEP_MS 1000u /* by which running machine time moves */
+/* While tasks wait, machine time moves at least this often. Of a longer step no more is counted
+ * towards `expire`, so an outage or a jump of the clocks does not empty the board. */
+#define BOARD_EXPIRY_STEP_MS COA_DAY_MS
+
+/** That a peer holds, marked, posted or gave back a task. */
 #define BOARD_TOUCH_TABLE(F, S) \
     F(S, mk_peer, peer)         \
     F(S, mk_id, task)           \
     F(S, mk_u64, at_ms)
 MK_STRUCT_DECLARE(board_touch, BOARD_TOUCH_TABLE)
+
+/** What is remembered of a Post for as long as its task. */
+#define BOARD_ORIGIN_TABLE(F, S)                                                 \
+    F(S, mk_id, task)                                                            \
+    F(S, mk_id, digest)  /* of the command, to tell a retry from another post */ \
+    F(S, mk_u64, traced) /* board_totals.traced at that time */
+MK_STRUCT_DECLARE(board_origin, BOARD_ORIGIN_TABLE)
+
+#define BOARD_KEPT_TABLE(F, S) \
+    F(S, mk_id, task)          \
+    F(S, board_body, result)
+MK_STRUCT_DECLARE(board_kept, BOARD_KEPT_TABLE)
+
+/** A peer's failures since it last finished a task. */
+#define BOARD_STREAK_TABLE(F, S) \
+    F(S, mk_peer, peer)          \
+    F(S, mk_u32, failures)       \
+    F(S, mk_u64, at_ms) /* of the last */
+MK_STRUCT_DECLARE(board_streak, BOARD_STREAK_TABLE)
 
 #define BOARD_PROGRESS_TABLE(F, S)                                     \
     F(S, mk_u64, now_ms)                                               \
@@ -23,12 +51,27 @@ MK_STRUCT_DECLARE(board_touch, BOARD_TOUCH_TABLE)
     F(S, mk_u64, lapsed)
 MK_STRUCT_DECLARE(board_progress, BOARD_PROGRESS_TABLE)
 
+#define BOARD_TOTALS_TABLE(F, S)                                                   \
+    F(S, mk_u64, running_ms)      /* the clock of `expire` */                      \
+    F(S, mk_u64, paused_until_ms) /* when the last pause of a failing peer ends */ \
+    F(S, mk_u64, traced)          /* bytes of all traces */                        \
+    F(S, mk_u64, result_bytes)    /* in `results` */
+MK_STRUCT_DECLARE(board_totals, BOARD_TOTALS_TABLE)
+
 struct board_machine {
     struct society_machine base;
-    struct board terms;
+    struct board_content terms;
     struct board_progress progress;
     struct coa_table unfinished, parked, done; /* of board_entry; done ones have no body */
     struct coa_table holds, marks;             /* of board_touch */
+
+    /* Revision 1. */
+    struct board_totals totals;
+    struct coa_table cancelled; /* of board_entry, without a body */
+    struct coa_table authors;   /* of board_touch: each unfinished task, and running_ms when it was
+                                 * last posted or claimed */
+    struct coa_table returns;   /* of board_touch: who gave back or failed what */
+    struct coa_table origins, results, streaks;
 };
 
 static inline struct board_machine *board_machine_of(const struct mk_machine *m)
@@ -36,13 +79,49 @@ static inline struct board_machine *board_machine_of(const struct mk_machine *m)
     return SOCIETY_OF(m, board_machine);
 }
 
+static inline bool board_is_revised(const struct board_machine *b)
+{
+    return b->base.machine.revision >= 1;
+}
+
 /* rules.c */
 struct board_entry *board_find(const struct board_machine *b, const struct mk_id *id);
 /** How many of these holds have a lease that has not ended. */
 size_t board_running(const struct board_machine *b, struct coa_range holds);
-/** Removes the done and parked tasks and the marks that are too old or too many. */
-void board_sweep(struct board_machine *b, struct mk_apply *a);
+/** Publishes a trace of a task; the caller gives its author, event, body and cites. */
+void board_trace(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                 struct board_trace trace);
+/** Makes a task open, if it is held. */
+void board_let_go(struct board_machine *b, struct board_entry *e);
+/** Starts an unfinished task's time until it expires, or starts it again. */
+void board_start_expiry(struct board_machine *b, const struct board_entry *e);
+/** Publishes the state in which a task has ended, and moves it into that table. It frees e. */
+void board_put_away(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                    struct coa_table *to);
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command);
+
+/* endings.c; each may move the task to another table, and so free e */
+/** The holder's lease has ended, and another peer has come. True: that parked the task. */
+bool board_lapse(struct board_machine *b, struct mk_apply *a, struct board_entry *e);
+void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e);
+void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                struct mk_str reason);
+void board_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                  struct mk_str reason);
+/** Parks the tasks that nobody has claimed for `expire`. */
+void board_expire(struct board_machine *b, struct mk_apply *a);
+/** For how much longer a peer that fails at everything is given no task; 0: it may claim. */
+uint64_t board_pause_ms(const struct board_machine *b, const struct mk_peer *peer);
+
+/* retention.c */
+struct mk_cap board_cap_of_tasks(const struct board_machine *b);
+struct mk_cap board_cap_of_marks(const struct board_machine *b);
+void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
+void board_keep_result(struct board_machine *b, const struct mk_id *task, struct mk_bytes result);
+/** Removes what is too old or too much. */
+void board_sweep(struct board_machine *b, struct mk_apply *a);
+/** The machine time at which board_sweep() or board_expire() next has work; or UINT64_MAX. */
+uint64_t board_sweep_due(const struct board_machine *b);
 
 /* machine.c */
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);

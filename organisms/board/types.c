@@ -5,6 +5,7 @@
 
 MK_BLOB_DEFINE(board_body, BOARD_BODY_MAX)
 MK_STRUCT_DEFINE(board, "Board", BOARD_TABLE)
+MK_STRUCT_DEFINE(board_content, "Board", BOARD_CONTENT_TABLE)
 MK_STRUCT_DEFINE(board_held, "BoardHeld", BOARD_HELD_TABLE)
 MK_STRUCT_DEFINE(board_finished, "BoardFinished", BOARD_FINISHED_TABLE)
 MK_ENUM_DEFINE(board_state, "BoardState", BOARD_STATE_TABLE)
@@ -12,11 +13,18 @@ MK_STRUCT_DEFINE(board_task, "Task", BOARD_TASK_TABLE)
 MK_STRUCT_DEFINE(board_marked, "BoardMarked", BOARD_MARKED_TABLE)
 MK_ENUM_DEFINE(board_event, "BoardEvent", BOARD_EVENT_TABLE)
 MK_STRUCT_DEFINE(board_trace, "Trace", BOARD_TRACE_TABLE)
+MK_TEXT_DEFINE(board_reason, BOARD_REASON_MAX, 0)
+MK_ENUM_DEFINE(board_cause, "BoardCause", BOARD_CAUSE_TABLE)
+MK_STRUCT_DEFINE(board_outcome, "BoardOutcome", BOARD_OUTCOME_TABLE)
+MK_OPTION_DEFINE(board_opt_outcome, board_outcome)
 MK_STRUCT_DEFINE(board_post, "BoardPost", BOARD_POST_TABLE)
 MK_STRUCT_DEFINE(board_mark, "BoardMark", BOARD_MARK_TABLE)
 MK_STRUCT_DEFINE(board_claim, "BoardClaim", BOARD_CLAIM_TABLE)
 MK_STRUCT_DEFINE(board_fenced, "BoardFenced", BOARD_FENCED_TABLE)
 MK_STRUCT_DEFINE(board_done, "BoardDone", BOARD_DONE_TABLE)
+MK_STRUCT_DEFINE(board_fail, "BoardFail", BOARD_FAIL_TABLE)
+MK_STRUCT_DEFINE(board_cancel, "BoardCancel", BOARD_CANCEL_TABLE)
+MK_STRUCT_DEFINE(board_cancel_all, "BoardCancelAll", BOARD_CANCEL_ALL_TABLE)
 MK_ENUM_DEFINE(board_command, "BoardCommand", BOARD_COMMAND_TABLE)
 MK_STRUCT_DEFINE(board_entry, "BoardEntry", BOARD_ENTRY_TABLE)
 MK_STRUCT_DEFINE(board_next, "BoardNext", BOARD_NEXT_TABLE)
@@ -25,6 +33,11 @@ MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
 const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {
     {.kind = MK_SURFACE_MAP, .name = "tasks", .key = &mk_id_type, .value = &board_task_type},
     {.kind = MK_SURFACE_STREAM, .name = "traces", .value = &board_trace_type},
+    {.kind = MK_SURFACE_MAP,
+     .name = "outcomes",
+     .key = &mk_id_type,
+     .value = &board_outcome_type,
+     .since = 1},
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)
@@ -48,4 +61,11 @@ bool board_claimable(const struct board_task *task, uint64_t now_ms)
 {
     return task->state.tag == board_state_Open ||
            (task->state.tag == board_state_Held && task->state.u.held.until_ms <= now_ms);
+}
+
+bool board_result_is_gone(const struct board_entry *e)
+{
+    struct mk_id hash = mk_hash(e->body);
+
+    return e->task.state.tag == board_state_Done && !mk_id_eq(&hash, &e->task.state.u.done.result);
 }

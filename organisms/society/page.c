@@ -19,7 +19,8 @@
 #define ITEMS_MAX 4096u        /* of one stream that are shown */
 #define BYTES_MAX (512u << 10) /* of those together */
 #define CITATIONS_MAX 4096u    /* pairs of members */
-#define IDLE_NS (60 * MK_S)    /* without a request, after which nothing is followed */
+#define SUMMARY_MS 5000u
+#define IDLE_NS (60 * MK_S) /* without a request, after which nothing is followed */
 
 #define CITATION_TABLE(F, S) \
     F(S, mk_member_id, from) \
@@ -27,6 +28,9 @@
     F(S, mk_u64, count)
 MK_STRUCT_DECLARE(society_citation, CITATION_TABLE)
 MK_STRUCT_DEFINE(society_citation, "SocietyCitation", CITATION_TABLE)
+MK_STRUCT_DEFINE(society_count, "SocietyCount", SOCIETY_COUNT_TABLE)
+MK_SEQ_DEFINE(society_counts, society_count, 16, 0)
+MK_STRUCT_DEFINE(society_summary, "SocietySummary", SOCIETY_SUMMARY_TABLE)
 
 extern const char *const society_page_files[][2];
 
@@ -42,10 +46,18 @@ struct page_stream {
     struct mk_buf *ring; /* the n items up to `last`, by index modulo ITEMS_MAX */
     uint64_t last;
     size_t n, bytes;
+    struct mk_buf summary;     /* the last answer to SOCIETY_SUMMARY_QUERY */
+    struct page_query *asking; /* NULL: none is under way */
+};
+
+struct page_query {
+    struct mk_exec exec;
+    struct page_stream *of; /* NULL: it is followed no more */
 };
 
 struct society_page {
     struct mk_host *host;
+    struct mk_machine *machine;
     struct mk_timer idle;
     struct page_stream streams[STREAMS_MAX];
     unsigned n_streams;
@@ -85,6 +97,9 @@ static void page_ended(struct mk_feed *feed, int status, const struct mk_fault *
 
 static void page_unfollow(struct page_stream *s)
 {
+    if (s->asking != NULL)
+        s->asking->of = NULL;
+    mk_buf_done(&s->summary);
     mk_feed_close(s->feed);
     mk_bond_close(s->bond);
     while (s->n > 0)
@@ -108,6 +123,39 @@ static bool page_follow(const struct society_page *p, struct page_stream *s)
         s->ended = mk_feed_open(s->bond, &s->feed, &s->spec, NULL, &cbs, s) != 0;
     }
     return status.state == MK_BOND_READY;
+}
+
+static void page_summarized(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                            const struct mk_fault *fault)
+{
+    struct page_query *q = mk_container_of(x, struct page_query, exec);
+
+    (void)fault;
+    if (q->of != NULL) {
+        q->of->asking = NULL;
+        mk_buf_clear(&q->of->summary);
+        if (status == 0)
+            mk_buf_put(&q->of->summary, outcome->answer.p, outcome->answer.n);
+    }
+    mk_free(q);
+}
+
+/* Another organism's answer comes in time for the page's next request. */
+static void page_summarize(const struct society_page *p, struct page_stream *s)
+{
+    if (s->own) {
+        mk_buf_clear(&s->summary);
+        if (p->machine->ops->query != NULL &&
+            p->machine->ops->query(p->machine, mk_host_surfaces(p->host), SOCIETY_SUMMARY_QUERY,
+                                   &s->summary, &(struct mk_fault){{0}}) != 0)
+            mk_buf_clear(&s->summary);
+    } else if (s->asking == NULL) {
+        s->asking = mk_alloc(sizeof *s->asking);
+        *s->asking = (struct page_query){{.cb = page_summarized}, s};
+        if (mk_query(s->bond, &s->asking->exec, SOCIETY_SUMMARY_QUERY, MK_READ_WEAK, SUMMARY_MS) !=
+            0)
+            page_summarized(&s->asking->exec, MK_EUNREACHABLE, NULL, NULL);
+    }
 }
 
 static void page_idle(struct mk_timer *t)
@@ -176,6 +224,18 @@ static void page_put_items(const struct society_page *p, const struct page_strea
     }
 }
 
+static void page_put_summary(const struct page_stream *s, struct mk_buf *out)
+{
+    struct mk_arena arena = {0};
+    const void *summary = mk_decode_in(&arena, &society_summary_type, mk_buf_bytes(&s->summary));
+
+    if (summary != NULL) {
+        mk_buf_put_str(out, ",\"summary\":");
+        mk_print_json(out, &society_summary_type, summary);
+    }
+    mk_arena_done(&arena);
+}
+
 static void page_put_stream(const struct society_page *p, struct page_stream *s, uint64_t after,
                             struct mk_buf *out)
 {
@@ -192,7 +252,11 @@ static void page_put_stream(const struct society_page *p, struct page_stream *s,
         mk_id_hex(&s->reference.stable_id, hex), s->spec.name, reached ? "true" : "false",
         (unsigned long long)s->last);
     page_put_items(p, s, after, out);
-    mk_buf_put_str(out, "]}");
+    mk_buf_put_str(out, "]");
+    if (reached)
+        page_summarize(p, s);
+    page_put_summary(s, out);
+    mk_buf_put_str(out, "}");
 }
 
 static void page_put_data(struct society_page *p, struct mk_str query, struct mk_buf *out)
@@ -305,6 +369,7 @@ struct society_page *society_page_new(const struct coa_start *s)
     struct society_page *p = mk_alloc(sizeof *p);
 
     p->idle.cb = page_idle;
+    p->machine = s->machine;
     p->citations = (struct coa_table){&society_citation_type, COA_KEY_SIZE(society_citation, to)};
     if (s->coalition != NULL)
         page_add_coalition(p, s, &own);

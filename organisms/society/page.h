@@ -9,6 +9,21 @@
 #include <coalition/service.h>
 #include <mosaik/evidence.h>
 
+/** The page holds only a stream's newest items, so it cannot count what is older. A machine may
+ * answer this query with a SocietySummary. */
+#define SOCIETY_SUMMARY_QUERY MK_BYTES("summary", 7)
+#define SOCIETY_OVERDUE_MAX 256u
+
+#define SOCIETY_COUNT_TABLE(F, S) \
+    F(S, mk_text, state)          \
+    F(S, mk_u64, n)
+MK_STRUCT_DECLARE(society_count, SOCIETY_COUNT_TABLE)
+MK_SEQ_DECLARE(society_counts, society_count)
+#define SOCIETY_SUMMARY_TABLE(F, S) \
+    F(S, society_counts, counts)    \
+    F(S, mk_ids, overdue) /* whose lease has ended, of which no item tells */
+MK_STRUCT_DECLARE(society_summary, SOCIETY_SUMMARY_TABLE)
+
 struct society_page;
 
 /** For a member's driver. The other functions do nothing if p is NULL. */

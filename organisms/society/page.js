@@ -37,9 +37,11 @@ function table(heads, rows) {
             rows.map(cells => el('tr', {}, cells.map(cell => el('td', {}, cell)))));
 }
 
-// A bar of how many things are in each state, with its legend.
-function tally(things, states) {
-  const counts = states.map(state => [state, things.filter(t => t.state === state).length]).filter(([, n]) => n > 0);
+// A bar of how many things are in each state, with its legend. The organism's summary counts all of them; without
+// one, only those of the items at hand are counted.
+function tally(things, states, summary) {
+  const count = state => Number(summary?.counts.find(c => c.state === state)?.n ?? things.filter(t => t.state === state).length);
+  const counts = states.map(state => [state, count(state)]).filter(([, n]) => n > 0);
   return [el('div', {class: 'bar'}, counts.map(([state, n]) => el('span', {class: state, style: `flex:${n}`}))),
           el('p', {}, counts.flatMap(([state, n], i) => [i > 0 ? ' · ' : '', badge(state, `${n} ${state}`)]))];
 }
@@ -94,12 +96,15 @@ function forecasts(items) {
     [shortId(question), ...(p.length > 0 ? [bar(p), `${Math.round(p[0] / 100)}%`, of.length] : ['no quorum', '–', '–'])]))];
 }
 
+// A market's clock is Unix time in ms, or the ticks of an Almanac, which stay far below any date.
+const closing = when => when > Date.UTC(2001, 0) ? new Date(Number(when)).toISOString().slice(0, 19).replace('T', ' ') : `tick ${when}`;
+
 function lots(events) {
   const byId = new Map();
   for (const {lot: id, event} of events) {
     const [kind, data] = variant(event), lot = byId.get(id);
     if (kind === 'Posted') {
-      byId.set(id, {id, state: 'open', bids: '–', total: '–'});
+      byId.set(id, {id, state: 'open', closes: closing(data.closes), bids: '–', total: '–'});
     } else if (kind === 'Cleared') {
       const amounts = data.awards.length > 0 ? data.awards.map(award => award.pays) : data.matched;
       byId.set(id, {id, state: amounts.length > 0 ? 'cleared' : 'unsold', bids: data.bids.length,
@@ -110,8 +115,8 @@ function lots(events) {
   }
   const all = [...byId.values()];
   return [tally(all, ['settled', 'cleared', 'open', 'failed', 'unsold']),
-          table(['Lot', 'State', 'Bids', 'Awarded'],
-                all.slice(-ROWS_SHOWN).reverse().map(lot => [shortId(lot.id), badge(lot.state), lot.bids, lot.total]))];
+          table(['Lot', 'State', 'Closes (UTC)', 'Bids', 'Awarded'], all.slice(-ROWS_SHOWN).reverse().map(lot =>
+            [shortId(lot.id), badge(lot.state), lot.state === 'open' ? lot.closes : '–', lot.bids, lot.total]))];
 }
 
 function bodyText(hex) {
@@ -124,15 +129,16 @@ function bodyText(hex) {
   }
 }
 
-function tasks(traces) {
+function tasks(traces, _, summary) {
   const states = {Posted: 'open', Lapsed: 'open', Released: 'open', Claimed: 'held', Done: 'done', Parked: 'parked'};
   const byId = new Map();
   for (const trace of traces.filter(t => t.event in states)) {
-    const body = trace.event === 'Posted' ? trace.body : byId.get(trace.task)?.body;
-    byId.set(trace.task, {...trace, body, state: states[trace.event]});
+    const body = ['Posted', 'Claimed'].includes(trace.event) && trace.body || byId.get(trace.task)?.body;
+    const overdue = trace.event === 'Claimed' && summary?.overdue.includes(trace.task);
+    byId.set(trace.task, {...trace, body, state: overdue ? 'lapsed' : states[trace.event]});
   }
   const all = [...byId.values()].sort((a, b) => b.seq - a.seq);
-  return [tally(all, ['done', 'held', 'open', 'parked']),
+  return [tally(all, ['done', 'held', 'open', 'parked', 'cancelled'], summary),
           table(['Latest', 'State', 'By', 'Claims'], all.slice(0, ROWS_SHOWN).map(t =>
             [t.body ? bodyText(t.body) : shortId(t.task), badge(t.state), shortId(t.author), t.fence]))];
 }
@@ -180,11 +186,11 @@ function citationGraph(edges) {
 
 const VIEWS = {ranks: ['Scores', scores], swarm: ['Forecasts', forecasts], rounds: ['Lots', lots], traces: ['Tasks', tasks]};
 
-function streamSection({stream, organism, member, items, last, reached}) {
-  const [title, view] = VIEWS[stream], parts = items.length > 0 ? view(items, member) : [];
+function streamSection({stream, organism, member, items, last, reached, summary}) {
+  const [title, view] = VIEWS[stream], parts = items.length > 0 ? view(items, member, summary) : [];
   if (!reached) parts.unshift(el('p', {}, 'Connecting to its committee…'));
   else if (items.length === 0) parts.push(el('p', {}, 'Nothing has been published yet.'));
-  else if (items.length < last) parts.push(el('p', {}, `From the last ${items.length} of ${last} items.`));
+  else if (items.length < last) parts.push(el('p', {}, `${summary ? 'The list is' : 'This is'} from the last ${items.length} of ${last} items.`));
   return section(title, organism, parts);
 }
 

@@ -23,14 +23,22 @@ __all__ = ['Board', 'Task']
 _CITES = 'cites:*' + POINTER
 _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,amount:u32,%s},Claim=2{task:id},'
                    'Renew=3{task:id,fence:u32},Release=4{task:id,fence:u32},'
-                   'Done=5{task:id,fence:u32,result:bytes,%s})' % (_CITES, _CITES, _CITES))
-_QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2)')
+                   'Done=5{task:id,fence:u32,result:bytes,%s},Fail=6{task:id,fence:u32,reason:str},'
+                   'Cancel=7{task:id,reason:str},CancelAll=8{author:peer,reason:str})' % (_CITES, _CITES, _CITES))
+_QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id})')
+_OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,Expired=3,Cancelled=4),'
+                   'by:peer,reason:str}')
 _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:peer,until_ms:u64},'
                  'Done=2{by:peer,result:id},Parked=3),fence:u32,lapsed:u8,strength:u64,at_ms:u64,'
                  'posted:u64,body:bytes}')
 _TERMS = type_of('Board{half_life:u64,lease:u64,attempts:u8,claims:u16,open:u32,mark:u32,keep:u64}')
 _NOT_FOUND = -5
 _RENEWALS_PER_LEASE = 3
+_REASON_BYTES, _BATCH = 1024, 256
+
+
+def _cut(reason: str) -> str:
+    return reason.encode(errors='replace')[:_REASON_BYTES].decode(errors='ignore')
 
 
 class Board:
@@ -51,7 +59,7 @@ class Board:
 
     @checked
     def post(self, body: bytes, *, cites: Sequence[Any] = (), nonce: Optional[int] = None) -> str:
-        """Returns the task's id. Posting again with the same nonce changes nothing."""
+        """Returns the task's id. The same post again changes nothing; another with its nonce is Refused."""
         nonce = secrets.randbits(64) if nonce is None else nonce
         return str(self._send('Post', nonce=nonce, body=body, cites=cites)['id'])
 
@@ -66,21 +74,49 @@ class Board:
         self._send('Release', task=task, fence=0)
 
     @checked
+    def cancel(self, task: str, reason: str = '') -> None:
+        """Ends a task for good. Its author and the operator may."""
+        self._send('Cancel', task=task, reason=_cut(reason))
+
+    @checked
+    def cancel_all(self, author: Optional[str] = None, reason: str = '') -> int:
+        """Cancels one's own unfinished tasks or, as the operator, that peer's. Returns how many."""
+        command = _COMMAND.encode({'CancelAll': {'author': author or self.bond.agent.peer, 'reason': _cut(reason)}})
+        total, last = 0, _BATCH
+        while last == _BATCH:
+            last = decode(self.bond.agent, type_of('u32'), self.bond.execute(command, self.timeout).answer)
+            total += last
+        return total
+
+    @checked
+    def outcome(self, task: str) -> Optional[dict[str, Any]]:
+        """What last kept a task from being done, if anything: `cause` (GivenBack, Failed, Lapsed, Expired or
+        Cancelled), `by` and `reason`."""
+        found = ask(self.bond, _QUERY.encode({'Outcome': {'task': task}}), _OUTCOME, self.timeout)
+        return dict(found) if found else None
+
+    def _why_parked(self, entry: dict[str, Any]) -> str:
+        with suppress(MosaikError):  # a member of the first release does not know the query
+            if (last := self.outcome(entry['id'])) and last['cause'] != 'Lapsed':
+                return f'the task has ended as {last["cause"]}' + (f', {last["reason"]!r}' if last['reason'] else '')
+        return f'{entry["lapsed"]} leases of this task lapsed'
+
+    @checked
     def show(self, task: str) -> dict[str, Any]:
         """The task's fields in the map `tasks`, with id and body. Once it is done, body is its result."""
         return dict(ask(self.bond, _QUERY.encode({'Show': {'task': task}}), _ENTRY, self.timeout))
 
     @checked
     def result(self, task: str, timeout: float = 10) -> bytes:
-        """Waits until the task is done. Refused: it is parked. NotFound: the result is no longer retained."""
+        """Waits until the task is done. Refused: it is parked or cancelled. NotFound: the result is gone."""
         def look() -> Optional[bytes]:
             entry = self.show(task)
             if entry['state'] == 'Parked':
-                raise fail(REFUSED, f'parked: {entry["lapsed"]} leases of this task lapsed')
+                raise fail(REFUSED, f'parked: {self._why_parked(entry)}')
             if 'Done' not in entry['state']:
                 return None
             if entry['state']['Done']['result'] != hash_of(entry['body']):
-                raise fail(_NOT_FOUND, 'the task is done, but its trace is no longer retained')
+                raise fail(_NOT_FOUND, 'the task is done, but newer results have displaced its result')
             return bytes(entry['body'])
         return poll(self.bond, look, timeout, 'the task is not done')
 
@@ -111,8 +147,9 @@ class Board:
 class Task:
     """A claimed task: id, body, author and fence.
 
-    Inside `with`, a thread renews the lease, and a task that is not done is released at the end.
-    held becomes False when the task is done, released, or lost to another agent.
+    Inside `with`, a thread renews the lease. A task that is not done at the end has failed if the block
+    raised an Exception, and is given back otherwise. held becomes False when the task is done, failed, given
+    back, cancelled or lost to another agent.
     """
 
     def __init__(self, board: Board, entry: dict[str, Any]) -> None:
@@ -141,6 +178,12 @@ class Task:
         self.held = False
 
     @checked
+    def fail(self, reason: str = '') -> None:
+        """Gives the task up, which counts as one of its attempts. Whoever may read the board sees the reason."""
+        self._send('Fail', reason=_cut(reason))
+        self.held = False
+
+    @checked
     def done(self, result: bytes = b'', *, cites: Sequence[Any] = ()) -> None:
         """Refused: the lease lapsed and another agent took the task."""
         self._send('Done', result=result, cites=cites)
@@ -158,9 +201,12 @@ class Task:
         self._keeper.start()
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *raised: object) -> None:
         self._left.set()
         self._keeper.join()
+        if self.held and raised and isinstance(raised[1], Exception):
+            with suppress(MosaikError):  # a board before revision 1 only knows giving back
+                self.fail(type(raised[1]).__name__)  # its message may hold a secret
         if self.held:
             with suppress(MosaikError):  # then the lease runs out
                 self.release()

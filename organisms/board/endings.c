@@ -1,0 +1,141 @@
+/* endings.c - how an attempt or a task ends without a result (state.h).
+ *
+ * Two things can go wrong again and again, and neither may stop the board. A task on which every
+ * worker fails is parked after `attempts`. A worker that fails at every task would park them all,
+ * so after a long streak its failures stop counting, and it pauses for a lease after each. */
+#include "board/state.h"
+
+#define STREAK_TASKS 16u /* that one peer can park without finishing any */
+
+static void endings_note(const struct board_machine *b, struct mk_apply *a,
+                         const struct board_entry *e, struct board_outcome outcome)
+{
+    outcome.seq = e->task.seq;
+    if (board_is_revised(b))
+        mk_apply_set(a, BOARD_OUTCOMES, &e->id, &outcome);
+}
+
+/* The outcome is NULL where that of the last attempt says why. */
+static void endings_park(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                         const struct board_outcome *outcome)
+{
+    bool final = outcome != NULL && outcome->cause.tag == board_cause_Cancelled;
+
+    board_let_go(b, e);
+    e->task.state.tag = board_state_Parked;
+    board_trace(b, a, e,
+                (struct board_trace){.author = outcome != NULL ? outcome->by : *mk_apply_sender(a),
+                                     .event.tag = board_event_Parked,
+                                     .body = mk_str_bytes(final ? outcome->reason : MK_STR(""))});
+    if (outcome != NULL)
+        endings_note(b, a, e, *outcome);
+    if (final)
+        e->body.n = 0;
+    board_put_away(b, a, e, final ? &b->cancelled : &b->parked);
+}
+
+/* --- attempts --------------------------------------------------------------------------------- */
+
+/* Ends the holder's attempt. Released readers know one event for an attempt that counts: Lapsed. */
+static bool endings_attempt(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                            struct board_outcome outcome, bool counts)
+{
+    outcome.by = e->task.state.u.held.by;
+    board_trace(
+        b, a, e,
+        (struct board_trace){.author = outcome.by,
+                             .event.tag = counts ? board_event_Lapsed : board_event_Released,
+                             .body = mk_str_bytes(outcome.reason)});
+    endings_note(b, a, e, outcome);
+    board_let_go(b, e);
+    if (board_is_revised(b))
+        coa_table_put(&b->returns, &(struct board_touch){outcome.by, e->id, b->progress.now_ms});
+    e->task.lapsed += counts;
+    if (e->task.lapsed < b->terms.attempts)
+        return false;
+    endings_park(b, a, e, NULL);
+    return true;
+}
+
+static bool endings_is_failing(const struct board_machine *b, const struct board_streak *streak)
+{
+    return streak != NULL && streak->failures > STREAK_TASKS * b->terms.attempts;
+}
+
+uint64_t board_pause_ms(const struct board_machine *b, const struct mk_peer *peer)
+{
+    const struct board_streak *streak = coa_table_find(&b->streaks, peer);
+
+    if (!endings_is_failing(b, streak))
+        return 0;
+    return mk_sub_sat(mk_add_sat(streak->at_ms, b->terms.lease), b->progress.now_ms);
+}
+
+/* Adds a failure to the holder's streak. True: it counts against the task. */
+static bool endings_blames_task(struct board_machine *b, const struct board_entry *e)
+{
+    struct board_streak streak = {e->task.state.u.held.by, 1, b->progress.now_ms};
+    const struct board_streak *before = coa_table_find(&b->streaks, &streak);
+
+    if (before != NULL)
+        streak.failures = before->failures + !endings_is_failing(b, before);
+    coa_table_put(&b->streaks, &streak);
+    if (!endings_is_failing(b, &streak))
+        return true;
+    b->totals.paused_until_ms = mk_add_sat(streak.at_ms, b->terms.lease);
+    return false;
+}
+
+bool board_lapse(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
+{
+    b->progress.lapsed++;
+    return endings_attempt(b, a, e, (struct board_outcome){.cause.tag = board_cause_Lapsed},
+                           /* counts= */ true);
+}
+
+/* Released clients give back what they fail at, so giving the same task back again is a failure. */
+void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
+{
+    bool again =
+        coa_table_find(&b->returns, &(struct board_touch){e->task.state.u.held.by, e->id}) != NULL;
+
+    endings_attempt(b, a, e, (struct board_outcome){.cause.tag = board_cause_GivenBack},
+                    again && endings_blames_task(b, e));
+}
+
+void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                struct mk_str reason)
+{
+    endings_attempt(b, a, e,
+                    (struct board_outcome){.cause.tag = board_cause_Failed, .reason = reason},
+                    endings_blames_task(b, e));
+}
+
+/* --- tasks ------------------------------------------------------------------------------------ */
+
+void board_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                  struct mk_str reason)
+{
+    endings_park(b, a, e,
+                 &(struct board_outcome){.cause.tag = board_cause_Cancelled,
+                                         .by = *mk_apply_sender(a),
+                                         .reason = reason});
+}
+
+void board_expire(struct board_machine *b, struct mk_apply *a)
+{
+    for (unsigned n = 0; n < BOARD_BATCH_MAX; n++) {
+        const struct board_touch *oldest = coa_table_oldest(&b->authors);
+        struct board_entry *e;
+
+        if (oldest == NULL || b->totals.running_ms - oldest->at_ms < b->terms.expire)
+            return;
+        e = board_find(b, &oldest->task);
+        if (board_claimable(&e->task, b->progress.now_ms))
+            endings_park(
+                b, a, e,
+                &(struct board_outcome){.cause.tag = board_cause_Expired, .by = e->task.author});
+        else
+            board_start_expiry(b, e);
+    }
+}

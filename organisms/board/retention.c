@@ -1,0 +1,123 @@
+/* retention.c - the board's caps, and what it forgets when (state.h). */
+#include "board/state.h"
+
+/* An author may have `open` tasks, as programs for the first release expect. mk_cap_admit() gives
+ * one key four fifths of a cap, so the board holds a quarter more, for all the others. */
+struct mk_cap board_cap_of_tasks(const struct board_machine *b)
+{
+    return (struct mk_cap){"unfinished_tasks", b->unfinished.n,
+                           b->terms.open + (board_is_revised(b) ? b->terms.open / 4 : 0),
+                           .remedy = "finish tasks, or cancel them with `board cancel`"};
+}
+
+struct mk_cap board_cap_of_marks(const struct board_machine *b)
+{
+    return (struct mk_cap){"marks", b->marks.n, SOCIETY_KEYS_MAX,
+                           .remedy = "wait, since a mark counts for one half_life"};
+}
+
+/* The room that the map `tasks` has left for them. */
+static size_t retention_done_max(const struct board_machine *b)
+{
+    return SOCIETY_KEYS_MAX - b->unfinished.n - b->parked.n - b->cancelled.n;
+}
+
+static uint64_t retention_result_bytes_max(const struct board_machine *b)
+{
+    return (uint64_t)b->terms.results_mib << 20;
+}
+
+void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    const struct board_machine *b = board_machine_of(m);
+
+    (void)s;
+    mk_caps_put(io, board_cap_of_tasks(b));
+    mk_caps_put(io, board_cap_of_marks(b));
+    mk_caps_put(io, (struct mk_cap){"parked_tasks", b->parked.n, b->terms.open, .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"done_tasks", b->done.n, retention_done_max(b), .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"result_bytes", b->totals.result_bytes,
+                                    retention_result_bytes_max(b), .rolls = true});
+}
+
+/* --- forgetting ------------------------------------------------------------------------------- */
+
+void board_keep_result(struct board_machine *b, const struct mk_id *task, struct mk_bytes result)
+{
+    if (result.n == 0)
+        return;
+    coa_table_put(&b->results, &(struct board_kept){*task, result});
+    b->totals.result_bytes += result.n;
+}
+
+static void retention_drop_result(struct board_machine *b, const struct board_kept *kept)
+{
+    if (kept == NULL)
+        return;
+    b->totals.result_bytes -= kept->result.n;
+    coa_table_remove(&b->results, kept);
+}
+
+static bool retention_is_over(const struct board_machine *b, uint64_t at_ms, uint64_t life_ms)
+{
+    return mk_add_sat(at_ms, life_ms) <= b->progress.now_ms;
+}
+
+static void retention_forget_tasks(struct board_machine *b, struct mk_apply *a, struct coa_table *t,
+                                   size_t limit)
+{
+    const struct board_entry *e;
+
+    while ((e = coa_table_oldest(t)) != NULL &&
+           (t->n > limit || retention_is_over(b, e->task.at_ms, b->terms.keep))) {
+        mk_apply_set(a, BOARD_TASKS, &e->id, NULL);
+        if (board_is_revised(b))
+            mk_apply_set(a, BOARD_OUTCOMES, &e->id, NULL);
+        retention_drop_result(b, coa_table_find(&b->results, &e->id));
+        coa_table_remove(&b->origins, &e->id);
+        coa_table_remove(t, e);
+    }
+}
+
+static void retention_forget_touches(struct board_machine *b, struct coa_table *t, uint64_t life_ms)
+{
+    const struct board_touch *touch;
+
+    while ((touch = coa_table_oldest(t)) != NULL && retention_is_over(b, touch->at_ms, life_ms))
+        coa_table_remove(t, touch);
+}
+
+void board_sweep(struct board_machine *b, struct mk_apply *a)
+{
+    const struct board_streak *streak;
+
+    retention_forget_tasks(b, a, &b->parked, b->terms.open); /* they keep their bodies */
+    retention_forget_tasks(b, a, &b->cancelled, b->terms.open);
+    retention_forget_tasks(b, a, &b->done, retention_done_max(b));
+    while (b->totals.result_bytes > retention_result_bytes_max(b))
+        retention_drop_result(b, coa_table_oldest(&b->results));
+    retention_forget_touches(b, &b->marks, b->terms.half_life);
+    retention_forget_touches(b, &b->returns, b->terms.expire);
+    while ((streak = coa_table_oldest(&b->streaks)) != NULL &&
+           retention_is_over(b, streak->at_ms, b->terms.expire))
+        coa_table_remove(&b->streaks, streak);
+    coa_table_trim(&b->returns, SOCIETY_KEYS_MAX);
+    coa_table_trim(&b->streaks, SOCIETY_KEYS_MAX);
+}
+
+uint64_t board_sweep_due(const struct board_machine *b)
+{
+    const struct board_entry *ended[] = {coa_table_oldest(&b->done), coa_table_oldest(&b->parked),
+                                         coa_table_oldest(&b->cancelled)};
+    const struct board_touch *mark = coa_table_oldest(&b->marks);
+    const struct board_touch *waiting = coa_table_oldest(&b->authors);
+    uint64_t due = mark != NULL ? mk_add_sat(mark->at_ms, b->terms.half_life) : UINT64_MAX, left;
+
+    for (size_t i = 0; i < MK_COUNT(ended); i++)
+        if (ended[i] != NULL)
+            due = mk_min(due, mk_add_sat(ended[i]->task.at_ms, b->terms.keep));
+    if (waiting == NULL)
+        return due;
+    left = mk_sub_sat(b->terms.expire, b->totals.running_ms - waiting->at_ms);
+    return mk_min(due, b->progress.now_ms + mk_max(mk_min(left, BOARD_EXPIRY_STEP_MS), 1));
+}

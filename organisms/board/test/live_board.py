@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""A board in long use, with a real committee: a careless author, a bad task, and more traces than are retained.
+
+  live_board.py PROGRAM        Speaks TAP.
+"""
+import asyncio
+import json
+import sys
+import tempfile
+import urllib.request
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+from live_bed import ask, run
+from service_bed import coalition_of, organism
+from tap import PATIENCE, play, until
+
+from mosaik import Agent, NotFound, Refused, TimedOut, aio
+from mosaik.board import Board
+
+WAIT = ('-t', str(PATIENCE))
+LARGE = 16000
+
+
+def board_of(up, stack):
+    return Board(stack.enter_context(Agent()).bind_file(up.file, 'board'), PATIENCE)
+
+
+def refusal(act, error=Refused):
+    try:
+        act()
+    except error as e:
+        return str(e)
+    raise AssertionError('it was not refused')
+
+
+def get(up, path):
+    with urllib.request.urlopen(up.members['board-1']['http'] + path, timeout=PATIENCE) as answer:
+        return answer.read().decode()
+
+
+def careless(up, stack):
+    """one author's flood shows everywhere, leaves room, and is cancelled by the operator"""
+    flood, other = board_of(up, stack), board_of(up, stack)
+    tasks = [flood.post(b'again') for _ in range(20)]
+    assert refusal(lambda: flood.post(b'again')).startswith('full: this key has its share')
+    assert 'warning: unfinished_tasks 20 of 25, nearly full' in run('status', up.file, *WAIT)[1]
+    assert 'cap="unfinished_tasks",at_limit="refuses"} 20\n' in get(up, '/metrics')
+    assert get(up, '/readyz') == 'ready\nboard: unfinished_tasks is nearly full, 20 of 25\n'
+    other.cancel(other.post(b'real work'), 'no need')
+    assert refusal(lambda: other.cancel(tasks[0])).startswith('author: ')
+    assert ask('board', 'cancel', up.file, 'board', '--author', flood.bond.agent.peer, '--reason', 'a loop',
+               '--key', up.key, *WAIT) == {'cancelled': 20}
+    shown = ask('board', 'show', up.file, 'board', '--task', tasks[0], *WAIT)['outcome']
+    assert (shown['cause'], shown['reason']) == ('Cancelled', 'a loop')
+    assert refusal(lambda: flood.result(tasks[0])) == "parked: the task has ended as Cancelled, 'a loop'"
+    assert get(up, '/readyz') == 'ready\n' and flood.cancel_all() == 0
+
+
+def poison(up, stack):
+    """the manual's worker parks the task on which its work raises, and does the others"""
+    board, tries = board_of(up, stack), []
+    tasks = [board.post(b'%d' % n) for n in range(5)]
+    with suppress(TimedOut):
+        while len(tries) < 20:
+            with suppress(ZeroDivisionError), board.take(0) as task:
+                tries.append(task.body)
+                task.done(b'%d' % (12 // int(task.body)))
+    assert tries.count(b'0') == 3 and [board.result(task) for task in tasks[1:]] == [b'12', b'6', b'4', b'3']
+    assert board.outcome(tasks[0])['reason'] == 'ZeroDivisionError' and board.show(tasks[0])['state'] == 'Parked'
+
+
+def page(up, stack):
+    """/society counts the whole board, and tells a lease that has ended"""
+    board = board_of(up, stack)
+    task = board.claim(board.post(b'slow'))
+
+    def summary():
+        return json.loads(get(up, '/society.json'))['streams'][0]['summary']
+    until(lambda: summary()['overdue'] == [task.id], 'the lease to end')
+    assert {c['state']: c['n'] for c in summary()['counts']} == {'done': 4, 'held': 0, 'open': 1, 'parked': 1, 'cancelled': 20}
+    task.done()
+
+
+def outlast(up, stack):
+    """tasks and results outlast their traces, also at a door; a result that is gone is an error"""
+    board = board_of(up, stack)
+    home = Path(up.dir).parent / 'scout'
+    ask('agent', 'new', 'scout', '-o', str(home))
+
+    def pass_by(n):
+        for _ in range(n):
+            task = board.claim(board.post(b'q' * LARGE))
+            task.done(b'r' * LARGE)
+        return task.id
+
+    async def at_the_door():
+        async with aio.Agent(up.file, home=str(home), timeout=PATIENCE) as me:
+            async with me.task() as task:
+                assert task.text == 'waits'
+                await asyncio.to_thread(pass_by, 600)
+                await task.done('at last')
+            unwanted = await me.post_task('unwanted')
+            with suppress(KeyError):
+                async with me.task(unwanted):
+                    raise KeyError
+            assert (await me.verify(await me.cancel_task(unwanted, 'enough'))).value['body'] == b'enough'
+
+    early, waiting = pass_by(1), board.post(b'waits')
+    pass_by(600)
+    assert board.result(early) == b'r' * LARGE
+    asyncio.run(at_the_door())
+    assert board.result(waiting) == b'at last'
+    assert 'displaced' in refusal(lambda: board.result(early), NotFound)
+    status, _, err = run('board', 'show', up.file, 'board', '--task', early, '-o', str(home / 'result'), *WAIT)
+    assert status != 0 and 'results_mib' in err and not (home / 'result').exists(), err
+
+
+with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
+    file = organism(folder, 'board', 'board', 'open = 20\nlease = "5s"\nresults_mib = 17')
+    with coalition_of(folder, [file], '--http') as running, ExitStack() as agents:
+        sys.exit(1 if play([careless, poison, page, outlast], running, agents) else 0)
