@@ -32,8 +32,10 @@ static void a2a_status_done(struct door_request *r, const struct door_answer *a)
 
     if (a2a_failed(x, a))
         return;
-    task = json_pack("{s:s,s:s,s:{s:s+}}", "id", id, "contextId", id, "status", "state",
-                     "TASK_STATE_", states[web_get_number(a->value, "state")]);
+    task = json_pack(
+        "{s:s,s:s,s:{s:s+}}", "id", id, "contextId", id, "status", "state", "TASK_STATE_",
+        json_object_get(a->value, "cancelled") != NULL ? "CANCELED"
+                                                       : states[web_get_number(a->value, "state")]);
     if (result != NULL)
         json_object_set_new(task, "artifacts",
                             json_pack("[{s:s,s:[{s:O}],s:{s:s}}]", "artifactId", "result", "parts",
@@ -121,7 +123,8 @@ void door_a2a_receive(struct door_client *client, const struct mk_http_message *
     else if (web_is(x->message, "method", "GetTask"))
         a2a_status(x, web_get_text(x->params, "id"), false);
     else if (web_is(x->message, "method", "CancelTask"))
-        door_rpc_fail(x, A2A_NOT_CANCELABLE, "A task on the board cannot be taken back", NULL);
+        door_rpc_fail(x, A2A_NOT_CANCELABLE,
+                      "Only the door's agent can cancel a task, with review_task", NULL);
     else
         door_rpc_fail(x, A2A_UNSUPPORTED, "Only SendMessage and GetTask are supported", NULL);
 }

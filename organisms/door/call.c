@@ -8,9 +8,9 @@
 #define TICK_MS 1000u /* between two steps at most, and between two notices of progress */
 
 static const struct door_tool *const tools[] = {
-    &door_overview, &door_read,        &door_verify,    &door_say,         &door_forecast,
-    &door_label,    &door_post_task,   &door_take_task, &door_finish_task, &door_bid,
-    &door_ask,      &door_task_status, &door_purse};
+    &door_overview, &door_read,      &door_verify,      &door_say,         &door_forecast,
+    &door_label,    &door_post_task, &door_take_task,   &door_finish_task, &door_review_task,
+    &door_bid,      &door_ask,       &door_task_status, &door_purse};
 
 const struct door_tool *door_tool_named(const char *name)
 {
@@ -96,7 +96,9 @@ static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *ou
     struct door_call *c = mk_container_of(x, struct door_call, exec);
 
     c->sending = false;
-    c->sent = true;
+    c->sent |= !c->querying;
+    c->queried = c->querying;
+    c->querying = false;
     c->status =
         mk_fault(&c->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
     mk_buf_clear(&c->answer);
@@ -125,6 +127,17 @@ void door_send(struct door_call *c, struct door_component *to, const struct mk_t
                const void *command)
 {
     door_send_bytes(c, to, mk_encode_in(&c->arena, type, command));
+}
+
+void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
+                const void *query)
+{
+    int rv = mk_query(to->bond, &c->exec, mk_encode_in(&c->arena, type, query), MK_READ_LINEAR,
+                      c->door->timeout_ms);
+
+    c->sending = c->querying = true;
+    if (rv != 0)
+        call_sent(&c->exec, rv, NULL, NULL);
 }
 
 bool door_was_sent(struct door_call *c, const struct door_component *to)

@@ -24,6 +24,7 @@ static const char first_mandate[] =
     "post_task   = \"30/h\"\n"
     "take_task   = \"30/h\"\n"
     "finish_task = \"30/h\"\n"
+    "review_task = \"30/h\"\n"
     "# bid       = \"confirm 10/d\"\n"
     "# ask       = \"200/d\"  # the broker, for a coupon each time\n"
     "# renew     = \"1/d\"    # deploy params that won a trial\n\n"

@@ -71,7 +71,8 @@ struct door_tool {
     bool (*acts_on)(const struct door *d, const struct door_surface *s);
 };
 extern const struct door_tool door_overview, door_read, door_verify, door_say, door_forecast,
-    door_label, door_post_task, door_take_task, door_finish_task, door_bid, door_ask;
+    door_label, door_post_task, door_take_task, door_finish_task, door_review_task, door_bid,
+    door_ask;
 extern const struct door_tool door_task_status, door_purse; /* for A2A and Python; MCP lacks them */
 extern const struct door_tool door_life_tools[]; /* for Python with a HOME; ends with a zero */
 /** Of {nonce, deadline}: {request, unit_ms, prices by provider}; and sending that request. */
@@ -103,8 +104,9 @@ struct door_call {
     bool resumed;      /* an earlier call began it, and may have been committed */
     json_t *question;  /* for a person */
     struct mk_exec exec;
-    bool sending, sent; /* no step runs while sending */
-    int status;         /* of what was sent */
+    bool sending, sent;     /* no step runs while sending */
+    bool querying, queried; /* the last that was sent is a query; and its answer has come */
+    int status;             /* of what was sent */
     struct mk_fault fault;
     struct mk_buf answer;
 };
@@ -130,6 +132,9 @@ bool door_every(struct door_call *c, uint64_t ms);
 void door_send(struct door_call *c, struct door_component *to, const struct mk_type *type,
                const void *command);
 void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_bytes command);
+/** The same for a query of another committee. The step runs again once c->queried is set. */
+void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
+                const void *query);
 /** Has door_send() ended? Then so has the call, with {} or the error. */
 bool door_was_sent(struct door_call *c, const struct door_component *to);
 /** A member of `extra`: arguments for programs, which tools.json does not offer to models. */

@@ -13,6 +13,7 @@
     F(S, mk_text, post_task)   \
     F(S, mk_text, take_task)   \
     F(S, mk_text, finish_task) \
+    F(S, mk_text, review_task) \
     F(S, mk_text, bid)         \
     F(S, mk_text, ask)         \
     F(S, mk_text, renew)

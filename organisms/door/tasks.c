@@ -1,4 +1,4 @@
-/* tasks.c - the board's tools: post_task, take_task, finish_task, and a task's status for A2A.
+/* tasks.c - the board's tools: posting, taking, finishing and cancelling, and a task's status.
  *
  * An act's record names its task and where the stream `traces` stood. The act is done when the
  * agent's own trace appears after that. Sending it again is safe: a post has a nonce, a held task
@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define RENEWALS_PER_LEASE 3u
+#define EVENT(name) (1u << board_event_##name) /* in a set of events */
 
 /* The coalition's first board, as one step sees it. */
 struct view {
@@ -57,9 +58,10 @@ static bool tasks_is_ours(const struct view *v, struct board_task *ret, const st
            mk_peer_eq(&ret->state.u.held.by, &v->call->door->key.peer);
 }
 
-/* The newest trace of that task and event after the index `from`. author NULL: anybody's. */
+/* The newest trace of that task and one of these events after the index `from`. author NULL:
+ * anybody's. */
 static bool tasks_search(const struct view *v, struct board_trace *ret, const struct mk_id *id,
-                         enum board_event_tag event, const struct mk_peer *author, uint64_t from)
+                         unsigned events, const struct mk_peer *author, uint64_t from)
 {
     const struct mk_archive *archive = v->traces->archive;
     struct mk_bytes item;
@@ -67,7 +69,7 @@ static bool tasks_search(const struct view *v, struct board_trace *ret, const st
     for (uint64_t i = mk_archive_status(archive)->last;
          i > from && mk_archive_item(archive, i, &item, NULL); i--) {
         if (mk_decode(ret, &board_trace_type, item, &v->call->arena, NULL) == 0 && ret->seq == i &&
-            ret->event.tag == event && mk_id_eq(&ret->task, id) &&
+            (events & 1u << ret->event.tag) != 0 && mk_id_eq(&ret->task, id) &&
             (author == NULL || mk_peer_eq(author, &ret->author)))
             return true;
     }
@@ -75,15 +77,14 @@ static bool tasks_search(const struct view *v, struct board_trace *ret, const st
 }
 
 /* Has the act left its trace? The map must have caught up too, for the agent's next call. */
-static bool tasks_happened(const struct view *v, struct board_trace *ret,
-                           enum board_event_tag event)
+static bool tasks_happened(const struct view *v, struct board_trace *ret, unsigned events)
 {
     const struct door_call *c = v->call;
     struct mk_id id = web_get_id(c->record, "task");
     struct board_task task;
 
     if (c->record == NULL ||
-        !tasks_search(v, ret, &id, event, &c->door->key.peer, web_get_number(c->record, "from")))
+        !tasks_search(v, ret, &id, events, &c->door->key.peer, web_get_number(c->record, "from")))
         return false;
     return tasks_get(v, &task, &id) ? task.seq >= ret->seq : c->resumed;
 }
@@ -119,19 +120,56 @@ static bool tasks_body(struct door_call *c, struct mk_bytes *ret, const char *na
            door_fail(c, "argument", "%s: at most %u bytes of UTF-8", name, BOARD_BODY_MAX);
 }
 
-/* The task of the trace that the argument `task` names. */
-static bool tasks_named(const struct view *v, struct mk_id *ret, struct door_found *ret_found)
+/* The task that this door holds under that ref, whose trace may have left the archive since. */
+static bool tasks_held_as(const struct door *d, struct mk_id *ret, const json_t *ref)
+{
+    mk_list_each_of (const struct door_call, duty, &d->calls, node) {
+        if (duty->is_duty && duty->tool == &door_take_task &&
+            json_equal(ref, json_object_get(json_object_get(duty->record, "outcome"), "ref"))) {
+            *ret = web_get_id(duty->record, "task");
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The task that the argument `task` names, by its id or a trace's ref. *ret_found is that trace, or
+ * NULL where the archive lacks it. */
+static bool tasks_named(const struct view *v, struct mk_id *ret,
+                        const struct door_found **ret_found)
 {
     struct door_call *c = v->call;
+    json_t *name = json_object_get(c->arguments, "task");
+    struct door_found *found = mk_arena_take(&c->arena, sizeof *found);
     struct board_trace trace;
+    struct door_ref ref;
 
-    if (!door_find(c, ret_found, "task", json_object_get(c->arguments, "task")))
+    *ret_found = NULL;
+    *ret = web_get_id(c->arguments, "task");
+    if (!mk_id_is_zero(ret))
+        return true;
+    if (door_ref_parse(&ref, web_str(name)) &&
+        ref.index < mk_archive_status(v->traces->archive)->first &&
+        tasks_held_as(c->door, ret, name))
+        return true;
+    if (!door_find(c, found, "task", name))
         return false;
-    if (ret_found->surface != v->traces ||
-        mk_decode(&trace, &board_trace_type, ret_found->payload, &c->arena, NULL) != 0)
+    if (found->surface != v->traces ||
+        mk_decode(&trace, &board_trace_type, found->payload, &c->arena, NULL) != 0)
         return door_fail(c, "argument", "task: a ref of %s", v->traces->name);
     *ret = trace.task;
+    *ret_found = found;
     return true;
+}
+
+/* Asks the board, once. True: c->status and c->answer are those of this query. */
+static bool tasks_asked(const struct view *v, struct board_query query)
+{
+    if (v->call->queried)
+        return true;
+    if (door_need_current(v->call, v->traces))
+        door_query(v->call, v->traces->component, &board_query_type, &query);
+    return false;
 }
 
 /* --- posting, finishing ----------------------------------------------------------------------- */
@@ -146,7 +184,7 @@ static void tasks_post(struct door_call *c)
 
     if (!tasks_view(&v, c))
         return;
-    if (tasks_happened(&v, &trace, board_event_Posted)) {
+    if (tasks_happened(&v, &trace, EVENT(Posted))) {
         c->result = json_pack("{s:o,s:s}", "ref", door_ref_at(v.traces, trace.seq), "id",
                               web_get_text(c->record, "task"));
         return;
@@ -162,66 +200,107 @@ static void tasks_post(struct door_call *c)
     tasks_send(&v, &id, &command, NULL);
 }
 
+static enum board_command_tag tasks_outcome(const json_t *arguments)
+{
+    if (json_object_get(arguments, "outcome") == NULL)
+        return json_object_get(arguments, "result") != NULL ? board_command_Done
+                                                            : board_command_Release;
+    return web_is(arguments, "outcome", "done")     ? board_command_Done
+           : web_is(arguments, "outcome", "failed") ? board_command_Fail
+                                                    : board_command_Release;
+}
+
+/* A reason that is too long is cut, since the failure matters more than its wording. */
+static struct mk_str tasks_reason(struct mk_bytes text)
+{
+    size_t n = mk_min(text.n, BOARD_REASON_MAX);
+
+    while (!mk_utf8_valid(text.p, n))
+        n--;
+    return (struct mk_str){(const char *)text.p, n};
+}
+
 static void tasks_finish(struct door_call *c)
 {
-    bool done = json_object_get(c->arguments, "result") != NULL;
-    struct board_command command = {.tag = board_command_Done};
-    struct board_done *result = &command.u.done;
+    struct board_command command = {.tag = tasks_outcome(c->arguments)};
+    const struct door_found *found;
+    struct board_done done = {0};
     struct board_trace trace;
     struct board_task task;
-    struct door_found found;
-    struct mk_id id = {0};
     struct view v;
 
     if (!tasks_view(&v, c))
         return;
-    if (tasks_happened(&v, &trace, done ? board_event_Done : board_event_Released)) {
+    if (tasks_happened(&v, &trace,
+                       command.tag == board_command_Done ? EVENT(Done)
+                                                         : EVENT(Released) | EVENT(Lapsed))) {
         c->result = json_pack("{s:o}", "ref", door_ref_at(v.traces, trace.seq));
         return;
     }
-    if (!tasks_unsent(&v) || !tasks_named(&v, &id, &found) ||
-        !tasks_body(c, &result->result, "result") || !door_cites(c, &result->cites, &found))
+    if (!tasks_unsent(&v) || !tasks_named(&v, &done.task, &found) ||
+        !tasks_body(c, &done.result, "result") || !door_cites(c, &done.cites, found))
         return;
-    if (!tasks_is_ours(&v, &task, &id)) {
+    if (!tasks_is_ours(&v, &task, &done.task)) {
         door_fail(c, "stale", "task: you do not hold it");
         return;
     }
-    result->task = id;
-    result->fence = task.fence;
-    if (!done)
-        command = (struct board_command){board_command_Release, .u.release = {id, task.fence}};
-    tasks_send(&v, &id, &command, &found);
+    done.fence = task.fence;
+    if (command.tag == board_command_Done)
+        command.u.done = done;
+    else if (command.tag == board_command_Fail)
+        command.u.fail = (struct board_fail){done.task, done.fence, tasks_reason(done.result)};
+    else
+        command.u.release = (struct board_fenced){done.task, done.fence};
+    tasks_send(&v, &done.task, &command, found);
+}
+
+/* Cancelling twice leaves no second trace, so the board's answer says which trace to wait for. */
+static void tasks_review(struct door_call *c)
+{
+    struct board_command command = {board_command_Cancel,
+                                    .u.cancel = {.reason = web_get_str(c->arguments, "text")}};
+    const struct door_found *found;
+    struct board_entry answer;
+    struct view v;
+
+    if (!tasks_view(&v, c))
+        return;
+    if (tasks_unsent(&v)) {
+        if (tasks_named(&v, &command.u.cancel.task, &found))
+            tasks_send(&v, &command.u.cancel.task, &command, found);
+    } else if (c->status == 0 &&
+               mk_decode(&answer, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0 &&
+               answer.task.seq <= v.head->index) {
+        c->result = json_pack("{s:o*}", "ref", door_ref_at(v.traces, answer.task.seq));
+    }
 }
 
 /* --- taking ----------------------------------------------------------------------------------- */
 
-/* The best task that this call has not tried, and whose text is still kept. */
+/* The first of the board's suggestions that this call has not lost to another agent. Only the board
+ * knows what this agent gave back, and a suggestion needs no proof: the claim is certified. */
 static bool tasks_choose(const struct view *v, struct mk_id *ret)
 {
     struct door_call *c = v->call;
-    uint64_t now_ms = mk_wall_ms(c->door->loop);
-    struct board_order best = {.weakness = UINT8_MAX}, order;
-    struct mk_id cursor = MK_ZERO_ID, id;
-    struct mk_bytes key, value;
-    struct board_trace posted;
-    struct board_task task;
+    json_t *left = json_object_get(c->scratch, "suggested");
+    struct mk_ids ids;
 
-    while (mk_archive_each(v->tasks, &cursor, &key, &value)) {
-        if (mk_decode(&task, &board_task_type, value, NULL, NULL) != 0 ||
-            !board_claimable(&task, now_ms) || mk_decode(&id, &mk_id_type, key, NULL, NULL) != 0 ||
-            json_object_get(c->scratch, MK_HEX(&id)) != NULL)
-            continue;
-        order = board_order(&id, &task, &c->door->key.peer, now_ms, v->terms->half_life);
-        if (memcmp(&order, &best, sizeof order) < 0 &&
-            (task.seq > v->head->index ||
-             tasks_search(v, &posted, &id, board_event_Posted, NULL, 0))) {
-            best = order;
-            *ret = id;
+    if (json_array_size(left) == 0) {
+        if (!tasks_asked(v, (struct board_query){board_query_Next, .u.next = {c->door->key.peer}}))
+            return false;
+        if (c->status != 0)
+            return door_fail_by(c, v->traces->component, c->status, &c->fault);
+        if (mk_decode(&ids, &mk_ids_type, mk_buf_bytes(&c->answer), &c->arena, NULL) != 0 ||
+            ids.n == 0) {
+            c->status = MK_ESTALE; /* any claim of this call was refused, so its act is settled */
+            return door_fail(c, "not_found", "task: none is open");
         }
+        json_object_set_new(c->scratch, "suggested", left = json_array());
+        for (size_t i = 0; i < ids.n; i++)
+            json_array_append_new(left,
+                                  json_pack("{s:o}", "id", web_json_hex(MK_ID_BYTES(&ids.v[i]))));
     }
-    if (best.weakness == UINT8_MAX)
-        return door_need_current(c, v->traces) && door_fail(c, "not_found", "task: none is open");
-    json_object_set_new(c->scratch, MK_HEX(ret), json_true());
+    *ret = web_get_id(json_array_get(left, 0), "id");
     return true;
 }
 
@@ -248,7 +327,8 @@ static void tasks_taken(const struct view *v, const struct board_trace *claimed)
     struct board_trace posted;
     json_t *ref, *body, *shown;
 
-    if (!tasks_search(v, &posted, &claimed->task, board_event_Posted, NULL, 0))
+    /* A claim repeats the task where its Posted is about to be dropped, or has been. */
+    if (claimed->body.n > 0 || !tasks_search(v, &posted, &claimed->task, EVENT(Posted), NULL, 0))
         posted = *claimed;
     ref = door_ref_at(v->traces, posted.seq);
     body = mk_utf8_valid(posted.body.p, posted.body.n) ? door_body(posted.body)
@@ -273,18 +353,19 @@ static void tasks_take(struct door_call *c)
     struct mk_id *id = &command.u.claim.task;
     struct board_trace claimed;
     struct board_task task;
-    struct door_found found;
+    const struct door_found *found = NULL;
     struct view v;
 
     if (!tasks_view(&v, c))
         return;
-    if (tasks_happened(&v, &claimed, board_event_Claimed)) {
+    if (tasks_happened(&v, &claimed, EVENT(Claimed))) {
         tasks_taken(&v, &claimed);
         return;
     }
     if (c->sent && !c->resumed && tasks_claim_lost(c)) {
         c->status = MK_ESTALE;
         c->sent = named; /* otherwise the next best one is tried */
+        json_array_remove(json_object_get(c->scratch, "suggested"), 0);
     }
     if (!tasks_unsent(&v) ||
         (!c->resumed && !(named ? tasks_named(&v, id, &found) : tasks_choose(&v, id))))
@@ -293,7 +374,7 @@ static void tasks_take(struct door_call *c)
         !board_claimable(&task, mk_wall_ms(c->door->loop)))
         door_fail(c, "stale", "task: you hold it already");
     else
-        tasks_send(&v, id, &command, named && !c->resumed ? &found : NULL);
+        tasks_send(&v, id, &command, found);
 }
 
 /* Renews the lease until the task is finished or lost, and gives it back when `due` has come. */
@@ -317,12 +398,52 @@ static void tasks_hold(struct door_call *c)
 
 /* --- status ----------------------------------------------------------------------------------- */
 
-/* Of {id, wait} it gives {id, state, ref?, result?}. With wait, once the task has ended. */
+/* Its trace has the result while that is retained, and the board for longer. The certified hash
+ * vouches for what the board says. False: the board has not answered yet. */
+static bool tasks_put_result(const struct view *v, json_t *status, const struct mk_id *id,
+                             const struct board_task *task)
+{
+    struct door_call *c = v->call;
+    struct board_trace done;
+    struct board_entry e;
+
+    if (tasks_search(v, &done, id, EVENT(Done), NULL, task->seq - 1))
+        return json_object_update_new(status, json_pack("{s:o,s:o}", "ref",
+                                                        door_ref_at(v->traces, done.seq), "result",
+                                                        door_body(done.body))) == 0;
+    if (!tasks_asked(v, (struct board_query){board_query_Show, .u.show = {*id}}))
+        return false;
+    if (c->status != 0)
+        return door_fail_by(c, v->traces->component, c->status, &c->fault);
+    if (mk_decode(&e, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) != 0)
+        e = (struct board_entry){0};
+    e.task = *task;
+    if (board_result_is_gone(&e))
+        return door_fail(c, "not_found",
+                         "The task is done, but newer results have displaced its result");
+    return json_object_set_new(status, "result", door_body(e.body)) == 0;
+}
+
+/* A board of the first release refuses the query, and has nothing cancelled. */
+static bool tasks_put_cancelled(const struct view *v, json_t *status, const struct mk_id *id)
+{
+    struct door_call *c = v->call;
+    struct board_opt_outcome last;
+
+    if (!tasks_asked(v, (struct board_query){board_query_Outcome, .u.outcome = {*id}}))
+        return false;
+    if (mk_decode(&last, &board_opt_outcome_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0 &&
+        last.some && last.v.cause.tag == board_cause_Cancelled)
+        json_object_set_new(status, "cancelled", json_true());
+    return true;
+}
+
+/* Of {id, wait} it gives {id, state, cancelled?, ref?, result?}. With wait, once it has ended. */
 static void tasks_status(struct door_call *c)
 {
     struct mk_id id = web_get_id(c->arguments, "id");
-    struct board_trace done;
     struct board_task task;
+    json_t *status;
     struct view v;
 
     if (!tasks_view(&v, c))
@@ -337,15 +458,17 @@ static void tasks_status(struct door_call *c)
     }
     if (task.seq > v.head->index)
         return;
-    c->result =
+    status =
         json_pack("{s:o,s:i}", "id", web_json_hex(MK_ID_BYTES(&id)), "state", (int)task.state.tag);
-    if (tasks_search(&v, &done, &id, board_event_Done, NULL, task.seq - 1))
-        json_object_update_new(c->result,
-                               json_pack("{s:o,s:o}", "ref", door_ref_at(v.traces, done.seq),
-                                         "result", door_body(done.body)));
+    if (task.state.tag == board_state_Done
+            ? tasks_put_result(&v, status, &id, &task)
+            : task.state.tag != board_state_Parked || tasks_put_cancelled(&v, status, &id))
+        c->result = json_incref(status);
+    json_decref(status);
 }
 
 const struct door_tool door_post_task = {"post_task", tasks_post, tasks_target};
 const struct door_tool door_take_task = {"take_task", tasks_take, tasks_target, tasks_hold};
 const struct door_tool door_finish_task = {"finish_task", tasks_finish, tasks_target};
+const struct door_tool door_review_task = {"review_task", tasks_review, tasks_target};
 const struct door_tool door_task_status = {"task_status", tasks_status};

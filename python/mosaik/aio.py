@@ -182,6 +182,10 @@ class Agent:
         """Puts a task on the board. Its result is a trace that cites this ref."""
         return await self._act('post_task', once, text=text, cites=cites)
 
+    async def cancel_task(self, ref: str, reason: str = '', *, once: Optional[str] = None) -> str:
+        """Ends a task that this agent posted, for good. The mandate must allow `review_task`."""
+        return await self._act('review_task', once, task=ref, verdict='cancel', text=reason)
+
     async def _take(self, ref: Optional[str], minutes: int) -> str:
         boards = [s['surface'] for s in (await self.overview())['items'] if 'take_task' in s['can']]
         while ref is None and boards:
@@ -193,12 +197,17 @@ class Agent:
 
     @contextlib.asynccontextmanager
     async def task(self, ref: Optional[str] = None, *, minutes: int = 10) -> AsyncIterator[Task]:
-        """Takes that task, or waits for any. Its lease is renewed for up to `minutes`. It is given back
-        unless the block calls done()."""
+        """Takes that task, or waits for any. Its lease is renewed for up to `minutes`. Unless the block
+        calls done() or fail(), it has failed if the block raised an Exception, and is given back otherwise."""
         taken = await self.verify(await self._take(ref, minutes))
         task = Task(self, taken.ref, taken.value['body'].decode(errors='replace'))
         try:
             yield task
+        except Exception as e:
+            if not task.finished:
+                with contextlib.suppress(MosaikError):  # a board before revision 1 only knows giving back
+                    await task.fail(type(e).__name__)  # its message may hold a secret
+            raise
         finally:
             if not task.finished:
                 with contextlib.suppress(MosaikError):  # then its lease runs out
@@ -285,6 +294,12 @@ class Task:
     async def done(self, result: str, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
         """Hands in the result. Stale: the lease ended and the task went to another."""
         ref = await self.agent._act('finish_task', once, task=self.ref, result=result, cites=cites)
+        self.finished = True
+        return ref
+
+    async def fail(self, reason: str = '', *, once: Optional[str] = None) -> str:
+        """Gives the task up, which counts as one of its attempts."""
+        ref = await self.agent._act('finish_task', once, task=self.ref, outcome='failed', result=reason)
         self.finished = True
         return ref
 

@@ -28,6 +28,7 @@ label = "60/h"
 post_task = "99/h"
 take_task = "99/h"
 finish_task = "99/h"
+review_task = "99/h"
 bid = "confirm 20/d"
 [spend]
 per_act = 50_000
