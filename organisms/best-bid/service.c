@@ -65,6 +65,19 @@ static struct best_bid_opt_level service_best(struct feed_levels side, const str
     return (struct best_bid_opt_level){true, {side.v[0].price, side.v[0].size, r->pointer}};
 }
 
+static bool service_follows(const struct service_machine *m, const struct mk_apply *a,
+                            const struct best_bid_top *top, const struct mk_resolved *r,
+                            uint64_t timestamp_ms)
+{
+    /* A top keeps its snapshot's seq only in the evidence of its levels. */
+    const struct best_bid_opt_level *level = top->bid.some ? &top->bid : &top->ask;
+
+    return timestamp_ms > top->timestamp_ms ||
+           (m->machine.revision > 0 &&
+            oracle_corrects_clock(a, r, top->timestamp_ms,
+                                  level->some ? level->v.evidence.clock : 0));
+}
+
 /* NULL, or why the commit was passed over. */
 static const char *service_observe(struct service_machine *m, struct mk_apply *a,
                                    const struct mk_resolved *r)
@@ -75,8 +88,8 @@ static const char *service_observe(struct service_machine *m, struct mk_apply *a
     struct feed_depth d = {0};
 
     if (!r->marker && mk_decode(&d, &feed_depth_type, r->payload, mk_apply_arena(a), NULL) == 0)
-        rule = d.timestamp_ms > top->timestamp_ms ? feed_depth_rule(&d, &market)
-                                                  : "time: not after the feed's last";
+        rule = service_follows(m, a, top, r, d.timestamp_ms) ? feed_depth_rule(&d, &market)
+                                                             : "time: not after the feed's last";
     if (rule == NULL)
         *top =
             (struct best_bid_top){d.timestamp_ms, service_best(d.bids, r), service_best(d.asks, r)};
@@ -168,7 +181,8 @@ static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                                      .query = service_query,
                                      .snapshot = service_snapshot,
                                      .restore = service_restore,
-                                     .free = service_free};
+                                     .free = service_free,
+                                     .revision = 1};
     m->machine.ops = &m->ops;
     *ret = mk_evidenced_machine_new(&m->machine, &hooks);
     return 0;

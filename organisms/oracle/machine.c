@@ -14,6 +14,8 @@ MK_SEQ_DEFINE(oracle_pointers, mk_evidence_pointer, MK_EVIDENCE_MAX, MK_SEQ_NONE
 MK_STRUCT_DEFINE(oracle_observe, "Observe", ORACLE_OBSERVE_TABLE)
 MK_ENUM_DEFINE(oracle_command, "OracleCommand", ORACLE_COMMAND_TABLE)
 
+#define ORACLE_AHEAD_MS 10000u /* machine time lags an honest clock by less */
+
 const struct mk_surface_spec oracle_latest_spec = {.kind = MK_SURFACE_MAP,
                                                    .name = "latest",
                                                    .key = &oracle_source_type,
@@ -174,6 +176,12 @@ static int oracle_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byte
     return 0;
 }
 
+bool oracle_corrects_clock(const struct mk_apply *a, const struct mk_resolved *next,
+                           uint64_t last_ms, uint64_t last_seq)
+{
+    return next->pointer.clock > last_seq && last_ms > mk_apply_time_ms(a) + ORACLE_AHEAD_MS;
+}
+
 /* A fleet orders a source's ticks by time, since `seq` restarts when the source is rotated. It
  * skips a tick that it cannot use, so that one source cannot spoil a command for the others. */
 static bool oracle_fleet_observe(const struct oracle *o, struct mk_apply *a,
@@ -186,7 +194,9 @@ static bool oracle_fleet_observe(const struct oracle *o, struct mk_apply *a,
     if (r->marker || mk_decode(&t, &price_tick_type, r->payload, NULL, NULL) != 0 ||
         t.price.scale != o->content.pairs.v[pair].scale || t.price.mantissa <= 0)
         return false;
-    if (before != NULL && t.timestamp_ms <= before->timestamp_ms)
+    if (before != NULL && t.timestamp_ms <= before->timestamp_ms &&
+        (o->machine.revision == 0 ||
+         !oracle_corrects_clock(a, r, before->timestamp_ms, before->evidence.clock)))
         return false;
     *ret = (struct observation){{r->pointer.member, (uint16_t)pair},
                                 {r->pointer, t.price.mantissa, t.timestamp_ms}};
@@ -331,5 +341,6 @@ int oracle_fleet_machine_new(struct mk_machine **ret, struct mk_bytes content, u
 
     ops.name = "fleet";
     ops.apply = oracle_fleet_apply;
+    ops.revision = 1;
     return oracle_open(ret, content, &ops, max_age_ms, reterr);
 }

@@ -47,6 +47,11 @@ int oracle_driver_new(struct mk_driver **ret, struct mk_bytes content, struct mk
 /** The machine of a fleet: as an oracle's, but it leaves out sources that fell silent. */
 int oracle_fleet_machine_new(struct mk_machine **ret, struct mk_bytes content, uint32_t max_age_ms,
                              struct mk_fault *reterr);
+/** For machines that order a source's items by their times. True: the last one, of that time and
+ * seq, lies in the future, and `next` follows it in the source's stream. Its clock was wrong then,
+ * and `next` counts although its time is earlier. */
+bool oracle_corrects_clock(const struct mk_apply *a, const struct mk_resolved *next,
+                           uint64_t last_ms, uint64_t last_seq);
 /** The driver for other machines that take OracleCommand. It commits the newest item, of type
  * `value`, of each source's stream "base/quote". pairs and sources are copied. */
 struct mk_driver *oracle_follower_new(struct coa_pairs pairs, struct coa_oracle_sources sources,
