@@ -4,6 +4,7 @@
  * repeat a number. An observation counts by its signature; who sends it does not matter. */
 #include "almanac/internal.h"
 
+#include <mosaik/cap.h>
 #include <mosaik/roster.h>
 
 #include <inttypes.h>
@@ -298,6 +299,14 @@ static int machine_restore(struct mk_machine *machine, struct mk_bytes snapshot,
     return rv;
 }
 
+static void machine_caps(const struct mk_machine *machine, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    (void)s;
+    mk_caps_put(io, (struct mk_cap){"retained_ticks", machine_kept(ALMANAC_OF(machine)),
+                                    ALMANAC_RETAINED, .rolls = true});
+}
+
 static void machine_free(struct mk_machine *machine)
 {
     mk_buf_done(&ALMANAC_OF(machine)->times);
@@ -316,6 +325,7 @@ int almanac_machine_new(struct mk_machine **ret, const struct coa_start *s, stru
         .snapshot = machine_snapshot,
         .restore = machine_restore,
         .free = machine_free,
+        .caps = machine_caps,
     };
     const struct coa_almanac_content *content = s->content;
     struct almanac *m = mk_alloc(sizeof *m);
