@@ -26,7 +26,7 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 # Runs a script that stands on the beds of the live tests.
 PLAY = PYTHONPATH=test/organisms:test/live:test/wire:test/program:python python3 -B
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak day bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak year day bench check format clean help
 
 all: build
 
@@ -114,14 +114,19 @@ nightly:
 	@tools/blst try
 	@tools/npm try
 	@SIM_SEEDS=$${SIM_SEEDS:-1000} TXN_SEEDS=$${TXN_SEEDS:-200} LIVE_KILLS=$${LIVE_KILLS:-20} LEASE_ROUNDS=$${LEASE_ROUNDS:-30} \
-	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long plain asan tsan valgrind swarm soak writes package fuzz
+	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long plain asan tsan valgrind swarm year caps soak writes package fuzz
 
 # Forty minutes (SOAK_MINUTES=...) of five members, and ten million writes: docs/testing.md.
 soak:
 	@tools/setup test
 	@tools/run-tests soak writes
 
-# All services side by side for a day (SOCIETY_MINUTES=...): docs/society.md.
+# A year of each service on the simulator's clock: docs/testing.md.
+year:
+	@tools/setup test
+	@tools/run-tests year
+
+# Real processes of all services side by side, for SOCIETY_MINUTES (a day): docs/society.md.
 day:
 	@tools/setup test npm sandbox
 	@for set in evm chains; do tools/npm install $$set || exit; done

@@ -86,6 +86,7 @@ subdir('system')
 subdir('test')
 subdir('python')
 subdir('test/organisms') # uses the beds of both
+subdir('test/year')
 
 # What builds outside the tree need (test/program/test_install.py builds so). Both libraries are archives, so who links
 # them names what they stand on, too.

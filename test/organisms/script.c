@@ -84,6 +84,12 @@ static void script_value(const struct coa_example *e, const struct mk_type *type
     mk_arena_done(&b.arena);
 }
 
+void script_command(const struct coa_service *s, const struct coa_example *e, struct fuzz_random *r,
+                    struct mk_buf *out)
+{
+    script_value(e, s->command, s->evidenced, r, out);
+}
+
 void script_make(const struct coa_service *s, unsigned steps, struct fuzz_random *r,
                  struct mk_buf *out)
 {

@@ -11,7 +11,10 @@
 /** Appends steps with random values of the service's `command` and `query` types. */
 void script_make(const struct coa_service *s, unsigned steps, struct fuzz_random *r,
                  struct mk_buf *out);
-/** Plays them; returns how many commands were accepted, or -1 where the script breaks off. */
+/** Appends one such command alone. */
+void script_command(const struct coa_service *s, const struct coa_example *e, struct fuzz_random *r,
+                    struct mk_buf *out);
+/** Plays the steps; returns how many commands were accepted, or -1 where the script breaks off. */
 int script_play(struct twins *t, struct mk_bytes script);
 
 #endif

@@ -2,11 +2,16 @@
 #include "sim_committee.h"
 #include "unit.h"
 
+#include "group/group_int.h"
 #include "node/node.h"
 
 #include <mosaik/deployment.h>
+#include <mosaik/roster.h>
+#include <mosaik/stored.h>
+#include <mosaik/text.h>
 
 #define COMMITTEE_MEMBERS 3u
+#define COMMITTEE_RETRY_MS 100u
 
 static void committee_must(int rv, const struct mk_fault *fault)
 {
@@ -22,7 +27,7 @@ static void committee_await(struct sim_committee *c, bool (*holds)(void *c), con
 
 /* --- nodes ------------------------------------------------------------------------------------ */
 
-static void committee_add(struct sim_committee *c, struct mk_node *node)
+static void committee_add(struct sim_committee *c, struct mk_node *node, const struct mk_peer *self)
 {
     static const struct mk_acl_composition everybody;
     const struct coa_service *service = c->options.service;
@@ -39,7 +44,8 @@ static void committee_add(struct sim_committee *c, struct mk_node *node)
                                      .founding = &founding,
                                      .acl = &everybody,
                                      .record = mk_buf_bytes(&c->record),
-                                     .found = true,
+                                     .found = !c->founded,
+                                     .join = !mk_roster_has(&r->roster, self),
                                      .type = service->type,
                                      .signs = service->signs};
     struct mk_fault fault = {{0}};
@@ -69,7 +75,7 @@ static void *committee_boot_member(struct mk_env *e, unsigned at, void *arg)
 
     mk_env_vouch(e, &o.key->peer);
     committee_must(mk_node_open(e, &node, &o, &fault), &fault);
-    committee_add(c, node);
+    committee_add(c, node, &o.key->peer);
     return node;
 }
 
@@ -103,23 +109,34 @@ static int committee_key_order(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
+struct mk_key sim_committee_operator(void)
+{
+    struct mk_key key;
+
+    mk_key_from_seed(&key, (const uint8_t[32]){'o'});
+    return key;
+}
+
+static struct mk_str committee_address(struct sim_committee *c, unsigned i)
+{
+    return mk_str_of(
+        mk_arena_printf(&c->example.arena, "%s@n%u:7000", MK_HEX(&c->keys[i].peer), c->first + i));
+}
+
 static void committee_seat(struct sim_committee *c)
 {
     const struct sim_committee *before = c->options.after;
-    char hex[MK_ID_HEX], address[MK_ADDRESS_MAX];
 
     c->members = c->options.members != 0 ? c->options.members : COMMITTEE_MEMBERS;
     c->first = before != NULL ? before->first + before->members + 1 : 0;
-    mk_key_from_seed(&c->operator_, (const uint8_t[32]){'o'});
+    c->operator_ = sim_committee_operator();
     mk_key_from_seed(&c->client, (const uint8_t[32]){'s', (uint8_t)c->first});
     for (unsigned i = 0; i < c->members; i++)
         mk_key_from_seed(&c->keys[i], (const uint8_t[32]){'m', (uint8_t)(c->first + i)});
     qsort(c->keys, c->members, sizeof *c->keys, committee_key_order);
     for (unsigned i = 0; i < c->members; i++) {
         c->peers[i] = c->keys[i].peer;
-        snprintf(address, sizeof address, "%s@n%u:7000", mk_peer_hex(&c->peers[i], hex),
-                 c->first + i);
-        c->hints[c->n_hints++] = mk_arena_str(&c->example.arena, mk_str_of(address));
+        c->hints[c->n_hints++] = committee_address(c, i);
         c->contacts[i] = (struct coa_contact){c->peers[i], c->hints[i]};
     }
     for (size_t i = 0; before != NULL && i < before->n_hints; i++)
@@ -208,6 +225,7 @@ struct sim_committee *sim_committee_open(struct world *w, const struct sim_commi
     for (unsigned i = 0; i <= c->members; i++)
         world_boot(w, c->first + i, i < c->members ? &member : &client, c);
     sim_committee_recover(c);
+    c->founded = true;
     return c;
 }
 
@@ -322,6 +340,52 @@ int sim_committee_send(struct sim_committee *c, const struct mk_type *type, cons
     return status;
 }
 
+struct submitted {
+    struct mk_submit submit;
+    struct sim_committee *c;
+    struct mk_arena *arena;
+    struct mk_bytes answer;
+    int status;
+    bool applied;
+};
+
+static void committee_applied_cb(struct mk_submit *submit, int status,
+                                 const struct mk_outcome *outcome)
+{
+    struct submitted *s = mk_container_of(submit, struct submitted, submit);
+
+    s->status = status;
+    s->applied = outcome != NULL;
+    s->c->pending--;
+    if (status == 0)
+        s->answer = mk_arena_bytes(s->arena, outcome->answer);
+    else if (outcome != NULL)
+        mk_fault(&s->c->fault, status, "%.*s", (int)outcome->rule.n, outcome->rule.p);
+}
+
+int sim_committee_send_as(struct sim_committee *c, struct mk_bytes *ret_answer,
+                          const struct mk_peer *sender, struct mk_bytes command, struct mk_arena *a)
+{
+    struct submitted s = {{committee_applied_cb}, c, a};
+    uint64_t until_ms = world_time(c->w) + SIM_PATIENCE_MS;
+
+    /* After a change of the leader it is sent again, and the session sees that it runs once. */
+    for (c->sessions++; !s.applied;) {
+        struct mk_group *g = sim_committee_host(c, sim_committee_leader(c))->group;
+        struct mk_waiter *w = mk_waiter_new(MK_WAITER_SUBMIT, 0, false);
+
+        assert_true(world_time(c->w) < until_ms);
+        w->submit = &s.submit;
+        assert_int_equal(mk_pending_add(g, sender, c->sessions, 1, command, w), 0);
+        c->pending++;
+        committee_await(c, committee_is_answered, "an answer");
+        if (!s.applied)
+            world_run(c->w, COMMITTEE_RETRY_MS);
+    }
+    *ret_answer = s.answer;
+    return s.status;
+}
+
 /* --- faults ----------------------------------------------------------------------------------- */
 
 void sim_committee_strike(struct sim_committee *c, enum sim_fault fault)
@@ -386,4 +450,186 @@ void sim_committee_recover(struct sim_committee *c)
         if (!mk_id_eq(&first, &other))
             fail_msg("%s: members 0 and %u have different states", c->options.service->type, i);
     }
+}
+
+/* --- long lives ------------------------------------------------------------------------------- */
+
+static struct mk_group *committee_group(struct sim_committee *c, unsigned i)
+{
+    return sim_committee_host(c, i)->group;
+}
+
+/** Asks until it holds, since a request can be lost with its leader. */
+static void committee_insist(struct sim_committee *c, void (*ask)(struct sim_committee *, void *),
+                             bool (*holds)(struct sim_committee *, void *), void *arg,
+                             const char *what)
+{
+    for (unsigned waited = 0; !holds(c, arg); waited += COMMITTEE_RETRY_MS) {
+        if (waited > 2 * SIM_PATIENCE_MS)
+            fail_msg("%s: waited in vain for %s", c->options.service->type, what);
+        if (waited % (10 * COMMITTEE_RETRY_MS) == 0)
+            ask(c, arg);
+        world_run(c->w, COMMITTEE_RETRY_MS);
+    }
+}
+
+static void committee_ask_time(struct sim_committee *c, void *wall_ms)
+{
+    (void)wall_ms;
+    for (unsigned i = 0; i < c->members; i++)
+        mk_time_want(committee_group(c, i));
+}
+
+static bool committee_has_time(struct sim_committee *c, void *wall_ms)
+{
+    return committee_glance(c, sim_committee_leader(c)).time_ms >= *(uint64_t *)wall_ms;
+}
+
+void sim_committee_skip(struct sim_committee *c, uint64_t ms)
+{
+    uint64_t wall_ms = mk_wall_ms(world_node(c->w, c->first + c->members)) + ms;
+
+    for (unsigned i = 0; i <= c->members; i++)
+        world_pause(c->w, c->first + i);
+    world_run(c->w, ms);
+    for (unsigned i = 0; i <= c->members; i++)
+        world_resume(c->w, c->first + i);
+    committee_insist(c, committee_ask_time, committee_has_time, &wall_ms, "machine time");
+    sim_committee_recover(c);
+}
+
+static void committee_ask_snapshots(struct sim_committee *c, void *index)
+{
+    for (unsigned i = 0; i < c->members; i++) {
+        struct mk_group *g = committee_group(c, i);
+
+        if (committee_glance(c, i).snapshot < *(uint64_t *)index && g->snap_take.running == NULL) {
+            mk_snap_vacate(g);
+            mk_snap_again(g);
+        }
+    }
+}
+
+static bool committee_has_snapshots(struct sim_committee *c, void *index)
+{
+    for (unsigned i = 0; i < c->members; i++) {
+        if (committee_glance(c, i).snapshot < *(uint64_t *)index)
+            return false;
+    }
+    return true;
+}
+
+void sim_committee_compact(struct sim_committee *c)
+{
+    uint64_t index;
+
+    sim_committee_recover(c);
+    index = committee_glance(c, 0).applied;
+    committee_insist(c, committee_ask_snapshots, committee_has_snapshots, &index, "snapshots");
+    sim_committee_recover(c);
+}
+
+static bool committee_all_vote(void *arg)
+{
+    struct sim_committee *c = arg;
+
+    for (unsigned i = 0; i < c->members; i++) {
+        enum mk_group_state state = committee_glance(c, i).state;
+
+        if ((state != MK_GROUP_FOLLOWING && state != MK_GROUP_LEADING) ||
+            !mk_group_settled(committee_group(c, i)))
+            return false;
+    }
+    return true;
+}
+
+static void committee_await_votes(struct sim_committee *c)
+{
+    committee_await(c, committee_all_vote, "every member to vote");
+    sim_committee_recover(c);
+}
+
+void sim_committee_wipe(struct sim_committee *c, unsigned i)
+{
+    world_kill(c->w, c->first + i);
+    world_lose_disk(c->w, c->first + i);
+    world_restart(c->w, c->first + i);
+    committee_await_votes(c);
+}
+
+static int committee_peer_order(const void *a, const void *b)
+{
+    return mk_peer_cmp(a, b);
+}
+
+static void committee_propose(struct sim_committee *c, void *proposal)
+{
+    struct mk_host *leader = sim_committee_host(c, sim_committee_leader(c));
+
+    mk_host_dial_roster(leader, &((struct mk_proposal *)proposal)->roster);
+    mk_group_propose(leader->group, proposal, &c->fault);
+}
+
+static bool committee_has_roster(struct sim_committee *c, void *proposal)
+{
+    return committee_glance(c, sim_committee_leader(c)).epoch ==
+           ((struct mk_proposal *)proposal)->roster.epoch;
+}
+
+void sim_committee_replace(struct sim_committee *c, unsigned i)
+{
+    const struct mk_roster *r = mk_group_roster(committee_group(c, sim_committee_leader(c)));
+    struct mk_peer_signature by = {c->operator_.peer};
+    struct mk_peer peers[MK_ROSTER_MAX];
+    struct mk_proposal p = {{r->deployment, r->epoch + 1, mk_roster_id(r), {peers, c->members}},
+                            {&by, 1}};
+    struct mk_id seed = mk_hash(MK_BYTES(&c->newcomers, sizeof c->newcomers));
+    struct mk_buf message = {0};
+
+    c->newcomers++;
+    world_kill(c->w, c->first + i);
+    world_lose_disk(c->w, c->first + i);
+    mk_key_from_seed(&c->keys[i], seed.b);
+    c->hints[i] = committee_address(c, i);
+    world_restart(c->w, c->first + i);
+    for (unsigned k = 0; k < c->members; k++)
+        peers[k] = c->keys[k].peer;
+    qsort(peers, c->members, sizeof *peers, committee_peer_order);
+    mk_proposal_message(&message, &p.roster);
+    mk_sign(&c->operator_, mk_buf_bytes(&message), &by.signature);
+    mk_buf_done(&message);
+    committee_insist(c, committee_propose, committee_has_roster, &p, "the next roster");
+    committee_await_votes(c);
+}
+
+static void committee_ask_recovery(struct sim_committee *c, void *arg)
+{
+    (void)arg;
+    mk_group_recover(committee_group(c, 0), &c->fault);
+}
+
+static bool committee_is_recovered(struct sim_committee *c, void *arg)
+{
+    (void)arg;
+    return committee_is_led(c);
+}
+
+void sim_committee_restore(struct sim_committee *c, unsigned backup)
+{
+    struct mk_env *e = world_node(c->w, backup);
+    struct mk_fault fault = {{0}};
+    struct mk_stored_logs logs;
+
+    committee_must(mk_stored_logs_check(e, &logs, &c->example.arena, &fault), &fault);
+    committee_must(mk_stored_mark_restored(e, &c->reference.deployment, &fault), &fault);
+    /* The client has seen what the backup lacks, so it must forget, as any reader must. */
+    for (unsigned i = 0; i <= c->members; i++) {
+        world_kill(c->w, c->first + i);
+        world_lose_disk(c->w, c->first + i);
+    }
+    world_disk_copy(c->w, c->first, backup);
+    for (unsigned i = 0; i <= c->members; i++)
+        world_restart(c->w, c->first + i);
+    committee_insist(c, committee_ask_recovery, committee_is_recovered, NULL, "the recovery");
+    committee_await_votes(c);
 }

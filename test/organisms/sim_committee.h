@@ -41,7 +41,7 @@ struct sim_committee {
     struct world *w;
     struct coa_example example;
     unsigned first, members; /* member i is node first + i; the client's node follows them */
-    struct mk_key keys[MK_ROSTER_MAX], operator_, client; /* keys: sorted by peer */
+    struct mk_key keys[MK_ROSTER_MAX], operator_, client; /* keys: the founders' are sorted */
     struct mk_reference reference;
     struct mk_network *network; /* the client's, which no fault strikes */
     struct mk_bond *bond;
@@ -56,7 +56,12 @@ struct sim_committee {
     struct mk_buf record;
     const void *settings;
     unsigned pending;
+    uint64_t sessions, newcomers;
+    bool founded;
 };
+
+/** The operator of every committee, for a text that must name it. */
+struct mk_key sim_committee_operator(void);
 
 /** Boots and founds it, and waits until the client is bound. Free it after world_free(). */
 struct sim_committee *sim_committee_open(struct world *w, const struct sim_committee_options *o);
@@ -75,6 +80,12 @@ void sim_committee_post(struct sim_committee *c, const struct mk_type *type, con
                         int *status);
 /** Posts it, runs the world until all commands are answered, and returns its status. */
 int sim_committee_send(struct sim_committee *c, const struct mk_type *type, const void *command);
+/** Hands a command to the leader as if that peer had sent it over a link, and runs the world until
+ * it is applied. This makes thousands of writers cheap. 0 with the answer, lent from a; or the code
+ * of the refusal, with its rule in c->fault. */
+int sim_committee_send_as(struct sim_committee *c, struct mk_bytes *ret_answer,
+                          const struct mk_peer *sender, struct mk_bytes command,
+                          struct mk_arena *a);
 
 enum sim_fault {
     SIM_KILL_LEADER,
@@ -90,5 +101,20 @@ void sim_committee_strike(struct sim_committee *c, enum sim_fault fault);
 /** Heals the world's links, restarts who is down, and runs until all commands are answered and all
  * members have applied the same entries. Their states must then be equal. */
 void sim_committee_recover(struct sim_committee *c);
+
+/* --- long lives: each of these ends with sim_committee_recover() ------------------------------ */
+
+/** Lets ms pass with its nodes suspended, which costs no heartbeats. Machine time then catches up.
+ */
+void sim_committee_skip(struct sim_committee *c, uint64_t ms);
+/** Each member takes a snapshot and drops the log below it. */
+void sim_committee_compact(struct sim_committee *c);
+/** Member i loses its disk, and the others fill it again. */
+void sim_committee_wipe(struct sim_committee *c, unsigned i);
+/** Member i is gone for good. The operator gives its seat to a new key with an empty disk. */
+void sim_committee_replace(struct sim_committee *c, unsigned i);
+/** All members lose their disks. Member 0 gets a copy of the disk of the node `backup`, as by
+ * `coalition restore --accept-loss`, and the operator recovers the committee from it. */
+void sim_committee_restore(struct sim_committee *c, unsigned backup);
 
 #endif

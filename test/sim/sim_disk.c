@@ -239,13 +239,11 @@ static bool sync_skipped(struct sim_file *f, const void *p, size_t n)
 /* Room for the file to end at end? */
 static int disk_room(struct sim_disk *d, const struct sim_inode *i, uint64_t end)
 {
-    uint64_t used = 0;
-
     if (d->capacity == 0 || end <= i->data.n)
         return 0;
-    for (size_t k = 0; k < d->now.n; k++)
-        used += d->now.a[k].inode->data.n;
-    return used + (end - i->data.n) > d->capacity ? MK_ENOSPACE : 0;
+    return world_disk_used(d->node->w, d->node->index) + (end - i->data.n) > d->capacity
+               ? MK_ENOSPACE
+               : 0;
 }
 
 /* --- the seam's calls ------------------------------------------------------------------------ */
@@ -704,6 +702,34 @@ void world_disk_put(struct world *w, unsigned i, const char *path, struct mk_byt
     MK_ASSERT(inode != NULL && inode->n_ops == 0);
     mk_buf_clear(&inode->data);
     mk_buf_put(&inode->data, content.p, content.n);
+}
+
+void world_disk_copy(struct world *w, unsigned to, unsigned from)
+{
+    const struct names *source = &sim_node_get(w, from)->disk->now;
+    struct sim_disk *d;
+
+    world_lose_disk(w, to);
+    d = sim_node_get(w, to)->disk;
+    for (size_t k = 0; k < source->n; k++) {
+        const struct sim_inode *original = source->a[k].inode;
+        struct sim_inode *copy = sim_inode_new(original->is_dir);
+
+        mk_buf_put(&copy->data, original->data.p, original->data.n);
+        names_set(&d->now, source->a[k].path, copy);
+        names_set(&d->durable, source->a[k].path, copy);
+        sim_inode_unref(copy);
+    }
+}
+
+uint64_t world_disk_used(struct world *w, unsigned i)
+{
+    const struct names *ns = &sim_node_get(w, i)->disk->now;
+    uint64_t used = 0;
+
+    for (size_t k = 0; k < ns->n; k++)
+        used += ns->a[k].inode->data.n;
+    return used;
 }
 
 void world_disk_remove(struct world *w, unsigned i, const char *path)

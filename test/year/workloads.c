@@ -1,0 +1,37 @@
+/* workloads.c - the workloads of the services (workload.h). */
+#include "workload.h"
+
+#include <string.h>
+
+/* clang-format off: a line each */
+#define WORKLOADS(ADD) \
+    ADD(agent)         \
+    ADD(almanac)       \
+    ADD(atlas)         \
+    ADD(best_bid)      \
+    ADD(board)         \
+    ADD(chronicle)     \
+    ADD(collections)   \
+    ADD(feed)          \
+    ADD(fleet)         \
+    ADD(oracle)        \
+    ADD(price_feed)    \
+    ADD(randomness)    \
+    /* the end */
+/* clang-format on */
+
+#define WORKLOAD_DECLARE(name) extern const struct workload name##_workload;
+#define WORKLOAD_LIST(name) &name##_workload,
+
+WORKLOADS(WORKLOAD_DECLARE)
+
+const struct workload *workload_of(const struct coa_service *s)
+{
+    static const struct workload *const all[] = {WORKLOADS(WORKLOAD_LIST)};
+
+    for (size_t i = 0; i < MK_COUNT(all); i++) {
+        if (strcmp(all[i]->type, s->type) == 0)
+            return all[i];
+    }
+    return NULL;
+}
