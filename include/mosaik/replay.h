@@ -22,7 +22,8 @@ struct mk_replay_step {
     uint64_t index, term;
     struct mk_id hash;  /* over all surfaces' (index, commit, state root) after it */
     struct mk_id state; /* over everything, also what no surface shows (the machine's own state,
-                         * sessions, time): at each MK_REPLAY_STATE_EVERY-th index, else zero */
+                         * sessions, time): at each MK_REPLAY_STATE_EVERY-th index, or less often
+                         * where that is over 4 MiB; else zero */
 };
 #define MK_REPLAY_STATE_EVERY 64u
 

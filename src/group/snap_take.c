@@ -48,8 +48,7 @@ struct mk_snapping {
     /* work's own while it works */
     struct mk_buf slice; /* from a chunk's beginning on */
     bool more;
-    /* Of the slice's chunks. Sessions and the machine's state may make it far exceed SLICE. */
-    struct mk_buf hashes;
+    struct mk_buf hashes; /* of the slice's chunks */
     struct mk_store_wait wait;
     bool waiting;
 };

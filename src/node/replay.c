@@ -13,6 +13,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define HASHED_PER_ENTRY (64u << 10) /* bytes of state, on average */
+
 /** The commits of one surface that the log and its snapshot's history hold. */
 struct made {
     uint64_t first; /* index of v[0] */
@@ -32,6 +34,7 @@ struct mk_replay {
     uint64_t began; /* index of the snapshot it began with */
     struct mk_replay_step *steps;
     size_t n_steps, cap_steps;
+    uint64_t state_bytes; /* when it was last hashed */
     struct mk_fault *reterr;
 };
 
@@ -96,6 +99,23 @@ static int replay_begin_with_snapshot(struct mk_replay *r)
     return rv;
 }
 
+/* A large state is hashed less often, or a replay would take hours. The distances are powers of
+ * two, so members that began at different snapshots still hash at the same indexes. */
+static struct mk_id replay_state_hash(struct mk_replay *r, uint64_t index)
+{
+    uint64_t every = MK_REPLAY_STATE_EVERY;
+
+    while (r->state_bytes / every > HASHED_PER_ENTRY)
+        every *= 2;
+    return index % every == 0 ? mk_image_hash(r->state, &r->state_bytes) : MK_ZERO_ID;
+}
+
+static bool replay_states_differ(const struct mk_replay_step *x, const struct mk_replay_step *y)
+{
+    return !mk_id_is_zero(&x->state) && !mk_id_is_zero(&y->state) &&
+           !mk_id_eq(&x->state, &y->state);
+}
+
 static void replay_note_step(struct mk_replay *r, const struct mk_store_entry *e)
 {
     if (r->n_steps == r->cap_steps) {
@@ -106,7 +126,7 @@ static void replay_note_step(struct mk_replay *r, const struct mk_store_entry *e
         .index = e->index,
         .term = e->term,
         .hash = mk_surfaces_hash(mk_state_surfaces(r->state)),
-        .state = e->index % MK_REPLAY_STATE_EVERY == 0 ? mk_state_hash(r->state) : MK_ZERO_ID,
+        .state = replay_state_hash(r, e->index),
     };
 }
 
@@ -237,7 +257,7 @@ bool mk_replay_differ(const struct mk_replay *a, const struct mk_replay *b,
         i += x->index <= y->index;
         k += y->index <= x->index;
         if (x->index != y->index || x->term != y->term ||
-            (mk_id_eq(&x->hash, &y->hash) && mk_id_eq(&x->state, &y->state)))
+            (mk_id_eq(&x->hash, &y->hash) && !replay_states_differ(x, y)))
             continue; /* another term: one of the two was never committed */
         *ret_a = *x;
         *ret_b = *y;

@@ -1,16 +1,15 @@
 /* The state as bytes: what a snapshot file holds, what a member that was away installs,
  * and (except for the surfaces, which have hashes of their own) what the state hash covers.
  * Fixed-width integers, every part with its length; the order is the order below. First comes what
- * is small, as one part (the numbers, the sessions, the machine's own), then the surfaces, which
- * may be gigabytes and are read and filled as they come. */
+ * the surfaces do not hold, as one part (the numbers, the sessions, the machine's own), then the
+ * surfaces, which are read and filled as they come. Nothing limits the size of either: whatever a
+ * machine could write must be read again, and memory is only taken for bytes that have come. */
 #include "state/image.h"
 #include "base/protocol.h"
 #include "state/revision.h"
 #include "state/state_int.h"
 
 #include <string.h>
-
-#define FIRST_MAX (256u << 20) /* bytes of the first part: sessions are 64 MiB at most */
 
 /* The form of protocol 1; the one that says first which protocol its group works at; and the same
  * with a version for each key. */
@@ -49,43 +48,58 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     }
 }
 
-static void image_put_machine(const struct mk_state *s, struct mk_buf *out)
-{
-    struct mk_buf own = {0};
+/* The first part is kept in three pieces, so that the machine's bytes are never copied whole. */
+enum { IMAGE_FRONT, IMAGE_OWN, IMAGE_BACK, IMAGE_PIECES };
 
-    mk_sessions_snapshot(&s->sessions, out);
+/* Appends the sessions to the front, and makes the other two pieces. */
+static void image_put_machine(const struct mk_state *s, struct mk_buf pieces[IMAGE_PIECES])
+{
+    mk_sessions_snapshot(&s->sessions, &pieces[IMAGE_FRONT]);
     if (s->machine->ops->snapshot != NULL)
-        s->machine->ops->snapshot(s->machine, &own);
-    image_put_part(out, mk_buf_bytes(&own));
-    mk_buf_done(&own);
-    mk_retirement_snapshot(s, out);
+        s->machine->ops->snapshot(s->machine, &pieces[IMAGE_OWN]);
+    mk_buf_put_u64le(&pieces[IMAGE_FRONT], pieces[IMAGE_OWN].n);
+    mk_retirement_snapshot(s, &pieces[IMAGE_BACK]);
 }
 
 /* --- freezing and reading ---------------------------------------------------------------- */
 
 struct mk_image {
-    struct mk_buf first; /* freed once it was read */
+    struct mk_buf pieces[IMAGE_PIECES]; /* each is freed once it was read */
+    unsigned piece;                     /* where reading is */
+    size_t offset;
     struct mk_surfaces_frozen *surfaces;
 };
 
 struct mk_image *mk_state_freeze(struct mk_state *s)
 {
     struct mk_image *i = mk_alloc(sizeof *i);
-    struct mk_buf first = {0};
+    struct mk_buf *front = &i->pieces[IMAGE_FRONT];
+    uint64_t length;
 
-    image_put_scalars(s, &first);
-    image_put_machine(s, &first);
-    image_put_magic(s, &i->first);
-    image_put_part(&i->first, mk_buf_bytes(&first));
-    mk_buf_done(&first);
+    image_put_magic(s, front);
+    mk_buf_put_u64le(front, 0);
+    image_put_scalars(s, front);
+    image_put_machine(s, i->pieces);
+    length = front->n - IMAGE_MAGIC_N - 8 + i->pieces[IMAGE_OWN].n + i->pieces[IMAGE_BACK].n;
+    for (unsigned k = 0; k < 8; k++)
+        front->p[IMAGE_MAGIC_N + k] = (uint8_t)(length >> (8 * k));
     i->surfaces = mk_surfaces_freeze(&s->surfaces);
     return i;
 }
 
 bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full)
 {
-    mk_buf_put(out, i->first.p, i->first.n);
-    mk_buf_done(&i->first);
+    for (; i->piece < IMAGE_PIECES; i->piece++, i->offset = 0) {
+        struct mk_buf *piece = &i->pieces[i->piece];
+        size_t n = mk_min(piece->n - i->offset, mk_sub_sat(full, out->n));
+
+        if (n > 0)
+            mk_buf_put(out, piece->p + i->offset, n);
+        i->offset += n;
+        if (i->offset < piece->n)
+            return true;
+        mk_buf_done(piece);
+    }
     return mk_surfaces_frozen_read(i->surfaces, out, full);
 }
 
@@ -93,7 +107,8 @@ void mk_image_free(struct mk_image *i)
 {
     if (i == NULL)
         return;
-    mk_buf_done(&i->first);
+    for (unsigned k = 0; k < IMAGE_PIECES; k++)
+        mk_buf_done(&i->pieces[k]);
     mk_surfaces_thaw(i->surfaces);
     mk_free(i);
 }
@@ -107,19 +122,32 @@ void mk_state_snapshot(struct mk_state *s, struct mk_buf *out)
     mk_image_free(i);
 }
 
+struct mk_id mk_image_hash(struct mk_state *s, uint64_t *ret_bytes)
+{
+    struct mk_buf pieces[IMAGE_PIECES] = {{0}};
+    struct mk_id surfaces = mk_surfaces_hash(&s->surfaces);
+    struct mk_hasher h;
+
+    image_put_magic(s, &pieces[IMAGE_FRONT]);
+    image_put_scalars(s, &pieces[IMAGE_FRONT]);
+    mk_buf_put(&pieces[IMAGE_FRONT], surfaces.b, sizeof surfaces.b);
+    image_put_machine(s, pieces);
+    mk_hasher_init(&h);
+    *ret_bytes = 0;
+    for (unsigned k = 0; k < IMAGE_PIECES; k++) {
+        if (pieces[k].n > 0)
+            mk_hasher_put(&h, pieces[k].p, pieces[k].n);
+        *ret_bytes += pieces[k].n;
+        mk_buf_done(&pieces[k]);
+    }
+    return mk_hasher_end(&h);
+}
+
 struct mk_id mk_state_hash(struct mk_state *s)
 {
-    struct mk_buf b = {0};
-    struct mk_id h;
+    uint64_t bytes;
 
-    image_put_magic(s, &b);
-    image_put_scalars(s, &b);
-    h = mk_surfaces_hash(&s->surfaces);
-    mk_buf_put(&b, h.b, sizeof h.b);
-    image_put_machine(s, &b);
-    h = mk_hash(mk_buf_bytes(&b));
-    mk_buf_done(&b);
-    return h;
+    return mk_image_hash(s, &bytes);
 }
 
 /* --- filling -------------------------------------------------------------------------------- */
@@ -192,7 +220,7 @@ static int image_first_size(const struct mk_buf *b, uint64_t *ret)
     n = mk_read_u64le(&r);
     if (memcmp(b->p, IMAGE_MAGIC, head) != 0 && !image_is_leveled(b->p))
         return image_other_form(b->p) != 0 ? MK_ENOTSUP : MK_EMALFORMED;
-    if (n > FIRST_MAX)
+    if (n > UINT64_MAX - head - 8)
         return MK_EMALFORMED;
     *ret = head + 8 + n;
     return 0;

@@ -2,8 +2,8 @@
  *
  *   state --freeze--> image --read, a slice at a time--> bytes --fill--> filling --take--> state
  *
- * Freezing costs what is not on the surfaces (sessions, rosters, the machine's own) and a
- * reference to each surface; the state goes on at once. */
+ * Freezing costs one copy of what is not on the surfaces (sessions, rosters, the machine's own) and
+ * a reference to each surface; the state goes on at once. */
 #ifndef STATE_IMAGE_H
 #define STATE_IMAGE_H
 
@@ -15,6 +15,8 @@ struct mk_image *mk_state_freeze(struct mk_state *s);
  * called on another thread: it touches nothing that the state changes. */
 bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full);
 void mk_image_free(struct mk_image *i); /* before the state is; NULL is fine */
+/** mk_state_hash(), and how many bytes it had to make and hash. */
+struct mk_id mk_image_hash(struct mk_state *s, uint64_t *ret_bytes);
 
 /** Another state beside the present one, as its bytes come. */
 struct mk_filling;

@@ -136,6 +136,10 @@ static void snap_put_end(struct mk_snap_writer *w)
     struct mk_id check;
 
     w->info = (struct mk_snap_info){w->size, mk_snap_root(w->size, w->table)};
+    if (w->size > MK_SNAP_MAX) { /* it must never replace a log that can still be read */
+        w->status = MK_ELIMIT;
+        return;
+    }
     if (w->expects && (w->expect.size != w->size || !mk_id_eq(&w->expect.hash, &w->info.hash))) {
         w->status = MK_ECORRUPT;
         return;

@@ -190,7 +190,7 @@ uint64_t mk_store_pending(const struct mk_store *s);
  * directory synced. Writing one does not reference it: mk_store_set_snapshot() does. */
 
 #define MK_SNAP_CHUNK (256u << 10) /* bytes of a chunk; the last may be shorter */
-#define MK_SNAP_MAX (16ull << 30)  /* bytes of a snapshot */
+#define MK_SNAP_MAX (16ull << 40)  /* bytes of a snapshot: more than a member's memory holds */
 
 struct mk_snap_info {
     uint64_t size;     /* bytes of content */

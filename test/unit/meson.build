@@ -48,6 +48,7 @@ unit_tests = {
   'host': [],
   'id': [],
   'identity': [],
+  'image': [],
   'jws': ['vectors.c'],
   'jwt': ['vectors.c'],
   'key': [],
