@@ -11,6 +11,7 @@
  * with its text for the status, and tried again every 2 s at most while the link lives. A
  * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
  * commands are routed again. */
+#include "group/ask.h"
 #include "group/beat.h"
 #include "group/group_int.h"
 #include "group/written.h"
@@ -205,7 +206,9 @@ static void peers_forwarded_in(struct mk_member *m, const struct mk_forward *f)
     struct mk_waiter *w;
 
     if (f->query != 0) {
-        mk_query_start(g, NULL, m, f->id, mk_read_of(f->query), f->execute.command);
+        mk_query_start(g, NULL, m, f->id,
+                       f->query == MK_FORWARD_ASK ? MK_READ_WEAK : mk_read_of(f->query),
+                       f->execute.command);
         return;
     }
     w = mk_waiter_new(MK_WAITER_MEMBER, f->id, false);

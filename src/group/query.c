@@ -7,7 +7,9 @@
  *   WAITS (no leader) --> FORWARDED --> its answer
  *                   \---> CONFIRMING --> APPLYING --> answer
  *
- * A change of role or link sends everything back to WAITS: a read can be repeated. */
+ * A change of role or link sends everything back to WAITS: a read can be repeated. A driver's query
+ * to one member (ask.h) stays ASKED until that member answers or its time is up. */
+#include "group/ask.h"
 #include "group/exec.h"
 #include "state/retirement.h"
 
@@ -16,12 +18,13 @@
 #define QUERY_SAY_MAX 64u
 #define QUERIES_MAX 65536u
 
-enum where { WAITS, FORWARDED, CONFIRMING, APPLYING };
+enum where { WAITS, FORWARDED, CONFIRMING, APPLYING, ASKED };
 
 struct query {
     struct mk_list node;
     struct mk_exec_conv *x; /* or */
-    struct mk_member *m;
+    struct mk_member *m;    /* or */
+    struct mk_ask *ask;     /* NULL once it is canceled */
     uint64_t id;
     enum where where;
     enum mk_read read;
@@ -57,6 +60,8 @@ static void query_free(struct mk_group *g, struct query *q)
 {
     if (q->x != NULL)
         q->x->n_waiting--;
+    if (q->ask != NULL)
+        q->ask->impl = NULL;
     g->query.n--;
     mk_list_del(&q->node);
     mk_free(q);
@@ -72,10 +77,23 @@ static void query_answer(struct mk_group *g, struct query *q, struct mk_bytes ou
     query_answer_to(x, m, id, outcome);
 }
 
+static void query_end_ask(struct mk_group *g, struct query *q, int status, struct mk_bytes answer)
+{
+    struct mk_ask *x = q->ask;
+
+    query_free(g, q);
+    if (x != NULL)
+        x->cb(x, status, answer);
+}
+
 static void query_fail(struct mk_group *g, struct query *q, int err, const char *text)
 {
     struct mk_buf b = {0};
 
+    if (q->where == ASKED) {
+        query_end_ask(g, q, err, MK_BYTES(NULL, 0));
+        return;
+    }
     mk_outcome_plain(&b, err, text);
     query_answer(g, q, mk_buf_bytes(&b));
     mk_buf_done(&b);
@@ -149,6 +167,8 @@ static void query_route(struct mk_group *g, struct query *q)
 {
     struct mk_member *leader = mk_member_leader(g);
 
+    if (q->where == ASKED)
+        return;
     q->where = WAITS;
     if (mk_group_leads(g)) {
         query_confirm(g, q);
@@ -192,6 +212,40 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     query_route(g, q);
 }
 
+int mk_group_ask(struct mk_group *g, struct mk_ask *x, const struct mk_peer *member,
+                 struct mk_bytes query)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_Forward};
+    struct mk_member *m = mk_member_of_peer(g, member);
+    struct query *q;
+
+    if (query.n > MK_COMMAND_MAX)
+        return MK_ELIMIT;
+    msg.u.forward = (struct mk_forward){mk_members_forward_id(g),
+                                        MK_FORWARD_ASK,
+                                        {.sender = *mk_net_self(g->net), .command = query}};
+    if (m == NULL || !m->up || !mk_member_send(m, &msg))
+        return MK_EUNREACHABLE;
+    x->impl = q = mk_alloc(sizeof *q);
+    q->ask = x;
+    q->where = ASKED;
+    q->forward_id = msg.u.forward.id;
+    q->since_ns = mk_now(g->env);
+    mk_list_add_tail(&g->query.all, &q->node);
+    g->query.n++;
+    mk_group_wake(g);
+    return 0;
+}
+
+void mk_ask_cancel(struct mk_ask *x)
+{
+    struct query *q = x->impl;
+
+    if (q != NULL)
+        q->ask = NULL;
+    x->impl = NULL;
+}
+
 /* --- events -------------------------------------------------------------------------------- */
 
 void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
@@ -222,8 +276,12 @@ void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome
     struct mk_buf b = {0};
 
     mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (q->where != FORWARDED || q->forward_id != id)
+        if ((q->where != FORWARDED && q->where != ASKED) || q->forward_id != id)
             continue;
+        if (q->where == ASKED) {
+            query_end_ask(g, q, (int)(0u - outcome->status), outcome->answer);
+            break;
+        }
         if (outcome->status == (uint32_t)-MK_ENOTLEADER) {
             q->where = WAITS;
             break;
@@ -282,7 +340,7 @@ uint64_t mk_query_deadline(const struct mk_group *g)
 void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const struct mk_member *m)
 {
     mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (q->x == x && q->m == m)
+        if (q->where != ASKED && q->x == x && q->m == m)
             query_free(g, q);
     }
 }

@@ -1,4 +1,5 @@
-/* member.c - see mosaik/member.h and mosaik/redeploy.h. */
+/* member.c - see mosaik/member.h, mosaik/ask.h and mosaik/redeploy.h. */
+#include "group/ask.h"
 #include "node/node.h"
 
 #include <mosaik/redeploy.h>
@@ -8,6 +9,12 @@ void mk_host_judge(struct mk_host *h, struct mk_verdict *ret, const struct mk_be
                    enum mk_scope scope)
 {
     mk_gate_judge(mk_group_gate(h->group), ret, bearer, scope, mk_host_time_ms(h));
+}
+
+int mk_host_ask(struct mk_host *h, struct mk_ask *x, const struct mk_peer *member,
+                struct mk_bytes query)
+{
+    return h->group != NULL ? mk_group_ask(h->group, x, member, query) : MK_EUNREACHABLE;
 }
 
 const struct mk_bytes *mk_network_tickets(const struct mk_network *n, size_t *ret_n)
