@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define ANCHOR_PAGE 512u            /* anchors in one eth_call */
-#define ANCHOR_COUNT_MAX (4u << 20) /* more than a segment has entries */
+#define ANCHOR_COUNT_MAX UINT32_MAX /* more than anybody has paid the gas for */
 enum { ANCHOR_SEQ, ANCHOR_DIGEST, ANCHOR_ROOT, ANCHOR_WORDS };
 
 void chronicle_anchor_put(struct mk_buf *out, const struct coa_continuation *anchor)

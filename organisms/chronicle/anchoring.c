@@ -7,6 +7,8 @@
 
 #define ANCHORING_PACE_NS MK_S
 #define ANCHORING_FILE_BATCH 1024u
+#define ANCHORING_READ_BYTES (8u << 20) /* of dropped bundles, for one batch */
+#define ANCHORING_NS_PER_BYTE 1000u     /* of the file, which is written whole */
 #define ANCHORING_CALL_MS 10000u
 #define ANCHORING_SEND_MS 120000u
 #define ANCHORING_STANDBY_NS (30 * MK_S) /* without progress, before a follower steps in */
@@ -23,6 +25,36 @@ static bool anchoring_due(const struct chronicle_duty *d)
     return anchoring_missing(d, 1) > 0;
 }
 
+/** Cuts the next *io anchors short where their bundles would take long to read back, and stores
+ * them in ret, which may be NULL. Fails as chronicle_log_load() if there is not even one. */
+static int anchoring_prepare(const struct chronicle_duty *d, struct coa_continuation *ret,
+                             size_t *io, struct mk_fault *reterr)
+{
+    const struct chronicle_log *l = &d->machine->log;
+    uint64_t last = CHRONICLE_NOWHERE, bytes = 0, bundles = 0;
+    size_t n = 0;
+    int rv = 0;
+
+    for (; n < *io; n++) {
+        uint64_t size = d->entries + (n + 1) * d->every, number = size / TLOG_WIDTH;
+
+        if (number < l->dropped && number != last && size % TLOG_WIDTH != 0) {
+            /* Without ret the caller reads them again, so they must stay in the cache. */
+            if (ret != NULL ? bytes >= ANCHORING_READ_BYTES : ++bundles > CHRONICLE_CACHED)
+                break;
+            rv = chronicle_log_load(l, size, reterr);
+            if (rv != 0)
+                break;
+            bytes += chronicle_log_tile(l, (struct tlog_tile){TLOG_ENTRIES, number, TLOG_WIDTH}).n;
+            last = number;
+        }
+        if (ret != NULL)
+            ret[n] = chronicle_log_state(l, size);
+    }
+    *io = n;
+    return n > 0 ? 0 : rv;
+}
+
 /* --- to a file -------------------------------------------------------------------------------- */
 
 struct anchoring_file {
@@ -31,6 +63,9 @@ struct anchoring_file {
     struct mk_env *loop;
     const char *path;
     unsigned flags;
+    bool looked; /* the duty's `entries` come from the file */
+    struct mk_id module;
+    size_t bytes;
     struct coa_continuation batch[ANCHORING_FILE_BATCH];
     size_t n;
     uint64_t last_seq; /* that the file has of this log */
@@ -45,7 +80,7 @@ static void anchoring_file_extend(struct anchoring_file *f, struct mk_buf *file,
     const struct coa_continuation *v = (const void *)anchors->p;
 
     for (size_t i = 0; i < anchors->n / sizeof *v; i++) {
-        if (mk_id_eq(&v[i].module, &f->batch[0].module) && v[i].size == f->last_seq + f->duty.every)
+        if (mk_id_eq(&v[i].module, &f->module) && v[i].size == f->last_seq + f->duty.every)
             f->last_seq = v[i].size;
     }
     if (file->n > 0 && file->p[file->n - 1] != '\n')
@@ -72,6 +107,7 @@ static void anchoring_file_run(struct mk_work *w)
     if (file.n > before)
         rv = mk_files_write(f->loop, f->path, f->flags, mk_buf_bytes(&file), &f->fault);
     f->status = rv;
+    f->bytes = file.n;
     mk_buf_done(&file);
     mk_buf_done(&anchors);
 }
@@ -82,19 +118,26 @@ static void anchoring_file_done(struct mk_work *w)
 
     if (f->status == 0)
         f->duty.entries = f->last_seq - f->duty.machine->log.before.size;
+    f->looked = f->status == 0;
+    f->duty.pace_ns = mk_max(ANCHORING_PACE_NS, f->bytes * ANCHORING_NS_PER_BYTE);
     chronicle_duty_end(&f->duty, f->status, &f->fault);
 }
 
 static void anchoring_file_attempt(struct chronicle_duty *d)
 {
     struct anchoring_file *f = mk_container_of(d, struct anchoring_file, duty);
+    const struct chronicle_log *l = &d->machine->log;
+    int rv;
 
     f->loop = mk_host_loop(d->host);
-    f->last_seq = d->machine->log.before.size;
-    f->n = anchoring_missing(d, ANCHORING_FILE_BATCH);
-    for (size_t i = 0; i < f->n; i++)
-        f->batch[i] = chronicle_log_state(&d->machine->log, d->entries + (i + 1) * f->duty.every);
-    mk_work_start(f->loop, &f->work);
+    f->module = l->module;
+    f->last_seq = l->before.size;
+    f->n = f->looked || l->dropped == 0 ? anchoring_missing(d, ANCHORING_FILE_BATCH) : 0;
+    rv = anchoring_prepare(d, f->batch, &f->n, &f->fault);
+    if (rv == 0)
+        mk_work_start(f->loop, &f->work);
+    else
+        chronicle_duty_end(d, rv, &f->fault);
 }
 
 static void anchoring_file_cancel(struct chronicle_duty *d)
@@ -142,10 +185,17 @@ static void anchoring_evm_sent(struct evm_send *s, int status, const struct mk_f
 static void anchoring_evm_send(struct anchoring_evm *e)
 {
     struct chronicle_duty *d = &e->duty;
+    size_t n = anchoring_missing(d, CHRONICLE_ANCHOR_BATCH);
     struct mk_buf data = {0};
+    struct mk_fault fault;
+    int rv = anchoring_prepare(d, NULL, &n, &fault);
 
+    if (rv != 0) {
+        chronicle_duty_end(d, rv, &fault);
+        return;
+    }
     chronicle_contract_append(&data, &d->machine->log, e->duty.every, d->entries / e->duty.every,
-                              anchoring_missing(d, CHRONICLE_ANCHOR_BATCH));
+                              n);
     evm_send_start(mk_host_loop(d->host), &e->send,
                    &(struct evm_send_options){.url = e->url,
                                               .account = &e->account,

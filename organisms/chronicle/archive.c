@@ -5,7 +5,7 @@
 #include <mosaik/files.h>
 #include <string.h>
 
-#define ARCHIVE_BATCH_ENTRIES (16u * TLOG_WIDTH)
+#define ARCHIVE_BATCH_BYTES (2u << 20)
 
 int chronicle_archive_open(struct chronicle_archive *a, struct mk_fault *reterr)
 {
@@ -26,46 +26,98 @@ int chronicle_archive_open(struct chronicle_archive *a, struct mk_fault *reterr)
 }
 
 /* A batch is a row of files: the path with its terminator, then the length and the content. */
-static void archive_add(struct chronicle_archive *a, const char *path, struct mk_bytes content)
+void chronicle_batch_add(struct mk_buf *batch, const char *folder, const char *path,
+                         struct mk_bytes content)
 {
-    mk_buf_printf(&a->batch, "%s/%s%c", a->folder, path, 0);
-    mk_put_varint(&a->batch, content.n);
-    mk_buf_put(&a->batch, content.p, content.n);
+    if (folder != NULL)
+        mk_buf_printf(batch, "%s/", folder);
+    mk_buf_put(batch, path, strlen(path) + 1);
+    mk_put_varint(batch, content.n);
+    mk_buf_put(batch, content.p, content.n);
 }
 
-static void archive_add_tiles(struct chronicle_archive *a, const struct chronicle_log *l, int level)
+int chronicle_batch_write(struct mk_buf *batch, struct mk_env *loop, unsigned flags,
+                          struct mk_fault *reterr)
 {
+    struct mk_reader r = {batch->p, batch->n, false};
+    int rv = 0;
+
+    while (r.n > 0 && rv == 0) {
+        const char *path = (const char *)r.p;
+
+        mk_read_bytes(&r, strlen(path) + 1);
+        rv = mk_files_write(loop, path, flags, mk_read_bytes(&r, mk_read_varint(&r)), reterr);
+    }
+    mk_buf_done(batch);
+    return rv;
+}
+
+/** Adds a tile as the planned entries have it. False: it is not new, or is to grow first. */
+static bool archive_add_tile(struct chronicle_archive *a, const struct chronicle_log *l, int level,
+                             uint64_t index)
+{
+    struct tlog_tile tile = tlog_tile_of(level, index, a->planned);
     char path[TLOG_TILE_PATH_MAX];
 
-    for (uint64_t i = tlog_level_size(level, a->written) / TLOG_WIDTH;; i++) {
-        struct tlog_tile tile = tlog_tile_of(level, i, a->planned);
+    if (tile.width <= tlog_tile_of(level, index, a->size).width ||
+        (tile.width < TLOG_WIDTH && !a->last))
+        return false;
+    chronicle_batch_add(&a->batch, a->folder, tlog_tile_path(tile, path),
+                        chronicle_log_tile(l, tile));
+    return true;
+}
 
-        if (tile.width <= tlog_tile_of(level, i, a->size).width ||
-            (tile.width < TLOG_WIDTH && !a->last))
-            return;
-        archive_add(a, tlog_tile_path(tile, path), chronicle_log_tile(l, tile));
+/* A bundle and its hashes go together, so that a dropped bundle is read back once. */
+static int archive_add_bundles(struct chronicle_archive *a, const struct chronicle_log *l,
+                               uint64_t size, struct mk_fault *reterr)
+{
+    a->planned = a->written;
+    a->last = a->planned == size;
+    while (!a->last && a->batch.n < ARCHIVE_BATCH_BYTES) {
+        uint64_t number = a->planned / TLOG_WIDTH;
+        int rv = chronicle_log_load(l, a->planned, reterr);
+
+        if (rv != 0) {
+            mk_buf_done(&a->batch);
+            return rv;
+        }
+        a->planned = mk_min(size, (number + 1) * TLOG_WIDTH);
+        a->last = a->planned == size;
+        archive_add_tile(a, l, TLOG_ENTRIES, number);
+        archive_add_tile(a, l, 0, number);
     }
+    return 0;
 }
 
 int chronicle_archive_plan(struct chronicle_archive *a, const struct chronicle_log *l,
                            uint64_t size, struct mk_bytes checkpoint, struct mk_bytes manifest,
                            struct mk_fault *reterr)
 {
+    int rv;
+
     if (size < a->written)
         return mk_fault(reterr, MK_ESTALE, "%s has more entries than this log", a->folder);
+    rv = chronicle_log_load(l, a->written, reterr);
+    if (rv != 0)
+        return rv;
     if (!chronicle_log_has_root(l, a->written, &a->written_root))
         return mk_fault(reterr, MK_ECONFLICT,
                         "%s holds another history and is left as it is; `coalition chronicle "
                         "verify --archive` shows the difference",
                         a->folder);
-    a->last = size - a->written <= ARCHIVE_BATCH_ENTRIES;
-    a->planned = a->last ? size : a->written + ARCHIVE_BATCH_ENTRIES;
-    a->planned_root = tlog_tree_root(&l->tree, a->planned);
-    for (int level = TLOG_ENTRIES; level < TLOG_LEVELS; level++)
-        archive_add_tiles(a, l, level);
+    rv = archive_add_bundles(a, l, size, reterr);
+    if (rv != 0)
+        return rv;
+    a->planned_root = chronicle_log_root(l, a->planned);
+    for (int level = 1; level < TLOG_LEVELS; level++) {
+        uint64_t index = tlog_level_size(level, a->written) / TLOG_WIDTH;
+
+        while (archive_add_tile(a, l, level, index))
+            index++;
+    }
     if (a->last) {
-        archive_add(a, "manifest", manifest);
-        archive_add(a, "checkpoint", checkpoint);
+        chronicle_batch_add(&a->batch, a->folder, "manifest", manifest);
+        chronicle_batch_add(&a->batch, a->folder, "checkpoint", checkpoint);
     }
     return 0;
 }
@@ -92,16 +144,8 @@ static void archive_prune(const struct chronicle_archive *a, int level)
 
 int chronicle_archive_write(struct chronicle_archive *a, struct mk_fault *reterr)
 {
-    struct mk_reader r = {a->batch.p, a->batch.n, false};
-    int rv = 0;
+    int rv = chronicle_batch_write(&a->batch, a->loop, a->flags, reterr);
 
-    while (r.n > 0 && rv == 0) {
-        const char *path = (const char *)r.p;
-
-        mk_read_bytes(&r, strlen(path) + 1);
-        rv = mk_files_write(a->loop, path, a->flags, mk_read_bytes(&r, mk_read_varint(&r)), reterr);
-    }
-    mk_buf_done(&a->batch);
     if (rv != 0)
         return rv;
     a->written = a->planned;

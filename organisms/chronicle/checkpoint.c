@@ -27,7 +27,7 @@ void chronicle_checkpoint_put(struct mk_buf *out, const struct chronicle_log *l,
     char name[CHRONICLE_KEY_NAME_MAX];
 
     tlog_checkpoint_put(out, &(struct tlog_checkpoint){checkpoint_origin(name, &l->module), size,
-                                                       tlog_tree_root(&l->tree, size)});
+                                                       chronicle_log_root(l, size)});
     if (n > 0)
         mk_buf_put_u8(out, '\n');
     for (size_t i = 0; i < n; i++) {

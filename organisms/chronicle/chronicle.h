@@ -18,7 +18,9 @@ extern "C" {
 #endif
 
 #define CHRONICLE_PAYLOAD_MAX 8192u
-#define CHRONICLE_LOG_MAX (512u << 20) /* bytes of one segment's entries */
+#define CHRONICLE_LOG_MAX                                                   \
+    (512u << 20) /* bytes of a segment at revision 0; later it has no limit \
+                  */
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
@@ -137,13 +139,16 @@ MK_STRUCT_DECLARE(chronicle_source_catalog, CHRONICLE_SOURCE_CATALOG_TABLE)
     F(S, mk_u64, unix_s)                  \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(chronicle_cosignature, CHRONICLE_COSIGNATURE_TABLE)
-/* Append answers with pc(u64), the seq. The members' drivers send the other two. */
+/* Append answers with pc(u64), the seq. The members' drivers send the others. Stored, of revision
+ * 1, says how many full bundles the sender's files reach to. */
 #define CHRONICLE_COMMAND_TABLE(F, S)              \
     F(S, Append, 0, chronicle_draft, append)       \
     F(S, Cosign, 1, chronicle_cosignature, cosign) \
-    F(S, Rotate, 2, mk_roster_change, rotate)
+    F(S, Rotate, 2, mk_roster_change, rotate)      \
+    F(S, Stored, 3, mk_u64, stored)
 MK_ENUM_DECLARE(chronicle_command, CHRONICLE_COMMAND_TABLE)
-/** Answered with up to MK_ANSWER_MAX bytes of a published file; with none if it does not exist. */
+/** Answered with up to MK_ANSWER_MAX bytes of a published file; with none if it does not exist.
+ * Refused while the member that answers is still fetching that file. */
 #define CHRONICLE_QUERY_TABLE(F, S)                                        \
     F(S, mk_name, path) /* "checkpoint", "manifest", "size", "tile/..." */ \
     F(S, mk_u32, offset)

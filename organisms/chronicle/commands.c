@@ -144,8 +144,10 @@ static int command_print_continuation(struct coa_tool *t, const struct command_l
     struct mk_fault fault;
     int rv = chronicle_copy_load_sound(&c, &log->trust, &log->source, &t->arena, &fault);
 
-    if (rv == 0 && seq - c.log.before.size > c.log.tree.size)
+    if (rv == 0 && seq - c.log.before.size > c.log.size)
         rv = mk_fault(&fault, MK_ECONFLICT, "the committee's checkpoint lacks the seal");
+    if (rv == 0)
+        rv = chronicle_log_load(&c.log, seq - c.log.before.size, &fault);
     if (rv == 0) {
         struct coa_continuation end = chronicle_log_state(&c.log, seq - c.log.before.size);
 

@@ -1,9 +1,21 @@
 /* copy.c - reads a whole segment and checks what needs no witness: the authors' signatures, the
  * chain of entries, the hash tiles and the checkpoint. Each reports only its first finding, since
- * the later ones follow from it. */
+ * the later ones follow from it.
+ *
+ * Only the newest entries stay in memory. So each bundle is checked as it comes, and read again
+ * only to name a fault or for a caller that wants its entries. */
 #include "chronicle/copy.h"
 
 #define COPY_PROGRESS_ENTRIES (128u * TLOG_WIDTH)
+
+/** What the reading of the entries has shown. */
+struct copy_progress {
+    uint64_t chained;          /* entries that follow from the one before */
+    uint64_t time_ms;          /* of the last of them */
+    const char *what, *detail; /* of the next one; what NULL: its seq is wrong */
+    bool blames_previous;
+    uint64_t tiles; /* of level 0 that the source has right */
+};
 
 void chronicle_convict(struct chronicle_copy *c, uint64_t index, const char *what, const char *by,
                        const char *source, const char *detail)
@@ -22,7 +34,7 @@ void chronicle_convict(struct chronicle_copy *c, uint64_t index, const char *wha
 /** Checks the entries from `first` on, unless an earlier one has failed. */
 static void copy_check_authors(struct chronicle_copy *c, uint64_t first)
 {
-    for (uint64_t i = first; i < c->log.tree.size && c->findings.n == 0; i++) {
+    for (uint64_t i = first; i < c->log.size && c->findings.n == 0; i++) {
         struct chronicle_entry e = chronicle_log_entry(&c->log, i);
         struct mk_fault why;
         int rv = chronicle_entry_check(&e, &c->log.module, &why);
@@ -33,8 +45,53 @@ static void copy_check_authors(struct chronicle_copy *c, uint64_t first)
     }
 }
 
-/* It stops after a bundle with the wrong number of entries; the other checks then say why. */
-static int copy_read_entries(struct chronicle_copy *c, struct mk_fault *reterr)
+static void copy_follow_chain(const struct chronicle_log *l, struct copy_progress *p)
+{
+    while (p->chained < l->size && p->detail == NULL) {
+        uint64_t i = p->chained;
+        struct chronicle_entry e = chronicle_log_entry(l, i);
+        struct mk_id previous = chronicle_log_previous(l, i);
+
+        if (chronicle_log_find(l, &e) < i) {
+            p->what = "replayed";
+            p->detail = "its author used its nonce before";
+        } else if (e.seq != chronicle_log_seq(l, i)) {
+            p->detail = "another seq is in its place";
+        } else if (!mk_id_eq(&e.previous, &previous)) {
+            p->what = "changed";
+            p->detail = "the hash chain breaks at it";
+            p->blames_previous = i > 0;
+        } else if (e.unix_ms < p->time_ms) {
+            p->what = "backdated";
+            p->detail = "it is older than the entry before";
+        } else {
+            p->time_ms = e.unix_ms;
+            p->chained++;
+        }
+    }
+}
+
+static void copy_follow_tiles(const struct chronicle_copy *c, struct copy_progress *p,
+                              struct mk_buf *scratch)
+{
+    const struct tlog_tile tile = {0, p->tiles, TLOG_WIDTH};
+
+    if (c->log.size == (p->tiles + 1) * TLOG_WIDTH &&
+        chronicle_tile_read(c->source, scratch, tile, NULL) == 0)
+        p->tiles += mk_bytes_eq(mk_buf_bytes(scratch), chronicle_log_tile(&c->log, tile));
+}
+
+static int copy_read_back(struct chronicle_pager *p, struct mk_buf *out, uint64_t number,
+                          struct mk_fault *reterr)
+{
+    return chronicle_tile_read(mk_container_of(p, struct chronicle_copy, pager)->source, out,
+                               (struct tlog_tile){TLOG_ENTRIES, number, TLOG_WIDTH}, reterr);
+}
+
+/* It stops after a bundle with the wrong number of entries; the other checks then say why. Without
+ * a majority's word for the size, a source could keep it reading for ever. */
+static int copy_read_entries(struct chronicle_copy *c, struct copy_progress *p, bool cosigned,
+                             struct mk_fault *reterr)
 {
     const struct chronicle_source *s = c->source;
     uint64_t size = c->head.checkpoint.size;
@@ -42,55 +99,43 @@ static int copy_read_entries(struct chronicle_copy *c, struct mk_fault *reterr)
     struct mk_fault why;
     int rv = 0;
 
-    for (uint64_t at = 0; at < size && at == c->log.tree.size && rv == 0; at += TLOG_WIDTH) {
+    for (uint64_t at = 0; at < size && at == c->log.size && rv == 0; at += TLOG_WIDTH) {
         if (s->progress != NULL && at > 0 && at % COPY_PROGRESS_ENTRIES == 0)
             s->progress(s, at, size);
-        rv = c->log.bundles.n < CHRONICLE_LOG_MAX
+        while (chronicle_log_can_drop(&c->log, CHRONICLE_KEEP))
+            chronicle_log_drop(&c->log);
+        rv = cosigned || c->log.bytes < CHRONICLE_LOG_MAX
                  ? chronicle_tile_read(s, &bundle,
                                        tlog_tile_of(TLOG_ENTRIES, at / TLOG_WIDTH, size), &why)
-                 : mk_fault(&why, MK_ELIMIT, "%s: longer than a segment can be", s->name);
+                 : mk_fault(&why, MK_ELIMIT, "%s: no majority cosigned this long log", s->name);
         if (rv == MK_ENOTFOUND)
             chronicle_convict(c, at, "withheld", "checkpoint", NULL, why.text);
         else if (rv == 0 && chronicle_log_append_all(&c->log, mk_buf_bytes(&bundle)) != 0)
-            chronicle_convict(c, c->log.tree.size, "malformed", "chain", NULL,
-                              "it does not decode");
+            chronicle_convict(c, c->log.size, "malformed", "chain", NULL, "it does not decode");
         copy_check_authors(c, at);
+        copy_follow_chain(&c->log, p);
+        if (rv == 0)
+            copy_follow_tiles(c, p, &bundle);
     }
     mk_buf_done(&bundle);
     return rv == 0 || rv == MK_ENOTFOUND ? 0 : mk_fault(reterr, rv, "%s", why.text);
 }
 
-static const char *copy_misplaced(const struct chronicle_log *l, uint64_t index)
+static const char *copy_misplaced(const struct chronicle_copy *c, uint64_t index)
 {
-    for (uint64_t i = index + 1; i < l->tree.size; i++) {
-        if (chronicle_log_entry(l, i).seq == chronicle_log_seq(l, index))
+    for (uint64_t i = index + 1; i < c->log.size && c->pager.status == 0; i++) {
+        if (chronicle_log_entry(&c->log, i).seq == chronicle_log_seq(&c->log, index))
             return "reordered";
     }
     return "dropped";
 }
 
-static void copy_check_chain(struct chronicle_copy *c)
+static void copy_check_chain(struct chronicle_copy *c, const struct copy_progress *p)
 {
-    const struct chronicle_log *l = &c->log;
-    size_t found = c->findings.n;
-
-    for (uint64_t i = 0, time_ms = 0; i < l->tree.size && c->findings.n == found; i++) {
-        struct chronicle_entry e = chronicle_log_entry(l, i);
-        struct mk_id previous = chronicle_log_previous(l, i);
-
-        if (chronicle_log_find(l, &e) != i)
-            chronicle_convict(c, i, "replayed", "chain", NULL, "its author used its nonce before");
-        else if (e.seq != chronicle_log_seq(l, i))
-            chronicle_convict(c, i, copy_misplaced(l, i), "chain", NULL,
-                              "another seq is in its place");
-        else if (!mk_id_eq(&e.previous, &previous))
-            chronicle_convict(c, i > 0 ? i - 1 : 0, "changed", "chain", NULL,
-                              "the hash chain breaks at it");
-        else if (e.unix_ms < time_ms)
-            chronicle_convict(c, i, "backdated", "chain", NULL,
-                              "it is older than the entry before");
-        time_ms = e.unix_ms;
-    }
+    if (p->detail != NULL)
+        chronicle_convict(c, p->chained - p->blames_previous,
+                          p->what != NULL ? p->what : copy_misplaced(c, p->chained), "chain", NULL,
+                          p->detail);
 }
 
 static void copy_check_tile(struct chronicle_copy *c, struct tlog_tile tile, struct mk_bytes served)
@@ -110,15 +155,16 @@ static void copy_check_tile(struct chronicle_copy *c, struct tlog_tile tile, str
     chronicle_convict(c, index, "changed", "tiles", NULL, why.text);
 }
 
-static int copy_check_tiles(struct chronicle_copy *c, struct mk_fault *reterr)
+static int copy_check_tiles(struct chronicle_copy *c, const struct copy_progress *p,
+                            struct mk_fault *reterr)
 {
     size_t found = c->findings.n;
     struct mk_buf served = {0};
     int rv = 0;
 
     for (int level = 0; level < TLOG_LEVELS; level++) {
-        for (uint64_t i = 0; rv == 0 && c->findings.n == found; i++) {
-            struct tlog_tile tile = tlog_tile_of(level, i, c->log.tree.size);
+        for (uint64_t i = level == 0 ? p->tiles : 0; rv == 0 && c->findings.n == found; i++) {
+            struct tlog_tile tile = tlog_tile_of(level, i, c->log.size);
 
             if (tile.width == 0)
                 break;
@@ -148,10 +194,11 @@ int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust
 {
     const struct chronicle_head *h = &ret->head;
     const struct mk_roster *first = t != NULL ? &t->first : &h->manifest.first;
+    struct copy_progress progress = {0};
     struct mk_fault why;
     int rv, cosigned;
 
-    *ret = (struct chronicle_copy){s, a};
+    *ret = (struct chronicle_copy){s, a, .pager.read = copy_read_back};
     rv = chronicle_head_read(s, &ret->head, a, reterr);
     if (rv != 0)
         return rv;
@@ -162,11 +209,14 @@ int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust
         return mk_fault(reterr, MK_EINVALID, "%s is not the log of this coalition file", s->name);
     ret->log = chronicle_log_new(&first->deployment,
                                  t != NULL ? &t->content.continues : &h->manifest.continues);
-    rv = copy_read_entries(ret, reterr);
-    copy_check_chain(ret);
-    if (rv == 0 && ret->log.tree.size == h->checkpoint.size)
-        rv = copy_check_tiles(ret, reterr);
-    if (ret->log.tree.size != h->checkpoint.size ||
+    ret->log.pager = &ret->pager;
+    if (t != NULL)
+        ret->log.nonces.operator_ = t->file->operator;
+    rv = copy_read_entries(ret, &progress, cosigned == 0, reterr);
+    copy_check_chain(ret, &progress);
+    if (rv == 0 && ret->log.size == h->checkpoint.size)
+        rv = copy_check_tiles(ret, &progress, reterr);
+    if (ret->log.size != h->checkpoint.size ||
         !chronicle_log_has_root(&ret->log, h->checkpoint.size, &h->checkpoint.root))
         chronicle_convict(ret, CHRONICLE_NOWHERE, "changed", "checkpoint", NULL,
                           "the entries do not have the checkpoint's size and root");
@@ -174,7 +224,14 @@ int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust
         chronicle_convict(ret, CHRONICLE_NOWHERE, "unsigned", "checkpoint", NULL, why.text);
     if (t != NULL)
         copy_check_manifest(ret, t);
-    return rv;
+    return rv != 0 ? rv : chronicle_copy_status(ret, reterr);
+}
+
+int chronicle_copy_status(const struct chronicle_copy *c, struct mk_fault *reterr)
+{
+    if (c->pager.status == 0)
+        return 0;
+    return mk_fault(reterr, c->pager.status, "%s: %s", c->source->name, c->pager.fault.text);
 }
 
 int chronicle_copy_load_sound(struct chronicle_copy *ret, const struct chronicle_trust *t,
@@ -205,10 +262,12 @@ int chronicle_each(const struct chronicle_trust *t, const struct chronicle_sourc
     struct mk_arena a = {0};
     int rv = chronicle_copy_load_sound(&c, t, s, &a, reterr);
 
-    for (uint64_t i = 0; rv == 0 && i < c.log.tree.size; i++) {
+    for (uint64_t i = 0; rv == 0 && i < c.log.size; i++) {
         struct chronicle_entry e = chronicle_log_entry(&c.log, i);
 
-        cb(arg, &e);
+        rv = chronicle_copy_status(&c, reterr);
+        if (rv == 0)
+            cb(arg, &e);
     }
     chronicle_copy_done(&c);
     mk_arena_done(&a);
@@ -226,7 +285,7 @@ int chronicle_copy_to(const struct chronicle_trust *t, const struct chronicle_so
     if (rv == 0)
         rv = chronicle_archive_open(&archive, reterr);
     while (rv == 0 && !archive.last) {
-        rv = chronicle_archive_plan(&archive, &c.log, c.log.tree.size,
+        rv = chronicle_archive_plan(&archive, &c.log, c.log.size,
                                     MK_BYTES(c.head.note.p, c.head.note.n), c.head.manifest_file,
                                     reterr);
         if (rv == 0)

@@ -27,11 +27,13 @@ struct chronicle_copy {
     const struct chronicle_source *source;
     struct mk_arena *arena; /* holds the head and the findings' texts */
     struct chronicle_head head;
-    struct chronicle_log log; /* as far as it could be read */
-    struct mk_buf findings;   /* struct chronicle_finding */
+    struct chronicle_log log;     /* as far as it could be read */
+    struct mk_buf findings;       /* struct chronicle_finding */
+    struct chronicle_pager pager; /* old entries are read from the source again */
 };
 /** Reads a segment and checks it by itself. t NULL: the manifest is believed, for an earlier
- * segment that its successor pins. 0 even with findings. End it with _done in any case. */
+ * segment that its successor pins. 0 even with findings. It must stay in place; end it with
+ * _done in any case. */
 int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust *t,
                         const struct chronicle_source *s, struct mk_arena *a,
                         struct mk_fault *reterr);
@@ -39,6 +41,8 @@ int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust
 int chronicle_copy_load_sound(struct chronicle_copy *ret, const struct chronicle_trust *t,
                               const struct chronicle_source *s, struct mk_arena *a,
                               struct mk_fault *reterr);
+/** Fails if any entry that was used since could not be read from the source again. */
+int chronicle_copy_status(const struct chronicle_copy *c, struct mk_fault *reterr);
 void chronicle_copy_done(struct chronicle_copy *c);
 
 /** Adds a finding about an index, or CHRONICLE_NOWHERE. what and by are static. source NULL: the

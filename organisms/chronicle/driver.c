@@ -1,17 +1,29 @@
 /* driver.c - runs a member's duties, reports on them, and serves the log's files over HTTP. */
 #include "chronicle/anchor.h"
+#include "chronicle/history.h"
 #include "chronicle/member.h"
 #include "chronicle/notice.h"
 
 #include <inttypes.h>
 #include <mosaik/files.h>
 
-enum { DRIVER_COSIGNING, DRIVER_ARCHIVING, DRIVER_ANCHORING, DRIVER_DUTIES };
+#define DRIVER_FEED_PACE_NS MK_MS
+
+enum {
+    DRIVER_COSIGNING,
+    DRIVER_STORING,
+    DRIVER_FETCHING,
+    DRIVER_FEEDING,
+    DRIVER_ARCHIVING,
+    DRIVER_ANCHORING,
+    DRIVER_DUTIES
+};
 
 struct driver {
     struct mk_driver base;
     struct mk_host *host;
-    const struct chronicle_machine *machine;
+    struct chronicle_machine *machine;
+    struct chronicle_history history;
     struct chronicle_duty *duties[DRIVER_DUTIES + 1]; /* up to the first NULL */
     struct chronicle_channel channel; /* without subjects if the driver got no coalition file */
     struct chronicle_feed feed;
@@ -32,6 +44,7 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
 
     (void)reterr;
     d->host = h;
+    chronicle_history_open(&d->history, &d->machine->log, mk_host_loop(h));
     for (struct chronicle_duty **duty = d->duties; *duty != NULL; duty++) {
         (*duty)->host = h;
         (*duty)->machine = d->machine;
@@ -49,8 +62,9 @@ static void driver_status(const struct mk_driver *base, struct mk_buf *json)
 {
     const struct driver *d = DRIVER_OF(base);
 
-    mk_buf_printf(json, "\"entries\":%" PRIu64 ",\"cosigned\":%" PRIu64, d->machine->log.tree.size,
+    mk_buf_printf(json, "\"entries\":%" PRIu64 ",\"cosigned\":%" PRIu64, d->machine->log.size,
                   d->machine->published.size);
+    mk_buf_printf(json, ",\"dropped\":%" PRIu64, d->machine->log.dropped * TLOG_WIDTH);
     mk_buf_printf(json, ",\"archived\":%" PRIu64 ",\"anchored\":%" PRIu64,
                   driver_done(d, DRIVER_ARCHIVING), driver_done(d, DRIVER_ANCHORING));
     for (struct chronicle_duty *const *duty = d->duties; *duty != NULL; duty++) {
@@ -75,26 +89,94 @@ static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)
 {
     static const char *const stages[] = {"appended", "cosigned", "archived", "anchored"};
     const struct driver *d = DRIVER_OF(base);
-    const uint64_t entries[] = {d->machine->log.tree.size, d->machine->published.size,
+    const uint64_t entries[] = {d->machine->log.size, d->machine->published.size,
                                 driver_done(d, DRIVER_ARCHIVING), driver_done(d, DRIVER_ANCHORING)};
 
     for (size_t i = 0; i < MK_COUNT(stages); i++)
         mk_metric_put(m, &chronicle_metrics[METRIC_ENTRIES], &stages[i], entries[i]);
-    mk_metric_put(m, &chronicle_metrics[METRIC_BYTES], NULL, d->machine->log.bundles.n);
+    mk_metric_put(m, &chronicle_metrics[METRIC_BYTES], NULL, d->machine->log.bytes);
     for (struct chronicle_duty *const *duty = d->duties; *duty != NULL; duty++)
         mk_metric_put(m, &chronicle_metrics[METRIC_FAILURES], &(*duty)->name, (*duty)->failures);
 }
 
-static void driver_put_feed(struct driver *d, struct mk_buf *ret)
+/* It is over its limit as soon as anything is missing, so that the committee is not called healthy
+ * while the loss of another member could lose entries. */
+static void driver_caps(const struct mk_driver *base, struct mk_caps *io)
 {
-    for (; d->fed < d->machine->log.tree.size; d->fed++) {
-        struct chronicle_entry e = chronicle_log_entry(&d->machine->log, d->fed);
+    const struct chronicle_duty *fetching = DRIVER_OF(base)->duties[DRIVER_FETCHING];
+
+    mk_caps_put(
+        io, (struct mk_cap){"missing_bundles",
+                            fetching->machine != NULL ? chronicle_fetching_missing(fetching) : 0, 1,
+                            false, "wait until it has fetched them; replace no other member"});
+}
+
+/* --- the feed --------------------------------------------------------------------------------- */
+
+/** Shows the feed the rest of the next bundle that may have notices. */
+static int driver_feed_on(struct driver *d, struct mk_fault *reterr)
+{
+    const struct chronicle_log *l = &d->machine->log;
+    uint64_t end;
+    int rv;
+
+    d->fed = chronicle_log_next_notice(l, d->fed);
+    end = mk_min(l->size, (d->fed / TLOG_WIDTH + 1) * TLOG_WIDTH);
+    rv = chronicle_log_load(l, d->fed, reterr);
+    for (; rv == 0 && d->fed < end; d->fed++) {
+        struct chronicle_entry e = chronicle_log_entry(l, d->fed);
 
         chronicle_feed_add(&d->feed, &d->channel, &e);
     }
+    return rv;
+}
+
+/* Dropped bundles are read in the background, so that no request has to read them all. */
+struct driver_feeding {
+    struct chronicle_duty duty;
+    struct driver *driver;
+};
+
+static bool driver_feed_due(const struct chronicle_duty *duty)
+{
+    const struct driver *d = mk_container_of(duty, struct driver_feeding, duty)->driver;
+
+    return d->channel.n_subjects > 0 && d->fed < d->machine->log.dropped * TLOG_WIDTH;
+}
+
+static void driver_feed_attempt(struct chronicle_duty *duty)
+{
+    struct mk_fault fault;
+    int rv = driver_feed_on(mk_container_of(duty, struct driver_feeding, duty)->driver, &fault);
+
+    chronicle_duty_end(duty, rv, &fault);
+}
+
+static struct chronicle_duty *driver_feeding_new(struct driver *d)
+{
+    struct driver_feeding *f = mk_alloc(sizeof *f);
+
+    *f = (struct driver_feeding){
+        {"feeding", DRIVER_FEED_PACE_NS, driver_feed_due, driver_feed_attempt}, d};
+    return &f->duty;
+}
+
+/** False: the duty is still reading old entries, as after a start. */
+static bool driver_put_feed(struct driver *d, struct mk_buf *ret)
+{
+    const struct chronicle_log *l = &d->machine->log;
+
+    for (unsigned read = 0; d->fed < l->size; read++) {
+        if ((read >= CHRONICLE_CACHED && d->fed < l->dropped * TLOG_WIDTH) ||
+            driver_feed_on(d, NULL) != 0)
+            return false;
+    }
     mk_host_page_type(d->host, "application/atom+xml");
     chronicle_feed_print(ret, &d->feed, &d->channel);
+    return true;
 }
+
+/* --- pages, and the driver's life ------------------------------------------------------------- */
 
 static bool driver_page(struct mk_driver *base, struct mk_str target, struct mk_buf *ret)
 {
@@ -105,10 +187,8 @@ static bool driver_page(struct mk_driver *base, struct mk_str target, struct mk_
 
     if (mk_host_gates_readers(d->host) || tlog_cut(&path, '/').n > 0)
         return false;
-    if (mk_str_is(path, "feed.atom") && d->channel.n_subjects > 0) {
-        driver_put_feed(d, ret);
-        return true;
-    }
+    if (mk_str_is(path, "feed.atom") && d->channel.n_subjects > 0)
+        return driver_put_feed(d, ret);
     file = chronicle_machine_file(d->machine, path.n > 0 ? path : MK_STR("checkpoint"), &scratch);
     /* A bundle holds strangers' bytes, which a browser must never take for a page. */
     mk_host_page_type(d->host,
@@ -124,6 +204,8 @@ static void driver_stop(struct mk_driver *base)
 
     for (struct chronicle_duty **duty = d->duties; *duty != NULL; duty++)
         chronicle_duty_free(*duty);
+    if (d->host != NULL)
+        chronicle_history_close(&d->history, &d->machine->log);
     chronicle_feed_done(&d->feed);
     mk_arena_done(&d->arena);
     mk_free(d);
@@ -134,7 +216,8 @@ static const struct mk_driver_ops driver_ops = {.start = driver_start,
                                                 .status = driver_status,
                                                 .stop = driver_stop,
                                                 .metrics = driver_metrics,
-                                                .page = driver_page};
+                                                .page = driver_page,
+                                                .caps = driver_caps};
 
 static const char *driver_setting(struct driver *d, const char *folder, struct mk_str stated,
                                   const char *otherwise)
@@ -149,11 +232,15 @@ static int driver_add_duties(struct driver *d, const struct coa_start *s, struct
     struct chronicle_contract contract;
     char hex[MK_ID_HEX];
     struct mk_str module = mk_str_of(mk_id_hex(&s->deployment, hex));
+    const char *archive =
+        mk_files_join(&d->arena, driver_setting(d, s->folder, set->archive, "chronicle"), module);
+    unsigned flags = set->archive.n > 0 ? 0 : MK_FILES_OWN;
 
     d->duties[DRIVER_COSIGNING] = chronicle_cosigning_new();
-    d->duties[DRIVER_ARCHIVING] = chronicle_archiving_new(
-        mk_files_join(&d->arena, driver_setting(d, s->folder, set->archive, "chronicle"), module),
-        set->archive.n > 0 ? 0 : MK_FILES_OWN);
+    d->duties[DRIVER_STORING] = chronicle_storing_new();
+    d->duties[DRIVER_FETCHING] = chronicle_fetching_new(archive, flags);
+    d->duties[DRIVER_FEEDING] = driver_feeding_new(d);
+    d->duties[DRIVER_ARCHIVING] = chronicle_archiving_new(archive, flags);
     if (mk_str_is(c->anchor, "file")) {
         d->duties[DRIVER_ANCHORING] = chronicle_file_anchoring_new(
             c->anchor_every,

@@ -44,6 +44,13 @@ void chronicle_duty_end(struct chronicle_duty *d, int status, const struct mk_fa
     chronicle_duty_wake(d);
 }
 
+void chronicle_duty_go_on(struct chronicle_duty *d)
+{
+    d->next_ns = mk_now(mk_host_loop(d->host)) + d->pace_ns;
+    d->busy = false;
+    chronicle_duty_wake(d);
+}
+
 void chronicle_duty_free(struct chronicle_duty *d)
 {
     mk_timer_stop(&d->timer);

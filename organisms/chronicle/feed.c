@@ -2,6 +2,7 @@
  * never takes an author's words for markup. */
 #include "chronicle/notice.h"
 
+#include <mosaik/display.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -12,8 +13,9 @@
 static void feed_put_text(struct mk_buf *out, struct mk_str text)
 {
     struct mk_arena arena = {0};
+    struct mk_str safe = mk_display_text(&arena, mk_str_of(chronicle_printable(text, &arena)));
 
-    for (const char *c = chronicle_printable(text, &arena); *c != '\0'; c++) {
+    for (const char *c = safe.p; *c != '\0'; c++) {
         if (strchr("&<>\"", *c) != NULL)
             mk_buf_printf(out, "&#%d;", *c);
         else

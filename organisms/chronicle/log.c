@@ -1,63 +1,177 @@
-/* log.c - a segment in memory.
+/* log.c - a segment, as bundles of 256 entries.
  *
- * Entries are found by (author, nonce) in a digital search tree over the hash of the two. Authors
- * choose those keys, and a machine has no secret seed for a hash table; in this tree each further
- * level costs an attacker twice the work. */
+ * The newest bundles are in memory. Of each full one the log keeps the Merkle root and the digest,
+ * so a bundle that was dropped can be read back from anywhere and is checked when it comes. */
 #include "chronicle/log.h"
 
+#include <inttypes.h>
 #include <string.h>
 
-struct log_slot {
-    struct mk_id digest;  /* after this entry */
-    struct mk_b16 key;    /* of its author and nonce */
-    uint32_t children[2]; /* indexes; 0: none, since the first entry is the root */
-    uint32_t end;         /* of its bytes in `bundles` */
+struct chronicle_bundle {
+    uint64_t number;
+    unsigned n;
+    bool notices;
+    struct mk_buf bytes;
+    uint32_t ends[TLOG_WIDTH];        /* of each entry in `bytes` */
+    struct mk_id digests[TLOG_WIDTH]; /* after each entry */
+    struct mk_b32 leaves[TLOG_WIDTH];
 };
 
-static struct log_slot *log_slot(const struct chronicle_log *l, uint64_t index)
+/** What stays of a full bundle besides its root. */
+struct log_summary {
+    struct mk_id digest;
+    bool notices;
+};
+
+/* --- bundles ---------------------------------------------------------------------------------- */
+
+static const struct log_summary *log_summary(const struct chronicle_log *l, uint64_t number)
 {
-    return (struct log_slot *)l->slots.p + index;
+    return (const struct log_summary *)l->summaries.p + number;
 }
 
-static struct mk_b16 log_key(const struct chronicle_entry *e)
+const struct mk_b32 *chronicle_log_bundle_root(const struct chronicle_log *l, uint64_t number)
+{
+    return (const struct mk_b32 *)l->roots.levels[0].p + number;
+}
+
+static const struct mk_id *log_digest_before(const struct chronicle_log *l, uint64_t number)
+{
+    return number > 0 ? &log_summary(l, number - 1)->digest : &l->before.digest;
+}
+
+static struct chronicle_bundle *log_resident(const struct chronicle_log *l, uint64_t number)
+{
+    return ((struct chronicle_bundle **)l->bundles.p)[number - l->dropped];
+}
+
+static struct chronicle_bundle *log_bundle_new(uint64_t number)
+{
+    struct chronicle_bundle *b = mk_alloc(sizeof *b);
+
+    b->number = number;
+    return b;
+}
+
+static void log_bundle_free(struct chronicle_bundle *b)
+{
+    if (b != NULL)
+        mk_buf_done(&b->bytes);
+    mk_free(b);
+}
+
+/** Hashes the next entry of a bundle, which ends at `end` of its bytes. */
+static void log_bundle_note(const struct chronicle_log *l, struct chronicle_bundle *b,
+                            struct mk_bytes entry, size_t end)
 {
     struct mk_hasher h;
-    struct mk_b16 key;
-    struct mk_id hash;
 
     mk_hasher_init(&h);
-    mk_hasher_put(&h, e->author.b, sizeof e->author.b);
-    mk_hasher_put_u64le(&h, e->author_nonce);
-    hash = mk_hasher_end(&h);
-    memcpy(key.b, hash.b, sizeof key.b);
-    return key;
+    mk_hasher_put(&h, b->n > 0 ? &b->digests[b->n - 1] : log_digest_before(l, b->number),
+                  sizeof(struct mk_id));
+    mk_hasher_put(&h, entry.p, entry.n);
+    b->digests[b->n] = mk_hasher_end(&h);
+    b->leaves[b->n] = tlog_leaf_hash(entry);
+    b->ends[b->n++] = (uint32_t)end;
 }
 
-/** The index with that key. Without one, *ret_link is where it belongs, unless the log is empty. */
-static uint64_t log_search(const struct chronicle_log *l, uint32_t **ret_link, struct mk_b16 key)
+/** Notes the entries of `bytes` in an empty bundle. Are they those that the log had there? */
+static bool log_bundle_fill(const struct chronicle_log *l, struct chronicle_bundle *b,
+                            struct mk_bytes bytes)
 {
-    for (uint32_t at = 0, bit = 0; l->tree.size > 0 && (bit == 0 || at != 0); bit++) {
-        struct log_slot *slot = log_slot(l, at);
+    struct mk_reader r = {bytes.p, bytes.n, false};
+    struct mk_b32 root;
 
-        if (memcmp(slot->key.b, key.b, sizeof key.b) == 0)
-            return at;
-        *ret_link = &slot->children[key.b[bit / 8] >> bit % 8 & 1];
-        at = **ret_link;
+    while (r.n > 0 && b->n < TLOG_WIDTH) {
+        struct mk_bytes entry = tlog_bundle_next(&r);
+
+        if (r.failed)
+            return false;
+        log_bundle_note(l, b, entry, bytes.n - r.n);
     }
-    return CHRONICLE_NOWHERE;
+    root = tlog_perfect_hash(b->leaves, TLOG_WIDTH);
+    return r.n == 0 && b->n == TLOG_WIDTH &&
+           tlog_hash_eq(&root, chronicle_log_bundle_root(l, b->number));
 }
 
-uint64_t chronicle_log_find(const struct chronicle_log *l, const struct chronicle_entry *e)
+bool chronicle_log_is_bundle(const struct chronicle_log *l, uint64_t number, struct mk_bytes bytes)
 {
-    uint32_t *link;
+    struct chronicle_bundle *b = log_bundle_new(number);
+    bool is = log_bundle_fill(l, b, bytes);
 
-    return log_search(l, &link, log_key(e));
+    log_bundle_free(b);
+    return is;
 }
+
+/* --- reading dropped bundles back ------------------------------------------------------------- */
+
+static struct chronicle_bundle *log_read_back(const struct chronicle_log *l, uint64_t number)
+{
+    struct chronicle_pager *p = l->pager;
+    struct chronicle_bundle *b = log_bundle_new(number);
+    struct mk_fault why;
+    int rv = p->read(p, &b->bytes, number, &why);
+
+    if (rv == 0 && !log_bundle_fill(l, b, mk_buf_bytes(&b->bytes)))
+        rv = mk_fault(&why, MK_ECORRUPT, "they are not those that the log had");
+    if (rv == 0)
+        return b;
+    log_bundle_free(b);
+    p->failed = number;
+    p->status = mk_fault(&p->fault, rv, "the entries from %" PRIu64 " on cannot be read: %s",
+                         chronicle_log_seq(l, number * TLOG_WIDTH), why.text);
+    return NULL;
+}
+
+/** NULL: it was dropped, and cannot be read back. */
+static const struct chronicle_bundle *log_bundle(const struct chronicle_log *l, uint64_t number)
+{
+    struct chronicle_bundle **cache, *b;
+    size_t at = 0;
+
+    if (number >= l->dropped)
+        return log_resident(l, number);
+    if (l->pager == NULL)
+        return NULL;
+    cache = l->pager->cache;
+    while (at + 1 < CHRONICLE_CACHED && cache[at] != NULL && cache[at]->number != number)
+        at++;
+    b = cache[at];
+    if (b == NULL || b->number != number) {
+        b = log_read_back(l, number);
+        if (b == NULL)
+            return NULL;
+        log_bundle_free(cache[at]);
+    }
+    for (; at > 0; at--)
+        cache[at] = cache[at - 1];
+    return cache[0] = b;
+}
+
+int chronicle_log_load(const struct chronicle_log *l, uint64_t index, struct mk_fault *reterr)
+{
+    if (index >= l->size || log_bundle(l, index / TLOG_WIDTH) != NULL)
+        return 0;
+    if (l->pager == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND, "entry %" PRIu64 " is in a member's files only",
+                        chronicle_log_seq(l, index));
+    return mk_fault(reterr, l->pager->status, "%s", l->pager->fault.text);
+}
+
+void chronicle_pager_done(struct chronicle_pager *p)
+{
+    for (size_t i = 0; i < CHRONICLE_CACHED; i++) {
+        log_bundle_free(p->cache[i]);
+        p->cache[i] = NULL;
+    }
+}
+
+/* --- growing and dropping --------------------------------------------------------------------- */
 
 struct chronicle_log chronicle_log_new(const struct mk_id *module,
                                        const struct coa_opt_continuation *continues)
 {
-    struct chronicle_log l = {.module = *module};
+    struct chronicle_log l = {.module = *module, .nonces.span = CHRONICLE_NONCE_SPAN};
 
     if (continues->some)
         l.before = continues->v;
@@ -66,34 +180,49 @@ struct chronicle_log chronicle_log_new(const struct mk_id *module,
 
 void chronicle_log_done(struct chronicle_log *l)
 {
-    tlog_tree_done(&l->tree);
+    for (uint64_t number = l->dropped; number * TLOG_WIDTH < l->size; number++)
+        log_bundle_free(log_resident(l, number));
+    if (l->pager != NULL)
+        chronicle_pager_done(l->pager);
+    chronicle_nonces_done(&l->nonces);
+    tlog_tree_done(&l->roots);
     mk_buf_done(&l->bundles);
-    mk_buf_done(&l->slots);
+    mk_buf_done(&l->summaries);
+    l->size = l->dropped = l->bytes = l->resident_bytes = 0;
 }
 
-static const struct mk_id *log_digest(const struct chronicle_log *l, uint64_t size)
+static void log_summarise(struct chronicle_log *l, struct mk_b32 root, struct log_summary summary)
 {
-    return size > 0 ? &log_slot(l, size - 1)->digest : &l->before.digest;
+    tlog_tree_append(&l->roots, root);
+    mk_buf_put(&l->summaries, &summary, sizeof summary);
 }
 
 int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry)
 {
+    struct chronicle_bundle *b;
     struct chronicle_entry e;
-    struct log_slot slot;
-    uint32_t *link = NULL;
-    struct mk_hasher h;
+    size_t start;
 
     if (mk_decode(&e, &chronicle_entry_type, entry, NULL, NULL) != 0)
         return MK_EMALFORMED;
-    mk_hasher_init(&h);
-    mk_hasher_put(&h, log_digest(l, l->tree.size), sizeof(struct mk_id));
-    mk_hasher_put(&h, entry.p, entry.n);
-    tlog_bundle_put(&l->bundles, entry);
-    slot = (struct log_slot){mk_hasher_end(&h), log_key(&e), .end = (uint32_t)l->bundles.n};
-    if (log_search(l, &link, slot.key) == CHRONICLE_NOWHERE && link != NULL)
-        *link = (uint32_t)l->tree.size;
-    mk_buf_put(&l->slots, &slot, sizeof slot);
-    tlog_tree_append(&l->tree, tlog_leaf_hash(entry));
+    if (l->size % TLOG_WIDTH == 0) {
+        b = log_bundle_new(l->size / TLOG_WIDTH);
+        mk_buf_put(&l->bundles, &b, sizeof(struct chronicle_bundle *));
+    }
+    b = log_resident(l, l->size / TLOG_WIDTH);
+    start = b->bytes.n;
+    tlog_bundle_put(&b->bytes, entry);
+    log_bundle_note(l, b, entry, b->bytes.n);
+    b->notices |= e.kind.tag <= chronicle_kind_Advisory;
+    l->bytes += b->bytes.n - start;
+    l->resident_bytes += b->bytes.n - start;
+    if (l->nonces.size == l->size++) /* a snapshot brings the nonces before the entries */
+        chronicle_nonces_add(&l->nonces, &e);
+    if (b->n == TLOG_WIDTH) {
+        b->bytes.p = mk_realloc(b->bytes.p, b->bytes.cap = b->bytes.n);
+        log_summarise(l, tlog_perfect_hash(b->leaves, TLOG_WIDTH),
+                      (struct log_summary){b->digests[TLOG_WIDTH - 1], b->notices});
+    }
     return 0;
 }
 
@@ -107,18 +236,37 @@ int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles)
     return rv;
 }
 
-static struct mk_bytes log_range(const struct chronicle_log *l, uint64_t first, uint64_t n)
+bool chronicle_log_can_drop(const struct chronicle_log *l, uint64_t keep)
 {
-    size_t start = first > 0 ? log_slot(l, first - 1)->end : 0;
+    return (l->dropped + 1) * TLOG_WIDTH < l->size &&
+           l->resident_bytes - log_resident(l, l->dropped)->bytes.n >= keep;
+}
 
-    return MK_BYTES(l->bundles.p + start, log_slot(l, first + n - 1)->end - start);
+void chronicle_log_drop(struct chronicle_log *l)
+{
+    struct chronicle_bundle *b = log_resident(l, l->dropped);
+
+    l->dropped++;
+    l->resident_bytes -= b->bytes.n;
+    log_bundle_free(b);
+    mk_buf_drop_front(&l->bundles, sizeof(struct chronicle_bundle *));
+}
+
+/* --- entries and hashes ----------------------------------------------------------------------- */
+
+static struct mk_bytes log_range(const struct chronicle_log *l, uint64_t first, unsigned n)
+{
+    const struct chronicle_bundle *b = log_bundle(l, first / TLOG_WIDTH);
+    size_t at = first % TLOG_WIDTH, start = b != NULL && at > 0 ? b->ends[at - 1] : 0;
+
+    return b != NULL ? MK_BYTES(b->bytes.p + start, b->ends[at + n - 1] - start) : MK_BYTES("", 0);
 }
 
 struct mk_bytes chronicle_log_bytes(const struct chronicle_log *l, uint64_t index)
 {
     struct mk_bytes framed = log_range(l, index, 1);
 
-    return tlog_bundle_next(&(struct mk_reader){framed.p, framed.n, false});
+    return framed.n > 0 ? tlog_bundle_next(&(struct mk_reader){framed.p, framed.n, false}) : framed;
 }
 
 struct chronicle_entry chronicle_log_entry(const struct chronicle_log *l, uint64_t index)
@@ -139,32 +287,126 @@ struct mk_id chronicle_log_previous(const struct chronicle_log *l, uint64_t inde
     return index > 0 ? mk_hash(chronicle_log_bytes(l, index - 1)) : MK_ZERO_ID;
 }
 
+uint64_t chronicle_log_find(const struct chronicle_log *l, const struct chronicle_entry *e)
+{
+    return chronicle_nonces_find(&l->nonces, e);
+}
+
+uint64_t chronicle_log_next_notice(const struct chronicle_log *l, uint64_t index)
+{
+    while (index / TLOG_WIDTH < l->roots.size && !log_summary(l, index / TLOG_WIDTH)->notices)
+        index = (index / TLOG_WIDTH + 1) * TLOG_WIDTH;
+    return index;
+}
+
+struct mk_bytes chronicle_log_tile(const struct chronicle_log *l, struct tlog_tile tile)
+{
+    const struct chronicle_bundle *b;
+
+    if (tile.level == TLOG_ENTRIES)
+        return log_range(l, tile.index * TLOG_WIDTH, tile.width);
+    if (tile.level > 0)
+        return tlog_tree_tile(&l->roots,
+                              (struct tlog_tile){tile.level - 1, tile.index, tile.width});
+    b = log_bundle(l, tile.index);
+    return b != NULL ? MK_BYTES(b->leaves, tile.width * sizeof *b->leaves) : MK_BYTES("", 0);
+}
+
+struct log_tiles {
+    struct tlog_tiles tiles;
+    const struct chronicle_log *log;
+};
+
+static const struct mk_b32 *log_read_tile(struct tlog_tiles *t, struct tlog_tile tile)
+{
+    struct mk_bytes b = chronicle_log_tile(mk_container_of(t, struct log_tiles, tiles)->log, tile);
+
+    return b.n > 0 ? (const struct mk_b32 *)b.p : NULL;
+}
+
+struct mk_b32 chronicle_log_root(const struct chronicle_log *l, uint64_t size)
+{
+    struct log_tiles source = {{log_read_tile}, l};
+    struct mk_b32 root = {{0}};
+
+    tlog_root(&source.tiles, &root, size);
+    return root;
+}
+
+static struct mk_id log_digest(const struct chronicle_log *l, uint64_t size)
+{
+    const struct chronicle_bundle *b;
+
+    if (size % TLOG_WIDTH == 0)
+        return *log_digest_before(l, size / TLOG_WIDTH);
+    b = log_bundle(l, size / TLOG_WIDTH);
+    return b != NULL ? b->digests[size % TLOG_WIDTH - 1] : MK_ZERO_ID;
+}
+
 struct coa_continuation chronicle_log_state(const struct chronicle_log *l, uint64_t size)
 {
-    return (struct coa_continuation){l->module, l->before.size + size,
-                                     tlog_tree_root(&l->tree, size), *log_digest(l, size)};
+    return (struct coa_continuation){l->module, l->before.size + size, chronicle_log_root(l, size),
+                                     log_digest(l, size)};
 }
 
 bool chronicle_log_has_state(const struct chronicle_log *l, const struct coa_continuation *state)
 {
     uint64_t size = state->size - l->before.size;
+    struct mk_id digest;
 
-    return chronicle_log_has_root(l, size, &state->root) &&
-           mk_id_eq(log_digest(l, size), &state->digest);
+    if (!chronicle_log_has_root(l, size, &state->root))
+        return false;
+    digest = log_digest(l, size);
+    return mk_id_eq(&digest, &state->digest);
 }
 
 bool chronicle_log_has_root(const struct chronicle_log *l, uint64_t size, const struct mk_b32 *root)
 {
     struct mk_b32 own;
 
-    if (size > l->tree.size)
+    if (size > l->size)
         return false;
-    own = tlog_tree_root(&l->tree, size);
+    own = chronicle_log_root(l, size);
     return tlog_hash_eq(&own, root);
 }
 
-struct mk_bytes chronicle_log_tile(const struct chronicle_log *l, struct tlog_tile tile)
+/* --- as bytes --------------------------------------------------------------------------------- */
+
+void chronicle_log_put_past(struct mk_buf *out, const struct chronicle_log *l)
 {
-    return tile.level == TLOG_ENTRIES ? log_range(l, tile.index * TLOG_WIDTH, tile.width)
-                                      : tlog_tree_tile(&l->tree, tile);
+    mk_put_varint(out, l->bytes - l->resident_bytes);
+    mk_put_varint(out, l->dropped);
+    for (uint64_t i = 0; i < l->dropped; i++) {
+        mk_buf_put(out, chronicle_log_bundle_root(l, i), sizeof(struct mk_b32));
+        mk_buf_put(out, &log_summary(l, i)->digest, sizeof(struct mk_id));
+        mk_buf_put_u8(out, log_summary(l, i)->notices);
+    }
+    chronicle_nonces_put(out, &l->nonces);
+}
+
+void chronicle_log_read_past(struct chronicle_log *l, struct mk_reader *in)
+{
+    l->bytes = mk_read_varint(in);
+    for (uint64_t n = mk_read_varint(in); l->dropped < n && !in->failed; l->dropped++) {
+        struct log_summary summary = {{{0}}};
+        struct mk_b32 root = {{0}};
+        uint8_t notices;
+
+        chronicle_read_exactly(in, &root, sizeof root);
+        chronicle_read_exactly(in, &summary.digest, sizeof summary.digest);
+        notices = mk_read_u8(in);
+        in->failed |= notices > 1;
+        summary.notices = notices == 1;
+        log_summarise(l, root, summary);
+    }
+    l->size = l->dropped * TLOG_WIDTH;
+    chronicle_nonces_read(&l->nonces, in);
+    in->failed |= l->nonces.size < l->size;
+}
+
+void chronicle_log_put_resident(struct mk_buf *out, const struct chronicle_log *l)
+{
+    mk_buf_reserve(out, l->resident_bytes);
+    for (uint64_t number = l->dropped; number * TLOG_WIDTH < l->size; number++)
+        mk_buf_put(out, log_resident(l, number)->bytes.p, log_resident(l, number)->bytes.n);
 }

@@ -1,20 +1,42 @@
-/* log.h - one segment of the log in memory, as the machine and an auditor both hold it; its
- * checkpoints; its archive on a disk. An index counts from 0 within the segment. */
+/* log.h - one segment of the log, as the machine and an auditor both hold it; its checkpoints; its
+ * archive on a disk. An index counts entries from 0 within the segment, and a number its bundles.
+ */
 #ifndef CHRONICLE_LOG_H
 #define CHRONICLE_LOG_H
 
-#include "chronicle/chronicle.h"
+#include "chronicle/nonces.h"
 #include "tlog/tlog.h"
 
-#define CHRONICLE_NOWHERE UINT64_MAX
 #define CHRONICLE_FILE_MAX (8u << 20) /* more than the largest bundle or manifest */
+#define CHRONICLE_KEEP (4u << 20)     /* bytes of the newest entries that stay in memory */
+#define CHRONICLE_CACHED 3u           /* bundles that were read back */
+
+struct chronicle_bundle;
+
+/** Where a log reads its dropped bundles back from; the base of its owner's struct. */
+struct chronicle_pager {
+    /** Appends a full bundle to the empty out. The log checks it. */
+    int (*read)(struct chronicle_pager *p, struct mk_buf *out, uint64_t number,
+                struct mk_fault *reterr);
+    int status; /* of the last failure, as are the next two; only the owner clears it */
+    uint64_t failed;
+    struct mk_fault fault;
+    /* private */
+    struct chronicle_bundle *cache[CHRONICLE_CACHED]; /* the last one used is first */
+};
+/** Frees the cache. */
+void chronicle_pager_done(struct chronicle_pager *p);
 
 struct chronicle_log {
     struct mk_id module;
     struct coa_continuation before; /* zero in the first segment */
-    struct tlog_tree tree;
-    struct mk_buf bundles; /* all entry bundles in a row */
-    struct mk_buf slots;
+    uint64_t size, dropped;         /* entries; bundles that have left memory */
+    uint64_t bytes, resident_bytes; /* of all bundles; of those in memory */
+    struct chronicle_nonces nonces;
+    struct chronicle_pager *pager; /* borrowed; may be NULL */
+    /* private */
+    struct tlog_tree roots; /* its leaves are the roots of the full bundles */
+    struct mk_buf summaries, bundles;
 };
 
 struct chronicle_log chronicle_log_new(const struct mk_id *module,
@@ -26,22 +48,43 @@ int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry);
 /** Appends the entries of bundles up to the first that does not decode. MK_EMALFORMED. */
 int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles);
 
-/** An entry; lent until the next append. */
+/** Could the oldest bundle in memory go, and `keep` bytes and the last entry stay? Then drop it. */
+bool chronicle_log_can_drop(const struct chronicle_log *l, uint64_t keep);
+void chronicle_log_drop(struct chronicle_log *l);
+/** The root of a full bundle; lent until the next append. Are these bytes that bundle? */
+const struct mk_b32 *chronicle_log_bundle_root(const struct chronicle_log *l, uint64_t number);
+bool chronicle_log_is_bundle(const struct chronicle_log *l, uint64_t number, struct mk_bytes bytes);
+/** Reads the bundle of an index back if it was dropped. Fails as the pager does, or MK_ECORRUPT.
+ * The functions below do the same by themselves. Where they cannot, they give zeros or no bytes,
+ * and the pager's status says so. */
+int chronicle_log_load(const struct chronicle_log *l, uint64_t index, struct mk_fault *reterr);
+
+/** An entry; lent until the log changes, or CHRONICLE_CACHED other bundles were used. */
 struct mk_bytes chronicle_log_bytes(const struct chronicle_log *l, uint64_t index);
 struct chronicle_entry chronicle_log_entry(const struct chronicle_log *l, uint64_t index);
 /** The seq and the `previous` that the entry at an index must have. */
 uint64_t chronicle_log_seq(const struct chronicle_log *l, uint64_t index);
 struct mk_id chronicle_log_previous(const struct chronicle_log *l, uint64_t index);
-/** The index of the first entry with e's author and nonce, or CHRONICLE_NOWHERE. */
+/** chronicle_nonces_find() of the log's nonces. */
 uint64_t chronicle_log_find(const struct chronicle_log *l, const struct chronicle_entry *e);
+/** Skips the full bundles, from an index on, that have no entry of a kind up to Advisory. */
+uint64_t chronicle_log_next_notice(const struct chronicle_log *l, uint64_t index);
+/** The Merkle root of the first `size` entries. */
+struct mk_b32 chronicle_log_root(const struct chronicle_log *l, uint64_t size);
 /** Last seq, root and digest after `size` entries: what is anchored, and what a successor pins. */
 struct coa_continuation chronicle_log_state(const struct chronicle_log *l, uint64_t size);
 /** Did the log pass through that state, or have that root at that size? */
 bool chronicle_log_has_state(const struct chronicle_log *l, const struct coa_continuation *state);
 bool chronicle_log_has_root(const struct chronicle_log *l, uint64_t size,
                             const struct mk_b32 *root);
-/** A hash tile or an entry bundle that the log has; lent until the next append. */
+/** A hash tile or an entry bundle that the log has; lent as an entry is. */
 struct mk_bytes chronicle_log_tile(const struct chronicle_log *l, struct tlog_tile tile);
+
+/** A log as bytes: the nonces and what stays of the dropped bundles, then the bundles in memory.
+ * The first part is read into an empty log, and the second is appended to it. */
+void chronicle_log_put_past(struct mk_buf *out, const struct chronicle_log *l);
+void chronicle_log_put_resident(struct mk_buf *out, const struct chronicle_log *l);
+void chronicle_log_read_past(struct chronicle_log *l, struct mk_reader *in);
 
 /* --- entry.c --------------------------------------------------------------------------------- */
 
@@ -71,6 +114,13 @@ const struct mk_roster *chronicle_roster_after(const struct mk_roster *first,
 
 /* --- archive.c -------------------------------------------------------------------------------- */
 
+/** A batch is files that the loop collects and another thread writes. folder may be NULL. Writing
+ * frees the batch, and fails as mk_files_write(). */
+void chronicle_batch_add(struct mk_buf *batch, const char *folder, const char *path,
+                         struct mk_bytes content);
+int chronicle_batch_write(struct mk_buf *batch, struct mk_env *loop, unsigned flags,
+                          struct mk_fault *reterr);
+
 /** A folder that is brought up to date in batches: _plan copies files out of the log, and _write,
  * which any thread may call, puts them on the disk. The checkpoint is written last. */
 struct chronicle_archive {
@@ -87,7 +137,7 @@ struct chronicle_archive {
 /** Reads how far the folder goes. MK_ECORRUPT, or an error of mk_files_read(). */
 int chronicle_archive_open(struct chronicle_archive *a, struct mk_fault *reterr);
 /** Plans the next batch towards a checkpoint of that size. MK_ESTALE: the archive is longer;
- * MK_ECONFLICT: it has another history. */
+ * MK_ECONFLICT: it has another history; or an error of chronicle_log_load(). */
 int chronicle_archive_plan(struct chronicle_archive *a, const struct chronicle_log *l,
                            uint64_t size, struct mk_bytes checkpoint, struct mk_bytes manifest,
                            struct mk_fault *reterr);

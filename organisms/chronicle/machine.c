@@ -2,7 +2,10 @@
  *
  * Whoever the ACL admits may append any entry that its author signed. Members must cosign the same
  * size for their signatures to add up, so the machine names one pending checkpoint at a time. A
- * majority publishes it, and the next one covers all that was appended meanwhile. */
+ * majority publishes it, and the next one covers all that was appended meanwhile.
+ *
+ * At revision 0 the state holds the whole segment, up to a limit. From revision 1 on it holds the
+ * newest entries (window.c), and the members' files hold the rest. */
 #include "chronicle/member.h"
 
 #include <inttypes.h>
@@ -12,6 +15,8 @@
 /* An idle group's time stands still, which would backdate entries. */
 #define MACHINE_CLOCK_MS 5000u
 #define MACHINE_SEAL_ROOM (1u << 20) /* the last bytes of a segment are kept for its seal */
+#define MACHINE_PATIENCE (32u << 20)
+#define MACHINE_BACKLOG (128u << 20)
 #define MACHINE_OF(base) mk_container_of(base, struct chronicle_machine, machine)
 
 const struct mk_surface_spec chronicle_surfaces[1] = {
@@ -36,7 +41,7 @@ bool chronicle_round_has(const struct chronicle_round *r, const struct mk_peer *
 
 static void machine_open_round(struct chronicle_machine *m)
 {
-    uint64_t epoch = chronicle_machine_roster(m)->epoch, size = m->log.tree.size;
+    uint64_t epoch = chronicle_machine_roster(m)->epoch, size = m->log.size;
 
     if (m->pending.epoch != epoch && (m->published.epoch != epoch || m->published.size < size))
         m->pending = (struct chronicle_round){epoch, size};
@@ -123,6 +128,7 @@ static int machine_cosign(struct chronicle_machine *m, struct mk_apply *a,
         m->published = m->pending;
         m->pending = (struct chronicle_round){0};
         machine_open_round(m);
+        chronicle_window_trim(m, roster);
     }
     return 0;
 }
@@ -130,8 +136,10 @@ static int machine_cosign(struct chronicle_machine *m, struct mk_apply *a,
 /* --- entries ---------------------------------------------------------------------------------- */
 
 static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
-                         const struct chronicle_entry *e)
+                         const struct chronicle_entry *e, size_t bytes)
 {
+    const struct mk_peer *sender = mk_apply_sender(a);
+    bool revised = m->machine.revision > 0;
     size_t reserved = e->kind.tag == chronicle_kind_Published ? 0 : MACHINE_SEAL_ROOM;
     uint64_t earlier = chronicle_log_find(&m->log, e);
     struct mk_fault fault;
@@ -139,18 +147,24 @@ static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
     if (earlier != CHRONICLE_NOWHERE)
         return mk_refuse(a, "author_nonce: this author used it in entry %" PRIu64,
                          chronicle_log_seq(&m->log, earlier));
-    if (m->log.bundles.n + reserved >= CHRONICLE_LOG_MAX || e->seq == 0)
+    if ((!revised && m->log.bytes + reserved >= CHRONICLE_LOG_MAX) || e->seq == 0)
         return mk_refuse(a, "log: this segment is full; continue it with `chronicle seal`");
     if (chronicle_entry_check(e, &m->log.module, &fault) != 0)
         return mk_refuse(a, "%.150s", fault.text);
-    return 0;
+    if (!revised)
+        return 0;
+    if (chronicle_nonces_may_lack(&m->log.nonces, &e->author) &&
+        (sender == NULL || !mk_peer_eq(sender, &e->author)))
+        return mk_refuse(a, "author: its oldest nonces are forgotten, so this may be a replay; "
+                            "connect with the author's key");
+    return chronicle_window_admit(m, a, &e->author, bytes);
 }
 
 static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
                           const struct chronicle_draft *d)
 {
     const struct chronicle_entry e = {
-        .seq = chronicle_log_seq(&m->log, m->log.tree.size),
+        .seq = chronicle_log_seq(&m->log, m->log.size),
         .kind = d->kind,
         .coalition = d->coalition,
         .tick = d->tick,
@@ -159,14 +173,16 @@ static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
         .author = d->author,
         .author_nonce = d->author_nonce,
         .author_signature = d->author_signature,
-        .previous = chronicle_log_previous(&m->log, m->log.tree.size),
+        .previous = chronicle_log_previous(&m->log, m->log.size),
     };
     const struct mk_bytes bytes = mk_encode_in(mk_apply_arena(a), &chronicle_entry_type, &e);
-    int rv = machine_check(m, a, &e);
+    int rv = machine_check(m, a, &e, bytes.n);
 
     if (rv != 0)
         return rv;
     chronicle_log_append(&m->log, bytes);
+    if (m->machine.revision > 0)
+        chronicle_window_appended(m);
     mk_stream_append(a, MACHINE_ENTRIES, bytes);
     machine_open_round(m);
     mk_apply_answer(a, &mk_u64_type, &e.seq);
@@ -175,7 +191,9 @@ static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
 
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
-    const struct chronicle_command *c = mk_apply_command(a, &chronicle_command_type, command);
+    const struct chronicle_command *c = mk_apply_command_until(
+        a, &chronicle_command_type,
+        base->revision > 0 ? chronicle_command_Stored : chronicle_command_Rotate, command);
 
     if (c == NULL)
         return MK_EREFUSED;
@@ -183,6 +201,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
         return machine_append(MACHINE_OF(base), a, &c->u.append);
     if (c->tag == chronicle_command_Cosign)
         return machine_cosign(MACHINE_OF(base), a, &c->u.cosign);
+    if (c->tag == chronicle_command_Stored)
+        return chronicle_window_report(MACHINE_OF(base), a, c->u.stored);
     return machine_rotate(MACHINE_OF(base), a, &c->u.rotate);
 }
 
@@ -190,6 +210,34 @@ static void machine_founded(struct mk_machine *base, struct mk_apply *a)
 {
     machine_set_rosters(MACHINE_OF(base), &mk_apply_founding(a)->roster,
                         (struct mk_proof_chain){0});
+}
+
+static void machine_revised(struct mk_machine *base, struct mk_apply *a)
+{
+    struct chronicle_machine *m = MACHINE_OF(base);
+
+    m->window.counted_from = m->log.size;
+    if (mk_apply_founding(a) != NULL)
+        m->log.nonces.operator_ = mk_apply_founding(a)->default_operator;
+}
+
+static void machine_caps(const struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    const struct chronicle_machine *m = MACHINE_OF(base);
+    const struct chronicle_nonces *n = &m->log.nonces;
+
+    (void)s;
+    if (base->revision == 0)
+        mk_caps_put(io, (struct mk_cap){"segment_bytes", m->log.bytes,
+                                        CHRONICLE_LOG_MAX - MACHINE_SEAL_ROOM, false,
+                                        "upgrade every member"});
+    else
+        mk_caps_put(io, chronicle_window_cap(m));
+    mk_caps_put(io, (struct mk_cap){"nonces", n->size - chronicle_nonces_first(n),
+                                    (uint64_t)n->span * CHRONICLE_GENERATIONS, true});
+    mk_caps_put(io, (struct mk_cap){"roster_changes", m->manifest.changes.n, MK_PROOF_CHAIN_MAX,
+                                    false, "continue the log with `chronicle seal`"});
 }
 
 static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
@@ -213,12 +261,12 @@ struct mk_bytes chronicle_machine_file(const struct chronicle_machine *m, struct
     if (mk_str_is(path, "manifest"))
         return m->manifest_file;
     if (tlog_tile_parse(&tile, path) == 0 &&
-        tile.width <= tlog_tile_of(tile.level, tile.index, m->log.tree.size).width)
+        tile.width <= tlog_tile_of(tile.level, tile.index, m->log.size).width)
         return chronicle_log_tile(&m->log, tile);
     if (mk_str_is(path, "checkpoint") && r->epoch != 0)
         chronicle_checkpoint_put(scratch, &m->log, r->size, r->v, r->n);
     else if (mk_str_is(path, "size"))
-        mk_buf_printf(scratch, "%" PRIu64, m->log.tree.size);
+        mk_buf_printf(scratch, "%" PRIu64, m->log.size);
     else
         return (struct mk_bytes){0};
     return mk_buf_bytes(scratch);
@@ -235,6 +283,9 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
     if (mk_decode(&q, &chronicle_query_type, query, NULL, reterr) != 0)
         return MK_EMALFORMED;
     file = chronicle_machine_file(MACHINE_OF(base), q.path, &scratch);
+    if (file.p != NULL && file.n == 0)
+        return mk_fault(reterr, MK_EREFUSED, "this member is still fetching %.*s; try again",
+                        (int)q.path.n, q.path.p);
     if (q.offset < file.n)
         mk_buf_put(answer, file.p + q.offset, mk_min(file.n - q.offset, MK_ANSWER_MAX));
     mk_buf_done(&scratch);
@@ -277,7 +328,16 @@ static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
     machine_put_round(out, &m->pending);
     mk_put_varint(out, m->manifest_file.n);
     mk_buf_put(out, m->manifest_file.p, m->manifest_file.n);
-    mk_buf_put(out, m->log.bundles.p, m->log.bundles.n);
+    if (base->revision > 0)
+        chronicle_window_put(out, m);
+    else
+        chronicle_log_put_resident(out, &m->log);
+}
+
+/** Can the checkpoint's root be computed from what is in memory? */
+static bool machine_covers(const struct chronicle_machine *m, const struct chronicle_round *r)
+{
+    return r->size <= m->log.size && (r->epoch == 0 || r->size / TLOG_WIDTH >= m->log.dropped);
 }
 
 static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
@@ -287,13 +347,17 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
     struct mk_reader in = {snapshot.p, snapshot.n, false};
 
     chronicle_log_done(&m->log);
+    m->window = (struct chronicle_window){0};
+    m->log.nonces.operator_ = (struct mk_opt_peer){0};
     m->time_ms = mk_read_varint(&in);
     m->published = machine_read_round(&in);
     m->pending = machine_read_round(&in);
     if (machine_load_manifest(m, mk_read_bytes(&in, mk_read_varint(&in))) == 0 && !in.failed &&
-        chronicle_log_append_all(&m->log, MK_BYTES(in.p, in.n)) == 0 &&
-        m->published.size <= m->log.tree.size && m->pending.size <= m->log.tree.size)
+        (base->revision > 0 ? chronicle_window_read(m, &in)
+                            : chronicle_log_append_all(&m->log, MK_BYTES(in.p, in.n))) == 0 &&
+        machine_covers(m, &m->published) && machine_covers(m, &m->pending))
         return 0;
+    chronicle_log_done(&m->log);
     m->published = m->pending = (struct chronicle_round){0};
     return mk_fault(reterr, MK_EMALFORMED, "chronicle: the snapshot is malformed");
 }
@@ -320,10 +384,22 @@ static const struct mk_machine_ops machine_ops = {
     .advanced = machine_advanced,
     .waits_for = machine_waits_for,
     .free = machine_free,
+    .revision = 1,
+    .revised = machine_revised,
+    .caps = machine_caps,
 };
 
 int chronicle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                           struct mk_fault *reterr)
+{
+    static const struct chronicle_limits limits = {CHRONICLE_KEEP, MACHINE_PATIENCE,
+                                                   MACHINE_BACKLOG, CHRONICLE_NONCE_SPAN};
+
+    return chronicle_machine_new_within(ret, s, &limits, reterr);
+}
+
+int chronicle_machine_new_within(struct mk_machine **ret, const struct coa_start *s,
+                                 const struct chronicle_limits *limits, struct mk_fault *reterr)
 {
     const struct coa_chronicle_content *content = s->content;
     struct chronicle_machine *m;
@@ -335,6 +411,8 @@ int chronicle_machine_new(struct mk_machine **ret, const struct coa_start *s,
     m->machine.ops = &machine_ops;
     m->continues = content->continues;
     m->log = chronicle_log_new(&s->deployment, &content->continues);
+    m->limits = *limits;
+    m->log.nonces.span = limits->span;
     *ret = &m->machine;
     return 0;
 }

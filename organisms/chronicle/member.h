@@ -5,6 +5,7 @@
 #include "chronicle/log.h"
 
 #include <coalition/service.h>
+#include <mosaik/cap.h>
 #include <mosaik/driver.h>
 
 /* An empty text is not stated. */
@@ -25,8 +26,33 @@ struct chronicle_round {
     size_t n;
 };
 
+/** Rules of revision 1. The first three are bytes of entries in memory. */
+struct chronicle_limits {
+    uint64_t keep;     /* that stay when every member has stored the rest */
+    uint64_t patience; /* that stay when only a majority has */
+    uint64_t backlog;  /* at which authors are refused */
+    uint32_t span;     /* of chronicle_nonces */
+};
+
+#define CHRONICLE_CLASSES 1024u
+
+struct chronicle_stored {
+    struct mk_peer peer;
+    uint64_t bundles;
+};
+struct chronicle_window {
+    struct chronicle_stored reports[MK_ROSTER_MAX];
+    size_t n;
+    /* Entries from before the revision count for nobody, so a full segment takes new ones at once.
+     */
+    uint64_t counted_from;
+    uint64_t counted, classes[CHRONICLE_CLASSES]; /* bytes in memory: all, and by their authors */
+};
+
 struct chronicle_machine {
     struct mk_machine machine;
+    struct chronicle_limits limits;
+    struct chronicle_window window;
     struct chronicle_log log;
     struct chronicle_round published, pending;
     uint64_t time_ms;
@@ -38,12 +64,32 @@ struct chronicle_machine {
 
 int chronicle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                           struct mk_fault *reterr);
+/** The same with other limits (copied), which all members must share. */
+int chronicle_machine_new_within(struct mk_machine **ret, const struct coa_start *s,
+                                 const struct chronicle_limits *limits, struct mk_fault *reterr);
 /** The newest roster of the manifest. */
 const struct mk_roster *chronicle_machine_roster(const struct chronicle_machine *m);
 bool chronicle_round_has(const struct chronicle_round *r, const struct mk_peer *peer);
-/** A published file, lent from the machine or from scratch. p is NULL if there is none. */
+/** A published file, lent from the machine or from scratch. p is NULL if there is none; it is empty
+ * if this member cannot read it back. */
 struct mk_bytes chronicle_machine_file(const struct chronicle_machine *m, struct mk_str path,
                                        struct mk_buf *scratch);
+
+/* --- window.c --------------------------------------------------------------------------------- */
+
+struct mk_cap chronicle_window_cap(const struct chronicle_machine *m);
+/** May the author add an entry of so many bytes? 0, or the result of mk_refuse(). */
+int chronicle_window_admit(const struct chronicle_machine *m, struct mk_apply *a,
+                           const struct mk_peer *author, size_t bytes);
+void chronicle_window_appended(struct chronicle_machine *m);
+/** Applies the command Stored; what a member has last reported with it. */
+int chronicle_window_report(struct chronicle_machine *m, struct mk_apply *a, uint64_t bundles);
+uint64_t chronicle_window_stored_by(const struct chronicle_machine *m, const struct mk_peer *peer);
+/** Drops the bundles that may go. */
+void chronicle_window_trim(struct chronicle_machine *m, const struct mk_roster *roster);
+/** The window and the log as the rest of a snapshot, and back into empty ones. MK_EMALFORMED. */
+void chronicle_window_put(struct mk_buf *out, const struct chronicle_machine *m);
+int chronicle_window_read(struct chronicle_machine *m, struct mk_reader *in);
 
 /* --- duty.c ----------------------------------------------------------------------------------- */
 
@@ -70,11 +116,17 @@ struct chronicle_duty {
 /** Plans an attempt if one is due. */
 void chronicle_duty_wake(struct chronicle_duty *d);
 void chronicle_duty_end(struct chronicle_duty *d, int status, const struct mk_fault *fault);
+/** Ends an attempt that was one step of several: the status stays, and the next follows at pace. */
+void chronicle_duty_go_on(struct chronicle_duty *d);
 void chronicle_duty_free(struct chronicle_duty *d);
 
 /** The duties; given. Paths are borrowed, and flags are those of mosaik/files.h. */
 struct chronicle_duty *chronicle_cosigning_new(void);
 struct chronicle_duty *chronicle_archiving_new(const char *folder, unsigned flags);
+struct chronicle_duty *chronicle_storing_new(void);
+struct chronicle_duty *chronicle_fetching_new(const char *archive, unsigned flags);
+/** How many bundles that duty has yet to go through, from the first that it found missing. */
+uint64_t chronicle_fetching_missing(const struct chronicle_duty *d);
 struct chronicle_duty *chronicle_file_anchoring_new(uint32_t every, const char *path,
                                                     unsigned flags);
 struct chronicle_contract;

@@ -2,9 +2,12 @@ organisms_src += files('anchor.c', 'anchoring.c', 'archive.c', 'checkpoint.c', '
                        'driver.c', 'duty.c', 'entry.c', 'log.c', 'machine.c', 'proof.c', 'service.c',
                        'source.c', 'types.c', 'verify.c')
 organisms_src += files('announce.c', 'channel.c', 'feed.c', 'notice.c')
+organisms_src += files('fetching.c', 'history.c', 'nonces.c', 'window.c')
 organisms_headers += ['chronicle/chronicle.h', 'chronicle/audit.h', 'chronicle/notice.h']
 organisms_tests += {'chronicle': files('test/test_chronicle.c'),
+                    'chronicle_history': files('test/test_history.c'),
                     'chronicle_forgeries': files('test/test_forgeries.c')}
 organisms_live += {'chronicle': files('test/live_chronicle.py')}
 organisms_live += {'changes': files('test/live_changes.py')}
+organisms_live += {'chronicle_history': files('test/live_history.py')}
 organisms_bench += {'chronicle_append': files('bench/append.c'), 'chronicle_proof': files('bench/proof.c')}

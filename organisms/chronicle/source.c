@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define SOURCE_POLL_MS 25u
+#define SOURCE_REFETCH_MS 200u
 
 int chronicle_trust_open(struct chronicle_trust *ret, const struct coa_coalition_file *f,
                          struct mk_bytes record, struct mk_arena *a, struct mk_fault *reterr)
@@ -85,11 +86,23 @@ static int source_await_checkpoint(const struct chronicle_source *s, struct mk_b
     return rv;
 }
 
+/** A member refuses while it is still fetching a tile. */
+static int source_await_file(const struct chronicle_source *s, struct mk_buf *out, const char *path,
+                             struct mk_fault *reterr)
+{
+    uint64_t deadline = mk_now(s->loop) + s->timeout_ms * MK_MS;
+    int rv;
+
+    while ((rv = source_query(s, out, path, reterr)) == MK_EREFUSED && mk_now(s->loop) < deadline)
+        mk_loop_run_until(s->loop, source_is_set, &(bool){false}, SOURCE_REFETCH_MS);
+    return rv;
+}
+
 static int source_read_live(const struct chronicle_source *s, struct mk_buf *out, const char *path,
                             struct mk_fault *reterr)
 {
     int rv = strcmp(path, "checkpoint") == 0 ? source_await_checkpoint(s, out, reterr)
-                                             : source_query(s, out, path, reterr);
+                                             : source_await_file(s, out, path, reterr);
 
     return rv == 0 && out->n == 0 ? source_lacks(s, path, reterr) : rv;
 }

@@ -94,7 +94,7 @@ static void verify_shorter(struct verify *v, struct chronicle_copy *c, const cha
 {
     v->behind |= c == &v->subject;
     if (c->source->current)
-        chronicle_convict(c, c->log.tree.size, "dropped", by, name, "the log ends before it");
+        chronicle_convict(c, c->log.size, "dropped", by, name, "the log ends before it");
     else
         verify_warn(v, "%s ends earlier than %s: it is out of date or was cut", c->source->name,
                     name);
@@ -141,15 +141,19 @@ static void verify_archive(struct verify *v, const struct verify_witness *w)
     struct mk_fault why;
     uint64_t i = 0;
 
-    while (i < old->tree.size && i < c->log.tree.size &&
+    while (i + TLOG_WIDTH <= mk_min(old->size, c->log.size) &&
+           tlog_hash_eq(chronicle_log_bundle_root(old, i / TLOG_WIDTH),
+                        chronicle_log_bundle_root(&c->log, i / TLOG_WIDTH)))
+        i += TLOG_WIDTH;
+    while (i < old->size && i < c->log.size && c->pager.status == 0 &&
            mk_bytes_eq(chronicle_log_bytes(old, i), chronicle_log_bytes(&c->log, i)))
         i++;
-    if (i < old->tree.size && i < c->log.tree.size) {
+    if (i < old->size && i < c->log.size) {
         struct chronicle_entry was = chronicle_log_entry(old, i);
 
         chronicle_convict(c, i, verify_diagnose(&c->log, i, &was, old), "archive", w->name,
                           "the committee cosigned another entry in its place");
-    } else if (i < old->tree.size) {
+    } else if (i < old->size) {
         verify_shorter(v, c, "archive", w->name);
     }
     /* A replaced roster could go on signing, and hide or redo the change that replaced it. */
@@ -163,7 +167,7 @@ static void verify_proof(struct verify *v, const struct verify_witness *w)
     struct chronicle_copy *c = &v->subject;
     struct chronicle_entry was = w->proven.entry;
     uint64_t index = was.seq - chronicle_log_seq(&c->log, 0);
-    bool inside = index < c->log.tree.size;
+    bool inside = index < c->log.size;
 
     if (inside)
         was.previous = chronicle_log_previous(&c->log, index); /* no fault of this entry */
@@ -171,7 +175,7 @@ static void verify_proof(struct verify *v, const struct verify_witness *w)
                                chronicle_log_bytes(&c->log, index)))
         chronicle_convict(c, index, verify_diagnose(&c->log, index, &was, NULL), "proof", w->name,
                           "the committee cosigned another entry in its place");
-    else if (w->proven.size > c->log.tree.size)
+    else if (w->proven.size > c->log.size)
         verify_shorter(v, c, "proof", w->name);
     else if (!chronicle_log_has_root(&c->log, w->proven.size, &w->proven.root))
         chronicle_convict(c, CHRONICLE_NOWHERE, "forked", "proof", w->name,
@@ -190,7 +194,7 @@ static void verify_anchors(struct verify *v, struct chronicle_copy *c,
     for (size_t i = 0; i < w->anchors.n / sizeof *anchors; i++) {
         if (!mk_id_eq(&anchors[i].module, &c->log.module))
             continue;
-        if (anchors[i].size > before + c->log.tree.size) {
+        if (anchors[i].size > before + c->log.size) {
             verify_shorter(v, c, "anchor", w->name);
             return;
         }
@@ -216,7 +220,7 @@ static void verify_anchor_cover(struct verify *v)
     if (mk_str_is(content->anchor, "none"))
         verify_warn(v, "this Chronicle has no external anchor: only an archive or a proof can "
                        "convict a majority that rewrites it");
-    else if (v->anchored_seq < l->before.size + l->tree.size)
+    else if (v->anchored_seq < l->before.size + l->size)
         verify_warn(v,
                     "no anchor given with %s covers the entries from %" PRIu64
                     " on; one is due every %u entries%s",
@@ -266,7 +270,7 @@ static void verify_seal(struct verify *v, struct chronicle_copy *old,
         verify_warn(v, "the seal, entry %" PRIu64 ", %s", seal.seq,
                     mk_id_eq(&published.coalition, &successor) ? "is not by this file's operator"
                                                                : "names another coalition");
-    if (size < old->log.tree.size)
+    if (size < old->log.size)
         verify_warn(v, "%s has entries after its seal, which are not continued", old->source->name);
 }
 
@@ -310,7 +314,7 @@ static void verify_all(struct verify *v)
 
 static struct chronicle_report verify_report(const struct verify *v)
 {
-    struct coa_continuation end = chronicle_log_state(&v->subject.log, v->subject.log.tree.size);
+    struct coa_continuation end = chronicle_log_state(&v->subject.log, v->subject.log.size);
     const struct mk_buf *findings = &v->subject.findings, *warnings = &v->warnings;
 
     return (struct chronicle_report){
@@ -335,6 +339,7 @@ int chronicle_verify(const struct chronicle_trust *t, const struct chronicle_sou
 {
     struct verify v = {t, a, mk_arena_take(a, (n_witnesses + 1) * sizeof *v.witnesses),
                        n_witnesses};
+    struct chronicle_report report = {0};
     int rv = 0;
 
     for (size_t i = 0; i < n_witnesses && rv == 0; i++)
@@ -343,8 +348,13 @@ int chronicle_verify(const struct chronicle_trust *t, const struct chronicle_sou
         rv = chronicle_copy_load(&v.subject, t, s, a, reterr);
     if (rv == 0) {
         verify_all(&v);
-        *ret = verify_report(&v);
+        report = verify_report(&v);
+        rv = chronicle_copy_status(&v.subject, reterr);
     }
+    for (size_t i = 0; i < n_witnesses && rv == 0; i++)
+        rv = chronicle_copy_status(&v.witnesses[i].copy, reterr);
+    if (rv == 0)
+        *ret = report;
     for (size_t i = 0; i < n_witnesses; i++) {
         chronicle_copy_done(&v.witnesses[i].copy);
         mk_buf_done(&v.witnesses[i].anchors);

@@ -161,8 +161,10 @@ static int story_find_seals(struct rotation *r, struct seals *ret)
     *ret = (struct seals){0};
     if (rv == 0)
         rv = chronicle_copy_load_sound(&copy, &log.trust, &log.source, &r->arena, r->fault);
-    for (uint64_t i = 0; rv == 0 && i < copy.log.tree.size; i++)
+    for (uint64_t i = 0; rv == 0 && i < copy.log.size; i++) {
         story_note_seal(r, ret, &copy.log, i);
+        rv = chronicle_copy_status(&copy, r->fault);
+    }
     chronicle_copy_done(&copy);
     return rotation_blame(r, rv, "the old Chronicle");
 }

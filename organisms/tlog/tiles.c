@@ -121,6 +121,14 @@ int tlog_prove(struct tlog_tiles *t, struct tlog_path *ret, uint64_t index, uint
     return 0;
 }
 
+int tlog_root(struct tlog_tiles *t, struct mk_b32 *ret, uint64_t size)
+{
+    if (size > 0)
+        return tiles_node(t, ret, 0, size, size) ? 0 : MK_ENOTFOUND;
+    *ret = tlog_empty_hash();
+    return 0;
+}
+
 /* --- in memory -------------------------------------------------------------------------------- */
 
 void tlog_tree_append(struct tlog_tree *t, struct mk_b32 leaf)
@@ -167,9 +175,8 @@ static const struct mk_b32 *tiles_read_tree(struct tlog_tiles *t, struct tlog_ti
 struct mk_b32 tlog_tree_root(const struct tlog_tree *t, uint64_t size)
 {
     struct tiles_of_tree source = {{tiles_read_tree}, t};
-    struct mk_b32 root = tlog_empty_hash();
+    struct mk_b32 root = {{0}};
 
-    if (size > 0)
-        tiles_node(&source.tiles, &root, 0, size, size);
+    tlog_root(&source.tiles, &root, size);
     return root;
 }

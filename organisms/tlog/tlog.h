@@ -75,6 +75,8 @@ struct tlog_tiles {
 /** The inclusion proof of a leaf (index < size). It asks for at most two different tiles of each
  * level, several times. MK_ENOTFOUND: a tile could not be had. */
 int tlog_prove(struct tlog_tiles *t, struct tlog_path *ret, uint64_t index, uint64_t size);
+/** The root of the first `size` leaves. It fails alike. */
+int tlog_root(struct tlog_tiles *t, struct mk_b32 *ret, uint64_t size);
 
 /** A tree in memory, as the hashes of its tiles. All zero is empty. */
 struct tlog_tree {
