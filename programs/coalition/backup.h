@@ -71,6 +71,13 @@ const char *backup_name_of(const json_t *log);
 int backup_check_logs(const char *folder, struct mk_stored_logs *ret, struct mk_arena *a,
                       struct mk_fault *reterr);
 
+/* --- backup_load.c ---------------------------------------------------------------------------- */
+
+/** Loads each log in a folder into the machine that a node file names for it. It does not complain.
+ * MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one that it names, is unreadable.
+ */
+int backup_load_logs(const char *node_file, const char *folder, struct mk_fault *reterr);
+
 /* --- restore_survey.c ------------------------------------------------------------------------- */
 
 /** Asks the other members which of these logs nobody else has, and sets ret_lost[i] for those. It

@@ -3,7 +3,7 @@
  *
  * A running node appends to its log, reuses segments and replaces snapshots, so one pass over the
  * files can give a copy that never existed. Therefore the copy is opened as a store, and the files
- * that changed are copied again until it is whole. */
+ * that changed are copied again until it is whole. Then each log is loaded into its machine. */
 #include "backup.h"
 
 #include <mosaik/text.h>
@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #define PASSES_MAX 20u
+#define LOADS_MAX 3u
 
 struct backup {
     struct words words; /* NODE */
@@ -137,7 +138,7 @@ static int backup_data_file(struct backup *b, const char *name)
                        backup_join(&b->arena, b->data, name));
 }
 
-/** part: "log/", "snap/", or "" for all the rest. */
+/** part: "log/", "snap/", "history/", or "" for all the rest. */
 static int backup_data_part(struct backup *b, const char *part)
 {
     const char *key = backup_inside(b, b->node.dir, b->node.key);
@@ -167,6 +168,21 @@ static int backup_pass(struct backup *b)
     if (status == 0)
         status = backup_data_part(b, "log/");
     return status != 0 ? status : backup_data_part(b, "snap/");
+}
+
+/* A snapshot may rest on files in `history` that were written after the first copy of that folder,
+ * or that the member is only about to write. */
+static int backup_load(struct backup *b)
+{
+    struct mk_fault fault = {{0}};
+
+    for (unsigned pass = 0; pass < LOADS_MAX; pass++) {
+        int status = backup_data_part(b, "history/");
+
+        if (status != 0 || backup_load_logs(b->node.path, b->data, &fault) == 0)
+            return status;
+    }
+    return complain(STATUS_CHECK, "%s: %s; back up another member", b->node.dir, fault.text);
 }
 
 static int backup_logs(struct backup *b)
@@ -253,6 +269,7 @@ static int backup_finish(struct backup *b, time_t begun)
     manifest = json_pack("{s:s, s:o, s:s, s:s, s:o, s:O}", "format", BACKUP_FORMAT, "peer",
                          json_id(&b->node.peer), "time", mk_date_text((uint64_t)begun, date),
                          "node", basename(b->node.path), "logs", logs, "left_out", b->left_out);
+    json_object_set_new(manifest, "loaded", json_true());
     status = backup_hash_all(b, manifest);
     if (status == 0)
         status = backup_write_manifest(b, manifest);
@@ -277,6 +294,8 @@ static int backup_fill(struct backup *b)
         status = backup_data_part(b, "");
     if (status == 0)
         status = backup_logs(b);
+    if (status == 0)
+        status = backup_load(b);
     return status != 0 ? status : backup_finish(b, begun);
 }
 

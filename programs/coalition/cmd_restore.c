@@ -8,12 +8,15 @@
  * and the log appears last, so an interrupted restore can be run again. */
 #include "backup.h"
 
+#include <mosaik/files.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#define MANIFEST_MAX UINT32_MAX /* bytes; some twenty million files */
 
 struct restore {
     struct words words; /* BACKUP, FOLDER */
@@ -63,6 +66,22 @@ static const char *restore_source(struct restore *r, const char *name)
 
 /* --- verifying -------------------------------------------------------------------------------- */
 
+/* It lists every file of the node, so the limit of the files that people write does not fit it. */
+static int restore_load_manifest(struct restore *r, struct mk_bytes *ret, const char *path,
+                                 struct mk_fault *reterr)
+{
+    struct mk_env *loop = NULL;
+    struct mk_buf text = {0};
+    int rv = mk_loop_open(&loop, NULL, reterr);
+
+    if (rv == 0)
+        rv = mk_files_read(loop, &text, path, 0, MANIFEST_MAX, reterr);
+    *ret = mk_arena_bytes(&r->arena, mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    mk_loop_free(loop);
+    return rv;
+}
+
 static int restore_read_manifest(struct restore *r)
 {
     const char *path = restore_source(r, BACKUP_MANIFEST);
@@ -72,7 +91,7 @@ static int restore_read_manifest(struct restore *r)
     if (access(path, R_OK) != 0)
         return complain(STATUS_USAGE, "%s: %s; this is no backup, or an unfinished one", path,
                         strerror(errno));
-    if (load_kept(&r->arena, path, &text, &fault) != 0 ||
+    if (restore_load_manifest(r, &text, path, &fault) != 0 ||
         backup_manifest_parse(&r->manifest, path, text, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     r->files = json_object_get(r->manifest, "files");
@@ -107,6 +126,23 @@ static int restore_verify(struct restore *r)
         backup_check_logs(restore_source(r, BACKUP_DATA), &r->logs, &r->arena, &fault) != 0)
         return complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);
     return status;
+}
+
+/** --check. The node's files may name others that are only on its own machine. Then it is
+ * enough that `backup` has loaded these very bytes, which the first release did not. */
+static int restore_check(struct restore *r)
+{
+    const char *node = mk_arena_printf(&r->arena, BACKUP_FILES "%s", text_at(r->manifest, "node"));
+    struct mk_fault fault = {{0}};
+    int rv = backup_load_logs(restore_source(r, node), restore_source(r, BACKUP_DATA), &fault);
+
+    if (rv == MK_ECORRUPT)
+        return complain(STATUS_CHECK, "%s: %s; use another backup", r->words.v[0], fault.text);
+    if (rv != 0 && !json_is_true(json_object_get(r->manifest, "loaded")))
+        complain(STATUS_DONE, "warning: the logs are intact, but were not loaded here: %s",
+                 fault.text);
+    backup_print(r->words.v[0], r->manifest, r->words.json);
+    return STATUS_DONE;
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -356,7 +392,7 @@ int cmd_restore(int argc, char **argv)
     restore_parse(&r, argc, argv);
     status = restore_verify(&r);
     if (status == 0 && r.check)
-        backup_print(r.words.v[0], r.manifest, r.words.json);
+        status = restore_check(&r);
     else if (status == 0)
         status = restore_run(&r);
     backup_node_close(&r.node);

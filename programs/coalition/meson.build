@@ -2,7 +2,7 @@
 coalition_src = files(
   'agent.c',
   'attest.c',
-  'backup_files.c', 'backup_manifest.c', 'backup_node.c', 'cmd_backup.c', 'cmd_restore.c', 'restore_survey.c',
+  'backup_files.c', 'backup_load.c', 'backup_manifest.c', 'backup_node.c', 'cmd_backup.c', 'cmd_restore.c', 'restore_survey.c',
   'check_eventlog.c',
   'check_jwt.c',
   'check_history.c',

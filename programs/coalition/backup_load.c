@@ -1,0 +1,67 @@
+/* backup_load.c - loads a copy of a node's data as a start of that node would (backup.h).
+ *
+ * Checksums show that the bytes are those that were written, not that a machine takes them. */
+#include "backup.h"
+#include "chronicle/history.h"
+#include "releases.h"
+
+#include <mosaik/replay.h>
+
+#include <string.h>
+
+struct loading {
+    struct mk_env *loop;
+    int status; /* of the first component that failed */
+    struct mk_fault *reterr;
+};
+
+static int backup_load_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
+{
+    const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine};
+    struct loading *l = arg;
+    struct mk_replay *replay = NULL;
+    struct mk_fault why = {{0}};
+    int rv;
+
+    (void)fault;
+    if (o->replica || l->status != 0) {
+        o->machine->ops->free(o->machine);
+        return 0;
+    }
+    rv = mk_replay_open(l->loop, &replay, &ro, &why);
+    if (rv == MK_ENOTFOUND) /* a blank member has nothing to load */
+        return 0;
+    if (rv == 0 && o->type != NULL && strcmp(o->type, "chronicle") == 0)
+        rv = chronicle_history_check(o->machine, l->loop, &why);
+    if (rv != 0)
+        l->status = mk_fault(l->reterr, MK_ECORRUPT, "%.*s does not load: %s", (int)o->label.n,
+                             o->label.p, why.text);
+    mk_replay_close(replay);
+    return 0;
+}
+
+int backup_load_logs(const char *node_file, const char *folder, struct mk_fault *reterr)
+{
+    struct loading l = {.reterr = reterr};
+    const struct component_use use = {backup_load_component, &l};
+    struct coa_node_file file = {0};
+    struct releases *releases = NULL;
+    struct mk_fault why = {{0}};
+    struct mk_arena arena = {0};
+    int rv = load_node(&file, node_file, &why);
+
+    if (rv == 0)
+        rv = mk_loop_open(&l.loop, folder, &why);
+    if (rv == 0)
+        rv = each_component(node_file, &file, use, &arena, &why);
+    if (rv == 0) { /* a node runs on beside a release that it cannot read */
+        releases = releases_new(l.loop, node_file, &file, NULL);
+        releases_scan(releases);
+        releases_start(releases, use, &why);
+    }
+    releases_free(releases);
+    mk_loop_free(l.loop);
+    coa_node_file_done(&file);
+    mk_arena_done(&arena);
+    return l.status != 0 || rv == 0 ? l.status : mk_fault(reterr, MK_EINVALID, "%s", why.text);
+}
