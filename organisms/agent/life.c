@@ -49,10 +49,9 @@ int agent_check_amounts(struct coa_tree *table, const char *const *paths, struct
 
 static int life_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
-    static const char *const amounts[] = {"capital", "burn", "cost", NULL};
-
+    (void)reterr;
     coa_tree_entries(table, "variants");
-    return agent_check_amounts(table, amounts, reterr);
+    return 0;
 }
 
 static int life_check(const void *value, struct mk_fault *reterr)

@@ -5,6 +5,8 @@
 
 #include "agent/agent.h"
 
+#include <coalition/amount.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -30,34 +32,34 @@ MK_STRUCT_DECLARE(agent_axis, AGENT_AXIS_TABLE)
 MK_SEQ_DECLARE(agent_variants, agent_axis)
 
 /** Counts without a unit are windows. An empty text means none, or the usual role. */
-#define AGENT_LIFE_TABLE(F, S)     \
-    F(S, coa_ms, window)           \
-    F(S, mk_text, clock)           \
-    F(S, mk_text, reputation)      \
-    F(S, mk_text, market)          \
-    F(S, mk_text, watchdog)        \
-    F(S, mk_text, partner)         \
-    F(S, mk_u16, floor_bps)        \
-    F(S, mk_u16, over)             \
-    F(S, mk_u32, grace)            \
-    F(S, mk_u32, patience)         \
-    F(S, coa_microusd, capital)    \
-    F(S, coa_microusd, burn)       \
-    F(S, mk_u16, share_bps)        \
-    F(S, coa_ms, fresh)            \
-    F(S, mk_u32, unread)           \
-    F(S, coa_ms, beat)             \
-    F(S, coa_ms, linger)           \
-    F(S, mk_text, workload)        \
-    F(S, coa_ms, grant)            \
-    F(S, agent_variants, variants) \
-    F(S, mk_u16, author_bps)       \
-    F(S, mk_u16, staged)           \
-    F(S, coa_microusd, cost)       \
+#define AGENT_LIFE_TABLE(F, S)      \
+    F(S, coa_ms, window)            \
+    F(S, mk_text, clock)            \
+    F(S, mk_text, reputation)       \
+    F(S, mk_text, market)           \
+    F(S, mk_text, watchdog)         \
+    F(S, mk_text, partner)          \
+    F(S, mk_u16, floor_bps)         \
+    F(S, mk_u16, over)              \
+    F(S, mk_u32, grace)             \
+    F(S, mk_u32, patience)          \
+    F(S, coa_small_amount, capital) \
+    F(S, coa_small_amount, burn)    \
+    F(S, mk_u16, share_bps)         \
+    F(S, coa_ms, fresh)             \
+    F(S, mk_u32, unread)            \
+    F(S, coa_ms, beat)              \
+    F(S, coa_ms, linger)            \
+    F(S, mk_text, workload)         \
+    F(S, coa_ms, grant)             \
+    F(S, agent_variants, variants)  \
+    F(S, mk_u16, author_bps)        \
+    F(S, mk_u16, staged)            \
+    F(S, coa_small_amount, cost)    \
     F(S, agent_bar, bar)
 MK_STRUCT_DECLARE(agent_life, AGENT_LIFE_TABLE)
 /** For a form's shorten(): refuses an amount like "5000", whose quotes alone would make it a
- * million times as much. paths ends with NULL. */
+ * million times as much. A coa_small_amount needs no such check. paths ends with NULL. */
 int agent_check_amounts(struct coa_tree *table, const char *const *paths, struct mk_fault *reterr);
 
 extern const struct agent_life agent_life_defaults;

@@ -11,6 +11,8 @@
 #define SETTINGS_URL_MARKS "-._~:/?&=%+@,[]" /* nothing that ends a shell's quotes */
 #define SETTINGS_REFUSE(...) mk_fault(reterr, MK_EMALFORMED, __VA_ARGS__)
 
+COA_AMOUNT_DEFINE(bridge_unit_price, 100)
+COA_AMOUNT_DEFINE(bridge_cap_amount, 10000)
 MK_STRUCT_DEFINE(bridge_type, "MachineType", BRIDGE_TYPE_TABLE)
 MK_SEQ_DEFINE(bridge_types, bridge_type, BRIDGE_TYPES_MAX, 0)
 MK_SEQ_DEFINE(bridge_ports, mk_u16, 2, MK_SEQ_NONEMPTY)

@@ -4,7 +4,12 @@
 
 #include "bridge/bridge.h"
 
+#include <coalition/amount.h>
+
 #define BRIDGE_TYPES_MAX 16u
+
+COA_AMOUNT_DECLARE(bridge_unit_price) /* of a core or a GiB for an hour */
+COA_AMOUNT_DECLARE(bridge_cap_amount)
 
 #define BRIDGE_TYPE_TABLE(F, S) \
     F(S, mk_name, name)         \
@@ -15,20 +20,20 @@ MK_STRUCT_DECLARE(bridge_type, BRIDGE_TYPE_TABLE)
 MK_SEQ_DECLARE(bridge_types, bridge_type)
 
 MK_SEQ_DECLARE(bridge_ports, mk_u16)
-#define BRIDGE_HOST_TABLE(F, S)  \
-    F(S, mk_name, host)          \
-    F(S, mk_u16, ssh_port)       \
-    F(S, compute_opt_text, user) \
-    F(S, compute_text, key)      \
-    F(S, mk_text, host_key)      \
-    F(S, compute_opt_text, run)  \
-    F(S, mk_name, region)        \
-    F(S, mk_name, address)       \
-    F(S, bridge_ports, ports)    \
-    F(S, mk_u32, millicores)     \
-    F(S, mk_u32, ram_mib)        \
-    F(S, coa_microusd, core)     \
-    F(S, coa_microusd, gib)
+#define BRIDGE_HOST_TABLE(F, S)   \
+    F(S, mk_name, host)           \
+    F(S, mk_u16, ssh_port)        \
+    F(S, compute_opt_text, user)  \
+    F(S, compute_text, key)       \
+    F(S, mk_text, host_key)       \
+    F(S, compute_opt_text, run)   \
+    F(S, mk_name, region)         \
+    F(S, mk_name, address)        \
+    F(S, bridge_ports, ports)     \
+    F(S, mk_u32, millicores)      \
+    F(S, mk_u32, ram_mib)         \
+    F(S, bridge_unit_price, core) \
+    F(S, bridge_unit_price, gib)
 MK_STRUCT_DECLARE(bridge_host, BRIDGE_HOST_TABLE)
 MK_SEQ_DECLARE(bridge_hosts, bridge_host)
 
@@ -60,9 +65,9 @@ MK_SEQ_DECLARE(bridge_accounts, bridge_account)
     F(S, mk_b32, sha256)
 MK_STRUCT_DECLARE(bridge_runner, BRIDGE_RUNNER_TABLE)
 MK_OPTION_DECLARE(bridge_opt_runner, bridge_runner)
-#define BRIDGE_CAP_TABLE(F, S) \
-    F(S, coa_microusd, day)    \
-    F(S, coa_microusd, month)
+#define BRIDGE_CAP_TABLE(F, S)   \
+    F(S, bridge_cap_amount, day) \
+    F(S, bridge_cap_amount, month)
 MK_STRUCT_DECLARE(bridge_cap, BRIDGE_CAP_TABLE)
 MK_OPTION_DECLARE(bridge_opt_cap, bridge_cap)
 MK_OPTION_DECLARE(bridge_ranges, compute_texts)

@@ -1,6 +1,7 @@
 /* mandate.c - see mandate.h. */
 #include "door/mandate.h"
-#include "agent/life.h"
+
+#include <coalition/amount.h>
 
 #include <string.h>
 
@@ -19,10 +20,10 @@
     F(S, mk_text, renew)
 MK_STRUCT_DECLARE(door_may, MAY_TABLE)
 MK_STRUCT_DEFINE(door_may, "May", MAY_TABLE)
-#define SPEND_TABLE(F, S)       \
-    F(S, coa_microusd, per_act) \
-    F(S, coa_microusd, per_day) \
-    F(S, coa_microusd, confirm_over)
+#define SPEND_TABLE(F, S)           \
+    F(S, coa_small_amount, per_act) \
+    F(S, coa_small_amount, per_day) \
+    F(S, coa_small_amount, confirm_over)
 MK_STRUCT_DECLARE(door_spend, SPEND_TABLE)
 MK_STRUCT_DEFINE(door_spend, "Spend", SPEND_TABLE)
 #define MANDATE_TABLE(F, S) \
@@ -66,14 +67,11 @@ static json_t *mandate_may(const struct door_mandate *m)
 
 static int mandate_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
-    static const char *const amounts[] = {"per_act", "per_day", "confirm_over", NULL};
     struct coa_tree *until = coa_tree_at(table, "until");
 
     if (until != NULL && !coa_tree_date_to_ms(until))
         return coa_tree_fail(until, reterr, "until is a date without quotes: 2027-01-31T00:00:00Z");
-    if (agent_check_amounts(table, amounts, reterr) != 0) /* they may stand one level up */
-        return MK_EMALFORMED;
-    return agent_check_amounts(coa_tree_at(table, "spend"), amounts, reterr);
+    return 0;
 }
 
 static int mandate_check(const void *value, struct mk_fault *reterr)

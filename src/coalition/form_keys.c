@@ -1,5 +1,5 @@
 /* form_keys.c - the keys of a form with what each takes and its default (coalition/service.h). */
-#include "coalition/form.h"
+#include "coalition/form_number.h"
 #include "coalition/form_number.h"
 
 #include "codec/scalar.h"
@@ -35,7 +35,7 @@ static void keys_takes(struct mk_buf *out, const struct mk_type *t)
         mk_buf_put_str(out, " }");
     } else if (t->n_fields > 0) {
         keys_variants(out, t);
-    } else if (t == &coa_ms_type || t == &coa_microusd_type || t == &coa_text_id_type) {
+    } else if (t == &coa_ms_type || coa_form_is_amount(t) || t == &coa_text_id_type) {
         mk_buf_put_str(out, t == &coa_ms_type        ? "time"
                             : t == &coa_text_id_type ? "str"
                                                      : "dollars");

@@ -62,14 +62,13 @@ static void toml_number(struct mk_buf *out, const struct mk_type *t, const uint8
     }
     coa_form_load(t, p, &negative, &v);
     large = v > INT64_MAX;
-    mk_buf_put_str(out, large ? "\"" : "");
-    if (large && t == &coa_microusd_type) {
-        coa_form_put_decimal(out, false, v / 1000000);
-        mk_buf_printf(out, ".%06u", (unsigned)(v % 1000000));
-    } else {
-        coa_form_put_decimal(out, negative, v);
-        mk_buf_put_str(out, large && t == &coa_ms_type ? "ms" : "");
+    if (coa_form_is_amount(t) && (large || (v > 0 && v < t->limit))) {
+        coa_form_put_dollars(out, (uint64_t)v);
+        return;
     }
+    mk_buf_put_str(out, large ? "\"" : "");
+    coa_form_put_decimal(out, negative, v);
+    mk_buf_put_str(out, large && t == &coa_ms_type ? "ms" : "");
     mk_buf_put_str(out, large ? "\"" : "");
 }
 

@@ -136,6 +136,8 @@ static int form_number(struct reader *r, const struct mk_type *t, enum form_unit
 
     if (t->n_fields > 0)
         return form_choice(r, t, n, ret);
+    if (unit == FORM_MICROUSD && coa_form_check_amount(r, t, n) != 0)
+        return MK_EMALFORMED;
     if (n->kind == TOML_TEXT && !form_text_number(unit, n->text, &negative, &v))
         return coa_reader_fail(r, n->at, "%s is \"%s\"; it must be %s", coa_reader_name(n),
                                n->text.p, form_wanted(unit));
@@ -557,7 +559,7 @@ static int form_value(struct reader *r, const struct mk_type *t, enum form_unit 
     default:
         if (t == &coa_ms_type)
             unit = FORM_MS;
-        if (t == &coa_microusd_type)
+        if (coa_form_is_amount(t))
             unit = FORM_MICROUSD;
         if (unit == FORM_BPS && n->kind != TOML_TEXT)
             return form_bps(r, t, n, ret);

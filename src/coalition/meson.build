@@ -1,6 +1,7 @@
 mosaik_src += files('diff.c', 'diff_advice.c', 'handshake.c', 'handshake_make.c', 'handshake_page.c', 'json_out.c',
                     'print_header.c')
-mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 'form_number.c', 'form_print.c',
+mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 'form_amount.c', 'form_number.c',
+  'form_print.c',
                     'form_keys.c', 'form_read.c', 'identity.c', 'json_tree.c', 'modules.c', 'open.c', 'proof.c',
                     'names.c', 'preimage.c', 'print_c.c', 'read_acl.c', 'read_attest.c', 'read_coalition.c', 'read_lattice.c',
                     'read_module.c', 'read_node.c', 'read_organism.c', 'reader.c', 'referenced.c',

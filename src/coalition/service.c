@@ -6,8 +6,6 @@
 
 const struct mk_type coa_ms_type = {
     .kind = MK_KIND_U64, .size = sizeof(uint64_t), .token = "coa_ms"};
-const struct mk_type coa_microusd_type = {
-    .kind = MK_KIND_U64, .size = sizeof(uint64_t), .token = "coa_microusd"};
 const struct mk_type coa_text_id_type = {
     .kind = MK_KIND_ID, .size = sizeof(struct mk_id), .token = "coa_text_id"};
 const struct mk_type coa_spanned_type = {

@@ -1,5 +1,7 @@
 /* Values as they stand in files: each row of the table in coalition/service.h, what is refused and
  * with which place, and that whatever is printed reads back to the same bytes. */
+#include <coalition/amount.h>
+#include <mosaik/text.h>
 #include <coalition/service.h>
 
 #include "../fuzz/targets.h"
@@ -210,6 +212,56 @@ static void test_json(void **state)
             "f:2:12: label is an integer; it must be a string");
     refused("{\"mission\": \"x\",\n  \"label\" 3}",
             "f:2:11: not valid JSON: ':' expected near '3'");
+    mk_arena_done(&a);
+}
+
+#define FORM_MONEY_TABLE(F, S) \
+    F(S, coa_microusd, hour)   \
+    F(S, coa_small_amount, act)
+MK_STRUCT_DECLARE(form_money, FORM_MONEY_TABLE)
+MK_STRUCT_DEFINE(form_money, "Money", FORM_MONEY_TABLE)
+
+static void test_amounts(void **state)
+{
+    static const struct {
+        const char *text;
+        struct form_money is;
+        const char *refusal;
+    } cases[] = {
+        {"hour = 1000\nact = 1", {1000, 1}},
+        {"hour = 0\nact = '2.5'", {0, 2500000}},
+        {"hour = '50'", {50000000}},
+        {"hour = '0.000003'", {3}},
+        {"hour = 3", .refusal = "write \"3.00\" for dollars, or \"0.000003\" for that many micro"},
+        {"{\"hour\": 999}", .refusal = "\"999.00\" for dollars, or \"0.000999\""},
+        {"hour = 0.1", .refusal = "write \"0.10\", in quotes, for dollars, or 100000 for micro"},
+        {"hour = 0.0005", .refusal = "dollars in quotes, like \"0.0005\""},
+        {"hour = nan", .refusal = "hour"},
+        {"act = '50'", .refusal = "write 50 for micro-dollars, or \"50.00\" for dollars"},
+    };
+    const struct coa_form form = {&form_money_type};
+    struct mk_arena a = {0};
+    struct form_money m, again;
+    struct mk_fault fault;
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        const int rv = coa_read(&m, &form, "f", mk_str_of(cases[i].text), &a, &fault);
+        struct mk_buf text = {0};
+
+        if (cases[i].refusal != NULL) {
+            assert_true(rv == MK_EMALFORMED && strstr(fault.text, cases[i].refusal) != NULL);
+            continue;
+        }
+        assert_int_equal(rv, 0);
+        assert_memory_equal(&m, &cases[i].is, sizeof m);
+        coa_print_toml(&text, &form, &m);
+        assert_int_equal(coa_read(&again, &form, "f", mk_arena_keep(&a, &text), &a, NULL), 0);
+        assert_memory_equal(&m, &again, sizeof m);
+    }
+    assert_int_equal(
+        coa_read_json(&m, &form_money_type, "data", MK_STR("{\"hour\":3,\"act\":0}"), &a, NULL), 0);
+    assert_int_equal(m.hour, 3);
     mk_arena_done(&a);
 }
 
@@ -428,10 +480,15 @@ static void test_types_by_name(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_defaults),       cmocka_unit_test(test_short_forms),
-        cmocka_unit_test(test_json),           cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_there_and_back), cmocka_unit_test(test_types_of_layouts),
-        cmocka_unit_test(test_surfaces),       cmocka_unit_test(test_types_by_name),
+        cmocka_unit_test(test_defaults),
+        cmocka_unit_test(test_short_forms),
+        cmocka_unit_test(test_json),
+        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_amounts),
+        cmocka_unit_test(test_there_and_back),
+        cmocka_unit_test(test_types_of_layouts),
+        cmocka_unit_test(test_surfaces),
+        cmocka_unit_test(test_types_by_name),
         cmocka_unit_test(test_pairs),
     };
 
