@@ -229,7 +229,8 @@ const struct coa_command compute_commands[] = {
          "--listen: The IPv4 address to listen on (127.0.0.1)",
          "--address: The host that requesters are told (that of --listen)",
          "--port: The port for letters; logins take the next 256 (any free ports)",
-         "--deny: What workloads cannot reach (the link-local and private ranges)",
+         "--deny: What workloads cannot reach (the link-local and private ranges, and Azure's "
+         "platform address)",
          "--log-every: The window of a usage log (10m)",
          "--patience: When a grant that nobody claims is closed (10m)",
          "--runner: The sandbox program (coalition-run)",

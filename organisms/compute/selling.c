@@ -104,8 +104,12 @@ int compute_tool_deregister(struct coa_tool *t)
 static int selling_options(struct coa_tool *t, struct compute_provider_options *o)
 {
     static const struct mk_str private_ranges[] = {
-        MK_STR_INIT("169.254.0.0/16"), MK_STR_INIT("10.0.0.0/8"), MK_STR_INIT("100.64.0.0/10"),
-        MK_STR_INIT("172.16.0.0/12"), MK_STR_INIT("192.168.0.0/16")};
+        MK_STR_INIT("169.254.0.0/16"),
+        MK_STR_INIT("10.0.0.0/8"),
+        MK_STR_INIT("100.64.0.0/10"),
+        MK_STR_INIT("172.16.0.0/12"),
+        MK_STR_INIT("192.168.0.0/16"),
+        MK_STR_INIT("168.63.129.16/32") /* Azure's platform address */};
     const struct coa_tool_option options[] = {{"--port", &mk_u16_type, &o->port},
                                               {"--log-every", &coa_ms_type, &o->log_every_ms},
                                               {"--patience", &coa_ms_type, &o->patience_ms},

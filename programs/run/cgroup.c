@@ -88,10 +88,29 @@ static int cgroup_limit(const struct compute_order *o, bool v2)
     return 0;
 }
 
+/* In v2 the root lists what can be delegated, and `cpu` also does the accounting. */
+static bool cgroup_has(const char *controller)
+{
+    char *rest = os_read(CGROUP_MOUNT "/cgroup.controllers"), *name;
+    const char *own = cgroup_own(controller);
+
+    if (!cgroup_is_v2())
+        return own != NULL && access(own, F_OK) == 0;
+    while ((name = strsep(&rest, " \n")) != NULL)
+        if (strcmp(name, controller) == 0)
+            return true;
+    return strcmp(controller, "cpuacct") == 0;
+}
+
 int cgroup_check(void)
 {
     const char *own = cgroup_own(cgroup_is_v2() ? "" : "memory");
 
+    for (size_t i = 0; i < MK_COUNT(cgroup_controllers); i++)
+        if (!cgroup_has(cgroup_controllers[i]))
+            return run_refuse(
+                "limits: this machine has no %1$s cgroup; boot it with cgroup_enable=%1$s",
+                cgroup_controllers[i]);
     if (own == NULL || access(own, W_OK) != 0)
         return run_refuse("limits: this process's cgroup is not writable");
     if (access(os_format("%s/cgroup.type", own), F_OK) == 0 && access(RUN_SYSTEMD, F_OK) != 0)

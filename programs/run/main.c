@@ -70,25 +70,6 @@ static bool main_set_name(const char *grant)
     return true;
 }
 
-static int main_check(void)
-{
-    static const char *const programs[][3] = {
-        {"ip", "-V"}, {"nft", "list tables"}, {"tar", "--version"}, {"curl", "-V"}};
-    int rv = main_enter_dir();
-
-    for (size_t i = 0; rv == 0 && i < MK_COUNT(programs); i++)
-        rv = os_run(programs[i], "");
-    if (rv == 0 && access(RUN_SSHD, X_OK) != 0)
-        return run_refuse(RUN_SSHD " is missing; install openssh-server");
-    if (rv == 0 && !main_run.unlimited)
-        rv = cgroup_check();
-    if (rv == 0)
-        puts(os_number("/proc/sys/net/ipv4/ip_forward", "", 0) != 0
-                 ? "ready"
-                 : "ready; workloads have no network until net.ipv4.ip_forward is 1");
-    return rv;
-}
-
 static int main_read_order(const char *path)
 {
     static char text[MAIN_ORDER_MAX];
@@ -204,7 +185,7 @@ static int main_dispatch(int argc, char **argv)
     if (strcmp(verb, "add") == 0 && n == 2)
         return image_add(argv[argc - 2], argv[argc - 1]);
     if (strcmp(verb, "check") == 0 && n == 0)
-        return main_check();
+        return main_enter_dir() != 0 ? MK_EIO : check_machine(main_run.unlimited);
     if (strcmp(verb, "list") == 0 && n == 0)
         return main_enter_dir() != 0 ? MK_EIO : main_list();
     if (strcmp(verb, "start") == 0 && n == 1) {

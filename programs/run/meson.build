@@ -1,7 +1,7 @@
 # The sandbox of Compute's providers. Its system call filter knows two architectures.
 run_exe = []
 if host_machine.cpu_family() in ['x86_64', 'aarch64']
-  run_exe = executable('coalition-run', 'cgroup.c', 'confine.c', 'door.c', 'enter.c', 'image.c',
-                       'main.c', 'network.c', 'os.c', 'quote.c', 'sandbox.c', 'supervisor.c',
+  run_exe = executable('coalition-run', 'cgroup.c', 'check.c', 'confine.c', 'door.c', 'enter.c',
+                       'image.c', 'main.c', 'network.c', 'os.c', 'quote.c', 'sandbox.c', 'supervisor.c',
                        dependencies: organisms_dep, install: true)
 endif

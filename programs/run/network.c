@@ -5,7 +5,6 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#define NETWORK_PREFIX "coa"
 #define NETWORK_SENT_COLUMN 8u /* of /proc/net/dev */
 
 enum network_end { NETWORK_HOST = 1, NETWORK_GUEST = 2 };
@@ -13,7 +12,7 @@ enum network_end { NETWORK_HOST = 1, NETWORK_GUEST = 2 };
 /* The name of the host's end and of the table. */
 static const char *network_name(const char *grant)
 {
-    return os_format(NETWORK_PREFIX "%.12s", grant);
+    return os_format(RUN_LINK_PREFIX "%.12s", grant);
 }
 
 /* Each slot has a /30 of 198.18.0.0/15, which is not routed on the internet. */
@@ -24,7 +23,7 @@ static const char *network_address(const struct run *r, enum network_end end)
     return os_format("198.18.%u.%u", offset >> 8, offset & UINT8_MAX);
 }
 
-static int network_ip(const char *commands)
+int network_ip(const char *commands)
 {
     return os_run((const char *[]){"ip", "-batch", "-", NULL}, commands);
 }
@@ -34,21 +33,39 @@ static int network_nft(const char *commands)
     return os_run((const char *[]){"nft", commands, NULL}, "");
 }
 
-const char *network_resolvers(const char *before, const char *after)
+/* A workload has a loopback of its own, and no IPv6. */
+static bool network_is_reachable(const char *text)
 {
-    char *rest = os_read("/run/systemd/resolve/resolv.conf"), *line;
+    struct in_addr address;
+
+    return inet_pton(AF_INET, text, &address) == 1 && address.s_addr != INADDR_ANY &&
+           ntohl(address.s_addr) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET;
+}
+
+static const char *network_resolvers_in(const char *path, const char *before, const char *after)
+{
+    char *rest = os_read(path), *line;
     const char *text = "";
 
-    if (*rest == '\0')
-        rest = os_read("/etc/resolv.conf");
     while ((line = strsep(&rest, "\n")) != NULL) {
         const char *key = strtok_r(line, " \t\r", &line), *value = strtok_r(NULL, " \t\r", &line);
-        struct in_addr address;
 
-        if (value != NULL && strcmp(key, "nameserver") == 0 &&
-            inet_pton(AF_INET, value, &address) == 1)
+        if (value != NULL && strcmp(key, "nameserver") == 0 && network_is_reachable(value))
             text = os_format("%s%s%s%s", text, before, value, after);
     }
+    return text;
+}
+
+/* Behind a local resolver, the other files name the servers that it asks. */
+const char *network_resolvers(const char *before, const char *after)
+{
+    static const char *const files[] = {"/run/systemd/resolve/resolv.conf", "/etc/resolv.conf",
+                                        "/run/NetworkManager/no-stub-resolv.conf",
+                                        "/run/dnsmasq/resolv.conf"};
+    const char *text = "";
+
+    for (size_t i = 0; *text == '\0' && i < MK_COUNT(files); i++)
+        text = network_resolvers_in(files[i], before, after);
     return text;
 }
 

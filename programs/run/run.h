@@ -17,6 +17,9 @@
 #define RUN_SSHD "/usr/sbin/sshd"
 #define RUN_SYSTEMD "/run/systemd/system" /* exists where systemd runs */
 #define RUN_NOT_FOUND 127                 /* the exit status when a program cannot be run */
+#define RUN_LINK_PREFIX "coa"             /* of the machine's end of each veth pair */
+#define RUN_NAMESPACES \
+    (CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC)
 
 struct run {
     struct compute_order order;
@@ -48,6 +51,9 @@ int os_finish(pid_t pid, const char *name, int errors);
 int os_run(const char *const *argv, const char *input);
 void os_reset_signals(void);
 
+/* check.c. Prints one line that begins with "ready". */
+int check_machine(bool unlimited);
+
 /* cgroup.c. Without cgroup_create() the later ones do nothing. */
 int cgroup_check(void);
 int cgroup_create(const struct run *r);
@@ -58,9 +64,10 @@ bool cgroup_out_of_memory(void);
 void cgroup_remove(void);
 
 /* network.c */
+int network_ip(const char *commands); /* lines for `ip` */
 int network_create(const struct run *r, pid_t init);
 int network_configure(const struct run *r); /* from inside */
-/** For each IPv4 resolver of the machine: before, its address, after. */
+/** For each resolver of the machine that a workload can reach: before, its address, after. */
 const char *network_resolvers(const char *before, const char *after);
 uint64_t network_bytes(const char *name);
 void network_remove(const char *name);

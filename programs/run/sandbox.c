@@ -17,8 +17,8 @@
 
 #define SANDBOX_FIRST_ID (1u << 20)
 #define SANDBOX_IDS 65536u
-#define SANDBOX_NAMESPACES \
-    (CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC)
+#define SANDBOX_HOSTNAME "grant"
+#define SANDBOX_HOSTS_MAX 65536
 
 /* The image may have a symbolic link where a mount belongs; it is replaced, not followed. */
 static int sandbox_mount(const char *type, const char *at, const char *options)
@@ -52,11 +52,35 @@ static int sandbox_devices(void)
     return 0;
 }
 
-/* Makes the working directory the root, and lets go of the machine's files. */
-static int sandbox_pivot(void)
+/* curl runs among the machine's files, whose resolv.conf may name a resolver on its loopback. If
+ * this fails, only stores with a name are lost, and curl says so. */
+static void sandbox_lend_resolvers(const char *resolvers)
 {
-    const char *resolvers = network_resolvers("nameserver ", "\n");
+    if (*resolvers == '\0' || mount("resolvers", "/tmp", "tmpfs", MS_NOSUID | MS_NOEXEC, NULL) != 0)
+        return;
+    if (os_write("/tmp/resolv.conf", MK_BYTES(resolvers, strlen(resolvers))) == 0)
+        mount("/tmp/resolv.conf", "/etc/resolv.conf", NULL, MS_BIND, NULL);
+    umount2("/tmp", MNT_DETACH);
+}
 
+/* `docker export` leaves this file empty. What an image has in it stays, and comes first. */
+static int sandbox_write_hosts(void)
+{
+    static const char path[] = "/etc/hosts";
+    struct stat st;
+    const bool own = lstat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0;
+    const char *text;
+
+    if (own && st.st_size > SANDBOX_HOSTS_MAX)
+        return 0;
+    text = os_format("%s%s127.0.0.1 localhost\n::1 localhost\n127.0.1.1 " SANDBOX_HOSTNAME "\n",
+                     own ? os_read(path) : "", own ? "\n" : "");
+    return os_write(path, MK_BYTES(text, strlen(text)));
+}
+
+/* Makes the working directory the root, and lets go of the machine's files. */
+static int sandbox_pivot(const char *resolvers)
+{
     if (sandbox_devices() != 0 || sandbox_mount("proc", "proc", NULL) != 0)
         return MK_EIO;
     if (syscall(SYS_pivot_root, ".", ".") != 0 || umount2(".", MNT_DETACH) != 0 || chdir("/") != 0)
@@ -65,12 +89,15 @@ static int sandbox_pivot(void)
     if (mkdir("/tmp", 0700) == 0)
         chmod("/tmp", 01777);
     mkdir("/etc", 0755);
+    if (sandbox_write_hosts() != 0)
+        return MK_EIO;
     return os_write("/etc/resolv.conf", MK_BYTES(resolvers, strlen(resolvers)));
 }
 
 static int sandbox_build(const struct run *r, const int *images)
 {
-    static const char hostname[] = "grant";
+    static const char hostname[] = SANDBOX_HOSTNAME;
+    const char *resolvers = network_resolvers("nameserver ", "\n");
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
 
     umask(022);
@@ -84,11 +111,13 @@ static int sandbox_build(const struct run *r, const int *images)
     if (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only) != 0 &&
         errno != ENOSYS)
         return os_fail("mount_setattr");
+    sandbox_lend_resolvers(resolvers);
     if (network_configure(r) != 0 || image_unpack(&r->order, images) != 0)
         return MK_EIO;
     /* The image's links could lead out through /proc/self/fd, so no other descriptor stays open. */
     closefrom(STDERR_FILENO + 1);
-    if (sandbox_pivot() != 0) /* a bridge must not blame the machine for what an image has there */
+    if (sandbox_pivot(resolvers) !=
+        0) /* a bridge must not blame the machine for what an image has there */
         return run_refuse("%s", os_format("image: %s", run_fault.text));
     return confine_lock();
 }
@@ -128,7 +157,7 @@ int sandbox_start(const struct run *r, pid_t *ret_init, int *ret_channel)
     image_open(&r->order, images);
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) != 0)
         return os_fail("socketpair");
-    init = (pid_t)syscall(SYS_clone, SANDBOX_NAMESPACES | SIGCHLD, NULL, NULL, NULL, NULL);
+    init = (pid_t)syscall(SYS_clone, RUN_NAMESPACES | SIGCHLD, NULL, NULL, NULL, NULL);
     if (init == 0) {
         close(channel[0]);
         dup2(channel[1], STDIN_FILENO);
