@@ -10,7 +10,6 @@
 
 #define AWS_ALGORITHM "AWS4-HMAC-SHA256"
 #define AWS_NOT_FOUND "InvalidInstanceID.NotFound"
-#define AWS_VISIBLE_MS 60000u /* a new instance may stay unknown for this long */
 #define AWS_PAIRS_MAX 24u
 #define AWS_INSTANCE "*/reservationSet/item/instancesSet/item"
 #define AWS_CALL(t, action, pairs) aws_call(t, action, pairs, MK_COUNT(pairs))
@@ -19,26 +18,13 @@ static const struct bridge_step aws_describe, aws_mark;
 
 /* --- credentials and signatures --------------------------------------------------------------- */
 
-#define AWS_LOGIN_TABLE(F, S)        \
-    F(S, mk_name, access_key_id)     \
-    F(S, mk_name, secret_access_key) \
-    F(S, mk_text, session_token)
-MK_STRUCT_DECLARE(bridge_aws_login, AWS_LOGIN_TABLE)
-MK_STRUCT_DEFINE(bridge_aws_login, "AwsLogin", AWS_LOGIN_TABLE)
-
-static bool aws_login(struct bridge_site *s, struct mk_str file)
+static const char *aws_login(struct bridge_site *s, struct mk_str file)
 {
-    struct bridge_aws_login login;
-    struct mk_arena arena = {0};
-    int rv = coa_read(&login, &(struct coa_form){&bridge_aws_login_type}, "", file, &arena, NULL);
+    static const char *const id[] = {"accesskeyid", NULL};
+    static const char *const secret[] = {"secretaccesskey", "secretkey", NULL};
+    static const char *const token[] = {"sessiontoken", "securitytoken", "token", NULL};
 
-    if (rv == 0) {
-        bridge_keep(&s->identity, login.access_key_id);
-        bridge_keep(&s->password, login.secret_access_key);
-        bridge_keep(&s->token, login.session_token);
-    }
-    mk_arena_done(&arena);
-    return rv == 0;
+    return bridge_site_login(s, &(struct bridge_login_form){"aws", {id, secret, token}}, file);
 }
 
 static const char *aws_digest(struct bridge_task *t, const char *text)
@@ -132,6 +118,11 @@ static const char *aws_code(struct bridge_task *t, const struct bridge_answer *a
     return aws_text(t, content, "Errors/Error/Code");
 }
 
+static const char *aws_message(struct bridge_task *t, const struct bridge_answer *a)
+{
+    return a->status == 200 ? "" : aws_text(t, a->body, "*/Errors/Error/Message");
+}
+
 static const char *aws_tag(struct bridge_task *t, struct mk_str instance, const char *key)
 {
     struct mk_str tags = bridge_xml_at(instance, "tagSet"), name, tag;
@@ -221,7 +212,7 @@ static enum bridge_next aws_not_found(struct bridge_task *t, const struct bridge
 {
     if (a->status == 400 && strcmp(a->code, AWS_NOT_FOUND) != 0)
         return bridge_refusal(t, a->status, a->code);
-    return t->wall_ms < t->machine.created_ms + AWS_VISIBLE_MS ? BRIDGE_WAIT : BRIDGE_GONE;
+    return bridge_unknown(t);
 }
 
 static enum bridge_next aws_hear_describe(struct bridge_task *t, const struct bridge_answer *a)
@@ -316,14 +307,22 @@ static const struct bridge_step aws_terminate = {aws_ask_terminate, aws_hear_ter
 const struct bridge_backend bridge_aws = {
     .kind = "aws",
     .place = (const char *const[]){"image", "subnet", "security_group", NULL},
-    .login_keys = "TOML with access_key_id, secret_access_key and perhaps session_token",
+    .login_keys = "a credentials file with access_key_id and secret_access_key (`profile` picks "
+                  "one of several), the console's CSV, or the JSON of `aws`",
     .login = aws_login,
     .code = aws_code,
+    .message = aws_message,
     .elsewhere = (const char *const[]){"InstanceLimitExceeded", "InsufficientHostCapacity",
                                        "InsufficientInstanceCapacity", "Unsupported",
                                        "VcpuLimitExceeded", NULL},
     .again = (const char *const[]){AWS_NOT_FOUND, "RequestExpired", "RequestLimitExceeded",
-                                   "Throttling", NULL},
+                                   "RequestResourceCountExceeded", "Throttling", NULL},
+    .closed =
+        (const char *const[]){"AccessDenied", "AuthFailure", "Blocked", "ExpiredToken",
+                              "IncompleteSignature", "InvalidClientTokenId",
+                              "MissingAuthenticationToken", "OptInRequired", "PendingVerification",
+                              "SignatureDoesNotMatch", "UnauthorizedOperation", NULL},
+    .expired = "RequestExpired",
     .provision = &aws_run,
     .watch = &aws_describe,
     .usage = &bridge_door,

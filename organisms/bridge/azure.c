@@ -17,26 +17,13 @@ static const struct bridge_step azure_put_vm, azure_poll, azure_mark, azure_get_
 
 /* --- credentials ------------------------------------------------------------------------------ */
 
-#define AZURE_LOGIN_TABLE(F, S)                                            \
-    F(S, mk_text, tenant) /* only a reminder: `token_endpoint` names it */ \
-    F(S, mk_name, client_id)                                               \
-    F(S, mk_text, client_secret)
-MK_STRUCT_DECLARE(bridge_azure_login, AZURE_LOGIN_TABLE)
-MK_STRUCT_DEFINE(bridge_azure_login, "AzureLogin", AZURE_LOGIN_TABLE)
-
-static bool azure_login(struct bridge_site *s, struct mk_str file)
+/* The file's tenant is not read: `token_endpoint` names it. */
+static const char *azure_login(struct bridge_site *s, struct mk_str file)
 {
-    static const struct coa_form form = {&bridge_azure_login_type, .needs = "client_secret"};
-    struct bridge_azure_login login;
-    struct mk_arena arena = {0};
-    int rv = coa_read(&login, &form, "", file, &arena, NULL);
+    static const char *const id[] = {"clientid", "appid", NULL};
+    static const char *const secret[] = {"clientsecret", "password", NULL};
 
-    if (rv == 0) {
-        bridge_keep(&s->identity, login.client_id);
-        bridge_keep(&s->password, login.client_secret);
-    }
-    mk_arena_done(&arena);
-    return rv == 0;
+    return bridge_site_login(s, &(struct bridge_login_form){"azure", {id, secret}}, file);
 }
 
 static const char *azure_sign_in(struct bridge_task *t)
@@ -53,6 +40,12 @@ static const char *azure_code(struct bridge_task *t, const struct bridge_answer 
 {
     (void)t;
     return json_is_object(a->json) ? bridge_json_at(a->json, "/error/code") : NULL;
+}
+
+static const char *azure_message(struct bridge_task *t, const struct bridge_answer *a)
+{
+    (void)t;
+    return bridge_json_at(a->json, "/error/message");
 }
 
 /* --- names ------------------------------------------------------------------------------------ */
@@ -93,7 +86,16 @@ static void azure_ask_put_group(struct bridge_task *t)
 static enum bridge_next azure_hear_put_group(struct bridge_task *t, const struct bridge_answer *a)
 {
     (void)a;
+    t->machine.created_ms = t->wall_ms;
     return bridge_then(t, &azure_put_vm);
+}
+
+/* A 404 for something that was just made, or that it is to be made in. */
+static enum bridge_next azure_not_yet(struct bridge_task *t, const struct bridge_answer *a)
+{
+    const enum bridge_next refused = bridge_refusal(t, a->status, a->code);
+
+    return bridge_unknown(t) == BRIDGE_WAIT ? BRIDGE_WAIT : refused;
 }
 
 /* `image` is a resource id, or publisher:offer:sku:version as Azure's own command line takes it. */
@@ -173,7 +175,10 @@ static enum bridge_next azure_hear_put_vm(struct bridge_task *t, const struct br
 {
     const struct mk_str operation = mk_http_value(a->head, "Azure-AsyncOperation");
 
+    if (a->status == 404)
+        return azure_not_yet(t, a);
     t->made = true;
+    t->machine.created_ms = t->wall_ms;
     if (operation.n == 0)
         return bridge_then(t, &azure_get_vm);
     if (!azure_is_ours(t, operation))
@@ -192,11 +197,16 @@ static enum bridge_next azure_hear_poll(struct bridge_task *t, const struct brid
 {
     const char *status = bridge_json_at(a->json, "/status");
 
-    if (strcmp(status, "Succeeded") == 0)
+    if (a->status == 404)
+        return azure_not_yet(t, a);
+    if (strcmp(status, "Succeeded") == 0) {
+        t->machine.created_ms = t->wall_ms;
         return bridge_then(t, &azure_address);
+    }
     if (strcmp(status, "Failed") != 0 && strcmp(status, "Canceled") != 0)
         return BRIDGE_WAIT;
-    t->made = bridge_refusal(t, a->status, a->code) != BRIDGE_ELSEWHERE;
+    bridge_refusal(t, a->status, a->code);
+    t->made = !bridge_listed(bridge_azure.elsewhere, mk_str_of(a->code));
     return BRIDGE_ELSEWHERE;
 }
 
@@ -210,7 +220,7 @@ static void azure_ask_group(struct bridge_task *t)
 static enum bridge_next azure_hear_group(struct bridge_task *t, const struct bridge_answer *a)
 {
     if (a->status == 404)
-        return BRIDGE_GONE;
+        return bridge_unknown(t);
     return bridge_then(t, bridge_is_marked(t, json_object_get(a->json, "tags")) ? &azure_get_vm
                                                                                 : &azure_mark);
 }
@@ -228,7 +238,9 @@ static enum bridge_next azure_hear_vm(struct bridge_task *t, const struct bridge
         sources_json_pointer(a->json, MK_STR("/properties/instanceView/statuses"));
     const struct mk_str state = mk_str_of(bridge_json_at(a->json, "/properties/provisioningState"));
 
-    if (a->status == 404 || bridge_listed(ended, state))
+    if (a->status == 404)
+        return bridge_unknown(t);
+    if (bridge_listed(ended, state))
         return BRIDGE_GONE;
     if (mk_str_is(state, "Creating"))
         return BRIDGE_WAIT;
@@ -251,7 +263,7 @@ static void azure_ask_address(struct bridge_task *t)
 static enum bridge_next azure_hear_address(struct bridge_task *t, const struct bridge_answer *a)
 {
     return a->status == 404
-               ? BRIDGE_GONE
+               ? bridge_unknown(t)
                : bridge_addressed(t, bridge_json_at(a->json, "/value/0/properties/ipAddress"));
 }
 
@@ -300,14 +312,16 @@ static void azure_ask_delete(struct bridge_task *t)
 
 static enum bridge_next azure_hear_delete(struct bridge_task *t, const struct bridge_answer *a)
 {
+    if (a->status == 404 && t->step != &azure_deleted)
+        return bridge_unknown(t);
     t->step = &azure_deleted;
     return a->status == 404 ? BRIDGE_GONE : BRIDGE_WAIT;
 }
 
 static const struct bridge_step azure_put_group = {azure_ask_put_group, azure_hear_put_group};
-static const struct bridge_step azure_put_vm = {azure_ask_put_vm, azure_hear_put_vm,
+static const struct bridge_step azure_put_vm = {azure_ask_put_vm, azure_hear_put_vm, 404,
                                                 .creates = true};
-static const struct bridge_step azure_poll = {azure_ask_link, azure_hear_poll};
+static const struct bridge_step azure_poll = {azure_ask_link, azure_hear_poll, 404};
 static const struct bridge_step azure_get_group = {azure_ask_group, azure_hear_group, 404};
 static const struct bridge_step azure_mark = {azure_ask_put_group, bridge_hear_marked};
 static const struct bridge_step azure_get_vm = {azure_ask_vm, azure_hear_vm, 404};
@@ -321,15 +335,20 @@ const struct bridge_backend bridge_azure = {
     .tdx = true,
     .place = (const char *const[]){"subscription", "image", "subnet", "security_group", "admin_key",
                                    NULL},
-    .login_keys = "TOML with tenant, client_id and client_secret",
+    .login_keys =
+        "the JSON of `az ad sp create-for-rbac`, or TOML with client_id and client_secret",
     .login = azure_login,
     .sign_in = azure_sign_in,
     .code = azure_code,
+    .message = azure_message,
     .elsewhere = (const char *const[]){"AllocationFailed", "OperationNotAllowed",
                                        "OverconstrainedAllocationRequest", "QuotaExceeded",
                                        "SkuNotAvailable", "ZonalAllocationFailed", NULL},
     .again = (const char *const[]){"AnotherOperationInProgress", "ResourceGroupBeingDeleted",
                                    "RetryableError", "TooManyRequests", NULL},
+    .closed = (const char *const[]){"AuthorizationFailed", "InvalidSubscriptionId",
+                                    "LinkedAuthorizationFailed", "MissingSubscriptionRegistration",
+                                    "ReadOnlyDisabledSubscription", "SubscriptionNotFound", NULL},
     .provision = &azure_put_group,
     .watch = &azure_get_group,
     .usage = &bridge_door,

@@ -6,6 +6,7 @@
 #ifndef ORGANISMS_BRIDGE_BACKEND_H
 #define ORGANISMS_BRIDGE_BACKEND_H
 
+#include "bridge/login.h"
 #include "bridge/settings.h"
 #include "compute/remote.h"
 
@@ -27,7 +28,7 @@ enum bridge_next {
     BRIDGE_GARBLED,   /* the answer cannot be read */
     BRIDGE_UP,        /* the machine is there, or the list is whole. From here on a task is over */
     BRIDGE_GONE,      /* the machine is not there, or will never run again */
-    BRIDGE_ELSEWHERE, /* no capacity or quota */
+    BRIDGE_ELSEWHERE, /* any other refusal: no capacity or quota, or a wrong place or type */
     BRIDGE_CLOSED,    /* credentials, permission or billing */
     BRIDGE_LATE,      /* the task's time has run out */
     BRIDGE_NEXTS
@@ -74,6 +75,7 @@ struct bridge_call {
     struct mk_http_field fields[BRIDGE_FIELDS_MAX];
     size_t n_fields;
     const char *body; /* for SSH a line of input; may be NULL */
+    uint32_t held_ms; /* the cloud may hold the request this long before it answers */
     struct compute_remote remote;
     const char *command;
 };
@@ -103,8 +105,11 @@ struct bridge_task {
     struct bridge_call call;
     uint32_t wait_ms;
     unsigned failures, garbles, polls, pages;
+    uint8_t repeats; /* of an operation that failed, each under a new id */
     bool signing_in, fresh_token;
     struct mk_id login_hash; /* the site's, when the request was made */
+    int64_t skew_ms;         /* likewise */
+    const char *message;     /* the cloud's, while its answer is heard; may be NULL */
     struct mk_buf link;      /* the next page or the operation; terminated */
     struct mk_buf scratch;   /* struct mk_buf each: the texts of one request and its answer */
 
@@ -131,13 +136,18 @@ struct bridge_backend {
     bool tdx;
     const char *const *place; /* the keys of `place`; lists end with NULL */
     const char *login_keys;   /* what its `login` holds, for messages */
-    /** Sets the site's secrets from the bytes of that file. False: it has not what is needed. */
-    bool (*login)(struct bridge_site *s, struct mk_str file);
+    /** Sets the site's secrets from the bytes of that file. Returns NULL, or a static text that
+     * says what is wrong with it. */
+    const char *(*login)(struct bridge_site *s, struct mk_str file);
     /** The form that buys a bearer token. NULL: the backend needs none. */
     const char *(*sign_in)(struct bridge_task *t);
     /** The error code in an answer, or "". NULL: the body is not of this API, or not whole. */
     const char *(*code)(struct bridge_task *t, const struct bridge_answer *a);
-    const char *const *elsewhere, *const *again; /* codes */
+    /** The cloud's own words about an error, or "". */
+    const char *(*message)(struct bridge_task *t, const struct bridge_answer *a);
+    /* Codes: of capacity and quota; that pass; of credentials, permission and billing. */
+    const char *const *elsewhere, *const *again, *const *closed;
+    const char *expired; /* the code for both a wrong date and credentials that have ended */
 
     const struct bridge_step *provision; /* the same order gives the same machine, however often */
     const struct bridge_step *watch;     /* finds the order's machine, and waits for its address */
@@ -166,6 +176,9 @@ enum bridge_next bridge_turn_page(struct bridge_task *t, const char *link);
 /** Adds a machine to a list, unless its mark is not the site's. */
 void bridge_found(struct bridge_task *t, const char *mark, const char *grant, const char *id,
                   const char *created);
+/** For a machine that the cloud does not know: WAIT in its first minute, since a cloud's answers
+ * may lag behind its deeds, and then GONE. */
+enum bridge_next bridge_unknown(const struct bridge_task *t);
 /** UP once a cloud's machine has an address, else WAIT. */
 enum bridge_next bridge_addressed(struct bridge_task *t, const char *address);
 /** For a step that has put the tags back: the machine is watched again. */
@@ -206,6 +219,15 @@ struct mk_id bridge_token(const struct bridge_task *t, uint8_t n);
 /** Both tags of the task's machine, as an object; given. And whether `tags` has them. */
 json_t *bridge_marks(const struct bridge_task *t);
 bool bridge_is_marked(const struct bridge_task *t, const json_t *tags);
+
+/** Sets the site's secrets from a file of that form, as bridge_backend.login does. */
+const char *bridge_site_login(struct bridge_site *s, const struct bridge_login_form *form,
+                              struct mk_str file);
+
+/* --- redact.c --------------------------------------------------------------------------------- */
+
+/** The start of a cloud's message as one line of ASCII, without anything that may be a secret. */
+const char *bridge_redact(struct bridge_task *t, const char *message);
 
 /* --- runner.c: what `coalition-run` is told, and what it answers ------------------------------ */
 

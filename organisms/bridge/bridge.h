@@ -70,7 +70,7 @@ MK_STRUCT_DECLARE(bridge_close, BRIDGE_CLOSE_TABLE)
     F(S, mk_u8, failed) /* machines before this one */                            \
     F(S, mk_u8, token_number)                                                     \
     F(S, mk_u64, cost)                                                            \
-    F(S, mk_u32, day)            /* on which the cost was counted */              \
+    F(S, mk_u32, day)            /* whose share `cost` is */                      \
     F(S, mk_bool, served)        /* the workload has run on this machine */       \
     F(S, compute_meter, carried) /* used on the machines before */                \
     F(S, mk_u16, number)         /* of the receipt */                             \

@@ -33,7 +33,7 @@ static void caller_finish(struct bridge_caller *c, enum bridge_next next)
 
     if (next == BRIDGE_CLOSED && now_ms >= s->closed_until_ms) {
         s->closed_until_ms = now_ms + CALLER_CLOSED_MS;
-        mk_fault(&s->trouble, 0, "closed: %.200s", c->task.why.text);
+        mk_fault(&s->trouble, 0, "closed: %.380s", c->task.why.text);
         caller_warn(c, s->trouble.text);
     }
     bridge_scratch_clear(&c->task);
@@ -107,7 +107,7 @@ static int caller_send(struct bridge_caller *c, const struct bridge_call *call)
 
         c->http.done = caller_answered;
         return mk_http_send(c->fleet->loop, &c->http, call->url, &m, NULL, BRIDGE_BODY_MAX,
-                            BRIDGE_CALL_MS, NULL);
+                            BRIDGE_CALL_MS + call->held_ms, NULL);
     }
     c->ssh = (struct mk_process){caller_said, caller_exited};
     rv = compute_ssh_open(c->fleet->loop, &c->ssh, &call->remote, call->command, 0, NULL);
@@ -126,7 +126,8 @@ static void caller_step(struct mk_timer *timer)
         c->task.wall_ms = mk_wall_ms(c->fleet->loop);
         bridge_task_ask(&c->task);
         c->calling = true;
-        caller_wake(c, caller_send(c, &c->task.call) == 0 ? BRIDGE_CALL_MS : 0);
+        caller_wake(c,
+                    caller_send(c, &c->task.call) == 0 ? BRIDGE_CALL_MS + c->task.call.held_ms : 0);
     }
 }
 

@@ -13,7 +13,10 @@
 #include <string.h>
 
 #define NEW_SETTINGS "bridge.settings.toml"
-#define NEW_COMPUTE "\n[compute]\ninstance = \"default\"\ncard_max_age = 120000\nacl = []\n"
+#define NEW_COMPUTE                                                                      \
+    "\n[compute]\ninstance = \"default\"\ncard_max_age = 120000\n"                       \
+    "# An empty acl lets anybody who reaches the module order machines, at your cost.\n" \
+    "acl = []\n"
 
 extern const char *const bridge_template[][2];
 
@@ -28,6 +31,7 @@ struct making {
     struct bridge_stall stalls[BRIDGE_STALLS_MAX];
     struct mk_str kinds[COMPUTE_LIST_MAX];
     struct mk_buf coalition;
+    bool open; /* the module admits every requester */
     struct mk_fault fault;
 };
 
@@ -120,6 +124,7 @@ static int new_find_module(struct making *m)
         coa_coalition_derive(&file.config, &ids, NULL);
         m->content.module = ids.modules[COA_COMPUTE].module_id;
         rv = ids.modules[COA_COMPUTE].shipped ? 0 : MK_ENOTFOUND;
+        m->open = rv == 0 && file.config.compute->body.acl.clauses.n == 0;
     }
     coa_coalition_file_done(&file);
     return rv;
@@ -211,6 +216,13 @@ MK_STRUCT_DEFINE(bridge_made, "BridgeMade", NEW_MADE_TABLE)
 
 static void new_report(struct making *m)
 {
+    if (m->open)
+        coa_tool_note(m->tool,
+                      "warning: [compute] in %s has an empty `acl`, so anybody who reaches it can "
+                      "order machines, up to your `cap`. "
+                      "Before it leaves loopback, write a coalition file with an `acl` and make "
+                      "the bridge with --join.",
+                      m->file);
     if (m->tool->json) {
         coa_tool_say(m->tool, &bridge_made_type,
                      &(struct bridge_made){mk_str_of(m->file), m->content.stalls});

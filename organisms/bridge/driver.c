@@ -299,6 +299,7 @@ int bridge_driver_new(struct mk_driver **ret, const struct coa_start *start,
                                              .changed = driver_changed,
                                              .status = driver_status,
                                              .metrics = bridge_report_metrics,
+                                             .caps = bridge_report_caps,
                                              .stop = driver_stop};
     const struct bridge_settings *settings = start->settings;
     struct bridge_shop *s;

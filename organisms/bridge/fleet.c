@@ -34,9 +34,11 @@ static int fleet_read_secret(struct bridge_fleet *f, const char *path, struct mk
 static int fleet_take_login(struct bridge_site *s, const struct mk_buf *file,
                             struct mk_fault *reterr)
 {
+    const char *wrong = file->n > 0 ? s->backend->login(s, mk_buf_str(file)) : "it is empty";
+
     s->login_hash = mk_hash(mk_buf_bytes(file));
-    if (file->n == 0 || !s->backend->login(s, (struct mk_str){(const char *)file->p, file->n}))
-        return mk_fault(reterr, MK_EINVALID, "%s: it must be %s, in UTF-8", s->login_path,
+    if (wrong != NULL)
+        return mk_fault(reterr, MK_EINVALID, "%s: %s; it must be %s", s->login_path, wrong,
                         s->backend->login_keys);
     s->token_until_ms = s->closed_until_ms = 0;
     s->trouble.text[0] = '\0';

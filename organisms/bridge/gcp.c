@@ -11,14 +11,17 @@
 
 #define GCP_SCOPE "https://www.googleapis.com/auth/compute" /* a name; it is never called */
 #define GCP_TOKEN_S 3600
-#define GCP_GRACE_S 60u   /* after the grant, until the cloud itself deletes the machine */
-#define GCP_DELETION 128u /* is added to the token's number */
+#define GCP_GRACE_S 60u /* after the grant, until the cloud itself deletes the machine */
+#define GCP_RUN_MAX_S (120 * COA_DAY_MS / COA_SECOND_MS) /* of maxRunDuration */
+#define GCP_WAIT_MS (2 * COA_MINUTE_MS)                  /* for which `wait` may hold a call */
+#define GCP_DELETION 128u                                /* is added to the token's number */
 
-static const struct bridge_step gcp_wait, gcp_get, gcp_mark, gcp_wait_deleted;
+static const struct bridge_step gcp_insert, gcp_wait, gcp_get, gcp_mark, gcp_delete,
+    gcp_wait_deleted;
 
 /* --- credentials ------------------------------------------------------------------------------ */
 
-static bool gcp_login(struct bridge_site *s, struct mk_str file)
+static const char *gcp_login(struct bridge_site *s, struct mk_str file)
 {
     const struct mk_bytes text = mk_without_bom(mk_str_bytes(file));
     json_t *account = json_loadb((const char *)text.p, text.n, 0, NULL);
@@ -34,7 +37,7 @@ static bool gcp_login(struct bridge_site *s, struct mk_str file)
     }
     mk_buf_done(&trial);
     json_decref(account);
-    return good;
+    return good ? NULL : "it has no client_email and private_key in UTF-8";
 }
 
 static const char *gcp_assertion(struct bridge_task *t)
@@ -75,6 +78,14 @@ static const char *gcp_code(struct bridge_task *t, const struct bridge_answer *a
                           a->status == 200 ? "/error/errors/0/code" : "/error/errors/0/reason");
 }
 
+static const char *gcp_message(struct bridge_task *t, const struct bridge_answer *a)
+{
+    const char *whole = bridge_json_at(a->json, "/error/message");
+
+    (void)t;
+    return whole[0] != '\0' ? whole : bridge_json_at(a->json, "/error/errors/0/message");
+}
+
 /* --- names ------------------------------------------------------------------------------------ */
 
 static const char *gcp_project(struct bridge_task *t)
@@ -95,12 +106,14 @@ static const char *gcp_instance(struct bridge_task *t, const char *rest)
     return bridge_format(t, "%s/instances/g-%s%s", gcp_zone(t), t->machine.grant, rest);
 }
 
-/* The token as a version 4 UUID. */
+/* The token as a version 4 UUID. Under a used one the cloud returns the old operation, even if that
+ * has failed. */
 static const char *gcp_request_id(struct bridge_task *t, uint8_t n)
 {
     struct mk_id token = bridge_token(t, n);
     const char *hex;
 
+    token.b[0] ^= t->repeats;
     token.b[6] = (token.b[6] & 0x0f) | 0x40;
     token.b[8] = (token.b[8] & 0x3f) | 0x80;
     hex = bridge_hex(t, token.b);
@@ -110,13 +123,35 @@ static const char *gcp_request_id(struct bridge_task *t, uint8_t n)
 
 /* --- making ----------------------------------------------------------------------------------- */
 
+/* The cloud wants to be told so where a machine cannot migrate: with TDX, an accelerator or bare
+ * metal. For an E2 it refuses that. */
+static bool gcp_stops_for_maintenance(struct bridge_task *t)
+{
+    static const char *const families[] = {"a2", "a3", "a4", "a4x", "g2", "g4", "h3", "h4d", NULL};
+    const struct bridge_types types = t->site->account->types;
+    struct mk_str name = t->type;
+    bool stops = t->site->stall.tdx || bridge_listed(families, mk_str_cut(&name, '-')) ||
+                 strstr(bridge_string(t, name), "metal") != NULL;
+
+    for (size_t i = 0; i < types.n; i++)
+        stops |= types.v[i].no_migration && mk_str_eq(types.v[i].name, t->type);
+    return stops;
+}
+
 static json_t *gcp_scheduling(struct bridge_task *t)
 {
-    const uint64_t left = mk_sub_sat(t->order->until, bridge_task_now_ms(t) / 1000);
+    const uint64_t seconds =
+        mk_sub_sat(t->order->until, bridge_task_now_ms(t) / 1000) + GCP_GRACE_S;
+    json_t *scheduling = json_pack("{s:b}", "automaticRestart", false);
 
-    return json_pack("{s:b, s:s, s:s, s:{s:s}}", "automaticRestart", false,
-                     "instanceTerminationAction", "DELETE", "onHostMaintenance", "TERMINATE",
-                     "maxRunDuration", "seconds", bridge_format(t, "%" PRIu64, left + GCP_GRACE_S));
+    if (gcp_stops_for_maintenance(t))
+        json_object_set_new(scheduling, "onHostMaintenance", json_string("TERMINATE"));
+    if (seconds <= GCP_RUN_MAX_S) {
+        json_object_set_new(scheduling, "instanceTerminationAction", json_string("DELETE"));
+        json_object_set_new(scheduling, "maxRunDuration",
+                            json_pack("{s:s}", "seconds", bridge_format(t, "%" PRIu64, seconds)));
+    }
+    return scheduling;
 }
 
 static void gcp_ask_insert(struct bridge_task *t)
@@ -148,18 +183,27 @@ static void gcp_ask_insert(struct bridge_task *t)
         bridge_format(t, "%s/instances%s", gcp_zone(t), gcp_request_id(t, t->token_number)), vm);
 }
 
-/* UP once the operation in the answer has succeeded; until then the step `wait` follows. */
+/* UP once the operation in the answer has succeeded; until then the step `wait` follows. One that
+ * has failed for a passing reason stays failed, so the step `begin` makes another. */
 static enum bridge_next gcp_operation(struct bridge_task *t, const struct bridge_answer *a,
+                                      const struct bridge_step *begin,
                                       const struct bridge_step *wait)
 {
     const char *name = bridge_json_at(a->json, "/name");
+    enum bridge_next next;
 
     if (name[0] == '\0')
         return BRIDGE_GARBLED;
-    if (strcmp(bridge_json_at(a->json, "/status"), "DONE") == 0)
-        return a->code[0] != '\0' ? bridge_refusal(t, a->status, a->code) : BRIDGE_UP;
-    bridge_keep(&t->link, mk_str_of(name));
-    return t->step == wait ? BRIDGE_WAIT : bridge_then(t, wait);
+    if (strcmp(bridge_json_at(a->json, "/status"), "DONE") != 0) {
+        bridge_keep(&t->link, mk_str_of(name));
+        return t->step == wait ? BRIDGE_WAIT : bridge_then(t, wait);
+    }
+    next = a->code[0] != '\0' ? bridge_refusal(t, a->status, a->code) : BRIDGE_UP;
+    if (next == BRIDGE_AGAIN) {
+        t->repeats++;
+        t->step = begin;
+    }
+    return next;
 }
 
 static enum bridge_next gcp_hear_insert(struct bridge_task *t, const struct bridge_answer *a)
@@ -167,12 +211,14 @@ static enum bridge_next gcp_hear_insert(struct bridge_task *t, const struct brid
     enum bridge_next next;
 
     if (a->status != 409)
-        next = gcp_operation(t, a, &gcp_wait);
+        next = gcp_operation(t, a, &gcp_insert, &gcp_wait);
     else if (strcmp(a->code, "alreadyExists") == 0)
         next = BRIDGE_UP;
     else
         next = bridge_refusal(t, a->status, a->code);
     t->made = next <= BRIDGE_UP;
+    if (next == BRIDGE_UP)
+        t->machine.created_ms = t->wall_ms;
     return next == BRIDGE_UP ? bridge_then(t, &gcp_get) : next;
 }
 
@@ -182,6 +228,7 @@ static void gcp_ask_wait(struct bridge_task *t)
                    bridge_format(t, "%s/operations/%s/wait", gcp_zone(t),
                                  bridge_percent(t, bridge_kept(&t->link))),
                    NULL);
+    t->call.held_ms = GCP_WAIT_MS;
 }
 
 /* --- looking ---------------------------------------------------------------------------------- */
@@ -208,7 +255,9 @@ static enum bridge_next gcp_hear_get(struct bridge_task *t, const struct bridge_
     static const char *const ended[] = {"STOPPING", "STOPPED", "SUSPENDED", "TERMINATED", NULL};
     const struct mk_str status = mk_str_of(bridge_json_at(a->json, "/status"));
 
-    if (a->status == 404 || bridge_listed(ended, status))
+    if (a->status == 404)
+        return bridge_unknown(t);
+    if (bridge_listed(ended, status))
         return BRIDGE_GONE;
     if (!mk_str_is(status, "RUNNING"))
         return BRIDGE_WAIT;
@@ -272,7 +321,7 @@ static enum bridge_next gcp_hear_delete(struct bridge_task *t, const struct brid
 
     if (a->status == 404 || (a->code != NULL && strcmp(a->code, "RESOURCE_NOT_FOUND") == 0))
         return BRIDGE_GONE;
-    next = gcp_operation(t, a, &gcp_wait_deleted);
+    next = gcp_operation(t, a, &gcp_delete, &gcp_wait_deleted);
     return next == BRIDGE_UP ? BRIDGE_GONE : next;
 }
 
@@ -293,11 +342,17 @@ const struct bridge_backend bridge_gcp = {
     .login = gcp_login,
     .sign_in = gcp_sign_in,
     .code = gcp_code,
+    .message = gcp_message,
     .elsewhere =
         (const char *const[]){"QUOTA_EXCEEDED", "quotaExceeded", "ZONE_RESOURCE_POOL_EXHAUSTED",
                               "ZONE_RESOURCE_POOL_EXHAUSTED_WITH_DETAILS", NULL},
-    .again = (const char *const[]){"rateLimitExceeded", "resourceNotReady", "userRateLimitExceeded",
+    .again = (const char *const[]){"INTERNAL_ERROR", "RATE_LIMIT_EXCEEDED", "RESOURCE_NOT_READY",
+                                   "RESOURCE_OPERATION_RATE_EXCEEDED", "concurrentLimitExceeded",
+                                   "rateLimitExceeded", "resourceNotReady", "userRateLimitExceeded",
                                    NULL},
+    .closed = (const char *const[]){"PERMISSIONS_ERROR", "accessNotConfigured", "accountDisabled",
+                                    "authError", "billingNotEnabled", "forbidden",
+                                    "insufficientPermissions", NULL},
     .provision = &gcp_insert,
     .watch = &gcp_get,
     .usage = &bridge_door,

@@ -86,7 +86,9 @@ static void job_terminated(struct bridge_caller *c, enum bridge_next next)
 {
     struct bridge_job *j = job_of_caller(c);
 
-    if (next != BRIDGE_GONE)
+    if (next == BRIDGE_GONE)
+        bridge_purse_settle(j->seller->shop, &j->purchase);
+    else
         bridge_event(j->seller->shop, "backend", j, "%s: a machine may be left for the sweep",
                      job_site(j)->label);
     job_leave_place(j);
@@ -94,11 +96,14 @@ static void job_terminated(struct bridge_caller *c, enum bridge_next next)
 
 static void job_terminate(struct bridge_job *j)
 {
+    /* Where no other machine is due, there is time to see a slow cloud stop its bill. */
+    const uint64_t limit_ms = j->final && j->place->type != NULL ? UINT64_MAX : JOB_TERMINATE_MS;
+
     if (j->caller.busy)
         job_of_caller(&j->caller);
     j->inherited = false;
     job_enter(j, BRIDGE_JOB_ENDING);
-    job_call(j, job_site(j)->backend->terminate, JOB_TERMINATE_MS, job_terminated);
+    job_call(j, job_site(j)->backend->terminate, limit_ms, job_terminated);
 }
 
 void bridge_job_finish(struct bridge_job *j, const char *why)
@@ -120,6 +125,7 @@ void bridge_job_finish(struct bridge_job *j, const char *why)
 static void job_rest_place(struct bridge_job *j, const char *why)
 {
     j->place->rest_until_ms = job_now(j) + job_settings(j)->rest_ms;
+    mk_fault(&j->place->refusal, 0, "%s", why);
     bridge_event(j->seller->shop, "backend", j, "%s: a place rests: %s", job_site(j)->label, why);
 }
 
@@ -243,6 +249,9 @@ static void job_provisioned(struct bridge_caller *c, enum bridge_next next)
 {
     struct bridge_job *j = job_of_caller(c);
     const struct mk_fault why = c->task.why;
+    /* A host's words may be the runner's, which quote the image. */
+    const bool explained = j->place->type != NULL && why.text[0] != '\0';
+    struct mk_fault late;
 
     if (next == BRIDGE_UP) {
         j->phase = BRIDGE_JOB_BOOTING;
@@ -250,9 +259,11 @@ static void job_provisioned(struct bridge_caller *c, enum bridge_next next)
         if (c->task.workload != BRIDGE_UNKNOWN)
             job_hear_workload(j, &c->task);
     } else if (next == BRIDGE_LATE || next == BRIDGE_GONE) {
+        mk_fault(&late, 0, "its machine did not come up%s%.350s", explained ? "; " : "",
+                 explained ? why.text : "");
         if (!c->task.made)
             bridge_purse_refund(j->seller->shop, &j->purchase);
-        job_replace(j, "its machine did not come up");
+        job_replace(j, late.text);
     } else if (c->task.made) {
         job_replace(j, why.text);
     } else {
@@ -274,9 +285,7 @@ static void job_buy(struct bridge_job *j)
     p->type =
         j->place->type != NULL ? (uint8_t)(j->place->type - job_site(j)->account->types.v) : 0;
     p->token_number = (uint8_t)(p->type + BRIDGE_TYPES_MAX * p->failed);
-    bridge_purse_affords(s, &p->cost, j->place, job_left_ms(j));
-    bridge_purse_spend(s, p);
-    j->paid = bridge_purse_put(s, p);
+    j->paid = bridge_purse_spend(s, p);
     job_enter(j, BRIDGE_JOB_PAYING);
 }
 
@@ -288,7 +297,7 @@ static bool job_expects_room(const struct bridge_job *j)
             (other->final || job_left_ms(other) == 0))
             return true;
     }
-    return !bridge_places_searched(j->seller);
+    return !bridge_places_searched(j->seller) || bridge_places_interrupted(j->seller);
 }
 
 static void job_wait(struct bridge_job *j)

@@ -9,12 +9,12 @@ static bool metal_says(struct mk_str output, const char *text)
     return memmem(output.p, output.n, text, strlen(text)) != NULL;
 }
 
-static bool metal_login(struct bridge_site *s, struct mk_str file)
+static const char *metal_login(struct bridge_site *s, struct mk_str file)
 {
     if (!metal_says(file, "PRIVATE KEY-----"))
-        return false;
+        return "it has no private key in UTF-8";
     bridge_keep(&s->password, file);
-    return true;
+    return NULL;
 }
 
 static void metal_call(struct bridge_task *t, const char *verb, const char *argument)

@@ -29,7 +29,6 @@ static const char *places_obstacle(const struct bridge_place *p, uint64_t ms)
 {
     const struct bridge_shop *s = p->depot->seller->shop;
     const struct bridge_size room = places_room(p);
-    uint64_t cost;
 
     if (bridge_ms(s) < p->depot->sweep.site->closed_until_ms)
         return "closed";
@@ -39,7 +38,7 @@ static const char *places_obstacle(const struct bridge_place *p, uint64_t ms)
         return "resting";
     if (room.millicores == 0 || room.ram_mib == 0)
         return "full";
-    return bridge_purse_affords(s, &cost, p, ms) ? NULL : "capped";
+    return ms <= bridge_purse_longest_ms(s, p) ? NULL : "capped";
 }
 
 const char *bridge_place_obstacle(const struct bridge_place *p)
@@ -92,6 +91,13 @@ bool bridge_places_offer(const struct bridge_seller *seller, struct bridge_offer
         return false;
     *ret = (struct bridge_offer){places_room(p), p->rate};
     return true;
+}
+
+uint64_t bridge_places_longest_ms(const struct bridge_seller *seller)
+{
+    const struct bridge_place *p = places_next(seller, NULL);
+
+    return p != NULL ? bridge_purse_longest_ms(seller->shop, p) : UINT64_MAX;
 }
 
 void bridge_place_take(struct bridge_job *j, struct bridge_place *p)
@@ -200,7 +206,7 @@ static void places_swept(struct bridge_sweep *sweep)
 
     d->tried = true;
     d->seller->ask_ms = 0;
-    d->reached = sweep->judged || (d->reached && site->host == NULL);
+    d->reached = sweep->judged;
     s->orphans += sweep->ended;
     if (sweep->ended > 0)
         bridge_event(s, "backend", NULL, "%s: orphans ended: %u", site->label, sweep->ended);
@@ -230,6 +236,17 @@ bool bridge_places_searched(const struct bridge_seller *seller)
     return true;
 }
 
+bool bridge_places_interrupted(const struct bridge_seller *seller)
+{
+    const struct bridge_shop *s = seller->shop;
+
+    for (const struct bridge_depot *d = s->depots; d < s->depots + s->fleet.n_sites; d++)
+        if (d->seller == seller && d->sweep.site->host == NULL && !d->reached &&
+            bridge_ms(s) >= d->sweep.site->closed_until_ms)
+            return true;
+    return false;
+}
+
 void bridge_places_turn(struct bridge_shop *s)
 {
     const uint64_t now = bridge_ms(s);
@@ -253,9 +270,12 @@ void bridge_places_turn(struct bridge_shop *s)
 void bridge_places_open(struct bridge_shop *s)
 {
     const size_t n = s->fleet.n_sites;
+    size_t most = n + 1;
 
     s->depots = mk_arena_take(&s->arena, (n + 1) * sizeof *s->depots);
-    s->places = mk_arena_take(&s->arena, (n + 1) * BRIDGE_TYPES_MAX * sizeof *s->places);
+    for (size_t i = 0; i < n; i++)
+        most += s->fleet.sites[i].account->types.n;
+    s->places = mk_arena_take(&s->arena, most * sizeof *s->places);
     for (size_t i = 0; i < n; i++) {
         struct bridge_site *site = &s->fleet.sites[i];
         struct bridge_depot *d = &s->depots[i];

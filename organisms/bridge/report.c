@@ -5,6 +5,7 @@
 #include <mosaik/member.h>
 
 #include <stdio.h>
+#include <string.h>
 
 enum {
     REPORT_GRANTS,
@@ -43,6 +44,35 @@ static uint64_t report_jobs(const struct bridge_shop *s, enum bridge_phase phase
     return n;
 }
 
+static size_t report_places_in(const struct bridge_shop *s, const char *state)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < s->n_places; i++) {
+        const char *obstacle = bridge_place_obstacle(&s->places[i]);
+
+        n += strcmp(obstacle != NULL ? obstacle : "open", state) == 0;
+    }
+    return n;
+}
+
+/* Why no stall offers anything; NULL: one does. */
+static const char *report_no_offer(const struct bridge_shop *s)
+{
+    struct bridge_offer offer;
+
+    for (size_t i = 0; i < s->content.stalls.n; i++)
+        if (bridge_places_offer(&s->sellers[i], &offer))
+            return NULL;
+    if (report_places_in(s, "closed") == s->n_places)
+        return "nothing is for sale: every place is closed";
+    if (report_places_in(s, "capped") == s->n_places)
+        return "nothing is for sale: `cap` is reached";
+    if (report_places_in(s, "full") == s->n_places || report_places_in(s, "open") > 0)
+        return "nothing is for sale: sold out";
+    return "nothing is for sale: no place is open";
+}
+
 static const char *report_state(const struct bridge_shop *s)
 {
     if (s->module_retired)
@@ -59,7 +89,9 @@ static const char *report_state(const struct bridge_shop *s)
         return "retiring";
     if (s->n_places == 0)
         return "its settings have no backend";
-    return bridge_inbox_stalled(s) ? "the shuffle has no round" : "selling";
+    if (bridge_inbox_stalled(s))
+        return "the shuffle has no round";
+    return report_no_offer(s) != NULL ? report_no_offer(s) : "selling";
 }
 
 static json_t *report_stall(const struct bridge_seller *seller)
@@ -84,11 +116,13 @@ static json_t *report_place(const struct bridge_place *p)
     const struct bridge_site *site = p->depot->sweep.site;
     const struct mk_str type = p->type != NULL ? p->type->name : MK_STR("");
     const char *obstacle = bridge_place_obstacle(p);
+    const bool rests =
+        site->trouble.text[0] == '\0' && bridge_ms(p->depot->seller->shop) < p->rest_until_ms;
 
     return json_pack("{s:s, s:s%, s:s, s:i, s:I, s:s}", "backend", site->label, "type", type.p,
                      type.n, "state", obstacle != NULL ? obstacle : "open", "machines",
                      (int)p->machines, "clock_off_s", (json_int_t)(site->skew_ms / 1000), "trouble",
-                     site->trouble.text);
+                     rests ? p->refusal.text : site->trouble.text);
 }
 
 json_t *bridge_report(const struct bridge_shop *s)
@@ -117,6 +151,51 @@ json_t *bridge_report(const struct bridge_shop *s)
     report_number(o, "net_bytes", s->used.net_bytes);
     report_number(o, "orphans", s->orphans);
     return o;
+}
+
+/* --- caps ------------------------------------------------------------------------------------- */
+
+static void report_cloud_caps(const struct bridge_shop *s, struct mk_caps *io)
+{
+    static const char raise[] = "raise `cap`, or wait for grants to end";
+    const struct bridge_period *day = &s->purse.budget.periods[BRIDGE_TODAY],
+                               *month = &s->purse.budget.periods[BRIDGE_THIS_MONTH];
+    struct mk_cap machines = {"cloud_machines", .remedy = "raise a backend's `machines`"};
+
+    for (size_t i = 0; i < s->fleet.n_sites; i++) {
+        if (s->fleet.sites[i].host == NULL) {
+            machines.used += s->depots[i].machines;
+            machines.allowed += s->fleet.sites[i].account->machines;
+        }
+    }
+    if (machines.allowed == 0)
+        return;
+    mk_caps_put(io, machines);
+    mk_caps_put(io, (struct mk_cap){"day_microusd", day->used, day->cap, .remedy = raise});
+    mk_caps_put(io, (struct mk_cap){"month_microusd", month->used, month->cap, .remedy = raise});
+}
+
+/* Only the member that sells knows them. A place counts once it has been asked for its list. */
+void bridge_report_caps(const struct mk_driver *d, struct mk_caps *io)
+{
+    static const char another[] = "wait for grants to end, or run another bridge";
+    const struct bridge_shop *s = mk_container_of(d, struct bridge_shop, driver);
+    struct mk_cap places = {"unavailable_places", .allowed = s->n_places,
+                            .remedy = "see `state` and `trouble` of its places"};
+    struct mk_cap grants = {"stall_grants", .allowed = COMPUTE_REPORT_JOBS_MAX - 1,
+                            .remedy = another};
+
+    if (!s->open || !s->purse.current || s->n_places == 0)
+        return;
+    for (size_t i = 0; i < s->n_places; i++)
+        places.used += s->places[i].depot->tried && bridge_place_obstacle(&s->places[i]) != NULL;
+    for (size_t i = 0; i < s->content.stalls.n; i++)
+        grants.used = mk_max(grants.used, s->sellers[i].n_jobs);
+    mk_caps_put(io, places);
+    mk_caps_put(io, grants);
+    mk_caps_put(io, (struct mk_cap){"machines", s->purse.spent.purchases.n, BRIDGE_MACHINES_MAX,
+                                    .remedy = another});
+    report_cloud_caps(s, io);
 }
 
 /* --- metrics ---------------------------------------------------------------------------------- */

@@ -30,6 +30,21 @@ const char *bridge_kept(const struct mk_buf *b)
     return b->n > 0 ? (const char *)b->p : "";
 }
 
+const char *bridge_site_login(struct bridge_site *s, const struct bridge_login_form *form,
+                              struct mk_str file)
+{
+    struct bridge_login login;
+    const char *wrong = bridge_login_read(&login, form, file, s->account->profile.v);
+
+    if (wrong == NULL) {
+        bridge_keep(&s->identity, mk_buf_str(&login.parts[BRIDGE_IDENTITY]));
+        bridge_keep(&s->password, mk_buf_str(&login.parts[BRIDGE_PASSWORD]));
+        bridge_keep(&s->token, mk_buf_str(&login.parts[BRIDGE_TOKEN]));
+    }
+    bridge_login_wipe(&login);
+    return wrong;
+}
+
 void bridge_site_done(struct bridge_site *s)
 {
     mk_buf_wipe(&s->identity);

@@ -10,6 +10,7 @@
 
 #define SELLER_POLL_MS 1000u
 #define SELLER_CLOCK_STEP_MS 5000u /* the clock that dates cards may move this seldom */
+#define SELLER_MAX_DURATION "max_duration_sec "
 #define SELLER_TWIN_CARDS 3u
 
 /* --- the card --------------------------------------------------------------------------------- */
@@ -38,19 +39,27 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
 {
     const struct bridge_shuffle *shuffle = &seller->shop->content.shuffle;
     char zipnet[sizeof "zipnet " + MK_ID_HEX];
-    struct mk_str schemes[2] = {MK_STR(BRIDGE_SCHEME)};
+    char longest[sizeof SELLER_MAX_DURATION + sizeof "4294967295"];
+    struct mk_str schemes[3] = {MK_STR(BRIDGE_SCHEME)};
     struct compute_card card = {.capabilities = {{&seller->stall->region, 1}, seller->stall->tdx},
                                 .quote = {seller->quote.n > 0, mk_buf_bytes(&seller->quote)},
                                 .reply = seller->keys.reply,
                                 .schemes = {schemes, shuffle->some ? 2 : 1}};
     struct bridge_offer offer;
     const bool offers = bridge_places_offer(seller, &offer);
+    /* In whole hours, so that the card does not change with every second. */
+    const uint64_t longest_s =
+        bridge_places_longest_ms(seller) / COA_HOUR_MS * (COA_HOUR_MS / COA_SECOND_MS);
 
     /* A card without room before the first list would only hold up the real one. */
     if (r->now <= r->refreshed_at || (!offers && !bridge_places_searched(seller)))
         return;
     snprintf(zipnet, sizeof zipnet, "zipnet %s", MK_HEX(&shuffle->v.stable_id));
     schemes[1] = mk_str_of(zipnet);
+    if (offers && longest_s < COMPUTE_DURATION_MAX) {
+        snprintf(longest, sizeof longest, SELLER_MAX_DURATION "%u", (unsigned)longest_s);
+        schemes[card.schemes.n++] = mk_str_of(longest);
+    }
     bridge_card_fill(&card, seller->granted, offers ? &offer : NULL);
     seller_post(seller, r, &card);
 }

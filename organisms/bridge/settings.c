@@ -13,6 +13,7 @@
 
 COA_AMOUNT_DEFINE(bridge_unit_price, 100)
 COA_AMOUNT_DEFINE(bridge_cap_amount, 10000)
+MK_OPTION_DEFINE(bridge_opt_amount, bridge_cap_amount)
 MK_STRUCT_DEFINE(bridge_type, "MachineType", BRIDGE_TYPE_TABLE)
 MK_SEQ_DEFINE(bridge_types, bridge_type, BRIDGE_TYPES_MAX, 0)
 MK_SEQ_DEFINE(bridge_ports, mk_u16, 2, MK_SEQ_NONEMPTY)

@@ -10,12 +10,14 @@
 
 COA_AMOUNT_DECLARE(bridge_unit_price) /* of a core or a GiB for an hour */
 COA_AMOUNT_DECLARE(bridge_cap_amount)
+MK_OPTION_DECLARE(bridge_opt_amount, bridge_cap_amount)
 
 #define BRIDGE_TYPE_TABLE(F, S) \
     F(S, mk_name, name)         \
     F(S, mk_u32, millicores)    \
     F(S, mk_u32, ram_mib)       \
-    F(S, coa_microusd, hour)
+    F(S, coa_microusd, hour)    \
+    F(S, mk_bool, no_migration) /* at Google: it cannot move to another host while it runs */
 MK_STRUCT_DECLARE(bridge_type, BRIDGE_TYPE_TABLE)
 MK_SEQ_DECLARE(bridge_types, bridge_type)
 
@@ -56,7 +58,8 @@ MK_SEQ_DECLARE(bridge_measurements, mk_b48)
     F(S, bridge_types, types)              \
     F(S, mk_bool, tdx)                     \
     F(S, bridge_measurements, mr_td)       \
-    F(S, bridge_hosts, hosts)
+    F(S, bridge_hosts, hosts)              \
+    F(S, compute_opt_text, profile)
 MK_STRUCT_DECLARE(bridge_account, BRIDGE_ACCOUNT_TABLE)
 MK_SEQ_DECLARE(bridge_accounts, bridge_account)
 
@@ -65,9 +68,10 @@ MK_SEQ_DECLARE(bridge_accounts, bridge_account)
     F(S, mk_b32, sha256)
 MK_STRUCT_DECLARE(bridge_runner, BRIDGE_RUNNER_TABLE)
 MK_OPTION_DECLARE(bridge_opt_runner, bridge_runner)
-#define BRIDGE_CAP_TABLE(F, S)   \
-    F(S, bridge_cap_amount, day) \
-    F(S, bridge_cap_amount, month)
+#define BRIDGE_CAP_TABLE(F, S)     \
+    F(S, bridge_cap_amount, day)   \
+    F(S, bridge_cap_amount, month) \
+    F(S, bridge_opt_amount, grant) /* all days of one together; none: as `day` */
 MK_STRUCT_DECLARE(bridge_cap, BRIDGE_CAP_TABLE)
 MK_OPTION_DECLARE(bridge_opt_cap, bridge_cap)
 MK_OPTION_DECLARE(bridge_ranges, compute_texts)

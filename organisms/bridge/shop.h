@@ -9,9 +9,11 @@
 #ifndef ORGANISMS_BRIDGE_SHOP_H
 #define ORGANISMS_BRIDGE_SHOP_H
 
+#include "bridge/budget.h"
 #include "bridge/fleet.h"
 #include "society/numbers.h"
 
+#include <mosaik/cap.h>
 #include <mosaik/driver.h>
 #include <mosaik/feed.h>
 #include <mosaik/map.h>
@@ -22,6 +24,7 @@
 struct bridge_purse {
     struct bridge_spent spent;
     struct bridge_purchase purchases[BRIDGE_MACHINES_MAX];
+    struct bridge_budget budget;        /* follows from the two */
     uint64_t version, writing, durable; /* counts of changes; writing 0: no write is under way */
     bool current; /* this leader's last Spend was taken, so it has missed nobody else's */
     struct mk_exec exec;
@@ -50,7 +53,7 @@ struct bridge_depot {
     struct bridge_seller *seller;
     struct bridge_sweep sweep;   /* has the site */
     uint64_t sweep_ms, swept_ms; /* when the next one begins, and the last one began */
-    bool tried, reached;         /* a list has been asked for; has come */
+    bool tried, reached;         /* a list has been asked for; the last one has come */
     struct bridge_size used;
     unsigned machines;
     struct mk_took boots;
@@ -63,6 +66,7 @@ struct bridge_place {
     struct compute_rate rate;
     unsigned machines;
     uint64_t rest_until_ms;
+    struct mk_fault refusal; /* why it rests */
 };
 
 enum bridge_phase {
@@ -177,13 +181,16 @@ void bridge_event(struct bridge_shop *s, const char *kind, const struct bridge_j
 
 /* purse.c */
 void bridge_purse_turn(struct bridge_shop *s);
-/** False: that time at that place would pass a cap. */
-bool bridge_purse_affords(const struct bridge_shop *s, uint64_t *ret_cost,
-                          const struct bridge_place *p, uint64_t ms);
-void bridge_purse_spend(struct bridge_shop *s, struct bridge_purchase *io);
+/** How long a machine at that place may run from now on, within the caps. */
+uint64_t bridge_purse_longest_ms(const struct bridge_shop *s, const struct bridge_place *p);
+/** Puts the purchase, and counts what its machine costs today. Returns as bridge_purse_put(). */
+uint64_t bridge_purse_spend(struct bridge_shop *s, const struct bridge_purchase *p);
+/** Its machine was never made; has ended. Both give back what was counted and not used. */
 void bridge_purse_refund(struct bridge_shop *s, struct bridge_purchase *io);
+void bridge_purse_settle(struct bridge_shop *s, struct bridge_purchase *io);
 struct bridge_purchase *bridge_purse_find(struct bridge_shop *s, const struct mk_id *grant);
-/** Returns the version that must be durable for it; UINT64_MAX if the purse is full. */
+/** Returns the version that must be durable for it; UINT64_MAX if the purse is full. `cost` and
+ * `day` are the purse's own, and stay. */
 uint64_t bridge_purse_put(struct bridge_shop *s, const struct bridge_purchase *p);
 void bridge_purse_forget(struct bridge_shop *s, const struct mk_id *grant);
 
@@ -195,6 +202,10 @@ const char *bridge_place_obstacle(const struct bridge_place *p);
 /** What the stall's card offers. False: nothing. */
 bool bridge_places_offer(const struct bridge_seller *seller, struct bridge_offer *ret);
 uint64_t bridge_places_busy_bps(const struct bridge_seller *seller);
+/** The longest grant that the offer's place can pay for; UINT64_MAX: any. */
+uint64_t bridge_places_longest_ms(const struct bridge_seller *seller);
+/** Does a cloud of the stall give no list at present, without being closed? */
+bool bridge_places_interrupted(const struct bridge_seller *seller);
 /** Have all of the stall's sites been searched for machines once? */
 bool bridge_places_searched(const struct bridge_seller *seller);
 /** Moves the job's reservation: to p or nowhere; to the best place that fits it, or nowhere. */
@@ -228,6 +239,7 @@ bool bridge_inbox_stalled(const struct bridge_shop *s);
 /* report.c */
 extern const struct mk_metric bridge_metrics[];
 void bridge_report_metrics(const struct mk_driver *d, struct mk_metrics *m);
+void bridge_report_caps(const struct mk_driver *d, struct mk_caps *io);
 /** What `status` and the page show; given. */
 json_t *bridge_report(const struct bridge_shop *s);
 

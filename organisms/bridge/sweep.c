@@ -17,7 +17,7 @@ static void sweep_finish(struct bridge_sweep *s)
 
 static void sweep_fail(struct bridge_sweep *s, const char *what, const char *why)
 {
-    mk_fault(&s->why, 0, "%s: %.300s", what, why);
+    mk_fault(&s->why, 0, "%s: %.350s", what, why);
     sweep_finish(s);
 }
 

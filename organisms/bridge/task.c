@@ -16,6 +16,7 @@
 #define TASK_RETRY_AFTER_MAX_S 3600u
 #define TASK_GARBLES_MAX 3u
 #define TASK_PAGES_MAX 1000u
+#define TASK_VISIBLE_MS 60000u
 #define TASK_TOKEN_S 3600u
 
 const struct bridge_backend *const bridge_backends[] = {&bridge_metal, &bridge_aws, &bridge_gcp,
@@ -39,22 +40,39 @@ uint64_t bridge_task_now_ms(const struct bridge_task *t)
     return t->wall_ms + (uint64_t)t->site->skew_ms;
 }
 
-/* Only the code is kept: a cloud's message may quote the request, and that holds secrets. */
-enum bridge_next bridge_refusal(struct bridge_task *t, unsigned status, const char *code)
+static enum bridge_next task_meaning(const struct bridge_task *t, unsigned status,
+                                     struct mk_str code)
 {
     const struct bridge_backend *b = t->site->backend;
 
-    if (status == 0)
-        mk_fault(&t->why, 0, "%s: no answer", b->kind);
-    else
-        mk_fault(&t->why, 0, "%s: %u %.64s", b->kind, status,
-                 compute_is_plain(mk_str_of(code), "._") ? code : "");
-    if (bridge_listed(b->elsewhere, mk_str_of(code)))
+    if (bridge_listed(b->elsewhere, code))
         return BRIDGE_ELSEWHERE;
-    if (bridge_listed(b->again, mk_str_of(code)) || status == 0 || status == 408 || status == 429 ||
+    if (bridge_listed(b->again, code) || status == 0 || status == 408 || status == 429 ||
         status >= 500)
         return BRIDGE_AGAIN;
-    return BRIDGE_CLOSED;
+    if (bridge_listed(b->closed, code) || t->signing_in || status == 401 ||
+        (status == 403 && code.n == 0))
+        return BRIDGE_CLOSED;
+    return BRIDGE_ELSEWHERE;
+}
+
+enum bridge_next bridge_refusal(struct bridge_task *t, unsigned status, const char *code)
+{
+    const char *kind = t->site->backend->kind;
+    const bool explained = t->message != NULL && t->message[0] != '\0';
+
+    if (status == 0)
+        mk_fault(&t->why, 0, "%s: no answer", kind);
+    else
+        mk_fault(&t->why, 0, "%s: %u %.64s%s%s", kind, status,
+                 compute_is_plain(mk_str_of(code), "._") ? code : "", explained ? ": " : "",
+                 explained ? bridge_redact(t, t->message) : "");
+    return task_meaning(t, status, mk_str_of(code));
+}
+
+enum bridge_next bridge_unknown(const struct bridge_task *t)
+{
+    return t->wall_ms < t->machine.created_ms + TASK_VISIBLE_MS ? BRIDGE_WAIT : BRIDGE_GONE;
 }
 
 enum bridge_next bridge_then(struct bridge_task *t, const struct bridge_step *step)
@@ -109,6 +127,7 @@ void bridge_task_ask(struct bridge_task *t)
 
     bridge_scratch_clear(t);
     t->login_hash = s->login_hash;
+    t->skew_ms = s->skew_ms;
     t->signing_in = s->backend->sign_in != NULL && !t->step->ssh && t->wall_ms >= s->token_until_ms;
     if (!t->signing_in) {
         t->step->ask(t);
@@ -136,16 +155,18 @@ static enum bridge_next task_hear_token(struct bridge_task *t, const struct brid
     return BRIDGE_CALL;
 }
 
-/* True if the answer shows that the request was dated by a wrong clock. */
-static bool task_set_clock(struct bridge_task *t, const struct mk_http_message *m)
+enum task_date { TASK_DATE_UNKNOWN, TASK_DATE_RIGHT, TASK_DATE_WRONG };
+
+/* Returns what the answer shows about the clock by which the request was dated. */
+static enum task_date task_set_clock(struct bridge_task *t, const struct mk_http_message *m)
 {
     const uint64_t theirs = bridge_date_parse(bridge_string(t, mk_http_value(m, "Date")));
-    const int64_t skew = (int64_t)(theirs - t->wall_ms), before = t->site->skew_ms;
+    const int64_t skew = (int64_t)(theirs - t->wall_ms);
 
     if (theirs == 0)
-        return false;
+        return TASK_DATE_UNKNOWN;
     t->site->skew_ms = llabs(skew) > TASK_SKEW_MS ? skew : 0;
-    return llabs(skew - before) > TASK_SKEW_MS;
+    return llabs(skew - t->skew_ms) > TASK_SKEW_MS ? TASK_DATE_WRONG : TASK_DATE_RIGHT;
 }
 
 static enum bridge_next task_judge(struct bridge_task *t, const struct bridge_answer *a)
@@ -171,19 +192,30 @@ static enum bridge_next task_judge(struct bridge_task *t, const struct bridge_an
 
 static enum bridge_next task_hear_cloud(struct bridge_task *t, struct bridge_answer *a)
 {
-    const bool misdated = task_set_clock(t, a->head), creates = t->step->creates && !t->signing_in;
+    const struct bridge_backend *b = t->site->backend;
+    const enum task_date date = task_set_clock(t, a->head);
+    const bool creates = t->step->creates && !t->signing_in;
     enum bridge_next next;
 
     if (a->body.n > 0) {
         sources_json_parse(&a->json, a->head->body);
-        a->code = t->site->backend->code(t, a);
+        a->code = b->code(t, a);
+        t->message =
+            t->signing_in ? bridge_json_at(a->json, "/error_description") : b->message(t, a);
     }
     next = task_judge(t, a);
+    if (date == TASK_DATE_RIGHT && b->expired != NULL && a->code != NULL &&
+        strcmp(a->code, b->expired) == 0)
+        next =
+            mk_fault(&t->why, BRIDGE_CLOSED, "%s: %u %s, though the date was right; renew `login`",
+                     b->kind, a->status, b->expired);
+    t->message = NULL;
     json_decref(a->json);
     if (creates && (a->status == 0 || next == BRIDGE_GARBLED))
         t->made = true;
     /* A refusal of the previous clock or login says nothing about the present one. */
-    if (next == BRIDGE_CLOSED && (misdated || !mk_id_eq(&t->login_hash, &t->site->login_hash)))
+    if (next == BRIDGE_CLOSED &&
+        (date == TASK_DATE_WRONG || !mk_id_eq(&t->login_hash, &t->site->login_hash)))
         return BRIDGE_AGAIN;
     return next;
 }
@@ -198,7 +230,7 @@ static uint32_t task_retry_after_ms(const struct mk_http_message *m)
 
 static uint32_t task_pause_ms(struct bridge_task *t, enum bridge_next next, uint32_t chance)
 {
-    const uint32_t window_ms = 1000u << t->failures;
+    const uint32_t window_ms = 1000u << mk_min(t->failures + t->repeats, TASK_DOUBLINGS_MAX);
 
     if (next == BRIDGE_WAIT) {
         t->polls += t->polls * TASK_POLL_MS < TASK_POLL_MAX_MS;

@@ -60,16 +60,18 @@ class Aws(Api):
     def route(self, r):
         return r.form['Action']
 
-    def refuse(self, r, status, code):
+    def refuse(self, r, status, code, message=''):
         """As EC2 does, it quotes what it was sent."""
-        return Answer(xml(Response=xml(Errors=xml(Error=xml(Code=code, Message=escape(str(r.headers)))))), status)
+        return Answer(xml(Response=xml(Errors=xml(Error=xml(Code=code, Message=escape(f'{message} {r.headers} {r.form}'))))), status)
 
     def admit(self, r):
         date = r.headers.get('X-Amz-Date', '')
         scope = f'{date[:8]}/{REGION}/ec2/aws4_request'
         claim = re.fullmatch(rf'AWS4-HMAC-SHA256 Credential=AKID/{scope}, SignedHeaders=(\S+), Signature=(\w+)',
                              r.headers.get('Authorization', ''))
-        require(claim and r.headers.get('X-Amz-Security-Token') == self.session, 401, 'AuthFailure')
+        session = r.headers.get('X-Amz-Security-Token')
+        require(claim and session in self.cloud.secrets, 401, 'AuthFailure')
+        require(session == self.session, 400, 'RequestExpired', 'Request has expired.')
         signed = ''.join(f'{name}:{r.headers[name]}\n' for name in sorted(claim[1].split(';')))
         request = f'{r.command}\n{r.path}\n\n{signed}\n{claim[1]}\n{hashlib.sha256(r.body).hexdigest()}'
         mac = b'AWS4' + self.key.encode()

@@ -2,6 +2,7 @@
 import base64
 import json
 import re
+import time
 from urllib.parse import urlencode
 
 from .common import Answer, Api, Instance, page, require
@@ -13,6 +14,7 @@ class Azure(Api):
     def __init__(self, cloud):
         super().__init__(cloud)
         self.groups = {}  # name: tags, which its instance shares
+        self.created = {}  # name: when the group was made
 
     def rotate(self):
         self.key = self.secret() + '&=~'
@@ -32,8 +34,8 @@ class Azure(Api):
                  'vm': r.command.lower() + '_vm'}
         return calls.get(r.parts[-1], r.command.lower() + '_group')
 
-    def refuse(self, r, status, code):
-        return Answer({'error': code if r.call == 'token' else {'code': code}, 'status': 'Failed'}, status,
+    def refuse(self, r, status, code, message=''):
+        return Answer({'error': code if r.call == 'token' else {'code': code, 'message': message}, 'status': 'Failed'}, status,
                       {'Retry-After': '1'} if status == 429 else {})
 
     def token(self, r):
@@ -53,6 +55,8 @@ class Azure(Api):
         return found
 
     def put_group(self, r):
+        if r.parts[3] not in self.groups:
+            self.created[r.parts[3]] = time.time()
         self.groups.setdefault(r.parts[3], {}).update(json.loads(r.body)['tags'])
         return self.get_group(r)
 
@@ -67,6 +71,7 @@ class Azure(Api):
 
     def put_vm(self, r):
         vm, name = json.loads(r.body)['properties'], self.group(r)
+        require(r.fault or time.time() >= self.created.get(name, 0) + self.cloud.lag, 404, 'ResourceGroupNotFound')
         script = base64.b64decode(vm['osProfile']['customData']).decode()
         made = self.named(name) or Instance(self, name, vm['hardwareProfile']['vmSize'], self.groups[name], script, r.fault)
         require(made.script == script, 409, 'PropertyChangeNotAllowed')
@@ -76,6 +81,7 @@ class Azure(Api):
         return Answer({'status': 'Succeeded' if self.instance(r).running else 'InProgress'})
 
     def get_vm(self, r):
+        require(self.instance(r).visible, 404, 'ResourceNotFound')
         return Answer({'properties': {'provisioningState': 'Succeeded' if self.instance(r).running else 'Creating'}})
 
     def addresses(self, r):

@@ -20,12 +20,12 @@ class Answer:
 
 
 class Refusal(Exception):
-    """Its arguments are a status and the cloud's code."""
+    """Its arguments are a status, the cloud's code, and perhaps its message."""
 
 
-def require(condition, status, code):
+def require(condition, *refusal):
     if not condition:
-        raise Refusal(status, code)
+        raise Refusal(*refusal)
 
 
 def page(items, token):
@@ -40,7 +40,7 @@ class Instance:
     def __init__(self, api, name, type_, tags, script=None, fault=None):
         require(script is None or '"ends":"process"' in script, 400, 'ThisCloudNeedsEndsProcess')
         self.api, self.name, self.type, self.tags, self.script = api, name, type_, tags, script
-        self.created, self.ended, self.stuck = time.time(), False, fault == 'stuck'
+        self.created, self.ended, self.stuck = time.time(), None, fault == 'stuck'
         self.machine = Machine()
         self.address = None if fault == 'no-address' else self.machine.address
         if script is not None and fault not in ('stuck', 'no-address'):
@@ -56,7 +56,7 @@ class Instance:
         return self.visible and not self.stuck and not self.ended
 
     def end(self):
-        self.ended = True
+        self.ended = self.ended or time.time()
         self.machine.halt()
 
 

@@ -11,6 +11,7 @@ from .common import Answer, Api, Instance, page, require
 
 ZONE, EMAIL = 'europe-west4-a', 'bridge@project.example'
 TOLERATED_SECONDS = 300
+RUN_SECONDS = range(30, 120 * 86400 + 1)
 ZONE_SECONDS = 8 * 3600  # its timestamps are in Pacific time
 
 
@@ -23,6 +24,16 @@ def described(i):
             'labelFingerprint': str(sorted(i.tags.items())),
             'creationTimestamp': time.strftime('%Y-%m-%dT%H:%M:%S.000-08:00', time.gmtime(i.created - ZONE_SECONDS)),
             'networkInterfaces': [{'accessConfigs': [{'natIP': i.address} if i.running and i.address else {}]}]}
+
+
+def check_scheduling(vm):
+    scheduling, family = vm['scheduling'], vm['machineType'].rpartition('/')[2].partition('-')[0]
+    terminates, limit = scheduling.get('onHostMaintenance') == 'TERMINATE', scheduling.get('maxRunDuration')
+    require(not terminates or family != 'e2', 400, 'badRequest', 'An E2 must migrate during maintenance.')
+    require(terminates or ('confidentialInstanceConfig' not in vm and family not in ('a2', 'a3', 'g2')), 400, 'badRequest',
+            'This machine cannot migrate.')
+    require(not limit or int(limit['seconds']) in RUN_SECONDS, 400, 'invalid', 'The run time is 30 seconds to 120 days.')
+    require(bool(limit) == ('instanceTerminationAction' in scheduling), 400, 'invalid', 'A run time and its action go together.')
 
 
 class Gcp(Api):
@@ -50,10 +61,11 @@ class Gcp(Api):
             return r.parts[-1]
         return 'list' if 'aggregated' in r.parts else {'POST': 'insert', 'GET': 'get', 'DELETE': 'delete'}[r.command]
 
-    def refuse(self, r, status, code):
+    def refuse(self, r, status, code, message=''):
         if status == 200:
             return self.begin(r, code=code)
-        return Answer({'error': code if r.call == 'token' else {'code': status, 'errors': [{'reason': code}]}}, status)
+        error = {'code': status, 'message': message, 'errors': [{'reason': code, 'message': message}]}
+        return Answer({'error': code if r.call == 'token' else error}, status)
 
     def token(self, r):
         signed, _, signature = r.form['assertion'].rpartition('.')
@@ -81,6 +93,7 @@ class Gcp(Api):
         vm = json.loads(r.body)
         if r.query['requestId'] in self.operations:
             return self.begin(r)
+        check_scheduling(vm)
         require(not self.named(vm['name']), 409, 'alreadyExists')
         made = Instance(self, vm['name'], vm['machineType'].rpartition('/')[2], vm['labels'],
                         vm['metadata']['items'][0]['value'], r.fault)

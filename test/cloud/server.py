@@ -12,6 +12,7 @@ from .azure import Azure
 from .common import Answer, Refusal
 from .gcp import Gcp
 
+HELD_SECONDS = 40
 THROTTLED = {'aws': '503 RequestLimitExceeded', 'gcp': '403 rateLimitExceeded', 'azure': '429 TooManyRequests'}
 
 
@@ -44,6 +45,8 @@ class Request(BaseHTTPRequestHandler):
         threading.Event().wait(cloud.latency)
         with cloud.lock:
             answer = cloud.answer(cloud.apis[kind], self)
+        if self.fault == 'held':
+            threading.Event().wait(HELD_SECONDS)
         cloud.after(f'{kind}.{self.call}')
         if self.fault not in ('no-answer', 'untold'):
             with contextlib.suppress(ConnectionError):
@@ -99,7 +102,7 @@ class Cloud(contextlib.ExitStack):
         try:
             api.admit(r)
             if r.fault and r.fault[:3].isdigit():
-                raise Refusal(int(r.fault[:3]), r.fault[4:])
+                raise Refusal(int(r.fault[:3]), *r.fault[4:].split(' ', 1))
             return getattr(api, r.call)(r)
         except Refusal as refusal:
             return api.refuse(r, *refusal.args)

@@ -128,12 +128,13 @@ class Site(contextlib.ExitStack):
                 f'host_key = "{host.pinned}", run = "{self.runner}", region = "{region}", address = "{host.address}", '
                 'ports = [2200, 2299], millicores = 8000, ram_mib = 8192, core = "0.02", gib = "0.002" }]\n')
 
-    def configure(self, *backends, cap='50.00', **settings):
+    def configure(self, *backends, cap='50.00', month='900.00', **settings):
         """Writes the bridge's settings."""
         settings = {'secret': 'bridge.secret', 'images': [self.url], 'deny': [DENIED + '/32'], 'ends': 'process', **settings}
         self.home.mkdir(exist_ok=True)
         (self.home / 'bridge.settings.toml').write_text('\n'.join([
-            *(f'{key} = {json.dumps(value)}' for key, value in settings.items()), f'cap = {{ day = "{cap}", month = "900.00" }}',
+            *(f'{key} = {json.dumps(value)}' for key, value in settings.items()),
+            f'cap = {{ day = "{cap}", month = "{month}", grant = "2000.00" }}',
             f'runner = {{ url = "{self.url}/run", sha256 = "{hashlib.sha256(self.runner.read_bytes()).hexdigest()}" }}', *backends]))
 
     def bridge(self, *backends, join=None, options=(), **settings):

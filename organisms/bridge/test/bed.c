@@ -121,6 +121,7 @@ struct sim_committee *bed_bridge(const struct sim_committee *after, const char *
         "log_every = '20s'\ncard_every = '10s'\nprice_every = '20s'\nsweep_every = '20s'\n"
         "[[backend]]\nkind = 'metal'\n" BED_HOST("first") BED_HOST("second");
     static const char key[] = "no PRIVATE KEY-----";
+    static const char login[] = "access_key_id = 'a'\nsecret_access_key = 's'";
     static struct coa_service service;
     char *text = mk_arena_take(&bed.arena, BUFSIZ), module[MK_ID_HEX], provider[MK_ID_HEX];
 
@@ -129,16 +130,19 @@ struct sim_committee *bed_bridge(const struct sim_committee *after, const char *
     for (unsigned i = 0, node = after->first + after->members + 1; i < members; i++, node++) {
         mk_files_write(world_node(bed.w, node), "secret", 0, MK_ID_BYTES(&bed_secret), NULL);
         mk_files_write(world_node(bed.w, node), "key", 0, MK_BYTES(key, strlen(key)), NULL);
+        mk_files_write(world_node(bed.w, node), "login", 0, MK_BYTES(login, strlen(login)), NULL);
         world_kill(bed.w, node);
     }
     snprintf(text, BUFSIZ,
              "schema_version = 1\nkind = 'organism'\nname = '%s'\n[content]\ntype = "
              "'bridge'\nmodule = '%s'\n"
-             "backends = ['metal']\nstalls = [{ region = 'home', provider = '%s' }]\n%s",
+             "backends = ['metal', 'aws']\nstalls = [{ region = 'home', provider = '%s' }]\n%s",
              name, mk_id_hex(&bed.module->reference.deployment, module),
              mk_id_hex(&bed.stall.provider, provider), content);
     return bed.all[bed.n_committees++] = sim_committee_open(
-               bed.w, &(struct sim_committee_options){&service, text, settings, members, after});
+               bed.w,
+               &(struct sim_committee_options){
+                   &service, text, bed.settings != NULL ? bed.settings : settings, members, after});
 }
 
 void bed_open(uint64_t seed, unsigned members)

@@ -27,6 +27,7 @@ extern struct bed {
     struct bridge_keys stall;
     struct mk_key requester;
     struct compute_ask ask;
+    const char *settings; /* of the next bridge; NULL: it has the two hosts */
     struct mk_arena arena;
 } bed;
 

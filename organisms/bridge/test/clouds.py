@@ -17,6 +17,7 @@ MICROUSD_A_SECOND = 100  # of the mock's types
 
 def opens(m):
     """every stall has a card, with a quote where the bridge runs in a guest"""
+    m.counted, m.spent = [], 0  # by leaves_nothing()
     m.cloud = m.enter_context(Cloud())
     m.apis, m.attest = m.cloud.apis, ('--attest', m.folder / 'emulator/attest.toml')
     m.open(m.cloud.backend('aws', m.folder, machines=60), m.cloud.backend('gcp', m.folder) + f'tdx = true\nmr_td = ["{MRTD}"]\n',
@@ -46,17 +47,19 @@ def plant(m, kind, grant, age=3600, ours=True):
 
 
 def leaves_nothing(m):
-    """afterwards every list is empty, and `spent` is the sum of what was made"""
+    """afterwards every list is empty, and `spent` has grown by the time for which machines ran"""
     m.idle()
     assert not any(api.alive() for api in m.apis.values()) and not m.apis['azure'].groups and not m.cloud.strays
     assert not any(host.run(f'{m.runner} list') for host in m.hosts)
-    bought = [i for api in m.apis.values() for i in api.instances if i.script]
-    seconds = sum(int(re.search(r'"until":(\d+)', i.script)[1]) - i.created for i in bought)
-    # A price is noted after the request and before the machine is made, in whole seconds. One machine more is 1,200 s.
-    slack = sum(i.created - m.asked[i.tags['coalition-grant']] + 2 for i in bought)
-    excess = m.state()['spent_microusd'] / MICROUSD_A_SECOND - seconds
+    bought = [i for api in m.apis.values() for i in api.instances if i.script and i not in m.counted]
+    spent = m.state()['spent_microusd']
+    excess = (spent - m.spent) / MICROUSD_A_SECOND - sum(i.ended - i.created for i in bought)
+    # A machine is counted in whole seconds, from before it is made until its end is seen. However many there are, all that
+    # stays below half of the shortest grant, so one that is counted twice or not refunded shows.
+    slack = min(int(re.search(r'"until":(\d+)', i.script)[1]) - i.created for i in bought) / 2
     note(f'{len(bought)} machines: {excess:.0f} s more were spent than ran, of {slack:.0f} s that may be')
-    assert 0 <= excess <= slack
+    assert -len(bought) <= excess <= slack
+    m.counted, m.spent = m.counted + bought, spent
 
 
 def keeps_secrets(m):

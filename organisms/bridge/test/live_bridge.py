@@ -5,7 +5,9 @@
 """
 import json
 import re
+import socket
 
+from bridge_bed import GATEWAY
 from live_bed import ask, run
 from market import main
 from service_bed import example
@@ -20,6 +22,34 @@ def sells(m):
     assert card['schemes'] == ['bridge.v1'] and card['declared_rates'][0]['core_hour_microusd'] == 20000, card
     assert m.rental.shell('id -u; hostname; echo kept >/file').split() == ['0', 'grant']
     assert 'not its requester' in run('compute', 'shell', *m.rental.options[:3], '--grant', m.rental.grant, '-c', 'true')[2]
+
+
+def names(m):
+    """a workload knows `localhost`, and its image is fetched through a resolver that it can reach"""
+    assert m.rental.shell('for name in localhost grant; do ping -c1 $name >/dev/null && echo $name; done').split() == ['localhost', 'grant']
+    m.hosts[0].run('echo nameserver 127.0.0.53 >/run/stub; mount --bind /run/stub /etc/resolv.conf')
+    with socket.socket(type=socket.SOCK_DGRAM) as resolver:
+        resolver.bind((GATEWAY, 53))
+        resolver.settimeout(PATIENCE)
+        rental = m.rent()
+        shell = rental.start('cat /etc/resolv.conf; kill 1', '--from', 'http://store.example')
+        assert b'store' in resolver.recv(512)
+    assert f'nameserver {GATEWAY}' in shell.communicate(timeout=PATIENCE)[0]
+    rental.closed('process 1')
+
+
+def checks(m):
+    """`coalition-run check` names a firewall that drops, a resolver on loopback and a missing controller"""
+    def check(script):
+        return m.hosts[0].run(f"unshare --net --mount sh -ec 'echo 1 >/proc/sys/net/ipv4/ip_forward; {script}; "
+                              f"{m.runner} check 2>&1 || true; ip -brief link | grep -v ^lo || true'")
+
+    drop = 'nft "add table ip filter; add chain ip filter FORWARD { type filter hook forward priority 0; policy drop; }"'
+    assert check('true') == 'ready\n' and 'FORWARD' in check(drop)
+    accept = [f'nft add rule ip filter FORWARD {side} \\"coa*\\" accept' for side in ('iifname', 'oifname')]
+    assert 'FORWARD' in check(f'{drop}; {accept[0]}') and check('; '.join([drop, *accept])) == 'ready\n'
+    assert 'resolve no names' in check('mount --bind /run/stub /run/systemd/resolve/resolv.conf')
+    assert 'no memory cgroup' in check('mount -t tmpfs none /sys/fs/cgroup; echo cpu pids >/sys/fs/cgroup/cgroup.controllers')
 
 
 def restarts(m):
@@ -53,6 +83,8 @@ def files(m):
     for text, words in ((re.sub(r'cap = .*', '', good), '`cap`'), (re.sub(r'deny = .*', '', good), '`deny` has no default'),
                         (good + '[[backend]]\nkind = "aws"\n', '`endpoint` has no default'),
                         (good + '[[backend]]\nkind = "aws"\ntdx = true\n', 'cannot serve `tdx`'),
+                        (good.replace('"50.00"', '50'), '"50.00" for dollars'),
+                        (good.replace('"0.02"', '2'), '"0.000002"'),
                         (good.replace('"home"', '"away"'), 'region = "away"')):
         path.write_text(text)
         status, _, said = run('bridge', 'sweep', m.node)
@@ -65,6 +97,7 @@ def files(m):
         secret.chmod(0o600)
     assert run('bridge', 'new', '-o', m.home)[0] == 1
     assert ask('bridge', 'new', '-o', m.folder / 'blank')['stalls'][0]['region'] == 'home'
+    assert 'empty `acl`' in run('bridge', 'new', '-o', m.folder / 'open')[2]
     joined = example(m.folder, 'atlas')
     ask('bridge', 'new', '-o', m.folder / 'joining', '--join', joined)
     assert re.search(r'module = "(\w+)"', (m.folder / 'joining/bridge.toml').read_text())[1] in run('freeze', joined, '--json')[1]
@@ -82,4 +115,4 @@ def retires(m):
     assert m.hosts[0].run(f'{m.runner} list') == ''
 
 
-main(sells, restarts, dashboard, files, retires)
+main(sells, restarts, dashboard, files, names, checks, retires)

@@ -105,6 +105,14 @@ def ended_by_hand(m):
         assert rental.end()['ram_mib_seconds'] > 0 and len(made(m, rental)) == 2
 
 
+def outlasts(m):
+    """a grant of 130 days is served at Google, though its first operation is throttled, and takes only today's share"""
+    m.cloud.fail('gcp.insert', '200 RESOURCE_OPERATION_RATE_EXCEEDED')
+    rental = rent(m, 'gcp', duration='130d').enter()
+    assert m.state()['spent_day_microusd'] < 10**7 and [i.type for i in made(m, rental)] == ['first']
+    rental.end()
+
+
 def goes_elsewhere(m):
     """without capacity the next type follows, then the next backend; when all refuse, the card is empty"""
     m.idle()
@@ -116,9 +124,11 @@ def goes_elsewhere(m):
     m.cloud.fail('azure.put_vm', '409 SkuNotAvailable', '409 OperationNotAllowed')
     (rental := rent(m, 'azure')).end()
     assert 'runs at metal' in rental.log() and not m.apis['azure'].groups
-    m.cloud.fail('aws.RunInstances', '400 VcpuLimitExceeded', '500 InsufficientInstanceCapacity')
+    m.cloud.fail('aws.RunInstances', '400 InsufficientFreeAddressesInSubnet The subnet is full.', '500 InsufficientInstanceCapacity')
     assert 'without a login' in (rental := rent(m, 'aws')).shell() and not any(rental.closed('no place').values())
     until(lambda: not m.cards()[REGIONS['aws']]['declared_rates'], 'a card without room')
+    assert m.places('aws') == ['resting'] * 2 and 'The subnet is full.' in m.state()['places'][0]['trouble']
 
 
-main(opens, logs_in, attests, sweeps, mends, revoked, ended_by_hand, goes_elsewhere, leaves_nothing, keeps_secrets)
+main(opens, logs_in, attests, sweeps, mends, revoked, ended_by_hand, outlasts, goes_elsewhere, leaves_nothing,
+     keeps_secrets)

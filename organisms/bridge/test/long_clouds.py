@@ -52,6 +52,17 @@ def odd_answers(m):
         assert [i.type for i in made(m, rental)] == ['first', 'second'] and 'receipt 2' in rental.log()
 
 
+def held(m):
+    """a `wait` that Google holds for longer than any other call is not given up"""
+    m.idle()
+    m.cloud.fail('gcp.wait', 'held')
+    m.cloud.lag, lag, before = 0, m.cloud.lag, m.cloud.calls['gcp.wait']
+    rental = rent(m, 'gcp').enter()
+    assert m.cloud.calls['gcp.wait'] == before + 1
+    m.cloud.lag = lag
+    rental.end()
+
+
 def stuck(m):
     """a machine that is stuck or has no address is ended after `boot`, and the next place gives receipt 2"""
     for fault in 'stuck', 'no-address':
@@ -69,10 +80,13 @@ def stuck(m):
 def capped(m):
     """at the cap the clouds close and the rest runs on; a pinned mrtd goes to no place without it"""
     m.idle()
-    m.restart(cap=f'{m.state()["spent_day_microusd"] / 1e6 + 0.4:.6f}')
+    if time.gmtime().tm_mon != time.gmtime(time.time() + 7200).tm_mon:
+        return note('the month is about to end, and its cap with it')
+    m.restart(month=f'{m.state()["spent_month_microusd"] / 1e6 + 0.4:.6f}')
     m.all_open()
-    for rental in rent(m, 'gcp', tdx=True, mrtd='11' * 48), rent(m, 'aws', duration='2h'):
-        assert 'without a login' in rental.shell('true', *m.attest) and not made(m, rental)
+    rental = rent(m, 'gcp', tdx=True, mrtd='11' * 48)
+    assert 'without a login' in rental.shell('true', *m.attest) and not made(m, rental)
+    until(lambda: 'max_duration_sec 3600' in m.cards()[REGIONS['aws']]['schemes'], 'a card that sells an hour')
     rental = rent(m, 'aws').enter()
     assert m.places() == ['capped'] * 6 + ['open'] * 2
     until(lambda: not m.cards()[REGIONS['gcp']]['declared_rates'], 'a card without room')
@@ -82,17 +96,16 @@ def capped(m):
 def crowd(m):
     """50 grants at once, 200 ms a call, every tenth throttled: 50 logins on 50 machines"""
     m.idle()
-    m.restart(log_every='10m')
+    m.restart(log_every='10m', cap='100.00')
     m.cloud.latency, m.cloud.throttle_every, before = 0.2, 10, len(m.apis['aws'].instances)
-    workload, began = m.workload(m.busybox, region=REGIONS['aws']), time.time()
-    shells = [m.start('compute', 'shell', m.up.file, '--workload', workload, '--for', '20m', '--wait', '5m',
+    workload = m.workload(m.busybox, region=REGIONS['aws'])
+    shells = [m.start('compute', 'shell', m.up.file, '--workload', workload, '--for', '3h', '--wait', '5m',
                       '--timeout', str(PATIENCE), '-c', 'echo in; kill 1') for _ in range(CROWD)]
     for shell in shells:
         said = shell.communicate(timeout=5 * PATIENCE)[0]
         assert 'in' in said.splitlines(), said
     grants = [i.tags['coalition-grant'] for i in m.apis['aws'].instances[before:]]
     assert len(grants) == len(set(grants)) == CROWD
-    m.asked.update(dict.fromkeys(grants, began))
 
 
-main(opens, times, killed, odd_answers, stuck, capped, crowd, leaves_nothing, keeps_secrets)
+main(opens, times, killed, odd_answers, held, stuck, capped, leaves_nothing, crowd, leaves_nothing, keeps_secrets)

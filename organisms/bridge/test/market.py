@@ -6,7 +6,6 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
 from bridge_bed import Site, isolate
@@ -23,10 +22,8 @@ class Rental:
         self.market, self.key = market, f'{workload}.key'
         ask('key', 'new', self.key)
         self.options = [market.up.file, '--workload', workload, '--key', self.key]
-        began = time.time()
         self.grant = ask('compute', 'request', *self.options, '--for', duration, '--wait', f'{PATIENCE}s')['grant']['request_id']
         market.grants.append(self.grant)
-        market.asked[self.grant[:40]] = began
 
     def start(self, command, *more, **popen):
         return self.market.start('compute', 'shell', *self.options, '--grant', self.grant, '-c', command, *more, **popen)
@@ -61,7 +58,6 @@ class Market(Site):
     def open(self, *backends, options=(), up=(), **settings):
         self.backends, self.settings = backends, {'dashboard': '127.0.0.1:0', 'log_every': '2s', **settings}
         self.busybox, self.grants = self.image(), []
-        self.asked = {}  # when each grant was requested, by the part of its id that tags its machines
         self.up = self.enter_context(Running(self.folder, *self.bridge(*backends, options=options, **self.settings), *up))
         self.node = os.path.join(self.up.dir, NODE, 'node.toml')
         self.all_open()
