@@ -269,7 +269,7 @@ struct mk_slewed *mk_group_clock(struct mk_group *g);
 struct mk_submit {
     /** status 0 with the outcome; MK_EREFUSED, MK_ESTALE, MK_ERETIRED with outcome->rule;
      * MK_ENOTLEADER (not applied); MK_ETIMEDOUT, MK_ECANCELED, MK_EUNKNOWN (not known). outcome
-     * lent, NULL for the last four. */
+     * lent, NULL for the last four, unless its rule is MK_SESSION_NEVER_APPLIED. */
     void (*cb)(struct mk_submit *s, int status, const struct mk_outcome *outcome);
     void *impl;
 };

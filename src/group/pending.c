@@ -16,6 +16,7 @@
  * messages and signatures. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "state/sessions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -63,8 +64,9 @@ static void pending_answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
     s->impl = NULL;
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
     status = -(int)o.status;
-    /* The session keeps these answers, so sending the command again would only repeat them. */
-    if (status == 0 || status == MK_EREFUSED || status == MK_ESTALE || status == MK_ERETIRED)
+    /* Sending the command again in this session would only repeat these answers. */
+    if (status == 0 || status == MK_EREFUSED || status == MK_ESTALE || status == MK_ERETIRED ||
+        (status == MK_EUNKNOWN && mk_str_is(o.rule, MK_SESSION_NEVER_APPLIED)))
         s->cb(s, status, &o);
     else
         s->cb(s, status, NULL);

@@ -72,6 +72,11 @@ static void host_submit_cb(struct mk_submit *s, int status, const struct mk_outc
     h->in_flight = false;
     if (h->closing)
         return; /* the driver has gone, and its request with it */
+    if (status == MK_EUNKNOWN && outcome != NULL) { /* MK_SESSION_NEVER_APPLIED */
+        host_begin_session(h);
+        host_send_next(h);
+        return;
+    }
     if (outcome == NULL && status != MK_ECANCELED && status != MK_EUNKNOWN) {
         host_retry_later(h);
         return;

@@ -7,14 +7,14 @@
  *
  * A group keeps the last answer of a session only, so each call in flight has a session
  * of its own; sessions of answered calls are used again, those with an unknown outcome
- * are not.
+ * are not. A command that the group proves it never applied, since its session had ended, is sent
+ * again in a new one.
  *
  * No certified outcome is reported before the proofs add up; a member whose proofs do not is
  * dropped by name, and the call goes to another. A refusal cannot be proven. */
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/sessions.h"
-#include "collections/request.h"
 
 #include "base/assert.h"
 
@@ -45,6 +45,7 @@ struct call {
     bool query, linearizable, certified;
     struct session *session;
     struct mk_buf request; /* pc(ExecRequest) */
+    size_t command_len;    /* the command is its end */
     uint64_t deadline_ns;
     uint32_t timeout_ms;
     uint64_t again_ns; /* not before; 0: now */
@@ -75,6 +76,16 @@ static void client_wake(struct mk_client *c)
 
 /* --- sessions ---------------------------------------------------------------------------- */
 
+static struct session *client_session_new(struct mk_client *c)
+{
+    struct session *s = mk_alloc(sizeof *s);
+
+    mk_list_init(&s->node);
+    while (s->id == 0)
+        mk_entropy(c->env, &s->id, sizeof s->id);
+    return s;
+}
+
 static struct session *client_session_take(struct mk_client *c)
 {
     uint64_t now = mk_now(c->env);
@@ -88,11 +99,38 @@ static struct session *client_session_take(struct mk_client *c)
             return s;
         mk_free(s);
     }
-    s = mk_alloc(sizeof *s);
-    mk_list_init(&s->node);
-    while (s->id == 0)
-        mk_entropy(c->env, &s->id, sizeof s->id);
-    return s;
+    return client_session_new(c);
+}
+
+/** Makes the call's request: this command as the next of the session, which is taken. */
+static void client_session_use(struct call *k, struct session *s, struct mk_bytes command)
+{
+    const struct mk_exec_request r = {mk_exec_request_Execute,
+                                      .u.execute = {.id = k->id,
+                                                    .session = s->id,
+                                                    .number = ++s->number,
+                                                    .certified = k->certified,
+                                                    .command = command}};
+
+    k->session = s;
+    k->command_len = command.n;
+    mk_encode(&k->request, &mk_exec_request_type, &r);
+}
+
+/* The call gets another id, so that no late answer to the old session is taken for the new one's.
+ */
+static void client_session_replace(struct call *k)
+{
+    struct mk_buf old = k->request;
+
+    mk_free(k->session);
+    k->request = (struct mk_buf){0};
+    k->id = ++k->client->ids;
+    k->with_member = false;
+    client_session_use(k, client_session_new(k->client),
+                       MK_BYTES(old.p + old.n - k->command_len, k->command_len));
+    mk_buf_done(&old);
+    client_wake(k->client);
 }
 
 static void client_session_give(struct mk_client *c, struct session *s, bool known)
@@ -111,13 +149,11 @@ static void client_session_give(struct mk_client *c, struct session *s, bool kno
 
 /* --- ending a call ------------------------------------------------------------------------- */
 
-/** Refusals after which the group may lack the session. A clause refuses before the number reaches
- * the group. A committee below protocol 3 refuses transactions, and may drop its sessions when
- * machine time catches up. A machine's own rule that reads like these costs a session, no more. */
-static bool client_spoils_session(const struct mk_fault *fault)
+/** A clause refuses before the number reaches the group, which may therefore lack the session. A
+ * machine's own rule that reads like that costs a session, no more. */
+static bool client_is_clause(const struct mk_fault *fault)
 {
-    return fault != NULL && (mk_str_starts(mk_str_of(fault->text), MK_PHRASE_CLAUSE) ||
-                             mk_str_starts(mk_str_of(fault->text), MK_REQUEST_UNKNOWN));
+    return fault != NULL && mk_str_starts(mk_str_of(fault->text), MK_PHRASE_CLAUSE);
 }
 
 static void client_call_end(struct call *k, int status, const struct mk_outcome *outcome,
@@ -125,7 +161,7 @@ static void client_call_end(struct call *k, int status, const struct mk_outcome 
 {
     struct mk_client *c = k->client;
     struct mk_call *user = k->user;
-    bool known = status == 0 || (status == MK_EREFUSED && !client_spoils_session(fault)) ||
+    bool known = status == 0 || (status == MK_EREFUSED && !client_is_clause(fault)) ||
                  status == MK_ESTALE || status == MK_ERETIRED;
 
     mk_list_del(&k->node);
@@ -231,6 +267,11 @@ static void client_on_committed(struct call *k, const struct mk_outcome *o)
     if (status == MK_ETIMEDOUT || status == MK_ENOTLEADER || status == MK_EFULL ||
         status == MK_ENOMAJORITY || status == MK_ECANCELED) {
         client_call_again(k, status, o->rule);
+        return;
+    }
+    if (status == MK_EUNKNOWN && k->session != NULL && k->session->number > 1 &&
+        mk_str_is(o->rule, MK_SESSION_NEVER_APPLIED)) {
+        client_session_replace(k);
         return;
     }
     if (status == 0) {
@@ -567,20 +608,13 @@ static int client_call_start(struct mk_client *c, struct mk_call *user, struct c
 int mk_client_execute(struct mk_client *c, struct mk_call *user, struct mk_bytes command,
                       enum mk_want want, uint32_t timeout_ms)
 {
-    struct mk_exec_request r = {.tag = mk_exec_request_Execute};
     struct call *k;
     int rv = client_call_start(c, user, &k, command, timeout_ms);
 
     if (rv != 0)
         return rv;
     k->certified = want == MK_WANT_CERTIFIED;
-    k->session = client_session_take(c);
-    r.u.execute = (struct mk_exec_command){.id = k->id,
-                                           .session = k->session->id,
-                                           .number = ++k->session->number,
-                                           .certified = k->certified,
-                                           .command = command};
-    mk_encode(&k->request, &mk_exec_request_type, &r);
+    client_session_use(k, client_session_take(c), command);
     return 0;
 }
 

@@ -11,6 +11,11 @@
 
 #define SESSION_COST 128u /* bytes counted for a session besides its answer */
 
+struct tombstone {
+    struct mk_peer peer;
+    uint64_t id, number;
+};
+
 void mk_sessions_init(struct mk_sessions *s, uint64_t seed)
 {
     memset(s, 0, sizeof *s);
@@ -39,6 +44,16 @@ static void session_free(struct mk_sessions *s, struct mk_session *x)
     mk_free(x);
 }
 
+static void session_forget(struct mk_sessions *s, struct mk_session *x)
+{
+    const struct tombstone t = {x->peer, x->id, x->number};
+
+    if (s->n_forgotten < MK_TOMBSTONES_MAX)
+        mk_buf_grow(&s->tombstones, sizeof t);
+    memcpy(s->tombstones.p + s->n_forgotten++ % MK_TOMBSTONES_MAX * sizeof t, &t, sizeof t);
+    session_free(s, x);
+}
+
 static struct mk_session *sessions_oldest(const struct mk_sessions *s)
 {
     if (mk_list_empty(&s->order))
@@ -54,6 +69,7 @@ void mk_sessions_done(struct mk_sessions *s)
         session_free(s, sessions_oldest(s));
     mk_table_done(&s->table);
     mk_table_done(&s->peers);
+    mk_buf_done(&s->tombstones);
 }
 
 static struct mk_session *sessions_find(const struct mk_sessions *s, const struct mk_peer *peer,
@@ -83,6 +99,24 @@ enum mk_session_verdict mk_sessions_look(const struct mk_sessions *s, const stru
         return MK_SESSION_UNKNOWN;
     *ret_outcome = MK_BYTES(x->outcome, x->n);
     return MK_SESSION_REPEATED;
+}
+
+bool mk_sessions_never_applied(const struct mk_sessions *s, const struct mk_peer *peer,
+                               uint64_t session, uint64_t number)
+{
+    const struct tombstone *v = (const void *)s->tombstones.p;
+    bool proven = false;
+
+    if (sessions_find(s, peer, session, mk_table_hash(&s->table, peer, session, 0)) != NULL)
+        return false;
+    for (size_t i = 0; i < s->tombstones.n / sizeof *v; i++) {
+        if (v[i].id != session || !mk_peer_eq(&v[i].peer, peer))
+            continue;
+        if (v[i].number >= number)
+            return false;
+        proven = true;
+    }
+    return proven;
 }
 
 static void sessions_set_outcome(struct mk_sessions *s, struct mk_session *x,
@@ -170,7 +204,7 @@ void mk_sessions_trim(struct mk_sessions *s, bool fair)
             x = mk_container_of(newest->owner->order.next, struct mk_session, of_peer);
         if (x == newest)
             return;
-        session_free(s, x);
+        session_forget(s, x);
     }
 }
 
@@ -191,7 +225,7 @@ void mk_sessions_expire(struct mk_sessions *s, uint64_t now_ms)
 
     while ((x = sessions_oldest(s)) != NULL && now_ms >= MK_SESSION_LIFE_MS &&
            x->used_ms <= now_ms - MK_SESSION_LIFE_MS)
-        session_free(s, x);
+        session_forget(s, x);
 }
 
 void mk_sessions_snapshot(const struct mk_sessions *s, struct mk_buf *out)

@@ -15,13 +15,23 @@
  *
  * A retry of number 1 after its session was forgotten would be a new command. So a session is
  * kept an hour, and one peer's flood of sessions forgets that peer's: above the limits the
- * writer loses its own oldest while it has more than its share of them. */
+ * writer loses its own oldest while it has more than its share of them.
+ *
+ * A forgotten session leaves a tombstone with its last number. A later number of it has never been
+ * applied and never will be, however often it was sent, so its writer may use a new session.
+ * Tombstones are in no snapshot and no hash: they change what a member can say, not what it does.
+ */
 #ifndef STATE_SESSIONS_H
 #define STATE_SESSIONS_H
 
 #include "state/table.h"
 #include <mosaik/datum.h>
 #include <mosaik/world.h>
+
+#define MK_TOMBSTONES_MAX 4096u
+/** The rule of an MK_EUNKNOWN that is no such thing. Writers of earlier releases take it for one.
+ */
+#define MK_SESSION_NEVER_APPLIED "not applied: its session had ended"
 
 #define MK_SESSIONS_MAX 65536u      /* a group remembers */
 #define MK_SESSION_LIFE_MS 3600000u /* of machine time */
@@ -56,6 +66,8 @@ struct mk_sessions {
     struct mk_table table, peers;
     struct mk_list order; /* least recently used first */
     size_t bytes;
+    struct mk_buf tombstones; /* a ring of the sessions that were forgotten last */
+    uint64_t n_forgotten;
 };
 
 enum mk_session_verdict { MK_SESSION_NEW, MK_SESSION_REPEATED, MK_SESSION_UNKNOWN };
@@ -66,6 +78,9 @@ void mk_sessions_done(struct mk_sessions *s);
 enum mk_session_verdict mk_sessions_look(const struct mk_sessions *s, const struct mk_peer *peer,
                                          uint64_t session, uint64_t number,
                                          struct mk_bytes *ret_outcome);
+/** Of an UNKNOWN command: does a tombstone prove that it was never applied? */
+bool mk_sessions_never_applied(const struct mk_sessions *s, const struct mk_peer *peer,
+                               uint64_t session, uint64_t number);
 /** Keeps the answer of a NEW command. Copied. */
 void mk_sessions_keep(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
                       uint64_t number, uint64_t now_ms, struct mk_bytes outcome);

@@ -242,7 +242,10 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
     case MK_SESSION_UNKNOWN:
         ret->refused = true;
         mk_buf_clear(&s->outcome);
-        mk_outcome_plain(&s->outcome, MK_EUNKNOWN, "this session's answer is not kept any more");
+        mk_outcome_plain(&s->outcome, MK_EUNKNOWN,
+                         mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number)
+                             ? MK_SESSION_NEVER_APPLIED
+                             : "this session's answer is not kept any more");
         break;
     }
     ret->outcome = mk_buf_bytes(&s->outcome);

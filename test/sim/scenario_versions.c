@@ -1,7 +1,7 @@
 /* Builds of two ages in one committee, and those that cannot be of it: a group works at the
  * protocol that all its members know, goes on by itself when the last one is new, and never goes
  * back; who knows less, or runs another machine, is refused in words that say both. */
-#include "cluster.h"
+#include "readers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -341,6 +341,72 @@ static void test_an_old_newcomer_is_no_peer(void **state)
     cluster_free(c);
 }
 
+/* An old committee that has rested for over an hour. It drops all sessions, however fresh, when
+ * machine time catches up. */
+static struct cluster *rested(uint64_t seed)
+{
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed, .old = 7});
+
+    assert_true(cluster_until_ready(c, 10000));
+    assert_true(cluster_until_equal(c, 10000));
+    world_run(c->w, 67 * 60000);
+    return c;
+}
+
+static void catch_up(struct cluster *c)
+{
+    const unsigned follower = cluster_follower(c);
+    struct mk_group_status before, after;
+
+    cluster_status(c, (unsigned)cluster_leader(c), &before);
+    upgrade(c, follower);
+    world_run(c->w, 3000);
+    cluster_status(c, (unsigned)cluster_leader(c), &after);
+    assert_true(after.time_ms > before.time_ms + 3600000);
+}
+
+/* The first command is refused, as a transaction is below protocol 3, or it is committed. */
+static void test_a_command_whose_session_ended_gets_a_new_one(void **state)
+{
+    (void)state;
+    for (unsigned refused = 0; refused < 2; refused++) {
+        struct cluster *c = rested(620 + refused);
+        struct reader *r = reader_new(c, READER_NODE);
+        struct call x;
+
+        assert_int_equal(
+            reader_execute(r, &x, refused ? "refuse early" : "add 2", MK_WANT_COMMITTED),
+            refused ? MK_EREFUSED : 0);
+        catch_up(c);
+        assert_int_equal(reader_execute(r, &x, "add 1", MK_WANT_COMMITTED), 0);
+        assert_string_equal(x.text, "1");
+        reader_free(r);
+        cluster_free(c);
+    }
+}
+
+/* Its answer is lost, and the session ends before the client asks again. */
+static void test_a_command_that_was_applied_gets_no_new_session(void **state)
+{
+    struct cluster *c = rested(622);
+    struct reader *r = reader_new(c, READER_NODE);
+    struct call x;
+
+    (void)state;
+    assert_int_equal(reader_execute(r, &x, "add 1", MK_WANT_COMMITTED), 0);
+    for (unsigned i = 0; i < c->n; i++)
+        world_cut(c->w, i, READER_NODE);
+    reader_start(r, &x, "add 1", MK_WANT_COMMITTED, 120000);
+    world_run(c->w, 200);
+    catch_up(c);
+    world_heal(c->w);
+    assert_int_equal(reader_finish(r, &x), MK_EUNKNOWN);
+    assert_int_equal(reader_execute(r, &x, "add 1", MK_WANT_COMMITTED), 0);
+    assert_string_equal(x.text, "3");
+    reader_free(r);
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -352,6 +418,8 @@ int main(void)
         cmocka_unit_test(test_a_log_is_refused_to_another_machine),
         cmocka_unit_test(test_a_log_without_a_machine_is_taken_over_once),
         cmocka_unit_test(test_an_old_newcomer_is_no_peer),
+        cmocka_unit_test(test_a_command_whose_session_ended_gets_a_new_one),
+        cmocka_unit_test(test_a_command_that_was_applied_gets_no_new_session),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
