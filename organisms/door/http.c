@@ -6,6 +6,7 @@
 #include "door/rpc.h"
 #include "web/http.h"
 
+#include <mosaik/http_guard.h>
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
@@ -97,18 +98,6 @@ static bool http_skip(struct mk_str *io, const char *prefix)
     return true;
 }
 
-static bool http_is_loopback(struct mk_str host)
-{
-    if (!http_skip(&host, "127.0.0.1") && !http_skip(&host, "localhost") &&
-        !http_skip(&host, "[::1]"))
-        return false;
-    for (size_t i = 1; i < host.n; i++) {
-        if (host.p[i] < '0' || host.p[i] > '9')
-            return false;
-    }
-    return host.n == 0 || host.p[0] == ':';
-}
-
 static bool http_is_ours(const struct server *s, const struct mk_http_message *m)
 {
     struct mk_str host = mk_http_value(m, "Host"), origin = mk_http_value(m, "Origin");
@@ -116,9 +105,9 @@ static bool http_is_ours(const struct server *s, const struct mk_http_message *m
     struct mk_str own_host = {authority, strcspn(authority, "/")};
     struct mk_str own_origin = {s->url, (size_t)(authority - s->url) + own_host.n};
 
-    return (http_is_loopback(host) || mk_str_eq(host, own_host)) &&
+    return (mk_http_is_loopback(host) || mk_str_eq(host, own_host)) &&
            (origin.p == NULL || mk_str_eq(origin, own_origin) ||
-            (http_skip(&origin, "http://") && http_is_loopback(origin)));
+            mk_http_is_loopback_origin(origin));
 }
 
 static bool http_has_scope(const json_t *claims, const char *scope)
@@ -353,7 +342,7 @@ static int http_configure(struct server *s, struct coa_tool *t, const char *list
     s->auth_server = coa_tool_word(t, "--auth-server", 0);
     if (status != 0)
         return status;
-    if (!http_is_loopback(mk_str_of(listen)))
+    if (!mk_http_is_loopback(mk_str_of(listen)))
         return coa_tool_misuse(t, "--listen: the door listens on loopback only, as 127.0.0.1:7790; "
                                   "put a TLS proxy before it and name that by --url");
     if (issuer != NULL)

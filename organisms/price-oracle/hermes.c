@@ -4,6 +4,7 @@
 #include "evm/evm.h"
 #include "web/http.h"
 
+#include <mosaik/http_guard.h>
 #include <mosaik/base64.h>
 #include <mosaik/loop.h>
 #include <string.h>
@@ -221,9 +222,13 @@ static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
     struct hermes *h = mk_container_of(s, struct hermes, http);
     struct hermes_request r = {.asked = a, .search = ""};
     struct mk_arena arena = {0};
-    const char *p = mk_arena_str(&arena, m->target).p;
-    struct mk_str path = hermes_take(&p, "?", &arena);
+    struct mk_str path;
+    const char *p;
 
+    if (!mk_http_admit(a, m))
+        return;
+    p = mk_arena_str(&arena, m->target).p;
+    path = hermes_take(&p, "?", &arena);
     while (*p++ != '\0') {
         struct mk_str name = hermes_take(&p, "=&", &arena);
 

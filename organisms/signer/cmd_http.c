@@ -3,7 +3,7 @@
 #include "signer/commands.h"
 #include "web/http.h"
 
-#include <mosaik/http.h>
+#include <mosaik/http_guard.h>
 #include <mosaik/world.h>
 #include <string.h>
 
@@ -258,6 +258,8 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
 {
     struct exchange x = {mk_container_of(http, struct server, http), a, m};
 
+    if (!mk_str_is(m->target, "/upcheck") && !mk_http_admit(a, m))
+        return;
     x.path = mk_http_path(m, &x.arena);
     if (mk_str_skip(&x.path, "/api/v1/eth2/sign/"))
         http_sign(&x);
@@ -322,6 +324,11 @@ int signer_cmd_http(struct coa_tool *t)
     mk_list_init(&s.waiting);
     if (status == 0)
         status = coa_tool_fail(t, mk_http_listen(s.loop, &s.http, address, &fault), &fault);
+    if (status == 0 && !mk_http_is_loopback(mk_str_of(address)))
+        coa_tool_note(t,
+                      "warning: %s is not loopback, and this API has neither login nor TLS: "
+                      "whoever can connect gets signatures. Keep it behind a firewall",
+                      address);
     if (status == 0) {
         mk_loop_stop_on_signal(s.loop);
         coa_tool_print(t, t->json ? "{\"port\":%u}" : "listening on port %u; Ctrl-C stops it",

@@ -11,6 +11,7 @@
 #include "env/env.h"
 #include "http/message.h"
 #include "http/parser.h"
+#include <mosaik/http_guard.h>
 #include <stdio.h>
 
 #define SERVER_DEADLINE (MK_HTTP_DEADLINE_MS * MK_MS)
@@ -34,6 +35,7 @@ struct server {
     struct mk_list waiting; /* connections that wait for their client, the longest first */
     struct mk_list held;    /* those in the owner's hands */
     size_t n_conns, n_held, calls_max, body_max;
+    bool loopback;
 };
 
 /* A connection. The owner knows it as the request that it carries at present. */
@@ -363,6 +365,21 @@ static void server_accept_cb(struct mk_listener *l, struct mk_sock *sock)
     server_conn_await_request(c);
 }
 
+bool mk_http_admit(struct mk_http_asked *a, const struct mk_http_message *m)
+{
+    const struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("text/plain")};
+    const char *refusal = mk_http_refusal(m, a->server->loopback);
+
+    if (refusal != NULL)
+        mk_http_answer(a,
+                       &(struct mk_http_message){.status = 403,
+                                                 .fields = &type,
+                                                 .n_fields = 1,
+                                                 .body = mk_str_bytes(mk_str_of(refusal))},
+                       /* more= */ false);
+    return refusal == NULL;
+}
+
 int mk_http_listen(struct mk_env *e, struct mk_http_server *owner, const char *address,
                    struct mk_fault *reterr)
 {
@@ -377,6 +394,7 @@ int mk_http_listen(struct mk_env *e, struct mk_http_server *owner, const char *a
         return rv;
     }
     s->owner = owner;
+    s->loopback = mk_http_is_loopback(mk_str_of(address));
     s->calls_max = owner->calls_max > 0 ? owner->calls_max : MK_HTTP_CALLS_MAX;
     s->body_max = owner->body_max > 0 ? owner->body_max : MK_HTTP_BODY_MAX;
     mk_list_init(&s->waiting);

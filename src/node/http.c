@@ -7,6 +7,7 @@
 #include "node/caps.h"
 #include "node/page.h"
 
+#include <mosaik/http_guard.h>
 #include <mosaik/member.h>
 
 #include <stdio.h>
@@ -88,6 +89,13 @@ static void http_page_send(struct mk_http_asked *a, const struct page *p)
     mk_http_answer(a, &answer, /* more= */ false);
 }
 
+/* Probes, scrapes and feed readers come under any name. So does the page, which has its token. */
+static bool http_takes_any_host(struct mk_str path)
+{
+    return mk_str_is(path, "/livez") || mk_str_is(path, "/readyz") || mk_str_is(path, "/metrics") ||
+           mk_str_is(path, "/chronicle/feed.atom");
+}
+
 static void http_page_asked(struct mk_http_server *s, struct mk_http_asked *a,
                             const struct mk_http_message *m)
 {
@@ -102,7 +110,8 @@ static void http_page_asked(struct mk_http_server *s, struct mk_http_asked *a,
         p.status = 405;
         mk_buf_put_str(&p.body, "only GET\n");
         http_page_send(a, &p);
-    } else if (!mk_page_answer(n, a, m, path)) {
+    } else if (!mk_page_answer(n, a, m, path) &&
+               (http_takes_any_host(path) || mk_http_admit(a, m))) {
         http_page_get(n, path, m->target, &p);
         http_page_send(a, &p);
     }

@@ -66,6 +66,8 @@ def assert_refusals(url):
     expect(url, 412, {**block(7), 'fork_info': {**FORK_INFO, 'genesis_validators_root': HEAD}}, 'chain')
     assert fetch(url + SIGN[:-2] + '00', block(7))[0] == 404
     assert fetch(url + SIGN, block(7), Origin=url)[0] == 403
+    assert fetch(url + '/api/v1/eth2/publicKeys', Host='rebound.example')[0] == 403
+    assert fetch(url + '/upcheck', Host='probe.example')[0] == 200
 
 
 def assert_guard_moves(folder, old):
