@@ -15,7 +15,8 @@
 
 #define MICRO 1000000u
 #define LINES_PER_ACT 4u   /* that an act usually stays below */
-#define SPARE_LINES 10000u /* of acts that are over, before the journal is rotated */
+#define SPARE_LINES 10000u /* that no longer matter, before a journal is rotated */
+#define SWEPT_PER_ACT 8u   /* records */
 
 json_t *door_mandate(struct door *d, struct mk_fault *reterr)
 {
@@ -59,25 +60,38 @@ static void acts_keep(void *arg, json_t *record)
         json_object_set(d->home.acts, key, record);
 }
 
-struct door_deeds door_deeds(struct door *d, struct mk_arena *a)
+static struct door_deed acts_deed(const json_t *record)
 {
-    struct door_deeds deeds = {mk_arena_take(a, json_object_size(d->home.acts) * sizeof *deeds.v),
-                               0};
-    uint64_t now_ms = mk_wall_ms(d->loop);
+    return (struct door_deed){web_get_text(record, "tool"), web_get_number(record, "at"),
+                              web_get_number(record, "microusd")};
+}
+
+/* An act counts against the mandate unless it is known to have failed. */
+static void acts_count(struct door *d, const json_t *record)
+{
+    const struct door_deed deed = acts_deed(record);
+
+    if (json_object_get(json_object_get(record, "outcome"), "error") == NULL)
+        door_deeds_add(&d->home.deeds, &deed);
+}
+
+/* The more records there are, the rarer this walks them, so each act pays for a few. */
+static void acts_sweep(struct door *d)
+{
+    struct door_home *h = &d->home;
+    const uint64_t now_ms = mk_wall_ms(d->loop);
     const char *key;
     json_t *record;
     void *next;
 
-    json_object_foreach_safe(d->home.acts, next, key, record)
+    if (++h->acts_unswept * SWEPT_PER_ACT < json_object_size(h->acts))
+        return;
+    h->acts_unswept = 0;
+    json_object_foreach_safe(h->acts, next, key, record)
     {
         if (acts_expired(record, now_ms))
-            json_object_del(d->home.acts, key);
-        else if (json_object_get(json_object_get(record, "outcome"), "error") == NULL)
-            deeds.v[deeds.n++] =
-                (struct door_deed){web_get_text(record, "tool"), web_get_number(record, "at"),
-                                   web_get_number(record, "microusd")};
+            json_object_del(h->acts, key);
     }
-    return deeds;
 }
 
 /* After a failure the journal is as it was, and the next act tries again. */
@@ -134,7 +148,7 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
 
     if (mandate == NULL)
         return door_fail(c, "mandate", "%s", fault.text);
-    *ret = door_mandate_judge(mandate, door_deeds(c->door, &c->arena), &deed);
+    *ret = door_mandate_judge(mandate, &c->door->home.deeds, &deed);
     json_decref(mandate);
     if (ret->refused == NULL)
         return true;
@@ -214,7 +228,9 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
                           "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
                           "arguments", acts_digest(c->arguments), "microusd",
                           (json_int_t)c->microusd, "trace", c->request->trace);
+    acts_sweep(c->door);
     acts_keep(c->door, c->record);
+    acts_count(c->door, c->record);
     return true;
 }
 
@@ -255,9 +271,12 @@ void door_act_end(struct door_call *c)
 {
     json_t *record = c->record, *error = json_object_get(c->result, "error");
     bool settled = c->is_duty || acts_is_settled(c, error);
+    const struct door_deed deed = acts_deed(record);
     struct door *d = c->door;
 
     c->record = NULL;
+    if (settled && !c->is_duty && error != NULL)
+        door_deeds_remove(&d->home.deeds, &deed);
     if (settled && !c->is_duty)
         json_object_set(record, "outcome", c->result);
     if (settled && (c->is_duty || error != NULL))
@@ -280,10 +299,24 @@ void door_act_end(struct door_call *c)
 
 /* --- the purse -------------------------------------------------------------------------------- */
 
-static void acts_replay_purse(void *purse, json_t *step)
+/* A line is a step, or the whole purse as it was when the journal began again. */
+static void acts_replay_purse(void *purse, json_t *line)
 {
-    if (door_purse_check(purse, step, NULL) == 0)
-        door_purse_apply(purse, step);
+    if (!web_has(line, "do"))
+        json_object_update(purse, json_object_get(line, "purse"));
+    else if (door_purse_check(purse, line, NULL) == 0)
+        door_purse_apply(purse, line);
+}
+
+static void acts_rotate_purse(struct door_home *h)
+{
+    json_t *kept;
+
+    if (h->purse_file.lines <= SPARE_LINES)
+        return;
+    kept = json_pack("{s:{s:O}}", "line", "purse", h->purse);
+    door_journal_rotate(&h->purse_file, kept);
+    json_decref(kept);
 }
 
 /* The arguments are a step of purse.h, or empty. The answer is what is free in each part. */
@@ -299,8 +332,10 @@ static void acts_purse(struct door_call *c)
         rv = door_purse_check(h->purse, c->arguments, &fault);
     if (rv == 0)
         rv = door_journal_append(&h->purse_file, c->arguments, &fault);
-    if (rv == 0)
+    if (rv == 0) {
         door_purse_apply(h->purse, c->arguments);
+        acts_rotate_purse(h);
+    }
     if (rv == 0 || rv == MK_EEXISTS)
         c->result = json_copy(json_object_get(h->purse, "free"));
     else
@@ -322,6 +357,7 @@ int door_acts_open(struct door *d, struct mk_fault *reterr)
     rv = door_journal_open(&h->acts_file, d->loop, acts, acts_keep, d, reterr);
     json_object_foreach(h->acts, key, record)
     {
+        acts_count(d, record);
         acts_start_duty(d, record);
     }
     if (rv != 0)

@@ -113,9 +113,9 @@ static int door_open_loop(struct door *d, const struct door_options *o, struct m
     const char *state = mk_files_join(arena, o->home, MK_STR("state"));
 
     if (o->home != NULL && !door_path_exists(mk_files_join(arena, o->home, MK_STR("agent.toml"))))
-        return mk_fault(reterr, MK_EINVALID,
-                        "%s is no agent's HOME; `coalition agent new NAME -o HOME` makes one",
-                        o->home);
+        return mk_fault(reterr, MK_EINVALID, "%s is no agent's HOME; %s", o->home,
+                        o->home[0] == '~' ? "its ~ was not expanded, so give the full path"
+                                          : "`coalition agent new NAME -o HOME` makes one");
     return mk_loop_open(&d->loop, o->home != NULL && !o->offline ? state : NULL, reterr);
 }
 
@@ -174,6 +174,7 @@ void door_close(struct door *d)
     door_journal_close(&d->home.acts_file);
     door_journal_close(&d->home.purse_file);
     json_decref(d->home.acts);
+    door_deeds_done(&d->home.deeds);
     json_decref(d->home.purse);
     json_decref(d->home.history);
     json_decref(d->schema);

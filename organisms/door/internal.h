@@ -41,6 +41,8 @@ struct door_home {
     struct mk_network *reader; /* of the component, since a network cannot link to itself */
     struct door_journal acts_file, purse_file;
     json_t *acts; /* the records that still matter, oldest first, by the hash of tool and `once` */
+    size_t acts_unswept;     /* begun since the expired records were last removed */
+    struct door_deeds deeds; /* the acts that count against the mandate */
     json_t *purse;
 };
 
@@ -177,7 +179,6 @@ json_t *door_ref_at(const struct door_surface *s, uint64_t index);
 
 /** The mandate as its file is now; given. NULL: a guest, or the file is bad. */
 json_t *door_mandate(struct door *d, struct mk_fault *reterr);
-struct door_deeds door_deeds(struct door *d, struct mk_arena *a);
 int door_acts_open(struct door *d, struct mk_fault *reterr);
 /** Around the step of a tool that acts. */
 bool door_act_admit(struct door_call *c);

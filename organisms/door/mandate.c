@@ -118,34 +118,24 @@ bool door_mandate_offers(const json_t *mandate, const char *tool)
     return mandate_rate_of(mandate, tool).count > 0;
 }
 
-uint64_t door_mandate_left(const json_t *mandate, struct door_deeds past, uint64_t now_ms)
+uint64_t door_mandate_left(const json_t *mandate, struct door_deeds *past, uint64_t now_ms)
 {
-    uint64_t left = web_get_number(mandate, "per_day");
-
-    for (size_t i = 0; i < past.n; i++) {
-        if (past.v[i].at_ms + DOOR_DAY_MS > now_ms)
-            left = mk_sub_sat(left, past.v[i].microusd);
-    }
-    return left;
+    return mk_sub_sat(web_get_number(mandate, "per_day"), door_deeds_spent(past, now_ms));
 }
 
-struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds past,
+struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
                                        const struct door_deed *deed)
 {
     struct rate rate = mandate_rate_of(mandate, deed->tool);
-    uint64_t recent = 0;
+    uint64_t at_ms;
 
     if (rate.count == 0)
         return (struct door_verdict){"may"};
     if (deed->at_ms >= web_get_number(mandate, "until"))
         return (struct door_verdict){"until"};
-    for (size_t i = past.n; i-- > 0;) {
-        uint64_t ends_ms = past.v[i].at_ms + rate.span_ms;
-
-        if (ends_ms > deed->at_ms && strcmp(past.v[i].tool, deed->tool) == 0 &&
-            ++recent == rate.count)
-            return (struct door_verdict){"rate", ends_ms - deed->at_ms};
-    }
+    if (door_deeds_latest(past, &at_ms, deed->tool, rate.count) &&
+        at_ms + rate.span_ms > deed->at_ms)
+        return (struct door_verdict){"rate", at_ms + rate.span_ms - deed->at_ms};
     if (deed->microusd > web_get_number(mandate, "per_act"))
         return (struct door_verdict){"per_act"};
     if (deed->microusd > door_mandate_left(mandate, past, deed->at_ms))

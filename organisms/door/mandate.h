@@ -2,32 +2,22 @@
 #ifndef DOOR_MANDATE_H
 #define DOOR_MANDATE_H
 
+#include "door/deeds.h"
 #include "door/text.h"
-
-#define DOOR_DAY_MS 86400000u
 
 /** {until, may: {tool: "confirm 5/h"}, per_act, per_day, confirm_over} of a file's text; given.
  * NULL: reterr has the place and the rule. */
 json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr);
 bool door_mandate_offers(const json_t *mandate, const char *tool);
 
-struct door_deed {
-    const char *tool;
-    uint64_t at_ms, microusd;
-};
-struct door_deeds {
-    struct door_deed *v; /* oldest first */
-    size_t n;
-};
-
 struct door_verdict {
     const char *refused; /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */
     uint64_t retry_ms;   /* of "rate" */
     bool confirm;        /* a person must allow it */
 };
-struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds past,
+struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
                                        const struct door_deed *deed);
 /** What may still be spent, counting the 24 hours up to now. */
-uint64_t door_mandate_left(const json_t *mandate, struct door_deeds past, uint64_t now_ms);
+uint64_t door_mandate_left(const json_t *mandate, struct door_deeds *past, uint64_t now_ms);
 
 #endif

@@ -12,7 +12,7 @@ static json_t *read_you(struct door_call *c)
     struct door *d = c->door;
     const struct door_component *own = d->home.component;
     json_t *mandate = door_mandate(d, NULL), *may = json_object(), *rate;
-    uint64_t left = door_mandate_left(mandate, door_deeds(d, &c->arena), mk_wall_ms(c->door->loop));
+    uint64_t left = door_mandate_left(mandate, &d->home.deeds, mk_wall_ms(c->door->loop));
     const char *tool;
 
     json_object_foreach(json_object_get(mandate, "may"), tool, rate)

@@ -66,12 +66,24 @@ class Life:
         self.troubles: dict[str, str] = {}
         if unknown := [surface for surface in self.follows if surface not in self.senses.holds]:
             raise ValueError(f'live(): the policy follows {unknown}, which the coalition does not have')
-        for kind, page in events_of(m.path):
-            if kind == 'seen':
-                show(page, self.policies.values())
+        self.factory, self.seed = factory, seed
+        self.recall()
         source = getattr(inspect.getmodule(factory), '__file__', None)
         m.commit('started', origin=about['origin'], seed=seed,
                  policy=source and f'{os.path.abspath(source)}:{getattr(factory, "__qualname__", "")}')
+
+    def recall(self) -> None:
+        for kind, page in events_of(self.memory.path):
+            if kind == 'seen':
+                show(page, self.policies.values())
+
+    def compact(self) -> None:
+        """The policies forget what the journal does, or a restart and a replay would change their words."""
+        wishes = [getattr(policy, 'history_bytes', Policy.history_bytes) for policy in self.policies.values()]
+        if self.memory.compact(None if None in wishes else max(wish or 0 for wish in wishes)):
+            log.info('the policy begins again with the newest items; its `history_bytes` says how many')
+            self.policies = {variant: policy_of(self.factory, variant, self.seed) for variant in self.policies}
+            self.recall()
 
     def check(self, strange_params: list[str]) -> None:
         senses, content = self.senses, self.about['content']
@@ -352,6 +364,7 @@ class Life:
     # --- the loop
 
     async def step(self) -> None:
+        self.compact()
         await self.spend()
         await self.run_shadow()
         await self.conclude()

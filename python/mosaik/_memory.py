@@ -2,6 +2,8 @@
 
 The agent writes a decision down before it acts on it, and writes again when it is done. Each act may
 be repeated, so after a crash it only has to finish whatever this state shows as begun.
+
+A long journal begins again with the last `started`, the newest `seen`, and the whole `state`.
 """
 from __future__ import annotations
 
@@ -10,7 +12,7 @@ import json
 import os
 import pathlib
 from collections import Counter, defaultdict, deque
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from typing import Any, Callable, Collection, Iterator, Optional
 
 from .aio import Item, Policy, _items
@@ -20,6 +22,10 @@ JOURNAL = 'life.jsonl'
 BPS = 10000
 GENERATION = 'generation'  # a param that only tells two deployments of the same variant apart
 _OPEN_MAX = 4096
+_SPARE_BYTES = 16 << 20  # by which a journal may outgrow twice what it began with
+# The attributes of Memory that are JSON as they are.
+_PLAIN = ('variant', 'newest', 'window', 'paid', 'report', 'partner', 'shadow', 'adopted', 'deployed', 'beat',
+          'rentals', 'misses', 'rent_after', 'farewell')
 _SLACK_BPS = 10  # by which rounding may be off, for each outcome
 
 
@@ -72,6 +78,16 @@ def events_of(path: pathlib.Path) -> Iterator[tuple[str, Json]]:
             yield kind, fields
 
 
+def _line(kind: str, fields: Json) -> bytes:
+    return json.dumps({kind: fields}, separators=(',', ':')).encode() + b'\n'
+
+
+def _sync_folder(path: pathlib.Path) -> None:
+    folder = os.open(path.parent, os.O_RDONLY)
+    os.fsync(folder)
+    os.close(folder)
+
+
 @dataclass
 class Question:
     item: Item
@@ -119,6 +135,8 @@ class Memory:
         self.rentals: dict[str, Json] = {}
         self.misses = self.rent_after = 0
         self.farewell: Optional[Json] = None
+        self._started: Json = {'origin': origin}
+        self._carried = 0  # bytes that the journal began with
         self._open(origin)
 
     def _open(self, origin: str) -> None:
@@ -131,9 +149,7 @@ class Memory:
         self._file = open(self.path, 'a+b')
         self._file.seek(0)
         self._file.truncate(sum(len(line) for line in self._file if line.endswith(b'\n')))
-        folder = os.open(self.path.parent, os.O_RDONLY)
-        os.fsync(folder)
-        os.close(folder)
+        _sync_folder(self.path)
         for kind, fields in events_of(self.path):
             self._apply(kind, fields)
 
@@ -142,7 +158,7 @@ class Memory:
 
     def note(self, kind: str, **fields: Any) -> None:
         """Records an event that can be learned again if a power cut loses it."""
-        self._file.write(json.dumps({kind: fields}, separators=(',', ':')).encode() + b'\n')
+        self._file.write(_line(kind, fields))
         self._file.flush()
         self._apply(kind, fields)
 
@@ -151,12 +167,70 @@ class Memory:
         self.note(kind, **fields)
         os.fdatasync(self._file.fileno())
 
+    def compact(self, history_bytes: Optional[int]) -> bool:
+        """Begins a long journal again, with that much of each surface that the policy saw (None: all).
+        The old one stays as life.jsonl.1. Returns whether the policy's past is shorter now."""
+        if os.fstat(self._file.fileno()).st_size <= 2 * self._carried + _SPARE_BYTES:
+            return False
+        fresh, old = (self.path.with_name(f'{JOURNAL}.{end}') for end in ('new', '1'))
+        kept, shorter = self._newest_seen(history_bytes)
+        with open(fresh, 'wb', opener=lambda path, flags: os.open(path, flags, 0o600)) as out:
+            out.write(_line('started', self._started))
+            for offset, length in kept:
+                out.write(os.pread(self._file.fileno(), length, offset))
+            carried = out.tell() + len(_line('state', self._state()))
+            out.write(_line('state', {**self._state(), 'carried': carried}))
+            out.flush()
+            os.fdatasync(out.fileno())
+        old.unlink(missing_ok=True)
+        os.link(self.path, old)
+        fresh.replace(self.path)
+        self._file.close()
+        self._file, self._carried = open(self.path, 'a+b'), carried
+        _sync_folder(self.path)
+        return shorter
+
+    def _newest_seen(self, history_bytes: Optional[int]) -> tuple[list[tuple[int, int]], bool]:
+        """The offsets and lengths of the lines to keep, and whether there are others."""
+        lines: dict[str, deque[tuple[int, int]]] = defaultdict(deque)
+        sizes: Counter[str] = Counter()
+        offset, shorter = self._file.seek(0), False
+        for line in self._file:
+            if line.startswith(b'{"seen"'):
+                surface = json.loads(line)['seen']['place'][0]
+                lines[surface].append((offset, len(line)))
+                sizes[surface] += len(line)
+                while history_bytes is not None and sizes[surface] > history_bytes:
+                    sizes[surface] -= lines[surface].popleft()[1]
+                    shorter = True
+            offset += len(line)
+        return sorted(line for of_surface in lines.values() for line in of_surface), shorter
+
+    def _state(self) -> Json:
+        return {**{name: getattr(self, name) for name in _PLAIN}, 'places': self.places, 'verdicts': self.verdicts,
+                'open': {id: asdict(question) for id, question in self.open.items()},
+                'scores': {variant: list(last) for variant, last in self.scores.items()},
+                'trial': self.trial and asdict(self.trial)}
+
     def _apply(self, kind: str, fields: Json) -> None:
         if 'place' in fields:
             reader, ref, deployment = fields['place']
             self.places[reader] = ref, deployment
-        if kind not in ('started', 'seen', 'read'):
+        if kind not in ('seen', 'read'):
             getattr(self, '_on_' + kind)(fields)
+
+    def _on_started(self, e: Json) -> None:
+        self._started = e
+
+    def _on_state(self, e: Json) -> None:
+        for name in _PLAIN:
+            setattr(self, name, e[name])
+        self.places = {reader: (ref, deployment) for reader, (ref, deployment) in e['places'].items()}
+        self.open = {id: Question(**{**q, 'item': Item(**q['item'])}) for id, q in e['open'].items()}
+        for variant, last in e['scores'].items():
+            self.scores[variant].extend(last)
+        self.trial, self.verdicts = e['trial'] and Trial(**e['trial']), Counter(e['verdicts'])
+        self._carried = e['carried']
 
     def _on_asked(self, e: Json) -> None:
         self.open[e['id']] = Question(Item(**e['item']), self.window['number'] + 1)

@@ -337,6 +337,7 @@ class Policy:
 
     follows: Sequence[str] = ()
     seed = 0  # live() sets that of agent.toml, before the first item
+    history_bytes: Optional[int] = 16 << 20  # of each surface's newest items that HOME keeps at least; None: all
 
     def see(self, item: Item) -> None:
         """The next item of a surface in `follows`."""

@@ -34,6 +34,8 @@ def replay(home: Path, policy: Callable[..., aio.Policy]) -> tuple[int, Optional
             show(e, policies.values())
         elif kind == 'asked':
             questions[e['id']] = aio.Item(**e['item'])
+        elif kind == 'state':
+            questions = {id: aio.Item(**question['item']) for id, question in e['open'].items()}
         elif kind == 'decided':
             question = questions.pop(e['id'])
             for speaker, variant in e['speakers'].items():

@@ -100,6 +100,33 @@ async def acts(bed):
 
 
 @asynchronous
+async def long_journals(bed):
+    """a long purse begins again with its balance; an act costs the same after 30,000 others"""
+    async def cost():
+        async with agent(bed, home=home) as me:
+            await me.say('first')
+            began = time.process_time()
+            for _ in range(30):
+                await me.say('steady')
+            return time.process_time() - began
+
+    home = pathlib.Path(bed.home(mandate='may.say = "100000/d"'))
+    steps = [{'do': 'earn', 'id': str(i), 'amount': 1} for i in range(10_000)]
+    (home / 'purse.jsonl').write_text(''.join(json.dumps(step) + '\n' for step in steps))
+    async with agent(bed, home=home) as me:
+        await me.purse.hold('grant', 700)
+    assert len((home / 'purse.jsonl').read_text().splitlines()) == 1
+    async with agent(bed, home=home) as me:
+        await me.purse.earn('5000', 1)
+        assert await me.purse.pay('grant', 500) == {'operating': 9500, 'experiment': 0}
+    few = await cost()
+    record = json.loads((home / 'acts.jsonl').read_text().splitlines()[-1])
+    with (home / 'acts.jsonl').open('a') as journal:
+        journal.writelines(json.dumps({**record, 'once': str(i)}) + '\n' for i in range(30_000))
+    assert await cost() < 10 * few
+
+
+@asynchronous
 async def minutes(bed):
     """a task is given back when its minutes end"""
     journal = pathlib.Path(home := bed.home(), 'acts.jsonl')
@@ -258,5 +285,5 @@ def forks(bed):
         coalition.Agent(key=bytes(32), dir=folder, listen=address, components=True).close()
 
 
-play_in_society(names, reads, acts, minutes, busy_replica, replica, prophet, triangle, roster, *[queue] * LONG,
+play_in_society(names, reads, acts, long_journals, minutes, busy_replica, replica, prophet, triangle, roster, *[queue] * LONG,
                 descriptor, forks, interrupted)

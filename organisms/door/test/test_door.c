@@ -2,6 +2,7 @@
 #include "unit.h"
 
 #include "agent/agent.h"
+#include "door/purse.h"
 #include "door/rpc.h"
 #include "twins.h"
 
@@ -74,8 +75,9 @@ static void test_no_day_overspends(void **state)
 {
     json_t *m = test_mandate("may.bid = '2/h'\nspend = {per_act = 80, per_day = 900}", NULL);
     struct door_deed done[1000], deed = {"bid"};
-    struct door_deeds past = {done, 0};
+    struct door_deeds past = {0};
     uint64_t seed = 2;
+    size_t n = 0;
 
     (void)state;
     for (size_t round = 0; round < sizeof done / sizeof done[0]; round++) {
@@ -83,16 +85,92 @@ static void test_no_day_overspends(void **state)
 
         deed.at_ms += test_draw(&seed, DOOR_DAY_MS / 24);
         deed.microusd = test_draw(&seed, 100);
-        if (door_mandate_judge(m, past, &deed).refused != NULL)
+        if (door_mandate_judge(m, &past, &deed).refused != NULL)
             continue;
-        done[past.n++] = deed;
-        for (size_t i = 0; i < past.n; i++)
+        door_deeds_add(&past, &deed);
+        done[n++] = deed;
+        for (size_t i = 0; i < n; i++)
             spent += deed.at_ms - done[i].at_ms < DOOR_DAY_MS ? done[i].microusd : 0;
         assert_true(spent <= 900 && deed.microusd <= 80);
-        assert_true(past.n < 3 || deed.at_ms - done[past.n - 3].at_ms >= DOOR_DAY_MS / 24);
+        assert_true(n < 3 || deed.at_ms - done[n - 3].at_ms >= DOOR_DAY_MS / 24);
     }
-    assert_true(past.n > 100);
+    assert_true(n > 100);
+    door_deeds_done(&past);
     json_decref(m);
+}
+
+/* Against a plain list, with deeds that fail and a clock that is set back. */
+static void test_deeds_agree_with_a_list(void **state)
+{
+    static const char *const tools[] = {"say", "bid"};
+    struct door_deeds deeds = {0};
+    struct door_deed list[1500];
+    uint64_t seed = 3, now_ms = DOOR_DAY_MS;
+    size_t n = 0;
+
+    (void)state;
+    for (size_t round = 0; round < MK_COUNT(list); round++) {
+        uint64_t spent = 0, at_ms = 0, later = 0, equal = 0, nth = 1 + test_draw(&seed, 40),
+                 of_tool = 0;
+        const size_t failed = test_draw(&seed, 400);
+        size_t kept = 0;
+        bool has;
+
+        now_ms = now_ms + test_draw(&seed, 5) * UINT64_C(600000) - 600000;
+        list[n] = (struct door_deed){tools[test_draw(&seed, 2)], now_ms, test_draw(&seed, 3)};
+        door_deeds_add(&deeds, &list[n++]);
+        for (size_t i = 0; i < n; i++) {
+            if (i == failed)
+                door_deeds_remove(&deeds, &list[i]);
+            else if (list[i].at_ms + DOOR_DAY_MS > now_ms)
+                spent += (list[kept++] = list[i]).microusd;
+        }
+        n = kept;
+        assert_int_equal(door_deeds_spent(&deeds, now_ms), spent);
+        has = door_deeds_latest(&deeds, &at_ms, tools[0], nth);
+        for (size_t i = 0; i < n; i++) {
+            of_tool += list[i].tool == tools[0];
+            later += list[i].tool == tools[0] && list[i].at_ms > at_ms;
+            equal += list[i].tool == tools[0] && list[i].at_ms == at_ms;
+        }
+        assert_true(has ? later < nth && nth <= later + equal : of_tool < nth);
+    }
+    door_deeds_done(&deeds);
+}
+
+static int test_step(json_t *purse, const char *verb, unsigned id)
+{
+    json_t *step = json_pack("{s:s,s:o,s:i,s:s}", "do", verb, "id", json_sprintf("%u", id),
+                             "amount", verb[0] == 'e' ? 3 : 1, "part", "operating");
+    const int rv = door_purse_check(purse, step, NULL);
+
+    if (rv == 0)
+        door_purse_apply(purse, step);
+    json_decref(step);
+    return rv;
+}
+
+static void test_a_purse_levels_off(void **state)
+{
+    const unsigned full = DOOR_PURSE_FIRST + DOOR_PURSE_RECENT, end = full + 1000;
+    json_t *purse = door_purse_new();
+    size_t size = 0;
+
+    (void)state;
+    for (unsigned id = 0; id < end; id++) {
+        assert_int_equal(test_step(purse, "earn", id), 0);
+        assert_int_equal(test_step(purse, "hold", id), 0);
+        assert_true(id == 0 || test_step(purse, "pay", id) == 0);
+        size = id == full ? door_size(purse) : size;
+    }
+    assert_int_equal(door_size(purse), size);
+    assert_int_equal(test_step(purse, "earn", 0), MK_EEXISTS);
+    assert_int_equal(test_step(purse, "earn", end - DOOR_PURSE_RECENT), MK_EEXISTS);
+    assert_int_equal(test_step(purse, "hold", end - DOOR_PURSE_RECENT), MK_EEXISTS);
+    assert_int_equal(test_step(purse, "pay", end - DOOR_PURSE_RECENT), MK_EEXISTS);
+    assert_int_equal(test_step(purse, "pay", 0), 0); /* a hold stays until it is paid */
+    assert_int_equal(web_get_number(json_object_get(purse, "free"), "operating"), 2 * end);
+    json_decref(purse);
 }
 
 /* Case 16 of spec/agents.md. */
@@ -145,9 +223,10 @@ static void test_a_majority_speaks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pages_are_bounded), cmocka_unit_test(test_mandate_file),
-        cmocka_unit_test(test_no_day_overspends), cmocka_unit_test(test_consent_expires),
-        cmocka_unit_test(test_a_majority_speaks),
+        cmocka_unit_test(test_pages_are_bounded),  cmocka_unit_test(test_mandate_file),
+        cmocka_unit_test(test_no_day_overspends),  cmocka_unit_test(test_consent_expires),
+        cmocka_unit_test(test_a_majority_speaks),  cmocka_unit_test(test_deeds_agree_with_a_list),
+        cmocka_unit_test(test_a_purse_levels_off),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

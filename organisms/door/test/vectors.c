@@ -131,14 +131,17 @@ static void vectors_mandate(struct judge *j, json_t *section)
 {
     for (size_t k = 0; k < json_array_size(judge_list(j, section, "cases")); k++) {
         json_t *c = judge_item(j, section, "cases", k);
-        struct door_deeds past = {.n = json_array_size(judge_list(j, c, "past"))};
+        struct door_deeds past = {0};
         struct door_deed deed = vectors_deed(j, judge_object(j, c, "act"));
         struct door_verdict verdict;
 
-        past.v = mk_arena_take(judge_arena(j), past.n * sizeof *past.v);
-        for (size_t i = 0; i < past.n; i++)
-            past.v[i] = vectors_deed(j, judge_item(j, c, "past", i));
-        verdict = door_mandate_judge(judge_at(j, section, "mandate"), past, &deed);
+        for (size_t i = 0; i < json_array_size(judge_list(j, c, "past")); i++) {
+            const struct door_deed earlier = vectors_deed(j, judge_item(j, c, "past", i));
+
+            door_deeds_add(&past, &earlier);
+        }
+        verdict = door_mandate_judge(judge_at(j, section, "mandate"), &past, &deed);
+        door_deeds_done(&past);
         if (verdict.refused != NULL)
             judge_same_text(j, c, "refused", mk_str_of(verdict.refused));
         else
