@@ -15,6 +15,7 @@ extern "C" {
 #endif
 
 struct mk_env;
+struct mk_input;
 
 enum mk_input_kind {
     MK_INPUT_FD,      /* fd: read until its end; stays open when the input is closed */
@@ -39,6 +40,9 @@ struct mk_input_spec {
     size_t line_max; /* bytes; 0 means MK_INPUT_LINE_MAX */
     /** A file is read from here if it still has that line there, and otherwise from its start. */
     struct mk_input_position from;
+    /** Called once when a file has ended within a line for a second or two. That line waits for its
+     * newline, since its writer may not be done. May be NULL. */
+    void (*unfinished)(struct mk_input *in);
 };
 
 #define MK_INPUT_LINE_MAX 65536u

@@ -33,6 +33,7 @@ struct price_driver {
     struct mk_exec exec;
     bool committing;
     uint64_t committed, refused, lines;
+    uint64_t line_number; /* in the present file or run; 0: unknown, since the file was resumed */
     char last_refusal[200];
     uint64_t skips_until_ns; /* the end of the period */
     unsigned skips_logged;
@@ -107,7 +108,7 @@ static void driver_commit(struct price_driver *d)
     d->n_batch = 0;
 }
 
-static void input_skip(struct price_driver *d, const struct mk_fault *why)
+static void input_skip(struct price_driver *d, uint64_t offset, const struct mk_fault *why)
 {
     uint64_t now = mk_now(mk_host_loop(d->host));
 
@@ -120,28 +121,51 @@ static void input_skip(struct price_driver *d, const struct mk_fault *why)
         strncmp(d->last_refusal, why->text, sizeof d->last_refusal - 1) == 0)
         return;
     memcpy(d->last_refusal, why->text, sizeof d->last_refusal - 1);
-    mk_host_log(d->host, "line %llu skipped: %s", (unsigned long long)d->lines, why->text);
+    mk_host_log(d->host,
+                d->line_number > 0 ? "line %llu skipped: %s" : "line at byte %llu skipped: %s",
+                (unsigned long long)(d->line_number > 0 ? d->line_number : offset), why->text);
     if (++d->skips_logged == SKIPS_LOGGED_MAX)
         mk_host_log(d->host,
                     "further bad lines are only counted for a minute; see `coalition status`");
 }
 
+/* A file begins again when it is replaced, and only a real one has places. */
+static void input_count(struct price_driver *d, const struct mk_input_position *end)
+{
+    d->lines++;
+    if (end->offset > 0 && end->offset == end->length) {
+        d->line_number = 1;
+        d->last_refusal[0] = '\0';
+    } else if (end->offset == 0 || d->line_number > 0) {
+        d->line_number++;
+    }
+}
+
+static void input_unfinished(struct mk_input *in)
+{
+    struct price_driver *d = mk_container_of(in, struct price_driver, input);
+
+    mk_host_log(d->host, "the last line of %s has no newline; it is read once it has one",
+                d->source);
+}
+
 static void input_line(struct mk_input *in, struct mk_str line, int status)
 {
     struct price_driver *d = mk_container_of(in, struct price_driver, input);
+    const struct mk_input_position end = mk_input_tell(in);
     struct mk_fault fault;
     int rv;
 
-    d->lines++;
+    input_count(d, &end);
     if (status != 0)
         rv = mk_fault(&fault, status, "the line is longer than %u bytes", MK_INPUT_LINE_MAX);
     else
         rv = price_feed_parse(&d->batch[d->n_batch], &d->content, line, &fault);
     if (rv != 0) {
-        input_skip(d, &fault);
+        input_skip(d, end.offset - end.length, &fault);
         return;
     }
-    d->batched = mk_input_tell(in);
+    d->batched = end;
     if (++d->n_batch == PRICE_FEED_BATCH_MAX)
         mk_input_pause(&d->input, true);
     driver_commit(d);
@@ -152,6 +176,7 @@ static int input_open(struct price_driver *d, struct mk_fault *reterr)
     int rv = mk_input_open(mk_host_loop(d->host), &d->input, &d->spec, reterr);
 
     d->opened_ns = mk_now(mk_host_loop(d->host));
+    d->line_number = 0;
     d->open = rv == 0;
     d->ended = !d->open;
     return rv;
@@ -202,6 +227,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
         position_load(d);
     d->input.line = input_line;
     d->input.end = input_end;
+    d->spec.unfinished = input_unfinished;
     d->note.cb = position_saved_cb;
     d->rerun.cb = input_rerun_cb;
     return input_open(d, reterr);

@@ -60,6 +60,12 @@ static void fetch_line(struct mk_input *in, struct mk_str line, int status)
         f->fetched(f, &m);
 }
 
+static void fetch_unfinished(struct mk_input *in)
+{
+    sources_refuse(mk_container_of(in, struct sources_fetch, input)->source,
+                   "line: the last one has no newline");
+}
+
 /* A command that prints one line and succeeds keeps its quote, so it can be polled. */
 static void fetch_input_ended(struct mk_input *in, int status)
 {
@@ -74,7 +80,8 @@ static void fetch_open_input(struct mk_timer *t)
     struct mk_fault fault;
 
     if (f->source->from->tag == sources_from_File)
-        spec = (struct mk_input_spec){.kind = MK_INPUT_FILE, .path = f->where};
+        spec = (struct mk_input_spec){
+            .kind = MK_INPUT_FILE, .path = f->where, .unfinished = fetch_unfinished};
     mk_input_close(&f->input);
     f->input = (struct mk_input){.line = fetch_line, .end = fetch_input_ended};
     f->source->reader->connects++;

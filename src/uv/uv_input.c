@@ -26,6 +26,7 @@
 #define INPUT_CHUNK (64u << 10)
 #define INPUT_TAIL 4096u /* bytes that are compared to notice a rewritten file */
 #define INPUT_RECHECK_MS 1000u
+#define INPUT_PATIENCE 2u /* rechecks, before a line without its end is reported */
 
 struct mk_uv_input {
     struct mk_input_impl base; /* first */
@@ -42,6 +43,8 @@ struct mk_uv_input {
     uint64_t off;
     struct mk_buf tail; /* of a followed file: the last bytes before off */
     const char *line;   /* being delivered; in lines.acc */
+    void (*unfinished)(struct mk_input *in);
+    unsigned rechecks; /* since anything was read */
     uv_poll_t poll;
     uv_fs_event_t watch;
     uv_timer_t recheck; /* every input has it, so none is freed inside its own callback */
@@ -119,6 +122,7 @@ static void input_advance(struct mk_uv_input *u, uint64_t off, const uint8_t *p,
     size_t kept = n < INPUT_TAIL ? n : INPUT_TAIL;
 
     u->off = off;
+    u->rechecks = 0;
     mk_buf_clear(&u->tail);
     mk_buf_put(&u->tail, p + n - kept, kept);
 }
@@ -191,6 +195,15 @@ static bool input_would_block(const struct mk_uv_input *u)
     return u->borrowed && u->has_poll && poll(&(struct pollfd){u->fd, POLLIN}, 1, 0) <= 0;
 }
 
+static void input_check_unfinished(struct mk_uv_input *u)
+{
+    if (u->in == NULL || u->paused || u->rechecks != INPUT_PATIENCE)
+        return;
+    u->rechecks++;
+    if (u->unfinished != NULL && u->lines.head < u->lines.acc.n)
+        u->unfinished(u->in);
+}
+
 static void input_step(struct mk_uv_input *u)
 {
     bool more = false;
@@ -200,6 +213,7 @@ static void input_step(struct mk_uv_input *u)
         more = u->kind == MK_INPUT_FILE ? input_read_file(u) : input_read(u);
         input_deliver(u);
     }
+    input_check_unfinished(u);
     if (u->in == NULL)
         return;
     input_update(u);
@@ -234,6 +248,7 @@ static void input_recheck_cb(uv_timer_t *t)
 {
     struct mk_uv_input *u = mk_container_of(t, struct mk_uv_input, recheck);
 
+    u->rechecks += !u->paused && u->rechecks < INPUT_PATIENCE;
     mk_uv_defer(u->env, &u->more);
     mk_loop_wake(&u->env->base); /* libuv may run timers before it waits */
 }
@@ -301,6 +316,7 @@ static int input_open_file(struct mk_uv_input *u, const struct mk_input_spec *sp
     const char *path = spec->path;
 
     u->path = mk_strdup(path);
+    u->unfinished = spec->unfinished;
     u->fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (u->fd < 0)
         return mk_fault(reterr, mk_uv_errno(errno), "cannot read %s: %s", path, strerror(errno));
