@@ -12,9 +12,11 @@ install_subdir('../examples', install_dir: get_option('datadir') / 'coalition',
 install_subdir('../docs', install_dir: get_option('datadir') / 'doc/coalition')
 install_data('../README.md', '../CHANGELOG.md', install_dir: get_option('datadir') / 'doc/coalition')
 
-# Examples run the services' sample files, and the pages link to the services' manuals.
+# Examples run the services' sample files, and the pages link to the services' manuals and those to
+# their contracts and templates.
 services = meson.project_source_root() / 'organisms'
-foreach to, pattern : {'coalition': '*/example*.toml */example/*.toml', 'doc/coalition': '*/*.md'}
+foreach to, pattern : {'coalition': '*/*.toml */example/*.toml */*.py',
+                       'doc/coalition': '*/*.md */*.sol */*.py */template.*'}
   foreach name : run_command('sh', '-c', 'cd "$0" && ls ' + pattern, services, check: true).stdout().split()
     install_data(services / name, rename: name, install_dir: get_option('datadir') / to / 'organisms')
   endforeach

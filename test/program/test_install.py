@@ -11,6 +11,7 @@ import re
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 
 import frame
 from frame import ROOT
@@ -127,6 +128,20 @@ def completion(folder):
         assert got.strip() == wanted, (typed, got)
 
 
+def samples(folder):
+    """each file of a service that a manual names or links is installed"""
+    services = Path(ROOT, 'organisms')
+    for manual in [*services.glob('*/*.md'), *Path(ROOT, 'docs').glob('*.md')]:
+        text = manual.read_text()
+        for name in re.findall(r'organisms/[\w/.-]+\.toml', text):
+            if Path(ROOT, name).exists():
+                only('share/coalition/' + name)
+        for name in re.findall(r'\]\(([\w/.-]+\.(?:toml|py|sol))\)', text):
+            linked = (manual.parent / name).resolve()
+            if manual.parent.parent == linked.parent.parent == services:
+                only(f'share/doc/coalition/{linked.relative_to(ROOT)}')
+
+
 def unit(folder):
     """systemd accepts and enables the unit, and creates its user; the alert rules are installed"""
     only('share/coalition/alerts.yml')
@@ -142,4 +157,4 @@ def unit(folder):
 
 
 frame.main(install, headers, cplusplus, integrator, shelf, package, package_elsewhere, both_names,
-           man_pages, completion, unit)
+           man_pages, completion, samples, unit)
