@@ -8,6 +8,7 @@
 #include "issuer.h"
 #include "issuer_remote.h"
 
+#include <mosaik/text.h>
 #include <mosaik/issuers.h>
 #include <mosaik/ticket.h>
 
@@ -88,7 +89,7 @@ static void tickets_parse(struct input *in, int argc, char **argv)
          .number = &in->days, .min = 1, .max = MK_TICKET_DAYS_MAX},
         {"seconds", 'e', "N", "issue, request: the lifetime in seconds", .number = &in->life_s,
          .min = 1, .max = MK_TICKET_DAYS_MAX * DAY_SECONDS},
-        {"from", 'f', "UNIX_SECONDS", "issue: when it becomes valid (default: now)",
+        {"from", 'f', "UNIX_SECONDS", "issue: when its lifetime begins (default: now)",
          .number = &in->from, .min = 1, .max = UINT64_C(1) << 40},
         {"output", 'o', "OUT", "Write the ticket or the list to this file", .text = &in->out},
         {"jti", 'r', "HEX", "revoke: the ticket's jti, as issue and show print it; may be repeated",
@@ -184,7 +185,10 @@ static int tickets_take_claims(struct mk_claims *ret, const struct input *in,
                                const struct issuer *i)
 {
     struct mk_claims c = {.iss = i->ids.tickets_root, .iat = (uint64_t)time(NULL)};
+    const uint64_t life_s =
+        in->life_s != 0 ? in->life_s : (in->days != 0 ? in->days : 30) * DAY_SECONDS;
     int status = tickets_take_scope(&c, in->scope);
+    char date[MK_DATE_TEXT];
 
     if (status == 0)
         status = tickets_take_audience(&c, i, in->aud);
@@ -194,10 +198,17 @@ static int tickets_take_claims(struct mk_claims *ret, const struct input *in,
     if (getrandom(c.jti, sizeof c.jti, 0) != (ssize_t)sizeof c.jti)
         return complain(STATUS_CHECK, "no randomness: %s", strerror(errno));
     c.nbf = in->from != 0 ? in->from : c.iat;
-    c.exp = c.iat + (in->life_s != 0 ? in->life_s : (in->days != 0 ? in->days : 30) * DAY_SECONDS);
+    c.exp = mk_min(mk_max(c.nbf, c.iat) + life_s, c.iat + MK_TICKET_DAYS_MAX * DAY_SECONDS);
     if (c.nbf >= c.exp)
-        return complain(STATUS_USAGE,
-                        "--from is after the ticket's end; give an earlier time or more --days");
+        return complain(
+            STATUS_USAGE,
+            "--from is after the ticket's end, which is at most %u days from now; issue it later",
+            MK_TICKET_DAYS_MAX);
+    if (c.exp < c.nbf + life_s)
+        complain(STATUS_DONE,
+                 "warning: a ticket ends at most %u days after it is issued, so this one ends "
+                 "early, at %s",
+                 MK_TICKET_DAYS_MAX, mk_date_text(c.exp, date));
     *ret = c;
     return 0;
 }

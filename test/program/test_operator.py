@@ -235,7 +235,9 @@ def tickets_judged(folder):
             f.write(data)
         refused(2, 'not a ticket', 'tickets', 'show', out)
     later = int(time.time()) + 86400
-    facts(*issue(path, ks, bearer, '--from', later, '-o', out))
+    clipped = facts(*issue(path, ks, bearer, '--days', 90, '--from', later))['claims']
+    assert clipped['exp'] == clipped['iat'] + 90 * 86400
+    assert facts(*issue(path, ks, bearer, '--from', later, '-o', out))['claims']['exp'] == later + 30 * 86400
     assert facts('tickets', 'show', out, '--issuer', path, status=1)['verdict'] == 'refused'
     other = coalition(folder, owner, ks, '[almanac]\ninstance = "default"\nacl = []\n')
     bad = facts('tickets', 'show', out, '--issuer', other, status=1)
