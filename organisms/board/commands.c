@@ -36,6 +36,8 @@ static int command_deliver(struct coa_tool *t, const struct board_entry *e,
     if (outcome != NULL)
         result.outcome = *outcome;
     coa_tool_say(t, outcome != NULL ? &board_explained_type : &board_result_type, &result);
+    if (!body.some && e->body.n > 0 && path == NULL)
+        coa_tool_note(t, "body: %zu bytes, not UTF-8; use -o FILE", e->body.n);
     return path != NULL ? coa_tool_write(t, path, /* secret= */ false, e->body) : 0;
 }
 

@@ -396,6 +396,8 @@ static int collection_main(int argc, char **argv)
     rv = agent_open(&a, in.words.v[1], &in.reach);
     if (rv == 0)
         rv = agent_find(&a, in.words.v[2], &c);
+    if (rv == 0 && collection_verb_is(&in, "write"))
+        rv = surface_check_writable(&c);
     if (rv == 0)
         rv = collection_declare(&in, &c, &spec);
     if (rv == 0)

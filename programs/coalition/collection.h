@@ -46,6 +46,9 @@ struct component;
  * that w declares. A status, after a complaint. */
 int surface_declare(struct mk_surface_spec *ret, const struct component *c,
                     const char *const *words, const struct surface_words *w);
+/** A status: refuses a component whose file shows that it would read a write as a command of its
+ * own. */
+int surface_check_writable(const struct component *c);
 /** A certified write, under a lease unless that is 0; as mk_collection_write_wait(). */
 int write_leased(struct mk_bond *b, const struct mk_surface_spec *spec, const struct mk_op *op,
                  uint64_t lease, uint32_t timeout_ms, struct mk_written *ret,

@@ -210,6 +210,8 @@ int cmd_collection_lease(int argc, char **argv)
     if (status == 0)
         status = agent_bond(&c.agent, c.words.v[2], left_until(deadline), &c.component, &c.bond);
     if (status == 0)
+        status = surface_check_writable(&c.component);
+    if (status == 0)
         rv = lease_run(&c, deadline, &fault);
     mk_lease_close(c.lease);
     agent_close(&c.agent);
@@ -400,6 +402,8 @@ int cmd_collection_lock(int argc, char **argv)
     status = agent_open(&c.agent, c.words.v[0], &c.reach);
     if (status == 0)
         status = agent_bond(&c.agent, c.words.v[1], c.reach.timeout_ms, &c.component, &c.bond);
+    if (status == 0)
+        status = surface_check_writable(&c.component);
     if (status == 0)
         status = surface_declare(&spec, &c.component, c.words.v + LOCK_SHAPE, &c.surface);
     if (status == 0)

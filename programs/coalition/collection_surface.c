@@ -3,6 +3,7 @@
 #include "agent.h"
 #include "collection.h"
 
+#include <coalition/service.h>
 #include <mosaik/transaction.h>
 
 #include <string.h>
@@ -53,6 +54,20 @@ int surface_declare(struct mk_surface_spec *ret, const struct component *c,
     if (k == MK_SURFACE_MAP || k == MK_SURFACE_QUEUE)
         ret->key = type_named(w->key != NULL ? w->key : "str");
     return 0;
+}
+
+int surface_check_writable(const struct component *c)
+{
+    const struct coa_service *s = c->organism != NULL ? c->organism->service : NULL;
+    const char *type = c->is_module ? coa_module_name(c->kind) : s != NULL ? s->type : NULL;
+
+    if (type == NULL || (s != NULL && s->command == &mk_collection_command_type))
+        return 0;
+    return complain(
+        STATUS_USAGE,
+        "%.*s is no collection: its surfaces can be read, but only its own commands write them; "
+        "`coalition services %s` lists those",
+        (int)c->reference.label.n, c->reference.label.p, type);
 }
 
 int write_leased(struct mk_bond *b, const struct mk_surface_spec *spec, const struct mk_op *op,

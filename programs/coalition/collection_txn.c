@@ -286,6 +286,8 @@ int cmd_collection_txn(int argc, char **argv)
     status = agent_open(&a, c.words.v[0], &c.reach);
     if (status == 0)
         status = agent_find(&a, c.words.v[1], &component);
+    if (status == 0)
+        status = surface_check_writable(&component);
     for (struct clause *k = c.clauses; k < c.clauses + c.n_clauses && status == 0; k++) {
         status = surface_declare(&k->spec, &component, k->words, &k->surface);
         if (status == 0)

@@ -66,6 +66,7 @@ coalition_src = files(
   'signing.c',
   'supervise.c',
   'terminal.c',
+  'tilde.c',
   'trace.c',
   'up_advice.c',
   'up_dir.c',

@@ -1,5 +1,6 @@
 /* options.c - see options.h. glibc's argp splits the line and lays out the help. */
 #include "program.h"
+#include "tilde.h"
 
 #include <mosaik/text.h>
 
@@ -68,6 +69,7 @@ void option_take_str(const struct cli_option *o, const char *value)
 
 void option_store(const struct cli_option *o, const char *value)
 {
+    value = tilde_expand(o->value, value);
     if (o->count != NULL && *o->count == o->max)
         wrong_usage("--%s may be given at most %u times", o->name, *o->count);
     if (o->number != NULL && (parse_u64(o->number, value, o->max) != 0 || *o->number < o->min))
@@ -249,4 +251,5 @@ void parse_command(struct words *ret, const struct syntax *s, int argc, char **a
     if (argp_parse(&argp, argc, v, ARGP_IN_ORDER | ARGP_NO_ERRS | ARGP_NO_HELP, NULL, &p) != 0)
         wrong_usage("wrong usage");
     options_check(&p);
+    tilde_expand_words(s->usage, ret->v, ret->n);
 }

@@ -61,6 +61,8 @@ void complain_through(void (*print)(const char *event, const char *text))
 /* A member's refusal and a decoder's fault know nothing of this program's options. */
 static const char *program_advice(const char *complaint)
 {
+    if (complaint[0] == '~' && strstr(complaint, strerror(ENOENT)) != NULL)
+        return "; ~ is expanded only as ~/ at the start of an argument, so give the full path";
     if (strstr(complaint, ": not a ticket") != NULL)
         return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
     return strstr(complaint, MK_PHRASE_NO_TICKET) != NULL

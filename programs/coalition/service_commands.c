@@ -5,6 +5,7 @@
  * names. */
 #include "service_commands.h"
 #include "program.h"
+#include "tilde.h"
 
 #include <mosaik/text.h>
 
@@ -275,7 +276,8 @@ static int parser_take(struct parser *p, const struct given *g)
     int at = usage_find(&call->usage, name);
 
     if (at >= 0)
-        usage_give(&call->usage, &call->usage.v[at], g->value != NULL ? g->value : "");
+        usage_give(&call->usage, &call->usage.v[at],
+                   g->value != NULL ? tilde_expand(call->usage.v[at].value, g->value) : "");
     if (common != NULL && !call->command->offline)
         option_store(common, g->value);
     else if (strcmp(name, "--json") == 0 && call->command->keys != NULL)

@@ -140,6 +140,32 @@ static void advice_absent_lattices(const struct up *u, struct mk_buf *out)
                             "another --dir.\n");
 }
 
+/** The names of the parts without an ACL, with a line about them. */
+static json_t *advice_open(const struct up *u, struct mk_buf *out)
+{
+    json_t *names = json_array();
+
+    for (const struct part *p = u->parts; p < u->parts + u->n_parts; p++) {
+        const struct coa_module_config *module =
+            p->organism == NULL ? coa_module_body(&u->file.config, p->kind) : NULL;
+        const struct mk_acl_composition *acl = p->organism != NULL ? &p->organism->config.acl
+                                               : module != NULL    ? &module->acl
+                                                                   : NULL;
+
+        if (acl == NULL || acl->clauses.n > 0)
+            continue;
+        mk_buf_printf(out, "%s%s",
+                      json_array_size(names) > 0
+                          ? ", "
+                          : "\nWithout an `acl`, everybody who can connect may write to ",
+                      p->name);
+        json_array_append_new(names, json_string(p->name));
+    }
+    if (json_array_size(names) > 0)
+        mk_buf_put_str(out, ".\n");
+    return names;
+}
+
 void up_say_ready(struct up *u)
 {
     const char *local = advice_word(u, advice_file(u));
@@ -168,6 +194,7 @@ void up_say_ready(struct up *u)
                       "--dir; until then\n`coalition bind` cannot reach it and fails.\n",
                       (int)absent.n, (const char *)absent.p);
     advice_absent_lattices(u, &advice);
+    json_object_set_new(e, "without_acl", advice_open(u, &advice));
     json_object_set_new(e, "coalition_id", json_string(hex));
     json_object_set_new(e, "file", json_string(up_below(u, "local.toml")));
     json_object_set_new(e, "ms", json_integer((json_int_t)ms));

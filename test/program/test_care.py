@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
-"""No command replaces a secret, or lets others' control characters reach the terminal.
+"""No command replaces a secret, or lets others' control characters reach the terminal; none hides what it leaves open.
 
   test_care.py PROGRAM
 """
 import contextlib
+import http.client
 import json
 import os
 import pty
 import subprocess
+import urllib.parse
 from pathlib import Path
+from unittest import mock
 
 import frame
 from frame import PROGRAM, ROOT, facts, refused, run, until, write
@@ -18,15 +21,15 @@ SHOWN = 'see \\u001b[2J\\u009b31m \\u202egnp.exe \\udb40\\udc41 caf\xe9'
 
 
 @contextlib.contextmanager
-def up(folder, file):
-    """Yields its directory, and what it said on standard error."""
+def up(folder, file, *options):
+    """Yields its directory and its events."""
     log, errors, directory = (Path(folder, name) for name in ('up.log', 'up.errors', 'up'))
     with log.open('w') as out, errors.open('w') as err, subprocess.Popen(
-            [PROGRAM, 'up', file, '--dir', directory, '--json'], stdout=out, stderr=err) as process:
+            [PROGRAM, 'up', file, '--dir', directory, '--json', *options], stdout=out, stderr=err) as process:
         try:
             until(lambda: '"ready"' in log.read_text() or process.poll() is not None, 'the committee')
             assert process.poll() is None, errors.read_text()
-            yield directory, errors.read_text()
+            yield directory, [json.loads(line) for line in log.read_text().splitlines()]
         finally:
             process.terminate()
 
@@ -100,5 +103,66 @@ def texts(folder):
     refused(2, SHOWN, TRICK)
 
 
+def board(folder):
+    """a body that is no text is named by its size; a board is no collection; `up` names what has no acl"""
+    with up(folder, f'{ROOT}/organisms/board/example.toml') as (directory, events):
+        name, = next(e for e in events if e['event'] == 'ready')['without_acl']
+        task = facts('board', 'post', directory, '--file', write(folder, 'task', 'r\xe9sum\xe9'.encode('cp1252')))['task']
+        assert run('board', 'show', directory, '--task', task)[2] == ['body: 6 bytes, not UTF-8; use -o FILE']
+        for command in (['write', directory, name, 'map', 'tasks', 'clear'], ['lease', 'grant', directory, name, '5'],
+                        ['txn', directory, name, '--then', 'map', 'tasks', 'clear']):
+            refused(2, 'is no collection', 'collection', *command)
+
+
+def tilde(folder):
+    """~/ is expanded in paths, and not in texts"""
+    with mock.patch.dict(os.environ, HOME=folder):
+        peer = facts('key', 'new', '~/a.key')
+        assert facts('key', 'show', f'{folder}/a.key')['peer'] == peer['peer']
+        assert run('agent', 'new', 'scout', '-o', '~/scout')[0] == 0 and Path(folder, 'scout/agent.toml').exists()
+        assert facts('id', '~/a.key') != facts('id', f'{folder}/a.key')
+        with up(folder, f'{ROOT}/organisms/board/example.toml'):
+            task = facts('board', 'post', '~/up', '--body', '~/text', '--key=~/a.key')['task']
+            assert facts('board', 'show', '~/up', '--task', task, '-o', '~/out')['body'] == '~/text'
+            assert Path(folder, 'out').read_text() == '~/text'
+            refused(2, '~ was not expanded', 'mcp', '~/up', '--home', '~nobody/scout')
+        refused(2, '~ is expanded only', 'key', 'show', '~nobody/a.key')
+
+
+def hosts(folder):
+    """a node on loopback refuses a stranger's Host, but not to probes, scrapes and proxies"""
+    def status(path, host, **fields):
+        with contextlib.closing(http.client.HTTPConnection(address, timeout=120)) as connection:
+            connection.request('GET', path, headers={'Host': host, **{k.replace('_', '-'): v for k, v in fields.items()}})
+            return connection.getresponse().status
+
+    with up(folder, f'{ROOT}/organisms/board/example.toml', '--http') as (_, events):
+        address = urllib.parse.urlsplit(next(e['http'] for e in events if 'http' in e)).netloc
+        for path in '/status', '/society.json':
+            for host in address, 'LOCALHOST:1', '[::1]:80', '10.0.0.1:9464', 'tunnel', 'host.docker.internal':
+                assert status(path, host) == 200, host
+            for host in 'rebound.example', 'localhost.example:80', '127.0.0.1.example', 'example.':
+                assert status(path, host) == 403, host
+        for path in '/livez', '/metrics', '/':
+            assert status(path, 'node.example') == 200
+        assert status('/status', 'node.example', X_Forwarded_For='10.0.0.2') == 200
+        assert status('/status', 'node.example', Via='1.1 proxy', Accept_Language='en') == 200
+        assert status('/status', 'rebound.example', X_Forwarded_For='10.0.0.2', Accept_Language='en') == 403
+
+
+def prices(folder):
+    """a replaced price file is counted from line 1, and a last line without a newline is reported"""
+    def logged(text):
+        return any(text in path.read_text() for path in directory.glob('*/*log') if path.is_file())
+
+    file = write(folder, 'prices', '{"pair": "EUR/USD", "price": "1.1"}\n' * 20 + 'bad\n')
+    with mock.patch.dict(os.environ, HOME=folder), up(folder, f'{ROOT}/organisms/price-feed/example.toml', '--source',
+                                                      'price-feed.example=file:~/prices') as (directory, _):
+        until(lambda: logged('line 21 skipped'), 'the first file')
+        os.replace(write(folder, 'next', '{"pair": "EUR/USD", "price": "1.2"}\nbad\n{"pair": "EUR/USD", "price": "1.3"}'), file)
+        until(lambda: logged('line 2 skipped'), 'the second file')
+        until(lambda: logged('has no newline'), 'a word about its last line')
+
+
 if __name__ == '__main__':
-    frame.main(new_spares_secrets, outputs_spare_secrets, texts)
+    frame.main(new_spares_secrets, outputs_spare_secrets, texts, board, tilde, hosts, prices)
