@@ -70,6 +70,9 @@ static void dashboard_totals(struct dashboard *b)
                     "Answers are late: start the missing workers, or give the model more time.");
     dashboard_row(b, "declined", p->totals.declined);
     dashboard_section(b, "Coupons");
+    dashboard_check(b, "commits missed", b->driver->missed,
+                    b->driver->missed > 0 && b->now_ms < b->driver->missed_ms + COA_HOUR_MS,
+                    "Commits were missed: look for buyers who have paid and got no coupons.");
     dashboard_row(b, "sold", p->totals.sold);
     dashboard_check(b, "used", p->totals.used, p->totals.used > p->totals.sold,
                     "More coupons are used than were sold: replace the mint.");

@@ -2,7 +2,7 @@
 #include "broker/driver.h"
 #include "compute/compute.h"
 #include "reputation/reputation.h"
-#include "span/state.h"
+#include "span/driver.h"
 
 #include <stdio.h>
 
@@ -73,9 +73,14 @@ static void driver_changed(struct mk_driver *driver)
     struct broker_driver *d = DRIVER_OF(driver);
     const struct mk_surfaces *surfaces =
         mk_host_founded(d->host) ? mk_host_surfaces(d->host) : NULL;
+    const struct span_progress *frame =
+        &mk_container_of(d->frame, struct span_driver, driver)->span->progress;
     struct mk_bytes item;
 
     d->frame->ops->changed(d->frame);
+    if (frame->lost + frame->counts.flood > d->missed)
+        d->missed_ms = mk_host_time_ms(d->host);
+    d->missed = frame->lost + frame->counts.flood;
     while (surfaces != NULL && d->clock.slot_ms > 0 &&
            d->timed < mk_surface_index(surfaces, BROKER_RESULTS))
         if (mk_stream_get(surfaces, BROKER_RESULTS, ++d->timed, &item) == 0)

@@ -27,6 +27,7 @@ struct broker_driver {
     struct mk_host *host;
     struct mk_arena arena;
     uint64_t started_ms;
+    uint64_t missed, missed_ms; /* commits of members that were lost, and when the last one was */
     /* The rest needs the node's coalition file. */
     struct lattice_clock clock; /* slot_ms 0: unknown */
     uint64_t timed;             /* the last result that was looked at */

@@ -34,25 +34,37 @@ static int machine_observe(struct mk_machine *machine, struct span *s, struct mk
 
     (void)ret_key;
     if (d->role == SPAN_JUDGE)
-        broker_observe_pool(m, s, a, d, mk_apply_arena(a));
-    else if (d->role == SPAN_VOICE)
+        return broker_observe_pool(m, s, a, d, mk_apply_arena(a)) ? MK_ENOTFOUND : MK_ELIMIT;
+    if (d->role == SPAN_VOICE)
         broker_observe_answer(m, s, a, d, mk_apply_arena(a));
     else
         broker_observe_market(m, a, d, mk_apply_arena(a));
     return MK_ENOTFOUND;
 }
 
+static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    const struct broker_machine *b = SOCIETY_OF(m, broker_machine);
+
+    mk_caps_put(io, (struct mk_cap){"spent_coupons", mk_map_count(s, BROKER_SPENT),
+                                    BROKER_SPENT_MAX, .remedy = BROKER_SPENT_REMEDY});
+    mk_caps_put(io, society_rolling_cap("purchases", b->purchases.n, SOCIETY_KEYS_MAX));
+}
+
 int broker_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("broker", broker_surfaces),
-                                              .query = society_query_length};
+                                              .query = society_query_length, .revision = 1,
+                                              .caps = machine_caps};
     static const struct span_rules rules = {
         .cited = {[SPAN_VOICE] = {{&voice_surfaces[VOICE_ANSWERS], "seq"}},
                   [SPAN_JUDGE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
                   [SPAN_MARKET] = {{&market_surfaces[MARKET_ROUNDS], "seq"}}},
         .key = machine_observe,
         .seal = broker_close_slot,
-        .command = broker_apply};
+        .command = broker_apply,
+        .unpaced = true};
     struct broker_machine *m = mk_alloc(sizeof *m);
 
     m->base = (struct society_machine){{&ops}, &broker_progress_type, &m->progress};

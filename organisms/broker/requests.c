@@ -120,7 +120,7 @@ static bool requests_admit(struct broker_machine *m, struct mk_apply *a, struct 
     return true;
 }
 
-void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_apply *a,
+bool broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_apply *a,
                          const struct span_datum *d, struct mk_arena *arena)
 {
     struct broker_job job = {
@@ -131,12 +131,14 @@ void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_app
     size_t n = 0;
 
     if (mk_decode(&pool, &unseal_pool_type, d->commit->payload, arena, NULL) != 0)
-        return;
+        return true;
     if (pool.cause.tag == lattice_cause_Done)
         m->progress.opened_slot = pool.slot;
     open = requests_of_slot(m, pool.slot);
-    if (pool.orders.n == 0 || open.first < open.end || !requests_end_at(s, pool.slot, job.due_ms))
-        return;
+    if (pool.orders.n == 0 || open.first < open.end)
+        return true;
+    if (!requests_end_at(s, pool.slot, job.due_ms))
+        return false;
     admitted = mk_arena_take(arena, pool.orders.n * sizeof *admitted);
     for (uint16_t i = 0; i < pool.orders.n; i++) {
         struct mk_bytes tx = pool.orders.v[i].tx;
@@ -148,6 +150,7 @@ void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_app
     job.work.u.infer = (struct broker_infer){pool.slot, {admitted, n}};
     if (n > 0)
         society_publish(a, BROKER_JOBS, &job);
+    return true;
 }
 
 /* --- answers ---------------------------------------------------------------------------------- */

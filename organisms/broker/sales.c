@@ -52,7 +52,8 @@ void broker_observe_market(struct broker_machine *m, struct mk_apply *a, const s
     case market_step_Posted:
         if (sales_is_ours(a, &e.event.u.posted))
             coa_table_put(&m->lots, &e.lot);
-        coa_table_trim(&m->lots, SPAN_CASES_MAX);
+        /* A market holds more than SPAN_CASES_MAX lots once its operator uses the reserve. */
+        coa_table_trim(&m->lots, m->base.machine.revision > 0 ? SOCIETY_KEYS_MAX : SPAN_CASES_MAX);
         break;
     case market_step_Cleared:
         sales_cleared(m, &e.lot, e.event.u.cleared.awards);
@@ -86,6 +87,7 @@ static int sales_issue(struct broker_machine *m, const struct span *s, struct mk
         lattice_record_id("broker", mk_apply_deployment(a), &broker_issue_type, issue);
     const struct broker_purchase *found = sales_find(m, &issue->lot, &issue->peer);
     struct broker_purchase p;
+    struct mk_bytes mint;
 
     if (found == NULL || !found->paid)
         return mk_refuse(a, "unpaid: the broker has not seen this peer win and pay for that lot");
@@ -94,7 +96,9 @@ static int sales_issue(struct broker_machine *m, const struct span *s, struct mk
     p = *found;
     if (p.issue.some && !mk_id_eq(&p.issue.v, &id))
         return mk_refuse(a, "issued: the coupons of this purchase were collected before");
-    if (p.minted > 0)
+    /* Once `mint` has lost them, the same points are minted again, which gives the same coupons. */
+    if (p.minted > 0 && (m->base.machine.revision == 0 ||
+                         mk_stream_get(mk_apply_surfaces(a), BROKER_MINT, p.minted, &mint) == 0))
         return sales_deliver(a, &p);
     if (span_now(s) < p.due_ms)
         return 0; /* the workers have the job */
@@ -114,20 +118,24 @@ static int sales_mint(struct broker_machine *m, struct mk_apply *a, struct broke
     const struct broker_purchase *found = sales_find(m, &mint->lot, &mint->to);
     struct broker_totals *totals = &m->progress.totals;
     struct broker_purchase p;
+    bool again;
 
     if (broker_seat_of(&m->content, mk_apply_sender(a)) == m->content.workers.n)
         return mk_refuse(a, "sender: only a worker mints");
     if (found == NULL || !found->issue.some)
         return mk_refuse(a, "lot: no Issue waits for these coupons");
-    if (found->minted > 0)
+    if (found->minted > 0 && found->blinded.n == 0)
         return 0; /* another worker was faster */
     if (!broker_mint_verify(&m->content.mint, found->blinded, mint))
         return mk_refuse(a, "proof: these points were not evaluated with the content's mint");
     society_publish(a, BROKER_MINT, mint);
     p = *found;
+    again = p.minted > 0;
     p.minted = mint->seq;
     p.blinded.n = 0;
     coa_table_put(&m->purchases, &p);
+    if (again)
+        return 0;
     totals->sold += p.quantity;
     totals->prepaid_microusd = mk_add_sat(totals->prepaid_microusd, p.microusd);
     broker_publish_books(m, a);

@@ -8,6 +8,10 @@
 #include "broker/prompt.h"
 #include "society/observer.h"
 
+/** A coupon stays spent as long as its mint is in use, so `broker sell` stops here. */
+#define BROKER_SPENT_MAX (1u << 20)
+#define BROKER_SPENT_REMEDY "replace the mint, as the broker's runbook says"
+
 #define BROKER_VOTE_TABLE(F, S)                            \
     F(S, mk_u8, worker)                                    \
     F(S, broker_outcome, outcome) /* Agreed or Declined */ \
@@ -76,7 +80,8 @@ void broker_settle(struct broker_result *io, struct broker_votes votes, size_t w
                    unsigned needs, struct mk_arena *arena);
 
 /* requests.c */
-void broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_apply *a,
+/** False: too many slots are open, so its prompts get no result. */
+bool broker_observe_pool(struct broker_machine *m, struct span *s, struct mk_apply *a,
                          const struct span_datum *d, struct mk_arena *arena);
 void broker_observe_answer(struct broker_machine *m, struct span *s, struct mk_apply *a,
                            const struct span_datum *d, struct mk_arena *arena);

@@ -104,6 +104,7 @@ static void machine_fold(struct mk_machine *m, struct span_case *bin, const stru
         at++;
     if (at == n || memcmp(&rows[at].tick.member, member, sizeof *member) != 0)
         memmove(rows + at + 1, rows + at, (n++ - at) * sizeof *rows);
+    n = mk_min(n, SPAN_DEPLOYMENTS_MAX); /* seats may change hands within a bin */
     rows[at] = (struct correlate_row){d->commit->pointer, tick.price.mantissa};
     mk_buf_clear(bin->kept);
     mk_encode(bin->kept, &correlate_rows_type, &(struct correlate_rows){rows, n});
@@ -154,6 +155,7 @@ int correlate_machine_new(struct mk_machine **ret, const struct correlate *conte
                                    .key = machine_key,
                                    .fold = machine_fold,
                                    .seal = machine_seal,
-                                   .metrics = machine_metrics};
+                                   .metrics = machine_metrics,
+                                   .unpaced = true};
     return society_observe(ret, &c->base, &c->rules, &content->frame, reterr);
 }

@@ -13,7 +13,8 @@ MK_STRUCT_DEFINE(ledger_shared, "Shared", LEDGER_SHARED_TABLE)
 MK_STRUCT_DEFINE(ledger_account, "Account", LEDGER_ACCOUNT_TABLE)
 MK_STRUCT_DEFINE(ledger_balance, "Balance", LEDGER_BALANCE_TABLE)
 
-#define PAYMENTS_MAX 1024u /* a block has at most 240 orders; Shared must fit into a value */
+#define PAYMENTS_MAX 1024u      /* a block has at most 240 orders; Shared must fit into a value */
+#define ACCOUNTS_MAX (1u << 20) /* advised; a balance is money, so none is dropped beyond it */
 
 const struct mk_surface_spec ledger_surfaces[LEDGER_SURFACES] = {
     {MK_SURFACE_MAP, "shared", &society_at_type, &ledger_shared_type},
@@ -90,7 +91,9 @@ static int ledger_take_refund(struct mk_machine *m, struct span *s, struct mk_ap
     (void)ret_key;
     if (mk_apply_get(a, LEDGER_SHARED, &at) != NULL)
         return MK_ESTALE;
-    if (refund != NULL && refund->payments.n <= PAYMENTS_MAX)
+    if (refund != NULL && refund->payments.n > PAYMENTS_MAX)
+        return MK_ELIMIT;
+    if (refund != NULL)
         ledger_book(l, a, &at,
                     &(struct ledger_shared){society_next_seq(a, LEDGER_SHARED),
                                             ledger_merge(&refund->payments, mk_apply_arena(a)),
@@ -105,14 +108,24 @@ static void ledger_metrics(const struct mk_machine *m, const struct mk_surfaces 
     mk_metric_put(out, &metrics[0], NULL, SOCIETY_OF(m, ledger_machine)->rows);
 }
 
+static void ledger_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    (void)m;
+    mk_caps_put(io, society_rolling_cap("slots", mk_map_count(s, LEDGER_SHARED), SOCIETY_KEYS_MAX));
+    mk_caps_put(io, (struct mk_cap){"accounts", mk_map_count(s, LEDGER_BALANCES), ACCOUNTS_MAX,
+                                    .remedy = "spread the lattices over several ledgers"});
+}
+
 static int ledger_open(struct mk_machine **ret, const struct coa_start *start,
                        struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("ledger", ledger_surfaces)};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("ledger", ledger_surfaces),
+                                              .caps = ledger_caps};
     static const struct span_rules rules = {
         .cited[SPAN_VOICE] = {{&tally_surfaces[TALLY_REFUNDS], "slot"}},
         .key = ledger_take_refund,
-        .metrics = ledger_metrics};
+        .metrics = ledger_metrics,
+        .unpaced = true};
     struct ledger_machine *l;
 
     if (society_lattices_check(start->content, reterr) != 0)

@@ -1,12 +1,16 @@
 /* cards.c - the map `scores`: which key has which card, and until when (state.h).
  *
  * A key's card has the lowest score of all members that it has signed for. Dismissed ones count
- * too, or dismissing a bad member would clear its key. */
+ * too, or dismissing a bad member would clear its key. For the same reason a low score outlasts
+ * its member's seat, and fades as it would have there. */
 #include "reputation/state.h"
 
 #include <mosaik/standing.h>
 
 #define MEMBER_KEYS_MAX 64u /* the newest keys of one member that are remembered */
+#define DEFICIT_BITS 16u
+
+MK_STRUCT_DEFINE(reputation_former, "ReputationFormer", REPUTATION_FORMER_TABLE)
 
 #define CLAIM_TABLE(F, S)   \
     F(S, mk_peer, key)      \
@@ -29,6 +33,45 @@ bool reputation_add_signer(struct reputation_machine *r, const struct mk_member_
     return true;
 }
 
+void reputation_forget_signers(struct reputation_machine *r, const struct mk_member_id *member)
+{
+    const struct reputation_subject *subject = coa_table_find(&r->subjects, member);
+    const struct coa_range keys = coa_table_range(&r->signers, member, sizeof *member);
+    uint64_t deficit =
+        subject != NULL ? mk_sub_sat(r->content.prior_bps, subject->entry.score_bps) : 0;
+
+    for (size_t i = keys.first; deficit > 0 && i < keys.end; i++) {
+        const struct reputation_signer *signer = coa_table_at(&r->signers, i);
+        struct reputation_former *former =
+            coa_table_ensure(&r->former, &(struct reputation_former){signer->key});
+
+        former->deficit = mk_max(former->deficit, deficit << DEFICIT_BITS);
+    }
+    coa_table_trim(&r->former, REPUTATION_FORMER_MAX);
+    coa_table_remove_range(&r->signers, keys);
+}
+
+void reputation_fade_former(struct reputation_machine *r)
+{
+    for (size_t i = r->former.n; i-- > 0;) {
+        struct reputation_former *former = coa_table_at(&r->former, i);
+
+        former->deficit = (uint64_t)society_fade(former->deficit, 1, r->content.half_life);
+        if (former->deficit >> DEFICIT_BITS == 0)
+            coa_table_remove(&r->former, former);
+    }
+}
+
+/* The best score that a key can have, for the members that it signed for and that are gone. */
+static uint16_t cards_ceiling(const struct reputation_machine *r, const struct mk_peer *key)
+{
+    const struct reputation_former *former = coa_table_find(&r->former, key);
+
+    if (former == NULL)
+        return SOCIETY_BPS;
+    return (uint16_t)mk_sub_sat(r->content.prior_bps, former->deficit >> DEFICIT_BITS);
+}
+
 /* Fills `claims` with every key that has a card or may get one. */
 static void cards_gather(struct coa_table *claims, const struct reputation_machine *r,
                          const struct span *s, const struct mk_surfaces *surfaces)
@@ -48,8 +91,8 @@ static void cards_gather(struct coa_table *claims, const struct reputation_machi
         if (subject == NULL)
             continue;
         claim = coa_table_ensure(claims, &(struct reputation_claim){signer->key, SOCIETY_BPS});
-        if (subject->entry.score_bps < claim->score_bps)
-            claim->score_bps = subject->entry.score_bps;
+        claim->score_bps = (uint16_t)mk_min(mk_min(claim->score_bps, subject->entry.score_bps),
+                                            cards_ceiling(r, &signer->key));
         if (subject->entry.samples >= r->content.least && reputation_present(r, s, &signer->member))
             claim->earned = true;
     }

@@ -107,8 +107,7 @@ static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
         machine_hear_game(r, s, d);
         break;
     case reputation_rule_Served:
-        reputation_served_hear(r, s, d);
-        break;
+        return reputation_served_hear(r, s, d) ? MK_ENOTFOUND : MK_ELIMIT;
     }
     return MK_ENOTFOUND;
 }
@@ -179,6 +178,38 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
     mk_metric_put(out, &reputation_metrics[METRIC_ANSWERS], NULL, r->progress.answers);
 }
 
+/* The tables of the other rules are empty. */
+static void machine_forget(struct mk_machine *m, size_t number, const struct mk_member_id *member)
+{
+    struct reputation_machine *r = machine_of(m);
+
+    society_questions_forget(&r->questions, number, member);
+    reputation_ratings_forget(r, member);
+    reputation_forget_signers(r, member);
+    coa_table_remove(&r->subjects, member);
+    if (m->revision == 0) /* the frame's revision comes first, and snapshots lack the table yet */
+        coa_table_clear(&r->former);
+}
+
+static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    const struct reputation_machine *r = machine_of(m);
+
+    (void)s;
+    mk_caps_put(io, society_rolling_cap("scores", r->subjects.n, REPUTATION_SUBJECTS_MAX));
+    mk_caps_put(io, society_rolling_cap("keys", r->signers.n, SOCIETY_KEYS_MAX));
+    mk_caps_put(io, society_rolling_cap("former_keys", r->former.n, REPUTATION_FORMER_MAX));
+    if (r->questions.open.type != NULL)
+        society_questions_caps(&r->questions, io);
+    if (r->deals.type != NULL) {
+        mk_caps_put(io, society_rolling_cap("rights_to_rate", r->deals.n, SOCIETY_KEYS_MAX));
+        mk_caps_put(io, society_rolling_cap("waiting_statements", r->waiting.n, SOCIETY_KEYS_MAX));
+    }
+    if (r->grants.type != NULL)
+        mk_caps_put(io, society_rolling_cap("grants", r->grants.n, SOCIETY_KEYS_MAX));
+}
+
 static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
     const struct reputation_machine *r = machine_of(m);
@@ -230,7 +261,9 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .snapshot = society_machine_snapshot,
                                               .restore = machine_restore,
                                               .waits_for = machine_waits_for,
-                                              .free = society_machine_free};
+                                              .free = society_machine_free,
+                                              .revision = 1,
+                                              .caps = machine_caps};
     const struct reputation *c = s->content;
     struct reputation_machine *r = mk_alloc(sizeof *r);
 
@@ -240,7 +273,8 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                    .seal = machine_seal,
                                    .command = machine_command,
                                    .metrics = machine_metrics,
-                                   .advanced = machine_advanced};
+                                   .advanced = machine_advanced,
+                                   .forget_member = machine_forget};
     r->progress.renew_ms = r->progress.closes_ms = UINT64_MAX;
     society_machine_table(&r->base, &r->subjects, &reputation_subject_type,
                           sizeof(struct mk_member_id));
@@ -249,5 +283,7 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
     society_machine_table(&r->base, &r->staff, &mk_peer_type, sizeof(struct mk_peer));
     society_machine_heard(&r->base, &r->heard);
     machine_init_rule(r);
+    society_machine_since(&r->base, 1, NULL, NULL);
+    society_machine_table(&r->base, &r->former, &reputation_former_type, sizeof(struct mk_peer));
     return society_observe(ret, &r->base, &r->rules, &c->frame, reterr);
 }

@@ -139,8 +139,20 @@ void reputation_ratings_hear(struct reputation_machine *r, struct span *s,
 
         if (!ratings_count(r, s, &x))
             coa_table_ensure(&r->waiting, &x);
-        coa_table_trim_range(&r->waiting, coa_table_range(&r->waiting, &x.rater, sizeof x.rater),
-                             SOCIETY_WAITING_MAX);
+        society_trim_waiting(&r->waiting, s, &x.rater);
+    }
+}
+
+void reputation_ratings_forget(struct reputation_machine *r, const struct mk_member_id *member)
+{
+    society_forget(&r->waiting, member);
+    society_forget(&r->edges, member);
+    for (size_t i = 0; i < r->edges.n;) {
+        const struct reputation_regard *first = coa_table_at(&r->edges, i);
+        const struct reputation_regard of_it = {first->rater, *member};
+
+        coa_table_remove(&r->edges, &of_it);
+        i = coa_table_range(&r->edges, &of_it.rater, sizeof of_it.rater).end;
     }
 }
 

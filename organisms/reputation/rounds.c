@@ -101,6 +101,7 @@ void reputation_end_round(struct reputation_machine *r, const struct span *s, st
                         ? e->score_bps
                         : REPUTATION_UNRANKED;
     }
+    reputation_fade_former(r);
     reputation_issue_cards(r, s, a);
     rounds_publish(r, s, a, scores);
 }

@@ -27,7 +27,7 @@ void reputation_served_init(struct reputation_machine *r)
     society_machine_table(&r->base, &r->grants, &reputation_grant_type, sizeof(struct mk_id));
 }
 
-static void served_grant(struct reputation_machine *r, struct span *s,
+static bool served_grant(struct reputation_machine *r, struct span *s,
                          const struct compute_grant *g, const struct mk_evidence_pointer *pointer)
 {
     struct reputation_grant *row =
@@ -35,7 +35,7 @@ static void served_grant(struct reputation_machine *r, struct span *s,
 
     *row = (struct reputation_grant){row->id,     g->provider, g->valid_from,
                                      g->valid_to, row->used,   *pointer};
-    span_open(s, MK_ID_BYTES(&row->id), mk_add_sat(g->valid_to, r->content.frame.window));
+    return span_open(s, MK_ID_BYTES(&row->id), mk_add_sat(g->valid_to, r->content.frame.window));
 }
 
 static void served_log(struct reputation_machine *r, const struct compute_log *log)
@@ -57,19 +57,21 @@ static void served_card(struct reputation_machine *r, const struct compute_card 
     reputation_add_signer(r, &provider, &card->operator);
 }
 
-void reputation_served_hear(struct reputation_machine *r, struct span *s,
+bool reputation_served_hear(struct reputation_machine *r, struct span *s,
                             const struct span_datum *d)
 {
     const void *value = d->value;
     const struct mk_type *type = value != NULL ? d->commit->spec->value : NULL;
+    bool fits = true;
 
     if (type == &compute_grant_type)
-        served_grant(r, s, value, &d->commit->pointer);
+        fits = served_grant(r, s, value, &d->commit->pointer);
     else if (type == &compute_log_type)
         served_log(r, value);
     else if (type == &compute_card_type)
         served_card(r, value);
     coa_table_trim(&r->grants, SOCIETY_KEYS_MAX);
+    return fits;
 }
 
 void reputation_served_end(struct reputation_machine *r, struct span *s, struct mk_bytes grant)

@@ -26,6 +26,13 @@ MK_STRUCT_DECLARE(reputation_subject, REPUTATION_SUBJECT_TABLE)
     F(S, mk_peer, key)
 MK_STRUCT_DECLARE(reputation_signer, REPUTATION_SIGNER_TABLE)
 
+/** A key of a member that has lost its seat, while that member's score is below the prior. */
+#define REPUTATION_FORMER_TABLE(F, S) \
+    F(S, mk_peer, key)                \
+    F(S, mk_u64, deficit) /* below the prior, in 2^-16 basis points */
+MK_STRUCT_DECLARE(reputation_former, REPUTATION_FORMER_TABLE)
+#define REPUTATION_FORMER_MAX 4096u
+
 #define REPUTATION_PROGRESS_TABLE(F, S)                                            \
     F(S, mk_bool, in_round)                                                        \
     F(S, mk_u64, renew_ms)  /* when a card next needs renewal or removal */        \
@@ -38,7 +45,7 @@ struct reputation_machine {
     struct reputation content;
     struct span_rules rules;
     struct reputation_progress progress;
-    struct coa_table subjects, signers, staff, heard;
+    struct coa_table subjects, signers, staff, heard, former;
     struct society_questions questions;     /* brier, log */
     struct coa_table deals, waiting, edges; /* share, trust */
     struct coa_table grants;                /* served */
@@ -60,6 +67,10 @@ void reputation_end_round(struct reputation_machine *r, const struct span *s, st
 /** Notes that a key signs for a member. True if that is new. */
 bool reputation_add_signer(struct reputation_machine *r, const struct mk_member_id *member,
                            const struct mk_peer *key);
+/** Forgets a member's keys, but not at once that they signed for a low score. */
+void reputation_forget_signers(struct reputation_machine *r, const struct mk_member_id *member);
+/** A round has ended, so those low scores fade. */
+void reputation_fade_former(struct reputation_machine *r);
 /** Brings the map `scores` up to date. */
 void reputation_issue_cards(struct reputation_machine *r, const struct span *s, struct mk_apply *a);
 int reputation_set_staff(struct reputation_machine *r, const struct span *s, struct mk_apply *a,
@@ -70,13 +81,15 @@ void reputation_ratings_init(struct reputation_machine *r);
 /** new_signer: d has shown a key of its member for the first time. */
 void reputation_ratings_hear(struct reputation_machine *r, struct span *s,
                              const struct span_datum *d, bool new_signer);
+void reputation_ratings_forget(struct reputation_machine *r, const struct mk_member_id *member);
 /** Ends a round of `trust`: a score for each subject, in their order. */
 void reputation_ratings_trust(struct reputation_machine *r, uint16_t *ret_scores,
                               const struct span *s);
 
 /* served.c */
 void reputation_served_init(struct reputation_machine *r);
-void reputation_served_hear(struct reputation_machine *r, struct span *s,
+/** False: there is no room to score that grant. */
+bool reputation_served_hear(struct reputation_machine *r, struct span *s,
                             const struct span_datum *d);
 void reputation_served_end(struct reputation_machine *r, struct span *s, struct mk_bytes grant);
 

@@ -90,12 +90,28 @@ static int roll_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
     return MK_ENOTFOUND;
 }
 
+static void roll_forget(struct mk_machine *m, size_t number, const struct mk_member_id *member)
+{
+    (void)number;
+    society_forget(&SOCIETY_OF(m, roll_machine)->cards, member);
+}
+
+static void roll_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    (void)m;
+    mk_caps_put(io, society_rolling_cap("cards", mk_map_count(s, FABRIC_SCORES), SOCIETY_KEYS_MAX));
+}
+
 static int roll_open(struct mk_machine **ret, const struct coa_start *start,
                      struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("roll", fabric_surfaces)};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("roll", fabric_surfaces),
+                                              .caps = roll_caps};
     static const struct span_rules rules = {
-        .cited[SPAN_VOICE] = {{&fabric_surfaces[FABRIC_ATTESTED], "seq"}}, .key = roll_key};
+        .cited[SPAN_VOICE] = {{&fabric_surfaces[FABRIC_ATTESTED], "seq"}},
+        .key = roll_key,
+        .unpaced = true,
+        .forget_member = roll_forget};
     const struct roll *content = start->content;
     struct roll_machine *r = mk_alloc(sizeof *r);
 

@@ -105,14 +105,29 @@ static void shards_metrics(const struct mk_machine *m, const struct mk_surfaces 
     mk_metric_put(out, &metrics[0], NULL, mk_map_count(s, SHARDS_AVAILABLE));
 }
 
+static void shards_forget(struct mk_machine *m, size_t number, const struct mk_member_id *member)
+{
+    (void)number;
+    society_forget(&SOCIETY_OF(m, shards_machine)->claims, member);
+}
+
+static void shards_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    (void)m;
+    mk_caps_put(io,
+                society_rolling_cap("blobs", mk_map_count(s, SHARDS_AVAILABLE), SOCIETY_KEYS_MAX));
+}
+
 static int shards_open(struct mk_machine **ret, const struct coa_start *start,
                        struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("shards", shards_surfaces)};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("shards", shards_surfaces),
+                                              .caps = shards_caps};
     static const struct span_rules rules = {
         .cited[SPAN_VOICE] = {{&voice_surfaces[VOICE_SHARDS], "seq"}},
         .key = shards_key,
-        .metrics = shards_metrics};
+        .metrics = shards_metrics,
+        .forget_member = shards_forget};
     const struct shards *content = start->content;
     struct shards_machine *x = mk_alloc(sizeof *x);
 

@@ -44,15 +44,39 @@ int society_check_quorum(const void *content, struct mk_fault *reterr)
     return span_check_roles(content, 1u << SPAN_VOICE, reterr);
 }
 
+static void observer_forget_deployment(struct mk_machine *machine,
+                                       const struct mk_member_id *member,
+                                       const struct mk_id *deployment)
+{
+    struct society_machine *m = mk_container_of(machine, struct society_machine, machine);
+
+    for (unsigned i = 0; i < m->n_tables; i++)
+        if (m->tables[i]->type == &society_heard_type)
+            coa_table_remove(m->tables[i], &(struct society_heard){*member, *deployment});
+}
+
 int society_observe(struct mk_machine **ret, struct society_machine *m,
                     const struct span_rules *rules, const struct span_frame *frame,
                     struct mk_fault *reterr)
 {
-    int rv = span_machine_new(ret, &m->machine, rules, frame, reterr);
+    struct span_rules all = *rules;
+    int rv;
 
+    all.forget_deployment = observer_forget_deployment;
+    rv = span_machine_new(ret, &m->machine, &all, frame, reterr);
     if (rv != 0)
         m->machine.ops->free(&m->machine);
     return rv;
+}
+
+void society_forget(struct coa_table *t, const struct mk_member_id *member)
+{
+    coa_table_remove_range(t, coa_table_range(t, member, sizeof *member));
+}
+
+struct mk_cap society_rolling_cap(const char *name, size_t used, size_t allowed)
+{
+    return (struct mk_cap){name, used, allowed, .rolls = true};
 }
 
 int society_query_length(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,

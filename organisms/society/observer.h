@@ -33,7 +33,7 @@
 /** span_check() for an organism that observes voices alone, and needs a window or a quorum. */
 int society_check_window(const void *content, struct mk_fault *reterr);
 int society_check_quorum(const void *content, struct mk_fault *reterr);
-/** span_machine_new(), but m is also freed on failure. */
+/** span_machine_new(), but m is also freed on failure. It supplies the rules' forget_deployment. */
 int society_observe(struct mk_machine **ret, struct society_machine *m,
                     const struct span_rules *rules, const struct span_frame *frame,
                     struct mk_fault *reterr);
@@ -43,6 +43,11 @@ void society_machine_heard(struct society_machine *m, struct coa_table *heard);
  * rule of voice_check() or its `seq` does not ascend. */
 const void *society_hear(struct coa_table *heard, enum voice_stream stream,
                          const struct span_datum *d);
+
+/** Removes the rows of a table whose keys begin with this member. */
+void society_forget(struct coa_table *t, const struct mk_member_id *member);
+/** The cap of a table that forgets its oldest rows. */
+struct mk_cap society_rolling_cap(const char *name, size_t used, size_t allowed);
 
 /** A query function. It answers a surface's name with the number of its commits, so that a reader
  * knows when it has them all. */

@@ -15,6 +15,7 @@ MK_STRUCT_DEFINE(society_waiting, "SocietyWaiting", WAITING_TABLE)
 
 /* Machine time lags the judge's clock, so a punctual answer can seem this much too early. */
 #define ANSWER_AHEAD_MS 2500u
+#define UNREVISED_WAITING_MAX 256u
 
 void society_questions_init(struct society_machine *m, struct society_questions *q)
 {
@@ -47,6 +48,35 @@ void society_questions_end(struct society_questions *q, const struct mk_id *ques
     coa_table_remove_range(&q->statements,
                            coa_table_range(&q->statements, question, sizeof *question));
     coa_table_remove(&q->open, question);
+}
+
+void society_questions_forget(struct society_questions *q, size_t number,
+                              const struct mk_member_id *member)
+{
+    for (size_t i = 0; i < q->open.n; i++) {
+        struct society_question *question = coa_table_at(&q->open, i);
+
+        question->voices.b[number / 8] &= (uint8_t) ~(1u << number % 8);
+        coa_table_remove(&q->statements, &(struct society_statement){question->id, {*member}});
+    }
+    society_forget(&q->waiting, member);
+}
+
+void society_questions_caps(const struct society_questions *q, struct mk_caps *io)
+{
+    mk_caps_put(io, society_rolling_cap("open_questions", q->open.n, SOCIETY_QUESTIONS_MAX));
+    mk_caps_put(io, society_rolling_cap("past_questions", q->over.n, SOCIETY_KEYS_MAX));
+    mk_caps_put(io, society_rolling_cap("waiting_statements", q->waiting.n, SOCIETY_KEYS_MAX));
+}
+
+/* After an outage a voice's backlog may be observed before what it refers to. Its room holds four
+ * minutes of that, and nothing holds judges and markets back meanwhile. */
+void society_trim_waiting(struct coa_table *waiting, const struct span *s,
+                          const struct mk_member_id *member)
+{
+    coa_table_trim_range(waiting, coa_table_range(waiting, member, sizeof *member),
+                         span_revision(s) > 0 ? SOCIETY_WAITING_MAX : UNREVISED_WAITING_MAX);
+    coa_table_trim(waiting, SOCIETY_KEYS_MAX);
 }
 
 bool society_questions_decided(const struct society_questions *q, uint8_t *ret,
@@ -96,7 +126,7 @@ static int questions_record(struct society_questions *q, const struct society_qu
 }
 
 static int questions_state(struct society_questions *q, const struct society_question **ret,
-                           const struct society_statement *said)
+                           const struct span *s, const struct society_statement *said)
 {
     const struct society_waiting w = {said->pointer.member, said->question, *said};
 
@@ -106,8 +136,7 @@ static int questions_state(struct society_questions *q, const struct society_que
     if (coa_table_find(&q->over, &said->question) != NULL)
         return MK_ESTALE;
     coa_table_put(&q->waiting, &w);
-    coa_table_trim_range(&q->waiting, coa_table_range(&q->waiting, &w.member, sizeof w.member),
-                         SOCIETY_WAITING_MAX);
+    society_trim_waiting(&q->waiting, s, &w.member);
     return MK_ENOTFOUND;
 }
 
@@ -156,7 +185,7 @@ int society_questions_hear(struct society_questions *q, const struct society_que
     if (forecast != NULL) {
         said.question = forecast->question;
         said.p = forecast->p;
-        return questions_state(q, ret, &said);
+        return questions_state(q, ret, s, &said);
     }
     if (judged == NULL)
         return MK_ENOTFOUND;
@@ -165,5 +194,5 @@ int society_questions_hear(struct society_questions *q, const struct society_que
     said.question = judged->question;
     said.outcome =
         judged->event.tag == voice_event_Answer ? judged->event.u.answer.outcome : SOCIETY_VOID;
-    return questions_state(q, ret, &said);
+    return questions_state(q, ret, s, &said);
 }

@@ -10,7 +10,7 @@
 #include "span/span.h"
 
 #define SOCIETY_QUESTIONS_MAX 4096u /* open at once; then the oldest is dropped */
-#define SOCIETY_WAITING_MAX 256u    /* statements of one member that wait for something else */
+#define SOCIETY_WAITING_MAX 4096u   /* statements of one member that wait for something else */
 #define SOCIETY_VOID UINT8_MAX      /* the outcome of a question that was withdrawn */
 
 #define SOCIETY_QUESTION_TABLE(F, S) \
@@ -51,5 +51,13 @@ bool society_questions_decided(const struct society_questions *q, uint8_t *ret,
                                const struct span *s, const struct mk_id *question);
 /** Forgets all of a question except that it is over. */
 void society_questions_end(struct society_questions *q, const struct mk_id *question);
+/** For span_rules.forget_member. */
+void society_questions_forget(struct society_questions *q, size_t number,
+                              const struct mk_member_id *member);
+void society_questions_caps(const struct society_questions *q, struct mk_caps *io);
+
+/** Drops the oldest statements that wait, of this member and of all. Keys begin with the member. */
+void society_trim_waiting(struct coa_table *waiting, const struct span *s,
+                          const struct mk_member_id *member);
 
 #endif /* ORGANISMS_SOCIETY_QUESTIONS_H */

@@ -47,8 +47,10 @@ static void case_unlink(struct span *s, const struct span_open_case *c)
     memmove(s->by_due + d, s->by_due + d + 1, (s->n_cases - d) * sizeof s->by_due[0]);
 }
 
-static void case_free(struct span_open_case *c)
+static void case_free(struct span *s, struct span_open_case *c)
 {
+    for (size_t i = 0; i < s->n_seats; i++)
+        s->seats[i].n_cases -= s->seats[i].n_cases > 0 && span_case_has(c, i);
     mk_buf_done(&c->key);
     mk_buf_done(&c->kept);
     mk_free(c);
@@ -57,7 +59,25 @@ static void case_free(struct span_open_case *c)
 void span_cases_clear(struct span *s)
 {
     while (s->n_cases > 0)
-        case_free(s->by_key[--s->n_cases]);
+        case_free(s, s->by_key[--s->n_cases]);
+}
+
+void span_cases_forget(struct span *s, const struct span_seat *seat)
+{
+    size_t number = (size_t)(seat - s->seats);
+
+    for (size_t i = 0; seat->n_cases > 0 && i < s->n_cases; i++)
+        s->by_key[i]->spoke.b[number / 8] &= (uint8_t) ~(1u << (number % 8));
+}
+
+struct mk_cap span_cases_cap(const struct span *s)
+{
+    const struct span_rules *r = &s->rules;
+
+    return (struct mk_cap){r->cases != NULL ? r->cases : "cases", s->n_cases, SPAN_CASES_MAX,
+                           .remedy = r->cases_remedy != NULL
+                                         ? r->cases_remedy
+                                         : "wait until they end, or dismiss who opens them"};
 }
 
 static struct span_open_case *case_find(const struct span *s, struct mk_bytes key)
@@ -68,11 +88,11 @@ static struct span_open_case *case_find(const struct span *s, struct mk_bytes ke
                                                                                   : NULL;
 }
 
-bool span_open(struct span *s, struct mk_bytes key, uint64_t due)
+static bool case_open(struct span *s, struct mk_bytes key, uint64_t due, size_t most)
 {
     struct span_open_case *c = case_find(s, key);
 
-    if (c == NULL && s->n_cases == SPAN_CASES_MAX)
+    if (c == NULL && s->n_cases >= most)
         return false;
     if (c == NULL) {
         c = mk_alloc(sizeof *c);
@@ -86,6 +106,16 @@ bool span_open(struct span *s, struct mk_bytes key, uint64_t due)
     return true;
 }
 
+bool span_open(struct span *s, struct mk_bytes key, uint64_t due)
+{
+    return case_open(s, key, due, SPAN_CASES_MAX);
+}
+
+void span_open_admitted(struct span *s, struct mk_bytes key, uint64_t due)
+{
+    case_open(s, key, due, SPAN_CASES_ROOM);
+}
+
 void span_drop(struct span *s, struct mk_bytes key)
 {
     struct span_open_case *c = case_find(s, key);
@@ -93,7 +123,7 @@ void span_drop(struct span *s, struct mk_bytes key)
     if (c == NULL)
         return;
     case_unlink(s, c);
-    case_free(c);
+    case_free(s, c);
 }
 
 /* The case as the organism sees it. Returns whether all that are waited for have spoken. */
@@ -103,7 +133,7 @@ static bool case_view(const struct span *s, struct span_open_case *c, struct spa
 
     *ret = (struct span_case){mk_buf_bytes(&c->key), c->opened, c->due, .kept = &c->kept};
     for (size_t i = 0; i < s->n_seats; i++) {
-        bool spoke = (c->spoke.b[i / 8] >> (i % 8) & 1) != 0;
+        bool spoke = span_case_has(c, i);
         bool waited_for = span_seat_waited_for(s, &s->seats[i]);
 
         ret->spoke += spoke;
@@ -121,7 +151,7 @@ static void case_seal(struct span *s, struct mk_apply *a, struct span_open_case 
     case_unlink(s, c);
     case_view(s, c, &view);
     s->rules.seal(s->inner, s, a, &view);
-    case_free(c);
+    case_free(s, c);
 }
 
 static unsigned case_quorum(const struct span *s)
@@ -142,8 +172,8 @@ static bool case_ends_early(const struct span *s, const struct span_case *view)
            (s->rules.undecided == NULL || !s->rules.undecided(s->inner, s, view));
 }
 
-bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
-                    const struct span_seat *seat, const struct span_datum *d)
+bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key, struct span_seat *seat,
+                    const struct span_datum *d)
 {
     size_t number = (size_t)(seat - s->seats);
     struct span_open_case *c = case_find(s, key);
@@ -157,8 +187,10 @@ bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
             return false;
         c = case_find(s, key);
     }
-    if (d->role == SPAN_VOICE)
+    if (d->role == SPAN_VOICE && !span_case_has(c, number)) {
         c->spoke.b[number / 8] |= (uint8_t)(1u << (number % 8));
+        seat->n_cases++;
+    }
     all = case_view(s, c, &view);
     s->rules.fold(s->inner, &view, d);
     /* A case that outgrew its room ends at once, which bounds the state without cutting it. */

@@ -91,6 +91,11 @@ static const struct span_waiting *driver_first(const struct span_driver *d,
     return w != NULL && src->sent == NULL && driver_may_send(d, w->since_ns) ? w : NULL;
 }
 
+static size_t driver_allowance(const struct span_driver *d, const struct span_source *src)
+{
+    return span_allowance(d->span, &d->span->seats[src->seat]);
+}
+
 static bool driver_must_enrol(const struct span_driver *d, const struct span_source *src,
                               const struct span_waiting *w)
 {
@@ -133,10 +138,10 @@ static void driver_add_run(struct span_driver *d, struct batch *b, struct span_s
 {
     const struct mk_id *schemas[MK_EVIDENCE_MAX];
     const struct span_waiting *w = NULL;
-    size_t first = b->n;
+    size_t first = b->n, allowance = driver_allowance(d, src);
 
-    while ((w = span_source_next(src, w)) != NULL && !driver_must_enrol(d, src, w) &&
-           driver_add(b, w)) {
+    while (b->n - first < allowance && (w = span_source_next(src, w)) != NULL &&
+           !driver_must_enrol(d, src, w) && driver_add(b, w)) {
         schemas[b->n - 1] = &src->feeds[w->surface].schema;
         src->sent = driver_next_exec(d);
         d->turn = src->seat + 1;
@@ -157,7 +162,7 @@ static size_t driver_observe(struct span_driver *d, struct span_source *first)
     for (size_t i = 1; i < d->n_sources && !first->suspect; i++) {
         struct span_source *src = d->sources[(first->seat + i) % d->n_sources];
 
-        if (driver_first(d, src) == NULL)
+        if (driver_first(d, src) == NULL || driver_allowance(d, src) == 0)
             continue;
         if (!src->suspect && b.n + src->queued <= MK_EVIDENCE_MAX)
             driver_add_run(d, &b, src);
@@ -212,7 +217,8 @@ static void driver_choose(struct span_driver *d)
         struct span_source *src = d->sources[(turn + i) % d->n_sources];
         const struct span_waiting *w = driver_first(d, src);
 
-        if (w == NULL || driver_waits_for_time(d, w))
+        /* In this order, so that machine time reaches the end of a waiting voice's minute. */
+        if (w == NULL || driver_waits_for_time(d, w) || driver_allowance(d, src) == 0)
             continue;
         if (driver_must_enrol(d, src, w))
             driver_enrol(d, src, w);

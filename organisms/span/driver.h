@@ -33,6 +33,7 @@ struct span_feed {
 struct span_source {
     struct span_driver *driver;
     size_t seat;
+    struct span_member member; /* who had the seat at the last sync */
     struct mk_bond *bond;
     struct mk_bond_watch watch;
     uint64_t enrolled;       /* the version of the seat's record when the bond was opened */

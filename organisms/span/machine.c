@@ -41,6 +41,10 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
         s->inner->ops->waits_for != NULL ? s->inner->ops->waits_for(s->inner) : UINT64_MAX;
 
     due = mk_min(due, own);
+    /* A refused Enrol wakes nothing, so absent voices would keep their seats while all is quiet. */
+    if (m->revision > 0 && s->frame.enrol == span_enrolment_Open &&
+        s->n_seats >= SPAN_DEPLOYMENTS_MAX / 2)
+        due = mk_min(due, p->time_ms + COA_DAY_MS);
     return p->wake_ms > p->time_ms && p->wake_ms < due ? p->wake_ms : due;
 }
 
@@ -118,6 +122,39 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *surface
     return inner->ops->query(inner, surfaces, query, answer, reterr);
 }
 
+/* --- revisions and caps ----------------------------------------------------------------------- */
+
+uint16_t span_revision(const struct span *s)
+{
+    return s->machine.revision;
+}
+
+static void machine_revised(struct mk_machine *m, struct mk_apply *a)
+{
+    struct span *s = span_of(m);
+
+    (void)a;
+    for (size_t i = 0; i < s->n_seats; i++)
+        span_seat_trim(s, &s->seats[i]);
+}
+
+static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *surfaces,
+                         struct mk_caps *io)
+{
+    const struct span *s = span_of(m);
+
+    (void)surfaces;
+    if (s->frame.enrol != span_enrolment_Fixed) {
+        mk_caps_put(io, span_seats_cap(s));
+        mk_caps_put(io, (struct mk_cap){"barred_members", s->barred.n, SPAN_BARRED_MAX, true});
+    }
+    if (s->rules.seal != NULL)
+        mk_caps_put(io, span_cases_cap(s));
+    if (s->frame.attested_bps > 0)
+        mk_caps_put(io, (struct mk_cap){"attested_keys", s->cards.n, SPAN_CARDS_MAX,
+                                        .remedy = "give the fabric's cards a shorter life"});
+}
+
 /* --- opening and closing ---------------------------------------------------------------------- */
 
 static void machine_free(struct mk_machine *m)
@@ -129,6 +166,7 @@ static void machine_free(struct mk_machine *m)
     span_cases_clear(s);
     span_seats_clear(s);
     coa_table_clear(&s->cards);
+    coa_table_clear(&s->barred);
     mk_free(s);
 }
 
@@ -141,6 +179,7 @@ static int machine_configure(struct span *s, const struct span_frame *frame,
     if (mk_validate(&span_frame_type, frame, reterr) != 0 || span_check(frame, reterr) != 0)
         return MK_EMALFORMED;
     s->frame = *frame;
+    s->n_listed = frame->members.n;
     s->frame.members = (struct span_members){0}; /* the seats take their place */
     s->rules.cited[SPAN_CLOCK][0] = almanac_evidence;
     s->rules.cited[SPAN_FABRIC][0] = (struct mk_evidence_surface){&attested, "seq"};
@@ -165,6 +204,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
 
     s->rules = *rules;
     s->cards = (struct coa_table){&span_card_type, sizeof(struct mk_peer)};
+    s->barred = (struct coa_table){&span_barred_type, sizeof(struct mk_member_id)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);
@@ -182,7 +222,10 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .restore = span_restore,
                                      .advanced = machine_advanced,
                                      .waits_for = machine_waits_for,
-                                     .free = machine_free};
+                                     .free = machine_free,
+                                     .revision = 1,
+                                     .revised = machine_revised,
+                                     .caps = machine_caps};
     s->machine = (struct mk_machine){.ops = &s->ops, .inner = machine};
     *ret = &s->machine;
     return 0;

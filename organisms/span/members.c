@@ -73,19 +73,23 @@ struct span_history *span_seat_history(const struct span_seat *seat, const struc
     return NULL;
 }
 
+void span_seat_done(struct span_seat *seat)
+{
+    mk_arena_done(&seat->arena);
+    mk_free(seat->histories);
+    mk_evidence_book_done(&seat->book);
+}
+
 void span_seats_clear(struct span *s)
 {
-    for (size_t i = 0; i < s->n_seats; i++) {
-        mk_arena_done(&s->seats[i].arena);
-        mk_free(s->seats[i].histories);
-        mk_evidence_book_done(&s->seats[i].book);
-    }
+    for (size_t i = 0; i < s->n_seats; i++)
+        span_seat_done(&s->seats[i]);
     mk_free(s->seats);
     s->seats = NULL;
     s->n_seats = 0;
 }
 
-static bool member_retired(const struct span_seat *seat)
+bool span_seat_retired(const struct span_seat *seat)
 {
     return seat->n_histories > 0 && seat->histories[0].cursors[0].retired;
 }
@@ -102,14 +106,14 @@ static bool member_is_voice(const struct span_seat *seat)
 
 bool span_seat_waited_for(const struct span *s, const struct span_seat *seat)
 {
-    return member_is_voice(seat) && !member_retired(seat) && !member_silent(s, seat);
+    return member_is_voice(seat) && !span_seat_retired(seat) && !member_silent(s, seat);
 }
 
 const char *span_seat_state(const struct span *s, const struct span_seat *seat)
 {
     if (seat->activity.bars != 0)
         return (seat->activity.bars & SPAN_FORKED) != 0 ? "forked" : "dismissed";
-    if (member_retired(seat))
+    if (span_seat_retired(seat))
         return "retired";
     return seat->n_histories == 0 || member_silent(s, seat) ? "silent" : "heard";
 }
@@ -118,10 +122,7 @@ const char *span_seat_state(const struct span *s, const struct span_seat *seat)
 
 bool span_sent_by_operator(const struct mk_apply *a)
 {
-    const struct mk_founding *f = mk_apply_founding(a);
-
-    return f != NULL && f->default_operator.some &&
-           mk_peer_eq(&f->default_operator.v, mk_apply_sender(a));
+    return mk_apply_is_operator(a, mk_apply_sender(a));
 }
 
 /* The bars that the sender may set and lift. */
@@ -165,8 +166,24 @@ static int member_check_voices(const struct span *s, struct mk_apply *a, const s
     return 0;
 }
 
+/* lifted: the bars that the sender may lift. */
+static int member_check_bars(struct mk_apply *a, unsigned bars, unsigned lifted)
+{
+    if ((bars & SPAN_FORKED) != 0)
+        return mk_refuse(a, "forked: this member certified two histories and is heard no more");
+    if (bars != 0 && (bars & lifted) == 0)
+        return mk_refuse(a, "dismissed: only the operator who dismissed this member takes it back");
+    return 0;
+}
+
 static int member_check_new(const struct span *s, struct mk_apply *a, const struct span_enrol *e)
 {
+    const struct mk_member_id member = mk_member_id_of(&e->record.stable_id);
+    const struct span_barred *barred = coa_table_find(&s->barred, &member);
+
+    if (barred != NULL &&
+        member_check_bars(a, barred->bars, span_sent_by_operator(a) ? SPAN_DISMISSED : 0) != 0)
+        return MK_EREFUSED;
     if (s->frame.enrol == span_enrolment_Fixed)
         return mk_refuse(a, "enrol: this organism's members are fixed by its content");
     if (e->role >= SPAN_FABRIC || s->rules.cited[e->role][0].spec == NULL)
@@ -189,16 +206,15 @@ static int member_check_known(const struct span *s, struct mk_apply *a, const st
     if (seat->member.role != e->role)
         return mk_refuse(a, "role: this member is enrolled as %s",
                          span_role_name(seat->member.role));
-    if ((bars & SPAN_FORKED) != 0)
-        return mk_refuse(a, "forked: this member certified two histories and is heard no more");
-    if (bars != 0 && (bars & member_bars_of_sender(a, seat)) == 0)
-        return mk_refuse(a, "dismissed: only the operator who dismissed this member takes it back");
+    if (member_check_bars(a, bars, member_bars_of_sender(a, seat)) != 0)
+        return MK_EREFUSED;
     if (bars == 0 || s->frame.enrol == span_enrolment_Fixed)
         return 0;
     return member_check_voices(s, a, e);
 }
 
-/* Each member of the content has a place for its first deployment, whatever others enrol. */
+/* At revision 0 every deployment takes a place for good. Each member of the content has one for its
+ * first, whatever others enrol. */
 static bool member_has_room(const struct span *s, const struct span_seat *seat,
                             const struct mk_id *deployment)
 {
@@ -209,6 +225,19 @@ static bool member_has_room(const struct span *s, const struct span_seat *seat,
     for (size_t i = 0; i < s->n_seats; i++)
         n += s->seats[i].n_histories > 0 ? s->seats[i].n_histories : 1;
     return n < SPAN_DEPLOYMENTS_MAX;
+}
+
+/* A member that was never barred can always enrol its next deployment. */
+static int member_check_room(const struct span *s, struct mk_apply *a, const struct span_seat *seat,
+                             const struct mk_deployment *r)
+{
+    if (span_revision(s) == 0 && !member_has_room(s, seat, &r->deployment))
+        return mk_refuse(a, "enrol: %u deployments were enrolled, which is the limit",
+                         SPAN_DEPLOYMENTS_MAX);
+    if (span_revision(s) > 0 &&
+        (seat == NULL || (seat->activity.bars != 0 && span_seat_vacant(s, seat))))
+        return span_seats_admit(s, a, &r->operator);
+    return 0;
 }
 
 static void member_deploy(struct span_seat *seat, const struct mk_deployment *r)
@@ -239,17 +268,18 @@ int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol
 
     if (rv == 0)
         rv = member_check_record(s, a, e, seat);
+    if (rv == 0)
+        rv = member_check_room(s, a, seat, r);
     if (rv != 0)
         return rv;
-    if (!member_has_room(s, seat, &r->deployment))
-        return mk_refuse(a, "enrol: %u deployments were enrolled, which is the limit",
-                         SPAN_DEPLOYMENTS_MAX);
     if (seat == NULL)
-        seat = span_seat_add(s, &(struct span_member){r->stable_id, e->role, r->operator});
+        seat = span_seat_take(s, &(struct span_member){r->stable_id, e->role, r->operator});
     if (seat->activity.bars != 0 || r->version > seat->record.version)
         seat->activity.heard = span_now(s);
     seat->activity.bars &= (uint8_t)~member_bars_of_sender(a, seat);
     member_deploy(seat, r);
+    if (span_revision(s) > 0)
+        span_seat_trim(s, seat);
     return 0;
 }
 

@@ -2,7 +2,10 @@
  *
  * All pointers are resolved before any is taken, because a refusal must come before the first
  * change. A member that certified two histories is no reason to refuse: the command succeeds, and
- * marks that member as forked. */
+ * marks that member as forked.
+ *
+ * A voice that is ahead of its allowance waits: its cursor stays, so the drivers send those commits
+ * again later. At revision 0 the rate held for every role, and what exceeded it was dropped. */
 #include "span/state.h"
 
 #include <string.h>
@@ -80,7 +83,33 @@ static bool observe_within_rate(struct span_activity *x, uint64_t time_ms)
     return true;
 }
 
-static void observe_for_organism(struct span *s, struct mk_apply *a, const struct span_seat *seat,
+static bool observe_paced(const struct span *s, const struct span_seat *seat)
+{
+    return span_revision(s) == 0 || (seat->member.role == SPAN_VOICE && !s->rules.unpaced);
+}
+
+/* Without a window, a voice that waited for room might wait for ever. */
+static bool observe_has_case_share(const struct span *s, const struct span_seat *seat)
+{
+    const struct mk_cap cap = span_cases_cap(s);
+
+    return s->rules.fold == NULL || s->frame.window == 0 ||
+           mk_cap_has_share(&cap, seat->n_cases, 1);
+}
+
+size_t span_allowance(const struct span *s, const struct span_seat *seat)
+{
+    const struct span_activity *x = &seat->activity;
+
+    if (span_revision(s) == 0 || !observe_paced(s, seat))
+        return SIZE_MAX;
+    if (!observe_has_case_share(s, seat))
+        return 0;
+    return s->progress.time_ms - x->minute_ms >= MINUTE_MS ? SPAN_RATE_MAX
+                                                           : mk_sub_sat(SPAN_RATE_MAX, x->sent);
+}
+
+static void observe_for_organism(struct span *s, struct mk_apply *a, struct span_seat *seat,
                                  const struct span_datum *d, struct span_counts *counts)
 {
     struct mk_buf key = {0};
@@ -88,7 +117,8 @@ static void observe_for_organism(struct span *s, struct mk_apply *a, const struc
 
     if (rv == MK_ESTALE)
         counts->late++;
-    else if (rv == 0 && !span_case_fold(s, a, mk_buf_bytes(&key), seat, d))
+    else if ((rv == MK_ELIMIT && span_revision(s) > 0) ||
+             (rv == 0 && !span_case_fold(s, a, mk_buf_bytes(&key), seat, d)))
         counts->flood++;
     else
         counts->taken++;
@@ -116,13 +146,15 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
         counts->repeated++;
         return;
     }
+    if (span_allowance(s, seat) == 0)
+        return;
     if (cursor->index > 0)
         s->progress.lost += c->index - cursor->index - 1;
     *cursor = (struct span_cursor){c->index, c->pointer.commit, c->marker};
     seat->activity.heard = span_now(s);
     if (observe_for_frame(s, d))
         counts->taken++;
-    else if (!observe_within_rate(&seat->activity, s->progress.time_ms))
+    else if (observe_paced(s, seat) && !observe_within_rate(&seat->activity, s->progress.time_ms))
         counts->flood++;
     else if (s->frame.attested_bps > 0 && !span_cards_cover(s, d))
         counts->unattested++;

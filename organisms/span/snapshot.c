@@ -1,7 +1,7 @@
 /* snapshot.c - the frame's state as one datum, with the organism's own snapshot inside (state.h).
  *
  * The codec checks shapes and limits. What it cannot know is checked here, since a snapshot may
- * come from another machine. */
+ * come from another machine. From revision 1 the table of bars stands before the datum. */
 #include "span/state.h"
 
 #include <string.h>
@@ -46,7 +46,7 @@ MK_SEQ_DEFINE(span_saved_seats, span_saved_seat, SPAN_DEPLOYMENTS_MAX, 0)
 MK_STRUCT_DECLARE(span_saved_case, CASE_TABLE)
 MK_STRUCT_DEFINE(span_saved_case, "SpanCase", CASE_TABLE)
 MK_SEQ_DECLARE(span_saved_cases, span_saved_case)
-MK_SEQ_DEFINE(span_saved_cases, span_saved_case, SPAN_CASES_MAX, 0)
+MK_SEQ_DEFINE(span_saved_cases, span_saved_case, SPAN_CASES_ROOM, 0)
 
 #define SNAPSHOT_TABLE(F, S)      \
     F(S, span_progress, progress) \
@@ -100,6 +100,8 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
     if (s->inner->ops->snapshot != NULL)
         s->inner->ops->snapshot(s->inner, &inner);
     saved.inner = mk_buf_bytes(&inner);
+    if (m->revision > 0)
+        coa_table_save(&s->barred, out);
     mk_encode(out, &span_saved_type, &saved);
     mk_buf_done(&inner);
     mk_arena_done(&arena);
@@ -138,10 +140,12 @@ static bool snapshot_restore_case(struct span *s, const struct span_saved_case *
         (s->n_cases > 0 &&
          mk_bytes_cmp(mk_buf_bytes(&s->by_key[s->n_cases - 1]->key), saved->key) >= 0))
         return false;
-    span_open(s, saved->key, saved->due);
+    span_open_admitted(s, saved->key, saved->due);
     c = s->by_key[s->n_cases - 1];
     c->opened = saved->opened;
     c->spoke = saved->spoke;
+    for (size_t i = 0; i < s->n_seats; i++)
+        s->seats[i].n_cases += span_case_has(c, i);
     mk_buf_put(&c->kept, saved->kept.p, saved->kept.n);
     return true;
 }
@@ -169,11 +173,17 @@ static int snapshot_restore_all(struct span *s, const struct span_saved *saved,
 
 int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
+    struct mk_reader in = {snapshot.p, snapshot.n};
     struct mk_arena arena = {0};
     struct span_saved saved;
     int rv = MK_EMALFORMED;
 
-    if (mk_decode(&saved, &span_saved_type, snapshot, &arena, reterr) == 0)
+    coa_table_clear(&span_of(m)->barred);
+    if (m->revision > 0)
+        coa_table_load(&span_of(m)->barred, &in);
+    if (in.failed)
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of the frame is damaged");
+    if (mk_decode(&saved, &span_saved_type, MK_BYTES(in.p, in.n), &arena, reterr) == 0)
         rv = snapshot_restore_all(span_of(m), &saved, reterr);
     mk_arena_done(&arena);
     return rv;

@@ -224,8 +224,19 @@ static void source_follow(struct span_source *src)
     }
 }
 
+static void source_change_hands(struct span_source *src)
+{
+    source_unbind(src);
+    src->member = source_seat(src)->member;
+    src->paused_ns = 0;
+    src->suspect = false;
+    src->trouble.text[0] = '\0';
+}
+
 void span_source_sync(struct span_source *src)
 {
+    if (memcmp(&src->member, &source_seat(src)->member, sizeof src->member) != 0)
+        source_change_hands(src);
     if (source_seat(src)->activity.bars != 0) {
         source_unbind(src);
         return;

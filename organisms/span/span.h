@@ -14,6 +14,7 @@
 
 #include <coalition/modules.h>
 #include <coalition/service.h>
+#include <mosaik/cap.h>
 #include <mosaik/driver.h>
 #include <mosaik/evidence.h>
 
@@ -23,10 +24,11 @@ extern "C" {
 
 #define SPAN_CITED_MAX 3u         /* surfaces of one member */
 #define SPAN_MEMBERS_MAX 64u      /* members that a content names */
-#define SPAN_DEPLOYMENTS_MAX 240u /* ever enrolled, of all members together */
+#define SPAN_DEPLOYMENTS_MAX 240u /* present ones, so also the most members at once */
+#define SPAN_HISTORIES_MAX 8u     /* deployments of one member whose progress is remembered */
 #define SPAN_CASES_MAX 4096u      /* open at once */
 #define SPAN_KEPT_MAX (48u << 10) /* bytes that an organism keeps in one case */
-#define SPAN_RATE_MAX 1024u       /* commits of one member that count in a minute */
+#define SPAN_RATE_MAX 1024u       /* commits of one voice that are observed in a minute */
 #define SPAN_SEALS_MAX 64u        /* cases that one Seal ends */
 
 /* --- the content ------------------------------------------------------------------------------ */
@@ -120,11 +122,11 @@ void span_command_put(struct mk_buf *out, const struct span_command *c,
 void span_own_put(struct mk_buf *out, const struct mk_type *type, const void *command);
 
 /** What became of observed commits. */
-#define SPAN_COUNTS_TABLE(F, S)                                           \
-    F(S, mk_u64, taken)                                                   \
-    F(S, mk_u64, repeated)   /* not above the last one of its surface */  \
-    F(S, mk_u64, late)       /* its case is over */                       \
-    F(S, mk_u64, flood)      /* beyond SPAN_RATE_MAX or SPAN_CASES_MAX */ \
+#define SPAN_COUNTS_TABLE(F, S)                                          \
+    F(S, mk_u64, taken)                                                  \
+    F(S, mk_u64, repeated)   /* not above the last one of its surface */ \
+    F(S, mk_u64, late)       /* its case is over */                      \
+    F(S, mk_u64, flood)      /* dropped for lack of room */              \
     F(S, mk_u64, unattested) /* a signer has no card */
 MK_STRUCT_DECLARE(span_counts, SPAN_COUNTS_TABLE)
 
@@ -169,7 +171,8 @@ struct span_rules {
     /** With `early`: a quorum of 0 stands for more than half of all voices. */
     bool majority;
     /** Which case does d belong to? 0 and its key; MK_ENOTFOUND: none, or the machine took what it
-     * wanted; MK_ESTALE: that case is over. It may publish, and must not refuse. */
+     * wanted; MK_ESTALE: that case is over; MK_ELIMIT: the machine had no room for it, which counts
+     * as `flood`. It may publish, and must not refuse. */
     int (*key)(struct mk_machine *m, struct span *s, struct mk_apply *a, const struct span_datum *d,
                struct mk_buf *ret_key);
     /** Adds d to c->kept. May be NULL if key() never returns 0. */
@@ -188,16 +191,35 @@ struct span_rules {
     void (*advanced)(struct mk_machine *m, struct span *s, struct mk_apply *a);
     /** With `early`: should a case go on although only silent voices are missing? May be NULL. */
     bool (*undecided)(const struct mk_machine *m, const struct span *s, const struct span_case *c);
+    /** Its voices are services, whose commits come at the pace of their users. SPAN_RATE_MAX does
+     * not hold them back. */
+    bool unpaced;
+    /** The member of this number has left, and a new one gets its number. Drops all that is kept of
+     * it. May be NULL. */
+    void (*forget_member)(struct mk_machine *m, size_t number, const struct mk_member_id *member);
+    /** The same for one deployment; if it comes back, it is observed from the start. May be NULL.
+     */
+    void (*forget_deployment)(struct mk_machine *m, const struct mk_member_id *member,
+                              const struct mk_id *deployment);
+    /** The name and the remedy of the cap on cases (cap.h). NULL: the frame's own. */
+    const char *cases, *cases_remedy;
 };
+
+/** The revision of the frame's rules that is in force (machine.h). */
+uint16_t span_revision(const struct span *s);
 
 /** The time in the clock's unit. Machine time moves once a second, so it lags the wall clock. */
 uint64_t span_now(const struct span *s);
 /** Opens a case, or moves its end. key is copied. False: SPAN_CASES_MAX are open. */
 bool span_open(struct span *s, struct mk_bytes key, uint64_t due);
+/** The cap on open cases, for mk_cap_admit(). */
+struct mk_cap span_cases_cap(const struct span *s);
+/** span_open() for a case that mk_cap_admit() has admitted, perhaps into the reserve. */
+void span_open_admitted(struct span *s, struct mk_bytes key, uint64_t due);
 /** Forgets a case without sealing it, if it is open. */
 void span_drop(struct span *s, struct mk_bytes key);
 
-/** How many members there have been. Each keeps its number, and new ones get the next. */
+/** How many numbers are given out. Once all are, a new member gets that of one who has left. */
 size_t span_member_count(const struct span *s);
 /** A member by number or by id; NULL if it is unknown, dismissed or forked. */
 const struct span_member *span_member_at(const struct span *s, size_t number);
@@ -213,8 +235,9 @@ bool span_next_voice(const struct span *s, size_t *cursor, struct span_voice *re
 bool span_sent_by_operator(const struct mk_apply *a);
 
 /** Puts the frame around an organism's machine, of which it uses name, version, surfaces, query,
- * snapshot, restore, waits_for and free. machine is taken, rules are borrowed, frame is copied.
- * MK_EMALFORMED: the frame breaks a rule, or names a role that the rules do not cite. */
+ * snapshot, restore, waits_for, free, caps and revisions. machine is taken, rules are borrowed,
+ * frame is copied. MK_EMALFORMED: the frame breaks a rule, or names a role that the rules do not
+ * cite. */
 int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                      const struct span_rules *rules, const struct span_frame *frame,
                      struct mk_fault *reterr);

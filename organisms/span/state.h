@@ -3,6 +3,7 @@
  *   machine.c  commands and time           members.c   enrolment and dismissal
  *   observe.c  what becomes of a commit    cases.c     open cases, and their end
  *   cards.c    who is attested             snapshot.c  all of it as bytes
+ *   vacancies.c  how seats come back
  *
  * Whatever has a fixed size is a datum, so the codec writes and checks it in snapshots. */
 #ifndef ORGANISMS_SPAN_STATE_H
@@ -12,6 +13,8 @@
 #include "span/span.h"
 
 #define SPAN_CARDS_MAX 65536u
+#define SPAN_BARRED_MAX 4096u
+#define SPAN_CASES_ROOM (SPAN_CASES_MAX + SPAN_CASES_MAX / 16) /* with mk_cap_reserve() */
 
 /** Why a member is not heard. Each side lifts only its own bar, and nobody lifts a fork. */
 enum span_bar {
@@ -27,7 +30,7 @@ enum span_bar {
     F(S, mk_bool, retired) /* it was the marker */
 MK_STRUCT_DECLARE(span_cursor, SPAN_CURSOR_TABLE)
 
-/** One deployment of a member. Earlier ones are kept, so a return to one repeats nothing. */
+/** One deployment of a member. The last few are kept, so a return to one repeats nothing. */
 struct span_history {
     struct mk_id deployment;
     struct span_cursor cursors[SPAN_CITED_MAX];
@@ -40,7 +43,7 @@ struct span_history {
     F(S, mk_u32, sent)      /* commits in that minute */
 MK_STRUCT_DECLARE(span_activity, SPAN_ACTIVITY_TABLE)
 
-/** A member with what is known of it. A seat is never removed, so its number names it. */
+/** A member with what is known of it. A seat is never removed, but may change hands. */
 struct span_seat {
     struct span_member member;
     struct span_activity activity;
@@ -50,7 +53,14 @@ struct span_seat {
     size_t n_histories;
     /* A book for each member: one that claims another's deployment id cannot speak for it. */
     struct mk_evidence_book book;
+    size_t n_cases; /* open ones in which it has spoken; it follows from them */
 };
+
+/** A bar that has outlasted its member's seat. */
+#define SPAN_BARRED_TABLE(F, S) \
+    F(S, mk_member_id, member)  \
+    F(S, mk_u8, bars)
+MK_STRUCT_DECLARE(span_barred, SPAN_BARRED_TABLE)
 
 struct span_open_case {
     struct mk_buf key, kept;
@@ -79,13 +89,15 @@ struct span {
     struct mk_machine *inner;
     struct span_rules rules; /* with the frame's own roles filled in */
     struct span_frame frame;
+    size_t n_listed; /* the first seats are those of the content's members */
     /* What follows is in snapshots. */
     struct span_progress progress;
     struct span_seat *seats;
     size_t n_seats;
-    struct span_open_case *by_key[SPAN_CASES_MAX], *by_due[SPAN_CASES_MAX];
+    struct span_open_case *by_key[SPAN_CASES_ROOM], *by_due[SPAN_CASES_ROOM];
     size_t n_cases;
-    struct coa_table cards; /* of span_card */
+    struct coa_table cards;  /* of span_card */
+    struct coa_table barred; /* of span_barred; from revision 1 */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)
@@ -105,14 +117,29 @@ void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record);
 /** Its history of a deployment; NULL: it never enrolled that one. */
 struct span_history *span_seat_history(const struct span_seat *seat,
                                        const struct mk_id *deployment);
+bool span_seat_retired(const struct span_seat *seat);
 bool span_seat_waited_for(const struct span *s, const struct span_seat *seat);
 /** "heard", "silent", "retired", "dismissed" or "forked". */
 const char *span_seat_state(const struct span *s, const struct span_seat *seat);
+void span_seat_done(struct span_seat *seat);
 void span_seats_clear(struct span *s);
 int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol *e);
 int span_apply_dismiss(struct span *s, struct mk_apply *a, const struct mk_member_id *member);
 
+/* vacancies.c */
+/** May the seat go to a new member? */
+bool span_seat_vacant(const struct span *s, const struct span_seat *seat);
+struct mk_cap span_seats_cap(const struct span *s);
+/** Is there room for one more member of this operator? 0, or the result of mk_refuse(). */
+int span_seats_admit(const struct span *s, struct mk_apply *a, const struct mk_peer *operator_);
+/** A seat for a member that was admitted: a new one, or else a vacant one. */
+struct span_seat *span_seat_take(struct span *s, const struct span_member *m);
+/** Forgets its oldest deployments beyond SPAN_HISTORIES_MAX. */
+void span_seat_trim(struct span *s, struct span_seat *seat);
+
 /* observe.c */
+/** How many more of the member's commits may be observed now. The rest must wait. */
+size_t span_allowance(const struct span *s, const struct span_seat *seat);
 /** Do a certified commit and the last one observed belong to different histories? */
 bool span_contradicts(const struct span_cursor *last, const struct mk_exhibit *e);
 /** Takes one proven commit of the surface at `cursor`, and counts what became of it. */
@@ -123,8 +150,14 @@ int span_apply_observe(struct span *s, struct mk_apply *a, const struct span_poi
 
 /* cases.c */
 /** Folds d into the case of that key, which is opened if need be. False: there is no room. */
-bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key,
-                    const struct span_seat *seat, const struct span_datum *d);
+bool span_case_fold(struct span *s, struct mk_apply *a, struct mk_bytes key, struct span_seat *seat,
+                    const struct span_datum *d);
+/** Takes the seat out of all open cases. */
+void span_cases_forget(struct span *s, const struct span_seat *seat);
+static inline bool span_case_has(const struct span_open_case *c, size_t number)
+{
+    return (c->spoke.b[number / 8] >> (number % 8) & 1) != 0;
+}
 /** When the next case ends; UINT64_MAX: none will. */
 uint64_t span_cases_next(const struct span *s);
 bool span_cases_due(const struct span *s);

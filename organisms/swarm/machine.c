@@ -65,8 +65,10 @@ static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
         return MK_ENOTFOUND;
     }
     rv = society_questions_hear(&w->questions, &q, s, a, d);
-    if (d->role == SPAN_JUDGE && rv == 0 && !span_open(s, MK_ID_BYTES(&q->id), q->closes_ms))
+    if (d->role == SPAN_JUDGE && rv == 0 && !span_open(s, MK_ID_BYTES(&q->id), q->closes_ms)) {
         society_questions_end(&w->questions, &q->id);
+        return MK_ELIMIT;
+    }
     /* Answers always come after the case, so they do not count as late. */
     return d->role == SPAN_VOICE && rv == MK_ESTALE ? MK_ESTALE : MK_ENOTFOUND;
 }
@@ -126,16 +128,30 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
     }
 }
 
+static void machine_forget(struct mk_machine *m, size_t number, const struct mk_member_id *member)
+{
+    society_questions_forget(&machine_of(m)->questions, number, member);
+}
+
+static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    (void)s;
+    society_questions_caps(&machine_of(m)->questions, io);
+}
+
 int swarm_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("swarm", swarm_surfaces)};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("swarm", swarm_surfaces),
+                                              .caps = machine_caps};
     static const struct span_rules rules = {
         .cited = {[SPAN_VOICE] = {{&voice_surfaces[VOICE_FORECASTS], "seq"}},
                   [SPAN_JUDGE] = {{&voice_surfaces[VOICE_QUESTIONS], "seq"}},
                   [SPAN_RANKS] = {{&reputation_surfaces[REPUTATION_RANKS], "seq"}}},
         .key = machine_key,
         .seal = machine_seal,
-        .metrics = machine_metrics};
+        .metrics = machine_metrics,
+        .forget_member = machine_forget};
     const struct swarm *c = s->content;
     struct swarm_machine *w = mk_alloc(sizeof *w);
 

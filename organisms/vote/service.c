@@ -142,11 +142,17 @@ static void vote_metrics(const struct mk_machine *m, const struct mk_surfaces *s
     mk_metric_put(out, &metrics[0], NULL, SOCIETY_OF(m, vote_machine)->undecided);
 }
 
+static void vote_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    (void)m;
+    mk_caps_put(io, society_rolling_cap("labels", mk_map_count(s, VOTE_LABELS), SOCIETY_KEYS_MAX));
+}
+
 static int vote_open(struct mk_machine **ret, const struct coa_start *start,
                      struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("vote", vote_surfaces),
-                                              .query = society_query_length};
+                                              .query = society_query_length, .caps = vote_caps};
     static const struct span_rules rules = {
         .cited[SPAN_VOICE] = {{&voice_surfaces[VOICE_OPINIONS], "seq"}},
         .early = true,

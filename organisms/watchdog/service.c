@@ -137,6 +137,15 @@ static void watchdog_metrics(const struct mk_machine *m, const struct mk_surface
         mk_metric_put(out, &metrics[0], &names[i], SOCIETY_OF(m, watchdog_machine)->verdicts[i]);
 }
 
+static void watchdog_forget(struct mk_machine *m, size_t number, const struct mk_member_id *member)
+{
+    struct watchdog_machine *w = SOCIETY_OF(m, watchdog_machine);
+
+    (void)number;
+    society_forget(&w->activity, member);
+    society_forget(&w->readers, member);
+}
+
 static int watchdog_check(const void *content, struct mk_fault *reterr)
 {
     enum voice_stream stream = voice_stream_of(((const struct watchdog *)content)->watch);
@@ -165,7 +174,8 @@ static int watchdog_open(struct mk_machine **ret, const struct coa_start *start,
                                    .key = watchdog_key,
                                    .seal = watchdog_seal,
                                    .started = watchdog_begin,
-                                   .metrics = watchdog_metrics};
+                                   .metrics = watchdog_metrics,
+                                   .forget_member = watchdog_forget};
     society_machine_heard(&w->base, &w->heard);
     society_machine_table(&w->base, &w->activity, &watchdog_activity_type,
                           COA_KEY_SIZE(watchdog_activity, member));

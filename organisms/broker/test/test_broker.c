@@ -4,6 +4,7 @@
 
 #include "broker/state.h"
 #include "prng.h"
+#include "span/state.h"
 #include "unseal/unseal.h"
 
 #define WORKERS 3u
@@ -27,12 +28,12 @@ struct sealed {
     struct broker_channel channels[WORKERS];
 };
 
+/* *state: surfaces in place of the broker's, or NULL. */
 static int setup(void **state)
 {
     struct bed_member *all[] = {&workers[0], &workers[1], &workers[2], &unseal, &market};
     struct mk_machine *machines[2];
 
-    (void)state;
     for (unsigned i = 0; i < WORKERS; i++) {
         workers[i] =
             bed_member(i + 1, (struct mk_evidence_surface){&voice_surfaces[VOICE_ANSWERS], "seq"});
@@ -51,6 +52,8 @@ static int setup(void **state)
     content.frame.members = (struct span_members){members, WORKERS + 2};
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(broker_machine_open(&machines[i], &(struct coa_start){&content}, NULL), 0);
+    for (unsigned i = 0; i < 2 && *state != NULL; i++)
+        span_of(machines[i])->ops.surfaces = *state;
     bed_open(b, machines[0], machines[1]);
     for (unsigned i = 0; i < WORKERS + 2; i++)
         bed_done(b, bed_enrol(b, &b->node, all[i], members[i].role));
@@ -401,10 +404,43 @@ static void test_random_workers_neither_make_nor_lose_money(void **state)
     }
 }
 
+static void test_a_payment_counts_on_a_busy_market(void **state)
+{
+    (void)state;
+    win(1, &b->operator_, &deployment, 2, 10);
+    b->hurried = true;
+    bed_speak_often(b, &market, &(struct market_event){.lot = {{2}}}, SPAN_RATE_MAX);
+    b->hurried = false;
+    pay(1);
+    bed_done(b, issue(1, 2, &buyer));
+}
+
+static void test_coupons_that_left_the_stream_are_minted_again(void **state)
+{
+    const struct broker_mint *first, *again;
+
+    (void)state;
+    buy(1, 2, 10);
+    first = bed_item(b, BROKER_MINT, 0);
+    buy(2, 3, 10);
+    assert_null(bed_item(b, BROKER_MINT, 1));
+    bed_pass(b, WINDOW_MS);
+    bed_refused(b, issue(1, 1, &buyer), "issued:");
+    bed_done(b, issue(1, 2, &buyer));
+    for (unsigned i = 0; i < 2; i++)
+        bed_done(b, mint(&workers[i].key, &mint_secret));
+    bed_done(b, issue(1, 2, &buyer));
+    again = mk_decode_in(&b->arena, &broker_mint_type, b->answer);
+    assert_int_equal(again->seq, 3);
+    assert_memory_equal(again->evaluated.v, first->evaluated.v, 2 * sizeof(struct mk_b32));
+    assert_true(books()->totals.sold == 5 && books()->totals.prepaid_microusd == 20);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
+    static struct mk_surface_spec forgetful[BROKER_SURFACES];
     const struct CMUnitTest tests[] = {
         CASE(test_43_the_first_prompt_has_the_coupon),
         CASE(test_44_a_made_up_coupon_spends_nothing),
@@ -417,7 +453,12 @@ int main(void)
         CASE(test_only_the_operators_paid_lots_are_issued_once),
         CASE(test_damaged_prompts_and_false_digests_do_not_open),
         CASE(test_random_workers_neither_make_nor_lose_money),
+        CASE(test_a_payment_counts_on_a_busy_market),
+        cmocka_unit_test_prestate_setup_teardown(test_coupons_that_left_the_stream_are_minted_again,
+                                                 setup, teardown, forgetful),
     };
 
+    memcpy(forgetful, broker_surfaces, sizeof forgetful);
+    forgetful[BROKER_MINT].retain_commits = 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

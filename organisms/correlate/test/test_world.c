@@ -238,7 +238,27 @@ static void test_a_flood_delays_nobody_else(void **state) /* cheat 6 */
         assert_true(world_step(t.w) && world_time(t.w) < 60000);
     assert_in_range(s->seats[0].histories->cursors->index - flooded, 0, 8 * MK_EVIDENCE_MAX);
     assert_true(world_run_until(t.w, all_is_observed, NULL, 30000));
-    assert_int_equal(s->progress.counts.flood, 1201 - SPAN_RATE_MAX);
+    assert_int_equal(s->progress.counts.flood, 0);
+    world_free(t.w);
+}
+
+/* The feeds stand in for agents here, whose voices are held to the rate. */
+static void test_a_paced_backlog_is_observed_a_minute_later(void **state)
+{
+    const struct span *s;
+
+    (void)state;
+    open_world(3, 5000);
+    assert_a_round_joins(100);
+    for (unsigned i = 0; i < PEERS; i++)
+        ((struct span *)(uintptr_t)t.drivers[i]->span)->rules.unpaced = false;
+    s = t.drivers[leader()]->span;
+    for (unsigned i = 0; i < 1200; i++)
+        say(0, 100);
+    world_run(t.w, 30000);
+    assert_int_equal(s->seats[0].histories->cursors->index, 1 + SPAN_RATE_MAX);
+    assert_true(world_run_until(t.w, all_is_observed, NULL, 45000));
+    assert_int_equal(s->progress.counts.flood, 0);
     world_free(t.w);
 }
 
@@ -325,6 +345,7 @@ int main(void)
         cmocka_unit_test(test_it_rests_and_wakes_in_time_for_the_next_tick),
         cmocka_unit_test(test_a_feed_that_the_leader_leaves_out_is_heard),
         cmocka_unit_test(test_a_flood_delays_nobody_else),
+        cmocka_unit_test(test_a_paced_backlog_is_observed_a_minute_later),
         cmocka_unit_test(test_a_new_deployment_of_a_feed_is_followed),
         cmocka_unit_test(test_a_record_that_is_refused_stops_its_feed_alone),
         cmocka_unit_test(test_crashes_and_partitions_lose_and_repeat_nothing),

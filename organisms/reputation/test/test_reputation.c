@@ -253,6 +253,50 @@ static void test_cards_are_renewed_and_end_by_themselves(void **state) /* 21 */
     assert_null(bed_item(b, REPUTATION_RANKS, 2));
 }
 
+/* Guests take every seat that is new, and then that of the member who left first. */
+static struct bed_member take_a_vacant_seat(enum voice_stream stream)
+{
+    bed_pass(b, 1);
+    b->hurried = true;
+    for (unsigned i = VOICES + 1; i < SPAN_DEPLOYMENTS_MAX; i++) {
+        const struct bed_member guest = bed_join(b, 1000 + i, &voice_surfaces[stream], SPAN_VOICE);
+
+        bed_done(b, bed_dismiss(b, &guest.operator_, &guest));
+    }
+    b->hurried = false;
+    return bed_join(b, 2000, &voice_surfaces[stream], SPAN_VOICE);
+}
+
+static void test_a_seat_passes_on_no_score_and_clears_no_key(void **state)
+{
+    const struct reputation_entry *e;
+    struct bed_member renamed;
+
+    (void)state;
+    start(PLAIN, VOICE_FORECASTS);
+    ask();
+    forecast(0, 0, 10000);
+    forecast(1, 10000, 0);
+    comes_true();
+    end_round();
+    ask();
+    bed_done(b, bed_dismiss(b, &voices[0].operator_, &voices[0]));
+    take_a_vacant_seat(VOICE_FORECASTS);
+    comes_true();
+    e = end_round();
+    assert_true(e[0].member.b[1] == 1 && e[0].samples == 2);
+    assert_true(e[VOICES - 1].member.b[2] == 2000 >> 8 && e[VOICES - 1].samples == 0);
+    renamed = bed_member(VOICES, voices[0].surface);
+    renamed.key = voices[0].key;
+    voices[0] = renamed;
+    bed_done(b, bed_enrol(b, &b->operator_, &renamed, SPAN_VOICE));
+    ask();
+    forecast(0, 10000, 0);
+    comes_true();
+    end_round();
+    assert_in_range(card(&renamed.key), 1, 500);
+}
+
 /* --- ratings, games, grants ------------------------------------------------------------------- */
 
 static void settle(unsigned payer, unsigned payee, uint64_t amount)
@@ -316,6 +360,44 @@ static void test_a_ring_that_praises_itself_has_no_trust(void **state) /* 17 */
     assert_true(card(&voices[2].key) == 0 && card(&voices[3].key) == 0);
 }
 
+static void test_ratings_wait_for_the_backlog_of_the_market(void **state)
+{
+    const uint16_t lots = 300;
+
+    (void)state;
+    start(PLAIN "rule = 'share'", VOICE_RATINGS);
+    rate(1, 0, 0); /* shows its key */
+    b->hurried = true;
+    for (uint16_t i = 0; i < 2 * lots; i++) {
+        topic = mk_hash(MK_BYTES(&(uint16_t){i % lots}, sizeof i));
+        if (i < lots)
+            rate(0, 1, 10000);
+        else
+            settle(0, 1, 1);
+    }
+    b->hurried = false;
+    assert_int_equal(end_round()[1].samples, lots);
+}
+
+static void test_trust_ends_with_the_seat(void **state)
+{
+    const struct reputation_entry *e;
+    struct bed_member guest;
+
+    (void)state;
+    start(PLAIN "rule = 'trust'\nseeds = "
+                "['0100000000000000000000000000000000000000000000000000000000000000']",
+          VOICE_RATINGS);
+    trade(0, 1, 10, 10000);
+    trade(0, 2, 10, 10000);
+    bed_done(b, bed_dismiss(b, &voices[1].operator_, &voices[1]));
+    guest = take_a_vacant_seat(VOICE_RATINGS);
+    bed_done(b, bed_dismiss(b, &guest.operator_, &guest));
+    bed_done(b, bed_enrol(b, &b->operator_, &voices[1], SPAN_VOICE));
+    e = end_round();
+    assert_true(e[1].samples == 0 && e[1].score_bps == 0 && e[2].score_bps > 7000);
+}
+
 static void test_a_game_moves_both_ratings(void **state)
 {
     const struct reputation_entry *e;
@@ -370,6 +452,9 @@ int main(void)
         cmocka_unit_test_teardown(test_cards_are_renewed_and_end_by_themselves, teardown),
         cmocka_unit_test_teardown(test_a_rating_needs_a_settled_lot_and_another_operator, teardown),
         cmocka_unit_test_teardown(test_a_ring_that_praises_itself_has_no_trust, teardown),
+        cmocka_unit_test_teardown(test_a_seat_passes_on_no_score_and_clears_no_key, teardown),
+        cmocka_unit_test_teardown(test_ratings_wait_for_the_backlog_of_the_market, teardown),
+        cmocka_unit_test_teardown(test_trust_ends_with_the_seat, teardown),
         cmocka_unit_test_teardown(test_a_game_moves_both_ratings, teardown),
         cmocka_unit_test_teardown(test_a_provider_is_scored_by_what_its_logs_cover, teardown),
     };

@@ -1,6 +1,7 @@
 /* bed.c - see bed.h. */
 #include "bed.h"
 
+#include "base/protocol.h"
 #include "collections/certificate.h"
 
 #include <mosaik/deployment.h>
@@ -21,10 +22,11 @@ void bed_redeploy(struct bed_member *m)
 
 struct bed_member bed_member(unsigned number, struct mk_evidence_surface surface)
 {
-    struct bed_member m = {.stable_id = {{1, (uint8_t)number}}, .surface = surface};
+    struct bed_member m = {.stable_id = {{1, (uint8_t)number, (uint8_t)(number >> 8)}},
+                           .surface = surface};
 
-    mk_key_from_seed(&m.key, (uint8_t[32]){1, (uint8_t)number});
-    mk_key_from_seed(&m.operator_, (uint8_t[32]){2, (uint8_t)number});
+    mk_key_from_seed(&m.key, (uint8_t[32]){1, (uint8_t)number, (uint8_t)(number >> 8)});
+    mk_key_from_seed(&m.operator_, (uint8_t[32]){2, (uint8_t)number, (uint8_t)(number >> 8)});
     bed_redeploy(&m);
     return m;
 }
@@ -91,17 +93,19 @@ static struct mk_bytes bed_apply(struct bed *b, const struct mk_logged *e)
 {
     struct mk_buf entry = {0}, snapshot = {0};
     struct mk_applied applied;
-    struct mk_id hashes[2];
+    struct mk_id hashes[2] = {{{0}}};
 
-    mk_state_snapshot(b->replicas[1], &snapshot);
-    if (b->index++ > 0)
+    if (b->index++ > 0 && !b->hurried) {
+        mk_state_snapshot(b->replicas[1], &snapshot);
         assert_int_equal(mk_state_restore(b->replicas[1], mk_buf_bytes(&snapshot), NULL), 0);
+    }
     mk_buf_put_u8(&entry, 0);
     mk_encode(&entry, &mk_logged_type, e);
     for (unsigned i = 0; i < 2; i++) {
         mk_state_apply(b->replicas[i], b->index, mk_buf_bytes(&entry), &applied);
         assert_false(applied.refused);
-        hashes[i] = mk_state_hash(b->replicas[i]);
+        if (!b->hurried)
+            hashes[i] = mk_state_hash(b->replicas[i]);
     }
     assert_true(mk_id_eq(&hashes[0], &hashes[1]));
     mk_buf_done(&entry);
@@ -124,7 +128,21 @@ void bed_advance(struct bed *b, uint64_t ms_since_start)
     bed_apply(b, &e);
 }
 
-void bed_open(struct bed *b, struct mk_machine *first, struct mk_machine *second)
+void bed_revise(struct bed *b)
+{
+    struct mk_logged e = {mk_logged_Level, .u.level = {mk_state_level(b->replicas[0])}};
+
+    while (e.u.level.protocol++ < MK_PROTOCOL_NEWEST)
+        bed_apply(b, &e);
+    for (const struct mk_machine *m = mk_state_machine(b->replicas[0]); m != NULL; m = m->inner) {
+        e = (struct mk_logged){mk_logged_Revise,
+                               .u.revise = {mk_str_of(m->ops->name), m->revision}};
+        while (e.u.revise.revision++ < m->ops->revision)
+            bed_apply(b, &e);
+    }
+}
+
+void bed_open_unrevised(struct bed *b, struct mk_machine *first, struct mk_machine *second)
 {
     const struct mk_roster roster = {
         .deployment = organism, .epoch = 1, .peers = {&b->node.peer, 1}};
@@ -143,7 +161,13 @@ void bed_open(struct bed *b, struct mk_machine *first, struct mk_machine *second
     bed_advance(b, 0);
 }
 
-void bed_start(struct bed *b, const struct coa_service *service, const char *content)
+void bed_open(struct bed *b, struct mk_machine *first, struct mk_machine *second)
+{
+    bed_open_unrevised(b, first, second);
+    bed_revise(b);
+}
+
+void bed_start_unrevised(struct bed *b, const struct coa_service *service, const char *content)
 {
     struct mk_arena arena = {0};
     void *value = mk_arena_take(&arena, service->content.type->size);
@@ -156,7 +180,13 @@ void bed_start(struct bed *b, const struct coa_service *service, const char *con
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(service->machine(&machines[i], &start, &fault), 0);
     mk_arena_done(&arena);
-    bed_open(b, machines[0], machines[1]);
+    bed_open_unrevised(b, machines[0], machines[1]);
+}
+
+void bed_start(struct bed *b, const struct coa_service *service, const char *content)
+{
+    bed_start_unrevised(b, service, content);
+    bed_revise(b);
 }
 
 void bed_close(struct bed *b)
@@ -265,7 +295,7 @@ int bed_dismiss(struct bed *b, const struct mk_key *by, const struct bed_member 
 struct bed_member bed_join(struct bed *b, unsigned number, const struct mk_surface_spec *spec,
                            enum span_role role)
 {
-    bool numbered = strcmp(spec->value->fields[0].name, "seq") == 0;
+    bool numbered = spec->value->n_fields > 0 && strcmp(spec->value->fields[0].name, "seq") == 0;
     struct bed_member m =
         bed_member(number, (struct mk_evidence_surface){spec, numbered ? "seq" : NULL});
 
@@ -277,6 +307,18 @@ void bed_speak(struct bed *b, struct bed_member *m, void *item)
 {
     *(uint64_t *)item = m->index + 1;
     bed_done(b, bed_say(b, m, item));
+}
+
+void bed_speak_often(struct bed *b, struct bed_member *m, void *item, unsigned n)
+{
+    struct mk_exhibit v[MK_EVIDENCE_MAX];
+
+    for (unsigned i = 0; i < n; i++) {
+        *(uint64_t *)item = m->index + 1;
+        v[i % MK_EVIDENCE_MAX] = bed_commit(b, m, item);
+        if ((i + 1) % MK_EVIDENCE_MAX == 0 || i + 1 == n)
+            bed_done(b, bed_observe(b, v, i % MK_EVIDENCE_MAX + 1));
+    }
 }
 
 void bed_pass(struct bed *b, uint64_t ms)
@@ -320,4 +362,16 @@ const void *bed_entry(struct bed *b, unsigned surface, const void *key)
 uint64_t bed_length(struct bed *b, unsigned surface)
 {
     return mk_surface_index(mk_state_surfaces(b->replicas[0]), surface);
+}
+
+struct mk_cap bed_cap(struct bed *b, const char *name)
+{
+    struct mk_caps caps = {.n = 0};
+
+    mk_machine_caps(mk_state_machine(b->replicas[1]), mk_state_surfaces(b->replicas[1]), &caps);
+    for (unsigned i = 0; i < caps.n; i++)
+        if (strcmp(caps.v[i].name, name) == 0)
+            return caps.v[i];
+    fail_msg("there is no cap %s", name);
+    return (struct mk_cap){0};
 }

@@ -26,12 +26,13 @@ struct bed {
     struct mk_arena arena;
     const struct mk_surface_spec *surfaces;
     uint64_t index, now_ms;
+    bool hurried; /* the second replica is not restored, and hashes are not compared; for filling */
     char rule[MK_RULE_MAX];    /* that refused the last command */
     struct span_counts counts; /* the last Observe's answer */
     struct mk_bytes answer;    /* of the last command */
 };
 
-/** Members are sorted by their number. */
+/** Members are sorted by their number, up to 255. */
 struct bed_member bed_member(unsigned number, struct mk_evidence_surface surface);
 struct span_member bed_listed(const struct bed_member *m, enum span_role role);
 /** Begins another deployment of it, under the next version. */
@@ -47,6 +48,10 @@ struct mk_exhibit bed_insert(struct bed *b, struct bed_member *m, const void *ke
 void bed_open(struct bed *b, struct mk_machine *first, struct mk_machine *second);
 /** The same for a service, with these lines of TOML as its content. */
 void bed_start(struct bed *b, const struct coa_service *service, const char *content);
+/** Both stay at revision 0, as while a member of the first release is left, until bed_revise(). */
+void bed_open_unrevised(struct bed *b, struct mk_machine *first, struct mk_machine *second);
+void bed_start_unrevised(struct bed *b, const struct coa_service *service, const char *content);
+void bed_revise(struct bed *b);
 void bed_close(struct bed *b);
 void bed_advance(struct bed *b, uint64_t ms_since_start);
 /** These return 0, or the refusal with b->rule. */
@@ -72,6 +77,10 @@ struct bed_member bed_join(struct bed *b, unsigned number, const struct mk_surfa
 /** Observes an item whose first field is `seq`, which is set to the next; it must not be refused.
  */
 void bed_speak(struct bed *b, struct bed_member *m, void *item);
+/** The same n times, in few commands. */
+void bed_speak_often(struct bed *b, struct bed_member *m, void *item, unsigned n);
+/** A cap of the organism; the test fails if there is none of that name. */
+struct mk_cap bed_cap(struct bed *b, const char *name);
 /** Moves time on by ms, and seals what is due. */
 void bed_pass(struct bed *b, uint64_t ms);
 

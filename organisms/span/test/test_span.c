@@ -184,31 +184,6 @@ static void test_who_is_waited_for(void **state)
     assert_int_equal(sealed(3).spoke, 2);
 }
 
-static void test_a_flood_costs_its_sender_alone(void **state) /* 6 */
-{
-    struct mk_exhibit e[MK_EVIDENCE_MAX];
-
-    (void)state;
-    open_plain(span_enrolment_Fixed);
-    for (unsigned n = 0; n < SPAN_RATE_MAX; n += MK_EVIDENCE_MAX) {
-        for (unsigned i = 0; i < MK_EVIDENCE_MAX; i++)
-            e[i] = bed_commit(b, &voices[0], &(uint64_t){1});
-        bed_done(b, bed_observe(b, e, MK_EVIDENCE_MAX));
-        assert_int_equal(b->counts.taken, MK_EVIDENCE_MAX);
-    }
-    bed_advance(b, 59999);
-    assert_becomes(&voices[0], 2, flood);
-    assert_becomes(&voices[1], 3, taken);
-    bed_advance(b, 60000);
-    assert_becomes(&voices[0], 2, taken);
-    for (unsigned i = 0; i < 2; i++)
-        for (uint32_t key = 0;
-             span_open(span_of(mk_state_machine(b->replicas[i])), MK_BYTES(&key, 4), UINT64_MAX);)
-            key++;
-    assert_becomes(&voices[1], 4, flood);
-    assert_becomes(&voices[1], 3, taken);
-}
-
 static void test_two_histories_end_a_member(void **state) /* 7 */
 {
     (void)state;
@@ -301,11 +276,6 @@ static void test_who_may_enrol(void **state) /* 9 */
     bed_done(b, bed_dismiss(b, &m.operator_, &m));
     bed_done(b, bed_enrol(b, &m.key, &second, SPAN_VOICE));
     bed_refused(b, bed_enrol(b, &m.operator_, &m, SPAN_VOICE), "per_operator");
-    for (unsigned n = VOICES + 2; n <= SPAN_DEPLOYMENTS_MAX; n++) {
-        bed_redeploy(&second);
-        assert_int_equal(bed_enrol(b, &m.key, &second, SPAN_VOICE),
-                         n < SPAN_DEPLOYMENTS_MAX ? 0 : MK_EREFUSED);
-    }
 }
 
 static void test_only_who_dismissed_a_member_takes_it_back(void **state)
@@ -409,7 +379,6 @@ int main(void)
                                   tear_down),
         cmocka_unit_test_teardown(test_a_seal_ends_the_first_64_and_an_end_can_move, tear_down),
         cmocka_unit_test_teardown(test_who_is_waited_for, tear_down),
-        cmocka_unit_test_teardown(test_a_flood_costs_its_sender_alone, tear_down),
         cmocka_unit_test_teardown(test_two_histories_end_a_member, tear_down),
         cmocka_unit_test_teardown(test_nobody_else_can_make_a_member_look_forked, tear_down),
         cmocka_unit_test_teardown(test_deployments_follow_their_versions, tear_down),

@@ -1,0 +1,125 @@
+/* vacancies.c - how the seats and the deployments of those who left come back (state.h).
+ *
+ * A vacant seat changes hands only when no new one is left. Until then its member can return to all
+ * that the organism knows of it. All of this holds from revision 1. */
+#include "span/state.h"
+
+#include <string.h>
+
+MK_STRUCT_DEFINE(span_barred, "SpanBarred", SPAN_BARRED_TABLE)
+
+#define ABSENT_MS (30 * COA_DAY_MS)
+#define OPERATOR_SEATS 16u /* mk_cap_reserve() of the others */
+
+/* Why a seat is vacant, in the order in which such seats are taken. A member that renews itself is
+ * retired for a moment, so those go last. */
+enum vacancy { VACANCY_BARRED, VACANCY_ABSENT, VACANCY_RETIRED, VACANCY_NONE };
+
+/* Where anybody may enrol, nobody knows the voices well enough to dismiss those that vanish. */
+static bool vacancy_absent(const struct span *s, const struct span_seat *seat)
+{
+    const struct coa_clock *clock = &s->frame.clock;
+    uint64_t unit_ms = clock->tag == coa_clock_Tick ? mk_max(clock->u.tick.cadence_ms, 1) : 1;
+
+    return s->frame.enrol == span_enrolment_Open && seat->member.role == SPAN_VOICE &&
+           span_now(s) - seat->activity.heard > mk_max(ABSENT_MS / unit_ms, s->frame.patience);
+}
+
+static enum vacancy vacancy_of(const struct span *s, const struct span_seat *seat)
+{
+    if ((size_t)(seat - s->seats) < s->n_listed)
+        return VACANCY_NONE;
+    if (seat->activity.bars != 0)
+        return VACANCY_BARRED;
+    if (vacancy_absent(s, seat))
+        return VACANCY_ABSENT;
+    return span_seat_retired(seat) ? VACANCY_RETIRED : VACANCY_NONE;
+}
+
+bool span_seat_vacant(const struct span *s, const struct span_seat *seat)
+{
+    return vacancy_of(s, seat) != VACANCY_NONE;
+}
+
+struct mk_cap span_seats_cap(const struct span *s)
+{
+    struct mk_cap cap = {"members", .allowed = SPAN_DEPLOYMENTS_MAX,
+                         .remedy = "end memberships with `coalition dismiss`"};
+
+    if (s->frame.enrol == span_enrolment_Open)
+        cap.allowed -= OPERATOR_SEATS;
+    for (size_t i = 0; i < s->n_seats; i++)
+        cap.used += !span_seat_vacant(s, &s->seats[i]);
+    return cap;
+}
+
+int span_seats_admit(const struct span *s, struct mk_apply *a, const struct mk_peer *operator_)
+{
+    const struct mk_cap cap = span_seats_cap(s);
+    uint64_t own = 0;
+
+    if (cap.used >= SPAN_DEPLOYMENTS_MAX)
+        return mk_refuse(a, "full: %u members are enrolled; %s", SPAN_DEPLOYMENTS_MAX, cap.remedy);
+    if (s->frame.enrol != span_enrolment_Open)
+        return 0;
+    for (size_t i = 0; i < s->n_seats; i++)
+        own += mk_peer_eq(&s->seats[i].member.operator, operator_) &&
+               !span_seat_vacant(s, &s->seats[i]);
+    return mk_cap_admit(a, &cap, mk_apply_sender(a), own, 1);
+}
+
+static void vacancy_forget_history(struct span *s, struct span_seat *seat, size_t i)
+{
+    const struct mk_member_id member = mk_member_id_of(&seat->member.stable_id);
+    struct span_history *h = &seat->histories[i];
+
+    if (s->rules.forget_deployment != NULL)
+        s->rules.forget_deployment(s->inner, &member, &h->deployment);
+    memmove(h, h + 1, (--seat->n_histories - i) * sizeof *h);
+}
+
+void span_seat_trim(struct span *s, struct span_seat *seat)
+{
+    while (seat->n_histories > SPAN_HISTORIES_MAX)
+        vacancy_forget_history(s, seat, 1); /* the present one is first, and the oldest next */
+}
+
+static void vacancy_clear(struct span *s, struct span_seat *seat)
+{
+    const struct span_barred barred = {mk_member_id_of(&seat->member.stable_id),
+                                       seat->activity.bars & (SPAN_DISMISSED | SPAN_FORKED)};
+
+    if (barred.bars != 0)
+        coa_table_put(&s->barred, &barred);
+    coa_table_trim(&s->barred, SPAN_BARRED_MAX);
+    while (seat->n_histories > 0)
+        vacancy_forget_history(s, seat, seat->n_histories - 1);
+    if (s->rules.forget_member != NULL)
+        s->rules.forget_member(s->inner, (size_t)(seat - s->seats), &barred.member);
+    span_cases_forget(s, seat);
+    span_seat_done(seat);
+}
+
+static bool vacancy_precedes(const struct span *s, const struct span_seat *x,
+                             const struct span_seat *y)
+{
+    enum vacancy of_x = vacancy_of(s, x), of_y = vacancy_of(s, y);
+
+    return of_x != of_y ? of_x < of_y : x->activity.heard < y->activity.heard;
+}
+
+struct span_seat *span_seat_take(struct span *s, const struct span_member *m)
+{
+    const struct mk_member_id member = mk_member_id_of(&m->stable_id);
+    struct span_seat *seat = s->seats;
+
+    coa_table_remove(&s->barred, &member);
+    if (s->n_seats < SPAN_DEPLOYMENTS_MAX)
+        return span_seat_add(s, m);
+    for (size_t i = 1; i < s->n_seats; i++)
+        if (vacancy_precedes(s, &s->seats[i], seat))
+            seat = &s->seats[i];
+    vacancy_clear(s, seat);
+    *seat = (struct span_seat){.member = *m};
+    return seat;
+}
