@@ -15,7 +15,8 @@ extern "C" {
 #define INTENTS_ROOM_MAX 96u /* so that a slot's intents fit into one value */
 #define INTENTS_KEEP_MAX 10000u
 #define INTENTS_OPEN_MAX 1024u
-#define INTENTS_QUOTES_MAX 16u /* the best of one intent */
+#define INTENTS_OPEN_MAX_MS (30 * COA_DAY_MS) /* whatever its open_deadline */
+#define INTENTS_QUOTES_MAX 16u                /* the best of one intent */
 #define INTENTS_PAGE_MAX 32u
 
 #define INTENTS_TABLE(F, S)                                                               \
@@ -67,13 +68,14 @@ extern const struct coa_service intents_service;
     F(S, mk_member_id, target)    \
     F(S, mk_u128, amount) /* at least that of the first of min_received */
 MK_STRUCT_DECLARE(intents_quote, INTENTS_QUOTE_TABLE)
-#define INTENTS_COMMAND_TABLE(F, S)                                         \
-    F(S, Publish, 0, intents_intent, publish) /* answers the intent's id */ \
-    F(S, Quote, 1, intents_quote, quote)
-MK_ENUM_DECLARE(intents_command, INTENTS_COMMAND_TABLE)
-
 #define INTENTS_REF_TABLE(F, S) F(S, mk_id, id)
 MK_STRUCT_DECLARE(intents_ref, INTENTS_REF_TABLE)
+#define INTENTS_COMMAND_TABLE(F, S)                                         \
+    F(S, Publish, 0, intents_intent, publish) /* answers the intent's id */ \
+    F(S, Quote, 1, intents_quote, quote)                                    \
+    F(S, Withdraw, 2, intents_ref, withdraw) /* from its sender or the operator; revision 1 */
+MK_ENUM_DECLARE(intents_command, INTENTS_COMMAND_TABLE)
+
 #define INTENTS_QUERY_TABLE(F, S)                                                        \
     F(S, Where, 0, intents_ref, where) /* answers pc(At), or nothing while it is open */ \
     F(S, Open, 1, intents_ref, open)   /* answers a page of the open intents above this id */

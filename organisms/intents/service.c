@@ -21,6 +21,20 @@ MK_STRUCT_DEFINE(intents_head, "IntentsHead", HEAD_TABLE)
 MK_STRUCT_DECLARE(intents_done, DONE_TABLE)
 MK_STRUCT_DEFINE(intents_done, "IntentsDone", DONE_TABLE)
 
+/* Who sent an open intent. One from a pool has no sender, so its lattice's voice stands in. */
+#define ORIGIN_TABLE(F, S) \
+    F(S, mk_id, id)        \
+    F(S, mk_peer, sender)  \
+    F(S, mk_u64, until_ms)
+MK_STRUCT_DECLARE(intents_origin, ORIGIN_TABLE)
+MK_STRUCT_DEFINE(intents_origin, "IntentsOrigin", ORIGIN_TABLE)
+
+#define SHARE_TABLE(F, S) \
+    F(S, mk_peer, sender) \
+    F(S, mk_u32, open)
+MK_STRUCT_DECLARE(intents_share, SHARE_TABLE)
+MK_STRUCT_DEFINE(intents_share, "IntentsShare", SHARE_TABLE)
+
 static const struct mk_metric metrics[] = {
     {"intents_routed_total", "target", "Intents that were routed to a lattice.", true},
     SPAN_METRICS,
@@ -31,6 +45,7 @@ struct router {
     struct society_machine base;
     struct intents content;
     struct coa_table heads, open, offers, done;
+    struct coa_table origins, shares; /* from revision 1 */
     uint64_t restart_ms; /* the window begins again when machine time reaches this; 0: never */
 };
 
@@ -63,33 +78,102 @@ static void router_time_passed(struct mk_machine *m, struct span *s, struct mk_a
     router_open_window(r, s);
 }
 
-/* Fills in io->id. Returns the rule that refuses the intent, or NULL. */
-static const char *router_admit(struct router *r, struct span *s, const struct mk_apply *a,
-                                struct intents_open *io)
+static struct mk_cap router_cap(const struct router *r)
+{
+    return (struct mk_cap){"open_intents", r->open.n, INTENTS_OPEN_MAX,
+                           .remedy = "withdraw intents, or wait until they are routed"};
+}
+
+static uint32_t router_held_by(const struct router *r, const struct mk_peer *sender)
+{
+    const struct intents_share *share = coa_table_find(&r->shares, sender);
+
+    return share != NULL ? share->open : 0;
+}
+
+static void router_note_origin(struct router *r, const struct mk_id *id,
+                               const struct mk_peer *sender)
+{
+    struct intents_share *share = coa_table_ensure(&r->shares, &(struct intents_share){*sender});
+
+    share->open++;
+    /* An idle router's time lags, so the end is set when the first window is over. */
+    coa_table_put(&r->origins, &(struct intents_origin){*id, *sender});
+}
+
+/* The sender of an intent that was open before is unknown. */
+static void router_revised(struct mk_machine *m, struct mk_apply *a)
+{
+    struct router *r = SOCIETY_OF(m, router);
+
+    (void)a;
+    for (size_t i = 0; i < r->open.n; i++)
+        router_note_origin(r, coa_table_at(&r->open, i), &(struct mk_peer){{0}});
+}
+
+/* Fills in io->id. Is that intent open or routed? */
+static bool router_knows(const struct router *r, const struct mk_apply *a, struct intents_open *io)
+{
+    io->id = intents_id(mk_apply_deployment(a), &io->intent);
+    return coa_table_find(&r->open, io) != NULL || coa_table_find(&r->done, io) != NULL;
+}
+
+/* Returns the rule that refuses the intent, or NULL. */
+static const char *router_rule(const struct router *r, const struct mk_apply *a,
+                               const struct intents_intent *intent)
 {
     bool routable = false;
 
-    io->id = intents_id(mk_apply_deployment(a), &io->intent);
-    if (coa_table_find(&r->open, io) != NULL || coa_table_find(&r->done, io) != NULL)
-        return NULL;
-    for (size_t i = 0; i < io->intent.targets.n; i++)
-        routable |= router_may_send(r, &io->intent, &io->intent.targets.v[i]);
+    for (size_t i = 0; i < intent->targets.n; i++)
+        routable |= router_may_send(r, intent, &intent->targets.v[i]);
     if (!routable)
         return "targets: name one of this organism's lattices, by the first 20 bytes of its stable "
                "id";
-    if (io->intent.open_deadline < mk_apply_time_ms(a))
+    if (intent->open_deadline < mk_apply_time_ms(a))
         return "open_deadline: it has passed; it is a unix time in milliseconds";
-    if (r->open.n >= INTENTS_OPEN_MAX)
+    if (r->base.machine.revision == 0 && r->open.n >= INTENTS_OPEN_MAX)
         return "full: too many intents are open; try again later";
+    return NULL;
+}
+
+static void router_admit(struct router *r, struct span *s, const struct intents_open *open,
+                         const struct mk_peer *sender)
+{
     if (r->open.n == 0)
         router_open_window(r, s);
-    coa_table_put(&r->open, io);
-    return NULL;
+    coa_table_put(&r->open, open);
+    if (r->base.machine.revision > 0)
+        router_note_origin(r, &open->id, sender);
 }
 
 static struct coa_range router_offers(const struct router *r, const struct mk_id *intent)
 {
     return coa_table_range(&r->offers, intent, sizeof *intent);
+}
+
+static void router_close(struct router *r, struct mk_id id)
+{
+    const struct intents_origin *origin = coa_table_find(&r->origins, &id);
+    struct intents_share *share =
+        origin != NULL ? coa_table_find(&r->shares, &origin->sender) : NULL;
+
+    if (share != NULL && --share->open == 0)
+        coa_table_remove(&r->shares, share);
+    coa_table_remove(&r->origins, &id);
+    coa_table_remove_range(&r->offers, router_offers(r, &id));
+    coa_table_remove(&r->open, &id);
+}
+
+static int router_withdraw(struct router *r, struct mk_apply *a, const struct mk_id *id)
+{
+    const struct intents_origin *origin = coa_table_find(&r->origins, id);
+
+    if (origin == NULL)
+        return mk_refuse(a, "intent: it is not open");
+    if (!mk_peer_eq(&origin->sender, mk_apply_sender(a)) && !span_sent_by_operator(a))
+        return mk_refuse(a, "sender: use the key that published it, or that of the operator");
+    router_close(r, *id);
+    return 0;
 }
 
 static int router_quote(struct router *r, struct mk_apply *a, const struct intents_quote *q)
@@ -124,14 +208,21 @@ static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
                           const struct intents_intent *intent)
 {
     struct intents_open open = {.intent = *intent};
-    bool idle = r->open.n == 0;
-    const char *rule = router_admit(r, s, a, &open);
+    const struct mk_peer *sender = mk_apply_sender(a);
+    const struct mk_cap cap = router_cap(r);
+    const char *rule = router_rule(r, a, intent);
 
-    if (rule != NULL)
-        return mk_refuse(a, "%s", rule);
-    /* Machine time may have stood still, and catching up would leave no time for quotes. */
-    if (idle && r->open.n > 0)
-        r->restart_ms = mk_apply_time_ms(a) + COA_SECOND_MS;
+    if (!router_knows(r, a, &open)) {
+        if (rule != NULL)
+            return mk_refuse(a, "%s", rule);
+        if (r->base.machine.revision > 0 &&
+            mk_cap_admit(a, &cap, sender, router_held_by(r, sender), 1) != 0)
+            return MK_EREFUSED;
+        /* Machine time may have stood still, and catching up would leave no time for quotes. */
+        if (r->open.n == 0)
+            r->restart_ms = mk_apply_time_ms(a) + COA_SECOND_MS;
+        router_admit(r, s, &open, sender);
+    }
     mk_apply_answer(a, &mk_id_type, &open.id);
     return 0;
 }
@@ -139,12 +230,16 @@ static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
 static int router_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
                           struct mk_bytes command)
 {
-    const struct intents_command *c = mk_apply_command(a, &intents_command_type, command);
+    const struct intents_command *c = mk_apply_command_until(
+        a, &intents_command_type,
+        m->revision > 0 ? intents_command_Withdraw : intents_command_Quote, command);
 
     if (c == NULL)
         return MK_EREFUSED;
     if (c->tag == intents_command_Publish)
         return router_publish(SOCIETY_OF(m, router), s, a, &c->u.publish);
+    if (c->tag == intents_command_Withdraw)
+        return router_withdraw(SOCIETY_OF(m, router), a, &c->u.withdraw.id);
     return router_quote(SOCIETY_OF(m, router), a, &c->u.quote);
 }
 
@@ -164,12 +259,29 @@ static void router_reach_slot(struct router *r, struct mk_apply *a, struct mk_me
     coa_table_put(&r->heads, &(struct intents_head){lattice, slot, .total = head->total});
 }
 
+/* False: it is valid, but there is no room for it. */
+static bool router_take_order(struct router *r, struct span *s, const struct mk_apply *a,
+                              struct intents_open *open)
+{
+    const struct mk_cap cap = router_cap(r);
+    struct mk_peer voice = {{0}};
+
+    memcpy(&voice, &open->seen.v.member, sizeof open->seen.v.member);
+    if (router_knows(r, a, open) || router_rule(r, a, &open->intent) != NULL)
+        return true;
+    if (r->base.machine.revision > 0 && !mk_cap_has_share(&cap, router_held_by(r, &voice), 1))
+        return false;
+    router_admit(r, s, open, &voice);
+    return true;
+}
+
 static int router_take_pool(struct mk_machine *m, struct span *s, struct mk_apply *a,
                             const struct span_datum *d, struct mk_buf *ret_key)
 {
     struct intents_open open = {.seen = {true, d->commit->pointer}};
     struct router *r = SOCIETY_OF(m, router);
     const struct unseal_pool *pool = d->value;
+    bool fits = true;
 
     (void)ret_key;
     router_reach_slot(r, a, mk_member_id_of(society_lattice_of(&r->content, &open.seen.v.member)),
@@ -180,18 +292,12 @@ static int router_take_pool(struct mk_machine *m, struct span *s, struct mk_appl
         if (mk_str_skip(&tx, INTENTS_PREFIX) &&
             mk_decode(&open.intent, &intents_intent_type, mk_str_bytes(tx), mk_apply_arena(a),
                       NULL) == 0)
-            router_admit(r, s, a, &open);
+            fits &= router_take_order(r, s, a, &open);
     }
-    return MK_ENOTFOUND; /* a pool belongs to no case of the frame */
+    return fits ? MK_ENOTFOUND : MK_ELIMIT; /* a pool belongs to no case of the frame */
 }
 
 /* --- a window ends ---------------------------------------------------------------------------- */
-
-static void router_close(struct router *r, struct mk_id id)
-{
-    coa_table_remove_range(&r->offers, router_offers(r, &id));
-    coa_table_remove(&r->open, &id);
-}
 
 /* The next slot of each lattice that has not stalled. */
 static size_t router_slots(const struct router *r, const struct span *s, struct intents_slot *ret)
@@ -219,8 +325,11 @@ static size_t router_orders(struct router *r, uint64_t now_ms, struct intents_or
     while (n < r->open.n) {
         const struct intents_open *open = coa_table_at(&r->open, n);
         struct coa_range offers = router_offers(r, &open->id);
+        struct intents_origin *origin = coa_table_find(&r->origins, &open->id);
 
-        if (open->intent.open_deadline < now_ms) {
+        if (origin != NULL && origin->until_ms == 0)
+            origin->until_ms = mk_add_sat(now_ms, INTENTS_OPEN_MAX_MS);
+        if (open->intent.open_deadline < now_ms || (origin != NULL && origin->until_ms < now_ms)) {
             router_close(r, open->id);
             continue;
         }
@@ -329,6 +438,15 @@ static void router_metrics(const struct mk_machine *m, const struct mk_surfaces 
     }
 }
 
+static void router_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    const struct router *r = SOCIETY_OF(m, router);
+
+    (void)s;
+    mk_caps_put(io, router_cap(r));
+    mk_caps_put(io, society_rolling_cap("routed_intents", r->done.n, SOCIETY_KEYS_MAX));
+}
+
 static int router_check(const void *content, struct mk_fault *reterr)
 {
     const struct intents *c = content;
@@ -346,14 +464,16 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
                       struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("intents", intents_surfaces),
-                                              .query = router_query};
+                                              .query = router_query, .revision = 1,
+                                              .revised = router_revised, .caps = router_caps};
     static const struct span_rules rules = {
         .cited[SPAN_VOICE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
         .key = router_take_pool,
         .seal = router_end_window,
         .command = router_command,
         .advanced = router_time_passed,
-        .metrics = router_metrics};
+        .metrics = router_metrics,
+        .unpaced = true};
     struct router *r;
 
     if (router_check(start->content, reterr) != 0)
@@ -367,6 +487,9 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
     society_machine_table(&r->base, &r->offers, &intents_offer_type,
                           COA_KEY_SIZE(intents_offer, target));
     society_machine_table(&r->base, &r->done, &intents_done_type, COA_KEY_SIZE(intents_done, id));
+    society_machine_since(&r->base, 1, NULL, NULL);
+    society_machine_table(&r->base, &r->origins, &intents_origin_type, sizeof(struct mk_id));
+    society_machine_table(&r->base, &r->shares, &intents_share_type, sizeof(struct mk_peer));
     return society_observe(ret, &r->base, &rules, &r->content.frame, reterr);
 }
 

@@ -17,7 +17,8 @@ _OUTPUTS = '*{token:id,amount:u128,recipient:id,chain_id:u64}'
 _FIELDS = ('{user:id,nonce:u64,open_deadline:u64,fill_deadline:u64,max_spent:%s,min_received:%s,targets:*[20]u8}'
            % (_OUTPUTS, _OUTPUTS))
 _INTENT = type_of('Intent' + _FIELDS)
-_COMMAND = type_of('IntentsCommand(Publish=0%s,Quote=1{intent:id,target:[20]u8,amount:u128})' % _FIELDS)
+_COMMAND = type_of('IntentsCommand(Publish=0%s,Quote=1{intent:id,target:[20]u8,amount:u128},Withdraw=2{id:id})'
+                   % _FIELDS)
 _QUERY = type_of('IntentsQuery(Where=0{id:id},Open=1{id:id})')
 _PAGE = type_of('IntentsPage{open:*{id:id,intent:%s,seen:?%s}}' % (_FIELDS, POINTER))
 _AT = type_of('At{member:[20]u8,slot:u64}')
@@ -57,6 +58,11 @@ class Intents:
         """Publishing the same intent again changes nothing."""
         outcome = span.execute(self.bond, _COMMAND.encode({'Publish': intent}), self.timeout)
         return Published(self.bond, outcome.answer.hex(), intent)
+
+    @checked
+    def withdraw(self, intent: str) -> None:
+        """Ends an open intent, with the key that published it or that of the router's operator."""
+        span.execute(self.bond, _COMMAND.encode({'Withdraw': {'id': intent}}), self.timeout)
 
     def open(self) -> Iterator[dict[str, Any]]:
         """For solvers: id, intent and seen of each intent that waits, as one member tells it."""

@@ -156,6 +156,39 @@ static void an_intent_after_a_rest_has_its_whole_window(void **state)
     bed_close(&b);
 }
 
+static int execute(const struct mk_key *by, struct intents_command c)
+{
+    return bed_send(&b, by, &intents_command_type, &c);
+}
+
+static void one_key_has_a_share_and_what_is_open_ends(void **state)
+{
+    const struct mk_key careless = {.peer = {{1}}}, other = {.peer = {{2}}};
+    struct intents_command c = {intents_command_Publish, .u.publish = intent(0)};
+    struct intents_command withdraw = {intents_command_Withdraw};
+
+    (void)state;
+    lattices_start(&b, &intents_service, "", &unseal_evidence, lattices, unseals, 2);
+    c.u.publish.open_deadline = UINT64_MAX;
+    for (b.hurried = true; execute(&careless, c) == 0; c.u.publish.nonce++)
+        memcpy(&withdraw.u.withdraw.id, b.answer.p, sizeof withdraw.u.withdraw.id);
+    b.hurried = false;
+    bed_refused(&b, execute(&careless, c), "full: this key has its share");
+    bed_refused(&b, execute(&other, withdraw), "sender:");
+    bed_done(&b, execute(&careless, withdraw));
+    bed_done(&b, execute(&careless, c));
+    c.u.publish.nonce++;
+    bed_done(&b, execute(&other, c));
+    memcpy(&withdraw.u.withdraw.id, b.answer.p, sizeof withdraw.u.withdraw.id);
+    bed_done(&b, execute(&b.operator_, withdraw));
+    end_window();
+    bed_pass(&b, INTENTS_OPEN_MAX_MS);
+    assert_int_equal(bed_cap(&b, "open_intents").used, INTENTS_OPEN_MAX * 4 / 5 + 1);
+    end_window();
+    assert_int_equal(bed_cap(&b, "open_intents").used, 0);
+    bed_close(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +197,7 @@ int main(void)
         cmocka_unit_test(cheat_41_one_intent_on_two_lattices),
         cmocka_unit_test(cheat_42_a_target_stalls),
         cmocka_unit_test(an_intent_after_a_rest_has_its_whole_window),
+        cmocka_unit_test(one_key_has_a_share_and_what_is_open_ends),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
