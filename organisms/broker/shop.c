@@ -1,8 +1,10 @@
 /* shop.c - selling and buying coupons (commands.h). Every command here may be sent twice. */
 #include "broker/commands.h"
+#include "broker/state.h"
 #include "threshold/threshold.h"
 #include "typed.h"
 
+#include <mosaik/collection.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -31,6 +33,7 @@ struct deal {
     struct market_entry entry;
     uint64_t open_ms;
     struct mk_id lot;
+    uint64_t closes; /* of that lot; UINT64_MAX: none is chosen yet */
 };
 
 int broker_shop_open(struct broker_shop *ret, struct broker_tool *b, struct mk_network *n,
@@ -106,14 +109,24 @@ int broker_shop_post(struct broker_shop *s, struct mk_id *ret_lot, struct market
     return rv != 0 ? rv : mk_decode(ret_lot, &mk_id_type, outcome.answer, NULL, &b->fault);
 }
 
-/* Waits for that step of the lot, which may be past. */
+/* Waits for that step of the lot, which may be past, and may have left `rounds`. Of Cleared only
+ * the awards are sure to be there. */
 static int shop_event(struct broker_shop *s, struct market_step *ret, const struct mk_id *lot,
                       enum market_step_tag step)
 {
     struct market_event e = {0};
     struct mk_feed *rounds = NULL;
-    int rv = mk_feed_open(s->market, &rounds, &market_surfaces[MARKET_ROUNDS], NULL, NULL, NULL);
+    struct market_listing x;
+    int rv;
 
+    if (market_lookup(s->market, &x, lot, COMMAND_MS, &s->b->tool->arena) &&
+        (step == market_step_Posted || x.state != market_state_Open)) {
+        *ret = step == market_step_Posted
+                   ? (struct market_step){step, .u.posted = x.posted}
+                   : (struct market_step){step, .u.cleared.awards = x.awards};
+        return 0;
+    }
+    rv = mk_feed_open(s->market, &rounds, &market_surfaces[MARKET_ROUNDS], NULL, NULL, NULL);
     while (rv == 0 && !(e.seq > 0 && e.event.tag == step && mk_id_eq(&e.lot, lot)))
         rv = broker_tool_next(s->b, &e, rounds, &market_event_type, "waiting for the lot to close");
     mk_feed_close(rounds);
@@ -174,25 +187,47 @@ int broker_shop_award(struct broker_shop *s, struct market_award *ret, const str
                               "this key won nothing in that lot; bid more in the next");
 }
 
-static bool shop_suits(const struct broker_tool *b, const struct deal *d,
-                       const struct market_event *e)
+/* Takes the lot if it suits the deal, and closes before the one that was taken so far. */
+static void shop_consider(const struct broker_tool *b, struct deal *d, const struct mk_id *lot,
+                          const struct market_posted *p)
 {
     const struct mk_reference *broker = &b->parts.broker->reference;
-    const struct market_posted *p = &e->event.u.posted;
+    bool wanted = coa_tool_has(b->tool, "--lot")
+                      ? mk_id_eq(lot, &d->lot)
+                      : p->closes > mk_wall_ms(b->loop) && p->reserve <= d->entry.amount;
 
-    if (e->event.tag != market_step_Posted ||
-        !broker_sells(p, &broker->operator_.v, &broker->deployment))
-        return false;
-    if (coa_tool_has(b->tool, "--lot"))
-        return mk_id_eq(&e->lot, &d->lot);
-    return p->closes > mk_wall_ms(b->loop) && p->reserve <= d->entry.amount;
+    if (wanted && broker_sells(p, &broker->operator_.v, &broker->deployment) &&
+        p->closes < d->closes) {
+        d->closes = p->closes;
+        d->lot = *lot;
+    }
 }
 
-/* Chooses d->lot, or checks that the given one sells this broker's coupons. */
-static int shop_choose(struct broker_shop *s, struct deal *d)
+static void shop_search_lots(struct broker_shop *s, struct deal *d)
+{
+    struct mk_collection *lots = NULL;
+    struct mk_id cursor = {{0}};
+    struct mk_bytes key, value;
+    bool listed =
+        mk_collection_open(s->market, &lots, &market_all_surfaces[MARKET_LOTS], NULL, NULL) == 0 &&
+        mk_collection_wait(lots, 0, COMMAND_MS, &s->b->fault) == 0;
+
+    while (listed && mk_view_next(mk_collection_view(lots), &cursor, &key, &value)) {
+        struct mk_arena arena = {0};
+        const struct mk_id *lot = mk_decode_in(&arena, &mk_id_type, key);
+        const struct market_listing *x = mk_decode_in(&arena, &market_listing_type, value);
+
+        if (lot != NULL && x != NULL &&
+            (x->state == market_state_Open || coa_tool_has(s->b->tool, "--lot")))
+            shop_consider(s->b, d, lot, &x->posted);
+        mk_arena_done(&arena);
+    }
+    mk_collection_close(lots);
+}
+
+static int shop_search_rounds(struct broker_shop *s, struct deal *d)
 {
     struct broker_tool *b = s->b;
-    uint64_t closes = UINT64_MAX;
     struct market_terms terms = {0};
     struct market_event e = {0};
     struct mk_feed *rounds = NULL;
@@ -204,14 +239,28 @@ static int shop_choose(struct broker_shop *s, struct deal *d)
         rv = mk_feed_open(s->market, &rounds, &market_surfaces[MARKET_ROUNDS], NULL, NULL, NULL);
     while (rv == 0 && e.seq < terms.events) {
         rv = broker_tool_next(b, &e, rounds, &market_event_type, "reading the market");
-        if (rv == 0 && shop_suits(b, d, &e) && e.event.u.posted.closes < closes) {
-            closes = e.event.u.posted.closes;
-            d->lot = e.lot;
-        }
+        if (rv == 0 && e.event.tag == market_step_Posted)
+            shop_consider(b, d, &e.lot, &e.event.u.posted);
+        if (rv == 0 && e.event.tag == market_step_Cleared && mk_id_eq(&e.lot, &d->lot) &&
+            !coa_tool_has(b->tool, "--lot"))
+            d->closes = UINT64_MAX; /* it was withdrawn */
     }
     mk_feed_close(rounds);
-    if (rv == 0 && closes == UINT64_MAX)
-        rv = mk_fault(&b->fault, MK_ENOTFOUND,
+    return rv;
+}
+
+/* Chooses d->lot, or checks that the given one sells this broker's coupons. `rounds` also has lots
+ * that ended before revision 1, and those that the member who was asked has not listed yet. */
+static int shop_choose(struct broker_shop *s, struct deal *d)
+{
+    int rv = 0;
+
+    d->closes = UINT64_MAX;
+    shop_search_lots(s, d);
+    if (d->closes == UINT64_MAX)
+        rv = shop_search_rounds(s, d);
+    if (rv == 0 && d->closes == UINT64_MAX)
+        rv = mk_fault(&s->b->fault, MK_ENOTFOUND,
                       "no lot of this broker's coupons fits --price or --lot; its operator posts "
                       "one with `coalition broker sell`");
     return rv;
@@ -326,6 +375,22 @@ static int shop_buy(struct broker_tool *b, void *deal)
     return rv;
 }
 
+/* A broker that does not answer must not keep its operator from posting a lot. */
+static int shop_check_spent(struct broker_shop *s)
+{
+    struct mk_outcome outcome;
+    uint64_t spent;
+
+    if (mk_query_wait(s->broker, &outcome,
+                      mk_str_bytes(mk_str_of(broker_surfaces[BROKER_SPENT].name)), MK_READ_WEAK,
+                      COMMAND_MS, &s->b->tool->arena, &s->b->fault) != 0 ||
+        mk_decode(&spent, &mk_u64_type, outcome.answer, NULL, NULL) != 0 ||
+        spent < BROKER_SPENT_MAX)
+        return 0;
+    return mk_fault(&s->b->fault, MK_EREFUSED, "full: %" PRIu64 " of %u coupons are spent; %s",
+                    spent, BROKER_SPENT_MAX, BROKER_SPENT_REMEDY);
+}
+
 static int shop_sell(struct broker_tool *b, void *deal)
 {
     const struct deal *d = deal;
@@ -333,6 +398,8 @@ static int shop_sell(struct broker_tool *b, void *deal)
     struct broker_shop s;
     int rv = broker_shop_open(&s, b, b->tool->network, d->key);
 
+    if (rv == 0)
+        rv = shop_check_spent(&s);
     if (rv == 0)
         rv = broker_shop_post(&s, &sold.lot, d->entry, d->open_ms);
     if (rv == 0)

@@ -3,6 +3,7 @@
 
 #include "society/options.h"
 
+#include <mosaik/text.h>
 #include <mosaik/world.h>
 #include <string.h>
 
@@ -13,26 +14,53 @@
 MK_STRUCT_DECLARE(market_result, RESULT_TABLE)
 MK_STRUCT_DEFINE(market_result, "MarketResult", RESULT_TABLE)
 
+#define WITHDRAWN_TABLE(F, S) F(S, mk_u64, withdrawn)
+MK_STRUCT_DECLARE(market_withdrawn, WITHDRAWN_TABLE)
+MK_STRUCT_DEFINE(market_withdrawn, "MarketWithdrawn", WITHDRAWN_TABLE)
+
+#define CLOSING_TABLE(F, S) F(S, mk_u64, closes)
+MK_STRUCT_DECLARE(market_closing, CLOSING_TABLE)
+MK_STRUCT_DEFINE(market_closing, "MarketClosing", CLOSING_TABLE)
+
 /* A lot, or a bid with --wait, is sent again for as long as the market says that it is early. */
-static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct market_command *c)
+static int command_execute(struct coa_tool *t, struct mk_bond *bond, struct mk_outcome *ret,
+                           const struct market_command *c, struct mk_fault *reterr)
 {
-    const bool waits = c->tag == market_command_Post || coa_tool_has(t, "--wait");
+    const bool waits = c->tag == market_command_Post || c->tag == market_command_PostFor ||
+                       coa_tool_has(t, "--wait");
     struct mk_buf command = {0};
-    struct market_result result;
-    struct mk_outcome outcome;
-    struct mk_fault fault;
     int rv;
 
     span_own_put(&command, &market_command_type, c);
     for (;;) {
-        rv = mk_execute_wait(bond, &outcome, mk_buf_bytes(&command), MK_STEP_CERTIFIED,
-                             coa_tool_left_ms(t), &t->arena, &fault);
-        if (rv != MK_EREFUSED || strstr(fault.text, TOO_EARLY) == NULL || !waits ||
+        rv = mk_execute_wait(bond, ret, mk_buf_bytes(&command), MK_STEP_CERTIFIED,
+                             coa_tool_left_ms(t), &t->arena, reterr);
+        if (rv != MK_EREFUSED || strstr(reterr->text, TOO_EARLY) == NULL || !waits ||
             coa_tool_left_ms(t) < 2 * RETRY_MS)
             break;
         coa_tool_pause(t, RETRY_MS);
     }
     mk_buf_done(&command);
+    return rv;
+}
+
+/* Does the market lack that command, because it has not reached revision 1? */
+static bool command_unknown(int rv, const struct mk_fault *fault)
+{
+    return rv == MK_EREFUSED && strstr(fault->text, "command:") != NULL;
+}
+
+static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct market_command *c)
+{
+    struct market_result result;
+    struct mk_outcome outcome;
+    struct mk_fault fault;
+    int rv = command_execute(t, bond, &outcome, c, &fault);
+
+    if (c->tag == market_command_PostFor && command_unknown(rv, &fault))
+        rv = command_execute(
+            t, bond, &outcome,
+            &(struct market_command){market_command_Post, .u.post = c->u.post_for.post}, &fault);
     if (rv == 0)
         rv = mk_decode(&result, &market_result_type, outcome.answer, NULL, &fault);
     if (rv == 0)
@@ -56,39 +84,108 @@ static struct mk_id command_text_id(const struct coa_tool *t, const char *option
     return word != NULL ? mk_id_of_text(mk_str_of(word)) : MK_ZERO_ID;
 }
 
-/* An idle market's clock lags, so its machine would take a lot that has closed. */
-static int command_check_closes(struct coa_tool *t, struct mk_bond *bond, uint64_t closes,
-                                uint64_t now_ms)
+static int command_shorten_date(struct coa_tree *table, struct mk_fault *reterr)
 {
-    struct market_terms terms;
-    int status =
-        coa_tool_query(t, bond, &mk_unit_type, &(struct mk_unit){0}, &market_terms_type, &terms);
+    if (!coa_tree_date_to_ms(coa_tree_at(table, "closes")))
+        return mk_fault(reterr, MK_EMALFORMED, "it is no date");
+    return 0;
+}
 
-    if (status == 0 && terms.cadence_ms == 0 && closes <= now_ms)
-        return coa_tool_error(t, MK_EREFUSED, "closes: it must lie after now, which is %llu",
-                              (unsigned long long)now_ms);
-    return status;
+/* Reads --closes as the TOML that it stands for, so dates follow the rules of files. */
+static int command_read_date(struct coa_tool *t, const char *word, uint64_t *ret)
+{
+    const struct coa_form form = {&market_closing_type, .shorten = command_shorten_date};
+    const char *text = mk_arena_printf(&t->arena, "closes = %s", word);
+    struct market_closing closing;
+
+    if (word[strspn(word, "0123456789-+:. TZtz")] != '\0' ||
+        coa_read(&closing, &form, "", mk_str_of(text), &t->arena, NULL) != 0)
+        return coa_tool_misuse(
+            t, "--closes is \"%s\"; write a date such as 2027-01-31T18:00:00Z, or a number", word);
+    *ret = closing.closes;
+    return 0;
+}
+
+/* An idle market's clock lags, so its machine would take a lot that has closed, or is too long. */
+static int command_read_closes(struct coa_tool *t, struct mk_bond *bond, uint64_t *ret)
+{
+    const char *word = coa_tool_word(t, "--closes", 0);
+    const bool is_date = word != NULL && strchr(word, '-') != NULL;
+    const uint64_t now_ms = mk_wall_ms(t->loop);
+    char date[MK_DATE_TEXT];
+    struct market_terms terms;
+    int status = is_date ? command_read_date(t, word, ret)
+                         : coa_tool_value(t, "--closes", 0, &mk_u64_type, ret);
+
+    if (status == 0)
+        status = coa_tool_query(t, bond, &mk_unit_type, &(struct mk_unit){0}, &market_terms_type,
+                                &terms);
+    if (status != 0)
+        return status;
+    if (terms.cadence_ms > 0)
+        return is_date ? coa_tool_misuse(t, "this market goes by an Almanac; --closes is a tick")
+                       : 0;
+    /* With a nonce it may be a retry, which can come after the closing. */
+    if (*ret <= now_ms && !coa_tool_has(t, "--nonce"))
+        return coa_tool_error(t, MK_EREFUSED, "closes: it must lie after now, which is %s",
+                              mk_date_text(now_ms / COA_SECOND_MS, date));
+    if (*ret > now_ms + MARKET_OPEN_MAX_MS)
+        return coa_tool_error(t, MK_EREFUSED,
+                              "closes: it must lie within 30 days after now, which is %s",
+                              mk_date_text(now_ms / COA_SECOND_MS, date));
+    return 0;
 }
 
 static int command_post(struct coa_tool *t)
 {
-    struct market_command c = {market_command_Post,
-                               .u.post = {.units = 1, .about = command_text_id(t, "--about")}};
+    struct market_command c = {
+        market_command_PostFor,
+        .u.post_for.post = {.units = 1, .about = command_text_id(t, "--about")}};
+    struct market_post_for *p = &c.u.post_for;
     struct mk_bond *bond = NULL;
-    uint64_t open_ms = 0;
-    int status = society_read_options(t, &market_post_type, &c.u.post, "about");
+    int status = society_read_options(t, &market_post_type, &p->post, "closes about");
 
     if (status == 0)
-        status = coa_tool_value(t, "--for", 0, &coa_ms_type, &open_ms);
+        status = coa_tool_value(t, "--for", 0, &coa_ms_type, &p->for_ms);
     if (status == 0)
         status = society_bind(t, "market", &bond);
     if (status != 0)
         return status;
-    if (open_ms > 0)
-        c.u.post.closes = mk_add_sat(mk_wall_ms(t->loop), open_ms);
-    else if (!coa_tool_has(t, "--nonce")) /* a retry may come after the closing */
-        status = command_check_closes(t, bond, c.u.post.closes, mk_wall_ms(t->loop));
+    if (p->for_ms > 0)
+        p->post.closes = mk_add_sat(mk_wall_ms(t->loop), p->for_ms);
+    else
+        status = command_read_closes(t, bond, &p->post.closes);
     return status != 0 ? status : command_send(t, bond, &c);
+}
+
+static int command_withdraw(struct coa_tool *t)
+{
+    const bool all = coa_tool_has(t, "--poster");
+    struct market_command c = {all ? market_command_WithdrawAll : market_command_Withdraw};
+    struct market_withdrawn result = {0};
+    struct mk_bond *bond = NULL;
+    struct mk_outcome outcome;
+    struct mk_fault fault;
+    uint64_t n = 1;
+    int rv, status = all ? coa_tool_value(t, "--poster", 0, &mk_peer_type, &c.u.withdraw_all.poster)
+                         : coa_tool_value(t, "--lot", 0, &mk_id_type, &c.u.withdraw.lot);
+
+    if (status == 0)
+        status = society_bind(t, "market", &bond);
+    if (status != 0)
+        return status;
+    do {
+        rv = command_execute(t, bond, &outcome, &c, &fault);
+        if (rv == 0 && all)
+            rv = mk_decode(&n, &mk_u64_type, outcome.answer, NULL, &fault);
+        result.withdrawn += n;
+    } while (rv == 0 && n == MARKET_WITHDRAWALS_MAX);
+    if (command_unknown(rv, &fault))
+        return coa_tool_error(t, rv,
+                              "this market cannot withdraw lots yet; upgrade all its members");
+    if (rv == 0)
+        coa_tool_say(t, &market_withdrawn_type, &result);
+    return coa_tool_fail(t, rv, &fault);
 }
 
 /* Reads ITEM:AMOUNT as the TOML that it stands for, so amounts follow the rules of files. */
@@ -165,13 +262,14 @@ static int command_settle(struct coa_tool *t)
 
 static const char *const options[] = {
     "--for: How long the lot takes bids, such as 5m; not with an Almanac as clock",
-    "--closes: When it closes, in unix ms or the Almanac's ticks",
+    "--closes: When it closes: a date such as 2027-01-31T18:00:00Z, unix ms, or the Almanac's tick",
     "--units: How many units, items or projects it has (default: 1)",
     "--reserve: The lowest price of a unit, the highest with --reverse, or a budget (default: 0)",
     "--reverse: Ask for work: bids are costs, and the poster pays",
     "--about: What is traded: an id, or a text that is hashed",
-    "--nonce: Posting again with the same key and nonce changes nothing (default: random)",
+    "--nonce: Posting again with the same key, nonce and terms changes nothing (default: random)",
     "--lot: The lot's id",
+    "--poster: Withdraw all lots of this peer id",
     "--entries: ITEM:DOLLARS, where ITEM is a quantity or an item's number; repeat it for each",
     "--salt: 64 hex digits that hide the bid (default: derived from the key)",
     "--wait: Wait for the opening, for at most --timeout",
@@ -184,6 +282,10 @@ const struct coa_command market_commands[] = {
      "COALITION [ROLE] (--for DURATION | --closes TIME) [--units N] [--reserve DOLLARS] "
      "[--reverse] [--about TEXT] [--nonce N] --key FILE",
      "Post a lot.", "lot", command_post, options},
+    {"market withdraw", "COALITION [ROLE] (--lot ID | --poster PEER) --key FILE",
+     "Withdraw a lot, or all lots of one key.\nThe poster may until a lot closes, and the market's "
+     "operator until it is cleared. Its bids are dropped.",
+     "withdrawn", command_withdraw, options},
     {"market envelope", "COALITION [ROLE] --lot ID --entries ENTRY... [--salt HEX] --key FILE",
      "Commit to a sealed bid.\nOnly its hash is sent. Open it with `market bid --wait` and the "
      "same entries, or the key is benched.",

@@ -10,10 +10,9 @@ MK_STRUCT_DEFINE(market_lot, "MarketLot", MARKET_LOT_TABLE)
 MK_STRUCT_DEFINE(market_tender, "MarketTender", MARKET_TENDER_TABLE)
 MK_STRUCT_DEFINE(market_debt, "MarketDebt", MARKET_DEBT_TABLE)
 MK_STRUCT_DEFINE(market_benched, "MarketBenched", MARKET_BENCHED_TABLE)
+MK_STRUCT_DEFINE(market_holding, "MarketHolding", MARKET_HOLDING_TABLE)
 MK_STRUCT_DEFINE(market_progress, "MarketProgress", MARKET_PROGRESS_TABLE)
 
-/* An idle market's time stands still. It moves this often, so that `closes` can be judged. */
-#define IDLE_STEP_MS COA_DAY_MS
 /* A card is dated by machine time. While a payment is open, time moves this often per card. */
 #define STEPS_PER_CARD 100u
 
@@ -30,7 +29,7 @@ static void machine_enter(struct span *s, struct market_lot *lot, enum market_ph
 {
     lot->phase = (uint8_t)phase;
     lot->until = mk_add_sat(span_now(s), length);
-    span_open(s, MK_ID_BYTES(&lot->id), lot->until);
+    span_open_admitted(s, MK_ID_BYTES(&lot->id), lot->until);
 }
 
 static void machine_bench(struct market_machine *m, const struct span *s,
@@ -62,7 +61,7 @@ static void machine_owe(struct market_machine *m, const struct market_record *r,
 }
 
 static void machine_clear(struct market_machine *m, struct span *s, struct mk_apply *a,
-                          struct market_lot *lot)
+                          struct market_lot *lot, uint8_t state)
 {
     struct coa_range tenders = market_rows(&m->tenders, &lot->id);
     struct market_bid bids[MARKET_BIDS_MAX];
@@ -90,6 +89,7 @@ static void machine_clear(struct market_machine *m, struct span *s, struct mk_ap
         market_clear(&r, mk_apply_arena(a));
     society_publish(a, MARKET_ROUNDS,
                     &(struct market_event){0, lot->id, {market_step_Cleared, .u.cleared = *c}});
+    market_list_outcome(m, a, &lot->id, state, c->awards);
     for (size_t i = 0; i < c->awards.n; i++)
         machine_owe(m, &r, i);
     machine_enter(s, lot, MARKET_SETTLING, c->awards.n > 0 ? m->content.settling : 0);
@@ -115,7 +115,18 @@ static void machine_end(struct market_machine *m, const struct span *s, struct m
     coa_table_remove_range(&m->debts, debts);
     coa_table_put(&m->over, &lot->id);
     coa_table_trim(&m->over, SOCIETY_KEYS_MAX);
+    market_list_past(m, a, &lot->id);
+    coa_table_remove(&m->holdings, &(struct market_holding){lot->posted.poster, lot->id});
     coa_table_remove(&m->lots, lot);
+}
+
+void market_withdraw_lot(struct market_machine *m, struct span *s, struct mk_apply *a,
+                         struct market_lot *lot)
+{
+    coa_table_remove_range(&m->tenders, market_rows(&m->tenders, &lot->id));
+    machine_clear(m, s, a, lot, market_state_Withdrawn);
+    span_drop(s, MK_ID_BYTES(&lot->id));
+    machine_end(m, s, a, lot);
 }
 
 static void machine_seal(struct mk_machine *machine, struct span *s, struct mk_apply *a,
@@ -132,7 +143,7 @@ static void machine_seal(struct mk_machine *machine, struct span *s, struct mk_a
              !lot->scored)
         machine_enter(s, lot, MARKET_SCORING, m->content.settling);
     else if (lot->phase < MARKET_SETTLING)
-        machine_clear(m, s, a, lot);
+        machine_clear(m, s, a, lot, market_state_Cleared);
     else
         machine_end(m, s, a, lot);
 }
@@ -200,8 +211,9 @@ static uint64_t machine_waits_for(const struct mk_machine *machine)
     const struct market_machine *m = market_machine_of(machine);
     const struct market_benched *b = coa_table_oldest(&m->bench);
     uint64_t step = m->content.valid_ms / STEPS_PER_CARD + 1;
-    uint64_t due = mk_add_sat(m->progress.time_ms,
-                              m->debts.n > 0 && step < IDLE_STEP_MS ? step : IDLE_STEP_MS);
+    uint64_t due =
+        mk_add_sat(m->progress.time_ms,
+                   m->debts.n > 0 && step < MARKET_IDLE_STEP_MS ? step : MARKET_IDLE_STEP_MS);
 
     return b != NULL && m->cadence_ms == 0 && b->until > m->progress.time_ms && b->until < due
                ? b->until
@@ -240,18 +252,65 @@ static void machine_metrics(const struct mk_machine *machine, const struct mk_su
     mk_metric_put(out, &market_metrics[METRIC_SETTLED], NULL, m->progress.settled);
 }
 
+static void machine_caps(const struct mk_machine *machine, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    const struct market_machine *m = market_machine_of(machine);
+
+    mk_caps_put(io, society_rolling_cap("past_lots", m->over.n, SOCIETY_KEYS_MAX));
+    mk_caps_put(io, society_rolling_cap("past_awards", m->past_awards, MARKET_PAST_AWARDS_MAX));
+    mk_caps_put(io, society_rolling_cap("benched_keys", m->bench.n, SOCIETY_KEYS_MAX));
+    mk_caps_put(
+        io, society_rolling_cap("cards", mk_map_count(s, MARKET_SETTLEMENTS), SOCIETY_KEYS_MAX));
+}
+
+static int machine_restore(struct mk_machine *machine, struct mk_bytes snapshot,
+                           struct mk_fault *reterr)
+{
+    struct market_machine *m = market_machine_of(machine);
+    int rv = society_machine_restore(machine, snapshot, reterr);
+
+    coa_table_clear(&m->holdings);
+    for (size_t i = 0; i < m->lots.n; i++) {
+        const struct market_lot *lot = coa_table_at(&m->lots, i);
+
+        coa_table_put(&m->holdings, &(struct market_holding){lot->posted.poster, lot->id});
+    }
+    m->past_awards = 0;
+    for (size_t i = 0; i < m->past.n; i++)
+        m->past_awards += ((const struct market_past *)coa_table_at(&m->past, i))->awards;
+    return rv;
+}
+
+static void machine_free(struct mk_machine *machine)
+{
+    coa_table_clear(&market_machine_of(machine)->holdings);
+    society_machine_free(machine);
+}
+
 int market_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("market", market_surfaces),
+    static const struct mk_machine_ops ops = {.name = "market",
+                                              .version = 1,
+                                              .surfaces = market_all_surfaces,
+                                              .n_surfaces = MARKET_ALL_SURFACES,
                                               .query = machine_query,
-                                              .waits_for = machine_waits_for};
+                                              .snapshot = society_machine_snapshot,
+                                              .restore = machine_restore,
+                                              .waits_for = machine_waits_for,
+                                              .free = machine_free,
+                                              .revision = 1,
+                                              .revised = market_list_all,
+                                              .caps = machine_caps};
     static const struct span_rules rules = {
         .cited[SPAN_RANKS] = {{&reputation_surfaces[REPUTATION_RANKS], "seq"}},
         .key = machine_key,
         .seal = machine_seal,
         .command = market_apply,
         .metrics = machine_metrics,
-        .advanced = machine_advanced};
+        .advanced = machine_advanced,
+        .cases = "lots",
+        .cases_remedy = "withdraw lots with `coalition market withdraw`"};
     const struct market *c = s->content;
     struct market_machine *m = mk_alloc(sizeof *m);
 
@@ -265,5 +324,8 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
     society_machine_table(&m->base, &m->bench, &market_benched_type, sizeof(struct mk_peer));
     society_machine_table(&m->base, &m->over, &mk_id_type, sizeof(struct mk_id));
     society_machine_map(&m->base, &m->cards, MARKET_SETTLEMENTS);
+    society_machine_since(&m->base, 1, NULL, NULL);
+    society_machine_table(&m->base, &m->past, &market_past_type, sizeof(struct mk_id));
+    m->holdings = (struct coa_table){&market_holding_type, COA_KEY_SIZE(market_holding, lot)};
     return society_observe(ret, &m->base, &rules, &c->frame, reterr);
 }

@@ -18,6 +18,8 @@ extern "C" {
 #define MARKET_ENTRIES_MAX 16u /* of one bid */
 #define MARKET_BIDS_MAX 128u   /* of one lot */
 #define MARKET_AMOUNT_MAX (1ull << 40)
+#define MARKET_OPEN_MAX_MS (30 * COA_DAY_MS) /* for which a lot takes bids */
+#define MARKET_WITHDRAWALS_MAX 256u          /* lots that one WithdrawAll takes */
 
 #define MARKET_CLEARING_TABLE(F, S) \
     F(S, First, 0)                  \
@@ -102,17 +104,40 @@ MK_ENUM_DECLARE(market_step, MARKET_STEP_TABLE)
     F(S, market_step, event)
 MK_STRUCT_DECLARE(market_event, MARKET_EVENT_TABLE)
 
+#define MARKET_STATE_TABLE(F, S) \
+    F(S, Open, 0)                \
+    F(S, Cleared, 1)             \
+    F(S, Withdrawn, 2)
+MK_CHOICE_DECLARE(market_state, MARKET_STATE_TABLE)
+MK_OPTION_DECLARE(market_opt_ms, mk_u64)
+/** A value of the map `lots`, by the lot's id. It stays when the lot's events leave `rounds`. */
+#define MARKET_LISTING_TABLE(F, S)                                                  \
+    F(S, market_posted, posted)                                                     \
+    F(S, mk_u64, at)            /* when it was posted; 0: before revision 1 */      \
+    F(S, market_opt_ms, for_ms) /* of its PostFor; none: it came as a plain Post */ \
+    F(S, market_state, state)                                                       \
+    F(S, market_awards, awards)
+MK_STRUCT_DECLARE(market_listing, MARKET_LISTING_TABLE)
+
+/** The surfaces of the first release, and then those that revisions added. */
 enum { MARKET_ROUNDS, MARKET_SETTLEMENTS, MARKET_SURFACES };
 extern const struct mk_surface_spec market_surfaces[MARKET_SURFACES];
+enum { MARKET_LOTS = MARKET_SURFACES, MARKET_ALL_SURFACES };
+extern const struct mk_surface_spec market_all_surfaces[MARKET_ALL_SURFACES];
+
+/** Looks a lot up in `lots`, with a proof, and blocks. *ret is lent from arena. False: it is not
+ * listed, the market has not reached revision 1, or nobody answered; `rounds` may still have it. */
+bool market_lookup(struct mk_bond *b, struct market_listing *ret, const struct mk_id *lot,
+                   uint32_t timeout_ms, struct mk_arena *arena);
 
 /* --- commands: each travels by span_own_put(), and answers with its lot's id ---------------- */
 
-#define MARKET_POST_TABLE(F, S)                                            \
-    F(S, mk_u64, nonce) /* one that the poster has used changes nothing */ \
-    F(S, mk_bool, reverse)                                                 \
-    F(S, mk_u16, units)                                                    \
-    F(S, coa_microusd, reserve)                                            \
-    F(S, mk_u64, closes)                                                   \
+#define MARKET_POST_TABLE(F, S)                                             \
+    F(S, mk_u64, nonce) /* with the same terms again, it changes nothing */ \
+    F(S, mk_bool, reverse)                                                  \
+    F(S, mk_u16, units)                                                     \
+    F(S, coa_microusd, reserve)                                             \
+    F(S, mk_u64, closes)                                                    \
     F(S, mk_id, about)
 MK_STRUCT_DECLARE(market_post, MARKET_POST_TABLE)
 #define MARKET_OFFER_TABLE(F, S)  \
@@ -129,11 +154,27 @@ MK_STRUCT_DECLARE(market_envelope, MARKET_ENVELOPE_TABLE)
     F(S, mk_peer, with) /* the other party */ \
     F(S, mk_id, evidence)
 MK_STRUCT_DECLARE(market_settle, MARKET_SETTLE_TABLE)
+/** A Post that tells how its `closes` came about, so that a retry can be told from another lot. */
+#define MARKET_POST_FOR_TABLE(F, S) \
+    F(S, market_post, post)         \
+    F(S, mk_u64, for_ms) /* the sender added this to its clock; 0: `closes` itself was chosen */
+MK_STRUCT_DECLARE(market_post_for, MARKET_POST_FOR_TABLE)
+/** From the poster until the lot closes, and from the operator until it is cleared. `rounds` shows
+ * it as Cleared without bids. */
+#define MARKET_WITHDRAW_TABLE(F, S) F(S, mk_id, lot)
+MK_STRUCT_DECLARE(market_withdraw, MARKET_WITHDRAW_TABLE)
+/** The same for up to MARKET_WITHDRAWALS_MAX lots of one key. It answers their number, a u64. */
+#define MARKET_WITHDRAW_ALL_TABLE(F, S) F(S, mk_peer, poster)
+MK_STRUCT_DECLARE(market_withdraw_all, MARKET_WITHDRAW_ALL_TABLE)
+/** Before revision 1, those after Settle are refused as "command:". */
 #define MARKET_COMMAND_TABLE(F, S)               \
     F(S, Post, 0, market_post, post)             \
     F(S, Bid, 1, market_offer, bid)              \
     F(S, Envelope, 2, market_envelope, envelope) \
-    F(S, Settle, 3, market_settle, settle)
+    F(S, Settle, 3, market_settle, settle)       \
+    F(S, PostFor, 4, market_post_for, post_for)  \
+    F(S, Withdraw, 5, market_withdraw, withdraw) \
+    F(S, WithdrawAll, 6, market_withdraw_all, withdraw_all)
 MK_ENUM_DECLARE(market_command, MARKET_COMMAND_TABLE)
 
 /** The answer to the only query, which is empty. */

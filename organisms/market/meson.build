@@ -1,5 +1,5 @@
-organisms_src += files('assignment.c', 'auction.c', 'clear.c', 'commands.c', 'machine.c',
-                       'records.c', 'rules.c', 'service.c', 'types.c')
+organisms_src += files('assignment.c', 'auction.c', 'clear.c', 'commands.c', 'listings.c',
+                       'machine.c', 'records.c', 'rules.c', 'service.c', 'types.c')
 organisms_headers += 'market/market.h'
 organisms_vectors += files('test/vectors.c')
 organisms_tests += {'market': files('test/test_market.c', '../span/test/bed.c')}

@@ -19,19 +19,36 @@ MK_STRUCT_DEFINE(market_verdict, "MarketVerdict", VERDICT_TABLE)
 
 struct listing {
     struct coa_tool *tool;
+    struct mk_bond *bond;
     struct market_terms terms;
     struct mk_opt_id only;
     struct coa_table posted; /* of market_lot: those that are not cleared yet */
     uint64_t read, printed;
 };
 
+/* Takes the terms of a lot whose Posted may have left `rounds` from the map `lots`. */
+static const struct market_lot *records_look_up(struct listing *x, const struct mk_id *id,
+                                                bool if_open)
+{
+    struct market_listing listing;
+
+    if (!market_lookup(x->bond, &listing, id, coa_tool_left_ms(x->tool), &x->tool->arena) ||
+        (if_open && listing.state != market_state_Open))
+        return NULL;
+    return coa_table_put(&x->posted, &(struct market_lot){*id, listing.posted});
+}
+
 static void records_take(struct listing *x, const struct market_event *e)
 {
     const struct market_lot *lot = coa_table_find(&x->posted, &e->lot);
     struct mk_buf json = {0};
 
-    if (e->event.tag == market_step_Posted && (!x->only.some || mk_id_eq(&x->only.v, &e->lot)))
+    if (x->only.some && !mk_id_eq(&x->only.v, &e->lot))
+        return;
+    if (e->event.tag == market_step_Posted)
         coa_table_put(&x->posted, &(struct market_lot){e->lot, e->event.u.posted});
+    if (e->event.tag == market_step_Cleared && lot == NULL)
+        lot = records_look_up(x, &e->lot, /* if_open= */ false);
     if (e->event.tag != market_step_Cleared || lot == NULL)
         return;
     mk_print_json(&json, &market_record_type,
@@ -91,7 +108,10 @@ int market_command_records(struct coa_tool *t)
     rv = mk_feed_open(bond, &feed, &market_surfaces[MARKET_ROUNDS], NULL, NULL, NULL);
     if (rv != 0)
         return coa_tool_error(t, rv, "rounds: %s", mk_strerror(rv));
+    x.bond = bond;
     rv = records_follow(&x, feed, &fault);
+    if (rv == MK_ENOTFOUND && records_look_up(&x, &x.only.v, /* if_open= */ true) != NULL)
+        rv = records_follow(&x, feed, &fault);
     mk_feed_close(feed);
     coa_table_clear(&x.posted);
     return coa_tool_fail(t, rv, &fault);

@@ -1,10 +1,21 @@
-/* rules.c - the market's four commands (market.h). Each refusal begins with a word that clients can
- * test for. */
+/* rules.c - the market's commands (market.h). Each refusal begins with a word that clients can test
+ * for. */
 #include "market/state.h"
 
 #include <mosaik/standing.h>
+#include <mosaik/text.h>
 
-#define AHEAD_MAX_MS (30 * COA_DAY_MS) /* of `closes` */
+/* By which a poster's clock can be ahead of an idle market's. */
+#define LAG_MS (MARKET_IDLE_STEP_MS + COA_MINUTE_MS)
+
+/* A time for a refusal; lent for this command. */
+static const char *rules_when(const struct market_machine *m, struct mk_apply *a, uint64_t time)
+{
+    if (market_revised(m) && m->cadence_ms == 0)
+        return mk_date_text(time / COA_SECOND_MS, mk_arena_take(mk_apply_arena(a), MK_DATE_TEXT));
+    return mk_arena_printf(mk_apply_arena(a), "%s%llu", market_revised(m) ? "tick " : "",
+                           (unsigned long long)time);
+}
 
 static int rules_check_bench(const struct market_machine *m, const struct span *s,
                              struct mk_apply *a)
@@ -14,39 +25,154 @@ static int rules_check_bench(const struct market_machine *m, const struct span *
     if (b == NULL || b->until <= span_now(s))
         return 0;
     return mk_refuse(
-        a,
-        "benched: this peer left an envelope unopened or an award unpaid, and may return at %llu",
-        (unsigned long long)b->until);
+        a, "benched: this peer left an envelope unopened or an award unpaid, and may return at %s",
+        rules_when(m, a, b->until));
+}
+
+/* --- posting ---------------------------------------------------------------------------------- */
+
+static struct coa_range rules_holdings(const struct market_machine *m, const struct mk_peer *poster)
+{
+    return coa_table_range(&m->holdings, poster, sizeof *poster);
+}
+
+static bool rules_chose_closes(const struct market_machine *m, const struct market_listing *x)
+{
+    return m->cadence_ms > 0 || (x->for_ms.some && x->for_ms.v == 0);
+}
+
+/* A retry of "for an hour" closes later than the first try, by the time between them. */
+static bool rules_same_end(const struct market_machine *m, const struct market_listing *first,
+                           const struct market_listing *again)
+{
+    if (rules_chose_closes(m, first) || rules_chose_closes(m, again))
+        return again->posted.closes == first->posted.closes;
+    if (first->for_ms.some && again->for_ms.some)
+        return again->for_ms.v == first->for_ms.v;
+    return again->posted.closes >= first->posted.closes &&
+           again->posted.closes - first->posted.closes <= again->at - first->at + LAG_MS;
+}
+
+/* The terms of a lot that is not listed are unknown, so anything passes for its retry. */
+static int rules_retry(const struct market_machine *m, struct mk_apply *a, const struct mk_id *id,
+                       const struct market_listing *again)
+{
+    const struct market_listing *first = market_listing_of(m, a, id);
+    const struct market_posted *p = &again->posted;
+
+    if (first == NULL ||
+        (p->reverse == first->posted.reverse && p->units == first->posted.units &&
+         p->reserve == first->posted.reserve && mk_id_eq(&p->about, &first->posted.about) &&
+         rules_same_end(m, first, again)))
+        return 0;
+    return mk_refuse(a, "nonce: this key has used it for a lot with other terms; choose another");
+}
+
+static int rules_check_closes(const struct market_machine *m, struct mk_apply *a,
+                              const struct market_listing *x)
+{
+    uint64_t closes = x->posted.closes, now = x->at, most = MARKET_OPEN_MAX_MS;
+
+    if (m->cadence_ms > 0)
+        most /= m->cadence_ms;
+    else if (market_revised(m))
+        most += LAG_MS;
+    if (now == 0 && closes > most)
+        return mk_refuse(a, "early: this market has no time yet; post the lot again");
+    if (closes <= now || closes - now > most || x->for_ms.v > MARKET_OPEN_MAX_MS)
+        return mk_refuse(a, "closes: it must lie within 30 days after now, which is %s",
+                         rules_when(m, a, now));
+    return 0;
+}
+
+static int rules_check_room(const struct market_machine *m, const struct span *s,
+                            struct mk_apply *a)
+{
+    const struct coa_range own = rules_holdings(m, mk_apply_sender(a));
+    const struct mk_cap cap = span_cases_cap(s);
+
+    if (market_revised(m))
+        return mk_cap_admit(a, &cap, mk_apply_sender(a), own.end - own.first, 1);
+    if (cap.used >= cap.allowed)
+        return mk_refuse(a, "full: %u lots are under way; try again later", SPAN_CASES_MAX);
+    return 0;
 }
 
 static int rules_post(struct market_machine *m, struct span *s, struct mk_apply *a,
-                      const struct mk_id *id, const struct market_post *p)
+                      const struct mk_id *id, const struct market_post *p,
+                      struct market_opt_ms for_ms)
 {
-    const struct market_lot lot = {
-        *id,
+    const struct market_listing x = {
         {*mk_apply_sender(a), p->reverse, p->units, p->reserve, p->closes, p->about},
-        MARKET_BIDDING,
-        p->closes};
-    const char *rule = market_lot_rule(m->content.clearing, &lot.posted);
-    uint64_t now = span_now(s),
-             ahead_max = m->cadence_ms > 0 ? AHEAD_MAX_MS / m->cadence_ms : AHEAD_MAX_MS;
+        span_now(s),
+        for_ms};
+    const char *rule = market_lot_rule(m->content.clearing, &x.posted);
 
-    if (coa_table_find(&m->over, id) != NULL)
-        return 0; /* a retry */
+    if (coa_table_find(&m->lots, id) != NULL || coa_table_find(&m->over, id) != NULL)
+        return rules_retry(m, a, id, &x);
     if (rule != NULL)
         return mk_refuse(a, "%s", rule);
-    if (now == 0 && p->closes > ahead_max)
-        return mk_refuse(a, "early: this market has no time yet; post the lot again");
-    if (p->closes <= now || p->closes - now > ahead_max)
-        return mk_refuse(a, "closes: it must lie within 30 days after now, which is %llu",
-                         (unsigned long long)now);
-    if (rules_check_bench(m, s, a) != 0)
+    if (rules_check_closes(m, a, &x) != 0 || rules_check_bench(m, s, a) != 0 ||
+        rules_check_room(m, s, a) != 0)
         return MK_EREFUSED;
-    if (!span_open(s, MK_ID_BYTES(id), lot.until))
-        return mk_refuse(a, "full: %u lots are under way; try again later", SPAN_CASES_MAX);
-    coa_table_put(&m->lots, &lot);
+    span_open_admitted(s, MK_ID_BYTES(id), p->closes);
+    coa_table_put(&m->lots, &(struct market_lot){*id, x.posted, MARKET_BIDDING, p->closes});
+    coa_table_put(&m->holdings, &(struct market_holding){x.posted.poster, *id});
     society_publish(a, MARKET_ROUNDS,
-                    &(struct market_event){0, *id, {market_step_Posted, .u.posted = lot.posted}});
+                    &(struct market_event){0, *id, {market_step_Posted, .u.posted = x.posted}});
+    if (market_revised(m))
+        mk_apply_set(a, MARKET_LOTS, id, &x);
+    return 0;
+}
+
+/* --- withdrawing ------------------------------------------------------------------------------ */
+
+static int rules_check_withdrawer(struct mk_apply *a, const struct mk_peer *poster)
+{
+    if (mk_peer_eq(mk_apply_sender(a), poster) || span_sent_by_operator(a))
+        return 0;
+    return mk_refuse(a, "sender: use the key of the poster or of this market's operator");
+}
+
+/* After the closing a poster could see the opened bids, and withdraw when it dislikes them. */
+static bool rules_may_withdraw(const struct span *s, const struct mk_apply *a,
+                               const struct market_lot *lot)
+{
+    return lot->phase < MARKET_SETTLING &&
+           (span_now(s) < lot->posted.closes ||
+            (span_sent_by_operator(a) && !mk_peer_eq(mk_apply_sender(a), &lot->posted.poster)));
+}
+
+static int rules_withdraw(struct market_machine *m, struct span *s, struct mk_apply *a,
+                          struct market_lot *lot)
+{
+    if (rules_check_withdrawer(a, &lot->posted.poster) != 0)
+        return MK_EREFUSED;
+    if (!rules_may_withdraw(s, a, lot))
+        return mk_refuse(a, "late: this lot closed at %s, and ends by itself",
+                         rules_when(m, a, lot->posted.closes));
+    market_withdraw_lot(m, s, a, lot);
+    return 0;
+}
+
+static int rules_withdraw_all(struct market_machine *m, struct span *s, struct mk_apply *a,
+                              const struct mk_peer *poster)
+{
+    const struct coa_range own = rules_holdings(m, poster);
+    uint64_t n = 0;
+
+    if (rules_check_withdrawer(a, poster) != 0)
+        return MK_EREFUSED;
+    for (size_t i = own.end; i-- > own.first && n < MARKET_WITHDRAWALS_MAX;) {
+        const struct market_holding *holding = coa_table_at(&m->holdings, i);
+        struct market_lot *lot = coa_table_find(&m->lots, &holding->lot);
+
+        if (rules_may_withdraw(s, a, lot)) {
+            market_withdraw_lot(m, s, a, lot);
+            n++;
+        }
+    }
+    mk_apply_answer(a, &mk_u64_type, &n);
     return 0;
 }
 
@@ -62,8 +188,7 @@ static int rules_tender(struct market_machine *m, const struct span *s, struct m
     tender.peer = *mk_apply_sender(a);
     tender.fresh_bps = SOCIETY_NEUTRAL_BPS;
     if (span_now(s) >= lot->posted.closes)
-        return mk_refuse(a, "late: this lot closed at %llu",
-                         (unsigned long long)lot->posted.closes);
+        return mk_refuse(a, "late: this lot closed at %s", rules_when(m, a, lot->posted.closes));
     if (mk_peer_eq(&tender.peer, &lot->posted.poster))
         return mk_refuse(a, "poster: the poster may not bid on its own lot");
     if (rules_check_bench(m, s, a) != 0)
@@ -84,8 +209,8 @@ static int rules_open(struct market_machine *m, const struct span *s, struct mk_
     const struct market_tender *envelope = coa_table_find(&m->tenders, &tender);
 
     if (span_now(s) < lot->posted.closes)
-        return mk_refuse(a, "early: bids are sealed; send an envelope now, and open it at %llu",
-                         (unsigned long long)lot->posted.closes);
+        return mk_refuse(a, "early: bids are sealed; send an envelope now, and open it at %s",
+                         rules_when(m, a, lot->posted.closes));
     if (lot->phase > MARKET_OPENING || (lot->phase == MARKET_OPENING && span_now(s) >= lot->until))
         return mk_refuse(a, "late: the opening of this lot is over");
     if (envelope == NULL)
@@ -151,45 +276,64 @@ static int rules_settle(struct market_machine *m, struct span *s, struct mk_appl
     return 0;
 }
 
+/* --- dispatch --------------------------------------------------------------------------------- */
+
+static int rules_no_lot(const struct market_machine *m, struct mk_apply *a, const struct mk_id *id,
+                        const struct market_command *c)
+{
+    const struct market_listing *listing = market_listing_of(m, a, id);
+
+    if (listing != NULL && listing->state == market_state_Withdrawn)
+        return c->tag == market_command_Withdraw
+                   ? rules_check_withdrawer(a, &listing->posted.poster) /* a retry */
+                   : mk_refuse(a, "late: this lot was withdrawn");
+    if (coa_table_find(&m->over, id) != NULL)
+        return mk_refuse(a, "late: this lot is over");
+    return mk_refuse(a, "lot: this market has none of that id");
+}
+
 static int rules_dispatch(struct market_machine *m, struct span *s, struct mk_apply *a,
                           const struct mk_id *id, const struct market_command *c)
 {
-    const struct market_lot *lot = coa_table_find(&m->lots, id);
+    struct market_lot *lot = coa_table_find(&m->lots, id);
 
-    if (lot == NULL && c->tag == market_command_Post)
-        return rules_post(m, s, a, id, &c->u.post);
-    if (lot == NULL && coa_table_find(&m->over, id) != NULL)
-        return mk_refuse(a, "late: this lot is over");
+    if (c->tag == market_command_Post)
+        return rules_post(m, s, a, id, &c->u.post, (struct market_opt_ms){0});
+    if (c->tag == market_command_PostFor)
+        return rules_post(m, s, a, id, &c->u.post_for.post,
+                          (struct market_opt_ms){true, c->u.post_for.for_ms});
     if (lot == NULL)
-        return mk_refuse(a, "lot: this market has none of that id");
-    switch ((enum market_command_tag)c->tag) {
-    case market_command_Bid:
+        return rules_no_lot(m, a, id, c);
+    if (c->tag == market_command_Bid)
         return rules_bid(m, s, a, lot, &c->u.bid);
-    case market_command_Envelope:
-        if (!m->content.sealed)
-            return mk_refuse(a, "sealed: this market takes open bids; send the bid itself");
-        return rules_tender(m, s, a, lot, (struct market_tender){.digest = c->u.envelope.digest});
-    case market_command_Settle:
+    if (c->tag == market_command_Settle)
         return rules_settle(m, s, a, &c->u.settle);
-    case market_command_Post:
-        break; /* a retry */
-    }
-    return 0;
+    if (c->tag == market_command_Withdraw)
+        return rules_withdraw(m, s, a, lot);
+    if (!m->content.sealed)
+        return mk_refuse(a, "sealed: this market takes open bids; send the bid itself");
+    return rules_tender(m, s, a, lot, (struct market_tender){.digest = c->u.envelope.digest});
 }
 
 int market_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,
                  struct mk_bytes command)
 {
-    const struct market_command *c = mk_apply_command(a, &market_command_type, command);
+    struct market_machine *m = market_machine_of(machine);
+    const struct market_command *c = mk_apply_command_until(
+        a, &market_command_type,
+        market_revised(m) ? market_command_WithdrawAll : market_command_Settle, command);
     struct mk_id id;
 
     if (c == NULL)
         return MK_EREFUSED;
-    /* All commands but Post begin with the lot's id. */
-    id = c->tag == market_command_Post ? society_posted_id("lot|", mk_apply_deployment(a),
-                                                           mk_apply_sender(a), c->u.post.nonce)
-                                       : c->u.bid.lot;
-    if (rules_dispatch(market_machine_of(machine), s, a, &id, c) != 0)
+    if (c->tag == market_command_WithdrawAll)
+        return rules_withdraw_all(m, s, a, &c->u.withdraw_all.poster);
+    /* Both posts begin with the nonce, and the other commands with the lot's id. */
+    id =
+        c->tag == market_command_Post || c->tag == market_command_PostFor
+            ? society_posted_id("lot|", mk_apply_deployment(a), mk_apply_sender(a), c->u.post.nonce)
+            : c->u.bid.lot;
+    if (rules_dispatch(m, s, a, &id, c) != 0)
         return MK_EREFUSED;
     mk_answer(a, MK_ID_BYTES(&id));
     return 0;

@@ -24,7 +24,7 @@ const struct coa_service market_service = {
                             .opening = 10 * COA_SECOND_MS, .settling = COA_HOUR_MS,
                             .valid_ms = 30 * COA_DAY_MS, .bench = COA_DAY_MS, .bound = 1000000),
     .check_span = span_check_span,
-    COA_SURFACES(market_surfaces),
+    COA_SURFACES(market_all_surfaces),
     .machine = market_machine_open,
     .driver = span_service_driver,
     .commands = market_commands,

@@ -1,6 +1,7 @@
 /* state.h - the market's replicated state, shared by its files.
  *
- *   rules.c    the four commands
+ *   rules.c    the commands
+ *   listings.c the map `lots`
  *   machine.c  what time and ranks do to a lot. Each lot is a case of the frame, and the case is
  *              due when the lot's phase ends. */
 #ifndef ORGANISMS_MARKET_STATE_H
@@ -49,6 +50,21 @@ MK_STRUCT_DECLARE(market_debt, MARKET_DEBT_TABLE)
     F(S, mk_u64, until)
 MK_STRUCT_DECLARE(market_benched, MARKET_BENCHED_TABLE)
 
+#define MARKET_HOLDING_TABLE(F, S) \
+    F(S, mk_peer, poster)          \
+    F(S, mk_id, lot)
+MK_STRUCT_DECLARE(market_holding, MARKET_HOLDING_TABLE)
+
+/** A lot that is over and still listed. */
+#define MARKET_PAST_TABLE(F, S) \
+    F(S, mk_id, lot)            \
+    F(S, mk_u8, awards)
+MK_STRUCT_DECLARE(market_past, MARKET_PAST_TABLE)
+#define MARKET_PAST_AWARDS_MAX (1u << 18) /* more than the 16 MiB of `rounds` can hold */
+
+/* An idle market's time stands still. It moves this often, so that `closes` can be judged. */
+#define MARKET_IDLE_STEP_MS COA_DAY_MS
+
 #define MARKET_PROGRESS_TABLE(F, S) \
     F(S, mk_u64, time_ms)           \
     F(S, mk_u64, settled)
@@ -62,11 +78,20 @@ struct market_machine {
     struct coa_table lots, tenders, debts, bench;
     struct coa_table over; /* the ids of past lots */
     struct society_map cards;
+    struct coa_table past;
+    /* These follow from the tables above. */
+    struct coa_table holdings;
+    size_t past_awards;
 };
 
 static inline struct market_machine *market_machine_of(const struct mk_machine *m)
 {
     return SOCIETY_OF(m, market_machine);
+}
+
+static inline bool market_revised(const struct market_machine *m)
+{
+    return m->base.machine.revision > 0;
 }
 
 /** The tenders or the debts of a lot. */
@@ -79,7 +104,21 @@ int market_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,
                  struct mk_bytes command);
 int market_machine_open(struct mk_machine **ret, const struct coa_start *s,
                         struct mk_fault *reterr);
+/** Ends a lot that is not cleared yet, without an award and without benching anybody. */
+void market_withdraw_lot(struct market_machine *m, struct span *s, struct mk_apply *a,
+                         struct market_lot *lot);
 extern const struct mk_metric market_metrics[];
+
+/* listings.c; before revision 1 nothing is listed. */
+/** Lent for this command; NULL: that lot is not listed. */
+struct market_listing *market_listing_of(const struct market_machine *m, struct mk_apply *a,
+                                         const struct mk_id *lot);
+void market_list_outcome(const struct market_machine *m, struct mk_apply *a,
+                         const struct mk_id *lot, uint8_t state, struct market_awards awards);
+/** The lot is over, and the oldest such lots leave the map. */
+void market_list_past(struct market_machine *m, struct mk_apply *a, const struct mk_id *lot);
+/** Lists the lots that are under way, as mk_machine_ops.revised. */
+void market_list_all(struct mk_machine *machine, struct mk_apply *a);
 
 /* commands.c, records.c */
 extern const struct coa_command market_commands[];

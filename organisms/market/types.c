@@ -3,6 +3,7 @@
 
 #include "society/numbers.h"
 
+#include <mosaik/collection.h>
 #include <mosaik/standing.h>
 
 MK_SEQ_DEFINE(market_peers, mk_peer, MARKET_BIDS_MAX, MK_SEQ_SORTED)
@@ -25,17 +26,37 @@ MK_STRUCT_DEFINE(market_post, "MarketPost", MARKET_POST_TABLE)
 MK_STRUCT_DEFINE(market_offer, "MarketOffer", MARKET_OFFER_TABLE)
 MK_STRUCT_DEFINE(market_envelope, "MarketEnvelope", MARKET_ENVELOPE_TABLE)
 MK_STRUCT_DEFINE(market_settle, "MarketSettle", MARKET_SETTLE_TABLE)
+MK_CHOICE_DEFINE(market_state, MARKET_STATE_TABLE)
+MK_OPTION_DEFINE(market_opt_ms, mk_u64)
+MK_STRUCT_DEFINE(market_listing, "MarketListing", MARKET_LISTING_TABLE)
+MK_STRUCT_DEFINE(market_post_for, "MarketPostFor", MARKET_POST_FOR_TABLE)
+MK_STRUCT_DEFINE(market_withdraw, "MarketWithdraw", MARKET_WITHDRAW_TABLE)
+MK_STRUCT_DEFINE(market_withdraw_all, "MarketWithdrawAll", MARKET_WITHDRAW_ALL_TABLE)
 MK_ENUM_DEFINE(market_command, "MarketCommand", MARKET_COMMAND_TABLE)
 MK_STRUCT_DEFINE(market_terms, "MarketTerms", MARKET_TERMS_TABLE)
 MK_STRUCT_DEFINE(market_record, "MarketRecord", MARKET_RECORD_TABLE)
 
-const struct mk_surface_spec market_surfaces[MARKET_SURFACES] = {
-    {.kind = MK_SURFACE_STREAM, .name = "rounds", .value = &market_event_type},
-    {.kind = MK_SURFACE_MAP,
-     .name = "settlements",
-     .key = &mk_peer_type,
-     .value = &mk_settlement_type},
+#define FIRST_SURFACES                                                    \
+    {MK_SURFACE_STREAM, "rounds", NULL, &market_event_type},              \
+    {                                                                     \
+        MK_SURFACE_MAP, "settlements", &mk_peer_type, &mk_settlement_type \
+    }
+const struct mk_surface_spec market_surfaces[MARKET_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec market_all_surfaces[MARKET_ALL_SURFACES] = {
+    FIRST_SURFACES,
+    {MK_SURFACE_MAP, "lots", &mk_id_type, &market_listing_type, .since = 1},
 };
+
+bool market_lookup(struct mk_bond *b, struct market_listing *ret, const struct mk_id *lot,
+                   uint32_t timeout_ms, struct mk_arena *arena)
+{
+    struct mk_fault fault;
+    struct mk_bytes value;
+
+    return mk_collection_lookup_wait(b, &market_all_surfaces[MARKET_LOTS], MK_ID_BYTES(lot), 0,
+                                     timeout_ms, &value, arena, &fault) == 0 &&
+           mk_decode(ret, &market_listing_type, value, arena, NULL) == 0;
+}
 
 struct mk_id market_salt(const struct mk_key *key, const struct mk_id *lot)
 {

@@ -29,6 +29,14 @@ static int options_field(struct coa_tool *t, const struct mk_field *f, void *io)
     return 0;
 }
 
+static bool options_names(const char *list, const char *name)
+{
+    for (struct mk_str rest = mk_str_of(list != NULL ? list : ""); rest.n > 0;)
+        if (mk_str_is(mk_str_cut(&rest, ' '), name))
+            return true;
+    return false;
+}
+
 int society_read_options(struct coa_tool *t, const struct mk_type *type, void *io,
                          const char *except)
 {
@@ -36,7 +44,7 @@ int society_read_options(struct coa_tool *t, const struct mk_type *type, void *i
     int status = 0;
 
     for (size_t i = 0; i < type->n_fields && status == 0; i++)
-        if (except == NULL || strcmp(type->fields[i].name, except) != 0)
+        if (!options_names(except, type->fields[i].name))
             status = options_field(t, &type->fields[i], (char *)io + type->fields[i].offset);
     return status != 0 ? status : coa_tool_fail(t, mk_validate(type, io, &fault), &fault);
 }

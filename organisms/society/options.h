@@ -8,7 +8,7 @@
 
 /** Reads each field of a struct from the option of its name, where that is given. Bytes are the
  * option's text, or the content of --file. A list is JSON, a bool is a flag, and a `nonce` that is
- * left out is random. `except` names a field that the caller reads itself, or is NULL. */
+ * left out is random. `except` names the fields that the caller reads itself, "a b", or is NULL. */
 int society_read_options(struct coa_tool *t, const struct mk_type *type, void *io,
                          const char *except);
 /** Binds ROLE of COALITION, or the organism of an organism file, which must be of this type. */

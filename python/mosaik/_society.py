@@ -14,7 +14,7 @@ from .values import decode
 
 T = TypeVar('T')
 
-REFUSED, _TIMED_OUT = -11, -7
+NOT_FOUND, REFUSED, _TIMED_OUT = -5, -11, -7
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.05, 0.5  # seconds
 _ITEMS_KEPT = 4096
 
@@ -84,6 +84,10 @@ class Index:
                     self._keep(feed.next(end - time.monotonic()).value)
                     self._cursor = feed.cursor
         return self._items[key]
+
+    def __contains__(self, key: Any) -> bool:
+        """Is it among those that were read, and are still remembered?"""
+        return key in self._items
 
     def _keep(self, item: Any) -> None:
         self._items[self._key(item)] = item

@@ -12,29 +12,44 @@ from typing import Any, Optional, Sequence
 
 from . import span
 from ._checked import checked
-from ._library import Refused, fail
-from ._society import REFUSED, Index, ask, card, poll, refused_for
+from ._library import MosaikError, Refused, fail
+from ._society import NOT_FOUND, REFUSED, Index, ask, card, entry, poll, refused_for
 from .agent import Bond, Surface, hash_of, id_of, milliseconds
+from .codec import U64
 from .layout import type_of
+from .streams import Feed
+from .values import decode
 
-__all__ = ['Bid', 'Market', 'ROUNDS', 'SETTLEMENTS']
+__all__ = ['Bid', 'LOTS', 'Market', 'ROUNDS', 'SETTLEMENTS']
 
 _ENTRIES = '*{item:u16,amount:u64}'
 _LOT = 'reverse:bool,units:u16,reserve:u64,closes:u64,about:id'
+_AWARDS = '*{peer:peer,item:u16,quantity:u16,pays:u64}'
 _COMMAND = type_of('MarketCommand(Post=0{nonce:u64,%s},Bid=1{lot:id,entries:%s,salt:id},'
-                   'Envelope=2{lot:id,digest:id},Settle=3{lot:id,with:peer,evidence:id})' % (_LOT, _ENTRIES))
+                   'Envelope=2{lot:id,digest:id},Settle=3{lot:id,with:peer,evidence:id},'
+                   'PostFor=4{post:{nonce:u64,%s},for_ms:u64},Withdraw=5{lot:id},WithdrawAll=6{poster:peer})'
+                   % (_LOT, _ENTRIES, _LOT))
 _SEALED = type_of('Sealed{lot:id,peer:peer,salt:id,entries:%s}' % _ENTRIES)
 _TERMS = type_of('MarketTerms{clearing:u8,sealed:bool,opening:u64,settling:u64,bound:u64,cadence_ms:u32,events:u64}')
 _ENTRIES_MAX, _AMOUNT_MAX = 16, 1 << 40
+_OPEN_MAX_MS, _WITHDRAWALS_MAX = 30 * 86_400_000, 256
+_WITHDRAWAL_POLL_S = 10
+_STATES = ('Open', 'Cleared', 'Withdrawn')
 _NO_ID = '0' * 64
 
 ROUNDS = Surface.of_layout(
     'stream', 'rounds',
     'MarketEvent{seq:u64,lot:id,event:(Posted=0{poster:peer,%s},Cleared=1{draw:id,bids:*{peer:peer,entries:%s},'
-    'unopened:*peer,awards:*{peer:peer,item:u16,quantity:u16,pays:u64},matched:*u64},'
+    'unopened:*peer,awards:%s,matched:*u64},'
     'Settled=2{payer:peer,payee:peer,amount:u64,evidence:id},Failed=3{payer:peer,payee:peer,contested:bool})}'
-    % (_LOT, _ENTRIES))
+    % (_LOT, _ENTRIES, _AWARDS))
 SETTLEMENTS = Surface.of_layout('map', 'settlements', 'peer>Settlement{evidence:id,valid_until_ms:u64}')
+LOTS = Surface.of_layout('map', 'lots', 'id>MarketListing{posted:{poster:peer,%s},at:u64,for_ms:?u64,state:u8,awards:%s}'
+                         % (_LOT, _AWARDS))
+
+
+def _date(unix_ms: int) -> str:
+    return time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(unix_ms / 1000))
 
 
 class Market:
@@ -64,17 +79,56 @@ class Market:
     def post(self, seconds: Optional[float] = None, *, closes: Optional[int] = None, units: int = 1,
              reserve: int = 0, reverse: bool = False, about: str = _NO_ID, nonce: Optional[int] = None) -> str:
         """Returns the lot's id. It takes bids for `seconds`, or until `closes` on the market's clock.
-        about: an id, or a text that is hashed. Posting again with the same nonce changes nothing."""
+        about: an id, or a text that is hashed. Posting again with the same nonce changes nothing; with
+        other terms it is refused."""
         if (seconds is None) == (closes is None):
             raise ValueError('post(): give either seconds or closes')
         now = int(time.time() * 1000)
+        for_ms = milliseconds(seconds or 0)
         if closes is None:
-            closes = now + milliseconds(seconds or 0)
+            closes = now + for_ms
         elif closes <= now and nonce is None and not self._terms['cadence_ms']:  # an idle market's clock lags
-            raise fail(REFUSED, f'closes: it must lie after now, which is {now}')
+            raise fail(REFUSED, f'closes: it must lie after now, which is {_date(now)}')
+        elif closes > now + _OPEN_MAX_MS and not self._terms['cadence_ms']:
+            raise fail(REFUSED, f'closes: it must lie within 30 days after now, which is {_date(now)}')
         lot = {'nonce': secrets.randbits(64) if nonce is None else nonce, 'reverse': reverse,
                'units': units, 'reserve': reserve, 'closes': closes, 'about': id_of(about)}
-        return poll(self.bond, lambda: self._send_if_due('Post', lot), self.timeout, 'the market has no time')
+        return poll(self.bond, lambda: self._try_post(lot, for_ms), self.timeout, 'the market has no time')
+
+    def _try_post(self, lot: dict[str, Any], for_ms: int) -> Optional[str]:
+        try:
+            return self._send_if_due('PostFor', {'post': lot, 'for_ms': for_ms})
+        except Refused as e:
+            if not refused_for(e, 'command'):
+                raise
+        return self._send_if_due('Post', lot)  # a member of the market is not upgraded yet
+
+    @checked
+    def withdraw(self, lot: str) -> None:
+        """Ends a lot without an award. Its poster may until it closes, the operator until it is cleared."""
+        self._send('Withdraw', {'lot': lot})
+
+    @checked
+    def withdraw_all(self, poster: Optional[str] = None) -> int:
+        """The same for all lots of a key, by default the agent's. Returns their number."""
+        command, total = _COMMAND.encode({'WithdrawAll': {'poster': poster or self.bond.agent.peer}}), 0
+        while True:
+            count = decode(self.bond.agent, U64, span.execute(self.bond, command, self.timeout).answer)
+            total += count
+            if count < _WITHDRAWALS_MAX:
+                return total
+
+    @checked
+    def lot(self, lot: str) -> Optional[dict[str, Any]]:
+        """A lot's proven entry: posted, awards, and a state of 'Open', 'Cleared' or 'Withdrawn'. None: not listed."""
+        found = entry(self.bond, LOTS, lot, self.timeout)
+        return found and {**found, 'state': _STATES[found['state']]}
+
+    def _listing(self, lot: str) -> Optional[dict[str, Any]]:
+        try:
+            return self.lot(lot)
+        except MosaikError:  # a member that is not upgraded yet lacks the map, and `rounds` may do
+            return None
 
     @checked
     def bid(self, lot: str, entries: Sequence[Any]) -> Bid:
@@ -92,12 +146,28 @@ class Market:
     @checked
     def posted(self, lot: str) -> dict[str, Any]:
         """A lot's poster, reverse, units, reserve, closes and about."""
+        if (lot.lower(), 'Posted') not in self._events and (listing := self._listing(lot)):
+            return dict(listing['posted'])
         return dict(self._events.get((lot.lower(), 'Posted'), self.timeout)['event']['Posted'])
 
     @checked
     def cleared(self, lot: str, timeout: float = math.inf) -> dict[str, Any]:
-        """Waits for a lot's outcome: draw, bids, unopened, awards and matched."""
-        return dict(self._events.get((lot.lower(), 'Cleared'), timeout)['event']['Cleared'])
+        """Waits for a lot's outcome: draw, bids, unopened, awards and matched. NotFound: it has left
+        `rounds`, and lot() has its awards."""
+        key = lot.lower(), 'Cleared'
+        if key not in self._events and (listing := self._listing(lot)) and listing['state'] != 'Open':
+            return self._find_cleared(lot.lower())
+        return dict(self._events.get(key, timeout)['event']['Cleared'])
+
+    def _find_cleared(self, lot: str) -> dict[str, Any]:
+        last = ask(self.bond, b'', _TERMS, self.timeout)['events']
+        with Feed(self.bond, ROUNDS) as feed:
+            while True:
+                item = feed.next(self.timeout).value
+                if item['lot'] == lot and 'Cleared' in item['event']:
+                    return dict(item['event']['Cleared'])
+                if item['seq'] >= last:
+                    raise fail(NOT_FOUND, 'the bids of this lot are no longer kept; lot() has its awards')
 
     @checked
     def settle(self, lot: str, other: str, evidence: str = _NO_ID) -> None:
@@ -116,14 +186,29 @@ class Bid:
 
     def __init__(self, market: Market, lot: str, offer: Optional[dict[str, Any]] = None) -> None:
         self.market, self.lot, self.offer = market, lot, offer
+        self._look_again = 0.0
+
+    @functools.cached_property
+    def _closes(self) -> int:
+        return int(self.market.posted(self.lot)['closes'])
+
+    def _withdrawn(self) -> bool:
+        return (self.market._listing(self.lot) or {}).get('state') == 'Withdrawn'
 
     def _try_open(self) -> Optional[bool]:
         if self.offer is None:
             return True
-        if not self.market._terms['cadence_ms'] and time.time() * 1000 < self.market.posted(self.lot)['closes']:
-            return None
-        if self.market._send_if_due('Bid', self.offer) is None:
-            return None
+        if not self.market._terms['cadence_ms'] and time.time() * 1000 < self._closes:
+            if time.monotonic() < self._look_again:
+                return None
+            self._look_again = time.monotonic() + _WITHDRAWAL_POLL_S
+            return self._withdrawn() or None
+        try:
+            if self.market._send_if_due('Bid', self.offer) is None:
+                return None
+        except Refused:
+            if not self._withdrawn():
+                raise
         self.offer = None
         return True
 
@@ -134,8 +219,11 @@ class Bid:
 
     @checked
     def wait(self, timeout: float = math.inf) -> Optional[dict[str, Any]]:
-        """open(), then the own award: peer, item, quantity and pays. None: the bid lost."""
+        """open(), then the own award: peer, item, quantity and pays. None: the bid lost, or the lot
+        was withdrawn."""
         end = time.monotonic() + timeout
         self.open(timeout)
-        awards = self.market.cleared(self.lot, end - time.monotonic())['awards']
+        listing = self.market._listing(self.lot)
+        over = listing if listing and listing['state'] != 'Open' else None
+        awards = (over or self.market.cleared(self.lot, end - time.monotonic()))['awards']
         return next((award for award in awards if award['peer'] == self.market.bond.agent.peer), None)

@@ -175,7 +175,7 @@ static void test_limits_of_lots_and_bids(void **state)
     bed_start(b, &market_service, "sealed = false\nclearing = 'items'");
     bed_refused(b, send(&seller, Post, post, 0, false, 33, 0, b->now_ms + 1), "units:");
     bed_refused(b, send(&seller, Post, post, 0, false, 1, 0, b->now_ms), "closes:");
-    bed_refused(b, send(&seller, Post, post, 0, false, 1, 0, b->now_ms + 721ull * HOUR_MS),
+    bed_refused(b, send(&seller, Post, post, 0, false, 1, 0, b->now_ms + 32 * COA_DAY_MS),
                 "closes:");
     for (unsigned i = 0; i < 2; i++)
         bed_done(b, send(&seller, Post, post, 0, false, 1, 0, b->now_ms + 1));
@@ -239,6 +239,145 @@ static void test_time_moves_while_a_card_can_be_earned(void **state)
     assert_in_range(mk_state_waits_for(b->replicas[0]) - b->now_ms, 1, 60000);
 }
 
+/* --- revision 1 ------------------------------------------------------------------------------- */
+
+static const struct market_listing *listing(void)
+{
+    return bed_entry(b, MARKET_LOTS, &lot);
+}
+
+/* Posts until it is refused, and returns how many lots that were. */
+static unsigned fill(const struct mk_key *by)
+{
+    unsigned n = 0;
+
+    for (b->hurried = true; post(by, false, 0) == 0;)
+        n++;
+    b->hurried = false;
+    assert_non_null(strstr(b->rule, "full:"));
+    return n;
+}
+
+static void test_one_key_leaves_room_and_its_lots_can_be_withdrawn(void **state)
+{
+    uint64_t n, left;
+
+    (void)state;
+    bed_start(b, &market_service, "");
+    left = fill(&ann);
+    assert_int_equal(left, SPAN_CASES_MAX * 4 / 5 + 1);
+    bed_done(b, post(&seller, false, 0));
+    b->hurried = true;
+    bed_refused(b, send(&bob, WithdrawAll, withdraw_all, ann.peer), "sender:");
+    for (; left > 0; left -= n) {
+        bed_done(b, send(left > 1000 ? &ann : &b->operator_, WithdrawAll, withdraw_all, ann.peer));
+        assert_int_equal(mk_decode(&n, &mk_u64_type, b->answer, NULL, NULL), 0);
+        assert_int_equal(n, mk_min(left, MARKET_WITHDRAWALS_MAX));
+    }
+    b->hurried = false;
+    bed_done(b, post(&ann, false, 0));
+    assert_int_equal(bed_cap(b, "lots").used, 2);
+}
+
+static void test_a_full_market_takes_its_operators_lot(void **state)
+{
+    (void)state;
+    bed_start_unrevised(b, &market_service, "");
+    assert_int_equal(fill(&ann), SPAN_CASES_MAX);
+    assert_string_equal(b->rule, "full: 4096 lots are under way; try again later");
+    b->hurried = true;
+    bed_revise(b);
+    bed_refused(b, post(&bob, false, 0), "full:");
+    assert_int_equal(fill(&b->operator_), SPAN_CASES_MAX / 16);
+    bed_pass(b, BIDDING_MS); /* lots in the reserve go on to their next phase too */
+    assert_int_equal(bed_cap(b, "lots").used, SPAN_CASES_MAX + SPAN_CASES_MAX / 16);
+}
+
+static void test_a_withdrawn_lot_benches_nobody(void **state)
+{
+    struct market_record record = {.clearing = market_clearing_Uniform, .bound = 1};
+
+    (void)state;
+    bed_start(b, &market_service, "");
+    bed_done(b, post(&seller, false, 10));
+    bed_done(b, envelope(&ann, 50));
+    bed_refused(b, send(&ann, Withdraw, withdraw, lot), "sender:");
+    for (unsigned twice = 0; twice < 2; twice++)
+        bed_done(b, send(&seller, Withdraw, withdraw, lot));
+    assert_true(listing()->state == market_state_Withdrawn && bed_length(b, MARKET_ROUNDS) == 2);
+    record.lot = lot;
+    record.posted = listing()->posted;
+    record.cleared = last(market_step_Cleared)->u.cleared;
+    assert_int_equal(market_verify(&record, NULL), 0);
+    bed_refused(b, bid(&ann, 50), "late: this lot was withdrawn");
+
+    bed_done(b, post(&seller, false, 10));
+    bed_done(b, envelope(&ann, 50));
+    bed_pass(b, BIDDING_MS);
+    bed_refused(b, send(&seller, Withdraw, withdraw, lot),
+                "late: this lot closed at 2023-11-14T22:13:25Z");
+    bed_done(b, send(&b->operator_, Withdraw, withdraw, lot));
+    bed_pass(b, HOUR_MS);
+    assert_true(bed_cap(b, "benched_keys").used == 0 && bed_cap(b, "lots").used == 0);
+}
+
+static void test_a_nonce_with_other_terms_is_refused(void **state)
+{
+    const struct market_post first = {7, false, 1, 10, BED_START_MS + HOUR_MS};
+    struct market_post others[4] = {first, first, first, first}, later = first;
+
+    (void)state;
+    others[0].reverse = true;
+    others[1].units = 2;
+    others[2].reserve = 11;
+    others[3].about.b[0] = 1;
+    later.closes += 1000;
+    bed_start(b, &market_service, "sealed = false");
+    bed_done(b, send(&ann, PostFor, post_for, first, HOUR_MS));
+    bed_done(b, send(&bob, PostFor, post_for, first, 0));
+    for (unsigned over = 0; over < 2; over++) {
+        for (size_t i = 0; i < MK_COUNT(others); i++)
+            bed_refused(b, send(&ann, PostFor, post_for, others[i], HOUR_MS), "nonce:");
+        bed_done(b, send(&ann, PostFor, post_for, later, HOUR_MS));
+        bed_refused(b, send(&ann, PostFor, post_for, later, HOUR_MS + 1000), "nonce:");
+        bed_done(b, send(&bob, PostFor, post_for, first, 0));
+        bed_refused(b, send(&bob, PostFor, post_for, later, 0), "nonce:");
+        /* As a client of the first release sends it. */
+        bed_done(b, send(&ann, Post, post, 7, false, 1, 10, later.closes));
+        bed_refused(b, send(&ann, Post, post, 7, false, 1, 11, later.closes), "nonce:");
+        bed_refused(b, send(&ann, Post, post, 7, false, 1, 10, first.closes - 1), "nonce:");
+        bed_refused(b, send(&ann, Post, post, 7, false, 1, 10, first.closes + 2 * COA_DAY_MS),
+                    "nonce:");
+        bed_pass(b, HOUR_MS);
+    }
+    assert_int_equal(bed_length(b, MARKET_ROUNDS), 4);
+}
+
+static void test_revision_1_lists_what_is_under_way(void **state)
+{
+    (void)state;
+    bed_start_unrevised(b, &market_service, "sealed = false");
+    sell(&seller, &ann);
+    bed_refused(b, bid(&bob, 1), "late: this lot closed at 1700000005000");
+    bed_refused(b, send(&seller, Withdraw, withdraw, lot), "command:");
+    bed_revise(b);
+    assert_true(listing()->state == market_state_Cleared && listing()->awards.v[0].pays == 10);
+    bed_refused(b, send(&b->operator_, Withdraw, withdraw, lot), "late:");
+    bed_pass(b, HOUR_MS);
+    assert_true(listing()->posted.reserve == 10 && bed_cap(b, "past_awards").used == 1);
+}
+
+static void test_an_idle_market_takes_a_lot_of_30_days(void **state)
+{
+    const struct market_post p = {.units = 1,
+                                  .closes = BED_START_MS + COA_DAY_MS + MARKET_OPEN_MAX_MS};
+
+    (void)state;
+    bed_start(b, &market_service, "");
+    bed_refused(b, send(&ann, PostFor, post_for, p, MARKET_OPEN_MAX_MS + 1), "closes:");
+    bed_done(b, send(&ann, PostFor, post_for, p, MARKET_OPEN_MAX_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +393,15 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_pool_without_ranks_treats_all_alike, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_time_moves_while_a_card_can_be_earned, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_one_key_leaves_room_and_its_lots_can_be_withdrawn,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_full_market_takes_its_operators_lot, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_withdrawn_lot_benches_nobody, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_nonce_with_other_terms_is_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_revision_1_lists_what_is_under_way, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_idle_market_takes_a_lot_of_30_days, setup,
                                         teardown),
     };
 

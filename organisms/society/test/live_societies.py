@@ -89,6 +89,28 @@ def trade(up, stack):
     assert seller.card(award['peer'])['evidence'] == id_of('receipt')
 
 
+def withdrawals(up, stack):
+    """lots of 30 days, by date and by nonce; poster and operator withdraw them"""
+    def market(verb, *words):
+        return 'market', verb, up.file, 'market', *words, '--key', up.key, *WAIT
+    seller, buyer = (Market(stack.enter_context(Agent()).bind_file(up.file, 'market'), PATIENCE) for _ in range(2))
+    lot = seller.post(30 * 86400, nonce=7)
+    assert seller.post(30 * 86400, nonce=7) == lot and 'nonce:' in refusal(lambda: seller.post(3600, nonce=7))
+    bid = buyer.bid(lot, [(1, 40_000)])
+    assert 'sender:' in refusal(lambda: buyer.withdraw(lot))
+    seller.withdraw(lot)
+    until(lambda: buyer.lot(lot)['state'] == 'Withdrawn', 'the lot to be listed as withdrawn')
+    assert bid.wait(PATIENCE) is None and buyer.cleared(lot)['bids'] == []
+    closes = int(time.time()) + 86400
+    lot = ask(*market('post', '--closes', time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(closes))))['lot']
+    assert buyer.posted(lot)['closes'] == 1000 * closes
+    assert 'write a date' in run(*market('post', '--closes', '2027-02-30T00:00:00Z'))[2]
+    assert 'within 30 days' in run(*market('post', '--for', '31d'))[2]
+    assert ask(*market('withdraw', '--lot', lot)) == {'withdrawn': 1}
+    for sweep in seller.withdraw_all, lambda: ask(*market('withdraw', '--poster', seller.bond.agent.peer))['withdrawn']:
+        assert len({seller.post(3600) for _ in range(3)}) == sweep()
+
+
 def voice(up, stack, name, stream, role, observers=('reputation', 'lenient', 'swarm')):
     agent = stack.enter_context(Agent(key=new_key(), dir=f'{up.dir}/../{name}', listen='127.0.0.1:0', components=True))
     me = Voice(agent, name, stream)
@@ -184,4 +206,4 @@ def files(folder):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as home:
     with coalition_of(home, files(home), '--http') as running, ExitStack() as agents:
-        sys.exit(1 if play([tasks, trade, forecasts, page, replays, stops], running, agents) else 0)
+        sys.exit(1 if play([tasks, trade, withdrawals, forecasts, page, replays, stops], running, agents) else 0)
