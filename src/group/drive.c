@@ -92,7 +92,7 @@ struct recovery {
     unsigned n, room;
 };
 
-static int drive_recover_entry(void *arg, const struct mk_store_entry *e)
+static void drive_recover_entry(void *arg, const struct mk_store_entry *e)
 {
     struct recovery *r = arg;
 
@@ -102,7 +102,6 @@ static int drive_recover_entry(void *arg, const struct mk_store_entry *e)
     }
     r->v[r->n++] = (struct mk_entry){e->term, (enum mk_entry_type)e->type,
                                      mk_blob_new(e->bytes.p, e->bytes.n)};
-    return 0;
 }
 
 int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr)
@@ -126,8 +125,7 @@ int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr)
             return rv;
         start.snapshot = &meta;
     }
-    mk_store_each_entry(g->disk, drive_recover_entry, &r);
-    mk_store_forget(g->disk);
+    mk_store_drain(g->disk, drive_recover_entry, &r);
     start.first_index = s.first_index;
     start.entries = r.v;
     start.n_entries = r.n;

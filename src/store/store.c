@@ -210,6 +210,20 @@ void mk_store_on_behind(struct mk_store_group *g, bool (*cb)(void *arg, bool pre
     g->behind_arg = arg;
 }
 
+void mk_store_drain(struct mk_store_group *g, void (*cb)(void *arg, const struct mk_store_entry *e),
+                    void *arg)
+{
+    for (size_t i = 0; i < g->n_kept; i++) {
+        struct mk_kept *k = &g->kept[i];
+
+        cb(arg,
+           &(struct mk_store_entry){g->kept_first + i, k->term, k->type, MK_BYTES(k->p, k->n)});
+        mk_free(k->p);
+        k->p = NULL;
+    }
+    mk_stored_forget(g);
+}
+
 void mk_store_forget(struct mk_store_group *g)
 {
     mk_stored_forget(g);

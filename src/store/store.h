@@ -129,6 +129,9 @@ struct mk_store_entry {
 int mk_store_each_entry(struct mk_store_group *g,
                         int (*cb)(void *arg, const struct mk_store_entry *e), void *arg);
 void mk_store_forget(struct mk_store_group *g);
+/** Both, for a caller that copies the entries: each is freed after cb, so none is held twice. */
+void mk_store_drain(struct mk_store_group *g, void (*cb)(void *arg, const struct mk_store_entry *e),
+                    void *arg);
 
 /** A fact's value, lent until the key is put again. MK_ENOTFOUND. */
 int mk_store_get(const struct mk_store_group *g, struct mk_bytes *ret, const char *key);
