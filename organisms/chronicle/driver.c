@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <mosaik/files.h>
+#include <mosaik/member.h>
 
 #define DRIVER_FEED_PACE_NS MK_MS
 
@@ -27,13 +28,28 @@ struct driver {
     struct chronicle_duty *duties[DRIVER_DUTIES + 1]; /* up to the first NULL */
     struct chronicle_channel channel; /* without subjects if the driver got no coalition file */
     struct chronicle_feed feed;
-    uint64_t fed; /* entries that the feed has seen */
+    uint64_t fed;        /* entries that the feed has seen */
+    uint64_t peak_bytes; /* of entries in memory, since it last asked for a snapshot */
     struct mk_arena arena;
 };
 #define DRIVER_OF(d) mk_container_of(d, struct driver, base)
 
+/* After an upgrade, or a time in which nothing could be stored, the last snapshot is large. */
+static void driver_watch_memory(struct driver *d)
+{
+    const struct chronicle_limits *limits = &d->machine->limits;
+    uint64_t bytes = d->machine->log.resident_bytes;
+
+    d->peak_bytes = mk_max(d->peak_bytes, bytes);
+    if (bytes > limits->patience + CHRONICLE_KEEP || d->peak_bytes - bytes < limits->backlog / 2)
+        return;
+    d->peak_bytes = bytes;
+    mk_host_snapshot(d->host);
+}
+
 static void driver_changed(struct mk_driver *base)
 {
+    driver_watch_memory(DRIVER_OF(base));
     for (struct chronicle_duty **duty = DRIVER_OF(base)->duties; *duty != NULL; duty++)
         chronicle_duty_wake(*duty);
 }

@@ -313,6 +313,8 @@ struct mk_group_check {
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret);
 /** A state hash over machine, sessions, time and surfaces at `applied` (tests, on demand). */
 struct mk_id mk_group_state_hash(struct mk_group *g);
+/** Takes a snapshot soon, whether or not one is due. */
+void mk_group_snapshot(struct mk_group *g);
 
 /** Proposes the retirement; a follower passes it on. 0: on its way; MK_ENOTLEADER; as
  * mk_retire_check(). */

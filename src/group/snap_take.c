@@ -237,6 +237,11 @@ void mk_snap_again(struct mk_group *g)
     mk_group_wake(g);
 }
 
+void mk_group_snapshot(struct mk_group *g)
+{
+    mk_snap_again(g);
+}
+
 /* One at rest does it at once. One that writes does it when there is no other way, and not if it
  * takes its own often enough. */
 bool mk_snap_behind(void *group, bool pressed)

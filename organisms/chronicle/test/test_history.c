@@ -336,6 +336,32 @@ static void test_a_damaged_file_is_not_served_and_a_lost_one_is_reported(void **
     committee_close(c);
 }
 
+static void test_a_backlog_drains_and_a_small_snapshot_follows(void **state)
+{
+    enum { SIZE = 800 };
+    struct sim_committee *c = committee_open(chronicle_small_service(), 4);
+    struct mk_group_status status;
+
+    (void)state;
+    for (unsigned i = 0; i < c->members; i++)
+        world_disk_fail(c->w, i, "history", MK_ENOSPACE, UINT16_MAX);
+    committee_fill(c, 0, SIZE, 6000);
+    world_run(c->w, 3000);
+    assert_int_equal(member(c, 0)->log.dropped, 0);
+    for (unsigned i = 0; i < c->members; i++)
+        world_disk_fail(c->w, i, NULL, 0, 0);
+    world_run(c->w, 60000);
+    assert_int_equal(member(c, 0)->log.dropped, SIZE / TLOG_WIDTH);
+    mk_group_glance(sim_committee_host(c, 0)->group, &status);
+    assert_true(status.snapshot > 0);
+    world_crash(c->w, 0); /* it is refilled from that snapshot */
+    world_lose_disk(c->w, 0);
+    sim_committee_recover(c);
+    world_run(c->w, 60000);
+    assert_whole(c, 0, SIZE);
+    committee_close(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -345,6 +371,7 @@ int main(void)
         cmocka_unit_test(test_the_log_goes_on_through_faults_in_level_memory),
         cmocka_unit_test(test_members_that_were_away_or_wiped_fetch_what_they_lack),
         cmocka_unit_test(test_a_damaged_file_is_not_served_and_a_lost_one_is_reported),
+        cmocka_unit_test(test_a_backlog_drains_and_a_small_snapshot_follows),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
