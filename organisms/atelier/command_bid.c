@@ -4,6 +4,7 @@
 #include "offer/bid.h"
 #include "web/json.h"
 
+#include <coalition/clock.h>
 #include <mosaik/files.h>
 
 #include <inttypes.h>
@@ -140,13 +141,15 @@ static int bid_send(struct bidding *b, struct mk_bond *bond)
     const struct offer_bidder me = {
         b->files.loop, {.network = t->network}, b->files.ids[LATTICE_OFFER].organism_id, c};
     const struct evm_word payment = evm_tx_hash(b->txs[b->bundle.txs.n - 1]);
-    const uint64_t now_ms = mk_wall_ms(b->files.loop);
-    uint64_t slot = offer_open_slot(c, now_ms);
+    uint64_t now_ms = 0, slot;
     struct mk_fault fault;
     struct offer_bid bid;
     struct mk_id id;
-    int rv, status = coa_tool_value(t, "--slot", 0, &mk_u64_type, &slot);
+    int rv, status = coa_tool_time(t, bond, &offer_surfaces[OFFER_OUTCOMES], &now_ms);
 
+    slot = offer_open_slot(c, now_ms);
+    if (status == 0)
+        status = coa_tool_value(t, "--slot", 0, &mk_u64_type, &slot);
     if (status != 0)
         return status;
     rv = offer_bid_make(&bid, &me, slot, now_ms, b->payment.value, &b->bundle, &t->arena, &fault);

@@ -8,6 +8,7 @@
 #include "lattice/seal.h"
 #include "threshold/threshold.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/feed.h>
 #include <mosaik/files.h>
 
@@ -240,7 +241,7 @@ static void driver_turn(struct mk_task *t)
     while (!w->is_asking && !w->is_minting && !mk_list_empty(&w->jobs)) {
         struct queued_job *q = mk_container_of(w->jobs.next, struct queued_job, node);
         const struct broker_work *work = &q->job.work;
-        bool wanted = mk_host_time_ms(w->host) < q->job.due_ms;
+        bool wanted = mk_bond_time(w->bond).ms < q->job.due_ms;
 
         if (wanted && work->tag == broker_work_Infer && q->next < work->u.infer.orders.n) {
             driver_infer(w, q);

@@ -4,6 +4,7 @@
 #include "threshold/threshold.h"
 #include "typed.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/collection.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -89,23 +90,33 @@ static int shop_execute(struct broker_tool *b, struct mk_outcome *ret, struct mk
 
 /* --- the market ------------------------------------------------------------------------------- */
 
+/* After this, mk_bond_time() of the market is sure. */
+static int shop_learn_time(struct broker_shop *s)
+{
+    struct mk_time now;
+
+    return mk_bond_time_wait(s->market, &now, &market_surfaces[MARKET_ROUNDS], COMMAND_MS,
+                             &s->b->fault);
+}
+
 int broker_shop_post(struct broker_shop *s, struct mk_id *ret_lot, struct market_entry offer,
                      uint64_t open_ms)
 {
     struct broker_tool *b = s->b;
     const struct mk_reference *broker = &b->parts.broker->reference;
-    struct market_command c = {market_command_Post,
-                               .u.post = {.units = offer.item,
-                                          .reserve = offer.amount,
-                                          .closes = mk_wall_ms(b->loop) + open_ms,
-                                          .about = broker->deployment}};
+    struct market_command c = {
+        market_command_Post,
+        .u.post = {.units = offer.item, .reserve = offer.amount, .about = broker->deployment}};
     struct mk_outcome outcome;
     int rv;
 
     if (!mk_peer_eq(&s->key->peer, &broker->operator_.v))
         return mk_fault(&b->fault, MK_EINVALID, "--key: only the broker's operator sells coupons");
     mk_entropy(b->loop, &c.u.post.nonce, sizeof c.u.post.nonce);
-    rv = shop_execute(b, &outcome, s->market, &market_command_type, &c);
+    rv = shop_learn_time(s);
+    c.u.post.closes = mk_bond_time(s->market).ms + open_ms;
+    if (rv == 0)
+        rv = shop_execute(b, &outcome, s->market, &market_command_type, &c);
     return rv != 0 ? rv : mk_decode(ret_lot, &mk_id_type, outcome.answer, NULL, &b->fault);
 }
 
@@ -140,7 +151,9 @@ static int shop_await_closing(struct broker_shop *s, const struct mk_id *lot)
     struct market_step step;
     int rv = shop_event(s, &step, lot, market_step_Posted);
 
-    while (rv == 0 && mk_wall_ms(s->b->loop) < step.u.posted.closes)
+    if (rv == 0)
+        rv = shop_learn_time(s);
+    while (rv == 0 && mk_bond_time(s->market).ms < step.u.posted.closes)
         rv = broker_tool_wait(s->b,
                               "waiting to open the sealed bid; stopping now would bench this key");
     return rv;
@@ -188,13 +201,14 @@ int broker_shop_award(struct broker_shop *s, struct market_award *ret, const str
 }
 
 /* Takes the lot if it suits the deal, and closes before the one that was taken so far. */
-static void shop_consider(const struct broker_tool *b, struct deal *d, const struct mk_id *lot,
+static void shop_consider(const struct broker_shop *s, struct deal *d, const struct mk_id *lot,
                           const struct market_posted *p)
 {
+    const struct broker_tool *b = s->b;
     const struct mk_reference *broker = &b->parts.broker->reference;
     bool wanted = coa_tool_has(b->tool, "--lot")
                       ? mk_id_eq(lot, &d->lot)
-                      : p->closes > mk_wall_ms(b->loop) && p->reserve <= d->entry.amount;
+                      : p->closes > mk_bond_time(s->market).ms && p->reserve <= d->entry.amount;
 
     if (wanted && broker_sells(p, &broker->operator_.v, &broker->deployment) &&
         p->closes < d->closes) {
@@ -219,7 +233,7 @@ static void shop_search_lots(struct broker_shop *s, struct deal *d)
 
         if (lot != NULL && x != NULL &&
             (x->state == market_state_Open || coa_tool_has(s->b->tool, "--lot")))
-            shop_consider(s->b, d, lot, &x->posted);
+            shop_consider(s, d, lot, &x->posted);
         mk_arena_done(&arena);
     }
     mk_collection_close(lots);
@@ -240,7 +254,7 @@ static int shop_search_rounds(struct broker_shop *s, struct deal *d)
     while (rv == 0 && e.seq < terms.events) {
         rv = broker_tool_next(b, &e, rounds, &market_event_type, "reading the market");
         if (rv == 0 && e.event.tag == market_step_Posted)
-            shop_consider(b, d, &e.lot, &e.event.u.posted);
+            shop_consider(s, d, &e.lot, &e.event.u.posted);
         if (rv == 0 && e.event.tag == market_step_Cleared && mk_id_eq(&e.lot, &d->lot) &&
             !coa_tool_has(b->tool, "--lot"))
             d->closes = UINT64_MAX; /* it was withdrawn */
@@ -253,8 +267,10 @@ static int shop_search_rounds(struct broker_shop *s, struct deal *d)
  * that ended before revision 1, and those that the member who was asked has not listed yet. */
 static int shop_choose(struct broker_shop *s, struct deal *d)
 {
-    int rv = 0;
+    int rv = shop_learn_time(s);
 
+    if (rv != 0)
+        return rv;
     d->closes = UINT64_MAX;
     shop_search_lots(s, d);
     if (d->closes == UINT64_MAX)

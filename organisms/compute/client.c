@@ -1,6 +1,7 @@
 /* client.c - single commands and queries to a Compute module (client.h). */
 #include "compute/client.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/map.h>
 #include <mosaik/world.h>
 
@@ -17,9 +18,15 @@ struct mk_id compute_module_id(const struct compute_client *c)
 
 uint64_t compute_now(const struct compute_client *c, const struct compute_report *report)
 {
-    uint64_t wall = mk_wall_ms(c->loop);
+    if (report->unit_ms != 1)
+        return report->now;
+    mk_bond_time_note(c->bond, report->now);
+    return mk_bond_time(c->bond).least_ms;
+}
 
-    return report->unit_ms == 1 && wall > report->now ? wall : report->now;
+bool compute_time_is_sure(const struct compute_client *c, const struct compute_report *report)
+{
+    return compute_now(c, report) != 0 && (report->unit_ms != 1 || mk_bond_time(c->bond).sure);
 }
 
 bool compute_map_read(const struct mk_map *m, void *ret, const struct mk_type *type,
@@ -109,13 +116,12 @@ static int client_date(const struct compute_client *c, struct compute_command *i
     while (rv == 0) {
         rv = compute_report_wait(c, &report, &query, client_left_ms(c, end_ns) + 1, &arena, reterr);
         if (rv != 0 || !card ||
-            (report.now > report.refreshed_at &&
+            (report.now > report.refreshed_at && compute_time_is_sure(c, &report) &&
              compute_now(c, &report) - report.now < CLIENT_LAG_MS))
             break;
         compute_pause(c);
         if (client_left_ms(c, end_ns) == 0)
-            rv = mk_fault(reterr, MK_ETIMEDOUT,
-                          "the module's clock stands still, or is behind this machine's");
+            rv = mk_fault(reterr, MK_ETIMEDOUT, "the module's clock stands still");
     }
     if (card)
         io->u.card.refreshed_at = report.now;

@@ -80,9 +80,11 @@ void compute_renter_close(struct compute_renter *r);
 void compute_pause(const struct compute_client *c);
 /** The module_id that the bond is bound to. */
 struct mk_id compute_module_id(const struct compute_client *c);
-/** The module's clock now. Machine time lags in an idle module, so `millis` also reads the wall
- * clock. */
+/** What the module's clock has reached for certain: for `millis`, its newest time plus the time
+ * that has passed since. This host's wall clock has no part in it (mosaik/clock.h). */
 uint64_t compute_now(const struct compute_client *c, const struct compute_report *report);
+/** Is that known to be recent? An idle module's clock stands still until a surface is followed. */
+bool compute_time_is_sure(const struct compute_client *c, const struct compute_report *report);
 struct mk_map;
 /** Decodes a followed map's value, of a type without lists; lent as by mk_map_read(). False: the
  * map does not have it, or not yet. */

@@ -5,6 +5,7 @@
  * a crash. */
 #include "compute/tenant.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/crypto.h>
 
 #include <inttypes.h>
@@ -36,7 +37,8 @@ static void provider_renew_card(struct compute_provider *p)
     const struct compute_report *r = &p->report;
     struct mk_str scheme = mk_str_of(p->scheme);
 
-    if (r->now <= r->refreshed_at ||
+    /* Without a sure time it could not tell the runner when a grant ends. */
+    if (r->now <= r->refreshed_at || !compute_time_is_sure(&p->client, r) ||
         (p->registered && r->registered && r->now - r->refreshed_at <= r->card_max_age / 2))
         return;
     p->sent = (struct compute_command){compute_command_Register, .u.card = p->options.card};
@@ -133,6 +135,16 @@ static void provider_accepted(struct compute_provider *p)
     provider_wake(p, 0);
 }
 
+static void provider_check_clock(struct compute_provider *p)
+{
+    struct mk_fault warning;
+    const bool off = mk_bond_clock_warning(p->client.bond, &warning);
+
+    if (off && !p->clock_is_off)
+        p->options.event(p->options.owner, "trouble", NULL, warning.text);
+    p->clock_is_off = off;
+}
+
 static void provider_answered(struct compute_call *call, int status,
                               const struct compute_report *report, const struct mk_fault *fault)
 {
@@ -141,6 +153,7 @@ static void provider_answered(struct compute_call *call, int status,
     if (report != NULL) {
         p->report = *report;
         p->report.jobs = (struct compute_jobs){0};
+        provider_check_clock(p);
         provider_renew_card(p);
         for (size_t i = 0; i < report->jobs.n; i++)
             provider_tend(p, &report->jobs.v[i]);

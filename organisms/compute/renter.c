@@ -5,6 +5,7 @@
  * twice. */
 #include "compute/client.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/map.h>
 #include <mosaik/world.h>
 
@@ -80,16 +81,17 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
     struct compute_request *request = &r->command.u.submit.request;
     struct mk_id module_id = compute_module_id(&r->client);
 
-    if (report->now == 0 ||
+    if (r->grants == NULL) /* which also makes the time of an idle module run */
+        mk_map_open(r->client.bond, &r->grants, &compute_surfaces[COMPUTE_GRANTS], &cbs, r);
+    if (!compute_time_is_sure(&r->client, report) ||
         (r->options.approve != NULL && !r->options.approve(r->options.owner, &request->settlement)))
         return;
     mk_entropy(r->client.loop, &request->nonce, sizeof request->nonce);
-    request->deadline =
-        compute_now(&r->client, report) + compute_units(r->patience_ms, report->unit_ms);
+    request->deadline = (report->unit_ms == 1 ? mk_bond_time(r->client.bond).ms : report->now) +
+                        compute_units(r->patience_ms, report->unit_ms);
     compute_call_send(&r->call, &r->client, &r->command);
     r->id = compute_request_id(request, &module_id);
     r->phase = RENTER_ASKING;
-    mk_map_open(r->client.bond, &r->grants, &compute_surfaces[COMPUTE_GRANTS], &cbs, r);
 }
 
 static void renter_await(struct compute_renter *r, const struct compute_report *report)

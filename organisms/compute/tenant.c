@@ -4,6 +4,8 @@
  * letter, the grant matches them, and this machine really has the room. */
 #include "compute/tenant.h"
 
+#include <mosaik/clock.h>
+
 #include <string.h>
 
 struct compute_tenant *compute_tenant_of(struct compute_provider *p, const struct mk_id *grant)
@@ -76,10 +78,11 @@ void compute_tenant_run(struct compute_tenant *t, const char *verb)
 
 /* --- letters ---------------------------------------------------------------------------------- */
 
+/* By this host's clock, which the runner and its ssh server read. */
 static uint64_t tenant_unix_ms(const struct compute_provider *p, uint64_t time)
 {
     if (p->report.unit_ms == 1)
-        return time;
+        return time + (uint64_t)mk_bond_time(p->client.bond).ahead_ms;
     return mk_wall_ms(p->client.loop) +
            (time - p->report.now) * p->report.unit_ms; /* may wrap back */
 }

@@ -46,7 +46,7 @@ struct compute_provider {
     struct compute_call call;
     struct compute_command sent;
     struct compute_report report; /* the last one, without its jobs */
-    bool registered, failed;
+    bool registered, failed, clock_is_off;
     struct mk_fault trouble;
     struct mk_list tenants;
 };

@@ -188,15 +188,16 @@ static bool bid_was_cleared(struct door_call *c, const struct door_surface *roun
 }
 
 /* Opening early would show the bid to the committee, so an Almanac's tick must be known first. */
-static bool bid_may_open(struct door_call *c, const struct market *terms)
+static bool bid_may_open(struct door_call *c, struct door_surface *rounds)
 {
+    const struct market *terms = bid_terms(rounds);
     const struct coa_clock *clock = &terms->frame.clock;
     uint64_t closes = web_get_number(c->record, "closes");
     struct door_surface *ticks = bid_ticks(c->door, terms);
     struct almanac_tick tick;
 
     if (clock->tag == coa_clock_Millis)
-        return mk_wall_ms(c->door->loop) >= closes &&
+        return door_need_time(c, rounds) && door_time_ms(rounds) >= closes &&
                door_every(c, terms->opening / TRIES_PER_OPENING);
     return ticks != NULL && door_need(c, ticks) &&
            door_decode(&tick, ticks, almanac_evidence.spec, mk_archive_status(ticks->archive)->last,
@@ -220,7 +221,7 @@ static void bid_open(struct door_call *c)
         return;
     } else if (bid_was_cleared(c, rounds)) {
         door_fail(c, "stale", "the lot was cleared without this bid");
-    } else if (bid_may_open(c, terms)) {
+    } else if (bid_may_open(c, rounds)) {
         bid_send(c, rounds, false);
     }
 }

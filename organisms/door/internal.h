@@ -151,6 +151,11 @@ bool door_need(struct door_call *c, struct door_surface *s);
 /** And its committee answers, so the copy is current. */
 bool door_need_current(struct door_call *c, struct door_surface *s);
 
+/** And the time of its committee is sure (mosaik/clock.h). */
+bool door_need_time(struct door_call *c, struct door_surface *s);
+/** That time, of a surface that is followed. */
+uint64_t door_time_ms(const struct door_surface *s);
+
 /** A module's surface, once its copy is current. */
 struct door_surface *door_need_module(struct door_call *c, enum coa_module_kind kind,
                                       const struct mk_surface_spec *spec);

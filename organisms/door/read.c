@@ -1,6 +1,8 @@
 /* read.c - the tools that only read: overview, read, verify. They answer from the archives. */
 #include "door/internal.h"
 
+#include <mosaik/clock.h>
+
 #define LIMIT_MAX 50u        /* as in tools.json */
 #define OVERVIEW_SPARE 2000u /* bytes for the longest item and `next` */
 
@@ -267,6 +269,9 @@ static void read_step(struct door_call *c)
         door_fail(c, "argument", "after: a ref of %s", s->name);
     else if (text != NULL ? door_need(c, s) : door_need_current(c, s))
         read_surface(c, s, text != NULL ? &after : NULL);
+    if (c->raw && json_object_get(c->result, "items") != NULL && s != NULL)
+        json_object_set_new(c->result, "clock_ahead_ms",
+                            json_integer(mk_bond_time(s->component->bond).ahead_ms));
 }
 
 /* --- verify ----------------------------------------------------------------------------------- */
@@ -326,7 +331,7 @@ static bool read_prove_found(struct door_call *c, struct mk_answer_proof *ret,
 
 static void read_verify(struct door_call *c)
 {
-    uint64_t now_ms = mk_wall_ms(c->door->loop), at_ms;
+    uint64_t at_ms;
     struct mk_answer_proof proof;
     struct door_pointers pointers;
     struct door_found f;
@@ -347,7 +352,7 @@ static void read_verify(struct door_call *c)
     items =
         door_items_certified(f.surface, &proof, c->raw,
                              mk_archive_members(f.surface->archive, mk_answer_certificate(&proof)));
-    web_set_number(json_array_get(items, 0), "age_ms", mk_sub_sat(now_ms, at_ms));
+    web_set_number(json_array_get(items, 0), "age_ms", mk_sub_sat(door_time_ms(f.surface), at_ms));
     door_put_cites(json_array_get(items, 0), cites, &pointers);
     read_answer(c, f.surface, &proof, items);
 }

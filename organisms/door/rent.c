@@ -61,7 +61,7 @@ void door_quote(struct door_call *c)
     struct mk_bytes key, value;
     json_t *prices;
 
-    if (s == NULL ||
+    if (s == NULL || !door_need_time(c, s) ||
         coa_module_start(&module, &c->door->catalog.file.config, COA_COMPUTE, &c->arena, NULL) != 0)
         return;
     prices = json_object();

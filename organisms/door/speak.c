@@ -210,8 +210,9 @@ static void speak_forecast(struct door_call *c)
     if (!door_decode(&q, f.surface, &voice_surfaces[VOICE_QUESTIONS], f.ref.index, &c->arena) ||
         q.event.tag != voice_event_Ask) {
         door_fail(c, "argument", "question: the ref of an Ask in a stream `questions`");
-    } else if (q.event.u.ask.closes_ms < mk_wall_ms(c->door->loop)) {
-        door_fail(c, "stale", "question: it has closed");
+    } else if (q.event.u.ask.closes_ms < door_time_ms(f.surface)) {
+        if (door_need_time(c, f.surface))
+            door_fail(c, "stale", "question: it has closed");
     } else if (speak_probabilities(c, p, q.event.u.ask.outcomes) &&
                door_cites(c, &forecast.cites, &f)) {
         forecast.question = q.question;

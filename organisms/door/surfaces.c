@@ -1,6 +1,8 @@
 /* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
 #include "door/internal.h"
 
+#include <mosaik/clock.h>
+
 #include <inttypes.h>
 
 #define STARTING_MS 10000u /* until then, a committee without a link may just not be found yet */
@@ -86,6 +88,18 @@ bool door_need_current(struct door_call *c, struct door_surface *s)
            (bond.state == MK_BOND_READY &&
             mk_now(c->door->loop) - status->heard_ns < SILENT_MS * MK_MS) ||
            surfaces_wait(c, s);
+}
+
+bool door_need_time(struct door_call *c, struct door_surface *s)
+{
+    return door_need(c, s) &&
+           (mk_bond_time(s->component->bond).sure ||
+            mk_archive_status(s->archive)->error == MK_ERETIRED || surfaces_wait(c, s));
+}
+
+uint64_t door_time_ms(const struct door_surface *s)
+{
+    return mk_bond_time(s->component->bond).ms;
 }
 
 struct door_surface *door_need_module(struct door_call *c, enum coa_module_kind kind,

@@ -371,7 +371,7 @@ static void tasks_take(struct door_call *c)
         (!c->resumed && !(named ? tasks_named(&v, id, &found) : tasks_choose(&v, id))))
         return;
     if (!c->resumed && tasks_is_ours(&v, &task, id) &&
-        !board_claimable(&task, mk_wall_ms(c->door->loop)))
+        !board_claimable(&task, door_time_ms(v.traces)))
         door_fail(c, "stale", "task: you hold it already");
     else
         tasks_send(&v, id, &command, found);

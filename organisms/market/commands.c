@@ -3,6 +3,7 @@
 
 #include "society/options.h"
 
+#include <coalition/clock.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 #include <string.h>
@@ -107,11 +108,11 @@ static int command_read_date(struct coa_tool *t, const char *word, uint64_t *ret
 }
 
 /* An idle market's clock lags, so its machine would take a lot that has closed, or is too long. */
-static int command_read_closes(struct coa_tool *t, struct mk_bond *bond, uint64_t *ret)
+static int command_read_closes(struct coa_tool *t, struct mk_bond *bond, uint64_t now_ms,
+                               uint64_t *ret)
 {
     const char *word = coa_tool_word(t, "--closes", 0);
     const bool is_date = word != NULL && strchr(word, '-') != NULL;
-    const uint64_t now_ms = mk_wall_ms(t->loop);
     char date[MK_DATE_TEXT];
     struct market_terms terms;
     int status = is_date ? command_read_date(t, word, ret)
@@ -143,18 +144,21 @@ static int command_post(struct coa_tool *t)
         .u.post_for.post = {.units = 1, .about = command_text_id(t, "--about")}};
     struct market_post_for *p = &c.u.post_for;
     struct mk_bond *bond = NULL;
+    uint64_t now_ms = 0;
     int status = society_read_options(t, &market_post_type, &p->post, "closes about");
 
     if (status == 0)
         status = coa_tool_value(t, "--for", 0, &coa_ms_type, &p->for_ms);
     if (status == 0)
         status = society_bind(t, "market", &bond);
+    if (status == 0)
+        status = coa_tool_time(t, bond, &market_surfaces[MARKET_ROUNDS], &now_ms);
     if (status != 0)
         return status;
     if (p->for_ms > 0)
-        p->post.closes = mk_add_sat(mk_wall_ms(t->loop), p->for_ms);
+        p->post.closes = mk_add_sat(now_ms, p->for_ms);
     else
-        status = command_read_closes(t, bond, &p->post.closes);
+        status = command_read_closes(t, bond, now_ms, &p->post.closes);
     return status != 0 ? status : command_send(t, bond, &c);
 }
 

@@ -1,6 +1,6 @@
 /* bid.h - a searcher's side of offer: making and sending a sealed bid, and the auction's rule.
  *
- *     uint64_t now = mk_wall_ms(loop);
+ *     uint64_t now = mk_bond_time(bond).ms;
  *
  *     offer_bid_make(&bid, &me, offer_open_slot(me.content, now), now, wei, &bundle, &arena, &f);
  *     offer_bid_wait(loop, bond, &bid, 5000, &f);

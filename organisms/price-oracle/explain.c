@@ -4,6 +4,7 @@
 #include "sources/form.h"
 
 #include <inttypes.h>
+#include <mosaik/clock.h>
 #include <mosaik/evidence.h>
 #include <string.h>
 
@@ -179,7 +180,7 @@ int price_oracle_explain(struct coa_tool *t)
                               "rotated, use its new file");
     if (x.tick.source_count < x.pair->sources.n)
         explain_ask_quoted(&x);
-    x.age_ms = (int64_t)(mk_wall_ms(t->loop) - x.tick.timestamp_ms);
+    x.age_ms = (int64_t)(mk_bond_time(x.bond).ms - x.tick.timestamp_ms);
     price_decimal_format(&x.tick.price, x.price);
     price_decimal_format(&x.tick.confidence, x.confidence);
     if (t->json)

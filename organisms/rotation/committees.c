@@ -3,6 +3,7 @@
 #include "rotation/internal.h"
 #include "web/json.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/evidence.h>
 
 #define COMMITTEES_ASK_MS 2000u /* for members to answer */
@@ -47,7 +48,12 @@ static void committees_hear(struct rotation_view *v, const struct mk_status_answ
 {
     json_t *node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
     const json_t *c = json_array_get(json_object_get(node, "components"), index);
+    const uint64_t clock_ms = web_get_number(node, "unix_ms");
+    unsigned at = v->n_clocks++;
 
+    for (; at > 0 && v->clocks_ms[at - 1] > clock_ms; at--)
+        v->clocks_ms[at] = v->clocks_ms[at - 1];
+    v->clocks_ms[at] = clock_ms;
     v->marked |= json_is_object(json_object_get(c, "retired"));
     v->readers += web_get_number(c, "readers");
     v->clients += web_get_number(c, "clients");
@@ -172,6 +178,25 @@ static int committees_mark(struct rotation *r, const struct rotation_view *v, vo
     rv = mk_node_retire(r->o->network, v->best, &v->of->deployment, m->marker, m->by, v->left_ms,
                         r->fault);
     return rv == MK_ENOTLEADER || rv == MK_EUNREACHABLE ? MK_ETIMEDOUT : rv;
+}
+
+/* Machine time is the lower median of the members' clocks. */
+static int committees_read_time(struct rotation *r, const struct rotation_view *v, void *ret_ms)
+{
+    const uint64_t ours = mk_wall_ms(r->o->loop);
+    const uint64_t theirs = 2 * v->n_clocks > v->health.n ? v->clocks_ms[(v->n_clocks - 1) / 2] : 0;
+    const bool agree = ours + MK_CLOCK_BEHIND_MS >= theirs && ours <= theirs + MK_CLOCK_AHEAD_MS;
+
+    *(uint64_t *)ret_ms = theirs == 0 || agree ? ours : theirs;
+    return 0;
+}
+
+uint64_t rotation_time_ms(struct rotation *r, const struct mk_reference *of)
+{
+    uint64_t ms = 0;
+
+    rotation_await(r, of, committees_read_time, &ms);
+    return ms;
 }
 
 int rotation_commit_marker(const struct rotation_options *o, bool *ret_changed,

@@ -116,8 +116,12 @@ struct rotation_view {
     struct mk_str best, silent; /* addresses: who knows most; one that did not answer. Or empty */
     bool marked;                /* it has a retirement marker */
     uint64_t readers, clients;  /* connected, at all members together */
+    uint64_t clocks_ms[MK_ROSTER_MAX]; /* the wall clocks of those that answered, ascending */
+    unsigned n_clocks;
     uint32_t left_ms;
 };
+/** This host's wall clock, unless most of that committee's members have another time. */
+uint64_t rotation_time_ms(struct rotation *r, const struct mk_reference *of);
 /** Asks until `judge` returns something else than MK_ETIMEDOUT, or the time is up. */
 typedef int rotation_judge(struct rotation *r, const struct rotation_view *v, void *arg);
 int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_judge *judge,

@@ -188,7 +188,7 @@ static int steps_mark(struct rotation *r, const struct coa_change *c)
 {
     const struct mk_reference *old = &c->before->component.reference;
     const struct mk_signers by = {rotation_authority(r, c->before), 1};
-    struct mk_retirement_instant at = coa_at_timestamp(mk_wall_ms(r->o->loop) + r->o->grace_ms);
+    struct mk_retirement_instant at = coa_at_timestamp(rotation_time_ms(r, old) + r->o->grace_ms);
     struct mk_retirement_marker marker =
         c->after != NULL ? coa_rotation(at, c->after->ref) : coa_retired(at);
     bool changed, marked = false;

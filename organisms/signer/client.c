@@ -5,6 +5,7 @@
 #include "signer/client.h"
 #include "signer/wire.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/member.h>
 #include <mosaik/feed.h>
 #include <mosaik/wallet.h>
@@ -215,7 +216,7 @@ static void client_make_request(struct pending *p)
     r.tickets.v = mk_network_tickets(c->network, &r.tickets.n);
     r.tickets.n = mk_tickets_choose(shown, r.tickets.v, r.tickets.n, &c->key.stable_id);
     r.tickets.v = shown;
-    r.deadline_ms = mk_wall_ms(c->loop) + call->timeout_ms;
+    r.deadline_ms = mk_bond_time(c->bond).ms + call->timeout_ms;
     signer_unsigned(&text, &signer_request_type, &r);
     mk_network_sign(c->network, SIGNER_TAG_REQUEST, &c->key.deployment, mk_buf_bytes(&text),
                     &r.signature);
@@ -225,7 +226,8 @@ static void client_make_request(struct pending *p)
     mk_buf_done(&text);
 }
 
-/* A request leaves only once the outcomes are followed, or its own could be missed. */
+/* A request leaves only once the outcomes are followed, or its own could be missed. Its
+ * deadline needs the committee's time. */
 static int client_send(struct pending *p)
 {
     static const struct mk_feed_cbs cbs = {.item = client_outcome, .ended = client_outcomes_ended};
@@ -235,7 +237,7 @@ static int client_send(struct pending *p)
     if (c->outcomes == NULL)
         mk_feed_open(c->bond, &c->outcomes, &signer_surfaces[SIGNER_OUTCOMES],
                      &(struct mk_feed_options){MK_FEED_NEWEST}, &cbs, c);
-    if (c->outcomes == NULL || !mk_feed_cursor(c->outcomes, &cursor))
+    if (c->outcomes == NULL || !mk_feed_cursor(c->outcomes, &cursor) || !mk_bond_time(c->bond).sure)
         return MK_EUNREACHABLE;
     if (p->command.n == 0)
         client_make_request(p);

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <coalition/changes.h>
+#include <mosaik/clock.h>
 #include <mosaik/files.h>
 #include <mosaik/world.h>
 #include <string.h>
@@ -164,12 +165,12 @@ static int keys_open_next(const struct signer_session *s, struct signer_session 
 static void keys_overlap(struct signer_session *old, const struct signer_session *next,
                          uint64_t overlap_ms)
 {
-    uint64_t now = mk_wall_ms(old->tool->loop), since = mk_min(next->view.created_ms, now);
+    uint64_t now = mk_bond_time(next->bond).ms, since = mk_min(next->view.created_ms, now);
 
     if (now - since < overlap_ms)
         coa_tool_note(old->tool, "both generations sign for %" PRIu64 " s more; hand out %s now",
                       (overlap_ms - (now - since)) / 1000, next->path);
-    while (mk_wall_ms(old->tool->loop) - since < overlap_ms)
+    while (mk_bond_time(next->bond).ms - since < overlap_ms)
         coa_tool_pause(old->tool, 1000);
     old->extended_ns = mk_now(old->tool->loop) + KEYS_RETIRE_NS;
 }

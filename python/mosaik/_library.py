@@ -103,6 +103,7 @@ _SIGNATURES = {
     'bind_file': (c_int, [_A, POINTER(_A), _S, _S, _S, _S]),
     'bind': (c_int, [_A, POINTER(_A), _S, _S, _S, _S, POINTER(_S), c_size_t, _S]),
     'bond_wait': (c_int, [_A, c_uint32, _S]),
+    'bond_time': (c_int, [_A, _A, c_uint32, POINTER(c_uint64), _S]),
     'bond_close': (None, [_A]),
     'bond_status': (None, [_A, _A, POINTER(Bytes)]),
     'bond_trace_begin': (None, [_A, c_uint32]),

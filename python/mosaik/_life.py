@@ -133,10 +133,14 @@ class Life:
     async def earn(self, id: str, amount: int) -> None:
         await self.me.purse.earn(id, amount, share=self.life['share_bps'] / BPS)
 
+    def is_open(self, question: Question) -> bool:
+        return bool(question.ask['closes_ms'] > self.senses.time_ms(question.item.ref))
+
     def hear(self, item: Item, place: list[str], judges_trials: bool) -> None:
         m, id, event = self.memory, f'{item.by} {item.value["question"]}', item.value['event']
         if 'Ask' in event:
-            if id not in m.open and event['Ask']['closes_ms'] > now_ms() and 2 <= event['Ask']['outcomes'] <= _OUTCOMES_MAX:
+            is_open = event['Ask']['closes_ms'] > self.senses.time_ms(item.ref)
+            if id not in m.open and is_open and 2 <= event['Ask']['outcomes'] <= _OUTCOMES_MAX:
                 m.note('asked', id=id, item=dataclasses.asdict(item), place=place)
         elif id in m.open:
             question, scores = m.open[id], []
@@ -174,7 +178,7 @@ class Life:
             return
         for id, question in list(m.open.items()):
             waits = self.senses.clock and question.window > m.window['number']
-            if not question.decided and not waits and question.ask['closes_ms'] > now_ms():
+            if not question.decided and not waits and self.is_open(question):
                 self.decide(id, question)
         await self.publish()
 
@@ -196,7 +200,7 @@ class Life:
                                          cites=(word['partner'] + word['cites'])[:_CITES_MAX],
                                          extra={'shadow': speaker == 'shadow'})
         except (MosaikError, ValueError) as e:
-            if isinstance(e, (Forbidden, TimedOut, Unreachable)) and question.ask['closes_ms'] > now_ms():
+            if isinstance(e, (Forbidden, TimedOut, Unreachable)) and self.is_open(question):
                 raise
             log.warning('no forecast for %s: %s', question.item.ref, e)
         self.memory.note('said', id=id, speaker=speaker, ref=ref, deployment=by.get('deployment'))

@@ -32,6 +32,17 @@ class Senses:
             s for s, holds in self.holds.items() if s.startswith(life['partner'] + ':') and holds in _WORDS])
         self.missing: set[str] = set()  # surfaces that could not be read last time
         self._cursors: dict[str, _Cursor] = {}
+        self._ahead_of: dict[str, int] = {}  # ms by which this host's clock is far off, by component
+
+    def time_ms(self, surface: Optional[str]) -> int:
+        """The time of the committee behind a surface or a ref, as of the last reading."""
+        return now_ms() - self._ahead_of.get((surface or '').partition(':')[0], 0)
+
+    def _note_clock(self, surface: str, page: Json) -> None:
+        component, ahead = surface.partition(':')[0], page.get('clock_ahead_ms', 0)
+        if ahead and not self._ahead_of.get(component):
+            log.warning("this host's clock is %+d s from the time of %s; set the clock", ahead / 1000, component)
+        self._ahead_of[component] = ahead
 
     def _choose(self, key: str, stated: str, surfaces: list[str]) -> Optional[str]:
         found = next((s for s in surfaces if s in self.holds), None)
@@ -66,6 +77,7 @@ class Senses:
                 self.missing.add(surface)
                 return
             self.missing.discard(surface)
+            self._note_clock(surface, page)
             if page['items']:
                 yield {**page, 'place': [f'{reader} {surface}', page['next'], page['deployment']]}
             if not cursor.more:
@@ -85,6 +97,7 @@ class Senses:
             with contextlib.suppress(MosaikError):
                 page = await self.me._call('read', surface=surface, limit=1, key=key and 'hex:' + key,
                                            extra={'held': True})
+                self._note_clock(surface, page)
                 return next(iter(_items(page)), None)
         return None
 
@@ -100,7 +113,7 @@ class Senses:
 
     async def score(self) -> Optional[int]:
         card = await self.newest(self.reputation, self.peer)
-        return card.value['score_bps'] if card and card.value['valid_until_ms'] > now_ms() else None
+        return card.value['score_bps'] if card and card.value['valid_until_ms'] > self.time_ms(self.reputation) else None
 
     async def partner_age(self) -> Optional[int]:
         """Since this agent first saw the partner's newest word; a certificate's time moves on without one."""

@@ -51,7 +51,7 @@ def entry(bond: Bond, surface: Surface | str, key: Any, timeout: float) -> Optio
 def card(bond: Bond, surface: Surface, peer: str, timeout: float) -> Optional[dict[str, Any]]:
     """A peer's proven card, unless it has none or that has ended."""
     found = entry(bond, surface, peer, timeout)
-    return found if found and found['valid_until_ms'] > time.time() * 1000 else None
+    return found if found and found['valid_until_ms'] > bond.time_ms(surface, timeout) else None
 
 
 class Recent:

@@ -36,11 +36,12 @@ class TopUp:
 
     async def step(self) -> None:
         self.unit_ms = self.unit_ms or (await self.me._call('quote'))['unit_ms']
-        now = now_ms() if self.unit_ms == 1 else await self.senses.tick()
+        tick = None if self.unit_ms == 1 else await self.senses.tick()
         await self.me.read('compute:logs', limit=1)  # silence counts only while the module answers
         async for item, _ in self.senses.news('compute:logs'):
             if item.value['final'] and item.value['grant_id'] in self.memory.rentals:
                 self.finals[item.value['grant_id']] = item.value
+        now = self.senses.time_ms('compute') if tick is None else tick
         for rental in list(self.memory.rentals.values()):
             await self.advance(rental, now)
         horizon = now + self.units(_LEAD_WINDOWS * self.life['window'])

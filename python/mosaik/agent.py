@@ -7,13 +7,14 @@ import math
 import os
 import threading
 import time
+import warnings
 from ctypes import byref
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
 from ._checked import checked, judge, named, whole
-from ._library import (ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, handle, library,
-                       text, texts)
+from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, fail,
+                       handle, library, text, texts)
 from ._process import hear_signals, on_fork
 from .codec import BYTES, Type
 from .layout import type_of
@@ -385,6 +386,7 @@ class Bond(Part):
     def __init__(self, agent: Agent, value: int) -> None:
         super().__init__(agent, value)
         self._on: list[Part] = []
+        self._warned = False  # of this host's clock
         self._declared: dict[str, tuple[str, str]] = {}  # name: kind and layout
 
     @property
@@ -445,6 +447,20 @@ class Bond(Part):
         check(function, self.agent.handle, self.handle, data, len(data), strong, milliseconds(timeout), byref(out))
         outcome = decode(self.agent, type_of(_OUTCOME), out.take())
         return Outcome(outcome['answer'], outcome['commits'])
+
+    @checked
+    def time_ms(self, surface: Optional[Surface] = None, timeout: float = 10) -> int:
+        """The committee's time in unix ms: compare deadlines with this, not with time.time(). With one of
+        its surfaces, it follows that until it is sure; without, it answers at once from what was read so
+        far. A RuntimeWarning names a clock of this host that is far off."""
+        now, said = ctypes.c_uint64(), ctypes.create_string_buffer(ERR_ROOM)
+        code = library.bond_time(self.handle, surface.handle if surface else None, milliseconds(timeout), byref(now), said)
+        if code:
+            raise fail(code, said.value.decode(errors='replace'))
+        if said.value and not self._warned:
+            self._warned = True
+            warnings.warn(said.value.decode(errors='replace'), RuntimeWarning, stacklevel=3)
+        return now.value
 
     def said(self) -> list[str]:
         """What was said about members that refused, lied or fell silent, newest first."""

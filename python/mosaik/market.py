@@ -83,7 +83,7 @@ class Market:
         other terms it is refused."""
         if (seconds is None) == (closes is None):
             raise ValueError('post(): give either seconds or closes')
-        now = int(time.time() * 1000)
+        now = self.bond.time_ms(ROUNDS, self.timeout)
         for_ms = milliseconds(seconds or 0)
         if closes is None:
             closes = now + for_ms
@@ -198,7 +198,7 @@ class Bid:
     def _try_open(self) -> Optional[bool]:
         if self.offer is None:
             return True
-        if not self.market._terms['cadence_ms'] and time.time() * 1000 < self._closes:
+        if not self.market._terms['cadence_ms'] and self.market.bond.time_ms(ROUNDS, self.market.timeout) < self._closes:
             if time.monotonic() < self._look_again:
                 return None
             self._look_again = time.monotonic() + _WITHDRAWAL_POLL_S

@@ -2,7 +2,7 @@
 
     for item in bond.open('ETH/USDC').items():
         tick = Tick.of(item.value)
-        if not tick.stale and tick.age() < 5:
+        if not tick.stale and tick.age(bond) < 5:
             print(tick.price, tick.confidence)
 """
 from __future__ import annotations
@@ -10,7 +10,9 @@ from __future__ import annotations
 import time
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import Any
+from typing import Any, Optional
+
+from .agent import Bond
 
 __all__ = ['Tick']
 
@@ -33,6 +35,6 @@ class Tick:
         return cls('{base}/{quote}'.format(**value['pair']), price, confidence, int(value['timestamp_ms']),
                    value['source_count'], value['stale'], int(value['seq']))
 
-    def age(self) -> float:
-        """Seconds since its round began, by this host's clock."""
-        return time.time() - self.timestamp_ms / 1000
+    def age(self, bond: Optional[Bond] = None) -> float:
+        """Seconds since its round began: by the time of that bond's committee, else by this host's clock."""
+        return (bond.time_ms() / 1000 if bond else time.time()) - self.timestamp_ms / 1000

@@ -1,6 +1,7 @@
 /* tool.c - what a service's command calls (coalition/tool.h), on top of its runner's operations. */
 #include "coalition/form.h"
 
+#include <coalition/clock.h>
 #include <mosaik/display.h>
 #include <mosaik/feed.h>
 
@@ -125,6 +126,27 @@ int coa_tool_bond(struct coa_tool *t, const char *file, const char *component, s
 uint32_t coa_tool_left_ms(const struct coa_tool *t)
 {
     return t->ops->left_ms(t);
+}
+
+void coa_tool_note_clock(struct coa_tool *t, const struct mk_bond *bond)
+{
+    struct mk_fault warning;
+
+    if (mk_bond_clock_warning(bond, &warning))
+        coa_tool_note(t, "%s", warning.text);
+}
+
+int coa_tool_time(struct coa_tool *t, struct mk_bond *bond, const struct mk_surface_spec *spec,
+                  uint64_t *ret_ms)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_time now;
+    int rv = mk_bond_time_wait(bond, &now, spec, coa_tool_left_ms(t), &fault);
+
+    coa_tool_note_clock(t, bond);
+    if (rv == 0)
+        *ret_ms = now.ms;
+    return coa_tool_fail(t, rv, &fault);
 }
 
 int coa_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,

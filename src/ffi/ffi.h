@@ -219,6 +219,10 @@ struct mkf_surface;
 MKF int mkf_surface_new(struct mkf_surface **ret, const char *kind, const char *name,
                         const char *key, const char *value, uint64_t capacity,
                         uint32_t retain_commits, uint32_t retain_bytes, char *err);
+/** mk_bond_time_wait() on that surface, or mk_bond_time() if it is NULL. On success err holds
+ * mk_bond_clock_warning(), or "". */
+MKF int mkf_bond_time(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms,
+                      uint64_t *ret_ms, char *err);
 MKF void mkf_surface_free(struct mkf_surface *s);
 const struct mk_surface_spec *mkf_spec(const struct mkf_surface *s);
 /** A value of a named type as JSON text. */

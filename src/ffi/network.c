@@ -7,6 +7,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <mosaik/clock.h>
 #include <mosaik/issuers.h>
 #include <mosaik/standing.h>
 #include <mosaik/version.h>
@@ -308,6 +309,20 @@ struct mkf_surface {
     struct mk_surface_spec spec;
     struct mk_arena arena; /* its name, and types that were built of a layout */
 };
+
+int mkf_bond_time(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms,
+                  uint64_t *ret_ms, char *err)
+{
+    struct mk_time now = mk_bond_time(b);
+    int rv = s != NULL ? mk_bond_time_wait(b, &now, &s->spec, timeout_ms, mkf_fault(err)) : 0;
+
+    if (rv != 0)
+        return rv;
+    *ret_ms = now.ms;
+    if (!mk_bond_clock_warning(b, mkf_fault(err)))
+        err[0] = '\0';
+    return 0;
+}
 
 const struct mk_type *mkf_type(const char *name, struct mk_arena *arena)
 {

@@ -188,6 +188,7 @@ static void bond_leave(struct mk_bond *b)
     mk_arena_done(&b->deployed);
     b->client = NULL;
     b->memory = NULL;
+    b->time = (struct mk_estimate){0};
     b->bound = false;
 }
 

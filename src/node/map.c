@@ -248,6 +248,7 @@ static bool map_fresh_or_ended(void *arg)
 int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct fresh_wait w = {m, max_age_ms};
+    struct mk_fault clock;
     struct mk_bond_status st;
 
     if (m->ended == 0)
@@ -256,6 +257,9 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
         return mk_fault(reterr, m->ended, "%s", m->why.text);
     if (map_is_fresh(m, max_age_ms, reterr))
         return 0;
+    if (mk_map_synced(m) && mk_bond_time(m->bond).ahead_ms > 0 &&
+        mk_bond_clock_warning(m->bond, &clock))
+        return mk_fault(reterr, MK_ESTALE, "no head counts as fresh: %s", clock.text);
     if (mk_map_synced(m))
         return MK_ESTALE; /* reterr says the age */
     mk_bond_status(m->bond, &st);

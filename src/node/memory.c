@@ -41,8 +41,10 @@ void mk_bond_remember(struct mk_bond *b, bool now)
     struct mk_buf out = {0};
     char path[96];
 
-    if (b->memory != NULL)
+    if (b->memory != NULL) {
         mk_bond_follow_roster(b);
+        mk_bond_time_note(b, mk_reader_newest_ms(b->memory));
+    }
     if (b->memory == NULL ||
         (!now && mk_now(e) - b->stored_ns < MEMORY_EVERY_NS && b->stored_ns != 0))
         return;

@@ -3,7 +3,7 @@ mosaik_src += files('evidence_feed.c', 'evidence_page.c', 'probe.c', 'proof_chec
 mosaik_src += files('answer_check.c', 'archive.c')
 mosaik_src += files('driver.c', 'driver_metrics.c', 'driver_page.c', 'notes.c', 'series.c', 'health.c')
 mosaik_src += files('lease.c', 'quoting.c', 'request.c', 'transaction.c')
-mosaik_src += files('certified.c', 'countdown.c')
+mosaik_src += files('certified.c', 'clock.c', 'countdown.c')
 mosaik_src += files('caps.c', 'member.c')
 # The operators' page.
 mosaik_src += files('page.c', 'page_commits.c', 'page_history.c', 'page_overview.c', 'page_token.c', 'trends.c')

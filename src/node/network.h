@@ -7,6 +7,7 @@
 #include "base/signal.h"
 #include "discovery/discovery.h"
 #include "env/env.h"
+#include "node/clock.h"
 #include "reader/client.h"
 #include "net/net.h"
 #include "streams/streams.h"
@@ -96,6 +97,7 @@ struct mk_bond {
     size_t n_members;
     uint64_t epoch; /* of the newest roster that was looked at; 0: none */
 
+    struct mk_estimate time; /* of its committee */
     uint64_t records_due_ns; /* mk_bond_wait() expects Deployments until then; 0: not yet */
     struct mk_bond_probe probe;
     struct mk_succession *succession; /* while it is bound */
@@ -145,7 +147,7 @@ struct mk_status_answer;
 void mk_network_ask(struct mk_network *n, const char *proto, struct mk_bytes first,
                     const struct mk_peer *peers, struct mk_status_answer *answers, size_t n_answers,
                     uint32_t timeout_ms);
-/** A certificate was accepted by the bond's memory: keep it durably (memory.c). */
+/** A certificate was accepted by the bond's memory: note its time, and keep it (memory.c). */
 void mk_bond_remember(struct mk_bond *b, bool now);
 /** Links are wanted to the members of the newest roster that the memory knows. */
 void mk_bond_follow_roster(struct mk_bond *b);

@@ -346,7 +346,8 @@ static json_t *status_bond_of(const struct mk_bond *b)
 {
     struct mk_bond_status st;
     json_t *o = json_object();
-    uint64_t now = mk_wall_ms(b->network->env);
+    const struct mk_time time = mk_bond_time(b);
+    const uint64_t now = time.ms;
 
     mk_bond_status(b, &st);
     json_object_set_new(o, "component", json_stringn(b->reference.label.p, b->reference.label.n));
@@ -363,6 +364,7 @@ static json_t *status_bond_of(const struct mk_bond *b)
         mk_json_u64(o, "lag_ms", now > st.certified_ms ? now - st.certified_ms : 0);
     else
         json_object_set_new(o, "lag_ms", json_null());
+    json_object_set_new(o, "clock_ahead_ms", json_integer(time.ahead_ms));
     json_object_set_new(o, "said", status_said_of(b));
     return o;
 }

@@ -9,6 +9,7 @@ unit_tests = {
   'atlas': [],
   'certificate': [],
   'client': ['reader_bed.c'],
+  'clock': [],
   'collections': [],
   'store': ['store_bed.c'],
   'store_crash': ['store_bed.c'],

@@ -235,6 +235,7 @@ int main(void)
         cmocka_unit_test(test_scores_decide_at_clearing),
         cmocka_unit_test(test_an_almanac_is_the_clock),
         cmocka_unit_test(test_top_up_leaves_no_gap_and_backs_off),
+        cmocka_unit_test(test_top_up_ignores_a_wrong_clock),
         cmocka_unit_test(test_a_long_queue_takes_several_rounds),
         cmocka_unit_test(test_a_dishonest_majority_cannot_swap_the_image),
     };

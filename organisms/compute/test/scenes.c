@@ -4,6 +4,8 @@
 
 #include "node/node.h"
 
+#include <mosaik/clock.h>
+
 #define SCENE_FILE                                                                                 \
     "schema_version = 1\ninstance_name = \"c\"\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\n" \
     "[compute]\ninstance = \"default\"\nacl = []\ncard_max_age = 9000000\n%s\n"
@@ -271,6 +273,31 @@ void test_top_up_leaves_no_gap_and_backs_off(void **state)
     assert_int_equal(mk_map_count(sim_committee_surfaces(c), COMPUTE_REQUESTS), tally.asked);
     compute_renter_close(renter);
     scene_close();
+}
+
+void test_top_up_ignores_a_wrong_clock(void **state)
+{
+    static const int64_t errors_ms[] = {7200000, -7200000, 12000};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(errors_ms); i++) {
+        struct compute_renter *renter;
+        struct tally tally = {0};
+        struct mk_fault warning;
+
+        w = world_new(1);
+        scene_open("x", "");
+        SEND(bed_card(1, 64, 1, scene_now()));
+        world_run(w, 600000); /* the module's time stands still */
+        world_clock_jump(w, c->members, errors_ms[i]);
+        renter = scene_rent(&tally, 8000);
+        world_run(w, 60000); /* a grant every 12 s */
+        assert_in_range(tally.granted, 4, 6);
+        assert_int_equal(tally.missed, 0);
+        assert_int_equal(mk_bond_clock_warning(c->bond, &warning), i < 2);
+        compute_renter_close(renter);
+        scene_close();
+    }
 }
 
 void test_a_dishonest_majority_cannot_swap_the_image(void **state)
