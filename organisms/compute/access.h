@@ -19,6 +19,7 @@ extern "C" {
 #define COMPUTE_LINGER_S 120u /* for which `run usage` can still be called after the end */
 #define COMPUTE_LETTER_TAG "bridge.letter.v1"
 #define COMPUTE_RECEIPT_TAG "bridge.receipt.v1"
+#define COMPUTE_DIRECT_NAME "direct.v1"
 #define COMPUTE_DIRECT_SCHEME "direct.v1 " /* in a card, before the URL that takes letters */
 
 #define COMPUTE_LETTER_TABLE(F, S)                                          \

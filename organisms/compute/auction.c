@@ -16,19 +16,21 @@
 #define AUCTION_DIVISOR (3600ull * AUCTION_MILLI * AUCTION_MIB_PER_GIB)
 #define AUCTION_UNBOUNDED (~(mk_u128_d)0)
 #define AUCTION_REGION_BITS 31u
+#define AUCTION_SCHEME_BITS 61u
+#define AUCTION_ANY_SCHEME (1ull << AUCTION_SCHEME_BITS)
 
 struct auction_offer {
     uint64_t core, gib; /* as the rule weighs them, rounded down */
-    uint64_t traits;
+    uint64_t traits, schemes;
     uint32_t seller, rate;
 };
 
 /* All zero: nothing is left below it. */
 struct auction_node {
-    uint64_t core, gib;                /* the lowest */
-    uint64_t millicores, ram_mib;      /* the most */
-    uint64_t traits;                   /* the union */
-    const struct auction_offer *offer; /* of a leaf */
+    uint64_t core, gib;                         /* the lowest */
+    uint64_t millicores, ram_mib, duration_sec; /* the most */
+    uint64_t traits, schemes;                   /* the union */
+    const struct auction_offer *offer;          /* of a leaf */
 };
 
 struct auction {
@@ -41,7 +43,8 @@ struct auction {
 
 struct auction_search {
     struct compute_buyer *buyer;
-    uint64_t millicores, ram_mib, trait;
+    uint64_t millicores, ram_mib, trait, schemes;
+    bool wary, passed_over; /* of sellers that the buyer distrusts */
     uint64_t core_weight, gib_weight, seconds;
     mk_u128_d best;       /* the winner's key */
     mk_u128_d limit;      /* an offer whose bound is above this has a higher key */
@@ -65,6 +68,39 @@ bool compute_suits(const struct compute_capabilities *c, const struct compute_wo
     for (size_t i = 0; i < c->regions.n && !covered; i++)
         covered = mk_str_eq(c->regions.v[i], w->region.v);
     return covered && (c->tdx_capable || !w->tdx);
+}
+
+bool compute_meets(const struct compute_card *card, const struct compute_needs *needs)
+{
+    bool reachable = needs->schemes.n == 0;
+
+    for (size_t i = 0; i < needs->avoid.n; i++) {
+        const struct mk_bytes prefix = needs->avoid.v[i];
+
+        if (mk_bytes_eq(prefix,
+                        MK_BYTES(&card->provider_id, mk_min(prefix.n, sizeof card->provider_id))))
+            return false;
+    }
+    for (size_t i = 0; i < card->schemes.n && !reachable; i++)
+        for (size_t k = 0; k < needs->schemes.n; k++)
+            reachable |= mk_str_eq(compute_scheme_name(card->schemes.v[i]), needs->schemes.v[k]);
+    return reachable;
+}
+
+/* One bit for the name of each scheme. Names may share a bit. */
+static uint64_t auction_scheme_bits(const struct mk_str *schemes, size_t n)
+{
+    uint64_t bits = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_str name = compute_scheme_name(schemes[i]);
+        unsigned bit = 0;
+
+        for (size_t k = 0; k < name.n; k++)
+            bit = (bit << 8 | (uint8_t)name.p[k]) % AUCTION_SCHEME_BITS;
+        bits |= 1ull << bit;
+    }
+    return bits;
 }
 
 /* One bit for a region (NULL: any) with or without TDX. Regions may share a bit. */
@@ -94,10 +130,12 @@ static struct auction_offer auction_offer(const struct auction *a, uint32_t sell
     const struct compute_seller *s = &a->sellers[seller];
     const struct compute_capabilities *c = &s->card->capabilities;
     const struct compute_rate *r = &s->card->declared_rates.v[rate];
-    struct auction_offer o = {.core = (uint64_t)auction_key(a, s, r->core_hour_microusd),
-                              .gib = (uint64_t)auction_key(a, s, r->gib_hour_microusd),
-                              .seller = seller,
-                              .rate = rate};
+    struct auction_offer o = {
+        .core = (uint64_t)auction_key(a, s, r->core_hour_microusd),
+        .gib = (uint64_t)auction_key(a, s, r->gib_hour_microusd),
+        .schemes = AUCTION_ANY_SCHEME | auction_scheme_bits(s->card->schemes.v, s->card->schemes.n),
+        .seller = seller,
+        .rate = rate};
 
     for (size_t i = 0; i <= c->regions.n; i++) {
         const struct mk_str *region = i < c->regions.n ? &c->regions.v[i] : NULL;
@@ -114,8 +152,15 @@ static void auction_set_leaf(struct auction *a, size_t at, const struct auction_
     if (s->free_millicores < a->least_millicores || s->free_ram_mib < a->least_ram_mib)
         a->nodes[at] = (struct auction_node){0};
     else
-        a->nodes[at] = (struct auction_node){o->core,         o->gib,    s->free_millicores,
-                                             s->free_ram_mib, o->traits, o};
+        a->nodes[at] =
+            (struct auction_node){o->core,
+                                  o->gib,
+                                  s->free_millicores,
+                                  s->free_ram_mib,
+                                  s->max_duration_sec != 0 ? s->max_duration_sec : UINT32_MAX,
+                                  o->traits,
+                                  o->schemes,
+                                  o};
 }
 
 /* Recomputes an inner node; false when that changed nothing. */
@@ -124,9 +169,13 @@ static bool auction_summarise(struct auction *a, size_t at)
     const struct auction_node *left = &a->nodes[2 * at], *right = left + 1;
     const struct auction_node *x = left->traits != 0 ? left : right,
                               *y = right->traits != 0 ? right : left;
-    struct auction_node both = {mk_min(x->core, y->core), mk_min(x->gib, y->gib),
+    struct auction_node both = {mk_min(x->core, y->core),
+                                mk_min(x->gib, y->gib),
                                 mk_max(x->millicores, y->millicores),
-                                mk_max(x->ram_mib, y->ram_mib), x->traits | y->traits};
+                                mk_max(x->ram_mib, y->ram_mib),
+                                mk_max(x->duration_sec, y->duration_sec),
+                                x->traits | y->traits,
+                                x->schemes | y->schemes};
     bool changed = memcmp(&both, &a->nodes[at], sizeof both) != 0;
 
     a->nodes[at] = both;
@@ -182,11 +231,14 @@ static void auction_judge(const struct auction *a, struct auction_search *q,
     struct compute_buyer *b = q->buyer;
     mk_u128_d key;
 
-    if (!compute_suits(&s->card->capabilities, b->workload))
+    if (!compute_suits(&s->card->capabilities, b->workload) ||
+        (b->needs != NULL && !compute_meets(s->card, b->needs)))
         return;
     key = auction_key(
         a, s, compute_cost(&s->card->declared_rates.v[o->rate], b->workload, b->duration_sec));
-    if (key < q->best) {
+    if (key <= q->best && q->wary && b->distrusts(b, s)) {
+        q->passed_over = true;
+    } else if (key < q->best) {
         b->winner = s;
         q->best = key;
         q->limit = (key + 1) * AUCTION_DIVISOR / q->seconds;
@@ -207,7 +259,8 @@ static void auction_judge(const struct auction *a, struct auction_search *q,
 static mk_u128_d auction_bound(const struct auction_search *q, const struct auction_node *n)
 {
     bool fits = ((n->traits & q->trait) != 0) & (n->millicores >= q->millicores) &
-                (n->ram_mib >= q->ram_mib);
+                (n->ram_mib >= q->ram_mib) & ((n->schemes & q->schemes) != 0) &
+                (n->duration_sec >= q->buyer->duration_sec);
 
     return fits ? (mk_u128_d)q->core_weight * n->core + (mk_u128_d)q->gib_weight * n->gib
                 : AUCTION_UNBOUNDED;
@@ -262,6 +315,10 @@ static bool auction_serve(struct auction *a, struct compute_buyer *b)
         .millicores = w->min_cpu_millicores,
         .ram_mib = w->min_ram_mib,
         .trait = auction_trait(w->region.some ? &w->region.v : NULL, w->tdx),
+        .schemes = b->needs != NULL && b->needs->schemes.n > 0
+                       ? auction_scheme_bits(b->needs->schemes.v, b->needs->schemes.n)
+                       : AUCTION_ANY_SCHEME,
+        .wary = b->distrusts != NULL,
         .core_weight = priced ? w->min_cpu_millicores * AUCTION_MIB_PER_GIB : AUCTION_DIVISOR,
         .gib_weight = priced ? w->min_ram_mib * AUCTION_MILLI : 0,
         .seconds = priced ? mk_max(b->duration_sec, 1) : 1,
@@ -270,6 +327,9 @@ static bool auction_serve(struct auction *a, struct compute_buyer *b)
     };
 
     if (auction_bound(&q, &a->nodes[1]) <= q.limit)
+        auction_descend(a, &q, 1);
+    q.wary = false;
+    if (b->winner == NULL && q.passed_over)
         auction_descend(a, &q, 1);
     if (b->winner != NULL)
         auction_sell(a, b);

@@ -10,6 +10,7 @@ struct compute_seller {
     uint64_t free_millicores, free_ram_mib;
     uint64_t registration; /* distinct; lower is earlier */
     uint16_t score_bps;
+    uint32_t max_duration_sec; /* 0: any */
 };
 
 /** An open request, and its result. */
@@ -19,6 +20,10 @@ struct compute_buyer {
     uint32_t duration_sec;
     const struct compute_seller *winner; /* NULL: nobody */
     const struct compute_rate *rate;     /* the winner's cheapest; the first of equals */
+    const struct compute_needs *needs;   /* NULL: none */
+    /** True for a seller that may win only if no other can. May be NULL. */
+    bool (*distrusts)(const struct compute_buyer *b, const struct compute_seller *s);
+    const void *context; /* for that */
 };
 
 /** Serves the buyers in order until grants_max have won, and takes what they won from the sellers'

@@ -1,6 +1,8 @@
 /* card.c - the ProviderCard, its signature and its rules (card.h). */
 #include "compute/card.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -25,6 +27,26 @@ struct mk_member_id compute_party_id(const struct mk_peer *key)
     struct mk_id id = compute_provider_id(key);
 
     return mk_member_id_of(&id);
+}
+
+uint32_t compute_card_max_duration(const struct compute_card *card)
+{
+    uint64_t least = UINT32_MAX, seconds;
+
+    for (size_t i = 0; i < card->schemes.n; i++) {
+        struct mk_str text = card->schemes.v[i];
+
+        if (mk_str_skip(&text, COMPUTE_MAX_DURATION) && mk_str_u64(&seconds, text, UINT32_MAX) == 0)
+            least = mk_min(least, seconds);
+    }
+    return (uint32_t)least;
+}
+
+struct mk_str compute_scheme_name(struct mk_str scheme)
+{
+    const char *space = scheme.n > 0 ? memchr(scheme.p, ' ', scheme.n) : NULL;
+
+    return space != NULL ? (struct mk_str){scheme.p, (size_t)(space - scheme.p)} : scheme;
 }
 
 void compute_card_sign(struct compute_card *card, const struct mk_id *module_id,

@@ -15,6 +15,9 @@ extern "C" {
 #define COMPUTE_SIZE_MAX (1ull << 32)     /* millicores, and MiB */
 #define COMPUTE_MICROUSD_MAX (1ull << 40) /* of an hourly rate */
 
+/** In `schemes`, before decimal seconds: the card wins no request that is longer. */
+#define COMPUTE_MAX_DURATION "max_duration_sec "
+
 MK_TEXT_DECLARE(compute_text)
 MK_SEQ_DECLARE(compute_texts, compute_text)
 MK_BLOB_DECLARE(compute_quote)
@@ -49,6 +52,11 @@ MK_STRUCT_DECLARE(compute_card, COMPUTE_CARD_TABLE)
 /** H(key), and its first 20 bytes, by which grants, logs and requests name a party. */
 struct mk_id compute_provider_id(const struct mk_peer *operator_);
 struct mk_member_id compute_party_id(const struct mk_peer *key);
+
+/** The longest grant that the card takes, in seconds: the least that it states; else UINT32_MAX. */
+uint32_t compute_card_max_duration(const struct compute_card *card);
+/** A scheme's name is its text up to the first space: "direct.v1" of "direct.v1 http://h:1/". */
+struct mk_str compute_scheme_name(struct mk_str scheme);
 
 /** Fills in provider_id, operator and the signature (tag "compute.card.v1"). */
 void compute_card_sign(struct compute_card *card, const struct mk_id *module_id,

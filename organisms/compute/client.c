@@ -43,6 +43,14 @@ void compute_command_sign(struct compute_command *io, const struct mk_id *module
 {
     if (io->tag == compute_command_Submit) {
         compute_request_sign(&io->u.submit.request, module_id, key);
+    } else if (io->tag == compute_command_SubmitNeeds) {
+        compute_request_sign(&io->u.submit_needs.submit.request, module_id, key);
+        mk_sign_value(&compute_submit_needs_type, &io->u.submit_needs, COMPUTE_NEEDS_TAG, module_id,
+                      key);
+    } else if (io->tag == compute_command_Withdraw) {
+        io->u.withdraw.signer = key->peer;
+        mk_sign_value(&compute_withdraw_type, &io->u.withdraw, COMPUTE_WITHDRAW_TAG, module_id,
+                      key);
     } else if (io->tag == compute_command_Register) {
         compute_card_sign(&io->u.card, module_id, key);
     } else if (io->tag == compute_command_Deregister) {

@@ -42,7 +42,8 @@ int compute_workload_read(struct compute_ask *io, const char *path, struct mk_by
 MK_STRUCT_DECLARE(compute_rental, COMPUTE_RENTAL_TABLE)
 
 /** Requests a machine and blocks until it is granted. MK_ENOTFOUND: the deadline passed;
- * MK_EREFUSED with the rule; MK_ETIMEDOUT: the request may still be granted until its deadline. */
+ * MK_EREFUSED with the rule; MK_ETIMEDOUT: the request is being withdrawn, as by
+ * compute_renter_close(), and may still be granted before that. */
 int compute_submit_and_await(const struct compute_client *c, struct compute_rental *ret,
                              const struct compute_ask *ask, uint32_t timeout_ms,
                              struct mk_fault *reterr);
@@ -67,10 +68,21 @@ struct compute_renter_options {
 struct compute_renter *compute_renter_open(const struct compute_client *c,
                                            const struct compute_ask *ask,
                                            const struct compute_renter_options *o);
+/** Sets the needs (copied) of its later requests; at first they are only avoid_unserved. A module
+ * at revision 0 takes none: the request then fails if they are required, and else goes without
+ * them. MK_EMALFORMED, MK_ELIMIT: they do not fit their type. */
+int compute_renter_need(struct compute_renter *r, const struct compute_needs *needs, bool required,
+                        struct mk_fault *reterr);
 /** Blocks for the next result, as compute_submit_and_await(). After MK_ETIMEDOUT, call it again. */
 int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, uint32_t timeout_ms,
                         struct mk_fault *reterr);
-/** Close it before its bond. NULL is fine. */
+/** Stops asking, and blocks until its open request, if it has one, is withdrawn. Only closing may
+ * follow. MK_EEXISTS: it was granted first, and reterr names the grant. After any other error the
+ * request may be granted until its deadline. */
+int compute_renter_withdraw_wait(struct compute_renter *r, uint32_t timeout_ms,
+                                 struct mk_fault *reterr);
+/** Close it before its bond. An open request is withdrawn if the loop runs on for a moment with the
+ * bond open. NULL is fine. */
 void compute_renter_close(struct compute_renter *r);
 
 /* --- single steps ----------------------------------------------------------------------------- */

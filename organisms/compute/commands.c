@@ -1,7 +1,9 @@
 /* commands.c - the table of `coalition compute`, and the commands that request and look. */
 #include "compute/commands.h"
 
+#include <coalition/clock.h>
 #include <mosaik/map.h>
+#include <mosaik/text.h>
 #include <mosaik/world.h>
 
 #include <inttypes.h>
@@ -9,7 +11,8 @@
 
 #define COMMANDS_WAIT_MS 30000u
 #define COMMANDS_WAIT_MS_MAX 86400000u
-#define COMMANDS_EXPIRY_MS 10000u /* for the module to report that a deadline has passed */
+#define COMMANDS_EXPIRY_MS 20000u /* to learn the module's time, and of a deadline's passing */
+#define COMMANDS_WITHDRAW_MS 10000u
 
 int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare)
 {
@@ -85,15 +88,99 @@ int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret)
     return commands_read_workload(t, ret, coa_tool_word(t, "--workload", 0));
 }
 
-int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
-                      const struct compute_client *c, const struct compute_ask *ask)
+int compute_tool_texts(struct coa_tool *t, const char *name, unsigned most,
+                       struct compute_texts *io)
 {
-    struct mk_fault fault;
-    int rv = compute_submit_and_await(c, ret, ask, ask->patience_ms + COMMANDS_EXPIRY_MS, &fault);
+    struct mk_str *v = mk_arena_take(&t->arena, most * sizeof *v);
+    int status = 0;
 
+    for (unsigned i = 0; status == 0 && coa_tool_word(t, name, i) != NULL; i++) {
+        if (i == most)
+            return coa_tool_misuse(t, "%s may be given %u times at most", name, i);
+        status = coa_tool_value(t, name, i, &compute_text_type, &v[i]);
+        *io = (struct compute_texts){v, i + 1};
+    }
+    return status;
+}
+
+int compute_tool_provider(struct coa_tool *t, const char *name, unsigned i, struct mk_bytes *ret)
+{
+    int status = coa_tool_value(t, name, i, &compute_id_prefix_type, ret);
+
+    if (status == 0 && ret->n < COMPUTE_AVOID_PREFIX_MIN)
+        return coa_tool_misuse(
+            t, "%s takes a provider's id, or its first %u digits as `compute list` shows them",
+            name, 2 * COMPUTE_AVOID_PREFIX_MIN);
+    return status;
+}
+
+static int commands_need(struct coa_tool *t, struct compute_renter *renter,
+                         struct compute_schemes usable)
+{
+    struct mk_bytes avoid[COMPUTE_AVOID_MAX];
+    struct compute_needs needs = {.avoid.v = avoid,
+                                  .avoid_unserved = !coa_tool_has(t, "--any-record")};
+    struct compute_texts schemes = {usable.v, usable.n};
+    struct mk_fault fault = {{0}};
+    int status = compute_tool_texts(t, "--scheme", COMPUTE_SCHEMES_MAX, &schemes);
+
+    needs.schemes = (struct compute_schemes){schemes.v, schemes.n};
+    for (unsigned i = 0; status == 0 && coa_tool_word(t, "--avoid", i) != NULL; i++) {
+        if (i == COMPUTE_AVOID_MAX)
+            return coa_tool_misuse(t, "--avoid may be given %u times at most", i);
+        status = compute_tool_provider(t, "--avoid", i, &avoid[needs.avoid.n++]);
+    }
+    if (status != 0)
+        return status;
+    return coa_tool_fail(t,
+                         compute_renter_need(renter, &needs,
+                                             coa_tool_has(t, "--scheme") || needs.avoid.n > 0,
+                                             &fault),
+                         &fault);
+}
+
+static int commands_await(struct coa_tool *t, struct compute_rental *ret,
+                          struct compute_renter *renter, uint32_t patience_ms,
+                          struct mk_fault *reterr)
+{
+    const uint64_t end_ns = mk_now(t->loop) + (patience_ms + COMMANDS_EXPIRY_MS) * MK_MS;
+    struct mk_fault fault;
+    int rv;
+
+    coa_tool_catch_interrupt(t);
+    do
+        rv = compute_renter_wait(renter, ret, COMPUTE_POLL_MS, reterr);
+    while (rv == MK_ETIMEDOUT && !t->interrupted && mk_now(t->loop) < end_ns);
+    if (rv != MK_ETIMEDOUT)
+        return rv;
+    if (compute_renter_withdraw_wait(renter, COMMANDS_WITHDRAW_MS, &fault) != 0)
+        coa_tool_note(t, "%s", fault.text);
+    else if (t->interrupted)
+        coa_tool_note(t, "the request is withdrawn");
+    return rv;
+}
+
+int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
+                      const struct compute_client *c, const struct compute_ask *ask,
+                      struct compute_schemes usable)
+{
+    struct compute_renter *renter = compute_renter_open(c, ask, NULL);
+    struct mk_fault fault;
+    int status = commands_need(t, renter, usable);
+    int rv = status == 0 ? commands_await(t, ret, renter, ask->patience_ms, &fault) : 0;
+
+    compute_renter_close(renter);
+    coa_tool_note_clock(t, c->bond);
+    if (status != 0 || rv == 0)
+        return status;
+    if (t->interrupted)
+        return COMPUTE_TOOL_INTERRUPTED;
     if (rv == MK_ENOTFOUND)
-        return coa_tool_error(t, rv, "%s; `compute list COALITION providers` shows what is offered",
-                              fault.text);
+        return coa_tool_error(
+            t, rv, "%s; `compute list COALITION providers` shows what is offered%s", fault.text,
+            usable.n > 0 ? ". Only a card with a way to log in can win; for a bridge, the "
+                           "coalition file needs the `config` of that and of its zipnet"
+                         : "");
     return coa_tool_fail(t, rv, &fault);
 }
 
@@ -108,7 +195,7 @@ static int commands_request(struct coa_tool *t)
     if (status == 0)
         status = compute_tool_client(t, &client, &spare);
     if (status == 0)
-        status = compute_tool_rent(t, &r, &client, &ask);
+        status = compute_tool_rent(t, &r, &client, &ask, (struct compute_schemes){0});
     mk_key_done(&spare);
     if (status != 0)
         return status;
@@ -144,9 +231,11 @@ static int commands_show(struct coa_tool *t)
     return 0;
 }
 
-static int commands_print_map(struct coa_tool *t, struct mk_bond *bond,
-                              const struct mk_surface_spec *spec)
+int compute_tool_each(struct coa_tool *t, struct mk_bond *bond, enum compute_surface surface,
+                      void (*each)(void *arg, const struct mk_type *type, const void *value),
+                      void *arg)
 {
+    const struct mk_surface_spec *spec = &compute_surfaces[surface];
     void *decoded = mk_arena_take(&t->arena, spec->value->size);
     struct mk_fault fault = {{0}};
     struct mk_id cursor = {{0}};
@@ -159,10 +248,26 @@ static int commands_print_map(struct coa_tool *t, struct mk_bond *bond,
     while (rv == 0 && mk_map_each(map, &cursor, &key, &value)) {
         rv = mk_decode(decoded, spec->value, value, &t->arena, &fault);
         if (rv == 0)
-            compute_tool_say(t, spec->value, decoded);
+            each(arg, spec->value, decoded);
     }
     mk_map_close(map);
     return coa_tool_fail(t, rv, &fault);
+}
+
+struct commands_listing {
+    struct coa_tool *tool;
+    struct mk_id module_id;
+};
+
+/* A request lacks its id, which `compute show` and `compute withdraw` take. */
+static void commands_say(void *arg, const struct mk_type *type, const void *value)
+{
+    const struct commands_listing *l = arg;
+
+    if (type == &compute_request_type)
+        compute_tool_say_request(l->tool, value, &l->module_id);
+    else
+        compute_tool_say(l->tool, type, value);
 }
 
 static int commands_list(struct coa_tool *t)
@@ -173,35 +278,45 @@ static int commands_list(struct coa_tool *t)
         if (strcmp(coa_tool_word(t, "MAP", 0), compute_surfaces[i].name) == 0) {
             int status = compute_tool_client(t, &client, NULL);
 
-            return status != 0 ? status : commands_print_map(t, client.bond, &compute_surfaces[i]);
+            return status != 0 ? status
+                               : compute_tool_each(
+                                     t, client.bond, i, commands_say,
+                                     &(struct commands_listing){t, compute_module_id(&client)});
         }
     }
     return coa_tool_misuse(
         t, "MAP is providers, requests or grants; `stream tail` shows logs and clearings");
 }
 
-#define COMMANDS_ASK_HELP                                                     \
-    "--workload: An organism file whose [content] has the type \"workload\"", \
-        "--for: How long the machine is rented, such as 90s or 1h",           \
-        "--wait: How long the request stays open (30s)",                      \
-        "--settlement: The id of a payment made elsewhere"
+#define COMMANDS_ASK_HELP                                                          \
+    "--workload: An organism file whose [content] has the type \"workload\"",      \
+        "--for: How long the machine is rented, such as 90s or 1h",                \
+        "--wait: How long the request stays open (30s)",                           \
+        "--settlement: The id of a payment made elsewhere",                        \
+        "--scheme: Take only a card with one of these schemes, such as direct.v1", \
+        "--avoid: A provider that must not win: its id, or the first 16 digits",   \
+        "--any-record: Do not pass over providers that have served this key nothing"
+#define COMMANDS_NEEDS_USAGE " [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
 #define COMMANDS_CARD_USAGE                                                               \
     "COALITION --key FILE --cpu MILLICORES --ram MIB [--core-hour USD] [--gib-hour USD] " \
-    "[--region NAME...]"
+    "[--region NAME...] [--max-duration DURATION]"
 #define COMMANDS_CARD_HELP                                                             \
     "--cpu: Millicores for all grants together", "--ram: MiB for all grants together", \
         "--core-hour: Dollars for a core and an hour, such as 0.02 (0)",               \
-        "--gib-hour: Dollars for a GiB and an hour (0)", "--region: A region that the card covers"
+        "--gib-hour: Dollars for a GiB and an hour (0)",                               \
+        "--region: A region that the card covers",                                     \
+        "--max-duration: The longest grant that it takes (any)"
 
 const struct coa_command compute_commands[] = {
     {"compute request",
-     "COALITION --workload TOML --for DURATION [--wait DURATION] [--settlement HEX]",
+     "COALITION --workload TOML --for DURATION [--wait DURATION] [--settlement "
+     "HEX]" COMMANDS_NEEDS_USAGE,
      "Request a machine and wait for the grant.\nTo log in later, give --key here and to `compute "
-     "shell --grant`.",
+     "shell --grant`. Ctrl-C withdraws the request.",
      "grant, cost_microusd", commands_request, (const char *const[]){COMMANDS_ASK_HELP, NULL}},
     {"compute shell",
      "COALITION --workload TOML (--for DURATION | --grant ID) [-c/--command TEXT] [--from URL] "
-     "[--wait DURATION] [--settlement HEX]",
+     "[--wait DURATION] [--settlement HEX]" COMMANDS_NEEDS_USAGE,
      "Rent a machine and log in with ssh.\nThe exit status is that of the shell. `kill 1` inside "
      "ends the grant early.",
      NULL, compute_tool_shell,
@@ -209,6 +324,11 @@ const struct coa_command compute_commands[] = {
                            "--grant: Log in to an earlier grant, with the --key of its request",
                            "--command: Run this instead of an interactive shell",
                            "--from: A store that serves the image at URL/HASH", NULL}},
+    {"compute withdraw", "COALITION [ID...] --key FILE [--all] [--requester PEER]",
+     "Withdraw open requests, as their requester or as the operator.\nA grant stands.",
+     "withdrawn, expired, granted, unknown", compute_tool_withdraw,
+     (const char *const[]){"--all: All requests of this key",
+                           "--requester: All requests of that key", NULL}},
     {"compute show", "COALITION ID", "Show what became of a request: its grant, cost and usage.",
      "id, phase (0 to 4: open, expired, granted, ended, closed), millicores, ram_mib, deadline, "
      "provider_key, cost_microusd, valid_from, valid_to, "
@@ -216,7 +336,7 @@ const struct coa_command compute_commands[] = {
      commands_show},
     {"compute list", "COALITION MAP [--max-age S]",
      "List the certified providers, requests or grants.\nMAP is one of those three words.",
-     "the fields of each entry", commands_list},
+     "the fields of each entry, and a request's id", commands_list},
     {"compute provide",
      COMMANDS_CARD_USAGE
      " [--images STORE...] [--listen IP] [--address HOST] [--port N] [--deny RANGE...] "
@@ -235,11 +355,15 @@ const struct coa_command compute_commands[] = {
          "--patience: When a grant that nobody claims is closed (10m)",
          "--runner: The sandbox program (coalition-run)",
          "--dir: The runner's state (" COMPUTE_RUN_DIR ")", NULL}},
-    {"compute register", COMMANDS_CARD_USAGE " [--tdx]",
+    {"compute register", COMMANDS_CARD_USAGE " [--tdx] [--scheme TEXT...]",
      "Post one card, for a provider that runs workloads by other means.", "the fields of the card",
      compute_tool_register,
-     (const char *const[]){COMMANDS_CARD_HELP, "--tdx: It can run TDX workloads", NULL}},
-    {"compute deregister", "COALITION --key FILE",
-     "Withdraw a provider's card; its grants stay valid.", NULL, compute_tool_deregister},
+     (const char *const[]){
+         COMMANDS_CARD_HELP, "--tdx: It can run TDX workloads",
+         "--scheme: A way in that it offers: a name, then perhaps a space and an address", NULL}},
+    {"compute deregister", "COALITION --key FILE [--provider ID]",
+     "Withdraw a provider's card; its grants stay valid.", NULL, compute_tool_deregister,
+     (const char *const[]){
+         "--provider: As the operator: another's card, by its id or the first 16 digits", NULL}},
     {0},
 };

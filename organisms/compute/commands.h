@@ -11,14 +11,31 @@ extern const struct coa_command compute_commands[];
 int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare);
 /** Reads --workload, --for, --wait and --settlement. */
 int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret);
+/** Reads --scheme and --avoid, and waits for the grant. `usable` are the schemes without --scheme.
+ * It catches Ctrl-C, which withdraws the request. */
 int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
-                      const struct compute_client *c, const struct compute_ask *ask);
+                      const struct compute_client *c, const struct compute_ask *ask,
+                      struct compute_schemes usable);
+#define COMPUTE_TOOL_INTERRUPTED 130 /* the status that a shell reports after Ctrl-C */
+/** The values of an option that may be given `most` times; *io stays as it is without any. */
+int compute_tool_texts(struct coa_tool *t, const char *name, unsigned most,
+                       struct compute_texts *io);
+/** The i-th value of an option: the start of a provider's id, in hex. */
+int compute_tool_provider(struct coa_tool *t, const char *name, unsigned i, struct mk_bytes *ret);
+/** Calls `each` with every certified value of a map, which is lent. */
+int compute_tool_each(struct coa_tool *t, struct mk_bond *bond, enum compute_surface surface,
+                      void (*each)(void *arg, const struct mk_type *type, const void *value),
+                      void *arg);
 /** coa_tool_say(), with a shorter line for a card, a grant or a job. */
 void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value);
+/** The same of a request, with its id. */
+void compute_tool_say_request(struct coa_tool *t, const struct compute_request *request,
+                              const struct mk_id *module_id);
 
 int compute_tool_shell(struct coa_tool *t);
 int compute_tool_provide(struct coa_tool *t);
 int compute_tool_register(struct coa_tool *t);
 int compute_tool_deregister(struct coa_tool *t);
+int compute_tool_withdraw(struct coa_tool *t);
 
 #endif /* ORGANISMS_COMPUTE_COMMANDS_H */

@@ -24,10 +24,18 @@ extern "C" {
 #define COMPUTE_ROUND_MAX 256u      /* grants of one round; the next round continues at once */
 #define COMPUTE_SCORE_DEFAULT 5000u /* of a provider that has no score */
 #define COMPUTE_BPS 10000u
+#define COMPUTE_PATIENCE_MS_MAX 604800000u /* a deadline is at most seven days ahead */
+#define COMPUTE_SCHEMES_MAX 8u             /* that a request names */
+#define COMPUTE_SCHEME_NAME_MAX 64u        /* bytes */
+#define COMPUTE_AVOID_MAX 32u              /* providers that a request names */
+#define COMPUTE_AVOID_PREFIX_MIN 8u        /* bytes of each one's id */
+#define COMPUTE_WITHDRAW_MAX 1024u         /* requests of one Withdraw */
 
 #define COMPUTE_REQUEST_TAG "compute.request.v1"
 #define COMPUTE_LOG_TAG "compute.log.v1"
 #define COMPUTE_DEREGISTER_TAG "compute.deregister.v1"
+#define COMPUTE_NEEDS_TAG "compute.needs.v1"
+#define COMPUTE_WITHDRAW_TAG "compute.withdraw.v1"
 
 /* --- surfaces --------------------------------------------------------------------------------- */
 
@@ -125,22 +133,57 @@ MK_STRUCT_DECLARE(compute_clear, COMPUTE_CLEAR_TABLE)
 #define COMPUTE_SCORE_TABLE(F, S) F(S, mk_blob, proof) /* of a look-up in `scores` (proof.h) */
 MK_STRUCT_DECLARE(compute_score, COMPUTE_SCORE_TABLE)
 
-/** Submit answers with the request's id. The leader's driver sends the last three. */
-#define COMPUTE_COMMAND_TABLE(F, S)                     \
-    F(S, Submit, 0, compute_submit, submit)             \
-    F(S, Register, 1, compute_card, card)               \
-    F(S, Deregister, 2, compute_deregister, deregister) \
-    F(S, Log, 3, compute_log, log)                      \
-    F(S, Clear, 4, compute_clear, clear)                \
-    F(S, Score, 5, compute_score, score)                \
-    F(S, Tick, 6, mk_exhibit, tick)
+MK_TEXT_DECLARE(compute_scheme)
+MK_SEQ_DECLARE(compute_schemes, compute_scheme)
+MK_BLOB_DECLARE(compute_id_prefix)
+MK_SEQ_DECLARE(compute_id_prefixes, compute_id_prefix)
+/** Which providers a request takes. All zero: any. With avoid_unserved, one that has served this
+ * requester nothing wins only where no other can (README.md, "Choosing providers"). */
+#define COMPUTE_NEEDS_TABLE(F, S)                                                    \
+    F(S, compute_schemes, schemes)   /* names; the card must have one of them */     \
+    F(S, compute_id_prefixes, avoid) /* the first 8 to 32 bytes of providers' ids */ \
+    F(S, mk_bool, avoid_unserved)
+MK_STRUCT_DECLARE(compute_needs, COMPUTE_NEEDS_TABLE)
+#define COMPUTE_SUBMIT_NEEDS_TABLE(F, S) \
+    F(S, compute_submit, submit)         \
+    F(S, compute_needs, needs)           \
+    F(S, mk_signature, signature) /* the requester's */
+MK_STRUCT_DECLARE(compute_submit_needs, COMPUTE_SUBMIT_NEEDS_TABLE)
+
+MK_SEQ_DECLARE(compute_request_ids, mk_id)
+/** Ends open requests, which then count as expired. A grant stands. */
+#define COMPUTE_WITHDRAW_TABLE(F, S)                                      \
+    F(S, compute_request_ids, requests)                                   \
+    F(S, mk_peer, signer) /* their requester, or the module's operator */ \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(compute_withdraw, COMPUTE_WITHDRAW_TABLE)
+/** Its answer: how many of its requests were in each case. */
+#define COMPUTE_WITHDRAWN_TABLE(F, S)               \
+    F(S, mk_u32, withdrawn)                         \
+    F(S, mk_u32, expired) /* or withdrawn before */ \
+    F(S, mk_u32, granted)                           \
+    F(S, mk_u32, unknown)
+MK_STRUCT_DECLARE(compute_withdrawn, COMPUTE_WITHDRAWN_TABLE)
+
+/** Submit and SubmitNeeds answer with the request's id. The leader's driver sends Clear, Score and
+ * Tick. Revision 1 added the variants after those. */
+#define COMPUTE_COMMAND_TABLE(F, S)                          \
+    F(S, Submit, 0, compute_submit, submit)                  \
+    F(S, Register, 1, compute_card, card)                    \
+    F(S, Deregister, 2, compute_deregister, deregister)      \
+    F(S, Log, 3, compute_log, log)                           \
+    F(S, Clear, 4, compute_clear, clear)                     \
+    F(S, Score, 5, compute_score, score)                     \
+    F(S, Tick, 6, mk_exhibit, tick)                          \
+    F(S, SubmitNeeds, 7, compute_submit_needs, submit_needs) \
+    F(S, Withdraw, 8, compute_withdraw, withdraw)
 MK_ENUM_DECLARE(compute_command, COMPUTE_COMMAND_TABLE)
 
 /* --- the query -------------------------------------------------------------------------------- */
 
 #define COMPUTE_PHASE_TABLE(F, S)                                   \
     F(S, Open, 0)                                                   \
-    F(S, Expired, 1) /* the deadline passed without a grant */      \
+    F(S, Expired, 1) /* no grant: out of time, or withdrawn */      \
     F(S, Granted, 2) /* it holds capacity */                        \
     F(S, Ended, 3)   /* valid_to has come; the final log has not */ \
     F(S, Closed, 4)  /* the final log is in */
@@ -196,9 +239,11 @@ mk_u128_d compute_cost(const struct compute_rate *rate, const struct compute_wor
                        uint32_t duration_sec);
 /** Do region and TDX of a card suit the workload? */
 bool compute_suits(const struct compute_capabilities *c, const struct compute_workload *w);
+/** Has the card one of these schemes, and is it of no provider to avoid? */
+bool compute_meets(const struct compute_card *card, const struct compute_needs *needs);
 
-/* A dishonest majority can certify anything, so readers check what it cannot forge. These return 0
- * or MK_EREFUSED with the rule. */
+/* A dishonest member can have anything certified, so readers check what it cannot forge. These
+ * return 0 or MK_EREFUSED with the rule. */
 
 /** The requester signed this request, and the grant gives just what it asks for. */
 int compute_grant_check(const struct compute_grant *g, const struct compute_submit *s,

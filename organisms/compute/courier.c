@@ -383,6 +383,14 @@ int compute_courier_open(struct compute_courier **ret, const struct compute_clie
     return rv;
 }
 
+struct compute_schemes compute_courier_schemes(const struct compute_courier *c)
+{
+    static const struct mk_str names[] = {MK_STR_INIT(COMPUTE_DIRECT_NAME),
+                                          MK_STR_INIT(BRIDGE_SCHEME)};
+
+    return (struct compute_schemes){names, mk_list_empty(&c->mailboxes) ? 1 : MK_COUNT(names)};
+}
+
 void compute_courier_join_wait(struct compute_courier *c, uint32_t timeout_ms)
 {
     mk_loop_run_until(c->client.loop, bridge_mailboxes_joined, &c->mailboxes, timeout_ms);

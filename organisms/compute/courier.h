@@ -28,6 +28,8 @@ int compute_courier_open(struct compute_courier **ret, const struct compute_clie
                          const struct coa_coalition_file *file, struct mk_fault *reterr);
 /** Not from a callback, and before the client's bond. NULL is fine. */
 void compute_courier_close(struct compute_courier *c);
+/** The names of the schemes by which it can reach a provider, for a request's needs; static. */
+struct compute_schemes compute_courier_schemes(const struct compute_courier *c);
 /** These block until the courier takes part in the rounds of its zipnets, or has left them, or the
  * time has passed. Joining before renting saves a slot of paid time. */
 void compute_courier_join_wait(struct compute_courier *c, uint32_t timeout_ms);

@@ -46,7 +46,7 @@ const struct mk_metric compute_metrics[] = {
     {"compute_providers", NULL, "Providers with a fresh card.", false},
     {"compute_rounds_total", NULL, "Clearing rounds.", true},
     {"compute_grants_total", NULL, "Requests that were granted.", true},
-    {"compute_expired_total", NULL, "Requests whose deadline passed without a grant.", true},
+    {"compute_expired_total", NULL, "Requests that ended without a grant.", true},
     {0},
 };
 

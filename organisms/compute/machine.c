@@ -82,27 +82,101 @@ static int machine_check_request(struct mk_apply *a, struct compute_entry *io,
     return machine_check_content(a, s, &io->content_hash);
 }
 
-static int machine_submit(struct compute *c, struct mk_apply *a, const struct compute_submit *s)
+static int machine_admit(struct compute *c, struct mk_apply *a, const struct compute_request *r)
+{
+    if (r->deadline < c->progress.now)
+        return mk_refuse(a, "deadline: before the module's time, %" PRIu64, c->progress.now);
+    if (c->machine.revision >= 1 && r->deadline > compute_deadline_max(c))
+        return mk_refuse(a,
+                         "deadline: more than %llu days after the module's time, %" PRIu64
+                         "; wait less, or check this host's clock",
+                         COMPUTE_PATIENCE_MS_MAX / COA_DAY_MS, c->progress.now);
+    return compute_jobs_make_room(c, a, &r->requester_key);
+}
+
+static int machine_submit(struct compute *c, struct mk_apply *a, const struct compute_submit *s,
+                          const struct compute_needs *needs)
 {
     const struct compute_request *r = &s->request;
     struct compute_entry e = {
         .job = {.id = compute_request_id(r, mk_apply_deployment(a)), .deadline = r->deadline},
         .duration_sec = r->duration_sec,
         .content_hash = compute_content_hash(s->evidence.content, &s->evidence.acl_fp)};
+    const struct compute_entry *known = compute_entry_of(c, &e.job.id);
     int rv = machine_check_request(a, &e, s);
 
     if (rv != 0)
         return rv;
-    if (compute_entry_of(c, &e.job.id) == NULL) { /* a retry changes nothing */
-        if (r->deadline < c->progress.now)
-            return mk_refuse(a, "deadline: before the module's time, %" PRIu64, c->progress.now);
-        if (compute_entry_add(c, a, &e) == NULL)
-            return mk_refuse(a, "full: %zu requests are open of %zu kept; try again later",
-                             c->n_open, c->entries.n);
+    if (c->machine.revision >= 1)
+        e.requester = r->requester_key;
+    if (needs->schemes.n > 0 || needs->avoid.n > 0 || needs->avoid_unserved)
+        e.needs_hash = mk_hash_value(COMPUTE_NEEDS_TAG, NULL, &compute_needs_type, needs);
+    if (known == NULL) { /* a retry changes nothing */
+        rv = machine_admit(c, a, r);
+        if (rv != 0)
+            return rv;
+        compute_entry_put(c, &e, needs);
         mk_apply_set(a, COMPUTE_REQUESTS, &e.job.id, r);
         c->progress.changed = true;
+    } else if (c->machine.revision >= 1 && (!mk_id_eq(&known->content_hash, &e.content_hash) ||
+                                            !mk_id_eq(&known->needs_hash, &e.needs_hash))) {
+        return mk_refuse(a, "nonce: this request was made with another content or other needs; "
+                            "take a new nonce");
     }
     mk_answer(a, MK_ID_BYTES(&e.job.id));
+    return 0;
+}
+
+static int machine_submit_needs(struct compute *c, struct mk_apply *a,
+                                const struct compute_submit_needs *s)
+{
+    const struct compute_needs *needs = &s->needs;
+
+    for (size_t i = 0; i < needs->schemes.n; i++)
+        if (needs->schemes.v[i].n == 0 ||
+            compute_scheme_name(needs->schemes.v[i]).n != needs->schemes.v[i].n)
+            return mk_refuse(a, "schemes: each is one word, such as direct.v1");
+    for (size_t i = 0; i < needs->avoid.n; i++)
+        if (needs->avoid.v[i].n < COMPUTE_AVOID_PREFIX_MIN)
+            return mk_refuse(a, "avoid: give at least the first %u bytes of a provider's id",
+                             COMPUTE_AVOID_PREFIX_MIN);
+    if (mk_verify_value(&compute_submit_needs_type, s, COMPUTE_NEEDS_TAG, mk_apply_deployment(a),
+                        &s->submit.request.requester_key) != 0)
+        return mk_refuse(a, "signature: not the requester's over these needs and this module");
+    return machine_submit(c, a, &s->submit, needs);
+}
+
+/* What its requester took back is remembered until its deadline, so that nobody can replay it.
+ * What the operator removed is not, since the operator wants the room. */
+static int machine_withdraw(struct compute *c, struct mk_apply *a, const struct compute_withdraw *w)
+{
+    struct compute_withdrawn counts = {0};
+
+    if (mk_verify_value(&compute_withdraw_type, w, COMPUTE_WITHDRAW_TAG, mk_apply_deployment(a),
+                        &w->signer) != 0)
+        return mk_refuse(a, "signature: not the signer's over this withdrawal and this module");
+    for (size_t i = 0; i < w->requests.n && !mk_apply_is_operator(a, &w->signer); i++) {
+        const struct compute_entry *e = compute_entry_of(c, &w->requests.v[i]);
+
+        if (e != NULL && !mk_peer_eq(&e->requester, &w->signer))
+            return mk_refuse(a, "signer: only its requester or the operator can withdraw %.16s",
+                             MK_HEX(&e->job.id));
+    }
+    for (size_t i = 0; i < w->requests.n; i++) {
+        struct compute_entry *e = compute_entry_of(c, &w->requests.v[i]);
+
+        if (e == NULL) {
+            counts.unknown++;
+        } else if (e->job.phase == compute_phase_Open) {
+            compute_job_withdraw(c, a, e, mk_peer_eq(&e->requester, &w->signer));
+            counts.withdrawn++;
+        } else if (e->job.phase == compute_phase_Expired) {
+            counts.expired++;
+        } else {
+            counts.granted++;
+        }
+    }
+    mk_apply_answer(a, &compute_withdrawn_type, &counts);
     return 0;
 }
 
@@ -122,14 +196,27 @@ static int machine_register(struct compute *c, struct mk_apply *a, const struct 
     if (p == NULL)
         p = compute_account_add(c, a, &card->operator);
     if (p == NULL)
-        return mk_refuse(a, "full: %u providers are active; try again later",
-                         COMPUTE_PROVIDERS_MAX);
+        return MK_EREFUSED;
     if (p->registration == 0)
         p->registration = mk_apply_index(a);
     p->refreshed_at = card->refreshed_at;
     mk_apply_set(a, COMPUTE_PROVIDERS, &card->provider_id, card);
     c->progress.changed = true;
     return 0;
+}
+
+static bool machine_may_deregister(const struct compute *c, const struct mk_apply *a,
+                                   const struct compute_deregister *d,
+                                   const struct mk_peer *provider)
+{
+    const struct mk_opt_peer *operator_ = &mk_apply_founding(a)->default_operator;
+    const struct mk_id *module_id = mk_apply_deployment(a);
+
+    return mk_verify_value(&compute_deregister_type, d, COMPUTE_DEREGISTER_TAG, module_id,
+                           provider) == 0 ||
+           (c->machine.revision >= 1 && operator_->some &&
+            mk_verify_value(&compute_deregister_type, d, COMPUTE_DEREGISTER_TAG, module_id,
+                            &operator_->v) == 0);
 }
 
 static int machine_deregister(struct compute *c, struct mk_apply *a,
@@ -140,8 +227,7 @@ static int machine_deregister(struct compute *c, struct mk_apply *a,
 
     if (p == NULL)
         return mk_refuse(a, "provider: it has no card here");
-    if (mk_verify_value(&compute_deregister_type, d, COMPUTE_DEREGISTER_TAG, mk_apply_deployment(a),
-                        &p->key) != 0)
+    if (!machine_may_deregister(c, a, d, &p->key))
         return mk_refuse(a, "signature: not the provider's");
     if (d->refreshed_at != p->refreshed_at)
         return mk_refuse(a, "refreshed_at: the stored card has %" PRIu64, p->refreshed_at);
@@ -171,10 +257,8 @@ static int machine_log(struct compute *c, struct mk_apply *a, const struct compu
         mk_add_sat(job->used.cpu_core_seconds, log->usage.cpu_core_seconds);
     job->used.ram_mib_seconds = mk_add_sat(job->used.ram_mib_seconds, log->usage.ram_mib_seconds);
     job->used.net_bytes = mk_add_sat(job->used.net_bytes, log->usage.net_bytes);
-    if (log->final) {
-        compute_job_move(c, job, compute_phase_Closed);
-        compute_reschedule(c);
-    }
+    if (log->final)
+        compute_job_move(c, e, compute_phase_Closed);
     mk_apply_append(a, COMPUTE_LOGS, log);
     return 0;
 }
@@ -238,14 +322,20 @@ static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_e
 
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
 {
-    const struct compute_command *command = mk_apply_command(a, &compute_command_type, bytes);
+    const struct compute_command *command = mk_apply_command_until(
+        a, &compute_command_type,
+        m->revision >= 1 ? compute_command_Withdraw : compute_command_Tick, bytes);
     struct compute *c = COMPUTE_OF(m);
 
     if (command == NULL)
         return MK_EREFUSED;
     switch ((enum compute_command_tag)command->tag) {
     case compute_command_Submit:
-        return machine_submit(c, a, &command->u.submit);
+        return machine_submit(c, a, &command->u.submit, &(struct compute_needs){0});
+    case compute_command_SubmitNeeds:
+        return machine_submit_needs(c, a, &command->u.submit_needs);
+    case compute_command_Withdraw:
+        return machine_withdraw(c, a, &command->u.withdraw);
     case compute_command_Register:
         return machine_register(c, a, &command->u.card);
     case compute_command_Deregister:
@@ -270,13 +360,7 @@ static void machine_report_provider(const struct compute *c, struct compute_repo
 
     io->registered = p != NULL && p->registration != 0;
     io->refreshed_at = p != NULL ? p->refreshed_at : 0;
-    io->jobs.v = jobs;
-    for (const struct compute_job *job = coa_table_oldest(&c->entries);
-         job != NULL && io->jobs.n < COMPUTE_REPORT_JOBS_MAX; job = coa_table_newer(job)) {
-        if ((job->phase == compute_phase_Granted || job->phase == compute_phase_Ended) &&
-            mk_peer_eq(&job->provider_key, key))
-            jobs[io->jobs.n++] = *job;
-    }
+    io->jobs = (struct compute_jobs){jobs, compute_jobs_of(c, jobs, key)};
 }
 
 static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes bytes,
@@ -331,17 +415,19 @@ static bool machine_holds_up_a_card(const struct compute *c)
     return false;
 }
 
-/* Machine time stands still in an idle group, so a due round first asks for the present time. */
+/* Machine time stands still in an idle group, so a due round first asks for the present time. From
+ * revision 1 on it never falls more than a day behind, since the limit on deadlines counts from it.
+ */
 static uint64_t machine_waits_for(const struct mk_machine *m)
 {
     const struct compute *c = COMPUTE_OF(m);
-    uint64_t horizon = c->progress.time_ms + MACHINE_HORIZON_MS;
+    uint64_t horizon = c->progress.time_ms + MACHINE_HORIZON_MS, next = compute_next_change(c);
 
     if (compute_round_due(c) || machine_holds_up_a_card(c))
         return c->progress.time_ms + 1;
-    if (c->content.clock.tag != coa_clock_Millis || c->next_expiry == UINT64_MAX)
+    if (c->content.clock.tag != coa_clock_Millis || (next == UINT64_MAX && m->revision == 0))
         return UINT64_MAX;
-    return c->next_expiry < horizon ? c->next_expiry : horizon;
+    return mk_min(next, horizon);
 }
 
 struct mk_machine *compute_machine_new(const struct coa_compute_content *content)
@@ -358,6 +444,9 @@ struct mk_machine *compute_machine_new(const struct coa_compute_content *content
         .advanced = machine_advanced,
         .waits_for = machine_waits_for,
         .free = compute_free,
+        .revision = 1,
+        .revised = compute_revised,
+        .caps = compute_caps,
     };
     struct compute *c = mk_alloc(sizeof *c);
 

@@ -27,6 +27,10 @@ static void print_card(struct mk_buf *out, const struct compute_card *card)
         print_dollars(out, "; core-hour ", card->declared_rates.v[i].core_hour_microusd);
         print_dollars(out, ", GiB-hour ", card->declared_rates.v[i].gib_hour_microusd);
     }
+    for (size_t i = 0; i < card->schemes.n; i++) {
+        mk_buf_put_str(out, i == 0 ? "; schemes " : ", ");
+        mk_print_json_str(out, card->schemes.v[i]);
+    }
 }
 
 /** A module whose clock is an Almanac counts ticks, which have no date. */
@@ -71,6 +75,28 @@ static void print_job(struct mk_buf *out, const struct compute_job *job)
         mk_buf_printf(out,
                       "; used %" PRIu64 " core-seconds, %" PRIu64 " MiB-seconds, %" PRIu64 " bytes",
                       job->used.cpu_core_seconds, job->used.ram_mib_seconds, job->used.net_bytes);
+}
+
+void compute_tool_say_request(struct coa_tool *t, const struct compute_request *request,
+                              const struct mk_id *module_id)
+{
+    const struct mk_id id = compute_request_id(request, module_id);
+    struct mk_buf fields = {0};
+    char deadline[MK_DATE_TEXT];
+
+    if (t->json) {
+        mk_print_json(&fields, &compute_request_type, request);
+        coa_tool_print(t, "{\"id\":\"%s\",%s", MK_HEX(&id), mk_buf_text(&fields) + 1);
+    } else {
+        if (print_has_dates(t))
+            mk_buf_put_str(&fields, mk_date_text(request->deadline / 1000, deadline));
+        else
+            mk_buf_printf(&fields, "%" PRIu64, request->deadline);
+        coa_tool_print(t, "request %s: %u s for requester %s, deadline %s", MK_HEX(&id),
+                       request->duration_sec, MK_HEX(&request->requester_key),
+                       mk_buf_text(&fields));
+    }
+    mk_buf_done(&fields);
 }
 
 void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value)

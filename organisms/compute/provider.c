@@ -35,14 +35,18 @@ static void provider_fail(struct compute_provider *p, const char *why)
 static void provider_renew_card(struct compute_provider *p)
 {
     const struct compute_report *r = &p->report;
-    struct mk_str scheme = mk_str_of(p->scheme);
+    const struct compute_texts *more = &p->options.card.schemes;
+    struct mk_str schemes[COMPUTE_LIST_MAX] = {mk_str_of(p->scheme)};
+    size_t n = 1;
 
     /* Without a sure time it could not tell the runner when a grant ends. */
     if (r->now <= r->refreshed_at || !compute_time_is_sure(&p->client, r) ||
         (p->registered && r->registered && r->now - r->refreshed_at <= r->card_max_age / 2))
         return;
     p->sent = (struct compute_command){compute_command_Register, .u.card = p->options.card};
-    p->sent.u.card.schemes = (struct compute_texts){&scheme, 1};
+    for (; n <= more->n && n < COMPUTE_LIST_MAX; n++)
+        schemes[n] = more->v[n - 1];
+    p->sent.u.card.schemes = (struct compute_texts){schemes, n};
     p->sent.u.card.refreshed_at = r->now;
     compute_call_send(&p->call, &p->client, &p->sent);
 }

@@ -13,7 +13,7 @@ extern "C" {
 
 /** What it points to is borrowed. */
 struct compute_provider_options {
-    struct compute_card card;   /* its capabilities and declared_rates */
+    struct compute_card card;   /* capabilities, declared_rates, and further schemes */
     struct compute_order order; /* from, deny, listen, port and last_port of every order */
     const char *address;        /* the host at which requesters reach this machine */
     uint16_t port;              /* for letters; 0: any */

@@ -2,11 +2,12 @@
  *
  * Each step asks the module what became of the present request and acts on the answer. A request
  * that the module does not know is sent again with the same bytes, so no outage makes it rent
- * twice. */
+ * twice. A Withdraw leaves only after the request was answered, or it could overtake that. */
 #include "compute/client.h"
 
 #include <mosaik/clock.h>
 #include <mosaik/map.h>
+#include <mosaik/text.h>
 #include <mosaik/world.h>
 
 #define RENTER_HOLD_POLL_MS 1000u
@@ -19,8 +20,13 @@ struct compute_renter {
     struct compute_client client;
     struct compute_renter_options options;
     uint32_t patience_ms;
-    enum { RENTER_IDLE, RENTER_ASKING, RENTER_HOLDING } phase;
-    struct compute_command command;
+    enum { RENTER_IDLE, RENTER_ASKING, RENTER_HOLDING, RENTER_LEAVING } phase;
+    struct compute_submit submit;
+    struct compute_needs needs, sent_needs; /* of later requests; of the present one */
+    struct mk_arena arena;                  /* of those */
+    bool needs_required, plain;             /* plain: the module took none for the present one */
+    struct mk_buf withdrawal;               /* signed, until it is sent */
+    bool closed;                            /* it frees itself once it has left */
     struct mk_buf content;
     struct mk_id id; /* of the present request */
     unsigned misses;
@@ -75,10 +81,20 @@ static void renter_grants_ended(struct mk_map *m, int status, const struct mk_fa
         r, mk_fault(&r->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status)));
 }
 
+static void renter_send(struct compute_renter *r)
+{
+    struct compute_command command = {compute_command_Submit, .u.submit = r->submit};
+
+    if (!r->plain)
+        command = (struct compute_command){compute_command_SubmitNeeds,
+                                           .u.submit_needs = {r->submit, r->sent_needs}};
+    compute_call_send(&r->call, &r->client, &command);
+}
+
 static void renter_ask(struct compute_renter *r, const struct compute_report *report)
 {
     static const struct mk_map_cbs cbs = {NULL, renter_grants_changed, renter_grants_ended};
-    struct compute_request *request = &r->command.u.submit.request;
+    struct compute_request *request = &r->submit.request;
     struct mk_id module_id = compute_module_id(&r->client);
 
     if (r->grants == NULL) /* which also makes the time of an idle module run */
@@ -89,7 +105,10 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
     mk_entropy(r->client.loop, &request->nonce, sizeof request->nonce);
     request->deadline = (report->unit_ms == 1 ? mk_bond_time(r->client.bond).ms : report->now) +
                         compute_units(r->patience_ms, report->unit_ms);
-    compute_call_send(&r->call, &r->client, &r->command);
+    compute_request_sign(request, &module_id, r->client.key);
+    r->sent_needs = r->needs;
+    r->plain = false;
+    renter_send(r);
     r->id = compute_request_id(request, &module_id);
     r->phase = RENTER_ASKING;
 }
@@ -101,18 +120,20 @@ static void renter_await(struct compute_renter *r, const struct compute_report *
     struct mk_bytes stored;
 
     if (job != NULL ? job->phase == compute_phase_Expired
-                    : report->now > r->command.u.submit.request.deadline) {
-        renter_settle(r, mk_fault(&r->fault, MK_ENOTFOUND,
-                                  "no provider could take the request before its deadline"));
+                    : report->now > r->submit.request.deadline) {
+        renter_settle(r, mk_fault(&r->fault, MK_ENOTFOUND, "%s",
+                                  report->now <= r->submit.request.deadline
+                                      ? "the request was withdrawn"
+                                      : "no provider could take the request before its deadline"));
     } else if (job == NULL) {
-        compute_call_send(&r->call, &r->client, &r->command);
+        renter_send(r);
     } else if (job->phase != compute_phase_Open && mk_map_synced(r->grants) &&
                mk_map_read(r->grants, MK_ID_BYTES(&r->id), &stored) == 0) {
         int rv = mk_decode(&r->rental.grant, &compute_grant_type, stored, NULL, &r->fault);
 
         if (rv == 0)
-            rv = compute_grant_check(&r->rental.grant, &r->command.u.submit, &module_id,
-                                     report->unit_ms, &r->fault);
+            rv = compute_grant_check(&r->rental.grant, &r->submit, &module_id, report->unit_ms,
+                                     &r->fault);
         r->rental.grant.endpoint_hint = MK_STR(""); /* it pointed into the map */
         r->rental.cost_microusd = job->cost_microusd;
         renter_settle(r, rv);
@@ -129,11 +150,32 @@ static bool renter_runs_out(const struct compute_renter *r, const struct compute
            compute_now(&r->client, report) + (lead < half ? lead : half) >= g->valid_to;
 }
 
+/* A module at revision 0 cannot decode what was added later. */
+static bool renter_is_unknown_command(int status, const struct mk_fault *fault)
+{
+    return status == MK_EREFUSED && mk_str_starts(mk_str_of(fault->text), "command:");
+}
+
+static void renter_do_without_needs(struct compute_renter *r)
+{
+    r->plain = true;
+    if (r->needs_required)
+        renter_settle(r,
+                      mk_fault(&r->fault, MK_EREFUSED,
+                               "needs: this module takes none until all its members are upgraded"));
+    else
+        renter_send(r);
+}
+
 static void renter_answered(struct compute_call *call, int status,
                             const struct compute_report *report, const struct mk_fault *fault)
 {
     struct compute_renter *r = mk_container_of(call, struct compute_renter, call);
 
+    if (!r->plain && renter_is_unknown_command(status, fault)) {
+        renter_do_without_needs(r);
+        return;
+    }
     if (status != 0)
         r->fault = *fault;
     if (status == MK_EREFUSED || status == MK_ERETIRED || status == MK_EMALFORMED)
@@ -158,7 +200,7 @@ struct compute_renter *compute_renter_open(const struct compute_client *c,
                                            const struct compute_renter_options *o)
 {
     struct compute_renter *r = mk_alloc(sizeof *r);
-    struct compute_submit *s = &r->command.u.submit;
+    struct compute_submit *s = &r->submit;
 
     r->client = *c;
     r->patience_ms = ask->patience_ms;
@@ -167,7 +209,7 @@ struct compute_renter *compute_renter_open(const struct compute_client *c,
     if (o != NULL)
         r->options = *o;
     mk_encode(&r->content, &compute_workload_type, &ask->workload);
-    r->command.tag = compute_command_Submit;
+    r->needs.avoid_unserved = true;
     s->evidence = (struct compute_evidence){mk_buf_bytes(&r->content), ask->acl_fp};
     s->request = (struct compute_request){
         .workload = ask->stable_id,
@@ -176,6 +218,18 @@ struct compute_renter *compute_renter_open(const struct compute_client *c,
         .settlement = ask->settlement};
     renter_wake(r, 0);
     return r;
+}
+
+int compute_renter_need(struct compute_renter *r, const struct compute_needs *needs, bool required,
+                        struct mk_fault *reterr)
+{
+    int rv = mk_validate(&compute_needs_type, needs, reterr);
+
+    if (rv != 0)
+        return rv;
+    mk_datum_copy(&r->needs, &compute_needs_type, needs, &r->arena);
+    r->needs_required = required;
+    return 0;
 }
 
 static bool renter_is_settled(void *arg)
@@ -196,15 +250,117 @@ int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, ui
     return 0;
 }
 
+/* --- leaving ---------------------------------------------------------------------------------- */
+
+static void renter_free(struct compute_renter *r)
+{
+    mk_buf_done(&r->content);
+    mk_buf_done(&r->withdrawal);
+    mk_arena_done(&r->arena);
+    mk_free(r);
+}
+
+static void renter_send_withdrawal(struct compute_renter *r)
+{
+    const struct mk_buf withdrawal = r->withdrawal;
+
+    r->withdrawal = (struct mk_buf){0};
+    r->status = compute_call_execute(&r->call, r->client.bond, withdrawal);
+    mk_fault(&r->fault, 0, "%s", mk_strerror(r->status));
+}
+
+/* The answer to the request, and then that to the Withdraw. */
+static void renter_left(struct compute_call *call, int status, const struct compute_report *report,
+                        const struct mk_fault *fault)
+{
+    struct compute_renter *r = mk_container_of(call, struct compute_renter, call);
+
+    (void)report;
+    r->status = mk_fault(&r->fault, status, "%s",
+                         renter_is_unknown_command(status, fault)
+                             ? "this module takes no Withdraw until all its members are upgraded"
+                             : fault->text);
+    if (r->withdrawal.n > 0 && status == MK_EREFUSED)
+        r->status = 0; /* nothing is open */
+    else if (r->withdrawal.n > 0 && status != MK_ECANCELED)
+        renter_send_withdrawal(r);
+    if (r->closed && r->call.flight == NULL)
+        renter_free(r);
+}
+
+/* It signs at once, since the key may be gone after closing. */
+static void renter_leave(struct compute_renter *r)
+{
+    struct compute_command command = {compute_command_Withdraw, .u.withdraw.requests = {&r->id, 1}};
+    const bool asking = r->phase == RENTER_ASKING;
+    struct mk_id module_id;
+
+    if (r->phase == RENTER_LEAVING)
+        return;
+    r->phase = RENTER_LEAVING;
+    r->status = 0;
+    r->call.cb = renter_left;
+    mk_timer_stop(&r->timer);
+    mk_map_close(r->grants);
+    if (!asking || r->call.flight == &compute_report_type)
+        compute_call_cancel(&r->call);
+    if (!asking)
+        return;
+    module_id = compute_module_id(&r->client);
+    compute_command_sign(&command, &module_id, r->client.key);
+    mk_encode(&r->withdrawal, &compute_command_type, &command);
+    if (r->call.flight == NULL)
+        renter_send_withdrawal(r);
+}
+
+static bool renter_has_left(void *arg)
+{
+    return ((struct compute_renter *)arg)->call.flight == NULL;
+}
+
+static int renter_check_not_granted(struct compute_renter *r, uint32_t timeout_ms,
+                                    struct mk_fault *reterr)
+{
+    struct compute_report report;
+    int rv =
+        compute_report_wait(&r->client, &report, &(struct compute_query){.request = {true, r->id}},
+                            timeout_ms, &r->arena, reterr);
+
+    if (rv == 0 && report.jobs.n > 0 && report.jobs.v->phase >= compute_phase_Granted)
+        return mk_fault(reterr, MK_EEXISTS, "request %s was granted before it could be withdrawn",
+                        MK_HEX(&r->id));
+    return rv;
+}
+
+int compute_renter_withdraw_wait(struct compute_renter *r, uint32_t timeout_ms,
+                                 struct mk_fault *reterr)
+{
+    const bool asking = r->phase == RENTER_ASKING;
+    uint64_t end_ns;
+
+    renter_leave(r);
+    if (!asking)
+        return 0;
+    mk_loop_turn(r->client.loop, 0); /* the loop's clock stood still while the caller was away */
+    end_ns = mk_now(r->client.loop) + timeout_ms * MK_MS;
+    if (!renter_has_left(r) && !mk_loop_run_until(r->client.loop, renter_has_left, r, timeout_ms))
+        r->status = mk_fault(&r->fault, MK_ETIMEDOUT, "the module does not answer");
+    if (r->status != 0)
+        return mk_fault(reterr, r->status, "request %s may be granted until its deadline: %.250s",
+                        MK_HEX(&r->id), r->fault.text);
+    return renter_check_not_granted(
+        r, (uint32_t)(mk_sub_sat(end_ns, mk_now(r->client.loop)) / MK_MS) + COMPUTE_POLL_MS,
+        reterr);
+}
+
 void compute_renter_close(struct compute_renter *r)
 {
     if (r == NULL)
         return;
-    compute_call_cancel(&r->call);
-    mk_timer_stop(&r->timer);
-    mk_map_close(r->grants);
-    mk_buf_done(&r->content);
-    mk_free(r);
+    renter_leave(r);
+    r->closed = true;
+    if (r->call.flight == NULL)
+        renter_free(r);
 }
 
 int compute_submit_and_await(const struct compute_client *c, struct compute_rental *ret,

@@ -11,17 +11,62 @@ static bool round_seller(const struct compute *c, struct compute_seller *ret, st
         p->score.valid_until_ms > c->progress.time_ms ? p->score.score_bps : COMPUTE_SCORE_DEFAULT;
     const struct compute_card *card;
     struct mk_id id = compute_provider_id(&p->key);
+    uint32_t longest;
 
     /* Even the default score needs a proof, or a leader could hide a bad score by omitting it. */
     if (compute_uses_scores(c) && (p->proven_ms == 0 || score < c->content.reputation_floor_bps))
         return false;
     if (!compute_fresh(c, p) || (card = mk_apply_get(a, COMPUTE_PROVIDERS, &id)) == NULL)
         return false;
+    longest = c->machine.revision >= 1 ? compute_card_max_duration(card) : UINT32_MAX;
+    if (longest == 0)
+        return false;
     /* A card may shrink below what was granted under an earlier one. */
     *ret = (struct compute_seller){
-        card, mk_sub_sat(card->capabilities.max_cpu_millicores, p->held_millicores),
-        mk_sub_sat(card->capabilities.max_ram_mib, p->held_ram_mib), p->registration, score};
+        card,
+        mk_sub_sat(card->capabilities.max_cpu_millicores, p->held_millicores),
+        mk_sub_sat(card->capabilities.max_ram_mib, p->held_ram_mib),
+        p->registration,
+        score,
+        longest};
     return true;
+}
+
+/* It names no way in and no price, as `compute register` posts it without options. */
+static bool round_is_blank(const struct compute_card *card)
+{
+    for (size_t i = 0; i < card->declared_rates.n; i++)
+        if (card->declared_rates.v[i].core_hour_microusd > 0 ||
+            card->declared_rates.v[i].gib_hour_microusd > 0)
+            return false;
+    return card->schemes.n == 0;
+}
+
+static bool round_distrusts(const struct compute_buyer *b, const struct compute_seller *s)
+{
+    const struct compute *c = b->context;
+
+    switch (compute_record_of(c, &compute_entry_of(c, b->id)->requester, &s->card->operator)) {
+    case COMPUTE_RECORD_UNSERVED:
+        return true;
+    case COMPUTE_RECORD_PENDING:
+        return round_is_blank(s->card);
+    case COMPUTE_RECORD_CLEAN:
+        break;
+    }
+    return false;
+}
+
+static struct compute_buyer round_buyer(const struct compute *c, const struct compute_waiting *w)
+{
+    const struct compute_entry *e = compute_entry_of(c, &w->id);
+
+    return (struct compute_buyer){&e->job.id,
+                                  &e->workload,
+                                  e->duration_sec,
+                                  .needs = &w->needs,
+                                  .distrusts = w->needs.avoid_unserved ? round_distrusts : NULL,
+                                  .context = c};
 }
 
 static void round_grant(struct compute *c, struct mk_apply *a, const struct compute_buyer *b)
@@ -42,7 +87,7 @@ static void round_grant(struct compute *c, struct mk_apply *a, const struct comp
     e->job.cost_microusd = cost < UINT64_MAX ? (uint64_t)cost : UINT64_MAX;
     e->job.valid_from = e->job.logged_to = grant.valid_from;
     e->job.valid_to = grant.valid_to;
-    compute_job_move(c, &e->job, compute_phase_Granted);
+    compute_job_move(c, e, compute_phase_Granted);
     mk_apply_set(a, COMPUTE_GRANTS, b->id, &grant);
 }
 
@@ -75,11 +120,9 @@ static void round_run(struct compute *c, struct mk_apply *a)
     for (size_t i = 0; i < c->accounts.n; i++)
         if (round_seller(c, &sellers[n_sellers], a, compute_account_at(c, i)))
             n_sellers++;
-    for (const struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
-         e = coa_table_newer(e)) {
-        if (e->job.phase == compute_phase_Open)
-            buyers[n_buyers++] = (struct compute_buyer){&e->job.id, &e->workload, e->duration_sec};
-    }
+    for (const struct compute_waiting *w = coa_table_oldest(&c->waiting); w != NULL;
+         w = coa_table_newer(w))
+        buyers[n_buyers++] = round_buyer(c, w);
     won = compute_auction(c->content.clearing.tag, sellers, n_sellers, buyers, n_buyers,
                           COMPUTE_ROUND_MAX);
     for (size_t i = 0; i < n_buyers; i++) {
@@ -89,7 +132,6 @@ static void round_run(struct compute *c, struct mk_apply *a)
         }
     }
     c->progress.changed = won == COMPUTE_ROUND_MAX;
-    compute_reschedule(c);
 }
 
 int compute_round(struct compute *c, struct mk_apply *a, uint64_t round)

@@ -2,6 +2,8 @@
 #include "compute/commands.h"
 #include "web/http.h"
 
+#include <coalition/clock.h>
+
 #include <string.h>
 
 #define SELLING_PERIOD_MS 600000u
@@ -21,21 +23,6 @@ struct selling {
     int status;
 };
 
-/* The values of a repeated option; *io stays as it is without any. */
-static int selling_list(struct coa_tool *t, const char *name, struct compute_texts *io)
-{
-    struct mk_str *v = mk_arena_take(&t->arena, COMPUTE_LIST_MAX * sizeof *v);
-    int status = 0;
-
-    for (unsigned i = 0; status == 0 && coa_tool_word(t, name, i) != NULL; i++) {
-        if (i == COMPUTE_LIST_MAX)
-            return coa_tool_misuse(t, "%s may be given %u times at most", name, i);
-        status = coa_tool_value(t, name, i, &compute_text_type, &v[i]);
-        *io = (struct compute_texts){v, i + 1};
-    }
-    return status;
-}
-
 /* Dollars. A file takes a whole number as micro-dollars, which nobody would expect of a flag. */
 static int selling_price(struct coa_tool *t, const char *name, uint64_t *io)
 {
@@ -44,6 +31,30 @@ static int selling_price(struct coa_tool *t, const char *name, uint64_t *io)
     if (word != NULL && strchr(word, '.') == NULL && strcmp(word, "0") != 0)
         return coa_tool_misuse(t, "%s takes dollars with a decimal point, such as 2.00", name);
     return coa_tool_value(t, name, 0, &coa_microusd_type, io);
+}
+
+/* One place stays free for the scheme of `compute provide`. */
+static int selling_schemes(struct coa_tool *t, struct compute_texts *ret)
+{
+    struct mk_str *v = mk_arena_take(&t->arena, COMPUTE_LIST_MAX * sizeof *v);
+    struct compute_texts given = {0};
+    struct mk_buf text = {0};
+    uint64_t longest_ms = 0;
+    int status = compute_tool_texts(t, "--scheme", COMPUTE_LIST_MAX - 2, &given);
+
+    if (status == 0)
+        status = coa_tool_value(t, "--max-duration", 0, &coa_ms_type, &longest_ms);
+    if (status != 0)
+        return status;
+    for (*ret = (struct compute_texts){v}; ret->n < given.n; ret->n++)
+        v[ret->n] = given.v[ret->n];
+    if (!coa_tool_has(t, "--max-duration"))
+        return 0;
+    if (longest_ms < 1000 || longest_ms > COMPUTE_DURATION_MAX * 1000ull)
+        return coa_tool_misuse(t, "--max-duration is from 1s to 194d");
+    mk_buf_printf(&text, COMPUTE_MAX_DURATION "%u", (unsigned)(longest_ms / 1000));
+    v[ret->n++] = mk_arena_keep(&t->arena, &text);
+    return 0;
 }
 
 static int selling_card(struct coa_tool *t, struct compute_card *io)
@@ -62,7 +73,11 @@ static int selling_card(struct coa_tool *t, struct compute_card *io)
         status = selling_price(t, "--core-hour", &rate->core_hour_microusd);
     if (status == 0)
         status = selling_price(t, "--gib-hour", &rate->gib_hour_microusd);
-    return status != 0 ? status : selling_list(t, "--region", &io->capabilities.regions);
+    if (status == 0)
+        status = selling_schemes(t, &io->schemes);
+    return status != 0
+               ? status
+               : compute_tool_texts(t, "--region", COMPUTE_LIST_MAX, &io->capabilities.regions);
 }
 
 static int selling_send(struct coa_tool *t, struct compute_command *command)
@@ -71,10 +86,12 @@ static int selling_send(struct coa_tool *t, struct compute_command *command)
     struct mk_fault fault;
     int status = compute_tool_client(t, &client, NULL);
 
-    return status != 0
-               ? status
-               : coa_tool_fail(t, compute_send_wait(&client, command, coa_tool_left_ms(t), &fault),
-                               &fault);
+    if (status != 0)
+        return status;
+    status =
+        coa_tool_fail(t, compute_send_wait(&client, command, coa_tool_left_ms(t), &fault), &fault);
+    coa_tool_note_clock(t, client.bond);
+    return status;
 }
 
 int compute_tool_register(struct coa_tool *t)
@@ -91,9 +108,54 @@ int compute_tool_register(struct coa_tool *t)
     return status;
 }
 
+struct selling_search {
+    struct mk_bytes prefix;
+    struct compute_deregister found;
+    unsigned n_found;
+};
+
+static void selling_match(void *arg, const struct mk_type *type, const void *value)
+{
+    const struct compute_card *card = value;
+    struct selling_search *s = arg;
+
+    (void)type;
+    if (memcmp(&card->provider_id, s->prefix.p, s->prefix.n) != 0)
+        return;
+    s->found = (struct compute_deregister){card->provider_id, card->refreshed_at};
+    s->n_found++;
+}
+
+static int selling_remove_card(struct coa_tool *t)
+{
+    struct selling_search s = {{0}};
+    struct compute_client client;
+    struct mk_id module_id;
+    int status = compute_tool_provider(t, "--provider", 0, &s.prefix);
+
+    if (status == 0)
+        status = compute_tool_client(t, &client, NULL);
+    if (status == 0)
+        status = compute_tool_each(t, client.bond, COMPUTE_PROVIDERS, selling_match, &s);
+    if (status != 0)
+        return status;
+    if (s.n_found != 1)
+        return coa_tool_error(
+            t, MK_ENOTFOUND,
+            "%u cards have such an id; see `compute list COALITION providers --json`", s.n_found);
+    module_id = compute_module_id(&client);
+    mk_sign_value(&compute_deregister_type, &s.found, COMPUTE_DEREGISTER_TAG, &module_id,
+                  client.key);
+    return coa_tool_execute(
+        t, client.bond, &compute_command_type,
+        &(struct compute_command){compute_command_Deregister, .u.deregister = s.found}, NULL);
+}
+
 int compute_tool_deregister(struct coa_tool *t)
 {
-    int status = selling_send(t, &(struct compute_command){compute_command_Deregister});
+    int status = coa_tool_has(t, "--provider")
+                     ? selling_remove_card(t)
+                     : selling_send(t, &(struct compute_command){compute_command_Deregister});
 
     if (status == 0)
         coa_tool_note(t, "the card is withdrawn; stop any `compute provide` with this key, or it "
@@ -129,9 +191,9 @@ static int selling_options(struct coa_tool *t, struct compute_provider_options *
         o->order.last_port = o->port + COMPUTE_REPORT_JOBS_MAX;
     }
     if (status == 0)
-        status = selling_list(t, "--images", &o->order.from);
+        status = compute_tool_texts(t, "--images", COMPUTE_LIST_MAX, &o->order.from);
     if (status == 0)
-        status = selling_list(t, "--deny", &o->order.deny);
+        status = compute_tool_texts(t, "--deny", COMPUTE_LIST_MAX, &o->order.deny);
     return status != 0 ? status : selling_card(t, &o->card);
 }
 

@@ -36,7 +36,9 @@ static void shell_answered(void *owner, int status, const struct compute_remote 
 
 static bool shell_is_answered(void *arg)
 {
-    return ((struct shell *)arg)->answered;
+    const struct shell *s = arg;
+
+    return s->answered || s->tool->interrupted;
 }
 
 static int shell_claim(struct shell *s, const char *from)
@@ -50,7 +52,10 @@ static int shell_claim(struct shell *s, const char *from)
                           &(struct compute_claim){s->grant, &s->ask, from, shell_answered, s});
     while (!mk_loop_run_until(s->client.loop, shell_is_answered, s, SHELL_PROGRESS_MS))
         coa_tool_note(s->tool, "grant %s: still waiting for the machine", hex);
-    return s->status;
+    if (s->answered)
+        return s->status;
+    coa_tool_note(s->tool, "grant %s runs on; --grant with the same --key returns to it", hex);
+    return COMPUTE_TOOL_INTERRUPTED;
 }
 
 static int shell_log_in(struct shell *s)
@@ -91,7 +96,8 @@ static int shell_get_grant(struct shell *s)
     if (coa_tool_has(t, "--grant"))
         return coa_tool_value(t, "--grant", 0, &mk_id_type, &s->grant);
     compute_courier_join_wait(s->courier, SHELL_JOIN_MS);
-    status = compute_tool_rent(t, &rental, &s->client, &s->ask);
+    status =
+        compute_tool_rent(t, &rental, &s->client, &s->ask, compute_courier_schemes(s->courier));
     if (status == 0)
         s->grant = rental.grant.request_id;
     return status;

@@ -1,13 +1,19 @@
-/* state.c - the tables of Compute's machine, the passing of time, and snapshots (state.h). */
+/* state.c - the providers that Compute's machine keeps, its caps, and snapshots (state.h). */
 #include "compute/state.h"
 
-MK_STRUCT_DEFINE(compute_entry, "ComputeEntry", COMPUTE_ENTRY_TABLE)
+/* The operator's reserve lies beyond a cap. */
+#define STATE_WITH_RESERVE(cap) ((cap) + (cap) / 16)
+
 MK_STRUCT_DEFINE(compute_account, "ComputeAccount", COMPUTE_ACCOUNT_TABLE)
 MK_STRUCT_DEFINE(compute_progress, "ComputeProgress", COMPUTE_PROGRESS_TABLE)
-MK_SEQ_DECLARE(compute_entries, compute_entry)
-MK_SEQ_DEFINE(compute_entries, compute_entry, COMPUTE_JOBS_MAX, 0)
+MK_STRUCT_DECLARE(compute_first_entry, COMPUTE_FIRST_ENTRY_TABLE)
+MK_STRUCT_DEFINE(compute_first_entry, "ComputeFirstEntry", COMPUTE_FIRST_ENTRY_TABLE)
+MK_SEQ_DECLARE(compute_entries, compute_first_entry)
+MK_SEQ_DEFINE(compute_entries, compute_first_entry, STATE_WITH_RESERVE(COMPUTE_JOBS_MAX), 0)
 MK_SEQ_DECLARE(compute_accounts, compute_account)
-MK_SEQ_DEFINE(compute_accounts, compute_account, COMPUTE_PROVIDERS_MAX, MK_SEQ_KEYED)
+MK_SEQ_DEFINE(compute_accounts, compute_account, STATE_WITH_RESERVE(COMPUTE_PROVIDERS_MAX),
+              MK_SEQ_KEYED)
+/* The snapshot of revision 0. */
 #define COMPUTE_STATE_TABLE(F, S)    \
     F(S, compute_progress, progress) \
     F(S, compute_entries, entries)   \
@@ -16,103 +22,20 @@ MK_SEQ_DEFINE(compute_accounts, compute_account, COMPUTE_PROVIDERS_MAX, MK_SEQ_K
 MK_STRUCT_DECLARE(compute_state, COMPUTE_STATE_TABLE)
 MK_STRUCT_DEFINE(compute_state, "ComputeState", COMPUTE_STATE_TABLE)
 
-/* --- requests --------------------------------------------------------------------------------- */
-
-struct compute_entry *compute_entry_of(const struct compute *c, const struct mk_id *id)
-{
-    return coa_table_find(&c->entries, id);
-}
-
-static uint64_t state_expiry(const struct compute_job *job)
-{
-    if (job->phase == compute_phase_Open && job->deadline < UINT64_MAX)
-        return job->deadline + 1;
-    return job->phase == compute_phase_Granted ? job->valid_to : UINT64_MAX;
-}
-
-static void state_schedule(struct compute *c, const struct compute_job *job)
-{
-    c->next_expiry = mk_min(c->next_expiry, state_expiry(job));
-}
-
-void compute_reschedule(struct compute *c)
-{
-    c->next_expiry = UINT64_MAX;
-    for (size_t i = 0; i < c->entries.n; i++)
-        state_schedule(c, coa_table_at(&c->entries, i));
-}
-
-static struct compute_entry *state_append(struct compute *c, const struct compute_entry *from)
-{
-    struct compute_entry *e = coa_table_put(&c->entries, from);
-
-    c->n_open += e->job.phase == compute_phase_Open;
-    state_schedule(c, &e->job);
-    return e;
-}
-
-/* A request whose deadline has passed cannot be replayed, so it is safe to forget. */
-static bool state_forget_entry(struct compute *c, struct mk_apply *a)
-{
-    for (const struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
-         e = coa_table_newer(e)) {
-        if (e->job.deadline >= c->progress.now || e->job.phase == compute_phase_Granted)
-            continue;
-        mk_apply_set(a, COMPUTE_REQUESTS, &e->job.id, NULL);
-        mk_apply_set(a, COMPUTE_GRANTS, &e->job.id, NULL);
-        coa_table_remove(&c->entries, e);
-        return true;
-    }
-    return false;
-}
-
-struct compute_entry *compute_entry_add(struct compute *c, struct mk_apply *a,
-                                        const struct compute_entry *e)
-{
-    if (c->n_open >= COMPUTE_OPEN_MAX ||
-        (c->entries.n == COMPUTE_JOBS_MAX && !state_forget_entry(c, a)))
-        return NULL;
-    return state_append(c, e);
-}
-
-void compute_job_move(struct compute *c, struct compute_job *job, compute_phase_d phase)
-{
-    struct compute_account *p = compute_account_of(c, &job->provider_key);
-
-    if (p != NULL && phase == compute_phase_Granted) {
-        p->held_millicores += job->millicores;
-        p->held_ram_mib += job->ram_mib;
-    } else if (p != NULL && job->phase == compute_phase_Granted) {
-        p->held_millicores -= job->millicores;
-        p->held_ram_mib -= job->ram_mib;
-        c->progress.changed = true;
-    }
-    c->n_open -= job->phase == compute_phase_Open;
-    c->progress.granted += phase == compute_phase_Granted;
-    c->progress.expired += phase == compute_phase_Expired;
-    job->phase = phase;
-}
-
-void compute_advance(struct compute *c, uint64_t now)
-{
-    c->progress.now = now;
-    if (now < c->next_expiry)
-        return;
-    for (size_t i = 0; i < c->entries.n; i++) {
-        struct compute_job *job = coa_table_at(&c->entries, i);
-
-        if (state_expiry(job) <= now)
-            compute_job_move(c, job,
-                             job->phase == compute_phase_Open ? compute_phase_Expired
-                                                              : compute_phase_Ended);
-    }
-    compute_reschedule(c);
-}
-
-bool compute_round_due(const struct compute *c)
-{
-    return c->progress.changed && c->n_open > 0;
-}
+/* Revision 1 appends one of these for each entry. */
+#define COMPUTE_TERMS_TABLE(F, S) \
+    F(S, mk_peer, requester)      \
+    F(S, mk_id, needs_hash)       \
+    F(S, compute_needs, needs) /* while it is open */
+MK_STRUCT_DECLARE(compute_terms, COMPUTE_TERMS_TABLE)
+MK_STRUCT_DEFINE(compute_terms, "ComputeTerms", COMPUTE_TERMS_TABLE)
+MK_SEQ_DECLARE(compute_all_terms, compute_terms)
+MK_SEQ_DEFINE(compute_all_terms, compute_terms, STATE_WITH_RESERVE(COMPUTE_JOBS_MAX), 0)
+#define COMPUTE_REVISED_STATE_TABLE(F, S) \
+    F(S, compute_state, first)            \
+    F(S, compute_all_terms, terms)
+MK_STRUCT_DECLARE(compute_revised_state, COMPUTE_REVISED_STATE_TABLE)
+MK_STRUCT_DEFINE(compute_revised_state, "ComputeRevisedState", COMPUTE_REVISED_STATE_TABLE)
 
 /* --- providers -------------------------------------------------------------------------------- */
 
@@ -139,28 +62,78 @@ bool compute_uses_scores(const struct compute *c)
 }
 
 /* A stale card wins nothing even if it is replayed, so its provider is safe to forget. */
-static bool state_forget_account(struct compute *c, struct mk_apply *a)
+static bool state_is_spent(const struct compute *c, const struct compute_account *p)
 {
+    return !compute_fresh(c, p) && p->held_millicores == 0 && p->held_ram_mib == 0;
+}
+
+/* From revision 1 on, a withdrawn card gives up its place too, or withdrawing would make no room.
+ */
+static bool state_is_active(const struct compute *c, const struct compute_account *p)
+{
+    return p->held_millicores > 0 || p->held_ram_mib > 0 ||
+           (compute_fresh(c, p) && (p->registration != 0 || c->machine.revision == 0));
+}
+
+static struct mk_cap state_provider_cap(const struct compute *c)
+{
+    struct mk_cap cap = {"providers", 0, COMPUTE_PROVIDERS_MAX,
+                         .remedy = "withdraw cards with `compute deregister`"};
+
+    for (size_t i = 0; i < c->accounts.n; i++)
+        cap.used += state_is_active(c, compute_account_at(c, i));
+    return cap;
+}
+
+/* The first that is spent, else one that is not active, else NULL. */
+static const struct compute_account *state_forgettable(const struct compute *c)
+{
+    const struct compute_account *found = NULL;
+
     for (size_t i = 0; i < c->accounts.n; i++) {
         const struct compute_account *p = compute_account_at(c, i);
-        struct mk_id id;
 
-        if (compute_fresh(c, p) || p->held_millicores > 0 || p->held_ram_mib > 0)
-            continue;
-        id = compute_provider_id(&p->key);
-        mk_apply_set(a, COMPUTE_PROVIDERS, &id, NULL);
-        coa_table_remove(&c->accounts, p);
-        return true;
+        if (state_is_spent(c, p))
+            return p;
+        if (!state_is_active(c, p))
+            found = p;
     }
-    return false;
+    return found;
+}
+
+/* A key has one card, so that is its share. */
+static int state_make_room(struct compute *c, struct mk_apply *a, const struct mk_peer *key)
+{
+    const struct compute_account *p = state_forgettable(c);
+    const struct mk_cap cap = state_provider_cap(c);
+    struct mk_id id;
+
+    if (c->machine.revision == 0 && p == NULL)
+        return mk_refuse(a, "full: %u providers are active; try again later",
+                         COMPUTE_PROVIDERS_MAX);
+    if (c->machine.revision >= 1 && mk_cap_admit(a, &cap, key, 0, 1) != 0)
+        return MK_EREFUSED;
+    if (p == NULL)
+        return 0;
+    id = compute_provider_id(&p->key);
+    mk_apply_set(a, COMPUTE_PROVIDERS, &id, NULL);
+    coa_table_remove(&c->accounts, p);
+    return 0;
 }
 
 struct compute_account *compute_account_add(struct compute *c, struct mk_apply *a,
                                             const struct mk_peer *key)
 {
-    if (c->accounts.n == COMPUTE_PROVIDERS_MAX && !state_forget_account(c, a))
+    if (c->accounts.n >= COMPUTE_PROVIDERS_MAX && state_make_room(c, a, key) != 0)
         return NULL;
     return coa_table_put(&c->accounts, &(struct compute_account){.key = *key});
+}
+
+void compute_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io)
+{
+    (void)s;
+    compute_jobs_caps(COMPUTE_OF(m), io);
+    mk_caps_put(io, state_provider_cap(COMPUTE_OF(m)));
 }
 
 /* --- snapshots -------------------------------------------------------------------------------- */
@@ -168,14 +141,29 @@ struct compute_account *compute_account_add(struct compute *c, struct mk_apply *
 struct compute compute_empty(const struct mk_machine_ops *ops,
                              const struct coa_compute_content *content)
 {
-    return (struct compute){{ops},
-                            *content,
-                            .entries = {&compute_entry_type, COA_KEY_SIZE(compute_entry, job.id)},
-                            .accounts = {&compute_account_type, COA_KEY_SIZE(compute_account, key)},
-                            .next_expiry = UINT64_MAX};
+    struct compute c = {
+        {ops}, *content, .accounts = {&compute_account_type, COA_KEY_SIZE(compute_account, key)}};
+
+    compute_jobs_init(&c);
+    return c;
 }
 
-/* Writes pc(ComputeState) field by field, since the rows are in no array. */
+static void state_put_terms(const struct compute *c, struct mk_buf *out)
+{
+    mk_put_varint(out, c->entries.n);
+    for (const struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
+         e = coa_table_newer(e)) {
+        const struct compute_waiting *w =
+            coa_table_find(&c->waiting, &(struct compute_waiting){e->requester, e->job.id});
+        struct compute_terms terms = {e->requester, e->needs_hash};
+
+        if (w != NULL)
+            terms.needs = w->needs;
+        mk_encode(out, &compute_terms_type, &terms);
+    }
+}
+
+/* Writes the state field by field, since the rows are in no array. */
 void compute_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     const struct compute *c = COMPUTE_OF(m);
@@ -183,32 +171,49 @@ void compute_snapshot(const struct mk_machine *m, struct mk_buf *out)
 
     mk_encode(out, &compute_progress_type, &c->progress);
     mk_put_varint(out, c->entries.n);
-    for (const void *e = coa_table_oldest(&c->entries); e != NULL; e = coa_table_newer(e))
-        mk_encode(out, &compute_entry_type, e);
+    for (const struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
+         e = coa_table_newer(e))
+        mk_encode(
+            out, &compute_first_entry_type,
+            &(struct compute_first_entry){e->job, e->duration_sec, e->content_hash, e->workload});
     mk_put_varint(out, c->accounts.n);
     for (size_t i = 0; i < c->accounts.n; i++)
         mk_encode(out, &compute_account_type, compute_account_at(c, i));
     mk_evidence_book_snapshot(&c->book, &book);
     mk_encode(out, &mk_blob_type, &MK_BYTES(book.p, book.n));
     mk_buf_done(&book);
+    if (m->revision >= 1)
+        state_put_terms(c, out);
 }
 
 static void state_release(struct compute *c)
 {
-    coa_table_clear(&c->entries);
+    compute_jobs_clear(c);
     coa_table_clear(&c->accounts);
     mk_evidence_book_done(&c->book);
 }
 
-static int state_load(struct compute *c, const struct compute_state *s, struct mk_fault *reterr)
+static int state_load(struct compute *c, const struct compute_revised_state *all,
+                      struct mk_fault *reterr)
 {
+    static const struct compute_terms none;
+    const struct compute_state *s = &all->first;
+
+    if (c->machine.revision >= 1 && all->terms.n != s->entries.n)
+        return mk_fault(reterr, MK_EMALFORMED, "compute: the snapshot lacks a request's terms");
     c->progress = s->progress;
     for (size_t i = 0; i < s->accounts.n; i++)
         coa_table_put(&c->accounts, &s->accounts.v[i]);
     for (size_t i = 0; i < s->entries.n; i++) {
-        if (compute_entry_of(c, &s->entries.v[i].job.id) != NULL)
+        const struct compute_first_entry *e = &s->entries.v[i];
+        const struct compute_terms *t = i < all->terms.n ? &all->terms.v[i] : &none;
+
+        if (compute_entry_of(c, &e->job.id) != NULL)
             return mk_fault(reterr, MK_EMALFORMED, "compute: the snapshot has a request twice");
-        state_append(c, &s->entries.v[i]);
+        compute_entry_put(c,
+                          &(struct compute_entry){e->job, e->duration_sec, e->content_hash,
+                                                  e->workload, t->requester, t->needs_hash},
+                          &t->needs);
     }
     return mk_evidence_book_restore(&c->book, s->book, reterr);
 }
@@ -217,10 +222,12 @@ int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fa
 {
     struct compute *c = COMPUTE_OF(m);
     struct compute next = compute_empty(m->ops, &c->content);
+    struct compute_revised_state s = {0};
     struct mk_arena arena = {0};
-    struct compute_state s;
-    int rv = mk_decode(&s, &compute_state_type, snapshot, &arena, reterr);
+    int rv = m->revision >= 1 ? mk_decode(&s, &compute_revised_state_type, snapshot, &arena, reterr)
+                              : mk_decode(&s.first, &compute_state_type, snapshot, &arena, reterr);
 
+    next.machine = *m;
     if (rv == 0)
         rv = state_load(&next, &s, reterr);
     state_release(rv == 0 ? c : &next);

@@ -1,6 +1,7 @@
 /* state.h - what Compute's machine keeps beside its surfaces, shared by its files.
  *
- *   state.c    the tables, the passing of time, snapshots
+ *   jobs.c     the requests and their indexes, and the passing of time
+ *   state.c    the providers, caps, snapshots
  *   machine.c  the rules of each command, and the query
  *   round.c    one Clear
  *   driver.c   when the leader sends Clear, Score and Tick */
@@ -11,17 +12,42 @@
 #include "table.h"
 
 #include <coalition/service.h>
+#include <mosaik/cap.h>
 #include <mosaik/driver.h>
 #include <mosaik/standing.h>
 
 #define COMPUTE_PROOF_AGE_MS 60000u /* of a score's proof when it is committed */
 
-#define COMPUTE_ENTRY_TABLE(F, S) \
-    F(S, compute_job, job)        \
-    F(S, mk_u32, duration_sec)    \
-    F(S, mk_id, content_hash)     \
+/** What revision 0 keeps of a request. */
+#define COMPUTE_FIRST_ENTRY_TABLE(F, S) \
+    F(S, compute_job, job)              \
+    F(S, mk_u32, duration_sec)          \
+    F(S, mk_id, content_hash)           \
     F(S, compute_workload, workload)
+/** The last two are zero at revision 0. */
+#define COMPUTE_ENTRY_TABLE(F, S)   \
+    COMPUTE_FIRST_ENTRY_TABLE(F, S) \
+    F(S, mk_peer, requester)        \
+    F(S, mk_id, needs_hash) /* zero: it has none */
 MK_STRUCT_DECLARE(compute_entry, COMPUTE_ENTRY_TABLE)
+
+/** An open request. */
+#define COMPUTE_WAITING_TABLE(F, S) \
+    F(S, mk_peer, requester)        \
+    F(S, mk_id, id)                 \
+    F(S, compute_needs, needs)
+MK_STRUCT_DECLARE(compute_waiting, COMPUTE_WAITING_TABLE)
+
+/** The orders in which requests are kept besides their ids. They follow from the entries, so no
+ * snapshot has them. A request is live while it holds a grant or could still be replayed. */
+enum compute_index {
+    COMPUTE_BY_CHANGE,    /* live ones, by when time changes them */
+    COMPUTE_BY_REQUESTER, /* live ones */
+    COMPUTE_BY_END,       /* the others */
+    COMPUTE_BY_PROVIDER,  /* grants without a final log, oldest first */
+    COMPUTE_BY_PARTIES,   /* all grants, by requester and provider, oldest first */
+    COMPUTE_INDEXES
+};
 
 /** A provider. It outlives its card, so that old cards stay refused and its grants still count. */
 #define COMPUTE_ACCOUNT_TABLE(F, S)                                               \
@@ -50,26 +76,54 @@ struct compute {
     struct compute_progress progress;
     struct coa_table entries; /* of compute_entry, which begins with its job and that with its id */
     struct coa_table accounts; /* of compute_account */
+    struct coa_table waiting;  /* of compute_waiting, in commit order */
+    struct coa_table indexes[COMPUTE_INDEXES];
     size_t n_open;
-    uint64_t next_expiry;         /* the earliest time at which an entry changes its phase */
     struct mk_evidence_book book; /* of the Almanac */
 };
 #define COMPUTE_OF(m) mk_container_of(m, struct compute, machine)
 
-/* state.c. The look-ups return NULL for what is unknown. */
+/* jobs.c. The look-ups return NULL for what is unknown. */
+void compute_jobs_init(struct compute *c);
+void compute_jobs_clear(struct compute *c);
 struct compute_entry *compute_entry_of(const struct compute *c, const struct mk_id *id);
-struct compute_account *compute_account_of(const struct compute *c, const struct mk_peer *key);
-struct compute_account *compute_account_at(const struct compute *c, size_t i);
-/** These add a new one, forgetting finished ones to make room. NULL: there is no room. */
-struct compute_entry *compute_entry_add(struct compute *c, struct mk_apply *a,
-                                        const struct compute_entry *e);
-struct compute_account *compute_account_add(struct compute *c, struct mk_apply *a,
-                                            const struct mk_peer *key);
-/** Changes a job's phase and the capacity that it holds. Call compute_reschedule() afterwards. */
-void compute_job_move(struct compute *c, struct compute_job *job, compute_phase_d phase);
-void compute_reschedule(struct compute *c);
+/** Adds one that is not there; needs counts if it is open. Both are copied. */
+void compute_entry_put(struct compute *c, const struct compute_entry *e,
+                       const struct compute_needs *needs);
+/** Forgets finished requests until one more fits. Returns 0 or the result of mk_refuse(). */
+int compute_jobs_make_room(struct compute *c, struct mk_apply *a, const struct mk_peer *requester);
+/** Changes a job's phase and the capacity that it holds. */
+void compute_job_move(struct compute *c, struct compute_entry *e, compute_phase_d phase);
+/** Ends an open request. Unless `remember` is set, it may be forgotten before its deadline. */
+void compute_job_withdraw(struct compute *c, struct mk_apply *a, struct compute_entry *e,
+                          bool remember);
 /** Moves the module's clock, and ends the requests and grants that are over. */
 void compute_advance(struct compute *c, uint64_t now);
+/** When compute_advance() next has something to do; UINT64_MAX: never. */
+uint64_t compute_next_change(const struct compute *c);
+/** The latest deadline that a request may have now. */
+uint64_t compute_deadline_max(const struct compute *c);
+/** The provider's oldest grants that lack a final log; returns how many. */
+size_t compute_jobs_of(const struct compute *c, struct compute_job ret[COMPUTE_REPORT_JOBS_MAX],
+                       const struct mk_peer *provider);
+/** What a provider's newest grants to a requester show. */
+enum compute_record {
+    COMPUTE_RECORD_CLEAN,    /* it has logged usage, or nothing is known */
+    COMPUTE_RECORD_PENDING,  /* they still run, and none has usage yet */
+    COMPUTE_RECORD_UNSERVED, /* one ended without usage, less than a day ago */
+};
+enum compute_record compute_record_of(const struct compute *c, const struct mk_peer *requester,
+                                      const struct mk_peer *provider);
+void compute_jobs_caps(const struct compute *c, struct mk_caps *io);
+void compute_revised(struct mk_machine *m, struct mk_apply *a);
+
+/* state.c */
+struct compute_account *compute_account_of(const struct compute *c, const struct mk_peer *key);
+struct compute_account *compute_account_at(const struct compute *c, size_t i);
+/** Adds one, forgetting a finished one to make room. NULL: there is none; it has refused. */
+struct compute_account *compute_account_add(struct compute *c, struct mk_apply *a,
+                                            const struct mk_peer *key);
+void compute_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
 /** Is its card young enough? Do scores affect clearing? Is a round due? */
 bool compute_fresh(const struct compute *c, const struct compute_account *p);
 bool compute_uses_scores(const struct compute *c);

@@ -160,6 +160,8 @@ _SIGNATURES = {
     'compute_send': (c_int, [_A, _A, _S, c_size_t, c_uint32, _S]),
     'renter_open': (c_int, [_A, _A, POINTER(_A), _S, c_size_t, c_uint32, _S]),
     'renter_wait': (c_int, [_A, _A, c_uint32, POINTER(Bytes), _S]),
+    'renter_need': (c_int, [_A, _S, c_size_t, _S]),
+    'renter_withdraw': (c_int, [_A, c_uint32, _S]),
     'renter_close': (None, [_A]),
     'workload_ids': (None, [_A, _S, POINTER(Bytes)]),
     'voice_add': (c_int, [_A, POINTER(_A), _S, _S, c_uint64, POINTER(Bytes), _S]),

@@ -7,12 +7,13 @@ The agent's key signs. `bond.open('grants')` and the like read the certified sur
 """
 from __future__ import annotations
 
+import warnings
 from ctypes import byref
 from dataclasses import dataclass
 from typing import Any, Optional, Sequence
 
-from ._checked import checked
-from ._library import OUT, Bytes, check, handle, library, text
+from ._checked import checked, whole
+from ._library import OUT, Bytes, MosaikError, check, handle, library, text
 from .agent import Agent, Bond, Part, milliseconds, wait_in_slices
 from .codec import Type
 from .layout import type_of
@@ -22,7 +23,8 @@ __all__ = ['Compute', 'Renter', 'Workload']
 
 _PHASES = ('open', 'expired', 'granted', 'ended', 'closed')
 _ZERO, _NO_MEMBER, _UNSIGNED = '00' * 32, '00' * 20, '00' * 64  # the library fills these in
-_EXPIRY = 10  # seconds for the module to report that a deadline has passed
+_EXPIRY = 20  # seconds to learn the module's time, and that a deadline has passed
+_WITHDRAW_MS = 5000
 
 
 def _type(agent: Agent, name: str) -> Type:
@@ -44,18 +46,31 @@ class Workload:
 
 
 class Renter(Part):
-    """Requests that are under way. It works while the agent's loop runs, until it is closed."""
+    """Requests that are under way. It works while the agent's loop runs, until it is closed.
+    Closing withdraws an open request; a RuntimeWarning says if that came too late or failed."""
 
-    def __init__(self, bond: Bond, ask: bytes, renew_ms: int) -> None:
+    def __init__(self, bond: Bond, ask: bytes, renew_ms: int, needs: bytes = b'') -> None:
         super().__init__(bond.agent, handle(library.renter_open, bond.agent.handle, bond.handle, OUT,
                                             ask, len(ask), renew_ms))
         self.bond = bond
         bond._on.append(self)
+        if needs:
+            try:
+                check(library.renter_need, self.handle, needs, len(needs))
+            except MosaikError:
+                self.close()
+                raise
 
     def _free(self, value: int) -> None:
         if self in self.bond._on:
             self.bond._on.remove(self)
-        library.renter_close(value)
+        try:
+            check(library.renter_withdraw, value, _WITHDRAW_MS)
+        except MosaikError as e:
+            warnings.warn(str(e), RuntimeWarning)
+        finally:
+            library.renter_close(value)
+        self.bond.time_ms()  # it names a clock that is far off
 
     @checked
     def next(self, timeout: float = 60) -> dict[str, Any]:
@@ -64,6 +79,7 @@ class Renter(Part):
         out = Bytes()
         wait_in_slices(timeout, lambda ms: check(library.renter_wait, self.agent.handle, self.handle, ms, byref(out)))
         rental = out.take()
+        self.bond.time_ms()  # it names a clock that is far off
         return dict(decode(self.agent, _type(self.agent, 'ComputeRental'), rental))
 
 
@@ -84,23 +100,39 @@ class Compute:
             'workload': {'image': w.image, 'min_cpu_millicores': w.millicores, 'min_ram_mib': w.ram_mib,
                          'tdx': w.tdx, 'mrtd': w.mrtd, 'region': w.region}})
 
+    def _needs(self, schemes: Sequence[str], avoid: Sequence[str], avoid_unserved: bool) -> bytes:
+        return _type(self.agent, 'ComputeNeeds').encode({
+            'schemes': list(schemes), 'avoid': [bytes.fromhex(p) for p in avoid], 'avoid_unserved': avoid_unserved})
+
     def _send(self, command: str, **fields: Any) -> None:
         data = _type(self.agent, 'ComputeCommand').encode({command: {**fields, 'signature': _UNSIGNED}})
         check(library.compute_send, self.agent.handle, self.bond.handle, data, len(data), milliseconds(self.timeout))
 
     @checked
     def submit_and_await(self, workload: Workload, seconds: int, *, wait: float = 30,
-                         settlement: str = _ZERO) -> dict[str, Any]:
-        """Rents a machine, as Renter.next() reports it. The request stays open for `wait` seconds."""
-        with Renter(self.bond, self._ask(workload, seconds, wait, settlement), 0) as renter:
+                         settlement: str = _ZERO, schemes: Sequence[str] = (), avoid: Sequence[str] = (),
+                         avoid_unserved: bool = True) -> dict[str, Any]:
+        """Rents a machine, as Renter.next() reports it. The request stays open for `wait` seconds, at most
+        seven days. schemes: the card must have one of these names. avoid: providers, as a grant names them.
+        avoid_unserved: one that has served this key nothing wins only if no other can."""
+        needs = self._needs(schemes, avoid, avoid_unserved)
+        with Renter(self.bond, self._ask(workload, seconds, wait, settlement), 0, needs) as renter:
             return dict(renter.next(wait + _EXPIRY))
 
     @checked
     def top_up(self, workload: Workload, seconds: int, *, renew: float = 60, wait: float = 30,
-               settlement: str = _ZERO) -> Renter:
+               settlement: str = _ZERO, schemes: Sequence[str] = (), avoid: Sequence[str] = (),
+               avoid_unserved: bool = True) -> Renter:
         """Keeps a machine rented: asks again `renew` seconds before each grant ends, or when its provider
-        ends it, and backs off after a miss."""
-        return Renter(self.bond, self._ask(workload, seconds, wait, settlement), max(milliseconds(renew), 1))
+        ends it, and backs off after a miss. The rest is as in submit_and_await()."""
+        return Renter(self.bond, self._ask(workload, seconds, wait, settlement), max(milliseconds(renew), 1),
+                      self._needs(schemes, avoid, avoid_unserved))
+
+    @checked
+    def withdraw(self, request: str) -> bool:
+        """Ends an open request, as its requester or as the operator. False: it was granted, or is unknown."""
+        self._send('Withdraw', requests=[request], signer=self.agent.peer)
+        return any(job['phase'] == 'expired' for job in self.jobs(request))
 
     @checked
     def jobs(self, request: Optional[str] = None) -> list[dict[str, Any]]:
@@ -112,9 +144,13 @@ class Compute:
 
     @checked
     def register(self, millicores: int, ram_mib: int, *, core_hour_microusd: int = 0, gib_hour_microusd: int = 0,
-                 regions: Sequence[str] = (), tdx: bool = False, backend: str = 'metal') -> None:
-        """Posts this agent's card. Repeat it within the module's card_max_age."""
-        self._send('Register', provider_id=_ZERO, operator=self.agent.peer, reply=_ZERO, refreshed_at=0, schemes=[],
+                 regions: Sequence[str] = (), tdx: bool = False, backend: str = 'metal',
+                 schemes: Sequence[str] = (), max_seconds: Optional[int] = None) -> None:
+        """Posts this agent's card. Repeat it within the module's card_max_age. schemes: its ways in, each a
+        name and perhaps a space and an address. max_seconds: the longest grant that it takes."""
+        longest = [] if max_seconds is None else [f'max_duration_sec {whole("register", "max_seconds", max_seconds, 32)}']
+        self._send('Register', provider_id=_ZERO, operator=self.agent.peer, reply=_ZERO, refreshed_at=0,
+                   schemes=[*schemes, *longest],
                    capabilities={'regions': list(regions), 'tdx_capable': tdx,
                                  'max_cpu_millicores': millicores, 'max_ram_mib': ram_mib},
                    declared_rates=[{'backend': backend, 'core_hour_microusd': core_hour_microusd,

@@ -4,9 +4,9 @@
 
 int mkf_compute_layout(struct mkf_agent *a, const char *name, struct mkf_bytes *ret, char *err)
 {
-    static const struct mk_type *const types[] = {&compute_ask_type, &compute_rental_type,
+    static const struct mk_type *const types[] = {&compute_ask_type,     &compute_rental_type,
                                                   &compute_command_type, &compute_query_type,
-                                                  &compute_report_type};
+                                                  &compute_report_type,  &compute_needs_type};
 
     mk_buf_clear(&a->lent);
     for (size_t i = 0; i < MK_COUNT(types); i++)
@@ -52,6 +52,24 @@ int mkf_renter_wait(struct mkf_agent *a, struct compute_renter *r, uint32_t time
     if (rv == 0)
         mkf_lend_encoded(a, &compute_rental_type, &rental, ret);
     return rv;
+}
+
+int mkf_renter_need(struct compute_renter *r, const uint8_t *needs, size_t n, char *err)
+{
+    struct compute_needs decoded;
+    struct mk_arena arena = {0};
+    int rv = mk_decode(&decoded, &compute_needs_type, MK_BYTES(needs, n), &arena, mkf_fault(err));
+
+    if (rv == 0)
+        rv = compute_renter_need(r, &decoded, decoded.schemes.n > 0 || decoded.avoid.n > 0,
+                                 mkf_fault(err));
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int mkf_renter_withdraw(struct compute_renter *r, uint32_t timeout_ms, char *err)
+{
+    return compute_renter_withdraw_wait(r, timeout_ms, mkf_fault(err));
 }
 
 void mkf_renter_close(struct compute_renter *r)

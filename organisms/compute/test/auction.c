@@ -14,11 +14,23 @@ static struct {
     struct compute_workload workloads[PARTIES_MAX];
     struct mk_id ids[PARTIES_MAX];
     struct compute_buyer buyers[PARTIES_MAX];
+    struct compute_needs needs[PARTIES_MAX];
+    struct mk_bytes avoided[PARTIES_MAX];
 } market;
 
 /* "B" and "a" share a bit in the tree's summaries. */
 static const struct mk_str regions[] = {MK_STR_INIT("a"), MK_STR_INIT("eu"), MK_STR_INIT("B"),
                                         MK_STR_INIT("")};
+
+/* Each name is that of the scheme at its place. "$" and "a" share a bit. */
+static const struct mk_str schemes[] = {MK_STR_INIT("a x"), MK_STR_INIT("ab"),
+                                        MK_STR_INIT("$ a b")};
+static const struct mk_str names[] = {MK_STR_INIT("a"), MK_STR_INIT("ab"), MK_STR_INIT("$")};
+
+static bool auction_distrusts(const struct compute_buyer *b, const struct compute_seller *s)
+{
+    return (b->id->b[1] + s->card->provider_id.b[0]) % 3 != 0;
+}
 
 static uint64_t auction_upto(uint64_t most)
 {
@@ -33,10 +45,14 @@ static void auction_draw_seller(size_t i)
     market.cards[i] = (struct compute_card){
         .provider_id = {{(uint8_t)i}},
         .capabilities = {{regions + auction_upto(2), auction_upto(2)}, auction_upto(1)},
-        .declared_rates = {market.rates[i], auction_upto(3)}};
-    market.sellers[i] = (struct compute_seller){
-        &market.cards[i], auction_upto(market.size_max), auction_upto(market.size_max),
-        auction_upto(9) * PARTIES_MAX + i, (uint16_t)auction_upto(auction_upto(3) ? 10000 : 2)};
+        .declared_rates = {market.rates[i], auction_upto(3)},
+        .schemes = {schemes + auction_upto(1), auction_upto(2)}};
+    market.sellers[i] = (struct compute_seller){&market.cards[i],
+                                                auction_upto(market.size_max),
+                                                auction_upto(market.size_max),
+                                                auction_upto(9) * PARTIES_MAX + i,
+                                                (uint16_t)auction_upto(auction_upto(3) ? 10000 : 2),
+                                                auction_upto(3) ? 0 : 1u << auction_upto(24)};
 }
 
 static void auction_draw_buyer(size_t i)
@@ -50,6 +66,14 @@ static void auction_draw_buyer(size_t i)
     market.buyers[i] =
         (struct compute_buyer){&market.ids[i], &market.workloads[i],
                                1 + (uint32_t)auction_upto((1u << auction_upto(24)) - 1)};
+    if (auction_upto(2) != 0)
+        return;
+    market.avoided[i] =
+        MK_BYTES(&market.cards[auction_upto(9)].provider_id, COMPUTE_AVOID_PREFIX_MIN);
+    market.needs[i] = (struct compute_needs){{names + auction_upto(1), auction_upto(2)},
+                                             {&market.avoided[i], auction_upto(1)}};
+    market.buyers[i].needs = &market.needs[i];
+    market.buyers[i].distrusts = auction_upto(1) ? auction_distrusts : NULL;
 }
 
 static mk_u128_d auction_price(const struct compute_buyer *b, const struct compute_rate *r)
@@ -59,6 +83,18 @@ static mk_u128_d auction_price(const struct compute_buyer *b, const struct compu
                     seconds * b->workload->min_ram_mib * r->gib_hour_microusd * 1000;
 
     return sum / hour + (sum % hour > 0);
+}
+
+static bool auction_is_wanted(const struct compute_needs *needs, const struct compute_card *card)
+{
+    unsigned matches = 0;
+
+    for (size_t i = 0; i < needs->schemes.n; i++)
+        for (size_t k = 0; k < card->schemes.n; k++)
+            matches += &needs->schemes.v[i] - names == &card->schemes.v[k] - schemes;
+    return (needs->schemes.n == 0 || matches > 0) &&
+           (needs->avoid.n == 0 ||
+            memcmp(needs->avoid.v->p, &card->provider_id, needs->avoid.v->n) != 0);
 }
 
 /* The seller's cheapest rate; NULL if it is not eligible. */
@@ -74,6 +110,9 @@ static const struct compute_rate *auction_quote(const struct compute_buyer *b,
         matches += c->regions.v[i].p == w->region.v.p;
     if (w->region.some > matches || w->tdx > c->tdx_capable ||
         w->min_cpu_millicores > s->free_millicores || w->min_ram_mib > s->free_ram_mib)
+        return NULL;
+    if ((s->max_duration_sec != 0 && b->duration_sec > s->max_duration_sec) ||
+        (b->needs != NULL && !auction_is_wanted(b->needs, s->card)))
         return NULL;
     for (size_t i = 0; i < s->card->declared_rates.n; i++)
         if (best == NULL || auction_price(b, &v[i]) < auction_price(b, best))
@@ -102,6 +141,8 @@ static void auction_expect(unsigned rule, const struct compute_buyer *b, struct 
         mk_u128_d keys[] = {cost, s->registration,
                             cost * 10000 / (s->score_bps ? s->score_bps : 1)};
 
+        if (b->distrusts != NULL && b->distrusts(b, s))
+            keys[rule] += (mk_u128_d)1 << 120; /* after all others */
         if (rate != NULL && (best == NULL || keys[rule] < least ||
                              (keys[rule] == least &&
                               memcmp(auction_tie(b, s).b, auction_tie(b, best).b, 32) < 0))) {
@@ -141,5 +182,5 @@ void test_clearings_equal_brute_force(void **state)
         for (size_t i = 0; i < n_buyers; i++)
             auction_expect(seed % 3, &market.buyers[i], before, n_sellers);
     }
-    assert_true(won > 2 * rounds);
+    assert_true(won > 3 * rounds / 2);
 }

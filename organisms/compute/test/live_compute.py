@@ -5,6 +5,8 @@
 """
 import os
 import re
+import signal
+import subprocess
 import sys
 import tempfile
 
@@ -66,6 +68,38 @@ def survives(up, seller, buyer):
     seller.deregister()
 
 
+def withdraws(up, seller, buyer):
+    """Ctrl-C, closing a renter and the operator each take a request back; needs pass over a card"""
+    def waiting(seconds):
+        with buyer.bond.open('requests', PATIENCE) as requests:
+            return [id for id, r in requests.items() if r['duration_sec'] == seconds]
+
+    def phase(request):
+        return buyer.jobs(request)[0]['phase']
+
+    with subprocess.Popen([sys.argv[1], 'compute', 'request', up.file, '--workload', FILE, '--for', '71s',
+                           '--wait', '1h'], stderr=subprocess.PIPE, text=True) as asking:
+        try:
+            request, = until(lambda: waiting(71), 'the request')
+            assert request in checked('compute', 'list', up.file, 'requests')
+        finally:
+            asking.send_signal(signal.SIGINT)
+        assert 'withdrawn' in asking.communicate()[1] and asking.returncode == 130
+    assert phase(request) == 'expired'
+
+    seller.register(8000, 8192, regions=['north'], schemes=['own.v1 here'], max_seconds=75)
+    with buyer.top_up(JOB, 72, wait=3600, schemes=['direct.v1']), buyer.top_up(JOB, 76, wait=3600):
+        closed, = until(lambda: waiting(72), 'the request')
+        long, = until(lambda: waiting(76), 'the request')
+        assert 'signer' in failure(mosaik.Refused, lambda: seller.withdraw(long))
+        assert ask('compute', 'withdraw', up.file, long, '--key', up.key)['withdrawn'] == 1
+        grant = buyer.submit_and_await(JOB, 73, wait=PATIENCE, schemes=['own.v1'])['grant']
+        assert not buyer.withdraw(grant['request_id'])
+    assert phase(closed) == phase(long) == 'expired'
+    assert 'deadline' in failure(mosaik.NotFound, lambda: buyer.submit_and_await(JOB, 5, wait=1, avoid=[grant['provider']]))
+    checked('compute', 'deregister', up.file, '--provider', grant['provider'][:16], '--key', up.key)
+
+
 def admits(up, seller, buyer):
     """a gated component hears the two parties of a grant, and no stranger"""
     def refusal(agent):
@@ -83,7 +117,7 @@ def main():
         file = write(folder, 'market.toml', checked('services', 'compute', '--example') + GATED)
         with Running(folder, file) as up, mosaik.Agent() as seller, mosaik.Agent() as buyer:
             up.wait_for_clocks()
-            failed = play([commands, survives, admits], up, bind(seller, up), bind(buyer, up))
+            failed = play([commands, survives, withdraws, admits], up, bind(seller, up), bind(buyer, up))
         replayed = run('replay', up.dir, '--snapshots')
         assert replayed[0] == 0, replayed
     return 1 if failed else 0

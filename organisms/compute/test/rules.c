@@ -122,7 +122,7 @@ static void test_cards_and_deregistration_resist_replay(void **state)
 
 static void test_requests_and_their_evidence(void **state)
 {
-    struct compute_command *r = bed_request(1, UINT64_MAX);
+    struct compute_command *r = bed_request(1, t->now_ms + COMPUTE_PATIENCE_MS_MAX);
     struct compute_evidence *e = &r->u.submit.evidence;
 
     (void)state;
@@ -236,6 +236,7 @@ int main(void)
         cmocka_unit_test(test_an_almanac_is_the_clock),
         cmocka_unit_test(test_top_up_leaves_no_gap_and_backs_off),
         cmocka_unit_test(test_top_up_ignores_a_wrong_clock),
+        cmocka_unit_test(test_closing_withdraws_the_request),
         cmocka_unit_test(test_a_long_queue_takes_several_rounds),
         cmocka_unit_test(test_a_dishonest_majority_cannot_swap_the_image),
     };

@@ -25,6 +25,11 @@ static uint64_t scene_now(void)
     return scene_state(sim_committee_leader(c))->progress.now;
 }
 
+static uint64_t scene_deadline(void)
+{
+    return compute_deadline_max(scene_state(sim_committee_leader(c)));
+}
+
 static void scene_open(const char *role, const char *keys)
 {
     static char text[1024];
@@ -49,7 +54,7 @@ static void scene_close(void)
 
 static uint8_t scene_winner(uint32_t seconds, struct compute_grant *ret)
 {
-    struct compute_command *r = bed_request(seconds, UINT64_MAX);
+    struct compute_command *r = bed_request(seconds, scene_deadline());
 
     SEND(r);
     world_run(w, 5000);
@@ -68,7 +73,7 @@ static void scene_with_faults(uint64_t seed)
     SEND(bed_card(1, 1, 5000, scene_now()));
     SEND(bed_card(2, 2, 5000, scene_now()));
     for (unsigned i = 0; i < ALL; i++) {
-        requests[i] = bed_request(3 + (uint32_t)world_workload(w, 8), UINT64_MAX);
+        requests[i] = bed_request(3 + (uint32_t)world_workload(w, 8), scene_deadline());
         sim_committee_post(c, &compute_command_type, requests[i], &status[i]);
         world_run(w, world_chaos(w, i % EACH == 0 ? 1000 : 8));
         if (i % EACH == EACH - 1) {
@@ -110,7 +115,8 @@ void test_a_long_queue_takes_several_rounds(void **state)
     w = world_new(1);
     scene_open("x", "");
     for (unsigned i = 0; i <= COMPUTE_ROUND_MAX; i++) {
-        sim_committee_post(c, &compute_command_type, last = bed_request(60, UINT64_MAX), &status);
+        sim_committee_post(c, &compute_command_type, last = bed_request(60, scene_deadline()),
+                           &status);
         if (i % 32 == 0)
             sim_committee_recover(c);
     }
@@ -273,6 +279,29 @@ void test_top_up_leaves_no_gap_and_backs_off(void **state)
     assert_int_equal(mk_map_count(sim_committee_surfaces(c), COMPUTE_REQUESTS), tally.asked);
     compute_renter_close(renter);
     scene_close();
+}
+
+void test_closing_withdraws_the_request(void **state)
+{
+    (void)state;
+    for (uint64_t open_ms = 0; open_ms < 40; open_ms += 3) { /* some while it is on its way */
+        struct compute_renter *renter;
+        struct tally tally = {0};
+
+        w = world_new(open_ms);
+        scene_open("x", "");
+        renter = scene_rent(&tally, 0);
+        while (tally.asked == 0)
+            world_run(w, 1);
+        world_run(w, open_ms);
+        compute_renter_close(renter);
+        world_run(w, 500);
+        assert_int_equal(scene_state(sim_committee_leader(c))->progress.expired, 1);
+        SEND(bed_card(1, 1, 1, scene_now()));
+        world_run(w, 4000);
+        assert_int_equal(mk_map_count(sim_committee_surfaces(c), COMPUTE_GRANTS), 0);
+        scene_close();
+    }
 }
 
 void test_top_up_ignores_a_wrong_clock(void **state)
