@@ -107,3 +107,8 @@ void lattice_backlog_close(struct lattice_backlog *b, uint64_t slot)
     coa_table_remove(&b->open, &slot);
     coa_table_remove_range(&b->votes, coa_table_range(&b->votes, &slot, sizeof slot));
 }
+
+struct mk_cap lattice_backlog_cap(const struct lattice_backlog *b)
+{
+    return (struct mk_cap){"unfinished_slots", b->open.n, LATTICE_BACKLOG_MAX, .rolls = true};
+}

@@ -31,5 +31,6 @@ int lattice_backlog_take(struct lattice_backlog *b, struct mk_apply *a, const vo
 int lattice_backlog_refuse(const struct lattice_backlog *b, struct mk_apply *a, uint64_t slot,
                            const char *unknown);
 void lattice_backlog_close(struct lattice_backlog *b, uint64_t slot);
+struct mk_cap lattice_backlog_cap(const struct lattice_backlog *b);
 
 #endif /* ORGANISMS_LATTICE_BACKLOG_H */

@@ -325,6 +325,12 @@ static int machine_restore(struct mk_machine *machine, struct mk_bytes snapshot,
     return society_machine_restore(machine, MK_BYTES(in.p, in.n), reterr);
 }
 
+static void machine_caps(const struct mk_machine *machine, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    MACHINE_OF(machine)->rules->caps(MACHINE_OF(machine), s, io);
+}
+
 void *lattice_machine_new(size_t size, const struct lattice_rules *rules, const struct coa_start *s)
 {
     struct lattice_machine *m = mk_alloc(size);
@@ -337,7 +343,8 @@ void *lattice_machine_new(size_t size, const struct lattice_rules *rules, const 
                                      .query = machine_query,
                                      .snapshot = machine_snapshot,
                                      .restore = machine_restore,
-                                     .free = society_machine_free};
+                                     .free = society_machine_free,
+                                     .caps = rules->caps != NULL ? machine_caps : NULL};
     m->state.machine.ops = &m->ops;
     m->rules = rules;
     m->deployment = s->deployment;

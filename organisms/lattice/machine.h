@@ -13,6 +13,7 @@
 #include "society/machine.h"
 
 #include <coalition/service.h>
+#include <mosaik/cap.h>
 
 #define LATTICE_STAGES_MAX 3u
 #define LATTICE_SOURCES_MAX 3u
@@ -44,6 +45,8 @@ struct lattice_rules {
     const struct mk_evidence_surface *siblings;
     /** Answers queries in place of the slot report and `describe`; or NULL. */
     void (*summarize)(const struct lattice_machine *m, struct mk_buf *answer);
+    /** As mk_machine_ops.caps; or NULL. */
+    void (*caps)(const struct lattice_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
 };
 
 /** The first field of an organism's machine. */

@@ -245,6 +245,15 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
         mk_buf_printf(text, "bids %u, no winner", o->bids);
 }
 
+static void machine_caps(const struct lattice_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    (void)s;
+    mk_caps_put(io, (struct mk_cap){"bids_of_slot", machine_count(OFFER_OF(base)),
+                                    OFFER_OF(base)->content.max_bids,
+                                    .remedy = "raise max_bids, or limit bidders with the acl"});
+}
+
 int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct lattice_rules rules = {.name = "offer",
@@ -254,6 +263,7 @@ int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .result = OFFER_OUTCOMES,
                                                .command = &offer_command_type,
                                                .apply = machine_apply,
+                                               .caps = machine_caps,
                                                .describe = machine_describe,
                                                .n_stages = 3,
                                                .stage = machine_stage,

@@ -90,6 +90,13 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
                                                                  : "the slot is too old");
 }
 
+static void machine_caps(const struct lattice_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    (void)s;
+    mk_caps_put(io, lattice_backlog_cap(&RELAY_OF(base)->slots));
+}
+
 int relay_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct lattice_rules rules = {.name = "relay",
@@ -99,6 +106,7 @@ int relay_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .result = RELAY_ACCEPTED,
                                                .command = &relay_command_type,
                                                .apply = machine_apply,
+                                               .caps = machine_caps,
                                                .describe = machine_describe};
     struct relay *m = lattice_machine_new(sizeof *m, &rules, s);
 

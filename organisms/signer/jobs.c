@@ -134,6 +134,24 @@ static const char *jobs_check_room(const struct signer_machine *m, const struct 
     return m->finished.n < 2 * JOBS_FINISHED_MAX ? NULL : "full: too many requests in ten minutes";
 }
 
+void signer_jobs_caps(const struct signer_machine *m, struct mk_caps *io)
+{
+    static const char remedy[] =
+        "requests end within ten minutes; check that enough holders answer";
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < m->jobs.n; i++)
+        bytes += jobs_size(&((struct signer_job *)coa_table_at(&m->jobs, i))->request);
+    mk_caps_put(io, (struct mk_cap){"open_requests", m->jobs.n, SIGNER_OPEN_MAX, .remedy = remedy});
+    mk_caps_put(
+        io, (struct mk_cap){"open_request_bytes", bytes, SIGNER_OPEN_BYTES_MAX, .remedy = remedy});
+    mk_caps_put(io, (struct mk_cap){"finished_requests", m->finished.n, 2ull * JOBS_FINISHED_MAX,
+                                    .remedy = "send fewer requests for ten minutes"});
+    if (m->key.type == SIGNER_BEACON)
+        mk_caps_put(io,
+                    (struct mk_cap){"kept_rounds", m->rounds.n, JOBS_ROUNDS_MAX, .rolls = true});
+}
+
 static const char *jobs_check(const struct signer_machine *m, const struct signer_request *r)
 {
     struct mk_buf message = {0};

@@ -214,6 +214,14 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
     return 0;
 }
 
+static void machine_caps(const struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    (void)s;
+    signer_jobs_caps(SIGNER_MACHINE_OF(base), io);
+    mk_caps_put(io, signer_market_cap(SIGNER_MACHINE_OF(base)));
+}
+
 static const struct mk_machine_ops machine_ops = {
     .name = "signer",
     .version = 1,
@@ -226,6 +234,7 @@ static const struct mk_machine_ops machine_ops = {
     .advanced = machine_advanced,
     .waits_for = machine_waits_for,
     .free = society_machine_free,
+    .caps = machine_caps,
 };
 
 /* A table whose key ends with that field. */

@@ -14,6 +14,8 @@
 #include "society/machine.h"
 #include "threshold/ecdsa.h"
 
+#include <mosaik/cap.h>
+
 #define SIGNER_NONCES_WORD_MAX 128u
 #define SIGNER_NONCES_STOCK_MAX 1024u
 #define SIGNER_PROOF_MS (10000u + SIGNER_HEARTBEAT_MS) /* for a Reveal or a Prove */
@@ -223,6 +225,7 @@ const char *signer_jobs_reopen(struct signer_machine *m, uint64_t round);
 void signer_job_fail(struct signer_machine *m, struct signer_job *job, struct mk_str rule,
                      uint16_t at_fault);
 void signer_jobs_advance(struct signer_machine *m);
+void signer_jobs_caps(const struct signer_machine *m, struct mk_caps *io);
 
 /* --- binding.c -------------------------------------------------------------------------------- */
 
@@ -267,6 +270,7 @@ const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *
                                 const struct signer_judge *w);
 void signer_market_elect(struct signer_machine *m, uint64_t round);
 void signer_market_advance(struct signer_machine *m);
+struct mk_cap signer_market_cap(const struct signer_machine *m);
 /** Ranks eligible providers, fills in the seats, and returns how many there are. */
 size_t signer_elect(const struct signer_key *k, struct mk_id ret[MK_ROSTER_MAX],
                     const struct signer_listing *eligible, size_t n, uint64_t round);

@@ -109,6 +109,12 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
     return NULL;
 }
 
+struct mk_cap signer_market_cap(const struct signer_machine *m)
+{
+    return (struct mk_cap){"providers", m->listings.n, MARKET_LISTINGS_MAX,
+                           .remedy = "a card goes after card_max_age; limit writers with the acl"};
+}
+
 void signer_market_advance(struct signer_machine *m)
 {
     for (size_t i = m->listings.n; i-- > 0;) {

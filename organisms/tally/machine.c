@@ -133,6 +133,13 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
                       lattice_votes_count(&m->slots.votes, slot));
 }
 
+static void machine_caps(const struct lattice_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    (void)s;
+    mk_caps_put(io, lattice_backlog_cap(&TALLY_OF(base)->slots));
+}
+
 int tally_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct lattice_rules rules = {.name = "tally",
@@ -142,6 +149,7 @@ int tally_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .result = TALLY_ATTESTATIONS,
                                                .command = &tally_command_type,
                                                .apply = machine_apply,
+                                               .caps = machine_caps,
                                                .describe = machine_describe};
     struct tally *m = lattice_machine_new(sizeof *m, &rules, s);
 

@@ -290,6 +290,14 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
     }
 }
 
+static void machine_caps(const struct lattice_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    mk_caps_put(io, (struct mk_cap){"clients", mk_map_count(s, ZIPNET_CLIENTS),
+                                    ZIPNET_OF(base)->content.max_clients,
+                                    .remedy = "raise max_clients, or limit clients with the acl"});
+}
+
 int zipnet_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct lattice_rules rules = {.name = "zipnet",
@@ -299,6 +307,7 @@ int zipnet_machine_new(struct mk_machine **ret, const struct coa_start *s, struc
                                                .result = ZIPNET_BROADCASTS,
                                                .command = &zipnet_command_type,
                                                .apply = machine_apply,
+                                               .caps = machine_caps,
                                                .describe = machine_describe,
                                                .n_stages = 2,
                                                .stage = machine_open,

@@ -103,6 +103,19 @@ int mk_ledger_add(struct mk_ledger *l, struct mk_note *note, const struct mk_iss
     return 0;
 }
 
+struct mk_cap mk_ledger_cap(struct mk_ledger *l, uint64_t now_s)
+{
+    struct mk_cap cap = {"tickets_in_fullest_shard", 0, SHARD_MAX,
+                         .remedy = "issue tickets with shorter lives, or tighten the issuer's acl"};
+    struct mk_issued_list list;
+
+    for (unsigned i = 0; i < MK_LEDGER_SHARDS; i++) {
+        if (mk_ledger_read(l, &list, i, now_s, NULL) == 0)
+            cap.used = mk_max(cap.used, list.n);
+    }
+    return cap;
+}
+
 void mk_ledger_done(struct mk_ledger *l)
 {
     mk_notes_close(l->notes);

@@ -7,6 +7,7 @@
 
 #include "node/notes.h"
 
+#include <mosaik/cap.h>
 #include <mosaik/issuance.h>
 
 #define MK_LEDGER_SHARDS 16u
@@ -28,6 +29,8 @@ int mk_ledger_read(struct mk_ledger *l, struct mk_issued_list *ret, unsigned sha
  * durable. MK_EREFUSED: a limit is reached, or another ticket has that jti. */
 int mk_ledger_add(struct mk_ledger *l, struct mk_note *note, const struct mk_issued *ticket,
                   uint64_t now_s, struct mk_fault *reterr);
+/** The records of the fullest shard, which is the first to refuse. */
+struct mk_cap mk_ledger_cap(struct mk_ledger *l, uint64_t now_s);
 /** No callback comes after it. */
 void mk_ledger_done(struct mk_ledger *l);
 

@@ -266,6 +266,17 @@ static int signer_check(struct mk_network *n, const struct mk_roster *roster,
     return mk_validate(&mk_issuer_policy_type, &o->policy, reterr) == 0 ? 0 : MK_EINVALID;
 }
 
+static void signer_caps(struct mk_capped *c, struct mk_caps *io)
+{
+    struct mk_issuer_signer *s = mk_container_of(c, struct mk_issuer_signer, capped);
+
+    mk_signer_refresh_list(s);
+    mk_caps_put(io, mk_ledger_cap(&s->ledger, mk_wall_ms(s->network->env) / 1000));
+    mk_caps_put(io,
+                (struct mk_cap){"revocation_list_bytes", s->signed_list.n, MK_REVOCATIONS_BYTES_MAX,
+                                .remedy = "start a new list with the signers' key files"});
+}
+
 int mk_issuer_signer_open(struct mk_network *n, struct mk_issuer_signer **ret,
                           const struct mk_issuer_options *o, struct mk_fault *reterr)
 {
@@ -285,6 +296,8 @@ int mk_issuer_signer_open(struct mk_network *n, struct mk_issuer_signer **ret,
     mk_datum_copy(&s->roster, &mk_roster_type, roster, &s->arena);
     s->ledger.notes = mk_notes_open(n->env, &o->root);
     mk_list_init(&s->calls);
+    s->capped = (struct mk_capped){.label = "issuer", .id = &s->options.root, .caps = signer_caps};
+    mk_list_add_tail(&n->capped, &s->capped.node);
     s->service.proto = mk_issuer_protocol(&o->root, s->protocol);
     s->service.accept = signer_accept;
     mk_net_serve(n->net, &s->service);
@@ -298,6 +311,7 @@ int mk_issuer_signer_open(struct mk_network *n, struct mk_issuer_signer **ret,
 void mk_issuer_signer_close(struct mk_issuer_signer *s)
 {
     mk_signer_renewal_stop(s);
+    mk_list_del(&s->capped.node);
     mk_ledger_done(&s->ledger);
     mk_list_each_of (struct call, c, &s->calls, node)
         signer_answer(c, mk_fault(&c->fault, MK_EFULL, "it is stopping"));

@@ -5,6 +5,7 @@
 
 #include "issuance/ledger.h"
 #include "issuance/poll.h"
+#include "node/caps.h"
 
 struct mk_issuer_signer {
     struct mk_network *network;
@@ -14,6 +15,7 @@ struct mk_issuer_signer {
     char protocol[MK_NET_PROTO_MAX];
     struct mk_service service;
     struct mk_ledger ledger;
+    struct mk_capped capped;
     struct mk_list calls; /* that wait for the disk */
     unsigned n_calls;
 

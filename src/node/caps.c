@@ -3,8 +3,6 @@
 
 #include "node/node.h"
 
-#include <mosaik/cap.h>
-
 #include <inttypes.h>
 
 /* A replica does not run the machine, so it has only its driver's caps. */
@@ -62,22 +60,37 @@ static void caps_put_sample(struct mk_buf *out, const char *name, const struct m
     mk_buf_printf(out, ",at_limit=\"%s\"} %" PRIu64 "\n", cap->rolls ? "rolls" : "refuses", value);
 }
 
-void mk_caps_metrics(const struct mk_subjects *hosts, struct mk_buf *out)
+static void caps_put_samples(struct mk_buf *used, struct mk_buf *allowed,
+                             const struct mk_subject *of, const struct mk_caps *caps)
 {
+    for (const struct mk_cap *c = caps->v; c < caps->v + caps->n; c++) {
+        caps_put_sample(used, "cap_used", of, c, c->used);
+        caps_put_sample(allowed, "cap_allowed", of, c, c->allowed);
+    }
+}
+
+void mk_caps_metrics(const struct mk_subjects *hosts, struct mk_list *others, struct mk_buf *out)
+{
+    struct mk_subjects more = {0};
     struct mk_buf allowed = {0};
     struct mk_caps caps;
 
     mk_series_head(out, "cap_used", "gauge", "How much of a cap is in use.");
     mk_series_head(&allowed, "cap_allowed", "gauge", "How much a cap allows.");
     for (size_t i = 0; i < hosts->n; i++) {
-        const struct mk_subject *host = &hosts->v[i];
-
-        caps_of(&caps, host->of);
-        for (const struct mk_cap *c = caps.v; c < caps.v + caps.n; c++) {
-            caps_put_sample(out, "cap_used", host, c, c->used);
-            caps_put_sample(&allowed, "cap_allowed", host, c, c->allowed);
-        }
+        caps_of(&caps, hosts->v[i].of);
+        caps_put_samples(out, &allowed, &hosts->v[i], &caps);
     }
+    mk_list_each_of (struct mk_capped, c, others, node) {
+        struct mk_subject *s = mk_subjects_add(&more, c, c->id);
+
+        mk_subject_label(s, "component", mk_str_of(c->label));
+        mk_subject_label_id(s, "root", c->id->b);
+        caps.n = 0;
+        c->caps(c, &caps);
+        caps_put_samples(out, &allowed, s, &caps);
+    }
+    mk_subjects_done(&more);
     mk_buf_put(out, allowed.p, allowed.n);
     mk_buf_done(&allowed);
 }

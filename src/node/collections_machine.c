@@ -8,6 +8,7 @@
 #include "collections/shape.h"
 #include "collections/transact.h"
 #include "state/state_int.h"
+#include <mosaik/cap.h>
 
 #include <inttypes.h>
 
@@ -244,6 +245,18 @@ static int collections_restore(struct mk_machine *m, struct mk_bytes snapshot,
     return mk_leases_restore(&collections_of(m)->leases, m->ops->n_surfaces, snapshot, reterr);
 }
 
+static void collections_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                             struct mk_caps *io)
+{
+    const struct mk_leases *t = &collections_of(m)->leases;
+
+    (void)s;
+    mk_caps_put(io, (struct mk_cap){"leases", mk_order_count(&t->by_id), MK_LEASES_MAX,
+                                    .remedy = "revoke leases"});
+    mk_caps_put(io, (struct mk_cap){"leased_key_bytes", t->bytes, MK_LEASES_BYTES_MAX,
+                                    .remedy = "revoke leases, or remove their keys"});
+}
+
 static void collections_free(struct mk_machine *m)
 {
     struct collections *c = collections_of(m);
@@ -267,7 +280,8 @@ struct mk_machine *mk_collections_machine_new(const char *name, uint32_t version
                                      .restore = collections_restore,
                                      .advanced = collections_advanced,
                                      .waits_for = collections_waits_for,
-                                     .free = collections_free};
+                                     .free = collections_free,
+                                     .caps = collections_caps};
     c->machine.ops = &c->ops;
     for (unsigned i = 0; i < n && i < MK_SURFACES_MAX; i++)
         c->specs[i] = mk_surface_id(&specs[i], &MK_ZERO_ID);

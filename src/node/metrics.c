@@ -438,7 +438,7 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
     metrics_put_lags(out, v, n_facts);
     metrics_put_surfaces(out, v, n_facts);
     metrics_put_uncertified(out, v, n_facts);
-    mk_caps_metrics(&hosts, out);
+    mk_caps_metrics(&hosts, &n->network->capped, out);
     mk_drivers_metrics(&hosts, out);
     mk_subjects_done(&hosts);
     mk_free(v);

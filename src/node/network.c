@@ -164,6 +164,7 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     n->env = e;
     n->universe = o->universe != NULL ? *o->universe : MK_UNIVERSE;
     mk_list_init(&n->bonds);
+    mk_list_init(&n->capped);
     network_take_key(n, o->key);
     n->issuers = mk_issuer_book_new();
     mk_network_keep_tickets(n, o->tickets, o->n_tickets);

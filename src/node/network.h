@@ -31,6 +31,7 @@ struct mk_network {
     struct mk_wallet wallet;              /* our tickets */
     struct mk_arena arena;                /* of the tickets */
     struct mk_list bonds;
+    struct mk_list capped; /* of struct mk_capped (caps.h) */
     struct mk_streams streams;
     struct mk_id *surfaces, *deployments; /* what the node's hosts offer */
     size_t n_surfaces, n_deployments;

@@ -7,7 +7,7 @@
  *
  * What was learned on the way stays in the book, whatever becomes of the command: it is true
  * whoever said it, and it is what keeps an epoch that is over from signing more. */
-#include <mosaik/evidence.h>
+#include "state/evidence.h"
 
 #include "base/assert.h"
 #include "collections/certificate.h"
@@ -67,6 +67,25 @@ static void evidence_put_known(struct mk_evidence_book *b, const struct mk_id *d
     memmove(&b->v[at + 1], &b->v[at], (b->n - at) * sizeof *b->v);
     b->v[at] = (struct mk_evidence_known){*deployment, memory};
     b->n++;
+}
+
+bool mk_evidence_book_forget_oldest(struct mk_evidence_book *b)
+{
+    const struct mk_certificate *first, *second;
+    struct mk_peers guilty;
+    size_t at = b->n;
+
+    for (size_t i = 0; i < b->n; i++) {
+        if (!mk_reader_conflict(b->v[i].memory, &first, &second, &guilty) &&
+            (at == b->n ||
+             mk_reader_newest_ms(b->v[i].memory) < mk_reader_newest_ms(b->v[at].memory)))
+            at = i;
+    }
+    if (at == b->n)
+        return false;
+    mk_reader_memory_free(b->v[at].memory);
+    memmove(&b->v[at], &b->v[at + 1], (--b->n - at) * sizeof *b->v);
+    return true;
 }
 
 void mk_evidence_book_snapshot(const struct mk_evidence_book *b, struct mk_buf *out)

@@ -5,7 +5,9 @@
  * inner machine's. */
 #include <mosaik/evidence.h>
 
+#include "state/evidence.h"
 #include "state/state_int.h"
+#include <mosaik/cap.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -72,6 +74,7 @@ static int evidenced_resolve_one(struct evidenced *x, struct mk_apply *a, size_t
 {
     struct mk_evidence_anchor anchor = {.n_surfaces = 0};
     struct mk_fault why = {{0}};
+    int rv;
 
     if (i >= all->n)
         return evidenced_unresolved(a, i, p, "nothing came beside the command for it");
@@ -81,7 +84,11 @@ static int evidenced_resolve_one(struct evidenced *x, struct mk_apply *a, size_t
         return evidenced_unresolved(a, i, p, "the commit is larger than this machine takes");
     if (x->hooks->anchor(x->inner, a, &all->v[i].stable_id, &anchor) != 0)
         return evidenced_unresolved(a, i, p, "its member is none that is listened to here");
-    if (mk_evidence_resolve(&x->book, &anchor, &all->v[i], ret, &why) != 0)
+    rv = mk_evidence_resolve(&x->book, &anchor, &all->v[i], ret, &why);
+    /* At revision 0, one source that is deployed anew often enough shuts out every later one. */
+    if (rv == MK_ELIMIT && x->machine.revision >= 1 && mk_evidence_book_forget_oldest(&x->book))
+        rv = mk_evidence_resolve(&x->book, &anchor, &all->v[i], ret, &why);
+    if (rv != 0)
         return evidenced_unresolved(a, i, p, why.text);
     mk_apply_cite(a, p, /* resolved= */ true, "");
     return 0;
@@ -205,6 +212,17 @@ static void evidenced_free(struct mk_machine *m)
     mk_free(x);
 }
 
+static void evidenced_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                           struct mk_caps *io)
+{
+    const bool rolls = m->revision >= 1;
+
+    (void)s;
+    mk_caps_put(io, (struct mk_cap){"cited_deployments", evidenced_of(m)->book.n,
+                                    MK_EVIDENCE_DEPLOYMENTS_MAX, rolls,
+                                    rolls ? NULL : "upgrade every member"});
+}
+
 struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
                                             const struct mk_evidence_hooks *hooks)
 {
@@ -225,7 +243,9 @@ struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
         .founded = inner->ops->founded != NULL ? evidenced_founded : NULL,
         .advanced = inner->ops->advanced != NULL ? evidenced_advanced : NULL,
         .waits_for = inner->ops->waits_for != NULL ? evidenced_waits_for : NULL,
-        .free = evidenced_free};
+        .free = evidenced_free,
+        .revision = 1,
+        .caps = evidenced_caps};
     x->machine = (struct mk_machine){.ops = &x->ops, .inner = inner};
     return &x->machine;
 }

@@ -421,6 +421,44 @@ static void test_two_histories(void **state)
     bed_free(b);
 }
 
+static int cite_new_deployment(struct bed *b, uint64_t number)
+{
+    struct mk_exhibit e;
+
+    mk_surfaces_done(&b->upstream);
+    b->deployment = mk_hash(MK_BYTES(&number, sizeof number));
+    b->first.deployment = b->record.deployment = b->record.roster.deployment = b->deployment;
+    sign_record(b);
+    mk_surfaces_init(&b->upstream, &upstream_spec, 1, &b->stable_id, &b->deployment);
+    append(b, 1);
+    e = exhibit(b, 1, 1, 3);
+    return cite(b, &e, 1);
+}
+
+static void test_a_full_book_forgets_all_but_a_liar(void **state)
+{
+    struct bed *b = bed_new(), *honest = bed_new(), *forked = bed_new();
+    struct mk_exhibit e;
+
+    (void)state;
+    append(honest, 10);
+    append(forked, 99);
+    e = exhibit(honest, 1, 1, 3);
+    assert_int_equal(cite(b, &e, 1), 0);
+    e = exhibit(forked, 1, 1, 3);
+    assert_refused(b, &e, "two certified heads");
+    for (uint64_t i = 1; i < MK_EVIDENCE_DEPLOYMENTS_MAX; i++)
+        assert_int_equal(cite_new_deployment(b, i), 0);
+    assert_int_equal(cite_new_deployment(b, 0), MK_EREFUSED);
+    mk_state_machine(b->s)->revision = 1;
+    for (uint64_t i = 1000; i < 1000 + 2 * MK_EVIDENCE_DEPLOYMENTS_MAX; i++)
+        assert_int_equal(cite_new_deployment(b, i), 0);
+    assert_refused(b, &e, "two certified heads");
+    bed_free(forked);
+    bed_free(honest);
+    bed_free(b);
+}
+
 /* --- the same decision everywhere ------------------------------------------------------------- */
 
 static void test_snapshot(void **state)
@@ -554,11 +592,17 @@ static void test_oracle_content(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_resolved),         cmocka_unit_test(test_unresolved),
-        cmocka_unit_test(test_what_came_beside), cmocka_unit_test(test_rosters),
-        cmocka_unit_test(test_two_histories),    cmocka_unit_test(test_snapshot),
-        cmocka_unit_test(test_book_bytes),       cmocka_unit_test(test_clocks),
-        cmocka_unit_test(test_oracle_layout),    cmocka_unit_test(test_oracle_content),
+        cmocka_unit_test(test_resolved),
+        cmocka_unit_test(test_unresolved),
+        cmocka_unit_test(test_what_came_beside),
+        cmocka_unit_test(test_rosters),
+        cmocka_unit_test(test_two_histories),
+        cmocka_unit_test(test_a_full_book_forgets_all_but_a_liar),
+        cmocka_unit_test(test_snapshot),
+        cmocka_unit_test(test_book_bytes),
+        cmocka_unit_test(test_clocks),
+        cmocka_unit_test(test_oracle_layout),
+        cmocka_unit_test(test_oracle_content),
     };
 
     return cmocka_run_group_tests_name("evidence", tests, NULL, NULL);
