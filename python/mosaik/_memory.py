@@ -226,7 +226,7 @@ class Memory:
         for name in _PLAIN:
             setattr(self, name, e[name])
         self.places = {reader: (ref, deployment) for reader, (ref, deployment) in e['places'].items()}
-        self.open = {id: Question(**{**q, 'item': Item(**q['item'])}) for id, q in e['open'].items()}
+        self.open = {id: Question(Item(**q.pop('item')), **q) for id, q in e['open'].items()}
         for variant, last in e['scores'].items():
             self.scores[variant].extend(last)
         self.trial, self.verdicts = e['trial'] and Trial(**e['trial']), Counter(e['verdicts'])
