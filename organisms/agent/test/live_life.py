@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 import unittest
+from unittest import mock
 
 from life_bed import PROPHET, acts, events, scratch
 from live_bed import ROOT, ask, run
@@ -26,6 +27,7 @@ from mosaik.atlas import Atlas
 from mosaik.chronicle import Chronicle
 from mosaik.compute import Compute
 from mosaik.market import Market
+from mosaik.replay import replay
 from mosaik.voice import Voice
 
 raises = unittest.TestCase().assertRaisesRegex
@@ -282,6 +284,39 @@ async def renewal(bed):
         assert status == 1 and 'better_bps is 16000, not 17000' in err, err
 
 
+class Counting(Steady):
+    follows, history_bytes, days = ['weather:days'], 1000, 0
+
+    def see(self, item):
+        self.days += 1
+
+    def forecast(self, question):
+        return [100 - self.days, self.days], []
+
+
+@asynchronous
+async def compaction(bed):
+    """its journal begins again while it lives; the policy forgets with it, so each word replays"""
+    home, counts = bed.home('aged'), []
+    with mock.patch('mosaik._memory._SPARE_BYTES', 0):
+        for _ in range(2):
+            async with bed.agent(home=home) as me:
+                life = asyncio.ensure_future(me.live(Counting))
+                for _ in range(10):
+                    bed.publish('days', rain=True)
+                    with bed.question():
+                        bed.evening()
+                        while len(words := await me.read('aged:forecasts', after=aio.OLDEST, limit=50)) == len(counts):
+                            assert not life.done(), life.result()
+                            await asyncio.sleep(0.01)
+                    counts = [word.value['p'][1] // 100 for word in words]
+                    assert replay(home, Counting)[1] is None
+                life.cancel()
+                with contextlib.suppress(asyncio.CancelledError):
+                    await life
+    assert (home / 'life.jsonl.1').exists() and any(a > b for a, b in zip(counts, counts[1:])), counts
+
+
 @asynchronous
 async def no_renewal(bed):
     """42: without `renew` reports go on; 39: until `experiment` is empty; then the adopted one succeeds"""
@@ -372,4 +407,4 @@ async def society(bed):
 with scratch() as folder:
     bed = Bed(folder)
     with bed.up, bed.world:
-        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, no_renewal, top_up, society], bed) else 0)
+        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, society], bed) else 0)

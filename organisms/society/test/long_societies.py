@@ -41,15 +41,20 @@ def forecasters():
 
 
 def page():
-    """Chromium draws a task, and its markup stays text"""
+    """Chromium draws a task, and its markup and direction controls stay text"""
     from check_page import browser, chromium
     from service_bed import Running, example  # last, since it ends the sanitizer's preloading for new agents
     if browser() is None:
         raise Missing('no Chromium')
     with tempfile.TemporaryDirectory() as folder, Running(folder, example(folder, 'board'), '--http') as up:
         checked('board', 'post', up.file, '--body', '<b>Grüße</b>')
+        checked('board', 'post', up.file, '--body', '\u202egnp.exe \U0001f469\u200d\U0001f52c')
+        with open(task := os.path.join(folder, 'task'), 'wb') as file:
+            file.write(b'r\xe9sum\xe9')
+        checked('board', 'post', up.file, '--file', task)
         dom = chromium(folder, '--virtual-time-budget=9000', '--dump-dom', up.members['example.board-1']['http'] + '/society')
-    assert '&lt;b&gt;Grüße&lt;/b&gt;' in dom and '1 open' in dom, dom
+    assert '&lt;b&gt;Grüße&lt;/b&gt;' in dom and '3 open' in dom, dom
+    assert '\\u{202e}gnp.exe \U0001f469\u200d\U0001f52c' in dom and '6 bytes, not UTF-8' in dom, dom
 
 
 if __name__ == '__main__':
