@@ -3,7 +3,6 @@
 
 #include <mosaik/text.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 #define BUDGET_HOUR_S 3600u
@@ -12,9 +11,11 @@
 static uint64_t budget_first_of_month(uint64_t day)
 {
     char date[MK_DATE_TEXT];
+    uint64_t of_month = 1;
 
     mk_date_text(day * COA_DAY_MS / COA_SECOND_MS, date);
-    return day + 1 - strtoul(date + strlen("2026-01-"), NULL, 10);
+    mk_str_u64(&of_month, (struct mk_str){date + strlen("2026-01-"), 2}, BUDGET_MONTH_DAYS_MAX);
+    return day + 1 - of_month;
 }
 
 void bridge_budget_init(struct bridge_budget *ret, const struct bridge_cap *cap,

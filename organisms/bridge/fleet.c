@@ -57,6 +57,16 @@ static uint32_t fleet_site_id(const struct bridge_site *s)
            (s->host != NULL ? s->host->ssh_port : 0);
 }
 
+/* The clouds' tools and ssh keep their files below the home folder. */
+static const char *fleet_login_path(struct bridge_fleet *f, const char *folder, struct mk_str path)
+{
+    const char *home = bridge_home();
+
+    if (home != NULL && mk_str_skip(&path, "~/"))
+        folder = home;
+    return mk_files_join(&f->arena, folder, path);
+}
+
 static void fleet_add(struct bridge_fleet *f, const struct bridge_account *a,
                       const struct bridge_host *h, const char *folder)
 {
@@ -71,7 +81,7 @@ static void fleet_add(struct bridge_fleet *f, const struct bridge_account *a,
     bridge_keys_of(&keys, &f->secret, &s->stall);
     s->stall.provider = keys.provider;
     s->endpoint = mk_arena_str(&f->arena, endpoint).p;
-    s->login_path = mk_files_join(&f->arena, folder, h != NULL ? h->key : a->login.v);
+    s->login_path = fleet_login_path(f, folder, h != NULL ? h->key : a->login.v);
     s->id = fleet_site_id(s);
     mk_hex(s->mark, &keys.provider, COMPUTE_NAME_DIGITS / 2);
     snprintf(s->label, sizeof s->label, "%s-%zu", s->backend->kind, f->n_sites);

@@ -10,7 +10,6 @@
 
 #define SELLER_POLL_MS 1000u
 #define SELLER_CLOCK_STEP_MS 5000u /* the clock that dates cards may move this seldom */
-#define SELLER_MAX_DURATION "max_duration_sec "
 #define SELLER_TWIN_CARDS 3u
 
 /* --- the card --------------------------------------------------------------------------------- */
@@ -39,7 +38,7 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
 {
     const struct bridge_shuffle *shuffle = &seller->shop->content.shuffle;
     char zipnet[sizeof "zipnet " + MK_ID_HEX];
-    char longest[sizeof SELLER_MAX_DURATION + sizeof "4294967295"];
+    char longest[sizeof COMPUTE_MAX_DURATION + sizeof "4294967295"];
     struct mk_str schemes[3] = {MK_STR(BRIDGE_SCHEME)};
     struct compute_card card = {.capabilities = {{&seller->stall->region, 1}, seller->stall->tdx},
                                 .quote = {seller->quote.n > 0, mk_buf_bytes(&seller->quote)},
@@ -57,7 +56,7 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
     snprintf(zipnet, sizeof zipnet, "zipnet %s", MK_HEX(&shuffle->v.stable_id));
     schemes[1] = mk_str_of(zipnet);
     if (offers && longest_s < COMPUTE_DURATION_MAX) {
-        snprintf(longest, sizeof longest, SELLER_MAX_DURATION "%u", (unsigned)longest_s);
+        snprintf(longest, sizeof longest, COMPUTE_MAX_DURATION "%u", (unsigned)longest_s);
         schemes[card.schemes.n++] = mk_str_of(longest);
     }
     bridge_card_fill(&card, seller->granted, offers ? &offer : NULL);

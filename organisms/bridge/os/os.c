@@ -2,6 +2,7 @@
 #include "bridge/os.h"
 #include "broker/model.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -16,6 +17,11 @@ uint64_t bridge_date_parse(const char *text)
     seconds = -tm.tm_gmtoff; /* timegm() clears it */
     seconds += timegm(&tm);
     return rest != NULL && *rest == '\0' && seconds > 0 ? (uint64_t)seconds * 1000 : 0;
+}
+
+const char *bridge_home(void)
+{
+    return getenv("HOME"); /* tidy: ok, only for a path that the operator begins with ~/ */
 }
 
 void bridge_forbid_core_files(void)

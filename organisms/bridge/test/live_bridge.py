@@ -4,6 +4,7 @@
   live_bridge.py PROGRAM
 """
 import json
+import os
 import re
 import socket
 
@@ -89,6 +90,8 @@ def files(m):
         path.write_text(text)
         status, _, said = run('bridge', 'sweep', m.node)
         assert status == 2 and words in said, said
+    path.write_text(good.replace(f'key = "{m.folder}/', 'key = "~/'))
+    assert '~/' in path.read_text() and m.start('bridge', 'sweep', m.node, env={**os.environ, 'HOME': str(m.folder)}).wait(PATIENCE) == 0
     path.write_text(good)
     for secret in m.home / 'bridge.secret', m.hosts[0].key:
         secret.chmod(0o644)

@@ -128,13 +128,15 @@ CASE(a_grant_is_counted_day_by_day_and_only_while_it_runs)
 
 CASE(the_card_states_the_longest_grant_that_the_caps_allow)
 {
-    struct compute_letter first;
+    struct compute_letter first, longer;
 
     assert_true(mk_str_is(bed_card().schemes.v[1], "max_duration_sec 3600000"));
     first = bought(30 * DAY_S);
     bought(30 * DAY_S);
     /* The rest of today, and two hours of tomorrow, less the moments that have passed. */
     BED_UNTIL(mk_str_is(bed_card().schemes.v[1], "max_duration_sec 46800"));
+    longer = bed_rent(46801);
+    assert_int_equal(bed_job(&longer)->phase, compute_phase_Expired);
     bought(46800);
     pass_midnight(0);
     assert_in_range(SPENT.today, 2 * DAY + HOUR, 5000000);
