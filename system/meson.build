@@ -16,7 +16,7 @@ install_data('../README.md', '../CHANGELOG.md', install_dir: get_option('datadir
 # their contracts and templates.
 services = meson.project_source_root() / 'organisms'
 foreach to, pattern : {'coalition': '*/*.toml */example/*.toml */*.py',
-                       'doc/coalition': '*/*.md */*.sol */*.py */template.*'}
+                       'doc/coalition': '*/*.md */*.sol */*.py */*.toml */example/*.toml'}
   foreach name : run_command('sh', '-c', 'cd "$0" && ls ' + pattern, services, check: true).stdout().split()
     install_data(services / name, rename: name, install_dir: get_option('datadir') / to / 'organisms')
   endforeach
