@@ -116,6 +116,7 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
         if (rv != 0)
             return rv;
         compute_entry_put(c, &e, needs);
+        compute_round_note(c, &e);
         mk_apply_set(a, COMPUTE_REQUESTS, &e.job.id, r);
         c->progress.changed = true;
     } else if (c->machine.revision >= 1 && (!mk_id_eq(&known->content_hash, &e.content_hash) ||

@@ -110,19 +110,66 @@ static void round_record(const struct compute *c, struct mk_apply *a, const stru
     mk_apply_append(a, COMPUTE_CLEARINGS, &record);
 }
 
+/* --- who need not be asked again -------------------------------------------------------------- */
+
+void compute_round_note(struct compute *c, const struct compute_entry *e)
+{
+    struct compute_refused *r = &c->refused;
+
+    if (!r->has_newer)
+        *r = (struct compute_refused){r->sellers, true, {e->requester, e->job.id}};
+    else if (mk_id_eq(&r->newer.id, &e->job.id))
+        r->sellers = MK_ZERO_ID; /* it was forgotten and has come again, behind others */
+}
+
+/* A registration and a time name one card. */
+static struct mk_id round_hash(const struct compute_seller *sellers, size_t n)
+{
+    struct mk_hasher h;
+
+    mk_hasher_init(&h);
+    for (const struct compute_seller *s = sellers; s < sellers + n; s++) {
+        const uint64_t terms[] = {s->registration, s->card->refreshed_at, s->free_millicores,
+                                  s->free_ram_mib, s->score_bps,          s->max_duration_sec};
+
+        mk_hasher_put(&h, terms, sizeof terms);
+    }
+    return mk_hasher_end(&h);
+}
+
+/** The oldest request that these sellers may serve, or NULL. */
+static const struct compute_waiting *round_first(const struct compute *c,
+                                                 const struct compute_seller *sellers, size_t n)
+{
+    const struct mk_id hash = round_hash(sellers, n);
+    const struct compute_waiting *newer = coa_table_find(&c->waiting, &c->refused.newer);
+
+    if (n == 0)
+        return NULL;
+    if (!mk_id_eq(&hash, &c->refused.sellers) || (c->refused.has_newer && newer == NULL))
+        return coa_table_oldest(&c->waiting);
+    return c->refused.has_newer ? newer : NULL;
+}
+
+/* --- the round -------------------------------------------------------------------------------- */
+
 static void round_run(struct compute *c, struct mk_apply *a)
 {
     struct mk_arena *arena = mk_apply_arena(a);
     struct compute_seller *sellers = mk_arena_take(arena, (c->accounts.n + 1) * sizeof *sellers);
-    struct compute_buyer *buyers = mk_arena_take(arena, c->n_open * sizeof *buyers);
+    const struct compute_waiting *first;
+    struct compute_buyer *buyers;
     size_t n_sellers = 0, n_buyers = 0, won;
 
     for (size_t i = 0; i < c->accounts.n; i++)
         if (round_seller(c, &sellers[n_sellers], a, compute_account_at(c, i)))
             n_sellers++;
-    for (const struct compute_waiting *w = coa_table_oldest(&c->waiting); w != NULL;
-         w = coa_table_newer(w))
-        buyers[n_buyers++] = round_buyer(c, w);
+    first = round_first(c, sellers, n_sellers);
+    for (const struct compute_waiting *w = first; w != NULL; w = coa_table_newer(w))
+        n_buyers++;
+    buyers = mk_arena_take(arena, (n_buyers + 1) * sizeof *buyers);
+    for (size_t i = 0; i < n_buyers; i++, first = coa_table_newer(first))
+        buyers[i] = round_buyer(c, first);
     won = compute_auction(c->content.clearing.tag, sellers, n_sellers, buyers, n_buyers,
                           COMPUTE_ROUND_MAX);
     for (size_t i = 0; i < n_buyers; i++) {
@@ -132,6 +179,8 @@ static void round_run(struct compute *c, struct mk_apply *a)
         }
     }
     c->progress.changed = won == COMPUTE_ROUND_MAX;
+    c->refused =
+        (struct compute_refused){c->progress.changed ? MK_ZERO_ID : round_hash(sellers, n_sellers)};
 }
 
 int compute_round(struct compute *c, struct mk_apply *a, uint64_t round)

@@ -70,6 +70,14 @@ MK_STRUCT_DECLARE(compute_account, COMPUTE_ACCOUNT_TABLE)
     F(S, mk_bool, changed) /* since the last round, in a way that may allow a grant */
 MK_STRUCT_DECLARE(compute_progress, COMPUTE_PROGRESS_TABLE)
 
+/** Spares a round the requests that the same sellers have turned down before. It changes no result,
+ * so it is in no snapshot. All zero: nothing is known. */
+struct compute_refused {
+    struct mk_id sellers; /* their hash, as the last round left them */
+    bool has_newer;       /* requests have come since, and this is the first: */
+    struct compute_waiting newer;
+};
+
 struct compute {
     struct mk_machine machine;
     struct coa_compute_content content;
@@ -79,6 +87,7 @@ struct compute {
     struct coa_table waiting;  /* of compute_waiting, in commit order */
     struct coa_table indexes[COMPUTE_INDEXES];
     size_t n_open;
+    struct compute_refused refused;
     struct mk_evidence_book book; /* of the Almanac */
 };
 #define COMPUTE_OF(m) mk_container_of(m, struct compute, machine)
@@ -135,6 +144,8 @@ int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fa
 void compute_free(struct mk_machine *m);
 
 /* round.c */
+/** Tells the next round of a request that was added. */
+void compute_round_note(struct compute *c, const struct compute_entry *e);
 int compute_round(struct compute *c, struct mk_apply *a, uint64_t round);
 
 /* driver.c */
