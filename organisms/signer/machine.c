@@ -234,6 +234,7 @@ static const struct mk_machine_ops machine_ops = {
     .advanced = machine_advanced,
     .waits_for = machine_waits_for,
     .free = society_machine_free,
+    .revision = 1, /* an operator has a share of the providers */
     .caps = machine_caps,
 };
 

@@ -83,6 +83,19 @@ static bool market_is_fresh(const struct signer_machine *m, const struct signer_
     return m->state.time_ms - card->refreshed_ms <= m->key.content.card_max_age_ms;
 }
 
+static bool market_has_share(const struct signer_machine *m, const struct mk_peer *operator_)
+{
+    const struct mk_cap cap = signer_market_cap(m);
+    uint64_t own = 0;
+
+    for (size_t i = 0; i < m->listings.n; i++) {
+        const struct signer_listing *l = coa_table_at(&m->listings, i);
+
+        own += mk_peer_eq(&l->provider.card.operator, operator_);
+    }
+    return mk_cap_has_share(&cap, own, 1);
+}
+
 /* Only the operator signs a card, so anybody could claim a peer. The peer itself has the last word.
  */
 const char *signer_market_card(struct signer_machine *m, const struct signer_card *card)
@@ -104,6 +117,8 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
         return "refreshed_ms: the stored card is as new";
     if (stored == NULL && m->listings.n >= MARKET_LISTINGS_MAX)
         return "full: at most 1,024 providers are listed";
+    if (stored == NULL && m->base.machine.revision > 0 && !market_has_share(m, &card->operator))
+        return "full: this operator has its share of the providers; let some of its cards lapse";
     market_assess(m, &listing.provider);
     market_publish(m, coa_table_put(&m->listings, &listing));
     return NULL;
