@@ -6,6 +6,7 @@
 
 #include "society/observer.h"
 
+#include <mosaik/cap.h>
 #include <string.h>
 
 #define STEPS_PER_CHALLENGE 6u
@@ -178,6 +179,19 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     return rv;
 }
 
+static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    const struct fabric_machine *f = SOCIETY_OF(m, fabric_machine);
+
+    mk_caps_put(io, (struct mk_cap){"cards", mk_map_count(s, FABRIC_SCORES), SOCIETY_KEYS_MAX,
+                                    .rolls = true});
+    mk_caps_put(io,
+                (struct mk_cap){"challenges", f->challenges.n, SOCIETY_KEYS_MAX, .rolls = true});
+    mk_caps_put(
+        io, (struct mk_cap){"collateral_batches", f->batches.n, FABRIC_BATCHES_MAX, .rolls = true});
+}
+
 static void machine_free(struct mk_machine *m)
 {
     struct fabric_machine *f = SOCIETY_OF(m, fabric_machine);
@@ -212,7 +226,8 @@ int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
                                               .restore = machine_restore,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .free = machine_free};
+                                              .free = machine_free,
+                                              .caps = machine_caps};
     struct mk_quote_root *root = NULL;
     struct fabric_machine *f;
 
