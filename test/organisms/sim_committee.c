@@ -232,6 +232,7 @@ struct sim_committee *sim_committee_open(struct world *w, const struct sim_commi
 void sim_committee_free(struct sim_committee *c)
 {
     coa_example_done(&c->example);
+    coa_example_done(&c->former);
     mk_buf_done(&c->record);
     mk_free(c);
 }
@@ -529,6 +530,21 @@ void sim_committee_compact(struct sim_committee *c)
     sim_committee_recover(c);
 }
 
+void sim_committee_succeed(struct sim_committee *c, const char *text)
+{
+    struct mk_fault fault = {{0}};
+
+    for (unsigned i = 0; i <= c->members; i++)
+        world_kill(c->w, c->first + i);
+    c->former = c->example;
+    committee_must(coa_example_open(&c->example, c->options.service, text, &fault), &fault);
+    mk_buf_clear(&c->record);
+    committee_deploy(c);
+    world_lose_disk(c->w, c->first + c->members);
+    world_restart(c->w, c->first + c->members);
+    sim_committee_recover(c);
+}
+
 static bool committee_all_vote(void *arg)
 {
     struct sim_committee *c = arg;
@@ -614,20 +630,36 @@ static bool committee_is_recovered(struct sim_committee *c, void *arg)
     return committee_is_led(c);
 }
 
-void sim_committee_restore(struct sim_committee *c, unsigned backup)
+static bool committee_is_log(const char *path)
 {
+    const struct mk_str folder = {path, strcspn(path, "/")};
+
+    return mk_str_is(folder, "log") || mk_str_is(folder, "snap");
+}
+
+static void committee_restore_member(struct sim_committee *c, unsigned i, unsigned backup)
+{
+    const struct mk_id *deployment = &c->reference.deployment;
     struct mk_env *e = world_node(c->w, backup);
     struct mk_fault fault = {{0}};
     struct mk_stored_logs logs;
 
     committee_must(mk_stored_logs_check(e, &logs, &c->example.arena, &fault), &fault);
-    committee_must(mk_stored_mark_restored(e, &c->reference.deployment, &fault), &fault);
-    /* The client has seen what the backup lacks, so it must forget, as any reader must. */
+    committee_must(mk_stored_mark_restored(e, deployment, &fault), &fault);
+    world_kill(c->w, backup);
+    world_disk_copy(c->w, c->first + i, backup, i == 0 ? NULL : committee_is_log);
+    world_lose_disk(c->w, backup);
+}
+
+void sim_committee_restore(struct sim_committee *c, unsigned backups)
+{
+    /* The client has seen what the backups lack, so it must forget, as any reader must. */
     for (unsigned i = 0; i <= c->members; i++) {
         world_kill(c->w, c->first + i);
         world_lose_disk(c->w, c->first + i);
     }
-    world_disk_copy(c->w, c->first, backup);
+    for (unsigned i = 0; i < c->members; i++)
+        committee_restore_member(c, i, backups + i);
     for (unsigned i = 0; i <= c->members; i++)
         world_restart(c->w, c->first + i);
     committee_insist(c, committee_ask_recovery, committee_is_recovered, NULL, "the recovery");

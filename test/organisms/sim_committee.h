@@ -58,6 +58,7 @@ struct sim_committee {
     unsigned pending;
     uint64_t sessions, newcomers;
     bool founded;
+    struct coa_example former; /* before sim_committee_succeed() */
 };
 
 /** The operator of every committee, for a text that must name it. */
@@ -109,12 +110,16 @@ void sim_committee_recover(struct sim_committee *c);
 void sim_committee_skip(struct sim_committee *c, uint64_t ms);
 /** Each member takes a snapshot and drops the log below it. */
 void sim_committee_compact(struct sim_committee *c);
+/** For a service that succeeds itself: restarts all nodes on the successor's file (borrowed). Once.
+ */
+void sim_committee_succeed(struct sim_committee *c, const char *text);
 /** Member i loses its disk, and the others fill it again. */
 void sim_committee_wipe(struct sim_committee *c, unsigned i);
 /** Member i is gone for good. The operator gives its seat to a new key with an empty disk. */
 void sim_committee_replace(struct sim_committee *c, unsigned i);
-/** All members lose their disks. Member 0 gets a copy of the disk of the node `backup`, as by
- * `coalition restore --accept-loss`, and the operator recovers the committee from it. */
-void sim_committee_restore(struct sim_committee *c, unsigned backup);
+/** All members lose their disks. Member i gets a copy of the disk of the node backups + i, as by
+ * `coalition restore`: member 0 with its log, the others without. The operator then recovers the
+ * committee from member 0. */
+void sim_committee_restore(struct sim_committee *c, unsigned backups);
 
 #endif

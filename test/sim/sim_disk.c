@@ -241,7 +241,7 @@ static int disk_room(struct sim_disk *d, const struct sim_inode *i, uint64_t end
 {
     if (d->capacity == 0 || end <= i->data.n)
         return 0;
-    return world_disk_used(d->node->w, d->node->index) + (end - i->data.n) > d->capacity
+    return world_disk_used(d->node->w, d->node->index, "") + (end - i->data.n) > d->capacity
                ? MK_ENOSPACE
                : 0;
 }
@@ -704,7 +704,7 @@ void world_disk_put(struct world *w, unsigned i, const char *path, struct mk_byt
     mk_buf_put(&inode->data, content.p, content.n);
 }
 
-void world_disk_copy(struct world *w, unsigned to, unsigned from)
+void world_disk_copy(struct world *w, unsigned to, unsigned from, bool (*leave)(const char *path))
 {
     const struct names *source = &sim_node_get(w, from)->disk->now;
     struct sim_disk *d;
@@ -713,8 +713,11 @@ void world_disk_copy(struct world *w, unsigned to, unsigned from)
     d = sim_node_get(w, to)->disk;
     for (size_t k = 0; k < source->n; k++) {
         const struct sim_inode *original = source->a[k].inode;
-        struct sim_inode *copy = sim_inode_new(original->is_dir);
+        struct sim_inode *copy;
 
+        if (leave != NULL && leave(source->a[k].path))
+            continue;
+        copy = sim_inode_new(original->is_dir);
         mk_buf_put(&copy->data, original->data.p, original->data.n);
         names_set(&d->now, source->a[k].path, copy);
         names_set(&d->durable, source->a[k].path, copy);
@@ -722,13 +725,15 @@ void world_disk_copy(struct world *w, unsigned to, unsigned from)
     }
 }
 
-uint64_t world_disk_used(struct world *w, unsigned i)
+uint64_t world_disk_used(struct world *w, unsigned i, const char *prefix)
 {
     const struct names *ns = &sim_node_get(w, i)->disk->now;
     uint64_t used = 0;
 
-    for (size_t k = 0; k < ns->n; k++)
-        used += ns->a[k].inode->data.n;
+    for (size_t k = 0; k < ns->n; k++) {
+        if (strncmp(ns->a[k].path, prefix, strlen(prefix)) == 0)
+            used += ns->a[k].inode->data.n;
+    }
     return used;
 }
 

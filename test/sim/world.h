@@ -173,10 +173,11 @@ void world_disk_rot(struct world *w, unsigned i, const char *path, uint64_t off)
 void world_disk_put(struct world *w, unsigned i, const char *path, struct mk_bytes content);
 /** Takes it away, durably; it is there. The node is not up. */
 void world_disk_remove(struct world *w, unsigned i, const char *path);
-/** Replaces the disk of `to`, which is not up, by a durable copy of what `from` would read now. */
-void world_disk_copy(struct world *w, unsigned to, unsigned from);
-/** The bytes of all its files. */
-uint64_t world_disk_used(struct world *w, unsigned i);
+/** Replaces the disk of `to`, which is not up, by a durable copy of what `from` would read now.
+ * Paths for which `leave` (may be NULL) is true are left out. */
+void world_disk_copy(struct world *w, unsigned to, unsigned from, bool (*leave)(const char *path));
+/** The bytes of the files whose paths begin so. */
+uint64_t world_disk_used(struct world *w, unsigned i, const char *prefix);
 
 /* --- lines from outside ----------------------------------------------------------------------- */
 

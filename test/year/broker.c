@@ -142,6 +142,36 @@ static void broker_careless(struct run *r)
     frame_flush(r);
 }
 
-const struct workload broker_workload = {
-    "broker",           broker_use, broker_careless, .begin = broker_begin, .daily = frame_daily,
-    .edit = broker_edit};
+/* A slot whose only order is no prompt stays open for its window. */
+static int broker_add_slot(struct run *r, const struct mk_key *writer)
+{
+    struct frame *f = r->own;
+
+    (void)writer;
+    frame_say(r, &f->roles[SPAN_JUDGE],
+              &(struct unseal_pool){++f->slot, .orders = {&(struct unseal_order){.tx = {0}}, 1}});
+    frame_flush(r);
+    return 0;
+}
+
+static int broker_add_purchase(struct run *r, const struct mk_key *writer)
+{
+    broker_award(r, &writer->peer);
+    frame_flush(r);
+    return 0;
+}
+
+static const struct fill fills[] = {
+    {"cases", broker_add_slot, "window = \"1m\"", "window = \"1m\""},
+    {"purchases", broker_add_purchase, .slow = true},
+    {0},
+};
+
+const struct workload broker_workload = {"broker",
+                                         broker_use,
+                                         broker_careless,
+                                         fills,
+                                         .begin = broker_begin,
+                                         .daily = frame_daily,
+                                         .edit = broker_edit,
+                                         .grows = "it keeps each spent coupon"};

@@ -4,7 +4,10 @@
 #include "chronicle/member.h"
 #include "node/node.h"
 
+#include <limits.h>
+
 #define NOTE_BYTES 200u
+#define HISTORY "history/" /* the folder of all entries */
 
 static int chronicle_append_of(struct run *r, const struct mk_key *author, size_t bytes)
 {
@@ -48,4 +51,38 @@ static void chronicle_careless(struct run *r)
         chronicle_append_largest(r, author);
 }
 
-const struct workload chronicle_workload = {"chronicle", chronicle_use, chronicle_careless};
+/* --- to the caps ------------------------------------------------------------------------------ */
+
+static int chronicle_small(struct mk_machine **ret, const struct coa_start *s,
+                           struct mk_fault *reterr)
+{
+    static const struct chronicle_limits limits = {16u << 10, 1u << 20, 8u << 20, 128};
+
+    return chronicle_machine_new_within(ret, s, &limits, reterr);
+}
+
+/* Entries stay in memory only while no majority can write its history. */
+static int chronicle_add_unstored(struct run *r, const struct mk_key *author)
+{
+    for (unsigned i = 0; i < r->c->members; i++)
+        world_disk_fail(r->w, i, HISTORY, MK_ENOSPACE, author == &r->c->operator_ ? 0 : UINT_MAX);
+    return chronicle_append_largest(r, author);
+}
+
+static int chronicle_add_change(struct run *r, const struct mk_key *writer)
+{
+    (void)writer;
+    sim_committee_replace(r->c, 1);
+    return 0;
+}
+
+static const struct fill fills[] = {
+    {"unstored_bytes", chronicle_add_unstored, .reserve = true},
+    {"nonces"},
+    {"roster_changes", chronicle_add_change, .slow = true},
+    {0},
+};
+
+const struct workload chronicle_workload = {
+    "chronicle",       chronicle_use, chronicle_careless, fills, .small = chronicle_small,
+    .archive = HISTORY};

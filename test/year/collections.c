@@ -2,6 +2,9 @@
  * results stay for a week, and workers come and go. */
 #include "workload.h"
 
+#include "collections/request.h"
+
+#include <inttypes.h>
 #include <mosaik/collection.h>
 
 enum { EVENTS, JOBS, RESULTS, WORKERS }; /* the machine sorts them by name */
@@ -73,4 +76,57 @@ static void collections_careless(struct run *r)
         collections_enqueue(r, writer, run_serial(r));
 }
 
-const struct workload collections_workload = {"collections", collections_use, collections_careless};
+/* --- to the caps ------------------------------------------------------------------------------ */
+
+#define LEASED_NAMES 64u /* of one lease */
+#define NAME_BYTES 1000u
+
+static int collections_request(struct run *r, const struct mk_key *writer,
+                               struct mk_request request)
+{
+    struct mk_buf command = {0};
+    int rv;
+
+    mk_request_put(&command, &request);
+    rv = run_send_bytes(r, writer, mk_buf_bytes(&command));
+    mk_buf_done(&command);
+    return rv;
+}
+
+static int collections_add_lease(struct run *r, const struct mk_key *holder)
+{
+    return collections_request(r, holder,
+                               (struct mk_request){mk_request_Grant, .u.grant = {COA_DAY_MS}});
+}
+
+static int collections_add_leased(struct run *r, const struct mk_key *holder)
+{
+    const struct mk_surface_spec *spec = &run_machine(r)->ops->surfaces[WORKERS];
+    const struct mk_txn_surface workers = {MK_STR("workers"), mk_surface_id(spec, &MK_ZERO_ID)};
+    struct mk_bytes names[LEASED_NAMES];
+    struct mk_txn_step step = {mk_txn_step_Write,
+                               .u.write.op = {mk_op_Add, .u.add = {{names, LEASED_NAMES}}}};
+    const struct mk_lease_answer *granted;
+
+    run_must(r, collections_add_lease(r, holder));
+    granted = run_answer(r, &mk_lease_answer_type);
+    step.u.write.lease = granted->n > 0 ? granted->v[0].info.id : 0;
+    for (unsigned i = 0; i < LEASED_NAMES; i++) {
+        const struct mk_str name =
+            mk_str_of(mk_arena_printf(&r->scratch, "%0*" PRIu64, (int)NAME_BYTES, run_serial(r)));
+
+        names[i] = mk_encode_in(&r->scratch, spec->value, &name);
+    }
+    return collections_request(
+        r, holder,
+        (struct mk_request){mk_request_Transaction, .u.txn = {{&workers, 1}, .then = {&step, 1}}});
+}
+
+static const struct fill fills[] = {
+    {"leases", collections_add_lease, .slow = true},
+    {"leased_key_bytes", collections_add_leased, .slow = true},
+    {0},
+};
+
+const struct workload collections_workload = {"collections", collections_use, collections_careless,
+                                              fills};

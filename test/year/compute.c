@@ -26,12 +26,12 @@ static int compute_register(struct run *r, const struct mk_key *provider)
 }
 
 static int compute_ask(struct run *r, const struct mk_key *buyer, uint64_t millicores,
-                       uint64_t deadline)
+                       uint32_t duration_sec, uint64_t deadline)
 {
-    const struct compute_workload w = {.min_cpu_millicores = millicores, .min_ram_mib = 64};
+    const struct compute_workload w = {.min_cpu_millicores = millicores, .min_ram_mib = 1};
     struct compute_command c = {
         compute_command_Submit,
-        .u.submit = {{.nonce = run_serial(r), .duration_sec = RENT_SEC, .deadline = deadline},
+        .u.submit = {{.nonce = run_serial(r), .duration_sec = duration_sec, .deadline = deadline},
                      {mk_encode_in(&r->scratch, &compute_workload_type, &w)}}};
     struct compute_submit *s = &c.u.submit;
 
@@ -43,7 +43,7 @@ static int compute_ask(struct run *r, const struct mk_key *buyer, uint64_t milli
 
 static int compute_ask_in_vain(struct run *r, const struct mk_key *buyer)
 {
-    return compute_ask(r, buyer, UNFIT_MILLICORES, run_now_ms(r) + 6 * COA_DAY_MS);
+    return compute_ask(r, buyer, UNFIT_MILLICORES, RENT_SEC, run_now_ms(r) + 6 * COA_DAY_MS);
 }
 
 static void compute_close(struct run *r, const struct mk_key *provider, const struct mk_id *id)
@@ -67,7 +67,8 @@ static void compute_use(struct run *r, unsigned n)
 
     run_must(r, compute_register(r, provider));
     for (unsigned i = 0; i < n; i++) {
-        run_must(r, compute_ask(r, run_writer(r, i), MILLICORES, run_now_ms(r) + COA_HOUR_MS));
+        run_must(
+            r, compute_ask(r, run_writer(r, i), MILLICORES, RENT_SEC, run_now_ms(r) + COA_HOUR_MS));
         ids[i] = *(const struct mk_id *)run_answer(r, &mk_id_type);
     }
     run_await(r, COMPUTE_CLEARINGS, cleared + n, "a request was not granted");
@@ -86,11 +87,36 @@ static void compute_careless(struct run *r)
     const struct mk_key *key = run_stranger(r);
 
     for (unsigned i = 0; i < 8; i++) {
-        compute_ask(r, key, UNFIT_MILLICORES, run_wrong_ms(r));
+        compute_ask(r, key, UNFIT_MILLICORES, RENT_SEC, run_wrong_ms(r));
         compute_register_at(r, key, run_wrong_ms(r));
     }
+    compute_register(r, run_writer(r, 0)); /* so that rounds have a seller to ask */
     run_flood(r, compute_ask_in_vain);
+    run_pass(r,
+             2 * ((const struct coa_compute_content *)r->c->example.start.content)->card_max_age);
 }
 
-const struct workload compute_workload = {"compute", compute_use, compute_careless,
+/* --- to the caps ------------------------------------------------------------------------------ */
+
+static int compute_add_provider(struct run *r, const struct mk_key *writer)
+{
+    (void)writer;
+    return compute_register(r, run_stranger(r));
+}
+
+static int compute_add_grant(struct run *r, const struct mk_key *buyer)
+{
+    compute_register(r, run_writer(r, 0)); /* refused until machine time has moved */
+    return compute_ask(r, buyer, 1, COA_DAY_MS / COA_SECOND_MS, run_now_ms(r) + COA_HOUR_MS);
+}
+
+static const struct fill fills[] = {
+    {"providers", compute_add_provider},
+    {"open_requests", compute_ask_in_vain, .slow = true, .reserve = true},
+    {"live_requests", compute_add_grant, .slow = true},
+    {"kept_requests", .slow = true},
+    {0},
+};
+
+const struct workload compute_workload = {"compute", compute_use, compute_careless, fills,
                                           .daily = compute_daily};

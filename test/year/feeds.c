@@ -7,6 +7,7 @@
 #include "feed/feed.h"
 #include "oracle/oracle.h"
 #include "price-feed/price_feed.h"
+#include "price-oracle/price_oracle.h"
 #include "span/test/bed.h"
 #include "voice/voice.h"
 
@@ -81,6 +82,47 @@ static int agent_put(struct run *r, uint64_t now_ms)
 FEEDS_WORKLOAD(feed, "feed", 0, )
 FEEDS_WORKLOAD(price_feed, "price-feed", 0, )
 FEEDS_WORKLOAD(agent, "agent", AGENT_ACTS, )
+
+/* --- price-oracle ----------------------------------------------------------------------------- */
+
+static int price_oracle_observe(struct run *r, const struct mk_key *member, uint64_t round)
+{
+    static const struct price_oracle_quote quotes[] = {{0, 200010}, {1, 200030}, {2, 200020}};
+    struct price_oracle_command c = {price_oracle_command_Observe,
+                                     .u.observe = {{round, .quotes = {quotes, MK_COUNT(quotes)}}}};
+
+    mk_sign_value(&price_oracle_observation_type, &c.u.observe.observation,
+                  PRICE_ORACLE_OBSERVATION_TAG, run_deployment(r), member);
+    return run_send(r, member, &c);
+}
+
+/* The example has a round a second. Member 0 may be shut out by what its clock said before. */
+static void price_oracle_use(struct run *r, unsigned n)
+{
+    const uint64_t ticks = run_commits(r, 0);
+
+    for (unsigned i = 0; i < n; i++) {
+        const uint64_t round = run_now_ms(r) / COA_SECOND_MS;
+
+        for (unsigned member = 1; member < r->c->members; member++)
+            run_must(r, price_oracle_observe(r, &r->c->keys[member], round));
+        if (price_oracle_observe(r, &r->c->keys[0], round) != 0)
+            run_must(r, run_send(r, run_member(r),
+                                 &(struct price_oracle_command){price_oracle_command_Close,
+                                                                .u.close = {round}}));
+        world_run(r->w, COA_SECOND_MS);
+    }
+    run_await(r, 0, ticks + n, "a round gave no tick");
+}
+
+static void price_oracle_careless(struct run *r)
+{
+    for (unsigned i = 0; i < 100; i++)
+        price_oracle_observe(r, &r->c->keys[0], run_wrong_ms(r) / COA_SECOND_MS);
+}
+
+const struct workload price_oracle_workload = {"price-oracle", price_oracle_use,
+                                               price_oracle_careless, .sourceless = true};
 
 /* --- oracle, fleet, best-bid: r->own is their one source -------------------------------------- */
 

@@ -215,3 +215,30 @@ void frame_careless(struct run *r)
     }
     frame_leave(r, &m);
 }
+
+/* --- to the caps ------------------------------------------------------------------------------ */
+
+int frame_add_member(struct run *r, const struct mk_key *writer)
+{
+    const struct frame_member m = frame_member(r, SPAN_VOICE, run_fresh_id(r), run_stranger(r));
+    const bool open = span_of(run_machine(r))->frame.enrol == span_enrolment_Open;
+
+    return frame_enrol(r, open ? writer : &r->c->operator_, &m);
+}
+
+int frame_add_case(struct run *r, const struct mk_key *writer)
+{
+    struct frame *f = r->own;
+    struct frame_member *m = &f->roles[SPAN_VOICE];
+    int rv;
+
+    if (!mk_peer_eq(&m->bed.operator_.peer, &writer->peer)) {
+        *m = frame_member(r, SPAN_VOICE, run_fresh_id(r), writer);
+        run_must(r, frame_enrol(r, &r->c->operator_, m));
+    }
+    frame_commit(r, m, f->item(r, m, run_fresh_id(r), run_now_ms(r)));
+    rv = frame_observe(r);
+    if (rv == 0 && ((const struct span_counts *)run_answer(r, &span_counts_type))->taken == 0)
+        return MK_EFULL;
+    return rv;
+}

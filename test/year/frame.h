@@ -26,7 +26,7 @@ typedef void *frame_item(struct run *r, const struct frame_member *voice, struct
 
 /** The fields of a workload whose begin() calls frame_begin(). */
 #define FRAME_WORKLOAD(type, name) \
-    type, name##_use, frame_careless, .begin = name##_begin, .daily = frame_daily
+    type, name##_use, frame_careless, name##_fills, .begin = name##_begin, .daily = frame_daily
 
 /** What r->own points to. */
 struct frame {
@@ -57,6 +57,10 @@ void frame_all_say(struct run *r, const struct mk_id *subjects, unsigned n);
 /** One of the organism's own commands. */
 int frame_send_own(struct run *r, const struct mk_key *sender, const struct mk_type *type,
                    const void *command);
+
+/** For fills: a voice is enrolled for that key; a voice of that key speaks of a new subject. */
+int frame_add_member(struct run *r, const struct mk_key *writer);
+int frame_add_case(struct run *r, const struct mk_key *writer);
 
 /** A voice renews its deployment. Unless they are listed, one leaves and another comes. */
 void frame_daily(struct run *r);

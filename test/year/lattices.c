@@ -33,6 +33,33 @@ static void ledger_use(struct run *r, unsigned n)
     run_pass(r, COA_MINUTE_MS);
 }
 
+#define LEDGER_PAYMENTS 1024u /* of one refund, at most */
+
+static int ledger_add_accounts(struct run *r, const struct mk_key *writer)
+{
+    struct tally_payment *payments = mk_arena_take(&r->scratch, LEDGER_PAYMENTS * sizeof *payments);
+    struct frame *f = r->own;
+
+    (void)writer;
+    for (unsigned i = 0; i < LEDGER_PAYMENTS; i++) {
+        const struct mk_id account = run_fresh_id(r);
+
+        memcpy(&payments[i].to, &account, sizeof payments[i].to);
+        payments[i].amount = 1;
+    }
+    f->slot++;
+    frame_say(r, &f->voices[f->slot % f->n_voices],
+              &(struct tally_refund){f->slot, .payments = {payments, LEDGER_PAYMENTS}});
+    frame_flush(r);
+    return 0;
+}
+
+static const struct fill ledger_fills[] = {
+    {"accounts", ledger_add_accounts, .slow = true},
+    {"slots", .slow = true},
+    {0},
+};
+
 const struct workload ledger_workload = {FRAME_WORKLOAD("ledger", ledger)};
 
 /* --- intents ---------------------------------------------------------------------------------- */
@@ -95,5 +122,12 @@ static void intents_careless(struct run *r)
     run_flood(r, intents_publish_for_an_hour);
 }
 
-const struct workload intents_workload = {"intents", intents_use, intents_careless,
-                                          .begin = intents_begin, .daily = frame_daily};
+static const struct fill intents_fills[] = {
+    {"open_intents", intents_publish_for_an_hour, .reserve = true},
+    {"routed_intents", .slow = true},
+    {0},
+};
+
+const struct workload intents_workload = {
+    "intents",           intents_use, intents_careless, intents_fills, .begin = intents_begin,
+    .daily = frame_daily};

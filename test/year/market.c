@@ -80,5 +80,11 @@ static void market_careless(struct run *r)
     run_flood(r, market_post_for_weeks);
 }
 
-const struct workload market_workload = {"market", market_use, market_careless,
+static const struct fill fills[] = {
+    {"lots", market_post_for_weeks, .reserve = true},
+    {"past_lots", .slow = true},
+    {0},
+};
+
+const struct workload market_workload = {"market", market_use, market_careless, fills,
                                          .daily = market_daily};

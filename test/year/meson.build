@@ -1,7 +1,8 @@
 # A year of each service, and each service at its caps (docs/testing.md).
 year_lib = static_library('year',
   'cases.c', 'run.c', 'workloads.c', 'board.c', 'broker.c', 'chronicle.c', 'collections.c', 'compute.c',
-  'feeds.c', 'frame.c', 'lattices.c', 'market.c', 'modules.c', 'voices.c', '../../organisms/span/test/bed.c',
+  'fabric.c', 'feeds.c', 'frame.c', 'lattices.c', 'market.c', 'modules.c', 'signer.c', 'voices.c',
+  '../../organisms/span/test/bed.c', '../unit/forge.c',
   include_directories: organisms_test_inc, dependencies: organisms_test_deps)
 year_link_args = []
 foreach name : ['coa_table_at', 'coa_table_newer', 'memcmp', 'mk_alloc', 'mk_arena_take', 'mk_group_open',

@@ -1,4 +1,5 @@
 /* run.c - a committee under a workload (workload.h). */
+#include "meter.h"
 #include "unit.h"
 #include "workload.h"
 
@@ -6,6 +7,8 @@
 
 #define RUN_WRITERS 8u
 #define RUN_FLOOD_MAX 100000u
+#define RUN_FLOOD_BATCH 512u /* writes whose cost is compared with that of the first so many */
+#define RUN_FLOOD_FACTOR 3u
 #define RUN_SETTLE_MS 2500u /* machines ask for a second or two of time after a command */
 
 /* --- the example ------------------------------------------------------------------------------ */
@@ -29,14 +32,19 @@ void run_edit(struct mk_buf *text, const char *from, const char *to)
     *text = edited;
 }
 
+/* The first of the lines may replace one of the example's. */
 static void run_add_content(struct run *r, const char *lines)
 {
-    const char *table = mk_arena_printf(&r->scratch, "\n[%s]\n", r->service.type);
+    const char *table = mk_arena_printf(&r->scratch, "\n[%s]\n", r->service.type), *key;
 
     if (strstr(run_terminated(&r->text), table) == NULL)
         table = "\n[content]\n";
-    if (lines != NULL)
-        run_edit(&r->text, table, mk_arena_printf(&r->scratch, "%s%s\n", table, lines));
+    if (lines == NULL)
+        return;
+    key = mk_arena_printf(&r->scratch, "\n%.*s ", (int)strcspn(lines, " "), lines);
+    if (strstr(run_terminated(&r->text), key) != NULL)
+        run_edit(&r->text, key, "\n#");
+    run_edit(&r->text, table, mk_arena_printf(&r->scratch, "%s%s\n", table, lines));
 }
 
 static void run_take_over_operators(struct mk_buf *text)
@@ -59,7 +67,6 @@ static void run_write_text(struct run *r, const char *content)
     coa_example_done(&example);
     if (r->workload->edit != NULL)
         r->workload->edit(&r->text);
-    run_add_content(r, r->workload->content);
     run_add_content(r, content);
     run_take_over_operators(&r->text);
 }
@@ -74,12 +81,15 @@ static bool run_is_revised(void *arg)
     return true;
 }
 
-struct run *run_open(const struct coa_service *s, const struct workload *w, const char *content)
+struct run *run_open(const struct coa_service *s, const struct workload *w, const char *content,
+                     bool small)
 {
     struct run *r = mk_alloc(sizeof *r);
 
     *r = (struct run){w, world_new(1), .service = *s};
     world_hash_bytes(r->w, false);
+    if (small && w->small != NULL)
+        r->service.machine = w->small;
     if (w->sourceless) {
         r->service.driver = NULL;
         r->service.settings.type = NULL;
@@ -152,10 +162,17 @@ int run_send(struct run *r, const struct mk_key *sender, const void *command)
 void run_flood(struct run *r, int (*add)(struct run *r, const struct mk_key *writer))
 {
     const struct mk_key writer = *run_stranger(r);
+    uint64_t before = meter.steps, first = 0;
 
-    for (unsigned n = 0; add(r, &writer) == 0; n++) {
+    for (unsigned n = 1; add(r, &writer) == 0; n++) {
         run_expect(r, n < RUN_FLOOD_MAX, "one key writes without a limit");
         run_tidy(r);
+        if (n % RUN_FLOOD_BATCH != 0)
+            continue;
+        first = n == RUN_FLOOD_BATCH ? meter.steps - before : first;
+        run_expect(r, meter.steps - before <= RUN_FLOOD_FACTOR * first,
+                   "the cost of a write grows with the table");
+        before = meter.steps;
     }
 }
 

@@ -12,10 +12,10 @@
 
 #include <inttypes.h>
 
-#define CAPS_BACKUP (WORLD_NODES_MAX - 1) /* the node whose disk holds it */
-#define CAPS_USES 64u                     /* at a time, where ordinary use fills a cap */
-#define CAPS_IDLE_MAX 64u                 /* turns in a row that add nothing */
-#define CAPS_RELIEF_DAYS 60u              /* after which all that was open has ended */
+#define CAPS_BACKUPS 32u     /* the first of the nodes whose disks hold them */
+#define CAPS_USES 64u        /* at a time, where ordinary use fills a cap */
+#define CAPS_IDLE_MAX 64u    /* turns in a row that add nothing */
+#define CAPS_RELIEF_DAYS 60u /* after which all that was open has ended */
 
 void fuzz_broken(const char *what, const char *file, int line)
 {
@@ -66,8 +66,9 @@ static void caps_refill(struct run *r)
 static void caps_restore(struct run *r)
 {
     caps_watch(r);
-    world_disk_copy(r->w, CAPS_BACKUP, 0);
-    sim_committee_restore(r->c, CAPS_BACKUP);
+    for (unsigned i = 0; i < r->c->members; i++)
+        world_disk_copy(r->w, CAPS_BACKUPS + i, i, NULL);
+    sim_committee_restore(r->c, CAPS_BACKUPS);
     caps_expect_watched(r, r->c->members, "a backup gave another state");
 }
 
@@ -206,7 +207,7 @@ static void caps_close(struct run *r)
 static void caps_try_full(const struct coa_service *s, const struct workload *w,
                           const struct fill *f)
 {
-    struct run *r = run_open(s, w, cases_are_long() ? f->large : f->small);
+    struct run *r = run_open(s, w, cases_are_long() ? f->large : f->small, !cases_are_long());
     struct mk_key writer = *run_stranger(r);
     uint64_t turns = caps_fill(r, f);
 
@@ -245,7 +246,11 @@ static const char *caps_excuse(const struct coa_service *s, const char *cap)
     static const struct {
         const char *type, *cap, *reason;
     } excuses[] = {
-        {"chronicle", "segment_bytes", "it is a cap of revision 0"},
+        {"broker", "spent_coupons", "a million answered prompts take an hour"},
+        {"offer", "bids_of_slot", "it needs a whole lattice, and lasts one slot"},
+        {"zipnet", "clients", "it needs a whole lattice"},
+        {"signer", "finished_requests", "half a million signatures take an hour"},
+        {"correlate intents reputation watchdog", "cases", "it has a few at a time"},
     };
 
     for (size_t i = 0; i < MK_COUNT(excuses); i++) {
@@ -283,7 +288,7 @@ static void test_full(void **state)
     const struct coa_service *s = *state;
     const struct workload at_random = {s->type, caps_use_at_random, .sourceless = true};
     const struct workload *w = workload_of(s) != NULL ? workload_of(s) : &at_random;
-    struct run *r = run_open(s, w, NULL);
+    struct run *r = run_open(s, w, NULL, /* small= */ false);
 
     w->use(r, 2);
     caps_survive(r);
@@ -306,7 +311,7 @@ static void test_a_forgetful_snapshot_is_found(void **state)
 
     (void)state;
     s.machine = probe_service.machine;
-    r = run_open(&s, &w, NULL);
+    r = run_open(&s, &w, NULL, /* small= */ false);
     run_send_bytes(r, run_member(r), MK_BYTES("a", 1));
     sim_committee_compact(r->c);
     run_send_bytes(r, run_member(r), MK_BYTES("a", 1));

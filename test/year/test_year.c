@@ -66,6 +66,13 @@ static uint64_t year_weigh(struct run *r)
     return bytes;
 }
 
+static uint64_t year_disk(struct run *r)
+{
+    const char *archive = r->workload->archive;
+
+    return world_disk_used(r->w, 0, "") - (archive != NULL ? world_disk_used(r->w, 0, archive) : 0);
+}
+
 static void year_day(struct run *r, struct quarter *q)
 {
     const uint64_t ends_ms = world_time(r->w) + COA_DAY_MS;
@@ -81,7 +88,7 @@ static void year_day(struct run *r, struct quarter *q)
     q->uses += YEAR_USES * r->c->members;
     run_tidy(r);
     run_pass(r, mk_sub_sat(ends_ms, world_time(r->w)));
-    q->disk = mk_max(q->disk, world_disk_used(r->w, 0));
+    q->disk = mk_max(q->disk, year_disk(r));
     if (r->day % YEAR_QUARTER == YEAR_QUARTER - 1) {
         q->state = year_weigh(r);
         q->caps = run_caps(r);
@@ -159,7 +166,7 @@ static struct mk_fault year_live(const struct coa_service *s, const struct workl
     struct run *r;
 
     meter.scaled = true;
-    r = run_open(s, w, NULL);
+    r = run_open(s, w, NULL, /* small= */ true);
     for (; r->day < days && run_is_well(r); r->day++)
         year_day(r, &q[mk_min(r->day / YEAR_QUARTER, 4)]);
     if (run_is_well(r) && days == YEAR_DAYS) {
@@ -188,7 +195,7 @@ static void test_a_year(void **state)
 
 static void test_the_first_release_is_wedged(void **state)
 {
-    static const char *const types[] = {"board"};
+    static const char *const types[] = {"board", "market", "reputation"};
 
     (void)state;
     for (size_t i = 0; i < MK_COUNT(types); i++) {

@@ -15,10 +15,11 @@
 /** All voices speak of n subjects, after which the surface must have so many more commits. */
 static void voices_use(struct run *r, unsigned n, unsigned surface, unsigned commits)
 {
+    const struct span_frame *frame = r->c->example.start.content;
     const uint64_t before = run_commits(r, surface);
 
     frame_all_say(r, frame_subjects(r, n), n);
-    run_pass(r, COA_MINUTE_MS);
+    run_pass(r, mk_max(COA_MINUTE_MS, frame->window));
     run_await(r, surface, before + commits, "what the voices said was not published");
 }
 
@@ -117,6 +118,20 @@ static void correlate_use(struct run *r, unsigned n)
     voices_use(r, n, CORRELATE_JOINED, 1);
 }
 
+/* The frame's own cap is the same for all, so the quick suite fills it for vote and reputation. */
+static const struct fill vote_fills[] = {
+    {"members", frame_add_member},
+    {"cases", frame_add_case, "window = \"1h\"", "window = \"1h\""},
+    {"labels", .slow = true},
+    {0},
+};
+static const struct fill shards_fills[] = {
+    {"members", frame_add_member, .slow = true}, {"blobs", .slow = true}, {0}};
+static const struct fill roll_fills[] = {
+    {"members", frame_add_member, .slow = true}, {"cards", .slow = true}, {0}};
+static const struct fill watchdog_fills[] = {{"members", frame_add_member, .slow = true}, {0}};
+static const struct fill correlate_fills[] = {{"members", frame_add_member, .slow = true}, {0}};
+
 const struct workload vote_workload = {FRAME_WORKLOAD("vote", vote)};
 const struct workload shards_workload = {FRAME_WORKLOAD("shards", shards)};
 const struct workload roll_workload = {FRAME_WORKLOAD("roll", roll)};
@@ -181,7 +196,30 @@ static void swarm_use(struct run *r, unsigned n)
     run_await(r, SWARM_FORECASTS, forecasts + n, "a question got no forecast");
 }
 
-const struct workload reputation_workload = {"reputation", reputation_use, frame_careless,
-                                             .begin = forecast_begin, .daily = frame_daily};
-const struct workload swarm_workload = {"swarm", swarm_use, frame_careless, .begin = forecast_begin,
-                                        .daily = frame_daily};
+static int forecast_add_question(struct run *r, const struct mk_key *writer)
+{
+    (void)writer;
+    forecast_judge(r, frame_subjects(r, MK_EVIDENCE_MAX), MK_EVIDENCE_MAX,
+                   (struct voice_event){voice_event_Ask,
+                                        .u.ask = {2, run_now_ms(r) + COA_DAY_MS, MK_STR("Rain?")}});
+    return 0;
+}
+
+static const struct fill reputation_fills[] = {
+    {"members", frame_add_member, .reserve = true},
+    {"open_questions", forecast_add_question},
+    {"past_questions", .slow = true},
+    {0},
+};
+static const struct fill swarm_fills[] = {
+    {"members", frame_add_member, .slow = true, .reserve = true},
+    {"cases open_questions", forecast_add_question},
+    {"past_questions", .slow = true},
+    {0},
+};
+
+const struct workload reputation_workload = {
+    "reputation",     reputation_use,          frame_careless,
+    reputation_fills, .begin = forecast_begin, .daily = frame_daily};
+const struct workload swarm_workload = {
+    "swarm", swarm_use, frame_careless, swarm_fills, .begin = forecast_begin, .daily = frame_daily};

@@ -20,7 +20,7 @@ struct fill {
      * ordinary use fills them, and the state must then stop growing. */
     int (*add)(struct run *r, const struct mk_key *writer);
     const char *small, *large; /* lines of its content: for seconds, and for the documented size */
-    bool slow;                 /* it takes more than seconds at any size */
+    bool slow;                 /* it is left to the long run */
     bool reserve;              /* the operator's add() must succeed when it is full */
 };
 
@@ -34,10 +34,12 @@ struct workload {
     const struct fill *fills;     /* ends with a zero; may be NULL */
     void (*begin)(struct run *r); /* once; may be NULL */
     void (*daily)(struct run *r); /* who comes, who goes, and what is left undone; may be NULL */
-    const char *content;          /* lines that are added to its example's content; may be NULL */
-    void (*edit)(struct mk_buf *example); /* other changes to it; may be NULL */
-    bool sourceless;   /* its driver would read the outside world, so use() plays that part */
-    const char *grows; /* why its state grows without a cap; NULL: it must level off */
+    void (*edit)(struct mk_buf *example); /* changes its example; may be NULL */
+    /** Its machine with small limits, where the content has no keys for them; may be NULL. */
+    int (*small)(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
+    const char *archive; /* a folder of the node's that is meant to grow; may be NULL */
+    bool sourceless;     /* its driver would read the outside world, so use() plays that part */
+    const char *grows;   /* why its state grows without a cap; NULL: it must level off */
 };
 
 /** The workload of a service; NULL: it has none. */
@@ -63,7 +65,8 @@ struct run {
 /** Founds the service's example with these further lines of content (may be NULL), waits for its
  * newest revision, and calls begin(). The simulator's operator takes the place of those it names.
  */
-struct run *run_open(const struct coa_service *s, const struct workload *w, const char *content);
+struct run *run_open(const struct coa_service *s, const struct workload *w, const char *content,
+                     bool small);
 void run_close(struct run *r);
 void run_tidy(struct run *r);
 /** Replaces the first `from` in a text, which must have one. */
@@ -79,7 +82,8 @@ bool run_must(struct run *r, int status);
 int run_send_bytes(struct run *r, const struct mk_key *sender, struct mk_bytes command);
 /** The same of a value of the service's `command` type. */
 int run_send(struct run *r, const struct mk_key *sender, const void *command);
-/** A new key calls add() until it is refused. It is trouble if it never is. */
+/** A new key calls add() until it is refused. It is trouble if it never is, or if the cost triples.
+ */
 void run_flood(struct run *r, int (*add)(struct run *r, const struct mk_key *writer));
 /** The last answer as a value, lent from scratch; all zero after trouble. */
 const void *run_answer(struct run *r, const struct mk_type *type);

@@ -10,13 +10,28 @@
     ADD(atlas)         \
     ADD(best_bid)      \
     ADD(board)         \
+    ADD(broker)        \
     ADD(chronicle)     \
     ADD(collections)   \
+    ADD(compute)       \
+    ADD(correlate)     \
+    ADD(fabric)        \
     ADD(feed)          \
     ADD(fleet)         \
+    ADD(intents)       \
+    ADD(ledger)        \
+    ADD(market)        \
     ADD(oracle)        \
     ADD(price_feed)    \
+    ADD(price_oracle)  \
     ADD(randomness)    \
+    ADD(reputation)    \
+    ADD(roll)          \
+    ADD(shards)        \
+    ADD(signer)        \
+    ADD(swarm)         \
+    ADD(vote)          \
+    ADD(watchdog)      \
     /* the end */
 /* clang-format on */
 
