@@ -78,7 +78,7 @@ spec:
             timeoutSeconds: 5
           resources: # no CPU limit: a throttled leader misses its heartbeats
             requests: {cpu: 250m, memory: 256Mi}
-            limits: {memory: 1Gi}
+            limits: {memory: 1Gi} # docs/kubernetes.md says when to raise it
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

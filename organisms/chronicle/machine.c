@@ -140,14 +140,14 @@ static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
 {
     const struct mk_peer *sender = mk_apply_sender(a);
     bool revised = m->machine.revision > 0;
-    size_t reserved = e->kind.tag == chronicle_kind_Published ? 0 : MACHINE_SEAL_ROOM;
+    size_t room = e->kind.tag == chronicle_kind_Published ? MACHINE_SEAL_ROOM : 0;
     uint64_t earlier = chronicle_log_find(&m->log, e);
     struct mk_fault fault;
 
     if (earlier != CHRONICLE_NOWHERE)
         return mk_refuse(a, "author_nonce: this author used it in entry %" PRIu64,
                          chronicle_log_seq(&m->log, earlier));
-    if ((!revised && m->log.bytes + reserved >= CHRONICLE_LOG_MAX) || e->seq == 0)
+    if ((!revised && m->log.bytes >= m->limits.segment + room) || e->seq == 0)
         return mk_refuse(a, "log: this segment is full; continue it with `chronicle seal`");
     if (chronicle_entry_check(e, &m->log.module, &fault) != 0)
         return mk_refuse(a, "%.150s", fault.text);
@@ -229,8 +229,7 @@ static void machine_caps(const struct mk_machine *base, const struct mk_surfaces
 
     (void)s;
     if (base->revision == 0)
-        mk_caps_put(io, (struct mk_cap){"segment_bytes", m->log.bytes,
-                                        CHRONICLE_LOG_MAX - MACHINE_SEAL_ROOM, false,
+        mk_caps_put(io, (struct mk_cap){"segment_bytes", m->log.bytes, m->limits.segment, false,
                                         "upgrade every member"});
     else
         mk_caps_put(io, chronicle_window_cap(m));
@@ -393,7 +392,8 @@ int chronicle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                           struct mk_fault *reterr)
 {
     static const struct chronicle_limits limits = {CHRONICLE_KEEP, MACHINE_PATIENCE,
-                                                   MACHINE_BACKLOG, CHRONICLE_NONCE_SPAN};
+                                                   MACHINE_BACKLOG, CHRONICLE_NONCE_SPAN,
+                                                   CHRONICLE_LOG_MAX - MACHINE_SEAL_ROOM};
 
     return chronicle_machine_new_within(ret, s, &limits, reterr);
 }

@@ -26,12 +26,13 @@ struct chronicle_round {
     size_t n;
 };
 
-/** Rules of revision 1. The first three are bytes of entries in memory. */
+/** Part of the rules. The first three are bytes of entries in memory. */
 struct chronicle_limits {
     uint64_t keep;     /* that stay when every member has stored the rest */
     uint64_t patience; /* that stay when only a majority has */
     uint64_t backlog;  /* at which authors are refused */
     uint32_t span;     /* of chronicle_nonces */
+    uint64_t segment;  /* bytes at which revision 0 takes nothing but a seal */
 };
 
 #define CHRONICLE_CLASSES 1024u

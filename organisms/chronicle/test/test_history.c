@@ -39,7 +39,7 @@ static struct chronicle_machine *machine_of(struct mk_machine *m)
 static int tight_machine(struct mk_machine **ret, const struct coa_start *s,
                          struct mk_fault *reterr)
 {
-    const struct chronicle_limits limits = {1, 64u << 10, 40u << 10, 8};
+    const struct chronicle_limits limits = {1, 64u << 10, 40u << 10, 8, 80u << 10};
 
     return chronicle_machine_new_within(ret, s, &limits, reterr);
 }
@@ -95,16 +95,17 @@ static void cosign_all(struct twins *t)
     }
 }
 
-static void test_a_bundle_goes_once_it_is_cosigned_and_stored(void **state)
+static void test_a_full_segment_goes_on_and_drops_what_is_stored(void **state)
 {
     struct twins *t = tight_twins();
 
     (void)state;
-    while (log_of(t)->size < 60) /* more than the backlog, and fewer than the nonces */
+    while (log_of(t)->bytes < 80u << 10) /* twice the backlog */
         append(t, &t->stranger, 1400, NULL);
+    append(t, &t->operator_, 0, "segment is full");
     report(t, &t->members[0], 0, "");
     twins_revise(t);
-    while (log_of(t)->size < 100)
+    while (log_of(t)->size < 150)
         append(t, &t->stranger, 0, NULL);
     while (log_of(t)->size <= TLOG_WIDTH)
         append(t, &t->members[0], 0, NULL);
@@ -365,7 +366,7 @@ static void test_a_backlog_drains_and_a_small_snapshot_follows(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_bundle_goes_once_it_is_cosigned_and_stored),
+        cmocka_unit_test(test_a_full_segment_goes_on_and_drops_what_is_stored),
         cmocka_unit_test(test_while_nothing_is_stored_no_author_takes_all_the_room),
         cmocka_unit_test(test_nobody_replays_an_entry_whose_nonce_is_forgotten),
         cmocka_unit_test(test_the_log_goes_on_through_faults_in_level_memory),
