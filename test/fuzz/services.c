@@ -111,14 +111,17 @@ void fuzz_make_service_log(struct fuzz_random *r, struct mk_buf *out)
     script_make(services_choose(r, out), 2, r, out);
 }
 
-/** Restores a new machine and takes its snapshot. */
-static bool services_restore(const struct coa_service *s, struct mk_bytes in, struct mk_buf *out)
+/** Restores a new machine and takes its snapshot. head: the service, and whether it is revised. */
+static bool services_restore(const uint8_t head[2], struct mk_bytes in, struct mk_buf *out)
 {
+    const struct coa_service *s = services_pick(head[0]);
     struct mk_fault fault;
     struct mk_machine *m;
     bool taken;
 
     FUZZ_CHECK(s->machine(&m, services_start(s), &fault) == 0);
+    for (struct mk_machine *layer = m; layer != NULL; layer = layer->inner)
+        layer->revision = head[1] % 2 == 1 ? layer->ops->revision : 0;
     taken = m->ops->restore != NULL ? m->ops->restore(m, in, &fault) == 0 : in.n == 0;
     if (taken && m->ops->snapshot != NULL)
         m->ops->snapshot(m, out);
@@ -129,10 +132,10 @@ static bool services_restore(const struct coa_service *s, struct mk_bytes in, st
 bool fuzz_service_snapshot(const uint8_t *p, size_t n)
 {
     struct mk_buf first = {0}, second = {0};
-    bool taken = n > 0 && services_restore(services_pick(p[0]), MK_BYTES(p + 1, n - 1), &first);
+    bool taken = n > 1 && services_restore(p, MK_BYTES(p + 2, n - 2), &first);
 
     if (taken) {
-        FUZZ_CHECK(services_restore(services_pick(p[0]), mk_buf_bytes(&first), &second));
+        FUZZ_CHECK(services_restore(p, mk_buf_bytes(&first), &second));
         FUZZ_CHECK(mk_bytes_eq(mk_buf_bytes(&first), mk_buf_bytes(&second)));
     }
     mk_buf_done(&first);
@@ -143,10 +146,12 @@ bool fuzz_service_snapshot(const uint8_t *p, size_t n)
 void fuzz_make_service_snapshot(struct fuzz_random *r, struct mk_buf *out)
 {
     const struct coa_service *s = services_choose(r, out);
-    struct twins *t = twins_open(s, NULL);
+    bool revised = fuzz_u64(r) % 2 == 1;
+    struct twins *t = revised ? twins_open(s, NULL) : twins_open_unrevised(s, NULL);
     struct mk_buf script = {0}, snapshot = {0};
     const struct mk_machine *m;
 
+    mk_buf_put_u8(out, revised);
     script_make(s, 4, r, &script);
     script_play(t, mk_buf_bytes(&script));
     m = mk_state_machine(t->plain);

@@ -147,12 +147,19 @@ static void test_a_hidden_divergence_is_named(void **state)
 static void test_a_cut_log_begins_with_its_snapshot(void **state)
 {
     struct cluster *c = written(&(struct cluster_options){.seed = 7, .snapshot_entries = 20}, 70);
-    struct mk_replay *a = replay_of(c, 0), *b = replay_of(c, 1), *other;
+    struct mk_replay *a = replay_of(c, 0), *b, *other;
     struct mk_replay_step x, y;
     const struct mk_replay_step *v;
     struct mk_fault fault;
 
     (void)state;
+    if (mk_replay_steps(a, &v) == 0) { /* the snapshot fell on the last entry */
+        mk_replay_close(a);
+        assert_int_equal(cluster_set(c, "k", "k", 5000), 0);
+        assert_true(cluster_until_equal(c, 20000));
+        a = replay_of(c, 0);
+    }
+    b = replay_of(c, 1);
     assert_true(mk_replay_snapshot(a) >= 40);
     assert_true(mk_replay_steps(a, &v) > 0);
     assert_int_equal(v[0].index, mk_replay_snapshot(a) + 1);
