@@ -19,7 +19,9 @@ extern "C" {
 #define MARKET_BIDS_MAX 128u   /* of one lot */
 #define MARKET_AMOUNT_MAX (1ull << 40)
 #define MARKET_OPEN_MAX_MS (30 * COA_DAY_MS) /* for which a lot takes bids */
-#define MARKET_WITHDRAWALS_MAX 256u          /* lots that one WithdrawAll takes */
+/** Lots that one WithdrawAll takes; few, so that the proof of all its commits fits into an answer.
+ */
+#define MARKET_WITHDRAWALS_MAX 32u
 
 #define MARKET_CLEARING_TABLE(F, S) \
     F(S, First, 0)                  \

@@ -32,7 +32,7 @@ _COMMAND = type_of('MarketCommand(Post=0{nonce:u64,%s},Bid=1{lot:id,entries:%s,s
 _SEALED = type_of('Sealed{lot:id,peer:peer,salt:id,entries:%s}' % _ENTRIES)
 _TERMS = type_of('MarketTerms{clearing:u8,sealed:bool,opening:u64,settling:u64,bound:u64,cadence_ms:u32,events:u64}')
 _ENTRIES_MAX, _AMOUNT_MAX = 16, 1 << 40
-_OPEN_MAX_MS, _WITHDRAWALS_MAX = 30 * 86_400_000, 256
+_OPEN_MAX_MS, _WITHDRAWALS_MAX = 30 * 86_400_000, 32
 _WITHDRAWAL_POLL_S = 10
 _STATES = ('Open', 'Cleared', 'Withdrawn')
 _NO_ID = '0' * 64

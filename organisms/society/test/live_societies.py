@@ -108,7 +108,7 @@ def withdrawals(up, stack):
     assert 'within 30 days' in run(*market('post', '--for', '31d'))[2]
     assert ask(*market('withdraw', '--lot', lot)) == {'withdrawn': 1}
     for sweep in seller.withdraw_all, lambda: ask(*market('withdraw', '--poster', seller.bond.agent.peer))['withdrawn']:
-        assert len({seller.post(3600) for _ in range(3)}) == sweep()
+        assert len({seller.post(3600) for _ in range(300)}) == sweep()
 
 
 def voice(up, stack, name, stream, role, observers=('reputation', 'lenient', 'swarm')):
