@@ -132,44 +132,98 @@ static bool bid_note_items(struct door_call *c, json_t *note, const struct marke
     return true;
 }
 
-static void bid_place(struct door_call *c, const struct door_found *lot,
-                      const struct market_event *e)
+/* The lot that the argument `lot` names; lent for this step. */
+struct lot {
+    struct door_surface *rounds;
+    struct mk_id id;
+    struct market_posted posted;
+    struct door_found found; /* its Posted; or, for an id, the present state of the map `lots` */
+    uint64_t from;           /* its Cleared comes after this index of `rounds` */
+};
+
+static bool bid_find_posted(struct door_call *c, struct lot *ret)
 {
-    const struct market *terms = bid_terms(lot->surface);
-    const struct market_posted *posted = &e->event.u.posted;
+    struct market_event e;
+
+    if (!door_find(c, &ret->found, "lot", json_object_get(c->arguments, "lot")))
+        return false;
+    if (bid_terms(ret->found.surface) == NULL ||
+        mk_decode(&e, &market_event_type, ret->found.payload, &c->arena, NULL) != 0 ||
+        e.event.tag != market_step_Posted)
+        return door_fail(c, "argument", "lot: its id, or the ref of a Posted item of %s",
+                         bid_target(c->door)->name);
+    *ret =
+        (struct lot){ret->found.surface, e.lot, e.event.u.posted, ret->found, ret->found.ref.index};
+    return true;
+}
+
+/* A lot can be open for longer than `rounds` keeps its Posted, but the map has it. */
+static bool bid_find_listed(struct door_call *c, struct lot *io)
+{
+    const struct door_catalog *catalog = &c->door->catalog;
+
+    for (struct door_surface *s = catalog->surfaces; s != NULL; s = s->next) {
+        struct door_surface *lots =
+            bid_terms(s) != NULL
+                ? door_surface_like(catalog, s->component, &market_all_surfaces[MARKET_LOTS])
+                : NULL;
+        struct market_listing listing;
+        struct mk_bytes value;
+
+        if (lots == NULL)
+            continue;
+        if (!door_need_current(c, lots) || !door_need(c, s))
+            return false;
+        if (mk_archive_get(door_present(lots), MK_ID_BYTES(&io->id), &value) == 0 &&
+            mk_decode(&listing, &market_listing_type, value, &c->arena, NULL) == 0) {
+            const struct mk_head *head = mk_archive_head(door_present(lots));
+
+            *io = (struct lot){
+                s,
+                io->id,
+                listing.posted,
+                {.surface = lots, .ref.index = head->index, .pointer.commit = head->commit},
+                mk_archive_status(s->archive)->last};
+            return true;
+        }
+    }
+    return door_fail(c, "not_found", "lot: no market lists that id");
+}
+
+static void bid_place(struct door_call *c, const struct lot *lot)
+{
+    const struct market *terms = bid_terms(lot->rounds);
     uint64_t due = terms->sealed ? mk_wall_ms(c->door->loop) + LOT_MAX_MS : 0;
-    json_t *note = json_pack("{s:s,s:o,s:I,s:I,s:I}", "market", lot->surface->name, "lot",
-                             web_json_hex(MK_ID_BYTES(&e->lot)), "from", (json_int_t)lot->ref.index,
-                             "closes", (json_int_t)posted->closes, "due", (json_int_t)due);
-    bool valid = bid_is_numbered(terms) ? bid_note_items(c, note, terms, posted->units)
+    json_t *note = json_pack("{s:s,s:o,s:I,s:I,s:I}", "market", lot->rounds->name, "lot",
+                             web_json_hex(MK_ID_BYTES(&lot->id)), "from", (json_int_t)lot->from,
+                             "closes", (json_int_t)lot->posted.closes, "due", (json_int_t)due);
+    bool valid = bid_is_numbered(terms) ? bid_note_items(c, note, terms, lot->posted.units)
                                         : bid_note_units(c, note, terms);
 
     if (!valid)
         json_decref(note);
-    else if (door_act_begin(c, note, lot))
-        bid_send(c, lot->surface, terms->sealed);
+    else if (door_act_begin(c, note, &lot->found))
+        bid_send(c, lot->rounds, terms->sealed);
 }
 
 static void bid_step(struct door_call *c)
 {
-    struct market_event e;
-    struct door_found lot;
+    struct lot lot = {.id = web_get_id(c->arguments, "lot")};
+    const struct door_found *found = &lot.found;
 
-    if (!door_find(c, &lot, "lot", json_object_get(c->arguments, "lot")))
+    if (!(mk_id_is_zero(&lot.id) ? bid_find_posted(c, &lot) : bid_find_listed(c, &lot)))
         return;
     if (c->sent && c->status != 0)
-        door_fail_by(c, lot.surface->component, c->status, &c->fault);
+        door_fail_by(c, lot.rounds->component, c->status, &c->fault);
     else if (c->sent || json_is_true(json_object_get(c->record, "opened")))
-        c->result = json_pack("{s:o}", "ref", door_ref_at(lot.surface, lot.ref.index));
-    else if (bid_terms(lot.surface) == NULL ||
-             mk_decode(&e, &market_event_type, lot.payload, &c->arena, NULL) != 0 ||
-             e.event.tag != market_step_Posted)
-        door_fail(c, "argument", "lot: the ref of a Posted item of %s", bid_target(c->door)->name);
-    else if (bid_terms(lot.surface)->frame.clock.tag == coa_clock_Tick &&
-             bid_ticks(c->door, bid_terms(lot.surface)) == NULL)
+        c->result =
+            json_pack("{s:o}", "ref",
+                      door_ref(found->surface->name, found->ref.index, &found->pointer.commit));
+    else if (bid_terms(lot.rounds)->frame.clock.tag == coa_clock_Tick &&
+             bid_ticks(c->door, bid_terms(lot.rounds)) == NULL)
         door_fail(c, "refused", "the market goes by an Almanac that this coalition does not ship");
     else
-        bid_place(c, &lot, &e);
+        bid_place(c, &lot);
 }
 
 static bool bid_was_cleared(struct door_call *c, const struct door_surface *rounds)

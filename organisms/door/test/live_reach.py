@@ -66,6 +66,9 @@ def numbered(folder):
             assert 'per_act' in door.fails('mandate', 'bid', once='a', lot=lots['fund'], **bid)['what']
             door.tool('bid', once='a', lot=lots['match'], **bid)
             assert door.tool('overview')['you']['left_today_microusd'] == 10000 - 70
+            door.fails('not_found', 'bid', once='b', lot='ab' * 32, **bid)
+            lot = posted_lot(up, 'match', '1h', '--units', '3')
+            assert until(lambda: door.value('bid', once='b', lot=lot, **bid)['ref'], 'the listing').startswith('match:lots#')
             for seconds in 2, 8, 32:  # a slow machine misses a short lot
                 lot, ref = post(up, door, 'items', f'{seconds}s')
                 if 'ref' in door.value('bid', once=lot, lot=ref, **bid):
