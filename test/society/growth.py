@@ -16,6 +16,8 @@ DAY_S = 86_400
 LEAST_SAMPLES = 10
 HEAP_SLACK, DESCRIPTOR_SLACK, STORE_SLACK = MIB, 4, 8 * MIB  # the last is two segments of a log
 ENTRY_BYTES, COMMIT_BYTES, COPY_BYTES = 256, 512, 1024  # in memory: of a log, of a history, of a reader's copy
+# An agent is the only member of its own component, and has no metrics. While it is observed it logs its time every 5 s.
+ACT_BYTES, TIME_ENTRY_S, SNAPSHOT_ENTRIES = 3072, 5, 65_536  # an act: its record, its log entry and its commit
 STORE_MAX = 512 * MIB  # a snapshot is due at 256 MiB of entries at the latest, and 64 MiB stay below it
 SEARCHER_SLOTS, SLOT_BYTES = 256, 24 << 10  # it keeps the lattice's last commits, with their sealed bundles
 JOURNALS_A_DAY = 64 * MIB
@@ -55,8 +57,10 @@ class Run:
         commits = self.commits[sample['at_s']]
         slots = min(commits['dev.unseal'], SEARCHER_SLOTS) if sample['name'] == 'searcher' else 0
         copies = sum(commits[component] for component in COPIES.get(sample['name'], ()))
-        return (min(sample.get('written', 0), sample['store']) + ENTRY_BYTES * sample.get('entries', 0) +
-                COMMIT_BYTES * sample.get('retained', 0) + COPY_BYTES * copies + SLOT_BYTES * slots)
+        own = min(sample['at_s'] // TIME_ENTRY_S, SNAPSHOT_ENTRIES) if 'acts' in sample else 0
+        return (min(sample.get('written', 0), sample['store']) + ENTRY_BYTES * (sample.get('entries', 0) + own) +
+                COMMIT_BYTES * sample.get('retained', 0) + COPY_BYTES * copies + SLOT_BYTES * slots +
+                ACT_BYTES * sample.get('acts', 0))
 
     def allowance(self, name):
         """The highest need counts, because malloc seldom gives memory back."""

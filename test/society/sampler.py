@@ -8,6 +8,7 @@ import threading
 import time
 from pathlib import Path
 
+from growth import DAY_S
 from node_bed import fetch
 
 RETAINED_COMMITS = 65_536  # of a surface, unless it declares fewer
@@ -34,6 +35,12 @@ def of_folder(folder):
             if path.is_file():
                 sizes['journals' if JOURNAL.search(str(path.relative_to(folder))) else 'store'] += path.stat().st_size
     return sizes
+
+
+def of_home(home):
+    """The finished acts of the last day, which an agent keeps so that it can answer a repeated call."""
+    records = map(json.loads, re.findall(r'(?m)^.*"outcome":.*\n', (home / 'acts.jsonl').read_text()))
+    return {'acts': sum(record['at'] / 1000 > time.time() - DAY_S for record in records)}
 
 
 def of_node(url):
@@ -80,6 +87,7 @@ class Sampler(threading.Thread):
                 for name, pid, folder, url in self.processes():
                     with contextlib.suppress(OSError):  # the verdict notices a process whose samples end
                         sample = {**of_process(pid), **of_folder(folder), **(of_node(url) if url else {})}
+                        sample.update(of_home(folder) if name in self.story.forecasters else {})
                         print(json.dumps({'at_s': at, 'name': name, **sample}), file=file)
                 self.stopping.wait(self.every_s)
 

@@ -11,7 +11,7 @@ STEADY = {'pid': 7, 'heap': 10 * MIB, 'descriptors': 40, 'store': 4 * MIB, 'jour
 def verdict(minutes=1440, **added):
     """Of a node that lives so long in a day. added: what each minute has more than a steady node."""
     other = [{**STEADY, 'name': 'other', 'at_s': 60 * m} for m in range(1440)]
-    node = [{**other[m], 'name': 'node', **{key: STEADY[key] + more(m) for key, more in added.items()}} for m in range(minutes)]
+    node = [{**other[m], 'name': 'node', **{key: STEADY.get(key, 0) + more(m) for key, more in added.items()}} for m in range(minutes)]
     return Run(other + node).verdict('node')
 
 
@@ -30,6 +30,12 @@ def healthy():
     assert verdict(written=written, store=log, heap=log) in ('flat', 'by design')
 
 
+def agents():
+    """an agent may keep its own log and a day's acts, and no more"""
+    assert verdict(acts=lambda m: m, heap=lambda m: 5500 * m) == 'by design'
+    assert verdict(acts=lambda m: m, heap=lambda m: 9000 * m) == 'FAILED: memory'
+
+
 def leaks():
     """each kind of leak is named, also beside a busy log"""
     assert verdict(heap=lambda m: 2000 * m) == 'FAILED: memory'
@@ -45,4 +51,4 @@ def endings():
     assert verdict(minutes=1000) == verdict(pid=lambda m: m > 1000) == 'FAILED: it ended'
 
 
-sys.exit(play([healthy, leaks, endings]))
+sys.exit(play([healthy, agents, leaks, endings]))
