@@ -41,7 +41,8 @@ struct mk_time {
 struct mk_time mk_bond_time(const struct mk_bond *b);
 /** Blocks until the time is sure, and follows that surface (borrowed) meanwhile. That takes no time
  * on a busy bond, about a second on an idle committee, and about six if the wall clock is far off.
- * Fails as mk_bond_wait(), or with MK_ETIMEDOUT: machine time stands still. */
+ * A client that may not read the surface gets an unsure time. Fails as mk_bond_wait(), as the
+ * surface ends, or with MK_ETIMEDOUT: machine time stands still. */
 int mk_bond_time_wait(struct mk_bond *b, struct mk_time *ret, const struct mk_surface_spec *spec,
                       uint32_t timeout_ms, struct mk_fault *reterr);
 /** Tells the bond of a machine time that came in an answer. It notes those of certificates itself.

@@ -4,7 +4,7 @@ organisms_src += files('access.c', 'admission.c', 'auction.c', 'card.c', 'challe
 organisms_headers += ['compute/access.h', 'compute/admission.h', 'compute/card.h', 'compute/client.h',
                       'compute/compute.h', 'compute/courier.h', 'compute/provider.h', 'compute/remote.h']
 organisms_tests += {'compute': files('test/auction.c', 'test/bed.c', 'test/rules.c', 'test/scenes.c'),
-                    'compute_requests': files('test/bed.c', 'test/requests.c')}
+                    'compute_revision': files('test/bed.c', 'test/revision.c')}
 organisms_live += {'compute': files('test/live_compute.py'),
                    'compute_provider': files('test/live_provider.py')}
 organisms_vectors += files('test/vectors.c')

@@ -2,6 +2,8 @@
 #include "compute/client.h"
 #include "door/internal.h"
 
+#include <mosaik/text.h>
+
 static uint32_t rent_seconds(const struct door *d)
 {
     return (uint32_t)(d->home.life.grant / 1000);
@@ -76,13 +78,32 @@ void door_quote(struct door_call *c)
         (json_int_t)compute_unit_ms(&((const struct coa_compute_content *)module.content)->clock));
 }
 
+/* A module at revision 0 takes no needs, and may know this request without them. */
+static bool rent_refuses_needs(const struct door_call *c)
+{
+    const struct mk_str rule = mk_str_of(c->fault.text);
+
+    return c->sent && c->status == MK_EREFUSED && json_object_get(c->scratch, "plain") == NULL &&
+           (mk_str_starts(rule, "command:") || mk_str_starts(rule, "nonce:"));
+}
+
 void door_rent(struct door_call *c)
 {
     struct door_surface *s = rent_providers(c);
     struct compute_command command = {compute_command_Submit};
 
+    if (rent_refuses_needs(c)) {
+        json_object_set_new(c->scratch, "plain", json_true());
+        c->sent = false;
+    }
     if (s == NULL || door_was_sent(c, s->component))
         return;
     command.u.submit = rent_request(c, &s->component->reference.deployment);
+    if (json_object_get(c->scratch, "plain") == NULL) {
+        command = (struct compute_command){
+            compute_command_SubmitNeeds,
+            .u.submit_needs = {command.u.submit, {.avoid_unserved = true}}};
+        compute_command_sign(&command, &s->component->reference.deployment, &c->door->key);
+    }
     door_send(c, s->component, &compute_command_type, &command);
 }

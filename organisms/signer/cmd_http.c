@@ -3,6 +3,7 @@
 #include "signer/commands.h"
 #include "web/http.h"
 
+#include <mosaik/clock.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/world.h>
 #include <string.h>
@@ -215,7 +216,7 @@ static void http_info(struct exchange *x, const struct served *beacon)
 static void http_round(struct exchange *x, const struct served *beacon)
 {
     struct randomness_chain chain = signer_beacon_chain(beacon->key);
-    uint64_t round = 0, now = mk_wall_ms(x->server->loop), ready_ms;
+    uint64_t round = 0, now = mk_bond_time(signer_client_bond(beacon->client)).ms, ready_ms;
     struct mk_buf body = {0};
 
     if (!mk_str_is(x->path, "latest") && mk_str_u64(&round, x->path, UINT64_MAX) != 0) {

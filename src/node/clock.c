@@ -104,9 +104,24 @@ bool mk_bond_clock_warning(const struct mk_bond *b, struct mk_fault *ret)
     return true;
 }
 
-static bool clock_is_sure(void *bond)
+/* --- waiting ---------------------------------------------------------------------------------- */
+
+struct clock_wait {
+    struct mk_bond *bond;
+    int ended; /* how the surface that is followed has ended; 0: it has not */
+    struct mk_fault why;
+};
+
+static bool clock_wait_is_over(void *arg)
 {
-    return mk_bond_time(bond).sure;
+    const struct clock_wait *w = arg;
+
+    return w->ended != 0 || mk_bond_time(w->bond).sure;
+}
+
+static void clock_wait_end(struct clock_wait *w, int status, const struct mk_fault *fault)
+{
+    w->ended = mk_fault(&w->why, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
 }
 
 static void clock_skip_item(struct mk_feed *f, uint64_t index, struct mk_bytes item)
@@ -116,37 +131,54 @@ static void clock_skip_item(struct mk_feed *f, uint64_t index, struct mk_bytes i
     (void)item;
 }
 
-/* The wait then runs into its deadline, as it does for any time that stands still. */
 static void clock_feed_ended(struct mk_feed *f, int status, const struct mk_fault *fault)
 {
-    if (fault != NULL)
-        mk_fault(mk_feed_owner(f), status, "%s", fault->text);
+    clock_wait_end(mk_feed_owner(f), status, fault);
+}
+
+static void clock_map_ended(struct mk_map *m, int status, const struct mk_fault *fault)
+{
+    clock_wait_end(mk_map_owner(m), status, fault);
+}
+
+static int clock_follow(struct clock_wait *w, const struct mk_surface_spec *spec,
+                        uint32_t timeout_ms)
+{
+    static const struct mk_feed_cbs feed_cbs = {.item = clock_skip_item, .ended = clock_feed_ended};
+    static const struct mk_map_cbs map_cbs = {.ended = clock_map_ended};
+    struct mk_feed *feed = NULL;
+    struct mk_map *map = NULL;
+    int rv = spec->kind == MK_SURFACE_STREAM
+                 ? mk_feed_open(w->bond, &feed, spec, &(struct mk_feed_options){MK_FEED_NEWEST},
+                                &feed_cbs, w)
+                 : mk_map_open(w->bond, &map, spec, &map_cbs, w);
+
+    if (rv != 0)
+        clock_wait_end(w, rv, NULL);
+    else if (!mk_loop_run_until(w->bond->network->env, clock_wait_is_over, w, timeout_ms))
+        w->ended =
+            mk_fault(&w->why, MK_ETIMEDOUT,
+                     "its time stands still, so it may lack a majority; see `coalition status`");
+    mk_feed_close(feed);
+    mk_map_close(map);
+    return mk_bond_time(w->bond).sure ? 0 : w->ended;
 }
 
 int mk_bond_time_wait(struct mk_bond *b, struct mk_time *ret, const struct mk_surface_spec *spec,
                       uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    static const struct mk_feed_cbs cbs = {.item = clock_skip_item, .ended = clock_feed_ended};
     struct mk_env *e = b->network->env;
     const uint64_t deadline_ns = mk_clock(e) + timeout_ms * MK_MS;
-    struct mk_fault why = {"it may lack a majority; check `coalition status`"};
-    struct mk_feed *feed = NULL;
-    struct mk_map *map = NULL;
-    int rv = clock_is_sure(b) ? 0 : mk_bond_wait(b, timeout_ms, reterr);
+    struct clock_wait w = {b};
+    int rv = clock_wait_is_over(&w) ? 0 : mk_bond_wait(b, timeout_ms, reterr);
 
-    if (rv == 0 && !clock_is_sure(b))
-        rv = spec->kind == MK_SURFACE_STREAM
-                 ? mk_feed_open(b, &feed, spec, &(struct mk_feed_options){MK_FEED_NEWEST}, &cbs,
-                                &why)
-                 : mk_map_open(b, &map, spec, NULL, NULL);
-    if (rv == 0 && !clock_is_sure(b) &&
-        !mk_loop_run_until(e, clock_is_sure, b, mk_request_left(e, deadline_ns) + 1))
-        rv = mk_fault(reterr, MK_ETIMEDOUT,
-                      "%.*s: its time was not seen running within %u ms: %.200s",
-                      (int)b->reference.label.n, b->reference.label.p, timeout_ms, why.text);
-    mk_feed_close(feed);
-    mk_map_close(map);
-    if (rv == 0)
-        *ret = mk_bond_time(b);
-    return rv;
+    if (rv != 0)
+        return rv;
+    if (!clock_wait_is_over(&w))
+        rv = clock_follow(&w, spec, mk_request_left(e, deadline_ns) + 1);
+    if (rv != 0 && rv != MK_EREFUSED) /* a writer that may not read has only its wall clock */
+        return mk_fault(reterr, rv, "%.*s: %.300s", (int)b->reference.label.n, b->reference.label.p,
+                        w.why.text);
+    *ret = mk_bond_time(b);
+    return 0;
 }

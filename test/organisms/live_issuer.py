@@ -4,9 +4,11 @@
   live_issuer.py PROGRAM
 """
 import json
+import re
 import signal
 import subprocess
 import time
+import urllib.request
 from pathlib import Path
 
 import mosaik
@@ -30,7 +32,7 @@ def requests(folder):
     ben = new_key(folder, 'ben')
     acl = f'acl = [{{ require = "peers", peers = {json.dumps(sorted([ann, mosaik.peer_of(secret)]))} }}]'
     write(folder, 'ticket_issuer.settings.toml', 'max_life = "30d"\nrenew_list = "1s"\n')
-    with Running(folder, write(folder, 'gated.toml', GATED.replace('acl = []', acl))) as up:
+    with Running(folder, write(folder, 'gated.toml', GATED.replace('acl = []', acl)), '--http') as up:
         def request(name, *options):
             return ('tickets', 'request', up.dir, '--aud', 'atlas', '--key', f'{folder}/{name}.key',
                     '-o', f'{folder}/{name}.ticket', *WAIT, *options)
@@ -48,6 +50,9 @@ def requests(folder):
         assert read()[0] == 0
         operator = (up.dir, '--key', up.key, *WAIT)
         assert [t['jti'] for t in facts('tickets', 'list', *operator)['tickets']] == [jti]
+        scrapes = ''.join(urllib.request.urlopen(m['http'] + '/metrics', timeout=PATIENCE).read().decode()
+                          for m in up.members.values())
+        assert re.search(r'cap_used\{component="issuer",.*"tickets_in_fullest_shard".*\} [1-9]', scrapes)
         assert facts('tickets', 'request', *operator, '--aud', 'atlas', '--sub', ben)['claims']['sub'] == ben
 
         version = facts('tickets', 'revoke', *operator, '--sub', ann)['version']

@@ -32,6 +32,7 @@ endforeach
 
 organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}
 organisms_live += {'modules': files('live_modules.py')}
+organisms_heavy += {'clock': files('live_clock.py')}
 organisms_heavy += {'backup': files('live_backup.py')}
 organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
 organisms_live += {'day_growth': files('../society/test_growth.py')}
@@ -46,8 +47,9 @@ organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 't
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
   foreach name, script : organisms_live + organisms_heavy + organisms_long
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
-    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe, adaptive_exe],
-         env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path()], protocol: 'tap',
+    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe, adaptive_exe, clock_shift],
+         env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path(),
+                                            'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
          priority: name in organisms_first ? 2 : 0,
          suite: name in organisms_long ? ['live', 'nightly'] : suites,
          timeout: name in organisms_long ? 1800 : 600)

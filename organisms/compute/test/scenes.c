@@ -281,6 +281,49 @@ void test_top_up_leaves_no_gap_and_backs_off(void **state)
     scene_close();
 }
 
+/* The machine as a build without revisions has it. */
+static int scene_unrevised_machine(struct mk_machine **ret, const struct coa_start *s,
+                                   struct mk_fault *reterr)
+{
+    static struct mk_machine_ops ops;
+    int rv = compute_service.machine(ret, s, reterr);
+
+    assert_int_equal(rv, 0);
+    ops = *(*ret)->ops;
+    ops.revision = 0;
+    (*ret)->ops = &ops;
+    return 0;
+}
+
+void test_a_renter_does_without_revision_1(void **state)
+{
+    struct coa_service unrevised = compute_service;
+    struct compute_renter *renters[2];
+    struct tally tally = {0};
+
+    (void)state;
+    unrevised.machine = scene_unrevised_machine;
+    w = world_new(1);
+    c = sim_committee_open(w, &(struct sim_committee_options){&unrevised});
+    bed_module = c->reference.deployment;
+    world_run(w, 4000);
+    SEND(bed_card(1, 2, 1, scene_now()));
+    for (unsigned required = 0; required < 2; required++) {
+        renters[required] = scene_rent(&tally, 0);
+        assert_int_equal(compute_renter_need(renters[required],
+                                             &(struct compute_needs){{&MK_STR("direct.v1"), 1}},
+                                             required, NULL),
+                         0);
+    }
+    world_run(w, 5000);
+    assert_int_equal(tally.asked, 2);
+    assert_int_equal(tally.granted, 1);
+    assert_int_equal(mk_map_count(sim_committee_surfaces(c), COMPUTE_REQUESTS), 1);
+    compute_renter_close(renters[0]);
+    compute_renter_close(renters[1]);
+    scene_close();
+}
+
 void test_closing_withdraws_the_request(void **state)
 {
     (void)state;
