@@ -83,6 +83,10 @@ static const struct fill fills[] = {
     {0},
 };
 
-const struct workload chronicle_workload = {
-    "chronicle",       chronicle_use, chronicle_careless, fills, .small = chronicle_small,
-    .archive = HISTORY};
+const struct workload chronicle_workload = {"chronicle",
+                                            chronicle_use,
+                                            chronicle_careless,
+                                            fills,
+                                            .small = chronicle_small,
+                                            .archives = {HISTORY, "chronicle/"},
+                                            .grows = "it keeps 65 bytes of each 256 entries"};

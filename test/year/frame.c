@@ -174,13 +174,15 @@ void frame_all_say(struct run *r, const struct mk_id *subjects, unsigned n)
 void frame_daily(struct run *r)
 {
     struct frame *f = r->own;
-    struct frame_member *leaving = &f->voices[(r->day + 1) % f->n_voices];
 
     run_must(r, frame_renew(r, &f->voices[r->day % f->n_voices]));
-    if (f->listed)
-        return;
-    run_must(r, frame_leave(r, leaving));
-    *leaving = frame_join(r, SPAN_VOICE);
+    /* At this rate each seat has been taken once by the fifth month. */
+    for (unsigned i = 1; !f->listed && i < f->n_voices; i++) {
+        struct frame_member *leaving = &f->voices[(r->day + i) % f->n_voices];
+
+        run_must(r, frame_leave(r, leaving));
+        *leaving = frame_join(r, SPAN_VOICE);
+    }
 }
 
 static void frame_flood(struct run *r, struct frame_member *m)

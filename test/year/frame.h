@@ -62,7 +62,7 @@ int frame_send_own(struct run *r, const struct mk_key *sender, const struct mk_t
 int frame_add_member(struct run *r, const struct mk_key *writer);
 int frame_add_case(struct run *r, const struct mk_key *writer);
 
-/** A voice renews its deployment. Unless they are listed, one leaves and another comes. */
+/** A voice renews its deployment. Unless they are listed, the others make way for new ones. */
 void frame_daily(struct run *r);
 /** A voice speaks too much and by a wrong clock, and deploys itself again and again. Then one key
  * enrols voices and lets them leave. */

@@ -10,7 +10,7 @@
 /* What `scaled` sets. A year then passes each bound many times, as a busy service's would. */
 #define METER_SNAPSHOT_ENTRIES 512u
 #define METER_HISTORY_COMMITS 64u
-#define METER_SEGMENT_BYTES (64u << 10)
+#define METER_SEGMENT_BYTES (1u << 20)
 
 struct meter {
     bool scaled;    /* read when a member boots */

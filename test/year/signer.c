@@ -105,5 +105,9 @@ static const struct fill fills[] = {
     {0},
 };
 
-const struct workload signer_workload = {"signer", signer_use, signer_careless, fills,
-                                         .begin = signer_begin};
+const struct workload signer_workload = {"signer",
+                                         signer_use,
+                                         signer_careless,
+                                         fills,
+                                         .begin = signer_begin,
+                                         .grows = "it keeps the public record of each refresh"};

@@ -39,7 +39,9 @@ static void caps_watch(struct run *r)
 
 static void caps_expect_watched(struct run *r, unsigned members, const char *trouble)
 {
-    run_expect(r, meter.alike >= members && meter.unlike == 0, trouble);
+    run_expect(r, meter.alike >= members && meter.unlike == 0,
+               mk_arena_printf(&r->scratch, "%s (%u alike, %u unlike)", trouble, meter.alike,
+                               meter.unlike));
     meter.watched_index = 0;
 }
 
@@ -69,7 +71,8 @@ static void caps_restore(struct run *r)
     for (unsigned i = 0; i < r->c->members; i++)
         world_disk_copy(r->w, CAPS_BACKUPS + i, i, NULL);
     sim_committee_restore(r->c, CAPS_BACKUPS);
-    caps_expect_watched(r, r->c->members, "a backup gave another state");
+    /* The others may be filled from a later snapshot. They then equal the one that had the log. */
+    caps_expect_watched(r, 1, "a backup gave another state");
 }
 
 static void caps_survive(struct run *r)

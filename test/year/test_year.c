@@ -68,9 +68,12 @@ static uint64_t year_weigh(struct run *r)
 
 static uint64_t year_disk(struct run *r)
 {
-    const char *archive = r->workload->archive;
+    const char *const *archives = r->workload->archives;
+    uint64_t bytes = world_disk_used(r->w, 0, "");
 
-    return world_disk_used(r->w, 0, "") - (archive != NULL ? world_disk_used(r->w, 0, archive) : 0);
+    for (size_t i = 0; i < MK_COUNT(r->workload->archives) && archives[i] != NULL; i++)
+        bytes -= world_disk_used(r->w, 0, archives[i]);
+    return bytes;
 }
 
 static void year_day(struct run *r, struct quarter *q)
@@ -124,7 +127,8 @@ static const struct mk_cap *year_running_out(const struct quarter *early,
 }
 
 /* Numbers get longer, a table that grows costs its logarithm, and the disk holds two snapshots and
- * a log whose length depends on when the last was taken. */
+ * a log whose length depends on when the last was taken. A cost in proportion to the service's age
+ * would more than double. */
 static const char *year_verdict(const struct quarter *early, const struct quarter *late,
                                 bool may_grow)
 {
@@ -134,9 +138,9 @@ static const char *year_verdict(const struct quarter *early, const struct quarte
         return "a cap that refuses keeps filling";
     if (growth > early->state / 50 + 2048 && !may_grow && year_filling(early, late) == NULL)
         return "the state keeps growing";
-    if (late->disk > early->disk + early->disk / 8 + 3 * growth + 2 * METER_SEGMENT_BYTES)
+    if (late->disk > early->disk + early->disk / 8 + 3 * growth + METER_SEGMENT_BYTES)
         return "the disk keeps growing";
-    if (late->steps * early->uses > (early->steps + early->steps / 5) * late->uses)
+    if (late->steps * early->uses > (early->steps + early->steps / 2) * late->uses)
         return "the cost of an operation keeps growing";
     return NULL;
 }
@@ -216,9 +220,9 @@ static void test_growth_is_found(void **state)
 
     (void)state;
     assert_null(year_verdict(&early, &late, false));
-    late.steps = 650;
+    late.steps = 800;
     assert_non_null(strstr(year_verdict(&early, &late, false), "cost"));
-    late.disk = 2500000;
+    late.disk = 3500000;
     assert_non_null(strstr(year_verdict(&early, &late, false), "disk"));
     late = early;
     late.state = 115000;

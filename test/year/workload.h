@@ -37,9 +37,9 @@ struct workload {
     void (*edit)(struct mk_buf *example); /* changes its example; may be NULL */
     /** Its machine with small limits, where the content has no keys for them; may be NULL. */
     int (*small)(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
-    const char *archive; /* a folder of the node's that is meant to grow; may be NULL */
-    bool sourceless;     /* its driver would read the outside world, so use() plays that part */
-    const char *grows;   /* why its state grows without a cap; NULL: it must level off */
+    const char *archives[2]; /* folders of the node's that are meant to grow, or NULL */
+    bool sourceless;         /* its driver would read the outside world, so use() plays that part */
+    const char *grows;       /* why its state grows without a cap; NULL: it must level off */
 };
 
 /** The workload of a service; NULL: it has none. */
