@@ -124,6 +124,7 @@ void *coa_table_put(struct coa_table *t, const void *row)
     struct mk_buf encoded = {0};
     void *copy;
 
+    mk_buf_reserve(&encoded, mk_encoded_len(t->type, row));
     mk_encode(&encoded, t->type, row);
     copy = table_put_encoded(t, mk_buf_bytes(&encoded));
     mk_buf_done(&encoded);
