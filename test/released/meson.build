@@ -8,6 +8,8 @@ test('released_checks', python,
      args: [files('test_checks.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
      depends: [mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap', suite: ['program', 'heavy'],
      is_parallel: false, timeout: 600)
-# It builds each release from git, which takes minutes.
-test('released_upgrade', python, args: [apart, files('test_upgrade.py'), coalition_exe], env: beds_env,
-     protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
+# They build each release from git, which takes minutes.
+foreach name : ['upgrade', 'upgrade_board']
+  test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe], env: beds_env,
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+endforeach

@@ -1,0 +1,47 @@
+"""The programs of released builds, made from git into build-deps/released once, and a step from one to another."""
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+from live_bed import PROGRAM, ROOT
+from tap import Missing
+from versions_bed import put, restart
+
+TARGET = 'programs/coalition/coalition'
+
+
+def must(*command, **options):
+    ran = subprocess.run(command, capture_output=True, **options)
+    assert ran.returncode == 0, (command, ran.stdout[-3000:], ran.stderr)
+    return ran.stdout
+
+
+def commit_of(release):
+    return release.name.split('.')[0]
+
+
+def date_of(release):
+    shown = subprocess.run(['git', '-C', ROOT, 'show', '-s', '--format=%ct', commit_of(release)], capture_output=True)
+    if shown.returncode != 0:
+        raise Missing(f'needs a clone with the commit {commit_of(release)}')
+    return int(shown.stdout)
+
+
+def built(release):
+    tree = Path(ROOT, 'build-deps/released', commit_of(release))
+    if not (tree / 'build' / TARGET).exists():
+        shutil.rmtree(tree, ignore_errors=True)
+        tree.mkdir(parents=True)
+        must('tar', '-xC', tree, input=must('git', '-C', ROOT, 'archive', commit_of(release)))
+        must('meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false', '-Dwerror=false', cwd=tree)
+        must('ninja', '-C', 'build', f'-j{os.cpu_count()}', TARGET, cwd=tree)
+    return str(tree / 'build' / TARGET)
+
+
+def replace(up, member, program):
+    """One step of the documented upgrade."""
+    put(up, program)
+    restart(up, member)
+    must(PROGRAM, 'committee', up.file, '--wait')
+    assert Path(f'/proc/{up.pid(member)}/exe').stat().st_size == Path(program).stat().st_size

@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""A rolling upgrade of a board under load, from the last release without revisions. Speaks TAP.
+
+  test_upgrade_board.py PROGRAM
+
+The released program posts, claims and finishes throughout.
+"""
+import json
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+from pathlib import Path
+
+import live_bed
+from builds import built, date_of, must, replace
+from live_bed import PROGRAM, ROOT, Up, unharmed
+from tap import PATIENCE, note, play, until
+from versions_bed import nodes
+
+RELEASE = Path('22289b03')
+WAIT = ('-t', str(PATIENCE))
+
+
+def board(program, up, *words, key=None):
+    """The status, the answer and the error of one command."""
+    ran = subprocess.run([program, 'board', words[0], up.file, *map(str, words[1:]), '--key', key or up.key, '--json', *WAIT],
+                         capture_output=True, text=True)
+    return ran.returncode, json.loads(ran.stdout) if ran.returncode == 0 else None, ran.stdout + ran.stderr
+
+
+class Worker(threading.Thread):
+    """Posts a task, claims it and finishes it, again and again."""
+
+    def __init__(self, program, up, key):
+        super().__init__(daemon=True)
+        must(program, 'key', 'new', key)
+        self.program, self.up, self.key = program, up, key
+        self.done, self.failed, self.stopping = [], [], False
+        self.start()
+
+    def write(self, *words):
+        status, answer, said = board(self.program, self.up, *words, key=self.key)
+        if status != 0:
+            self.failed.append(said)
+        return answer
+
+    def run(self):
+        while not self.stopping and (task := self.write('post', '--body', len(self.done))):
+            claim = self.write('claim', '--task', task['task'])
+            if claim and self.write('done', '--task', task['task'], '--fence', claim['fence'], '--result', len(self.done)):
+                self.done.append(task['task'])
+
+    def goes_on(self):
+        before = len(self.done)
+        until(lambda: self.failed or len(self.done) > before + 3, 'more tasks')
+        assert not self.failed, self.failed
+
+
+def revisions(up):
+    return [r['in_force'] for n in nodes(up) for c in n.get('components', []) for r in c.get('revisions', [])]
+
+
+def roll(up, old, workers):
+    unwanted = board(old, up, 'post', '--body', 'unwanted')[1]['task']
+    for member in sorted(up.members):
+        status, _, said = board(PROGRAM, up, 'cancel', '--task', unwanted)
+        assert status != 0 and 'once every member of the committee is upgraded' in said, said
+        assert not any(revisions(up))
+        for leader in up.members.values():  # each build leads the other, and all have one state
+            must(PROGRAM, 'committee', up.file, '--transfer', leader['peer'], '--key', up.key)
+            must(PROGRAM, 'committee', up.file, '--check', '--key', up.key, *WAIT)
+        replace(up, member, PROGRAM)
+        for worker in workers:
+            worker.goes_on()
+    until(lambda: revisions(up) == [1] * len(up.members), 'revision 1')
+    assert board(PROGRAM, up, 'cancel', '--task', unwanted)[0] == 0
+    assert board(old, up, 'show', '--task', unwanted)[1]['state'] == 'Parked'
+    for worker in workers:
+        worker.goes_on()
+    must(PROGRAM, 'committee', up.file, '--check', '--key', up.key, *WAIT)
+
+
+def upgrade(folder):
+    """no write fails, and the new commands work once the last member is new"""
+    date_of(RELEASE)
+    old = built(RELEASE)
+    file = Path(folder, 'board.toml')
+    file.write_text(Path(ROOT, 'organisms/board/example.toml').read_text().replace('"5s"', '"10m"'))
+    live_bed.PROGRAM = shutil.copy2(old, folder)
+    up = Up(folder, str(file))
+    up.program, live_bed.PROGRAM = live_bed.PROGRAM, PROGRAM
+    workers = []
+    try:
+        up.wait(lambda: up.ready, '`up` to be ready')
+        workers += [Worker(old, up, f'{folder}/{i}.key') for i in range(2)]
+        roll(up, old, workers)
+        for worker in workers:
+            worker.stopping = True
+            worker.join()
+            assert not worker.failed, worker.failed
+            for number in 0, len(worker.done) - 1:
+                assert board(old, up, 'show', '--task', worker.done[number])[1]['body'] == str(number)
+        note(f'{3 * sum(len(w.done) for w in workers)} writes, none failed')
+    finally:
+        for worker in workers:
+            worker.stopping = True
+        up.stop()
+    unharmed(up)
+    must(PROGRAM, 'replay', up.dir, '--snapshots')
+
+
+with tempfile.TemporaryDirectory(prefix='coalition-upgrade-') as home:
+    sys.exit(1 if play([upgrade], home) else 0)
