@@ -14,10 +14,13 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(str(HERE.parent / 'wire'))
-from tap import Missing, play  # noqa: E402
+from tap import Missing, note, play  # noqa: E402
 
 PINNED = (HERE / 'pinned.json').read_bytes()
 LABELS = {'acl.name', 'roster.of'}  # nothing is derived from them
+# Sections with inputs that are not ours to ship. data/oracle.json has the other cases of `dirty`.
+PUBLIC = {'bridge': ['aws'], 'lattice': ['bid_trace'], 'searcher': ['swap', 'backtest'],
+          'oracle': ['uniswap_v2', 'uniswap_v3', 'uniswap_v3_observations', 'curve_dy', 'frames', 'dirty']}
 
 
 def run(*args, cwd=None):
@@ -35,11 +38,8 @@ def judge(*files):
         return run(*map(str, range(len(files))), cwd=folder)
 
 
-def shared():
-    folder = Path(os.environ.get('MK_VECTORS', HERE / '../../../shared/vectors'))
-    if not (folder / 'identity.json').exists():
-        raise Missing('../shared/vectors is not there')
-    return folder
+def generated(name):
+    return json.loads((HERE / 'data' / f'{name}.json').read_bytes())
 
 
 def altered(value, change, path=()):
@@ -76,18 +76,32 @@ def test_pinned():
         assert judge(text) == (0, '23 of 23 cases agree\n'), judge(text)
 
 
-def test_shared():
-    """the code agrees with the specification's files; identity.json whole, and section by section"""
-    status, out = run(*sorted(shared().glob('*.json')))
+def test_generated():
+    """the code agrees with every generated file; identity.json whole, and section by section"""
+    status, out = run(*sorted((HERE / 'data').glob('*.json')))
+    note(out.splitlines()[-1])
     assert status == 0 and 'identity.json' not in out, out
-    whole = json.loads((shared() / 'identity.json').read_bytes())
+    whole = generated('identity')
     assert judge(*({name: section} for name, section in whole.items())) == judge(whole)
+
+
+def test_public():
+    """the code agrees with the sections whose inputs are public data"""
+    files = []
+    for name, sections in PUBLIC.items():
+        path = Path(os.environ['MK_VECTORS'], f'{name}.json')
+        if not path.exists():
+            raise Missing(f'{name}.json is not in MK_VECTORS')
+        whole = json.loads(path.read_bytes())
+        files.append(generated(name) | {section: whole[section] for section in sections})  # they cite each other
+    status, out = judge(*files)
+    note(out.splitlines()[-1])
+    assert status == 0, out
 
 
 def test_altered():
     """each value of identity.json, a share file and a pad is caught when it is altered"""
-    identity, signer, lattice = (json.loads((shared() / f'{name}.json').read_bytes())
-                                 for name in ('identity', 'signer', 'lattice'))
+    identity, signer, lattice = map(generated, ('identity', 'signer', 'lattice'))
     assert_caught({**identity, 'share_file': signer['share_file'], 'pad': lattice['pad']}, slightly)
 
 
@@ -119,5 +133,5 @@ def test_malformed():
         assert status == 2 and cause in out, out
 
 
-sys.exit(1 if play([test_pinned, test_shared, test_altered, test_wrong_forms, test_report,
-                    test_malformed]) else 0)
+sys.exit(1 if play([test_pinned, test_generated, test_public, test_altered, test_wrong_forms,
+                    test_report, test_malformed]) else 0)

@@ -6,6 +6,7 @@
 import asyncio
 import functools
 import json
+import os
 import pathlib
 import random
 import subprocess
@@ -122,23 +123,30 @@ def make_home(folder):
     return home, made['peer']
 
 
+def agrees_with(path, name, days):
+    stated, table = json.loads(path.read_text())['prophet'][name], scores_by_variant(days)
+    assert stated['alone'] == {str(variant): mean(scores) for variant, scores in table.items()}
+    assert stated['first ten scores'] == list(table[0, 30][:10])
+    assert (stated['renewing'], stated['never renewing']) == (model(days, True), model(days, False))
+    with scratch() as folder:
+        file = make_home(folder)[0] / 'agent.toml'
+        text = file.read_text()
+        for step in stated['chain']['deployments']:
+            file.write_text(text.replace('half = 30, order = 0', 'order = {order}, half = {half}'.format(**step)))
+            assert mosaik.fingerprint(file) == step['organism_id']
+
+
 def vectors():
-    """the section `prophet` of agents.json"""
-    path = pathlib.Path(ROOT, '../shared/vectors/agents.json')
+    """the section `prophet` of agents.json, with invented weather"""
+    agrees_with(pathlib.Path(ROOT, 'test/vectors/data/agents.json'), 'invented 46', invented(46))
+
+
+def public_vectors():
+    """the same with Seattle's weather"""
+    path = pathlib.Path(os.environ['MK_VECTORS'], 'agents.json')
     if not path.exists():
-        raise Missing('no agents.json')
-    given = json.loads(path.read_text())
-    for name, days in ('Seattle', SEATTLE), ('invented 46', invented(46)):
-        stated, table = given['prophet'][name], scores_by_variant(days)
-        assert stated['alone'] == {str(variant): mean(scores) for variant, scores in table.items()}
-        assert stated['first ten scores'] == list(table[0, 30][:10])
-        assert (stated['renewing'], stated['never renewing']) == (model(days, True), model(days, False))
-        with scratch() as folder:
-            file = make_home(folder)[0] / 'agent.toml'
-            text = file.read_text()
-            for step in stated['chain']['deployments']:
-                file.write_text(text.replace('half = 30, order = 0', 'order = {order}, half = {half}'.format(**step)))
-                assert mosaik.fingerprint(file) == step['organism_id']
+        raise Missing('agents.json is not in MK_VECTORS')
+    agrees_with(path, 'Seattle', SEATTLE)
 
 
 # prophet.py, but it dies before the marker of the first renewal that it has made itself.
@@ -259,4 +267,5 @@ def hundred_series():
     assert (sorted(life['score'] for life in lives)[50], sorted(best)[50]) == (5804, 5993)
 
 
-sys.exit(1 if play([figures, vectors, renewing] + LONG * [never_renewing, five_deployments, hundred_series]) else 0)
+sys.exit(1 if play([figures, vectors, public_vectors, renewing]
+                   + LONG * [never_renewing, five_deployments, hundred_series]) else 0)

@@ -104,9 +104,9 @@ def other_file(b):
 
 def apertium(_):
     """the adapter gives the sentences of agents.json, and passes Apertium's markup through"""
-    vectors = Path(ROOT, '../shared/vectors/agents.json')
-    if not vectors.exists() or not Path('/usr/share/apertium/modes/eng-spa.mode').exists():
-        raise Missing('agents.json or apertium-eng-spa is missing')
+    vectors = Path(ROOT, 'test/vectors/data/agents.json')
+    if not Path('/usr/share/apertium/modes/eng-spa.mode').exists():
+        raise Missing('apertium-eng-spa is missing')
     pairs = [[r'\[]{}^$/@<>'] * 2, *json.loads(vectors.read_text())['broker']['says']]
     asked, expected = (''.join(text + '\0' for text in side).encode() for side in zip(*pairs))
     assert subprocess.check_output([sys.executable, f'{ROOT}/organisms/broker/apertium.py'], input=asked) == expected

@@ -11,11 +11,11 @@ import pathlib
 
 import live_bed
 from exchange_replay import SEPARATORS, Exchange
-from frame import Missing, facts, free_port, main, refused, run, until, write
+from frame import ROOT, facts, free_port, main, refused, run, until, write
 from node_bed import toml
 from oracle_bed import Following, constant, oracle_file, pair
 
-VECTORS = pathlib.Path(os.environ['MK_VECTORS'])
+VECTORS = pathlib.Path(ROOT, 'test/vectors/data/oracle.json')
 
 
 def read_once(folder, sources, *options):
@@ -105,9 +105,7 @@ def files(folder):
 
 def short_form(folder):
     """the specification's example has the ids of the vectors"""
-    if not (VECTORS / 'oracle.json').exists():
-        raise Missing('needs oracle.json')
-    want = json.loads((VECTORS / 'oracle.json').read_text())['digests']
+    want = json.loads(VECTORS.read_text())['digests']
 
     def endpoint(url):
         at = want['content'].index(url.encode().hex()) + 2 * len(url) + 2

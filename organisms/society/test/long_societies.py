@@ -29,10 +29,7 @@ def task_board():
 def forecasters():
     """twenty agents get the scores, ranks, forecasts and payments of society.json"""
     from forecasters import society
-    path = os.path.join(os.environ['MK_VECTORS'], 'society.json')
-    if not os.path.exists(path):
-        raise Missing('no society.json')
-    with open(path, encoding='utf-8') as f:
+    with open(os.path.join(ROOT, 'test/vectors/data/society.json'), encoding='utf-8') as f:
         rounds = json.load(f)['forecasters']['rounds']
     for got, wanted in zip(society([r['questions'] for r in rounds], OPEN_SECONDS), rounds, strict=True):
         wanted.update(round=got['round'], swarm=[q['swarm'] for q in wanted['questions']])
