@@ -140,10 +140,10 @@ bench:
 	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks
 	@tools/bench build-release $(if $(JSON),--json)
 
-# The checks of the house alone: layers, public functions, conformance, banned words, layout, lint, types, symbols.
+# The checks of the house alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
 check:
-	@for tool in check-layers check-public check-conformance tidy check-format check-lint check-types \
-		check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
+	@for tool in check-layers check-public check-conformance check-spec tidy check-format check-lint \
+		check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
 
 format:
 	@tools/setup format

@@ -1,6 +1,6 @@
 # The checks of the tree itself, and the proof that each can fail.
 root = meson.project_source_root()
-foreach tool : ['check-layers', 'check-public', 'check-conformance', 'tidy', 'check-format']
+foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'tidy', 'check-format']
   test(tool, python, args: [root / 'tools' / tool], suite: 'house', timeout: 300)
 endforeach
 foreach tool : ['check-lint', 'check-types']

@@ -281,21 +281,30 @@ def pages_point_somewhere():
     return '\n'.join(lost) or None
 
 
+def citations_resolve():
+    """A citation needs its page and each of its sections, also across the lines of a comment."""
+    cite = 'spec/'  # apart from the page's name, so that this file cites nothing
+    page = {f'docs/{cite}a.md': '# A\n## 2. Lost disks\n## Feeds: prices\n**Bold** x\n| `check tdx FILE` | y |\n'}
+    good = f'/* {cite}a.md, "Feeds", "check\n * tdx"; not "this". {cite}a.md, part 2. {cite}a.md "Bold" */\n'
+    bad = f'/* {cite}b.md\n * {cite}a.md, "Feeds",\n * "Lost\n * keys". {cite}a.md: "Feed". {cite}a.md, part 3 */\n'
+    return expect('check-spec', {**page, 'src/a.c': good}) or expect(
+        'check-spec', {**page, 'src/a.c': bad}, 'src/a.c:1: docs/spec has no b.md', '4 offences',
+        'src/a.c:2: a.md has no section "Lost keys"', 'no section "Feed"', 'no section "3."')
+
+
 def spec_is_explained():
-    """docs/spec.md has each page that a comment cites, and the files that it names are there."""
-    with open(os.path.join(ROOT, 'docs', 'spec.md'), encoding='utf-8') as f:
+    """The specification's index links each page, and the files that it names are there."""
+    spec = os.path.join(ROOT, 'docs', 'spec')
+    with open(os.path.join(spec, 'README.md'), encoding='utf-8') as f:
         page = f.read()
-    there, cited = set(), set()
+    there = set()
     for root in ('include', 'src', 'programs', 'organisms'):
         for folder, _, files in os.walk(os.path.join(ROOT, root)):
             for name in files:
-                path = os.path.join(folder, name)
-                there.update((name, os.path.relpath(path, ROOT)))
-                with open(path, encoding='utf-8') as f:
-                    cited.update(re.findall(r'\bspec/\w+\.md', f.read()))
-    missing = {c for c in cited if f'`{c}`' not in page}
+                there.update((name, os.path.relpath(os.path.join(folder, name), ROOT)))
+    missing = {name for name in os.listdir(spec) if name != 'README.md' and f']({name})' not in page}
     missing |= set(re.findall(r'`([\w/-]+\.[ch])`', page)) - there
-    return f'missing: {", ".join(sorted(missing))}' if missing or not cited else None
+    return f'missing: {", ".join(sorted(missing))}' if missing else None
 
 
 CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, layers_public_upward,
@@ -305,7 +314,7 @@ CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, laye
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,
          symbols_have_a_prefix,
-         pages_point_somewhere, spec_is_explained]
+         pages_point_somewhere, citations_resolve, spec_is_explained]
 
 
 def main():
