@@ -3,7 +3,7 @@
  *
  * One entry is read with a proof, as `map get` is, except for a Vec's element: its identity in the
  * store is a label, not its index, so the element at an index is read from a verified copy of the
- * whole (docs/decisions.md). */
+ * whole (docs/explanation/collections.md). */
 #include "agent.h"
 #include "collection.h"
 #include "trace.h"

@@ -20,7 +20,7 @@
  * first frame with anything in it and in each checkpoint from then on), and without one it is
  * refused. A log of a build that had no such file says nothing, gets the file when it is opened,
  * and says so from its next frame on. What is left is a loss of all that: a whole directory put
- * back from an old copy shows nothing by itself (docs/decisions.md). */
+ * back from an old copy shows nothing by itself (docs/explanation/storage.md). */
 #include "base/assert.h"
 #include "store/store_int.h"
 
