@@ -105,12 +105,17 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: Commits of a spanned member wait to be observed. Check this committee's majority and load.
+          summary: Commits of a spanned member wait to be observed. Check this committee's majority and load, and whether a voice exceeds its rate.
       - alert: SpannedCommitsLost
         expr: delta(coalition_span_lost_total[1h]) > 0 # replicated: a restart counts it again
         labels: {severity: warning}
         annotations:
           summary: A spanned member dropped commits before they were observed. Ask its operator for a longer retention.
+      - alert: SpannedCommitsDropped
+        expr: delta(coalition_span_data_total{outcome="flood"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A spanned member's commits were dropped for lack of room. `coalition status FILE` shows the caps.
       - alert: TicketExpired
         expr: (coalition_ticket_end_seconds > 0) <= time()
         labels: {severity: critical}

@@ -114,8 +114,11 @@ MK_ENUM_DECLARE(board_cause, BOARD_CAUSE_TABLE)
 MK_STRUCT_DECLARE(board_outcome, BOARD_OUTCOME_TABLE)
 MK_OPTION_DECLARE(board_opt_outcome, board_outcome)
 
-enum { BOARD_TASKS, BOARD_TRACES, BOARD_OUTCOMES, BOARD_SURFACES };
+/** The surfaces of the first release, and then those that revisions added. */
+enum { BOARD_TASKS, BOARD_TRACES, BOARD_SURFACES };
 extern const struct mk_surface_spec board_surfaces[BOARD_SURFACES];
+enum { BOARD_OUTCOMES = BOARD_SURFACES, BOARD_ALL_SURFACES };
+extern const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES];
 
 /* --- commands: all but CancelAll answer pc(BoardEntry) ------------------------------------------
  */

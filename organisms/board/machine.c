@@ -241,7 +241,7 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
 
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("board", board_surfaces),
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("board", board_all_surfaces),
                                               .apply = board_apply,
                                               .query = machine_query,
                                               .advanced = machine_advanced,

@@ -79,7 +79,7 @@ const struct coa_service board_service = {
                 .defaults = &defaults,
                 .check = service_check,
                 .n_added = 2},
-    COA_SURFACES(board_surfaces),
+    COA_SURFACES(board_all_surfaces),
     .machine = board_machine_open,
     .driver = service_driver,
     .commands = board_commands,

@@ -30,9 +30,15 @@ MK_STRUCT_DEFINE(board_entry, "BoardEntry", BOARD_ENTRY_TABLE)
 MK_STRUCT_DEFINE(board_next, "BoardNext", BOARD_NEXT_TABLE)
 MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
 
-const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {
-    {.kind = MK_SURFACE_MAP, .name = "tasks", .key = &mk_id_type, .value = &board_task_type},
-    {.kind = MK_SURFACE_STREAM, .name = "traces", .value = &board_trace_type},
+#define FIRST_SURFACES                                                                        \
+    {.kind = MK_SURFACE_MAP, .name = "tasks", .key = &mk_id_type, .value = &board_task_type}, \
+    {                                                                                         \
+        .kind = MK_SURFACE_STREAM, .name = "traces", .value = &board_trace_type               \
+    }
+
+const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES] = {
+    FIRST_SURFACES,
     {.kind = MK_SURFACE_MAP,
      .name = "outcomes",
      .key = &mk_id_type,

@@ -126,6 +126,9 @@ int door_open(struct door **ret, const struct door_options *o, struct mk_fault *
 
     mk_list_init(&d->calls);
     d->schema = door_schema_load();
+    /* `tools` are those of the first release, which its vectors pin. */
+    json_object_update(json_object_get(d->schema, "tools"),
+                       json_object_get(d->schema, "later_tools"));
     d->counts = json_object();
     d->timeout_ms = o->timeout_ms;
     if (rv == 0)

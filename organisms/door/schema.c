@@ -27,9 +27,8 @@ static json_t *schema_tool(json_t *file, const char *name, json_t *tool)
                   "idempotentHint", true, "openWorldHint", true));
 }
 
-json_t *door_schema_load(void)
+static void schema_expand(json_t *file, json_t *tools)
 {
-    json_t *file = json_loads(door_files[0][1], 0, NULL), *tools = json_object_get(file, "tools");
     const char *name;
     json_t *tool;
 
@@ -37,6 +36,14 @@ json_t *door_schema_load(void)
     {
         json_object_set_new(tools, name, schema_tool(file, name, tool));
     }
+}
+
+json_t *door_schema_load(void)
+{
+    json_t *file = json_loads(door_files[0][1], 0, NULL);
+
+    schema_expand(file, json_object_get(file, "tools"));
+    schema_expand(file, json_object_get(file, "later_tools"));
     return file;
 }
 

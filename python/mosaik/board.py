@@ -201,12 +201,13 @@ class Task:
         self._keeper.start()
         return self
 
-    def __exit__(self, *raised: object) -> None:
+    def __exit__(self, *_: object) -> None:
+        raised = _[1] if len(_) > 1 else None
         self._left.set()
         self._keeper.join()
-        if self.held and raised and isinstance(raised[1], Exception):
+        if self.held and isinstance(raised, Exception):
             with suppress(MosaikError):  # a board before revision 1 only knows giving back
-                self.fail(type(raised[1]).__name__)  # its message may hold a secret
+                self.fail(type(raised).__name__)  # its message may hold a secret
         if self.held:
             with suppress(MosaikError):  # then the lease runs out
                 self.release()

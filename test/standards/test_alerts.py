@@ -32,6 +32,8 @@ def selector(metric):
     """A keyword of story() as a series. sync_le_X is a bucket of the syncs' histogram; cap_X_Y has at_limit=Y."""
     if metric.startswith('sync_le_'):
         return f'coalition_store_sync_seconds_bucket{{instance="a",le="{metric.removeprefix("sync_le_")}"}}'
+    if metric == 'span_flood':
+        return 'coalition_span_data_total{instance="a",outcome="flood"}'
     if metric.startswith('cap_'):
         name, _, at_limit = metric.rpartition('_')
         return f'coalition_{name}{{instance="a",cap="c",at_limit="{at_limit}"}}'
@@ -112,6 +114,7 @@ def stories(folder):
         story('a spanned member goes dark', 'SpannedMemberUnreachable', bond_ready=0),
         story('observing stalls', 'SpannedMemberLate', span_lag_seconds=f'0+{STEP}x{STEPS}'),
         story('too short a retention', 'SpannedCommitsLost', span_lost_total='0+0x9 5+0x10'),
+        story('a member is dropped for lack of room', 'SpannedCommitsDropped', span_flood='0+0x9 5+0x10'),
         story('a restart replays an old loss', span_lost_total='5+0x9 0 5+0x9'),
     ]})))
     assert TOLD == set(re.findall(r'alert: (\w+)', RULES.read_text())), 'every alert needs a story'
