@@ -9,12 +9,12 @@
 #     make demo-market      a searcher trades behind that order, and rents a machine with its gain
 #     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
-#     make package  Debian packages, a wheel and a source archive, in dist/ (docs/install.md)
+#     make package  Debian packages, a wheel and a source archive, in dist/ (docs/how-to/install.md)
 #     make wheel    the wheel alone
 #
 # As root they install what they need; otherwise through sudo, or they print
 # the one command to run and end with 2. SETUP=no installs nothing.
-# test, install and package also fetch blst through npm (docs/dependencies.md); BLST=no does not.
+# test, install and package also fetch blst through npm (docs/development/dependencies.md); BLST=no does not.
 # demo-oracle always does, because it runs a light client.
 
 BUILD ?= build
@@ -101,14 +101,14 @@ practice-market:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) organisms/searcher/test/practice.py $(BUILD)/programs/coalition/coalition
 
-# STAGES="quick heavy sanitized" is what CI runs: docs/testing.md.
+# STAGES="quick heavy sanitized" is what CI runs: docs/development/testing.md.
 test:
 	@tools/setup test
 	@tools/blst try
 	@tools/npm try
 	@tools/run-tests $(STAGES)
 
-# The long variants: a night on two cores. docs/testing.md lists the stages and their variables.
+# The long variants: a night on two cores. docs/development/testing.md lists the stages and their variables.
 nightly:
 	@tools/setup test format nightly package page sandbox interop
 	@tools/blst try
@@ -116,17 +116,17 @@ nightly:
 	@SIM_SEEDS=$${SIM_SEEDS:-1000} TXN_SEEDS=$${TXN_SEEDS:-200} LIVE_KILLS=$${LIVE_KILLS:-20} LEASE_ROUNDS=$${LEASE_ROUNDS:-30} \
 	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long plain asan tsan valgrind swarm year caps soak writes package fuzz
 
-# Forty minutes (SOAK_MINUTES=...) of five members, and ten million writes: docs/testing.md.
+# Forty minutes (SOAK_MINUTES=...) of five members, and ten million writes: docs/development/testing.md.
 soak:
 	@tools/setup test
 	@tools/run-tests soak writes
 
-# A year of each service on the simulator's clock: docs/testing.md.
+# A year of each service on the simulator's clock: docs/development/testing.md.
 year:
 	@tools/setup test
 	@tools/run-tests year
 
-# Real processes of all services side by side, for SOCIETY_MINUTES (a day): docs/society.md.
+# Real processes of all services side by side, for SOCIETY_MINUTES (a day): docs/tutorials/society.md.
 day:
 	@tools/setup test npm sandbox
 	@for set in evm chains; do tools/npm install $$set || exit; done

@@ -1,6 +1,6 @@
 /* shelf.c - a committee of one's own that holds a Map, and its clients: how many of each thing
- * are on the shelf. One member, or as many as shelf.toml names; docs/embedding.md takes it
- * apart.
+ * are on the shelf. One member, or as many as shelf.toml names; docs/tutorials/embedding.md takes
+ * it apart.
  *
  *     coalition key new shelf-1.key                     its id goes into shelf.toml, for PEER-1
  *     shelf serve shelf-1.toml --found                  a member; --found at its first start

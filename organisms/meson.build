@@ -1,5 +1,5 @@
 # The services, and the folders that several of them share, on the public headers alone. Every
-# folder with a meson.build is built; it adds to these variables (docs/services.md).
+# folder with a meson.build is built; it adds to these variables (docs/reference/services.md).
 organisms_src = files('all.c', 'disk.c', 'example.c', 'table.c', 'typed.c')
 organisms_headers = ['table.h']  # to install: 'NAME/NAME.h'
 organisms_tests = {}    # {test: files of a cmocka program}

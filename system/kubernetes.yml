@@ -1,5 +1,5 @@
 # Three coalition nodes. A pod's name fixes its identity: coalition-N has the key coalition-N.key of
-# the Secret, the address coalition-N.coalition and its own volume. See docs/kubernetes.md.
+# the Secret, the address coalition-N.coalition and its own volume. See docs/how-to/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -78,7 +78,7 @@ spec:
             timeoutSeconds: 5
           resources: # no CPU limit: a throttled leader misses its heartbeats
             requests: {cpu: 250m, memory: 256Mi}
-            limits: {memory: 1Gi} # docs/kubernetes.md says when to raise it
+            limits: {memory: 1Gi} # docs/how-to/kubernetes.md says when to raise it
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

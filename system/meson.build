@@ -1,4 +1,4 @@
-# What an installation has besides code: docs/install.md.
+# What an installation has besides code: docs/how-to/install.md.
 configure_file(input: 'coalition.service.in', output: 'coalition.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir')},
   install_dir: 'lib/systemd/system')

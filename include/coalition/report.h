@@ -15,7 +15,7 @@ enum coa_diff {
     COA_DIFF_STOP,     /* a first roster was edited, or a spent name is used */
 };
 /** Compares two coalition files, or two organism files of coa_file_open(), and appends the object
- * of `coalition diff --json` (docs/cli.md).
+ * of `coalition diff --json` (docs/reference/cli.md).
  */
 enum coa_diff coa_file_diff(struct mk_buf *json, const struct coa_coalition_file *before,
                             const struct coa_coalition_file *after);

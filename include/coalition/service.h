@@ -12,8 +12,8 @@
  *     };
  *
  * With that line, `coalition node`, `up`, `bind`, `status`, `organism`, Python, the fuzz targets
- * and the tests of test/organisms know it. docs/services.md shows how to write one; `coalition new
- * organism NAME` makes a folder to begin with.
+ * and the tests of test/organisms know it. docs/reference/services.md shows how to write one;
+ * `coalition new organism NAME` makes a folder to begin with.
  *
  * How a value is written in a file: a field's name is its key. An omitted key takes its default,
  * which is hashed as if it were given. An unknown key is an error, reported with its position.

@@ -3,7 +3,7 @@
  * A machine lists its caps in mk_machine_ops.caps, and a driver those of its node in
  * mk_driver_ops.caps. The node turns each into two gauges, a line of `coalition status` and of its
  * page, and a verdict, so an operator learns of a table that fills before a writer is refused.
- * docs/caps.md is the manual. */
+ * docs/reference/caps.md is the manual. */
 #ifndef MOSAIK_CAP_H
 #define MOSAIK_CAP_H
 

@@ -3,7 +3,7 @@
  * node.h says what a driver is and how it commits; world.h has its timers and entropy. Everything
  * here behaves alike in the real world and in the simulated one, and belongs to the loop's thread.
  * A request lives in the caller's memory until its cb, which comes once, from the loop; or until
- * the driver stops, after which none comes. docs/drivers.md is the manual. */
+ * the driver stops, after which none comes. docs/reference/drivers.md is the manual. */
 #ifndef MOSAIK_DRIVER_H
 #define MOSAIK_DRIVER_H
 

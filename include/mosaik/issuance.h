@@ -1,5 +1,5 @@
 /* issuance.h - a running ticket issuer: its signers, and what others ask of them (spec/services.md,
- * "Ticket issuer"; docs/tickets.md).
+ * "Ticket issuer"; docs/how-to/tickets.md).
  *
  * The signers share no log. A client asks all of them and combines the signatures of a majority.
  * Each signer decides alone, by the issuer's ACL and its own policy.

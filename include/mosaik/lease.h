@@ -1,5 +1,5 @@
 /* lease.h - entries that end when their holder does, and locks made of them, in a component of
- * collections (collection.h). docs/transactions.md says when a lease ends.
+ * collections (collection.h). docs/reference/transactions.md says when a lease ends.
  *
  *     struct mk_lease *lease = mk_lease_open(bond, &(struct mk_lease_options){.ttl_ms = 10000});
  *     if (mk_lock_wait(lease, &locks, key, our_name, 60000, &token, &fault) == 0)

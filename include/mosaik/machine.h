@@ -158,7 +158,7 @@ struct mk_machine_ops {
 
     /** The newest revision of the rules that this build knows; 0: those of the first release. The
      * machine applies the rules of mk_machine.revision, so it keeps all earlier ones exactly,
-     * refusals' texts and snapshots included. docs/revisions.md is the manual. */
+     * refusals' texts and snapshots included. docs/reference/revisions.md is the manual. */
     uint16_t revision;
     /** m->revision has just risen by one: converts the state, and may commit. May be NULL. */
     void (*revised)(struct mk_machine *m, struct mk_apply *a);

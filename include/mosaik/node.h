@@ -71,7 +71,7 @@ void mk_host_log(struct mk_host *h, const char *fmt, ...) __attribute__((format(
 
 /** One event of a node's log. Lent for the call. */
 struct mk_log_line {
-    const char *event;       /* "leader", "refused", "listening", ...: docs/metrics.md lists them */
+    const char *event;       /* "leader", "refused", ...: docs/reference/metrics.md lists them */
     struct mk_str component; /* its label; p NULL: the node itself */
     bool warning;            /* needs an operator's attention */
     const char *text;
@@ -162,7 +162,7 @@ struct mk_component_options {
  * the log was written by another machine; reterr names both. Start the build that wrote it. */
 int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct mk_fault *reterr);
 /** Appends one JSON object: peer, components with role, term, indices, members, what each waits
- * for, bonds. It is what `coalition status` prints; its keys are in docs/cli.md. */
+ * for, bonds. It is what `coalition status` prints; its keys are in docs/reference/cli.md. */
 void mk_node_status(struct mk_node *n, struct mk_buf *json);
 
 #define MK_BUILD_ID_TEXT 17
@@ -170,7 +170,7 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json);
  * "unknown". Returns out. */
 const char *mk_build_id(char out[MK_BUILD_ID_TEXT]);
 
-/** The status in the text format of Prometheus; docs/metrics.md has the names. */
+/** The status in the text format of Prometheus; docs/reference/metrics.md has the names. */
 void mk_node_metrics(struct mk_node *n, struct mk_buf *out);
 /** Is the node ready? It is if its log works and each component is founded, has not failed and
  * knows a leader. A line for each unmet condition is appended to why (may be NULL). */

@@ -1,5 +1,6 @@
 /* transaction.h - if these comparisons hold, then these steps, else those: over any surfaces of one
- * component of collections (collection.h), atomically. docs/transactions.md has the rules.
+ * component of collections (collection.h), atomically. docs/reference/transactions.md has the
+ * rules.
  *
  *     struct mk_txn *t = mk_txn_new();
  *     mk_txn_if(t, &stock, key, MK_TXN_KEY_VERSION, MK_TXN_EQUAL, seen);

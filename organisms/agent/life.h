@@ -1,5 +1,5 @@
 /* life.h - how an agent lives on: the table [life] of its file, and the verdict of an experiment.
- * All of it is pure. docs/life.md is the manual. */
+ * All of it is pure. docs/tutorials/life.md is the manual. */
 #ifndef ORGANISMS_AGENT_LIFE_H
 #define ORGANISMS_AGENT_LIFE_H
 

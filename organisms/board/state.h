@@ -5,7 +5,7 @@
  *   retention.c  the caps, and what is forgotten when
  *   machine.c    time, queries, snapshots
  *
- * What is marked "revision 1" stays empty until that is in force (docs/revisions.md). */
+ * What is marked "revision 1" stays empty until that is in force (docs/reference/revisions.md). */
 #ifndef ORGANISMS_BOARD_STATE_H
 #define ORGANISMS_BOARD_STATE_H
 

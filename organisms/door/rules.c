@@ -1,4 +1,4 @@
-/* rules.c - see rules.h. docs/life.md gives the reasons for these rules. */
+/* rules.c - see rules.h. docs/tutorials/life.md gives the reasons for these rules. */
 #include "door/rules.h"
 
 #include "agent/life.h"

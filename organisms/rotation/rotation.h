@@ -1,5 +1,5 @@
 /* rotation.h - takes a running coalition or organism from one file to the next: the work of
- * `coalition rotate` and `coalition retire`. docs/rotation.md is the operator's manual.
+ * `coalition rotate` and `coalition retire`. docs/how-to/rotation.md is the operator's manual.
  *
  * Every step can be repeated without harm, and a journal in the folder says which are done. So
  * after any failure the same call goes on where the last one ended. All calls block. */

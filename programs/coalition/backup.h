@@ -1,4 +1,4 @@
-/* backup.h - what `backup` and `restore` share (docs/backup.md).
+/* backup.h - what `backup` and `restore` share (docs/how-to/backup.md).
  *
  *   BACKUP/manifest.json   whose it is, and each file's BLAKE3; written last
  *   BACKUP/files/          the node file, and the files of its folder that it names

@@ -59,8 +59,8 @@ static void new_parse(struct starter *s, int argc, char **argv)
         .usage = "organism NAME",
         .about =
             "Create a service in the source tree: a folder with a machine, a driver, a command, "
-            "tests and a manual, and a line in all.c. docs/contributors.md describes the next "
-            "steps.",
+            "tests and a manual, and a line in all.c. docs/tutorials/contributors.md describes the "
+            "next steps.",
         .options = options,
         .json = JSON_ONE,
         .verbs = (const char *const[]){"organism", NULL},

@@ -5,7 +5,7 @@
 #include "replay_evidence.h"
 
 /** Appends an object for each surface of a replayed component that the coalition file names; see
- * docs/evidence.md. Returns a status, after a complaint, if the file cannot be used. */
+ * docs/reference/evidence.md. Returns a status, after a complaint, if the file cannot be used. */
 int audit_certified(json_t *findings, const struct replayed *v, size_t n, const char *file,
                     const struct reach *reach);
 /** The first finding of a commit that does not follow from the log, or NULL. */

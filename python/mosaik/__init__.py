@@ -9,7 +9,7 @@
         for member, card in cards.items():
             print(card['role'], card['version'])
 
-Everything read is verified; refusals say which rule. docs/python.md tells more.
+Everything read is verified; refusals say which rule. docs/reference/python.md tells more.
 """
 from . import admission, codec, when
 from . import reports as reports  # noqa: F401

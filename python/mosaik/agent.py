@@ -293,7 +293,7 @@ class Agent:
         return None if ms < 0 else ms / 1000
 
     def status(self) -> dict[str, Any]:
-        """What `coalition status` shows: links, bonds, streams, lags, components (docs/cli.md)."""
+        """What `coalition status` shows: links, bonds, streams, lags, components (docs/reference/cli.md)."""
         out = Bytes()
         library.agent_status(self.handle, byref(out))
         return dict(json.loads(out.take()))

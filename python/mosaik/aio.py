@@ -1,4 +1,4 @@
-"""Agents for asyncio. They use the same refs, mandate and `once` as MCP clients (docs/agents.md).
+"""Agents for asyncio. They use the same refs, mandate and `once` as MCP clients (docs/tutorials/agents.md).
 
     async with Agent('local.toml') as me:
         async for tick in me.follow('oracle:EUR/USD'):
@@ -224,7 +224,7 @@ class Agent:
 
     async def live(self, policy: Callable[..., Policy]) -> str:
         """Answers the judges' questions, experiments and renews itself as [life] in agent.toml says
-        (docs/life.md). policy is called with the agent's `params`. Returns why the agent retired."""
+        (docs/tutorials/life.md). policy is called with the agent's `params`. Returns why the agent retired."""
         from ._life import run  # which is built on this module
         if self._home is None:
             raise ValueError('live(): the agent needs a HOME')

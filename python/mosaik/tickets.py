@@ -1,4 +1,4 @@
-"""Tickets from a coalition's running issuer (docs/tickets.md).
+"""Tickets from a coalition's running issuer (docs/how-to/tickets.md).
 
     agent.renew([tickets.request(agent, 'local.toml', 'atlas')])
 """

@@ -3,7 +3,7 @@
  *     if (rv == 0 || MK_PLANTED(STALE_READ))
  *
  * In a release build MK_PLANTED() is the constant false and costs nothing; elsewhere it
- * compares one variable, which only tests set (mk_plant()). docs/simulation.md says how
+ * compares one variable, which only tests set (mk_plant()). docs/development/simulation.md says how
  * soon each is caught. Never plant one where its absence is not a complete cure. */
 #ifndef BASE_PLANTED_H
 #define BASE_PLANTED_H

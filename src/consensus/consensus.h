@@ -125,7 +125,7 @@ int mk_snapshot_meta_decode(struct mk_snapshot_meta *ret, struct mk_bytes b);
 
 struct mk_consensus;
 
-/** The cures of libraft's faults, by the numbers of docs/dependencies.md. */
+/** The cures of libraft's faults, by the numbers of docs/development/dependencies.md. */
 enum mk_cure {
     MK_CURE_TRIM = 1 << 0,         /* 1: an AppendEntries that starts before our snapshot is cut */
     MK_CURE_SPLIT = 1 << 1,        /* 2: a configuration comes first in its message */

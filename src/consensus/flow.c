@@ -29,7 +29,7 @@
  *
  * The core goes back there without a rejection, too: as soon as a member was silent for one
  * heartbeat, which over a long path it always is. That is no reason to resend everything
- * (docs/dependencies.md, fault 12).
+ * (docs/development/dependencies.md, fault 12).
  *
  * A member that has acknowledged more than it has now rejects every heartbeat from then on, and the
  * core, for which what matched matches for ever, never sends it what it lacks. Counting its

@@ -1,6 +1,6 @@
 /* step.c - one raft_step(), and what it left.
  *
- * libraft owns and frees memory by rules of its own (docs/dependencies.md): every
+ * libraft owns and frees memory by rules of its own (docs/development/dependencies.md): every
  * configuration in an event is taken; an entry array stays ours, while the `batch`
  * that its entries share is freed by the core when it refuses them and ours again
  * when they come back in an update. So arrays made here carry one token as batch,

@@ -61,7 +61,7 @@ MKF int mkf_agent_renew(struct mkf_agent *a, const struct mkf_bytes *tickets, si
                         char *err);
 /** Runs the loop for so long. */
 MKF void mkf_agent_run(struct mkf_agent *a, uint32_t ms);
-/** What the agent says of itself, JSON (docs/cli.md, `status`). */
+/** What the agent says of itself, JSON (docs/reference/cli.md, `status`). */
 MKF void mkf_agent_status(struct mkf_agent *a, struct mkf_bytes *ret);
 
 /* --- in a host's own event loop: mosaik/embed.h ----------------------------------------------- */

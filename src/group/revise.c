@@ -1,4 +1,4 @@
-/* revise.c - raising the revision of a group's machine (docs/revisions.md).
+/* revise.c - raising the revision of a group's machine (docs/reference/revisions.md).
  *
  * After its hello each member says which revisions its build knows. Once the group works at
  * protocol 4, and every member is linked and knows the next revision, the leader proposes it. So

@@ -1,4 +1,5 @@
-/* metrics.c - a node's numbers in the text format of Prometheus (docs/metrics.md has each name).
+/* metrics.c - a node's numbers in the text format of Prometheus (docs/reference/metrics.md has each
+ * name).
  *
  * The values are gathered first, in one struct per component; tables then say which
  * number is which metric. So a metric's samples come together, as the format wants them, and a name

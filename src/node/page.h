@@ -18,7 +18,8 @@ bool mk_page_answer(struct mk_node *n, struct mk_http_asked *a, const struct mk_
 
 /** The present state. Given, as all JSON here. */
 json_t *mk_page_overview(struct mk_node *n);
-/** [{id, state, lag_commits, lag_ms}], from `members` of the driver's status (docs/drivers.md). */
+/** [{id, state, lag_commits, lag_ms}], from `members` of the driver's status
+ * (docs/reference/drivers.md). */
 json_t *mk_page_spanned(const struct mk_host *h);
 /** Entries by which the slowest member lags; false: this member does not lead, so cannot know. */
 bool mk_page_slowest(const struct mk_host *h, const struct mk_group_status *st, uint64_t *ret);

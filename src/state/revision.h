@@ -1,4 +1,5 @@
-/* revision.h - which rules of a machine are in force (mosaik/machine.h, docs/revisions.md).
+/* revision.h - which rules of a machine are in force (mosaik/machine.h,
+ * docs/reference/revisions.md).
  *
  * A machine that wraps another has revisions of its own, so each is named by its machine. They rise
  * by one with each Revise entry, and travel in the snapshots of protocol 4 and later. */

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/hosts.md as two operators type it, and the unit as docs/install.md describes it. Speaks TAP.
+"""docs/tutorials/hosts.md as two operators type it, and the unit as docs/how-to/install.md describes it. Speaks TAP.
 
 Each operator can log in only to its own hosts, and gets only the files that the text says are sent.
 """
@@ -14,7 +14,8 @@ from run_page import blocks
 from tap import Missing, until
 
 LOGINS = {'north': ['a.example', 'b.example', 'c.example'], 'south': ['d.example', 'e.example', 'f.example']}
-FOUNDING, UPGRADE, ROTATION, JOINING = re.split('## (?:Upgrade|Rotate|Add a host)\n', (ROOT / 'docs/hosts.md').read_text())
+FOUNDING, UPGRADE, ROTATION, JOINING = re.split('## (?:Upgrade|Rotate|Add a host)\n',
+                                                (ROOT / 'docs/tutorials/hosts.md').read_text())
 SENDS = re.compile(r'^(North|South) sends (.*?) to (North|South)', re.M)
 HEALTHY = 'coalition committee harbour.toml --wait'
 
@@ -115,7 +116,7 @@ def other_prefix(hosts):
         raise Missing('needs systemd-sysusers')
     host = hosts['bare.example']
     host.env['PREFIX'] = '/opt/coalition'
-    steps = re.search(r'For another prefix:\n\n((?:    .*\n)+)', (ROOT / 'docs/install.md').read_text())[1]
+    steps = re.search(r'For another prefix:\n\n((?:    .*\n)+)', (ROOT / 'docs/how-to/install.md').read_text())[1]
     host.run(f'cp -a {prefix()} $PREFIX; sed -i s,/usr/local,$PREFIX, $PREFIX/lib/systemd/system/coalition.service')
     host.run('systemctl start coalition', 'not found', status=1)
     host.run(steps.splitlines()[-1] + '; systemctl start coalition', 'the user coalition does not exist', status=1)

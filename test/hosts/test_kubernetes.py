@@ -16,7 +16,7 @@ from stock import node_env
 from tap import PATIENCE, until
 
 TEXT = (ROOT / 'system/kubernetes.yml').read_text()
-MANUAL = (ROOT / 'docs/kubernetes.md').read_text()
+MANUAL = (ROOT / 'docs/how-to/kubernetes.md').read_text()
 PODS = [f'coalition-{i}.coalition' for i in range(3)]
 HEALTHY = 'coalition committee coalition.toml --wait'
 FIRST_TICK = 'coalition stream tail coalition.toml almanac ticks --oldest -n 1 --timeout 60'

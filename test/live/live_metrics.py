@@ -4,7 +4,7 @@
   live_metrics.py PROGRAM
 
 The text of /metrics is read by a parser of the format's rules that shares no code with the node, and
-its names are compared with docs/metrics.md, both ways. Speaks TAP.
+its names are compared with docs/reference/metrics.md, both ways. Speaks TAP.
 """
 import http.client
 import json
@@ -107,8 +107,8 @@ class Watched:
 
 
 def documented(w):
-    """each metric is in docs/metrics.md with its type and labels, and each one there is served"""
-    with open(os.path.join(ROOT, 'docs', 'metrics.md'), encoding='utf-8') as f:
+    """each metric is in docs/reference/metrics.md with its type and labels, and each one there is served"""
+    with open(os.path.join(ROOT, 'docs', 'reference', 'metrics.md'), encoding='utf-8') as f:
         text = f.read().partition('### Services')[0]  # a service's are served where it runs
     rows = re.findall(r'^\| `([a-z_]+)` \| (counter|gauge|histogram) \| (.*?) \|', text, re.M)
     families = w.metrics()

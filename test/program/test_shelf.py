@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""examples/shelf.c beyond its page (docs/embedding.md): many writers, refusals, wrong use.
+"""examples/shelf.c beyond its page (docs/tutorials/embedding.md): many writers, refusals, wrong use.
 
   test_shelf.py PROGRAM SHELF
 

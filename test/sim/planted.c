@@ -1,4 +1,4 @@
-/* Where each bug is planted; what it takes to catch it is in docs/simulation.md. */
+/* Where each bug is planted; what it takes to catch it is in docs/development/simulation.md. */
 #include "planted.h"
 #include "base/planted.h"
 #include "store/frame.h"

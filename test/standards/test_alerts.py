@@ -62,14 +62,14 @@ def uptimes(kills, within):
 
 def names(folder):
     """the rules use only documented metrics, and every alert is documented"""
-    manual = ''.join((ROOT / page).read_text() for page in ('docs/metrics.md', 'organisms/span/README.md'))
+    manual = ''.join((ROOT / page).read_text() for page in ('docs/reference/metrics.md', 'organisms/span/README.md'))
     for name in re.findall(r'(?:coalition_|alert: )(\w+)', RULES.read_text()):
         assert f'`{name.removesuffix("_bucket")}`' in manual, name
 
 
 def valid(folder):
     """promtool accepts the rules and the runbook's configuration"""
-    config = re.search(r'```yaml\n(.*?)```', (ROOT / 'docs/monitoring.md').read_text(), re.S)[1]
+    config = re.search(r'```yaml\n(.*?)```', (ROOT / 'docs/how-to/monitoring.md').read_text(), re.S)[1]
     promtool('check', 'rules', RULES)
     promtool('check', 'config', write(folder, 'c.yml', config.replace('/usr/share/coalition', str(RULES.parent))))
 

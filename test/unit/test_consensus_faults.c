@@ -1,5 +1,5 @@
 /* test_consensus_faults.c - one scenario for each fault of libraft's core that
- * consensus cures (numbers as in docs/dependencies.md; 7 to 9 are ours). Each is
+ * consensus cures (numbers as in docs/development/dependencies.md; 7 to 9 are ours). Each is
  * played twice: with the cure it must end well, without it must not, or the scenario
  * proves nothing. The second time in a child: the core's assertions are compiled
  * out, so a fault may end in a crash. */

@@ -1,4 +1,4 @@
-# A year of each service, and each service at its caps (docs/testing.md).
+# A year of each service, and each service at its caps (docs/development/testing.md).
 year_lib = static_library('year',
   'cases.c', 'run.c', 'workloads.c', 'board.c', 'broker.c', 'chronicle.c', 'collections.c', 'compute.c',
   'fabric.c', 'feeds.c', 'frame.c', 'lattices.c', 'market.c', 'modules.c', 'signer.c', 'voices.c',

@@ -1,5 +1,6 @@
 /* test_caps.c - what was written can be read: each service is filled to each cap that its machine
- * declares, and is then restarted whole, refilled and restored (docs/testing.md, "Full services").
+ * declares, and is then restarted whole, refilled and restored
+ * (docs/development/testing.md, "Full services").
  *
  *     test_caps [SERVICE...]      YEAR_LONG=1 for the documented sizes, and the slow caps */
 #include "cases.h"

@@ -1,4 +1,5 @@
-/* test_year.c - a year of each service on the simulator's clock (docs/testing.md, "The year").
+/* test_year.c - a year of each service on the simulator's clock
+ * (docs/development/testing.md, "The year").
  *
  *     test_year [SERVICE...]      YEAR_LONG=1 for a whole year; else a sample of twelve days
  *

@@ -10,7 +10,7 @@ from .project import ROOT
 
 LIBRARY = 'src/ffi/libmosaik_ffi.so'
 ADVICE = ('coalition: the C library cannot be built here. On Debian, `make setup` in a checkout '
-          'installs what it needs; docs/dependencies.md has the list for other systems. '
+          'installs what it needs; docs/development/dependencies.md has the list for other systems. '
           'The wheel of `make package` needs none of it.')
 
 
