@@ -143,7 +143,7 @@ bench:
 # The checks of the house alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
 check:
 	@for tool in check-layers check-public check-conformance check-spec tidy check-format check-lint \
-		check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
+		check-c check-js check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
 
 format:
 	@tools/setup format

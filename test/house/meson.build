@@ -3,9 +3,13 @@ root = meson.project_source_root()
 foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'tidy', 'check-format']
   test(tool, python, args: [root / 'tools' / tool], suite: 'house', timeout: 300)
 endforeach
-foreach tool : ['check-lint', 'check-types']
+foreach tool : ['check-lint', 'check-js', 'check-types']
   test(tool, find_program(root / 'tools' / tool), suite: ['house', 'heavy'], timeout: 300)
 endforeach
+test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root()],
+     suite: ['house', 'heavy'], timeout: 600)
+test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'tap', suite: ['house', 'heavy'],
+     timeout: 300)
 test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house',
      timeout: 300)
 test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 300)

@@ -317,10 +317,10 @@ CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, laye
          pages_point_somewhere, citations_resolve, spec_is_explained]
 
 
-def main():
-    print(f'1..{len(CASES)}')
+def main(cases):
+    print(f'1..{len(cases)}')
     failed = 0
-    for number, case in enumerate(CASES, 1):
+    for number, case in enumerate(cases, 1):
         try:
             complaint = case()
         except Skipped as e:
@@ -334,4 +334,4 @@ def main():
 
 
 if __name__ == '__main__':
-    sys.exit(main())
+    sys.exit(main(CASES))
