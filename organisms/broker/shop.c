@@ -7,10 +7,10 @@
 #include <mosaik/clock.h>
 #include <mosaik/collection.h>
 #include <mosaik/files.h>
+#include <mosaik/refusal.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
-#include <string.h>
 
 #define COMMAND_MS 10000u
 #define RETRY_NS (200 * MK_MS)
@@ -53,9 +53,9 @@ static const char *shop_obstacle(int rv, const struct mk_outcome *outcome,
 {
     if (rv == 0)
         return outcome->answer.n == 0 ? "waiting for a worker to mint the coupons" : NULL;
-    if (rv == MK_EREFUSED && strstr(fault->text, "unpaid:") != NULL)
+    if (rv == MK_EREFUSED && mk_fault_is(fault, "unpaid"))
         return "waiting for the broker to see the purchase settled";
-    if (rv == MK_EREFUSED && strstr(fault->text, "early:") != NULL)
+    if (rv == MK_EREFUSED && mk_fault_is(fault, MARKET_RULE_EARLY))
         return "waiting to open the sealed bid";
     return rv == MK_ETIMEDOUT || rv == MK_EUNREACHABLE || rv == MK_ENOMAJORITY
                ? "waiting for the committee"

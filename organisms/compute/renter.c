@@ -7,6 +7,7 @@
 
 #include <mosaik/clock.h>
 #include <mosaik/map.h>
+#include <mosaik/refusal.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -153,7 +154,7 @@ static bool renter_runs_out(const struct compute_renter *r, const struct compute
 /* A module at revision 0 cannot decode what was added later. */
 static bool renter_is_unknown_command(int status, const struct mk_fault *fault)
 {
-    return status == MK_EREFUSED && mk_str_starts(mk_str_of(fault->text), "command:");
+    return status == MK_EREFUSED && mk_fault_is(fault, MK_RULE_COMMAND);
 }
 
 static void renter_do_without_needs(struct compute_renter *r)

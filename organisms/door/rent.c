@@ -2,6 +2,7 @@
 #include "compute/client.h"
 #include "door/internal.h"
 
+#include <mosaik/refusal.h>
 #include <mosaik/text.h>
 
 static uint32_t rent_seconds(const struct door *d)
@@ -81,10 +82,8 @@ void door_quote(struct door_call *c)
 /* A module at revision 0 takes no needs, and may know this request without them. */
 static bool rent_refuses_needs(const struct door_call *c)
 {
-    const struct mk_str rule = mk_str_of(c->fault.text);
-
     return c->sent && c->status == MK_EREFUSED && json_object_get(c->scratch, "plain") == NULL &&
-           (mk_str_starts(rule, "command:") || mk_str_starts(rule, "nonce:"));
+           (mk_fault_is(&c->fault, MK_RULE_COMMAND) || mk_fault_is(&c->fault, "nonce"));
 }
 
 void door_rent(struct door_call *c)

@@ -7,7 +7,7 @@
 #include "door/internal.h"
 #include "society/numbers.h"
 
-#include <string.h>
+#include <mosaik/refusal.h>
 
 #define RENEWALS_PER_LEASE 3u
 #define EVENT(name) (1u << board_event_##name) /* in a set of events */
@@ -307,13 +307,13 @@ static bool tasks_choose(const struct view *v, struct mk_id *ret)
 /* Did the claim fail because of the task's state? The board's rules begin with that state. */
 static bool tasks_claim_lost(struct door_call *c)
 {
-    static const char *const states[] = {"held:", "done:", "parked:"};
+    static const char *const states[] = {"held", "done", "parked"};
     struct board_entry answer;
 
     if (mk_decode(&answer, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0)
         return answer.task.state.tag == board_state_Parked;
     for (size_t i = 0; c->status == MK_EREFUSED && i < MK_COUNT(states); i++) {
-        if (strncmp(c->fault.text, states[i], strlen(states[i])) == 0)
+        if (mk_fault_is(&c->fault, states[i]))
             return true;
     }
     return false;

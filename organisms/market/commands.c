@@ -4,12 +4,12 @@
 #include "society/options.h"
 
 #include <coalition/clock.h>
+#include <mosaik/refusal.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 #include <string.h>
 
 #define RETRY_MS 500u
-#define TOO_EARLY "early:"
 
 #define RESULT_TABLE(F, S) F(S, mk_id, lot)
 MK_STRUCT_DECLARE(market_result, RESULT_TABLE)
@@ -36,7 +36,7 @@ static int command_execute(struct coa_tool *t, struct mk_bond *bond, struct mk_o
     for (;;) {
         rv = mk_execute_wait(bond, ret, mk_buf_bytes(&command), MK_STEP_CERTIFIED,
                              coa_tool_left_ms(t), &t->arena, reterr);
-        if (rv != MK_EREFUSED || strstr(reterr->text, TOO_EARLY) == NULL || !waits ||
+        if (rv != MK_EREFUSED || !mk_fault_is(reterr, MARKET_RULE_EARLY) || !waits ||
             coa_tool_left_ms(t) < 2 * RETRY_MS)
             break;
         coa_tool_pause(t, RETRY_MS);
@@ -48,7 +48,7 @@ static int command_execute(struct coa_tool *t, struct mk_bond *bond, struct mk_o
 /* Does the market lack that command, because it has not reached revision 1? */
 static bool command_unknown(int rv, const struct mk_fault *fault)
 {
-    return rv == MK_EREFUSED && strstr(fault->text, "command:") != NULL;
+    return rv == MK_EREFUSED && mk_fault_is(fault, MK_RULE_COMMAND);
 }
 
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct market_command *c)

@@ -23,6 +23,9 @@ extern "C" {
  */
 #define MARKET_WITHDRAWALS_MAX 32u
 
+/** The rule (mosaik/refusal.h) that refuses a command which came before its time. */
+#define MARKET_RULE_EARLY "early"
+
 #define MARKET_CLEARING_TABLE(F, S) \
     F(S, First, 0)                  \
     F(S, Uniform, 1)                \

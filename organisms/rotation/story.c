@@ -5,11 +5,12 @@
 #include "chronicle/copy.h"
 #include "rotation/internal.h"
 
+#include <mosaik/refusal.h>
 #include <mosaik/text.h>
 
-#define STORY_NONCE_BYTES 6u /* so that JSON shows it as a number */
-#define STORY_IMAGES_MAX 8u  /* of one side, in an advisory */
-#define STORY_REPEATED "author_nonce: this author used it"
+#define STORY_NONCE_BYTES 6u          /* so that JSON shows it as a number */
+#define STORY_IMAGES_MAX 8u           /* of one side, in an advisory */
+#define STORY_REPEATED "author_nonce" /* the rule by which a chronicle refuses a repeat */
 
 static uint64_t story_nonce(const struct rotation *r, uint8_t kind, const struct mk_id *subject)
 {
@@ -47,7 +48,7 @@ static int story_append(struct rotation *r, const struct rotation_side *home,
     d.payload = mk_encode_in(&r->arena, chronicle_payload_type_of(&d.kind), value);
     chronicle_draft_sign(&d, &r->bound, key != NULL ? key : &r->o->keys.v[0]);
     rv = chronicle_append_wait(r->bond, &seq, &d, r->o->timeout_ms, r->fault);
-    if (rv == MK_EREFUSED && strstr(r->fault->text, STORY_REPEATED) != NULL)
+    if (rv == MK_EREFUSED && mk_fault_is(r->fault, STORY_REPEATED))
         return 0;
     return rotation_blame(r, rv, "chronicle");
 }

@@ -5,6 +5,8 @@
 #include "offer/bid.h"
 #include "searcher/bot.h"
 
+#include <mosaik/refusal.h>
+
 #include <inttypes.h>
 
 #define BIDS_KEPT 256u
@@ -46,19 +48,20 @@ static void bidder_taken(struct searcher_bidder *d, const struct flight *f)
     lattice_propose_value(&d->bot->base, &d->intend, &searcher_intent_type, &f->intent);
 }
 
-static void bidder_refused(struct searcher_bidder *d, uint64_t slot, const char *why)
+static void bidder_refused(struct searcher_bidder *d, uint64_t slot, const struct mk_fault *why)
 {
-    const bool twin = mk_str_starts(mk_str_of(why), "version:");
+    const bool twin = mk_fault_is(why, "version");
 
     if (slot == d->bot->round.slot)
         d->bot->round.end = SEARCHER_REFUSED;
-    searcher_trouble(d->bot, "bid: %s%s", why,
+    searcher_trouble(d->bot, "bid: %s%s", why->text,
                      twin ? "; another bot runs with this node's key" : "");
 }
 
 static void bidder_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                             const struct mk_fault *fault)
 {
+    static const struct mk_fault unreached = {"the lattice's `offer` is not reached"};
     struct searcher_bidder *d = mk_container_of(x, struct searcher_bidder, flight.exec);
 
     (void)outcome;
@@ -66,8 +69,7 @@ static void bidder_answered(struct mk_exec *x, int status, const struct mk_outco
     if (status == 0)
         bidder_taken(d, &d->flight);
     else
-        bidder_refused(d, d->flight.intent.slot,
-                       fault != NULL ? fault->text : "the lattice's `offer` is not reached");
+        bidder_refused(d, d->flight.intent.slot, fault != NULL ? fault : &unreached);
     lattice_wake(&d->bot->base);
 }
 
@@ -106,7 +108,7 @@ static void bidder_send(struct searcher_bidder *d)
     d->wanted = false;
     if ((bundle != NULL && searcher_loss_reached(b->machine, d->slot)) ||
         offer_bid_make(&bid, &me, d->slot, ++d->version, d->pay, bundle, &d->arena, &fault) != 0) {
-        bidder_refused(d, d->slot, fault.text);
+        bidder_refused(d, d->slot, &fault);
         searcher_bidder_offer(d, 0, NULL);
         return;
     }

@@ -8,6 +8,7 @@
 #include <mosaik/clock.h>
 #include <mosaik/member.h>
 #include <mosaik/feed.h>
+#include <mosaik/refusal.h>
 #include <mosaik/wallet.h>
 #include <string.h>
 
@@ -137,7 +138,7 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
     if (p->asked != p->stage) { /* the outcome overtook this answer */
         client_proceed(p);
     } else if (status == MK_ERETIRED || (status == MK_EREFUSED && p->stage != CLIENT_FETCH)) {
-        client_end(p, strstr(why, "full: ") != NULL ? MK_EFULL : status, mk_str_of(why));
+        client_end(p, mk_fault_is(fault, MK_RULE_FULL) ? MK_EFULL : status, mk_str_of(why));
     } else if (status != 0) {
         mk_fault(&p->call->fault, 0, "%s", why);
         client_retry(p);

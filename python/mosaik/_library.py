@@ -261,6 +261,12 @@ class TimedOut(MosaikError):
 class Refused(MosaikError):
     """A rule or a clause says no; the text says which."""
 
+    @property
+    def rule(self) -> str:
+        """The name before the text's first colon, such as 'full'; empty if there is no colon."""
+        name, colon, _ = str(self).partition(':')
+        return name if colon else ''
+
 
 class Unreachable(MosaikError):
     """Nobody answered, or no majority."""

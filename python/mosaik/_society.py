@@ -4,7 +4,7 @@ from __future__ import annotations
 import time
 from typing import Any, Callable, Optional, TypeVar
 
-from ._library import NotFound, Refused, fail
+from ._library import NotFound, fail
 from .agent import Bond, Surface
 from .codec import U64, Type
 from .collections import lookup
@@ -17,11 +17,6 @@ T = TypeVar('T')
 NOT_FOUND, REFUSED, _TIMED_OUT = -5, -11, -7
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.05, 0.5  # seconds
 _ITEMS_KEPT = 4096
-
-
-def refused_for(error: Refused, *rules: str) -> bool:
-    """Does the refusal begin with one of these words?"""
-    return str(error).partition(':')[0] in rules
 
 
 def ask(bond: Bond, query: bytes, answer: Type, timeout: float) -> Any:

@@ -13,7 +13,7 @@ from typing import Any, Optional, Sequence
 
 from ._checked import checked
 from ._library import MosaikError, Refused, fail, library
-from ._society import POINTER, REFUSED, ask, poll, refused_for
+from ._society import POINTER, REFUSED, ask, poll
 from .agent import Bond, hash_of
 from .layout import type_of
 from .values import decode
@@ -139,7 +139,7 @@ class Board:
             try:
                 return self.claim(task)
             except Refused as e:
-                if not refused_for(e, 'held', 'done', 'parked', 'task'):
+                if e.rule not in ('held', 'done', 'parked', 'task'):
                     raise
         return None
 
@@ -164,7 +164,7 @@ class Task:
         try:
             self.board._send(command, task=self.id, fence=self.fence, **fields)
         except Refused as e:
-            if refused_for(e, 'held', 'open', 'done', 'parked', 'task'):
+            if e.rule in ('held', 'open', 'done', 'parked', 'task'):
                 self.held = False
             raise
 

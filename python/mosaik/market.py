@@ -13,7 +13,7 @@ from typing import Any, Optional, Sequence
 from . import span
 from ._checked import checked
 from ._library import MosaikError, Refused, fail
-from ._society import NOT_FOUND, REFUSED, Index, ask, card, entry, poll, refused_for
+from ._society import NOT_FOUND, REFUSED, Index, ask, card, entry, poll
 from .agent import Bond, Surface, hash_of, id_of, milliseconds
 from .codec import U64
 from .layout import type_of
@@ -67,7 +67,7 @@ class Market:
         try:
             return self._send(command, fields)
         except Refused as e:
-            if refused_for(e, 'early'):
+            if e.rule == 'early':
                 return None
             raise
 
@@ -99,7 +99,7 @@ class Market:
         try:
             return self._send_if_due('PostFor', {'post': lot, 'for_ms': for_ms})
         except Refused as e:
-            if not refused_for(e, 'command'):
+            if e.rule != 'command':
                 raise
         return self._send_if_due('Post', lot)  # a member of the market is not upgraded yet
 

@@ -158,5 +158,11 @@ class Types(unittest.TestCase):
             self.raises('the agent was closed', call, kind=ValueError)
 
 
+class Refusals(unittest.TestCase):
+    def test_the_rule_is_the_name_before_the_first_colon(self):
+        for text, rule in ('full: 64 bids', 'full'), ('name: "full: " is taken', 'name'), ('full', ''):
+            self.assertEqual(mosaik.Refused(-11, text).rule, rule)
+
+
 if __name__ == '__main__':
     unittest.main(verbosity=2)

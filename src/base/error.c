@@ -4,6 +4,7 @@
  * on a terminal or in a log: control characters are replaced here, once, so
  * that nobody has to remember it. */
 #include <mosaik/error.h>
+#include <mosaik/refusal.h>
 
 #include "base/utf8.h"
 
@@ -44,4 +45,11 @@ int mk_fault(struct mk_fault *f, int err, const char *fmt, ...)
         i += len > 0 ? len : 1;
     }
     return err;
+}
+
+bool mk_fault_is(const struct mk_fault *f, const char *rule)
+{
+    const size_t n = strlen(rule);
+
+    return f != NULL && strncmp(f->text, rule, n) == 0 && f->text[n] == ':';
 }

@@ -3,6 +3,7 @@
 
 #include <mosaik/display.h>
 #include <mosaik/files.h>
+#include <mosaik/refusal.h>
 #include <mosaik/world.h>
 
 static void test_hex(void **state)
@@ -120,6 +121,17 @@ static void test_fault(void **state)
     assert_string_equal(mk_strerror(-999), "unknown error");
 }
 
+static void test_a_rule_is_the_whole_name_before_the_colon(void **state)
+{
+    (void)state;
+    assert_true(mk_fault_is(&(struct mk_fault){"full: 64 bids"}, MK_RULE_FULL));
+    assert_false(mk_fault_is(&(struct mk_fault){"name: \"full: \" is taken"}, MK_RULE_FULL));
+    assert_false(mk_fault_is(&(struct mk_fault){"fullness: 3"}, MK_RULE_FULL));
+    assert_false(mk_fault_is(&(struct mk_fault){"full"}, MK_RULE_FULL));
+    assert_false(mk_fault_is(&(struct mk_fault){""}, MK_RULE_FULL));
+    assert_false(mk_fault_is(NULL, MK_RULE_FULL));
+}
+
 static void test_scanning(void **state)
 {
     struct mk_str s = mk_str_trim(MK_STR(" \tto:a,, b,\r\n"));
@@ -233,12 +245,18 @@ static void test_display(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hex),      cmocka_unit_test(test_utf8),
-        cmocka_unit_test(test_slices),   cmocka_unit_test(test_buf),
-        cmocka_unit_test(test_arena),    cmocka_unit_test(test_fault),
-        cmocka_unit_test(test_scanning), cmocka_unit_test(test_numbers),
-        cmocka_unit_test(test_texts),    cmocka_unit_test(test_list_is_emptied_while_visited),
+        cmocka_unit_test(test_hex),
+        cmocka_unit_test(test_utf8),
+        cmocka_unit_test(test_slices),
+        cmocka_unit_test(test_buf),
+        cmocka_unit_test(test_arena),
+        cmocka_unit_test(test_fault),
+        cmocka_unit_test(test_scanning),
+        cmocka_unit_test(test_numbers),
+        cmocka_unit_test(test_texts),
+        cmocka_unit_test(test_list_is_emptied_while_visited),
         cmocka_unit_test(test_display),
+        cmocka_unit_test(test_a_rule_is_the_whole_name_before_the_colon),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
