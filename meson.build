@@ -77,6 +77,8 @@ mosaik_lib = static_library('mosaik', mosaik_src, include_directories: inc, inst
 mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc,
   dependencies: [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep])
 
+subdir('lib')
+subdir('clients')
 subdir('organisms')
 subdir('bench')
 subdir('src/ffi')

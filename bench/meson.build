@@ -13,7 +13,7 @@ foreach name, sources : organisms_bench
   benchmarks += executable(name + '_bench', sources, dependencies: [organisms_dep, measure_dep])
 endforeach
 # Its baseline is blst itself, whose names the library hides.
-benchmarks += executable('threshold_bench', '../organisms/threshold/bench/arithmetic.c',
+benchmarks += executable('threshold_bench', '../lib/threshold/bench/arithmetic.c',
                          dependencies: [organisms_dep, measure_dep], link_with: bls_libs[1],
                          c_args: '-isystem' + meson.project_source_root() / 'build-deps/blst/bindings')
 # Only `make bench` installs nghttp2, perhaps after this directory was configured.

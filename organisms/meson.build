@@ -1,15 +1,9 @@
-# The services, and the folders that several of them share, on the public headers alone. Every
-# folder with a meson.build is built; it adds to these variables (docs/reference/services.md).
-organisms_src = files('all.c', 'disk.c', 'example.c', 'table.c', 'typed.c')
-organisms_headers = ['table.h']  # to install: 'NAME/NAME.h'
-organisms_tests = {}    # {test: files of a cmocka program}
-organisms_live = {}     # {test: a Python file that speaks TAP}
-organisms_heavy = {}    # the same, run by CI but not by `make test`
-organisms_long = {}     # the same, run by `make nightly` alone
-organisms_bench = {}    # {NAME: files of the program bench/NAME_bench}
-organisms_vectors = []  # files with sections for the judge of vectors
+# The services, on the public headers alone, and the library that holds them with lib/ and clients/.
+# Every folder with a meson.build is built; it adds to the variables of lib/meson.build.
+organisms_src += files('all.c')
 organisms_examples = []
-organisms_inc = include_directories('.')
+organisms_roots = ['.', '../lib', '../lib/kit', '../clients']
+organisms_inc = include_directories(organisms_roots)
 # all.c is the argument so that a new line there makes meson look for folders again.
 foreach folder : run_command(python, '-c', '''
 import pathlib, sys
@@ -28,6 +22,14 @@ organisms_lib = static_library('coalition_organisms', organisms_src,
   dependencies: [jansson_dep, dependency('libutf8proc').partial_dependency(link_args: true)], install: true)
 organisms_dep = declare_dependency(link_with: organisms_lib, include_directories: organisms_inc,
   dependencies: [mosaik_dep])
+# An installed header has the path by which it is included, whichever folder holds it.
 foreach header : organisms_headers
-  install_headers(header, subdir: 'coalition/organisms', preserve_path: true)
+  found = []
+  foreach top : organisms_roots
+    if import('fs').exists(top / header)
+      found += top / header
+    endif
+  endforeach
+  assert(found.length() == 1, header + ' must be in exactly one of organisms/, lib/ and clients/')
+  install_headers(found, subdir: import('fs').parent('coalition/organisms' / header))
 endforeach

@@ -21,6 +21,13 @@ foreach to, pattern : {'coalition': '*/*.toml */example/*.toml */*.py',
     install_data(services / name, rename: name, install_dir: get_option('datadir') / to / 'organisms')
   endforeach
 endforeach
+foreach top : ['lib', 'clients', 'organisms']
+  folder = meson.project_source_root() / top
+  pattern = top == 'organisms' ? 'README.md' : 'README.md */*.md'
+  foreach name : run_command('sh', '-c', 'cd "$0" && ls ' + pattern, folder, check: true).stdout().split()
+    install_data(folder / name, rename: name, install_dir: get_option('datadir') / 'doc/coalition' / top)
+  endforeach
+endforeach
 
 meson.add_install_script(python, files('../tools/manual'), coalition_exe.full_path(),
   get_option('mandir'), get_option('datadir'))

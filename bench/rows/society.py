@@ -8,7 +8,7 @@ from pathlib import Path
 from harness import Bench, Figures
 from servers import WARM_S, Committee, Servers, Up, wait_for
 
-VOICES, ITEMS_EACH = 64, 100  # as in organisms/span/bench/voices.c
+VOICES, ITEMS_EACH = 64, 100  # as in lib/span/bench/voices.c
 EXHIBIT_BYTES = 512           # about what one observed forecast takes in the log
 TASKS = ('[[surface]]\nkind = "map"\nname = "tasks"\nlayout = "id>Task{seq:u64,author:peer,state:(Open=0,'
          'Held=1{by:peer,until_ms:u64},Done=2{by:peer,result:id},Parked=3),fence:u32,lapsed:u8,strength:u64,at_ms:u64}"')

@@ -1,7 +1,7 @@
 /* courier.c - see courier.h. A claim finds the provider's card, writes the letter, and delivers it
  * again and again until the receipt is there or the module says that the grant is over. */
 #include "compute/courier.h"
-#include "bridge/mailbox.h"
+#include "compute/mailbox.h"
 #include "compute/challenge.h"
 #include "threshold/threshold.h"
 

@@ -1,5 +1,5 @@
 /* mailbox.c - see mailbox.h. */
-#include "bridge/mailbox.h"
+#include "compute/mailbox.h"
 #include "compute/client.h"
 #include "zipnet/client.h"
 

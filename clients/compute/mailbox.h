@@ -1,7 +1,7 @@
 /* mailbox.h - a requester's end of a bridge, for compute/courier.c: letters go in through the
  * bridge's zipnet or by Post, and receipts come out of a map that every reader follows whole. */
-#ifndef ORGANISMS_BRIDGE_MAILBOX_H
-#define ORGANISMS_BRIDGE_MAILBOX_H
+#ifndef ORGANISMS_COMPUTE_MAILBOX_H
+#define ORGANISMS_COMPUTE_MAILBOX_H
 
 #include "bridge/bridge.h"
 

@@ -8,6 +8,7 @@
 #include "broker/model.h"
 #include "broker/wallet.h"
 #include "door/internal.h"
+#include "credentials/core_files.h"
 
 struct question {
     struct mk_list node;

@@ -27,7 +27,5 @@ bool chains_quote(struct sources_source *s, const struct sources_ratio *price,
 
 struct coa_tool;
 int chains_command_check(struct coa_tool *t);
-int chains_command_contract(struct coa_tool *t);
-int chains_command_relay(struct coa_tool *t);
 
 #endif /* ORGANISMS_CHAINS_CHAINS_H */

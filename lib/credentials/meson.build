@@ -1,1 +1,1 @@
-organisms_src += files('attest.c', 'key.c')
+organisms_src += files('attest.c', 'core_files.c', 'key.c')

@@ -1,5 +1,5 @@
-/* tool.c - what the `coalition lattice` commands share (commands.h). */
-#include "lattice/commands.h"
+/* tool.c - what the `coalition lattice` commands share (tool.h). */
+#include "lattice/tool.h"
 
 #include <coalition/bind.h>
 

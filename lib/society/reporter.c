@@ -1,6 +1,6 @@
 /* reporter.c - see reporter.h. */
 #include "society/reporter.h"
-#include "society/page.h"
+#include "span/page.h"
 
 struct reporter {
     struct mk_driver driver;

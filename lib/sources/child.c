@@ -1,7 +1,7 @@
 /* child.c - a driver's end of its reader: it keeps it running and sorts its lines. */
 #include "sources/child.h"
 
-#include "price-feed/price_feed.h"
+#include "sources/input.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -161,8 +161,8 @@ int sources_child_init(struct sources_child *c, const struct coa_start *s, const
     c->restart.cb = child_open;
     c->spec = (struct mk_input_spec){.kind = MK_INPUT_COMMAND, .line_max = SOURCES_LINE_MAX};
     if (s->source != NULL)
-        return price_feed_source_parse(&c->spec, mk_arena_str(&c->arena, mk_str_of(s->source)).p,
-                                       reterr);
+        return sources_input_parse(&c->spec, mk_arena_str(&c->arena, mk_str_of(s->source)).p,
+                                   reterr);
     child_prepare_job(c, s, verb);
     return 0;
 }

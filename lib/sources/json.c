@@ -4,7 +4,6 @@
  * over every message, where parsing is most of a reader's work. */
 #include "sources/json.h"
 
-#include "price-feed/price_feed.h"
 #include "sources/ratio.h"
 
 #include <ctype.h>
@@ -248,8 +247,15 @@ const char *sources_json_time(uint64_t *ret, const json_t *j)
 
 json_t *sources_json_mantissa(mk_i128_d n)
 {
-    char text[64];
+    mk_u128_d left = n < 0 ? -(mk_u128_d)n : (mk_u128_d)n;
+    char text[48], *at = text + sizeof text;
 
-    price_decimal_format(&(struct price_decimal){n, 0}, text);
-    return json_string(text);
+    *--at = '\0';
+    do {
+        *--at = (char)('0' + (int)(left % 10));
+        left /= 10;
+    } while (left > 0);
+    if (n < 0)
+        *--at = '-';
+    return json_string(at);
 }

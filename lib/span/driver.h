@@ -6,7 +6,7 @@
 #ifndef ORGANISMS_SPAN_DRIVER_H
 #define ORGANISMS_SPAN_DRIVER_H
 
-#include "society/page.h"
+#include "span/page.h"
 #include "span/state.h"
 
 #include <mosaik/world.h>

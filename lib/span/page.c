@@ -2,7 +2,7 @@
  *
  * /society.json?after=A,B,... gives the items of the first stream after A, of the second after B,
  * and so on. So a page that stays open fetches each item once. */
-#include "society/page.h"
+#include "span/page.h"
 
 #include "table.h"
 #include "voice/voice.h"

@@ -3,8 +3,8 @@
  * It shows the recent items of the organism's own streams, and of the other societies in the node's
  * coalition file. Those are followed only while somebody looks. An organism that gates its readers
  * is never shown, since whoever reaches the port may read the page. */
-#ifndef ORGANISMS_SOCIETY_PAGE_H
-#define ORGANISMS_SOCIETY_PAGE_H
+#ifndef ORGANISMS_SPAN_PAGE_H
+#define ORGANISMS_SPAN_PAGE_H
 
 #include <coalition/service.h>
 #include <mosaik/evidence.h>
@@ -37,4 +37,4 @@ bool society_page_get(struct society_page *p, struct mk_str path, struct mk_buf 
 void society_page_observed(struct society_page *p, const struct mk_surface_spec *spec,
                            const struct mk_exhibit *e);
 
-#endif /* ORGANISMS_SOCIETY_PAGE_H */
+#endif /* ORGANISMS_SPAN_PAGE_H */

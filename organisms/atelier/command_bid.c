@@ -1,6 +1,6 @@
 /* command_bid.c - `coalition lattice bid`: bids with a bundle that pays what it offers. */
 #include "atelier/executor.h"
-#include "lattice/commands.h"
+#include "lattice/tool.h"
 #include "offer/bid.h"
 #include "web/json.h"
 

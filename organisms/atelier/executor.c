@@ -1,7 +1,7 @@
 /* executor.c - see executor.h. */
 #include "atelier/executor.h"
 #include "evm/block.h"
-#include "tally/contract.h"
+#include "lattice/earned.h"
 
 #define ROUNDS_MAX 3u /* what reverts in the simulation after these stays, and pays */
 /* A call cannot read a balance, so a payer's simulations put code that returns the fee recipient's

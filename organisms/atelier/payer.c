@@ -2,7 +2,7 @@
  * simulation of the signed transactions gives the header (executor.h). */
 #include "atelier/executor.h"
 #include "evm/block.h"
-#include "relay/boost.h"
+#include "evm/mev_boost.h"
 
 #define GAS_LIMIT_BOUND_DIVISOR 1024u
 

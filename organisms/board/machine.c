@@ -5,7 +5,7 @@
  * while a lease runs, and a jump at such a moment is not counted against anything. */
 #include "board/state.h"
 
-#include "society/page.h"
+#include "span/page.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 organisms_src += files('aws.c', 'azure.c', 'budget.c', 'caller.c', 'command_new.c', 'commands.c', 'dashboard.c',
-  'driver.c', 'fleet.c', 'gcp.c', 'inbox.c', 'job.c', 'login.c', 'machine.c', 'mailbox.c', 'metal.c', 'os/os.c',
-  'places.c', 'purse.c', 'redact.c', 'report.c', 'request.c', 'rules.c', 'runner.c', 'seller.c', 'service.c',
-  'settings.c', 'sweep.c', 'task.c', 'xml.c')
+  'driver.c', 'fleet.c', 'gcp.c', 'inbox.c', 'job.c', 'login.c', 'machine.c', 'metal.c', 'os/os.c', 'places.c',
+  'purse.c', 'redact.c', 'report.c', 'request.c', 'rules.c', 'runner.c', 'seller.c', 'service.c', 'settings.c',
+  'sweep.c', 'task.c', 'xml.c')
 foreach symbol, texts : {'bridge_embedded': ['page.html', 'page.js'], 'bridge_template': 'template.settings.toml'}
   organisms_src += custom_target(output: symbol + '.c', input: texts,
     command: [python, files('../../tools/embed'), '@OUTPUT@', symbol, meson.current_source_dir(), '@INPUT@'])

@@ -7,6 +7,7 @@
 #include "broker/prompt.h"
 #include "lattice/seal.h"
 #include "threshold/threshold.h"
+#include "credentials/core_files.h"
 
 #include <mosaik/clock.h>
 #include <mosaik/feed.h>

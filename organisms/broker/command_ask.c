@@ -1,6 +1,7 @@
 /* command_ask.c - `coalition broker ask`: joins zipnet, asks once, and leaves, also after Ctrl-C.
  */
 #include "broker/commands.h"
+#include "credentials/core_files.h"
 
 #include <mosaik/display.h>
 #include <mosaik/text.h>

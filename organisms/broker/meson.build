@@ -5,7 +5,7 @@ organisms_src += custom_target(output: 'broker_embedded.c', input: 'apertium.py'
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'broker_embedded', meson.current_source_dir(), '@INPUT@'])
 organisms_headers += ['broker/broker.h', 'broker/client.h', 'broker/coupon.h', 'broker/parts.h', 'broker/prompt.h',
   'broker/wallet.h']
-organisms_tests += {'broker': files('test/test_broker.c', '../span/test/bed.c')}
+organisms_tests += {'broker': files('test/test_broker.c', '../../lib/span/test/bed.c')}
 organisms_vectors += files('test/smoke_vector.c', 'test/vectors.c')
 organisms_live += {'broker': files('test/live_broker.py')}
 organisms_long += {'broker_long': files('test/long_broker.py')}

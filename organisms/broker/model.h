@@ -65,7 +65,5 @@ void broker_model_done(struct broker_model *m);
 /* os.c */
 /** Hashes a file of any size. The name is lent from path. MK_EINVALID names it. */
 int broker_file_hash(struct broker_file *ret, const char *path, struct mk_fault *reterr);
-/** Keeps this process and its children from leaving prompts in a core file. */
-void broker_forbid_core_files(void);
 
 #endif /* ORGANISMS_BROKER_MODEL_H */

@@ -5,8 +5,6 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -38,11 +36,4 @@ int broker_file_hash(struct broker_file *ret, const char *path, struct mk_fault 
         close(fd);
     ret->name = mk_str_of(slash != NULL ? slash + 1 : path);
     return why != NULL ? mk_fault(reterr, MK_EINVALID, "%s: %s", path, why) : 0;
-}
-
-/* Children inherit only the limit, and a core handler behind a pipe obeys only the flag. */
-void broker_forbid_core_files(void)
-{
-    setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
-    prctl(PR_SET_DUMPABLE, 0);
 }

@@ -1,8 +1,8 @@
-organisms_src += files('access.c', 'admission.c', 'auction.c', 'card.c', 'challenge.c', 'client.c', 'commands.c', 'courier.c',
-                       'driver.c', 'jobs.c', 'machine.c', 'order.c', 'print.c', 'provider.c', 'remote.c', 'renter.c', 'round.c',
-                       'selling.c', 'service.c', 'shell.c', 'ssh.c', 'state.c', 'tenant.c', 'types.c', 'withdrawing.c')
+organisms_src += files('access.c', 'admission.c', 'auction.c', 'card.c', 'challenge.c', 'client.c', 'commands.c',
+  'driver.c', 'jobs.c', 'machine.c', 'order.c', 'print.c', 'provider.c', 'remote.c', 'renter.c', 'round.c',
+  'selling.c', 'service.c', 'ssh.c', 'state.c', 'tenant.c', 'types.c', 'withdrawing.c')
 organisms_headers += ['compute/access.h', 'compute/admission.h', 'compute/card.h', 'compute/client.h',
-                      'compute/compute.h', 'compute/courier.h', 'compute/provider.h', 'compute/remote.h']
+                      'compute/compute.h', 'compute/provider.h', 'compute/remote.h']
 organisms_tests += {'compute': files('test/auction.c', 'test/bed.c', 'test/rules.c', 'test/scenes.c'),
                     'compute_revision': files('test/bed.c', 'test/revision.c')}
 organisms_live += {'compute': files('test/live_compute.py'),

@@ -1,9 +1,8 @@
-/* internal.h - what the fabric's files share with each other and with the roll. */
+/* internal.h - what the fabric's files share. */
 #ifndef ORGANISMS_FABRIC_INTERNAL_H
 #define ORGANISMS_FABRIC_INTERNAL_H
 
-#include "fabric/fabric.h"
-#include "society/map.h"
+#include "fabric/publish.h"
 
 #include <mosaik/attest.h>
 
@@ -34,8 +33,6 @@ int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
 /** The root that a content trusts; given. MK_EMALFORMED. */
 int fabric_root_new(struct mk_quote_root **ret, const struct fabric *content,
                     struct mk_fault *reterr);
-/** Publishes a card on both surfaces. One that ends at 0 leaves the map. */
-void fabric_publish(struct society_map *scores, struct mk_apply *a, struct span_attested *card);
 
 /* collateral.c */
 void fabric_collateral_open(struct fabric_machine *f);

@@ -1,11 +1,6 @@
-organisms_src += files('backlog.c', 'bitmap.c', 'ceremony.c', 'command_check.c', 'command_deal.c', 'command_new.c',
-                       'command_send.c', 'command_slot.c', 'driver.c', 'input.c', 'machine.c',
-                       'opening.c', 'page.c', 'plan.c', 'plan_files.c', 'record.c', 'seal.c', 'seat.c',
-                       'service.c', 'slot.c', 'tool.c', 'types.c')
-organisms_src += custom_target(output: 'page_files.c', input: files('page.html', 'page.js'),
-  command: [python, files('../../tools/embed'), '@OUTPUT@', 'lattice_page_files', meson.current_source_dir(), '@INPUT@'])
-organisms_headers += ['lattice/ceremony.h', 'lattice/lattice.h', 'lattice/seal.h']
-lattice_beds = files('test/bed.c', 'test/rules.c', '../span/test/bed.c')
+organisms_src += files('command_check.c', 'command_deal.c', 'command_new.c', 'command_send.c', 'command_slot.c',
+  'plan.c', 'plan_files.c', 'service.c')
+lattice_beds = files('test/bed.c', 'test/rules.c', '../../lib/span/test/bed.c')
 organisms_tests += {'lattice_sealed': lattice_beds + files('test/test_sealed.c'),
                     'lattice_front_world': files('test/bed.c', 'test/front_world.c')}
 organisms_vectors += files('test/back_vectors.c', 'test/vectors.c')

@@ -9,6 +9,7 @@
 #define ORGANISMS_LATTICE_PLAN_H
 
 #include "atelier/atelier.h"
+#include "lattice/tool.h"
 #include "offer/offer.h"
 #include "relay/relay.h"
 #include "tally/tally.h"
@@ -20,15 +21,7 @@
 #define LATTICE_PLAN_MEMBERS 3u
 #define LATTICE_PLAN_COVERS 3u
 
-/** In the order of COA_LATTICE_ORGANISM_NAMES. */
-enum lattice_organism {
-    LATTICE_ZIPNET,
-    LATTICE_UNSEAL,
-    LATTICE_OFFER,
-    LATTICE_ATELIER,
-    LATTICE_RELAY,
-    LATTICE_TALLY
-};
+/** By enum lattice_organism. */
 extern const struct mk_type *const lattice_content_types[COA_LATTICE_ORGANISMS];
 
 /** Times for slots of 12, 2 and 8 seconds. */

@@ -4,7 +4,7 @@
  * their whole opening, and nobody is benched for the committee's absence at `closes`. */
 #include "market/state.h"
 
-#include "reputation/reputation.h"
+#include "society/ranks.h"
 
 MK_STRUCT_DEFINE(market_lot, "MarketLot", MARKET_LOT_TABLE)
 MK_STRUCT_DEFINE(market_tender, "MarketTender", MARKET_TENDER_TABLE)

@@ -2,6 +2,6 @@ organisms_src += files('assignment.c', 'auction.c', 'clear.c', 'commands.c', 'li
                        'machine.c', 'records.c', 'rules.c', 'service.c', 'types.c')
 organisms_headers += 'market/market.h'
 organisms_vectors += files('test/vectors.c')
-organisms_tests += {'market': files('test/test_market.c', '../span/test/bed.c')}
+organisms_tests += {'market': files('test/test_market.c', '../../lib/span/test/bed.c')}
 organisms_tests += {'market_clearing': files('test/test_clearing.c')}
 organisms_bench += {'market_clearing': files('bench/clearing.c')}

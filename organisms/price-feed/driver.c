@@ -6,6 +6,7 @@
  * what other sources gave and was not committed when the process died is lost. A command
  * that fails is run again, after a pause that doubles for as long as it keeps failing soon. */
 #include "price-feed/price_feed.h"
+#include "sources/input.h"
 
 #include <mosaik/driver.h>
 #include <mosaik/values.h>
@@ -277,20 +278,7 @@ static const struct mk_driver_ops driver_ops = {
 
 int price_feed_source_parse(struct mk_input_spec *io, const char *source, struct mk_fault *reterr)
 {
-    if (strncmp(source, "file:", 5) == 0) {
-        io->kind = MK_INPUT_FILE;
-        io->path = source + 5;
-    } else if (strncmp(source, "exec:", 5) == 0) {
-        io->kind = MK_INPUT_COMMAND;
-        io->command = source + 5;
-    } else if (strcmp(source, "-") == 0) {
-        io->kind = MK_INPUT_FD;
-        io->fd = 0;
-    } else {
-        return mk_fault(reterr, MK_EINVALID,
-                        "source: \"-\", \"file:PATH\" or \"exec:COMMAND\" is wanted");
-    }
-    return 0;
+    return sources_input_parse(io, source, reterr);
 }
 
 int price_feed_driver_new(struct mk_driver **ret, struct mk_bytes content, const char *source,

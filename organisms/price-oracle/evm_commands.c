@@ -1,5 +1,6 @@
-/* service.c - the commands by which a price oracle meets EVM chains. */
+/* evm_commands.c - the commands by which a price oracle meets EVM chains. */
 #include "chains/chains.h"
+#include "price-oracle/evm_reports.h"
 
 #include <coalition/service.h>
 

@@ -1,11 +1,11 @@
-/* contract.c - `coalition oracle contract`: deploys aggregator.sol for one pair.
+/* evm_contract.c - `coalition oracle contract`: deploys aggregator.sol for one pair.
  *
  * A member's address is known only from its vouchers, so the command waits for a report that the
  * whole roster has signed. */
 #include "chains/chains.h"
 
-#include "chains/aggregator.inc"
-#include "chains/reports.h"
+#include "price-oracle/aggregator.inc"
+#include "price-oracle/evm_reports.h"
 
 #include <inttypes.h>
 

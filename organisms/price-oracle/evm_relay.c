@@ -1,11 +1,11 @@
-/* relay.c - `coalition oracle relay`: submits a pair's reports to its aggregator.
+/* evm_relay.c - `coalition oracle relay`: submits a pair's reports to its aggregator.
  *
  * It keeps only the newest report that a majority of the contract's signers has signed, and asks
  * the contract for its round before each attempt. So it needs no state, several relays may run at
  * once, and a retry never sends an older report. */
 #include "chains/chains.h"
 
-#include "chains/reports.h"
+#include "price-oracle/evm_reports.h"
 
 #include <inttypes.h>
 #include <string.h>

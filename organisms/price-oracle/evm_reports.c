@@ -1,5 +1,5 @@
-/* reports.c - see reports.h. */
-#include "chains/reports.h"
+/* evm_reports.c - see evm_reports.h. */
+#include "price-oracle/evm_reports.h"
 
 #include <coalition/service.h>
 #include <mosaik/crypto.h>

@@ -1,6 +1,7 @@
-/* reports.h - follows one pair's certified reports, for `oracle contract` and `oracle relay`. */
-#ifndef ORGANISMS_CHAINS_REPORTS_H
-#define ORGANISMS_CHAINS_REPORTS_H
+/* evm_reports.h - follows one pair's certified reports, for `oracle contract` and `oracle relay`.
+ */
+#ifndef ORGANISMS_PRICE_ORACLE_EVM_REPORTS_H
+#define ORGANISMS_PRICE_ORACLE_EVM_REPORTS_H
 
 #include "evm/rpc.h"
 #include "price-oracle/price_oracle.h"
@@ -47,4 +48,8 @@ int chains_reports_follow(struct chains_reports *r);
 /** Also after a failure of the two above. */
 void chains_reports_close(struct chains_reports *r);
 
-#endif /* ORGANISMS_CHAINS_REPORTS_H */
+struct coa_tool;
+int chains_command_contract(struct coa_tool *t);
+int chains_command_relay(struct coa_tool *t);
+
+#endif /* ORGANISMS_PRICE_ORACLE_EVM_REPORTS_H */

@@ -1,41 +1,13 @@
 /* boost.c - see boost.h. */
 #include "relay/boost.h"
-#include "signer/eth2.h"
+#include "chains/ssz.h"
 #include "threshold/bls.h"
 
 #include <string.h>
 
 MK_STRUCT_DEFINE(relay_bid_trace, "BidTrace", RELAY_BID_TRACE_TABLE)
 
-#define BOOST_READ(ret, j, key) \
-    (evm_json_get_exact(ret, sizeof *(ret), json_object_get(j, key)) == 0)
 #define BOOST_ROOT(array) signer_ssz_merkleize(MK_ID_BYTES(array), 0)
-
-static bool boost_is_of(const json_t *j, uint64_t slot)
-{
-    mk_u128_d stated;
-
-    return evm_json_get_decimal(&stated, json_object_get(j, "slot")) == 0 && stated == slot;
-}
-
-int relay_duty_find(struct relay_duty *ret, const json_t *answer, uint64_t slot,
-                    struct mk_fault *reterr)
-{
-    for (size_t i = 0; i < json_array_size(answer); i++) {
-        const json_t *duty = json_array_get(answer, i);
-        const json_t *m = json_object_get(json_object_get(duty, "entry"), "message");
-        mk_u128_d gas_limit;
-
-        if (boost_is_of(duty, slot) && BOOST_READ(&ret->proposer, m, "pubkey") &&
-            BOOST_READ(&ret->fee_recipient, m, "fee_recipient") &&
-            evm_json_get_decimal(&gas_limit, json_object_get(m, "gas_limit")) == 0 &&
-            gas_limit <= UINT64_MAX) {
-            ret->gas_limit = (uint64_t)gas_limit;
-            return 0;
-        }
-    }
-    return mk_fault(reterr, MK_ENOTFOUND, "the relay names no proposer for the slot");
-}
 
 bool relay_boost_delivered(struct relay_delivered *ret, const json_t *answer,
                            const struct atelier_candidate *c)
@@ -44,10 +16,10 @@ bool relay_boost_delivered(struct relay_delivered *ret, const json_t *answer,
         const json_t *trace = json_array_get(answer, i);
         struct relay_delivered d = {c->slot};
 
-        if (boost_is_of(trace, c->slot) && BOOST_READ(&d.block, trace, "block_hash") &&
+        if (evm_boost_is_of(trace, c->slot) && EVM_BOOST_READ(&d.block, trace, "block_hash") &&
             evm_word_eq(&d.block, &c->block.v) &&
-            BOOST_READ(&d.proposer, trace, "proposer_pubkey") &&
-            BOOST_READ(&d.payee, trace, "proposer_fee_recipient") &&
+            EVM_BOOST_READ(&d.proposer, trace, "proposer_pubkey") &&
+            EVM_BOOST_READ(&d.payee, trace, "proposer_fee_recipient") &&
             evm_json_get_decimal(&d.value, json_object_get(trace, "value")) == 0) {
             *ret = d;
             return true;

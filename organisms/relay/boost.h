@@ -5,20 +5,6 @@
 
 #include "relay/wire.h"
 
-#define RELAY_BOOST_VALIDATORS "/relay/v1/builder/validators"
-#define RELAY_BOOST_BLOCKS "/relay/v1/builder/blocks"
-#define RELAY_BOOST_DELIVERED "/relay/v1/data/bidtraces/proposer_payload_delivered?slot="
-
-/** The registration of a slot's proposer. */
-struct relay_duty {
-    struct mk_b48 proposer;
-    struct evm_address fee_recipient;
-    uint64_t gas_limit;
-};
-/** Reads the answer to RELAY_BOOST_VALIDATORS. MK_ENOTFOUND. */
-int relay_duty_find(struct relay_duty *ret, const json_t *answer, uint64_t slot,
-                    struct mk_fault *reterr);
-
 #define RELAY_BID_TRACE_TABLE(F, S)               \
     F(S, mk_u64, slot)                            \
     F(S, lattice_hash, parent_hash)               \

@@ -2,7 +2,7 @@
  *
  * The server acknowledges a certified block for the next slot on the present head. When a slot is
  * due, the main loop has anvil mine. While anvil is away, slots are skipped. */
-#include "lattice/commands.h"
+#include "lattice/tool.h"
 #include "relay/internal.h"
 #include "web/http.h"
 

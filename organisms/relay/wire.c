@@ -6,25 +6,6 @@
 
 #define BY_NO_PROPOSER "ack: by no proposer"
 
-int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,
-                  json_t *body, uint32_t timeout_ms, struct mk_fault *reterr)
-{
-    size_t n = strlen(endpoint);
-    struct mk_buf url = {0};
-    int rv;
-
-    n -= n > 0 && endpoint[n - 1] == '/';
-    mk_buf_printf(&url, "%.*s%s%c", (int)n, endpoint, path, 0);
-    rv = evm_json_send(e, c, (const char *)url.p, body, NULL, MK_HTTP_BODY_MAX, timeout_ms, reterr);
-    mk_buf_done(&url);
-    return rv;
-}
-
-json_t *relay_json_of(const struct mk_http_message *m)
-{
-    return m != NULL ? json_loadb((const char *)m->body.p, m->body.n, 0, NULL) : NULL;
-}
-
 /* --- the offer -------------------------------------------------------------------------------- */
 
 json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,

@@ -5,16 +5,11 @@
 
 #include "atelier/atelier.h"
 #include "evm/block.h"
+#include "evm/mev_boost.h"
 #include "relay/relay.h"
 
 #define RELAY_LISTEN_DEFAULT "127.0.0.1:18550" /* of the trial proposer */
 #define RELAY_BLOCKS_PATH "/lattice/v1/blocks"
-
-/** As evm_json_send(), to a path below the endpoint. */
-int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,
-                  json_t *body, uint32_t timeout_ms, struct mk_fault *reterr);
-/** A message's body; NULL if m is NULL or has no JSON. */
-json_t *relay_json_of(const struct mk_http_message *m);
 
 /** A candidate with its transactions, and the proof that atelier has certified it. */
 struct relay_offer {

@@ -6,6 +6,7 @@
 #ifndef ORGANISMS_REPUTATION_H
 #define ORGANISMS_REPUTATION_H
 
+#include "society/ranks.h"
 #include "span/span.h"
 #include "voice/voice.h"
 
@@ -13,8 +14,6 @@
 extern "C" {
 #endif
 
-#define REPUTATION_SUBJECTS_MAX SPAN_DEPLOYMENTS_MAX
-#define REPUTATION_STAFF_MAX 64u
 #define REPUTATION_ELO_START 15000000  /* ratings are in 1/10000 points */
 #define REPUTATION_UNRANKED UINT16_MAX /* as a score: it has too few samples */
 
@@ -39,28 +38,6 @@ MK_SEQ_DECLARE(reputation_seeds, mk_id) /* sorted */
     F(S, reputation_seeds, seeds) /* trust: stable ids of the members that it flows from */ \
     F(S, mk_u16, seed_bps)        /* trust: the share that returns to them in each step */
 MK_STRUCT_DECLARE(reputation, REPUTATION_TABLE)
-
-MK_SEQ_DECLARE(reputation_peers, mk_peer) /* up to REPUTATION_STAFF_MAX */
-#define REPUTATION_ENTRY_TABLE(F, S)                                     \
-    F(S, mk_member_id, member)                                           \
-    F(S, mk_opt_peer, key) /* if just one has signed for it */           \
-    F(S, mk_u16, score_bps)                                              \
-    F(S, mk_u16, rank) /* from 1; 0: none */                             \
-    F(S, mk_u32, samples)                                                \
-    F(S, mk_i32, fresh_bps)             /* this round's mean, or 5000 */ \
-    F(S, mk_opt_evidence_pointer, last) /* what its last sample rests on */
-MK_STRUCT_DECLARE(reputation_entry, REPUTATION_ENTRY_TABLE)
-MK_SEQ_DECLARE(reputation_entries, reputation_entry) /* by member */
-/** An item of the stream `ranks`. The only query, which is empty, answers with the last one. */
-#define REPUTATION_RANKS_TABLE(F, S) \
-    F(S, mk_u64, seq)                \
-    F(S, mk_u64, at_ms)              \
-    F(S, reputation_peers, staff)    \
-    F(S, reputation_entries, entries)
-MK_STRUCT_DECLARE(reputation_ranks, REPUTATION_RANKS_TABLE)
-
-enum { REPUTATION_SCORES, REPUTATION_RANKS, REPUTATION_SURFACES };
-extern const struct mk_surface_spec reputation_surfaces[REPUTATION_SURFACES];
 
 #define REPUTATION_STAFF_TABLE(F, S) F(S, reputation_peers, peers)
 MK_STRUCT_DECLARE(reputation_staff, REPUTATION_STAFF_TABLE)

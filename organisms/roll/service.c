@@ -2,7 +2,7 @@
  * publishes is at once compared with those that the other fabrics gave that peer. */
 #include "roll/roll.h"
 
-#include "fabric/internal.h"
+#include "fabric/publish.h"
 #include "society/observer.h"
 
 MK_STRUCT_DEFINE(roll, "Roll", ROLL_TABLE)

@@ -5,7 +5,7 @@ organisms_src += files('archive.c', 'bidder.c', 'calls.c', 'command_decide.c', '
                        'reporter.c', 'round.c', 'service.c', 'standing.c', 'status.c', 'succession.c',
                        'swaps.c', 'trial.c', 'types.c', 'view.c')
 organisms_headers += ['searcher/policy.h', 'searcher/searcher.h']
-organisms_tests += {'searcher': files('test/test_searcher.c', '../span/test/bed.c'),
+organisms_tests += {'searcher': files('test/test_searcher.c', '../../lib/span/test/bed.c'),
                     'searcher_bot': files('test/bed.c', 'test/test_bot.c')}
 organisms_vectors += files('test/vectors.c')
 organisms_bench += {'searcher': files('bench/decide.c')}

@@ -1,3 +1,3 @@
 organisms_src += files('service.c')
 organisms_headers += 'shards/shards.h'
-organisms_tests += {'shards': files('test/test_shards.c', '../span/test/bed.c')}
+organisms_tests += {'shards': files('test/test_shards.c', '../../lib/span/test/bed.c')}

@@ -2,27 +2,7 @@
  * protection of EIP-3076. */
 #include "signer/eth2.h"
 
-#include "chains/beacon.h"
-
 #include <string.h>
-
-struct mk_id signer_ssz_merkleize(struct mk_bytes data, size_t limit)
-{
-    struct evm_word word = chains_merkleize_padded(data, limit);
-    struct mk_id root;
-
-    memcpy(root.b, word.b, sizeof root.b);
-    return root;
-}
-
-struct mk_id signer_ssz_number(uint64_t value)
-{
-    struct mk_id chunk = {{0}};
-
-    for (size_t i = 0; i < sizeof value; i++)
-        chunk.b[i] = (uint8_t)(value >> 8 * i);
-    return chunk;
-}
 
 struct mk_id signer_ssz_vote(const struct signer_vote *v)
 {
@@ -39,12 +19,6 @@ uint32_t signer_duty_domain(const struct signer_duty *d)
         return mk_read_u32le(
             &(struct mk_reader){d->duty.u.other.domain.b, sizeof(struct signer_b4), false});
     return d->duty.tag == signer_object_Block ? SIGNER_DOMAIN_BLOCK : SIGNER_DOMAIN_VOTE;
-}
-
-struct signer_b4 signer_domain_bytes(uint32_t domain)
-{
-    return (struct signer_b4){{(uint8_t)domain, (uint8_t)(domain >> 8), (uint8_t)(domain >> 16),
-                               (uint8_t)(domain >> 24)}};
 }
 
 const char *signer_duty_check(const struct signer_duty *d, const struct mk_id *chain)

@@ -3,30 +3,12 @@
 #ifndef ORGANISMS_SIGNER_ETH2_H
 #define ORGANISMS_SIGNER_ETH2_H
 
-#include <mosaik/datum.h>
+#include "chains/ssz.h"
 
 #define SIGNER_ETH2_KEY_LEN 48u
 
-struct signer_b4 {
-    uint8_t b[4];
-};
 typedef struct signer_b4 signer_b4_d;
 extern const struct mk_type signer_b4_type;
-
-/** Domain types, read as little-endian numbers. */
-enum signer_domain {
-    SIGNER_DOMAIN_BLOCK,
-    SIGNER_DOMAIN_VOTE,
-    SIGNER_DOMAIN_RANDAO,
-    SIGNER_DOMAIN_DEPOSIT,
-    SIGNER_DOMAIN_EXIT,
-    SIGNER_DOMAIN_SELECTION,
-    SIGNER_DOMAIN_AGGREGATE,
-    SIGNER_DOMAIN_SYNC,
-    SIGNER_DOMAIN_SYNC_SELECTION,
-    SIGNER_DOMAIN_CONTRIBUTION,
-    SIGNER_DOMAIN_BUILDER = 1 << 24,
-};
 
 #define SIGNER_BLOCK_TABLE(F, S) \
     F(S, mk_u64, slot)           \
@@ -61,21 +43,12 @@ MK_ENUM_DECLARE(signer_object, SIGNER_OBJECT_TABLE)
 MK_STRUCT_DECLARE(signer_duty, SIGNER_DUTY_TABLE)
 
 uint32_t signer_duty_domain(const struct signer_duty *d);
-struct signer_b4 signer_domain_bytes(uint32_t domain);
 /** NULL, or the rule against it. */
 const char *signer_duty_check(const struct signer_duty *d, const struct mk_id *chain);
 struct mk_id signer_duty_root(const struct signer_duty *d);
 
 /* --- SSZ -------------------------------------------------------------------------------------- */
 
-/** The root of bytes in chunks of 32, padded with zeros to at least `limit` chunks. */
-struct mk_id signer_ssz_merkleize(struct mk_bytes data, size_t limit);
-/** The root of a container, from the roots of its fields. */
-#define SIGNER_SSZ_CONTAINER(...)                                               \
-    signer_ssz_merkleize(MK_BYTES(((const struct mk_id[]){__VA_ARGS__}),        \
-                                  sizeof((const struct mk_id[]){__VA_ARGS__})), \
-                         0)
-struct mk_id signer_ssz_number(uint64_t value);
 struct mk_id signer_ssz_vote(const struct signer_vote *v);
 
 /* --- the guard -------------------------------------------------------------------------------- */

@@ -1,4 +1,4 @@
 organisms_src += files('combine.c', 'machine.c', 'service.c')
 organisms_headers += 'swarm/swarm.h'
 organisms_vectors += files('test/vectors.c')
-organisms_tests += {'swarm': files('test/test_swarm.c', '../span/test/bed.c')}
+organisms_tests += {'swarm': files('test/test_swarm.c', '../../lib/span/test/bed.c')}

@@ -1,5 +1,5 @@
 /* commands.c - `coalition lattice deploy` and `lattice settle`: transactions for the contract. */
-#include "lattice/commands.h"
+#include "lattice/tool.h"
 #include "tally/internal.h"
 #include "web/json.h"
 

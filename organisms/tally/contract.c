@@ -5,15 +5,6 @@
 #define PAYMENT_TYPE "Payment(address to,uint256 amount)"
 #define REFUND_TYPE "Refund(uint64 slot,uint64 number,bytes32 blockHash,Payment[] payments)"
 
-json_t *tally_contract_earned(const struct evm_address *settlement)
-{
-    json_t *params = evm_json_call(settlement, "earned()", NULL, 0);
-    json_t *call = json_incref(json_array_get(params, 0));
-
-    json_decref(params);
-    return call;
-}
-
 void tally_contract_create(struct mk_buf *out, const struct tally_content *c)
 {
     struct evm_abi signers[MK_ROSTER_MAX] = {0};

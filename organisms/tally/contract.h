@@ -2,14 +2,9 @@
 #ifndef ORGANISMS_TALLY_CONTRACT_H
 #define ORGANISMS_TALLY_CONTRACT_H
 
-#include "evm/rpc.h"
+#include "lattice/earned.h"
 #include "tally/tally.h"
 
-#define TALLY_CONTRACT_MISSING \
-    "the settlement does not answer earned(); is it deployed on this chain?"
-
-/** The call of earned(), for eth_call or a simulation. Given. */
-json_t *tally_contract_earned(const struct evm_address *settlement);
 /** These append the data of a transaction. */
 void tally_contract_create(struct mk_buf *out, const struct tally_content *c);
 void tally_contract_settle(struct mk_buf *out, const struct tally_refund *r,

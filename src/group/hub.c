@@ -161,7 +161,7 @@ static unsigned hub_accept_roster(struct mk_service *s, struct mk_conv *c, struc
 }
 
 /* Anybody may have the roster changes after an epoch: a client needs them to find the members that
- * judge its tickets (node/succession.c). */
+ * judge its tickets (node/client/succession.c). */
 static unsigned hub_accept_rosters(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                                    char detail[MK_REASON_MAX])
 {

@@ -1,14 +1,22 @@
-mosaik_src += files('bond.c', 'build_id.c', 'collection.c', 'collections_machine.c', 'exec.c', 'feed.c', 'host.c', 'http.c', 'map.c', 'memory.c', 'mirror.c', 'metrics.c', 'network.c', 'node.c', 'operate.c', 'operate_client.c', 'peers.c', 'renew.c', 'replay.c', 'revocations.c', 'standing.c', 'status.c', 'status_client.c', 'status_network.c', 'stream.c', 'trace.c', 'trace_client.c', 'when.c', 'when_items.c', 'when_sources.c')
-mosaik_src += files('evidence_feed.c', 'evidence_page.c', 'probe.c', 'proof_check.c', 'prove.c', 'retention.c', 'succession.c', 'survey.c')
-mosaik_src += files('answer_check.c', 'archive.c')
-mosaik_src += files('driver.c', 'driver_metrics.c', 'driver_page.c', 'notes.c', 'series.c', 'health.c')
-mosaik_src += files('lease.c', 'quoting.c', 'request.c', 'transaction.c')
-mosaik_src += files('certified.c', 'clock.c', 'countdown.c')
-mosaik_src += files('caps.c', 'member.c')
+mosaik_src += files('client/bond.c', 'client/clock.c', 'client/collection.c', 'client/exec.c',
+  'client/feed.c', 'client/lease.c', 'client/map.c', 'client/memory.c', 'client/network.c', 'client/peers.c',
+  'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c', 'client/revocations.c',
+  'client/standing.c', 'client/stream.c', 'client/succession.c', 'client/transaction.c')
+mosaik_src += files('host/certified.c', 'host/collections_machine.c', 'host/countdown.c', 'host/driver.c',
+  'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/member.c', 'host/mirror.c',
+  'host/node.c', 'host/notes.c', 'host/operate.c', 'host/replay.c', 'host/trace.c')
+mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_commits.c',
+  'monitor/page_history.c', 'monitor/page_overview.c', 'monitor/page_token.c', 'monitor/series.c',
+  'monitor/trends.c')
+mosaik_src += files('proof/answer_check.c', 'proof/archive.c', 'proof/evidence_feed.c',
+  'proof/evidence_page.c', 'proof/proof_check.c', 'proof/prove.c')
+mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/health.c', 'status/operate_client.c',
+  'status/retention.c', 'status/status.c', 'status/status_client.c', 'status/status_network.c',
+  'status/survey.c', 'status/trace_client.c')
+mosaik_src += files('when/when.c', 'when/when_items.c', 'when/when_sources.c')
 # The operators' page.
-mosaik_src += files('page.c', 'page_commits.c', 'page_history.c', 'page_overview.c', 'page_token.c', 'trends.c')
 mosaik_src += custom_target(output: 'page_files.c',
-  input: files('page/index.html', 'page/icon.svg', 'page/style.css', 'page/charts.js', 'page/dom.js',
-               'page/format.js', 'page/health.js', 'page/main.js', 'page/views.js'),
+  input: files('monitor/page/index.html', 'monitor/page/icon.svg', 'monitor/page/style.css', 'monitor/page/charts.js', 'monitor/page/dom.js',
+               'monitor/page/format.js', 'monitor/page/health.js', 'monitor/page/main.js', 'monitor/page/views.js'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'mk_page_files',
-            meson.current_source_dir() / 'page', '@INPUT@'])
+            meson.current_source_dir() / 'monitor/page', '@INPUT@'])

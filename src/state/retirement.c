@@ -128,7 +128,7 @@ bool mk_state_over(const struct mk_state *s)
     case mk_retirement_instant_AtTimestamp:
         return s->time_ms >= at->u.at_timestamp.unix_ms;
     case mk_retirement_instant_AtTick:
-        break; /* the tick is not in the log: see node/countdown.h */
+        break; /* the tick is not in the log: see node/host/countdown.h */
     }
     return false;
 }

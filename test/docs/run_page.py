@@ -99,7 +99,8 @@ class Page:
     def run(self, block):
         where = os.path.join(self.folder, block.options.get('on', 'here'))
         if block.options.get('on') == 'tree' and not os.path.exists(where):
-            shutil.copytree(os.path.join(ROOT, 'organisms'), os.path.join(where, 'organisms'))
+            for top in ('lib', 'organisms', 'clients'):
+                shutil.copytree(os.path.join(ROOT, top), os.path.join(where, top))
         os.makedirs(where, exist_ok=True)
         script = block.script.replace('10.0.0.', self.net).replace('127.0.0.', self.net)
         script = script.replace(f'{self.net}1:{DOOR_PORT}', self.door)

@@ -1,7 +1,7 @@
 /* backup.c - no manifest makes `restore` write outside its folders. */
 #include "targets.h"
 
-#include "../../programs/coalition/backup_manifest.h"
+#include "../../programs/coalition/operate/backup_manifest.h"
 
 #include <mosaik/text.h>
 

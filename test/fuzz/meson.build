@@ -2,7 +2,7 @@
 # itself needs clang: meson setup -Dfuzz=true with CC=clang (tools/run-tests fuzz).
 fuzz_src = files(
   'attest.c',
-  'backup.c', '../../programs/coalition/backup_manifest.c',
+  'backup.c', '../../programs/coalition/operate/backup_manifest.c',
   'batch.c',
   'chain.c',
   'curves.c',
@@ -40,7 +40,7 @@ fuzz_src = files(
 
 datum_types = custom_target('datum_types', output: 'datum_types.inc',
   command: [python, files('list_types.py'), '@OUTPUT@',
-            root / 'include', root / 'src', root / 'organisms',
+            root / 'include', root / 'src', root / 'lib', root / 'organisms', root / 'clients',
             meson.current_source_dir()],
   build_always_stale: true)
 fuzz_deps = [organisms_dep, mosaik_dep, jansson_dep]

@@ -118,6 +118,33 @@ def layers_missing_file():
                   'is nowhere in the tree')
 
 
+def layers_cycle():
+    """Also one through a third folder, and before any file includes along it."""
+    chain = LAYERS + 'lib/a: lib/b\nlib/b: lib/c\n'
+    return (expect('check-layers', {'layers.txt': chain + 'lib/c: public\n'}) or
+            expect('check-layers', {'layers.txt': chain + 'lib/c: lib/a\n'},
+                   'a cycle: ', 'lib/a -> lib/b', 'lib/b -> lib/c', 'lib/c -> lib/a') or
+            expect('check-layers', {'layers.txt': chain}, 'lib/b is granted lib/c, which has no line'))
+
+
+def layers_internals():
+    return expect('check-layers', {'layers.txt': LAYERS + 'organisms/a: public\norganisms/b: organisms/a\n',
+                                   'organisms/a/a.h': '', 'organisms/a/state.h': '',
+                                   'organisms/b/b.c': '#include "a/a.h"\n#include "a/state.h"\n'},
+                  'b.c:2: "a/state.h" is private to organisms/a', '1 offences')
+
+
+def layers_of_the_tree():
+    """lib/ is in order and uses no service but the almanac's header; no service uses a client."""
+    table = load('check-layers').Layers(os.path.join(ROOT, 'layers.txt')).table
+    order = list(table)
+    upward = [(folder, grant) for folder in order if folder.startswith(('lib/', 'organisms'))
+              for grant in table[folder] & set(order)
+              if grant.startswith(('clients', 'programs')) or
+              (folder.startswith('lib/') and order.index(grant) > order.index(folder))]
+    return None if upward == [('lib/span', 'organisms/almanac')] else str(upward)
+
+
 def layers_good():
     return expect('check-layers', dict(BASE, **{
         'src/net/net.h': '#include "base/base.h"\n',
@@ -130,9 +157,11 @@ def layers_good():
 def tidy_words():
     return expect('tidy', {'src/a.c': 'int f(void)\n{\n    return atoi("1");\n}\n',
                            'src/group/b.c': 'static double x;\ng->b.n = g->c.n;\ng->c.n++;\n',
-                           'organisms/c.c': 't = time(NULL);\n'},
+                           'organisms/c.c': 't = time(NULL);\n', 'lib/d/d.c': 'float x;\n',
+                           'clients/e/e.c': 'free(p);\n', 'lib/d/test/t.c': 'free(p);\n'},
+                  'lib/d/d.c:1: float:', 'clients/e/e.c:1: free:',
                   'src/a.c:3: atoi:', 'src/group/b.c:1: double:', 'organisms/c.c:1: time:',
-                  'src/group/b.c:3: g->c.n: another file owns', '4 offences')
+                  'src/group/b.c:3: g->c.n: another file owns', '6 offences')
 
 
 def tidy_notes():
@@ -261,7 +290,8 @@ def symbols_have_a_prefix():
 def pages_point_somewhere():
     """Links of README and docs/ lead to files, and what the glossary names is declared."""
     lost, text = [], ''
-    for folder, _, files in [*os.walk(os.path.join(ROOT, 'include')), *os.walk(os.path.join(ROOT, 'organisms'))]:
+    for folder, _, files in (found for top in ('include', 'lib', 'organisms', 'clients')
+                             for found in os.walk(os.path.join(ROOT, top))):
         for name in (n for n in files if n.endswith('.h')):
             with open(os.path.join(folder, name), encoding='utf-8') as f:
                 text += f.read()
@@ -298,7 +328,7 @@ def spec_is_explained():
     with open(os.path.join(spec, 'README.md'), encoding='utf-8') as f:
         page = f.read()
     there = set()
-    for root in ('include', 'src', 'programs', 'organisms'):
+    for root in ('include', 'src', 'programs', 'lib', 'organisms', 'clients'):
         for folder, _, files in os.walk(os.path.join(ROOT, root)):
             for name in files:
                 there.update((name, os.path.relpath(os.path.join(folder, name), ROOT)))
@@ -308,7 +338,8 @@ def spec_is_explained():
 
 
 CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, layers_public_upward,
-         layers_unknown_folder, layers_missing_file, layers_good, tidy_words, tidy_notes,
+         layers_unknown_folder, layers_missing_file, layers_cycle, layers_internals, layers_of_the_tree,
+         layers_good, tidy_words, tidy_notes,
          tidy_lets_pass, tidy_wants_a_reason, counting, stages_share_the_tests, lint_finds_mistakes,
          headers_compile_as_cplusplus,
          conformance_names_tests, conformance_answers_promises,

@@ -21,7 +21,8 @@ def code_of(path):
     return re.sub(r'/\*.*?\*/', '', path.read_text(), flags=re.S)
 
 
-SOURCES = {path: code_of(path) for path in Path(ROOT).glob('organisms/*/*.c')}
+SOURCES = {path: code_of(path) for top in ('lib', 'organisms', 'clients')
+           for path in Path(ROOT, top).glob('*/*.c')}
 
 
 def files_that_see_the_sender():

@@ -11,9 +11,11 @@ from pathlib import Path
 
 from frame import facts, main, run
 
-FOLDERS = sorted(p.parent for p in Path(sys.argv[2]).glob('*/service.c'))
+ORGANISMS = Path(sys.argv[2])
+FOLDERS = sorted(p.parent for top in (ORGANISMS, ORGANISMS / '../lib', ORGANISMS / '../clients')
+                 for p in top.glob('*/service.c'))
 SERVICES = facts('services')['services']
-TYPED = [(f, s) for f in FOLDERS for s in SERVICES if s['type'] == f.name]
+TYPED = [(f, s) for f in FOLDERS for s in SERVICES if s['type'] == f.name and f.parent == ORGANISMS]
 assert TYPED
 
 
@@ -37,7 +39,7 @@ def manuals(_):
     """a README, with those that it links, has each key, surface, command and metric, and no other metric"""
     for folder, service in TYPED:
         own = (folder / 'README.md').read_text()
-        linked = [(folder / p).read_text() for p in re.findall(r'\.\./[\w-]+/README\.md', own)]
+        linked = [(folder / p).read_text() for p in re.findall(r'\.\./(?:\.\./(?:lib|clients)/)?[\w-]+/README\.md', own)]
         missing = unnamed(service, '\n'.join([own, *linked]))
         if missing:  # meson shows only stderr of a TAP test that fails
             print(f'{folder.name}/README.md must show as code:', ', '.join(missing), file=sys.stderr)

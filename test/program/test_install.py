@@ -131,7 +131,8 @@ def completion(folder):
 def samples(folder):
     """each file of a service that a manual names or links is installed"""
     services = Path(ROOT, 'organisms')
-    for manual in [*services.glob('*/*.md'), *Path(ROOT, 'docs').rglob('*.md')]:
+    for manual in [*services.glob('*/*.md'), *Path(ROOT).glob('lib/*/*.md'), *Path(ROOT).glob('clients/*/*.md'),
+                   *Path(ROOT, 'docs').rglob('*.md')]:
         text = manual.read_text()
         for name in re.findall(r'organisms/[\w/.-]+\.toml', text):
             if Path(ROOT, name).exists():

@@ -12,7 +12,7 @@ from pathlib import Path
 from live_bed import ROOT, ask
 from tap import Unanswered, until
 
-sys.path.append(f'{ROOT}/organisms/door/test')
+sys.path.append(f'{ROOT}/clients/door/test')
 from door_bed import Door  # noqa: E402
 
 

@@ -1,7 +1,8 @@
 # What standards and other tools expect of us.
-foreach name, extra : {'durable': files('../../programs/coalition/durable.c'), 'links': []}
+foreach name, extra : {'durable': files('../../programs/coalition/cli/durable.c'), 'links': []}
   test('standards_' + name,
-    executable('test_' + name, 'test_' + name + '.c', extra, dependencies: [mosaik_dep, cmocka_dep]),
+    executable('test_' + name, 'test_' + name + '.c', extra, include_directories: '../../programs/coalition',
+               dependencies: [mosaik_dep, cmocka_dep]),
     protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit', timeout: 300)
 endforeach
 foreach name : ['alerts', 'formats']

@@ -62,7 +62,7 @@ def uptimes(kills, within):
 
 def names(folder):
     """the rules use only documented metrics, and every alert is documented"""
-    manual = ''.join((ROOT / page).read_text() for page in ('docs/reference/metrics.md', 'organisms/span/README.md'))
+    manual = ''.join((ROOT / page).read_text() for page in ('docs/reference/metrics.md', 'lib/span/README.md'))
     for name in re.findall(r'(?:coalition_|alert: )(\w+)', RULES.read_text()):
         assert f'`{name.removesuffix("_bucket")}`' in manual, name
 

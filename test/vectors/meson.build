@@ -7,7 +7,7 @@ vectors_src = files(
   'values.c',
 )
 vectors_exe = executable('vectors', 'main.c', vectors_src, get_variable('organisms_vectors', []),
-  '../../organisms/span/test/bed.c', include_directories: '../unit', dependencies: [organisms_dep, cmocka_dep],
+  '../../lib/span/test/bed.c', include_directories: '../unit', dependencies: [organisms_dep, cmocka_dep],
   c_args: '-DVECTORS_PINNED="@0@"'.format(meson.current_source_dir() / 'pinned.json'))
 test('vectors', python, args: [files('test_vectors.py'), vectors_exe], protocol: 'tap',
      env: ['MK_VECTORS=' + vectors], suite: 'program', timeout: 300)

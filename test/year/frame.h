@@ -1,4 +1,4 @@
-/* frame.h - what the workloads of organisms on the frame share (organisms/span).
+/* frame.h - what the workloads of organisms on the frame share (lib/span).
  *
  * The members that they observe are committees of one whose keys the test holds. It brings their
  * certified commits in the leader's name, as the driver would. The real driver seals. */

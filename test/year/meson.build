@@ -2,7 +2,7 @@
 year_lib = static_library('year',
   'cases.c', 'run.c', 'workloads.c', 'board.c', 'broker.c', 'chronicle.c', 'collections.c', 'compute.c',
   'fabric.c', 'feeds.c', 'frame.c', 'lattices.c', 'market.c', 'modules.c', 'signer.c', 'voices.c',
-  '../../organisms/span/test/bed.c', '../unit/forge.c',
+  '../../lib/span/test/bed.c', '../unit/forge.c',
   include_directories: organisms_test_inc, dependencies: organisms_test_deps)
 year_link_args = []
 foreach name : ['coa_table_at', 'coa_table_newer', 'memcmp', 'mk_alloc', 'mk_arena_take', 'mk_group_open',

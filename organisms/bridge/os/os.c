@@ -1,6 +1,6 @@
 /* os.c - see ../os.h. Nothing here reads a clock. */
 #include "bridge/os.h"
-#include "broker/model.h"
+#include "credentials/core_files.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,7 +10,7 @@ from pathlib import Path
 from live_bed import PROGRAM, ROOT, ask, run
 from tap import note, until
 
-sys.path.append(f'{ROOT}/organisms/door/test')
+sys.path.append(f'{ROOT}/clients/door/test')
 from door_bed import Door, Running  # noqa: E402
 from service_bed import stored_bytes  # noqa: E402
 

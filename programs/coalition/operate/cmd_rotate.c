@@ -1,4 +1,4 @@
-/* cmd_rotate.c - `coalition rotate`: the command line of organisms/rotation. */
+/* cmd_rotate.c - `coalition rotate`: the command line of clients/rotation. */
 #include "agent.h"
 #include "signing.h"
 

@@ -1,6 +1,6 @@
 /* exec.c - commands and queries on a bond: a thin layer over the group's client, which
  * retries under one (session, number) and checks the proofs. */
-#include "node/interrupt.h"
+#include "node/client/interrupt.h"
 
 #include <mosaik/embed.h>
 #include <mosaik/node.h>

@@ -3,7 +3,7 @@
  * The follower (src/reader/follow.c) shows only what a certificate covers; here a
  * change is decoded into (key, value) for the owner. When the bond moves to
  * another deployment the follower is opened again there, from a fresh snapshot. */
-#include "node/interrupt.h"
+#include "node/client/interrupt.h"
 #include "node/map.h"
 
 static void map_end(struct mk_map *m, int status, const struct mk_fault *fault)

@@ -1,6 +1,6 @@
 /* peers.c - what peers say of themselves, as programs see it: tags, entries, comparing with one
  * peer, and the rule by tags for streams. */
-#include "node/interrupt.h"
+#include "node/client/interrupt.h"
 #include <mosaik/stream.h>
 
 #include <stdio.h>

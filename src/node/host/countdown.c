@@ -2,7 +2,7 @@
  *
  * The Almanac is bound only between the marker and its tick. A file then records that the tick has
  * come, since the Almanac may be gone by the next start. */
-#include "node/countdown.h"
+#include "node/host/countdown.h"
 
 #include "node/node.h"
 

@@ -5,7 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
-#include "node/countdown.h"
+#include "node/host/countdown.h"
 #include "node/page.h"
 
 #include <mosaik/standing.h>

@@ -2,7 +2,7 @@
  *
  * All are dialed at once; each is asked as soon as there is a link to it, and the one deadline is
  * everybody's: a node that is silent does not hold up what the others said. */
-#include "node/question.h"
+#include "node/status/question.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * members counts as well, because a change that is under way has no signatures yet, and a node of
  * an earlier build does not serve the chain. An operator signs the next roster from what a survey
  * found, so a peer is heard only on a committee whose roster has named it. */
-#include "node/question.h"
+#include "node/status/question.h"
 #include <mosaik/survey.h>
 
 #include <jansson.h>

@@ -1,0 +1,35 @@
+/* mev_boost.h - requests to a MEV-Boost relay, and who proposes a slot. */
+#ifndef ORGANISMS_EVM_MEV_BOOST_H
+#define ORGANISMS_EVM_MEV_BOOST_H
+
+#include "evm/rpc.h"
+
+#include <mosaik/datum.h>
+
+#define RELAY_BOOST_VALIDATORS "/relay/v1/builder/validators"
+#define RELAY_BOOST_BLOCKS "/relay/v1/builder/blocks"
+#define RELAY_BOOST_DELIVERED "/relay/v1/data/bidtraces/proposer_payload_delivered?slot="
+
+/** As evm_json_send(), to a path below the endpoint. */
+int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,
+                  json_t *body, uint32_t timeout_ms, struct mk_fault *reterr);
+/** A message's body; NULL if m is NULL or has no JSON. */
+json_t *relay_json_of(const struct mk_http_message *m);
+
+/** The registration of a slot's proposer. */
+struct relay_duty {
+    struct mk_b48 proposer;
+    struct evm_address fee_recipient;
+    uint64_t gas_limit;
+};
+/** Reads the answer to RELAY_BOOST_VALIDATORS. MK_ENOTFOUND. */
+int relay_duty_find(struct relay_duty *ret, const json_t *answer, uint64_t slot,
+                    struct mk_fault *reterr);
+
+/** Reads the hex under a key into *ret, which it must fill; true if it did. */
+#define EVM_BOOST_READ(ret, j, key) \
+    (evm_json_get_exact(ret, sizeof *(ret), json_object_get(j, key)) == 0)
+/** Is `slot` the value of that key of the object? */
+bool evm_boost_is_of(const json_t *j, uint64_t slot);
+
+#endif /* ORGANISMS_EVM_MEV_BOOST_H */

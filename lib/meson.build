@@ -1,0 +1,13 @@
+# What services share. Each folder here, in clients/ and in organisms/ adds to these variables.
+organisms_src = []
+organisms_headers = []  # to install: 'NAME/NAME.h'
+organisms_tests = {}    # {test: files of a cmocka program}
+organisms_live = {}     # {test: a Python file that speaks TAP}
+organisms_heavy = {}    # the same, run by CI but not by `make test`
+organisms_long = {}     # the same, run by `make nightly` alone
+organisms_bench = {}    # {NAME: files of the program bench/NAME_bench}
+organisms_vectors = []  # files with sections for the judge of vectors
+foreach folder : ['kit', 'web', 'tlog', 'evm', 'threshold', 'credentials', 'voice', 'span', 'society',
+                  'sources', 'chains', 'lattice']
+  subdir(folder)
+endforeach
