@@ -53,6 +53,20 @@ static int command_execute(struct coa_tool *t, struct mk_bond *bond, const struc
     return rv;
 }
 
+/* Delivers a task with its last outcome. A member of the first release refuses that query. */
+static int command_explain(struct coa_tool *t, struct mk_bond *bond, const struct board_entry *e)
+{
+    const struct board_query q = {board_query_Outcome, .u.outcome = {e->id}};
+    struct board_opt_outcome outcome = {0};
+    const struct typed_call why = {&board_query_type, &q, &board_opt_outcome_type, &outcome,
+                                   &t->arena};
+
+    if (e->task.state.tag != board_state_Done &&
+        coa_typed_query(bond, why, coa_tool_left_ms(t), NULL) != 0)
+        outcome.some = false;
+    return command_deliver(t, e, outcome.some ? &outcome.v : NULL);
+}
+
 static int command_send(struct coa_tool *t, enum board_command_tag tag)
 {
     struct board_command *c = mk_arena_take(&t->arena, sizeof *c);
@@ -66,6 +80,8 @@ static int command_send(struct coa_tool *t, enum board_command_tag tag)
         status = society_bind(t, "board", &bond);
     if (status == 0)
         status = coa_tool_fail(t, command_execute(t, bond, c, &e, &fault), &fault);
+    if (status == 0 && (tag == board_command_Fail || tag == board_command_Cancel))
+        return command_explain(t, bond, &e);
     return status != 0 ? status : command_deliver(t, &e, NULL);
 }
 
@@ -156,9 +172,6 @@ static int command_claim(struct coa_tool *t)
 static int command_show(struct coa_tool *t)
 {
     struct board_query q = {board_query_Show};
-    struct board_opt_outcome outcome = {0};
-    const struct typed_call why = {&board_query_type, &q, &board_opt_outcome_type, &outcome,
-                                   &t->arena};
     struct mk_bond *bond = NULL;
     struct board_entry e;
     int status = coa_tool_value(t, "--task", 0, &mk_id_type, &q.u.show.task);
@@ -173,12 +186,7 @@ static int command_show(struct coa_tool *t)
         return coa_tool_error(t, MK_ENOTFOUND,
                               "the task is done, but newer results have displaced its result; a "
                               "board keeps as many as its `results_mib` allows");
-    /* A member of the first release does not know this query, and has no outcomes to tell. */
-    q.tag = board_query_Outcome;
-    if (e.task.state.tag != board_state_Done &&
-        coa_typed_query(bond, why, coa_tool_left_ms(t), NULL) != 0)
-        outcome.some = false;
-    return command_deliver(t, &e, outcome.some ? &outcome.v : NULL);
+    return command_explain(t, bond, &e);
 }
 
 static const char *const options[] = {
@@ -214,11 +222,11 @@ const struct coa_command board_commands[] = {
      "COALITION [ROLE] --task ID --fence N [--result TEXT | --file FILE] [--cites JSON] --key FILE",
      "Finish a held task.", RESULT_KEYS, command_done, options},
     {"board fail", "COALITION [ROLE] --task ID --fence N [--reason TEXT] --key FILE",
-     "Give up a held task.\nThat counts as one of its attempts.", RESULT_KEYS, command_fail,
-     options},
+     "Give up a held task.\nThat counts as one of its attempts.", RESULT_KEYS ", outcome",
+     command_fail, options},
     {"board cancel", "COALITION [ROLE] (--task ID | --author PEER) [--reason TEXT] --key FILE",
      "End tasks for good.\nIt takes their author's key or the operator's.",
-     RESULT_KEYS "; with --author: cancelled", command_cancel, options},
+     RESULT_KEYS ", outcome; with --author: cancelled", command_cancel, options},
     {"board show", "COALITION [ROLE] --task ID [-o FILE]",
      "Print a task's state and its body, or its result once it is done.", RESULT_KEYS ", outcome",
      command_show, options},

@@ -16,7 +16,7 @@ from . import reports as reports  # noqa: F401
 from ._library import (BadSignature, Closed, Malformed, MosaikError, NotFound, Refused, Stale,
                        TimedOut, Unreachable, library)
 from .admission import Acl, JwtKeys, issue_jwt, issue_jwt_secret, jwt_ticket
-from .agent import Agent, Bond, Surface, Trace, fingerprint, id_of, new_key, peer_of
+from .agent import Agent, Bond, Surface, Trace, fingerprint, id_of, new_key, peer_of, read_key
 from .collections import (Cell, Collection, Map, Once, PriorityQueue, Set, Vec, Written, lookup)
 from .layout import type_of
 from .leases import Lease, LeaseInfo, Lock as Lock, lease_info, revoke_lease  # noqa: F401
@@ -32,5 +32,5 @@ __all__ = ['Acl', 'Agent', 'BadSignature', 'Bond', 'Cell', 'Closed', 'Collection
            'NotFound', 'Once', 'PriorityQueue', 'Producer', 'Proven', 'Refused', 'Set', 'Stale',
            'Surface', 'TimedOut', 'Trace', 'Transaction', 'Unreachable', 'Vec', 'Written',
            'admission', 'append', 'check_proof', 'codec', 'fingerprint', 'id_of', 'issue_jwt',
-           'issue_jwt_secret', 'jwt_ticket', 'lease_info', 'lookup', 'new_key', 'peer_of', 'prove',
+           'issue_jwt_secret', 'jwt_ticket', 'lease_info', 'lookup', 'new_key', 'read_key', 'peer_of', 'prove',
            'revoke_lease', 'type_of', 'when']

@@ -5,6 +5,7 @@ import ctypes
 import json
 import math
 import os
+import re
 import threading
 import time
 import warnings
@@ -28,7 +29,7 @@ _SLICE_MS = 200
 _RECORDS_MS = 6000
 _OUTCOME = 'Outcome{status:u32,rule:str,commits:*{surface:id,index:u64,commit:id},answer:bytes}'
 
-__all__ = ['Agent', 'Bond', 'Surface', 'Trace', 'id_of', 'fingerprint', 'new_key', 'peer_of']
+__all__ = ['Agent', 'Bond', 'Surface', 'Trace', 'id_of', 'fingerprint', 'new_key', 'peer_of', 'read_key']
 
 
 @checked
@@ -59,6 +60,18 @@ def fingerprint(path: Path) -> str:
 def new_key() -> bytes:
     """A fresh secret key: 32 bytes, to be kept like any secret."""
     return os.urandom(32)
+
+
+@checked
+def read_key(path: Path) -> bytes:
+    """The secret key in a file of `coalition key new`. ValueError: it is no such file, or others may read it."""
+    with open(path, 'rb') as file:
+        if os.fstat(file.fileno()).st_mode & 0o077:
+            raise ValueError(f'{path}: others have access to this key; run `chmod 600` on it')
+        found = re.fullmatch(rb'mosaik-ed25519-key-v1 ([0-9a-fA-F]{64})\s*', file.read(4096))
+    if found is None:
+        raise ValueError(f'{path}: not a key file; `coalition key new` makes one')
+    return bytes.fromhex(found[1].decode())
 
 
 @checked
@@ -159,7 +172,7 @@ class Surface:
 class Agent:
     """One identity on the network, with a loop of its own; belongs to the thread that made it.
 
-    key: the secret key (new_key()), or None for a fresh one that is forgotten at the end.
+    key: the secret key (new_key(), read_key()), or None for a fresh one that is forgotten at the end.
     dir: where memory of what was certified is kept, None: nowhere. listen: "host:port" where
     others may dial. hints: "<peer>@host:port". tickets: shown wherever it binds. tags: words that
     others see in its entry. components: it may run members of committees (key, listen and dir are then needed).

@@ -117,7 +117,7 @@ def documented(w):
     for name, kind, labels in rows:
         assert families['coalition_' + name][0] == kind, name
         for _, got, _ in families['coalition_' + name][1]:
-            assert set(got) <= set(re.findall(r'`([a-z]+)`', labels)), (name, got, labels)
+            assert set(got) <= set(re.findall(r'`([a-z_]+)`', labels)), (name, got, labels)
 
 
 def numbers(w):

@@ -310,6 +310,8 @@ static void test_large_snapshot(void **state)
     (void)state;
     for (size_t i = 0; i < N_MANY; i++) {
         fill(a, many[i], 0, 3000, 8);
+        follow(a, many[i]);
+        same(a, many[i]); /* or a member that lags would serve b the whole of an earlier version */
         follow(b, many[i]);
     }
     assert_true(world_run_until(c->w, partial_or_reached, b, 60000));

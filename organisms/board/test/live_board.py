@@ -15,7 +15,7 @@ from live_bed import ask, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
-from mosaik import Agent, NotFound, Refused, TimedOut, aio
+from mosaik import Agent, NotFound, Refused, TimedOut, aio, read_key
 from mosaik.board import Board
 
 WAIT = ('-t', str(PATIENCE))
@@ -39,6 +39,13 @@ def get(up, path):
         return answer.read().decode()
 
 
+def write_private(folder, text):
+    path = Path(folder, 'private')
+    path.touch(0o600)
+    path.write_text(text)
+    return path
+
+
 def careless(up, stack):
     """one author's flood shows everywhere, leaves room, and is cancelled by the operator"""
     flood, other = board_of(up, stack), board_of(up, stack)
@@ -55,6 +62,9 @@ def careless(up, stack):
     assert (shown['cause'], shown['reason']) == ('Cancelled', 'a loop')
     assert refusal(lambda: flood.result(tasks[0])) == "parked: the task has ended as Cancelled, 'a loop'"
     assert get(up, '/readyz') == 'ready\n' and flood.cancel_all() == 0
+    assert Board(stack.enter_context(Agent(key=read_key(up.key))).bind_file(up.file, 'board'), PATIENCE).cancel_all(
+        other.bond.agent.peer) == 0
+    assert 'not a key file' in refusal(lambda: read_key(write_private(up.dir, 'no key')), ValueError)
 
 
 def poison(up, stack):

@@ -35,8 +35,8 @@ def audit(up):
     def whole():
         ran = honest('replay', up.dir, '--live', up.file)
         found = json.loads(ran.stdout)['certified']
-        return all(f['verdict'] != 'unknown' for f in found) and (ran, *found)
-    return until(whole, 'an audit of both surfaces')
+        return all(f['verdict'] != 'unknown' for f in found) and (ran, *found[:2])
+    return until(whole, 'an audit of all surfaces')
 
 
 def fair(up):
