@@ -20,7 +20,7 @@ int __wrap_mk_map_insert(struct mk_apply *a, unsigned surface, struct mk_bytes k
     uint8_t *altered = mk_memdup(value.p, value.n);
     int rv;
 
-    altered[0] ^= 1;
+    altered[0] ^= surface == MARKET_SETTLEMENTS;
     rv = __real_mk_map_insert(a, surface, key, MK_BYTES(altered, value.n), ret_changed);
     mk_free(altered);
     return rv;
