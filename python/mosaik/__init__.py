@@ -1,36 +1,6 @@
-"""mosaik: agents that share no authority, coordinating, on the C library.
+"""A second name for the package `mosaik`: both names give the same modules and classes."""
+from mosaik import *  # noqa: F401, F403 (type checkers do not see what happens to sys.modules)
+from mosaik import Entry as Entry, Lock as Lock, Result as Result, read as read  # noqa: F401
+from mosaik._alias import alias
 
-    from mosaik import Agent, Surface, Map, when, codec
-
-    with Agent() as agent:
-        atlas = agent.bind_file('local.toml', 'atlas', expect=FINGERPRINT).wait()
-        cards = Map(atlas, Surface('map', 'cards', codec.ATLAS_CARD, codec.MEMBER_ID))
-        when.online(cards).wait(10)
-        for member, card in cards.items():
-            print(card['role'], card['version'])
-
-Everything read is verified; refusals say which rule. docs/reference/python.md tells more.
-"""
-from . import admission, codec, when
-from . import reports as reports  # noqa: F401
-from ._library import (BadSignature, Closed, Malformed, MosaikError, NotFound, Refused, Stale,
-                       TimedOut, Unreachable, library)
-from .admission import Acl, JwtKeys, issue_jwt, issue_jwt_secret, jwt_ticket
-from .agent import Agent, Bond, Surface, Trace, fingerprint, id_of, new_key, peer_of, read_key
-from .collections import (Cell, Collection, Map, Once, PriorityQueue, Set, Vec, Written, lookup)
-from .layout import type_of
-from .leases import Lease, LeaseInfo, Lock as Lock, lease_info, revoke_lease  # noqa: F401
-from .proofs import Proven, check_proof, prove
-from .streams import Consumer, Feed, Item, Producer, append
-from .transactions import Entry as Entry, Result as Result, Transaction, read as read  # noqa: F401
-
-__version__: str = library.version().decode()
-
-# Without Entry, Lock, Result and read: `import *` must not hide a program's own, or threading's.
-__all__ = ['Acl', 'Agent', 'BadSignature', 'Bond', 'Cell', 'Closed', 'Collection', 'Consumer',
-           'Feed', 'Item', 'JwtKeys', 'Lease', 'LeaseInfo', 'Malformed', 'Map', 'MosaikError',
-           'NotFound', 'Once', 'PriorityQueue', 'Producer', 'Proven', 'Refused', 'Set', 'Stale',
-           'Surface', 'TimedOut', 'Trace', 'Transaction', 'Unreachable', 'Vec', 'Written',
-           'admission', 'append', 'check_proof', 'codec', 'fingerprint', 'id_of', 'issue_jwt',
-           'issue_jwt_secret', 'jwt_ticket', 'lease_info', 'lookup', 'new_key', 'read_key', 'peer_of', 'prove',
-           'revoke_lease', 'type_of', 'when']
+alias(__name__)
