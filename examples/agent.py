@@ -13,7 +13,7 @@ import argparse
 import sys
 from typing import Any, Optional
 
-from mosaik import Agent, Feed, Item, Map, MosaikError, Surface, codec, fingerprint, when
+from coalition import Agent, Feed, Item, Map, MosaikError, Surface, codec, fingerprint, when
 
 
 class Policy:
@@ -84,7 +84,7 @@ def main() -> int:
         print(f'done    {seen} ticks; ' + ('a busy feed' if busy else busy.explain()), flush=True)
 
         # 5. What it writes, if anything, goes through a ticket of the component's issuer:
-        #    mosaik.Map(bond, surface).insert(...) raises Refused, naming the clause, without.
+        #    Map(bond, surface).insert(...) raises Refused, naming the clause, without.
     return 0
 
 

@@ -16,7 +16,7 @@ import tempfile
 import threading
 from typing import Any
 
-from mosaik import (Agent, Map, MosaikError, Refused, Surface, codec, id_of, lookup, new_key,
+from coalition import (Agent, Map, MosaikError, Refused, Surface, codec, id_of, lookup, new_key,
                     peer_of, when)
 
 # What it is: the same on both sides. Another type is another surface, which nobody would find.

@@ -17,8 +17,8 @@ import sys
 from collections.abc import Iterator
 from decimal import Decimal
 
-from mosaik import Agent, Feed, MosaikError
-from mosaik.almanac import Almanac
+from coalition import Agent, Feed, MosaikError
+from coalition.almanac import Almanac
 
 PATIENCE_S = 60
 Prices = Iterator[tuple[int, Decimal]]  # by tick

@@ -1,4 +1,4 @@
-# The package finds libmosaik_ffi.so in the folders above it (mosaik/_library.py).
+# The package finds libmosaik_ffi.so in the folders above it (coalition/_library.py).
 python_installation = import('python').find_installation('python3')
 foreach package : ['coalition', 'mosaik']
   install_subdir(package, install_dir: python_installation.get_install_dir(),

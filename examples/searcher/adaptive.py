@@ -6,7 +6,7 @@
 """
 import sys
 
-from mosaik import searcher
+from coalition import searcher
 
 
 class Adaptive(searcher.Policy):

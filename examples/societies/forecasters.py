@@ -20,10 +20,10 @@ from statistics import fmean
 from typing import Any, Generator
 
 from local import PATIENCE, coalition, spawn, up
-from mosaik import Agent, Feed, Refused, id_of, new_key, peer_of
-from mosaik.market import Market
-from mosaik.swarm import Swarm
-from mosaik.voice import Voice, surface
+from coalition import Agent, Feed, Refused, id_of, new_key, peer_of
+from coalition.market import Market
+from coalition.swarm import Swarm
+from coalition.voice import Voice, surface
 
 FILES = Path(__file__).resolve().with_suffix('')
 ROLES = ('reputation', 'market', 'swarm')

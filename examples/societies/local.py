@@ -15,7 +15,7 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 from typing import Any, Callable, Iterator
 
-from mosaik import MosaikError
+from coalition import MosaikError
 
 ROOT = Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get('COALITION') or shutil.which('coalition') or str(ROOT / 'build/programs/coalition/coalition')
@@ -23,7 +23,7 @@ PATIENCE = 60  # seconds
 
 # Agents start from a process that has loaded the package but opened nothing.
 PROCESSES = multiprocessing.get_context('forkserver')
-PROCESSES.set_forkserver_preload(['mosaik'])
+PROCESSES.set_forkserver_preload(['coalition'])
 
 
 def coalition(*args: object) -> Any:

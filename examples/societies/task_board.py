@@ -16,8 +16,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from local import PATIENCE, ROOT, spawn, up
-from mosaik import Agent, Feed, Refused, TimedOut, new_key
-from mosaik.board import Board
+from coalition import Agent, Feed, Refused, TimedOut, new_key
+from coalition.board import Board
 
 KILL_EVERY, BACK_AFTER = 0.3, 1.0  # seconds
 SHORTEST, LONGEST = 0.1, 0.5       # seconds of a task

@@ -1,6 +1,6 @@
-"""mosaik: agents that share no authority, coordinating, on the C library.
+"""coalition: agents that share no authority, coordinating, on the C library.
 
-    from mosaik import Agent, Surface, Map, when, codec
+    from coalition import Agent, Surface, Map, when, codec
 
     with Agent() as agent:
         atlas = agent.bind_file('local.toml', 'atlas', expect=FINGERPRINT).wait()

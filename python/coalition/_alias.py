@@ -5,7 +5,7 @@ import importlib.abc
 import importlib.util
 import sys
 from importlib.machinery import ModuleSpec
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Optional
 
 _PACKAGE = __name__.partition('.')[0]
@@ -22,6 +22,12 @@ class _Alias(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         if fullname.startswith(self.name + '.') and importlib.util.find_spec(self._real(fullname)):
             return ModuleSpec(fullname, self)
         return None
+
+    def get_code(self, fullname: str) -> CodeType:
+        """For `python3 -m NAME.X`."""
+        source = f'import runpy; runpy.run_module({self._real(fullname)!r}, run_name="__main__", alter_sys=True)'
+        code: CodeType = compile(source, fullname, 'exec')
+        return code
 
     def exec_module(self, module: ModuleType) -> None:
         sys.modules[module.__name__] = importlib.import_module(self._real(module.__name__))

@@ -148,7 +148,7 @@ SETTLEMENT = Type('Settlement', lambda v: _fixed(32)(_field(v, 'evidence')) +
 
 
 def layout(text: str) -> Type:
-    """The type that a layout text describes; another name for mosaik.type_of()."""
+    """The type that a layout text describes; another name for coalition.type_of()."""
     from .layout import type_of  # which is built on this module
     return type_of(text)
 

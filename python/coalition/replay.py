@@ -60,7 +60,7 @@ def _load(place: str) -> Callable[..., aio.Policy]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser('python3 -m mosaik.replay', description=__doc__)
+    parser = argparse.ArgumentParser('python3 -m coalition.replay', description=__doc__)
     parser.add_argument('home', metavar='HOME', type=pathlib.Path)
     parser.add_argument('--policy', metavar='FILE:CLASS', help='default: the one that the agent last ran')
     parser.add_argument('--json', action='store_true', help='print one object: alike, difference')

@@ -1,6 +1,6 @@
 """A searcher's strategy in Python. organisms/searcher/README.md is the manual.
 
-    from mosaik import searcher
+    from coalition import searcher
 
     class Mine(searcher.Policy):
         def decide(self, view):

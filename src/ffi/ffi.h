@@ -1,5 +1,5 @@
 /* ffi.h - the library as other languages see it: functions alone, with numbers, texts and
- * opaque handles, exported from libmosaik_ffi.so. python/mosaik is written on it.
+ * opaque handles, exported from libmosaik_ffi.so. python/coalition is written on it.
  *
  * Rules of every function: an int result is 0 or a MK_E code, and then err, which has room
  * for MK_FAULT_MAX bytes, has one line of text. Texts are terminated, ids and peers are hex

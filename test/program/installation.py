@@ -48,7 +48,7 @@ def flags(*wanted):
 def python_environment():
     """The environment of an interpreter that imports the installed package."""
     env = {k: v for k, v in os.environ.items() if k not in ('MOSAIK_LIBRARY', 'LD_PRELOAD')}
-    env['PYTHONPATH'] = os.path.dirname(os.path.dirname(only('**/mosaik/_library.py')))
+    env['PYTHONPATH'] = os.path.dirname(os.path.dirname(only('**/coalition/_library.py')))
     if SANITIZE == 'none':
         return env
     if 'address' not in SANITIZE or 'clang' in must(*CC, '--version'):

@@ -23,8 +23,8 @@ def install(folder):
     assert must(only('bin/coalition'), '--version').split()[:2] == ['coalition', flags('--modversion')[0]]
     for name in ('libmosaik.a', 'libcoalition_organisms.a', 'libmosaik_ffi.so'):
         only('**/' + name)
-    package = {os.path.basename(p) for p in glob.glob(ROOT + '/python/mosaik/*.py')}
-    installed = os.path.dirname(only('**/mosaik/_library.py'))
+    package = {os.path.basename(p) for p in glob.glob(ROOT + '/python/coalition/*.py')}
+    installed = os.path.dirname(only('**/coalition/_library.py'))
     assert {n for n in os.listdir(installed) if n.endswith('.py')} == package, installed
 
 
@@ -88,13 +88,13 @@ def package(folder):
 
 def package_elsewhere(folder):
     """a copy of the package asks pkg-config where the library was installed"""
-    shutil.copytree(os.path.dirname(only('**/mosaik/_library.py')), os.path.join(folder, 'mosaik'))
+    shutil.copytree(os.path.dirname(only('**/coalition/_library.py')), os.path.join(folder, 'coalition'))
     with open(only('**/coalition.pc'), encoding='utf-8') as f:
         pc = re.sub('^prefix=.*$', 'prefix=' + prefix(), f.read(), flags=re.M)
     frame.write(folder, 'coalition.pc', pc)
     env = {k: v for k, v in python_environment().items() if k != 'LD_LIBRARY_PATH'}
     for path, wanted in ((folder, only('**/libmosaik_ffi.so')), (folder + '/none', None)):
-        p = subprocess.run([sys.executable, '-c', 'from mosaik import _library\n'
+        p = subprocess.run([sys.executable, '-c', 'from coalition import _library\n'
                             'print(_library._find())'], capture_output=True, text=True, cwd=folder,
                            env={**env, 'PYTHONPATH': folder, 'PKG_CONFIG_PATH': path}, timeout=60)
         if wanted:

@@ -14,7 +14,7 @@ DEVELOPMENT = ('libraft-dev (>= 0.22.1), libuv1-dev, libssl-dev, libsodium-dev, 
 
 def split(stage: Path, runtime: Path, development: Path) -> None:
     """Copies each installed file into the tree of its package."""
-    python = next(stage.rglob('mosaik/_library.py')).parents[1]
+    python = next(stage.rglob('coalition/_library.py')).parents[1]
     for path in files_below(stage):
         if python in path.parents:  # meson chose the folder of whichever Python it found
             target = runtime / 'usr/lib/python3/dist-packages' / path.relative_to(python)

@@ -16,14 +16,13 @@ SYSTEM = {'libc', 'libm', 'libdl', 'librt', 'libpthread', 'libgcc_s', 'libstdc++
 
 
 def lay_out_python(tree: Path) -> None:
-    """Here the code is `coalition` and the alias is `mosaik`, the reverse of the source tree.
+    """Here the alias `mosaik` is a single file.
 
     An unrelated published package owns the folder mosaik/. A single file mosaik.py overwrites
     nothing of it, and Python prefers the folder where both are installed.
     """
-    shutil.copytree(ROOT / 'python/mosaik', tree / 'coalition')
-    alias = (ROOT / 'python/coalition/__init__.py').read_text()
-    (tree / 'mosaik.py').write_text(alias.replace('mosaik', 'coalition'))
+    shutil.copytree(ROOT / 'python/coalition', tree / 'coalition')
+    shutil.copy(ROOT / 'python/mosaik/__init__.py', tree / 'mosaik.py')
 
 
 def archive(tree: Path, path: Path) -> None:
