@@ -1,4 +1,4 @@
-"""The C door (organisms/door) on asyncio's loop: no thread, and no polling."""
+"""The C door (clients/door) on asyncio's loop: no thread, and no polling."""
 from __future__ import annotations
 
 import asyncio
@@ -38,7 +38,7 @@ def exception_of(error: dict[str, Any]) -> Exception:
 
 
 def rule(name: str, **arguments: Any) -> Any:
-    """One of the pure rules of organisms/door/rules.h."""
+    """One of the pure rules of clients/door/rules.h."""
     out = Bytes()
     library.door_rule(text(name), json.dumps(arguments).encode(), byref(out))
     result = json.loads(out.take())

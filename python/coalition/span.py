@@ -1,4 +1,4 @@
-"""Commands of organisms that observe others (organisms/span/README.md)."""
+"""Commands of organisms that observe others (lib/span/README.md)."""
 from __future__ import annotations
 
 from ._checked import checked

@@ -1,4 +1,4 @@
-"""What an agent publishes under its own name, for societies to observe (organisms/voice/README.md).
+"""What an agent publishes under its own name, for societies to observe (lib/voice/README.md).
 
     me = Voice(agent, 'example.seer-7', 'forecasts')
     me.enrol(reputation_bond)
