@@ -1,8 +1,7 @@
 /* input.c - follows a stream upstream and keeps its newest commits with their evidence (driver.h).
  * A feed that fails is opened again after a pause, where it stood. */
 #include "lattice/driver.h"
-
-#include <string.h>
+#include "trouble.h"
 
 #define FOLLOWER_DELAY_MS 300u
 #define PAUSE_MS 1000u
@@ -73,9 +72,8 @@ static void input_drop(struct lattice_input *in, struct mk_list *node)
 
 static void input_fail(struct lattice_input *in, const char *why)
 {
-    if (strcmp(why, in->trouble.text) != 0)
+    if (coa_trouble_note(&in->trouble, why))
         mk_host_log(in->driver->host, "cannot follow `%s`: %s", in->surface->spec->name, why);
-    mk_fault(&in->trouble, 0, "%s", why);
     in->failed = true;
     in->again_ms = mk_host_time_ms(in->driver->host) + PAUSE_MS;
     lattice_wake(in->driver);

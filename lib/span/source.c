@@ -3,6 +3,7 @@
  * Feeds open where the state stands, and a commit leaves the queue only when the state has passed
  * it. So restarts and new leaders miss nothing, and whatever is dropped here is fetched again. */
 #include "span/driver.h"
+#include "trouble.h"
 
 #include <string.h>
 
@@ -108,11 +109,9 @@ static void source_note(struct span_source *src, const char *why)
 {
     char hex[MK_ID_HEX];
 
-    if (strcmp(why, src->trouble.text) == 0)
-        return;
-    mk_fault(&src->trouble, 0, "%s", why);
-    mk_host_log(src->driver->host, "the member %.40s is not observed: %s",
-                mk_id_hex(&source_seat(src)->member.stable_id, hex), why);
+    if (coa_trouble_note(&src->trouble, why))
+        mk_host_log(src->driver->host, "the member %.40s is not observed: %s",
+                    mk_id_hex(&source_seat(src)->member.stable_id, hex), why);
 }
 
 /* The bond may be walking its parts, so closing waits for the next sync. */

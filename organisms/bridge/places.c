@@ -1,6 +1,7 @@
 /* places.c - what is free and what it costs, and the sweeps that compare this with the backends'
  * own lists (shop.h). */
 #include "bridge/shop.h"
+#include "trouble.h"
 
 #include <string.h>
 
@@ -210,8 +211,7 @@ static void places_swept(struct bridge_sweep *sweep)
     s->orphans += sweep->ended;
     if (sweep->ended > 0)
         bridge_event(s, "backend", NULL, "%s: orphans ended: %u", site->label, sweep->ended);
-    if (!closed && strcmp(site->trouble.text, sweep->why.text) != 0) {
-        site->trouble = sweep->why;
+    if (!closed && coa_trouble_note(&site->trouble, sweep->why.text)) {
         bridge_event(s, "backend", NULL, "%s: %s", site->label,
                      sweep->why.text[0] != '\0' ? sweep->why.text : "it answers");
     }

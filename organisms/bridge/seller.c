@@ -3,10 +3,10 @@
  * It alternates between asking for its grants and sending the one command that is most due. A log
  * starts where the module says that the last one ended, so nothing is billed twice. */
 #include "bridge/shop.h"
+#include "trouble.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #define SELLER_POLL_MS 1000u
 #define SELLER_CLOCK_STEP_MS 5000u /* the clock that dates cards may move this seldom */
@@ -229,8 +229,7 @@ static void seller_answered(struct compute_call *call, int status,
         seller->ask_ms = 0;
         if (seller->sent.tag == compute_command_Log)
             seller_logged(s, &seller->sent.u.log);
-    } else if (strcmp(fault->text, s->trouble.text) != 0) {
-        s->trouble = *fault;
+    } else if (coa_trouble_note(&s->trouble, fault->text)) {
         mk_host_log(s->host, "the module: %s", fault->text);
     }
     bridge_wake(s, 0);

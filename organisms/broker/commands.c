@@ -1,5 +1,6 @@
 /* commands.c - the table of `coalition broker ...`, what its commands share, and `wages`. */
 #include "broker/commands.h"
+#include "trouble.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -44,9 +45,8 @@ int broker_tool_wait(struct broker_tool *b, const char *why)
     if (mk_now(b->loop) >= b->deadline_ns)
         return mk_fault(&b->fault, MK_ETIMEDOUT,
                         "timed out (%s); see the dashboard, or raise --timeout", why);
-    if (!b->tool->json && strcmp(b->noted.text, why) != 0)
+    if (coa_trouble_note(&b->noted, why) && !b->tool->json)
         coa_tool_note(b->tool, "%s", why);
-    mk_fault(&b->noted, 0, "%s", why);
     mk_loop_turn(b->loop, TURN_MS);
     return 0;
 }

@@ -3,6 +3,7 @@
  * keeps nothing that the next leader would need. */
 #include "compute/state.h"
 #include "almanac/almanac.h"
+#include "trouble.h"
 
 #include <coalition/bind.h>
 #include <mosaik/map.h>
@@ -59,10 +60,8 @@ static void driver_changed(struct mk_driver *base)
 
 static void driver_complain(struct driver *d, const struct mk_fault *fault)
 {
-    if (fault == NULL || mk_str_is(mk_str_of(fault->text), d->trouble.text))
-        return;
-    d->trouble = *fault;
-    mk_host_log(d->host, "%s", fault->text);
+    if (fault != NULL && coa_trouble_note(&d->trouble, fault->text))
+        mk_host_log(d->host, "%s", fault->text);
 }
 
 static void driver_executed(struct mk_exec *x, int status, const struct mk_outcome *outcome,

@@ -4,6 +4,7 @@
  * due. A log starts where the module says that the last one ended, so nothing is billed twice after
  * a crash. */
 #include "compute/tenant.h"
+#include "trouble.h"
 
 #include <mosaik/clock.h>
 #include <mosaik/crypto.h>
@@ -168,8 +169,7 @@ static void provider_answered(struct compute_call *call, int status,
     } else if (status == MK_ERETIRED ||
                (status == MK_EREFUSED && !p->registered && p->sent.tag != compute_command_Log)) {
         provider_fail(p, fault->text);
-    } else if (strcmp(fault->text, p->trouble.text) != 0) {
-        p->trouble = *fault;
+    } else if (coa_trouble_note(&p->trouble, fault->text)) {
         p->options.event(p->options.owner, "trouble", NULL, fault->text);
     }
 }

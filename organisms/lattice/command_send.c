@@ -4,11 +4,11 @@
 #include "lattice/commands.h"
 #include "web/text.h"
 #include "unseal/wallet.h"
+#include "trouble.h"
 
 #include <mosaik/feed.h>
 
 #include <inttypes.h>
-#include <string.h>
 
 #define PATIENCE_SLOTS 16u
 #define LEAVE_MS 3000u
@@ -131,9 +131,8 @@ static bool send_may_leave(const struct sending *s, const struct zipnet_client_s
 
 static void send_note_progress(struct sending *s, const struct zipnet_client_status *client)
 {
-    if (!s->tool->json && strcmp(s->noted.text, client->why.text) != 0)
+    if (coa_trouble_note(&s->noted, client->why.text) && !s->tool->json)
         coa_tool_note(s->tool, "%s", client->why.text);
-    s->noted = client->why;
 }
 
 static int send_run(struct sending *s)

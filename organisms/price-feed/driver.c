@@ -7,6 +7,7 @@
  * that fails is run again, after a pause that doubles for as long as it keeps failing soon. */
 #include "price-feed/price_feed.h"
 #include "sources/input.h"
+#include "trouble.h"
 
 #include <mosaik/driver.h>
 #include <mosaik/values.h>
@@ -35,7 +36,7 @@ struct price_driver {
     bool committing;
     uint64_t committed, refused, lines;
     uint64_t line_number; /* in the present file or run; 0: unknown, since the file was resumed */
-    char last_refusal[200];
+    struct mk_fault last_refusal;
     uint64_t skips_until_ns; /* the end of the period */
     unsigned skips_logged;
     /* In a file: after the last line that was batched, sent, answered, and given to the note. */
@@ -118,10 +119,8 @@ static void input_skip(struct price_driver *d, uint64_t offset, const struct mk_
         d->skips_until_ns = now + SKIPS_PERIOD_NS;
         d->skips_logged = 0;
     }
-    if (d->skips_logged == SKIPS_LOGGED_MAX ||
-        strncmp(d->last_refusal, why->text, sizeof d->last_refusal - 1) == 0)
+    if (d->skips_logged == SKIPS_LOGGED_MAX || !coa_trouble_note(&d->last_refusal, why->text))
         return;
-    memcpy(d->last_refusal, why->text, sizeof d->last_refusal - 1);
     mk_host_log(d->host,
                 d->line_number > 0 ? "line %llu skipped: %s" : "line at byte %llu skipped: %s",
                 (unsigned long long)(d->line_number > 0 ? d->line_number : offset), why->text);
@@ -136,7 +135,7 @@ static void input_count(struct price_driver *d, const struct mk_input_position *
     d->lines++;
     if (end->offset > 0 && end->offset == end->length) {
         d->line_number = 1;
-        d->last_refusal[0] = '\0';
+        d->last_refusal.text[0] = '\0';
     } else if (end->offset == 0 || d->line_number > 0) {
         d->line_number++;
     }

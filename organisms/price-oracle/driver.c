@@ -1,5 +1,6 @@
 /* driver.c - signs the reader's rounds, closes rounds that a member missed, vouches for reports. */
 #include "price-oracle/member.h"
+#include "trouble.h"
 
 #include <mosaik/attest.h>
 #include <mosaik/crypto.h>
@@ -25,10 +26,8 @@ static void driver_answered(struct mk_exec *x, int status, const struct mk_outco
         sources_child_stop(&m->child);
     if (status == MK_ESTALE && slot->observes)
         m->late++;
-    if (status == MK_EREFUSED && strcmp(fault->text, m->refusal.text) != 0) {
-        m->refusal = *fault;
+    if (status == MK_EREFUSED && coa_trouble_note(&m->refusal, fault->text))
         mk_host_log(m->host, "a command was refused: %s", fault->text);
-    }
     driver_changed(&m->driver);
 }
 

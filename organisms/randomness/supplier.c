@@ -1,7 +1,6 @@
 /* supplier.c - see supplier.h. */
 #include "randomness/internal.h"
-
-#include <string.h>
+#include "trouble.h"
 
 #define SUPPLIER_POLLS_PER_PERIOD 4u
 #define SUPPLIER_POLL_MS_MIN 5u
@@ -23,9 +22,8 @@ static void supplier_wake_in(struct randomness_supplier *s, uint64_t ms)
 
 void randomness_supplier_fail(struct randomness_supplier *s, const char *why)
 {
-    if (strcmp(s->trouble.text, why) != 0)
+    if (coa_trouble_note(&s->trouble, why))
         mk_host_log(s->host, "no value for the open round: %s", why);
-    mk_fault(&s->trouble, 0, "%s", why);
     s->failures++;
     s->retry_ms = mk_host_time_ms(s->host) + supplier_poll_ms(s);
 }

@@ -1,6 +1,7 @@
 /* driver.c - a member's loop: look at the machine, do what is due, say it in one command
  * (driver.h). */
 #include "signer/driver.h"
+#include "trouble.h"
 
 #include <mosaik/files.h>
 #include <stdio.h>
@@ -43,9 +44,8 @@ void signer_warn(struct signer_driver *d, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    if (strcmp(text, d->trouble.text) != 0)
+    if (coa_trouble_note(&d->trouble, text))
         mk_host_log(d->host, "%s", text);
-    mk_fault(&d->trouble, 0, "%s", text);
 }
 
 struct mk_signature signer_host_sign(struct signer_driver *d, const char *tag,
