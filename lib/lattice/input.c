@@ -2,9 +2,10 @@
  * A feed that fails is opened again after a pause, where it stood. */
 #include "lattice/driver.h"
 #include "trouble.h"
+#include "follower.h"
 
 #define FOLLOWER_DELAY_MS 300u
-#define PAUSE_MS 1000u
+#define PAUSE_NS MK_S
 
 struct lattice_input {
     struct mk_list node;
@@ -12,13 +13,12 @@ struct lattice_input {
     struct lattice_source source;
     const struct mk_evidence_surface *surface;
     struct mk_bond *bond;
-    struct mk_evidence_feed *feed;
-    bool failed;
-    uint64_t again_ms;
+    struct coa_follower follower;
     struct mk_fault trouble; /* the last one that was logged */
     struct mk_list items;
     size_t n, keep;
 };
+#define INPUT_OF(f) mk_container_of(f, struct lattice_input, follower)
 
 int lattice_source_bond(struct mk_network *n, struct mk_bond **ret, const struct lattice_source *s,
                         const char *label, struct mk_fault *reterr)
@@ -74,14 +74,13 @@ static void input_fail(struct lattice_input *in, const char *why)
 {
     if (coa_trouble_note(&in->trouble, why))
         mk_host_log(in->driver->host, "cannot follow `%s`: %s", in->surface->spec->name, why);
-    in->failed = true;
-    in->again_ms = mk_host_time_ms(in->driver->host) + PAUSE_MS;
+    coa_follower_pause(&in->follower);
     lattice_wake(in->driver);
 }
 
-static void input_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+static void input_evidence(struct coa_follower *f, const struct mk_exhibit *e)
 {
-    struct lattice_input *in = mk_evidence_feed_owner(feed);
+    struct lattice_input *in = INPUT_OF(f);
     const struct lattice_item *newest = lattice_input_newest(in);
     const struct mk_type *type = in->surface->spec->value;
     struct lattice_item *item;
@@ -109,37 +108,44 @@ static void input_evidence(struct mk_evidence_feed *feed, const struct mk_exhibi
     lattice_wake(in->driver);
 }
 
-static void input_ended(struct mk_evidence_feed *feed, int status, const struct mk_fault *fault)
+static void input_ended(struct coa_follower *f, int status, const char *why)
 {
-    if (status != MK_ECANCELED)
-        input_fail(mk_evidence_feed_owner(feed), fault != NULL ? fault->text : mk_strerror(status));
+    (void)status;
+    input_fail(INPUT_OF(f), why);
 }
 
-static void input_bind(struct lattice_input *in)
+static void input_ready(struct coa_follower *f)
 {
-    static const struct mk_evidence_feed_cbs cbs = {.evidence = input_evidence,
-                                                    .ended = input_ended};
+    lattice_wake(INPUT_OF(f)->driver);
+}
+
+static const struct coa_follower_ops input_ops = {.evidence = input_evidence,
+                                                  .ended = input_ended,
+                                                  .ready = input_ready,
+                                                  .pause_ns = PAUSE_NS,
+                                                  .payload_max = MK_VALUE_MAX};
+
+static void input_follow(struct lattice_input *in)
+{
     const struct lattice_item *newest = lattice_input_newest(in);
     struct mk_fault fault;
 
-    if (lattice_source_bond(mk_host_network(in->driver->host), &in->bond, &in->source,
+    in->follower.host = in->driver->host;
+    if (in->bond == NULL &&
+        lattice_source_bond(mk_host_network(in->driver->host), &in->bond, &in->source,
                             in->surface->spec->name, &fault) != 0) {
         input_fail(in, fault.text);
         return;
     }
-    mk_evidence_feed_open(in->bond, &in->feed, in->surface,
-                          newest != NULL ? newest->exhibit.index : 0,
-                          newest != NULL ? &newest->exhibit.pointer.commit : NULL, &cbs, in);
-    mk_evidence_feed_limit(in->feed, MK_VALUE_MAX);
+    coa_follower_start(&in->follower, in->bond, in->surface,
+                       newest != NULL ? newest->exhibit.index : 0,
+                       newest != NULL ? &newest->exhibit.pointer.commit : NULL);
 }
 
 static void input_unbind(struct lattice_input *in)
 {
-    mk_evidence_feed_close(in->feed);
     mk_bond_close(in->bond);
-    in->feed = NULL;
     in->bond = NULL;
-    in->failed = false;
 }
 
 struct lattice_input *lattice_follow(struct lattice_driver *d, const struct lattice_source *source,
@@ -148,6 +154,7 @@ struct lattice_input *lattice_follow(struct lattice_driver *d, const struct latt
     struct lattice_input *in = mk_arena_take(&d->arena, sizeof *in);
 
     *in = (struct lattice_input){.driver = d, .source = *source, .surface = surface, .keep = keep};
+    in->follower.ops = &input_ops;
     mk_list_init(&in->items);
     mk_list_add_tail(&d->inputs, &in->node);
     return in;
@@ -156,16 +163,17 @@ struct lattice_input *lattice_follow(struct lattice_driver *d, const struct latt
 void lattice_inputs_sync(struct lattice_driver *d)
 {
     mk_list_each_of (struct lattice_input, in, &d->inputs, node) {
-        if (in->failed)
+        if (coa_follower_paused(&in->follower))
             input_unbind(in);
-        if (in->bond == NULL && lattice_reached(d, in->again_ms))
-            input_bind(in);
+        else
+            input_follow(in);
     }
 }
 
 void lattice_inputs_close(struct lattice_driver *d)
 {
     mk_list_each_of (struct lattice_input, in, &d->inputs, node) {
+        coa_follower_stop(&in->follower);
         input_unbind(in);
         while (in->n > 0)
             input_drop(in, in->items.next);

@@ -8,6 +8,7 @@
 
 #include "span/page.h"
 #include "span/state.h"
+#include "follower.h"
 
 #include <mosaik/world.h>
 
@@ -24,7 +25,7 @@ struct span_waiting {
 /** One followed surface of a member. */
 struct span_feed {
     struct span_source *source;
-    struct mk_evidence_feed *feed; /* NULL: closed */
+    struct coa_follower follower;
     struct mk_id schema;
     uint64_t received; /* the highest certified index seen */
 };

@@ -85,15 +85,9 @@ static void source_drop_observed(struct span_source *src)
 
 /* --- feeds ------------------------------------------------------------------------------------ */
 
-static void source_close_feed(struct span_feed *f)
+static void source_evidence(struct coa_follower *follower, const struct mk_exhibit *e)
 {
-    mk_evidence_feed_close(f->feed);
-    f->feed = NULL;
-}
-
-static void source_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
-{
-    struct span_feed *f = mk_evidence_feed_owner(feed);
+    struct span_feed *f = mk_container_of(follower, struct span_feed, follower);
     struct span_source *src = f->source;
 
     source_wake(src);
@@ -102,7 +96,7 @@ static void source_evidence(struct mk_evidence_feed *feed, const struct mk_exhib
     f->received = e->certificate.head.index;
     source_enqueue(src, (unsigned)(f - src->feeds), e);
     if (src->queued >= QUEUE_COMMITS_MAX || src->queued_bytes >= QUEUE_BYTES_MAX)
-        source_close_feed(f);
+        coa_follower_stop(follower);
 }
 
 static void source_note(struct span_source *src, const char *why)
@@ -114,40 +108,40 @@ static void source_note(struct span_source *src, const char *why)
                     mk_id_hex(&source_seat(src)->member.stable_id, hex), why);
 }
 
-/* The bond may be walking its parts, so closing waits for the next sync. */
-static void source_ended(struct mk_evidence_feed *feed, int status, const struct mk_fault *fault)
+/* The next sync pauses the whole member, once its queue is empty. */
+static void source_ended(struct coa_follower *follower, int status, const char *why)
 {
-    struct span_feed *f = mk_evidence_feed_owner(feed);
+    struct span_source *src = mk_container_of(follower, struct span_feed, follower)->source;
 
-    if (status == MK_ERETIRED || status == MK_ECANCELED ||
-        f->source->seat >= f->source->driver->span->n_seats)
+    if (status == MK_ERETIRED || src->seat >= src->driver->span->n_seats)
         return;
-    f->source->failed = true;
-    source_note(f->source, fault != NULL ? fault->text : mk_strerror(status));
-    source_wake(f->source);
+    src->failed = true;
+    source_note(src, why);
+    source_wake(src);
 }
+
+static const struct coa_follower_ops source_ops = {
+    .evidence = source_evidence, .ended = source_ended, .pause_ns = PAUSE_NS};
 
 static void source_open_feeds(struct span_source *src)
 {
-    static const struct mk_evidence_feed_cbs cbs = {.evidence = source_evidence,
-                                                    .ended = source_ended};
     const struct mk_evidence_surface *cited = source_cited(src);
 
     for (unsigned i = 0; i < SPAN_CITED_MAX && cited[i].spec != NULL; i++) {
         struct span_cursor last = span_source_cursor(src, i);
         struct span_feed *f = &src->feeds[i];
 
-        if (f->feed != NULL || last.retired)
+        if (last.retired || !coa_follower_idle(&f->follower))
             continue;
         f->schema = mk_surface_schema(cited[i].spec);
-        mk_evidence_feed_open(src->bond, &f->feed, &cited[i], last.index, &last.commit, &cbs, f);
+        coa_follower_start(&f->follower, src->bond, &cited[i], last.index, &last.commit);
     }
 }
 
 static void source_close_feeds(struct span_source *src)
 {
     for (unsigned i = 0; i < SPAN_CITED_MAX; i++) {
-        source_close_feed(&src->feeds[i]);
+        coa_follower_stop(&src->feeds[i].follower);
         src->feeds[i].received = 0;
     }
     while (src->queued > 0)
@@ -256,7 +250,7 @@ struct span_source *span_source_new(struct span_driver *d, size_t seat)
     src->watch.changed = source_bond_changed;
     mk_list_init(&src->queue);
     for (unsigned i = 0; i < SPAN_CITED_MAX; i++)
-        src->feeds[i].source = src;
+        src->feeds[i] = (struct span_feed){src, {&source_ops, d->host}};
     return src;
 }
 

@@ -4,6 +4,7 @@
 #include "compute/state.h"
 #include "almanac/almanac.h"
 #include "trouble.h"
+#include "follower.h"
 
 #include <coalition/bind.h>
 #include <mosaik/map.h>
@@ -36,7 +37,7 @@ struct driver {
     struct mk_map *scores;
     struct mk_proving proving;
     size_t turn; /* the account whose score was checked last */
-    struct mk_evidence_feed *ticks;
+    struct coa_follower ticks;
     struct mk_buf score, tick;  /* encoded commands that wait */
     uint64_t score_ns, tick_ns; /* the next of each is not before then */
 };
@@ -155,10 +156,10 @@ static bool driver_sync_scores(struct driver *d)
 
 /* --- ticks ------------------------------------------------------------------------------------ */
 
-static void driver_ticked(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+static void driver_ticked(struct coa_follower *f, const struct mk_exhibit *e)
 {
     struct compute_command command = {compute_command_Tick, .u.tick = *e};
-    struct driver *d = mk_evidence_feed_owner(feed);
+    struct driver *d = DRIVER_OF(f, ticks);
 
     if (e->marker || e->pointer.clock <= d->state->progress.now)
         return;
@@ -167,26 +168,21 @@ static void driver_ticked(struct mk_evidence_feed *feed, const struct mk_exhibit
     driver_changed(&d->base);
 }
 
-static void driver_ticks_ended(struct mk_evidence_feed *feed, int status,
-                               const struct mk_fault *fault)
+static void driver_ticks_ended(struct coa_follower *f, int status, const char *why)
 {
-    struct driver *d = mk_evidence_feed_owner(feed);
-
     (void)status;
-    driver_complain(d, fault);
-    mk_evidence_feed_close(feed);
-    d->ticks = NULL;
-    d->tick_ns = mk_now(d->loop) + DRIVER_RETRY_NS;
+    if (coa_trouble_note(&DRIVER_OF(f, ticks)->trouble, why))
+        mk_host_log(f->host, "%s", why);
 }
+
+static const struct coa_follower_ops driver_ticks_ops = {
+    .evidence = driver_ticked, .ended = driver_ticks_ended, .pause_ns = DRIVER_RETRY_NS};
 
 static void driver_sync_clock(struct driver *d)
 {
-    static const struct mk_evidence_feed_cbs cbs = {driver_ticked, NULL, driver_ticks_ended};
-
     if (mk_now(d->loop) < d->tick_ns)
         return;
-    if (d->ticks == NULL)
-        mk_evidence_feed_open(d->almanac, &d->ticks, &almanac_evidence, 0, NULL, &cbs, d);
+    coa_follower_start(&d->ticks, d->almanac, &almanac_evidence, 0, NULL);
     if (d->tick.n > 0 && !d->executing) {
         driver_send(d, compute_command_Tick, &d->tick);
         d->tick_ns = mk_now(d->loop) + DRIVER_PAUSE_NS;
@@ -269,6 +265,7 @@ static int driver_start(struct mk_driver *base, struct mk_host *host, struct mk_
 
     d->host = host;
     d->loop = mk_host_loop(host);
+    d->ticks = (struct coa_follower){&driver_ticks_ops, host};
     if (compute_uses_scores(d->state))
         rv = mk_bond_open(mk_host_network(host), &d->reputation, &d->reputation_reference, reterr);
     if (rv == 0 && d->state->content.clock.tag == coa_clock_Tick)
@@ -283,7 +280,7 @@ static void driver_stop(struct mk_driver *base)
     mk_timer_stop(&d->timer);
     mk_proving_cancel(&d->proving);
     mk_map_close(d->scores);
-    mk_evidence_feed_close(d->ticks);
+    coa_follower_stop(&d->ticks);
     mk_bond_close(d->reputation);
     mk_bond_close(d->almanac);
     mk_buf_done(&d->score);

@@ -4,7 +4,10 @@
  * alone waits, so a slow committee skips ticks and holds no queue. What another member committed
  * meanwhile is not sent again: the map of latest says so. */
 #include "oracle/oracle.h"
+#include "follower.h"
+#include "trouble.h"
 
+#define PAUSE_NS (2 * MK_S)        /* after a feed has failed */
 #define COMMAND_BYTES (192u << 10) /* of evidence in one command; the rest waits for the next */
 
 struct oracle_driver;
@@ -15,8 +18,10 @@ struct followed {
     struct oracle_source key;
     struct mk_evidence_surface surface;
     struct mk_surface_spec spec;
-    struct mk_evidence_feed *feed;
-    struct mk_buf newest; /* pc of the exhibit that waits; empty: none */
+    struct mk_bond *bond;
+    struct coa_follower follower;
+    struct mk_fault trouble; /* the last one that was logged */
+    struct mk_buf newest;    /* pc of the exhibit that waits; empty: none */
     uint64_t clock;
     bool sent;
 };
@@ -116,10 +121,11 @@ static void driver_commit(struct oracle_driver *d)
 
 /* --- sources --------------------------------------------------------------------------------- */
 
-static void feed_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+static void feed_evidence(struct coa_follower *follower, const struct mk_exhibit *e)
 {
-    struct followed *f = mk_evidence_feed_owner(feed);
+    struct followed *f = mk_container_of(follower, struct followed, follower);
 
+    f->trouble.text[0] = '\0';
     mk_buf_clear(&f->newest);
     mk_encode(&f->newest, &mk_exhibit_type, e);
     f->clock = e->pointer.clock;
@@ -127,23 +133,37 @@ static void feed_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit
     driver_commit(f->d);
 }
 
-static void feed_gap(struct mk_evidence_feed *feed, uint64_t first, uint64_t last)
+static void feed_gap(struct coa_follower *follower, uint64_t first, uint64_t last)
 {
-    struct followed *f = mk_evidence_feed_owner(feed);
-
-    f->d->gaps += last - first + 1;
+    mk_container_of(follower, struct followed, follower)->d->gaps += last - first + 1;
 }
 
-static void feed_ended(struct mk_evidence_feed *feed, int status, const struct mk_fault *fault)
+static void feed_ended(struct coa_follower *follower, int status, const char *why)
 {
-    struct followed *f = mk_evidence_feed_owner(feed);
+    struct followed *f = mk_container_of(follower, struct followed, follower);
 
-    if (status != MK_ECANCELED && !f->d->stopped)
-        mk_host_log(f->d->host, "the source's %s ended: %s", f->spec.name,
-                    fault != NULL ? fault->text : mk_strerror(status));
+    (void)status;
+    if (coa_trouble_note(&f->trouble, why))
+        mk_host_log(f->d->host, "the source's %s ended: %s", f->spec.name, why);
 }
 
-static const struct mk_evidence_feed_cbs feed_cbs = {feed_evidence, feed_gap, feed_ended};
+/* From the oldest retained tick, because the source may have become another deployment. A bond
+ * fails when its operator contradicts itself, and that source is not heard again. */
+static void feed_start(struct coa_follower *follower)
+{
+    struct followed *f = mk_container_of(follower, struct followed, follower);
+    struct mk_bond_status bond;
+
+    mk_bond_status(f->bond, &bond);
+    if (bond.state != MK_BOND_FAILED)
+        coa_follower_start(follower, f->bond, &f->surface, 0, NULL);
+}
+
+static const struct coa_follower_ops feed_ops = {.evidence = feed_evidence,
+                                                 .gap = feed_gap,
+                                                 .ended = feed_ended,
+                                                 .ready = feed_start,
+                                                 .pause_ns = PAUSE_NS};
 
 static int driver_follow(struct oracle_driver *d, size_t at, struct mk_fault *reterr)
 {
@@ -162,7 +182,9 @@ static int driver_follow(struct oracle_driver *d, size_t at, struct mk_fault *re
         f->spec = price_feed_surface(names[i]);
         f->spec.value = d->value;
         f->surface = (struct mk_evidence_surface){&f->spec, "seq"};
-        rv = mk_evidence_feed_open(d->bonds[at], &f->feed, &f->surface, 0, NULL, &feed_cbs, f);
+        f->bond = d->bonds[at];
+        f->follower = (struct coa_follower){&feed_ops, d->host};
+        feed_start(&f->follower);
     }
     return rv;
 }
@@ -222,7 +244,7 @@ static void driver_stop(struct mk_driver *driver)
 
     d->stopped = true;
     for (size_t i = 0; i < d->n; i++) {
-        mk_evidence_feed_close(d->v[i].feed);
+        coa_follower_stop(&d->v[i].follower);
         mk_buf_done(&d->v[i].newest);
     }
     for (size_t i = 0; i < COA_ORACLE_SOURCES_MAX; i++)

@@ -3,8 +3,10 @@
  * That module may be far ahead. Only a window of rounds is kept; when it has been used up, the feed
  * is opened again behind the last commit that fitted. */
 #include "randomness/internal.h"
+#include "follower.h"
 
 #define MIRROR_WINDOW 256u
+#define MIRROR_PAUSE_NS (2 * MK_S)
 
 struct mirror_slot {
     struct randomness_commit commit;
@@ -15,7 +17,7 @@ struct randomness_mirror {
     struct mk_reference reference;
     struct mk_arena arena;
     struct mk_bond *bond;
-    struct mk_evidence_feed *feed;
+    struct coa_follower follower;
     uint64_t wanted;     /* the window's first round */
     uint64_t left_out;   /* the first round that did not fit; 0: none */
     uint64_t last_index; /* of the commit before that */
@@ -23,9 +25,9 @@ struct randomness_mirror {
     struct mirror_slot slots[MIRROR_WINDOW];
 };
 
-static void mirror_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+static void mirror_evidence(struct coa_follower *f, const struct mk_exhibit *e)
 {
-    struct randomness_mirror *m = mk_evidence_feed_owner(feed);
+    struct randomness_mirror *m = mk_container_of(f, struct randomness_mirror, follower);
     struct mk_exhibit anchored = *e;
     struct randomness_tick tick;
     struct mirror_slot *slot;
@@ -46,29 +48,20 @@ static void mirror_evidence(struct mk_evidence_feed *feed, const struct mk_exhib
     slot->commit = (struct randomness_commit){tick.round, tick.value, mk_buf_bytes(&slot->exhibit)};
 }
 
-static void mirror_ended(struct mk_evidence_feed *feed, int status, const struct mk_fault *fault)
-{
-    struct randomness_mirror *m = mk_evidence_feed_owner(feed);
-
-    (void)status, (void)fault; /* the bond's status tells; the next round tries again */
-    m->left_out = m->wanted + 1;
-}
+/* A failure is not logged here: the supplier reports the round that has no value. */
+static const struct coa_follower_ops mirror_ops = {.evidence = mirror_evidence,
+                                                   .pause_ns = MIRROR_PAUSE_NS};
 
 bool randomness_mirror_get(struct randomness_mirror *m, struct randomness_commit *ret,
                            uint64_t round)
 {
-    static const struct mk_evidence_feed_cbs cbs = {.evidence = mirror_evidence,
-                                                    .ended = mirror_ended};
-
     m->wanted = round;
-    if (m->left_out != 0) {
-        mk_evidence_feed_close(m->feed);
-        m->feed = NULL;
-    }
-    if (m->feed == NULL && round >= m->left_out) {
+    if (m->left_out != 0)
+        coa_follower_stop(&m->follower);
+    if (round >= m->left_out) {
         m->left_out = 0;
-        mk_evidence_feed_open(m->bond, &m->feed, &randomness_cited, m->last_index, &m->last_commit,
-                              &cbs, m);
+        coa_follower_start(&m->follower, m->bond, &randomness_cited, m->last_index,
+                           &m->last_commit);
     }
     *ret = m->slots[round % MIRROR_WINDOW].commit;
     return ret->round == round && ret->proof.n > 0;
@@ -94,6 +87,7 @@ struct randomness_mirror *randomness_mirror_new(const struct randomness_external
 
 int randomness_mirror_start(struct randomness_mirror *m, struct mk_host *h, struct mk_fault *reterr)
 {
+    m->follower = (struct coa_follower){&mirror_ops, h};
     return mk_bond_open(mk_host_network(h), &m->bond, &m->reference, reterr);
 }
 
@@ -101,7 +95,7 @@ void randomness_mirror_free(struct randomness_mirror *m)
 {
     if (m == NULL)
         return;
-    mk_evidence_feed_close(m->feed);
+    coa_follower_stop(&m->follower);
     mk_bond_close(m->bond);
     for (unsigned i = 0; i < MIRROR_WINDOW; i++)
         mk_buf_done(&m->slots[i].exhibit);

@@ -42,7 +42,7 @@ static void committee_add(struct sim_committee *c, struct mk_node *node, const s
                                      .addresses = r->addresses,
                                      .n_addresses = r->n_addresses,
                                      .founding = &founding,
-                                     .acl = &everybody,
+                                     .acl = c->options.acl != NULL ? c->options.acl : &everybody,
                                      .record = mk_buf_bytes(&c->record),
                                      .found = !c->founded,
                                      .join = !mk_roster_has(&r->roster, self),

@@ -15,7 +15,7 @@
  *     world_free(w);
  *     sim_committee_free(c);
  *
- * Everybody is admitted, whatever the file's ACL says. What goes wrong fails the cmocka test. */
+ * The file's ACL is not used. What goes wrong fails the cmocka test. */
 #ifndef TEST_SIM_COMMITTEE_H
 #define TEST_SIM_COMMITTEE_H
 
@@ -35,6 +35,7 @@ struct sim_committee_options {
      * same operator, and can bind that one and those before it: by the operator's Deployment, and a
      * module also by coa_start.coalition. */
     const struct sim_committee *after;
+    const struct mk_acl_composition *acl; /* read at each start of a member; NULL: everybody */
 };
 
 struct sim_committee {

@@ -63,8 +63,10 @@ static void bond_fail(struct mk_bond *b, int error)
 {
     b->error = error;
     bond_set_state(b, MK_BOND_FAILED);
-    mk_list_each_of (struct mk_bond_part, part, &b->parts, node)
+    mk_list_each_of (struct mk_bond_part, part, &b->parts, node) {
+        mk_list_del(&part->node); /* one that has ended forgets its bond, and may be freed first */
         part->end(part, error, &b->why);
+    }
 }
 
 /* --- links ---------------------------------------------------------------------------------- */
