@@ -20,7 +20,7 @@ def public():
     modules = [mosaik, mosaik.when, mosaik.admission]
     for name, thing in sorted({n: getattr(m, n) for m in modules for n in m.__all__}.items()):
         if inspect.isclass(thing):
-            own = [c for c in thing.__mro__ if c.__module__.startswith('mosaik')]
+            own = [c for c in thing.__mro__ if c.__module__.startswith('coalition')]
             for method in sorted({n for c in own for n, f in vars(c).items()
                                   if inspect.isfunction(f)}):
                 if not method.startswith('_') or method in ('__init__', '__getitem__', '__and__',
