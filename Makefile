@@ -24,7 +24,7 @@ LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 # Runs a script that stands on the beds of the live tests.
-PLAY = PYTHONPATH=test/organisms:test/live:test/wire:test/program:python python3 -B
+PLAY = PYTHONPATH=harness:python python3 -B
 
 .PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak year day bench check format clean help
 
@@ -62,13 +62,13 @@ wheel:
 demo:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
-	@tools/demo $(BUILD)
+	@demos/basics.py $(BUILD)
 
 demo-society:
 	@tools/setup test npm $$([ "$$(id -u)" != 0 ] || echo sandbox)
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) PATIENCE=$${PATIENCE:-180} $(PLAY) test/society/demo.py \
+	@MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) PATIENCE=$${PATIENCE:-180} $(PLAY) demos/society/demo.py \
 		$(BUILD)/programs/coalition/coalition $(if $(STAY),--stay) $(if $(PAGE_PORT),--port $(PAGE_PORT))
 
 demo-oracle:
@@ -76,12 +76,12 @@ demo-oracle:
 	@tools/blst fetch
 	@for set in evm chains hermes; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@$(PLAY) organisms/price-oracle/test/demo.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) demos/oracle.py $(BUILD)/programs/coalition/coalition
 
 demo-signer:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@tools/demo-signer $(BUILD)/programs/coalition/coalition
+	@demos/signer.sh $(BUILD)/programs/coalition/coalition
 
 demo-lattice:
 	@tools/setup test
@@ -93,13 +93,13 @@ demo-market:
 	@tools/setup test npm sandbox
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@$(PLAY) organisms/searcher/test/demo.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) demos/market/demo.py $(BUILD)/programs/coalition/coalition
 
 practice-market:
 	@tools/setup test
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@$(PLAY) organisms/searcher/test/practice.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) demos/market/practice.py $(BUILD)/programs/coalition/coalition
 
 # STAGES="quick heavy sanitized" is what CI runs: docs/development/testing.md.
 test:

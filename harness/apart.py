@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Runs a test in a network of its own: no port that it, or a program it starts, may choose is anybody
-else's, so tests run side by side.
+else's, so tests run side by side. The test can import the modules of this folder.
 
   apart.py TEST.py ARGS...
 
@@ -34,4 +34,6 @@ def leave():
 if __name__ == '__main__':
     if leave():
         loopback_up()
+    paths = os.path.dirname(os.path.abspath(__file__)), os.environ.get('PYTHONPATH')
+    os.environ.update(PYTHONPATH=os.pathsep.join(filter(None, paths)), PYTHONDONTWRITEBYTECODE='1')
     os.execv(sys.executable, [sys.executable, *sys.argv[1:]])

@@ -15,15 +15,13 @@ import re
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 from http.server import SimpleHTTPRequestHandler
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from cloud import machine  # noqa: E402
-from cloud.machine import DENIED, GATEWAY, Machine, until  # noqa: E402
-from cloud.server import Server  # noqa: E402
+from cloud import machine
+from cloud.machine import DENIED, GATEWAY, Machine, until
+from cloud.server import Server
 
 SSHD = '/usr/sbin/sshd'
 

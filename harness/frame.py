@@ -6,12 +6,8 @@ import sys
 import tempfile
 import traceback
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-PROGRAM = os.path.abspath(sys.argv[1])
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(HERE), 'wire'))
-from tap import PATIENCE, Missing, free_port, until  # noqa: E402, F401 (tests take them from here)
+from program import PROGRAM, ROOT  # noqa: F401
+from tap import PATIENCE, Missing, free_port, until  # noqa: F401 (tests take them from here)
 
 
 def run(*args, cwd=None):

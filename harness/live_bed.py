@@ -1,7 +1,7 @@
 """What the live tests share: the program, `coalition up`, a load of cards, cases in TAP.
 
-A test that imports this is called with PROGRAM first. Only processes that its own
-`coalition up` says it started, and that are still its children, are ever signalled.
+Only processes that a test's own `coalition up` says it started, and that are still its children,
+are ever signalled.
 """
 import json
 import os
@@ -13,13 +13,9 @@ import tempfile
 import threading
 import traceback
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                'wire'))
-from tap import PATIENCE, Unanswered, on_term, play, until  # noqa: E402
+from program import PROGRAM, ROOT
+from tap import PATIENCE, Unanswered, on_term, play, until
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-PROGRAM = os.path.abspath(sys.argv[1])
 FILE = os.path.join(ROOT, 'examples', 'atlas-only.toml')
 MEMBERS = 3
 

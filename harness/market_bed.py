@@ -12,15 +12,13 @@ import time
 from pathlib import Path
 
 from evm_bed import ETHER, bytecodes
-from live_bed import PROGRAM, ROOT, ask, checked
+from live_bed import PROGRAM, ask, checked
 from node_bed import toml
 from oracle_bed import oracle_file, pair
 from pools_bed import bytecode
 from service_bed import PYTHON, Running
 from tap import Missing, free_port, play, skip_all, until
-
-sys.path.append(os.path.join(ROOT, 'organisms/lattice/test'))
-from trial import GWEI, PATIENCE, SlotLost, Trial, fresh_address, payments, retried, slot_seconds  # noqa: E402, F401
+from trial import GWEI, PATIENCE, SlotLost, Trial, fresh_address, payments, retried, slot_seconds  # noqa: F401
 
 HERE = Path(__file__).resolve().parent
 LEVEL = 1000 * ETHER, 4_000_000_000_000

@@ -40,7 +40,7 @@ def tick_where(file, counted, *options):
 
 def hermes_client(url):
     """What Pyth's own client gets from this server."""
-    script = os.path.join(ROOT, 'organisms/price-oracle/test/hermes_client.js')
+    script = os.path.join(ROOT, 'harness/hermes_client.js')
     return json.loads(subprocess.check_output(['node', script, url], env=node_env('hermes'), timeout=PATIENCE))
 
 

@@ -5,7 +5,7 @@ import shutil
 
 from tap import Missing
 
-SETS = pathlib.Path(__file__).resolve().parents[2] / 'build-deps' / 'npm'
+SETS = pathlib.Path(__file__).resolve().parents[1] / 'build-deps' / 'npm'
 
 
 def node_modules(name):

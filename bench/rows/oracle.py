@@ -62,7 +62,7 @@ class Reader(Servers):
     """`oracle read` and the replay server, which sends each frame in a TLS record of its own."""
 
     def start(self) -> None:
-        self.follow(sys.executable, str(ROOT / 'test/organisms/exchange_replay.py'))
+        self.follow(sys.executable, str(ROOT / 'harness/exchange_replay.py'))
         server = self.next_with('url')
         sources = [f'{{venue = "{VENUES[i % 3]}", symbol = "S{i}", url = "{server["url"]}/{VENUES[i % 3]}", '
                    f'pins = ["{server["pin"]}"]}}' for i in range(SOURCES)]

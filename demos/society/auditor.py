@@ -5,15 +5,12 @@ against the coalition's. The signers that it names are those of the certificate 
 """
 import contextlib
 import json
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from live_bed import ROOT, ask
+from live_bed import ask
 from tap import Unanswered, until
-
-sys.path.append(f'{ROOT}/clients/door/test')
-from door_bed import Door  # noqa: E402
+from door_bed import Door
 
 
 @dataclass

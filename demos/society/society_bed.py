@@ -8,13 +8,11 @@ import sys
 from pathlib import Path
 
 from bridge_bed import Site
-from live_bed import PROGRAM, ROOT, ask, run
+from live_bed import PROGRAM, ask, run
 from node_bed import toml_lines
 from service_bed import Running
 from tap import PATIENCE, Unanswered, free_port, free_ports, until
-
-sys.path.append(f'{ROOT}/organisms/searcher/test')
-from market_bed import LEVEL, Market, Process, SlotLost, payments, retried  # noqa: E402, F401 (for the story)
+from market_bed import LEVEL, Market, Process, SlotLost, payments, retried  # noqa: F401 (for the story)
 
 HERE = Path(__file__).resolve().parent
 NAME, PAIR = 'harbour', 'ETH/USDC'

@@ -3,11 +3,9 @@ import ctypes
 import itertools
 import os
 import subprocess
-import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'wire'))
-from tap import PATIENCE, until  # noqa: E402
+from tap import PATIENCE, until
 
 GATEWAY, DENIED = '192.0.2.1', '192.0.2.2'  # both are addresses of this process's own namespace
 NEW_NETWORK = 0x40000000

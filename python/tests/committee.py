@@ -8,7 +8,7 @@ import time
 import mosaik
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.append(os.path.join(os.path.dirname(os.path.dirname(HERE)), 'test', 'wire'))
+sys.path.append(os.path.join(os.path.dirname(os.path.dirname(HERE)), 'harness'))
 from tap import PATIENCE, free_port  # noqa: E402
 
 SURFACES = {

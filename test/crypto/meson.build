@@ -8,4 +8,4 @@ foreach name, extra : {
   test(name, executable('test_' + name, 'test_' + name + '.c', extra, dependencies: [mosaik_dep, cmocka_dep]),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], suite: 'unit', timeout: 300)
 endforeach
-test('blst', python, args: files('test_blst.py'), protocol: 'tap', suite: 'house', timeout: 120)
+test('blst', python, args: files('test_blst.py'), env: harness_env, protocol: 'tap', suite: 'house', timeout: 120)

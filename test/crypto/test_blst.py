@@ -11,8 +11,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
-sys.path.append(str(ROOT / 'test/wire'))
-from tap import play  # noqa: E402
+from tap import play
 
 
 def blst(tree, *args, npm='exit 1', **env):

@@ -1,13 +1,11 @@
 """What the scripts of this folder share. Their arguments: PROGRAM HTTP_PEER."""
 import contextlib
 import os
-import pathlib
 import subprocess
 import sys
 import tempfile
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / 'wire'))
-from tap import PATIENCE, Missing, free_port, play, until  # noqa: E402, F401
+from tap import PATIENCE, Missing, free_port, play, until  # noqa: F401
 
 PROGRAM, PEER = map(os.path.abspath, sys.argv[1:3])
 

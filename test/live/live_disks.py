@@ -19,12 +19,10 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                'wire'))
-import history_bed  # noqa: E402
-from history_bed import History  # noqa: E402
-from tap import PATIENCE, free_ports, note, until  # noqa: E402
-from wire_bed import Committee, FaultDisk, ended, play_scene, tmpfs  # noqa: E402
+import history_bed
+from history_bed import History
+from tap import PATIENCE, free_ports, note, until
+from wire_bed import Committee, FaultDisk, ended, play_scene, tmpfs
 
 MEMBERS = 3
 SEED = int(os.environ.get('LIVE_SEED') or random.SystemRandom().randrange(1 << 32))

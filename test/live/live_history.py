@@ -18,12 +18,10 @@ import signal
 import sys
 import threading
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                'wire'))
-import history_bed  # noqa: E402
-from history_bed import History  # noqa: E402
-from tap import free_ports, note  # noqa: E402
-from wire_bed import Committee, play_scene  # noqa: E402
+import history_bed
+from history_bed import History
+from tap import free_ports, note
+from wire_bed import Committee, play_scene
 
 MEMBERS = 3
 FAULTS = int(os.environ.get('LIVE_KILLS') or 5)

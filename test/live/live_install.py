@@ -14,10 +14,8 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                'wire'))
-from tap import PATIENCE, free_ports, until  # noqa: E402
-from wire_bed import Committee, ended, play_scene  # noqa: E402
+from tap import PATIENCE, free_ports, until
+from wire_bed import Committee, ended, play_scene
 
 MEMBERS = 3
 KEYS = 67000  # a snapshot is taken every 65,536 entries

@@ -25,12 +25,10 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                'wire'))
-import history_bed  # noqa: E402
-from history_bed import History, judge  # noqa: E402
-from tap import note, until  # noqa: E402
-from wire_bed import Committee, Wire, ended, play_scene  # noqa: E402
+import history_bed
+from history_bed import History, judge
+from tap import note, until
+from wire_bed import Committee, Wire, ended, play_scene
 
 MEMBERS, CLIENTS, BASE = 3, 3, 7700  # members are nodes 0 to 2, the clients are node 3
 SEED = int(os.environ.get('LIVE_SEED') or random.SystemRandom().randrange(1 << 32))

@@ -23,11 +23,9 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                'wire'))
-from ledger_bed import Clients  # noqa: E402
-from tap import PATIENCE, Missing, free_ports, note, until  # noqa: E402
-from wire_bed import Committee, FaultDisk, ended, isolate, play_scene  # noqa: E402
+from ledger_bed import Clients
+from tap import PATIENCE, Missing, free_ports, note, until
+from wire_bed import Committee, FaultDisk, ended, isolate, play_scene
 
 MEMBERS, ACCOUNTS = 3, 256
 LIED = 60  # syncs of each disk that did nothing, and more writes than that

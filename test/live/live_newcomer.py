@@ -15,7 +15,7 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
-from live_bed import FILE, HERE, MEMBERS, PROGRAM, ask, nodes, play_on_up, run
+from live_bed import FILE, MEMBERS, PROGRAM, ask, nodes, play_on_up, run
 from tap import note, until
 
 
@@ -151,7 +151,7 @@ def squatted(up):
         limits = next(line for line in f if line.startswith('Max open files')).split()
     assert limits[3] == limits[4], limits  # the node takes all descriptors that it may have
     for kind in 'silent', 'begun':
-        p = subprocess.Popen([sys.executable, os.path.join(HERE, 'squatters.py'), kind,
+        p = subprocess.Popen([sys.executable, os.path.join(os.path.dirname(__file__), 'squatters.py'), kind,
                               str(4000 // MEMBERS + 1), *ports], stdout=subprocess.PIPE, text=True)
         try:
             assert p.stdout.readline() == 'on\n'

@@ -22,11 +22,9 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                'wire'))
-from ledger_bed import Clients  # noqa: E402
-from tap import Missing, free_ports, note, until  # noqa: E402
-from wire_bed import (Committee, descriptors_of, ended, instrumented, memory_of,  # noqa: E402
+from ledger_bed import Clients
+from tap import Missing, free_ports, note, until
+from wire_bed import (Committee, descriptors_of, ended, instrumented, memory_of,
                       play_scene)
 
 MEMBERS, ELDEST = 5, 0

@@ -41,9 +41,8 @@ if sanitizer == 'none' # its agents load the library into a plain Python
 endif
 # These wait longest; started last, they would leave the processors idle.
 organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
-# A live test gets the program as its argument and can import the beds and the package `mosaik`.
-organisms_path = 'PYTHONPATH=' + ':'.join([meson.current_source_dir(), root / 'test/live',
-                                           root / 'test/wire', root / 'test/program', root / 'python'])
+# A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.
+organisms_path = 'PYTHONPATH=' + ':'.join([root / 'python', root / 'demos/market', root / 'demos/society'])
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
   foreach name, script : organisms_live + organisms_heavy + organisms_long
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
@@ -65,7 +64,7 @@ foreach name, args : {
   'starter_live': [starter[5], starter_exe],
   'starter_manual': [files('test_manuals.py'), starter_exe, meson.current_build_dir() / 'made'],
 }
-  test(name, python, args: [apart] + args, env: [organisms_path, 'PYTHONDONTWRITEBYTECODE=1'],
+  test(name, python, args: [apart] + args, env: [organisms_path],
        protocol: 'tap', suite: 'program', timeout: 600)
 endforeach
 
@@ -74,4 +73,4 @@ liar_exe = executable('coalition-liar', files('../../organisms/market/test/liar.
   objects: coalition_exe.extract_all_objects(recursive: true), dependencies: organisms_test_deps,
   link_args: ['-Wl,--wrap=market_clear', '-Wl,--wrap=mk_map_insert'])
 test('live_liar', python, args: [apart, files('../../organisms/market/test/live_liar.py'), liar_exe, coalition_exe],
-     env: [organisms_path, 'PYTHONDONTWRITEBYTECODE=1'], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
+     env: [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)

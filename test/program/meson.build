@@ -20,7 +20,7 @@ foreach name, programs : program_tests
 endforeach
 test('install', python, args: [files('test_install.py'), coalition_exe, meson.project_build_root(),
      get_option('b_sanitize')] + cc.cmd_array(),
-     depends: [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap',
+     depends: [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi], env: harness_env, protocol: 'tap',
      suite: 'program', timeout: 300)
-test('packages', python, args: [files('test_packages.py'), coalition_exe], protocol: 'tap',
+test('packages', python, args: [files('test_packages.py'), coalition_exe], env: harness_env, protocol: 'tap',
      suite: 'program', timeout: 300)

@@ -14,9 +14,9 @@ import re
 import subprocess
 
 import frame
-from frame import HERE, ROOT, facts, refused, run, write
+from frame import ROOT, facts, refused, run, write
 
-COMPLETE = os.path.join(HERE, 'complete.toml')
+COMPLETE = os.path.join(ROOT, 'test', 'program', 'complete.toml')
 FEED = os.path.join(ROOT, 'test', 'files', 'good', 'feed.toml')
 
 

@@ -10,6 +10,6 @@ test('released_checks', python,
      is_parallel: false, timeout: 600)
 # They build each release from git, which takes minutes.
 foreach name : ['upgrade', 'upgrade_board']
-  test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe], env: beds_env,
+  test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach

@@ -13,7 +13,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / 'test' / 'wire'))
+sys.path.append(str(ROOT / 'harness'))  # PYTHONPATH is the checks' own
 from tap import note, play, skip_all
 
 RELEASED = Path(os.environ.get('MK_RELEASED') or ROOT.parent / 'shared' / 'released')

@@ -4,7 +4,7 @@
   test_released.py PROGRAM BUILD SANITIZERS CC...
 
 Every case runs for every archive in ../shared/released (or in MK_RELEASED); without any, the test
-is skipped. The archives name their ports, so run it through test/wire/apart.py. Speaks TAP.
+is skipped. The archives name their ports, so run it through harness/apart.py. Speaks TAP.
 """
 import contextlib
 import functools
@@ -19,7 +19,6 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / 'test' / folder) for folder in ('live', 'program', 'wire')]
 from installation import CC, flags, must, python_environment
 from live_bed import FILE, Up, agree, ask, checked, unharmed
 from tap import PATIENCE, free_port, play, skip_all

@@ -17,10 +17,9 @@ import mosaik
 from bridge_bed import isolate
 from day_bed import Everything, Traffic
 from harbour import Harbour
-from live_bed import PROGRAM, ask
+from live_bed import PROGRAM, ROOT, ask
 from narrator import Narrator
 from sampler import Sampler
-from society_bed import HERE
 from tap import note, play
 
 SECONDS = 60 * float(os.environ.get('SOCIETY_MINUTES') or 1440)
@@ -78,7 +77,7 @@ def served(story):
 
 def flat(_):
     """memory, descriptors and disks are flat, but for what is kept by design"""
-    verdict = subprocess.run([sys.executable, HERE / 'growth.py', SAMPLES], stdout=subprocess.PIPE, text=True)
+    verdict = subprocess.run([sys.executable, f'{ROOT}/test/society/growth.py', SAMPLES], stdout=subprocess.PIPE, text=True)
     for line in verdict.stdout.splitlines():
         note(line)
     assert verdict.returncode == 0

@@ -14,10 +14,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from frame import PATIENCE, PROGRAM, facts, main, until, write
+from frame import PATIENCE, PROGRAM, ROOT, facts, main, until, write
 from node_bed import fetch
 
-DEMO = Path(__file__).with_name('demo.py')
+DEMO = Path(ROOT, 'demos/society/demo.py')
 WITNESSES = {'atlas', 'almanac', 'chronicle', 'randomness', 'oracle', 'treasury', 'dev.atelier', 'dev.offer', 'searcher',
              'swarm', 'reputation', 'bear', 'owl', 'bull'}
 

@@ -6,6 +6,6 @@ foreach name, extra : {'durable': files('../../programs/coalition/cli/durable.c'
     protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit', timeout: 300)
 endforeach
 foreach name : ['alerts', 'formats']
-  test('standards_' + name, python, args: [files('test_' + name + '.py'), coalition_exe], protocol: 'tap',
+  test('standards_' + name, python, args: [files('test_' + name + '.py'), coalition_exe], env: harness_env, protocol: 'tap',
        suite: 'program', timeout: 300)
 endforeach

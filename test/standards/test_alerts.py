@@ -9,8 +9,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
-sys.path.append(str(ROOT / 'test/program'))
-from frame import PATIENCE, Missing, main, write  # noqa: E402
+from frame import PATIENCE, Missing, main, write
 
 RULES = ROOT / 'system/alerts.yml'
 STEP, STEPS = 15, 20  # five minutes of scrapes

@@ -14,9 +14,8 @@ import urllib.parse
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[1] / 'program'))
-from frame import PROGRAM, ROOT, facts, refused, run  # noqa: E402
-from tap import Missing, play  # noqa: E402
+from frame import PROGRAM, ROOT, facts, refused, run
+from tap import Missing, play
 
 TDX = Path(ROOT, '../shared/vectors/open/tdx')
 QUOTE = TDX / 'quotes/phala-sgx.v3.dat'

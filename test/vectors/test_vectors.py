@@ -13,8 +13,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
-sys.path.append(str(HERE.parent / 'wire'))
-from tap import Missing, note, play  # noqa: E402
+from tap import Missing, note, play
 
 PINNED = (HERE / 'pinned.json').read_bytes()
 LABELS = {'acl.name', 'roster.of'}  # nothing is derived from them

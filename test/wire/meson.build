@@ -2,5 +2,5 @@
 wire = executable('wire', 'wire.c', 'wire_pair.c', 'lines.c')
 fault_disk = executable('fault_disk', 'fault_disk.c', 'disk_tree.c', 'lines.c')
 clock_shift = shared_library('clock_shift', 'clock_shift.c', override_options: ['b_sanitize=none'])
-test('wire', python, args: [files('test_wire.py'), wire], protocol: 'tap', suite: 'live',
+test('wire', python, args: [files('test_wire.py'), wire], env: harness_env, protocol: 'tap', suite: 'live',
      timeout: 300)

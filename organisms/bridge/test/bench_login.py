@@ -11,7 +11,7 @@ import sys
 import time
 from pathlib import Path
 
-sys.path += [str(Path(__file__).resolve().parents[3] / 'test' / name) for name in ('organisms', 'live', 'program')]
+sys.path.append(str(Path(__file__).resolve().parents[3] / 'harness'))
 from bridge_bed import Site, isolate
 from service_bed import Running
 

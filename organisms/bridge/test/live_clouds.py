@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The three cloud backends against test/cloud: logins, refusals and orphans.
+"""The three cloud backends against harness/cloud: logins, refusals and orphans.
 
   live_clouds.py PROGRAM
 """

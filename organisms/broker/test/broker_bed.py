@@ -3,16 +3,13 @@ import json
 import re
 import shutil
 import subprocess
-import sys
 import urllib.request
 from pathlib import Path
 
-from live_bed import PROGRAM, ROOT, ask, run
+from live_bed import PROGRAM, ask, run
 from tap import note, until
-
-sys.path.append(f'{ROOT}/clients/door/test')
-from door_bed import Door, Running  # noqa: E402
-from service_bed import stored_bytes  # noqa: E402
+from door_bed import Door, Running
+from service_bed import stored_bytes
 
 PATIENCE = 280
 SECRET = 'yellow books'  # in every prompt, also in those of `broker smoke`

@@ -11,7 +11,7 @@ import subprocess
 from pathlib import Path
 
 from live_bed import PROGRAM, ROOT, run
-from market_bed import HERE, LEVEL, SlotLost, main, pay_at, retried, set_keys
+from market_bed import LEVEL, SlotLost, main, pay_at, retried, set_keys
 from relay_node import RelayNode
 from service_bed import PYTHON
 from tap import Missing, free_port, until
@@ -138,7 +138,8 @@ def late_clock(m):
     if m.up.instrumented('dev.zipnet-1'):
         raise Missing('needs a build without sanitizers')
     shim, late_s = os.path.join(m.folder, 'late_clock.so'), round(m.slot_s / 4)
-    subprocess.run(['cc', '-shared', '-fPIC', f'-DLATE_S={late_s}', '-o', shim, HERE / 'late_clock.c'], check=True)
+    subprocess.run(['cc', '-shared', '-fPIC', f'-DLATE_S={late_s}', '-o', shim, Path(__file__).with_name('late_clock.c')],
+                   check=True)
     m.stock()
     bot = m.alpha.sibling().unruly('slow').start(LD_PRELOAD=shim)
     bot.says(r'bid: .*slot: \d+ is closed')

@@ -87,7 +87,7 @@ def secp256k1(folder):
 
 def demo(folder):
     """the demonstration: a key is born, signs, is refreshed and moves"""
-    tool(ROOT + '/tools/demo-signer', PROGRAM)
+    tool(ROOT + '/demos/signer.sh', PROGRAM)
 
 
 main(rules, ed25519, again, secp256k1, demo)
