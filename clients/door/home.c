@@ -5,6 +5,7 @@
 #include "agent/agent.h"
 #include "compute/client.h"
 #include "door/internal.h"
+#include "toml_out.h"
 
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
@@ -37,32 +38,23 @@ static const char first_mandate[] =
 
 static void home_put_list(struct mk_buf *out, const char *key, const char *const *texts)
 {
-    mk_buf_printf(out, "%s = [", key);
-    for (size_t i = 0; texts[i] != NULL; i++) {
-        mk_buf_put_str(out, i > 0 ? ", " : "");
-        mk_print_json_str(out, mk_str_of(texts[i]));
-    }
-    mk_buf_put_str(out, "]\n");
+    coa_toml_put(out, "%s = [", key);
+    for (size_t i = 0; texts[i] != NULL; i++)
+        coa_toml_put(out, "%s\"%s\"", i > 0 ? ", " : "", texts[i]);
+    coa_toml_put(out, "]\n");
 }
 
 static void home_put_constitution(struct mk_buf *out, const struct door_home_plan *plan,
                                   const struct mk_peer *peer, const struct mk_peer *operator_)
 {
-    char hex[MK_ID_HEX], contact[MK_ADDRESS_MAX];
-
-    mk_buf_put_str(out,
-                   "# The agent's public description. Give it to whoever wants to read the agent.\n"
-                   "schema_version = 1\nkind = \"organism\"\nname = ");
-    mk_print_json_str(out, mk_str_of(plan->name));
-    mk_buf_printf(out, "\noperator = \"%s\"\n", mk_peer_hex(operator_, hex));
-    if (plan->listen != NULL) {
-        snprintf(contact, sizeof contact, "%s@%s", mk_peer_hex(peer, hex), plan->listen);
-        home_put_list(out, "committee", (const char *[]){contact, NULL});
-    }
-    mk_buf_put_str(out, "\n# A change below begins a new deployment, with empty streams.\n"
-                        "[content]\ntype = \"agent\"\nmission = ");
-    mk_print_json_str(out, mk_str_of(plan->mission));
-    mk_buf_put_u8(out, '\n');
+    coa_toml_put(out,
+                 "# The agent's public description. Give it to whoever wants to read the agent.\n");
+    coa_toml_head(out, "organism", mk_str_of(plan->name), operator_);
+    if (plan->listen != NULL)
+        coa_toml_put(out, "committee = [\"%s@%s\"]\n", MK_HEX(peer), plan->listen);
+    coa_toml_put(out, "\n# A change below begins a new deployment, with empty streams.");
+    coa_toml_content(out, "agent", NULL, NULL);
+    coa_toml_text(out, "mission", mk_str_of(plan->mission));
     home_put_list(out, "speaks", plan->speaks);
     home_put_list(out, "judges", plan->judges);
 }

@@ -4,6 +4,7 @@
  * composed first, and lists the bridge without a pin. A lattice's plan supplies keys and zipnet. */
 #include "bridge/commands.h"
 #include "lattice/plan.h"
+#include "toml_out.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -106,11 +107,7 @@ static void new_list(struct making *m, const char *role, const struct mk_id *sta
 
     if (m->join != NULL && realpath(m->dir, folder) != NULL)
         config = mk_arena_printf(&m->plan.arena, "%s/%s", folder, config);
-    mk_buf_printf(&m->coalition,
-                  "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\nconfig = ", role,
-                  MK_HEX(stable_id));
-    mk_print_json_str(&m->coalition, mk_str_of(config));
-    mk_buf_put_u8(&m->coalition, '\n');
+    coa_toml_organism(&m->coalition, "organism", mk_str_of(role), stable_id, NULL, config);
 }
 
 /* MK_ENOTFOUND: the coalition ships no Compute. */
@@ -137,9 +134,7 @@ static int new_compose_coalition(struct making *m)
     int rv;
 
     if (m->join == NULL) {
-        mk_buf_printf(&m->coalition, "schema_version = %u\ninstance_name = ", COA_SCHEMA_VERSION);
-        mk_print_json_str(&m->coalition, mk_str_of(m->plan.name));
-        mk_buf_put_u8(&m->coalition, '\n');
+        coa_toml_head(&m->coalition, NULL, mk_str_of(m->plan.name), NULL);
     } else if (mk_files_read(m->loop, &m->coalition, m->join, 0, COA_FILE_MAX, &m->fault) != 0) {
         return MK_EINVALID;
     }
@@ -165,14 +160,10 @@ static void new_save_organism(struct making *m, struct coa_disk_writer *w)
     mk_entropy(m->loop, &seed, sizeof seed);
     mk_key_from_seed(&key, seed.b);
     coa_disk_save_key(w, &key, "seats/bridge.key");
-    mk_buf_printf(&w->text,
-                  "schema_version = %u\nkind = \"organism\"\nname = ", COA_SCHEMA_VERSION);
-    mk_print_json_str(&w->text, m->name);
-    mk_buf_printf(
-        &w->text,
-        "\noperator = \"%s\"\ncommittee = [\"%s@127.0.0.1:%u\"]\n\n[content]\ntype = \"bridge\"\n",
-        MK_HEX(&m->plan.operator_.peer), MK_HEX(&key.peer), m->plan.port + LATTICE_PLAN_MEMBERS);
-    coa_print_toml(&w->text, &bridge_service.content, &m->content);
+    coa_toml_head(&w->text, "organism", m->name, &m->plan.operator_.peer);
+    coa_toml_put(&w->text, "committee = [\"%s@127.0.0.1:%u\"]\n", MK_HEX(&key.peer),
+                 m->plan.port + LATTICE_PLAN_MEMBERS);
+    coa_toml_content(&w->text, "bridge", &bridge_service.content, &m->content);
     coa_disk_save(w, 0, "bridge.toml");
     mk_wipe(&seed, sizeof seed);
     mk_key_done(&key);

@@ -9,6 +9,7 @@
 #include "lattice/plan.h"
 #include "lattice/seal.h"
 #include "threshold/threshold.h"
+#include "toml_out.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -151,12 +152,9 @@ static struct mk_buf *new_begin_part(struct making *m, unsigned part, const char
     const unsigned port = m->plan.port + (worker ? LATTICE_PLAN_MEMBERS + part : 0);
     struct mk_buf *out = &m->parts[part];
 
-    mk_buf_printf(out, "schema_version = %u\nkind = \"organism\"\nname = ", COA_SCHEMA_VERSION);
-    mk_print_json_str(out, new_name(m, roles[part]));
-    mk_buf_printf(out, "\noperator = \"%s\"\ncommittee = [\n", MK_HEX(&m->plan.operator_.peer));
-    for (unsigned i = 0; i < (worker ? 1 : LATTICE_PLAN_MEMBERS); i++)
-        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", MK_HEX(&peers[i]), port + i);
-    mk_buf_printf(out, "]\n\n[content]\ntype = \"%s\"\n", type);
+    coa_toml_head(out, "organism", new_name(m, roles[part]), &m->plan.operator_.peer);
+    coa_toml_loopback(out, "committee", peers, worker ? 1 : LATTICE_PLAN_MEMBERS, port);
+    coa_toml_content(out, type, NULL, NULL);
     return out;
 }
 
@@ -164,11 +162,11 @@ static void new_put_member(struct making *m, const char *role, enum span_role as
 {
     const struct mk_id id = new_stable_id(m, role);
 
-    mk_buf_printf(&m->parts[PART_BROKER],
-                  "\n[[content.members]]\nrole = \"%s\"\nstable_id = \"%s\"\noperator = \"%s\"\n"
-                  "[[span.organism]]\nrole = \"%s\"\nstable_id = \"%s\"\n",
-                  span_role_name(as), MK_HEX(&id), MK_HEX(&m->plan.operator_.peer), role,
-                  MK_HEX(&id));
+    coa_toml_put(&m->parts[PART_BROKER],
+                 "\n[[content.members]]\nrole = \"%s\"\nstable_id = \"%s\"\noperator = \"%s\"\n"
+                 "[[span.organism]]\nrole = \"%s\"\nstable_id = \"%s\"\n",
+                 span_role_name(as), MK_HEX(&id), MK_HEX(&m->plan.operator_.peer), role,
+                 MK_HEX(&id));
 }
 
 static void new_put_broker(struct making *m)
@@ -177,16 +175,16 @@ static void new_put_broker(struct making *m)
     struct mk_b32 key = new_draw_seat(m->tool->loop, &m->mint, true);
     struct mk_buf *out = new_begin_part(m, PART_BROKER, "broker");
 
-    mk_buf_printf(out,
-                  "model = \"%s\"\nmint = \"%s\"\nwindow = %" PRIu64
-                  "\nprompt_bytes = %zu\nanswer_bytes = %zu\nworkers = [\n",
-                  MK_HEX(&model), MK_HEX(&key), m->window_ms,
-                  broker_prompt_room(m->plan.zipnet.payload, WORKERS),
-                  broker_answer_room(m->plan.zipnet.places));
+    coa_toml_put(out,
+                 "model = \"%s\"\nmint = \"%s\"\nwindow = %" PRIu64
+                 "\nprompt_bytes = %zu\nanswer_bytes = %zu\nworkers = [\n",
+                 MK_HEX(&model), MK_HEX(&key), m->window_ms,
+                 broker_prompt_room(m->plan.zipnet.payload, WORKERS),
+                 broker_answer_room(m->plan.zipnet.places));
     for (unsigned i = 0; i < WORKERS; i++) {
         key = new_draw_seat(m->tool->loop, &m->seats[i], false);
-        mk_buf_printf(out, "    { peer = \"%s\", dh = \"%s\" },\n", MK_HEX(&m->keys[i].peer),
-                      MK_HEX(&key));
+        coa_toml_put(out, "    { peer = \"%s\", dh = \"%s\" },\n", MK_HEX(&m->keys[i].peer),
+                     MK_HEX(&key));
     }
     mk_buf_put_str(out, "]\n");
     new_put_member(m, "unseal", SPAN_JUDGE);
@@ -207,10 +205,8 @@ static int new_list_part(struct making *m, unsigned part)
     coa_organism_file_ids(&file, &ids);
     if (part == PART_BROKER) /* its id covers the span, so the name alone does not give it */
         m->worker.broker = ids.stable_id;
-    mk_buf_printf(&m->listing,
-                  "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = "
-                  "\"%s\"\nconfig = \"%s.toml\"\n",
-                  roles[part], MK_HEX(&ids.stable_id), MK_HEX(&ids.content_hash), roles[part]);
+    coa_toml_organism(&m->listing, "organism", mk_str_of(roles[part]), &ids.stable_id,
+                      &ids.content_hash, mk_arena_printf(&m->plan.arena, "%s.toml", roles[part]));
     coa_organism_file_done(&file);
     return 0;
 }
@@ -230,17 +226,12 @@ static int new_compose(struct making *m)
                        &(struct coa_form){&broker_worker_content_type}, &m->worker);
     for (unsigned i = 0; rv == 0 && i < PART_BROKER; i++)
         rv = new_list_part(m, i);
-    mk_buf_put_str(
+    coa_toml_put(
         &m->listing,
-        "\n# For `coalition handshake`. Add your contact and change_channel.\n[publish]\nnotes = ");
-    mk_print_json_str(
-        &m->listing,
-        mk_str_of(mk_arena_printf(
-            &m->plan.arena,
-            "A confidential inference broker for texts of up to %zu bytes. Its model is %s. Get "
-            "coupons with `coalition broker buy`, and ask with `coalition broker ask`.",
-            broker_prompt_room(m->plan.zipnet.payload, WORKERS), new_model_notice(m))));
-    mk_buf_put_u8(&m->listing, '\n');
+        "\n# For `coalition handshake`. Add your contact and change_channel.\n[publish]\n"
+        "notes = \"A confidential inference broker for texts of up to %zu bytes. Its model is %s. "
+        "Get coupons with `coalition broker buy`, and ask with `coalition broker ask`.\"\n",
+        broker_prompt_room(m->plan.zipnet.payload, WORKERS), new_model_notice(m));
     return rv;
 }
 

@@ -2,21 +2,14 @@
 #include "lattice/commands.h"
 #include "relay/wire.h"
 #include "tally/contract.h"
+#include "toml_out.h"
+#include "web/json.h"
 
 #include <mosaik/text.h>
 
 #include <string.h>
 
 #define ENDPOINT_DEFAULT "http://" RELAY_LISTEN_DEFAULT
-
-/** The text as a string of TOML and of JSON. */
-static const char *new_quote(struct lattice_plan *p, const char *text)
-{
-    struct mk_buf b = {0};
-
-    mk_print_json_str(&b, mk_str_of(text));
-    return mk_arena_keep(&p->arena, &b).p;
-}
 
 /** How many organisms are asked for. */
 static int new_count(struct coa_tool *t, unsigned *ret)
@@ -74,6 +67,8 @@ static int new_begin(struct coa_tool *t, struct lattice_plan *ret)
 static int new_chain(struct coa_tool *t, struct lattice_plan *p)
 {
     struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
+    const char *rpc_url = coa_tool_word(t, "--rpc", 0);
+    struct mk_buf text = {0};
     struct mk_fault fault;
     int status = coa_tool_value(t, "--chain", 0, &mk_u64_type, &p->atelier.chain_id);
 
@@ -85,20 +80,20 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = lattice_tool_address(t, "--builder", &p->atelier.builder);
     if (status == 0)
         status = lattice_tool_address(t, "--settlement", &p->atelier.settlement);
-    p->settings[LATTICE_ATELIER] =
-        mk_arena_printf(&p->arena, "rpc_url = %s\n", new_quote(p, coa_tool_word(t, "--rpc", 0)));
-    p->settings[LATTICE_TALLY] =
-        mk_arena_printf(&p->arena, "%sbuilder = \"%s\"\n", p->settings[LATTICE_ATELIER],
-                        MK_HEX(&p->atelier.builder));
+    coa_toml_put(&text, "rpc_url = \"%s\"\n", rpc_url);
+    p->settings[LATTICE_ATELIER] = mk_arena_keep(&p->arena, &text).p;
+    coa_toml_put(&text, "rpc_url = \"%s\"\nbuilder = \"%s\"\n", rpc_url,
+                 MK_HEX(&p->atelier.builder));
+    p->settings[LATTICE_TALLY] = mk_arena_keep(&p->arena, &text).p;
     /* A plan that breaks a rule should cost no gas. */
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
     if (status == 0 && coa_tool_has(t, "--account"))
         status = tally_contract_deploy(t, &p->atelier.settlement, &p->tally);
-    p->settings[LATTICE_RELAY] =
-        mk_arena_printf(&p->arena, "endpoints = [%s]\nfee_recipient = \"%s\"\n",
-                        new_quote(p, coa_tool_word_or(t, "--endpoint", ENDPOINT_DEFAULT)),
-                        MK_HEX(&p->atelier.settlement));
+    coa_toml_put(&text, "endpoints = [\"%s\"]\nfee_recipient = \"%s\"\n",
+                 coa_tool_word_or(t, "--endpoint", ENDPOINT_DEFAULT),
+                 MK_HEX(&p->atelier.settlement));
+    p->settings[LATTICE_RELAY] = mk_arena_keep(&p->arena, &text).p;
     return status;
 }
 
@@ -113,7 +108,7 @@ static void new_report(struct coa_tool *t, struct lattice_plan *p, const char *d
         with = mk_arena_printf(&p->arena, "%s --with %s/%s.toml", with, dir,
                                COA_LATTICE_ORGANISM_NAMES[o]);
     if (t->json)
-        coa_tool_print(t, "{\"file\":%s}", new_quote(p, file));
+        web_print(t, json_pack("{s:s}", "file", file));
     else
         coa_tool_print(t,
                        "Wrote %s. Its secrets are in %s/seats. Run it with\n\n  coalition up %s%s",

@@ -1,34 +1,19 @@
 /* plan_files.c - a plan as the files that `coalition up` and `coalition node` run (plan.h). */
 #include "lattice/plan.h"
 #include "disk.h"
+#include "toml_out.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
 
-static void files_put_head(const struct lattice_plan *p, struct mk_buf *out, const char *keys,
-                           struct mk_str name)
-{
-    mk_buf_printf(out, "schema_version = %u\n%s = ", COA_SCHEMA_VERSION, keys);
-    mk_print_json_str(out, name);
-    mk_buf_printf(out, "\noperator = \"%s\"\n", MK_HEX(&p->operator_.peer));
-}
-
-static void files_put_members(const struct lattice_plan *p, struct mk_buf *out, const char *key)
-{
-    mk_buf_printf(out, "%s = [\n", key);
-    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
-        mk_buf_printf(out, "    \"%s@127.0.0.1:%u\",\n", MK_HEX(&p->peers[i]), p->port + i);
-    mk_buf_put_str(out, "]\n");
-}
-
 void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o)
 {
-    files_put_head(p, out, "kind = \"organism\"\nname", p->configs[o].name);
-    files_put_members(p, out, "committee");
-    mk_buf_printf(out, "\n[content]\ntype = \"%s\"\n", COA_LATTICE_ORGANISM_NAMES[o]);
-    coa_print_toml(out, &(struct coa_form){lattice_content_types[o]}, p->contents[o]);
+    coa_toml_head(out, "organism", p->configs[o].name, &p->operator_.peer);
+    coa_toml_loopback(out, "committee", p->peers, LATTICE_PLAN_MEMBERS, p->port);
+    coa_toml_content(out, COA_LATTICE_ORGANISM_NAMES[o],
+                     &(struct coa_form){lattice_content_types[o]}, p->contents[o]);
 }
 
 static void files_save_keys(struct coa_disk_writer *w, struct lattice_plan *p, const char *role,
@@ -49,7 +34,7 @@ static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *
         if (p->seats[o][i].number != 0) {
             lattice_seat_format(&w->text, &p->seats[o][i], name);
             coa_disk_save(w, MK_FILES_SECRET, mk_arena_printf(&p->arena, "seats/%s.seat", stem));
-            mk_buf_printf(&w->text, "seat = \"%s.seat\"\n", stem);
+            coa_toml_put(&w->text, "seat = \"%s.seat\"\n", stem);
         }
         if (p->settings[o] != NULL)
             mk_buf_put_str(&w->text, p->settings[o]);
@@ -63,27 +48,22 @@ static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *
 
 static void files_save_lattice(struct coa_disk_writer *w, struct lattice_plan *p)
 {
-    files_put_head(p, &w->text, "kind = \"lattice\"\nname", mk_str_of(p->name));
-    mk_buf_printf(&w->text, "chain_id = %" PRIu64 "\n\n", p->atelier.chain_id);
+    coa_toml_head(&w->text, "lattice", mk_str_of(p->name), &p->operator_.peer);
+    coa_toml_put(&w->text, "chain_id = %" PRIu64 "\n\n", p->atelier.chain_id);
     for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++)
-        mk_buf_printf(&w->text, "%s = \"%s.toml\"\n", COA_LATTICE_ORGANISM_NAMES[o],
-                      COA_LATTICE_ORGANISM_NAMES[o]);
+        coa_toml_put(&w->text, "%s = \"%s.toml\"\n", COA_LATTICE_ORGANISM_NAMES[o],
+                     COA_LATTICE_ORGANISM_NAMES[o]);
     coa_disk_save(w, 0, "lattice.toml");
 }
 
 static void files_save_coalition(struct coa_disk_writer *w, struct lattice_plan *p)
 {
-    char content_hash[MK_ID_HEX];
-
-    files_put_head(p, &w->text, "instance_name", mk_str_of(p->name));
-    files_put_members(p, &w->text, "peers");
+    coa_toml_head(&w->text, NULL, mk_str_of(p->name), &p->operator_.peer);
+    coa_toml_loopback(&w->text, "peers", p->peers, LATTICE_PLAN_MEMBERS, p->port);
     for (unsigned o = 0; o < p->n; o++)
-        mk_buf_printf(
-            &w->text,
-            "\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\ncontent_hash = \"%s\"\nconfig = "
-            "\"%s.toml\"\n",
-            COA_LATTICE_ORGANISM_NAMES[o], MK_HEX(&p->ids[o].stable_id),
-            mk_id_hex(&p->ids[o].content_hash, content_hash), COA_LATTICE_ORGANISM_NAMES[o]);
+        coa_toml_organism(&w->text, "organism", mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]),
+                          &p->ids[o].stable_id, &p->ids[o].content_hash,
+                          mk_arena_printf(&p->arena, "%s.toml", COA_LATTICE_ORGANISM_NAMES[o]));
     coa_disk_save(w, 0, "coalition.toml");
 }
 

@@ -5,6 +5,7 @@
 #include "sources/child.h"
 #include "sources/ratio.h"
 #include "web/json.h"
+#include "toml_out.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -28,16 +29,14 @@ static void new_save_coalition(struct draft *d, const struct mk_key *operator_)
     const struct mk_id stable_id = coa_stable_id(mk_str_of(d->name), &MK_UNIVERSE);
     struct searcher_folder *f = &d->folder;
 
-    mk_buf_printf(&f->out.text, "schema_version = %u\n", COA_SCHEMA_VERSION);
-    searcher_folder_put(f, "instance_name", d->name);
-    mk_buf_put_str(&f->out.text, "\n[[lattice]]\n");
-    searcher_folder_put(f, "name", mk_arena_str(&f->tool->arena, d->lattice_name).p);
-    searcher_folder_put(f, "stable_id", MK_HEX(&d->content.lattice));
-    searcher_folder_put(f, "config", searcher_os_absolute(&f->tool->arena, d->lattice_path));
-    mk_buf_put_str(&f->out.text,
-                   "\n[[organism]]\nrole = \"searcher\"\nconfig = \"searcher.toml\"\n");
-    searcher_folder_put(f, "stable_id", MK_HEX(&stable_id));
-    searcher_folder_put(f, "operator", MK_HEX(&operator_->peer));
+    coa_toml_head(&f->out.text, NULL, mk_str_of(d->name), NULL);
+    coa_toml_put(&f->out.text,
+                 "\n[[lattice]]\nname = \"%.*s\"\nstable_id = \"%s\"\nconfig = \"%s\"\n",
+                 (int)d->lattice_name.n, d->lattice_name.p, MK_HEX(&d->content.lattice),
+                 searcher_os_absolute(&f->tool->arena, d->lattice_path));
+    coa_toml_organism(&f->out.text, "organism", MK_STR("searcher"), &stable_id, NULL,
+                      "searcher.toml");
+    coa_toml_put(&f->out.text, "operator = \"%s\"\n", MK_HEX(&operator_->peer));
     coa_disk_save(&f->out, 0, "coalition.toml");
 }
 
@@ -54,7 +53,7 @@ static int new_save(struct draft *d, const struct mk_key *operator_, const char 
     new_save_coalition(d, operator_);
     coa_print_toml(&f->out.text, &searcher_service.settings, &d->settings);
     coa_disk_save(&f->out, MK_FILES_SECRET, "searcher.settings.toml"); /* URLs hold tokens */
-    searcher_folder_put(f, "listen", f->listen);
+    coa_toml_text(&f->out.text, "listen", mk_str_of(f->listen));
     mk_buf_put_str(&f->out.text, "key = \"node.key\"\n"
                                  "dir = \"data\"\n"
                                  "coalition = \"coalition.toml\"\n\n"

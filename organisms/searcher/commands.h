@@ -47,8 +47,6 @@ struct searcher_folder {
 void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, const char *dir);
 const char *searcher_folder_path(const struct searcher_folder *f, const char *name);
 bool searcher_folder_has(const struct searcher_folder *f, const char *name);
-/** Appends the line `key = "value"`. */
-void searcher_folder_put(struct searcher_folder *f, const char *key, const char *value);
 /** Draws a key, and saves it. */
 void searcher_folder_key(struct searcher_folder *f, struct mk_key *ret, const char *name);
 /** Saves node.key, STEM.toml and STEM.deployment. */

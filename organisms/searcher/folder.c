@@ -1,5 +1,6 @@
 /* folder.c - writes the files of a committee of one (commands.h). */
 #include "searcher/commands.h"
+#include "toml_out.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -31,13 +32,6 @@ const char *searcher_folder_path(const struct searcher_folder *f, const char *na
 bool searcher_folder_has(const struct searcher_folder *f, const char *name)
 {
     return mk_files_exists(f->out.loop, searcher_folder_path(f, name), 0);
-}
-
-void searcher_folder_put(struct searcher_folder *f, const char *key, const char *value)
-{
-    mk_buf_printf(&f->out.text, "%s = ", key);
-    mk_print_json_str(&f->out.text, mk_str_of(value));
-    mk_buf_put_u8(&f->out.text, '\n');
 }
 
 void searcher_folder_key(struct searcher_folder *f, struct mk_key *ret, const char *name)
@@ -74,14 +68,10 @@ void searcher_folder_organism(struct searcher_folder *f, const char *stem, const
     struct mk_key node;
 
     searcher_folder_key(f, &node, "node.key");
-    mk_buf_printf(&f->out.text, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
-    searcher_folder_put(f, "name", name);
-    searcher_folder_put(f, "operator", MK_HEX(&operator_->peer));
-    mk_buf_printf(&f->out.text, "committee = [\"%s@%s\"]\n\n[content]\n", MK_HEX(&node.peer),
-                  f->listen);
+    coa_toml_head(&f->out.text, "organism", mk_str_of(name), &operator_->peer);
+    coa_toml_put(&f->out.text, "committee = [\"%s@%s\"]\n", MK_HEX(&node.peer), f->listen);
     mk_key_done(&node);
-    searcher_folder_put(f, "type", service->type);
-    coa_print_toml(&f->out.text, &service->content, content);
+    coa_toml_content(&f->out.text, service->type, &service->content, content);
     coa_disk_save(&f->out, 0, mk_arena_printf(&f->tool->arena, "%s.toml", stem));
     if (f->out.error == 0)
         folder_sign(f, stem, operator_);

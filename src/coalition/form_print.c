@@ -15,22 +15,6 @@ static void toml_value(struct mk_buf *out, const struct mk_type *t, const uint8_
 
 /* --- TOML -------------------------------------------------------------------------------- */
 
-static void toml_text(struct mk_buf *out, struct mk_str s)
-{
-    mk_buf_put_u8(out, '"');
-    for (size_t i = 0; i < s.n; i++) {
-        unsigned char c = (unsigned char)s.p[i];
-
-        if (c == '"' || c == '\\')
-            mk_buf_printf(out, "\\%c", c);
-        else if (c < 0x20 || c == 0x7f)
-            mk_buf_printf(out, "\\u%04X", c);
-        else
-            mk_buf_put_u8(out, c);
-    }
-    mk_buf_put_u8(out, '"');
-}
-
 static void toml_hex(struct mk_buf *out, const void *p, size_t n)
 {
     mk_buf_put_u8(out, '"');
@@ -166,7 +150,7 @@ static void toml_value(struct mk_buf *out, const struct mk_type *t, const uint8_
         toml_float(out, *(const double *)(const void *)p, 17);
         break;
     case MK_KIND_STR:
-        toml_text(out, (struct mk_str){(const char *)slice->p, slice->n});
+        mk_print_json_str(out, (struct mk_str){(const char *)slice->p, slice->n});
         break;
     case MK_KIND_BYTES:
         toml_hex(out, slice->p, slice->n);

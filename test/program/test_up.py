@@ -15,6 +15,7 @@ import struct
 import subprocess
 import threading
 import time
+from pathlib import Path
 
 import frame
 from frame import PATIENCE, facts, refused, run, until, write
@@ -23,11 +24,11 @@ FILE = 'schema_version = 1\ninstance_name = "up"\n[atlas]\ninstance = "default"\
 
 
 class Up:
-    def __init__(self, folder):
+    def __init__(self, folder, *options):
         self.dir = os.path.join(folder, 'd')
         self.file = write(folder, 'c.toml', FILE)
         self.events, self.pids = queue.Queue(), {}
-        self.process = subprocess.Popen([frame.PROGRAM, 'up', self.file, '--dir', self.dir, '--json'],
+        self.process = subprocess.Popen([frame.PROGRAM, 'up', self.file, '--dir', self.dir, '--json', *options],
                                         stdout=subprocess.PIPE, text=True)
         threading.Thread(target=self.read, daemon=True).start()
 
@@ -183,4 +184,20 @@ def bit(folder):
     assert re.match(r'0 entries are stored here, and \d+ in ', found['unread'][0]['reason']), found
 
 
-frame.main(reasons, ports, bit)
+def odd_texts(folder):
+    """a source and a path with quotes, backslashes, newlines and other letters reach the member as given"""
+    feed = write(folder, 'feed.toml', run('services', 'price-feed', '--example')[1])
+    name = re.search(r'^name *= "(.*?)"', Path(feed).read_text(), re.M)[1]
+    for start in ('first', 'second'):  # the second replaces the source in the node file
+        mark = os.path.join(folder, f'{start} "\\\n ü')
+        quoted = mark.replace('\\', '\\\\').replace('"', '\\"')
+        up = Up(folder, '--with', feed, '--source', f'{name}=exec:touch "{quoted}"; cat')
+        try:
+            up.wait(lambda e: e['event'] == 'ready')
+            until(lambda: os.path.exists(mark), 'the source runs')
+        finally:
+            status = up.stop()
+        assert status == 0, status
+
+
+frame.main(reasons, ports, bit, odd_texts)

@@ -4,6 +4,7 @@
  * not repeat it. Deployments and settings are found beside the files, under the names that `up`
  * uses, and tickets in the node's folder. */
 #include "host.h"
+#include "toml_out.h"
 
 #include <mosaik/text.h>
 
@@ -28,7 +29,7 @@ static void file_put_key(struct mk_buf *b, const char *before, const char *text)
     if (text == NULL)
         return;
     mk_buf_put_str(b, before);
-    mk_print_json_str(b, mk_str_of(text));
+    coa_toml_put(b, "\"%s\"", text);
 }
 
 /** Is this host among the contacts? Then its address is noted. */

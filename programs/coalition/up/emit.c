@@ -1,25 +1,11 @@
 /* emit.c - writes configs as TOML. The caller reads the output back and compares fingerprints, so a
  * mistake here cannot pass unseen. */
 #include "emit.h"
+#include "toml_out.h"
 
 #include <coalition/service.h>
 
-#include <ctype.h>
 #include <string.h>
-
-static void emit_text(struct mk_buf *out, struct mk_str s)
-{
-    mk_buf_put_u8(out, '"');
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '"' || s.p[i] == '\\')
-            mk_buf_put_u8(out, '\\');
-        if (iscntrl((unsigned char)s.p[i]))
-            mk_buf_printf(out, "\\u%04x", (unsigned)s.p[i]);
-        else
-            mk_buf_put_u8(out, (uint8_t)s.p[i]);
-    }
-    mk_buf_put_u8(out, '"');
-}
 
 static void emit_hex(struct mk_buf *out, const void *p, size_t n)
 {
@@ -28,26 +14,9 @@ static void emit_hex(struct mk_buf *out, const void *p, size_t n)
     mk_buf_put_u8(out, '"');
 }
 
-static void emit_key_text(struct mk_buf *out, const char *key, struct mk_str s)
-{
-    mk_buf_printf(out, "%s = ", key);
-    emit_text(out, s);
-    mk_buf_put_str(out, "\n");
-}
-
 static void emit_key_id(struct mk_buf *out, const char *key, const struct mk_id *id)
 {
     mk_buf_printf(out, "%s = \"%s\"\n", key, MK_HEX(id));
-}
-
-static void emit_list(struct mk_buf *out, const char *key, const struct mk_str *v, size_t n)
-{
-    mk_buf_printf(out, "%s = [", key);
-    for (size_t i = 0; i < n; i++) {
-        mk_buf_put_str(out, i > 0 ? ", " : "");
-        emit_text(out, v[i]);
-    }
-    mk_buf_put_str(out, "]\n");
 }
 
 /* --- clauses ---------------------------------------------------------------------------- */
@@ -102,11 +71,8 @@ static void emit_set(struct mk_buf *out, const char *word, const struct mk_measu
 
 static void emit_jwt(struct mk_buf *out, const struct mk_clause_jwt *j)
 {
-    mk_buf_put_str(out, "require = \"jwt\", issuer = ");
-    emit_text(out, j->issuer);
-    mk_buf_put_str(out, ", algorithm = ");
-    emit_text(out, j->algorithm);
-    mk_buf_put_str(out, ", key = ");
+    coa_toml_put(out, "require = \"jwt\", issuer = \"%.*s\", algorithm = \"%.*s\", key = ",
+                 (int)j->issuer.n, j->issuer.p, (int)j->algorithm.n, j->algorithm.p);
     emit_hex(out, j->key.p, j->key.n);
 }
 
@@ -192,36 +158,30 @@ static void emit_anchors(struct mk_buf *out, const struct emit_component *c)
     if (c == NULL)
         return;
     if (c->config != NULL)
-        emit_key_text(out, "config", mk_str_of(c->config));
+        coa_toml_text(out, "config", mk_str_of(c->config));
     if (c->operator_ != NULL)
-        emit_key_text(out, "operator", mk_str_of(c->operator_));
+        coa_toml_text(out, "operator", mk_str_of(c->operator_));
     if (c->n_committee > 0)
-        emit_list(out, "committee", c->committee, c->n_committee);
-}
-
-static void emit_if_stated(struct mk_buf *out, const char *key, struct mk_str s)
-{
-    if (s.p != NULL)
-        emit_key_text(out, key, s);
+        coa_toml_list(out, "committee", c->committee, c->n_committee);
 }
 
 /** What a handshake says of a component, whoever runs it. */
 static void emit_notes(struct mk_buf *out, const struct coa_notes *n)
 {
-    emit_if_stated(out, "handshake", n->handshake);
-    emit_if_stated(out, "description", n->description);
-    emit_if_stated(out, "state_machine", n->state_machine);
-    emit_if_stated(out, "failure_policy", n->failure_policy);
-    emit_if_stated(out, "retention", n->retention);
+    coa_toml_text(out, "handshake", n->handshake);
+    coa_toml_text(out, "description", n->description);
+    coa_toml_text(out, "state_machine", n->state_machine);
+    coa_toml_text(out, "failure_policy", n->failure_policy);
+    coa_toml_text(out, "retention", n->retention);
     if (n->ticket_root.some)
         emit_key_id(out, "ticket_root", &n->ticket_root.v);
 }
 
 static void emit_publish(struct mk_buf *out, const struct coa_publish *p)
 {
-    emit_if_stated(out, "publish.change_channel", p->change_channel);
-    emit_if_stated(out, "publish.contact", p->contact);
-    emit_if_stated(out, "publish.notes", p->notes);
+    coa_toml_text(out, "publish.change_channel", p->change_channel);
+    coa_toml_text(out, "publish.contact", p->contact);
+    coa_toml_text(out, "publish.notes", p->notes);
 }
 
 /** A module's table has the fields of its content, but for these three (read_module.c). */
@@ -255,7 +215,7 @@ static void emit_module(struct mk_buf *out, const struct emit_coalition *e,
 
     if (coa_module_start(&s, e->config, kind, &arena, NULL) == 0) {
         mk_buf_printf(out, "\n[%s]\n", coa_module_name(kind));
-        emit_key_text(out, "instance", body->instance);
+        coa_toml_text(out, "instance", body->instance);
         for (size_t i = 0; i < type->n_fields; i++)
             emit_module_field(out, type->fields[i], s.content);
         emit_acl(out, &body->acl);
@@ -265,21 +225,18 @@ static void emit_module(struct mk_buf *out, const struct emit_coalition *e,
     mk_arena_done(&arena);
 }
 
+static void emit_organism_ref(struct mk_buf *out, const char *table,
+                              const struct coa_organism_ref *r)
+{
+    coa_toml_organism(out, table, r->role, &r->stable_id,
+                      r->content_hash.some ? &r->content_hash.v : NULL, NULL);
+}
+
 static void emit_lattice_ref(struct mk_buf *out, const char *table, const struct coa_lattice_ref *r)
 {
     mk_buf_printf(out, "\n[[%s]]\n", table);
     if (r->name.n > 0)
-        emit_key_text(out, "name", r->name);
-    emit_key_id(out, "stable_id", &r->stable_id);
-    if (r->content_hash.some)
-        emit_key_id(out, "content_hash", &r->content_hash.v);
-}
-
-static void emit_organism_ref(struct mk_buf *out, const char *table,
-                              const struct coa_organism_ref *r)
-{
-    mk_buf_printf(out, "\n[[%s]]\n", table);
-    emit_key_text(out, "role", r->role);
+        coa_toml_text(out, "name", r->name);
     emit_key_id(out, "stable_id", &r->stable_id);
     if (r->content_hash.some)
         emit_key_id(out, "content_hash", &r->content_hash.v);
@@ -290,12 +247,12 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
     const struct coa_coalition_config *c = e->config;
 
     mk_buf_printf(out, "schema_version = %u\n", c->schema_version);
-    emit_key_text(out, "instance_name", c->instance_name);
-    emit_key_text(out, "retirement_policy",
+    coa_toml_text(out, "instance_name", c->instance_name);
+    coa_toml_text(out, "retirement_policy",
                   c->retirement_policy == COA_LENIENT ? MK_STR("lenient") : MK_STR("conservative"));
     if (e->operator_ != NULL)
-        emit_key_text(out, "operator", mk_str_of(e->operator_));
-    emit_list(out, "peers", e->peers, e->n_peers);
+        coa_toml_text(out, "operator", mk_str_of(e->operator_));
+    coa_toml_list(out, "peers", e->peers, e->n_peers);
     emit_publish(out, &e->source->publish);
     for (size_t i = 0; i < c->lattices.n; i++) {
         emit_lattice_ref(out, "lattice", &c->lattices.v[i]);
@@ -313,7 +270,7 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
         emit_module(out, e, k);
     if (c->ticket_issuer != NULL) {
         mk_buf_put_str(out, "\n[ticket_issuer]\n");
-        emit_key_text(out, "name", c->ticket_issuer->name);
+        coa_toml_text(out, "name", c->ticket_issuer->name);
         emit_acl(out, &c->ticket_issuer->acl);
         emit_anchors(out, &e->issuer);
     }
@@ -330,12 +287,10 @@ static void emit_span(struct mk_buf *out, const struct coa_organism_config *o)
 /** Its fields where a service knows them, else the bytes. */
 static void emit_content(struct mk_buf *out, const struct coa_organism_file *f)
 {
-    mk_buf_put_str(out, "\n[content]\n");
     if (f->content != NULL) {
-        emit_key_text(out, "type", mk_str_of(f->service->type));
-        coa_print_toml(out, &f->service->content, f->content);
+        coa_toml_content(out, f->service->type, &f->service->content, f->content);
     } else {
-        mk_buf_put_str(out, "hex = ");
+        mk_buf_put_str(out, "\n[content]\nhex = ");
         emit_hex(out, f->config.content.p, f->config.content.n);
         mk_buf_put_str(out, "\n");
     }
@@ -347,9 +302,9 @@ static void emit_declared(struct mk_buf *out, const struct coa_organism_file *f)
         const struct coa_surface *s = &f->surfaces.v[f->surfaces.n - f->n_declared + i];
 
         mk_buf_put_str(out, "\n[[surface]]\n");
-        emit_key_text(out, "kind", s->kind);
-        emit_key_text(out, "name", s->name);
-        emit_key_text(out, "layout", s->layout);
+        coa_toml_text(out, "kind", s->kind);
+        coa_toml_text(out, "name", s->name);
+        coa_toml_text(out, "layout", s->layout);
         if (f->declared[i].capacity > 0)
             mk_buf_printf(out, "capacity = %llu\n", (unsigned long long)f->declared[i].capacity);
     }
@@ -360,8 +315,7 @@ void emit_organism(struct mk_buf *out, const struct coa_organism_file *f,
 {
     const struct coa_organism_config *o = &f->config;
 
-    mk_buf_printf(out, "schema_version = %u\nkind = \"organism\"\n", COA_SCHEMA_VERSION);
-    emit_key_text(out, "name", o->name);
+    coa_toml_head(out, "organism", o->name, NULL);
     if (o->network != NULL)
         emit_key_id(out, "network", o->network);
     emit_anchors(out, anchors);

@@ -1,5 +1,6 @@
 /* up_advice.c - what `coalition up` prints once all runs: commands that can be pasted. */
 #include "up.h"
+#include "toml_out.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
@@ -75,17 +76,19 @@ static const char *advice_file(struct up *u)
 /** local.toml must keep the fingerprint, so it cannot name an organism that the file does not. */
 static void advice_unlisted(struct up *u, const struct part *p)
 {
+    struct mk_buf entry = {0};
     struct coa_component listed;
     char hex[MK_ID_HEX];
 
     mk_id_hex(&p->ids.stable_id, hex);
     if (u->file.alone != NULL || coa_file_component(&listed, &u->file, hex, &u->arena, NULL) == 0)
         return;
+    coa_toml_put(&entry, "[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"", p->name, hex);
     complain(STATUS_DONE,
              "warning: %s does not list %s, so it is reached only through %s. Listing it changes "
-             "the fingerprint and so needs another --dir. To list it, add:\n"
-             "[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"",
-             u->in.file, p->name, up_below(u, p->file_name), p->name, hex);
+             "the fingerprint and so needs another --dir. To list it, add:\n%s",
+             u->in.file, p->name, up_below(u, p->file_name), mk_buf_text(&entry));
+    mk_buf_done(&entry);
 }
 
 static void advice_parts(struct up *u, struct mk_buf *out)

@@ -2,6 +2,7 @@
  * those of --with, and DIR gets a lattice file for each. */
 #include "emit.h"
 #include "up.h"
+#include "toml_out.h"
 
 #include <mosaik/text.h>
 
@@ -38,14 +39,13 @@ static int lattices_write(struct up *u, const struct coa_lattice_file *l, const 
 {
     struct mk_buf b = {0};
 
-    mk_buf_printf(&b, "schema_version = %u\nkind = \"lattice\"\nname = ", COA_SCHEMA_VERSION);
-    mk_print_json_str(&b, l->config.name);
-    mk_buf_printf(&b, "\nchain_id = %" PRIu64 "\n", l->config.chain_id);
+    coa_toml_head(&b, "lattice", l->config.name, NULL);
+    coa_toml_put(&b, "chain_id = %" PRIu64 "\n", l->config.chain_id);
     for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++) {
         const struct mk_id stable_id = coa_organism_stable_id(&l->organisms[i]->config);
 
-        mk_buf_printf(&b, "%s = \"%s\"\n", COA_LATTICE_ORGANISM_NAMES[i],
-                      up_part_of(u, &stable_id)->file_name);
+        coa_toml_put(&b, "%s = \"%s\"\n", COA_LATTICE_ORGANISM_NAMES[i],
+                     up_part_of(u, &stable_id)->file_name);
     }
     return up_put_file(up_below(u, file_name), &b);
 }

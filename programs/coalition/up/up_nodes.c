@@ -5,6 +5,7 @@
  * of seats/ has several places, the later ones are files that name the first. */
 #include "components.h"
 #include "up.h"
+#include "toml_out.h"
 
 #include <mosaik/text.h>
 
@@ -155,10 +156,8 @@ void up_forget_plan(struct up *u)
 
 static void node_end_component(struct mk_buf *b, const char *settings)
 {
-    if (settings != NULL) {
-        mk_buf_put_str(b, ", settings = ");
-        mk_print_json_str(b, mk_str_of(settings));
-    }
+    if (settings != NULL)
+        coa_toml_put(b, ", settings = \"%s\"", settings);
     mk_buf_put_str(b, " }");
 }
 
@@ -167,15 +166,15 @@ static void node_put_component(struct mk_buf *b, const struct place *x)
     const struct part *p = x->part;
 
     if (p->organism == NULL)
-        mk_buf_printf(b, "{ file = \"../local.toml\", component = \"%s\"", p->name);
+        coa_toml_put(b, "{ file = \"../local.toml\", component = \"%s\"", p->name);
     else
-        mk_buf_printf(b, "{ file = \"../%s\"", p->file_name);
+        coa_toml_put(b, "{ file = \"../%s\"", p->file_name);
     if (!p->service->succeeds_itself)
-        mk_buf_printf(b, ", deployment = \"../%s\"", p->record);
+        coa_toml_put(b, ", deployment = \"../%s\"", p->record);
     if (x->role != NULL)
-        mk_buf_printf(b, ", replica = true, role = \"%s\"", x->role);
+        coa_toml_put(b, ", replica = true, role = \"%s\"", x->role);
     else if (p->source != NULL)
-        mk_buf_printf(b, ", source = '%s'", p->source);
+        coa_toml_put(b, ", source = \"%s\"", p->source);
     node_end_component(b, x->settings);
 }
 
@@ -196,7 +195,7 @@ static void node_put_tickets(struct up *u, struct mk_buf *b, const struct place 
     for (int own = 1; own >= 0; own--) {
         for (const struct part *p = u->parts; p < u->parts + u->n_parts; p++) {
             if (up_needs_ticket(u, p) && node_runs(home, p) == own && n < MK_TICKETS_MAX)
-                mk_buf_printf(b, "%s\"%s\"", n++ == 0 ? "tickets = [" : ", ", up_ticket_name(u, p));
+                coa_toml_put(b, "%s\"%s\"", n++ == 0 ? "tickets = [" : ", ", up_ticket_name(u, p));
         }
     }
     if (n > 0)
@@ -209,10 +208,10 @@ static void node_put_peers(struct up *u, struct mk_buf *b, const struct place *h
     mk_buf_put_str(b, "peers = [\n");
     for (const struct place *x = u->places; x != NULL; x = x->next) {
         if (x->home == x && x != home)
-            mk_buf_printf(b, "    \"%s@127.0.0.1:%u\",\n", MK_HEX(&x->key.peer), x->port);
+            coa_toml_put(b, "    \"%s@127.0.0.1:%u\",\n", MK_HEX(&x->key.peer), x->port);
     }
     for (size_t i = 0; outside && u->file.alone == NULL && i < u->file.peers.n; i++)
-        mk_buf_printf(b, "    \"%s\",\n", u->file.peers.v[i].address.p);
+        coa_toml_put(b, "    \"%s\",\n", u->file.peers.v[i].address.p);
     mk_buf_put_str(b, "]\n");
 }
 
@@ -220,8 +219,7 @@ static void node_put_file(struct up *u, struct mk_buf *b, const struct place *ho
 {
     bool binds = false, outside = false, organisms = false;
 
-    mk_buf_printf(b, "key = \"node.key\"\nlisten = \"127.0.0.1:%u\"\ndir = \"state\"\n",
-                  home->port);
+    coa_toml_put(b, "key = \"node.key\"\nlisten = \"127.0.0.1:%u\"\ndir = \"state\"\n", home->port);
     mk_buf_put_str(b, "releases = \"../releases\"\n");
     node_put_tickets(u, b, home);
     for (const struct place *x = home; x != NULL; x = x->next) {
@@ -244,10 +242,10 @@ static void node_put_file(struct up *u, struct mk_buf *b, const struct place *ho
     if (binds)
         node_put_peers(u, b, home, outside);
     if (u->emulator[0] != '\0')
-        mk_buf_printf(b,
-                      "\n[attest] # an emulator: it proves nothing\nsource = \"emulator\"\n"
-                      "emulator = '%s'\nroot = '%s/root.pem'\ncollateral = '%s/collateral'\n",
-                      u->emulator, u->emulator, u->emulator);
+        coa_toml_put(b,
+                     "\n[attest] # an emulator: it proves nothing\nsource = \"emulator\"\n"
+                     "emulator = \"%s\"\nroot = \"%s/root.pem\"\ncollateral = \"%s/collateral\"\n",
+                     u->emulator, u->emulator, u->emulator);
 }
 
 int up_write_nodes(struct up *u)
@@ -307,6 +305,18 @@ int up_each_node(struct up *u, int (*visit)(struct up *u, const char *node, cons
     return status;
 }
 
+/** What follows the TOML string at p, which is in either kind of quotes; NULL: there is none. */
+static const char *nodes_skip_string(const char *p)
+{
+    const char quote = *p++;
+
+    if (quote != '"' && quote != '\'')
+        return NULL;
+    while (*p != quote && *p != '\0')
+        p += quote == '"' && p[0] == '\\' && p[1] != '\0' ? 2 : 1;
+    return *p == quote ? p + 1 : NULL;
+}
+
 /* The file may have been edited by hand, so only that one value is replaced. */
 int up_renew_source(struct up *u, const char *node, const struct part *p)
 {
@@ -317,13 +327,16 @@ int up_renew_source(struct up *u, const char *node, const struct part *p)
         return 0;
     read_file(path, &b, NULL);
     text = mk_arena_keep(&u->arena, &b).p;
-    before = mk_arena_printf(&u->arena, "deployment = \"../%s\", source = '", p->record);
+    coa_toml_put(&b, "deployment = \"../%s\", source = ", p->record);
+    before = mk_arena_keep(&u->arena, &b).p;
     from = strstr(text, before);
-    to = from != NULL ? strchr(from + strlen(before), '\'') : NULL;
+    to = from != NULL ? nodes_skip_string(from + strlen(before)) : NULL;
     if (to == NULL) {
         complain(STATUS_DONE, "warning: %s was edited, so it keeps its own source", path);
         return 0;
     }
-    mk_buf_printf(&b, "%.*s%s%s%s", (int)(from - text), text, before, p->source, to);
+    mk_buf_put(&b, text, (size_t)(from - text) + strlen(before));
+    coa_toml_put(&b, "\"%s\"", p->source);
+    mk_buf_put_str(&b, to);
     return up_put_file(path, &b);
 }
